@@ -130,6 +130,7 @@ void encode(const rm::Application& from, wire::Application::Builder to) {
   }
   if (!from.timeouts.empty())
     encode_all(from.timeouts, to.initTimeouts(length_of(from.timeouts.size())));
+  SET_IF_ANY(to, Original, from.original, as_data);
 }
 
 void encode(const rm::Container& from, wire::Container::Builder to) {
@@ -166,6 +167,7 @@ void encode(const rm::Attempt& from, wire::Attempt::Builder to) {
     encode_all(from.preempted_resource_seconds,
                to.initPreemptedResourceSeconds(length_of(from.preempted_resource_seconds.size())));
   to.setContainersAllocated(from.containers_allocated);
+  SET_IF_ANY(to, Original, from.original, as_data);
 }
 
 void encode(const rm::DelegationToken& from, wire::DelegationToken::Builder to) {
@@ -177,6 +179,7 @@ void encode(const rm::DelegationToken& from, wire::DelegationToken::Builder to) 
   to.setIssueDate(from.issue_date);
   to.setMaxDate(from.max_date);
   to.setRenewDate(from.renew_date);
+  SET_IF_ANY(to, Original, from.original, as_data);
 }
 
 void encode(const rm::MasterKey& from, wire::MasterKey::Builder to) {
@@ -188,6 +191,7 @@ void encode(const rm::MasterKey& from, wire::MasterKey::Builder to) {
 void encode(const rm::AmrmTokens& from, wire::AmrmTokens::Builder to) {
   encode(from.current, to.initCurrent());
   if (from.next) encode(*from.next, to.initNext());
+  SET_IF_ANY(to, Original, from.original, as_data);
 }
 
 void encode(const rm::Reservation& from, wire::Reservation::Builder to) {

@@ -3,6 +3,8 @@
 #
 # The same struct stands in a transaction, in memory and in an image, there always in canonical form. Times are milliseconds since
 # 1970 (UTC); 0 means not yet. Fields may be added; nothing may be removed, renumbered or given another type or default.
+#
+# `original` is the record in the resource manager's own encoding, such as YARN's protobuf message.
 
 using Cxx = import "/capnp/c++.capnp";
 using Varve = import "/varve/varve.capnp";
@@ -75,6 +77,7 @@ struct Application @0xb4f6c8dae2135968 {
   context @9 :SubmissionContext;
   caller @10 :CallerContext;
   timeouts @11 :List(Timeout);
+  original @12 :Data $Varve.secret;
 
   enum State @0xc5a7d9ebf3246a69 {
     none @0;  # submitted; no final state yet
@@ -175,6 +178,7 @@ struct Attempt @0xefe1b59fadce2f73 {
   resourceSeconds @16 :List(Amount);
   preemptedResourceSeconds @17 :List(Amount);
   containersAllocated @18 :UInt32;
+  original @19 :Data $Varve.secret;
 
   enum State @0x80f2c6a1bedf3a74 {
     none @0;
@@ -222,6 +226,7 @@ struct DelegationToken @0xb3c5f9d4e2a36d77 {
   issueDate @5 :UInt64;
   maxDate @6 :UInt64;
   renewDate @7 :UInt64;
+  original @8 :Data $Varve.secret;
 }
 
 struct MasterKey @0xc4d6aae5f3b47e78 {
@@ -233,6 +238,7 @@ struct MasterKey @0xc4d6aae5f3b47e78 {
 struct AmrmTokens @0xd5e7bbf6a4c58f79 {
   current @0 :MasterKey;
   next @1 :MasterKey;                        # null: none is being rolled in
+  original @2 :Data $Varve.secret;
 }
 
 struct Reservation @0xe6f8cca7b5d69a7a {

@@ -90,7 +90,8 @@ rm::Application decode(wire::Application::Reader from) {
                      .user = text(from.getUser()),
                      .diagnostics = text(from.getDiagnostics()),
                      .context = decode(from.getContext()),
-                     .timeouts = decode_all<rm::Timeout>(from.getTimeouts())};
+                     .timeouts = decode_all<rm::Timeout>(from.getTimeouts()),
+                     .original = data(from.getOriginal())};
   if (from.hasCaller())
     to.caller = rm::CallerContext{text(from.getCaller().getContext()),
                                   data(from.getCaller().getSignature())};
@@ -124,7 +125,8 @@ rm::Attempt decode(wire::Attempt::Reader from) {
       .preempted_vcore_seconds = from.getPreemptedVcoreSeconds(),
       .resource_seconds = decode_all<rm::Amount>(from.getResourceSeconds()),
       .preempted_resource_seconds = decode_all<rm::Amount>(from.getPreemptedResourceSeconds()),
-      .containers_allocated = from.getContainersAllocated()};
+      .containers_allocated = from.getContainersAllocated(),
+      .original = data(from.getOriginal())};
   if (from.hasMasterContainer()) to.master_container = decode(from.getMasterContainer());
   return to;
 }
@@ -137,7 +139,8 @@ rm::DelegationToken decode(wire::DelegationToken::Reader from) {
           .real_user = text(from.getRealUser()),
           .issue_date = from.getIssueDate(),
           .max_date = from.getMaxDate(),
-          .renew_date = from.getRenewDate()};
+          .renew_date = from.getRenewDate(),
+          .original = data(from.getOriginal())};
 }
 
 rm::MasterKey decode(wire::MasterKey::Reader from) {
@@ -145,7 +148,7 @@ rm::MasterKey decode(wire::MasterKey::Reader from) {
 }
 
 rm::AmrmTokens decode(wire::AmrmTokens::Reader from) {
-  rm::AmrmTokens to{.current = decode(from.getCurrent())};
+  rm::AmrmTokens to{.current = decode(from.getCurrent()), .original = data(from.getOriginal())};
   if (from.hasNext()) to.next = decode(from.getNext());
   return to;
 }

@@ -1,6 +1,9 @@
 // What a resource manager keeps in its store, as plain values, and the operations that change it.
 // Times are milliseconds since 1970 (UTC); 0 means not yet. A field that was never set has its
 // default value.
+//
+// A field `original` holds the record in the resource manager's own encoding, such as YARN's
+// protobuf message. Varve returns these bytes unchanged, and the viewers treat them as a secret.
 #pragma once
 
 #include <compare>
@@ -136,6 +139,7 @@ struct Application {
   SubmissionContext context;
   std::optional<CallerContext> caller;
   std::vector<Timeout> timeouts;
+  Data original;
   bool operator==(const Application&) const = default;
 };
 
@@ -192,6 +196,7 @@ struct Attempt {
   std::vector<Amount> resource_seconds;
   std::vector<Amount> preempted_resource_seconds;
   std::uint32_t containers_allocated = 0;
+  Data original;
   bool operator==(const Attempt&) const = default;
 };
 
@@ -204,6 +209,7 @@ struct DelegationToken {
   std::uint64_t issue_date = 0;
   std::uint64_t max_date = 0;
   std::uint64_t renew_date = 0;
+  Data original;
   bool operator==(const DelegationToken&) const = default;
 };
 
@@ -217,6 +223,7 @@ struct MasterKey {
 struct AmrmTokens {
   MasterKey current;
   std::optional<MasterKey> next;
+  Data original;
   bool operator==(const AmrmTokens&) const = default;
 };
 

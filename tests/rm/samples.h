@@ -49,6 +49,7 @@ inline Application sample_application(std::uint32_t id) {
                                              .tokens = data_of("launch tokens")};
   application.caller = CallerContext{"cli", data_of("signature")};
   application.timeouts = {{.expire_time = 5000}};
+  application.original = data_of("original");
   return application;
 }
 
@@ -86,6 +87,7 @@ inline Attempt ended(Attempt attempt) {
   attempt.resource_seconds = {{"gpu", 5}};
   attempt.preempted_resource_seconds = {{"gpu", 6}};
   attempt.containers_allocated = 7;
+  attempt.original = data_of("original");
   return attempt;
 }
 
@@ -97,7 +99,8 @@ inline DelegationToken sample_token(std::uint32_t sequence_number) {
           .real_user = "oozie",
           .issue_date = 1,
           .max_date = 2,
-          .renew_date = 3};
+          .renew_date = 3,
+          .original = data_of("original")};
 }
 
 inline MasterKey sample_key(std::uint32_t id) {

@@ -54,7 +54,9 @@ TEST_F(CompiledSchemaTest, marks_key_material_as_secret) {
   using testing::ElementsAre;
   EXPECT_THAT(secret_fields(capnp::typeId<schema::rm::MasterKey>()), ElementsAre("key"));
   EXPECT_THAT(secret_fields(capnp::typeId<schema::rm::ProxyCa>()), ElementsAre("privateKey"));
-  EXPECT_THAT(secret_fields(capnp::typeId<schema::rm::Attempt>()), ElementsAre("tokens"));
+  EXPECT_THAT(secret_fields(capnp::typeId<schema::rm::Attempt>()),
+              ElementsAre("original", "tokens"));
+  EXPECT_THAT(secret_fields(capnp::typeId<schema::rm::Application>()), ElementsAre("original"));
   EXPECT_THAT(secret_fields(capnp::typeId<schema::rm::Container>()), ElementsAre("token"));
   EXPECT_THAT(secret_fields(capnp::typeId<schema::rm::LaunchContext>()), ElementsAre("tokens"));
 }
