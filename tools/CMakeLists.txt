@@ -1,5 +1,9 @@
 varve_library(tools
   SOURCES
+    place/place.cc
+    place/quorum_directory.cc
+    place/quorum_frames.cc
+    place/quorum_place.cc
     view/compiled_schema.cc
     view/control_printer.cc
     view/filter.cc
@@ -25,11 +29,16 @@ varve_library(tools
     view/segment_tail.cc
     view/segment_view.cc
     view/slots_view.cc
+    view/struct_plans.cc
     view/viewer.cc
+    view/wanted_frames.cc
   LINKS varve_editlog varve_fsimage varve_journal CapnProto::capnp)
 
-add_executable(varve view/image_commands.cc view/log_commands.cc main.cc view/view_command.cc)
-target_link_libraries(varve PRIVATE varve_flags varve_tools CLI11::CLI11)
+add_subdirectory(markup)
+
+add_executable(varve view/image_commands.cc view/log_commands.cc main.cc view/view_command.cc
+  view/view_run.cc)
+target_link_libraries(varve PRIVATE varve_flags varve_markup varve_tools CLI11::CLI11)
 target_compile_definitions(varve PRIVATE VARVE_VERSION="${PROJECT_VERSION}")
 set_target_properties(varve PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/bin)
 

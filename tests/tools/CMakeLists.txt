@@ -19,6 +19,11 @@ target_link_libraries(varve_tools_test_support PUBLIC
 target_compile_definitions(varve_tools_test_support PRIVATE OBSERVATORY_SCHEMA="${schema}")
 add_dependencies(varve_tools_test_support tools_test_schema)
 
+varve_test(viewers
+  SOURCES
+    place/places_test.cc
+  LINKS varve_tools_test_support)
+
 varve_test(tools
   SOURCES
     bad_input_test.cc

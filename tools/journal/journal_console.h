@@ -19,8 +19,6 @@ class JournalConsole final : public Viewer, public WorkWatcher {
 
   const JournalOptions& asked() const { return asked_; }
   bool json() const { return asked_.view.json; }
-  // Shows the written text at once.
-  void flush() { out_.flush(); }
 
   // Prints a line, or {"step":...}, at once.
   void step(const std::string& text) override;

@@ -6,25 +6,12 @@
 #include "base/real/real_seams.h"
 #include "base/real/tls_network.h"
 #include "tools/console/exit_status.h"
+#include "tools/view/view_command.h"
 
 namespace varve {
 
 void add_tls_options(CLI::App& command, JournalOptions& options) {
-  CLI::Option* certificate = command
-                                 .add_option("--tls-certificate", options.tls_certificate,
-                                             "use TLS, with this certificate (PEM)")
-                                 ->type_name("FILE");
-  CLI::Option* key =
-      command.add_option("--tls-key", options.tls_key, "the certificate's private key (PEM)")
-          ->type_name("FILE");
-  CLI::Option* authorities =
-      command
-          .add_option("--tls-authorities", options.tls_authorities,
-                      "the authorities that sign the nodes' certificates (PEM)")
-          ->type_name("FILE");
-  certificate->needs(key)->needs(authorities);
-  key->needs(certificate);
-  authorities->needs(certificate);
+  add_tls_options(command, options.tls_certificate, options.tls_key, options.tls_authorities);
 }
 
 int complain_of_usage(const std::string& text) {

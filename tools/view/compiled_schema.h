@@ -25,6 +25,7 @@ class CompiledSchema {
 
   // True when the field has the annotation `secret` of varve/varve.capnp.
   bool is_secret(capnp::StructSchema::Field field) const;
+  bool has_secrets() const { return !secret_fields_.empty(); }
 
  private:
   CompiledSchema() = default;

@@ -7,6 +7,8 @@
 #include "base/result.h"
 #include "editlog/format/directory_survey.h"
 #include "fsimage/image_names.h"
+#include "tools/place/place.h"
+#include "tools/place/quorum_directory.h"
 
 namespace varve {
 
@@ -82,8 +84,8 @@ Task<Result<FoundFiles>> find_in(Disk& disk, kj::Own<Directory> directory, Kind 
   co_return nothing_in(below->path(), kind);
 }
 
-Task<Result<FoundFiles>> find(Disk& disk, std::string path, Kind kind) {
-  while (path.size() > 1 && path.ends_with('/')) path.pop_back();
+Task<Result<FoundFiles>> find(Disk& disk, std::string typed, Kind kind) {
+  CO_ASSIGN_OR_RETURN(const std::string path, path_of_place(std::move(typed)));
   auto directory = co_await disk.open_directory(path);
   if (directory) co_return co_await find_in(disk, kj::mv(*directory), kind);
   const SplitPath place = split(path);
@@ -104,8 +106,23 @@ Task<Result<FoundFiles>> find(Disk& disk, std::string path, Kind kind) {
 Task<Result<FoundFiles>> find_segments(Disk& disk, std::string path) {
   return find(disk, std::move(path), kSegments);
 }
+
 Task<Result<FoundFiles>> find_images(Disk& disk, std::string path) {
-  return find(disk, std::move(path), kImages);
+  auto inside = co_await find(disk, path, kImages);
+  if (inside || !is_address(path) || inside.error().code() != ErrorCode::kNotFound)
+    co_return kj::mv(inside);
+  CO_ASSIGN_OR_RETURN(const std::string journal, path_of_place(path));
+  const std::string parent = split(journal).parent;
+  co_return co_await find(disk, parent, kImages);
+}
+
+Task<Result<FoundFiles>> find_images(Seams seams, std::string place) {
+  if (!is_quorum(place)) co_return co_await find_images(seams.disk, place);
+  CO_ASSIGN_OR_RETURN(QuorumPlace quorum, co_await QuorumPlace::ask(seams, place));
+  kj::Own<Directory> directory = quorum_directory(seams, std::move(quorum));
+  CO_ASSIGN_OR_RETURN(std::vector<std::string> names, co_await directory->list());
+  if (names.empty()) co_return fail(ErrorCode::kNotFound, place + " holds no images");
+  co_return FoundFiles{kj::mv(directory), std::move(names), true};
 }
 
 }  // namespace varve

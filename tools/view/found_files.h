@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/disk.h"
+#include "base/seams.h"
 #include "base/task.h"
 #include "varve/error.h"
 
@@ -23,7 +24,10 @@ struct FoundFiles {
 // have any name, and need not exist. Errors: kNotFound when a directory holds no segment.
 Task<Result<FoundFiles>> find_segments(Disk& disk, std::string path);
 
-// The same for images and "images".
+// The same for images and "images". The address of a journal means the images in its directory, or
+// else those beside it.
 Task<Result<FoundFiles>> find_images(Disk& disk, std::string path);
+// The same for every kind of place: also the images on the nodes of a quorum.
+Task<Result<FoundFiles>> find_images(Seams seams, std::string place);
 
 }  // namespace varve

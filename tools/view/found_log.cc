@@ -4,6 +4,8 @@
 
 #include "base/result.h"
 #include "editlog/format/directory_survey.h"
+#include "tools/place/place.h"
+#include "tools/place/quorum_directory.h"
 
 namespace varve {
 
@@ -51,7 +53,7 @@ Task<Result<FoundLog>> find_parts(Seams seams, std::string path) {
 }  // namespace
 
 Task<std::optional<std::string>> find_shared(Disk& disk, std::string path) {
-  while (path.size() > 1 && path.ends_with('/')) path.pop_back();
+  path = path_of_place(path).value_or(path);
   const std::vector<std::string> names = co_await names_in(disk, path);
   if (is_shared(names)) co_return std::optional<std::string>(path);
   if (std::ranges::find(names, "journal") == names.end()) co_return std::optional<std::string>();
@@ -66,7 +68,12 @@ Task<Result<FoundLog>> find_log(Seams seams, std::string path) {
   if (shared) co_return co_await find_parts(seams, *shared);
   FoundLog log;
   LogPart part;
-  CO_ASSIGN_OR_RETURN(part.files, co_await find_segments(seams.disk, std::move(path)));
+  if (is_quorum(path)) {
+    CO_ASSIGN_OR_RETURN(log.quorum, co_await QuorumPlace::ask(seams, path));
+    part.files.directory = quorum_directory(seams, *log.quorum);
+  } else {
+    CO_ASSIGN_OR_RETURN(part.files, co_await find_segments(seams.disk, std::move(path)));
+  }
   log.parts.push_back(kj::mv(part));
   co_return kj::mv(log);
 }

@@ -30,13 +30,16 @@ Result<void> FramePrinter::begin_segment(const FrameView& first) {
 }
 
 void FramePrinter::print(const FrameView& frame) {
+  const std::string time = to_utc(frame.header->wall_us);
   for (TransactionCursor transactions = frame.transactions(); transactions.next();) {
     if (!options_.wants(transactions.txid())) continue;
     if (!fits(*frame.header, transactions.txid(), transactions.bytes())) continue;
+    fill_body(frame.header->frame_kind(), transactions.bytes());
+    if (options_.matches && !options_.matches(body_.text())) continue;
     if (options_.json) {
-      print_json(*frame.header, transactions.txid(), transactions.bytes());
+      print_json(*frame.header, transactions.txid(), time);
     } else {
-      print_text(*frame.header, transactions.txid(), transactions.bytes());
+      print_text(*frame.header, transactions.txid(), time);
     }
   }
 }
@@ -50,43 +53,48 @@ bool FramePrinter::fits(const FrameHeader& header, TxId txid, Bytes transaction)
   subject.add("kind", std::string(kind_name(header.frame_kind())));
   if (records_ && header.frame_kind() == FrameKind::kData) {
     // One that cannot be decoded has no fields.
-    const auto added = records_->add_values(transaction, options_.where, subject);
+    auto added = records_->add_values(transaction, options_.where, subject);
+    if (added && options_.where.asks_for("kind"))
+      added = records_->each_operation(transaction, [&](std::string_view name, std::uint64_t) {
+        subject.add("kind", std::string(name));
+      });
     if (!added) subject.fields.resize(4);
   }
   return options_.where.matches(subject);
 }
 
-void FramePrinter::print_json(const FrameHeader& header, TxId txid, Bytes transaction) {
+void FramePrinter::print_json(const FrameHeader& header, TxId txid, std::string_view time) {
   JsonWriter json(out_);
   json.begin_object();
   json.field("txid", txid.value);
   json.field("epoch", header.epoch);
-  json.field("time", to_utc(header.wall_us));
+  json.field("time", time);
   json.field("kind", kind_name(header.frame_kind()));
   json.key("transaction");
-  print_body(header, transaction, json);
+  out_.write(body_.text());
   json.end_object();
   json.end_line();
 }
 
-void FramePrinter::print_text(const FrameHeader& header, TxId txid, Bytes transaction) {
+void FramePrinter::print_text(const FrameHeader& header, TxId txid, std::string_view time) {
   if (!titled_)
     out_.write(fmt::format("{:>12} {:>6}  {:<27}  {:<13}  TRANSACTION\n", "TXID", "EPOCH",
                            "WRITTEN", "KIND"));
   titled_ = true;
-  out_.write(fmt::format("{:>12} {:>6}  {}  {:<13}  ", txid.value, header.epoch,
-                         to_utc(header.wall_us), kind_name(header.frame_kind())));
-  JsonWriter json(out_);
-  print_body(header, transaction, json);
-  json.end_line();
+  out_.write(fmt::format("{:>12} {:>6}  {}  {:<13}  ", txid.value, header.epoch, time,
+                         kind_name(header.frame_kind())));
+  out_.write(body_.text());
+  out_.write("\n");
 }
 
-void FramePrinter::print_body(const FrameHeader& header, Bytes transaction, JsonWriter& json) {
-  if (header.frame_kind() != FrameKind::kData)
-    return print_control(header.frame_kind(), transaction, json);
-  if (!print_record_field(records_ ? &*records_ : nullptr, opaque_, options_.secrets, transaction,
-                          json))
-    ++undecoded_;
+void FramePrinter::fill_body(FrameKind kind, Bytes transaction) {
+  body_.clear();
+  JsonWriter json(body_);
+  if (kind != FrameKind::kData) return print_control(kind, transaction, json);
+  if (records_ && records_->print(transaction, json)) return;
+  body_.clear();
+  JsonWriter anew(body_);
+  if (!print_record_field(nullptr, opaque_, options_.secrets, transaction, anew)) ++undecoded_;
 }
 
 }  // namespace varve

@@ -29,18 +29,23 @@ class FramePrinter {
 
   // Number of transactions of this segment that the schema could not decode.
   std::uint64_t undecoded() const { return undecoded_; }
+  // Whether --where wants this transaction.
+  bool fits(const FrameHeader& header, TxId txid, Bytes transaction) const;
+  // nullptr: no schema describes the transactions of this segment.
+  const RecordPrinter* records() const { return records_ ? &*records_ : nullptr; }
+  bool has_secrets() const { return schema_ != nullptr && schema_->has_secrets(); }
 
  private:
-  bool fits(const FrameHeader& header, TxId txid, Bytes transaction) const;
-  void print_json(const FrameHeader& header, TxId txid, Bytes transaction);
-  void print_text(const FrameHeader& header, TxId txid, Bytes transaction);
-  void print_body(const FrameHeader& header, Bytes transaction, JsonWriter& json);
+  void fill_body(FrameKind kind, Bytes transaction);
+  void print_json(const FrameHeader& header, TxId txid, std::string_view time);
+  void print_text(const FrameHeader& header, TxId txid, std::string_view time);
 
   const ViewOptions& options_;
   TextSink& out_;
   bool opaque_ = false;
   std::unique_ptr<CompiledSchema> schema_;
   std::optional<RecordPrinter> records_;
+  StringSink body_;  // the transaction that is being printed
   bool titled_ = false;
   std::uint64_t undecoded_ = 0;
 };

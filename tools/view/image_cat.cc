@@ -12,9 +12,7 @@ namespace varve {
 namespace {
 
 Task<Result<void>> cat(Viewer& viewer, std::string path) {
-  CO_ASSIGN_OR_RETURN(FoundFiles found, co_await find_images(viewer.seams().disk, path));
-  CO_TRY(keep_wanted(found, viewer.options()));
-  CO_ASSIGN_OR_RETURN(auto image, co_await open_image(*found.directory, found.names.back()));
+  CO_ASSIGN_OR_RETURN(auto image, co_await open_newest_image(viewer, path));
   SectionPrinter printer(viewer, *image);
   SectionReader reader(viewer, *image);
   for (const SectionEntry& section : image->toc().sections) {

@@ -73,7 +73,7 @@ Task<Result<void>> Side::print(const SectionEntry* section, Digests alone) {
       const auto index = static_cast<std::size_t>(one - alone.begin());
       if (printed[index]) continue;
       printed[index] = true;
-      return printer_.print(record, sign_, path());
+      return printer_.print(record, sign_, {{"only_in", path()}});
     }
   });
 }
@@ -98,15 +98,9 @@ Task<Result<void>> compare_section(Viewer& viewer, Side& a, Side& b, std::uint32
   co_return co_await b.print(in_b, std::move(alone_b));
 }
 
-Task<Result<kj::Own<ImageReader>>> newest_image(Viewer& viewer, std::string path) {
-  CO_ASSIGN_OR_RETURN(FoundFiles found, co_await find_images(viewer.seams().disk, path));
-  CO_TRY(keep_wanted(found, viewer.options()));
-  co_return co_await open_image(*found.directory, found.names.back());
-}
-
 Task<Result<void>> diff_images(Viewer& viewer, std::string path_a, std::string path_b) {
-  CO_ASSIGN_OR_RETURN(auto image_a, co_await newest_image(viewer, std::move(path_a)));
-  CO_ASSIGN_OR_RETURN(auto image_b, co_await newest_image(viewer, std::move(path_b)));
+  CO_ASSIGN_OR_RETURN(auto image_a, co_await open_newest_image(viewer, std::move(path_a)));
+  CO_ASSIGN_OR_RETURN(auto image_b, co_await open_newest_image(viewer, std::move(path_b)));
   Side a(viewer, kj::mv(image_a), "- ");
   Side b(viewer, kj::mv(image_b), "+ ");
   for (const SectionEntry& section : a.toc().sections)

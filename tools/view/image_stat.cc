@@ -91,7 +91,7 @@ Task<void> stat_one(Viewer& viewer, Directory& directory, std::string name) {
 }
 
 Task<Result<void>> stat(Viewer& viewer, std::string path) {
-  CO_ASSIGN_OR_RETURN(FoundFiles found, co_await find_images(viewer.seams().disk, path));
+  CO_ASSIGN_OR_RETURN(FoundFiles found, co_await find_images(viewer.seams(), path));
   CO_TRY(keep_wanted(found, viewer.options()));
   for (const std::string& name : found.names) co_await stat_one(viewer, *found.directory, name);
   co_return ok();

@@ -60,7 +60,7 @@ Task<void> verify_found(Viewer& viewer, FoundFiles& found, Summary& summary) {
 }
 
 Task<Result<void>> verify(Viewer& viewer, std::string path, Summary& summary) {
-  CO_ASSIGN_OR_RETURN(FoundFiles found, co_await find_images(viewer.seams().disk, path));
+  CO_ASSIGN_OR_RETURN(FoundFiles found, co_await find_images(viewer.seams(), path));
   CO_TRY(keep_wanted(found, viewer.options()));
   co_await verify_found(viewer, found, summary);
   co_return ok();

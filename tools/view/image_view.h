@@ -4,6 +4,7 @@
 #include <kj/memory.h>
 
 #include <functional>
+#include <optional>
 #include <string>
 
 #include "base/task.h"
@@ -19,6 +20,8 @@ namespace varve {
 Result<void> keep_wanted(FoundFiles& found, const ViewOptions& options);
 
 Task<Result<kj::Own<ImageReader>>> open_image(Directory& directory, std::string name);
+// The newest image in --from .. --to, of any kind of place.
+Task<Result<kj::Own<ImageReader>>> open_newest_image(Viewer& viewer, std::string place);
 
 // Reads the records of an image, and shows the progress.
 class SectionReader {
@@ -29,9 +32,12 @@ class SectionReader {
 
   // Calls `use` with each record of the section, in order. Ends early when nobody reads the output.
   Task<Result<void>> read(const SectionEntry& section, std::function<void(Bytes)> use);
+  // Reads the chunk at this index of the table of contents into records().
+  Task<Result<void>> load(std::size_t chunk);
+  const ChunkRecords& records() const { return records_; }
 
  private:
-  Result<void> use_chunk(std::size_t index, Bytes stored, const std::function<void(Bytes)>& use);
+  Result<void> decode(std::size_t index, Bytes stored);
 
   Viewer& viewer_;
   ImageReader& image_;
@@ -39,6 +45,7 @@ class SectionReader {
   AlignedBuffer stored_;
   ChunkDecoder decoder_;
   ChunkRecords records_;
+  std::optional<std::size_t> loaded_;
 };
 
 }  // namespace varve

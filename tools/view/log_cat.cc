@@ -6,11 +6,13 @@
 
 #include "base/result.h"
 #include "editlog/format/segment_names.h"
+#include "tools/place/place.h"
 #include "tools/view/found_log.h"
 #include "tools/view/frame_printer.h"
 #include "tools/view/progress.h"
 #include "tools/view/segment_tail.h"
 #include "tools/view/segment_view.h"
+#include "tools/view/wanted_frames.h"
 
 namespace varve {
 
@@ -22,6 +24,14 @@ struct Neighbours {
   std::optional<TxId> next;  // the first txid of the next segment
   std::optional<TxId> upto;  // the log continues in another directory behind this txid
 };
+
+void tell_undecoded(Viewer& viewer, const std::string& path, std::uint64_t count) {
+  if (count == 0) return;
+  viewer.problem(
+      fmt::format("{}: {} transactions cannot be decoded by the schema in the segment; they are "
+                  "printed as bytes",
+                  path, count));
+}
 
 // Prints one segment.
 class SegmentPrinter {
@@ -55,11 +65,7 @@ class SegmentPrinter {
 Task<Result<void>> SegmentPrinter::run() {
   CO_TRY(co_await begin());
   CO_TRY(co_await print_from(segment_.frames_from(viewer_.options().from)));
-  if (printer_.undecoded() > 0)
-    viewer_.problem(
-        fmt::format("{}: {} transactions cannot be decoded by the schema in the segment; they are "
-                    "printed as bytes",
-                    segment_.path(), printer_.undecoded()));
+  tell_undecoded(viewer_, segment_.path(), printer_.undecoded());
   co_return ok();
 }
 
@@ -143,7 +149,28 @@ Task<void> cat_part(Viewer& viewer, FramePrinter& frames, LogPart& part) {
   }
 }
 
+// Prints a log frame by frame, and not file by file.
+Task<Result<void>> cat_walk(Viewer& viewer, FramePrinter& printer, std::string place) {
+  CO_ASSIGN_OR_RETURN(auto log, co_await open_walk(viewer, place));
+  std::uint64_t undecoded = 0;
+  const auto print = [&](const FrameView& frame) {
+    if (frame.header->rolls()) {
+      const auto begun = printer.begin_segment(frame);
+      if (!begun) viewer.problem(begun.error().within(place));
+    }
+    const std::uint64_t before = printer.undecoded();
+    printer.print(frame);
+    undecoded += printer.undecoded() - before;
+    return ok();
+  };
+  CO_TRY(co_await each_wanted_frame(viewer, *log, print));
+  tell_undecoded(viewer, place, undecoded);
+  co_return ok();
+}
+
 Task<Result<void>> cat(Viewer& viewer, FramePrinter& frames, std::string path) {
+  if (is_quorum(path) || viewer.options().recover)
+    co_return co_await cat_walk(viewer, frames, path);
   CO_ASSIGN_OR_RETURN(FoundLog log, co_await find_log(viewer.seams(), path));
   for (LogPart& part : log.parts) co_await cat_part(viewer, frames, part);
   co_return ok();

@@ -8,6 +8,7 @@
 #include "base/result.h"
 #include "tools/view/frame_printer.h"
 #include "tools/view/log_walk.h"
+#include "tools/view/progress.h"
 
 namespace varve {
 namespace {
@@ -46,7 +47,7 @@ TxId LogComparison::common_start() const {
     const auto other = std::ranges::lower_bound(
         b_.segments(), first, {}, [](const LogWalk::Segment& s) { return s.header.first(); });
     if (other != b_.segments().end() && other->header.first() == first &&
-        other->header.previous == segment.header.previous)
+        other->header.previous == segment.header.previous && segment.header.previous != Digest{})
       start = std::max(start, first);
   }
   return start;
@@ -73,9 +74,13 @@ Task<Result<void>> LogComparison::run() {
   const TxId start = common_start();
   a_.seek(start);
   b_.seek(start);
+  Progress progress(viewer_, a_.path(), a_.bytes_ahead());
+  std::uint64_t bytes = 0;
   CO_TRY(co_await advance(start));
   while (in_a_ && in_b_ && in_a_->header->self == in_b_->header->self) {
     same_to_ = in_a_->header->last();
+    bytes += in_a_->header->frame_bytes();
+    progress.reached(bytes);
     if (viewer_.done()) co_return ok();
     CO_TRY(co_await advance(start));
   }

@@ -145,6 +145,27 @@ void print_shared(Viewer& viewer, const FoundLog& log) {
   json.end_line();
 }
 
+void print_copy(Viewer& viewer, const JournalIdentity& journal, const QuorumPlace::Copy& copy) {
+  if (!viewer.options().json) {
+    viewer.out().write(
+        fmt::format("{}: namespace {}, lineage {}\n  begins after txid {}, committed up to txid "
+                    "{}, segments: {}\n",
+                    copy.node, to_hex(journal.namespace_id), journal.lineage, copy.start.txid.value,
+                    copy.committed.txid.value, copy.segments.size()));
+    return;
+  }
+  JsonWriter json(viewer.out());
+  json.begin_object();
+  json.field("node", copy.node);
+  json.field("namespace", to_hex(journal.namespace_id));
+  json.field("lineage", journal.lineage);
+  json.field("start_txid", copy.start.txid.value);
+  json.field("committed_txid", copy.committed.txid.value);
+  json.field("segments", copy.segments.size());
+  json.end_object();
+  json.end_line();
+}
+
 Task<void> print_home(Viewer& viewer, FoundLog& log) {
   if (log.shared.get() != nullptr) {
     print_shared(viewer, log);
@@ -173,6 +194,11 @@ Task<void> print_part(Viewer& viewer, LogPart& part) {
 
 Task<Result<void>> stat_log(Viewer& viewer, std::string path) {
   CO_ASSIGN_OR_RETURN(FoundLog log, co_await find_log(viewer.seams(), path));
+  if (log.quorum) {
+    for (const auto& copy : log.quorum->copies) print_copy(viewer, log.quorum->journal, copy);
+    for (const std::string& line : log.quorum->missing) viewer.note(line);
+    co_return ok();
+  }
   co_await print_home(viewer, log);
   if (!viewer.options().json)
     viewer.out().write(fmt::format("{:<12} {:>12} {:>12} {:>12} {:>10} {:>6} {:>14} {:>14}  {}\n",

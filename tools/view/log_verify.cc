@@ -8,7 +8,10 @@
 #include "editlog/verify/segment_verifier.h"
 #include "journal/shared/shared_verifier.h"
 #include "tools/console/count_text.h"
+#include "tools/place/place.h"
+#include "tools/place/quorum_frames.h"
 #include "tools/view/found_log.h"
+#include "tools/view/progress.h"
 #include "tools/view/segment_view.h"
 #include "tools/view/slots_view.h"
 
@@ -107,7 +110,40 @@ Task<Result<void>> verify_file(Viewer& viewer, Directory& directory, std::string
   co_return ok();
 }
 
+// Reads the committed frames of the place's only copy.
+Task<Result<void>> verify_copy(Viewer& viewer, const QuorumPlace& place, LogSummary& summary) {
+  kj::Own<FrameReader> reader = read_quorum(viewer.seams(), place, TxId());
+  Progress progress(viewer, place.copies.front().node, 0);
+  for (std::uint64_t bytes = 0;; progress.reached(bytes)) {
+    CO_ASSIGN_OR_RETURN(const auto frames, co_await reader->next());
+    if (frames.empty()) co_return ok();
+    for (const FrameView& frame : frames) {
+      if (frame.header->rolls()) ++summary.segments;
+      ++summary.frames;
+      summary.transactions += frame.header->transactions;
+      bytes += frame.header->frame_bytes();
+    }
+  }
+}
+
+Task<Result<void>> verify_quorum(Viewer& viewer, std::string address, LogSummary& summary) {
+  CO_ASSIGN_OR_RETURN(QuorumPlace place, co_await QuorumPlace::ask(viewer.seams(), address));
+  for (const std::string& line : place.missing) viewer.problem("not verified: " + line);
+  const std::vector<QuorumPlace::Copy> copies = place.copies;
+  for (const QuorumPlace::Copy& copy : copies) {
+    place.copies.assign(1, copy);
+    const Result<void> good = co_await verify_copy(viewer, place, summary);
+    if (good) continue;
+    ++summary.damage;
+    viewer.problem(good.error());
+    if (viewer.options().json)
+      print_json(viewer, "damage", copy.node, std::nullopt, good.error().text());
+  }
+  co_return ok();
+}
+
 Task<Result<void>> verify_path(Viewer& viewer, std::string path, LogSummary& summary) {
+  if (is_quorum(path)) co_return co_await verify_quorum(viewer, path, summary);
   const std::optional<std::string> shared = co_await find_shared(viewer.seams().disk, path);
   if (shared) co_return co_await verify_shared_directory(viewer, *shared, summary);
   CO_ASSIGN_OR_RETURN(FoundFiles found, co_await find_segments(viewer.seams().disk, path));

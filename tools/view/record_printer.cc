@@ -1,5 +1,6 @@
 #include "tools/view/record_printer.h"
 
+#include <capnp/any.h>
 #include <capnp/message.h>
 #include <fmt/format.h>
 #include <kj/debug.h>
@@ -25,18 +26,40 @@ std::uint64_t values_max(std::size_t record_bytes) {
   return (64u << 10) + 64 * static_cast<std::uint64_t>(record_bytes);
 }
 
+// A field behind the end of a struct's data is 0.
+std::uint64_t unsigned_in(capnp::AnyStruct::Reader owner, std::uint64_t offset,
+                          std::uint64_t bytes) {
+  const auto data = owner.getDataSection();
+  std::uint64_t value = 0;
+  if (offset + bytes <= data.size()) std::memcpy(&value, data.begin() + offset, bytes);
+  return value;
+}
+
+// False for a pointer field that is not set. Every other field has a value.
+bool has_value(capnp::AnyStruct::Reader owner, const FieldPlan& field) {
+  if (!field.pointer) return true;
+  const auto pointers = owner.getPointerSection();
+  return *field.pointer < pointers.size() && !pointers[*field.pointer].isNull();
+}
+
+// nullptr: the struct has no union, or the schema does not know the member.
+const FieldPlan* chosen_member(capnp::AnyStruct::Reader value, const StructPlan& plan) {
+  const std::uint64_t chosen = unsigned_in(value, plan.discriminant_offset, sizeof(std::uint16_t));
+  return chosen < plan.members.size() ? &plan.members[chosen] : nullptr;
+}
+
 // Prints one record once. Throws kj::Exception.
 class ValuePrinter {
  public:
-  ValuePrinter(const CompiledSchema* secrets_of, std::uint64_t values_left, JsonWriter& json)
-      : secrets_of_(secrets_of), values_left_(values_left), json_(json) {}
+  ValuePrinter(StructPlans& plans, std::uint64_t values_left, JsonWriter& json)
+      : plans_(plans), values_left_(values_left), json_(json) {}
 
   void print_struct(capnp::DynamicStruct::Reader value, unsigned depth);
+  void print_value(capnp::DynamicValue::Reader value, capnp::Type type, unsigned depth);
 
  private:
-  void print_field(capnp::DynamicStruct::Reader owner, capnp::StructSchema::Field field,
+  void print_field(const capnp::DynamicStruct::Reader& owner, const FieldPlan& field,
                    unsigned depth);
-  void print_value(capnp::DynamicValue::Reader value, capnp::Type type, unsigned depth);
   void print_list(capnp::DynamicList::Reader value, unsigned depth);
   void print_enum(capnp::DynamicEnum value);
   void print_hidden(capnp::DynamicValue::Reader value);
@@ -45,45 +68,42 @@ class ValuePrinter {
     KJ_REQUIRE(values_left_-- > 0, "more values than a record of this size can hold");
   }
 
-  const CompiledSchema* secrets_of_;  // nullptr: hides nothing
+  StructPlans& plans_;
   std::uint64_t values_left_;
   JsonWriter& json_;
 };
 
-bool is_in_union(capnp::StructSchema::Field field) {
-  return field.getProto().getDiscriminantValue() != capnp::schema::Field::NO_DISCRIMINANT;
-}
-
-// False for a pointer field that is not set. Every other field has a value.
-bool is_printed(capnp::DynamicStruct::Reader owner, capnp::StructSchema::Field field) {
-  return field.getProto().isGroup() || owner.has(field, capnp::HasMode::NON_NULL);
-}
-
 void ValuePrinter::print_struct(capnp::DynamicStruct::Reader value, unsigned depth) {
   count(depth);
+  const StructPlan& plan = plans_.of(value.getSchema());
+  const auto bare = value.as<capnp::AnyStruct>();
   json_.begin_object();
-  for (auto field : value.getSchema().getNonUnionFields()) print_field(value, field, depth);
-  KJ_IF_MAYBE (chosen, value.which()) {
+  for (const FieldPlan& field : plan.fields) {
+    if (has_value(bare, field)) print_field(value, field, depth);
+  }
+  const FieldPlan* const chosen = chosen_member(bare, plan);
+  if (chosen == nullptr) {
+    if (!plan.members.empty()) json_.field("unknownUnionMember", "<not in this schema>");
+  } else if (has_value(bare, *chosen)) {
     print_field(value, *chosen, depth);
-  } else if (value.getSchema().getUnionFields().size() > 0) {
-    json_.field("unknownUnionMember", "<not in this schema>");
+  } else {
+    json_.key(chosen->name);  // the name of the union's member is information too
+    json_.null();
   }
   json_.end_object();
 }
 
-void ValuePrinter::print_field(capnp::DynamicStruct::Reader owner, capnp::StructSchema::Field field,
+void ValuePrinter::print_field(const capnp::DynamicStruct::Reader& owner, const FieldPlan& field,
                                unsigned depth) {
-  const bool chosen = is_in_union(field);
-  if (!chosen && !is_printed(owner, field)) return;
-  json_.key(view(field.getProto().getName()));
-  if (chosen && !is_printed(owner, field)) {
-    json_.null();  // the name of the union's member is information too
-    return;
-  }
-  if (secrets_of_ != nullptr && secrets_of_->is_secret(field)) {
-    print_hidden(owner.get(field));
+  json_.key(field.name);
+  if (field.hidden) {
+    print_hidden(owner.get(field.field));
+  } else if (field.unsigned_bytes > 0) {
+    count(depth);
+    json_.unsigned_integer(
+        unsigned_in(owner.as<capnp::AnyStruct>(), field.unsigned_offset, field.unsigned_bytes));
   } else {
-    print_value(owner.get(field), field.getType(), depth + 1);
+    print_value(owner.get(field.field), field.type, depth + 1);
   }
 }
 
@@ -195,8 +215,30 @@ Result<void> RecordPrinter::read(
 
 Result<void> RecordPrinter::print(Bytes record, JsonWriter& json) const {
   return read(record, [&](capnp::DynamicStruct::Reader value) {
-    ValuePrinter(secrets_ == Secrets::kHide ? schema_ : nullptr, values_max(record.size()), json)
-        .print_struct(value, 0);
+    ValuePrinter(plans_, values_max(record.size()), json).print_struct(value, 0);
+  });
+}
+
+void RecordPrinter::print_part(Bytes record, capnp::DynamicValue::Reader value, capnp::Type type,
+                               JsonWriter& json) const {
+  ValuePrinter(plans_, values_max(record.size()), json).print_value(value, type, 0);
+}
+
+Result<void> RecordPrinter::each_operation(Bytes record, const OperationUse& use) const {
+  const auto take = [&](capnp::DynamicStruct::Reader value) {
+    const auto* chosen = chosen_member(value.as<capnp::AnyStruct>(), plans_.of(value.getSchema()));
+    if (chosen != nullptr) use(chosen->name, value.totalSize().wordCount * sizeof(capnp::word));
+    return chosen != nullptr;
+  };
+  return read(record, [&](capnp::DynamicStruct::Reader root) {
+    if (take(root)) return;
+    for (const FieldPlan& field : plans_.of(type_).fields) {
+      if (field.hidden || !has_value(root.as<capnp::AnyStruct>(), field)) continue;
+      if (field.type.isStruct()) take(root.get(field.field).as<capnp::DynamicStruct>());
+      if (!field.type.isList() || !field.type.asList().getElementType().isStruct()) continue;
+      for (auto element : root.get(field.field).as<capnp::DynamicList>())
+        take(element.as<capnp::DynamicStruct>());
+    }
   });
 }
 
@@ -208,7 +250,8 @@ Result<void> RecordPrinter::add_values(Bytes record, const Filter& filter,
 }
 
 void print_struct(capnp::DynamicStruct::Reader value, JsonWriter& json) {
-  ValuePrinter(nullptr, values_max(value.totalSize().wordCount * sizeof(capnp::word)), json)
+  StructPlans plans(nullptr);
+  ValuePrinter(plans, values_max(value.totalSize().wordCount * sizeof(capnp::word)), json)
       .print_struct(value, 0);
 }
 

@@ -13,12 +13,14 @@
 #include "base/text/json_writer.h"
 #include "tools/view/compiled_schema.h"
 #include "tools/view/filter.h"
+#include "tools/view/struct_plans.h"
 #include "varve/error.h"
 
 namespace varve {
 
 enum class Secrets : std::uint8_t { kHide, kShow };
 
+// Threads: one at a time.
 // Errors: record and schema are not trusted. A record that cannot be printed gives an error, within
 //         time and memory bounded by the record's size. The output until then is unusable:
 //         therefore print into memory or a NullSink first.
@@ -26,21 +28,36 @@ class RecordPrinter {
  public:
   // `schema` must outlive the printer; nullptr: no field is secret.
   RecordPrinter(const CompiledSchema* schema, capnp::StructSchema type, Secrets secrets)
-      : schema_(schema), type_(type), secrets_(secrets) {}
+      : schema_(schema),
+        type_(type),
+        secrets_(secrets),
+        plans_(secrets == Secrets::kHide ? schema : nullptr) {}
+
+  capnp::StructSchema type() const { return type_; }
+  bool hides(capnp::StructSchema::Field field) const {
+    return secrets_ == Secrets::kHide && schema_ != nullptr && schema_->is_secret(field);
+  }
 
   // Precondition: `record` is 8-byte aligned.
   Result<void> print(Bytes record, JsonWriter& json) const;
   // Adds the fields that the filter asks for, but no secrets unless the user asked for them.
   Result<void> add_values(Bytes record, const Filter& filter, FilterSubject& subject) const;
-
- private:
-  // Errors are those of print().
+  // Calls `use` with the name and the size of each operation in a transaction. An operation is the
+  // chosen member of a union: of the root, or else of the structs in the root's fields and lists.
+  using OperationUse = std::function<void(std::string_view name, std::uint64_t bytes)>;
+  Result<void> each_operation(Bytes record, const OperationUse& use) const;
+  // Calls `use` with the record's root. A kj::Exception of `use` becomes an error.
   Result<void> read(Bytes record,
                     const std::function<void(capnp::DynamicStruct::Reader)>& use) const;
+  // Prints one value of a record, within read().
+  void print_part(Bytes record, capnp::DynamicValue::Reader value, capnp::Type type,
+                  JsonWriter& json) const;
 
+ private:
   const CompiledSchema* schema_;
   capnp::StructSchema type_;
   Secrets secrets_;
+  mutable StructPlans plans_;
 };
 
 // Prints one value of a type of Varve's own, including secrets. Throws kj::Exception.

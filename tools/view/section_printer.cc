@@ -31,22 +31,28 @@ void SectionPrinter::begin(const SectionEntry& section) {
 }
 
 bool SectionPrinter::fits(Bytes record) const {
-  const Filter& where = viewer_.options().where;
+  return fits(record, viewer_.options().where);
+}
+
+bool SectionPrinter::fits(Bytes record, const Filter& where) const {
   if (where.empty()) return true;
   FilterSubject subject;
   subject.add("section", section_);
   subject.add("txid", FilterNumber{image_.header().txid});
-  if (printer_ && !printer_->add_values(record, where, subject)) subject.fields.resize(2);
+  subject.add("epoch", FilterNumber{image_.header().epoch});
+  if (printer_ && !printer_->add_values(record, where, subject)) subject.fields.resize(3);
   return where.matches(subject);
 }
 
-void SectionPrinter::print(Bytes record, std::string_view sign, std::string_view only_in) {
+void SectionPrinter::print(Bytes record, std::string_view sign, const std::vector<Label>& labels) {
   const bool as_json = viewer_.options().json;
   JsonWriter json(viewer_.out());
   if (as_json) {
     json.begin_object();
     json.field("section", section_);
-    if (!only_in.empty()) json.field("only_in", only_in);
+    for (const auto& [name, value] : labels) {
+      if (!value.empty()) json.field(name, value);
+    }
     json.key("record");
   } else {
     viewer_.out().write(sign);

@@ -6,6 +6,8 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
+#include <vector>
 
 #include "fsimage/image_reader.h"
 #include "tools/view/compiled_schema.h"
@@ -24,10 +26,16 @@ class SectionPrinter {
   void begin(const SectionEntry& section);
   // Whether --where wants this record.
   bool fits(Bytes record) const;
-  // `sign`: stands before the record in text. `only_in`: a field of that name in JSON; empty: none.
-  void print(Bytes record, std::string_view sign, std::string_view only_in = {});
+  bool fits(Bytes record, const Filter& where) const;
+  // In text `sign` stands before the record. In JSON the labels do, unless their values are empty.
+  using Label = std::pair<std::string_view, std::string_view>;
+  void print(Bytes record, std::string_view sign, const std::vector<Label>& labels = {});
   // Tells how many records the schema did not fit.
   void finish();
+
+  // nullptr: no schema describes the section's records.
+  const RecordPrinter* records() const { return printer_ ? &*printer_ : nullptr; }
+  bool has_secrets() const { return schema_ != nullptr && schema_->has_secrets(); }
 
  private:
   Viewer& viewer_;

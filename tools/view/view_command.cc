@@ -1,31 +1,10 @@
 #include "tools/view/view_command.h"
 
-#include <unistd.h>
-
 #include <charconv>
-
-#include "base/real/real_seams.h"
-#include "tools/console/exit_status.h"
 
 namespace varve {
 
 namespace {
-
-int run_view(const ViewOptions& options, View view) {
-  StandardOutput out(STDOUT_FILENO);
-  StandardOutput problems(STDERR_FILENO);
-  if (options.from > options.to) {
-    problems.write("varve: --from is above --to; name the lower txid first\n");
-    return kExitUsage;
-  }
-  RealSeams real;
-  Viewer viewer(real.seams(), options, out, problems);
-  real.mailbox().run_until(kj::Promise<void>(view(viewer)));
-  viewer.progress("");
-  const auto printed = out.finish();
-  if (!printed) viewer.problem(printed.error());
-  return viewer.exit_status();
-}
 
 // The whole text must be one decimal number. CLI11's own conversion accepts "-1" and numbers that
 // are too large, and returns the highest txid for them.
@@ -45,36 +24,105 @@ void add_txid(CLI::App& command, const std::string& name, const std::string& des
 
 }  // namespace
 
-CLI::App* add_view_command(CLI::App& group, const std::string& name, const std::string& description,
-                           View view, Command& chosen) {
-  CLI::App* command = group.add_subcommand(name, description);
-  const auto options = std::make_shared<ViewOptions>();
-  command->add_option("PATH", options->paths, "a file, or a directory of such files")
+ViewCommand::ViewCommand(CLI::App& group, const std::string& name, const std::string& description,
+                         View view, Command& chosen)
+    : command_(group.add_subcommand(name, description)), run_(std::make_shared<ViewRun>()) {
+  command_->add_flag("--json", options().json,
+                     "print JSON, one object on each line; integers beyond +-2^53 are strings, "
+                     "bytes are hexadecimal digits");
+  add_txid(*command_, "--from", "begin with this txid", options().from);
+  add_txid(*command_, "--to", "end with this txid", options().to);
+  add_tls_options(*command_, run_->tls.certificate, run_->tls.key, run_->tls.authorities);
+  command_->final_callback([run = run_, view = std::move(view), &chosen] {
+    chosen = [run, view] { return run_view(*run, view); };
+  });
+}
+
+ViewCommand& ViewCommand::places() {
+  command_
+      ->add_option("PATH", options().paths,
+                   "a file, a directory, or a journal's address: file:///DIR, shared:///DIR, "
+                   "quorum://HOST:PORT,.../NAME")
       ->required()
       ->type_name("");
-  command->add_flag("--json", options->json,
-                    "print JSON, one object on each line; integers beyond +-2^53 are strings, "
-                    "bytes are hexadecimal "
-                    "digits");
-  add_txid(*command, "--from", "begin with this txid", options->from);
-  add_txid(*command, "--to", "end with this txid", options->to);
-  const auto parse_filter = [options](const CLI::results_t& words) {
+  return *this;
+}
+
+ViewCommand& ViewCommand::places(int count) {
+  places().parser().get_option("PATH")->expected(count);
+  return *this;
+}
+
+ViewCommand& ViewCommand::filter() {
+  const auto parse_filter = [run = run_](const CLI::results_t& words) {
     auto filter = Filter::parse(words.back());
     if (!filter) throw CLI::ValidationError("--where", filter.error().text());
-    options->where = std::move(*filter);
+    run->options.where = std::move(*filter);
     return true;
   };
-  command
+  command_
       ->add_option("--where", parse_filter,
-                   "print only what fits, such as 'user = anna and not (txid < 100 or time >= "
+                   "take only what fits, such as 'user = anna and not (txid < 100 or time >= "
                    "2026-03-01T08:00)'; = != < <= > >= and ~ for \"contains\"")
       ->type_name("EXPRESSION");
-  command->add_flag_callback(
-      "--secrets", [options] { options->secrets = Secrets::kShow; },
+  command_->add_flag_callback(
+      "--secrets", [run = run_] { run->options.secrets = Secrets::kShow; },
       "print keys, passwords and tokens too");
-  command->final_callback(
-      [options, view, &chosen] { chosen = [options, view] { return run_view(*options, view); }; });
-  return command;
+  return *this;
+}
+
+ViewCommand& ViewCommand::output() {
+  const auto choose_xml = [run = run_] { run->xml = run->options.json = true; };
+  command_->add_flag_callback("--xml", choose_xml, "print XML, with the contents of --json")
+      ->excludes("--json");
+  command_->add_option("-o,--output", run_->output, "print into this file, and overwrite it")
+      ->type_name("FILE");
+  return *this;
+}
+
+ViewCommand& ViewCommand::recover() {
+  command_->add_flag("--recover", options().recover,
+                     "go on with the next good frame behind damage; the exit status is still 1");
+  return *this;
+}
+
+ViewCommand& ViewCommand::rules() {
+  command_
+      ->add_option("--rule", options().rules,
+                   "say what the schema does not: 'jobs: key id', 'runs: job -> jobs', 'jobs: "
+                   "never state = done and not output'")
+      ->type_name("RULE")
+      ->allow_extra_args(false);
+  command_
+      ->add_option("--memory", options().key_bytes_max,
+                   "memory for keys; an image with more is read several times; default: 32MiB")
+      ->transform(CLI::AsSizeValue(false).description(""))
+      ->type_name("SIZE");
+  return *this;
+}
+
+CLI::App* add_view_command(CLI::App& group, const std::string& name, const std::string& description,
+                           View view, Command& chosen) {
+  return &ViewCommand(group, name, description, std::move(view), chosen).places().filter().parser();
+}
+
+void add_tls_options(CLI::App& command, std::string& certificate_file, std::string& key_file,
+                     std::string& authorities_file) {
+  CLI::Option* certificate =
+      command
+          .add_option("--tls-certificate", certificate_file, "use TLS, with this certificate (PEM)")
+          ->type_name("FILE");
+  CLI::Option* key =
+      command.add_option("--tls-key", key_file, "the certificate's private key (PEM)")
+          ->type_name("FILE");
+  CLI::Option* authorities =
+      command
+          .add_option("--tls-authorities", authorities_file,
+                      "the authorities that sign the nodes' certificates (PEM)")
+          ->type_name("FILE");
+  certificate->needs(key)->needs(authorities);
+  key->needs(certificate);
+  authorities->needs(certificate);
 }
 
 }  // namespace varve

@@ -1,20 +1,43 @@
-// The viewers' commands share this: the options, and the event loop on which a viewer runs.
+// The viewers' commands share this: their options, and the run on the real machine.
 #pragma once
 
 #include <CLI/CLI.hpp>
 #include <memory>
 #include <string>
 
-#include "base/task.h"
 #include "tools/console/commands.h"
-#include "tools/view/viewer.h"
+#include "tools/view/view_run.h"
 
 namespace varve {
 
-using View = Task<void> (*)(Viewer&);
+// Declares a command of a viewer, with --json, --from, --to and the options of TLS. Each function
+// adds more options. The parser keeps all that the command needs.
+class ViewCommand {
+ public:
+  ViewCommand(CLI::App& group, const std::string& name, const std::string& description, View view,
+              Command& chosen);
 
-// Declares the command `name`, which runs `view`.
+  ViewCommand& places();  // one or more
+  ViewCommand& places(int count);
+  ViewCommand& filter();   // --where, --secrets
+  ViewCommand& output();   // --xml, --output
+  ViewCommand& recover();  // --recover
+  ViewCommand& rules();    // --rule, --memory
+
+  CLI::App& parser() { return *command_; }
+  ViewOptions& options() { return run_->options; }
+
+ private:
+  CLI::App* command_;
+  std::shared_ptr<ViewRun> run_;
+};
+
+// Declares the command `name` with places and a filter.
 CLI::App* add_view_command(CLI::App& group, const std::string& name, const std::string& description,
                            View view, Command& chosen);
+
+// The three texts outlive the parser.
+void add_tls_options(CLI::App& command, std::string& certificate_file, std::string& key_file,
+                     std::string& authorities_file);
 
 }  // namespace varve

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <limits>
 #include <string>
 #include <vector>
@@ -20,6 +21,12 @@ struct ViewOptions {
   TxId to{std::numeric_limits<std::uint64_t>::max()};
 
   Filter where;
+  // Chooses transactions by their printed text; empty: all.
+  std::function<bool(const std::string&)> matches;
+  bool recover = false;  // a log is read on behind damage
+
+  std::vector<std::string> rules;           // about the sections of an image, see docs/tools.md
+  std::uint64_t key_bytes_max = 32u << 20;  // memory for the keys of an image's records
 
   bool wants(TxId txid) const { return from <= txid && txid <= to; }
 };

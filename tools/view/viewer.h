@@ -19,7 +19,11 @@ class Viewer {
 
   Seams seams() const { return seams_; }
   const ViewOptions& options() const { return options_; }
-  TextSink& out() { return out_; }
+  TextSink& out() { return *sink_; }
+  // From now on out() is this sink, which passes its text on to the output.
+  void print_through(TextSink& sink) { sink_ = &sink; }
+  // Shows the written text at once.
+  void flush() { out_.flush(); }
   // True when the reader of the output has gone: stop.
   bool done() const { return out_.closed(); }
 
@@ -41,6 +45,7 @@ class Viewer {
   const ViewOptions& options_;
   StandardOutput& out_;
   StandardOutput& problems_;
+  TextSink* sink_ = &out_;
   bool failed_ = false;
   bool shows_progress_ = false;
 };

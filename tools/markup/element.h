@@ -1,0 +1,43 @@
+// A value that was read from JSON or XML. It keeps only what both can say: numbers and truth values
+// are texts, and a list is an element whose children are named "item". A schema gives the types.
+#pragma once
+
+#include <charconv>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace varve {
+
+// A reader refuses elements that are nested deeper.
+inline constexpr std::size_t kElementDepthMax = 100;
+inline constexpr std::string_view kItemName = "item";
+// The name of the element that a whole line of JSON becomes.
+inline constexpr std::string_view kEntryName = "entry";
+
+struct Element {
+  std::string name;
+  std::string text;
+  std::vector<Element> children;
+  bool is_null = false;
+
+  bool operator==(const Element&) const = default;
+
+  // The first child of this name; nullptr: there is none.
+  const Element* find(std::string_view child) const;
+};
+
+// nullopt unless the whole text is a number that fits the type.
+template <typename Number>
+std::optional<Number> number_from_text(std::string_view text) {
+  Number number{};
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
+  if (error != std::errc() || end != text.data() + text.size()) return std::nullopt;
+  return number;
+}
+
+// nullopt unless the text is pairs of hexadecimal digits.
+std::optional<std::string> bytes_from_hex(std::string_view digits);
+
+}  // namespace varve

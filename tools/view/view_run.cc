@@ -1,0 +1,68 @@
+#include "tools/view/view_run.h"
+
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <kj/io.h>
+#include <unistd.h>
+
+#include <cerrno>
+
+#include "base/os_error.h"
+#include "base/real/real_seams.h"
+#include "base/real/tls_network.h"
+#include "tools/markup/xml_sink.h"
+
+namespace varve {
+
+namespace {
+
+void say_line(std::string_view text) {
+  StandardOutput(STDERR_FILENO).write(fmt::format("varve: {}\n", text));
+}
+
+int view_into(int descriptor, const ViewRun& run, const View& view, LoopMailbox& loop,
+              Seams seams) {
+  StandardOutput out(descriptor);
+  StandardOutput problems(STDERR_FILENO);
+  XmlSink xml(out);
+  Viewer viewer(seams, run.options, out, problems);
+  if (run.xml) viewer.print_through(xml);
+  loop.run_until(kj::Promise<void>(view(viewer)));
+  viewer.progress("");
+  if (run.xml) xml.finish();
+  const auto printed = out.finish();
+  if (!printed) viewer.problem(printed.error());
+  return viewer.exit_status();
+}
+
+int view_with(const ViewRun& run, const View& view, LoopMailbox& loop, Seams seams) {
+  if (run.output.empty() || run.output == "-")
+    return view_into(STDOUT_FILENO, run, view, loop, seams);
+  // Only its owner may read the file, because it may hold secrets.
+  const kj::AutoCloseFd file(
+      ::open(run.output.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600));
+  if (file.get() >= 0) return view_into(file.get(), run, view, loop, seams);
+  const int number = errno;
+  say_line(os_error(number, "creating " + run.output).text());
+  return kExitFailed;
+}
+
+}  // namespace
+
+int run_view(const ViewRun& run, const View& view) {
+  if (run.options.from > run.options.to) {
+    say_line("--from is above --to; name the lower txid first");
+    return kExitUsage;
+  }
+  RealSeams real({.log = [](LogLevel level, std::string_view line) {
+    if (level >= LogLevel::kWarning) say_line(line);
+  }});
+  const Seams plain = real.seams();
+  if (!run.tls.any()) return view_with(run, view, real.mailbox(), plain);
+  auto tls = TlsNetwork::open(plain.network, plain.clock, run.tls, kTlsHandshakeMax, plain.log);
+  if (tls) return view_with(run, view, real.mailbox(), plain.over(**tls));
+  say_line(tls.error().text());
+  return kExitUsage;
+}
+
+}  // namespace varve
