@@ -108,12 +108,22 @@ void judge_logs(QuorumFindings& findings, FoundByAddress& found,
     if (first == nullptr && found[host].state) first = &*found[host].state;
   if (first == nullptr) return;
   const Uuid namespace_id = first->namespace_id;
+  std::uint64_t lineage = 0;  // the newest: an operator has given up the older ones
+  for (const auto& [address, finding] : found)
+    if (finding.state && finding.state->namespace_id == namespace_id)
+      lineage = std::max(lineage, finding.state->lineage);
   for (auto& [address, finding] : found) {
     if (!finding.state) continue;
     const wire::CopyState& state = *finding.state;
     if (state.namespace_id != namespace_id) {
       finding.problem = fmt::format("its journal is of namespace {}, not {}",
                                     to_hex(state.namespace_id), to_hex(namespace_id));
+      finding.state.reset();
+      continue;
+    }
+    if (state.lineage != lineage) {
+      finding.problem = fmt::format("its copy is of lineage {}, the journal goes on in lineage {}",
+                                    state.lineage, lineage);
       finding.state.reset();
       continue;
     }

@@ -176,6 +176,11 @@ std::optional<Error> MemberDirectory::several_journals() const {
     if (copy.state.namespace_id == other.state.namespace_id &&
         copy.state.lineage == other.state.lineage)
       continue;
+    if (copy.state.namespace_id == other.state.namespace_id)
+      return Error(
+          ErrorCode::kForeign,
+          fmt::format("journal {}: {} is of lineage {} and {} of {}; check the addresses",
+                      journal_.name, address, copy.state.lineage, first, other.state.lineage));
     return Error(ErrorCode::kForeign,
                  fmt::format("journal {}: {} is of namespace {} and {} of {}; check the addresses",
                              journal_.name, address, to_hex(copy.state.namespace_id), first,
