@@ -25,6 +25,7 @@ varve_library(tools
     view/record_field.cc
     view/record_printer.cc
     view/record_values.cc
+    view/recovery_printer.cc
     view/section_printer.cc
     view/segment_tail.cc
     view/segment_view.cc
@@ -43,6 +44,6 @@ target_compile_definitions(varve PRIVATE VARVE_VERSION="${PROJECT_VERSION}")
 set_target_properties(varve PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/bin)
 
 # The other commands of the tool, and the daemon. Each folder has its own CMakeLists.txt.
-foreach(part cluster bench demo journal ha journalnode)
+foreach(part cluster bench demo journal ha journalnode damage recover backup)
   add_subdirectory(${part})
 endforeach()

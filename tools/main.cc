@@ -7,6 +7,7 @@
 #include <csignal>
 #include <iostream>
 
+#include "tools/backup/repair_commands.h"
 #include "tools/bench/bench_command.h"
 #include "tools/console/commands.h"
 #include "tools/console/exit_status.h"
@@ -48,6 +49,7 @@ int main(int argc, char** argv) {
   varve::add_image_commands(app, chosen);
   varve::add_journal_commands(app, chosen);
   varve::add_ha_commands(app, chosen);
+  varve::add_repair_commands(app, chosen);
   varve::add_demo_commands(app, chosen);
   varve::add_bench_commands(app, chosen);
   app.footer(kFooter + 1);  // last, because commands that are added later inherit it

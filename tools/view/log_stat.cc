@@ -9,6 +9,7 @@
 #include "editlog/format/control.h"
 #include "editlog/segment/segment_contents.h"
 #include "tools/view/found_log.h"
+#include "tools/view/recovery_printer.h"
 #include "tools/view/segment_view.h"
 #include "tools/view/slots_view.h"
 
@@ -169,6 +170,7 @@ void print_copy(Viewer& viewer, const JournalIdentity& journal, const QuorumPlac
 Task<void> print_home(Viewer& viewer, FoundLog& log) {
   if (log.shared.get() != nullptr) {
     print_shared(viewer, log);
+    co_await print_recoveries(viewer, log.shared->path());
     co_return;
   }
   FoundFiles& found = log.parts.front().files;
@@ -179,6 +181,7 @@ Task<void> print_home(Viewer& viewer, FoundLog& log) {
   } else {
     viewer.problem(slots.error());
   }
+  co_await print_recoveries(viewer, found.directory->path());
 }
 
 Task<void> print_part(Viewer& viewer, LogPart& part) {

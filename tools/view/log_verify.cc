@@ -8,6 +8,7 @@
 #include "editlog/verify/segment_verifier.h"
 #include "journal/shared/shared_verifier.h"
 #include "tools/console/count_text.h"
+#include "tools/damage/located_findings.h"
 #include "tools/place/place.h"
 #include "tools/place/quorum_frames.h"
 #include "tools/view/found_log.h"
@@ -28,27 +29,32 @@ struct LogSummary {
 };
 
 void print_json(Viewer& viewer, std::string_view finding, const std::string& file,
-                std::optional<std::uint64_t> offset, std::string_view text) {
+                std::optional<std::uint64_t> offset, std::string_view text,
+                std::optional<TxId> txid = {}) {
   JsonWriter json(viewer.out());
   json.begin_object();
   json.field("finding", finding);
   json.field("file", file);
   if (offset) json.field("offset", *offset);
+  if (txid) json.field("txid", txid->value);
   json.field("text", text);
   json.end_object();
   json.end_line();
 }
 
-void report(Viewer& viewer, const std::string& directory, const LogFindings& findings,
-            LogSummary& summary, const std::string& only_file = "") {
-  for (const LogFinding& finding : findings.all()) {
-    const bool damage = finding.kind == LogFinding::Kind::kDamage;
+Task<void> report(Viewer& viewer, const std::string& directory, const LogFindings& findings,
+                  LogSummary& summary, std::string only_file = "") {
+  auto located = co_await locate_findings(viewer.seams().disk, directory, findings);
+  for (LocatedFinding& finding : located) {
+    if (!only_file.empty() && only_file != finding.file) finding.txid.reset();  // of a namesake
+    const bool damage = finding.is_damage();
     const std::string file = directory + "/" + (only_file.empty() ? finding.file : only_file);
     damage ? ++summary.damage : ++summary.notes;
-    const std::string line = fmt::format("{} at offset {}: {}", file, finding.offset, finding.what);
+    const std::string line = finding.line(file);
     damage ? viewer.problem(line) : viewer.note(line);
     if (viewer.options().json)
-      print_json(viewer, damage ? "damage" : "note", file, finding.offset, finding.what);
+      print_json(viewer, damage ? "damage" : "note", file, finding.offset, finding.what,
+                 finding.txid);
   }
 }
 
@@ -58,9 +64,9 @@ VerifyProgress progress_of(Viewer& viewer, const std::string& directory) {
   };
 }
 
-void report(Viewer& viewer, const std::string& directory, const LogVerification& log,
-            LogSummary& summary) {
-  report(viewer, directory, log.findings, summary);
+Task<void> report(Viewer& viewer, const std::string& directory, const LogVerification& log,
+                  LogSummary& summary) {
+  co_await report(viewer, directory, log.findings, summary);
   summary.segments += log.segments;
   summary.frames += log.frames;
   summary.transactions += log.transactions;
@@ -70,7 +76,7 @@ Task<Result<void>> verify_directory(Viewer& viewer, Directory& directory, LogSum
   VerifyProgress progress = progress_of(viewer, directory.path());
   CO_ASSIGN_OR_RETURN(const LogVerification log,
                       co_await verify_log(directory, std::move(progress)));
-  report(viewer, directory.path(), log, summary);
+  co_await report(viewer, directory.path(), log, summary);
   co_return ok();
 }
 
@@ -78,7 +84,7 @@ Task<Result<void>> verify_shared_directory(Viewer& viewer, std::string path, Log
   VerifyProgress progress = progress_of(viewer, path);
   CO_ASSIGN_OR_RETURN(const LogVerification log,
                       co_await verify_shared(viewer.seams(), path, std::move(progress)));
-  report(viewer, path, log, summary);
+  co_await report(viewer, path, log, summary);
   co_return ok();
 }
 
@@ -103,7 +109,7 @@ Task<Result<void>> verify_file(Viewer& viewer, Directory& directory, std::string
   LogFindings findings;
   CO_ASSIGN_OR_RETURN(const SegmentVerdict verdict,
                       co_await verify_segment(segment->file(), place, findings));
-  report(viewer, directory.path(), findings, summary, name);
+  co_await report(viewer, directory.path(), findings, summary, name);
   ++summary.segments;
   summary.frames += verdict.frames;
   summary.transactions += verdict.transactions;

@@ -1,0 +1,121 @@
+#include <fmt/format.h>
+
+#include "tests/repair/repair_site.h"
+#include "tools/journal/format_command.h"
+#include "tools/view/log_stat.h"
+
+namespace varve {
+namespace {
+
+struct BackupOf : ::testing::TestWithParam<Home>, RepairSite {
+  BackupOf() : RepairSite(GetParam()) {}
+
+  // As on another machine, which has only the backup.
+  Numbers restored(const std::string& place, std::optional<TxId> to = {}) {
+    disk().add_directory("/rm/images");
+    remove_files("/rm/images");
+    EXPECT_THAT(restore({.place = place, .to = to}), Succeeds());
+    if (kind == Home::kNode) world.disk().restore(disk().snapshot());
+    options.journal = place;
+    return state();
+  }
+  void purge_at_checkpoints() {
+    options.extra_transactions_kept = 0;
+    options.images_kept = 1;
+  }
+};
+INSTANTIATE_TEST_SUITE_P(A, BackupOf, ::testing::Values(Home::kFile, Home::kShared, Home::kNode),
+                         ::testing::PrintToStringParamName());
+
+TEST_P(BackupOf, running_journal_adds_only_what_is_new) {
+  start();
+  write(1, 30);
+  checkpoint();
+  ASSERT_THAT(back_up(), Succeeds());
+  write(31, 60);
+  world.run_for(std::chrono::seconds(3));
+  disk().inject({.op = SimOp::kWrite, .path_part = "/backup/images", .error = ENOSPC});
+  EXPECT_THAT(back_up().out, ::testing::HasSubstr(fmt::format("; {} transactions are new",
+                                                              find(60).txid - find(30).txid)));
+  EXPECT_THAT(back_up().out, ::testing::HasSubstr("; 0 transactions are new"));
+  write(61, 62);  // the writer was not disturbed
+  stop();
+  const TxId early{find(7).txid}, late{find(41).txid};
+  EXPECT_EQ(restored("file:///rm/a"), numbers(1, 60));
+  EXPECT_EQ(restored("shared:///rm/b"), numbers(1, 60));
+  EXPECT_EQ(restored("file:///rm/c", early), numbers(1, 7));
+  EXPECT_EQ(restored("file:///rm/d", late), numbers(1, 41));
+  EXPECT_THAT(view(log_stat, "/rm/a").out, ::testing::HasSubstr("restored the state of txid"));
+  EXPECT_THAT(back_up(), FailsWith("is a backup of namespace"));
+}
+
+TEST_P(BackupOf, journal_that_rolls_and_purges_meanwhile_is_whole) {
+  purge_at_checkpoints();
+  start();
+  write(1, 30);
+  checkpoint();
+  disk().inject(
+      {.path_part = "/backup", .times = 20, .error = 0, .delay = std::chrono::seconds(3)});
+  const Printed printed = run([&](JournalConsole& console) {
+    auto working = back_up_journal(console, {.place = options.journal, .directory = "/backup"});
+    world.run_for(std::chrono::seconds(1));
+    for (int first : {31, 61, 91}) {
+      write(first, first + 29);
+      checkpoint();
+    }
+    return working;
+  });
+  EXPECT_THAT(printed, Succeeds());
+  EXPECT_THAT(printed.problems, ::testing::HasSubstr("begins anew"));
+  stop();
+  EXPECT_EQ(restored("file:///rm/a"), numbers(1, 120));
+}
+
+TEST_P(BackupOf, journal_is_not_restored_in_part_unless_asked) {
+  live_and_stop();
+  ASSERT_THAT(back_up(), Succeeds());
+  rot(27, "/backup");
+  const TxId good{find(26).txid};
+  EXPECT_THAT(restore({.place = "/new"}), FailsWith(fmt::format("--to {}", good.value)));
+  EXPECT_THAT(restore({.place = "/new", .to = good.next()}), FailsWith("has no good txid"));
+  EXPECT_EQ(restored("file:///rm/a", good), numbers(1, 26));
+}
+
+TEST(Backup, overwrites_no_journal_and_is_no_journal) {
+  RepairSite site(Home::kFile);
+  site.live_and_stop();
+  EXPECT_THAT(site.back_up({.directory = "/rm"}), FailsWith("is a journal, not a backup"));
+  EXPECT_THAT(site.back_up({.directory = site.home}), FailsWith("neither empty nor a backup"));
+  ASSERT_THAT(site.back_up(), Succeeds());
+  EXPECT_THAT(site.restore({.place = site.home}), FailsWith("/rm/journal holds"));
+  EXPECT_THAT(site.restore({.place = "/rm/new"}), FailsWith("/rm/images holds"));
+  EXPECT_FALSE(site.world.wait(state_of_journal(site.world, "file:///backup/journal")));
+}
+
+TEST(Backup, fails_without_the_image_that_a_purged_log_needs) {
+  RepairSite site(Home::kFile);
+  site.options.extra_transactions_kept = 0;
+  site.options.images_kept = 1;
+  site.live_and_stop();
+  site.disk().flip_bits(site.files(site.images).begin()->first, 4096 + 90);
+  EXPECT_THAT(site.back_up(), FailsWith("needs an image"));
+  EXPECT_THAT(site.recover(), FailsWith("no state can be made"));
+}
+
+TEST(Backup, gets_to_new_nodes_by_way_of_a_directory) {
+  RepairSite site(Home::kNode);
+  site.live_and_stop();
+  ASSERT_THAT(site.back_up(), Succeeds());
+  ASSERT_THAT(site.restore({.place = "/new"}), Succeeds());
+  site.start_node(4);
+  site.options.journal = "quorum://n4:8485/rm";
+  const JournalOptions move{.journal = site.options.journal, .source = "/new"};
+  ASSERT_THAT(testing::run_command(journal_format, site.seams(), move,
+                                   [&](Task<void> task) { site.world.wait(kj::mv(task)); }),
+              Succeeds());
+  EXPECT_EQ(site.state(), numbers(1, 60));
+}
+
+}  // namespace
+
+}  // namespace varve
