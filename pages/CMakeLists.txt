@@ -17,6 +17,7 @@ varve_library(pages
     metrics.cc
     node_line.cc
     page_hosts.cc
+    page_service.cc
     pages_thread.cc
     process_facts.cc
     prometheus_writer.cc

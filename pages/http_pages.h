@@ -14,7 +14,7 @@
 #include "base/clock.h"
 #include "base/task.h"
 #include "journal/node/node_status.h"
-#include "pages/page_hosts.h"
+#include "pages/page_service.h"
 #include "pages/process_facts.h"
 
 namespace varve {
@@ -24,26 +24,12 @@ struct PageSources {
   std::function<ProcessFacts()> process;
 };
 
-// kj::HttpService has no virtual destructor, and is never destroyed through a base pointer.
-#pragma GCC diagnostic push
-#pragma GCC diagnostic ignored "-Wnon-virtual-dtor"
-class HttpPages final : public kj::HttpService {
+class HttpPages final : public PageService {
  public:
   HttpPages(Clock& clock, PageSources sources, PageHosts hosts = PageHosts())
-      : clock_(clock), sources_(std::move(sources)), hosts_(std::move(hosts)) {}
-
-  const kj::HttpHeaderTable& headers() const { return headers_; }
-
-  kj::Promise<void> request(kj::HttpMethod method, kj::StringPtr url,
-                            const kj::HttpHeaders& headers, kj::AsyncInputStream& body,
-                            Response& response) override;
+      : PageService(clock, std::move(hosts)), sources_(std::move(sources)) {}
 
  private:
-  struct Answer {
-    unsigned code = 200;
-    std::string type = "text/plain; charset=utf-8";
-    std::string body;
-  };
   using Page = std::function<Answer(const NodeStatus& status)>;
 
   // Empty: there is none. `query`: what follows the question mark.
@@ -51,16 +37,13 @@ class HttpPages final : public kj::HttpService {
   Answer status_page(const NodeStatus& status) const;
   Answer metrics_page(const NodeStatus& status) const;
   Answer ready_page(const NodeStatus& status) const;
-  kj::Promise<void> answer(kj::HttpMethod method, const std::string& url, bool with_body,
-                           Response& response);
   kj::Promise<Answer> ask_node(Page page);
-  kj::Promise<void> send(Answer answer, Response& response) const;
+  kj::Promise<Answer> answer(std::string path, std::string query) override;
+  std::string host_advice() const override {
+    return "http_names in the node's configuration adds names";
+  }
 
-  Clock& clock_;
   PageSources sources_;
-  PageHosts hosts_;
-  kj::HttpHeaderTable headers_;
 };
-#pragma GCC diagnostic pop
 
 }  // namespace varve

@@ -26,7 +26,7 @@ kj::HttpServerSettings settings(kj::HttpServerErrorHandler& errors) {
 }  // namespace
 
 #pragma GCC diagnostic push
-#pragma GCC diagnostic ignored "-Wnon-virtual-dtor"  // as in http_pages.h
+#pragma GCC diagnostic ignored "-Wnon-virtual-dtor"  // as in page_service.h
 
 // Serves the pages to one connection, and notes its requests.
 class HttpServer::Service final : public kj::HttpService {
@@ -49,7 +49,7 @@ class HttpServer::Service final : public kj::HttpService {
 #pragma GCC diagnostic pop
 
 kj::Promise<kj::Own<HttpServer>> HttpServer::open(Network& network, Clock& clock,
-                                                  std::string address, HttpPages& pages,
+                                                  std::string address, PageService& pages,
                                                   const LogSink& log) {
   return network.listen(std::move(address))
       .then([&clock, &pages, &log](kj::Own<Listener> listener) {
@@ -57,7 +57,7 @@ kj::Promise<kj::Own<HttpServer>> HttpServer::open(Network& network, Clock& clock
       });
 }
 
-HttpServer::HttpServer(kj::Own<Listener> listener, Clock& clock, HttpPages& pages,
+HttpServer::HttpServer(kj::Own<Listener> listener, Clock& clock, PageService& pages,
                        const LogSink& log)
     : listener_(kj::mv(listener)),
       clock_(clock),

@@ -1,4 +1,4 @@
-// Serves HttpPages to the network.
+// Serves pages to the network.
 //
 // Owns:    the listener and its connections; all end when it is destroyed.
 // Threads: the event loop's.
@@ -17,7 +17,7 @@
 #include "base/task.h"
 #include "base/tasks.h"
 #include "pages/clock_timer.h"
-#include "pages/http_pages.h"
+#include "pages/page_service.h"
 #include "varve/log_sink.h"
 
 namespace varve {
@@ -27,9 +27,9 @@ class HttpServer final : private kj::HttpServerErrorHandler {
   // Fails with a KJ exception when it cannot listen at the address. The arguments that are passed
   // by reference must outlive the server.
   static kj::Promise<kj::Own<HttpServer>> open(Network& network, Clock& clock, std::string address,
-                                               HttpPages& pages, const LogSink& log);
+                                               PageService& pages, const LogSink& log);
 
-  HttpServer(kj::Own<Listener> listener, Clock& clock, HttpPages& pages, const LogSink& log);
+  HttpServer(kj::Own<Listener> listener, Clock& clock, PageService& pages, const LogSink& log);
   ~HttpServer() noexcept {}
   KJ_DISALLOW_COPY(HttpServer);
 
@@ -52,7 +52,7 @@ class HttpServer final : private kj::HttpServerErrorHandler {
 
   kj::Own<Listener> listener_;
   Clock& clock_;
-  HttpPages& pages_;
+  PageService& pages_;
   const LogSink& log_;
   ClockTimer timer_;
   std::uint64_t count_ = 0;                // numbers visits and requests in their order

@@ -6,6 +6,7 @@
 #include <deque>
 
 #include "base/sim/sim_world.h"
+#include "pages/http_pages.h"
 #include "tests/journalnode/status_samples.h"
 
 namespace varve {

@@ -5,9 +5,11 @@
 
 #include "base/check.h"
 #include "base/real/real_seams.h"
+#include "pages/http_pages.h"
 #include "pages/http_server.h"
 #include "tests/journalnode/status_samples.h"
 #include "tests/process/child_process.h"
+#include "tests/support/chromium.h"
 #include "tests/support/temp_directory.h"
 
 namespace varve {
@@ -25,8 +27,8 @@ class StatusPageTest : public ::testing::Test {
 
  protected:
   void SetUp() override {
-    chromium_ = find_program("chromium");
-    if (chromium_.empty()) GTEST_SKIP() << "there is no chromium: scripts/setup installs it";
+    if (find_program("chromium").empty())
+      GTEST_SKIP() << "there is no chromium: scripts/setup installs it";
     server_ = real_.mailbox().run_until(
         HttpServer::open(seams_.network, seams_.clock, "127.0.0.1:0", pages_, seams_.log));
     port_ = server_->port();
@@ -35,11 +37,7 @@ class StatusPageTest : public ::testing::Test {
   // Reads the page after this many seconds of the browser's time. The page polls once a second.
   void show(unsigned seconds) {
     ChildProcess browser(
-        {.command = {chromium_, "--headless", "--no-sandbox", "--disable-gpu", "--log-level=3",
-                     "--user-data-dir=" + directory_.path("profile"),
-                     fmt::format("--virtual-time-budget={}000", seconds), "--dump-dom",
-                     fmt::format("http://127.0.0.1:{}/", port_)},
-         .environment = {"HOME=" + directory_.path()}});
+        chromium_launch(directory_, fmt::format("http://127.0.0.1:{}/", port_), seconds));
     while (!browser.ended()) {
       real_.mailbox().run_until(seams_.clock.after(std::chrono::milliseconds(10)));
       if (polls_ > server_ends_after_) server_ = nullptr;
@@ -94,7 +92,6 @@ class StatusPageTest : public ::testing::Test {
   }
 
   TempDirectory directory_;
-  std::string chromium_;
   RealSeams real_;
   Seams seams_ = real_.seams();
   HttpPages pages_{
