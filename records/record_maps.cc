@@ -80,6 +80,20 @@ void RecordMaps::reset() {
   for (RecordSection* map : maps_) map->clear();
 }
 
+Result<RecordLookup> RecordMaps::find_record(std::string_view key) const {
+  std::vector<std::string> names;
+  for (const RecordSection* map : maps_) {
+    names.push_back(map->name());
+    if (!key.starts_with(map->name() + "/")) continue;
+    if (auto lookup = map->lookup(key.substr(map->name().size() + 1))) return std::move(*lookup);
+    return fail(ErrorCode::kInvalidArgument,
+                fmt::format("\"{}\" does not fit the type of the keys of {}", key, map->name()));
+  }
+  return fail(ErrorCode::kInvalidArgument,
+              fmt::format("\"{}\" is no key; expected MAP/KEY with one of the maps {}", key,
+                          fmt::join(names, ", ")));
+}
+
 void RecordMaps::reclaim() {
   for (RecordSection* map : maps_) map->reclaim(kReclaimedPerTransaction);
 }

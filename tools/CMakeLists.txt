@@ -37,13 +37,17 @@ varve_library(tools
 
 add_subdirectory(markup)
 
-add_executable(varve view/image_commands.cc view/log_commands.cc main.cc view/view_command.cc
-  view/view_run.cc)
-target_link_libraries(varve PRIVATE varve_flags varve_markup varve_tools CLI11::CLI11)
+varve_library(view_command
+  SOURCES view/view_command.cc view/view_run.cc
+  LINKS varve_markup varve_tools varve_base_real varve_base_tls CLI11::CLI11)
+
+add_executable(varve view/image_commands.cc view/log_commands.cc main.cc)
+target_link_libraries(varve PRIVATE varve_flags varve_view_command)
 target_compile_definitions(varve PRIVATE VARVE_VERSION="${PROJECT_VERSION}")
 set_target_properties(varve PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/bin)
 
 # The other commands of the tool, and the daemon. Each folder has its own CMakeLists.txt.
-foreach(part cluster bench demo journal ha journalnode damage recover backup)
+foreach(part cluster bench demo journal ha journalnode damage recover backup
+             history report history_tool)
   add_subdirectory(${part})
 endforeach()

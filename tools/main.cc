@@ -13,6 +13,7 @@
 #include "tools/console/exit_status.h"
 #include "tools/demo/demo_command.h"
 #include "tools/ha/ha_command.h"
+#include "tools/history_tool/history_commands.h"
 #include "tools/journal/journal_command.h"
 
 namespace {
@@ -47,6 +48,7 @@ int main(int argc, char** argv) {
   varve::Command chosen;
   varve::add_log_commands(app, chosen);
   varve::add_image_commands(app, chosen);
+  varve::add_history_commands(app, chosen);
   varve::add_journal_commands(app, chosen);
   varve::add_ha_commands(app, chosen);
   varve::add_repair_commands(app, chosen);

@@ -27,6 +27,7 @@
 #include <vector>
 
 #include "varve/capnp.h"
+#include "varve/detail/key_text.h"
 #include "varve/error.h"
 #include "varve/image.h"
 #include "varve/map_section.h"
@@ -175,6 +176,11 @@ class RecordMap final : public Records<Record, key_of>, private RecordSection {
   }
   Result<void> finish_load() override { return loader_.finish(map_); }
   void reclaim(std::size_t objects_max) override { map_.reclaim(objects_max); }
+  std::optional<RecordLookup> lookup(std::string_view text) const override {
+    Key wanted{};
+    if (!detail::read_key(text, wanted)) return std::nullopt;
+    return RecordLookup{capnp::typeId<Record>(), [this, wanted] { return map_.find(wanted); }};
+  }
 
   PersistentMap<Key, Bytes> map_;
   MapLoader<Key> loader_;

@@ -11,6 +11,7 @@
 
 #include "varve/error.h"
 #include "varve/image.h"
+#include "varve/record_finder.h"
 #include "varve/state_machine.h"
 #include "varve/types.h"
 
@@ -39,6 +40,8 @@ class RecordSection {
   virtual Result<void> finish_load() = 0;
   virtual void clear() = 0;
   virtual void reclaim(std::size_t objects_max) = 0;
+  // nullopt: the text is no key of this map.
+  virtual std::optional<RecordLookup> lookup(std::string_view key) const = 0;
 
  protected:
   ~RecordSection() = default;

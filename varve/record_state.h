@@ -46,6 +46,10 @@ class RecordMaps : public StateMachine {
   Result<void> finish_load() override;
   void reset() override;
 
+  // For `explain` (varve/history.h). A key is MAP/KEY, such as "jobs/7". It reads keys that are
+  // integers or texts, and pairs or tuples of them: "attempts/7/2".
+  Result<RecordLookup> find_record(std::string_view key) const;
+
  protected:
   explicit RecordMaps(capnp::StructSchema transaction) : transaction_(transaction) {}
 

@@ -4,3 +4,10 @@ find_package(varve REQUIRED)
 add_executable(scheduler main.cc)
 varve_embed_schema(scheduler scheduler.capnp)
 target_link_libraries(scheduler PRIVATE varve::varve)
+
+# explain, replay, report and serve for the scheduler's state. The library comes with the tools.
+if(TARGET varve::history)
+  add_executable(scheduler-history history.cc)
+  varve_embed_schema(scheduler-history scheduler.capnp)
+  target_link_libraries(scheduler-history PRIVATE varve::history)
+endif()

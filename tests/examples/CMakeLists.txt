@@ -7,9 +7,13 @@ if(TARGET counter)
             $<$<TARGET_EXISTS:varve>:$<TARGET_FILE:varve>>)
   set_tests_properties(examples.scheduler_survives PROPERTIES TIMEOUT 300)
   if(TARGET journalnode)
+    add_test(NAME examples.scheduler_explains
+      COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/scheduler_explains $<TARGET_FILE:scheduler>
+              $<TARGET_FILE:scheduler-history> $<TARGET_FILE:varve>)
+    set_tests_properties(examples.scheduler_explains PROPERTIES TIMEOUT 60)
     add_test(NAME examples.scheduler_takes_over
       COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/scheduler_takes_over $<TARGET_FILE:scheduler>
-              $<TARGET_FILE:journalnode> $<TARGET_FILE:varve>)
+              $<TARGET_FILE:journalnode> $<TARGET_FILE:varve> $<TARGET_FILE:scheduler-history>)
     set_tests_properties(examples.scheduler_takes_over PROPERTIES TIMEOUT 300)
   endif()
 endif()

@@ -1,0 +1,202 @@
+// What the model does not show: the words of the commands, secrets, damage, and wrong input.
+#include <gmock/gmock.h>
+
+#include "base/result.h"
+#include "base/text/wall_time.h"
+#include "fsimage/image_names.h"
+#include "tests/history/rm_world.h"
+#include "tools/history/rm_records.h"
+#include "tools/report/browser_query.h"
+#include "tools/report/log_timeline.h"
+
+namespace varve::testing {
+namespace {
+
+using ::testing::AllOf;
+using ::testing::ElementsAre;
+using ::testing::HasSubstr;
+using ::testing::MatchesRegex;
+using ::testing::Not;
+
+class PastTest : public ::testing::Test {
+ public:
+  ~PastTest() noexcept override {}
+
+ protected:
+  void SetUp() override { ASSERT_TRUE(rm_.start()); }
+
+  TxId store(const std::string& user) {
+    return rm_.write(rm::StoreApplication{application_of(1, user)});
+  }
+  TxId store_many() {
+    for (int i = 0; i < 20; ++i) store(std::to_string(i));
+    return store("anna");
+  }
+  Printed replay(TxId to, const std::string& directory = "/out") {
+    return rm_.replay(std::to_string(to.value), directory);
+  }
+  static std::string image(TxId txid, const std::string& directory = "/data/images") {
+    return directory + "/" + image_name(txid);
+  }
+
+  SimWorld world_;
+  SimDisk& disk_ = world_.disk();
+  RmWorld rm_{world_};
+};
+
+TEST_F(PastTest, explain_names_writer_operation_and_changed_fields) {
+  rm::Attempt attempt{.id = {{7, 1}, 2}, .tracking_url = "url"};
+  rm_.write(rm::StoreAttempt{attempt});
+  ASSERT_TRUE(rm_.start("rm2\x1b[2J"));
+  attempt.state = rm::Attempt::State::kFailed;
+  attempt.tracking_url = "";
+  rm_.write(rm::UpdateAttempt{attempt});
+  rm_.write(rm::RemoveApplication{{7, 1}});
+  const Printed printed = rm_.explain({"appattempt_7_0001_000002"});
+  EXPECT_THAT(printed.lines().at(0), MatchesRegex("txid 3  20.*Z  epoch 1 of rm1"));
+  EXPECT_THAT(printed.out, HasSubstr("epoch 2 of rm2\\u001b[2J\n"
+                                     "  appattempt_7_0001_000002 is changed by updateAttempt\n"
+                                     "    state        \"none\" -> \"failed\"\n"
+                                     "    trackingUrl  \"url\" -> (not set)\ntxid"));
+  EXPECT_EQ(printed.lines().back(), "  appattempt_7_0001_000002 is removed by removeApplication");
+}
+
+TEST_F(PastTest, explain_tells_that_a_secret_has_changed_and_hides_it) {
+  for (const std::byte fill : {std::byte{0xab}, std::byte{0xcd}})
+    rm_.write(rm::StoreMasterKey{{.id = 1, .key = rm::Data(2, fill)}});
+  const std::vector<std::string> key = {"delegation_keys/1"};
+  EXPECT_THAT(rm_.explain(key).out,
+              HasSubstr(R"(key  "<hidden, 2 bytes>" -> "<hidden, 2 bytes>")"));
+  EXPECT_THAT(rm_.explain(key, {.json = true}).out, Not(HasSubstr("abab")));
+  EXPECT_THAT(rm_.explain(key, {.secrets = Secrets::kShow}).out, HasSubstr(R"("abab" -> "cdcd")"));
+}
+
+TEST_F(PastTest, a_wrong_key_or_time_is_answered_with_what_there_is) {
+  store("anna");
+  EXPECT_THAT(rm_.explain({"application_7"}).problems, HasSubstr("expected application_TIME_ID"));
+  EXPECT_THAT(rm_.explain({"application_7_2"}).problems, HasSubstr("has no record"));
+  EXPECT_THAT(rm_.replay("1999-01-01", "/out").problems, HasSubstr("next transaction is txid 1 "));
+}
+
+TEST_F(PastTest, replay_gives_the_bytes_of_the_writers_own_image) {
+  const SubmissionId id{.client = {.id = {1, 2}}, .number = 1};
+  rm_.write_all({{rm::IncrementEpoch{}}}, &id);
+  store_many();
+  const TxId txid = rm_.checkpoint();
+  store("bert");
+  const std::vector<std::byte> original = disk_.read_all(image(txid));
+  disk_.remove_file(image(txid));
+  EXPECT_THAT(replay(txid).out, HasSubstr("made of the empty state"));
+  EXPECT_TRUE(disk_.read_all(image(txid, "/out")) == original);
+}
+
+TEST_F(PastTest, an_image_from_within_a_frame_is_no_beginning) {
+  const rm::Transaction one = {rm::IncrementEpoch{}};
+  const TxId txid = rm_.write_all({one, one, one})[1];
+  rm_.stop();
+  EXPECT_THAT(replay(txid, "/data/images").problems, HasSubstr("within a frame"));
+  EXPECT_THAT(replay(txid.next()).out, HasSubstr("made of the empty state"));
+  EXPECT_FALSE(rm_.start());
+}
+
+TEST_F(PastTest, replay_does_not_write_beside_other_images) {
+  const TxId txid = store("anna");
+  store("bert");
+  rm_.checkpoint();
+  EXPECT_THAT(replay(txid, "/data/images").problems, HasSubstr("holds images already"));
+  EXPECT_FALSE(disk_.exists(image(txid)));
+}
+
+TEST_F(PastTest, a_damaged_image_is_named_and_an_older_one_is_used) {
+  store_many();
+  const TxId older = rm_.checkpoint();
+  store_many();
+  const TxId newer = rm_.checkpoint();
+  disk_.flip_bits(image(newer), kChunksOffset + 100);
+  rm_.place = "/data/journal";
+  const Printed printed = replay(store("bert"));
+  EXPECT_THAT(printed.out, HasSubstr(fmt::format("the image of txid {} ", older.value)));
+  EXPECT_THAT(printed.problems, HasSubstr(image(newer)));
+  EXPECT_EQ(printed.exit_status, 1);
+}
+
+TEST_F(PastTest, no_state_is_made_across_a_gap_in_the_log) {
+  const TxId before = store("anna");
+  store_many();
+  const TxId behind = store_many();
+  store("bert");
+  const TxId kept = rm_.checkpoint();
+  const TxId end = store("carl");
+  rm_.stop();
+  disk_.remove_file("/data/journal/" + disk_.list("/data/journal").at(2));  // the second segment
+  EXPECT_THAT(replay(behind).problems,
+              AllOf(HasSubstr("does not continue the log"),
+                    HasSubstr(fmt::format(" and {} to {}\n", kept.value, end.value))));
+  EXPECT_FALSE(disk_.exists("/out"));
+  EXPECT_THAT(replay(before).out, HasSubstr("the state after txid 3,"));
+  EXPECT_THAT(rm_.explain({"application_7_1"}).out,
+              AllOf(HasSubstr(R"("bert" -> "carl")"), Not(HasSubstr("anna"))));
+}
+
+TEST(HistoryIndex, passes_over_an_image_that_may_hold_a_skipped_transaction) {
+  HistoryIndex index;
+  std::vector<FramePtr> frames;
+  for (std::uint64_t txid = 1; txid <= 4; ++txid) {
+    FrameBuilder builder(512);
+    builder.add(as_bytes(encode(Skip{TxId{2}})));
+    frames.push_back(std::move(builder).seal(
+        {.kind = txid == 4 ? FrameKind::kSkip : FrameKind::kData, .epoch = {1}, .first = {txid}}));
+    index.add_image("", frames.back()->header().position());
+  }
+  for (const FramePtr& frame : frames)
+    ASSERT_TRUE(index.add_frame(frame->header(), frame->transactions()));
+  EXPECT_THAT(index.bases_for(TxId{4}).value(), ElementsAre(TxId{0}, TxId{1}, TxId{4}));
+}
+
+TEST(LogTimeline, joins_intervals_and_loses_no_transaction) {
+  LogTimeline timeline;
+  FrameHeader header{.kind = static_cast<std::uint8_t>(FrameKind::kData), .transactions = 1};
+  for (std::uint64_t second = 0; second < 3600; ++second) {
+    ++header.first_txid;
+    header.wall_us = (second ^ 1) * 1'000'000;  // the clock also goes back
+    timeline.add(header, {header, {}});
+  }
+  StringSink text;
+  JsonWriter json(text);
+  timeline.print(json);
+  for (std::uint64_t us = 0; us < 3'600'000'000; us += 30'000'000)
+    ASSERT_THAT(text.text(), HasSubstr(fmt::format(R"("us":{},"epoch":0,"transactions":30,)", us)));
+}
+
+TEST(LogMoment, is_a_txid_or_a_time_with_its_zone) {
+  const auto time = [](const char* text) { return to_utc(*parse_moment(text).value().wall_us); };
+  EXPECT_EQ(parse_moment("2026")->txid, TxId{2026});
+  EXPECT_EQ(time("2024-02-29"), "2024-02-29T00:00:00.000000Z");
+  EXPECT_EQ(time("2024-03-01 00:30+01:00"), "2024-02-29T23:30:00.000000Z");
+  EXPECT_EQ(time("2024-03-01T08:00:30.25-02:30"), "2024-03-01T10:30:30.250000Z");
+  for (const char* wrong : {"", "-1", "18446744073709551616", "2023-02-29", "2024-03-01T24:00",
+                            "2024-03-01T08", "2024-03-01T08:00 CET", "1969-12-31"})
+    EXPECT_FALSE(parse_moment(wrong)) << wrong;
+}
+
+TEST(BrowserQuery, takes_or_refuses_each_flipped_bit_and_each_cut) {
+  const std::string good =
+      "key=appattempt_7_1_2&at=2024-03-01T08:00:30.25%2B01:00&where=id+%3D+1&rows=1000&skip=5";
+  ASSERT_EQ(BrowserQuery::parse(good).value().skip, 5u);
+  RmState state;
+  for (std::size_t bit = 0; bit < 8 * good.size(); ++bit) {
+    std::string flipped = good;
+    flipped[bit / 8] ^= static_cast<char>(1 << bit % 8);
+    for (const std::string& text : {flipped, good.substr(0, bit / 8)}) {
+      const BrowserQuery query = BrowserQuery::parse(text).value_or(BrowserQuery());
+      EXPECT_LE(query.rows, BrowserQuery::kRowsMax) << text;
+      for (const std::string& key : query.keys) {
+        const auto lookup = find_rm_record(state, key);
+        EXPECT_FALSE(lookup && lookup->read()) << text;
+      }
+    }
+  }
+}
+
+}  // namespace
+}  // namespace varve::testing

@@ -1,0 +1,139 @@
+#include "tests/history/rm_world.h"
+
+#include <stdexcept>
+
+#include "base/result.h"
+#include "base/tasks.h"
+#include "ha/leader.h"
+#include "ha/options.h"
+#include "journal/local/local_journal.h"
+#include "rm/encoder.h"
+#include "tools/history/explain.h"
+#include "tools/history/replay.h"
+#include "tools/history/rm_records.h"
+
+namespace varve::testing {
+
+namespace {
+
+constexpr char kPoison[] = "apply() throws here";
+
+struct ThrowingRmState final : RmState {
+  Reply apply(TxId txid, Bytes transaction) override {
+    if (as_text(transaction).find(kPoison) != std::string::npos) throw std::runtime_error(kPoison);
+    return RmState::apply(txid, transaction);
+  }
+};
+
+}  // namespace
+
+struct RmWorld::Writer {
+  explicit Writer(const Options& options)
+      : queue(queue_options(options),
+              [this] { wakes.add(kj::evalLater([this] { leader->pump(); })); }) {}
+  ~Writer() noexcept {}
+
+  ThrowingRmState machine;
+  LiveState state{machine};
+  SubmitQueue queue;
+  Tasks wakes;
+  kj::Own<Leader> leader;
+};
+
+RmWorld::RmWorld(SimWorld& world, bool purges) : world_(world), purges_(purges) {}
+RmWorld::~RmWorld() noexcept = default;
+
+Result<void> RmWorld::start(std::string name, TxId skip) {
+  writer_.reset();
+  const Options options{.segment_bytes_max = 128u << 10,
+                        .segment_transactions_max = 16,
+                        .disk_reserve_bytes = 16u << 10,
+                        .checkpoint_interval = {},
+                        .extra_transactions_kept = purges_ ? 0u : 1'000'000u};
+  const Seams seams = world_.seams();
+  TRY(world_.wait(seams.disk.create_directory("/data")));
+  ASSIGN_OR_RETURN(auto journal,
+                   world_.wait(LocalJournal::open(seams, "/data/journal", log_options(options),
+                                                  roll_policy(options))));
+  ASSIGN_OR_RETURN(auto directory, world_.wait(seams.disk.create_directory("/data/images")));
+  ASSIGN_OR_RETURN(auto images, world_.wait(ImageDirectory::open(seams, kj::mv(directory),
+                                                                 journal->namespace_id())));
+  const LeaderConfig config{
+      .writer_name = name, .host = name, .checkpoint = checkpoint_policy(options), .skip = skip};
+  writer_ = std::make_unique<Writer>(options);
+  ASSIGN_OR_RETURN(writer_->leader,
+                   world_.wait(Leader::open(seams, kj::mv(journal), kj::mv(images), config,
+                                            writer_->state, writer_->queue)));
+  return ok();
+}
+
+void RmWorld::stop() {
+  writer_->queue.close(Error(ErrorCode::kClosed, "closing"));
+  CHECK(world_.wait(writer_->leader->close()).has_value());
+  writer_.reset();
+}
+
+std::vector<TxId> RmWorld::write_all(const std::vector<rm::Transaction>& transactions,
+                                     const SubmissionId* id) {
+  std::vector<TxId> txids;
+  for (const rm::Transaction& transaction : transactions) {
+    Engine::Completion note = [&txids](const Result<Committed>& done) {
+      CHECK(done || done.error().ticket(), done.error().text());
+      txids.push_back(done ? done->txid : done.error().ticket()->txid);
+    };
+    writer_->queue.submit(EncodedTransaction(transaction).bytes(), note, SubmitQueue::Full::kPass,
+                          std::nullopt, id);
+  }
+  while (txids.size() < transactions.size()) world_.run_for(std::chrono::milliseconds(1));
+  return txids;
+}
+
+void RmWorld::write_skipped(const rm::Transaction& transaction) {
+  rm::Transaction poisoned = transaction;
+  poisoned.push_back(rm::StoreApplication{application_of(1, kPoison)});
+  const Result<void> started = start("rm1", write_all({poisoned}).front());
+  CHECK(started.has_value(), started.error().text());
+}
+
+TxId RmWorld::checkpoint() {
+  CHECK(world_.wait(writer_->leader->checkpoint()).has_value());
+  world_.run_for(std::chrono::seconds(1));  // for the purge
+  return writer_->state.position().txid;
+}
+
+Printed RmWorld::with_history(const ViewOptions& options,
+                              const std::function<Task<Result<void>>(KeptHistory&)>& work) {
+  const auto command = [&](Viewer& viewer) {
+    KeptHistory history(viewer, {place});
+    Result<void> done = world_.wait(history.open());
+    if (done) done = world_.wait(work(history));
+    if (!done) viewer.problem(done.error());
+    return done.has_value();
+  };
+  return run_with_console<Viewer>(command, world_.seams(), options, [](bool) {});
+}
+
+Printed RmWorld::explain(const std::vector<std::string>& keys, ViewOptions options,
+                         const std::string& to) {
+  RmState machine;
+  const LinkedState state{machine,
+                          [&](std::string_view key) { return find_rm_record(machine, key); }};
+  return with_history(options, [&](KeptHistory& history) {
+    return explain_records(history, state, {keys, parse_moment(to).value()},
+                           history.viewer().out());
+  });
+}
+
+Printed RmWorld::replay(const std::string& to, const std::string& directory) {
+  RmState machine;
+  return with_history({}, [&](KeptHistory& history) {
+    return replay_to_image(history, machine, parse_moment(to).value(), directory);
+  });
+}
+
+Printed RmWorld::view(Task<void> (*what)(Viewer&), std::vector<std::string> paths) {
+  return run_command(what, world_.seams(), ViewOptions{.paths = std::move(paths), .json = true},
+                     [this](Task<void> viewing) { world_.wait(kj::mv(viewing)); });
+}
+
+}  // namespace varve::testing

@@ -1,0 +1,22 @@
+// A moment in the life of a journal, as a person names it.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string_view>
+
+#include "varve/error.h"
+
+namespace varve {
+
+// At most one member is set. With none it is the end of the log.
+struct LogMoment {
+  std::optional<TxId> txid;
+  std::optional<std::uint64_t> wall_us;
+};
+
+// Takes "end", a txid, or a time: 2026-03-01[T08:00[:30[.25]]][Z|+01:00]. Without a zone it is UTC.
+// Errors: kInvalidArgument.
+Result<LogMoment> parse_moment(std::string_view text);
+
+}  // namespace varve
