@@ -1,0 +1,119 @@
+#include "hadoop/native/yarn_journal.h"
+
+#include "base/real/loop_thread.h"
+#include "base/result.h"
+#include "hadoop/native/operation_reader.h"
+#include "hadoop/native/state_changes.h"
+#include "journal/admin/quorum_format.h"
+#include "rm/encoder.h"
+
+namespace varve::hadoop {
+
+YarnJournal::YarnJournal(YarnSettings settings)
+    : settings_(std::move(settings)), watch_(events_, settings_.pause_max) {
+  settings_.options.log = [this](LogLevel level, std::string_view line) {
+    events_.log(level, line);
+  };
+  settings_.node.log = settings_.options.log;
+  settings_.roles.active = [this](Reign reign) { watch_.on_active(std::move(reign)); };
+  settings_.roles.standby = [this](const Error& why) { watch_.on_standby(why); };
+}
+
+Result<std::unique_ptr<YarnJournal>> YarnJournal::open(std::string_view settings) {
+  ASSIGN_OR_RETURN(YarnSettings read, YarnSettings::read(settings));
+  std::unique_ptr<YarnJournal> journal(new YarnJournal(std::move(read)));
+  if (!journal->settings_.node.listen.empty()) {
+    ASSIGN_OR_RETURN(journal->node_, EmbeddedNode::start(journal->settings_.node));
+  }
+  return journal;
+}
+
+Result<void> YarnJournal::format() {
+  ASSIGN_OR_RETURN(const JournalUrl url, parse_journal_url(settings_.options.journal));
+  ASSIGN_OR_RETURN(const auto loop,
+                   LoopThread::start({.name = "varve-format",
+                                      .seams = {.disk_threads = 1, .worker_threads = 1},
+                                      .tls = settings_.options.tls}));
+  TRY(loop->ask<Configuration>([&]() -> kj::Promise<Result<Configuration>> {
+    return format_quorum(loop->seams(), url, {}, settings_.options.quorum_patience);
+  }));
+  return ok();
+}
+
+Result<void> YarnJournal::follow() {
+  if (following_) return ok();
+  state_.reset();
+  ASSIGN_OR_RETURN(auto replica, Replica::start(settings_.options, settings_.roles, state_));
+  const std::lock_guard lock(mutex_);
+  if (closed_) return fail(ErrorCode::kClosed, "the journal is closed");
+  replica_ = std::move(replica);
+  gate_ = std::make_unique<ReignGate>(*replica_, events_);
+  if (settings_.roles.elector == ReplicaOptions::Elector::kLeases)
+    watching_ = std::jthread([this](const std::stop_token& stop) { watch_.run(*replica_, stop); });
+  following_ = true;
+  return ok();
+}
+
+Result<void> YarnJournal::check_following() const {
+  if (following_) return ok();
+  return fail(ErrorCode::kBusy, "the journal is not open yet");
+}
+
+Result<Epoch> YarnJournal::lead() {
+  TRY(check_following());
+  ASSIGN_OR_RETURN(const Reign reign, replica_->lead());
+  return reign.epoch();
+}
+
+Result<void> YarnJournal::step_down(Epoch reign) {
+  TRY(check_following());
+  return leads_in(replica_->status(), reign) ? replica_->step_down() : ok();
+}
+
+Result<void> YarnJournal::submit(Epoch reign, std::uint64_t number, std::string_view operation) {
+  TRY(check_following());
+  ASSIGN_OR_RETURN(const rm::Operation typed, read_operation(operation));
+  EncodedTransaction transaction({&typed, 1});
+  gate_->submit(reign, number, transaction.bytes());
+  return ok();
+}
+
+Result<std::vector<std::string>> YarnJournal::changes() {
+  TRY(check_following());
+  const AtLeast all_applied{replica_->status().applied, settings_.options.quorum_patience};
+  ASSIGN_OR_RETURN(View now, replica_->view(all_applied));
+  if (now.state() == shown_.state()) return std::vector<std::string>();
+  auto pieces = state_changes(shown_.state() ? &shown_.as<RmView>() : nullptr, now.as<RmView>());
+  shown_ = std::move(now);
+  return pieces;
+}
+
+Result<std::string> YarnJournal::gauges() {
+  TRY(check_following());
+  const Status status = replica_->status();
+  const View view = replica_->view();
+  FieldWriter out;
+  out.number(status.failure.empty())
+      .number(status.applied.value)
+      .number(status.behind.transactions);
+  out.number(view.as<RmView>().applications.size()).number(view.as<RmView>().tokens.size());
+  out.number(status.checkpoint.transactions_since).number(status.checkpoint.failed);
+  return out.take();
+}
+
+Result<std::string> YarnJournal::active() {
+  TRY(check_following());
+  ASSIGN_OR_RETURN(const ActiveReplica leader, replica_->active());
+  return leader.name;
+}
+
+Result<void> YarnJournal::close() {
+  const std::lock_guard lock(mutex_);
+  if (std::exchange(closed_, true)) return ok();
+  watching_.request_stop();
+  const Result<void> closed = replica_ ? replica_->close() : ok();
+  if (node_) TRY(node_->stop());
+  return closed;
+}
+
+}  // namespace varve::hadoop

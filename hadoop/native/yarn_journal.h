@@ -1,0 +1,71 @@
+// All that Varve runs inside one ResourceManager: a replica of the state, and perhaps a journal
+// node.
+//
+// Threads: any. Only one thread at a time calls follow(), and only one changes() or forget().
+// Errors:  until follow() has succeeded, all that needs the replica fails with kBusy.
+#pragma once
+
+#include <atomic>
+#include <memory>
+#include <mutex>
+#include <string>
+#include <thread>
+#include <vector>
+
+#include "hadoop/native/event_queue.h"
+#include "hadoop/native/reign_gate.h"
+#include "hadoop/native/reign_watch.h"
+#include "hadoop/native/yarn_settings.h"
+#include "rm/rm_state.h"
+
+namespace varve::hadoop {
+
+class YarnJournal {
+ public:
+  // Starts the node, if the settings have one.
+  static Result<std::unique_ptr<YarnJournal>> open(std::string_view settings);
+
+  // Makes the journal on a quorum. All nodes must answer, and none may have a used copy.
+  Result<void> format();
+  // Starts the replica. After an error it may be called again.
+  Result<void> follow();
+
+  Result<Epoch> lead();
+  Result<void> step_down(Epoch reign);
+
+  // Without an error here, the answer comes as an event with that number.
+  Result<void> submit(Epoch reign, std::uint64_t number, std::string_view operation);
+  EventQueue& events() { return events_; }
+
+  // Returns what was applied since the last call: see state_changes().
+  Result<std::vector<std::string>> changes();
+  // The next changes() returns the whole state.
+  void forget() { shown_ = {}; }
+
+  // The numbers that VarveMetrics.java shows.
+  Result<std::string> gauges();
+  // The name of the replica that leads. kNotFound: none does.
+  Result<std::string> active();
+
+  Result<void> close();
+
+ private:
+  explicit YarnJournal(YarnSettings settings);
+  Result<void> check_following() const;
+
+  YarnSettings settings_;
+  EventQueue events_;
+  ReignWatch watch_;
+  RmState state_;
+  std::unique_ptr<EmbeddedNode> node_;
+
+  std::mutex mutex_;  // between the end of follow() and close()
+  bool closed_ = false;
+  std::atomic<bool> following_ = false;  // the members below are there
+  std::unique_ptr<Replica> replica_;
+  std::unique_ptr<ReignGate> gate_;
+  View shown_;
+  std::jthread watching_;
+};
+
+}  // namespace varve::hadoop

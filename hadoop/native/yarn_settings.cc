@@ -1,0 +1,53 @@
+#include "hadoop/native/yarn_settings.h"
+
+#include "base/result.h"
+#include "ha/options.h"
+#include "hadoop/native/fields.h"
+#include "journal/journal_url.h"
+
+namespace varve::hadoop {
+namespace {
+
+std::vector<std::string> read_names(FieldReader& in) {
+  std::vector<std::string> names;
+  for (auto count = in.number(); count > 0 && !in.is_cut(); count--) names.emplace_back(in.bytes());
+  return names;
+}
+
+}  // namespace
+
+Result<YarnSettings> YarnSettings::read(std::string_view bytes) {
+  using Elector = ReplicaOptions::Elector;
+  FieldReader in(bytes);
+  YarnSettings settings;
+  auto& [options, roles, node, pause] = settings;
+  options.journal = in.bytes();
+  options.image_directory = in.bytes();
+  options.writer_name = node.name = in.bytes();
+  options.tls.certificate = in.bytes();
+  options.tls.key = in.bytes();
+  options.tls.authorities = in.bytes();
+  options.segment_bytes_max = node.segment_bytes_max = in.number();
+  options.disk_reserve_bytes = node.disk_reserve_bytes = in.number();
+  options.checkpoint_transactions = in.number();
+  options.checkpoint_interval = std::chrono::milliseconds(in.number());
+  options.extra_transactions_kept = in.number();
+  roles.address = in.bytes();
+  roles.elector = in.number() != 0 ? Elector::kLeases : Elector::kCaller;
+  roles.priority = static_cast<std::uint32_t>(in.number());
+  pause = std::chrono::milliseconds(in.number());
+  node.listen = in.bytes();
+  node.directory = in.bytes();
+  node.http = in.bytes();
+  node.allow_insecure = in.number() != 0;
+  node.tls = options.tls;
+  node.writers = node.readers = node.admins = read_names(in);
+  if (!in.is_complete())
+    return fail(ErrorCode::kInvalidArgument,
+                "the native library does not belong to this jar");
+  TRY(check_options(options));
+  TRY(parse_journal_url(options.journal));
+  return settings;
+}
+
+}  // namespace varve::hadoop

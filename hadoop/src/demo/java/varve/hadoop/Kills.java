@@ -1,0 +1,103 @@
+package varve.hadoop;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.apache.hadoop.util.VersionInfo;
+import org.apache.hadoop.yarn.api.records.ApplicationId;
+import org.apache.hadoop.yarn.api.records.YarnApplicationState;
+import org.apache.hadoop.yarn.server.resourcemanager.recovery.RMStateStore.RMState;
+import org.apache.hadoop.yarn.server.resourcemanager.recovery.VarveStateAccess;
+
+/** Kills the active ResourceManager, and measures the time to the next accepted application. */
+final class Kills {
+  private static final Pattern TAKE_OVER = Pattern.compile("Elected at (\\S+) .* in (\\d+) ms");
+
+  private final Cluster cluster;
+  private final Submitter client;
+  private final Set<ApplicationId> accepted = new HashSet<>();
+  private final List<Long> times = new ArrayList<>();
+  private final List<Long> shares = new ArrayList<>();
+
+  Kills(Cluster cluster) {
+    this.cluster = cluster;
+    client = new Submitter(cluster, 60_000);
+  }
+
+  /** Returns the median in milliseconds. */
+  long run(int completed, int kills) throws Exception {
+    System.out.printf(
+        "== Three ResourceManagers of Hadoop %s on %s, %,d completed applications%n",
+        VersionInfo.getVersion(), cluster.usesVarve ? "Varve" : "ZooKeeper", completed);
+    Set<ApplicationId> old =
+        cluster.withStore(
+            store -> {
+              RMState state = Samples.completed(completed);
+              VarveStateAccess.write(state, store);
+              return state.getApplicationState().keySet();
+            });
+    cluster.startAll();
+    accepted.add(client.submit());
+    System.out.println(client.active() + " is active");
+    for (int i = 1; i <= kills; i++) {
+      Thread.sleep(1500 + completed / 10); // The JVM that was started last comes to rest.
+      killActive(i);
+    }
+    if (!client.applications(YarnApplicationState.ACCEPTED).equals(accepted)
+        || !client.applications(YarnApplicationState.FINISHED).equals(old)) {
+      throw new IllegalStateException("the applications are not those that were accepted");
+    }
+    System.out.printf("all %,d applications are there%n", accepted.size() + completed);
+    if (cluster.usesVarve) {
+      summarize("Varve's share", shares);
+    }
+    return summarize("from SIGKILL to the next accepted application", times);
+  }
+
+  private void killActive(int number) throws Exception {
+    String victim = client.active();
+    Instant killedAt = Instant.now();
+    cluster.kill(victim);
+    accepted.add(client.submit());
+    long millis = Duration.between(killedAt, Instant.now()).toMillis();
+    times.add(millis);
+    System.out.printf(
+        "kill %2d: %s is dead, %s accepts an application after %,6d ms%s%n",
+        number, victim, client.active(), millis, cluster.usesVarve ? noteShare(killedAt) : "");
+    cluster.start(victim);
+    cluster.awaitStart(victim);
+  }
+
+  private String noteShare(Instant killedAt) throws IOException {
+    try (Stream<String> log = Files.lines(cluster.log(client.active()))) {
+      Matcher last =
+          log.filter(line -> line.contains("Elected at"))
+              .map(TAKE_OVER::matcher)
+              .filter(Matcher::find)
+              .reduce((a, b) -> b)
+              .get();
+      long electing = Duration.between(killedAt, Instant.parse(last.group(1))).toMillis();
+      long loading = Long.parseLong(last.group(2));
+      shares.add(electing + loading);
+      return String.format(" (electing %d, loading %d)", electing, loading);
+    }
+  }
+
+  private static long summarize(String what, List<Long> values) {
+    Collections.sort(values);
+    int count = values.size();
+    long median = (values.get((count - 1) / 2) + values.get(count / 2)) / 2;
+    System.out.printf(
+        "%s: median %,d ms (%,d to %,d)%n", what, median, values.get(0), values.get(count - 1));
+    return median;
+  }
+}

@@ -1,0 +1,121 @@
+package varve.hadoop;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.apache.hadoop.conf.Configuration;
+import org.apache.hadoop.yarn.api.ApplicationClientProtocol;
+import org.apache.hadoop.yarn.api.protocolrecords.GetApplicationReportRequest;
+import org.apache.hadoop.yarn.api.protocolrecords.GetApplicationsRequest;
+import org.apache.hadoop.yarn.api.protocolrecords.GetNewApplicationRequest;
+import org.apache.hadoop.yarn.api.protocolrecords.KillApplicationRequest;
+import org.apache.hadoop.yarn.api.protocolrecords.SubmitApplicationRequest;
+import org.apache.hadoop.yarn.api.records.ApplicationId;
+import org.apache.hadoop.yarn.api.records.ApplicationReport;
+import org.apache.hadoop.yarn.api.records.YarnApplicationState;
+import org.apache.hadoop.yarn.conf.YarnConfiguration;
+import org.apache.hadoop.yarn.exceptions.ApplicationNotFoundException;
+import org.apache.hadoop.yarn.exceptions.YarnRuntimeException;
+import org.apache.hadoop.yarn.ipc.YarnRPC;
+
+/** A client of YARN that looks for the active ResourceManager every 5 ms. Any thread may use it. */
+final class Submitter {
+  interface Call<T> {
+    T at(ApplicationClientProtocol rm) throws Exception;
+  }
+
+  private final Cluster cluster;
+  private final Map<String, ApplicationClientProtocol> proxies = new HashMap<>();
+  private volatile String active = "rm1";
+
+  Submitter(Cluster cluster, int patienceMs) {
+    this.cluster = cluster;
+    Configuration conf = new YarnConfiguration();
+    conf.setInt("ipc.client.connect.max.retries", 0);
+    conf.setInt("ipc.client.rpc-timeout.ms", patienceMs);
+    for (String id : Site.IDS) {
+      Object proxy =
+          YarnRPC.create(conf)
+              .getProxy(ApplicationClientProtocol.class, cluster.address(keyOf(id)), conf);
+      proxies.put(id, (ApplicationClientProtocol) proxy);
+    }
+  }
+
+  /** The ResourceManager that answered last. */
+  String active() {
+    return active;
+  }
+
+  /** Returns a new application that a ResourceManager has reported as ACCEPTED. */
+  ApplicationId submit() throws Exception {
+    ApplicationId id =
+        call(rm -> rm.getNewApplication(GetNewApplicationRequest.newInstance())).getApplicationId();
+    call(
+        rm -> {
+          rm.submitApplication(SubmitApplicationRequest.newInstance(Samples.context(id)));
+          Wait.until(id + " is accepted", () -> isAccepted(rm, id));
+          return id;
+        });
+    return id;
+  }
+
+  void kill(ApplicationId id) throws Exception {
+    call(rm -> rm.forceKillApplication(KillApplicationRequest.newInstance(id)));
+  }
+
+  Set<ApplicationId> applications(YarnApplicationState state) throws Exception {
+    return call(rm -> rm.getApplications(GetApplicationsRequest.newInstance(EnumSet.of(state))))
+        .getApplicationList()
+        .stream()
+        .map(ApplicationReport::getApplicationId)
+        .collect(Collectors.toSet());
+  }
+
+  private static boolean isAccepted(ApplicationClientProtocol rm, ApplicationId id)
+      throws Exception {
+    try {
+      return rm.getApplicationReport(GetApplicationReportRequest.newInstance(id))
+              .getApplicationReport()
+              .getYarnApplicationState()
+          == YarnApplicationState.ACCEPTED;
+    } catch (ApplicationNotFoundException e) {
+      throw new IOException("a fail-over came before it was saved: it is submitted again", e);
+    }
+  }
+
+  private <T> T call(Call<T> call) throws Exception {
+    List<T> answer = new ArrayList<>();
+    if (!tryAt(active, call, answer)) {
+      Wait.until(
+          "a ResourceManager answers",
+          () -> {
+            for (String id : Site.IDS) {
+              if (cluster.listens(keyOf(id)) && tryAt(id, call, answer)) {
+                return true;
+              }
+            }
+            return false;
+          });
+    }
+    return answer.get(0);
+  }
+
+  private <T> boolean tryAt(String id, Call<T> call, List<T> answer) throws Exception {
+    try {
+      answer.add(call.at(proxies.get(id)));
+      active = id;
+      return true;
+    } catch (IOException | YarnRuntimeException stopsOrIsDead) {
+      return false;
+    }
+  }
+
+  private static String keyOf(String id) {
+    return YarnConfiguration.RM_ADDRESS + "." + id;
+  }
+}

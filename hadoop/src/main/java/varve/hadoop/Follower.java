@@ -1,0 +1,96 @@
+package varve.hadoop;
+
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+
+import java.io.IOException;
+import java.security.GeneralSecurityException;
+import org.apache.hadoop.thirdparty.com.google.common.util.concurrent.Uninterruptibles;
+import org.apache.hadoop.yarn.server.resourcemanager.recovery.RMStateStore.RMState;
+
+/** Opens the replica, and keeps the mirror and the gauges fresh. It runs on "varve-replica". */
+final class Follower {
+  private static final long OPEN_AGAIN_MS = 200;
+
+  private final NativeJournal journal;
+  private final boolean formats;
+  private final VarveMetrics metrics;
+  private StateMirror mirror;
+  private volatile String problem = "";
+
+  Follower(NativeJournal journal, boolean formats, VarveMetrics metrics) {
+    this.journal = journal;
+    this.formats = formats;
+    this.metrics = metrics;
+  }
+
+  /** Says why the state cannot be read now. Any thread may ask. */
+  String problem() {
+    return problem;
+  }
+
+  /** Returns when the replica follows, or the thread is interrupted. */
+  void open() {
+    while (!Thread.currentThread().isInterrupted()) {
+      if (formats) {
+        formatIfEmpty();
+      }
+      try {
+        journal.run(NativeJournal::follow);
+        return;
+      } catch (VarveException e) {
+        note("Opening the journal: " + e.getMessage());
+      }
+      Uninterruptibles.sleepUninterruptibly(OPEN_AGAIN_MS, MILLISECONDS);
+    }
+  }
+
+  void look(boolean isStandby) {
+    try {
+      if (isStandby) {
+        refresh();
+      }
+      metrics.setGauges(new FieldReader(journal.ask(NativeJournal::gauges)));
+      problem = "";
+    } catch (IOException | GeneralSecurityException | RuntimeException e) {
+      note("Reading the state: " + e);
+    }
+  }
+
+  StateMirror refresh() throws IOException, GeneralSecurityException {
+    StateMirror next = mirror;
+    mirror = null; // After an exception the next call begins from nothing.
+    if (next == null) {
+      journal.run(NativeJournal::forget);
+      next = new StateMirror();
+    }
+    for (byte[] changes : journal.ask(NativeJournal::changes)) {
+      next.apply(changes);
+    }
+    mirror = next;
+    return next;
+  }
+
+  RMState take() throws IOException, GeneralSecurityException {
+    RMState state = refresh().state();
+    mirror = null;
+    journal.run(NativeJournal::forget); // A view that is held keeps old records in memory.
+    return state;
+  }
+
+  private void formatIfEmpty() {
+    try {
+      journal.run(NativeJournal::format);
+      Journal.LOG.info("All journal nodes were empty: the journal is formatted now");
+    } catch (VarveException e) {
+      Journal.LOG.debug("The journal was not formatted: {}", e.getMessage());
+    }
+  }
+
+  private void note(String newProblem) {
+    if (!newProblem.equals(problem) && !Thread.currentThread().isInterrupted()) {
+      Journal.LOG.warn("{}; trying again", newProblem);
+    }
+    problem = newProblem;
+    metrics.setUnhealthy();
+  }
+}

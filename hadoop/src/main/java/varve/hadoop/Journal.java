@@ -1,0 +1,244 @@
+package varve.hadoop;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+
+import java.io.Closeable;
+import java.io.IOException;
+import java.util.Optional;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+import org.apache.hadoop.thirdparty.com.google.common.util.concurrent.Uninterruptibles;
+import org.apache.hadoop.yarn.server.records.Version;
+import org.apache.hadoop.yarn.server.resourcemanager.recovery.RMStateStore.RMState;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * This process's replica of the state, and its journal node if it has one.
+ *
+ * <p>Any thread may call it. Native calls that can wait run on the thread "varve-replica", and
+ * their callers give up after the timeout. The thread "varve-events" hands out the answers.
+ */
+final class Journal implements Closeable {
+  static final Logger LOG = LoggerFactory.getLogger(Journal.class);
+  private static final long LOOK_INTERVAL_MS = 250;
+
+  /** As in hadoop/native/event_queue.h. */
+  private enum EventKind {
+    SAVED,
+    FAILED,
+    BEGAN,
+    ENDED,
+    LOG
+  }
+
+  final Settings settings;
+  final VarveMetrics metrics = new VarveMetrics(() -> reign() != null);
+  private final long timeoutMs;
+  private final NativeJournal journal;
+  private final Follower follower;
+  private final ScheduledExecutorService worker =
+      Executors.newSingleThreadScheduledExecutor(daemons("varve-replica"));
+  private final AtomicLong numbers = new AtomicLong();
+  private volatile Reign newest;
+  private volatile Consumer<Reign> onElected = reign -> {};
+
+  /** Starts the journal node. The replica starts with follow(). */
+  Journal(Settings settings) throws IOException {
+    this.settings = settings;
+    timeoutMs = settings.timeoutMs();
+    boolean formats = settings.formats();
+    journal = new NativeJournal(settings);
+    follower = new Follower(journal, formats, metrics);
+    daemons("varve-events").newThread(this::takeEvents).start();
+  }
+
+  static ThreadFactory daemons(String name) {
+    return work -> {
+      Thread thread = new Thread(work, name);
+      thread.setDaemon(true);
+      return thread;
+    };
+  }
+
+  /** Returns at once. The replica tries to open the journal until it succeeds. */
+  void follow() {
+    worker.execute(follower::open);
+    worker.scheduleWithFixedDelay(
+        () -> follower.look(reign() == null), 0, LOOK_INTERVAL_MS, MILLISECONDS);
+  }
+
+  void whenElected(Consumer<Reign> action) {
+    onElected = action;
+  }
+
+  /** Returns null in a standby. */
+  Reign reign() {
+    Reign reign = newest;
+    return reign == null || reign.isOver() ? null : reign;
+  }
+
+  /** Becomes the writer, and fences the one before. */
+  Reign lead() throws IOException {
+    return await(
+        "becoming the writer", worker.submit(() -> begin(journal.ask(NativeJournal::lead))));
+  }
+
+  void stepDown(Reign reign, String why) {
+    reign.end(new VarveException("not_active", why));
+    try {
+      worker.execute(() -> leave(reign));
+    } catch (RejectedExecutionException e) {
+      LOG.debug("The journal is closed already", e);
+    }
+  }
+
+  Version version() throws IOException {
+    return await("reading the version", worker.submit(() -> follower.refresh().version()));
+  }
+
+  /** Returns all that is applied here. The caller may change it. */
+  RMState takeState() throws IOException {
+    return await("reading the state", worker.submit(follower::take));
+  }
+
+  /** The name of the replica that leads, as far as this one has heard. */
+  Optional<String> active() throws IOException {
+    try {
+      return Optional.of(
+          new String(
+              await("asking who leads", worker.submit(() -> journal.ask(NativeJournal::active))),
+              UTF_8));
+    } catch (VarveException e) {
+      if (e.is("not_found")) {
+        return Optional.empty();
+      }
+      throw e;
+    }
+  }
+
+  @Override
+  public void close() throws IOException {
+    worker.shutdownNow();
+    FutureTask<Void> closing =
+        new FutureTask<>(
+            () -> {
+              journal.close();
+              return null;
+            });
+    daemons("varve-close").newThread(closing).start();
+    await("closing", closing);
+  }
+
+  private <T> T await(String doing, Future<T> result) throws IOException {
+    try {
+      return Uninterruptibles.getUninterruptibly(result, timeoutMs, MILLISECONDS);
+    } catch (ExecutionException e) {
+      throw e.getCause() instanceof IOException
+          ? (IOException) e.getCause()
+          : new IOException(doing + ": " + e.getCause(), e.getCause());
+    } catch (TimeoutException e) {
+      result.cancel(false);
+      throw new VarveException(
+          "busy",
+          String.format(
+              "%s: %s gave no answer within %d ms. %s",
+              doing, settings.journal(), timeoutMs, follower.problem()));
+    }
+  }
+
+  /** Both lead() and an event report a new reign, in any order. */
+  private synchronized Reign begin(long epoch) {
+    if (newest == null || newest.epoch < epoch) {
+      endNewest(new VarveException("fenced", "the reign of epoch " + epoch + " has begun"));
+      newest = new Reign(epoch, journal, numbers, metrics);
+      metrics.reigns.incr();
+    }
+    return newest;
+  }
+
+  private synchronized void end(long epoch, VarveException why) {
+    if (newest.epoch == epoch) {
+      newest.end(why);
+    }
+  }
+
+  private void endNewest(VarveException why) {
+    if (newest != null) {
+      newest.end(why);
+    }
+  }
+
+  private void leave(Reign reign) {
+    try {
+      journal.run(handle -> NativeJournal.stepDown(handle, reign.epoch));
+    } catch (VarveException e) {
+      LOG.info("Stepping down: {}", e.getMessage());
+    }
+  }
+
+  private void takeEvents() {
+    while (true) {
+      try {
+        for (FieldReader in = new FieldReader(journal.ask(NativeJournal::events)); in.hasMore(); ) {
+          handle(EventKind.values()[in.integer()], in.number(), in);
+        }
+      } catch (VarveException | RuntimeException | Error e) {
+        if (e instanceof VarveException && ((VarveException) e).is("closed")) {
+          endNewest((VarveException) e);
+          return;
+        }
+        // Events may be lost. This thread must go on, or callers would wait for ever.
+        LOG.error("Handling the journal's events failed", e);
+        if (newest != null) {
+          stepDown(newest, "handling the journal's events failed: " + e);
+        }
+      }
+      Reign reign = reign();
+      if (reign != null && reign.longestWaitMs() > timeoutMs) {
+        stepDown(reign, "the journal has not saved an operation within " + timeoutMs + " ms");
+      }
+    }
+  }
+
+  private void handle(EventKind kind, long subject, FieldReader in) {
+    switch (kind) {
+      case SAVED:
+        newest.answer(subject, in.number(), null);
+        break;
+      case FAILED:
+        newest.answer(subject, 0, new VarveException(in));
+        break;
+      case BEGAN:
+        onElected.accept(begin(subject));
+        break;
+      case ENDED:
+        end(subject, new VarveException(in));
+        break;
+      case LOG:
+        log(subject, in.text());
+        break;
+    }
+  }
+
+  private static void log(long level, String line) {
+    if (level == 0) {
+      LOG.debug(line);
+    } else if (level == 1) {
+      LOG.info(line);
+    } else if (level == 2) {
+      LOG.warn(line);
+    } else {
+      LOG.error(line);
+    }
+  }
+}

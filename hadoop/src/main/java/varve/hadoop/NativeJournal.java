@@ -1,0 +1,103 @@
+package varve.hadoop;
+
+import java.io.Closeable;
+import java.io.IOException;
+
+/**
+ * Owns a YarnJournal (hadoop/native/yarn_journal.h). Any thread may call it, also during and after
+ * close(): the native object is freed when the last call has returned.
+ */
+final class NativeJournal implements Closeable {
+  interface Question<T> {
+    T ask(long handle) throws VarveException;
+  }
+
+  interface Order {
+    void run(long handle) throws VarveException;
+  }
+
+  private final long handle;
+  private int users = 1;
+  private boolean closed;
+
+  NativeJournal(Settings settings) throws IOException {
+    NativeLibrary.load(settings.nativeDirectory());
+    handle = open(settings.toBytes());
+  }
+
+  <T> T ask(Question<T> question) throws VarveException {
+    enter();
+    try {
+      return question.ask(handle);
+    } finally {
+      leave();
+    }
+  }
+
+  void run(Order order) throws VarveException {
+    enter();
+    try {
+      order.run(handle);
+    } finally {
+      leave();
+    }
+  }
+
+  @Override
+  public void close() throws VarveException {
+    synchronized (this) {
+      if (closed) {
+        return;
+      }
+      closed = true;
+    }
+    try {
+      close(handle);
+    } finally {
+      leave();
+    }
+  }
+
+  private synchronized void enter() throws VarveException {
+    if (closed) {
+      throw new VarveException("closed", "the journal is closed");
+    }
+    users++;
+  }
+
+  private void leave() {
+    synchronized (this) {
+      if (--users > 0) {
+        return;
+      }
+    }
+    free(handle);
+  }
+
+  static native void format(long handle) throws VarveException;
+
+  static native void follow(long handle) throws VarveException;
+
+  static native long lead(long handle) throws VarveException;
+
+  static native void stepDown(long handle, long reign) throws VarveException;
+
+  static native void submit(long handle, long reign, long number, byte[] operation)
+      throws VarveException;
+
+  static native byte[] events(long handle) throws VarveException;
+
+  static native byte[][] changes(long handle) throws VarveException;
+
+  static native void forget(long handle);
+
+  static native byte[] gauges(long handle) throws VarveException;
+
+  static native byte[] active(long handle) throws VarveException;
+
+  private static native long open(byte[] settings) throws VarveException;
+
+  private static native void close(long handle) throws VarveException;
+
+  private static native void free(long handle);
+}

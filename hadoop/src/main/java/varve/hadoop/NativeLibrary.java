@@ -1,0 +1,79 @@
+package varve.hadoop;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.InputStreamReader;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Locale;
+import java.util.stream.Collectors;
+
+/** Unpacks the native libraries from the jar, loads them, and deletes the files again. */
+final class NativeLibrary {
+  private static final String MAIN = "libvarve_jni.so";
+  private static boolean loaded;
+
+  private NativeLibrary() {}
+
+  static synchronized void load(Path parent) throws IOException {
+    if (loaded) {
+      return;
+    }
+    List<String> names;
+    try (BufferedReader index = new BufferedReader(new InputStreamReader(open("index"), UTF_8))) {
+      names = index.lines().collect(Collectors.toList());
+    }
+    Path directory = Files.createTempDirectory(parent.toAbsolutePath(), "varve-native");
+    try {
+      for (String name : names) {
+        try (InputStream library = open(name)) {
+          Files.copy(library, directory.resolve(name));
+        }
+      }
+      link(directory);
+      loaded = true;
+    } catch (UnsatisfiedLinkError e) {
+      throw new IOException(
+          String.format(
+              "loading Varve's native library: %s. It needs glibc 2.34 or newer. If %s is "
+                  + "mounted noexec, name another directory in %snative-directory",
+              e.getMessage(), parent, Settings.PREFIX),
+          e);
+    } finally {
+      for (String name : names) {
+        Files.deleteIfExists(directory.resolve(name));
+      }
+      Files.delete(directory);
+    }
+  }
+
+  /** Most JVMs have loaded the machine's C++ runtime. The spare one is for a machine without it. */
+  private static void link(Path directory) {
+    try {
+      System.load(directory.resolve(MAIN).toString());
+    } catch (UnsatisfiedLinkError e) {
+      if (!e.getMessage().contains("libstdc++") && !e.getMessage().contains("libgcc_s")) {
+        throw e;
+      }
+      for (String name : Arrays.asList("spare-libgcc_s.so.1", "spare-libstdc++.so.6", MAIN)) {
+        System.load(directory.resolve(name).toString());
+      }
+    }
+  }
+
+  private static InputStream open(String name) throws IOException {
+    String system = System.getProperty("os.name").toLowerCase(Locale.ROOT);
+    String platform = system + "-" + System.getProperty("os.arch").replace("amd64", "x86_64");
+    InputStream stream =
+        NativeLibrary.class.getResourceAsStream("/META-INF/native/varve/" + platform + "/" + name);
+    if (stream == null) {
+      throw new IOException("this jar of Varve has no native library for " + platform);
+    }
+    return stream;
+  }
+}

@@ -1,0 +1,164 @@
+package varve.hadoop;
+
+import java.nio.file.Path;
+import java.nio.file.Paths;
+import java.util.HashMap;
+import java.util.Map;
+import org.apache.hadoop.conf.Configuration;
+import org.apache.hadoop.util.StringUtils;
+import org.apache.hadoop.yarn.conf.HAUtil;
+import org.apache.hadoop.yarn.conf.YarnConfiguration;
+
+/** The store's keys in yarn-site.xml. docs/hadoop.md explains them. */
+final class Settings {
+  static final String PREFIX = "yarn.resourcemanager.varve.";
+
+  /** A transaction may have 64 MiB. So every later update of an accepted application fits. */
+  private static final long APPLICATION_BYTES_MAX = 16 << 20;
+
+  private final Configuration conf;
+  private final String rmId;
+  private final Map<String, String> fixed = new HashMap<>();
+
+  Settings(Configuration conf) {
+    this.conf = conf;
+    rmId = conf.getTrimmed(YarnConfiguration.RM_HA_ID, "");
+  }
+
+  /**
+   * A command may run beside a ResourceManager. It must not use that one's node, name or images.
+   */
+  static Settings ofCommand(Configuration conf, Path scratch) {
+    Settings settings = new Settings(conf);
+    settings.fixed.put("name", scratch.getFileName().toString());
+    settings.fixed.put("elector", "yarn");
+    settings.fixed.put("node.listen", "");
+    if (settings.isQuorum()) {
+      settings.fixed.put("image-directory", scratch.toString());
+    }
+    return settings;
+  }
+
+  String journal() {
+    return required("journal");
+  }
+
+  boolean isQuorum() {
+    return journal().startsWith("quorum:");
+  }
+
+  boolean hasNode() {
+    return !text("node.listen", "").isEmpty();
+  }
+
+  boolean electsByLease() {
+    return choice("elector", "yarn", "lease").equals("lease");
+  }
+
+  /** Only the first ResourceManager formats, because two at once would make different journals. */
+  boolean formats() {
+    String[] ids = conf.getTrimmedStrings(YarnConfiguration.RM_HA_IDS);
+    boolean isCommand = !fixed.isEmpty();
+    return isQuorum()
+        && choice("format-if-empty", "true", "false").equals("true")
+        && (isCommand || !HAUtil.isHAEnabled(conf) || ids[0].equals(rmId));
+  }
+
+  long timeoutMs() {
+    return number("timeout-ms", 60_000, 100, 3_600_000);
+  }
+
+  long applicationBytesMax() {
+    return number("application-bytes-max", APPLICATION_BYTES_MAX, 1, APPLICATION_BYTES_MAX);
+  }
+
+  Path nativeDirectory() {
+    String property =
+        System.getProperty(PREFIX + "native-directory", System.getProperty("java.io.tmpdir"));
+    return Paths.get(text("native-directory", property));
+  }
+
+  /** As hadoop/native/yarn_settings.cc reads them. */
+  byte[] toBytes() {
+    if (electsByLease()) {
+      checkLease();
+    }
+    FieldWriter out = new FieldWriter();
+    out.text(journal());
+    out.text(
+        journal().startsWith("file:") ? text("image-directory", "") : required("image-directory"));
+    out.text(text("name", rmId));
+    out.text(text("tls.certificate", ""))
+        .text(text("tls.key", ""))
+        .text(text("tls.authorities", ""));
+    out.number(number("segment-bytes", 64 << 20, 64 << 10, 16L << 30));
+    out.number(number("disk-reserve-bytes", 64 << 20, 0, 1L << 40));
+    out.number(number("checkpoint-transactions", 100_000, 0, Integer.MAX_VALUE));
+    out.number(number("checkpoint-interval-ms", 3_600_000, 0, Integer.MAX_VALUE));
+    out.number(number("extra-transactions-kept", 1_000_000, 0, Integer.MAX_VALUE));
+    out.text(ofThisRm(YarnConfiguration.RM_ADDRESS, ""));
+    out.flag(electsByLease());
+    out.number(number("priority", 0, 0, Integer.MAX_VALUE));
+    out.number(number("jvm-pause-max-ms", 10_000, 500, Integer.MAX_VALUE));
+    out.text(text("node.listen", ""));
+    out.text(hasNode() ? required("node.directory") : "");
+    out.text(text("node.http", ""));
+    out.flag(choice("node.allow-insecure", "false", "true").equals("true"));
+    out.list(StringUtils.getTrimmedStringCollection(text("node.clients", "")), out::text);
+    return out.toBytes();
+  }
+
+  private void checkLease() {
+    if (!isQuorum()) {
+      throw wrong("elector", "is lease, which needs a quorum:// journal");
+    }
+    if (!HAUtil.isHAEnabled(conf)
+        || !HAUtil.isAutomaticFailoverEnabled(conf)
+        || HAUtil.isAutomaticFailoverEmbedded(conf)) {
+      throw wrong(
+          "elector",
+          String.format(
+              "is lease, which needs %s=true, %s=true and %s=false",
+              YarnConfiguration.RM_HA_ENABLED,
+              YarnConfiguration.AUTO_FAILOVER_ENABLED,
+              YarnConfiguration.AUTO_FAILOVER_EMBEDDED));
+    }
+  }
+
+  private String ofThisRm(String key, String fallback) {
+    return conf.getTrimmed(key + "." + rmId, conf.getTrimmed(key, fallback));
+  }
+
+  private String text(String key, String fallback) {
+    return fixed.getOrDefault(key, ofThisRm(PREFIX + key, fallback));
+  }
+
+  private String required(String key) {
+    String value = text(key, "");
+    if (value.isEmpty()) {
+      throw wrong(key, "is not set");
+    }
+    return value;
+  }
+
+  private String choice(String key, String fallback, String other) {
+    String value = text(key, fallback);
+    if (!value.equals(fallback) && !value.equals(other)) {
+      throw wrong(key, "is '" + value + "'; it must be " + fallback + " or " + other);
+    }
+    return value;
+  }
+
+  private long number(String key, long fallback, long min, long max) {
+    String value = text(key, Long.toString(fallback));
+    long number = value.matches("[0-9]{1,18}") ? Long.parseLong(value) : -1;
+    if (number < min || number > max) {
+      throw wrong(key, "is '" + value + "'; it must be a number from " + min + " to " + max);
+    }
+    return number;
+  }
+
+  private static IllegalArgumentException wrong(String key, String problem) {
+    return new IllegalArgumentException(PREFIX + key + " " + problem);
+  }
+}

@@ -1,0 +1,85 @@
+package varve.hadoop;
+
+import static java.util.concurrent.TimeUnit.NANOSECONDS;
+
+import java.util.Arrays;
+import java.util.List;
+import java.util.function.BooleanSupplier;
+import org.apache.hadoop.metrics2.MetricsCollector;
+import org.apache.hadoop.metrics2.MetricsSource;
+import org.apache.hadoop.metrics2.MetricsSystem;
+import org.apache.hadoop.metrics2.lib.DefaultMetricsSystem;
+import org.apache.hadoop.metrics2.lib.MetricsRegistry;
+import org.apache.hadoop.metrics2.lib.MutableCounterLong;
+import org.apache.hadoop.metrics2.lib.MutableGaugeLong;
+import org.apache.hadoop.metrics2.lib.MutableStat;
+
+/** The source "VarveRMStateStore" in Hadoop's metrics system. Reading it never waits. */
+final class VarveMetrics implements MetricsSource {
+  static final String NAME = "VarveRMStateStore";
+
+  private final MetricsRegistry registry = new MetricsRegistry(NAME).setContext("yarn");
+  final MutableGaugeLong inFlight = gauge("InFlight", "Operations that wait for the journal");
+  final MutableGaugeLong loadMillis = gauge("LoadMillis", "The store's part of the last take-over");
+  final MutableCounterLong reigns = counter("Reigns", "Times that this process became the writer");
+  final MutableCounterLong refused = counter("RefusedApplications", "Too large, or without space");
+  private final MutableCounterLong failed = counter("FailedOperations", "Operations that failed");
+  private final MutableStat saves = registry.newStat("Save", "Saved operations", "Ops", "Micros");
+  private final MutableGaugeLong active = gauge("Active", "1 while this process is the writer");
+  private final MutableGaugeLong healthy = gauge("Healthy", "1 while the replica follows or leads");
+
+  /** In the order of YarnJournal::gauges(). */
+  private final List<MutableGaugeLong> nativeGauges =
+      Arrays.asList(
+          healthy,
+          gauge("AppliedTxid", "The last transaction in this replica's state"),
+          gauge("TransactionsBehind", "Committed, and not yet applied here"),
+          gauge("Applications", "Applications in the store"),
+          gauge("DelegationTokens", "Delegation tokens in the store"),
+          gauge("TransactionsSinceImage", "Transactions behind the newest image"),
+          gauge("FailedCheckpoints", "Images that could not be written in this reign"));
+
+  private final BooleanSupplier isActive;
+
+  VarveMetrics(BooleanSupplier isActive) {
+    this.isActive = isActive;
+  }
+
+  /** The ResourceManager clears its metrics system at each step down. So each store calls this. */
+  void register() {
+    MetricsSystem system = DefaultMetricsSystem.instance();
+    system.unregisterSource(NAME);
+    system.register(NAME, "The state store on Varve", this);
+  }
+
+  void answered(long nanos, boolean isSaved) {
+    inFlight.decr();
+    if (isSaved) {
+      saves.add(NANOSECONDS.toMicros(nanos));
+    } else {
+      failed.incr();
+    }
+  }
+
+  void setGauges(FieldReader values) {
+    nativeGauges.forEach(gauge -> gauge.set(values.number()));
+  }
+
+  void setUnhealthy() {
+    healthy.set(0);
+  }
+
+  @Override
+  public void getMetrics(MetricsCollector collector, boolean all) {
+    active.set(isActive.getAsBoolean() ? 1 : 0);
+    registry.snapshot(collector.addRecord(registry.info()), all);
+  }
+
+  private MutableGaugeLong gauge(String name, String meaning) {
+    return registry.newGauge(name, meaning, 0L);
+  }
+
+  private MutableCounterLong counter(String name, String meaning) {
+    return registry.newCounter(name, meaning, 0L);
+  }
+}

@@ -1,0 +1,257 @@
+package varve.hadoop;
+
+import static java.util.concurrent.TimeUnit.NANOSECONDS;
+
+import java.io.IOException;
+import java.security.GeneralSecurityException;
+import java.security.PrivateKey;
+import java.security.cert.X509Certificate;
+import java.util.Objects;
+import org.apache.hadoop.conf.Configuration;
+import org.apache.hadoop.security.token.delegation.DelegationKey;
+import org.apache.hadoop.yarn.api.records.ApplicationAttemptId;
+import org.apache.hadoop.yarn.api.records.ApplicationId;
+import org.apache.hadoop.yarn.api.records.ReservationId;
+import org.apache.hadoop.yarn.conf.HAUtil;
+import org.apache.hadoop.yarn.conf.YarnConfiguration;
+import org.apache.hadoop.yarn.proto.YarnProtos.ReservationAllocationStateProto;
+import org.apache.hadoop.yarn.proto.YarnServerResourceManagerRecoveryProtos.ApplicationStateDataProto;
+import org.apache.hadoop.yarn.security.client.RMDelegationTokenIdentifier;
+import org.apache.hadoop.yarn.server.records.Version;
+import org.apache.hadoop.yarn.server.resourcemanager.recovery.RMStateStore.RMState;
+import org.apache.hadoop.yarn.server.resourcemanager.recovery.StoreLimitException;
+import org.apache.hadoop.yarn.server.resourcemanager.recovery.records.AMRMTokenSecretManagerState;
+import org.apache.hadoop.yarn.server.resourcemanager.recovery.records.ApplicationAttemptStateData;
+import org.apache.hadoop.yarn.server.resourcemanager.recovery.records.ApplicationStateData;
+import varve.hadoop.Operation.Kind;
+
+/**
+ * Keeps the state of YARN's ResourceManager in a Varve journal; see docs/hadoop.md.
+ *
+ * <p>A store follows the journal after init(), and writes after start(). It writes in one reign
+ * only. When that reign ends, the store is fenced and the ResourceManager steps down.
+ */
+public class VarveRMStateStore extends PipelinedStore {
+  private static final Version VERSION = Version.newInstance(1, 0);
+
+  // A store has a host, or it belongs to a command such as -format-state-store.
+  private Host host;
+  private CommandJournal command;
+  private Journal journal;
+  private long applicationBytesMax;
+  private long startedNanos;
+  private volatile Reign reign;
+
+  @Override
+  protected void initInternal(Configuration conf) throws IOException {
+    if (resourceManager != null && resourceManager.getRMContext() != null) {
+      host = Host.of(resourceManager, conf);
+      journal = host.journal;
+      journal.metrics.register();
+    } else {
+      command = new CommandJournal(conf);
+      journal = command.journal;
+    }
+    applicationBytesMax = journal.settings.applicationBytesMax();
+  }
+
+  @Override
+  protected void startInternal() throws IOException {
+    startedNanos = System.nanoTime();
+    reign = journal.settings.electsByLease() ? journal.reign() : journal.lead();
+    if (reign == null) {
+      throw new VarveException(
+          "not_active", "this ResourceManager is not elected: `varve ha transfer` lets it lead");
+    }
+    reign.whenOver(this::fail);
+  }
+
+  @Override
+  protected void closeInternal() throws IOException {
+    if (reign != null) {
+      reign.awaitAnswers();
+      journal.stepDown(reign, "the store is closed");
+    }
+    if (command != null) {
+      command.close();
+    }
+  }
+
+  @Override
+  Reign reign() {
+    return Objects.requireNonNull(reign, "the store is not started");
+  }
+
+  @Override
+  VarveMetrics metrics() {
+    return journal.metrics;
+  }
+
+  @Override
+  void onFailure(Runnable tellYarn) {
+    if (host != null && HAUtil.isHAEnabled(getConfig())) {
+      host.deactivate(this, tellYarn);
+    } else {
+      tellYarn.run();
+    }
+  }
+
+  boolean writes() {
+    return reign != null && !reign.isOver();
+  }
+
+  @Override
+  public RMState loadState() throws IOException {
+    RMState state = journal.takeState();
+    if (host != null && reign != null) {
+      long millis = NANOSECONDS.toMillis(System.nanoTime() - startedNanos);
+      metrics().loadMillis.set(millis);
+      Journal.LOG.info(
+          "Elected at {} for epoch {}; loaded {} applications in {} ms",
+          reign.beganAt,
+          reign.epoch,
+          state.getApplicationState().size(),
+          millis);
+    }
+    return state;
+  }
+
+  @Override
+  protected Version getCurrentVersion() {
+    return VERSION;
+  }
+
+  @Override
+  protected Version loadVersion() throws IOException {
+    return journal.version();
+  }
+
+  @Override
+  protected void storeVersion() throws IOException {
+    storeVersion(VERSION);
+  }
+
+  /** No ResourceManager starts on a state with another major version than its own. */
+  public void storeVersion(Version version) throws IOException {
+    save(
+        new Operation(Kind.STORE_VERSION)
+            .number(version.getMajorVersion())
+            .number(version.getMinorVersion()));
+  }
+
+  @Override
+  public long getAndIncrementEpoch() throws IOException {
+    long range = getConfig().getLong(YarnConfiguration.RM_EPOCH_RANGE, 0);
+    return reign()
+        .save(new Operation(Kind.INCREMENT_EPOCH).number(baseEpoch).number(range).toBytes());
+  }
+
+  @Override
+  protected void storeApplicationStateInternal(ApplicationId id, ApplicationStateData data)
+      throws IOException, StoreLimitException {
+    ApplicationStateDataProto proto = data.getProto();
+    if (proto.getSerializedSize() > applicationBytesMax) {
+      metrics().refused.incr();
+      throw new StoreLimitException(
+          String.format(
+              "%s has %d bytes, and %sapplication-bytes-max allows %d",
+              id, proto.getSerializedSize(), Settings.PREFIX, applicationBytesMax));
+    }
+    save(new Operation(Kind.STORE_APPLICATION).id(id).application(proto));
+  }
+
+  @Override
+  protected void updateApplicationStateInternal(ApplicationId id, ApplicationStateData data)
+      throws IOException {
+    save(new Operation(Kind.UPDATE_APPLICATION).id(id).application(data.getProto()));
+  }
+
+  @Override
+  protected void removeApplicationStateInternal(ApplicationStateData data) throws IOException {
+    removeApplication(data.getApplicationSubmissionContext().getApplicationId());
+  }
+
+  @Override
+  public void removeApplication(ApplicationId id) throws IOException {
+    save(new Operation(Kind.REMOVE_APPLICATION).id(id));
+  }
+
+  @Override
+  protected void storeApplicationAttemptStateInternal(
+      ApplicationAttemptId id, ApplicationAttemptStateData data) throws IOException {
+    save(new Operation(Kind.STORE_ATTEMPT).id(id).attempt(data.getProto()));
+  }
+
+  @Override
+  protected void updateApplicationAttemptStateInternal(
+      ApplicationAttemptId id, ApplicationAttemptStateData data) throws IOException {
+    save(new Operation(Kind.UPDATE_ATTEMPT).id(id).attempt(data.getProto()));
+  }
+
+  @Override
+  protected void removeApplicationAttemptInternal(ApplicationAttemptId id) throws IOException {
+    save(new Operation(Kind.REMOVE_ATTEMPT).id(id));
+  }
+
+  @Override
+  protected void storeRMDelegationTokenState(RMDelegationTokenIdentifier token, Long renewDate)
+      throws IOException {
+    save(new Operation(Kind.STORE_TOKEN).token(token, renewDate));
+  }
+
+  @Override
+  protected void updateRMDelegationTokenState(RMDelegationTokenIdentifier token, Long renewDate)
+      throws IOException {
+    save(new Operation(Kind.UPDATE_TOKEN).token(token, renewDate));
+  }
+
+  @Override
+  protected void removeRMDelegationTokenState(RMDelegationTokenIdentifier token)
+      throws IOException {
+    save(new Operation(Kind.REMOVE_TOKEN).number(token.getSequenceNumber()));
+  }
+
+  @Override
+  protected void storeRMDTMasterKeyState(DelegationKey key) throws IOException {
+    save(
+        new Operation(Kind.STORE_MASTER_KEY)
+            .key(key.getKeyId(), key.getExpiryDate(), key.getEncodedKey()));
+  }
+
+  @Override
+  protected void removeRMDTMasterKeyState(DelegationKey key) throws IOException {
+    save(new Operation(Kind.REMOVE_MASTER_KEY).number(key.getKeyId()));
+  }
+
+  @Override
+  protected void storeOrUpdateAMRMTokenSecretManagerState(
+      AMRMTokenSecretManagerState tokens, boolean isUpdate) throws IOException {
+    save(new Operation(Kind.STORE_AMRM_TOKENS).amrmTokens(tokens.getProto()));
+  }
+
+  @Override
+  protected void storeReservationState(
+      ReservationAllocationStateProto allocation, String plan, String id) throws IOException {
+    save(
+        new Operation(Kind.STORE_RESERVATION)
+            .id(plan, ReservationId.parseReservationId(id))
+            .bytes(allocation.toByteArray()));
+  }
+
+  @Override
+  protected void removeReservationState(String plan, String id) throws IOException {
+    save(new Operation(Kind.REMOVE_RESERVATION).id(plan, ReservationId.parseReservationId(id)));
+  }
+
+  @Override
+  protected void storeProxyCACertState(X509Certificate certificate, PrivateKey key)
+      throws IOException, GeneralSecurityException {
+    save(
+        new Operation(Kind.STORE_PROXY_CA).bytes(certificate.getEncoded()).bytes(key.getEncoded()));
+  }
+
+  @Override
+  public void deleteStore() throws IOException {
+    save(new Operation(Kind.DELETE_STORE));
+  }
+}

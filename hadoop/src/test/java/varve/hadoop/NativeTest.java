@@ -1,0 +1,83 @@
+package varve.hadoop;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.Assert.assertFalse;
+import static org.junit.Assert.assertThrows;
+import static org.junit.Assert.assertTrue;
+
+import java.io.IOException;
+import java.util.Arrays;
+import org.apache.hadoop.conf.Configuration;
+import org.junit.Rule;
+import org.junit.Test;
+import varve.hadoop.Operation.Kind;
+
+/** The native library, without the Java code that protects it. */
+public class NativeTest {
+  @Rule public final World world = new World();
+
+  @Test
+  public void aCutOperationIsRefusedAndAFlippedByteDoesNoHarm() throws Exception {
+    NativeJournal journal = follow(world.file());
+    long reign = journal.ask(NativeJournal::lead);
+    byte[] whole =
+        new Operation(Kind.STORE_APPLICATION)
+            .id(Samples.id(1))
+            .application(Samples.application(Samples.id(1)).getProto())
+            .toBytes();
+    assertTrue(takes(journal, reign, whole));
+    for (int i = 0; i < whole.length; i++) {
+      assertFalse(takes(journal, reign, Arrays.copyOf(whole, i)));
+      byte[] flipped = whole.clone();
+      flipped[i] ^= 0xff;
+      takes(journal, reign, flipped);
+    }
+    journal.close();
+    assertTrue(
+        assertThrows(VarveException.class, () -> journal.ask(NativeJournal::lead)).is("closed"));
+  }
+
+  @Test
+  public void anOperationOfAnEarlierReignIsRefused() throws Exception {
+    NativeJournal journal = follow(world.file());
+    long first = journal.ask(NativeJournal::lead);
+    journal.run(handle -> NativeJournal.stepDown(handle, first));
+    assertTrue(journal.ask(NativeJournal::lead) > first);
+    assertTrue(takes(journal, first, new Operation(Kind.DELETE_STORE).toBytes()));
+    Wait.until(
+        "it is refused",
+        () ->
+            new String(journal.ask(NativeJournal::events), UTF_8).contains("not saved: the reign"));
+  }
+
+  @Test
+  public void aJvmThatStandsStillLosesItsLease() throws Exception {
+    Configuration site = world.startNodes(world.site());
+    site.setInt(Settings.PREFIX + "jvm-pause-max-ms.rm1", 500);
+    NativeJournal still = follow(Site.of(site, "rm1"));
+    still.ask(NativeJournal::lead); // and nobody takes its events
+    Journal other = world.own(new Journal(new Settings(Site.of(site, "rm2"))));
+    other.follow();
+    Wait.until("the other one leads", () -> other.reign() != null);
+  }
+
+  private NativeJournal follow(Configuration conf) throws IOException {
+    Settings settings = new Settings(conf);
+    NativeJournal journal = world.own(new NativeJournal(settings));
+    if (settings.isQuorum()) {
+      journal.run(NativeJournal::format);
+    }
+    journal.run(NativeJournal::follow);
+    return journal;
+  }
+
+  private static boolean takes(NativeJournal journal, long reign, byte[] operation) {
+    try {
+      journal.run(handle -> NativeJournal.submit(handle, reign, 1, operation));
+      return true;
+    } catch (VarveException e) {
+      assertTrue(e.getMessage(), e.is("invalid_argument"));
+      return false;
+    }
+  }
+}

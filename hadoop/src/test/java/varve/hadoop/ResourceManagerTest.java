@@ -1,0 +1,183 @@
+package varve.hadoop;
+
+import static org.junit.Assert.assertEquals;
+import static org.junit.Assert.assertTrue;
+
+import java.io.IOException;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.List;
+import org.apache.hadoop.conf.Configuration;
+import org.apache.hadoop.fs.CommonConfigurationKeys;
+import org.apache.hadoop.ha.HAServiceProtocol.HAServiceState;
+import org.apache.hadoop.ha.HAServiceProtocol.RequestSource;
+import org.apache.hadoop.ha.HAServiceProtocol.StateChangeRequestInfo;
+import org.apache.hadoop.metrics2.lib.DefaultMetricsSystem;
+import org.apache.hadoop.test.MetricsAsserts;
+import org.apache.hadoop.util.ExitUtil;
+import org.apache.hadoop.yarn.api.protocolrecords.SubmitApplicationRequest;
+import org.apache.hadoop.yarn.api.records.ApplicationAttemptId;
+import org.apache.hadoop.yarn.api.records.ApplicationSubmissionContext;
+import org.apache.hadoop.yarn.api.records.ContainerId;
+import org.apache.hadoop.yarn.api.records.ContainerState;
+import org.apache.hadoop.yarn.api.records.Priority;
+import org.apache.hadoop.yarn.api.records.Resource;
+import org.apache.hadoop.yarn.conf.YarnConfiguration;
+import org.apache.hadoop.yarn.server.api.protocolrecords.NMContainerStatus;
+import org.apache.hadoop.yarn.server.resourcemanager.MockAM;
+import org.apache.hadoop.yarn.server.resourcemanager.MockNM;
+import org.apache.hadoop.yarn.server.resourcemanager.MockRM;
+import org.apache.hadoop.yarn.server.resourcemanager.MockRMAppSubmitter;
+import org.apache.hadoop.yarn.server.resourcemanager.ResourceManager;
+import org.apache.hadoop.yarn.server.resourcemanager.rmapp.RMApp;
+import org.apache.hadoop.yarn.server.resourcemanager.rmapp.RMAppState;
+import org.apache.hadoop.yarn.server.resourcemanager.rmapp.attempt.RMAppAttemptState;
+import org.junit.BeforeClass;
+import org.junit.Rule;
+import org.junit.Test;
+
+/** Whole ResourceManagers in this process. */
+public class ResourceManagerTest {
+  @Rule public final World world = new World();
+
+  @BeforeClass
+  public static void shareTheProcess() {
+    DefaultMetricsSystem.setMiniClusterMode(true);
+    ExitUtil.disableSystemExit();
+  }
+
+  /** After TestZKRMStateStore.testFencing. */
+  @Test
+  public void theOlderOfTwoActiveOnesStepsDownAndCanLeadAgain() throws Exception {
+    Configuration site = world.startNodes(world.site());
+    site.set(Settings.PREFIX + "elector", "yarn");
+    site.setBoolean(YarnConfiguration.AUTO_FAILOVER_ENABLED, false);
+    ResourceManager first = start(site, "rm1");
+    ResourceManager second = start(site, "rm2");
+    activate(first);
+    submit(first, 1);
+    activate(second);
+    Wait.until("the first one steps down", () -> !isActive(first));
+    submit(second, 2);
+    activate(first);
+    assertEquals(2, first.getRMContext().getRMApps().size());
+  }
+
+  @Test
+  public void leasesElectOnEmbeddedNodesAndAMinorityStepsDown() throws Exception {
+    Configuration site = world.site();
+    List<ResourceManager> all =
+        Arrays.asList(start(site, "rm2"), start(site, "rm3"), start(site, "rm1"));
+    ResourceManager last = failOver(all);
+    all.stream().filter(rm -> rm != last).forEach(ResourceManager::stop);
+    Wait.until("the last one steps down", () -> !isActive(last));
+  }
+
+  @Test
+  public void zooKeeperElectsAsBefore() throws Exception {
+    Configuration site = world.startNodes(world.site());
+    site.set(Settings.PREFIX + "elector", "yarn");
+    site.unset("yarn.resourcemanager.ha.automatic-failover.embedded");
+    site.unset("yarn.resourcemanager.ha.curator-leader-elector.enabled");
+    site.set(CommonConfigurationKeys.ZK_ADDRESS, world.zooKeeper());
+    failOver(Arrays.asList(start(site, "rm1"), start(site, "rm2")));
+  }
+
+  /** After TestZKRMStateStore.testZKNodeLimit. */
+  @Test
+  public void anOversizedApplicationFailsAlone() throws Exception {
+    Configuration conf = world.file();
+    conf.setInt(Settings.PREFIX + "application-bytes-max", 10_000);
+    ResourceManager rm = start(conf, "");
+    ApplicationSubmissionContext large = Samples.context(Samples.id(1));
+    large.getAMContainerSpec().setCommands(Collections.nCopies(10_000, "word"));
+    RMApp refused = submit(rm, large, RMAppState.FAILED);
+    assertTrue(refused.getDiagnostics().toString().contains("application-bytes-max"));
+    submit(rm, 2);
+    VarveRMStateStore store = (VarveRMStateStore) rm.getRMContext().getStateStore();
+    assertEquals(
+        Collections.singleton(Samples.id(2)), store.loadState().getApplicationState().keySet());
+    MetricsAsserts.assertCounter(
+        "RefusedApplications", 1L, MetricsAsserts.getMetrics(store.metrics()));
+  }
+
+  @Test
+  public void aRunningApplicationKeepsItsContainerThroughARestart() throws Exception {
+    Configuration conf = world.file();
+    MockRM before = world.own(new MockRM(conf));
+    before.start();
+    MockNM node = before.registerNode("127.0.0.1:1234", 8192);
+    RMApp app = MockRMAppSubmitter.submitWithMemory(1024, before);
+    MockAM master = MockRM.launchAndRegisterAM(app, before, node);
+    ApplicationAttemptId attempt = master.getApplicationAttemptId();
+    before.stop();
+
+    MockRM after = world.own(new MockRM(conf));
+    after.start();
+    ContainerId container = ContainerId.newContainerId(attempt, 1);
+    node.setResourceTrackerService(after.getResourceTrackerService());
+    node.registerNode(
+        Collections.singletonList(
+            NMContainerStatus.newInstance(
+                container,
+                0,
+                ContainerState.RUNNING,
+                Resource.newInstance(1024, 1),
+                "",
+                0,
+                Priority.newInstance(0),
+                0)),
+        null);
+    Wait.until(
+        "the container is known",
+        () -> after.getResourceScheduler().getRMContainer(container) != null);
+    master.setAMRMProtocol(after.getApplicationMasterService(), after.getRMContext());
+    master.registerAppAttempt(true);
+    after.waitForState(attempt, RMAppAttemptState.RUNNING);
+    assertEquals(1, after.getRMContext().getEpoch());
+  }
+
+  private static ResourceManager failOver(List<ResourceManager> all) throws Exception {
+    ResourceManager first = awaitActive(all);
+    submit(first, 1);
+    first.stop();
+    ResourceManager second = awaitActive(all);
+    submit(second, 2);
+    assertEquals(2, second.getRMContext().getRMApps().size());
+    return second;
+  }
+
+  private ResourceManager start(Configuration site, String id) {
+    ResourceManager rm = world.own(new Soak.WithoutPages());
+    rm.init(id.isEmpty() ? site : Site.of(site, id));
+    rm.start();
+    return rm;
+  }
+
+  private static void activate(ResourceManager rm) throws IOException {
+    rm.getRMContext()
+        .getRMAdminService()
+        .transitionToActive(new StateChangeRequestInfo(RequestSource.REQUEST_BY_USER));
+  }
+
+  private static boolean isActive(ResourceManager rm) {
+    return rm.getRMContext().getHAServiceState() == HAServiceState.ACTIVE;
+  }
+
+  private static ResourceManager awaitActive(List<ResourceManager> all) throws Exception {
+    Wait.until("one is active", () -> all.stream().anyMatch(ResourceManagerTest::isActive));
+    return all.stream().filter(ResourceManagerTest::isActive).findAny().get();
+  }
+
+  private static void submit(ResourceManager rm, int number) throws Exception {
+    submit(rm, Samples.context(Samples.id(number)), RMAppState.ACCEPTED);
+  }
+
+  private static RMApp submit(
+      ResourceManager rm, ApplicationSubmissionContext context, RMAppState state) throws Exception {
+    rm.getClientRMService().submitApplication(SubmitApplicationRequest.newInstance(context));
+    RMApp app = rm.getRMContext().getRMApps().get(context.getApplicationId());
+    Wait.until("the application is " + state, () -> app.getState() == state);
+    return app;
+  }
+}

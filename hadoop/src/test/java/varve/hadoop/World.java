@@ -1,0 +1,94 @@
+package varve.hadoop;
+
+import java.io.Closeable;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import org.apache.hadoop.conf.Configuration;
+import org.apache.hadoop.io.IOUtils;
+import org.apache.hadoop.yarn.conf.YarnConfiguration;
+import org.apache.zookeeper.server.ServerCnxnFactory;
+import org.apache.zookeeper.server.ZooKeeperServer;
+import org.junit.rules.TemporaryFolder;
+
+/** Journals and stores for one test, in a temporary directory. It closes them afterwards. */
+public final class World extends TemporaryFolder {
+  final List<Journal> nodes = new ArrayList<>();
+  private final Deque<Closeable> opened = new ArrayDeque<>();
+
+  /** A journal in a directory. */
+  public Configuration file() throws IOException {
+    return journal("file://" + newFolder() + "/journal");
+  }
+
+  /** A journal on three nodes, which run in this process. */
+  public Configuration quorum() throws IOException {
+    return journal(startNodes(site()).get(Settings.PREFIX + "journal"));
+  }
+
+  VarveRMStateStore standby(Configuration conf) {
+    VarveRMStateStore store = own(new VarveRMStateStore());
+    store.init(conf);
+    store.setRMDispatcher((Notices) event -> {});
+    return store;
+  }
+
+  VarveRMStateStore active(Configuration conf) {
+    VarveRMStateStore store = standby(conf);
+    store.start();
+    return store;
+  }
+
+  Configuration site() throws IOException {
+    return small(Site.withVarve(newFolder().toPath()));
+  }
+
+  /** Starts the nodes of a site apart from its ResourceManagers. */
+  Configuration startNodes(Configuration site) throws IOException {
+    for (String id : Site.IDS) {
+      nodes.add(own(new Journal(new Settings(Site.of(site, id)))));
+      site.unset(Settings.PREFIX + "node.listen." + id);
+    }
+    return site;
+  }
+
+  /** Starts a ZooKeeper, and returns its address. */
+  String zooKeeper() throws Exception {
+    InetSocketAddress anyPort = new InetSocketAddress("127.0.0.1", 0);
+    ServerCnxnFactory server = ServerCnxnFactory.createFactory(anyPort, 100);
+    server.startup(new ZooKeeperServer(newFolder(), newFolder(), 2000));
+    opened.push(server::shutdown);
+    return "127.0.0.1:" + server.getLocalPort();
+  }
+
+  static Configuration journal(String address) {
+    Configuration conf = small(new YarnConfiguration());
+    conf.set(YarnConfiguration.RECOVERY_ENABLED, "true");
+    conf.set(YarnConfiguration.RM_STORE, VarveRMStateStore.class.getName());
+    conf.set(Settings.PREFIX + "journal", address);
+    for (String key : YarnConfiguration.getServiceAddressConfKeys(conf)) {
+      conf.set(key, "127.0.0.1:0");
+    }
+    return conf;
+  }
+
+  public <T extends Closeable> T own(T closeable) {
+    opened.push(closeable);
+    return closeable;
+  }
+
+  @Override
+  protected void after() {
+    opened.forEach(IOUtils::closeStream);
+    super.after();
+  }
+
+  private static Configuration small(Configuration conf) {
+    conf.setInt(Settings.PREFIX + "segment-bytes", 256 << 10);
+    conf.setInt(Settings.PREFIX + "disk-reserve-bytes", 256 << 10);
+    return conf;
+  }
+}
