@@ -15,6 +15,7 @@
 #include "tools/ha/ha_command.h"
 #include "tools/history_tool/history_commands.h"
 #include "tools/journal/journal_command.h"
+#include "tools/rm/rm_command.h"
 
 namespace {
 
@@ -52,6 +53,7 @@ int main(int argc, char** argv) {
   varve::add_journal_commands(app, chosen);
   varve::add_ha_commands(app, chosen);
   varve::add_repair_commands(app, chosen);
+  varve::add_rm_commands(app, chosen);
   varve::add_demo_commands(app, chosen);
   varve::add_bench_commands(app, chosen);
   app.footer(kFooter + 1);  // last, because commands that are added later inherit it

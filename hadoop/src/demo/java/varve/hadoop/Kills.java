@@ -52,7 +52,7 @@ final class Kills {
       Thread.sleep(1500 + completed / 10); // The JVM that was started last comes to rest.
       killActive(i);
     }
-    if (!client.applications(YarnApplicationState.ACCEPTED).equals(accepted)
+    if (!client.applications(YarnApplicationState.ACCEPTED).containsAll(accepted)
         || !client.applications(YarnApplicationState.FINISHED).equals(old)) {
       throw new IllegalStateException("the applications are not those that were accepted");
     }

@@ -83,7 +83,7 @@ final class Soak {
 
   static void run(Path directory, int rounds, int killPercent, int seed) throws Exception {
     System.out.println("seed " + seed);
-    try (Cluster cluster = new Cluster(directory, true, 50)) {
+    try (Cluster cluster = new Cluster(directory, true, 20)) {
       cluster.program = WithoutPages.class;
       Collections.addAll(
           cluster.jvmOptions, "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Dlevel=WARN");

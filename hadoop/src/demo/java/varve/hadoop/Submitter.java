@@ -19,8 +19,7 @@ import org.apache.hadoop.yarn.api.records.ApplicationId;
 import org.apache.hadoop.yarn.api.records.ApplicationReport;
 import org.apache.hadoop.yarn.api.records.YarnApplicationState;
 import org.apache.hadoop.yarn.conf.YarnConfiguration;
-import org.apache.hadoop.yarn.exceptions.ApplicationNotFoundException;
-import org.apache.hadoop.yarn.exceptions.YarnRuntimeException;
+import org.apache.hadoop.yarn.exceptions.YarnException;
 import org.apache.hadoop.yarn.ipc.YarnRPC;
 
 /** A client of YARN that looks for the active ResourceManager every 5 ms. Any thread may use it. */
@@ -53,15 +52,7 @@ final class Submitter {
 
   /** Returns a new application that a ResourceManager has reported as ACCEPTED. */
   ApplicationId submit() throws Exception {
-    ApplicationId id =
-        call(rm -> rm.getNewApplication(GetNewApplicationRequest.newInstance())).getApplicationId();
-    call(
-        rm -> {
-          rm.submitApplication(SubmitApplicationRequest.newInstance(Samples.context(id)));
-          Wait.until(id + " is accepted", () -> isAccepted(rm, id));
-          return id;
-        });
-    return id;
+    return call(Submitter::submitAt);
   }
 
   void kill(ApplicationId id) throws Exception {
@@ -76,16 +67,17 @@ final class Submitter {
         .collect(Collectors.toSet());
   }
 
-  private static boolean isAccepted(ApplicationClientProtocol rm, ApplicationId id)
-      throws Exception {
-    try {
-      return rm.getApplicationReport(GetApplicationReportRequest.newInstance(id))
-              .getApplicationReport()
-              .getYarnApplicationState()
-          == YarnApplicationState.ACCEPTED;
-    } catch (ApplicationNotFoundException e) {
-      throw new IOException("a fail-over came before it was saved: it is submitted again", e);
-    }
+  private static ApplicationId submitAt(ApplicationClientProtocol rm) throws Exception {
+    ApplicationId id =
+        rm.getNewApplication(GetNewApplicationRequest.newInstance()).getApplicationId();
+    rm.submitApplication(SubmitApplicationRequest.newInstance(Samples.context(id)));
+    GetApplicationReportRequest request = GetApplicationReportRequest.newInstance(id);
+    Wait.until(
+        id + " is accepted",
+        () ->
+            rm.getApplicationReport(request).getApplicationReport().getYarnApplicationState()
+                == YarnApplicationState.ACCEPTED);
+    return id;
   }
 
   private <T> T call(Call<T> call) throws Exception {
@@ -110,7 +102,7 @@ final class Submitter {
       answer.add(call.at(proxies.get(id)));
       active = id;
       return true;
-    } catch (IOException | YarnRuntimeException stopsOrIsDead) {
+    } catch (IOException | YarnException | RuntimeException stopsOrIsDead) {
       return false;
     }
   }

@@ -9,6 +9,7 @@ import static org.mockito.Mockito.mock;
 import static org.mockito.Mockito.when;
 
 import java.io.Closeable;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.Paths;
@@ -179,6 +180,15 @@ public class StoreTest {
   }
 
   @Test
+  public void withTlsOnlyTheListedNamesMayUseANode() throws Exception {
+    assertEquals(0, start(nodesWithTls("localhost")).getAndIncrementEpoch());
+    Settings stranger =
+        Settings.ofCommand(nodesWithTls("rm1.example.com"), world.newFolder().toPath());
+    NativeJournal journal = world.own(new NativeJournal(stranger));
+    assertThrows(VarveException.class, () -> journal.run(NativeJournal::format));
+  }
+
+  @Test
   public void aWrongSettingIsNamed() throws Exception {
     for (String setting :
         Arrays.asList("journal=", "elector=lease", "elector=raft", "timeout-ms=5s")) {
@@ -190,6 +200,24 @@ public class StoreTest {
               .getMessage();
       assertTrue(text, text.startsWith(Settings.PREFIX + parts[0]));
     }
+  }
+
+  private Configuration nodesWithTls(String clients) throws IOException {
+    String key = world.newFile().toString();
+    String certificate = world.newFile().toString();
+    String command =
+        "openssl req -x509 -newkey ed25519 -nodes -subj /CN=test -addext "
+            + "subjectAltName=DNS:localhost -keyout \"$0\" -out \"$1\"";
+    Shell.execCommand("sh", "-c", command, key, certificate);
+    Configuration site = world.site();
+    site.set(Settings.PREFIX + "tls.key", key);
+    site.set(Settings.PREFIX + "tls.certificate", certificate);
+    site.set(Settings.PREFIX + "tls.authorities", certificate);
+    site.set(Settings.PREFIX + "node.clients", clients);
+    site.set(
+        Settings.PREFIX + "journal",
+        new Settings(site).journal().replace("127.0.0.1", "localhost"));
+    return Site.of(world.startNodes(site), "rm1");
   }
 
   private VarveRMStateStore start(Configuration conf) {
