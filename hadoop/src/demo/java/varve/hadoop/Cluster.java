@@ -147,6 +147,7 @@ final class Cluster implements AutoCloseable {
   private void awaitPort(String name, String key) throws Exception {
     Wait.until(
         name + " listens",
+        50,
         () -> {
           checkAlive(name);
           return listens(key);

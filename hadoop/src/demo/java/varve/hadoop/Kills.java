@@ -30,7 +30,7 @@ final class Kills {
 
   Kills(Cluster cluster) {
     this.cluster = cluster;
-    client = new Submitter(cluster, 60_000);
+    client = new Submitter(cluster, 10, 60_000);
   }
 
   /** Returns the median in milliseconds. */

@@ -47,7 +47,7 @@ final class Rate {
       rates.put("updateApplicationState of the store", cluster.withStore(Rate::ofStore));
       cluster.site.setInt("yarn.scheduler.capacity.maximum-applications", 1_000_000);
       cluster.startAll();
-      Submitter client = new Submitter(cluster, 60_000);
+      Submitter client = new Submitter(cluster, 10, 60_000);
       client.submit();
       rates.put(
           "applications submitted and killed", perSecond(caller -> client.kill(client.submit())));

@@ -77,7 +77,7 @@ final class Soak {
   private Soak(Cluster cluster, Journal observer, int seed) {
     this.cluster = cluster;
     this.observer = observer;
-    client = new Submitter(cluster, 1500);
+    client = new Submitter(cluster, 100, 3000);
     random = new Random(seed);
   }
 

@@ -22,17 +22,19 @@ import org.apache.hadoop.yarn.conf.YarnConfiguration;
 import org.apache.hadoop.yarn.exceptions.YarnException;
 import org.apache.hadoop.yarn.ipc.YarnRPC;
 
-/** A client of YARN that looks for the active ResourceManager every 5 ms. Any thread may use it. */
+/** A client of YARN that looks for the active ResourceManager itself. Any thread may use it. */
 final class Submitter {
   interface Call<T> {
     T at(ApplicationClientProtocol rm) throws Exception;
   }
 
   private final Cluster cluster;
+  private final int pauseMs;
   private final Map<String, ApplicationClientProtocol> proxies = new HashMap<>();
   private volatile String active = "rm1";
 
-  Submitter(Cluster cluster, int patienceMs) {
+  Submitter(Cluster cluster, int pauseMs, int patienceMs) {
+    this.pauseMs = pauseMs;
     this.cluster = cluster;
     Configuration conf = new YarnConfiguration();
     conf.setInt("ipc.client.connect.max.retries", 0);
@@ -85,6 +87,7 @@ final class Submitter {
     if (!tryAt(active, call, answer)) {
       Wait.until(
           "a ResourceManager answers",
+          pauseMs,
           () -> {
             for (String id : Site.IDS) {
               if (cluster.listens(keyOf(id)) && tryAt(id, call, answer)) {

@@ -9,14 +9,18 @@ import java.util.concurrent.TimeoutException;
 final class Wait {
   private Wait() {}
 
-  /** Gives up after two minutes. The time in which this process is suspended does not count. */
   static void until(String what, Callable<Boolean> condition) throws Exception {
+    until(what, 5, condition);
+  }
+
+  /** Gives up after two minutes. The time in which this process is suspended does not count. */
+  static void until(String what, int pauseMs, Callable<Boolean> condition) throws Exception {
     for (long waited = 0; waited < SECONDS.toNanos(120); ) {
       long before = System.nanoTime();
       if (condition.call()) {
         return;
       }
-      Thread.sleep(5);
+      Thread.sleep(pauseMs);
       waited += Math.min(System.nanoTime() - before, SECONDS.toNanos(10));
     }
     throw new TimeoutException("waited in vain until " + what);
