@@ -108,6 +108,7 @@ final class Settings {
     return out.toBytes();
   }
 
+  @SuppressWarnings("deprecation") // YARN has no other way to switch its own elector off.
   private void checkLease() {
     if (!isQuorum()) {
       throw wrong("elector", "is lease, which needs a quorum:// journal");

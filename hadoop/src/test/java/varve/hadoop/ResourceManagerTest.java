@@ -24,6 +24,7 @@ import org.apache.hadoop.yarn.api.records.Priority;
 import org.apache.hadoop.yarn.api.records.Resource;
 import org.apache.hadoop.yarn.conf.YarnConfiguration;
 import org.apache.hadoop.yarn.server.api.protocolrecords.NMContainerStatus;
+import org.apache.hadoop.yarn.server.resourcemanager.AdminService;
 import org.apache.hadoop.yarn.server.resourcemanager.MockAM;
 import org.apache.hadoop.yarn.server.resourcemanager.MockNM;
 import org.apache.hadoop.yarn.server.resourcemanager.MockRM;
@@ -68,7 +69,9 @@ public class ResourceManagerTest {
     Configuration site = world.site();
     List<ResourceManager> all =
         Arrays.asList(start(site, "rm2"), start(site, "rm3"), start(site, "rm1"));
-    ResourceManager last = failOver(all);
+    AdminService second = failOver(all).getRMContext().getRMAdminService();
+    second.transitionToStandby(new StateChangeRequestInfo(RequestSource.REQUEST_BY_USER_FORCED));
+    ResourceManager last = awaitActive(all);
     all.stream().filter(rm -> rm != last).forEach(ResourceManager::stop);
     Wait.until("the last one steps down", () -> !isActive(last));
   }
