@@ -8,7 +8,6 @@ import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import org.apache.hadoop.conf.Configuration;
-import org.apache.hadoop.fs.CommonConfigurationKeys;
 import org.apache.hadoop.ha.HAServiceProtocol.HAServiceState;
 import org.apache.hadoop.ha.HAServiceProtocol.RequestSource;
 import org.apache.hadoop.ha.HAServiceProtocol.StateChangeRequestInfo;
@@ -82,7 +81,7 @@ public class ResourceManagerTest {
     site.set(Settings.PREFIX + "elector", "yarn");
     site.unset("yarn.resourcemanager.ha.automatic-failover.embedded");
     site.unset("yarn.resourcemanager.ha.curator-leader-elector.enabled");
-    site.set(CommonConfigurationKeys.ZK_ADDRESS, world.zooKeeper());
+    site.set(YarnConfiguration.RM_ZK_ADDRESS, world.zooKeeper());
     failOver(Arrays.asList(start(site, "rm1"), start(site, "rm2")));
   }
 
