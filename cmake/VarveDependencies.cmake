@@ -18,6 +18,7 @@ if(VARVE_BUILD_TOOLS OR VARVE_BUILD_TESTS)
   find_package(CLI11 REQUIRED)
 endif()
 if(VARVE_BUILD_TOOLS)
+  find_package(EXPAT REQUIRED)
   find_package(nlohmann_json REQUIRED)
   find_path(TOMLPLUSPLUS_INCLUDE_DIR toml++/toml.h REQUIRED)  # Debian's package has no CMake file
 endif()

@@ -12,7 +12,6 @@ varve_library(tools
     view/found_log.cc
     view/frame_printer.cc
     view/image_cat.cc
-    view/image_diff.cc
     view/image_stat.cc
     view/image_verify.cc
     view/image_view.cc
@@ -36,13 +35,15 @@ varve_library(tools
   LINKS varve_editlog varve_fsimage varve_journal CapnProto::capnp)
 
 add_subdirectory(markup)
+add_subdirectory(query)
+add_subdirectory(exchange)
 
 varve_library(view_command
   SOURCES view/view_command.cc view/view_run.cc
   LINKS varve_markup varve_tools varve_base_real varve_base_tls CLI11::CLI11)
 
-add_executable(varve view/image_commands.cc view/log_commands.cc main.cc)
-target_link_libraries(varve PRIVATE varve_flags varve_view_command)
+add_executable(varve main.cc viewer_commands.cc)
+target_link_libraries(varve PRIVATE varve_flags varve_exchange varve_query varve_view_command)
 target_compile_definitions(varve PRIVATE VARVE_VERSION="${PROJECT_VERSION}")
 set_target_properties(varve PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/bin)
 

@@ -10,8 +10,8 @@
 #include "tests/history/rm_model.h"
 #include "tests/history/rm_world.h"
 #include "tests/support/exhaustive_stride.h"
+#include "tools/query/image_diff.h"
 #include "tools/view/image_cat.h"
-#include "tools/view/image_diff.h"
 #include "tools/view/log_diff.h"
 
 namespace varve::testing {

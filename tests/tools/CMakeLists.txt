@@ -21,8 +21,14 @@ add_dependencies(varve_tools_test_support tools_test_schema)
 
 varve_test(viewers
   SOURCES
+    exchange/exchange_test.cc
     place/places_test.cc
-  LINKS varve_tools_test_support)
+    query/log_query_test.cc
+    viewer_commands_test.cc
+  LINKS varve_tools_test_support varve_exchange varve_query varve_rm varve_test_support)
+add_dependencies(viewers_test varve)
+target_compile_definitions(viewers_test PRIVATE VARVE_TOOL="$<TARGET_FILE:varve>"
+  VARVE_SOURCE_DIR="${PROJECT_SOURCE_DIR}" VARVE_CAPNP="${CAPNP_EXECUTABLE}")
 
 varve_test(tools
   SOURCES

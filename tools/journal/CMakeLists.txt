@@ -11,7 +11,7 @@ varve_library(journal_tools
     shared_status.cc
     status_command.cc
     status_printer.cc
-  LINKS varve_tools varve_journal varve_base_real nlohmann_json::nlohmann_json)
+  LINKS varve_query varve_journal varve_base_real nlohmann_json::nlohmann_json)
 target_sources(varve PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/journal_command.cc ${CMAKE_CURRENT_SOURCE_DIR}/journal_run.cc)
 target_link_libraries(varve PRIVATE varve_journal_tools varve_base_tls)

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include <cerrno>
+#include <filesystem>
 
 #include "base/os_error.h"
 #include "base/real/real_seams.h"
@@ -38,6 +39,12 @@ int view_into(int descriptor, const ViewRun& run, const View& view, LoopMailbox&
 int view_with(const ViewRun& run, const View& view, LoopMailbox& loop, Seams seams) {
   if (run.output.empty() || run.output == "-")
     return view_into(STDOUT_FILENO, run, view, loop, seams);
+  for (const std::string& path : run.options.paths) {
+    std::error_code not_there;
+    if (!std::filesystem::equivalent(path, run.output, not_there)) continue;
+    say_line("--output would overwrite " + path + "; name another file");
+    return kExitUsage;
+  }
   // Only its owner may read the file, because it may hold secrets.
   const kj::AutoCloseFd file(
       ::open(run.output.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600));

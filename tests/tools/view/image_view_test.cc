@@ -4,8 +4,8 @@
 #include <nlohmann/json.hpp>
 
 #include "tests/tools/observatory_world.h"
+#include "tools/query/image_diff.h"
 #include "tools/view/image_cat.h"
-#include "tools/view/image_diff.h"
 #include "tools/view/image_stat.h"
 #include "tools/view/image_verify.h"
 

@@ -1,0 +1,358 @@
+// `varve log` and `varve image` as a shell runs them. docs/tools.md names these tests.
+#include <gmock/gmock.h>
+
+#include <fstream>
+
+#include "base/check.h"
+#include "tests/journalnode/certificates.h"
+#include "tests/rm/samples.h"
+#include "tests/tools/night_log.h"
+#include "varve/embedded_node.h"
+#include "varve/rm_store.h"
+
+namespace varve {
+
+namespace {
+
+using ::testing::ContainsRegex;
+using ::testing::HasSubstr;
+using ::testing::Not;
+
+class ViewerCommands : public ::testing::Test {
+ protected:
+  // Returns output and problems, and then "failed" when a command has failed.
+  std::string shell(const std::string& script) const {
+    std::ofstream(directory_.path("script")) << "varve() { timeout 60 '" VARVE_TOOL "' \"$@\"; }\n"
+                                             << script;
+    const std::string command =
+        "cd '" + directory_.path("") + "' && bash -eo pipefail script >out 2>&1";
+    const bool failed = std::system(command.c_str()) != 0;
+    return testing::read_file(directory_.path("out")) + (failed ? "failed" : "");
+  }
+
+  Options options_of(const std::string& name) const {
+    shell("mkdir -p " + name);
+    return {.journal = "file://" + directory_.path(name) + "/journal",
+            .segment_bytes_max = 256u << 10,
+            .segment_transactions_max = 10,
+            .disk_reserve_bytes = 64u << 10};
+  }
+  // A resource manager starts in this directory, does these operations, and writes an image.
+  void run_rm(const std::string& name, const rm::Transaction& operations) const {
+    auto store = RmStore::open(options_of(name), {});
+    CHECK(store.has_value(), store.error().text());
+    for (const rm::Operation& one : operations) CHECK((*store)->submit(one).get().has_value());
+    CHECK((*store)->engine().checkpoint().has_value());
+  }
+  // Applications 1 to 5 in the directory "rm". The last two are bob's.
+  void store_five() const {
+    rm::Transaction all;
+    for (std::uint32_t id = 1; id <= 5; ++id) {
+      rm::Application application = rm::sample_application(id);
+      if (id > 3) application.user = "bob \"b\"";
+      application.context.resource.memory_mib = 1024 * id;
+      all.push_back(rm::StoreApplication{application});
+    }
+    all.push_back(rm::StoreAttempt{rm::sample_attempt(2, 1)});
+    run_rm("rm", all);
+  }
+
+  void expect_same_log(const std::string& place) const {
+    EXPECT_EQ(shell(fmt::format(R"(for form in json xml; do
+      varve log export --secrets --$form -o log.$form '{0}'
+      rm -rf copy; varve log import log.$form copy | grep -c 'the same'
+      diff -r -x reserve -x '*.tmp' '{0}/journal' copy
+    done)",
+                                place)),
+              "1\n1\n")
+        << place;
+  }
+  void expect_same_image(const std::string& place) const {
+    EXPECT_EQ(shell(fmt::format(R"(for form in json xml; do
+      rm -rf copy
+      varve image export --secrets --$form '{0}' | varve image import - copy | grep -c 'the same'
+      cmp copy/* '{0}'/images/$(ls copy)
+    done)",
+                                place)),
+              "1\n1\n")
+        << place;
+  }
+
+  TempDirectory directory_;
+};
+
+TEST_F(ViewerCommands, every_operation_comes_back) {
+  rm::Transaction all = rm::one_of_each();
+  std::swap(all.front(), all.back());  // the store is deleted first, so the image has records
+  run_rm("rm", all);
+  EXPECT_EQ(shell(R"(varve log stat --json rm | grep -c '"table":"operations"')"),
+            fmt::format("{}\n", std::variant_size_v<rm::Operation>));
+  expect_same_log("rm");
+  expect_same_image("rm");
+  EXPECT_EQ(shell(R"(grep -c '"bytes":"' log.json)"), "0\nfailed")
+      << "the fields alone give the bytes";
+  EXPECT_EQ(shell("stat -c %a log.json"), "600\n");
+}
+
+TEST_F(ViewerCommands, the_files_of_the_demo_come_back) {
+  ASSERT_EQ(shell("varve demo --embedded --transactions 1500 --kills 1 --keep demo >/dev/null"),
+            "");
+  expect_same_log("demo");
+  expect_same_image("demo");
+  EXPECT_THAT(shell("varve image check demo"), HasSubstr(", 0 findings"));
+}
+
+TEST_F(ViewerCommands, old_files_come_back) {
+  const std::string golden = VARVE_SOURCE_DIR "/tests/golden/1/";
+  for (const char* name : {"rm", "masked"}) expect_same_log(golden + name);
+  for (const char* name : {"rm", "nights"}) expect_same_image(golden + name);
+}
+
+TEST_F(ViewerCommands, numbered_transactions_come_back) {
+  testing::NightLog nights;
+  auto engine = *Engine::open(options_of("nights"), nights);
+  const SubmissionId id{*engine->new_client(), 1};
+  ASSERT_TRUE(engine->submit(id, testing::make_full_night().bytes()).get());
+  ASSERT_TRUE(engine->checkpoint() && engine->close());
+  expect_same_log("nights");
+  expect_same_image("nights");
+}
+
+TEST_F(ViewerCommands, no_command_shows_a_secret_unasked) {
+  store_five();
+  for (const char* command :
+       {"log export", "image export", "image delimited applications --columns tokens",
+        "image distribution attempts --by token"})
+    EXPECT_THAT(shell(fmt::format("varve {} rm", command)),
+                ::testing::MatchesRegex("varve: [^\n]*add --secrets\nfailed"));
+  const std::string secret = "616d20746f6b656e73";  // "am tokens"
+  EXPECT_THAT(shell("varve image delimited attempts rm"), Not(HasSubstr(secret)));
+  EXPECT_EQ(shell("varve log grep " + secret + " rm"), "varve: no transaction matches\nfailed");
+  EXPECT_THAT(shell("varve log grep --secrets " + secret + " rm"), HasSubstr(secret));
+}
+
+TEST_F(ViewerCommands, a_program_starts_on_an_edited_log) {
+  store_five();
+  EXPECT_THAT(shell(R"(mkdir new
+    varve log export --secrets --xml rm | sed '/job 3/d; s/alice/carol/' >edited
+    varve log import edited new/journal)"),
+              ContainsRegex("line [0-9]+: txid: expected .*--fix-txids"));
+  EXPECT_THAT(shell("varve log import --fix-txids edited new/journal; varve log verify new"),
+              HasSubstr("0 damaged places, 0 notes"));
+  run_rm("new", {});
+  EXPECT_EQ(shell("varve image delimited applications new --columns id,user --where 'id < 4 or "
+                  "user = carol'"),
+            "id\tuser\n1\tcarol\n2\tcarol\n");
+  EXPECT_THAT(shell("varve log import edited new/journal"), HasSubstr("an empty directory"));
+}
+
+TEST_F(ViewerCommands, export_goes_on_behind_damage) {
+  store_five();
+  shell("mkdir new; LC_ALL=C sed -i 's/job 3/jab 3/' rm/journal/edits_[0i]*");
+  const std::string pipe =
+      "varve log export --secrets rm $more | varve log import --fix-txids - new/journal";
+  EXPECT_THAT(shell(pipe), HasSubstr("not a whole export"));
+  EXPECT_THAT(shell("more=--recover; " + pipe), ContainsRegex("missing or damaged.*differs"));
+  run_rm("new", {});
+  EXPECT_EQ(shell("varve image delimited applications new --columns id --no-header"),
+            "1\n2\n4\n5\n");
+}
+
+TEST_F(ViewerCommands, cat_prints_xml) {
+  store_five();
+  for (const std::string group : {"log", "image"})
+    EXPECT_THAT(
+        shell("varve " + group + " cat --xml rm"),
+        ContainsRegex("^<.xml.*<tags><item>nightly</item>.*<tokens>&lt;hidden.*</varve>\n$"));
+}
+
+TEST_F(ViewerCommands, a_terminal_shows_the_progress) {
+  store_five();
+  EXPECT_THAT(shell("script -qec \"'" VARVE_TOOL "' log verify rm\" /dev/null </dev/null"),
+              HasSubstr(": verifying"));
+  EXPECT_THAT(shell("varve log verify rm"), Not(HasSubstr(": verifying")));
+}
+
+TEST_F(ViewerCommands, the_output_never_overwrites_the_input) {
+  EXPECT_THAT(shell("echo kept >file; varve log cat file -o ./file || cat file"),
+              ContainsRegex("would overwrite.*kept"));
+}
+
+TEST_F(ViewerCommands, grep_chooses_by_text) {
+  store_five();
+  const auto jobs = [this](const std::string& words) {
+    return shell("varve log grep " + words + " rm | grep -o 'job .' | xargs");
+  };
+  EXPECT_EQ(jobs("'job (2|4)'"), "job 2 job 4\n");
+  EXPECT_EQ(jobs("-i BOB"), "job 4 job 5\n");
+  EXPECT_EQ(jobs("-v bob"), "job 1 job 2 job 3\n");
+  EXPECT_EQ(jobs("-F '[{' --where 'kind = storeApplication and memoryMib = 1024'"), "job 1\n");
+  EXPECT_THAT(jobs("'[{'"), HasSubstr("no regular expression"));
+}
+
+TEST_F(ViewerCommands, get_prints_one_record) {
+  store_five();
+  const std::string third = shell("varve image cat --json --where 'name = \"job 3\"' rm");
+  EXPECT_THAT(third, HasSubstr("job 3"));
+  EXPECT_EQ(shell("varve image get --json applications/1700000000000/3 rm"), third);
+  EXPECT_EQ(shell("varve image get --json application_1700000000000_0003 rm"), third);
+  EXPECT_EQ(shell("varve image get --json --rule 'applications: key name' 'applications/job 3' rm"),
+            third);
+  EXPECT_THAT(shell("varve image get applications/3 rm"),
+              HasSubstr("applications/clusterTimestamp/id\nfailed"));
+  EXPECT_THAT(shell("varve image get jobs/3 rm"), HasSubstr("it has meta, applications"));
+}
+
+TEST_F(ViewerCommands, delimited_prints_chosen_columns) {
+  store_five();
+  EXPECT_EQ(shell("varve image delimited --columns id,user,tags,state --delimiter , applications "
+                  "rm --where 'id = 5'"),
+            "id,user,context.tags,state\n"
+            R"(5,"bob ""b""","nightly,etl",none)"
+            "\n");
+  EXPECT_THAT(shell("varve image delimited applications rm --columns usr"),
+              HasSubstr("no field \"usr\""));
+}
+
+TEST_F(ViewerCommands, distribution_counts_numbers_and_texts) {
+  store_five();
+  const std::string command = "varve image distribution applications rm ";
+  EXPECT_EQ(shell(command + "--by memoryMib --step 2048 --max 4096 --human --json"),
+            R"j({"value":"[0 B, 2 KiB)","from":0,"below":2048,"count":1}
+{"value":"[2 KiB, 4 KiB)","from":2048,"below":4096,"count":2}
+{"value":"4 KiB and more","from":4096,"count":2}
+)j");
+  EXPECT_THAT(shell(command + "--by user --top 1"),
+              ContainsRegex("alice +3 +60.0 % .#{40}\n +.others. +2 +40.0 % .#{27}\n"));
+  EXPECT_THAT(shell(command + "--by user --svg"),
+              ContainsRegex(R"(alice</text><rect width="480".*bob.*<rect width="320")"));
+  EXPECT_THAT(shell(command), ContainsRegex("512, 1024. +5 "));
+}
+
+TEST_F(ViewerCommands, diff_tells_added_removed_and_changed) {
+  store_five();
+  rm::Application changed = rm::sample_application(2);
+  changed.context.tags.push_back("late");
+  changed.launch_time = 13;
+  run_rm("rm", {rm::RemoveApplication{rm::application_id(1)}, rm::UpdateApplication{changed},
+                rm::StoreMasterKey{rm::sample_key(8)}});
+  const std::string found = shell("varve image diff rm/images/fsimage_*");
+  EXPECT_THAT(
+      found,
+      HasSubstr(
+          R"(~ applications/1700000000000/2: context.tags[2]: none -> "late", launchTime: 0 -> 13)"));
+  EXPECT_THAT(found, ContainsRegex("\n- [^\n]*job 1[^\n]*\ndelegation_keys:\n[+] .\"id\":8"));
+  EXPECT_THAT(found, ContainsRegex("1 record only in .*, 1 record only in .*, 1 changed\nfailed"));
+  EXPECT_EQ(shell("varve image diff --memory 50 rm/images/fsimage_* | sort"),
+            shell("varve image diff rm/images/fsimage_* | sort"));
+}
+
+TEST_F(ViewerCommands, check_finds_what_digests_cannot) {
+  store_five();
+  EXPECT_THAT(shell("varve image check rm"), HasSubstr(", 0 findings"));
+  shell(R"(varve image export --secrets rm |
+    sed '/job 2/d; /job 3/p; /job 4/s/"none"/"failed"/; /job 5/c{"bytes":"00"}' |
+    varve image import - bad)");
+  for (const std::string memory : {"1MiB", "50"}) {
+    const std::string found = shell("varve image check bad --memory " + memory);
+    EXPECT_THAT(found,
+                HasSubstr("dangling\tattempts/1700000000000/2/1\tapplications/1700000000000/2 is"));
+    EXPECT_THAT(found, HasSubstr("duplicate\tapplications/1700000000000/3\t"));
+    EXPECT_THAT(found, HasSubstr("impossible\tapplications/1700000000000/4\t"));
+    EXPECT_THAT(found, HasSubstr("malformed\tapplications, record 4"));
+    EXPECT_THAT(found, HasSubstr(", 4 findings\nfailed"));
+  }
+  for (const std::string rule :
+       {"key id", "jobs: key id", "meta: key x", "meta: epoch -> attempts", "meta: often"})
+    EXPECT_THAT(shell("varve image check rm --rule '" + rule + "'"),
+                ::testing::MatchesRegex("varve: [^\n]*\nfailed"));
+}
+
+TEST_F(ViewerCommands, a_schema_brings_its_own_rules) {
+  std::ofstream(directory_.path("stars.capnp")) << R"(@0xc4d7e9f1a2b35871;
+    using import "/varve/rules.capnp".rules;
+    struct Star @0xd3a5b7c9e1f24681 $rules(["key name", "twins -> nights", "never mass < 0"]) {
+      mass @0 :Int8; name @1 :Text; twins @2 :List(Text);
+    })";
+  const std::string found = shell("root='" VARVE_SOURCE_DIR "' capnp='" VARVE_CAPNP
+                                  "'"
+                                  R"(
+    schema=$("$capnp" compile -I"$root" -o- stars.capnp | od -An -v -tx1 | tr -d ' \n')
+    varve image export --secrets "$root/tests/golden/1/nights" -o old
+    { head -2 old | sed 's/"schema":"[^"]*"/"schema":"'$schema'"/'
+      echo '{"record":{"name":"castor","twins":["pollux","vega"]}}'
+      echo '{"record":{"name":"pollux","mass":-1}}'
+      tail -1 old; } | varve image import - stars >/dev/null
+    varve image get nights/pollux stars
+    varve image check stars 2>/dev/null)");
+  EXPECT_EQ(found,
+            "{\"mass\":-1,\"name\":\"pollux\"}\n"
+            "impossible\tnights/pollux\tmass < 0\n"
+            "dangling\tnights/castor\tnights/vega is not there\nfailed");
+}
+
+TEST_F(ViewerCommands, a_quorum_with_tls_and_its_fetched_copy_are_places) {
+  const testing::Certificates certificates;
+  certificates.make("node", "localhost", "ca");
+  const auto node = EmbeddedNode::start({.directory = directory_.path("node"),
+                                         .listen = "127.0.0.1:0",
+                                         .tls = certificates.files("node"),
+                                         .writers = {"rm1"},
+                                         .readers = {"j1"},
+                                         .admins = {"rm1"},
+                                         .segment_bytes_max = 64u << 10,
+                                         .disk_reserve_bytes = 64u << 10});
+  ASSERT_TRUE(node) << node.error().text();
+  const std::string address = fmt::format("quorum://localhost:{}/rm", (*node)->port());
+  const auto as = [&](const std::string& name) {
+    const TlsFiles tls = certificates.files(name);
+    return fmt::format("quorum='{} --tls-certificate {} --tls-key {} --tls-authorities {}'\n",
+                       address, tls.certificate, tls.key, tls.authorities);
+  };
+  ASSERT_THAT(shell(as("rm1") + "varve journal format $quorum"), Not(HasSubstr("failed")));
+  Options options = options_of("writer");
+  options.journal = address;
+  options.image_directory = directory_.path("writer/images");
+  options.tls = certificates.files("rm1");
+  testing::NightLog nights;
+  const auto engine = Engine::open(options, nights);
+  ASSERT_TRUE(engine) << engine.error().text();
+  EXPECT_EQ(shell(as("j1") + R"(varve log follow $quorum --from 1 --to 2 >followed
+    varve journal fetch $quorum fetched >/dev/null
+    varve log cat fetched | cmp - followed
+    varve log export --secrets $quorum | varve log import - imported >/dev/null
+    varve log diff imported $quorum)"),
+            "the same up to txid 2\n");
+  EXPECT_THAT(shell("varve log cat " + address), HasSubstr("no node of"));
+}
+
+TEST_F(ViewerCommands, a_shared_directory_is_a_place) {
+  Options options = options_of("both");
+  options.image_directory = directory_.path("both/images");
+  options.journal.replace(0, options.journal.find(':'), "shared");
+  for (int reign = 0; reign < 2; ++reign) {
+    testing::NightLog nights;
+    const auto engine = Engine::open(options, nights);
+    ASSERT_TRUE(engine) << engine.error().text();
+    ASSERT_TRUE((*engine)->submit(testing::make_long_night().bytes()).get());
+    ASSERT_TRUE((*engine)->checkpoint());
+  }
+  EXPECT_EQ(shell("place=" + options.journal + R"(
+    varve log export --secrets $place | varve log import - imported >/dev/null
+    cmp <(varve log cat $place) <(varve log cat imported)
+    varve log verify $place | grep -c ' 0 damaged'
+    varve image cat $place | grep -c ffff)"),
+            "1\n2\n");
+}
+
+TEST_F(ViewerCommands, the_tests_that_the_document_names_exist) {
+  EXPECT_EQ(shell("cd '" VARVE_SOURCE_DIR "'"
+                  R"sh(
+    names=$(sed -n '/^## For users of HDFS/,$p' docs/tools.md | cut -sd'|' -f4 | grep -oE '\w+_\w+')
+    for name in $names; do grep -rqF " $name)" tests || echo $name; done)sh"),
+            "");
+}
+
+}  // namespace
+
+}  // namespace varve

@@ -1,0 +1,21 @@
+varve_library(query
+  SOURCES
+    bar_chart.cc
+    changed_fields.cc
+    count_table.cc
+    directory_follower.cc
+    field_path.cc
+    histogram.cc
+    image_check.cc
+    image_delimited.cc
+    image_diff.cc
+    image_distribution.cc
+    image_get.cc
+    image_section.cc
+    key_table.cc
+    log_counts.cc
+    log_follow.cc
+    rm_rules.cc
+    section_rules.cc
+    text_pattern.cc
+  LINKS varve_markup varve_tools)

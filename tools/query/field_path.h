@@ -1,0 +1,38 @@
+// One field of a record, at any depth, as the user names it: "queue" or "context.queue".
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "tools/view/record_printer.h"
+
+namespace varve {
+
+class FieldPath {
+ public:
+  // Of several fields with this name, the one nearest to the root counts. `records` outlives the
+  // path. Errors: kInvalidArgument: there is no such field, or it is hidden.
+  static Result<FieldPath> find(const RecordPrinter& records, const std::string& name);
+  // The root's fields that are not hidden.
+  static Result<std::vector<FieldPath>> of_root(const RecordPrinter& records);
+
+  const std::string& name() const { return name_; }  // from the root on
+  bool is_number() const;
+  // No value when the field is not set, and several when the path leads through a list. Texts come
+  // as they are, and all else as in JSON. Errors: kDamaged.
+  Result<std::vector<std::string>> values(Bytes record) const;
+
+ private:
+  explicit FieldPath(const RecordPrinter& records) : records_(&records), type_(records.type()) {}
+  Result<std::vector<FieldPath>> children() const;
+  void collect(Bytes record, capnp::DynamicValue::Reader value, std::size_t step,
+               std::vector<std::string>& values) const;
+
+  const RecordPrinter* records_;
+  capnp::Type type_;  // of its values: never a list
+  std::string name_;
+  std::vector<capnp::StructSchema::Field> steps_;
+  bool hidden_ = false;
+};
+
+}  // namespace varve
