@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cstring>
 #include <utility>
 
 #include "base/result.h"
@@ -92,14 +93,17 @@ class PreparedVerifier {
     std::optional<std::uint64_t> unfilled;
     std::optional<std::uint64_t> written;
     auto look = [&](std::uint64_t offset, Bytes sector) {
+      if (sector.size() == kSectorBytes &&
+          is_unwritten(namespace_id_, record_.salt, offset, sector))
+        return;
       if (all_zero(sector)) {
         if (!unfilled) unfilled = offset;
       } else if (auto rot = rot_in_unwritten(namespace_id_, record_.salt, offset, sector)) {
         findings_.damage(name_, *rot, "unwritten space is not as it was prepared");
       } else if (sector.size() < kSectorBytes || is_nearly_zero(sector)) {
         findings_.damage(name_, offset + first_not_zero(sector), "neither unwritten nor zero");
-      } else if (!is_unwritten(namespace_id_, record_.salt, offset, sector)) {
-        if (!written) written = offset;
+      } else if (!written) {
+        written = offset;
       }
     };
     CO_TRY(co_await sweep_sectors(file_, from, size_, look));
@@ -122,7 +126,9 @@ class PreparedVerifier {
 Task<Result<void>> verify_zeros(File& file, std::string name, LogFindings& findings) {
   CO_ASSIGN_OR_RETURN(const std::uint64_t size, co_await file.size());
   auto look = [&](std::uint64_t offset, Bytes sector) {
-    if (!all_zero(sector)) findings.damage(name, offset + first_not_zero(sector), "not zero");
+    static constexpr std::byte kZeros[kSectorBytes] = {};  // all_zero() takes one byte at a time
+    if (std::memcmp(sector.data(), kZeros, sector.size()) != 0)
+      findings.damage(name, offset + first_not_zero(sector), "not zero");
   };
   co_return co_await sweep_sectors(file, 0, size, look);
 }
