@@ -8,15 +8,17 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.Semaphore;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.apache.hadoop.util.VersionInfo;
 import org.apache.hadoop.yarn.api.records.ApplicationId;
 import org.apache.hadoop.yarn.api.records.YarnApplicationState;
-import org.apache.hadoop.yarn.server.resourcemanager.recovery.RMStateStore.RMState;
-import org.apache.hadoop.yarn.server.resourcemanager.recovery.VarveStateAccess;
+import org.apache.hadoop.yarn.server.resourcemanager.recovery.RMStateStore;
+import org.apache.hadoop.yarn.server.resourcemanager.recovery.records.ApplicationStateData;
 
 /** Kills the active ResourceManager, and measures the time to the next accepted application. */
 final class Kills {
@@ -38,13 +40,7 @@ final class Kills {
     System.out.printf(
         "== Three ResourceManagers of Hadoop %s on %s, %,d completed applications%n",
         VersionInfo.getVersion(), cluster.usesVarve ? "Varve" : "ZooKeeper", completed);
-    Set<ApplicationId> old =
-        cluster.withStore(
-            store -> {
-              RMState state = Samples.completed(completed);
-              VarveStateAccess.write(state, store);
-              return state.getApplicationState().keySet();
-            });
+    Set<ApplicationId> old = cluster.withStore(store -> fill(store, completed));
     cluster.startAll();
     accepted.add(client.submit());
     System.out.println(client.active() + " is active");
@@ -63,7 +59,22 @@ final class Kills {
     return summarize("from SIGKILL to the next accepted application", times);
   }
 
+  private static Set<ApplicationId> fill(RMStateStore store, int count) throws Exception {
+    Semaphore saved = new Semaphore(0);
+    store.setRMDispatcher((Notices) event -> saved.release());
+    Map<ApplicationId, ApplicationStateData> all = Samples.completed(count).getApplicationState();
+    for (ApplicationStateData application : all.values()) {
+      store.updateApplicationState(application);
+      application.attempts.values().forEach(store::updateApplicationAttemptState);
+    }
+    for (int i = 0; i < count; i++) {
+      Wait.until("an application and its attempt are saved", () -> saved.tryAcquire(2));
+    }
+    return all.keySet();
+  }
+
   private void killActive(int number) throws Exception {
+    client.applications(YarnApplicationState.NEW); // finds the one that is active now
     String victim = client.active();
     Instant killedAt = Instant.now();
     cluster.kill(victim);
