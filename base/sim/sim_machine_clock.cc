@@ -62,6 +62,9 @@ kj::Promise<void> SimMachineClock::when_awake() {
 
 // The rate may change on the way, and times are rounded: whoever arrives too early waits again.
 kj::Promise<void> SimMachineClock::until(std::chrono::nanoseconds moment) {
+  // The clock of a suspended machine may nearly stand still. Its rate says nothing about later.
+  if (is_suspended() && rate_ppm_ < -kMillion / 2)
+    return when_awake().then([this, moment] { return until(moment); });
   const std::int64_t rest = std::max<std::int64_t>((moment - now()).count(), 0);
   const std::int64_t by_world =
       std::max<std::int64_t>(scale(rest, kMillion, kMillion + rate_ppm_), rest > 0 ? 1 : 0);

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "editlog/format/log_level.h"
 #include "journal/admin/reign_transfer.h"
 #include "journal/lease_times.h"
 #include "tests/ha/three_replicas.h"
@@ -57,6 +58,33 @@ TEST_F(ElectionTest, when_the_active_one_is_killed_the_next_one_leads_some_milli
     leader = next;
     pass(milliseconds(500));
   }
+}
+
+TEST_F(ElectionTest, standbys_leave_a_node_that_falls_silent_within_half_a_second) {
+  start_all();
+  SimReplica* leader = next_after(nullptr);
+  for (unsigned node = 1; node <= 3; ++node) {
+    cluster_.machine(node).suspend();
+    // An idle reader tries the other nodes too, and so comes to the silent one again.
+    for (const int idle_s : {0, 6, 12}) {
+      world().run_for(seconds(idle_s));
+      commit(*leader, 10);
+      pass(milliseconds(500));
+      for (auto& replica : replicas_)
+        ASSERT_EQ(replica->state().size(), leader->state().size()) << node << " " << idle_s;
+    }
+    cluster_.machine(node).resume();
+    world().run_for(seconds(5));
+  }
+}
+
+TEST_F(ElectionTest, R46_a_writer_frames_no_level_that_it_does_not_know) {
+  start_all();
+  const auto raised = world().wait(raise_level(cluster_.client(4), SimCluster::kJournal,
+                                               SimCluster::address_of(1), newest_level() + 1));
+  ASSERT_FALSE(raised);
+  EXPECT_THAT(raised.error().text(), HasSubstr("cannot be raised"));
+  commit(*next_after(nullptr), 10);
 }
 
 TEST_F(ElectionTest, R51_in_a_pause_nobody_takes_over_who_was_not_told_to) {

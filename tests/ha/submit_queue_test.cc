@@ -211,6 +211,32 @@ TEST_F(SubmitQueueTest, the_completion_of_a_refused_one_may_submit_and_nobody_el
   EXPECT_THAT(told(), ElementsAre("full", "full", "full", "behind", "behind", "behind"));
 }
 
+// Its next transaction always comes before the last refusal is told, and so is refused too.
+TEST_F(SubmitQueueTest, refusals_end_although_a_thread_submits_without_a_pause) {
+  std::atomic<int> allowed{0};
+  std::atomic<int> thread{0};
+  std::atomic<int> begun{0};
+  std::atomic<int> returned{0};
+  const auto let_it_submit = [&] {
+    const int before = begun;
+    if (returned != before) return;  // it is still in its last call
+    ++allowed;
+    while (begun == before || (returned == before && !sleeps(thread))) std::this_thread::yield();
+  };
+  std::jthread submitter([&](const std::stop_token& stop) {
+    thread = gettid();
+    for (; !stop.stop_requested(); std::this_thread::yield()) {
+      if (begun == allowed) continue;
+      ++begun;
+      submit(10, SubmitQueue::Full::kBlock, let_it_submit);
+      ++returned;
+    }
+  });
+  submit(10, SubmitQueue::Full::kPass, let_it_submit);
+  refuse(queue_.take().value());
+  for (int round = 0; queue_.tell_refused(); ++round) ASSERT_LT(round, 1000);
+}
+
 // The line was broken and whole again while it waited for room; it could not know.
 TEST_F(SubmitQueueTest, a_submitter_that_waits_for_room_is_refused_with_the_others) {
   for (int i = 0; i < 4; ++i) ASSERT_TRUE(submit(8000));

@@ -49,7 +49,7 @@ set_tests_properties(shared_simulation.seeds PROPERTIES LABELS simulation TIMEOU
 varve_test(shared_simulation SOURCES shared/shared_simulation_test.cc LINKS varve_shared_simulation LABELS simulation)
 
 # Replicas that elect by themselves: replica_simulation --seed N replays one seed.
-add_executable(replica_simulation replicas/main.cc replicas/replica_simulation.cc)
+add_executable(replica_simulation replicas/main.cc replicas/replica_checks.cc replicas/replica_simulation.cc)
 target_link_libraries(replica_simulation PRIVATE varve_flags varve_ha varve_base_sim varve_seed_program GTest::gmock GTest::gtest)
 if(VARVE_SANITIZE)
   add_test(NAME replica_simulation.rotating_seeds COMMAND replica_simulation --rotate ${VARVE_TEST_SEEDS})

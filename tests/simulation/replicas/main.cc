@@ -12,16 +12,24 @@
 namespace {
 
 // At least so many in 1,000 seeds.
-constexpr std::array<std::pair<const char*, std::uint64_t>, 10> kFloors{{
+constexpr std::array<std::pair<const char*, std::uint64_t>, 18> kFloors{{
     {"active replicas killed", 1000},
     {"checkpoints by standbys", 1000},
+    {"clocks that stood still", 200},
+    {"cuts towards a node", 500},
+    {"cuts towards a replica", 500},
     {"damaged memories of active replicas", 100},
     {"damaged memories of standbys", 200},
+    {"forged resets", 500},
+    {"latest views", 5000},
     {"nodes begun anew from an image", 1000},
+    {"purged logs checked for an image", 10000},
     {"purges", 1000},
     {"reigns", 3000},
     {"replicas started from nothing", 1000},
     {"replicas suspended", 500},
+    {"states compared at one txid", 10000},
+    {"take-overs in time", 1000},
     {"transfers", 200},
 }};
 

@@ -7,15 +7,16 @@
 #include <array>
 #include <chrono>
 #include <memory>
-#include <set>
 #include <utility>
 #include <vector>
 
 #include "base/tasks.h"
 #include "journal/admin/member_change.h"
+#include "journal/lease_times.h"
 #include "tests/journal/noting_watcher.h"
 #include "tests/journal/sim_cluster.h"
 #include "tests/simulation/replicas/numbered_caller.h"
+#include "tests/simulation/replicas/replica_checks.h"
 #include "tests/support/wiped_directory.h"
 
 namespace varve {
@@ -38,18 +39,21 @@ class ReplicaLives {
     for (unsigned i = 0; i < lives_.size(); ++i) {
       Life& life = lives_[i];
       const std::string name = fmt::format("rm{}", i + 1);
+      life.machine = &world().machine(name);
+      draw_clock_rate(*life.machine);
+      draw_clock_rate(cluster_.machine(i + 1));
       life.replica = std::make_unique<SimReplica>(world(), cluster_.url(), name);
       life.replica->election.stands = true;
       life.replica->options.quorum_patience = seconds(2);
       life.replica->options.checkpoint_transactions = 400;
       life.replica->options.extra_transactions_kept = 0;
       life.replica->on_reply = [this](const std::string& text, const Result<Committed>& done) {
-        if (done) acknowledged_.insert(text);
+        if (done) checks_.note_acknowledged(text, done->txid);
       };
       start(life);
     }
   }
-  ~ReplicaLives() noexcept {}
+  ~ReplicaLives() noexcept { say(""); }
 
   void step() {
     const std::uint64_t what = random().below(100);
@@ -81,6 +85,7 @@ class ReplicaLives {
       damage_memory(any());
     else if (what < 93)
       replace_disks_of_nodes();
+    if (random().below(4) == 0) checks_.read_latest(any());
     pass(microseconds(random().below(what < 95 ? 50'000 : 1'500'000)));
   }
 
@@ -88,21 +93,16 @@ class ReplicaLives {
     say("--- no more faults ---");
     make_all_well();
     compare_states();
+    time_a_take_over();
     check_state(await_leader().replica->state());
     note_purges();
   }
 
  private:
-  struct Life {
-    std::unique_ptr<SimReplica> replica;
-    bool runs = false;
-    bool wiped = false;  // it starts from nothing
-  };
+  using Life = ReplicaLife;
 
   SimWorld& world() { return cluster_.world(); }
   Random& random() { return world().random(); }
-  SimMachine& machine_of(const Life& life) { return world().machine(life.replica->election.name); }
-  static std::string name_of(const Life& life) { return life.replica->election.name; }
   // With the time in microseconds, behind what the product has logged since the last line.
   void say(const std::string& line) {
     if (!options_.trace) return;
@@ -112,25 +112,24 @@ class ReplicaLives {
       options_.trace(fmt::format("{:>12} {}", world().clock().now().count() / 1000, line));
   }
   void count(const std::string& what) { ++report_.counts[what]; }
-  void demand(bool holds, const std::string& or_else) {
-    if (holds) return;
-    say("");
-    throw Violation{or_else};
+  static void demand(bool holds, const std::string& or_else) {
+    if (!holds) throw Violation{or_else};
   }
 
+  unsigned any_node() { return 1 + static_cast<unsigned>(random().below(3)); }
   Life& any() { return lives_[random().below(lives_.size())]; }
   Life* leader() {
     for (Life& life : lives_)
-      if (life.runs && life.replica->leads() && !machine_of(life).clock().is_suspended())
+      if (life.is_awake() && life.replica->leads())
         return &life;
     return nullptr;
   }
-  Life& await_leader() {
-    for (nanoseconds waited{0}; waited < kUntilSomebodyLeads; waited += milliseconds(10)) {
+  Life& await_leader(nanoseconds at_most = kUntilSomebodyLeads) {
+    for (nanoseconds waited{0}; waited < at_most; waited += milliseconds(10)) {
       if (Life* active = leader()) return *active;
       pass(milliseconds(10));
     }
-    throw Violation{"nobody leads, although no fault is left"};
+    throw Violation{fmt::format("no replica leads after {} ms, although one could", at_most / milliseconds(1))};
   }
 
   // --- What happens ---
@@ -142,9 +141,10 @@ class ReplicaLives {
   }
   void kill(Life* life) {
     if (life == nullptr || !life->runs) return;
-    say("kill " + name_of(*life));
+    say("kill " + life->name());
     count(life->replica->leads() ? "active replicas killed" : "standbys killed");
-    wake(*life);
+    wake(*life->machine);
+    life->reads.clear();
     life->replica->kill();
     life->replica->hold = nullptr;
     life->runs = false;
@@ -152,23 +152,33 @@ class ReplicaLives {
   }
   void start(Life& life) {
     if (life.runs) return;
-    say("start " + name_of(life));
+    say("start " + life.name());
     const auto started = life.replica->start();
     life.runs = started.has_value();
     if (!started) say(started.error().text());
     if (life.runs && std::exchange(life.wiped, false)) count("replicas started from nothing");
   }
   void suspend(Life& life) {
-    if (!life.runs || machine_of(life).clock().is_suspended()) return;
-    say("suspend " + name_of(life));
+    if (!life.is_awake()) return;
+    say("suspend " + life.name());
     count("replicas suspended");
-    machine_of(life).suspend();
+    life.machine->suspend();
+    if (random().below(4) > 0) return;
+    // Some hypervisors stop the clock too. Then Varve promises nothing about this reign's hold.
+    count("clocks that stood still");
+    life.machine->clock().set_rate_ppm(-999'999);
+    life.replica->hold = nullptr;
   }
-  void wake(Life& life) {
-    if (machine_of(life).clock().is_suspended()) machine_of(life).resume();
+  void draw_clock_rate(SimMachine& machine) {
+    machine.clock().set_rate_ppm(10'000 * (static_cast<std::int64_t>(random().below(3)) - 1));
+  }
+  void wake(SimMachine& machine) {
+    if (!machine.clock().is_suspended()) return;
+    draw_clock_rate(machine);
+    machine.resume();
   }
   void wake_all() {
-    for (Life& life : lives_) wake(life);
+    for (Life& life : lives_) wake(*life.machine);
   }
   void kill_or_start_node() {
     for (unsigned node = 1; node <= 3; ++node) {
@@ -176,21 +186,63 @@ class ReplicaLives {
       say(fmt::format("start n{}", node));
       return cluster_.start(node);
     }
-    const unsigned node = 1 + static_cast<unsigned>(random().below(3));
+    const unsigned node = any_node();
     say(fmt::format("kill n{}", node));
     count("nodes killed");
     cluster_.kill(node);
   }
   void cut(Life& life) {
-    const std::string node = SimCluster::name_of(1 + static_cast<unsigned>(random().below(3)));
-    say(fmt::format("cut {} from {}", name_of(life), node));
-    count("replicas cut off");
-    world().network().cut(name_of(life), node);
+    const std::string node = SimCluster::name_of(any_node());
+    const auto happens = [&](const char* fault) {
+      say(fmt::format("{}: {} and {}", fault, life.name(), node));
+      count(fault);
+    };
+    const std::uint64_t how = random().below(5);
+    if (how == 0) {
+      happens("cuts towards a node");
+      world().network().block(life.name(), node);
+    } else if (how == 1) {
+      happens("cuts towards a replica");
+      world().network().block(node, life.name());
+    } else if (how == 2) {
+      say("reset all connections of " + life.name());
+      count("forged resets");
+      for (unsigned each = 1; each <= 3; ++each) {
+        world().network().cut(life.name(), SimCluster::name_of(each));
+        world().network().heal(life.name(), SimCluster::name_of(each));
+      }
+    } else {
+      happens("replicas cut off");
+      world().network().cut(life.name(), node);
+    }
+  }
+  // The active replica goes, and perhaps a node and a standby with it. A majority of the nodes and
+  // one fit replica are left.
+  void time_a_take_over() {
+    Life& old = await_leader();
+    work();
+    pass(microseconds(random().below(3'000)));
+    const unsigned node = any_node();
+    const std::uint64_t fate = random().below(3);
+    say(fmt::format("a timed take-over; n{} {}", node,
+                    std::array{"stays", "is killed", "falls silent"}[fate]));
+    if (fate == 1) cluster_.kill(node);
+    if (fate == 2) cluster_.machine(node).suspend();
+    for (Life* life : {&old, &any()}) random().below(2) == 0 ? kill(life) : suspend(*life);
+    SimReplica& next = *await_leader(kLease + seconds(1)).replica;
+    count("take-overs in time");
+    const std::size_t before = next.state().size();
+    next.submit_many(20);
+    pass(milliseconds(500));
+    demand(next.state().size() == before + 20, "the new reign commits nothing");
+    for (const Life& life : lives_)
+      demand(!life.is_awake() || life.replica->state() == next.state(),
+             life.name() + " lags half a second behind the new reign");
   }
   void checkpoint() {
     Life* active = leader();
     if (active == nullptr) return;
-    say(name_of(*active) + " makes a checkpoint");
+    say(active->name() + " makes a checkpoint");
     tasks_.add(active->replica->core().checkpoint().then(
         [this, active](const Result<TxId>& made) { note_checkpoint(*active, made); }));
   }
@@ -208,7 +260,7 @@ class ReplicaLives {
   }
   void wipe(Life& life) {
     kill(&life);
-    say("wipe " + name_of(life));
+    say("wipe " + life.name());
     const std::vector<std::string> names = images_of(life);
     for (const std::string& name : names) life.replica->disk().remove_file("/rm/images/" + name);
     life.wiped = true;
@@ -218,8 +270,8 @@ class ReplicaLives {
     Life* active = leader();
     const Life& next = any();
     if (active == nullptr || &next == active || !next.runs) return;
-    say(fmt::format("{} hands over to {}", name_of(*active), name_of(next)));
-    const auto done = world().wait(active->replica->elections().transfer_to(name_of(next)));
+    say(fmt::format("{} hands over to {}", active->name(), next.name()));
+    const auto done = world().wait(active->replica->elections().transfer_to(next.name()));
     if (done) count("transfers");
   }
   // One after the other. Their logs begin behind the purged part, so an image comes first.
@@ -252,11 +304,13 @@ class ReplicaLives {
     const Life& active = await_leader();
     if (life.replica->state().empty()) return;
     pass(seconds(1));
-    say("damage the memory of " + name_of(life));
+    say("damage the memory of " + life.name());
     count(&life == &active ? "damaged memories of active replicas"
                            : "damaged memories of standbys");
     life.replica->ledger().damage_memory();
+    life.damaged = true;
     compare_states();
+    life.damaged = false;
   }
   void make_all_well() {
     world().network().heal_all();
@@ -278,8 +332,8 @@ class ReplicaLives {
     const Life& active = await_leader();
     for (const Life& life : lives_)
       demand(life.replica->state() == active.replica->state(),
-             fmt::format("{} has another state than the active replica {}", name_of(life),
-                         name_of(active)));
+             fmt::format("{} has another state than the active replica {}", life.name(),
+                         active.name()));
   }
   void note_purges() {
     for (unsigned node = 1; node <= 3; ++node) {
@@ -295,44 +349,25 @@ class ReplicaLives {
   void pass(nanoseconds time) {
     for (nanoseconds passed{0}; passed < time; passed += milliseconds(1)) {
       world().run_for(std::min<nanoseconds>(milliseconds(1), time - passed));
-      check_roles();
+      checks_.check_roles();
     }
-  }
-  void check_roles() {
-    int holding = 0;
-    for (const Life& life : lives_) {
-      const auto& hold = life.replica->hold;
-      holding += hold != nullptr && hold->holds(machine_of(life).clock().since_boot());
-      std::vector<std::string>& roles = life.replica->roles;
-      for (const std::string& role : roles) {
-        if (!role.starts_with("active ")) continue;
-        count("reigns");
-        demand(epochs_.insert(role).second, role + " was begun twice");
-      }
-      roles.clear();
-    }
-    demand(holding <= 1, "two replicas hold");
+    checks_.check_copies();
   }
   void check_state(const std::vector<std::string>& entries) {
-    const std::set<std::string> known(entries.begin(), entries.end());
-    demand(known.size() == entries.size(), "a transaction took effect twice");
-    for (const std::string& text : acknowledged_)
-      demand(known.contains(text), fmt::format("\"{}\" was acknowledged and is lost", text));
+    checks_.check_final_state(entries);
     for (const NumberedCaller& caller : callers_) {
       const std::string wrong = caller.check(entries);
       demand(wrong.empty(), wrong);
       report_.counts["numbered transactions"] += caller.committed();
     }
-    report_.counts["transactions acknowledged"] += acknowledged_.size();
   }
 
   const ReplicaSimulationOptions& options_;
   ReplicaSimulationReport& report_;
   SimCluster cluster_;
-  std::array<Life, 3> lives_;
+  ThreeLives lives_;
+  ReplicaChecks checks_{cluster_, lives_, report_.counts};
   std::array<NumberedCaller, 2> callers_{NumberedCaller(1), NumberedCaller(2)};
-  std::set<std::string> acknowledged_;
-  std::set<std::string> epochs_;  // of reigns
   std::array<TxId, 3> purged_;
   std::size_t logged_ = 0;  // lines that the trace has
   Tasks tasks_;             // destroyed first

@@ -1,9 +1,8 @@
 // One seed: three replicas that elect by themselves, and three journal nodes. Replicas and nodes
 // are killed, replicas stand still, are cut off, lose their disks and have damaged memory. Nodes
-// get new disks. Then the faults end. One replica must lead, all must have the same state, and
-// nothing may be missing.
-//
-// Checked all the time: never two replicas hold; no epoch has two reigns.
+// get new disks. Clocks run at 0.99 to 1.01 of true time. Then the faults end. One replica must
+// lead, and all must have the same state. At last the active one goes, and another one must lead
+// within a lease and a second. Nothing may be missing. replica_checks.h has the other rules.
 #pragma once
 
 #include <cstdint>
