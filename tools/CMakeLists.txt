@@ -48,7 +48,7 @@ target_compile_definitions(varve PRIVATE VARVE_VERSION="${PROJECT_VERSION}")
 set_target_properties(varve PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/bin)
 
 # The other commands of the tool, and the daemon. Each folder has its own CMakeLists.txt.
-foreach(part cluster bench demo journal ha rm journalnode damage recover backup
+foreach(part cluster bench demo journal ha rm journalnode manual damage recover backup
              history report history_tool)
   add_subdirectory(${part})
 endforeach()

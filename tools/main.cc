@@ -16,6 +16,7 @@
 #include "tools/history_tool/history_commands.h"
 #include "tools/journal/journal_command.h"
 #include "tools/rm/rm_command.h"
+#include "tools/manual/manual_commands.h"
 
 namespace {
 
@@ -56,6 +57,7 @@ int main(int argc, char** argv) {
   varve::add_rm_commands(app, chosen);
   varve::add_demo_commands(app, chosen);
   varve::add_bench_commands(app, chosen);
+  varve::add_manual_commands(app, chosen);
   app.footer(kFooter + 1);  // last, because commands that are added later inherit it
   try {
     app.parse(argc, argv);

@@ -11,13 +11,16 @@
 #include "tools/journalnode/config_rules.h"
 #include "tools/journalnode/nearest_word.h"
 #include "tools/journalnode/printable.h"
+#include "tools/manual/completion.h"
+#include "tools/manual/man_page.h"
+#include "tools/manual/parser_help.h"
 
 namespace varve {
 
 namespace {
 
 constexpr char kFooter[] = R"(
-Each flag except --config, --check, --help and --version is also a key of the configuration file:
+Each flag with a unit in brackets is also a key of the configuration file:
 --log-mark-delay-ms 500 is mark_delay_ms = 500 in [log]. A flag overrides the file.
 Exit status: 0 success, 1 a failure, 2 wrong usage.
 Example:
@@ -57,16 +60,20 @@ class Flags {
  public:
   explicit Flags(const std::string& version)
       : app_("A journal node: keeps copies of edit logs for writers and readers on other machines.",
-             "journalnode") {
+             "journalnode"),
+        version_(version) {
     app_.set_version_flag("--version", "journalnode " + version);
     app_.allow_extras();
     app_.add_option("--config", config_, "The configuration file")->type_name("FILE");
     app_.add_flag("--check", check_, "Check the configuration, print the result, and exit");
+    app_.add_flag("--manual", manual_, "Print the man page");
+    app_.add_option("--completion", shell_, "Print the completion for a shell")
+        ->check(CLI::IsMember(completed_shells()));
     for (const ConfigKey& key : config_keys()) add(key);
     app_.footer(kFooter + 1);
   }
 
-  // Returns the text of --help or --version when one of them was given, else an empty text.
+  // Returns the text that a flag such as --help asks for, else an empty text.
   Result<std::string> parse(std::vector<std::string> arguments) {
     std::reverse(arguments.begin(), arguments.end());  // CLI11 expects the last one first
     try {
@@ -79,7 +86,8 @@ class Flags {
       return fail(ErrorCode::kInvalidArgument, printable(wrong.what()));
     }
     if (!app_.remaining().empty()) return fail(unknown(app_.remaining().front()));
-    return std::string();
+    if (manual_) return man_page(help_of(app_), version_);
+    return shell_.empty() ? std::string() : completion_script(help_of(app_), shell_);
   }
 
   const std::string& config() const { return config_; }
@@ -115,15 +123,18 @@ class Flags {
   Error unknown(const std::string& word) const {
     if (!word.starts_with("-"))
       return {ErrorCode::kInvalidArgument, fmt::format("expected a flag, found {}", quoted(word))};
-    std::vector<std::string> flags = {"--config", "--check", "--help", "--version"};
-    for (const ConfigKey& key : config_keys()) flags.push_back(flag_of(key));
+    std::vector<std::string> flags;
+    for (const CLI::Option* option : app_.get_options()) flags.push_back(option->get_name());
     return {ErrorCode::kInvalidArgument,
             fmt::format("unknown flag {}; the nearest known is {}", quoted(word),
                         nearest_word(word.substr(0, word.find('=')), flags))};
   }
 
   CLI::App app_;
+  const std::string version_;
   std::string config_;
+  std::string shell_;
+  bool manual_ = false;
   bool check_ = false;
   std::deque<Given> given_;  // a deque, because CLI11 keeps pointers to the elements
 };

@@ -18,7 +18,8 @@ namespace varve {
 class ReplicaChecks {
  public:
   // All three outlive it.
-  ReplicaChecks(SimCluster& cluster, ThreeLives& lives, std::map<std::string, std::uint64_t>& counts)
+  ReplicaChecks(SimCluster& cluster, ThreeLives& lives,
+                std::map<std::string, std::uint64_t>& counts)
       : cluster_(cluster), lives_(lives), counts_(counts) {}
 
   void note_acknowledged(const std::string& transaction, TxId txid);

@@ -120,8 +120,7 @@ class ReplicaLives {
   Life& any() { return lives_[random().below(lives_.size())]; }
   Life* leader() {
     for (Life& life : lives_)
-      if (life.is_awake() && life.replica->leads())
-        return &life;
+      if (life.is_awake() && life.replica->leads()) return &life;
     return nullptr;
   }
   Life& await_leader(nanoseconds at_most = kUntilSomebodyLeads) {
@@ -129,7 +128,8 @@ class ReplicaLives {
       if (Life* active = leader()) return *active;
       pass(milliseconds(10));
     }
-    throw Violation{fmt::format("no replica leads after {} ms, although one could", at_most / milliseconds(1))};
+    throw Violation{
+        fmt::format("no replica leads after {} ms, although one could", at_most / milliseconds(1))};
   }
 
   // --- What happens ---

@@ -1,0 +1,11 @@
+# Real shells and groff read what the build has written.
+if(NOT TARGET varve_manuals)
+  return()
+endif()
+set(share ${PROJECT_BINARY_DIR}/share)
+add_test(NAME manual.pages_have_all_that_help_has
+         COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/pages_match_help $<TARGET_FILE_DIR:varve> ${share})
+foreach(shell bash zsh fish)
+  add_test(NAME manual.${shell}_completes
+           COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/shell_completes ${shell} ${share})
+endforeach()

@@ -1,0 +1,36 @@
+// What --help says about a command and the commands below it, as plain data.
+#pragma once
+
+#include <string>
+#include <vector>
+
+namespace varve {
+
+struct OptionHelp {
+  std::vector<std::string> names;    // "-h", "--help"; of an argument: "PATH"
+  std::string value;                 // "TXID"; empty: it takes none
+  std::vector<std::string> choices;  // empty: any value
+  std::string description;
+  bool required = false;
+  bool repeats = false;
+};
+
+struct CommandHelp {
+  std::string name;  // "cat"
+  std::string path;  // "varve log cat"
+  std::string description;
+  std::string footer;  // its lines are printed as they are
+  std::vector<OptionHelp> arguments;
+  std::vector<OptionHelp> options;
+  std::vector<CommandHelp> commands;
+
+  // This command, and then all below it.
+  std::vector<const CommandHelp*> all() const {
+    std::vector<const CommandHelp*> found{this};
+    for (const CommandHelp& command : commands)
+      for (const CommandHelp* below : command.all()) found.push_back(below);
+    return found;
+  }
+};
+
+}  // namespace varve
