@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <chrono>
 
 #include "base/check.h"
 
@@ -13,6 +14,9 @@ constexpr std::uint64_t kBuilderBytesMin = 16u << 10;
 constexpr std::size_t kKeptFramesMax = 8;  // full ones, whose memory waits for the next
 // Refused on submission and not yet told; then submitters wait.
 constexpr std::size_t kUntoldMax = 1u << 16;
+// After this many batches of refusals in a row, the submitters are what keeps the line broken.
+constexpr std::size_t kBrokenRoundsMax = 8;
+constexpr std::chrono::milliseconds kWholeLinePatience{10};
 
 // The transaction is unfit in itself, and those behind it are not.
 bool concerns_one(ErrorCode code) {
@@ -67,6 +71,7 @@ bool SubmitQueue::submit(Bytes transaction, Engine::Completion& done, Full full,
   const std::uint64_t bytes = bytes_with_id(transaction, id);
   const std::uint64_t space = transaction_space(bytes);
   bool wake = false;
+  bool pauses = false;
   {
     std::unique_lock lock(mutex_);
     const std::uint64_t breaks = breaks_;
@@ -87,13 +92,22 @@ bool SubmitQueue::submit(Bytes transaction, Engine::Completion& done, Full full,
       if (full == Full::kRefuse && !may_add()) return false;
       if (full == Full::kBlock) room_.wait(lock, may_add);
       add_refused(done, *std::move(refused));
+      pauses = full == Full::kBlock && !closed_ && broken_rounds_ >= kBrokenRoundsMax;
     } else {
       add(transaction, id, done);
     }
     std::swap(wake, wake_wanted_);
   }
   if (wake) wake_();
+  if (pauses) wait_for_whole_line();
   return true;
+}
+
+// The wait has a limit, because a completion may need a lock that the submitter holds.
+void SubmitQueue::wait_for_whole_line() {
+  std::unique_lock lock(mutex_);
+  if (!room_.wait_for(lock, kWholeLinePatience, [this] { return broken_rounds_ == 0; }))
+    broken_rounds_ = 0;
 }
 
 void SubmitQueue::add(Bytes transaction, const SubmissionId* id, Engine::Completion& done) {
@@ -239,6 +253,7 @@ bool SubmitQueue::tell_refused() {
     std::lock_guard lock(mutex_);
     teller_ = {};
     if (batch->breaks_line) --broken_batches_;
+    broken_rounds_ = broken_batches_ == 0 ? 0 : broken_rounds_ + 1;
     untold_ -= batch->completions.size();
     held_bytes_ -= batch->bytes;
     more = !batches_.empty();

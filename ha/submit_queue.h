@@ -15,6 +15,8 @@
 // Invariant: after break_line(), what was submitted before the last completion of a refused
 //            transaction has returned is refused too, but for what those completions themselves
 //            submit.
+// Progress:  each of those refusals keeps the line broken in turn. When that goes on for long,
+//            submitters that may block wait for a moment, so that the last refusal can be told.
 #pragma once
 
 #include <condition_variable>
@@ -93,6 +95,7 @@ class SubmitQueue {
   bool tell_refused();
 
  private:
+  void wait_for_whole_line();
   Batch pop();
   Batch& last_batch_for(std::uint64_t transaction_bytes);
   void add(Bytes transaction, const SubmissionId* id, Engine::Completion& done);
@@ -125,6 +128,7 @@ class SubmitQueue {
   std::optional<Error> broken_by_;  // the newest reason
   std::uint64_t breaks_ = 0;
   std::size_t broken_batches_ = 0;  // that break the line and are not yet told
+  std::size_t broken_rounds_ = 0;   // batches told since the line was whole, or a wait was in vain
   std::thread::id teller_;          // the loop's thread while it tells the refused
 };
 
