@@ -54,6 +54,7 @@ varve_library(editlog
     verify/leftover_verifier.cc
     verify/log_verifier.cc
     verify/segment_verifier.cc
+    segment/slots_view.cc
   LINKS varve_base varve_editlog_schema PkgConfig::varve_capnp)
 # A program may have another one (newest_level.cc).
 set_source_files_properties(format/newest_level.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)

@@ -9,12 +9,14 @@
 #include <optional>
 #include <utility>
 
+#include "base/digest.h"
 #include "base/real/loop_thread.h"
 #include "base/result.h"
 #include "base/signal.h"
 #include "base/uuid.h"
 #include "ha/options.h"
 #include "journal/journal_url.h"
+#include "journal/local/directory_follower.h"
 #include "journal/quorum/quorum_follower.h"
 #include "journal/shared/shared_follower.h"
 
@@ -31,8 +33,7 @@ struct ReadPlace {
 
 std::string to_token(const ReadPlace& place) {
   return fmt::format("{}-{}-{}-{}", to_hex(place.namespace_id), place.position.txid.value,
-                     place.position.epoch.value,
-                     to_hex(Uuid{place.position.digest.low, place.position.digest.high}));
+                     place.position.epoch.value, to_hex(place.position.digest));
 }
 
 std::optional<std::uint64_t> parse_number(std::string_view text) {
@@ -59,6 +60,10 @@ std::optional<ReadPlace> parse_token(std::string_view token) {
 
 kj::Own<JournalFollower> new_follower(Seams seams, const JournalUrl& url,
                                       const std::optional<ReadPlace>& after) {
+  if (url.kind == JournalUrl::Kind::kFile) {
+    if (!after) return kj::heap<DirectoryFollower>(seams, url.path);
+    return kj::heap<DirectoryFollower>(seams, url.path, after->namespace_id, after->position);
+  }
   if (url.kind == JournalUrl::Kind::kShared) {
     if (!after) return kj::heap<SharedFollower>(seams, url.path, TxId{1});
     const SharedReader::After place{after->position.txid, after->position.digest};
@@ -182,12 +187,6 @@ std::vector<LogEntry> LoopLogReader::entries_of(const std::vector<FrameView>& fr
 Result<std::unique_ptr<LogReader>> LogReader::open(LogReaderOptions options) {
   TRY(check_tls("tls", options.tls));
   ASSIGN_OR_RETURN(JournalUrl url, parse_journal_url(options.journal));
-  if (url.kind == JournalUrl::Kind::kFile)
-    return fail(
-        ErrorCode::kInvalidArgument,
-        fmt::format("LogReaderOptions::journal is {}: only the process that writes a log in "
-                    "one directory knows what is committed",
-                    options.journal));
   std::optional<ReadPlace> after;
   if (!options.token.empty()) {
     after = parse_token(options.token);

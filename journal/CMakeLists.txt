@@ -116,4 +116,5 @@ varve_library(journal
     wire/wire.cc
     wire/wire_fields.cc
     node/writer_lease.cc
+    local/directory_follower.cc
   LINKS varve_editlog varve_fsimage varve_journal_schema)

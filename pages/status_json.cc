@@ -1,5 +1,6 @@
 #include "pages/status_json.h"
 
+#include "base/digest.h"
 #include "base/text/json_writer.h"
 #include "base/uuid.h"
 #include "pages/lag.h"
@@ -178,7 +179,7 @@ class StatusWriter {
     json_.begin_object();
     json_.field("txid", position.txid.value);
     json_.field("epoch", position.epoch.value);
-    json_.field("digest", to_hex(Uuid{position.digest.low, position.digest.high}));
+    json_.field("digest", to_hex(position.digest));
     json_.end_object();
   }
 

@@ -28,7 +28,6 @@ varve_library(tools
     view/section_printer.cc
     view/segment_tail.cc
     view/segment_view.cc
-    view/slots_view.cc
     view/struct_plans.cc
     view/viewer.cc
     view/wanted_frames.cc

@@ -13,6 +13,9 @@
 // It follows the journal through fail-overs and changes of its members, and disturbs nobody. The
 // log is purged behind images: a reader that stays away for too long misses transactions, and is
 // told.
+//
+// In a file:// journal the last transactions before a pause come about a second late: only then
+// does the writer note on the disk that they are committed.
 #pragma once
 
 #include <chrono>
@@ -29,7 +32,7 @@
 namespace varve {
 
 struct LogReaderOptions {
-  std::string journal;  // on a quorum, or in a shared directory
+  std::string journal;  // quorum://, shared://, or file://: a journal, or a copy of one
   TlsFiles tls;         // for journal nodes that ask for certificates; these need the right to read
   std::string token;    // go on behind this place; empty: begin with the oldest that is there
   TxId from;            // leave out those before this one

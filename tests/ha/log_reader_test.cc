@@ -20,12 +20,13 @@ using std::chrono::milliseconds;
 using std::chrono::seconds;
 using ::testing::HasSubstr;
 
-// On a quorum, and in a shared directory.
-class LogReaderTest : public ::testing::TestWithParam<bool> {
+// On each kind of journal.
+class LogReaderTest : public ::testing::TestWithParam<std::string> {
  protected:
   void SetUp() override {
-    if (GetParam()) quorum_.start(directory_);
-    journal_ = GetParam() ? quorum_.url() : "shared://" + directory_.path("shared");
+    const bool on_nodes = GetParam() == "quorum";
+    if (on_nodes) quorum_.start(directory_);
+    journal_ = on_nodes ? quorum_.url() : GetParam() + "://" + directory_.path("journal");
   }
   // A writer that commits so many, and ends.
   void write(unsigned count) {
@@ -126,13 +127,13 @@ TEST_P(LogReaderTest, notices_that_a_token_is_of_another_history) {
   EXPECT_EQ(entries.error().code(), ErrorCode::kDamaged) << entries.error().text();
 }
 
-INSTANTIATE_TEST_SUITE_P(Journals, LogReaderTest, ::testing::Bool(),
-                         [](const auto& test) { return test.param ? "quorum" : "shared"; });
+INSTANTIATE_TEST_SUITE_P(Journals, LogReaderTest, ::testing::Values("quorum", "shared", "file"),
+                         [](const auto& test) { return test.param; });
 
 TEST(LogReaderOptionsTest, are_checked) {
   LogReaderOptions options;
-  options.journal = "file:///tmp/x";
-  EXPECT_THAT(LogReader::open(options).error().text(), HasSubstr("LogReaderOptions::journal"));
+  options.journal = "ftp:///tmp/x";
+  EXPECT_THAT(LogReader::open(options).error().text(), HasSubstr("unknown kind"));
   options.journal = "shared:///tmp/x";
   for (const char* token : {"x", "1-2-3-4", "00000000000000010000000000000001-1-1-",
                             "00000000000000010000000000000001-1-1-"

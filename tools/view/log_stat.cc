@@ -8,10 +8,10 @@
 #include "base/uuid.h"
 #include "editlog/format/control.h"
 #include "editlog/segment/segment_contents.h"
+#include "editlog/segment/slots_view.h"
 #include "tools/view/found_log.h"
 #include "tools/view/recovery_printer.h"
 #include "tools/view/segment_view.h"
-#include "tools/view/slots_view.h"
 
 namespace varve {
 

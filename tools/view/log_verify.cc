@@ -4,6 +4,7 @@
 
 #include "base/result.h"
 #include "base/text/json_writer.h"
+#include "editlog/segment/slots_view.h"
 #include "editlog/verify/log_verifier.h"
 #include "editlog/verify/segment_verifier.h"
 #include "journal/shared/shared_verifier.h"
@@ -14,7 +15,6 @@
 #include "tools/view/found_log.h"
 #include "tools/view/progress.h"
 #include "tools/view/segment_view.h"
-#include "tools/view/slots_view.h"
 
 namespace varve {
 

@@ -8,7 +8,7 @@
 #include "editlog/recovery/recovery_error.h"
 #include "editlog/recovery/recovery_table.h"
 #include "editlog/recovery/segment_scan.h"
-#include "tools/view/slots_view.h"
+#include "editlog/segment/slots_view.h"
 
 namespace varve {
 

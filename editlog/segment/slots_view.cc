@@ -1,4 +1,4 @@
-#include "tools/view/slots_view.h"
+#include "editlog/segment/slots_view.h"
 
 #include <fmt/format.h>
 
