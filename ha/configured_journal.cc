@@ -65,10 +65,11 @@ Task<Result<kj::Own<Journal>>> ConfiguredJournal::open_quorum() {
   co_return kj::Own<Journal>(kj::mv(quorum));
 }
 
-Task<Result<kj::Own<FrameReader>>> ConfiguredJournal::follow(Journal& journal, LogPosition after) {
+Task<Result<kj::Own<FrameReader>>> ConfiguredJournal::follow(Journal& journal, LogPosition after,
+                                                             MembersAhead ahead) {
   if (is_quorum()) {
     auto& quorum = static_cast<QuorumJournal&>(journal);
-    co_return kj::Own<FrameReader>(kj::heap<QuorumTail>(quorum, after));
+    co_return kj::Own<FrameReader>(kj::heap<QuorumTail>(quorum, after, std::move(ahead)));
   }
   CO_ASSIGN_OR_RETURN(kj::Own<FrameReader> reader, co_await journal.read_after(after));
   co_return kj::Own<FrameReader>(kj::heap<PollingReader>(seams_.clock, kj::mv(reader), kLookAgain));

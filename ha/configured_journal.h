@@ -25,7 +25,8 @@ class ConfiguredJournal final : public JournalAccess {
 
   // A local or shared journal is made when it does not exist.
   Task<Result<OpenedJournal>> open() override;
-  Task<Result<kj::Own<FrameReader>>> follow(Journal& journal, LogPosition after) override;
+  Task<Result<kj::Own<FrameReader>>> follow(Journal& journal, LogPosition after,
+                                            MembersAhead ahead) override;
   JournalMembers members(const Journal& journal) const override;
 
   // Of whoever writes to it.

@@ -41,7 +41,7 @@ Task<Result<void>> ElectedReplica::start() {
   JournalMembers members = core_.members();
   elects_ = !members.addresses.empty();
   if (elects_) election_.begin(std::move(members));
-  core_.follow();
+  core_.begin_following([this](TxId txid) { return election_.members_ahead_of(txid); });
   co_return ok();
 }
 

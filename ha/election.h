@@ -48,6 +48,9 @@ class Election final : private ElectionVoice {
 
   // A majority of the voters says so now.
   bool sees_nobody_write() const { return links_->nobody_writes(); }
+  std::vector<std::string> members_ahead_of(TxId txid) const {
+    return links_->members_ahead_of(txid);
+  }
 
   // Gives up the reign for the replica of that name, and waits until that one leads. Errors:
   // kNotActive: this replica does not lead; kNotFound, kRefused, kBusy: nothing has changed, or the

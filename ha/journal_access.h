@@ -5,6 +5,7 @@
 
 #include <kj/memory.h>
 
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -27,6 +28,9 @@ struct JournalMembers {
   std::vector<std::string> addresses;  // of some of them; empty: the journal is in a directory
 };
 
+// The addresses of the nodes that say now that more than this txid is committed.
+using MembersAhead = std::function<std::vector<std::string>(TxId)>;
+
 class JournalAccess {
  public:
   virtual ~JournalAccess() noexcept(false) {}
@@ -37,7 +41,8 @@ class JournalAccess {
   // The committed frames behind `after`, and then more as they are committed: next() waits for
   // them. `journal` is one that open() gave, and outlives the reader. Errors of next(): kIo: try
   // again; kNotFound: purged before they were read; kDamaged, kForeign.
-  virtual Task<Result<kj::Own<FrameReader>>> follow(Journal& journal, LogPosition after) = 0;
+  virtual Task<Result<kj::Own<FrameReader>>> follow(Journal& journal, LogPosition after,
+                                                    MembersAhead ahead) = 0;
 
   virtual JournalMembers members(const Journal& journal) const = 0;
 };

@@ -43,12 +43,6 @@ ReplicaCore::ReplicaCore(Seams seams, kj::Own<JournalAccess> access, LeaderConfi
   queue_.refuse(standby_refusal());
 }
 
-Task<Result<void>> ReplicaCore::start() {
-  CO_TRY(co_await load());
-  follow();
-  co_return ok();
-}
-
 Task<Result<void>> ReplicaCore::load() {
   {
     const Turns::Turn turn = co_await roles_.take();
@@ -59,6 +53,11 @@ Task<Result<void>> ReplicaCore::load() {
 }
 
 // --- Following ---
+
+void ReplicaCore::begin_following(MembersAhead ahead) {
+  ahead_ = std::move(ahead);
+  follow();
+}
 
 void ReplicaCore::follow() {
   following_ = running(keep_following());
@@ -81,7 +80,7 @@ Task<Result<void>> ReplicaCore::follow_once() {
   }
   problem_.reset();
   CO_ASSIGN_OR_RETURN(kj::Own<FrameReader> reader,
-                      co_await access_->follow(*opened_.journal, state_.position()));
+                      co_await access_->follow(*opened_.journal, state_.position(), ahead_));
   follower_ = kj::heap<StateFollower>(seams_, *opened_.journal, kj::mv(reader), state_,
                                       [this](const CheckpointMark& mark, FrozenState frozen) {
                                         checks_.begin(mark, std::move(frozen), *opened_.images);

@@ -48,11 +48,10 @@ class ReplicaCore final : public EngineCore {
               RoleEvents events);
   ~ReplicaCore() noexcept(false) override {}
 
-  // Both of the next ones.
-  Task<Result<void>> start();
   // Brings the state to the end of what is known to be committed.
   Task<Result<void>> load();
-  void follow();
+  // Follows the journal from now on, whenever it does not lead.
+  void begin_following(MembersAhead ahead);
   // The epoch of the reign, which has begun when this resolves. `force`: see WriterClaim.
   Task<Result<Epoch>> lead(bool force = true);
   // Commits what was submitted, and follows.
@@ -87,6 +86,7 @@ class ReplicaCore final : public EngineCore {
  private:
   kj::Promise<Result<LogPosition>> newest_end();
   Task<Result<void>> prepare();
+  void follow();
   Task<void> keep_following();
   Task<Result<void>> follow_once();
   Task<void> stop_following();
@@ -109,6 +109,7 @@ class ReplicaCore final : public EngineCore {
   LatestReads latest_reads_;
   SubmitQueue& queue_;
   const RoleEvents events_;
+  MembersAhead ahead_;
 
   Turns roles_;           // held while the role changes, and while the state is being loaded
   OpenedJournal opened_;  // of a standby; null while a leader has it, or it cannot be read

@@ -84,6 +84,15 @@ bool ElectionLinks::nobody_writes() const {
   return silent >= majority_of(members_);
 }
 
+std::vector<std::string> ElectionLinks::members_ahead_of(TxId txid) const {
+  std::vector<std::string> ahead;
+  for (const auto& link : links_) {
+    const wire::RollCall* said = link->heard_within(kJustNow);
+    if (said != nullptr && said->copy.committed.txid > txid) ahead.push_back(link->address());
+  }
+  return ahead;
+}
+
 Epoch ElectionLinks::promised() const {
   Epoch promised;
   for (const auto& link : links_)

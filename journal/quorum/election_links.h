@@ -34,6 +34,8 @@ class ElectionLinks {
 
   // A majority of the voters has said just now that it takes no writer for alive (protocol R33).
   bool nobody_writes() const;
+  // The addresses of the members that have said just now that more than `txid` is committed.
+  std::vector<std::string> members_ahead_of(TxId txid) const;
   // The highest epoch that a member has promised.
   Epoch promised() const;
   // The newest configuration that a member has told.

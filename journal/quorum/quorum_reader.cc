@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "base/result.h"
 
 namespace varve {
@@ -18,6 +20,12 @@ std::vector<FrameView> views_of(const std::vector<FramePtr>& frames) {
 }
 
 }  // namespace
+
+void QuorumReader::begin_with(const std::string& address) {
+  const std::vector<std::string> addresses = members_.addresses();
+  next_member_ =
+      static_cast<std::size_t>(std::ranges::find(addresses, address) - addresses.begin());
+}
 
 Task<Result<std::vector<FrameView>>> QuorumReader::do_next() {
   std::size_t idle = 0;

@@ -34,6 +34,11 @@ class QuorumReader final : public FrameReader {
   // Waits for frames.
   Task<Result<std::vector<FrameView>>> follow();
 
+  // The member that is asked first. Precondition: nothing was read yet.
+  void begin_with(const std::string& address);
+  // The address of the member that it reads from; empty: it looks for one.
+  std::string source() const { return stream_.get() == nullptr ? "" : stream_->address(); }
+
   const LogPosition& position() const { return at_; }
   std::uint64_t changes_of_member() const { return changes_; }
 
