@@ -4,3 +4,10 @@ target_link_libraries(varve_test_support PUBLIC $<BUILD_INTERFACE:varve_flags> v
 # The main programs of the simulations.
 add_library(varve_seed_program STATIC seed_program.cc)
 target_link_libraries(varve_seed_program PUBLIC $<BUILD_INTERFACE:varve_flags> fmt::fmt CLI11::CLI11)
+if(NOT VARVE_SANITIZE)
+  # Seeds allocate much, and take a sixth less time with this allocator.
+  find_library(VARVE_MIMALLOC mimalloc)
+  if(VARVE_MIMALLOC)
+    target_link_libraries(varve_seed_program PUBLIC ${VARVE_MIMALLOC})
+  endif()
+endif()

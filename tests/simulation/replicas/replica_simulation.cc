@@ -219,6 +219,7 @@ class ReplicaLives {
   // The active replica goes, and perhaps a node and a standby with it. A majority of the nodes and
   // one fit replica are left.
   void time_a_take_over() {
+    pass(seconds(2));  // all connections are back
     Life& old = await_leader();
     work();
     pass(microseconds(random().below(3'000)));
@@ -325,15 +326,25 @@ class ReplicaLives {
   void compare_states() {
     for (int round = 0; round < 2; ++round) {
       await_leader().replica->submit_many(20);
-      pass(seconds(1));
+      pass_until(seconds(1), [this] { return all_are_level(); });
+      const std::uint64_t before = report_.counts["checkpoints"];
       checkpoint();
-      pass(seconds(4));
+      pass_until(seconds(4),
+                 [&] { return report_.counts["checkpoints"] > before && all_are_level(); });
     }
     const Life& active = await_leader();
     for (const Life& life : lives_)
       demand(life.replica->state() == active.replica->state(),
              fmt::format("{} has another state than the active replica {}", life.name(),
                          active.name()));
+  }
+  bool all_are_level() {
+    const Life* active = leader();
+    return active != nullptr && std::ranges::all_of(lives_, [&](const Life& life) {
+             return life.replica->state() == active->replica->state() &&
+                    !life.replica->core().unfit() &&
+                    life.replica->elections().replicas().size() == lives_.size();
+           });
   }
   void note_purges() {
     for (unsigned node = 1; node <= 3; ++node) {
@@ -352,6 +363,13 @@ class ReplicaLives {
       checks_.check_roles();
     }
     checks_.check_copies();
+  }
+  // Idle seconds cost most of a seed's time, so none passes without a reason.
+  void pass_until(nanoseconds at_most, const std::function<bool()>& is_done) {
+    for (nanoseconds passed{0}; passed < at_most; passed += milliseconds(250)) {
+      pass(milliseconds(250));
+      if (is_done()) return;
+    }
   }
   void check_state(const std::vector<std::string>& entries) {
     checks_.check_final_state(entries);
