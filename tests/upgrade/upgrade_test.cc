@@ -3,7 +3,9 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <cstdio>
 #include <memory>
+#include <sstream>
 #include <string>
 #include <vector>
 
@@ -51,16 +53,14 @@ class UpgradeTest : public ::testing::Test {
         Launch{.command = {program, url_, directory_.path(name_of(number)), name_of(number)},
                .environment = {}});
   }
-  // A replica leads, and is told that what it submits is durable.
+  // A replica leads, and all replicas apply what it submits.
   void wait_for_work() {
     const Ran waited = ha({"wait-active"});
     ASSERT_EQ(waited.status, 0) << waited.output;
-    const int leader = waited.output.at(2) - '1';
-    const std::size_t begun = replicas_[leader]->output().size();
-    EXPECT_TRUE(replicas_[leader]->wait_until([&] {
-      const std::string output = replicas_[leader]->output().substr(begun);
-      return output.find("acknowledged 1", output.find("acknowledged ") + 1) != output.npos;
-    })) << replicas_[leader]->output();
+    const std::uint64_t wanted = most_entries() + 25;
+    for (const auto& replica : replicas_)
+      EXPECT_TRUE(replica->wait_until([&] { return entries_of(*replica) >= wanted; }))
+          << replica->output();
   }
   void replace_node(int number) {
     EXPECT_EQ(nodes_[number]->terminate(), 0);
@@ -78,15 +78,23 @@ class UpgradeTest : public ::testing::Test {
     replicas_[number] = start_replica(number, VARVE_NEXT_REPLICA);
     wait_for_work();
   }
-  // The last numbers of "acknowledged 12 of 34".
-  static std::uint64_t acknowledged_by(const ChildProcess& replica) {
-    const std::string output = replica.output();
-    const std::size_t last = output.rfind("acknowledged ", output.rfind(" of "));
-    return last == output.npos ? 0 : std::stoull(output.substr(last + 13));
+  // The numbers of the last whole line like "acknowledged 12 of 34". A replica that has just
+  // started has printed none.
+  static std::pair<std::uint64_t, std::uint64_t> counts_of(const ChildProcess& replica) {
+    std::pair<std::uint64_t, std::uint64_t> last;
+    std::istringstream lines(replica.output());
+    for (std::string line; std::getline(lines, line) && !lines.eof();)
+      std::sscanf(line.c_str(), "acknowledged %lu of %lu", &last.first, &last.second);
+    return last;
   }
-  static std::uint64_t entries_of(const ChildProcess& replica) {
-    const std::string output = replica.output();
-    return std::stoull(output.substr(output.rfind(" of ") + 4));
+  static std::uint64_t acknowledged_by(const ChildProcess& replica) {
+    return counts_of(replica).first;
+  }
+  static std::uint64_t entries_of(const ChildProcess& replica) { return counts_of(replica).second; }
+  std::uint64_t most_entries() const {
+    std::uint64_t most = 0;
+    for (const auto& replica : replicas_) most = std::max(most, entries_of(*replica));
+    return most;
   }
 
   TempDirectory directory_;
@@ -140,12 +148,8 @@ TEST_F(UpgradeTest, one_by_one_and_back_until_it_is_finalized) {
   replicas_[2] = start_replica(2, VARVE_NEXT_REPLICA);
   wait_for_work();
 
-  std::uint64_t entries = 0;
-  for (const auto& replica : replicas_) {
-    acknowledged_ += acknowledged_by(*replica);
-    entries = std::max(entries, entries_of(*replica));
-  }
-  EXPECT_GE(entries + 1, acknowledged_);  // one may be printed and not yet counted
+  for (const auto& replica : replicas_) acknowledged_ += acknowledged_by(*replica);
+  EXPECT_GE(most_entries(), acknowledged_);
   EXPECT_GT(acknowledged_, 20u);
 }
 
