@@ -36,7 +36,8 @@ void add_manual_commands(CLI::App& app, Command& chosen) {
   const auto word = std::make_shared<std::string>();
   CLI::App* manual = app.add_subcommand("manual", "Print a man page; read it with `| man -l -`");
   manual->add_option("COMMAND", *word, "such as log; without it, the page of varve itself");
-  const CLI::Option* list = manual->add_flag("--list", "print the commands that have a page");
+  const CLI::Option* list =
+      manual->add_flag("--list")->description("print the commands that have a page");
   manual->final_callback([&app, &chosen, word, list] {
     const CommandHelp program = help_of(app);
     chosen = printing(*list ? command_names(program) : manual_of(program, *word));
