@@ -8,7 +8,7 @@ namespace {
 using enum RecoveryDecision;
 
 constexpr std::string_view kMend =
-    "put the file back from a copy; `varve log verify` names all damage";
+    "put the file back from a copy, or run `varve recover`; `varve log verify` names all damage";
 constexpr std::string_view kReplace =
     "of a file: journal put the file back from a copy; on a journal node remove the member, delete "
     "this directory, start the node again, "
