@@ -10,6 +10,11 @@ if(VARVE_CCACHE AND PROJECT_IS_TOP_LEVEL)
     ${CMAKE_COMMAND} -E env CCACHE_BASEDIR=/ CCACHE_NOHASHDIR=1
     CCACHE_SLOPPINESS=pch_defines,time_macros ${VARVE_CCACHE})
 endif()
+# The tests are some fifty large programs, and mold links them several times as fast as ld.
+find_program(VARVE_MOLD mold)
+if(VARVE_MOLD AND VARVE_BUILD_TESTS)
+  string(APPEND CMAKE_EXE_LINKER_FLAGS " -fuse-ld=mold")
+endif()
 if(PROJECT_IS_TOP_LEVEL AND NOT CMAKE_BUILD_TYPE)
   set(CMAKE_BUILD_TYPE RelWithDebInfo CACHE STRING "" FORCE)
 endif()

@@ -57,6 +57,8 @@ else()
   add_test(NAME replica_simulation.rotating_seeds COMMAND replica_simulation --rotate 1000)
 endif()
 set_tests_properties(replica_simulation.rotating_seeds PROPERTIES LABELS simulation TIMEOUT 1200)
+# The longest tests start first, so that none of them runs alone at the end.
+set_tests_properties(cluster_simulation.rotating_seeds replica_simulation.rotating_seeds PROPERTIES COST 200)
 
 # The rules of the protocol by name, each in the shortest story that it decides.
 varve_test(cluster_rules
