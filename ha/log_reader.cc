@@ -14,6 +14,7 @@
 #include "base/result.h"
 #include "base/signal.h"
 #include "base/uuid.h"
+#include "editlog/format/log_level.h"
 #include "ha/options.h"
 #include "journal/journal_url.h"
 #include "journal/local/directory_follower.h"
@@ -147,6 +148,7 @@ class LoopLogReader final : public LogReader {
   const LogReaderOptions options_;
   const JournalUrl journal_;
   std::optional<ReadPlace> place_;  // behind the last frame that was given out
+  Result<void> level_;  // an error: nothing behind that place can be read (protocol R46)
   // These keep what the caller has: a cursor may own the bytes of its frame.
   std::vector<FrameView> frames_;
   std::vector<TransactionCursor> cursors_;
@@ -155,11 +157,13 @@ class LoopLogReader final : public LogReader {
 };
 
 Result<std::vector<LogEntry>> LoopLogReader::next(std::chrono::milliseconds patience) {
+  TRY(level_);
   const nanoseconds until = loop_->seams().clock.now() + patience;
   while (true) {
     ASSIGN_OR_RETURN(frames_, loop_->ask<std::vector<FrameView>>([this, until] {
       return kj::Promise<Result<std::vector<FrameView>>>(ahead_->take(until));
     }));
+    for (const FrameView& frame : frames_) TRY(level_ = check_level(*frame.header, frame.body));
     std::vector<LogEntry> entries = entries_of(frames_);
     if (!entries.empty() || frames_.empty()) return entries;
   }

@@ -10,6 +10,7 @@
 #include "base/digest.h"
 #include "base/result.h"
 #include "editlog/format/control.h"
+#include "editlog/format/log_level.h"
 
 namespace varve {
 namespace {
@@ -137,6 +138,8 @@ Task<Result<RecoveredState>> load_newest_image(Seams seams, ImageDirectory& imag
 }
 
 Task<Result<void>> StateRecovery::begin() {
+  // Protocol R46. The record that raised the level may lie below the image.
+  CO_TRY(check_level(journal_.configuration()));
   if (!live_.is_good()) CO_TRY(co_await load());
   CO_TRY(co_await advance());
   // Before anything is written: who cannot go on deposes nobody.
@@ -217,6 +220,7 @@ void StateRecovery::count(const FrameView& frame) {
 }
 
 Result<bool> StateRecovery::take(const FrameView& frame) {
+  TRY(check_level(*frame.header, frame.body));
   if (frame.header->frame_kind() == FrameKind::kSkip) {
     TransactionCursor transactions = frame.transactions();
     CHECK(transactions.next());

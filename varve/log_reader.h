@@ -57,7 +57,8 @@ class LogReader {
   // ascend, and those of Varve's own records are left out. What it gives is valid until the next
   // call. One thread at a time.
   // Errors: kIo: nobody answers: call again. kNotFound: the next ones were purged before they were
-  // read. kDamaged: the journal has another history than this reader has seen.
+  // read. kDamaged: the journal has another history than this reader has seen. kNewerLayout: only a
+  // newer version can read on.
   virtual Result<std::vector<LogEntry>> next(
       std::chrono::milliseconds patience = std::chrono::hours(1)) = 0;
 

@@ -134,9 +134,9 @@ TEST_F(UpgradeTest, one_by_one_and_back_until_it_is_finalized) {
   // This version refuses, and changes nothing.
   end_replica(2);
   replicas_[2] = start_replica(2, VARVE_REPLICA);
-  EXPECT_TRUE(replicas_[2]->wait_until([&] {
-    return replicas_[2]->output().find("reads up to level 1") != std::string::npos;
-  })) << replicas_[2]->output();
+  replicas_[2]->wait_until([&] { return entries_of(*replicas_[2]) > 0; });  // or until it ends
+  ASSERT_EQ(entries_of(*replicas_[2]), 0u) << "it runs on a log that it cannot read";
+  EXPECT_THAT(replicas_[2]->output(), HasSubstr("reads up to level 1"));
   EXPECT_EQ(nodes_[2]->terminate(), 0);
   nodes_[2]->program.clear();
   nodes_[2]->launch();
