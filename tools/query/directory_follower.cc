@@ -6,8 +6,8 @@
 
 #include "base/result.h"
 #include "editlog/format/directory_survey.h"
+#include "editlog/segment/slots_view.h"
 #include "tools/view/log_walk.h"
-#include "tools/view/slots_view.h"
 
 namespace varve {
 
