@@ -15,8 +15,8 @@
 #include "tools/ha/ha_command.h"
 #include "tools/history_tool/history_commands.h"
 #include "tools/journal/journal_command.h"
-#include "tools/rm/rm_command.h"
 #include "tools/manual/manual_commands.h"
+#include "tools/rm/rm_command.h"
 
 namespace {
 

@@ -3,7 +3,7 @@ varve_library(query
     bar_chart.cc
     changed_fields.cc
     count_table.cc
-    directory_follower.cc
+    directory_tail.cc
     field_path.cc
     histogram.cc
     image_check.cc

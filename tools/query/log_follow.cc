@@ -6,7 +6,7 @@
 #include "journal/quorum/quorum_follower.h"
 #include "journal/shared/shared_follower.h"
 #include "tools/place/place.h"
-#include "tools/query/directory_follower.h"
+#include "tools/query/directory_tail.h"
 #include "tools/view/found_log.h"
 #include "tools/view/frame_printer.h"
 
@@ -78,7 +78,7 @@ Task<Result<void>> log_follow(Viewer& viewer, std::string place, std::optional<T
     if (shared || place.starts_with("shared://")) {
       follower = kj::heap<SharedFollower>(viewer.seams(), shared.value_or(path), from);
     } else {
-      follower = kj::heap<DirectoryFollower>(viewer.seams(), path, from);
+      follower = kj::heap<DirectoryTail>(viewer.seams(), path, from);
     }
   }
   co_return co_await follow_with(viewer, *follower, from);

@@ -3,6 +3,8 @@
 // Files do not say at once what is committed, so it gives each frame as soon as the frame is whole.
 // When a crash or a new writer cuts off a frame that it gave, next() ends with kDamaged.
 //
+// DirectoryFollower gives only committed frames, a little later.
+//
 // Threads: the event loop's.
 #pragma once
 
@@ -15,12 +17,12 @@
 
 namespace varve {
 
-class DirectoryFollower final : public JournalFollower {
+class DirectoryTail final : public JournalFollower {
  public:
   // Frames come from the start of the segment that holds `from`, or else of the newest one.
-  DirectoryFollower(Seams seams, std::string place, std::optional<TxId> from)
+  DirectoryTail(Seams seams, std::string place, std::optional<TxId> from)
       : seams_(seams), place_(std::move(place)), from_(from) {}
-  ~DirectoryFollower() noexcept(false) override {}
+  ~DirectoryTail() noexcept(false) override {}
 
   Task<Result<JournalStatus>> begin() override;
   Task<Result<std::vector<FrameView>>> next() override;

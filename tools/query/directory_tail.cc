@@ -1,4 +1,4 @@
-#include "tools/query/directory_follower.h"
+#include "tools/query/directory_tail.h"
 
 #include <fmt/format.h>
 
@@ -15,7 +15,7 @@ namespace {
 constexpr std::chrono::milliseconds kLookAgain{100};
 }
 
-Task<Result<JournalStatus>> DirectoryFollower::begin() {
+Task<Result<JournalStatus>> DirectoryTail::begin() {
   CO_ASSIGN_OR_RETURN(auto log, co_await LogWalk::open(seams_, place_));
   const std::vector<LogWalk::Segment>& segments = log->segments();
   CO_ASSIGN_OR_RETURN(directory_,
@@ -35,7 +35,7 @@ Task<Result<JournalStatus>> DirectoryFollower::begin() {
   co_return status;
 }
 
-Task<Result<std::vector<FrameView>>> DirectoryFollower::next() {
+Task<Result<std::vector<FrameView>>> DirectoryTail::next() {
   while (true) {
     auto frames = co_await look();
     if (frames && !frames->empty()) co_return kj::mv(frames);
@@ -46,7 +46,7 @@ Task<Result<std::vector<FrameView>>> DirectoryFollower::next() {
 
 // Opens the segment anew each time: a writer renames it, and recovery replaces it by a copy. Slots
 // and names are read before the frames, so all frames that they speak of are there.
-Task<Result<std::vector<FrameView>>> DirectoryFollower::look() {
+Task<Result<std::vector<FrameView>>> DirectoryTail::look() {
   const auto slots = co_await read_slots(*directory_);
   CO_ASSIGN_OR_RETURN(const auto names, co_await directory_->list());
   const std::vector<SegmentName> segments = survey(names).segments;
@@ -63,8 +63,7 @@ Task<Result<std::vector<FrameView>>> DirectoryFollower::look() {
   co_return co_await read(**segment, must_go_on);
 }
 
-Task<Result<std::vector<FrameView>>> DirectoryFollower::read(SegmentView& segment,
-                                                             bool must_go_on) {
+Task<Result<std::vector<FrameView>>> DirectoryTail::read(SegmentView& segment, bool must_go_on) {
   SegmentRange range = segment.frames();
   if (segment.head().header.first() <= at_.txid) range.offset = std::min(offset_, range.end_offset);
   range.before = {at_.txid, at_.epoch, at_.digest};
