@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <deque>
 #include <utility>
 
 #include "base/digest.h"
@@ -16,6 +17,14 @@
 
 namespace varve {
 namespace {
+
+// The loop digests a block of one segment while the disk threads read the others.
+constexpr std::size_t kSegmentsAtOnce = 3;
+
+struct CheckedSegment {
+  SegmentVerdict verdict;
+  LogFindings findings;
+};
 
 bool about_bytes(const Error& error) {
   return error.code() == ErrorCode::kDamaged || error.code() == ErrorCode::kForeign ||
@@ -38,10 +47,11 @@ class LogVerifier {
     CO_TRY(co_await check_version());
     drop_taken_back();
     CO_TRY(co_await drop_superseded());
-    for (std::size_t i = 0; i < found_.segments.size(); ++i) CO_TRY(co_await check_segment(i));
+    kj::Promise<Result<LogFindings>> beside = check_spare_files();
+    CO_TRY(co_await check_segments());
     check_end();
-    if (found_.reserve) CO_TRY(co_await check_zeros(std::string(kReserveFile)));
-    for (const std::string& name : found_.leftovers) CO_TRY(co_await check_leftover(name));
+    CO_ASSIGN_OR_RETURN(const LogFindings of_spare_files, co_await kj::mv(beside));
+    take_findings(of_spare_files);
     for (const std::string& name : found_.foreign)
       findings().note(name, 0, "a foreign name; left alone");
     co_return std::move(result_);
@@ -49,6 +59,14 @@ class LogVerifier {
 
  private:
   LogFindings& findings() { return result_.findings; }
+  void take_findings(const LogFindings& more) {
+    for (const LogFinding& finding : more.all()) {
+      if (finding.kind == LogFinding::Kind::kDamage)
+        findings().damage(finding.file, finding.offset, finding.what);
+      else
+        findings().note(finding.file, finding.offset, finding.what);
+    }
+  }
 
   Task<Result<kj::Own<File>>> open(std::string name) {
     auto file = co_await directory_.open(name, {});
@@ -149,25 +167,42 @@ class LogVerifier {
     co_return ok();
   }
 
-  Task<Result<void>> check_segment(std::size_t i) {
+  Task<Result<void>> check_segments() {
+    std::deque<kj::Promise<Result<CheckedSegment>>> under_way;
+    std::size_t begun = 0;
+    for (const SegmentName& name : found_.segments) {
+      while (begun < found_.segments.size() && under_way.size() < kSegmentsAtOnce)
+        under_way.push_back(check_segment(begun++));
+      CO_ASSIGN_OR_RETURN(const CheckedSegment checked, co_await kj::mv(under_way.front()));
+      under_way.pop_front();
+      take_findings(checked.findings);
+      take_verdict(name, checked.verdict);
+    }
+    co_return ok();
+  }
+
+  Task<Result<CheckedSegment>> check_segment(std::size_t i) {
     const SegmentName name = found_.segments[i];
     CO_ASSIGN_OR_RETURN(kj::Own<File> file, co_await open(file_name(name)));
     SegmentPlace place{.name = name, .namespace_id = namespace_id_, .lineage = lineage_};
     if (i + 1 < found_.segments.size()) place.next = found_.segments[i + 1].first;
     if (result_.state) place.mark = result_.state->mark.txid;
-    CO_ASSIGN_OR_RETURN(const SegmentVerdict verdict,
-                        co_await verify_segment(*file, place, findings()));
+    CheckedSegment checked;
+    CO_ASSIGN_OR_RETURN(checked.verdict, co_await verify_segment(*file, place, checked.findings));
+    co_return checked;
+  }
+
+  void take_verdict(const SegmentName& name, const SegmentVerdict& verdict) {
     ++result_.segments;
     result_.frames += verdict.frames;
     result_.transactions += verdict.transactions;
     if (result_.state && name.last && *name.last <= result_.state->start.position.txid) {
       findings().note(file_name(name), 0, "below the start of the log: a purge was not finished");
-      co_return ok();
+      return;
     }
     check_link(name, verdict);
     end_ = verdict.last;
     if (verdict.last) result_.last = verdict.last->txid;
-    co_return ok();
   }
 
   void check_link(SegmentName name, const SegmentVerdict& verdict) {
@@ -195,18 +230,22 @@ class LogVerifier {
                                   result_.state->mark.txid.value, end_->txid.value));
   }
 
-  Task<Result<void>> check_zeros(std::string name) {
-    CO_ASSIGN_OR_RETURN(kj::Own<File> file, co_await open(name));
-    co_return co_await verify_zeros(*file, name, findings());
-  }
-
-  Task<Result<void>> check_leftover(std::string name) {
-    if (name.starts_with("edits_prepared")) {
+  Task<Result<LogFindings>> check_spare_files() {
+    LogFindings found;
+    if (found_.reserve) {
+      const std::string name(kReserveFile);
       CO_ASSIGN_OR_RETURN(kj::Own<File> file, co_await open(name));
-      co_return co_await verify_prepared(*file, name, namespace_id_, findings());
+      CO_TRY(co_await verify_zeros(*file, name, found));
     }
-    findings().note(name, 0, "left over by a step that was not finished; the next open removes it");
-    co_return ok();
+    for (const std::string& name : found_.leftovers) {
+      if (!name.starts_with("edits_prepared")) {
+        found.note(name, 0, "left over by a step that was not finished; the next open removes it");
+        continue;
+      }
+      CO_ASSIGN_OR_RETURN(kj::Own<File> file, co_await open(name));
+      CO_TRY(co_await verify_prepared(*file, name, namespace_id_, found));
+    }
+    co_return found;
   }
 
   Directory& directory_;

@@ -149,6 +149,7 @@ class SegmentVerifier {
         findings_.damage(name_, scan.stop.offset,
                          fmt::format("{} ({}): {}", text.found, text.label, scan.stop.text));
     }
+    if (scan.written_bytes_behind == 0) co_return ok();  // the scan has seen each sector
     const auto& record = *scan.head.preallocation;
     auto look = [&](std::uint64_t offset, Bytes sector) {
       if (auto at = rot_in_unwritten(record.namespace_id, record.salt, offset, sector))
