@@ -134,7 +134,10 @@ TEST_F(UpgradeTest, one_by_one_and_back_until_it_is_finalized) {
   const Ran raised = ha({"finalize-upgrade"});
   EXPECT_EQ(raised.status, 0) << raised.output;
   EXPECT_THAT(raised.output, HasSubstr("the log has level 2 now"));
+  // Without the second node, the third must have the record of the new level.
+  EXPECT_EQ(nodes_[1]->terminate(), 0);
   wait_for_work();
+  start(*nodes_[1]);
 
   // This version refuses, and changes nothing.
   end_replica(2);
