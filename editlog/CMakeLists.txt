@@ -42,6 +42,7 @@ varve_library(editlog
     recovery/superseded_segment.cc
     segment/background_pace.cc
     segment/prepared_segment.cc
+    segment/purged_files.cc
     segment/segment_contents.cc
     segment/segment_copy.cc
     segment/segment_file.cc

@@ -42,7 +42,7 @@ DirectoryLog::DirectoryLog(Seams seams, kj::Own<Directory> directory, kj::Own<Di
       preparer_(seams, *directory_, pace_, preparer_options(options, marks_.state().namespace_id)),
       finalizer_(*directory_, contents_, health_, pace_),
       repair_(seams, *directory_, options_, contents_, marks_, finalizer_, health_),
-      purge_(seams.clock, *directory_, contents_, marks_, repair_, health_) {
+      purge_(seams.clock, *directory_, contents_, marks_, preparer_, repair_, health_) {
   preparer_.prepare_ahead();
 }
 

@@ -73,7 +73,12 @@ Task<Result<std::uint64_t>> LogPurge::remove_files(
   };
   for (const auto& segment : purged) {
     const bool is_read = segment.use_count() > 1;  // by readers that began before the purge
-    const std::vector<std::string> names = segment->files();
+    std::vector<std::string> names = segment->files();
+    if (!is_read && !segment->damage) {
+      CO_ASSIGN_OR_RETURN(const bool reused,
+                          co_await preparer_.reuse(segment->name(), segment->bytes));
+      if (reused) names.clear();
+    }
     for (const std::string& name : names) {
       Result<void> removed;
       if (is_read)

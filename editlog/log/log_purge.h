@@ -1,4 +1,4 @@
-// Removes whole segments at the front of an open log.
+// Removes whole segments at the front of an open log. The preparer may keep their files.
 //
 // Threads: the event loop's.
 // Durable: purge(): the new start before any file is removed.
@@ -16,17 +16,19 @@
 #include "editlog/log/log_health.h"
 #include "editlog/log/log_repair.h"
 #include "editlog/log/mark_keeper.h"
+#include "editlog/segment/segment_preparer.h"
 
 namespace varve {
 
 class LogPurge {
  public:
   LogPurge(Clock& clock, Directory& directory, LogContents& contents, MarkKeeper& marks,
-           LogRepair& repair, LogHealth& health)
+           SegmentPreparer& preparer, LogRepair& repair, LogHealth& health)
       : clock_(clock),
         directory_(directory),
         contents_(contents),
         marks_(marks),
+        preparer_(preparer),
         repair_(repair),
         health_(health) {}
 
@@ -42,6 +44,7 @@ class LogPurge {
   Directory& directory_;
   LogContents& contents_;
   MarkKeeper& marks_;
+  SegmentPreparer& preparer_;
   LogRepair& repair_;
   LogHealth& health_;
 };

@@ -43,6 +43,22 @@ Task<Result<void>> remove_if_there(Directory& directory, const std::string& name
   co_return removed;
 }
 
+Task<Result<kj::Own<File>>> fill_new(Directory& directory, const PreparationOptions& options) {
+  const OpenMode mode{.write = true, .direct = options.direct};
+  CO_ASSIGN_OR_RETURN(kj::Own<File> file, co_await directory.create(options.name, mode));
+  CO_TRY(co_await write_all(*file, options));
+  co_return kj::mv(file);
+}
+
+Task<Result<kj::Own<File>>> fill_reused(Directory& directory, const PreparationOptions& options) {
+  const OpenMode mode{.write = true, .direct = options.direct};
+  CO_ASSIGN_OR_RETURN(kj::Own<File> file, co_await directory.open(options.reused, mode));
+  CO_TRY(co_await write_all(*file, options));
+  CO_TRY(co_await directory.rename(options.reused, options.name));
+  // Error texts name the path under which a file was opened.
+  co_return co_await directory.open(options.name, mode);
+}
+
 }  // namespace
 
 Task<Result<PreparedSegment>> PreparedSegment::prepare(Directory& directory,
@@ -53,15 +69,14 @@ Task<Result<PreparedSegment>> PreparedSegment::prepare(Directory& directory,
   const std::string doing = fmt::format("preparing a segment of {} bytes", options.file_bytes);
   Result<void> removed = co_await remove_if_there(directory, options.name);
   if (!removed) co_return fail(removed.error().within(doing));
-  Result<kj::Own<File>> file =
-      co_await directory.create(options.name, OpenMode{.write = true, .direct = options.direct});
-  if (!file) co_return fail(file.error().within(doing));
-  Result<void> written = co_await write_all(**file, options);
-  if (!written) {
+  const auto fill = options.reused.empty() ? fill_new : fill_reused;
+  Result<kj::Own<File>> file = co_await fill(directory, options);
+  if (!file) {
     // What is left over is harmless; that it could not be removed either would only hide the first
     // error.
     (void)co_await remove_if_there(directory, options.name);
-    co_return fail(written.error().within(doing));
+    if (!options.reused.empty()) (void)co_await remove_if_there(directory, options.reused);
+    co_return fail(file.error().within(doing));
   }
   co_return PreparedSegment(kj::mv(*file), std::move(options));
 }

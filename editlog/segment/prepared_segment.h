@@ -27,6 +27,9 @@ struct PreparationOptions {
   // A multiple of kPageBytes, at least segment_file_bytes(kSectorBytes)
   std::uint64_t file_bytes = 0;
   bool direct = false;  // appends will bypass the page cache where the file system takes it
+  // A file of at most `file_bytes` whose space is used. It gets `name` when nothing of its old
+  // content is left. Empty: a new file is made.
+  std::string reused;
   // Is awaited before each write, and gives its size: whole pages, at most kBlockBytesMax. Empty:
   // the file is filled at full speed.
   std::function<Task<std::uint64_t>(std::uint64_t filled)> next_step;

@@ -34,13 +34,14 @@ SegmentPreparer::SegmentPreparer(Seams seams, Directory& directory, BackgroundPa
       directory_(directory),
       pace_(pace),
       options_(options),
-      reserve_(directory, options.reserve_bytes) {}
+      reserve_(directory, options.reserve_bytes),
+      purged_(directory, seams.clock) {}
 
 // --- In the background ---
 
 void SegmentPreparer::prepare_ahead() {
   lent_ = false;
-  if (working_ || stock_.size() >= stock_wanted_) return;
+  if (working_ || (!wants_more() && purged_.empty())) return;
   working_ = true;
   ahead_ = kj::Promise<void>(work_ahead()).fork();
 }
@@ -49,7 +50,7 @@ void SegmentPreparer::after_append() {
   const bool grows = stock_wanted_ < options_.stock &&
                      pace_.appended_bytes() >= options_.file_bytes / kInUseDivisor;
   if (grows) stock_wanted_ = options_.stock;
-  if (grows || lent_) prepare_ahead();
+  if (grows || lent_ || !purged_.empty()) prepare_ahead();
 }
 
 void SegmentPreparer::stop() {
@@ -57,11 +58,29 @@ void SegmentPreparer::stop() {
   working_ = false;
 }
 
+Task<Result<bool>> SegmentPreparer::reuse(SegmentName segment, std::uint64_t file_bytes) {
+  const bool fits = file_bytes <= options_.file_bytes && 2 * file_bytes >= options_.file_bytes;
+  if (!fits || !wants_more() || purged_.full()) co_return false;
+  const Result<std::uint64_t> free = co_await directory_.free_bytes();
+  if (!free || *free < reserve_.missing() + kSpareFiles * options_.file_bytes) co_return false;
+  CO_TRY(co_await purged_.keep(segment));
+  co_return true;
+}
+
 Task<void> SegmentPreparer::work_ahead() {
-  while (!lent_ && stock_.size() < stock_wanted_) {
+  const std::function<bool()> is_awaited = [this] { return least_urgency_ == Urgency::kAwaited; };
+  while (!lent_ && (wants_more() || !purged_.empty())) {
+    least_urgency_ = Urgency::kSpare;
+    if (!wants_more()) {
+      co_await purged_.remove_one(is_awaited);
+      continue;
+    }
     auto made = co_await make_for_stock();
     filling_.clear();
-    if (!made) break;
+    if (!made) {
+      co_await purged_.remove_all();
+      break;
+    }
     stock_.push_back(kj::mv(*made));
   }
   working_ = false;
@@ -69,7 +88,6 @@ Task<void> SegmentPreparer::work_ahead() {
 
 Task<Result<PreparedSegment>> SegmentPreparer::make_for_stock() {
   filling_ = free_name({});
-  least_urgency_ = Urgency::kSpare;
   const bool needed = stock_.empty();
   auto reserved = co_await reserve_.establish();
   PreparationOptions file = file_of(filling_, options_.file_bytes);
@@ -142,8 +160,11 @@ Task<Result<PreparedSegment>> SegmentPreparer::take_one(const Taken& before,
   while (true) {
     PreparationOptions file = file_of(free_name(before), file_bytes);
     auto made = co_await make(std::move(file));
-    if (made || made.error().code() != ErrorCode::kNoSpace || stock_.empty()) co_return made;
-    co_await give_up(std::exchange(stock_, Taken()));  // the larger file needs their space
+    if (made || made.error().code() != ErrorCode::kNoSpace) co_return made;
+    // This file needs the space of the others.
+    if (stock_.empty() && purged_.empty()) co_return made;
+    co_await purged_.remove_all();
+    co_await give_up(std::exchange(stock_, Taken()));
   }
 }
 
@@ -226,6 +247,7 @@ Task<Result<PreparedSegment>> SegmentPreparer::make(PreparationOptions file,
                    fmt::format("preparing {}/{} of {} bytes: {} bytes must be free with the "
                                "reserve, {} are; free some space",
                                directory_.path(), file.name, file.file_bytes, needed, free));
+  if (file.file_bytes >= options_.file_bytes) file.reused = purged_.take();
   co_return co_await PreparedSegment::prepare(directory_, std::move(file));
 }
 

@@ -4,7 +4,10 @@
 // The first file of the stock is made in time for the next roll. The others are made while the log
 // is idle or slow, and only for a log that is in real use on a disk with much room.
 //
-// Owns:      the prepared files and the work on the next one; the space reserve.
+// A log that is too busy to fill its stock makes the next files of those that it has purged. It
+// keeps them only until the stock is full again, and only on a disk with much room.
+//
+// Owns:      the prepared files and the work on the next one; purged files; the space reserve.
 // Threads:   the event loop's.
 // Errors:    none is final. kNoSpace when a new file would touch reserved space: no file is left,
 //            and later calls may succeed.
@@ -20,6 +23,7 @@
 #include "base/task.h"
 #include "editlog/segment/background_pace.h"
 #include "editlog/segment/prepared_segment.h"
+#include "editlog/segment/purged_files.h"
 #include "editlog/segment/space_reserve.h"
 
 namespace varve {
@@ -54,10 +58,15 @@ class SegmentPreparer {
   // One small file, made beside that one. Precondition: is_late().
   Task<Result<Taken>> take_small(std::uint64_t file_bytes);
 
+  // True: the file of this purged segment is the preparer's now. False: the caller removes it.
+  // Precondition: as of PurgedFiles::keep().
+  Task<Result<bool>> reuse(SegmentName segment, std::uint64_t file_bytes);
+
   // Ends the work in the background. The next open removes an unfinished file.
   void stop();
 
  private:
+  bool wants_more() const { return stock_.size() < stock_wanted_; }
   Task<void> work_ahead();
   Task<Result<PreparedSegment>> make_for_stock();
   Task<std::uint64_t> next_step(std::uint64_t filled);
@@ -75,6 +84,7 @@ class SegmentPreparer {
   BackgroundPace& pace_;
   SegmentPreparerOptions options_;
   SpaceReserve reserve_;
+  PurgedFiles purged_;
   Taken stock_;
   std::size_t stock_wanted_ = 1;
   bool lent_ = false;  // a taken file may have its temporary name still: no new one is begun

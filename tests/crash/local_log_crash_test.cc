@@ -103,6 +103,35 @@ class PurgeScenario final : public LogScenario {
   }
 };
 
+// A purged file is filled again, and becomes the segment in progress.
+class ReuseScenario final : public LogScenario {
+ public:
+  ReuseScenario() { options_.prepared_segments = 2; }
+
+ private:
+  Task<Result<void>> prepare(LocalLog& log) override {
+    CO_TRY(co_await append_data(log, 6000));
+    co_return co_await roll(log, 10);
+  }
+  Task<Result<void>> work(SimWorld& world, LocalLog& log) override {
+    // The stock is not full while its first file is late.
+    world.disk().inject(kLateFile);
+    CO_TRY(co_await append_data(log, 1500));
+    CO_TRY(co_await purge(log, log.end().txid));
+    CHECK(keeps_a_file(world));
+    co_await world.clock().after(std::chrono::milliseconds(20));
+    CO_TRY(co_await roll(log, 700));
+    CHECK(!keeps_a_file(world));
+    co_return co_await roll(log, 700);
+  }
+  static bool keeps_a_file(SimWorld& world) {
+    return world.disk().exists(kLogPath + "/edits_purged_1.tmp");
+  }
+
+  const SimFault kLateFile{
+      .op = SimOp::kPreallocate, .error = 0, .delay = std::chrono::milliseconds(10)};
+};
+
 // Several processes are killed one after the other. Each recovers what the one before has left in
 // the page cache.
 class KillScenario final : public LogScenario {
@@ -224,6 +253,11 @@ TEST(LocalLogCrash, promise_and_mark) {
 
 TEST(LocalLogCrash, purge) {
   const CrashWalkReport report = walk_log<PurgeScenario>();
+  EXPECT_TRUE(report.passed()) << report.text();
+}
+
+TEST(LocalLogCrash, purged_file_is_used_again) {
+  const CrashWalkReport report = walk_log<ReuseScenario>();
   EXPECT_TRUE(report.passed()) << report.text();
 }
 

@@ -17,6 +17,7 @@ varve_test(editlog
     log/log_restart_test.cc
     log/mending_hole_test.cc
     log/mending_test.cc
+    log/purged_files_test.cc
     log/served_damage_test.cc
     recovery/hostile_body_test.cc
     recovery/local_log_recovery_test.cc

@@ -86,6 +86,8 @@ void PlannedFaults::clear() {
 // Called as the operation begins, before the disk looks at its faults.
 void PlannedFaults::meet(std::uint64_t number, const SimOperation& operation) {
   trace_(fmt::format("  disk {}: {}", number, operation.describe()));
+  if (operation.op == SimOp::kRename && operation.path.find("edits_purged") != std::string::npos)
+    ++reused_files_;
   disk_.clear_faults();
   for (auto& [kind, fault] : planned_) {
     if (!fault.meets(number, operation)) continue;

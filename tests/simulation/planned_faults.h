@@ -29,6 +29,8 @@ class PlannedFaults {
   std::uint64_t met() const { return met_; }
   // Of these, the faults that may end a reign.
   std::uint64_t met_grave() const { return met_grave_; }
+  // Purged files that were made into prepared ones.
+  std::uint64_t reused_files() const { return reused_files_; }
 
  private:
   void meet(std::uint64_t number, const SimOperation& operation);
@@ -39,6 +41,7 @@ class PlannedFaults {
   std::vector<std::pair<FaultKind, SimFault>> planned_;
   std::uint64_t met_ = 0;
   std::uint64_t met_grave_ = 0;
+  std::uint64_t reused_files_ = 0;
 };
 
 }  // namespace varve

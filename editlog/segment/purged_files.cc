@@ -1,0 +1,41 @@
+#include "editlog/segment/purged_files.h"
+
+#include <fmt/format.h>
+
+#include <utility>
+
+#include "base/gradual_removal.h"
+#include "base/result.h"
+#include "editlog/format/directory_survey.h"
+
+namespace varve {
+
+Task<Result<void>> PurgedFiles::keep(SegmentName segment) {
+  std::string name = fmt::format("edits_purged_{}{}", segment.first.value, kTemporarySuffix);
+  CO_TRY(co_await directory_.rename(file_name(segment), name));
+  // Or a crash could leave the bytes of a new segment under the name of the old one.
+  Result<void> synced = co_await directory_.sync();
+  if (synced)
+    names_.push_back(std::move(name));
+  else
+    (void)co_await directory_.remove(std::move(name));
+  co_return synced;
+}
+
+std::string PurgedFiles::take() {
+  if (names_.empty()) return {};
+  std::string name = std::move(names_.back());
+  names_.pop_back();
+  return name;
+}
+
+Task<void> PurgedFiles::remove_one(std::function<bool()> is_awaited) {
+  const std::function<bool(std::uint64_t)> is_behind = [&](std::uint64_t) { return is_awaited(); };
+  (void)co_await remove_gradually(directory_, take(), clock_, is_behind);
+}
+
+Task<void> PurgedFiles::remove_all() {
+  while (!empty()) (void)co_await directory_.remove(take());
+}
+
+}  // namespace varve

@@ -1,0 +1,150 @@
+// A busy log makes its next segments of the files that it has purged.
+#include "editlog/segment/purged_files.h"
+
+#include <algorithm>
+
+#include "editlog/format/directory_survey.h"
+#include "tests/editlog/log_fixture.h"
+
+namespace varve {
+namespace {
+
+class PurgedFilesTest : public LogFixture {
+ protected:
+  using Ms = std::chrono::milliseconds;
+  static constexpr std::uint64_t kSegment = 256u << 10;
+
+  PurgedFilesTest() {
+    options_.segment_bytes = kSegment;
+    options_.step_bytes = kPageBytes;
+    options_.prepared_segments = 3;
+    world_.disk().observe([this](std::uint64_t, const SimOperation& operation) {
+      if (operation.op == SimOp::kCreate) ++created_;
+    });
+    open();
+  }
+
+  // The log is too busy to fill its stock.
+  void write_segments(int count, std::size_t bytes = 3 * kSegment / 4) {
+    while (count-- > 0) {
+      append({bytes});
+      roll();
+      settle();
+    }
+  }
+  void purge_all() { take(world_.wait(log_->purge(log_->end().txid))); }
+  void rest() { world_.run_for(Ms(2000)); }
+  std::size_t kept() {
+    return static_cast<std::size_t>(std::ranges::count_if(
+        files(), [](const std::string& name) { return name.starts_with("edits_purged"); }));
+  }
+  void expect_all_frames() {
+    const TxId first = log_->start().position.txid.next();
+    EXPECT_EQ(read(first), written_from(first));
+  }
+
+  unsigned created_ = 0;
+};
+
+TEST_F(PurgedFilesTest, a_busy_log_needs_no_new_files) {
+  write_segments(4);
+  purge_all();
+  created_ = 0;
+  for (int round = 0; round < 3; ++round) {
+    write_segments(3);
+    purge_all();
+  }
+  EXPECT_EQ(created_, 0u);
+  expect_all_frames();
+}
+
+TEST_F(PurgedFilesTest, nothing_of_the_old_segment_is_left_behind_the_new_frames) {
+  write_segments(4);
+  purge_all();
+  write_segments(3);
+  lose_power();
+  open_and_commit();
+  EXPECT_TRUE(log_->tail_certain());
+  expect_all_frames();
+  EXPECT_EQ(kept(), 0u);
+}
+
+TEST_F(PurgedFilesTest, are_few_and_go_when_the_stock_is_full) {
+  write_segments(12);
+  purge_all();
+  EXPECT_EQ(kept(), PurgedFiles::kFilesMax);
+  rest();
+  EXPECT_EQ(kept(), 0u);
+  EXPECT_EQ(std::ranges::count_if(files(), is_prepared_name), 3);
+}
+
+TEST_F(PurgedFilesTest, a_log_with_a_full_stock_keeps_none) {
+  write_segments(4);
+  rest();
+  purge_all();
+  EXPECT_EQ(kept(), 0u);
+}
+
+TEST_F(PurgedFilesTest, a_file_of_another_size_is_not_kept) {
+  write_segments(2, kSegment / 4);
+  write_segments(2, 2 * kSegment);
+  purge_all();
+  EXPECT_EQ(kept(), 0u);
+}
+
+TEST_F(PurgedFilesTest, a_small_disk_gets_its_space_back_at_once) {
+  world_.disk().set_capacity(16 * kSegment);
+  write_segments(4);
+  purge_all();
+  EXPECT_EQ(kept(), 0u);
+}
+
+TEST_F(PurgedFilesTest, go_when_the_disk_fills_up) {
+  write_segments(6);
+  purge_all();
+  world_.disk().set_capacity(16 * kSegment);
+  write_segments(1);
+  EXPECT_EQ(kept(), 0u);
+}
+
+TEST_F(PurgedFilesTest, give_their_space_to_a_large_frame) {
+  write_segments(8);
+  purge_all();
+  world_.disk().set_capacity(10 * kSegment);
+  append_frames({source_.segment_start(), source_.data({7 * kSegment})});
+  expect_all_frames();
+}
+
+TEST_F(PurgedFilesTest, a_file_that_is_being_read_is_not_kept) {
+  write_segments(4);
+  world_.disk().inject({.op = SimOp::kRead,
+                        .path_part = file_name(log_->segments().front().name),
+                        .error = 0,
+                        .delay = Ms(50)});
+  kj::Own<FrameReader> reader = take(world_.wait(log_->read(TxId{1})));
+  auto reading = reader->next();
+  settle();
+  purge_all();
+  EXPECT_EQ(kept(), 3u);
+  write_segments(6);
+  EXPECT_EQ(take(world_.wait(kj::mv(reading))).front().header->first(), TxId{1});
+}
+
+TEST_F(PurgedFilesTest, a_file_that_may_get_its_old_name_back_is_not_kept) {
+  write_segments(4);
+  world_.disk().inject({.op = SimOp::kSyncDirectory});
+  EXPECT_FALSE(world_.wait(log_->purge(log_->end().txid)));
+  EXPECT_EQ(kept(), 0u);
+}
+
+TEST_F(PurgedFilesTest, a_file_that_cannot_be_written_is_given_up) {
+  write_segments(4);
+  purge_all();
+  world_.disk().inject({.op = SimOp::kWrite, .path_part = "edits_purged"});
+  write_segments(3);
+  EXPECT_EQ(kept(), 0u);
+  expect_all_frames();
+}
+
+}  // namespace
+}  // namespace varve
