@@ -49,6 +49,7 @@ varve_test(tools
     view/log_diff_test.cc
     view/log_verify_test.cc
     view/log_view_test.cc
+    view/log_walk_test.cc
     view/record_printer_test.cc
   LINKS varve_tools_test_support varve_demo varve_ha_tools varve_journal_tools varve_journalnode
         nlohmann_json::nlohmann_json)

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <span>
 
 #include "base/result.h"
 #include "editlog/format/directory_survey.h"
@@ -40,6 +41,15 @@ Task<Result<kj::Own<SegmentView>>> open_perhaps_renamed(Directory& directory, st
     if (now.first == old->first) name = file_name(now);
   }
   co_return co_await SegmentView::open(directory, name);
+}
+
+// A writer may purge a segment, and use its file again while a walk has it open. It overwrites the
+// header first. So all that was read before this call belongs to the segment.
+Task<Result<void>> check_not_purged(File& file, const SegmentHeader& expected) {
+  SegmentHeader header{};
+  CO_TRY(co_await file.read(0, std::as_writable_bytes(std::span(&header, 1))));
+  if (header.first() == expected.first()) co_return ok();
+  co_return fail(ErrorCode::kNotFound, fmt::format("{} was purged while it was read", file.path()));
 }
 
 Result<void> tell_or_fail(const LogWalk::OnDamage& on_damage, const Error& error) {
@@ -145,6 +155,7 @@ Task<Result<void>> LogWalk::enter() {
     CO_TRY(tell_or_fail(on_damage_, gap));
   }
   CO_ASSIGN_OR_RETURN(segment_, co_await open_perhaps_renamed(*next.directory, next.name));
+  CO_TRY(co_await check_not_purged(segment_->file(), next.header));
   if (segment_->footer_damage()) CO_TRY(tell_or_fail(on_damage_, *segment_->footer_damage()));
   reader_.emplace(segment_->file(), segment_->frames());
   ++next_segment_;
@@ -157,6 +168,7 @@ Task<Result<void>> LogWalk::leave() {
   const bool is_last = next_segment_ == segments_.size();
   reader_.reset();
   if (stop.kind != SegmentStop::Kind::kDefect) co_return ok();
+  CO_TRY(co_await check_not_purged(segment_->file(), segment_->head().header));
   // No frame is missing: the bytes are those of a footer.
   if (!is_last && segments_[next_segment_].header.first() == stop.expected) co_return ok();
   Error damage(ErrorCode::kDamaged, stop.text);
@@ -185,6 +197,7 @@ Task<Result<void>> LogWalk::go_on_behind(const SegmentStop& stop) {
     const std::uint64_t end = std::min<std::uint64_t>(at + kBlockBytesMax, rest.end_offset);
     CO_TRY(co_await sweep_sectors(segment_->file(), at, end, look));
   }
+  CO_TRY(co_await check_not_purged(segment_->file(), segment_->head().header));
   last_.reset();  // this gap is told
   if (found) reader_.emplace(segment_->file(), rest);
   co_return ok();
