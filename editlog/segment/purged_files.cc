@@ -30,6 +30,7 @@ std::string PurgedFiles::take() {
 }
 
 Task<void> PurgedFiles::remove_one(std::function<bool()> is_awaited) {
+  if (empty()) co_return;
   const std::function<bool(std::uint64_t)> is_behind = [&](std::uint64_t) { return is_awaited(); };
   (void)co_await remove_gradually(directory_, take(), clock_, is_behind);
 }

@@ -59,16 +59,23 @@ void SegmentPreparer::stop() {
 }
 
 Task<Result<bool>> SegmentPreparer::reuse(SegmentName segment, std::uint64_t file_bytes) {
+  // A journal on shared storage has a stock of one. Other machines read its files, through caches
+  // that could mix the old bytes with the new ones.
+  if (options_.stock == 1) co_return false;
   const bool fits = file_bytes <= options_.file_bytes && 2 * file_bytes >= options_.file_bytes;
   if (!fits || !wants_more() || purged_.full()) co_return false;
   const Result<std::uint64_t> free = co_await directory_.free_bytes();
   if (!free || *free < reserve_.missing() + kSpareFiles * options_.file_bytes) co_return false;
   CO_TRY(co_await purged_.keep(segment));
+  // No work is under way or to come that would use the file, or remove it.
+  if (!working_ && !lent_) co_await purged_.remove_one([] { return false; });
   co_return true;
 }
 
 Task<void> SegmentPreparer::work_ahead() {
-  const std::function<bool()> is_awaited = [this] { return least_urgency_ == Urgency::kAwaited; };
+  const std::function<bool()> is_awaited = [this] {
+    return least_urgency_ == Urgency::kAwaited || stock_.empty();
+  };
   while (!lent_ && (wants_more() || !purged_.empty())) {
     least_urgency_ = Urgency::kSpare;
     if (!wants_more()) {

@@ -85,6 +85,28 @@ TEST_F(PurgedFilesTest, a_log_with_a_full_stock_keeps_none) {
   EXPECT_EQ(kept(), 0u);
 }
 
+// A journal on shared storage is such a log. Its readers are on other machines.
+TEST_F(PurgedFilesTest, a_log_with_one_prepared_file_keeps_none) {
+  close();
+  options_.prepared_segments = 1;
+  open_and_commit();
+  write_segments(3);
+  world_.disk().inject({.op = SimOp::kPreallocate, .error = 0, .delay = Ms(50)});
+  write_segments(1);
+  purge_all();
+  EXPECT_EQ(kept(), 0u);
+}
+
+TEST_F(PurgedFilesTest, do_not_stay_when_nothing_is_being_prepared) {
+  world_.disk().set_capacity(16 * kSegment);
+  write_segments(4);
+  rest();
+  world_.disk().set_capacity(100 * kSegment);
+  purge_all();
+  rest();
+  EXPECT_EQ(kept(), 0u);
+}
+
 TEST_F(PurgedFilesTest, a_file_of_another_size_is_not_kept) {
   write_segments(2, kSegment / 4);
   write_segments(2, 2 * kSegment);
