@@ -184,9 +184,10 @@ def measure_follower(bench, short):
               f"p99 {milliseconds(p99)} ms", "5 ms (wanted)", p99 / 5000, lambda ratio: ratio <= 1)
 
 
-def sequential_speed(bench, file):
+def sequential_speed(bench, file, seconds=None):
     """The disk's rate in bytes per second for one file that is synced after each MiB."""
-    return bench.run("limit_append", file, "dsync", f"{1 << 20}:1", bench.seconds)["MBps"] * 1e6
+    figures = bench.run("limit_append", file, "dsync", f"{1 << 20}:1", seconds or bench.seconds)
+    return figures["MBps"] * 1e6
 
 
 def sequential_speed_beside(bench, load, file):

@@ -7,6 +7,7 @@ import subprocess
 import time
 
 import turns
+from quorum import sequential_speed
 
 SEGMENT = 64 << 20
 STOCK = 3
@@ -65,9 +66,9 @@ def disk_speed(bench, fill_file):
     """Bytes per second that the disk takes in large writes, into space that was written before."""
     file = os.path.join(bench.dir, "limit")
     fill_file(file, 4 * SEGMENT)
-    figures = bench.run("limit_append", file, "dsync", f"{1 << 20}:1", 5 * bench.seconds)
+    speed = sequential_speed(bench, file, 5 * bench.seconds)
     os.remove(file)
-    return figures["MBps"] * 1e6
+    return speed
 
 
 def measure_steady_state(bench, short, fill_file):
