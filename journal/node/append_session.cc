@@ -21,7 +21,8 @@ AppendSession::AppendSession(Seams seams, JournalCopy& copy, ImageKeeper& images
       channel_(kj::mv(channel)),
       questions_(*channel_, "the writer"),
       writer_(std::move(writer)),
-      limits_(limits) {}
+      limits_(limits),
+      log_generation_(copy.log_generation()) {}
 
 // While a long order is carried out (a pull, or the removal of a long log) the writer hears nothing
 // else from this node.
@@ -198,7 +199,7 @@ Task<void> AppendSession::carry_out(std::uint64_t number, wire::Order order) {
     done = co_await begin_anew(std::move(restart->start));
   } else {
     done = co_await copy_.settle(writer_.epoch, writer_.writer,
-                                 std::get<wire::SettleOrder>(order).upto);
+                                 std::get<wire::SettleOrder>(order).upto, log_generation_);
   }
   --orders_;
   answer(number, done);

@@ -77,6 +77,7 @@ class AppendSession {
   PassedQuestions questions_;
   wire::OpenAppend writer_;
   SessionLimits limits_;
+  const std::uint64_t log_generation_;  // when the writer connected
   std::string pulling_from_;
   std::string pull_problem_;
   std::vector<Arrived> arrived_;  // the appends of one read

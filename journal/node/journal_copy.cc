@@ -317,9 +317,13 @@ Task<StoreAnswer> JournalCopy::do_restart(Epoch epoch, Uuid writer, LogStart sta
   co_return StoreAnswer(Stored{to});
 }
 
-Task<StoreAnswer> JournalCopy::do_settle(Epoch epoch, Uuid writer, TxId upto) {
+Task<StoreAnswer> JournalCopy::do_settle(Epoch epoch, Uuid writer, TxId upto,
+                                         std::uint64_t generation) {
   const Turns::Turn turn = co_await log_.turns().take();
   if (auto refused = refusal(epoch, writer)) co_return StoreAnswer(*std::move(refused));
+  if (generation != log_.generation())
+    co_return StoreAnswer(
+        refuse(ErrorCode::kRefused, "its log was opened again since the writer connected"));
   if (log_->promised() != epoch || log_->end().txid < upto || log_->committed().txid < upto)
     co_return StoreAnswer(
         refuse(ErrorCode::kRefused, fmt::format("it is committed up to txid {}, not {}",

@@ -87,10 +87,12 @@ class JournalCopy {
     return see_through(do_restart(epoch, writer, std::move(start)));
   }
   // Protocol R27: makes an unknown tail certain. Refused unless the copy holds everything up to
-  // `upto`, and knows that it is committed.
-  kj::Promise<StoreAnswer> settle(Epoch epoch, Uuid writer, TxId upto) {
-    return see_through(do_settle(epoch, writer, upto));
+  // `upto`, and knows that it is committed. `generation` is the log's when the writer connected.
+  // The order says nothing about frames that were lost later, so it is refused in another one.
+  kj::Promise<StoreAnswer> settle(Epoch epoch, Uuid writer, TxId upto, std::uint64_t generation) {
+    return see_through(do_settle(epoch, writer, upto, generation));
   }
+  std::uint64_t log_generation() const { return log_.generation(); }
   // Never above the oldest image beside the log (protocol R40).
   Task<Result<void>> purge(Epoch epoch, Uuid writer, TxId upto);
 
@@ -121,7 +123,7 @@ class JournalCopy {
  private:
   kj::Promise<StoreAnswer> see_through(kj::Promise<StoreAnswer> work);
   Task<StoreAnswer> do_restart(Epoch epoch, Uuid writer, LogStart start);
-  Task<StoreAnswer> do_settle(Epoch epoch, Uuid writer, TxId upto);
+  Task<StoreAnswer> do_settle(Epoch epoch, Uuid writer, TxId upto, std::uint64_t generation);
   Task<void> store(AppendBatch& batch);
   Task<std::optional<StoreAnswer>> cut_to_match(const AppendRequest& append,
                                                 std::vector<FramePtr>& frames);

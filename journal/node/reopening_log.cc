@@ -74,6 +74,7 @@ Task<void> ReopeningLog::open_again() {
                  fmt::format("journal {}: opened again after a failure; it ends at txid {}",
                              journal_, (*opened)->end().txid.value));
       log_ = shared_from(kj::mv(*opened));
+      ++generation_;
       on_replaced_();
       watch();
       break;

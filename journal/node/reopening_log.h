@@ -37,6 +37,9 @@ class ReopeningLog {
   // For those that go on reading a log that was replaced.
   const std::shared_ptr<LocalLog>& shared() const { return log_; }
 
+  // Rises each time the log is opened again. Only then can it lose frames without an order.
+  std::uint64_t generation() const { return generation_; }
+
   // Why the log cannot be used now; nullopt: it is well.
   const std::optional<Error>& failure() const { return failure_; }
   bool closing() const { return closing_; }
@@ -69,6 +72,7 @@ class ReopeningLog {
   LocalLogOptions options_;
   std::function<void()> on_replaced_;
   std::shared_ptr<LocalLog> log_;
+  std::uint64_t generation_ = 0;
   std::optional<Error> failure_;
   std::chrono::nanoseconds delay_;
   bool closing_ = false;

@@ -16,13 +16,15 @@ constexpr std::chrono::nanoseconds kLasting = std::chrono::seconds(1);  // a con
 
 }  // namespace
 
-MemberReplication::MemberReplication(Seams seams, ReplicatedLog& log, Member member,
+MemberReplication::MemberReplication(Seams seams, ReplicatedLog& log, Member member, TxId joined,
                                      ReplicationOptions options)
     : seams_(seams),
       log_(log),
       member_(std::move(member)),
       options_(options),
-      retry_(options.retry_min) {}
+      retry_(options.retry_min) {
+  progress_.joined = joined;
+}
 
 MemberReplication::~MemberReplication() noexcept(false) {}
 

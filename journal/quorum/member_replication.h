@@ -28,7 +28,9 @@ namespace varve {
 
 class MemberReplication {
  public:
-  MemberReplication(Seams seams, ReplicatedLog& log, Member member, ReplicationOptions options);
+  // `joined` is the txid of the configuration that names the member.
+  MemberReplication(Seams seams, ReplicatedLog& log, Member member, TxId joined,
+                    ReplicationOptions options);
   ~MemberReplication() noexcept(false);
   KJ_DISALLOW_COPY(MemberReplication);
 

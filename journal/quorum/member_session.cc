@@ -52,7 +52,8 @@ Result<void> MemberSession::match(const wire::CopyState& state) {
   window_.restart();
   mending_ = !state.tail_certain;
   settling_ = 0;
-  settle_at_ = std::max(progress_.acknowledged.txid, log_.first_own());
+  proven_ = TxId{0};
+  settle_at_ = std::max({progress_.acknowledged.txid, progress_.joined, log_.first_own()});
   if (state.committed.txid > log_.window().end().txid) {
     const std::string text =
         fmt::format("txid {} is committed there, this writer has framed up to {}",
@@ -119,16 +120,18 @@ Task<void> MemberSession::order_restart(std::string source) {
 
 void MemberSession::order(wire::Order order) {
   window_.restart();
+  // The answer to an order to settle would not be read any more: it is given again.
+  if (std::exchange(settling_, 0) != 0) mending_ = true;
   state_ = State::kOrdered;
   ordered_ = window_.next_number();
   channel_->send(control_head(StreamKind::kOrder, ordered_), wire::encode(order));
 }
 
-// An unknown tail is certain again when the member holds, committed, all that it acknowledged to
-// this writer and the first frame of this writer's epoch. What it acknowledged to older writers and
-// is not below that frame was never committed.
+// An unknown tail is certain again when the member holds, committed, all that this writer has
+// counted for it and the first frame of this writer's epoch. What it acknowledged to older writers
+// and is not below that frame was never committed (protocol R27).
 void MemberSession::settle_if_due() {
-  if (!mending_ || progress_.acknowledged.txid < settle_at_ || told_committed_ < settle_at_) return;
+  if (!mending_ || proven_ < settle_at_ || told_committed_ < settle_at_) return;
   mending_ = false;
   settling_ = window_.next_number();
   channel_->send(control_head(StreamKind::kOrder, settling_),
@@ -218,6 +221,7 @@ Result<void> MemberSession::take_stored(const StreamHead& head) {
 }
 
 void MemberSession::acknowledge(const LogPosition& position) {
+  proven_ = position.txid;
   if (position.txid <= progress_.acknowledged.txid) return;
   progress_.acknowledged = position;
   log_.on_acknowledged();

@@ -32,6 +32,9 @@ struct MemberProgress {
   // A position of the writer's own log that the member proved and synced in this reign. Txid 0: it
   // has acknowledged nothing yet.
   LogPosition acknowledged;
+  // Of the configuration with which the writer began to count for it. It may have been a member
+  // before that one.
+  TxId joined;
   std::uint64_t pulls = 0;  // ordered
   std::string problem;      // why the member does not keep up, for people; empty when it does
 };
@@ -96,6 +99,7 @@ class MemberSession {
   SendWindow window_;
   std::uint64_t ordered_ = 0;  // number of the order under way
   LogPosition next_;           // sent up to here
+  TxId proven_;                // since it said where it stands
   TxId told_committed_;
   bool holed_ = false;          // its newest segment is damaged below its end: it takes no frames
   std::string source_;          // of the newest pull

@@ -26,7 +26,8 @@ void QuorumMembers::adopt(Configuration next) {
   members_ = kj::mv(staying);
   for (const Member& member : configuration_.members) {
     if (find(member.disk) != nullptr) continue;
-    members_.push_back(kj::heap<MemberReplication>(seams_, log_, member, options_));
+    members_.push_back(
+        kj::heap<MemberReplication>(seams_, log_, member, configuration_.txid, options_));
     members_.back()->start();
   }
 }

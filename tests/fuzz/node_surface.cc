@@ -186,7 +186,7 @@ class SeedLog final : public ReplicatedLog {
 bool replicate() {
   SeedLog log;
   const Member member{seed_format().disk, kFakeAddress, MemberRole::kVoter};
-  MemberReplication replication(the_world().seams(), log, member, {});
+  MemberReplication replication(the_world().seams(), log, member, TxId{0}, {});
   replication.start();
   the_world().run_for(std::chrono::seconds(2));
   const LogPosition acknowledged = replication.acknowledged();

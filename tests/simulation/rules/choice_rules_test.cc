@@ -122,6 +122,37 @@ TEST_F(ChoiceRules, an_unknown_tail_is_not_settled_before_it_has_all_that_was_ac
   EXPECT_TRUE(log(1).tail_certain());
 }
 
+// The network holds the order back, and the writer gives up that connection. On the next one node 1
+// is settled, and acknowledges a frame. Then it loses that frame too, while its process lives on.
+TEST_F(ChoiceRules, a_late_order_to_settle_does_not_count_for_a_later_loss) {
+  lose_the_end_of_node_1();
+  const wire::SettleOrder order{committed_->header().last()};
+  HandWriter given_up = writer(1, before_);
+  ASSERT_TRUE(given_up.stores(1, {committed_}, order.upto));
+  first_->to(1).send(order);
+  ASSERT_TRUE(first_->to(1).is_stored(committed_->header().position()));
+  const FramePtr counted = first_->data("counted");
+  ASSERT_TRUE(first_->stores(1, {counted}, order.upto));
+
+  rot_the_end_unseen(1);
+  cluster_.machine(1).disk().inject({.op = SimOp::kWrite, .path_part = "edits_"});
+  ASSERT_FALSE(first_->stores(1, {first_->data("the disk fails")}, order.upto));
+  pass(seconds(5));
+  ASSERT_EQ(end_of(1), order.upto);
+  ASSERT_FALSE(log(1).tail_certain());
+  ASSERT_TRUE(given_up.proves(1, committed_->header().position(), order.upto));
+
+  given_up.to(1).send(order);
+  EXPECT_EQ(given_up.to(1).refusal(), ErrorCode::kRefused);
+  EXPECT_FALSE(log(1).tail_certain()) << "it votes without a frame that it has acknowledged";
+
+  first_->leave(1);
+  ASSERT_TRUE(first_->stores(1, {counted}, counted->header().last()));
+  first_->to(1).send(wire::SettleOrder{counted->header().last()});
+  EXPECT_TRUE(first_->to(1).is_stored(counted->header().position()));
+  EXPECT_TRUE(log(1).tail_certain());
+}
+
 // Node 1 has a configuration that was never committed, with the members 1, 2 and 4. By that record
 // nodes 1 and 4 would be a majority, and neither has the committed frame. Node 3 shows its state
 // and then gives no promise.

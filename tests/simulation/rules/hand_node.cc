@@ -34,6 +34,7 @@ Task<void> HandNode::serve(kj::Own<kj::AsyncIoStream> stream) {
     writer_ = &channel;
     appends_.clear();
     settle_.reset();
+    pull_.reset();
   }
   if (const auto* append = std::get_if<wire::OpenAppend>(&open->kind)) epoch_ = append->epoch;
   channel.send(control_head(StreamKind::kOpened), wire::encode(wire::Opened(state_)));
@@ -51,7 +52,11 @@ void HandNode::take(const StreamMessage& message) {
   }
   if (message.head.stream_kind() == StreamKind::kOrder) {
     const auto order = wire::decode_order(message.control());
-    if (order && std::holds_alternative<wire::SettleOrder>(*order)) settle_ = message.head.number;
+    if (order && std::holds_alternative<wire::PullOrder>(*order)) pull_ = message.head.number;
+    if (const auto* settle = order ? std::get_if<wire::SettleOrder>(&*order) : nullptr) {
+      settle_ = message.head.number;
+      settle_upto_ = settle->upto;
+    }
     return;
   }
   const auto frames = parse_frames(message.payload, message.keep, state_.namespace_id,
@@ -86,6 +91,12 @@ void HandNode::go_on_as(Uuid boot) {
   state_.committed = proven_;
   state_.branches = {proven_};
   tasks_.add(accept_all());
+}
+
+void HandNode::go_on_with_unknown_tail(const LogPosition& end) {
+  proven_ = end;
+  state_.tail_certain = false;
+  go_on_as(state_.boot);
 }
 
 void HandNode::say_stored(std::uint64_t number, const LogPosition& position, Epoch epoch) {

@@ -35,6 +35,9 @@ class HandNode {
   void hear_oldest();  // only the first of them
   // The last order to settle.
   std::optional<std::uint64_t> settle() const { return settle_; }
+  TxId settle_upto() const { return settle_upto_; }
+  // The last order to pull.
+  std::optional<std::uint64_t> pull() const { return pull_; }
 
   // Answers that all appends which end at or below `upto` are stored, in their order. Each append
   // is answered once.
@@ -42,6 +45,8 @@ class HandNode {
   // The process is started anew with this boot id. It has all frames that were proven, and its
   // connections end.
   void go_on_as(Uuid boot);
+  // It is started anew, and has lost the frames behind `end`. So its tail is unknown.
+  void go_on_with_unknown_tail(const LogPosition& end);
   // Answers a message by its number.
   void say_stored(std::uint64_t number, const LogPosition& position, Epoch epoch);
 
@@ -61,6 +66,8 @@ class HandNode {
   std::vector<Append> appends_;
   std::vector<std::uint64_t> signs_;
   std::optional<std::uint64_t> settle_;
+  TxId settle_upto_;
+  std::optional<std::uint64_t> pull_;
   LogPosition proven_;
   Tasks tasks_;  // destroyed first
 };

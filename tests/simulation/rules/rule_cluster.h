@@ -42,16 +42,21 @@ class RuleCluster : public ::testing::Test {
     return first;
   }
 
-  // --- Disks. Precondition: the node runs. These kill it. ---
-  // Flips a bit in its last frame.
-  void rot_the_end(unsigned node) {
+  // --- Disks. Precondition: the node runs. ---
+  // Flips a bit in its last frame. The node sees that when it opens its log again.
+  void rot_the_end_unseen(unsigned node) {
     const std::uint64_t used = log(node).segment_bytes_used();
-    cluster_.kill(node);
     std::string newest;
     for (const std::string& name : cluster_.machine(node).disk().list(directory()))
-      if (name.starts_with("edits_inprogress_")) newest = std::max(newest, name);
+      if (name.starts_with("edits_inprogress_") && !name.ends_with(".damaged"))
+        newest = std::max(newest, name);
     cluster_.machine(node).disk().flip_bits(directory() + "/" + newest,
                                             kFramesOffset + used - kSectorBytes);
+  }
+  // The next three kill the node.
+  void rot_the_end(unsigned node) {
+    rot_the_end_unseen(node);
+    cluster_.kill(node);
   }
   void rot_slot(unsigned node, unsigned slot) {
     cluster_.kill(node);
