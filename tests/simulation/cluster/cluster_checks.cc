@@ -38,6 +38,8 @@ void ClusterChecks::check_rm(RmMachine& rm) {
   if (QuorumWriter* writer = rm.process->quorum()) {
     writer->check_invariants();
     history.committed(writer->committed(), rm.name);
+    for (const MemberView& view : writer->members())
+      history.count(view.member.disk, view.acknowledged);
   }
 }
 
@@ -89,10 +91,8 @@ void ClusterChecks::check_committed(const std::string& rm, const QuorumWriter& w
   const Configuration& configuration = writer.configuration();
   const LogPosition committed = writer.committed();
   if (committed.txid < configuration.txid) return;
-  const std::size_t without = voters_without(configuration, [&](JournalCopy& copy) {
-    const LogPosition end = copy.log()->end();
-    return end.epoch != committed.epoch ? end.epoch > committed.epoch : end.txid >= committed.txid;
-  });
+  const std::size_t without = voters_without(
+      configuration, [&](JournalCopy& copy) { return !is_lower(copy.log()->end(), committed); });
   const std::size_t voters = count_voters(configuration);
   record_.history().demand(1, voters - without >= majority_of(configuration), [&] {
     return fmt::format(
@@ -102,7 +102,7 @@ void ClusterChecks::check_committed(const std::string& rm, const QuorumWriter& w
 }
 
 void ClusterChecks::check_node(ClusterNode& node) {
-  node.check(record_.history());
+  node.check(record_.history(), damage_.impaired(node.name()));
   JournalCopy* copy = node.copy();
   if (copy == nullptr) return;
   if (copy->failure() || copy->log()->tail_certain())

@@ -108,6 +108,15 @@ void ClusterHistory::check_complete(TxId read_up_to) {
   }
 }
 
+void ClusterHistory::count(Uuid disk, const LogPosition& frame) {
+  if (is_lower(counted(disk), frame)) counted_[disk] = frame;
+}
+
+LogPosition ClusterHistory::counted(Uuid disk) const {
+  const auto found = counted_.find(disk);
+  return found == counted_.end() ? LogPosition{} : found->second;
+}
+
 void ClusterHistory::begins(TxId start, const std::string& by) {
   demand(6, start <= purgeable_, [&] {
     return fmt::format("{}: the log begins behind txid {}, images hold no more than txid {}", by,

@@ -19,6 +19,11 @@
 
 namespace varve {
 
+// By epoch, and then by txid: the order in which a candidate compares the ends of logs.
+inline bool is_lower(const LogPosition& a, const LogPosition& b) {
+  return a.epoch != b.epoch ? a.epoch < b.epoch : a.txid < b.txid;
+}
+
 class ClusterHistory {
  public:
   // --- Frames ---
@@ -26,6 +31,10 @@ class ClusterHistory {
   void committed(const LogPosition& frame, const std::string& by);
   // The node `by` holds this frame. There is only one for each epoch and txid.
   void stored(const LogPosition& frame, const std::string& by);
+  // A writer counts that this disk has the frame.
+  void count(Uuid disk, const LogPosition& frame);
+  // The highest of them, by epoch and then by txid.
+  LogPosition counted(Uuid disk) const;
   // The highest txid that was ever committed. The log of a new writer must reach it.
   TxId highest_committed() const { return highest_; }
   // Counts each check of an invariant. `text` says what is wrong, and is called only then.
@@ -85,6 +94,7 @@ class ClusterHistory {
   std::map<std::uint64_t, Place> committed_;                         // by txid
   std::map<std::pair<std::uint64_t, std::uint64_t>, Place> stored_;  // by epoch, txid
   std::map<std::uint64_t, Digest> states_;                           // by txid
+  std::map<Uuid, LogPosition> counted_;                              // by disk
   TxId highest_;
   TxId purgeable_;
   std::vector<Submission> submissions_;

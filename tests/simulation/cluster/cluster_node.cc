@@ -126,12 +126,12 @@ void ClusterNode::restore(const SimDiskState& state) {
   machine_.disk().restore(state);
 }
 
-void ClusterNode::check(ClusterHistory& history) {
+void ClusterNode::check(ClusterHistory& history, bool impaired) {
   JournalCopy* held = copy();
   if (held == nullptr || held->failure()) return;
   held->check_invariants();
   const std::shared_ptr<LocalLog> log = held->log();
-  check_shown(*log, history);
+  check_shown(*log, history, impaired);
   check_images(*log, history);
   history.begins(log->start().position.txid, name_);
   history.demand(9, held->pending_bytes() <= kPendingBytesMax, [&] {
@@ -141,27 +141,27 @@ void ClusterNode::check(ClusterHistory& history) {
   for (const LogPosition& branch : log->branches()) history.stored(branch, name_);
 }
 
-// Only a writer of a newer epoch takes back durable frames. A copy that has lost some says that its
-// end is unknown.
-void ClusterNode::check_shown(const LocalLog& log, ClusterHistory& history) {
+// Only a writer of a newer epoch takes back durable frames. A copy that has lost some by rot says
+// that its end is unknown, until it has those again that a writer has counted (R27).
+void ClusterNode::check_shown(const LocalLog& log, ClusterHistory& history, bool impaired) {
   Shown& shown = shown_[log.disk_id()];
   const LogPosition end = log.end();
   history.demand(4, log.promised() >= shown.promised, [&] {
     return fmt::format("{}: promised epoch {}, which goes back behind {}", name_,
                        log.promised().value, shown.promised.value);
   });
-  const bool lower =
-      end.epoch != shown.end.epoch ? end.epoch < shown.end.epoch : end.txid < shown.end.txid;
-  const bool back = lower && log.tail_certain() && log.promised() <= shown.end.epoch &&
-                    log.start().position.txid < shown.end.txid;
+  const LogPosition owed = impaired ? history.counted(log.disk_id()) : shown.end;
+  const bool back = is_lower(end, owed) && log.tail_certain() && log.promised() <= owed.epoch &&
+                    log.start().position.txid < owed.txid;
   history.demand(4, !back, [&] {
-    return fmt::format(
-        "{}: it ends for certain at txid {} of epoch {}, and showed txid {} of epoch {} before",
-        name_, end.txid.value, end.epoch.value, shown.end.txid.value, shown.end.epoch.value);
+    return fmt::format("{}: it ends for certain at txid {} of epoch {}, and {} txid {} of epoch {}",
+                       name_, end.txid.value, end.epoch.value,
+                       impaired ? "has acknowledged" : "has shown", owed.txid.value,
+                       owed.epoch.value);
   });
   shown.promised = log.promised();
-  // A certain end that is lower is the new one: a newer writer has cut the log.
-  if (!lower || log.tail_certain()) shown.end = end;
+  // A certain end that is lower is the new one.
+  if (!is_lower(end, shown.end) || log.tail_certain()) shown.end = end;
 }
 
 std::vector<std::string> ClusterNode::images() {

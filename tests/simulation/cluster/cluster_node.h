@@ -73,7 +73,8 @@ class ClusterNode {
   bool rot_image(Random& random);
 
   // Checks that nothing durable has gone back, and that the copy agrees with the history.
-  void check(ClusterHistory& history);
+  // `impaired`: something has rotted on its disk, and it has not been whole since.
+  void check(ClusterHistory& history, bool impaired);
 
   // Adds what all processes on this machine have counted.
   void collect(std::map<std::string, std::uint64_t>& counts);
@@ -98,7 +99,7 @@ class ClusterNode {
     Epoch promised;
     LogPosition end;
   };
-  void check_shown(const LocalLog& log, ClusterHistory& history);
+  void check_shown(const LocalLog& log, ClusterHistory& history, bool impaired);
   void check_images(const LocalLog& log, ClusterHistory& history);
   std::vector<std::string> images();
 

@@ -173,6 +173,7 @@ Task<Result<void>> ClusterRm::begin_reading(Following& following) {
   if (applied_.position.txid.value == 0) co_return ok();
   CO_ASSIGN_OR_RETURN(applied_, co_await following.images->load());
   ++counts_.states_from_images;
+  followed_ = std::max(followed_, applied_.position.txid);
   note([&] {
     history_.demand(5, applied_.state == history_.state_at(applied_.position.txid), [&] {
       return fmt::format("{}: the image of txid {} holds another state than the log gave", name_,
