@@ -20,6 +20,7 @@ std::size_t count_voters(const Configuration& configuration) {
 }  // namespace
 
 void ClusterChecks::check_rms() {
+  note_counted();
   for (RmMachine& rm : machines_.rms())
     if (rm.runs()) check_rm(rm);
   for (RmMachine& rm : machines_.rms()) {
@@ -38,8 +39,15 @@ void ClusterChecks::check_rm(RmMachine& rm) {
   if (QuorumWriter* writer = rm.process->quorum()) {
     writer->check_invariants();
     history.committed(writer->committed(), rm.name);
+  }
+}
+
+void ClusterChecks::note_counted() {
+  for (RmMachine& rm : machines_.rms()) {
+    const QuorumWriter* writer = rm.runs() ? rm.process->quorum() : nullptr;
+    if (writer == nullptr) continue;
     for (const MemberView& view : writer->members())
-      history.count(view.member.disk, view.acknowledged);
+      record_.history().count(view.member.disk, view.acknowledged);
   }
 }
 
@@ -109,6 +117,20 @@ void ClusterChecks::check_node(ClusterNode& node) {
     unknown_tails_.erase(node.name());
   else if (unknown_tails_.insert(node.name()).second)
     ++record_.count("unknown tails");
+}
+
+bool ClusterChecks::watch_tails() {
+  bool any = false;
+  for (const auto& node : machines_.nodes()) {
+    JournalCopy* copy = node->copy();
+    if (copy == nullptr || copy->failure() || node->went_off()) continue;
+    const bool unknown = !copy->log()->tail_certain();
+    any = any || unknown;
+    if (unknown == unknown_tails_.contains(node->name())) continue;
+    note_counted();
+    check_node(*node);
+  }
+  return any;
 }
 
 }  // namespace varve

@@ -23,8 +23,11 @@ class ClusterChecks {
   void check_rms();
   void check_stranger();
   void check_node(ClusterNode& node);
+  // Checks each node whose tail has become unknown or certain. True: a tail is unknown now.
+  bool watch_tails();
 
  private:
+  void note_counted();
   void check_rm(RmMachine& rm);
   void check_new_reign(const std::string& rm, const QuorumWriter& writer);
   void check_committed(const std::string& rm, const QuorumWriter& writer);
