@@ -74,6 +74,7 @@ class DamagedCopy : public NodeFixture {
     pass(seconds(3));
     EXPECT_FALSE(copy().log()->tail_certain());
     EXPECT_GE(end().txid, committed_.txid);
+    begin_append(Epoch{6}, {2, 2});  // a writer connects again after a refusal
     store(frames, last);
     EXPECT_EQ(copy().log()->committed(), source_.end());
     EXPECT_FALSE(copy().log()->tail_certain());
