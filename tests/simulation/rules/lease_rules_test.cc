@@ -1,12 +1,11 @@
 // Who may stand, and who may act: rules R33 and R35 to R37 of docs/protocol.md.
 #include <gtest/gtest.h>
 
-#include <memory>
 #include <optional>
 
 #include "journal/lease_times.h"
-#include "tests/simulation/rules/hand_node.h"
 #include "tests/simulation/rules/rule_cluster.h"
+#include "tests/simulation/rules/writer_rules.h"
 
 namespace varve {
 namespace {
@@ -153,49 +152,15 @@ TEST_F(TwoReigns, R37_history_5_no_member_is_changed_before_the_reign_may_hold) 
 }
 
 // Protocol R35, with answers that the test chooses.
-class HoldRules : public ::testing::Test {
+class HoldRules : public WriterRules {
  protected:
-  HoldRules() {
-    world_.add_machine("rm1");
-    reign_.journal = {"rm", kTestNamespace, kTestLineage};
-    reign_.epoch = Epoch{5};
-    reign_.writer = {5, 7};
-    reign_.base = {TxId{10}, Epoch{4}, Digest{1, 2}};
-    options_.replication.sign_interval = kSignInterval;
-  }
-  ~HoldRules() noexcept override {}
+  HoldRules() { options_.replication.sign_interval = kSignInterval; }
 
-  void add_member(unsigned node, MemberRole role = MemberRole::kVoter) {
-    const std::string name = "n" + std::to_string(node);
-    world_.add_machine(name);
-    wire::CopyState state;
-    state.namespace_id = kTestNamespace;
-    state.lineage = kTestLineage;
-    state.disk = {node, 1};
-    state.committed = reign_.base;
-    state.branches = {reign_.base};
-    nodes_[node] =
-        std::make_unique<HandNode>(world_, world_.machine(name), name + ":8485", std::move(state));
-    reign_.configuration.members.push_back({{node, 1}, nodes_[node]->address(), role});
-  }
-  void begin() {
-    writer_ = kj::heap<QuorumWriter>(world_.machine("rm1").seams(), reign_, options_);
-    tasks_.add(kj::Promise<Result<void>>(writer_->begin()).then([](Result<void>&&) {}));
-    pass(milliseconds(20));
-  }
   void hear(const std::vector<unsigned>& nodes) {
-    for (unsigned node : nodes) nodes_.at(node)->hear();
+    for (unsigned number : nodes) node(number).hear();
     pass(milliseconds(5));
   }
-  void pass(nanoseconds time) { world_.run_for(time); }
   bool holds() { return writer_->hold()->holds(world_.machine("rm1").clock().since_boot()); }
-
-  SimWorld world_{1};
-  WonReign reign_;
-  QuorumWriterOptions options_;
-  std::map<unsigned, std::unique_ptr<HandNode>> nodes_;
-  kj::Own<QuorumWriter> writer_;
-  Tasks tasks_;  // destroyed first
 };
 
 TEST_F(HoldRules, R35_a_majority_must_hear_the_writer) {
