@@ -6,6 +6,7 @@ varve_library(base
     error.cc
     gradual_removal.cc
     host_port.cc
+    huge_page_buffer.cc
     kj_error.cc
     os_error.cc
     slot_pair.cc

@@ -14,6 +14,7 @@ varve_test(base
     gradual_removal_test.cc
     host_names_test.cc
     host_port_test.cc
+    huge_page_buffer_test.cc
     kj_error_test.cc
     loop_mailbox_test.cc
     loop_thread_test.cc
