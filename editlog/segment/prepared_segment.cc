@@ -3,8 +3,10 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <optional>
 
 #include "base/check.h"
+#include "base/huge_page_buffer.h"
 #include "base/result.h"
 #include "editlog/format/segment_format.h"
 
@@ -21,11 +23,14 @@ void fill_head(const PreparationOptions& options, MutableBytes head) {
 
 Task<Result<void>> write_all(File& file, const PreparationOptions& options) {
   CO_TRY(co_await file.preallocate(options.file_bytes));
-  AlignedBuffer block(std::min<std::uint64_t>(kBlockBytesMax, options.file_bytes));
+  // It grows with the steps, so that only large steps ask for a huge page.
+  std::optional<HugePageBuffer> block;
   for (std::uint64_t offset = 0; offset < options.file_bytes;) {
     std::uint64_t step = kBlockBytesMax;
     if (options.next_step) step = co_await options.next_step(offset);
-    const MutableBytes bytes = block.span(0, std::min(step, options.file_bytes - offset));
+    const std::size_t size = std::min(step, options.file_bytes - offset);
+    if (!block || block->bytes().size() < size) block.emplace(size);
+    const MutableBytes bytes = block->bytes().first(size);
     fill_unwritten(options.namespace_id, options.salt, offset, bytes);
     if (offset == 0) fill_head(options, bytes.first(kFramesOffset));
     std::vector<Bytes> pieces{bytes};
