@@ -70,15 +70,17 @@ std::string why_not_level(ClusterLife& life) {
   return "";
 }
 
-// The only image may have rotted before another node had it. Then members that begin anew wait for
-// the resource manager's next checkpoint.
+// The only image may have rotted on each node that had it. Then members that begin anew wait for
+// the next checkpoint. A real replica leads only with a state. The writer here may have none, so
+// each resource manager makes that checkpoint.
 void wait_until_level(ClusterLife& life, std::chrono::nanoseconds until) {
   bool made_image = false;
   for (std::string why = why_not_level(life); !why.empty(); why = why_not_level(life)) {
     if (!made_image && life.world.clock().now() > until - seconds(90)) {
       made_image = true;
       ++life.count("checkpoints that had to mend");
-      if (ClusterRm* rm = life.machines.reigning()) rm->checkpoint();
+      for (RmMachine& rm : life.machines.rms())
+        if (rm.runs()) rm.process->checkpoint();
     }
     life.demand(8, life.world.clock().now() < until, [&] {
       return fmt::format("not level four minutes after the last fault: {}{}", why, standings(life));

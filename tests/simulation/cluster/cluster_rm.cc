@@ -168,9 +168,11 @@ Task<Result<void>> ClusterRm::begin_reading(Following& following) {
   CO_ASSIGN_OR_RETURN(following.images,
                       co_await StateImages::open(seams_, std::string(kDirectory) + "/images",
                                                  *following.journal, "rm"));
-  applied_ = StateImage();
-  applied_.position = following.journal->start();
-  if (applied_.position.txid.value == 0) co_return ok();
+  if (following.journal->start().txid.value == 0) {
+    applied_ = StateImage();
+    applied_.position = following.journal->start();
+    co_return ok();
+  }
   CO_ASSIGN_OR_RETURN(applied_, co_await following.images->load());
   ++counts_.states_from_images;
   followed_ = std::max(followed_, applied_.position.txid);
@@ -245,7 +247,7 @@ void ClusterRm::purge_below(TxId txid) {
 }
 
 void ClusterRm::checkpoint() {
-  if (reigns()) reign_tasks_.add(save_image());
+  tasks_.add(save_image());
 }
 
 Task<void> ClusterRm::save_image() {
