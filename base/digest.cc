@@ -32,6 +32,10 @@ Digest digest_of(Bytes bytes) {
   return from_xxh(XXH3_128bits(bytes.data(), bytes.size()));
 }
 
+std::uint64_t keyed_digest_of(Bytes bytes, std::uint64_t key) {
+  return XXH3_64bits_withSeed(bytes.data(), bytes.size(), key);
+}
+
 DigestStream::DigestStream() : state_(std::make_unique<State>()) {
   reset();
 }

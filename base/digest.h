@@ -1,6 +1,7 @@
 // XXH3-128 as Varve stores it: the low 64 bits first, little-endian.
 #pragma once
 
+#include <cstdint>
 #include <memory>
 #include <string>
 
@@ -10,6 +11,8 @@
 namespace varve {
 
 Digest digest_of(Bytes bytes);
+// XXH3-64 with `key` as its seed.
+std::uint64_t keyed_digest_of(Bytes bytes, std::uint64_t key);
 
 // The digest of bytes that come in pieces; the same as digest_of() of all of them.
 class DigestStream {

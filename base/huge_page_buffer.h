@@ -1,10 +1,10 @@
-// Memory for large direct writes. One MiB in ordinary pages reaches the disk as 256 pieces, which
+// Memory for large direct I/O. One MiB in ordinary pages reaches the disk as 256 pieces, which
 // can fill the queue of a virtual disk. In a huge page it is one piece.
 //
 // The buffer works the same when the kernel gives no huge page. A buffer of less than one MiB does
 // not ask for one.
 //
-// Owns:    the memory; it goes back to the kernel with the buffer.
+// Owns:    the memory. A huge page goes back to the kernel with the buffer.
 // Threads: any.
 #pragma once
 
