@@ -27,7 +27,8 @@ TxId purge_limit(const CheckpointPolicy& policy, TxId oldest_image,
   std::uint64_t kept = 0;
   std::uint64_t bytes = 0;
   for (auto segment = segments.rbegin(); segment != segments.rend(); ++segment) {
-    if (segment->last > oldest_image || !segment->name.last) continue;
+    const bool grows = segment == segments.rbegin() && !segment->name.last;
+    if (segment->last > oldest_image || grows) continue;
     ++kept;
     bytes += segment->bytes;
     if (kept > policy.extra_segments || bytes > policy.extra_bytes) {

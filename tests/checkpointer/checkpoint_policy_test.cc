@@ -88,6 +88,13 @@ TEST(PurgeLimit, caps_the_extra_log_by_bytes) {
   EXPECT_EQ(purge_limit(keep(5000, 1000, 2500), TxId{1000}, segments()), TxId{800});
 }
 
+// A busy log puts off finalizing.
+TEST(PurgeLimit, counts_segments_that_are_not_finalized_yet_but_not_the_one_that_grows) {
+  std::vector<SegmentInfo> all = segments();
+  all[9].name.last.reset();
+  EXPECT_EQ(purge_limit(keep(5000, 3, 1 << 30), TxId{1050}, all), TxId{700});
+}
+
 TEST(PurgeLimit, never_passes_the_oldest_image) {
   for (std::uint64_t image = 1; image <= 1050; ++image)
     EXPECT_LE(purge_limit(keep(0, 0, 0), TxId{image}, segments()).value, image);
