@@ -1,17 +1,20 @@
 """Measures what new segments cost a quorum: in steady state, in bursts, and at a takeover."""
 import glob
 import os
-import random
 import statistics
-import subprocess
+import sys
 import time
 
 import turns
-from quorum import sequential_speed
 
 SEGMENT = 64 << 20
 STOCK = 3
 IN_FLIGHT = 1000
+PURGE = 4 * SEGMENT
+# A node keeps the log behind two images. So a journal has written this much into new files before
+# it lives on the files that it has purged.
+START = 4 * PURGE
+ONE_SEGMENT = 3 << 29
 
 
 def wait_for_idle_nodes(bench, name):
@@ -35,65 +38,71 @@ def rolling_cluster(bench, *arguments):
                        *arguments)
 
 
-def burst_passes(bench, size):
-    """As many pairs of bursts as fit into the one segment."""
+def rolling_passes(one, rolling, seconds, is_over):
+    """In each pass the rolling cluster works for `seconds`, and the other one for one turn."""
     passes = []
-    with turns.InOneSegment(bench, "cluster") as one, rolling_cluster(bench) as rolling:
-        rolling.turn(IN_FLIGHT, 0.2)
-        speed = one.turn(IN_FLIGHT)["bytes_per_s"]
-        while len(passes) < 2 * bench.pairs and one.has_room():
-            seconds = 0.9 * size / speed
-            passes.append({})
-            # Both begin on a disk that has rested, and neither is always the first.
-            for name, player in random.sample([("one", one), ("rolling", rolling)], 2):
-                wait_for_idle_nodes(bench, "rolling")
-                turns.rest(bench, size)
-                passes[-1][name] = player.turn(IN_FLIGHT, seconds)
-            speed = passes[-1]["one"]["bytes_per_s"]
+    while not is_over(passes):
+        if not one.has_room():
+            sys.exit("bench/run: a segment is too small for this disk; raise ONE_SEGMENT")
+        passes.append({"rolling": rolling.turn(IN_FLIGHT, seconds)})
+        with rolling.stopped():
+            passes[-1]["one"] = one.turn(IN_FLIGHT)
     return passes
 
 
+def mean_rates(passes):
+    """Means, and no medians: the turns with a roll or a stall must count."""
+    return {name: {"rate": statistics.mean(each[name]["rate"] for each in passes)}
+            for name in ("rolling", "one")}
+
+
+def has_written(size, seconds):
+    return lambda passes: seconds * sum(each["rolling"]["bytes_per_s"] for each in passes) >= size
+
+
+def bursts(bench, size):
+    with turns.InOneSegment(bench, "cluster", segment=ONE_SEGMENT) as one, \
+            rolling_cluster(bench) as rolling:
+        rolling.turn(IN_FLIGHT, 0.2)
+        for _ in range(1 if bench.quick else 8):
+            if not one.has_room(4 * size):
+                break
+            wait_for_idle_nodes(bench, "rolling")
+            turns.rest(bench, 3 * size)  # each node has filled its stock again
+            yield mean_rates(
+                rolling_passes(one, rolling, turns.TURN_S, has_written(size, turns.TURN_S)))
+
+
 def measure_bursts(bench, short):
-    size = (STOCK - 1) * SEGMENT  # the last file of the stock would be replaced at once
-    passes = [each for _ in range(min(bench.pairs, 2)) for each in burst_passes(bench, size)]
-    bench.row(f"a burst of {short(0.9 * size)}B, with a stock of {STOCK} segments",
-              f"{short(turns.medians(passes, 'rolling')['rate'])}/s",
-              f"{short(turns.medians(passes, 'one')['rate'])}/s (within one segment)",
-              turns.ratio(passes, "rolling", "one"), lambda ratio: ratio >= 0.95)
+    # The last file of the stock would be replaced at once. The last turn and the warm-up of each
+    # turn write some more.
+    size = 0.8 * (STOCK - 1) * SEGMENT
+    measured = [each for _ in range(min(bench.pairs, 2)) for each in bursts(bench, size)]
+    bench.row(f"a burst of {short(size)}B, with a stock of {STOCK} segments",
+              f"{short(turns.medians(measured, 'rolling')['rate'])}/s",
+              f"{short(turns.medians(measured, 'one')['rate'])}/s (within one segment)",
+              turns.ratio(measured, "rolling", "one"), lambda ratio: ratio >= 0.95)
 
 
-def disk_speed(bench, fill_file):
-    """Bytes per second that the disk takes in large writes, into space that was written before."""
-    file = os.path.join(bench.dir, "limit")
-    fill_file(file, 4 * SEGMENT)
-    speed = sequential_speed(bench, file, 5 * bench.seconds)
-    os.remove(file)
-    return speed
-
-
-def measure_steady_state(bench, short, fill_file):
-    """Not by turns: the nodes would do their work of the background in the other's turn."""
+def measure_rolling(bench, short, what, *flags):
     seconds = 10 if bench.quick else 60
-    with turns.InOneSegment(bench, "cluster") as one:
-        before = turns.take_turns({"one": one}, IN_FLIGHT, 15)
-        with rolling_cluster(bench, "--purge-bytes", 4 * SEGMENT) as rolling:
-            figures = rolling.turn(IN_FLIGHT, seconds)
-            left = int(subprocess.run(["du", "-sb", f"{bench.dir}/rolling/node1"],
-                                      capture_output=True).stdout.split()[0])
-        os.sync()
-        after = turns.take_turns({"one": one}, IN_FLIGHT, 15)
-    # The faster one counts. A disk that stalls for one of these seconds would flatter Varve.
-    within = max(statistics.mean(each["one"]["rate"] for each in passes)
-                 for passes in (before, after))
-    bench.row(f"{seconds} s with rolls and purges",
-              f"{short(figures['rate'])}/s, a node keeps {short(left)}B of "
-              f"{short(figures['bytes_per_s'] * seconds)}B",
-              f"{short(within)}/s (within one segment)", figures["rate"] / within,
-              lambda ratio: ratio >= 0.7)
-    # Each of three nodes writes each byte twice: the pattern, and then the frame.
-    written, most = 3 * 2 * figures["bytes_per_s"], disk_speed(bench, fill_file)
-    bench.row("what the three nodes write in that time", f"{short(written)}B/s",
-              f"{short(most)}B/s (one durable file, MiB by MiB)", written / most, None)
+    with turns.InOneSegment(bench, "cluster", segment=ONE_SEGMENT) as one, \
+            rolling_cluster(bench, "--purge-bytes", PURGE, *flags) as rolling:
+        start = rolling_passes(one, rolling, 1, has_written(START, 1))
+        steady = rolling_passes(one, rolling, 1, lambda passes: len(passes) == seconds)
+    for title, passes, wanted in (
+            (f"the first {len(start)} s of a new journal", start, None),
+            (f"the next {seconds} s, with rolls and purges", steady, lambda ratio: ratio >= 0.7)):
+        means = mean_rates(passes)
+        rate, within = means["rolling"]["rate"], means["one"]["rate"]
+        bench.row(f"{what}: {title}", f"{short(rate)}/s", f"{short(within)}/s (within one segment)",
+                  rate / within, wanted)
+
+
+def measure_steady_state(bench, short):
+    measure_rolling(bench, short, "distinct transactions", "--distinct")
+    # The worst case: nearly every frame repeats old sectors of a reused file (decision 7).
+    measure_rolling(bench, short, "identical transactions")
 
 
 def measure_takeovers(bench):

@@ -3,9 +3,11 @@
 A shared disk is twice as fast in one minute as in the next. Two turns that follow each other meet
 nearly the same disk, so their ratio is good although their rates are not.
 """
+import contextlib
 import json
 import os
 import random
+import signal
 import statistics
 import subprocess
 import sys
@@ -80,11 +82,26 @@ class Varve(Player):
         super().__exit__()
         self.drop()
 
+    def nodes(self):
+        pid = self.process.pid
+        with open(f"/proc/{pid}/task/{pid}/children", encoding="utf-8") as children:
+            return list(map(int, children.read().split()))
+
     def cpu_seconds(self):
         """Of the writer, and of all nodes."""
-        pid = self.process.pid
-        with open(f"/proc/{pid}/task/{pid}/children", encoding="utf-8") as nodes:
-            return cpu_seconds(pid), sum(map(cpu_seconds, nodes.read().split()))
+        return cpu_seconds(self.process.pid), sum(map(cpu_seconds, self.nodes()))
+
+    @contextlib.contextmanager
+    def stopped(self):
+        """The nodes cannot put off their work of the background until another player's turn."""
+        nodes = self.nodes()
+        for node in nodes:
+            os.kill(node, signal.SIGSTOP)
+        try:
+            yield
+        finally:
+            for node in nodes:
+                os.kill(node, signal.SIGCONT)
 
 
 class InOneSegment(Varve):
@@ -96,8 +113,8 @@ class InOneSegment(Varve):
                          build=build, **environment)
         rest(bench, segment)
 
-    def has_room(self):
-        return self.turns[-1]["log_bytes"] < 0.85 * self.segment
+    def has_room(self, more=0):
+        return self.turns[-1]["log_bytes"] + more < 0.85 * self.segment
 
 
 def take_turns(players, inflight, count):

@@ -151,6 +151,8 @@ void add_cluster(CLI::App& group, Command& chosen) {
       ->add_option("--purge-bytes", bench->purge_bytes,
                    "Make a checkpoint and purge after this many bytes of log; 0: never")
       ->capture_default_str();
+  command->add_flag("--distinct", bench->distinct,
+                    "Begin each transaction with its number; otherwise all have the same bytes");
   command->add_flag("--turns", bench->turns,
                     "Instead measure once for each line \"IN_FLIGHT SECONDS\" of the input");
 }

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <boost/filesystem.hpp>
+#include <cstring>
 #include <memory>
 #include <vector>
 
@@ -50,6 +51,7 @@ class Run {
 
  private:
   Result<void> open();
+  TransactionSource transactions();
   std::unique_ptr<Load> make_load();
   void report(const LoadFigures& figures, const std::vector<ProcessUsage>& before);
   Result<void> measure_fault(Fault fault, double healthy_rate);
@@ -59,7 +61,8 @@ class Run {
 
   const ClusterBench& bench_;
   LocalCluster cluster_;
-  const std::string payload_;
+  std::string payload_;
+  std::uint64_t submitted_ = 0;
   CommitTimes times_;
   CountingMachine machine_;
   std::unique_ptr<Engine> engine_;
@@ -84,8 +87,17 @@ Result<void> Run::open() {
   return ok();
 }
 
+TransactionSource Run::transactions() {
+  return [this](std::uint64_t) {
+    ++submitted_;  // over all turns
+    if (bench_.distinct)
+      std::memcpy(payload_.data(), &submitted_, std::min(payload_.size(), sizeof(submitted_)));
+    return as_bytes(payload_);
+  };
+}
+
 std::unique_ptr<Load> Run::make_load() {
-  const TransactionSource source = [this](std::uint64_t) { return as_bytes(payload_); };
+  const TransactionSource source = transactions();
   CommitObserver observer;
   if (!followers_.empty())
     observer = [this](const Committed& done, CommitTimes::Steady::time_point at) {
@@ -183,7 +195,7 @@ Result<void> Run::finish() {
 
 Result<void> Run::take_turns() {
   TRY(open());
-  TRY(take_load_turns(*engine_, [this](std::uint64_t) { return as_bytes(payload_); }));
+  TRY(take_load_turns(*engine_, transactions()));
   return finish();
 }
 

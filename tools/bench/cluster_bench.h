@@ -13,6 +13,7 @@ struct ClusterBench {
   std::string directory;  // a new one; its parent must exist
   unsigned nodes = 3;
   std::uint64_t payload_bytes = 256;
+  bool distinct = false;  // each transaction begins with its number; else all are the same
   std::uint64_t inflight = 64;
   double seconds = 5;
   double warmup_seconds = 0.5;
