@@ -11,6 +11,7 @@ varve_library(editlog
     format/frame_parser.cc
     format/log_level.cc
     format/newest_level.cc
+    format/old_sectors.cc
     format/sealed_text.cc
     format/segment_format.cc
     format/segment_names.cc
@@ -43,6 +44,7 @@ varve_library(editlog
     segment/background_pace.cc
     segment/prepared_segment.cc
     segment/purged_files.cc
+    segment/reuse_tables.cc
     segment/segment_contents.cc
     segment/segment_copy.cc
     segment/segment_file.cc

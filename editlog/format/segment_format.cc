@@ -29,25 +29,25 @@ Error damaged(std::string_view record, const std::string& path, std::string_view
 // The checks that all records have in common.
 template <typename Record>
 std::optional<Error> check_common(const Record& record, Uuid namespace_id, std::string_view name,
-                                  const std::string& path) {
+                                  const std::string& path, std::uint32_t newest = kSegmentLayout) {
   if (record.magic != Record{}.magic)
     return damaged(name, path, "it does not begin with its magic number");
   if (record.self != record.compute_self())
     return damaged(name, path,
                    fmt::format("its digest should be {}, but is {}", to_hex(record.self),
                                to_hex(record.compute_self())));
-  if (record.layout > kSegmentLayout)
+  if (record.layout > newest)
     return Error(
         ErrorCode::kNewerLayout,
         fmt::format(
             "reading the {} of {}: layout {} is newer than {}, the newest known: use a newer Varve",
-            name, path, record.layout, kSegmentLayout));
+            name, path, record.layout, newest));
   if (record.namespace_id != namespace_id)
     return Error(ErrorCode::kForeign,
                  fmt::format("reading the {} of {}: expected namespace {}, found {}: the file "
                              "belongs to another journal",
                              name, path, to_hex(namespace_id), to_hex(record.namespace_id)));
-  if (record.layout != kSegmentLayout || !all_zero(std::as_bytes(std::span(record.zeros))))
+  if (record.layout < kSegmentLayout || !all_zero(std::as_bytes(std::span(record.zeros))))
     return damaged(name, path, "its fields contradict each other");
   return std::nullopt;
 }
@@ -76,8 +76,9 @@ SegmentHeader make_segment_header(Uuid namespace_id, std::uint64_t lineage, TxId
 }
 
 PreallocationRecord make_preallocation_record(Uuid namespace_id, std::uint64_t salt,
-                                              std::uint64_t file_bytes) {
+                                              std::uint64_t file_bytes, std::uint32_t layout) {
   PreallocationRecord record;
+  record.layout = layout;
   record.namespace_id = namespace_id;
   record.salt = salt;
   record.file_bytes = file_bytes;
@@ -98,7 +99,7 @@ std::optional<Error> check_segment_header(const SegmentHeader& header, Uuid name
 std::optional<Error> check_preallocation_record(const PreallocationRecord& record,
                                                 Uuid namespace_id, const std::string& path) {
   constexpr std::string_view kName = "preallocation record";
-  if (auto error = check_common(record, namespace_id, kName, path)) return error;
+  if (auto error = check_common(record, namespace_id, kName, path, kReusedLayout)) return error;
   if (record.reserved != 0 || record.file_bytes % kPageBytes != 0 ||
       record.file_bytes <= kFramesOffset)
     return damaged(kName, path, "its fields contradict each other");

@@ -5,6 +5,7 @@
 //   1024   zeros up to 4096
 //   4096   frames, each of whole sectors, the first a kSegmentStart
 //   ...    in progress: sectors of the unwritten pattern up to the preallocated size
+//          in progress, in a reused file: old sectors too, and then their table (old_sectors.h)
 //          finalized: sparse index (whole sectors), then SegmentTrailer in the last sector
 #pragma once
 
@@ -22,6 +23,8 @@ namespace varve {
 
 inline constexpr std::array<char, 8> kSegmentMagic = {'V', 'A', 'R', 'V', 'E', 'L', 'O', 'G'};
 inline constexpr std::uint32_t kSegmentLayout = 1;
+// Only the preallocation record of a reused file has it, so that an older version refuses the file.
+inline constexpr std::uint32_t kReusedLayout = 2;
 inline constexpr std::uint64_t kFramesOffset = 4096;
 inline constexpr std::uint64_t kPreallocationOffset = 512;
 
@@ -44,6 +47,12 @@ static_assert(sizeof(SegmentHeader) == kSectorBytes);
 SegmentHeader make_segment_header(Uuid namespace_id, std::uint64_t lineage, TxId first,
                                   Digest previous);
 
+// A reused file ends with a table that has one entry for each sector before it.
+inline constexpr std::uint64_t kTableEntryBytes = 8;
+constexpr std::uint64_t table_bytes(std::uint64_t file_bytes) {
+  return round_up(file_bytes / kSectorBytes * kTableEntryBytes, kPageBytes);
+}
+
 // Describes the unwritten space behind the frames of a segment in progress.
 struct PreallocationRecord {
   std::array<char, 8> magic = {'V', 'A', 'R', 'V', 'E', 'P', 'R', 'E'};
@@ -51,16 +60,21 @@ struct PreallocationRecord {
   std::uint32_t reserved = 0;
   Uuid namespace_id;
   std::uint64_t salt = 0;        // random, of this file
-  std::uint64_t file_bytes = 0;  // preallocated size, a multiple of kPageBytes
+  std::uint64_t file_bytes = 0;  // preallocated size without a table, a multiple of kPageBytes
   std::array<std::byte, 448> zeros{};
   Digest self;  // of the 496 bytes before
 
   Digest compute_self() const;
+  bool is_reused() const { return layout == kReusedLayout; }
+  std::uint64_t total_bytes() const {
+    return file_bytes + (is_reused() ? table_bytes(file_bytes) : 0);
+  }
 };
 static_assert(sizeof(PreallocationRecord) == kSectorBytes);
 
 PreallocationRecord make_preallocation_record(Uuid namespace_id, std::uint64_t salt,
-                                              std::uint64_t file_bytes);
+                                              std::uint64_t file_bytes,
+                                              std::uint32_t layout = kSegmentLayout);
 
 // What is wrong with bytes that should be one of these (kDamaged, kForeign, kNewerLayout; `path` is
 // for the text), or std::nullopt. They look at the record alone: digest, layout, namespace, fields,
@@ -78,7 +92,7 @@ std::optional<Error> check_segment_trailer(const SegmentTrailer& trailer,
 std::uint64_t unwritten_word(Uuid namespace_id, std::uint64_t salt, std::uint64_t sector);
 // Fills `out` (whole sectors) as the unwritten space from file offset `offset`.
 void fill_unwritten(Uuid namespace_id, std::uint64_t salt, std::uint64_t offset, MutableBytes out);
-// True when this one sector at `offset` was never written.
+// True when this one sector at `offset` holds the pattern. Readers ask UnwrittenSpace.
 bool is_unwritten(Uuid namespace_id, std::uint64_t salt, std::uint64_t offset, Bytes sector);
 
 // One entry for the first frame that starts in each stretch of kIndexSpacing bytes (counted from

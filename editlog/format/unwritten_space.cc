@@ -8,6 +8,13 @@
 
 namespace varve {
 
+bool UnwrittenSpace::holds(std::uint64_t offset, Bytes sector) const {
+  if (sector.size() != kSectorBytes) return false;
+  if (is_unwritten(namespace_id_, salt_, offset, sector)) return true;
+  return old_sectors_ &&
+         (offset >= old_sectors_->offset() || old_sectors_->matches(offset, sector));
+}
+
 std::optional<std::uint64_t> rot_in_unwritten(Uuid namespace_id, std::uint64_t salt,
                                               std::uint64_t offset, Bytes sector) {
   if (sector.size() != kSectorBytes || is_unwritten(namespace_id, salt, offset, sector))

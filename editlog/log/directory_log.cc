@@ -40,7 +40,7 @@ DirectoryLog::DirectoryLog(Seams seams, kj::Own<Directory> directory, kj::Own<Di
              [this](const Error& error) { health_.fail_with(error); }),
       pace_(seams.clock, options.step_bytes),
       preparer_(seams, *directory_, pace_, preparer_options(options, marks_.state().namespace_id)),
-      finalizer_(*directory_, contents_, health_, pace_),
+      finalizer_(*directory_, contents_, health_, pace_, options.prepared_segments - 1),
       repair_(seams, *directory_, options_, contents_, marks_, finalizer_, health_),
       purge_(seams.clock, *directory_, contents_, marks_, preparer_, repair_, health_) {
   preparer_.prepare_ahead();
@@ -309,6 +309,7 @@ Task<Result<void>> DirectoryLog::cut(LogPosition to) {
   const Turns::Turn turn = changes_.take_now();
   DropGuard change([this] { dropped_half_way(); });
   Result<void> done;
+  bool refused = false;
   {
     const Counted no_finalizing = finalizer_.pause();
     const Counted no_mending = repair_.pause();
@@ -317,15 +318,13 @@ Task<Result<void>> DirectoryLog::cut(LogPosition to) {
     LogCut cut(*directory_, contents_.segments(), preparer_, to, contents_.segments().find(to.txid),
                end_offset);
     done = co_await cut.prepare(usual_segment_bytes(options_));
-    if (!done && is_passing_want(done.error())) {  // nothing has changed
-      change.finish();
-      co_return done;
-    }
+    refused = !done && is_passing_want(done.error());
     if (done) done = co_await cut_files(cut, to);
   }
   change.finish();
-  preparer_.prepare_ahead();
   finalizer_.look();
+  if (refused) co_return done;  // nothing has changed
+  preparer_.prepare_ahead();
   co_return health_.note(std::move(done));
 }
 

@@ -76,7 +76,8 @@ Task<Result<std::uint64_t>> LogPurge::remove_files(
     std::vector<std::string> names = segment->files();
     if (!is_read && !segment->damage) {
       CO_ASSIGN_OR_RETURN(const bool reused,
-                          co_await preparer_.reuse(segment->name(), segment->bytes));
+                          co_await preparer_.reuse(segment->name(), segment->bytes,
+                                                   std::move(segment->reuse_table)));
       if (reused) names.clear();
     }
     for (const std::string& name : names) {

@@ -29,8 +29,8 @@ std::string describe_file(const SegmentScan& scan, std::optional<TxId> next) {
   if (next)
     return fmt::format("{}, the next segment begins at txid {}; {}", where, next->value,
                        scan.stop.text);
-  if (scan.head.preallocation && scan.head.preallocation->file_bytes != scan.head.file_bytes)
-    return fmt::format("{}, preallocated {}", where, scan.head.preallocation->file_bytes);
+  if (scan.head.preallocation && scan.head.preallocation->total_bytes() != scan.head.file_bytes)
+    return fmt::format("{}, preallocated {}", where, scan.head.preallocation->total_bytes());
   return fmt::format("{}; {}", where, scan.stop.text);
 }
 
@@ -255,7 +255,7 @@ class Inspection {
       facts.reach =
           next->previous() == last.txid ? ReachState::kReachesNext : ReachState::kMissesNext;
     if (head.preallocation)
-      facts.size_as_recorded = head.file_bytes == head.preallocation->file_bytes;
+      facts.size_as_recorded = head.file_bytes == head.preallocation->total_bytes();
     const RecoveryRow row = classify_file(facts);
     const bool end_lost = detour_ && detour_->ends_in(i, row);
     if (refuses(row) && !end_lost)

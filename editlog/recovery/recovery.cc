@@ -156,8 +156,9 @@ class Recovery {
     CO_ASSIGN_OR_RETURN(
         kj::Own<File> file,
         co_await directory_.open(name, {.write = true, .direct = options_.direct_io}));
-    co_return SegmentWriter::resume(kj::mv(file), name, segment.scan.contents,
-                                    segment.scan.head.file_bytes);
+    const SegmentHead& head = segment.scan.head;
+    co_return SegmentWriter::resume(kj::mv(file), name, segment.scan.contents, head.file_bytes,
+                                    head.old_sectors);
   }
 
   Task<Result<kj::Own<SegmentWriter>>> copy(const OpenSegment& segment) {

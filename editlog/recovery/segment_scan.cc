@@ -12,7 +12,7 @@ SegmentRange whole_segment(const SegmentHead& head) {
   SegmentRange range;
   range.namespace_id = head.header.namespace_id;
   range.lineage = head.header.lineage;
-  if (head.preallocation) range.salt = head.preallocation->salt;
+  range.unwritten = head.unwritten();
   range.end_offset = std::max(kFramesOffset, round_down(head.file_bytes, kSectorBytes));
   range.before = {head.header.first().previous(), Epoch{}, head.header.previous};
   return range;
@@ -28,18 +28,17 @@ void take_frame(SegmentScan& scan, const FrameView& frame) {
 }
 
 // Looks at the sectors behind the proven frames, one by one. No transaction in them can pass for a
-// header (frame_mask.h), nor for an unwritten sector: the salt of the file is random and secret.
+// header (frame_mask.h), nor for an unwritten sector: the salt of the file is random and secret,
+// and an old sector that a transaction repeats has no entry any more (old_sectors.h).
 class TailSurvey {
  public:
-  explicit TailSurvey(SegmentScan& scan) : scan_(scan) {
+  explicit TailSurvey(SegmentScan& scan) : scan_(scan), unwritten_(scan.head.unwritten()) {
     if (scan.stop.header) frame_end_ = scan.stop.offset + scan.stop.header->frame_bytes();
   }
 
   void look_at(std::uint64_t offset, Bytes sector) {
     const SegmentHeader& header = scan_.head.header;
-    const auto& record = scan_.head.preallocation;
-    const bool unwritten =
-        record && is_unwritten(header.namespace_id, record->salt, offset, sector);
+    const bool unwritten = unwritten_ && unwritten_->holds(offset, sector);
     const bool zero = all_zero(sector);
     if (offset == scan_.stop.offset) first_is_zero_ = zero;
     if (offset < frame_end_) {
@@ -83,6 +82,7 @@ class TailSurvey {
 
  private:
   SegmentScan& scan_;
+  std::optional<UnwrittenSpace> unwritten_;
   std::uint64_t frame_end_ = 0;  // of the damaged frame, when known
   bool first_is_zero_ = false;
 };

@@ -33,6 +33,8 @@ class BackgroundPace {
 
   std::uint64_t step_bytes() const { return step_bytes_; }
   std::uint64_t appended_bytes() const { return appended_bytes_; }
+  bool is_idle() const { return clock_.now() >= in_use_until_; }
+  bool is_busy() const { return clock_.now() < busy_until_; }
   std::chrono::nanoseconds now() const { return clock_.now(); }
 
   // Rests behind a step that began at `began`. Sets `began` to the beginning of the next step.

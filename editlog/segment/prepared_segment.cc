@@ -13,31 +13,75 @@
 namespace varve {
 namespace {
 
-// The head of a prepared file: all zeros but for the preallocation record.
-void fill_head(const PreparationOptions& options, MutableBytes head) {
-  std::fill(head.begin(), head.end(), std::byte{0});
-  const PreallocationRecord record =
-      make_preallocation_record(options.namespace_id, options.salt, options.file_bytes);
-  std::memcpy(head.data() + kPreallocationOffset, &record, sizeof(record));
-}
+// Makes the bytes of a prepared file, step by step.
+class PreparedBytes {
+ public:
+  struct Part {
+    std::uint64_t offset = 0;
+    Bytes bytes;  // may be empty; they live until the next call
+  };
+
+  explicit PreparedBytes(const PreparationOptions& options)
+      : table_(options.old_sectors.get()),
+        record_(make_preallocation_record(options.namespace_id, options.salt, options.file_bytes,
+                                          table_ != nullptr ? kReusedLayout : kSegmentLayout)) {}
+
+  std::uint64_t total() const { return record_.total_bytes(); }
+  std::uint64_t offset() const { return offset_; }
+
+  // What must be written into the next `step` bytes of the file.
+  Part next(std::uint64_t step) {
+    const std::uint64_t begin = offset_;
+    offset_ = std::min(begin + step, end_of_region());
+    if (begin < record_.file_bytes) return pattern(begin, offset_);
+    return {begin, table_->bytes().subspan(begin - record_.file_bytes, offset_ - begin)};
+  }
+
+ private:
+  // A reused file has three regions: the head, the old sectors and the table. No step spans two.
+  std::uint64_t end_of_region() const {
+    if (table_ != nullptr && offset_ < kFramesOffset) return kFramesOffset;
+    return offset_ < record_.file_bytes ? record_.file_bytes : total();
+  }
+
+  // Old sectors between two that need the pattern get it too. One write is faster than many.
+  Part pattern(std::uint64_t begin, std::uint64_t end) {
+    while (begin < end && stays(begin)) begin += kSectorBytes;
+    while (begin < end && stays(end - kSectorBytes)) end -= kSectorBytes;
+    if (begin == end) return {};
+    if (!block_ || block_->bytes().size() < end - begin) block_.emplace(end - begin);
+    const MutableBytes bytes = block_->bytes().first(end - begin);
+    fill_unwritten(record_.namespace_id, record_.salt, begin, bytes);
+    if (begin == 0) fill_head(bytes.first(kFramesOffset));
+    return {begin, bytes};
+  }
+
+  bool stays(std::uint64_t offset) const { return table_ != nullptr && table_->has_entry(offset); }
+
+  // The head of a prepared file is all zeros but for the preallocation record.
+  void fill_head(MutableBytes head) const {
+    std::ranges::fill(head, std::byte{0});
+    std::memcpy(head.data() + kPreallocationOffset, &record_, sizeof(record_));
+  }
+
+  OldSectors* table_;
+  PreallocationRecord record_;
+  std::uint64_t offset_ = 0;
+  // It grows with the steps, so that only large steps ask for a huge page.
+  std::optional<HugePageBuffer> block_;
+};
 
 Task<Result<void>> write_all(File& file, const PreparationOptions& options) {
-  CO_TRY(co_await file.preallocate(options.file_bytes));
-  // It grows with the steps, so that only large steps ask for a huge page.
-  std::optional<HugePageBuffer> block;
-  for (std::uint64_t offset = 0; offset < options.file_bytes;) {
-    std::uint64_t step = kBlockBytesMax;
-    if (options.next_step) step = co_await options.next_step(offset);
-    const std::size_t size = std::min(step, options.file_bytes - offset);
-    if (!block || block->bytes().size() < size) block.emplace(size);
-    const MutableBytes bytes = block->bytes().first(size);
-    fill_unwritten(options.namespace_id, options.salt, offset, bytes);
-    if (offset == 0) fill_head(options, bytes.first(kFramesOffset));
-    std::vector<Bytes> pieces{bytes};
-    CO_TRY(co_await file.write(offset, std::move(pieces)));
-    offset += bytes.size();
-    // Small steps must not gather in the disk's cache, where the next append would flush them all.
-    if (step < kBlockBytesMax && offset < options.file_bytes) CO_TRY(co_await file.sync());
+  PreparedBytes content(options);
+  CO_TRY(co_await file.preallocate(content.total()));
+  while (content.offset() < content.total()) {
+    FillStep step;
+    if (options.next_step) step = co_await options.next_step(content.offset());
+    const PreparedBytes::Part part = content.next(step.bytes);
+    if (part.bytes.empty()) continue;
+    std::vector<Bytes> pieces{part.bytes};
+    CO_TRY(co_await file.write(part.offset, std::move(pieces)));
+    if (step.synced && content.offset() < content.total()) CO_TRY(co_await file.sync());
   }
   co_return co_await file.sync();
 }
@@ -71,6 +115,9 @@ Task<Result<PreparedSegment>> PreparedSegment::prepare(Directory& directory,
   CHECK(options.file_bytes % kPageBytes == 0 &&
             options.file_bytes >= segment_file_bytes(kSectorBytes),
         options.file_bytes);
+  const OldSectors* table = options.old_sectors.get();
+  CHECK(table == nullptr || (!options.reused.empty() && table->salt() == options.salt &&
+                             table->offset() == options.file_bytes));
   const std::string doing = fmt::format("preparing a segment of {} bytes", options.file_bytes);
   Result<void> removed = co_await remove_if_there(directory, options.name);
   if (!removed) co_return fail(removed.error().within(doing));

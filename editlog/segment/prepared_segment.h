@@ -2,7 +2,9 @@
 // without a header and under a temporary name. Opening a segment then costs no fill, and appending
 // to it needs no new space.
 //
-// Owns:      the file handle.
+// A reused file with a table keeps its old sectors, and needs hardly any pattern (old_sectors.h).
+//
+// Owns:      the file handle; the tables.
 // Durable:   when prepare() returns, every sector; the name is not (the file may vanish in a crash,
 //            and a leftover may be removed).
 #pragma once
@@ -11,14 +13,22 @@
 
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <string>
 
 #include "base/disk.h"
 #include "base/task.h"
+#include "editlog/format/old_sectors.h"
 #include "varve/error.h"
 #include "varve/types.h"
 
 namespace varve {
+
+struct FillStep {
+  std::uint64_t bytes = kBlockBytesMax;  // whole pages, at most kBlockBytesMax
+  // Steps without a sync gather in the disk's cache, and the next append flushes them all.
+  bool synced = false;
+};
 
 struct PreparationOptions {
   std::string name;  // usually kPreparedFile
@@ -27,12 +37,13 @@ struct PreparationOptions {
   // A multiple of kPageBytes, at least segment_file_bytes(kSectorBytes)
   std::uint64_t file_bytes = 0;
   bool direct = false;  // appends will bypass the page cache where the file system takes it
-  // A file of at most `file_bytes` whose space is used. It gets `name` when nothing of its old
-  // content is left. Empty: a new file is made.
+  // A file of at most `file_bytes` whose space is used. It gets `name` when it is prepared.
+  // Empty: a new file is made.
   std::string reused;
-  // Is awaited before each write, and gives its size: whole pages, at most kBlockBytesMax. Empty:
-  // the file is filled at full speed.
-  std::function<Task<std::uint64_t>(std::uint64_t filled)> next_step;
+  // What stands in that file, with this salt and this size. Null: the whole file gets the pattern.
+  std::shared_ptr<OldSectors> old_sectors;
+  // Is awaited before each step. Empty: the file is filled at full speed.
+  std::function<Task<FillStep>(std::uint64_t filled)> next_step;
 };
 
 class PreparedSegment {
@@ -49,11 +60,16 @@ class PreparedSegment {
   Uuid namespace_id() const { return options_.namespace_id; }
   std::uint64_t salt() const { return options_.salt; }
   std::uint64_t file_bytes() const { return options_.file_bytes; }
+  const std::shared_ptr<OldSectors>& old_sectors() const { return options_.old_sectors; }
+  // Its writer enters the new frames here, for the next use of the file. May be null.
+  const std::shared_ptr<OldSectors>& next_table() const { return next_table_; }
+  void set_next_table(std::shared_ptr<OldSectors> table) { next_table_ = std::move(table); }
   kj::Own<File> take_file() && { return kj::mv(file_); }
 
  private:
   kj::Own<File> file_;
   PreparationOptions options_;
+  std::shared_ptr<OldSectors> next_table_;
 };
 
 }  // namespace varve

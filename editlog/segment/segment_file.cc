@@ -45,6 +45,21 @@ std::optional<Error> check_index(const File& file, const SegmentFooter& footer) 
 
 }  // namespace
 
+std::optional<UnwrittenSpace> SegmentHead::unwritten() const {
+  if (!preallocation) return std::nullopt;
+  return UnwrittenSpace(preallocation->namespace_id, preallocation->salt, old_sectors);
+}
+
+Task<Result<std::shared_ptr<OldSectors>>> read_old_sectors(File& file, PreallocationRecord record,
+                                                           std::uint64_t file_bytes) {
+  std::shared_ptr<OldSectors> table;
+  // The size of the file bounds the memory, whatever the record says.
+  if (!record.is_reused() || file_bytes <= record.file_bytes) co_return table;
+  table = std::make_shared<OldSectors>(record.namespace_id, record.salt, record.file_bytes);
+  CO_TRY(co_await file.read(table->offset(), table->bytes()));
+  co_return table;
+}
+
 Task<Result<SegmentHead>> read_segment_head(File& file, Uuid namespace_id) {
   SegmentHead head;
   CO_ASSIGN_OR_RETURN(head.file_bytes, co_await file.size());
@@ -61,6 +76,11 @@ Task<Result<SegmentHead>> read_segment_head(File& file, Uuid namespace_id) {
     head.preallocation = load_as<PreallocationRecord>(record);
     if (auto error = check_preallocation_record(*head.preallocation, namespace_id, file.path()))
       co_return fail(*std::move(error));
+    CO_ASSIGN_OR_RETURN(head.old_sectors,
+                        co_await read_old_sectors(file, *head.preallocation, head.file_bytes));
+    if (head.old_sectors) {  // a running log may have cut the table meanwhile
+      CO_ASSIGN_OR_RETURN(head.file_bytes, co_await file.size());
+    }
   }
   if (!all_zero(bytes.subspan(kPreallocationOffset + sizeof(PreallocationRecord))))
     co_return fail(damaged(

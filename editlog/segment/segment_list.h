@@ -25,11 +25,12 @@ namespace varve {
 
 struct LogSegment {
   SegmentHeader header;
-  LogPosition last;               // of the last durable frame
-  std::uint64_t durable_end = 0;  // offset behind it
-  std::uint64_t bytes = 0;        // of the file
-  std::uint64_t visible_end = 0;  // offset behind the last committed frame
-  kj::Own<SegmentWriter> writer;  // null once finalized
+  LogPosition last;                         // of the last durable frame
+  std::uint64_t durable_end = 0;            // offset behind it
+  std::uint64_t bytes = 0;                  // of the file
+  std::uint64_t visible_end = 0;            // offset behind the last committed frame
+  kj::Own<SegmentWriter> writer;            // null once finalized
+  std::shared_ptr<OldSectors> reuse_table;  // of a finalized file; see reuse_tables.h
   std::optional<SegmentDamage> damage;
   bool replaced = false;  // the log has another file for these txids now, or none: readers leave it
 

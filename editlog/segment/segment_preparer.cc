@@ -20,6 +20,9 @@ constexpr std::uint64_t kInUseDivisor = 16;
 constexpr std::uint64_t kSpareFiles = 16;
 // The file for the next roll grows at least this many times as fast as the log.
 constexpr std::uint64_t kLead = 4;
+// An idle log takes this many steps at once. Some disks are slower for good in space that was first
+// written in small pieces.
+constexpr std::uint64_t kIdleSteps = 8;
 
 std::string prepared_name(std::size_t number) {
   return number == 0 ? std::string(kPreparedFile)
@@ -35,7 +38,8 @@ SegmentPreparer::SegmentPreparer(Seams seams, Directory& directory, BackgroundPa
       pace_(pace),
       options_(options),
       reserve_(directory, options.reserve_bytes),
-      purged_(directory, seams.clock) {}
+      purged_(directory, seams.clock),
+      tables_(seams.random, options.namespace_id, options.file_bytes) {}
 
 // --- In the background ---
 
@@ -58,18 +62,32 @@ void SegmentPreparer::stop() {
   working_ = false;
 }
 
-Task<Result<bool>> SegmentPreparer::reuse(SegmentName segment, std::uint64_t file_bytes) {
-  // A journal on shared storage has a stock of one. Other machines read its files, through caches
-  // that could mix the old bytes with the new ones.
-  if (options_.stock == 1) co_return false;
+Task<Result<bool>> SegmentPreparer::reuse(SegmentName segment, std::uint64_t file_bytes,
+                                          std::shared_ptr<OldSectors> table) {
+  if (!reuses_files()) co_return false;
   const bool fits = file_bytes <= options_.file_bytes && 2 * file_bytes >= options_.file_bytes;
   if (!fits || !wants_more() || purged_.full()) co_return false;
-  const Result<std::uint64_t> free = co_await directory_.free_bytes();
-  if (!free || *free < reserve_.missing() + kSpareFiles * options_.file_bytes) co_return false;
-  CO_TRY(co_await purged_.keep(segment));
+  if (!co_await has_much_room()) co_return false;
+  CO_TRY(co_await purged_.keep(segment, std::move(table)));
   // No work is under way or to come that would use the file, or remove it.
   if (!working_ && !lent_) co_await purged_.remove_one([] { return false; });
   co_return true;
+}
+
+Task<bool> SegmentPreparer::has_much_room() {
+  const Result<std::uint64_t> free = co_await directory_.free_bytes();
+  const std::uint64_t needed = reserve_.missing() + kSpareFiles * options_.file_bytes;
+  co_return free.value_or(0) >= needed;
+}
+
+// A busy log does not even begin a spare file. It keeps purged files meanwhile, if it has room.
+Task<void> SegmentPreparer::put_off_spare_file() {
+  if (!co_await has_much_room()) co_await purged_.remove_all();
+  const std::function<Urgency()> until_due = [this] {
+    return !lent_ && urgency(0) == Urgency::kSpare ? Urgency::kSpare : Urgency::kAwaited;
+  };
+  step_began_ = pace_.now();
+  co_await pace_.rest(step_began_, until_due);
 }
 
 Task<void> SegmentPreparer::work_ahead() {
@@ -80,6 +98,10 @@ Task<void> SegmentPreparer::work_ahead() {
     least_urgency_ = Urgency::kSpare;
     if (!wants_more()) {
       co_await purged_.remove_one(is_awaited);
+      continue;
+    }
+    if (urgency(0) == Urgency::kSpare && pace_.is_busy()) {
+      co_await put_off_spare_file();
       continue;
     }
     auto made = co_await make_for_stock();
@@ -110,13 +132,15 @@ Task<Result<PreparedSegment>> SegmentPreparer::make_for_stock() {
   co_return made;
 }
 
-Task<std::uint64_t> SegmentPreparer::next_step(std::uint64_t filled) {
+Task<FillStep> SegmentPreparer::next_step(std::uint64_t filled) {
   const std::function<Urgency()> how_urgent = [this, filled] { return urgency(filled); };
   if (filled == 0)
     step_began_ = pace_.now();
   else
     co_await pace_.rest(step_began_, how_urgent);
-  co_return how_urgent() >= Urgency::kBehind ? kBlockBytesMax : pace_.step_bytes();
+  if (how_urgent() >= Urgency::kBehind) co_return FillStep();
+  const std::uint64_t steps = pace_.is_idle() ? kIdleSteps : 1;
+  co_return FillStep{std::min<std::uint64_t>(steps * pace_.step_bytes(), kBlockBytesMax), true};
 }
 
 Urgency SegmentPreparer::urgency(std::uint64_t filled) const {
@@ -149,6 +173,8 @@ Task<Result<SegmentPreparer::Taken>> SegmentPreparer::take(std::vector<std::uint
       lent_ = false;
       co_return fail(one.error());
     }
+    if (outruns_stock() && one->file_bytes() == options_.file_bytes)
+      one->set_next_table(tables_.make());
     taken.push_back(kj::mv(*one));
   }
   co_return taken;
@@ -254,8 +280,16 @@ Task<Result<PreparedSegment>> SegmentPreparer::make(PreparationOptions file,
                    fmt::format("preparing {}/{} of {} bytes: {} bytes must be free with the "
                                "reserve, {} are; free some space",
                                directory_.path(), file.name, file.file_bytes, needed, free));
-  if (file.file_bytes >= options_.file_bytes) file.reused = purged_.take();
+  if (file.file_bytes >= options_.file_bytes) use_purged_file(file);
   co_return co_await PreparedSegment::prepare(directory_, std::move(file));
+}
+
+void SegmentPreparer::use_purged_file(PreparationOptions& file) {
+  PurgedFiles::Kept kept = purged_.take();
+  file.reused = std::move(kept.name);
+  if (!kept.table || kept.table->offset() != file.file_bytes) return;
+  file.salt = kept.table->salt();
+  file.old_sectors = std::move(kept.table);
 }
 
 Task<void> SegmentPreparer::give_up(Taken made) {

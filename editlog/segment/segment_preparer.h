@@ -5,7 +5,8 @@
 // is idle or slow, and only for a log that is in real use on a disk with much room.
 //
 // A log that is too busy to fill its stock makes the next files of those that it has purged. It
-// keeps them only until the stock is full again, and only on a disk with much room.
+// keeps them only until the stock is full again, and only on a disk with much room. Its segments
+// get tables (reuse_tables.h), so that their files need no pattern the next time.
 //
 // Owns:      the prepared files and the work on the next one; purged files; the space reserve.
 // Threads:   the event loop's.
@@ -16,6 +17,7 @@
 
 #include <kj/async.h>
 
+#include <memory>
 #include <optional>
 #include <vector>
 
@@ -24,6 +26,7 @@
 #include "editlog/segment/background_pace.h"
 #include "editlog/segment/prepared_segment.h"
 #include "editlog/segment/purged_files.h"
+#include "editlog/segment/reuse_tables.h"
 #include "editlog/segment/space_reserve.h"
 
 namespace varve {
@@ -60,16 +63,23 @@ class SegmentPreparer {
 
   // True: the file of this purged segment is the preparer's now. False: the caller removes it.
   // Precondition: as of PurgedFiles::keep().
-  Task<Result<bool>> reuse(SegmentName segment, std::uint64_t file_bytes);
+  Task<Result<bool>> reuse(SegmentName segment, std::uint64_t file_bytes,
+                           std::shared_ptr<OldSectors> table);
 
   // Ends the work in the background. The next open removes an unfinished file.
   void stop();
 
  private:
   bool wants_more() const { return stock_.size() < stock_wanted_; }
+  // A journal on shared storage has a stock of one. Other machines read its files, through caches
+  // that could mix the old bytes with the new ones.
+  bool reuses_files() const { return options_.stock > 1; }
+  bool outruns_stock() const { return reuses_files() && stock_.empty() && pace_.is_busy(); }
+  Task<bool> has_much_room();
+  Task<void> put_off_spare_file();
   Task<void> work_ahead();
   Task<Result<PreparedSegment>> make_for_stock();
-  Task<std::uint64_t> next_step(std::uint64_t filled);
+  Task<FillStep> next_step(std::uint64_t filled);
   Urgency urgency(std::uint64_t filled) const;
   Task<void> finish_work();
   Task<Result<PreparedSegment>> take_one(const Taken& before, std::uint64_t file_bytes);
@@ -77,6 +87,7 @@ class SegmentPreparer {
   std::string free_name(const Taken& taken) const;
   PreparationOptions file_of(std::string name, std::uint64_t file_bytes);
   Task<Result<PreparedSegment>> make(PreparationOptions file, std::uint64_t spare_bytes = 0);
+  void use_purged_file(PreparationOptions& file);
   Task<void> give_up(Taken made);
 
   Seams seams_;
@@ -85,6 +96,7 @@ class SegmentPreparer {
   SegmentPreparerOptions options_;
   SpaceReserve reserve_;
   PurgedFiles purged_;
+  ReuseTables tables_;
   Taken stock_;
   std::size_t stock_wanted_ = 1;
   bool lent_ = false;  // a taken file may have its temporary name still: no new one is begun

@@ -230,8 +230,7 @@ Task<Result<void>> SegmentReader::read_straight(MutableBytes frame, std::uint64_
 }
 
 bool SegmentReader::accept_header(const FrameHeader& header, Bytes sector) {
-  if (header.magic != kFrameMagic && range_.salt &&
-      is_unwritten(range_.namespace_id, *range_.salt, offset_, sector)) {
+  if (range_.unwritten && range_.unwritten->holds(offset_, sector)) {
     stop_at(SegmentStop::Kind::kUnwritten,
             fmt::format("{}: frames end at offset {}, behind txid {}", file_.path(), offset_,
                         next_txid().value - 1));

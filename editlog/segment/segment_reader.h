@@ -25,6 +25,7 @@
 #include "editlog/format/frame.h"
 #include "editlog/format/frame_chain.h"
 #include "editlog/format/segment_format.h"
+#include "editlog/format/unwritten_space.h"
 #include "editlog/segment/frame_reader.h"
 #include "varve/error.h"
 
@@ -64,7 +65,7 @@ struct SegmentRange {
   Uuid namespace_id;
   std::uint64_t lineage = 0;
   // Of a segment in progress: unwritten sectors are told from damage.
-  std::optional<std::uint64_t> salt;
+  std::optional<UnwrittenSpace> unwritten;
   std::uint64_t offset = kFramesOffset;
   // finalized: the trailer's frames_end; in progress: behind the last durable frame, or the file's
   // size to scan.

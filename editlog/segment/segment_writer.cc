@@ -68,11 +68,12 @@ struct FrameParts {
 }  // namespace
 
 SegmentWriter::SegmentWriter(kj::Own<File> file, std::string name, SegmentContents contents,
-                             std::uint64_t file_bytes)
+                             std::uint64_t file_bytes, std::shared_ptr<OldSectors> old_sectors)
     : file_(shared(kj::mv(file))),
       name_(std::move(name)),
       contents_(std::move(contents)),
-      file_bytes_(file_bytes) {}
+      file_bytes_(old_sectors ? old_sectors->offset() : file_bytes),
+      old_sectors_(std::move(old_sectors)) {}
 
 Task<Result<kj::Own<SegmentWriter>>> SegmentWriter::begin(PreparedSegment prepared,
                                                           SegmentHeader header) {
@@ -84,9 +85,13 @@ Task<Result<kj::Own<SegmentWriter>>> SegmentWriter::begin(PreparedSegment prepar
   std::string name = prepared.name();
   const std::uint64_t file_bytes = prepared.file_bytes();
   const std::uint64_t salt = prepared.salt();
-  auto writer = kj::heap<SegmentWriter>(std::move(prepared).take_file(), std::move(name),
-                                        SegmentContents(header), file_bytes);
+  std::shared_ptr<OldSectors> old_sectors = prepared.old_sectors();
+  std::shared_ptr<OldSectors> next_table = prepared.next_table();
+  auto writer =
+      kj::heap<SegmentWriter>(std::move(prepared).take_file(), std::move(name),
+                              SegmentContents(header), file_bytes, std::move(old_sectors));
   writer->salt_ = salt;
+  writer->next_table_ = std::move(next_table);
   co_return kj::mv(writer);
 }
 
@@ -103,9 +108,11 @@ Task<Result<kj::Own<SegmentWriter>>> SegmentWriter::open_new(Directory& director
 }
 
 kj::Own<SegmentWriter> SegmentWriter::resume(kj::Own<File> file, std::string name,
-                                             SegmentContents contents, std::uint64_t file_bytes) {
+                                             SegmentContents contents, std::uint64_t file_bytes,
+                                             std::shared_ptr<OldSectors> old_sectors) {
   CHECK(contents.end() + contents.footer_bytes() <= file_bytes, contents.end(), file_bytes);
-  return kj::heap<SegmentWriter>(kj::mv(file), std::move(name), std::move(contents), file_bytes);
+  return kj::heap<SegmentWriter>(kj::mv(file), std::move(name), std::move(contents), file_bytes,
+                                 std::move(old_sectors));
 }
 
 std::uint64_t SegmentWriter::space() const {
@@ -138,10 +145,10 @@ std::optional<Result<void>> SegmentWriter::append_now(const std::vector<FramePtr
   const FrameParts parts(frames);
   check_chain(parts.headers);
   CHECK(total_bytes(parts.pieces) <= space(), total_bytes(parts.pieces), space());
+  if (!repeated_by(parts.pieces).empty()) return std::nullopt;
   std::optional<Result<void>> written = file_->write_durably_now(contents_.end(), parts.pieces);
   if (!written) return std::nullopt;
-  if (written->has_value())
-    for (const FrameHeader* header : parts.headers) contents_.add(*header);
+  if (written->has_value()) add_written(parts.headers, parts.pieces);
   return note("appending to", *std::move(written));
 }
 
@@ -176,8 +183,7 @@ Task<Result<void>> SegmentWriter::write_frames(const std::vector<const FrameHead
   const Flag under_way(under_way_);
   DropGuard operation([this] { give_up("appending to"); });
   Result<void> written = co_await write_pieces(pieces, where);
-  if (written)
-    for (const FrameHeader* header : headers) contents_.add(*header);
+  if (written) add_written(headers, pieces);
   operation.finish();
   co_return note("appending to", std::move(written));
 }
@@ -187,7 +193,14 @@ Task<Result<void>> SegmentWriter::write_pieces(const std::vector<Bytes>& pieces,
   std::uint64_t offset = contents_.end();
   const bool giant = std::any_of(pieces.begin(), pieces.end(),
                                  [](Bytes piece) { return piece.size() > kBlockBytesMax; });
-  if (!giant) co_return co_await file_->write_durably(offset, pieces, where);
+  const std::vector<std::uint64_t> repeated = repeated_by(pieces);
+  if (!giant && repeated.empty()) co_return co_await file_->write_durably(offset, pieces, where);
+  if (!repeated.empty()) {
+    // These sectors would look unwritten. Rot in their frame would then pass for a torn write.
+    const OldSectors::Part changed = old_sectors_->erase(repeated);
+    std::vector<Bytes> entries{changed.bytes};
+    CO_TRY(co_await file_->write(changed.offset, std::move(entries), where));
+  }
   BlockCutter blocks(pieces);
   for (std::vector<Bytes> block = blocks.cut(); !block.empty(); block = blocks.cut()) {
     const std::uint64_t bytes = total_bytes(block);
@@ -195,6 +208,17 @@ Task<Result<void>> SegmentWriter::write_pieces(const std::vector<Bytes>& pieces,
     offset += bytes;
   }
   co_return co_await file_->sync();
+}
+
+void SegmentWriter::add_written(const std::vector<const FrameHeader*>& headers,
+                                const std::vector<Bytes>& pieces) {
+  if (next_table_) next_table_->enter(contents_.end(), pieces);
+  for (const FrameHeader* header : headers) contents_.add(*header);
+}
+
+std::vector<std::uint64_t> SegmentWriter::repeated_by(const std::vector<Bytes>& pieces) const {
+  if (!old_sectors_) return {};
+  return old_sectors_->repeated_by(contents_.end(), pieces);
 }
 
 Task<Result<void>> SegmentWriter::publish(Directory& directory) {
@@ -232,12 +256,16 @@ Task<Result<void>> SegmentWriter::write_footer() {
 
 Task<Result<void>> SegmentWriter::clear_preallocation(const CutSteps& steps) {
   const std::uint64_t final_bytes = contents_.end() + contents_.footer_bytes();
+  if (old_sectors_) {
+    CO_ASSIGN_OR_RETURN(file_bytes_, co_await file_->size());
+  }
   while (true) {
     file_bytes_ -= std::min(steps.bytes, file_bytes_ - final_bytes);
     CO_TRY(co_await file_->truncate(file_bytes_));
     if (file_bytes_ == final_bytes) break;
     co_await steps.rest();
   }
+  CO_TRY(co_await file_->sync());
   // Only now: without the record, a viewer expects the trailer at the end of the file.
   AlignedBuffer zeros(sizeof(PreallocationRecord));
   std::memset(zeros.data(), 0, sizeof(PreallocationRecord));

@@ -1,6 +1,6 @@
 // Appends frames to one segment in progress, and finalizes it.
 //
-// Owns:      the file handle; the running index.
+// Owns:      the file handle; the running index; the tables of a reused file (old_sectors.h).
 // Threads:   the event loop's. One operation at a time.
 // Durable:   append(): its frames, when it resolves. publish(), finalize(): content and name, when
 //            they resolve.
@@ -18,6 +18,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -25,6 +26,7 @@
 #include "base/disk.h"
 #include "base/task.h"
 #include "editlog/format/frame.h"
+#include "editlog/format/old_sectors.h"
 #include "editlog/format/segment_format.h"
 #include "editlog/segment/frame_reader.h"
 #include "editlog/segment/prepared_segment.h"
@@ -54,23 +56,25 @@ class SegmentWriter {
 
   // Goes on behind contents.end() in a file that a scan has verified, and whose every sector from
   // there on is unwritten (or the footer of an unfinished finalize: then only finalize() may
-  // follow). `name` is the file's name in its directory.
+  // follow). `name` is the file's name in its directory. `old_sectors` is its table, if it has one.
   static kj::Own<SegmentWriter> resume(kj::Own<File> file, std::string name,
-                                       SegmentContents contents, std::uint64_t file_bytes);
+                                       SegmentContents contents, std::uint64_t file_bytes,
+                                       std::shared_ptr<OldSectors> old_sectors = nullptr);
 
   // Writes the frames behind end(), in order, with one sync for all. If one is above
   // kBlockBytesMax, they are written in blocks of that size. Precondition: they chain to last(),
   // and take at most space() bytes.
   Task<Result<void>> append(std::vector<FramePtr> frames, RunOn where = RunOn::kDiskThread);
-  // append() as a plain call. nullopt: the file declines, see File::write_durably_now().
+  // append() as a plain call. nullopt: the file declines (File::write_durably_now()), or the
+  // frames repeat old sectors.
   std::optional<Result<void>> append_now(const std::vector<FramePtr>& frames);
   Task<Result<void>> append_views(std::vector<FrameView> frames);
 
   // Renames the file to edits_inprogress_<first>, replacing an older one, and syncs the directory.
   Task<Result<void>> publish(Directory& directory);
 
-  // Three steps, each durable before the next: writes index and trailer; zeros the preallocation
-  // record and cuts the file behind the trailer; renames it to edits_<first>-<last>. After a crash
+  // Four steps, each durable before the next: writes index and trailer; cuts the file behind the
+  // trailer; zeros the preallocation record; renames it to edits_<first>-<last>. After a crash
   // on the way the same steps can be taken again. Precondition: published, not empty. Afterwards
   // only file() is of use.
   Task<Result<void>> finalize(Directory& directory, CutSteps steps = {});
@@ -83,6 +87,8 @@ class SegmentWriter {
   std::uint64_t file_bytes() const { return file_bytes_; }
   std::uint64_t salt() const { return salt_; }  // of the file; 0: it was not made by this writer
   std::uint64_t space() const;                  // bytes that frames may still take
+  // Has all frames of the file; see PreparedSegment::next_table().
+  const std::shared_ptr<OldSectors>& next_table() const { return next_table_; }
   bool finalized() const { return finalized_; }
   const std::optional<Error>& failure() const { return failure_; }
   File& file() { return *file_; }
@@ -92,12 +98,15 @@ class SegmentWriter {
   void check_invariants() const;
 
   SegmentWriter(kj::Own<File> file, std::string name, SegmentContents contents,
-                std::uint64_t file_bytes);
+                std::uint64_t file_bytes, std::shared_ptr<OldSectors> old_sectors);
 
  private:
   Task<Result<void>> write_frames(const std::vector<const FrameHeader*>& headers,
                                   const std::vector<Bytes>& pieces, RunOn where);
   Task<Result<void>> write_pieces(const std::vector<Bytes>& pieces, RunOn where);
+  void add_written(const std::vector<const FrameHeader*>& headers,
+                   const std::vector<Bytes>& pieces);
+  std::vector<std::uint64_t> repeated_by(const std::vector<Bytes>& pieces) const;
   Task<Result<void>> write_footer();
   Task<Result<void>> clear_preallocation(const CutSteps& steps);
   Task<Result<void>> rename_to_final(Directory& directory);
@@ -110,7 +119,9 @@ class SegmentWriter {
   std::shared_ptr<File> file_;
   std::string name_;
   SegmentContents contents_;
-  std::uint64_t file_bytes_;
+  std::uint64_t file_bytes_;  // without the table
+  std::shared_ptr<OldSectors> old_sectors_;
+  std::shared_ptr<OldSectors> next_table_;
   std::uint64_t salt_ = 0;
   bool under_way_ = false;
   bool finalized_ = false;

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <memory>
 #include <utility>
 
 #include "base/result.h"
@@ -43,10 +44,11 @@ class PreparedVerifier {
       findings_.damage(name_, kPreallocationOffset, wrong->text());
       co_return ok();
     }
-    if (record_.file_bytes != size_)
+    if (record_.total_bytes() != size_)
       findings_.damage(name_, size_,
-                       fmt::format("prepared with {} bytes, has {}", record_.file_bytes, size_));
+                       fmt::format("prepared with {} bytes, has {}", record_.total_bytes(), size_));
     check_zeros(bytes);
+    CO_ASSIGN_OR_RETURN(old_sectors_, co_await read_old_sectors(file_, record_, size_));
     if (all_zero(bytes.first(kSectorBytes))) co_return co_await check_space(kFramesOffset);
     co_return co_await check_opened(bytes);
   }
@@ -78,7 +80,10 @@ class PreparedVerifier {
       co_return ok();
     }
     note_opened();
-    const SegmentHead segment{.header = header, .preallocation = record_, .file_bytes = size_};
+    const SegmentHead segment{.header = header,
+                              .preallocation = record_,
+                              .file_bytes = size_,
+                              .old_sectors = old_sectors_};
     CO_ASSIGN_OR_RETURN(const SegmentScan scan, co_await scan_segment(file_, segment));
     co_return co_await check_space(scan.stop.offset);
   }
@@ -91,10 +96,9 @@ class PreparedVerifier {
 
   Task<Result<void>> check_space(std::uint64_t from) {
     bool written = false;
+    const UnwrittenSpace unwritten(namespace_id_, record_.salt, old_sectors_);
     auto look = [&](std::uint64_t offset, Bytes sector) {
-      if (sector.size() == kSectorBytes &&
-          is_unwritten(namespace_id_, record_.salt, offset, sector))
-        return;
+      if (unwritten.holds(offset, sector)) return;
       if (all_zero(sector)) return;  // not filled yet
       if (auto rot = rot_in_unwritten(namespace_id_, record_.salt, offset, sector)) {
         findings_.damage(name_, *rot, "unwritten space is not as it was prepared");
@@ -114,6 +118,7 @@ class PreparedVerifier {
   Uuid namespace_id_;
   LogFindings& findings_;
   PreallocationRecord record_;
+  std::shared_ptr<OldSectors> old_sectors_;
   std::uint64_t size_ = 0;
 };
 

@@ -100,9 +100,9 @@ class SegmentVerifier {
     if (scan.footer_whole || place_.next) co_return co_await check_unfinished_footer(scan);
     if (!record)
       findings_.damage(name_, kPreallocationOffset, "no preallocation record");
-    else if (record->file_bytes != scan.head.file_bytes)
+    else if (record->total_bytes() != scan.head.file_bytes)
       findings_.damage(name_, scan.head.file_bytes,
-                       fmt::format("preallocated with {} bytes, has {}", record->file_bytes,
+                       fmt::format("preallocated with {} bytes, has {}", record->total_bytes(),
                                    scan.head.file_bytes));
     else
       co_return co_await check_tail(scan);
@@ -116,20 +116,19 @@ class SegmentVerifier {
     const AlignedBuffer footer = scan.contents.footer();
     const std::uint64_t begin = scan.contents.end();
     const std::uint64_t footer_end = begin + scan.contents.footer_bytes();
+    const auto& record = scan.head.preallocation;
+    // Only a whole footer lets a finalize cut the table. Then nothing describes the old sectors.
+    if (scan.footer_whole && record && record->is_reused() &&
+        scan.head.file_bytes < record->total_bytes())
+      co_return ok();
+    const std::optional<UnwrittenSpace> unwritten = scan.head.unwritten();
     auto look = [&](std::uint64_t offset, Bytes sector) {
       const bool of_footer = offset + sector.size() <= footer_end &&
                              std::ranges::equal(sector, footer.span(offset - begin, sector.size()));
-      if (!of_footer && !is_unwritten_here(scan, offset, sector))
+      if (!of_footer && !(unwritten ? unwritten->holds(offset, sector) : is_one_word(sector)))
         findings_.damage(name_, offset, "neither unwritten nor the footer of the frames before it");
     };
     co_return co_await sweep_sectors(file_, begin, scan.head.file_bytes, look);
-  }
-
-  static bool is_unwritten_here(const SegmentScan& scan, std::uint64_t offset, Bytes sector) {
-    if (!scan.head.preallocation) return is_one_word(sector);
-    return sector.size() == kSectorBytes &&
-           is_unwritten(scan.head.header.namespace_id, scan.head.preallocation->salt, offset,
-                        sector);
   }
 
   Task<Result<void>> check_tail(const SegmentScan& scan) {

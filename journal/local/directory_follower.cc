@@ -103,7 +103,7 @@ Task<Result<void>> DirectoryFollower::enter(SegmentName name) {
   CO_ASSIGN_OR_RETURN(file_, co_await directory_->open(file_name(name), {}));
   CO_ASSIGN_OR_RETURN(const SegmentHead head, co_await read_segment_head(*file_, namespace_id_));
   SegmentRange range{.namespace_id = namespace_id_, .lineage = head.header.lineage};
-  if (head.preallocation) range.salt = head.preallocation->salt;
+  range.unwritten = head.unwritten();
   range.before = {name.first.previous(), Epoch{}, head.header.previous};
   if (given_.segment == name.first) {
     range.offset = given_.offset;

@@ -204,7 +204,7 @@ Task<Result<bool>> SharedReader::enter_own() {
     frames_end = footer.trailer.frames_end;
   }
   SegmentRange range = range_from(head.header, entry, frames_end);
-  if (head.preallocation) range.salt = head.preallocation->salt;
+  range.unwritten = head.unwritten();
   if (progress_ && progress_->epoch == tip_->epoch && progress_->first == name->first) {
     range.offset = progress_->offset;
     range.before = {progress_->before.txid, progress_->before.epoch, progress_->before.digest};

@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "tests/crash/log_scenario.h"
+#include "tests/editlog/reused_segment.h"
 
 namespace varve {
 namespace {
@@ -103,7 +104,7 @@ class PurgeScenario final : public LogScenario {
   }
 };
 
-// A purged file is filled again, and becomes the segment in progress.
+// A purged file is prepared again, and becomes the segment in progress.
 class ReuseScenario final : public LogScenario {
  public:
   ReuseScenario() { options_.prepared_segments = 2; }
@@ -130,6 +131,36 @@ class ReuseScenario final : public LogScenario {
 
   const SimFault kLateFile{
       .op = SimOp::kPreallocate, .error = 0, .delay = std::chrono::milliseconds(10)};
+};
+
+// Frames in a reused file repeat all, some and none of the old sectors. The file is cut in steps
+// while old sectors stand behind its footer.
+class RepeatScenario final : public LogScenario {
+ public:
+  RepeatScenario() {
+    options_.segment_bytes = 48u << 10;
+    options_.step_bytes = kPageBytes;
+  }
+
+ private:
+  Task<Result<void>> do_setup(SimWorld& world) override {
+    CO_TRY(co_await LogScenario::do_setup(world));
+    CO_ASSIGN_OR_RETURN(auto directory, co_await world.disk().open_directory(kLogPath));
+    std::string old(options_.segment_bytes, 'a');
+    co_return co_await move_to_reused_file(*directory, in_progress_name(TxId{1}), old);
+  }
+  Task<Result<void>> work(SimWorld& world, LocalLog& log) override {
+    const std::string same(1200, 'a');
+    const std::string other(1200, 'b');
+    const std::vector<std::string> texts{same, other + same + other, other};
+    for (const std::string& text : texts) {
+      std::vector<FramePtr> frames{source_.texts({text})};
+      CO_TRY(co_await append(log, frames));
+    }
+    CO_TRY(co_await roll(log, 10));
+    co_await world.clock().after(std::chrono::milliseconds(1));
+    co_return ok();
+  }
 };
 
 // Several processes are killed one after the other. Each recovers what the one before has left in
@@ -261,6 +292,11 @@ TEST(LocalLogCrash, purged_file_is_used_again) {
   EXPECT_TRUE(report.passed()) << report.text();
 }
 
+TEST(LocalLogCrash, frames_repeat_old_sectors) {
+  const CrashWalkReport report = walk_log<RepeatScenario>();
+  EXPECT_TRUE(report.passed()) << report.text();
+}
+
 TEST(LocalLogCrash, recovery_of_killed_processes) {
   const CrashWalkReport report = walk_log<KillScenario>();
   EXPECT_TRUE(report.passed()) << report.text();
@@ -305,6 +341,7 @@ TEST(LocalLogCrash, walks_find_a_disk_whose_sync_does_nothing) {
   EXPECT_FALSE(walk_log<KillScenario>({.sync_is_noop = true}).passed());
   EXPECT_FALSE(walk_log<CutScenario>({.sync_is_noop = true}).passed());
   EXPECT_FALSE(walk_log<RestartScenario>({.sync_is_noop = true}).passed());
+  EXPECT_FALSE(walk_log<RepeatScenario>({.sync_is_noop = true}).passed());
   EXPECT_FALSE(walk_log<GrowScenario>({.sync_is_noop = true}).passed());
 }
 

@@ -22,6 +22,7 @@ varve_test(editlog
     recovery/hostile_body_test.cc
     recovery/local_log_recovery_test.cc
     recovery/recovery_table_test.cc
+    recovery/reused_file_test.cc
     segment/segment_file_test.cc
     segment/segment_reader_test.cc
     segment/segment_writer_test.cc

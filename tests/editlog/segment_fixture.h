@@ -70,7 +70,7 @@ class SegmentFixture : public ::testing::Test {
                                std::optional<std::uint64_t> salt = kSalt) {
     return {.namespace_id = kTestNamespace,
             .lineage = header.lineage,
-            .salt = salt,
+            .unwritten = salt ? std::optional(UnwrittenSpace(kTestNamespace, *salt)) : std::nullopt,
             .end_offset = end_offset,
             .before = {header.first().previous(), Epoch{0}, header.previous}};
   }

@@ -27,7 +27,7 @@ using varve::testing::Printed;
 using varve::testing::read_file;
 
 std::string golden(const std::string& path) {
-  return std::string(VARVE_GOLDEN) + "/1/" + path;
+  return std::string(VARVE_GOLDEN) + (path.starts_with("reused") ? "/2/" : "/1/") + path;
 }
 
 // A real directory on a simulated disk: the viewers are read-only, and here they could not be
@@ -87,7 +87,13 @@ class GoldenMasked : public GoldenRm {
   GoldenMasked() : GoldenRm("masked") {}
 };
 
+class GoldenReused : public GoldenRm {
+ protected:
+  GoldenReused() : GoldenRm("reused") {}
+};
+
 TEST(Golden, log_verifies_clean) {
+  Shown(golden("reused")).expect_clean(log_verify);
   Shown(golden("rm")).expect_clean(log_verify);
   Shown(golden("masked")).expect_clean(log_verify);
 }
@@ -100,6 +106,7 @@ TEST(Golden, images_verify_clean) {
 TEST(Golden, log_prints_every_transaction) {
   Shown(golden("rm")).expect_prints(log_cat, "rm/log.jsonl");
   Shown(golden("masked")).expect_prints(log_cat, "masked/log.jsonl");
+  Shown(golden("reused")).expect_prints(log_cat, "reused/log.jsonl");
 }
 
 TEST(Golden, images_print_every_record) {
@@ -132,6 +139,14 @@ TEST_F(GoldenRm, it_goes_on) {
   ASSERT_TRUE(after) << after.error().text();
   EXPECT_TRUE(*after == expected);
   ASSERT_TRUE(store->close());
+}
+
+TEST_F(GoldenReused, its_table_still_fits_its_old_sectors) {
+  auto store = open();
+  EXPECT_EQ(store->engine().status().recovery.torn_bytes_cut, 0u);
+  ASSERT_TRUE(store->store_application(another_application()).get());
+  ASSERT_TRUE(store->close());
+  Shown(data_).expect_clean(log_verify);
 }
 
 TEST_F(GoldenMasked, what_was_masked_is_what_was_stored) {

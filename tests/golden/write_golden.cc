@@ -1,10 +1,14 @@
 // write_golden DIR: makes the directory DIR with the files that one writer of today's layout
 // leaves. It never touches one that is there: golden files are written once, when a layout is new.
 #include <filesystem>
+#include <fstream>
 #include <iostream>
 
 #include "base/check.h"
+#include "base/real/real_seams.h"
+#include "editlog/format/directory_survey.h"
 #include "editlog/format/segment_names.h"
+#include "tests/editlog/reused_segment.h"
 #include "tests/golden/golden_rm.h"
 #include "tests/tools/night_log.h"
 
@@ -53,6 +57,21 @@ void write_masked(const std::string& data) {
   fs::remove_all(data + "/images");
 }
 
+// The journal of write_rm(), with its segment in progress in a reused file.
+void write_reused(const std::string& rm, const std::string& data) {
+  fs::copy(rm, data, fs::copy_options::recursive);
+  const std::string journal = data + "/journal";
+  RealSeams real{RealSeamsOptions()};
+  const auto wait = [&real](auto promise) {
+    return take(real.mailbox().run_until(kj::mv(promise)));
+  };
+  kj::Own<Directory> directory = wait(real.seams().disk.open_directory(journal));
+  const std::vector<SegmentName> segments = survey(wait(directory->list())).segments;
+  std::ifstream oldest(journal + "/" + file_name(segments.front()), std::ios::binary);
+  std::string old(std::istreambuf_iterator<char>(oldest), {});
+  wait(kj::Promise<Result<void>>(move_to_reused_file(*directory, file_name(segments.back()), old)));
+}
+
 // An image of a schema that Varve does not know, with a compressed section.
 void write_nights(const std::string& data) {
   const std::string scratch = data + "/scratch";
@@ -81,6 +100,7 @@ int main(int argc, char** argv) {
   }
   const std::string directory = argv[1];
   varve::testing::write_rm(directory + "/rm");
+  varve::testing::write_reused(directory + "/rm", directory + "/reused");
   varve::testing::write_masked(directory + "/masked");
   varve::testing::write_nights(directory + "/nights");
   return 0;

@@ -4,8 +4,10 @@
 #include <functional>
 #include <tuple>
 
+#include "editlog/format/directory_survey.h"
 #include "editlog/format/segment_format.h"
 #include "editlog/format/segment_names.h"
+#include "tests/editlog/reused_segment.h"
 #include "tests/repair/repair_site.h"
 #include "tools/view/image_verify.h"
 #include "tools/view/log_verify.h"
@@ -205,6 +207,59 @@ INSTANTIATE_TEST_SUITE_P(
                           "growing_frame_header", "growing_body", "growing_padding", "slot",
                           "version", "image_header", "image_chunk")),
     [](const auto& row) { return std::get<0>(row.param) + "_in_" + std::get<1>(row.param); });
+
+// Good frames of an older segment stand behind those of the segment in progress.
+void reuse_a_file(RepairSite& site) {
+  const std::string newest = site.find(kYoung).file;
+  const std::string older(as_text(site.disk().read_all(site.find(kOld).file)));
+  const auto [file, last_frame, txid] = site.find(60);
+  const std::uint64_t frames_end = last_frame + RepairSite::kFrameBytes;
+  const std::string old = std::string(frames_end, 'o') + older.substr(kFramesOffset);
+  auto directory = site.world.wait(site.disk().open_directory(site.home)).value();
+  ASSERT_TRUE(site.world.wait(move_to_reused_file(*directory, file_name(segment_of(newest)), old)));
+}
+
+using DamagedReusedFile = DamagedBytes;
+
+TEST_P(DamagedReusedFile, is_named_and_all_else_is_kept) {
+  for (Home home : {Home::kFile, Home::kNode})
+    for (bool with_backup : {false, true})
+      try_damage(home, with_backup, [](RepairSite& site) {
+        reuse_a_file(site);
+        return damage_bytes(site, std::get<0>(GetParam()), std::get<1>(GetParam()));
+      });
+}
+
+INSTANTIATE_TEST_SUITE_P(
+    Table, DamagedReusedFile,
+    ::testing::Combine(::testing::Values("bit_flip", "zeroed_sector"),
+                       ::testing::Values("body", "growing_segment_header", "growing_frame_header",
+                                         "growing_body", "slot")),
+    [](const auto& row) { return std::get<0>(row.param) + "_in_" + std::get<1>(row.param); });
+
+TEST(ReusedFile, needs_no_recovery_and_its_backup_is_whole) {
+  RepairSite site(Home::kFile);
+  site.live_and_stop();
+  reuse_a_file(site);
+  EXPECT_THAT(site.view(log_verify, site.home), Succeeds());
+  EXPECT_THAT(site.recover().out, ::testing::HasSubstr("needs no recovery"));
+  ASSERT_THAT(site.back_up(), Succeeds());
+  site.disk().remove_file(site.find(kYoung).file);
+  ASSERT_THAT(site.recover({.from = {"/backup"}, .yes = true}), Succeeds());
+  EXPECT_EQ(site.state(), numbers(1, 60));
+}
+
+// The old frames are below the start of the log in real life. No plan may build on them.
+TEST(ReusedFile, gives_a_recovery_none_of_its_old_frames) {
+  RepairSite site(Home::kFile);
+  site.live_and_stop();
+  const RepairSite::Spot old = site.find(kOld);
+  reuse_a_file(site);
+  site.disk().flip_bits(site.find(kYoung).file, site.find(kYoung).offset + 600);
+  site.disk().flip_bits(old.file, old.offset + 600);
+  ASSERT_THAT(site.recover(), Succeeds());
+  EXPECT_EQ(site.state(), numbers(1, kOld - 1));
+}
 
 using DamagedFiles = ::testing::TestWithParam<std::string>;
 

@@ -188,9 +188,11 @@ RepairSite::Spot RepairSite::find(int number, std::string folder) {
   std::optional<Spot> newest;
   for (const auto& [path, bytes] : files(folder.empty() ? home : folder)) {
     const std::size_t at = as_text(bytes).find(numbered_text(number));
-    if (at == std::string::npos || !parse_segment_name(path.substr(path.rfind('/') + 1))) continue;
+    const auto name = parse_segment_name(path.substr(path.rfind('/') + 1));
+    if (at == std::string::npos || !name) continue;
     const std::uint64_t offset = round_down(at, kSectorBytes);
-    newest = {path, offset, load_as<FrameHeader>(Bytes(bytes).subspan(offset)).first_txid};
+    const TxId txid = load_as<FrameHeader>(Bytes(bytes).subspan(offset)).first();
+    if (txid >= name->first) newest = {path, offset, txid.value};  // not an old frame
   }
   return newest.value();
 }

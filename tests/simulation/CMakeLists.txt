@@ -15,8 +15,8 @@ varve_test(simulation SOURCES embedded/simulation_test.cc LINKS varve_simulation
 
 # A cluster of journal nodes: cluster_simulation --seed N replays one seed.
 add_library(varve_cluster_simulation STATIC
-  cluster/cluster_checks.cc cluster/cluster_damage.cc cluster/cluster_end.cc cluster/cluster_history.cc
-  cluster/cluster_life.cc cluster/cluster_machines.cc cluster/cluster_members.cc cluster/cluster_node.cc
+  cluster/busy_spell.cc cluster/cluster_checks.cc cluster/cluster_damage.cc cluster/cluster_end.cc
+  cluster/cluster_history.cc cluster/cluster_life.cc cluster/cluster_machines.cc cluster/cluster_members.cc cluster/cluster_node.cc
   cluster/cluster_record.cc cluster/cluster_rm.cc cluster/cluster_simulation.cc cluster/cluster_work.cc
   cluster/count_floors.cc cluster/disk_damage.cc cluster/disk_faults.cc cluster/hold_watch.cc cluster/machine_faults.cc
   cluster/member_changes.cc cluster/network_faults.cc cluster/random_cluster_options.cc

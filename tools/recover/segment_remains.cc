@@ -6,6 +6,7 @@
 #include "editlog/format/segment_format.h"
 #include "editlog/format/segment_names.h"
 #include "editlog/format/unwritten_space.h"
+#include "editlog/segment/segment_file.h"
 #include "editlog/verify/segment_verifier.h"
 
 namespace varve {
@@ -24,14 +25,29 @@ void note_damaged_frame(const FrameHeader& header, SegmentRemains& found) {
     found.idle.push_back(header.first());
 }
 
+// Needs only the preallocation record and the table. The header may be damaged.
+Task<Result<bool>> is_old_sector(File& file, Uuid namespace_id, std::uint64_t offset,
+                                 Bytes sector) {
+  PreallocationRecord record;
+  CO_TRY(co_await read_around_errors(file, kPreallocationOffset,
+                                     std::as_writable_bytes(std::span(&record, 1))));
+  if (check_preallocation_record(record, namespace_id, file.path())) co_return false;
+  CO_ASSIGN_OR_RETURN(const std::uint64_t file_bytes, co_await file.size());
+  const auto table = co_await read_old_sectors(file, record, file_bytes);
+  if (!table || *table == nullptr) co_return false;
+  co_return UnwrittenSpace(namespace_id, record.salt, *table).holds(offset, sector);
+}
+
 // The end of a segment in progress is certain when an unwritten sector follows its last frame.
-Task<Result<void>> judge_open_end(File& file, SegmentRemains& found) {
+Task<Result<void>> judge_open_end(File& file, Uuid namespace_id, SegmentRemains& found) {
   found.open_end = true;
   if (found.runs.empty()) co_return ok();
   const FrameRun& newest = *std::ranges::min_element(found.runs, is_later, &FrameRun::last);
   std::vector<std::byte> sector(kSectorBytes);
   CO_TRY(co_await read_around_errors(file, newest.end_offset, sector));
-  found.open_end = all_zero(sector) || !is_one_word(sector);
+  CO_ASSIGN_OR_RETURN(const bool is_old,
+                      co_await is_old_sector(file, namespace_id, newest.end_offset, sector));
+  found.open_end = !is_old && (all_zero(sector) || !is_one_word(sector));
   if (found.open_end) found.traces.push_back({newest.last.txid.next(), newest.last.epoch, {}});
   co_return ok();
 }
@@ -60,6 +76,10 @@ Task<Result<SegmentRemains>> examine_segment(Disk& disk, FrameRun like, LineageI
   if (defect && !blames_the_file(*defect)) co_return fail(*defect);
   CO_ASSIGN_OR_RETURN(like.whole_file, co_await is_undamaged(*file, place));
 
+  // A reused file has frames of a purged segment behind its own, until it is finalized.
+  const TxId first = defect ? place.name.first : std::min(place.name.first, header.first());
+  const TxId own_from = place.name.last ? TxId{} : first;
+
   SegmentRemains found;
   bool foreign = false;
   SegmentSweep sweep(*file, 0);
@@ -71,6 +91,8 @@ Task<Result<SegmentRemains>> examine_segment(Disk& disk, FrameRun like, LineageI
       if (like.whole_file && (!swept.frame || !follows)) co_return found;
       if (lineage_of(swept.header) != id)
         foreign = true;
+      else if (swept.header.first() < own_from)
+        continue;
       else if (swept.frame)
         add_to_runs(found.runs, like, swept.offset, *swept.frame, facts);
       else
@@ -82,7 +104,7 @@ Task<Result<SegmentRemains>> examine_segment(Disk& disk, FrameRun like, LineageI
   if (!misnamed) found.named = place.name.last.value_or(place.name.first);
   // Each segment begins with a SegmentStart.
   if (!defect && lineage_of(header) == id) found.idle.push_back(header.first());
-  if (!place.name.last) CO_TRY(co_await judge_open_end(*file, found));
+  if (!place.name.last) CO_TRY(co_await judge_open_end(*file, id.namespace_id, found));
   co_return found;
 }
 

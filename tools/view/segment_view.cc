@@ -36,7 +36,7 @@ Task<Result<kj::Own<SegmentView>>> SegmentView::open(Directory& directory, std::
 SegmentRange SegmentView::frames() const {
   const SegmentHeader& header = head_.header;
   SegmentRange range{.namespace_id = header.namespace_id, .lineage = header.lineage};
-  if (in_progress()) range.salt = head_.preallocation->salt;
+  range.unwritten = head_.unwritten();
   range.end_offset =
       footer_ ? footer_->trailer.frames_end : round_down(head_.file_bytes, kSectorBytes);
   range.before = {header.first().previous(), Epoch{}, header.previous};

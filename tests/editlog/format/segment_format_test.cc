@@ -77,7 +77,7 @@ TEST(SegmentFormat, each_flipped_byte_of_a_trailer_is_found) {
 TEST(SegmentFormat, newer_layouts_and_other_namespaces_say_so) {
   EXPECT_EQ(code_with<SegmentHeader>(a_header(), [](auto& r) { r.layout = 2; }),
             ErrorCode::kNewerLayout);
-  EXPECT_EQ(code_with<PreallocationRecord>(a_record(), [](auto& r) { r.layout = 2; }),
+  EXPECT_EQ(code_with<PreallocationRecord>(a_record(), [](auto& r) { r.layout = 3; }),
             ErrorCode::kNewerLayout);
   EXPECT_EQ(code_with<SegmentTrailer>(a_trailer(), [](auto& r) { r.layout = 2; }),
             ErrorCode::kNewerLayout);

@@ -24,6 +24,17 @@ class BackgroundWork : public LogFixture {
   }
 
   std::ptrdiff_t stock() { return std::ranges::count_if(files(), is_prepared_name); }
+  std::ptrdiff_t finalized() {
+    return std::ranges::count_if(
+        log_->segments(), [](const SegmentInfo& info) { return info.name.last.has_value(); });
+  }
+  void burst(int segments) {
+    while (segments-- > 0) {
+      append({kSegment / 2});
+      roll();
+      world_.run_for(Ms(20));
+    }
+  }
   void rest() { world_.run_for(Ms(2000)); }
   void open_and_use() {
     open();
@@ -56,15 +67,62 @@ TEST_F(BackgroundWork, the_stock_leaves_a_small_disk_to_others) {
 
 TEST_F(BackgroundWork, a_burst_lives_on_the_stock_and_the_stock_is_filled_afterwards) {
   open_and_use();
-  for (int segment = 0; segment < 2; ++segment) {
-    append({kSegment / 2});
-    roll();
-    world_.run_for(Ms(20));
-  }
-  EXPECT_LE(filled_, 2 * kPageBytes);
+  burst(2);
+  EXPECT_EQ(filled_, 0u);
+  EXPECT_EQ(finalized(), 0);
   rest();
+  EXPECT_EQ(finalized(), 2);
   EXPECT_GE(filled_, 2 * kSegment);
   EXPECT_EQ(stock(), 3);
+}
+
+TEST_F(BackgroundWork, a_busy_log_puts_off_finalizing_for_two_segments_at_most) {
+  open_and_use();
+  burst(5);
+  EXPECT_EQ(finalized(), 3);
+}
+
+TEST_F(BackgroundWork, a_log_with_one_prepared_file_puts_off_nothing) {
+  options_.prepared_segments = 1;
+  open_and_use();
+  burst(1);
+  EXPECT_EQ(finalized(), 1);
+}
+
+TEST_F(BackgroundWork, a_purge_or_a_close_does_not_wait_until_a_busy_log_is_calm) {
+  open_and_use();
+  burst(2);
+  const auto began = world_.clock().now();
+  const TxId first_end = log_->segments().front().last;
+  take(world_.wait(log_->purge(first_end)));
+  EXPECT_EQ(log_->start().position.txid, first_end);
+  close();
+  EXPECT_LT(world_.clock().now() - began, Ms(20));
+  open();
+  EXPECT_EQ(log_->recovery().segments_finalized, 0u);
+}
+
+TEST_F(BackgroundWork, what_was_put_off_is_finalized_after_a_cut_that_found_no_space) {
+  open_and_use();
+  world_.disk().set_capacity(1);
+  burst(3);
+  const LogPosition to = log_->end();
+  take(world_.wait(log_->append({source_.data({10})})));
+  ASSERT_EQ(world_.wait(log_->cut(to)).error().code(), ErrorCode::kNoSpace);
+  rest();
+  EXPECT_EQ(finalized(), 3);
+}
+
+TEST_F(BackgroundWork, a_segment_that_was_put_off_is_cut_with_rests) {
+  open_and_use();
+  world_.disk().set_latency({.names = Ms(1)});
+  roll();
+  append({kSegment / 2});
+  roll();
+  roll();
+  cuts_.clear();
+  world_.run_for(Ms(10));
+  EXPECT_THAT(cuts_, ::testing::SizeIs(::testing::AllOf(::testing::Ge(1u), ::testing::Le(4u))));
 }
 
 TEST_F(BackgroundWork, a_busy_log_without_stock_gets_its_next_file_before_the_roll) {

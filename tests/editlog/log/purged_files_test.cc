@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "editlog/format/directory_survey.h"
+#include "editlog/segment/reuse_tables.h"
 #include "tests/editlog/log_fixture.h"
 
 namespace varve {
@@ -20,6 +21,7 @@ class PurgedFilesTest : public LogFixture {
     options_.prepared_segments = 3;
     world_.disk().observe([this](std::uint64_t, const SimOperation& operation) {
       if (operation.op == SimOp::kCreate) ++created_;
+      if (operation.op == SimOp::kWrite) bytes_written_ += operation.bytes;
     });
     open();
   }
@@ -42,8 +44,21 @@ class PurgedFilesTest : public LogFixture {
     const TxId first = log_->start().position.txid.next();
     EXPECT_EQ(read(first), written_from(first));
   }
+  bool newest_has_a_table() {
+    const std::string newest = content(file_name(log_->segments().back().name));
+    return load_as<PreallocationRecord>(as_bytes(newest).subspan(kPreallocationOffset)).is_reused();
+  }
+  void expect_clean_end_after_a_power_loss() {
+    lose_power();
+    open_and_commit();
+    EXPECT_EQ(log_->recovery().torn_bytes_cut, 0u);
+    EXPECT_TRUE(log_->tail_certain());
+    expect_all_frames();
+    EXPECT_EQ(kept(), 0u);
+  }
 
   unsigned created_ = 0;
+  std::uint64_t bytes_written_ = 0;
 };
 
 TEST_F(PurgedFilesTest, a_busy_log_needs_no_new_files) {
@@ -58,15 +73,51 @@ TEST_F(PurgedFilesTest, a_busy_log_needs_no_new_files) {
   expect_all_frames();
 }
 
-TEST_F(PurgedFilesTest, nothing_of_the_old_segment_is_left_behind_the_new_frames) {
-  write_segments(4);
+TEST_F(PurgedFilesTest, a_busy_log_writes_each_byte_once) {
+  constexpr std::size_t kNearlyFull = kSegment - 4 * kPageBytes;
+  write_segments(4, kNearlyFull);
+  purge_all();
+  write_segments(3, kNearlyFull);
+  purge_all();
+  bytes_written_ = 0;
+  write_segments(3, kNearlyFull);
+  EXPECT_LT(bytes_written_, 3 * kSegment * 12 / 10);
+  expect_all_frames();
+}
+
+TEST(ReuseTablesTest, take_little_memory) {
+  SimWorld world;
+  ReuseTables tables(world.seams().random, kTestNamespace, 64u << 20);
+  std::vector<std::shared_ptr<OldSectors>> living;
+  while (auto table = tables.make()) living.push_back(std::move(table));
+  EXPECT_EQ(living.size(), 32u);
+  EXPECT_NE(living.front()->salt(), living.back()->salt());
+  living.pop_back();
+  EXPECT_TRUE(tables.make());
+}
+
+TEST_F(PurgedFilesTest, old_frames_behind_the_new_ones_do_not_count) {
+  write_segments(6);
   purge_all();
   write_segments(3);
-  lose_power();
-  open_and_commit();
-  EXPECT_TRUE(log_->tail_certain());
-  expect_all_frames();
-  EXPECT_EQ(kept(), 0u);
+  ASSERT_TRUE(newest_has_a_table());
+  expect_clean_end_after_a_power_loss();
+}
+
+// The segments of a calm log have no tables.
+TEST_F(PurgedFilesTest, a_file_without_a_table_gets_the_pattern) {
+  for (int segment = 0; segment < 4; ++segment) {
+    write_segments(1);
+    rest();
+  }
+  const TxId calm = log_->end().txid;
+  write_segments(3);
+  take(world_.wait(log_->purge(calm)));
+  created_ = 0;
+  write_segments(3);
+  ASSERT_EQ(created_, 0u);
+  ASSERT_FALSE(newest_has_a_table());
+  expect_clean_end_after_a_power_loss();
 }
 
 TEST_F(PurgedFilesTest, are_few_and_go_when_the_stock_is_full) {

@@ -246,6 +246,11 @@ void ClusterRm::purge_below(TxId txid) {
   if (reigns()) reign_tasks_.add(purge(txid));
 }
 
+void ClusterRm::purge_at_once(TxId txid) {
+  history_.may_purge(txid);
+  if (reigns()) reign_tasks_.add(journal_->purge(txid).ignoreResult());
+}
+
 void ClusterRm::checkpoint() {
   tasks_.add(save_image());
 }

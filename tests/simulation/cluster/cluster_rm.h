@@ -60,6 +60,8 @@ class ClusterRm {
   void checkpoint();
   // The same, and then purges.
   void purge_below(TxId txid);
+  // Purges without a new image.
+  void purge_at_once(TxId txid);
   void ask_outcomes();
 
   bool reigns() const { return writer_.get() != nullptr && !over_; }

@@ -1,5 +1,6 @@
 #include "tests/simulation/cluster/cluster_simulation.h"
 
+#include "tests/simulation/cluster/busy_spell.h"
 #include "tests/simulation/cluster/cluster_end.h"
 #include "tests/simulation/cluster/cluster_life.h"
 #include "tests/simulation/cluster/cluster_work.h"
@@ -27,6 +28,7 @@ constexpr Weighted kVerbs[] = {
     {6, elect},
     {3, elect_in_peace},
     {8, roll_or_purge},
+    {3, busy_spell},
     {2, ask_outcomes},
     {6, kill_node},
     {3, lose_power},

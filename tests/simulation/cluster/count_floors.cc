@@ -73,7 +73,7 @@ constexpr CountFloor kFloors[] = {
     {"outcomes asked", 10000},
     {"power losses", 10000},
     {"power losses of all", 1000},
-    {"purged files used again", 9},
+    {"purged files used again", 2000},
     {"purges", 1000},
     {"quick reigns", 1000},
     {"readers overtaken by a purge", 100},

@@ -27,7 +27,7 @@ NodeOptions random_node_options(SimRandom& random) {
   options.log.disk_reserve_bytes = random.percent(50) ? 0 : 64u << 10;
   options.log.mark_delay = milliseconds(100 + random.below(2000));
   options.log.prepared_segments = 1 + static_cast<std::uint32_t>(random.below(3));
-  if (random.percent(30)) options.log.step_bytes = 8u << 10;
+  if (random.percent(50)) options.log.step_bytes = 8u << 10;
   options.session.pending_bytes_max = 64u << 10;
   options.session.patience = seconds(2);
   options.repair.retry = milliseconds(500);
