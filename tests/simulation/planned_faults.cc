@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "base/bytes.h"
+#include "editlog/format/segment_format.h"
 
 namespace varve {
 
@@ -88,6 +89,10 @@ void PlannedFaults::meet(std::uint64_t number, const SimOperation& operation) {
   trace_(fmt::format("  disk {}: {}", number, operation.describe()));
   if (operation.op == SimOp::kRename && operation.path.find("edits_purged") != std::string::npos)
     ++reused_files_;
+  // Only a file with a table gets its head in a write of its own.
+  if (operation.op == SimOp::kWrite && operation.offset == 0 && operation.bytes == kFramesOffset &&
+      operation.path.find("edits_purged") != std::string::npos)
+    ++files_with_tables_;
   disk_.clear_faults();
   for (auto& [kind, fault] : planned_) {
     if (!fault.meets(number, operation)) continue;

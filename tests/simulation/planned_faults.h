@@ -31,6 +31,8 @@ class PlannedFaults {
   std::uint64_t met_grave() const { return met_grave_; }
   // Purged files that were made into prepared ones.
   std::uint64_t reused_files() const { return reused_files_; }
+  // Of these, the files that kept their old sectors.
+  std::uint64_t files_with_tables() const { return files_with_tables_; }
 
  private:
   void meet(std::uint64_t number, const SimOperation& operation);
@@ -42,6 +44,7 @@ class PlannedFaults {
   std::uint64_t met_ = 0;
   std::uint64_t met_grave_ = 0;
   std::uint64_t reused_files_ = 0;
+  std::uint64_t files_with_tables_ = 0;
 };
 
 }  // namespace varve

@@ -24,14 +24,15 @@ ClusterMachines::ClusterMachines(SimWorld& world, SimRandom& random, const Clust
   FaultCounts& disk_faults = record_.report().disk_faults;
   for (unsigned i = 1; i <= kNodes; ++i)
     nodes_.push_back(std::make_unique<ClusterNode>(
-        world_, fmt::format("n{}", i), random_node_options(random_), disk_faults,
+        world_, fmt::format("n{}", i), random_node_options(random_, quorum_options_), disk_faults,
         [this, i](std::string_view line) { record_.trace(fmt::format("n{}{}", i, line)); }));
   for (const auto& node : nodes_) {
     node->machine().disk().set_latency(random_node_latency(random_));
     node->machine().disk().set_sync_is_noop(options.sync_is_noop);
   }
-  stranger_ = std::make_unique<ClusterNode>(world_, "x1", random_node_options(random_), disk_faults,
-                                            [](std::string_view) {});
+  stranger_ =
+      std::make_unique<ClusterNode>(world_, "x1", random_node_options(random_, quorum_options_),
+                                    disk_faults, [](std::string_view) {});
   for (unsigned i = 1; i <= kRms; ++i) {
     RmMachine rm;
     rm.name = fmt::format("rm{}", i);

@@ -212,6 +212,7 @@ void ClusterNode::collect(std::map<std::string, std::uint64_t>& counts) {
   counts["batches stored by plain calls"] += counted_.batches_plain;
   counts["batches stored by tasks"] += counted_.batches - counted_.batches_plain;
   counts["purged files used again"] += faults_.reused_files();
+  counts["purged files with a table"] += faults_.files_with_tables();
   counts["frames pulled"] += counted_.frames_pulled;
   counts["repairs from a peer"] += counted_.mends;
   counts["starts from a later point"] += counted_.restarts;

@@ -28,7 +28,7 @@ constexpr Weighted kVerbs[] = {
     {6, elect},
     {3, elect_in_peace},
     {8, roll_or_purge},
-    {3, busy_spell},
+    {2, busy_spell},
     {2, ask_outcomes},
     {6, kill_node},
     {3, lose_power},

@@ -32,6 +32,16 @@ bool matters(const std::string& path) {
          path.find(".damaged") == std::string::npos;
 }
 
+// Returns false when the node has no frames in a segment in progress.
+bool rot_near_the_end(ClusterLife& life, ClusterNode& node) {
+  const std::uint64_t used = node.copy()->log()->segment_bytes_used();
+  const std::string path = newest_file(node);
+  if (path.empty() || used == 0) return false;
+  const std::uint64_t back = life.random.below(std::min<std::uint64_t>(used, 4096));
+  life.damage.rot(node, path, 4096 + used - 1 - back);
+  return true;
+}
+
 // `damaged` returns soon; of the other nodes most are killed, all but `away`.
 void kill_those_with_the_newest(ClusterLife& life, ClusterNode& damaged, const ClusterNode& away) {
   if (damaged.runs()) damaged.kill();
@@ -82,12 +92,13 @@ void rot_of_the_newest(ClusterLife& life) {
     life.pass(milliseconds(random.below(100)));
     if (life.members.voters() != voters || node->copy() == nullptr || life.damage.any()) return;
   }
-  const std::uint64_t used = node->copy()->log()->segment_bytes_used();
-  const std::string path = newest_file(*node);
-  if (path.empty() || used == 0) return;
-  life.damage.rot(*node, path, 4096 + used - 1 - random.below(std::min<std::uint64_t>(used, 4096)));
-  if (random.percent(50)) return;
+  if (!rot_near_the_end(life, *node) || random.percent(50)) return;
   kill_those_with_the_newest(life, *node, away);
+}
+
+void rot_of_the_last_append(ClusterLife& life) {
+  ClusterNode* node = life.damage.node_to_impair();
+  if (node != nullptr && node->copy() != nullptr) rot_near_the_end(life, *node);
 }
 
 void rot_of_an_image(ClusterLife& life) {

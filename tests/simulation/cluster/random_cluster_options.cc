@@ -20,14 +20,16 @@ SimLatency random_node_latency(SimRandom& random) {
   return latency;
 }
 
-NodeOptions random_node_options(SimRandom& random) {
+NodeOptions random_node_options(SimRandom& random, const QuorumOptions& quorum) {
   NodeOptions options;
   options.version = "simulated";
-  options.log.segment_bytes = (32u << 10) << random.below(3);
+  // Only a file that the writer's segments fill can be used again.
+  options.log.segment_bytes =
+      random.percent(50) ? quorum.writer.segment_bytes : (32u << 10) << random.below(3);
   options.log.disk_reserve_bytes = random.percent(50) ? 0 : 64u << 10;
   options.log.mark_delay = milliseconds(100 + random.below(2000));
   options.log.prepared_segments = 1 + static_cast<std::uint32_t>(random.below(3));
-  if (random.percent(50)) options.log.step_bytes = 8u << 10;
+  if (random.percent(70)) options.log.step_bytes = 8u << 10;
   options.session.pending_bytes_max = 64u << 10;
   options.session.patience = seconds(2);
   options.repair.retry = milliseconds(500);

@@ -9,7 +9,7 @@
 namespace varve {
 
 SimLatency random_node_latency(SimRandom& random);
-NodeOptions random_node_options(SimRandom& random);
+NodeOptions random_node_options(SimRandom& random, const QuorumOptions& quorum);
 QuorumOptions random_quorum_options(SimRandom& random);
 
 }  // namespace varve
