@@ -127,11 +127,16 @@ void ClusterNode::restore(const SimDiskState& state) {
 }
 
 void ClusterNode::check(ClusterHistory& history, bool impaired) {
+  was_damaged_ |= impaired || faults_.met() > 0 || disk_is_read_only_;
   JournalCopy* held = copy();
   if (held == nullptr || held->failure()) return;
   held->check_invariants();
   const std::shared_ptr<LocalLog> log = held->log();
   check_shown(*log, history, impaired);
+  // R6: recovery tells a torn append from rot. So a crash alone leaves no doubt about the end.
+  history.demand(8, log->tail_certain() || was_damaged_, [&] {
+    return fmt::format("{}: its tail is unknown, and nothing has damaged its disk", name_);
+  });
   check_images(*log, history);
   history.begins(log->start().position.txid, name_);
   history.demand(9, held->pending_bytes() <= kPendingBytesMax, [&] {

@@ -93,6 +93,7 @@ class ClusterNode {
   bool starting_ = false;
   bool disk_is_full_ = false;
   bool disk_is_read_only_ = false;
+  bool was_damaged_ = false;  // ever, by rot or by an error of its disk
   std::optional<Error> start_error_;
   // What a disk has shown as durable.
   struct Shown {
