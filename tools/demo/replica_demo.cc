@@ -161,7 +161,8 @@ Result<void> ReplicaDemo::note_last_states() {
     for (ReplicaHost& replica : replicas_) TRY(replica.order(fmt::format("note {}", txid)));
     const auto applied = [](const ReplicaRecord& record) { return record.applied.load(); };
     const auto [first, last] = std::ranges::minmax_element(board_.replicas, {}, applied);
-    if (first->applied == last->applied) return ok();
+    // A replica that was behind may have caught up only after it noted its state.
+    if (first->applied == txid && last->applied == txid) return ok();
     txid = last->applied;
   }
 }
