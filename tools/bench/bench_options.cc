@@ -1,29 +1,14 @@
 #include "tools/bench/bench_options.h"
 
 #include <fmt/format.h>
+#include <unistd.h>
 
 #include <boost/filesystem.hpp>
 #include <cstdio>
-#include <fstream>
 
-#include "tools/bench/load.h"
+#include "tools/cluster/process_usage.h"
 
 namespace varve {
-namespace {
-
-// Bytes that this process has sent to disks so far.
-std::uint64_t written_bytes() {
-  std::ifstream io("/proc/self/io");
-  for (std::string word; io >> word;)
-    if (word == "write_bytes:") {
-      std::uint64_t bytes = 0;
-      io >> bytes;
-      return bytes;
-    }
-  return 0;
-}
-
-}  // namespace
 
 Options bench_options(const std::string& directory) {
   const boost::filesystem::path path = boost::filesystem::absolute(directory);
@@ -58,11 +43,7 @@ Result<std::string> make_new_directory(const std::string& directory) {
 }
 
 void wait_for_quiet_disk() {
-  std::uint64_t before = UINT64_MAX;
-  for (std::uint64_t now = written_bytes(); now != before; now = written_bytes()) {
-    before = now;
-    sleep_for(0.3);
-  }
+  wait_for_quiet_disks({::getpid()});
 }
 
 }  // namespace varve

@@ -16,5 +16,5 @@ varve_library(cluster
     replica_service.cc
     shared_memory.cc
     wait_until.cc
-  LINKS varve_journal varve_base_real)
+  LINKS varve_journal varve_base_real Boost::filesystem)
 target_link_libraries(varve PRIVATE varve_cluster)

@@ -1,17 +1,11 @@
 #include "tools/cluster/local_cluster.h"
 
 #include <fmt/format.h>
-#include <unistd.h>
 
 #include "base/result.h"
 #include "tools/cluster/journal_chores.h"
 
 namespace varve {
-namespace {
-
-constexpr useconds_t kQuietTime_us = 300'000;
-
-}  // namespace
 
 Result<LocalCluster> LocalCluster::start(const std::string& directory, unsigned nodes,
                                          std::uint64_t segment_bytes, unsigned prepared_segments) {
@@ -43,16 +37,10 @@ std::vector<ProcessUsage> LocalCluster::usage() const {
 }
 
 void LocalCluster::wait_for_quiet_disks() const {
-  const auto written = [this] {
-    std::uint64_t bytes = 0;
-    for (const ProcessUsage& used : usage()) bytes += used.written_bytes;
-    return bytes;
-  };
-  std::uint64_t before = UINT64_MAX;
-  for (std::uint64_t now = written(); now != before; now = written()) {
-    before = now;
-    ::usleep(kQuietTime_us);
-  }
+  std::vector<pid_t> pids;
+  for (const NodeProcess& node : nodes_)
+    if (node.running()) pids.push_back(node.pid());
+  varve::wait_for_quiet_disks(pids);
 }
 
 Result<void> LocalCluster::stop() {

@@ -4,6 +4,7 @@
 #include <sys/types.h>
 
 #include <cstdint>
+#include <vector>
 
 namespace varve {
 
@@ -14,5 +15,8 @@ struct ProcessUsage {
 };
 
 ProcessUsage usage_of(pid_t pid);
+
+// Returns when these processes have written nothing for a while, and none waits for a disk.
+void wait_for_quiet_disks(const std::vector<pid_t>& pids);
 
 }  // namespace varve
