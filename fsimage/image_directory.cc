@@ -99,19 +99,22 @@ class LocalImageDirectory final : public ImageDirectory {
 
 // Nothing is changed before every image is found to be of this namespace. The directory is synced:
 // what a process that died had renamed is seen here, but nobody may build on a name that a power
-// loss can still undo.
+// loss can still undo. A takeover waits for all this, so the headers are read during the sync.
 Task<Result<void>> LocalImageDirectory::open() {
   CO_ASSIGN_OR_RETURN(const std::vector<std::string> names, co_await directory_->list());
+  kj::Promise<Result<void>> syncing = directory_->sync();
   for (const std::string& name : names) {
     const std::optional<TxId> txid = parse_image_name(name);
     if (txid) CO_TRY(co_await take_in(*txid));
   }
+  CO_TRY(co_await kj::mv(syncing));
+  // What a power loss brings back is removed by the next open.
   for (const std::string& name : names) {
     if (!parse_image_tmp_name(name)) continue;
     Result<void> removed = co_await directory_->remove(name);
     if (!removed) warn(removed.error().within("removing what an interrupted save left"));
   }
-  co_return co_await directory_->sync();
+  co_return ok();
 }
 
 // A damaged or unreadable image stays in the list: who loads it is told, and falls back on an older

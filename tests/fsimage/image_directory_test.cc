@@ -316,6 +316,15 @@ TEST_F(ImageDirectoryTest, open_removes_what_a_crash_left_and_nothing_else) {
     EXPECT_TRUE(world_.disk().exists("/images/" + name)) << name;
 }
 
+TEST_F(ImageDirectoryTest, open_reads_the_headers_while_it_syncs_the_names) {
+  ASSERT_TRUE(save(small_state(), 5));
+  world_.disk().set_latency(
+      {.read = std::chrono::milliseconds(4), .sync = std::chrono::milliseconds(5)});
+  const auto began = world_.clock().now();
+  open();
+  EXPECT_EQ(world_.clock().now() - began, std::chrono::milliseconds(5));
+}
+
 TEST_F(ImageDirectoryTest, images_of_another_namespace_are_refused_and_left_alone) {
   ASSERT_TRUE(save(small_state(), 7));
   world_.disk().write_all("/images/" + image_tmp_name(TxId{9}), as_bytes("half"));
