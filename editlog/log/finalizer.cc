@@ -68,16 +68,14 @@ Task<void> Finalizer::work() {
   auto step_began = pace_.now();
   const CutSteps steps{kFreedPerWritten * pace_.step_bytes(),
                        [&] { return pace_.rest(step_began, [this] { return urgency(); }); }};
-  const std::function<Urgency()> until_due = [this] {
-    return may_put_off() ? Urgency::kSpare : Urgency::kAwaited;
-  };
+  const std::function<bool()> may_wait = [this] { return may_put_off(); };
   while (LogSegment* segment = next()) {
     at_ = segment->last.txid;
     moved_.raise();
     if (may_put_off()) {
       const Flag putting_off(putting_off_);
+      co_await pace_.when_calm(may_wait);
       step_began = pace_.now();
-      co_await pace_.rest(step_began, until_due);
       continue;
     }
     auto finalized = co_await segment->writer->finalize(directory_, steps);

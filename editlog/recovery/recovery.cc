@@ -16,6 +16,13 @@
 namespace varve {
 namespace {
 
+// Whether the footer fits behind the frames. A file may have lost its end, and no frame with it.
+bool has_room(const SegmentScan& scan) {
+  const SegmentHead& head = scan.head;
+  const std::uint64_t bytes = head.old_sectors ? head.old_sectors->offset() : head.file_bytes;
+  return scan.footer_whole || scan.contents.end() <= frames_end_max(bytes);
+}
+
 // Carries out one plan.
 class Recovery {
  public:
@@ -122,7 +129,8 @@ class Recovery {
                                         file_name(segment.name), segment.scan.stop.text));
       CO_ASSIGN_OR_RETURN(aside, co_await copy_aside(directory_, file_name(segment.name)));
     }
-    auto making = segment.decision == RecoveryDecision::kCopy ? copy(segment) : resume(segment);
+    const bool copies = segment.decision == RecoveryDecision::kCopy || !has_room(segment.scan);
+    auto making = copies ? copy(segment) : resume(segment);
     auto writer = co_await kj::mv(making);
     if (!writer && writer.error().code() == ErrorCode::kNoSpace && !aside.empty()) {
       // The damaged one is still in its place, and each attempt would leave another copy.

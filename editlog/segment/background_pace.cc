@@ -42,4 +42,12 @@ Task<void> BackgroundPace::rest(std::chrono::nanoseconds& began, std::function<U
   began = now();
 }
 
+Task<void> BackgroundPace::when_calm(std::function<bool()> may_wait) {
+  const std::function<Urgency()> urgency = [&may_wait] {
+    return may_wait() ? Urgency::kSpare : Urgency::kAwaited;
+  };
+  auto began = now();
+  co_await rest(began, urgency);
+}
+
 }  // namespace varve

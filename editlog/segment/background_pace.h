@@ -39,6 +39,8 @@ class BackgroundPace {
 
   // Rests behind a step that began at `began`. Sets `began` to the beginning of the next step.
   Task<void> rest(std::chrono::nanoseconds& began, std::function<Urgency()> urgency);
+  // Puts work off until the log is not busy, or until `may_wait` says no (see look_again()).
+  Task<void> when_calm(std::function<bool()> may_wait);
 
  private:
   Clock& clock_;

@@ -83,11 +83,8 @@ Task<bool> SegmentPreparer::has_much_room() {
 // A busy log does not even begin a spare file. It keeps purged files meanwhile, if it has room.
 Task<void> SegmentPreparer::put_off_spare_file() {
   if (!co_await has_much_room()) co_await purged_.remove_all();
-  const std::function<Urgency()> until_due = [this] {
-    return !lent_ && urgency(0) == Urgency::kSpare ? Urgency::kSpare : Urgency::kAwaited;
-  };
-  step_began_ = pace_.now();
-  co_await pace_.rest(step_began_, until_due);
+  const std::function<bool()> may_wait = [this] { return !lent_ && urgency(0) == Urgency::kSpare; };
+  co_await pace_.when_calm(may_wait);
 }
 
 Task<void> SegmentPreparer::work_ahead() {

@@ -18,8 +18,10 @@ class BackgroundWork : public LogFixture {
     world_.disk().observe([this](std::uint64_t, const SimOperation& operation) {
       if (operation.op == SimOp::kTruncate) cuts_.push_back(operation.bytes);
       if (operation.op == SimOp::kWrite && operation.path.ends_with(kTemporarySuffix) &&
-          operation.bytes % kPageBytes == 0)
+          operation.bytes % kPageBytes == 0) {
         filled_ += operation.bytes;
+        largest_fill_ = std::max(largest_fill_, operation.bytes);
+      }
     });
   }
 
@@ -46,6 +48,7 @@ class BackgroundWork : public LogFixture {
 
   std::vector<std::uint64_t> cuts_;  // the sizes after each
   std::uint64_t filled_ = 0;  // bytes of the pattern; no frame of these tests has whole pages
+  std::uint64_t largest_fill_ = 0;
 };
 
 TEST_F(BackgroundWork, only_a_log_in_real_use_gets_more_than_one_file) {
@@ -74,6 +77,31 @@ TEST_F(BackgroundWork, a_burst_lives_on_the_stock_and_the_stock_is_filled_afterw
   EXPECT_EQ(finalized(), 2);
   EXPECT_GE(filled_, 2 * kSegment);
   EXPECT_EQ(stock(), 3);
+}
+
+TEST_F(BackgroundWork, the_stock_is_filled_in_large_steps_only_while_no_appends_come) {
+  open_and_use();
+  slow_down_disk();
+  largest_fill_ = 0;
+  roll();
+  world_.run_for(Ms(50));
+  EXPECT_EQ(largest_fill_, options_.step_bytes);
+  rest();
+  EXPECT_EQ(largest_fill_, 8 * options_.step_bytes);
+}
+
+TEST_F(BackgroundWork, a_segment_that_was_put_off_may_lose_the_room_for_its_footer) {
+  open_and_use();
+  append({kSegment / 2});
+  const std::uint64_t frames_end = kFramesOffset + log_->segment_bytes_used();
+  roll();
+  ASSERT_EQ(finalized(), 0);
+  kill();
+  world_.disk().truncate_to(in_progress_path(1), frames_end);
+  open_and_commit();
+  rest();
+  EXPECT_EQ(finalized(), 1);
+  EXPECT_EQ(read(), written_);
 }
 
 TEST_F(BackgroundWork, a_busy_log_puts_off_finalizing_for_two_segments_at_most) {
