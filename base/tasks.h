@@ -17,6 +17,14 @@ class Tasks final : private kj::TaskSet::ErrorHandler {
   KJ_DISALLOW_COPY(Tasks);
 
   void add(kj::Promise<void> task) { set_->add(kj::mv(task)); }
+  // Runs `work` to its end, also when the result is dropped.
+  template <typename T>
+  kj::Promise<T> see_through(kj::Promise<T> work) {
+    auto paf = kj::newPromiseAndFulfiller<T>();
+    add(work.then(
+        [done = kj::mv(paf.fulfiller)](T&& result) mutable { done->fulfill(kj::mv(result)); }));
+    return kj::mv(paf.promise);
+  }
   // Ends all work.
   void clear() { set_ = kj::heap<kj::TaskSet>(static_cast<kj::TaskSet::ErrorHandler&>(*this)); }
 

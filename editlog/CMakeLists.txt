@@ -26,6 +26,7 @@ varve_library(editlog
     log/log_contents.cc
     log/log_cut.cc
     log/log_health.cc
+    log/log_intake.cc
     log/log_purge.cc
     log/log_repair.cc
     log/mark_keeper.cc
@@ -42,6 +43,7 @@ varve_library(editlog
     recovery/set_aside.cc
     recovery/superseded_segment.cc
     segment/background_pace.cc
+    segment/incoming_segment.cc
     segment/prepared_segment.cc
     segment/purged_files.cc
     segment/reuse_tables.cc

@@ -87,6 +87,7 @@ varve_library(journal
     quorum/replica_watch.cc
     admin/rights_check.cc
     node/scrub_record.cc
+    node/segment_intake.cc
     node/sign_session.cc
     quorum/send_window.cc
     shared/shared_claim.cc

@@ -131,7 +131,7 @@ constexpr JournalFamily kJournalFamilies[] = {
     {"varve_journal_frames_cut_total", "counter", "Frames removed by these cuts.",
      [](const Journal& j) { return j.counts.frames_cut; }},
     {"varve_journal_segments_pulled_total", "counter", "Segments fetched from other members.",
-     [](const Journal& j) { return j.counts.pulls; }},
+     [](const Journal& j) { return j.counts.segments_pulled; }},
     {"varve_journal_segments_mended_total", "counter",
      "Damaged segments mended from other members.",
      [](const Journal& j) { return j.counts.mends; }},

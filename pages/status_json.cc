@@ -152,7 +152,7 @@ class StatusWriter {
     json_.field("refused_old_epoch", counts.refused_old_epoch);
     json_.field("cuts", counts.cuts);
     json_.field("frames_cut", counts.frames_cut);
-    json_.field("segments_pulled", counts.pulls);
+    json_.field("segments_pulled", counts.segments_pulled);
     json_.field("segments_mended", counts.mends);
     json_.field("transactions_served", counts.transactions_served);
     json_.field("bytes_served", counts.bytes_served);

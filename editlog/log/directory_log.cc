@@ -41,6 +41,8 @@ DirectoryLog::DirectoryLog(Seams seams, kj::Own<Directory> directory, kj::Own<Di
       pace_(seams.clock, options.step_bytes),
       preparer_(seams, *directory_, pace_, preparer_options(options, marks_.state().namespace_id)),
       finalizer_(*directory_, contents_, health_, pace_, options.prepared_segments - 1),
+      intake_(seams.random,
+              {*directory_, contents_, marks_, pace_, preparer_, finalizer_, changes_, health_}),
       repair_(seams, *directory_, options_, contents_, marks_, finalizer_, health_),
       purge_(seams.clock, *directory_, contents_, marks_, preparer_, repair_, health_) {
   preparer_.prepare_ahead();
@@ -74,10 +76,6 @@ std::uint64_t DirectoryLog::segment_transactions() const {
   return writer != nullptr ? writer->contents().transactions() : 0;
 }
 
-void DirectoryLog::dropped_half_way() {
-  health_.fail_with(Error(ErrorCode::kIo, "a change was dropped half way: reopen the log"));
-}
-
 Task<Result<void>> DirectoryLog::promise(Epoch epoch, Uuid writer) {
   CO_TRY(health_.usable());
   pace_.note_takeover();
@@ -88,16 +86,13 @@ Task<Result<void>> DirectoryLog::promise(Epoch epoch, Uuid writer) {
 Task<Result<void>> DirectoryLog::append(std::vector<FramePtr> frames, RunOn where, Space space) {
   CO_TRY(health_.usable());
   if (frames.empty()) co_return ok();
-  const SegmentList& segments = contents_.segments();
-  if (!segments.empty() && segments.newest().damage)
-    co_return fail(ErrorCode::kDamaged, fmt::format("the newest segment must be mended first: {}",
-                                                    segments.newest().damage->what));
+  CO_TRY(contents_.may_grow());
   const LogPosition end = contents_.end();
   CHECK(frames.front()->header().previous == end.digest &&
             frames.front()->header().first() == end.txid.next(),
         frames.front()->header().first_txid, end.txid.value);
   const Turns::Turn turn = changes_.take_now();
-  DropGuard change([this] { dropped_half_way(); });
+  DropGuard change([this] { health_.dropped_half_way(); });
   if (frames.back()->header().frame_kind() == FrameKind::kEpochStart) space = Space::kReserved;
   std::vector<AppendGroup> groups = group_by_segment(std::move(frames));
   // All the space first: a refusal leaves everything as it was.
@@ -307,7 +302,7 @@ Task<Result<void>> DirectoryLog::cut(LogPosition to) {
   CO_TRY(may_cut(to));
   const std::uint64_t end_offset = contents_.known_end(to.txid)->offset;
   const Turns::Turn turn = changes_.take_now();
-  DropGuard change([this] { dropped_half_way(); });
+  DropGuard change([this] { health_.dropped_half_way(); });
   Result<void> done;
   bool refused = false;
   {
@@ -340,7 +335,7 @@ Task<Result<void>> DirectoryLog::restart(LogStart start) {
   CO_TRY(health_.usable());
   CHECK(start.position.txid > committed().txid, start.position.txid.value, committed().txid.value);
   const Turns::Turn turn = changes_.take_now();
-  DropGuard change([this] { dropped_half_way(); });
+  DropGuard change([this] { health_.dropped_half_way(); });
   const Counted no_finalizing = finalizer_.pause();
   const Counted no_mending = repair_.pause();
   if (finalizer_.working()) co_await finalizer_.when_done();

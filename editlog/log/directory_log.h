@@ -1,7 +1,7 @@
 // The log of one directory, once it is recovered.
 //
 // Owns:      the directory with its lock, and all that works in it: slots (mark_keeper.h), the
-//            prepared segments (segment_preparer.h), finalizing, repair, purge.
+//            prepared segments (segment_preparer.h), finalizing, intake, repair, purge.
 // Threads:   the event loop's.
 // Invariant: as LocalLog's; log_contents.h.
 #pragma once
@@ -14,6 +14,7 @@
 #include "editlog/log/log_contents.h"
 #include "editlog/log/log_cut.h"
 #include "editlog/log/log_health.h"
+#include "editlog/log/log_intake.h"
 #include "editlog/log/log_purge.h"
 #include "editlog/log/log_repair.h"
 #include "editlog/log/mark_keeper.h"
@@ -71,6 +72,13 @@ class DirectoryLog final : public LocalLog {
   std::vector<LogPosition> branches() const override { return contents_.branches(); }
   Task<Result<std::optional<LogPosition>>> find(TxId txid) override;
   Task<Result<kj::Own<FrameReader>>> read_durable(TxId from) override;
+  Task<Result<kj::Own<IncomingSegment>>> begin_segment(FrameHeader first,
+                                                       SegmentInfo announced) override {
+    return intake_.begin(first, {announced.last, announced.bytes});
+  }
+  Task<Result<void>> append_segment(IncomingSegment& segment) override {
+    return intake_.append(segment);
+  }
   Task<Result<void>> cut(LogPosition to) override;
   Task<Result<void>> restart(LogStart start) override;
 
@@ -85,7 +93,6 @@ class DirectoryLog final : public LocalLog {
   void check_invariants() const override { contents_.check_invariants(marks_.state().mark.txid); }
 
  private:
-  void dropped_half_way();
   Task<Result<std::vector<PreparedSegment>>> take_space(const std::vector<AppendGroup>& groups,
                                                         Space space);
   std::uint64_t small_file_for(const AppendGroup& group) const;
@@ -111,6 +118,7 @@ class DirectoryLog final : public LocalLog {
   SegmentPreparer preparer_;
   Turns changes_;  // of the log's end: an append, a cut or a restart
   Finalizer finalizer_;
+  LogIntake intake_;
   LogRepair repair_;
   LogPurge purge_;
 };

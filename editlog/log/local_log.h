@@ -29,6 +29,8 @@
 
 namespace varve {
 
+class IncomingSegment;
+
 // A whole segment of which not every byte is proven. Its neighbours, its trailer or the slots say
 // where it begins and ends.
 struct DamagedSegment {
@@ -162,6 +164,16 @@ class LocalLog {
 
   // As read(), but up to end(). Frames above committed() may be cut while they are read.
   virtual Task<Result<kj::Own<FrameReader>>> read_durable(TxId from) = 0;
+
+  // Makes a file beside the log for a segment that another copy has finalized. `first` is the
+  // header of its first frame. No error changes the log. kNoSpace: the disk has little room. The
+  // file is removed when the result is dropped. The log outlives the result.
+  virtual Task<Result<kj::Own<IncomingSegment>>> begin_segment(FrameHeader first,
+                                                               SegmentInfo announced) = 0;
+  // Appends all frames of that segment in one durable step, and commits them. kDamaged: as of
+  // append(). Precondition: it is whole, it follows end(), its frames are known to be committed,
+  // and no append is under way.
+  virtual Task<Result<void>> append_segment(IncomingSegment& segment) = 0;
 
   // Takes away all frames above `to`, as a durable step of its own (protocol R19). Precondition:
   // `to` is start() or the end of a frame, committed().txid <= to.txid < end().txid, and no append

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/result.h"
 
 namespace varve {
 namespace {
@@ -70,6 +71,12 @@ std::vector<DamagedSegment> LogContents::damaged() const {
   return found;
 }
 
+Result<void> LogContents::may_grow() const {
+  if (segments_.empty() || !segments_.newest().damage) return ok();
+  return fail(ErrorCode::kDamaged,
+              "the newest segment must be mended first: " + segments_.newest().damage->what);
+}
+
 void LogContents::append(const std::vector<FramePtr>& frames, std::uint64_t offset) {
   for (const FramePtr& frame : frames) {
     offset += frame->header().frame_bytes();
@@ -80,6 +87,16 @@ void LogContents::append(const std::vector<FramePtr>& frames, std::uint64_t offs
   end_ = frames.back()->header().position();
   segments_.newest().last = end_;
   segments_.newest().durable_end = offset;
+}
+
+void LogContents::append_committed(std::shared_ptr<LogSegment> segment,
+                                   const std::vector<LogConfiguration>& configurations) {
+  end_ = segment->last = segment->writer->last();
+  segment->durable_end = segment->writer->end();
+  uncommitted_.add({end_, segment->durable_end});
+  segments_.add(std::move(segment));
+  for (const LogConfiguration& configuration : configurations) configurations_.add(configuration);
+  commit_up_to(end_.txid);
 }
 
 void LogContents::set_committed(LogPosition position) {

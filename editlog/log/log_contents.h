@@ -36,9 +36,14 @@ class LogContents {
   // The frame that ends at `txid`, with its offset, when that is known without a look at the disk.
   std::optional<FrameEnd> known_end(TxId txid) const;
   std::vector<DamagedSegment> damaged() const;
+  // kDamaged: the newest segment must be mended before anything is appended.
+  Result<void> may_grow() const;
 
   // These frames stand in the newest segment now, from `offset` on.
   void append(const std::vector<FramePtr>& frames, std::uint64_t offset);
+  // This segment is the newest now. It is in progress, and all its frames are committed.
+  void append_committed(std::shared_ptr<LogSegment> segment,
+                        const std::vector<LogConfiguration>& configurations);
   // See LocalLog::set_committed() and LocalLog::commit_up_to().
   void set_committed(LogPosition position);
   void commit_up_to(TxId txid);

@@ -28,6 +28,9 @@ class LogHealth {
   const std::optional<Error>& failure() const { return failure_; }
   kj::Promise<Error> when_failed() { return failed_.addBranch(); }
   void fail_with(const Error& error);
+  void dropped_half_way() {
+    fail_with(Error(ErrorCode::kIo, "a change was dropped half way: reopen the log"));
+  }
   // Gives back `result`, the result of a change. An error in it is final.
   Result<void> note(Result<void> result);
 

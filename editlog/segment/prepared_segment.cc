@@ -23,6 +23,7 @@ class PreparedBytes {
 
   explicit PreparedBytes(const PreparationOptions& options)
       : table_(options.old_sectors.get()),
+        pattern_from_(options.pattern_from),
         record_(make_preallocation_record(options.namespace_id, options.salt, options.file_bytes,
                                           table_ != nullptr ? kReusedLayout : kSegmentLayout)) {}
 
@@ -56,7 +57,10 @@ class PreparedBytes {
     return {begin, bytes};
   }
 
-  bool stays(std::uint64_t offset) const { return table_ != nullptr && table_->has_entry(offset); }
+  bool stays(std::uint64_t offset) const {
+    if (offset >= kFramesOffset && offset < pattern_from_) return true;
+    return table_ != nullptr && table_->has_entry(offset);
+  }
 
   // The head of a prepared file is all zeros but for the preallocation record.
   void fill_head(MutableBytes head) const {
@@ -65,6 +69,7 @@ class PreparedBytes {
   }
 
   OldSectors* table_;
+  std::uint64_t pattern_from_;
   PreallocationRecord record_;
   std::uint64_t offset_ = 0;
   // It grows with the steps, so that only large steps ask for a huge page.
@@ -131,6 +136,14 @@ Task<Result<PreparedSegment>> PreparedSegment::prepare(Directory& directory,
     co_return fail(file.error().within(doing));
   }
   co_return PreparedSegment(kj::mv(*file), std::move(options));
+}
+
+Task<Result<void>> PreparedSegment::write_header(SegmentHeader header) {
+  CHECK(namespace_id() == header.namespace_id && header.self == header.compute_self());
+  AlignedBuffer buffer(sizeof(header));
+  std::memcpy(buffer.data(), &header, sizeof(header));
+  std::vector<Bytes> pieces{buffer.span(0, sizeof(header))};
+  co_return co_await file_->write_durably(0, std::move(pieces));
 }
 
 }  // namespace varve

@@ -42,6 +42,9 @@ struct PreparationOptions {
   std::string reused;
   // What stands in that file, with this salt and this size. Null: the whole file gets the pattern.
   std::shared_ptr<OldSectors> old_sectors;
+  // Sectors below this offset need no pattern. The caller covers them with frames before the file
+  // gets the name of a segment.
+  std::uint64_t pattern_from = kFramesOffset;
   // Is awaited before each step. Empty: the file is filled at full speed.
   std::function<Task<FillStep>(std::uint64_t filled)> next_step;
 };
@@ -54,6 +57,9 @@ class PreparedSegment {
 
   PreparedSegment(kj::Own<File> file, PreparationOptions options)
       : file_(kj::mv(file)), options_(std::move(options)) {}
+
+  // Durably. Precondition: it is of this namespace.
+  Task<Result<void>> write_header(SegmentHeader header);
 
   File& file() { return *file_; }
   const std::string& name() const { return options_.name; }

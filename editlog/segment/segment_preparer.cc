@@ -74,10 +74,10 @@ Task<Result<bool>> SegmentPreparer::reuse(SegmentName segment, std::uint64_t fil
   co_return true;
 }
 
-Task<bool> SegmentPreparer::has_much_room() {
+Task<bool> SegmentPreparer::has_much_room(std::uint64_t more_bytes) {
   const Result<std::uint64_t> free = co_await directory_.free_bytes();
   const std::uint64_t needed = reserve_.missing() + kSpareFiles * options_.file_bytes;
-  co_return free.value_or(0) >= needed;
+  co_return free.value_or(0) >= needed&&* free - needed >= more_bytes;
 }
 
 // A busy log does not even begin a spare file. It keeps purged files meanwhile, if it has room.

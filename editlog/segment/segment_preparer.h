@@ -66,6 +66,11 @@ class SegmentPreparer {
   Task<Result<bool>> reuse(SegmentName segment, std::uint64_t file_bytes,
                            std::shared_ptr<OldSectors> table);
 
+  // Whether many more segments fit on the disk, beside the reserve and `more_bytes`.
+  Task<bool> has_much_room(std::uint64_t more_bytes = 0);
+  // A new file of this log, with a salt of its own.
+  PreparationOptions file_of(std::string name, std::uint64_t file_bytes);
+
   // Ends the work in the background. The next open removes an unfinished file.
   void stop();
 
@@ -75,7 +80,6 @@ class SegmentPreparer {
   // that could mix the old bytes with the new ones.
   bool reuses_files() const { return options_.stock > 1; }
   bool outruns_stock() const { return reuses_files() && stock_.empty() && pace_.is_busy(); }
-  Task<bool> has_much_room();
   Task<void> put_off_spare_file();
   Task<void> work_ahead();
   Task<Result<PreparedSegment>> make_for_stock();
@@ -85,7 +89,6 @@ class SegmentPreparer {
   Task<Result<PreparedSegment>> take_one(const Taken& before, std::uint64_t file_bytes);
   Task<Result<Taken>> take_reserved(std::vector<std::uint64_t> file_bytes);
   std::string free_name(const Taken& taken) const;
-  PreparationOptions file_of(std::string name, std::uint64_t file_bytes);
   Task<Result<PreparedSegment>> make(PreparationOptions file, std::uint64_t spare_bytes = 0);
   void use_purged_file(PreparationOptions& file);
   Task<void> give_up(Taken made);

@@ -77,11 +77,7 @@ SegmentWriter::SegmentWriter(kj::Own<File> file, std::string name, SegmentConten
 
 Task<Result<kj::Own<SegmentWriter>>> SegmentWriter::begin(PreparedSegment prepared,
                                                           SegmentHeader header) {
-  CHECK(prepared.namespace_id() == header.namespace_id && header.self == header.compute_self());
-  AlignedBuffer buffer(sizeof(header));
-  std::memcpy(buffer.data(), &header, sizeof(header));
-  std::vector<Bytes> pieces{buffer.span(0, sizeof(header))};
-  CO_TRY(co_await prepared.file().write_durably(0, std::move(pieces)));
+  CO_TRY(co_await prepared.write_header(header));
   std::string name = prepared.name();
   const std::uint64_t file_bytes = prepared.file_bytes();
   const std::uint64_t salt = prepared.salt();

@@ -50,6 +50,7 @@ std::optional<std::string> cut_defect(const std::vector<LogPosition>& branches, 
 }
 
 LogPosition committed_part(const AppendRequest& append) {
+  if (append.committed >= append.end().txid) return append.end();
   const auto behind = std::ranges::partition_point(append.frames, [&](const FramePtr& frame) {
     return frame->header().last() <= append.committed;
   });

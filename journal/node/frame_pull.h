@@ -1,6 +1,6 @@
 // A node that was away fetches the missing frames from another member. They are stored as appends
 // of the epoch that ordered the pull, under the checks that hold when they are stored (protocol
-// R24).
+// R24). A segment that the other member has finalized is one such append (segment_intake.h).
 #pragma once
 
 #include "base/seams.h"

@@ -40,6 +40,7 @@ JournalCopy::JournalCopy(Seams seams, CopyOptions options, kj::Own<LocalLog> log
       images_(seams, options_.directory, log_->namespace_id(), options_.log.disk_reserve_bytes,
               counts()),
       damage_(seams, options_.name, log_, images_, counts()),
+      intake_(seams.clock, log_, activity_),
       queue_(log_.turns(), [this](AppendBatch& batch) { return store(batch); }) {
   begin_log();
 }
@@ -164,6 +165,7 @@ std::optional<StoreAnswer> JournalCopy::append_now(const AppendRequest& append) 
 Task<std::optional<StoreAnswer>> JournalCopy::cut_to_match(const AppendRequest& append,
                                                            std::vector<FramePtr>& frames) {
   using Refused = std::optional<StoreAnswer>;
+  if (append.segment) co_return Refused(Mismatch{});  // the end has moved since its pull began
   auto found = co_await log_->find(append.prev.txid);
   if (!found && found.error().code() == ErrorCode::kDamaged) damage_.meet(append.prev.txid);
   if (!found) co_return Refused(refuse(found.error()));
@@ -207,6 +209,7 @@ Task<std::optional<StoreAnswer>> JournalCopy::store_behind_end(const AppendReque
                                                                std::vector<FramePtr> frames) {
   using Refused = std::optional<StoreAnswer>;
   if (Refused refused = objection_to(frames, append.epoch)) co_return refused;
+  if (append.segment) co_return co_await store_segment(append);
   const RunOn where =
       total_bytes(frames) <= options_.inline_bytes_max ? RunOn::kInline : RunOn::kDiskThread;
   // Frames that the last reign left uncommitted may use the reserve: without them the next reign
@@ -217,6 +220,19 @@ Task<std::optional<StoreAnswer>> JournalCopy::store_behind_end(const AppendReque
   auto stored = co_await log_->append(frames, where, inherited ? Space::kReserved : Space::kSpare);
   if (!stored) co_return Refused(refuse(stored.error()));
   note_stored(frames, began);
+  co_return std::nullopt;
+}
+
+Task<std::optional<StoreAnswer>> JournalCopy::store_segment(const AppendRequest& append) {
+  using Refused = std::optional<StoreAnswer>;
+  if (append.segment->log != log_.shared()) co_return Refused(Mismatch{});  // its file is gone
+  const TxId members = log_->committed_configuration().txid;
+  auto stored = co_await log_->append_segment(*append.segment->file);
+  if (!stored) co_return Refused(refuse(stored.error()));
+  ++counts().segments_pulled_whole;
+  schema_.note(*append.frames.front());
+  recent_.forget();
+  tell_committed(members);
   co_return std::nullopt;
 }
 
@@ -250,7 +266,11 @@ void JournalCopy::raise_committed(TxId committed) {
   const TxId before = log_->committed().txid;
   const TxId members = log_->committed_configuration().txid;
   log_->commit_up_to(std::min(committed, log_->end().txid));
-  if (log_->committed().txid == before) return;
+  if (log_->committed().txid != before) tell_committed(members);
+}
+
+// `members`: the txid of the committed configuration before.
+void JournalCopy::tell_committed(TxId members) {
   if (log_->committed_configuration().txid != members) membership_.report();
   membership_.look();
   recent_.rise();
@@ -261,16 +281,6 @@ Error JournalCopy::removal() const {
                 fmt::format("it is no member any more, as of txid {}; ask it who the members are",
                             log_->configuration().txid.value))
       .error();
-}
-
-// The work ends also when the connection that asked for it has gone. Dropped half way, it would
-// fail the log, and the loop would wait for the disk.
-kj::Promise<StoreAnswer> JournalCopy::see_through(kj::Promise<StoreAnswer> work) {
-  auto paf = kj::newPromiseAndFulfiller<StoreAnswer>();
-  tasks_.add(work.then([done = kj::mv(paf.fulfiller)](StoreAnswer&& answer) mutable {
-    done->fulfill(std::move(answer));
-  }));
-  return kj::mv(paf.promise);
 }
 
 Task<StoreAnswer> JournalCopy::do_restart(Epoch epoch, Uuid writer, LogStart start) {

@@ -34,6 +34,7 @@
 #include "journal/node/node_status.h"
 #include "journal/node/recent_frames.h"
 #include "journal/node/reopening_log.h"
+#include "journal/node/segment_intake.h"
 #include "journal/segment_schema.h"
 #include "journal/wire/wire.h"
 
@@ -84,18 +85,19 @@ class JournalCopy {
 
   // Protocol R25: a start from an image is an append of its epoch. NeedsImage when there is none.
   kj::Promise<StoreAnswer> restart(Epoch epoch, Uuid writer, LogStart start) {
-    return see_through(do_restart(epoch, writer, std::move(start)));
+    return tasks_.see_through<StoreAnswer>(do_restart(epoch, writer, std::move(start)));
   }
   // Protocol R27: makes an unknown tail certain. Refused unless the copy holds everything up to
   // `upto`, and knows that it is committed. `generation` is the log's when the writer connected.
   // The order says nothing about frames that were lost later, so it is refused in another one.
   kj::Promise<StoreAnswer> settle(Epoch epoch, Uuid writer, TxId upto, std::uint64_t generation) {
-    return see_through(do_settle(epoch, writer, upto, generation));
+    return tasks_.see_through<StoreAnswer>(do_settle(epoch, writer, upto, generation));
   }
   std::uint64_t log_generation() const { return log_.generation(); }
   // Never above the oldest image beside the log (protocol R40).
   Task<Result<void>> purge(Epoch epoch, Uuid writer, TxId upto);
 
+  SegmentIntake& intake() { return intake_; }
   CopyDamage& damage() { return damage_; }
   CopyImages& images() { return images_; }
 
@@ -121,14 +123,17 @@ class JournalCopy {
   void check_invariants() const;
 
  private:
-  kj::Promise<StoreAnswer> see_through(kj::Promise<StoreAnswer> work);
+  // These end also when the connection that asked for them has gone. Dropped half way, they would
+  // fail the log, and the loop would wait for the disk.
   Task<StoreAnswer> do_restart(Epoch epoch, Uuid writer, LogStart start);
   Task<StoreAnswer> do_settle(Epoch epoch, Uuid writer, TxId upto, std::uint64_t generation);
+
   Task<void> store(AppendBatch& batch);
   Task<std::optional<StoreAnswer>> cut_to_match(const AppendRequest& append,
                                                 std::vector<FramePtr>& frames);
   Task<std::optional<StoreAnswer>> store_behind_end(const AppendRequest& append,
                                                     std::vector<FramePtr> frames);
+  Task<std::optional<StoreAnswer>> store_segment(const AppendRequest& append);
   std::optional<StoreAnswer> objection_to(const std::vector<FramePtr>& frames, Epoch epoch) const;
   void note_stored(const std::vector<FramePtr>& frames, std::chrono::nanoseconds began);
   Task<std::optional<wire::Refusal>> make_promise_durable(Epoch epoch, Uuid writer);
@@ -137,6 +142,7 @@ class JournalCopy {
   wire::Refusal refuse(const Error& error) const { return refuse(error.code(), error.text()); }
   void begin_log();
   void raise_committed(TxId committed);
+  void tell_committed(TxId members);
 
   Seams seams_;
   CopyOptions options_;
@@ -148,6 +154,7 @@ class JournalCopy {
   CopyDamage damage_;
   RecentFrames recent_;
   KnownSchema schema_;
+  SegmentIntake intake_;
   AppendQueue queue_;
   Tasks tasks_;  // destroyed first
 };

@@ -43,7 +43,9 @@ struct CopyCounts {
   std::uint64_t frames_cut = 0;
   std::uint64_t pulls = 0;  // from other members, by the writer's order
   std::uint64_t frames_pulled = 0;
-  std::uint64_t mends = 0;  // damaged segments replaced
+  std::uint64_t segments_pulled = 0;        // whose first frame was pulled
+  std::uint64_t segments_pulled_whole = 0;  // of these, appended in one step
+  std::uint64_t mends = 0;                  // damaged segments replaced
   std::uint64_t restarts = 0;
   std::uint64_t reopens = 0;              // of a log that had failed
   std::uint64_t settled = 0;              // unknown tails made certain

@@ -54,6 +54,17 @@ class RollScenario final : public LogScenario {
   }
 };
 
+class IncomingScenario final : public LogScenario {
+  Task<Result<void>> work(SimWorld& world, LocalLog& log) override {
+    for (int segment = 0; segment < 2; ++segment) {
+      std::vector<FramePtr> frames{source_.segment_start(), source_.data({700})};
+      CO_TRY(co_await append_segment(log, frames));
+    }
+    co_await world.clock().after(std::chrono::milliseconds(1));
+    co_return co_await roll(log, 10);
+  }
+};
+
 // A reign begins in a small file and outgrows it. Files are filled and cut in several steps.
 class StockScenario final : public LogScenario {
  public:
@@ -268,6 +279,11 @@ TEST(LocalLogCrash, append) {
 
 TEST(LocalLogCrash, roll_and_finalize) {
   const CrashWalkReport report = walk_log<RollScenario>();
+  EXPECT_TRUE(report.passed()) << report.text();
+}
+
+TEST(LocalLogCrash, whole_segments_of_another_copy) {
+  const CrashWalkReport report = walk_log<IncomingScenario>();
   EXPECT_TRUE(report.passed()) << report.text();
 }
 

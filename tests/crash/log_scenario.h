@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "base/result.h"
+#include "editlog/segment/incoming_segment.h"
 #include "editlog/verify/log_verifier.h"
 #include "tests/editlog/test_log.h"
 #include "tests/support/crash_walker.h"
@@ -58,6 +59,22 @@ class LogScenario : public CrashScenario {
   Task<Result<void>> store(LocalLog& log, std::vector<FramePtr> frames) {
     for (const FramePtr& frame : frames) offered_.push_back(line_of(frame));
     CO_TRY(co_await log.append(frames));
+    acknowledged_ = offered_.size();
+    log.check_invariants();
+    co_return ok();
+  }
+  // Appends them as a whole segment of another copy. It has one entry in its index.
+  Task<Result<void>> append_segment(LocalLog& log, std::vector<FramePtr> frames) {
+    SegmentInfo announced{.last = source_.end().txid, .bytes = kFramesOffset + footer_bytes(1)};
+    for (const FramePtr& frame : frames) announced.bytes += frame->bytes().size();
+    CO_ASSIGN_OR_RETURN(auto segment,
+                        co_await log.begin_segment(frames.front()->header(), announced));
+    for (const FramePtr& frame : frames) {
+      std::vector<FramePtr> part{frame};
+      CO_TRY(co_await segment->add(part));
+    }
+    for (const FramePtr& frame : frames) offered_.push_back(line_of(frame));
+    CO_TRY(co_await log.append_segment(*segment));
     acknowledged_ = offered_.size();
     log.check_invariants();
     co_return ok();

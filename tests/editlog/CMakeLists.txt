@@ -10,6 +10,7 @@ varve_test(editlog
     format/segment_names_test.cc
     format/version_file_test.cc
     log/background_work_test.cc
+    log/incoming_segment_test.cc
     log/local_log_damage_test.cc
     log/local_log_faults_test.cc
     log/local_log_test.cc

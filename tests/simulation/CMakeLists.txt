@@ -62,5 +62,5 @@ set_tests_properties(cluster_simulation.rotating_seeds replica_simulation.rotati
 
 # The rules of the protocol by name, each in the shortest story that it decides.
 varve_test(cluster_rules
-  SOURCES rules/append_rules_test.cc rules/choice_rules_test.cc rules/hand_node.cc rules/hostile_body_rules_test.cc rules/image_rules_test.cc rules/lease_rules_test.cc rules/plain_append_rules_test.cc rules/promise_rules_test.cc rules/settle_rules_test.cc rules/writer_rules_test.cc
+  SOURCES rules/append_rules_test.cc rules/choice_rules_test.cc rules/hand_node.cc rules/hostile_body_rules_test.cc rules/image_rules_test.cc rules/lease_rules_test.cc rules/plain_append_rules_test.cc rules/promise_rules_test.cc rules/pull_rules_test.cc rules/settle_rules_test.cc rules/writer_rules_test.cc
   LINKS varve_journal varve_base_sim LABELS simulation)

@@ -53,6 +53,7 @@ void ClusterNode::clear_away() {
     counted_.cuts += c.cuts;
     counted_.frames_pulled += c.frames_pulled;
     counted_.pulls += c.pulls;
+    counted_.segments_pulled_whole += c.segments_pulled_whole;
     counted_.mends += c.mends;
     counted_.restarts += c.restarts;
     counted_.reopens += c.reopens;
@@ -218,6 +219,7 @@ void ClusterNode::collect(std::map<std::string, std::uint64_t>& counts) {
   counts["batches stored by tasks"] += counted_.batches - counted_.batches_plain;
   counts["purged files used again"] += faults_.reused_files();
   counts["purged files with a table"] += faults_.files_with_tables();
+  counts["segments pulled whole"] += counted_.segments_pulled_whole;
   counts["frames pulled"] += counted_.frames_pulled;
   counts["repairs from a peer"] += counted_.mends;
   counts["starts from a later point"] += counted_.restarts;

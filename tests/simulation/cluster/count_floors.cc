@@ -12,6 +12,7 @@ constexpr CountFloor kFloors[] = {
     {"unknown tails", 1000},
     {"unknown tails settled", 1000},
     {"segment pulls", 1000},
+    {"segments pulled whole", 1000},
     {"changes of writer under load", 1000},
     {"looks at holds", 10000},
     {"members changed", 1000},

@@ -1,0 +1,45 @@
+#include "journal/node/segment_intake.h"
+
+#include <utility>
+
+#include "base/result.h"
+#include "editlog/format/log_level.h"
+#include "journal/node/append_rule.h"
+
+namespace varve {
+
+kj::Promise<std::shared_ptr<PulledSegment>> SegmentIntake::begin(FrameHeader first,
+                                                                 SegmentInfo announced) {
+  return tasks_.see_through<std::shared_ptr<PulledSegment>>(do_begin(first, announced));
+}
+
+kj::Promise<Result<void>> SegmentIntake::add(std::shared_ptr<PulledSegment> segment,
+                                             std::vector<FramePtr> frames, Epoch epoch) {
+  return tasks_.see_through<Result<void>>(do_add(std::move(segment), std::move(frames), epoch));
+}
+
+Task<std::shared_ptr<PulledSegment>> SegmentIntake::do_begin(FrameHeader first,
+                                                             SegmentInfo announced) {
+  std::shared_ptr<PulledSegment> segment;
+  const std::shared_ptr<LocalLog> log = log_.shared();
+  const LogPosition end = log->end();
+  if (!log_.usable() || first.previous != end.digest) co_return segment;
+  if (std::exchange(attempted_, first.first()) == first.first()) co_return segment;
+  auto file = co_await log->begin_segment(first, announced);
+  if (file) segment = std::make_shared<PulledSegment>(PulledSegment{log, kj::mv(*file), end});
+  co_return segment;
+}
+
+Task<Result<void>> SegmentIntake::do_add(std::shared_ptr<PulledSegment> segment,
+                                         std::vector<FramePtr> frames, Epoch epoch) {
+  if (const auto defect = frames_defect(frames, segment->end.epoch, epoch, false))
+    co_return fail(ErrorCode::kDamaged, *defect);
+  for (const FramePtr& frame : frames) CO_TRY(check_level(frame->header(), frame->body()));
+  const auto began = clock_.now();
+  CO_TRY(co_await segment->file->add(frames));
+  segment->end = frames.back()->header().position();
+  activity_.note_stored(frames, began);
+  co_return ok();
+}
+
+}  // namespace varve
