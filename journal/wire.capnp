@@ -43,6 +43,7 @@ struct CopyState @0xe1a94c7b35d2f806 {
   writerAlive @16 :Text;        # the writer that this node heard lately, "NAME on HOST"; empty: it takes none for alive
   holdRestUs @17 :UInt64;       # in the answer to a promise: for so long an older writer may still hold
   level @18 :UInt32;            # the highest level of a log that this node reads
+  incoming @19 :UInt64;         # the last txid that a pull has written beside the log; it only shows progress
 }
 
 # One replica of a state machine, as it speaks of itself.

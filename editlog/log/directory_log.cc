@@ -41,7 +41,7 @@ DirectoryLog::DirectoryLog(Seams seams, kj::Own<Directory> directory, kj::Own<Di
       pace_(seams.clock, options.step_bytes),
       preparer_(seams, *directory_, pace_, preparer_options(options, marks_.state().namespace_id)),
       finalizer_(*directory_, contents_, health_, pace_, options.prepared_segments - 1),
-      intake_(seams.random,
+      intake_(seams,
               {*directory_, contents_, marks_, pace_, preparer_, finalizer_, changes_, health_}),
       repair_(seams, *directory_, options_, contents_, marks_, finalizer_, health_),
       purge_(seams.clock, *directory_, contents_, marks_, preparer_, repair_, health_) {

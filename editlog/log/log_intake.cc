@@ -7,6 +7,7 @@
 
 #include "base/check.h"
 #include "base/drop_guard.h"
+#include "base/gradual_removal.h"
 #include "base/result.h"
 #include "editlog/format/segment_names.h"
 
@@ -20,7 +21,8 @@ Task<Result<kj::Own<IncomingSegment>>> LogIntake::begin(FrameHeader first,
                                                     log_.directory.path(), announced.bytes));
   // The name is random, because a segment may outlast the closing of its log. Its work must not
   // meet a file of the next one.
-  std::string name = fmt::format("edits_incoming_{:016x}{}", random_.next(), kTemporarySuffix);
+  std::string name =
+      fmt::format("edits_incoming_{:016x}{}", seams_.random.next(), kTemporarySuffix);
   const SegmentHeader header =
       make_segment_header(first.namespace_id, first.lineage, first.first(), first.previous);
   PreparationOptions file = log_.preparer.file_of(name, 0);
@@ -33,12 +35,15 @@ Task<Result<kj::Own<IncomingSegment>>> LogIntake::begin(FrameHeader first,
 
 // A segment that was appended has another name by now. What stays is removed by the next open.
 void LogIntake::remove_later(const std::string& name) {
-  if (log_.health.usable()) removals_.add(log_.directory.remove(name).ignoreResult());
+  if (log_.health.usable())
+    removals_.add(kj::Promise<Result<void>>(remove_gradually(log_.directory, name, seams_.clock))
+                      .ignoreResult());
 }
 
 Task<Result<void>> LogIntake::append(IncomingSegment& incoming) {
   CO_TRY(log_.health.usable());
   CO_TRY(log_.contents.may_grow());
+  const std::uint64_t salt = incoming.salt();
   auto segment = std::make_shared<LogSegment>();
   segment->writer = incoming.take_writer();
   SegmentWriter& writer = *segment->writer;
@@ -54,7 +59,7 @@ Task<Result<void>> LogIntake::append(IncomingSegment& incoming) {
   change.finish();
   if (!published) co_return log_.health.note(std::move(published));
   log_.contents.append_committed(std::move(segment), incoming.configurations());
-  log_.marks.appended(writer.last(), 0);
+  log_.marks.appended(writer.last(), salt);
   log_.finalizer.look();
   log_.preparer.after_append();
   co_return ok();

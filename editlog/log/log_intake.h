@@ -35,7 +35,7 @@ class LogIntake {
     LogHealth& health;
   };
 
-  LogIntake(Random& random, Log log) : random_(random), log_(log) {}
+  LogIntake(Seams seams, Log log) : seams_(seams), log_(log) {}
 
   // See LocalLog::begin_segment() and LocalLog::append_segment().
   Task<Result<kj::Own<IncomingSegment>>> begin(FrameHeader first,
@@ -45,7 +45,7 @@ class LogIntake {
  private:
   void remove_later(const std::string& name);
 
-  Random& random_;
+  Seams seams_;
   Log log_;
   Tasks removals_;  // destroyed first
 };

@@ -44,6 +44,8 @@ class IncomingSegment {
   Task<Result<void>> add(std::vector<FramePtr> frames);
 
   bool is_whole() const { return state_ == State::kWhole; }
+  const SegmentContents& contents() const { return contents_; }
+  std::uint64_t salt() const { return file_.salt(); }
   const std::vector<LogConfiguration>& configurations() const { return configurations_; }
   // Its publish() gives the file its name. Precondition: is_whole().
   kj::Own<SegmentWriter> take_writer();

@@ -40,8 +40,10 @@ class PreparedBytes {
 
  private:
   // A reused file has three regions: the head, the old sectors and the table. No step spans two.
+  // The head also stands alone when no pattern follows it.
   std::uint64_t end_of_region() const {
-    if (table_ != nullptr && offset_ < kFramesOffset) return kFramesOffset;
+    const bool head_alone = table_ != nullptr || pattern_from_ > kFramesOffset;
+    if (head_alone && offset_ < kFramesOffset) return kFramesOffset;
     return offset_ < record_.file_bytes ? record_.file_bytes : total();
   }
 

@@ -75,9 +75,10 @@ Task<Result<bool>> SegmentPreparer::reuse(SegmentName segment, std::uint64_t fil
 }
 
 Task<bool> SegmentPreparer::has_much_room(std::uint64_t more_bytes) {
-  const Result<std::uint64_t> free = co_await directory_.free_bytes();
+  const Result<std::uint64_t> found = co_await directory_.free_bytes();
+  const std::uint64_t free = found.value_or(0);
   const std::uint64_t needed = reserve_.missing() + kSpareFiles * options_.file_bytes;
-  co_return free.value_or(0) >= needed&&* free - needed >= more_bytes;
+  co_return free >= needed && (free - needed) >= more_bytes;
 }
 
 // A busy log does not even begin a spare file. It keeps purged files meanwhile, if it has room.

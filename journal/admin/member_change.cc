@@ -194,6 +194,7 @@ std::string MemberChange::difficulty(const NodeFinding* finding) const {
 Task<Result<void>> MemberChange::wait_for_member(std::string address, std::string what,
                                                  TxId caught_up) {
   TxId reached;
+  TxId incoming;  // the end stands still while a whole segment arrives
   std::string told;
   auto moved = seams_.clock.now();
   while (true) {
@@ -209,7 +210,8 @@ Task<Result<void>> MemberChange::wait_for_member(std::string address, std::strin
     if (finding != nullptr && finding->state) {
       if (finding->state->committed.txid >= caught_up) co_return ok();
       const TxId now_at = finding->state->end().txid;
-      if (now_at > reached) moved = seams_.clock.now();
+      if (now_at > reached || finding->state->incoming > incoming) moved = seams_.clock.now();
+      incoming = std::max(incoming, finding->state->incoming);
       reached = std::max(reached, now_at);
       watcher_.reached(now_at, findings_.end.txid);
     }

@@ -25,6 +25,14 @@ void CopyActivity::note_stored(const std::vector<FramePtr>& frames,
   for (const FramePtr& frame : frames) counts_.transactions += frame->header().transactions;
 }
 
+void CopyActivity::note_stored(const SegmentContents& segment) {
+  last_append_wall_us_ = clock_.wall_us();
+  ++counts_.segments_pulled_whole;
+  counts_.frames += segment.frames();
+  counts_.bytes += segment.frame_bytes();
+  counts_.transactions += segment.transactions();
+}
+
 void CopyActivity::fill(JournalCopyStatus& status) {
   status.writer = writer_name_;
   status.writer_host = writer_host_;

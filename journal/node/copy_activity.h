@@ -10,6 +10,7 @@
 
 #include "base/clock.h"
 #include "editlog/format/frame.h"
+#include "editlog/segment/segment_contents.h"
 #include "journal/node/latency_window.h"
 #include "journal/node/node_status.h"
 #include "varve/types.h"
@@ -27,6 +28,8 @@ class CopyActivity {
   void note_writer(std::string name, std::string host, TxId end);
   // Frames were stored with one sync. `began`: on the monotonic clock.
   void note_stored(const std::vector<FramePtr>& frames, std::chrono::nanoseconds began);
+  // A whole segment of a pull was stored. It is no batch.
+  void note_stored(const SegmentContents& segment);
 
   void fill(JournalCopyStatus& status);
 

@@ -186,6 +186,10 @@ class Pull {
       if (!received) co_return Refused(refusal(received.error()));
       const Result<void> written = co_await kj::mv(writing);
       if (!written) co_return Refused(refusal_by_file(written.error()));
+      if (copy_.objection(order_.epoch, order_.writer) || copy_.log() != segment->log) {
+        storing_.add(request());  // the copy says why it takes nothing
+        co_return co_await storing_.when_at_most(0);
+      }
       writing = copy_.intake().add(segment, take_arrived(), order_.epoch);
     }
     const Result<void> written = co_await kj::mv(writing);

@@ -40,7 +40,7 @@ JournalCopy::JournalCopy(Seams seams, CopyOptions options, kj::Own<LocalLog> log
       images_(seams, options_.directory, log_->namespace_id(), options_.log.disk_reserve_bytes,
               counts()),
       damage_(seams, options_.name, log_, images_, counts()),
-      intake_(seams.clock, log_, activity_),
+      intake_(log_),
       queue_(log_.turns(), [this](AppendBatch& batch) { return store(batch); }) {
   begin_log();
 }
@@ -229,7 +229,7 @@ Task<std::optional<StoreAnswer>> JournalCopy::store_segment(const AppendRequest&
   const TxId members = log_->committed_configuration().txid;
   auto stored = co_await log_->append_segment(*append.segment->file);
   if (!stored) co_return Refused(refuse(stored.error()));
-  ++counts().segments_pulled_whole;
+  activity_.note_stored(append.segment->file->contents());
   schema_.note(*append.frames.front());
   recent_.forget();
   tell_committed(members);

@@ -27,6 +27,7 @@ wire::CopyState JournalCopy::state() const {
   state.holed = damage_.has_hole();
   state.node_name = options_.node_name;
   state.level = newest_level();
+  state.incoming = intake_.reached();
   return state;
 }
 

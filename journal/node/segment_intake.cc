@@ -35,10 +35,9 @@ Task<Result<void>> SegmentIntake::do_add(std::shared_ptr<PulledSegment> segment,
   if (const auto defect = frames_defect(frames, segment->end.epoch, epoch, false))
     co_return fail(ErrorCode::kDamaged, *defect);
   for (const FramePtr& frame : frames) CO_TRY(check_level(frame->header(), frame->body()));
-  const auto began = clock_.now();
   CO_TRY(co_await segment->file->add(frames));
   segment->end = frames.back()->header().position();
-  activity_.note_stored(frames, began);
+  reached_ = segment->end.txid;
   co_return ok();
 }
 

@@ -12,19 +12,16 @@
 #include <memory>
 #include <vector>
 
-#include "base/clock.h"
 #include "base/task.h"
 #include "base/tasks.h"
 #include "journal/node/append_request.h"
-#include "journal/node/copy_activity.h"
 #include "journal/node/reopening_log.h"
 
 namespace varve {
 
 class SegmentIntake {
  public:
-  SegmentIntake(Clock& clock, const ReopeningLog& log, CopyActivity& activity)
-      : clock_(clock), log_(log), activity_(activity) {}
+  explicit SegmentIntake(const ReopeningLog& log) : log_(log) {}
 
   // `first` opens the segment, which follows the log's end. Null: its frames must come as appends.
   //
@@ -34,17 +31,18 @@ class SegmentIntake {
   // The next frames of the segment, in a pull by the order of `epoch`.
   kj::Promise<Result<void>> add(std::shared_ptr<PulledSegment> segment,
                                 std::vector<FramePtr> frames, Epoch epoch);
+  // Of the frame that was added last, to any segment.
+  TxId reached() const { return reached_; }
 
  private:
   Task<std::shared_ptr<PulledSegment>> do_begin(FrameHeader first, SegmentInfo announced);
   Task<Result<void>> do_add(std::shared_ptr<PulledSegment> segment, std::vector<FramePtr> frames,
                             Epoch epoch);
 
-  Clock& clock_;
   const ReopeningLog& log_;
-  CopyActivity& activity_;
   TxId attempted_;  // the first txid of the newest attempt
-  Tasks tasks_;     // destroyed first
+  TxId reached_;
+  Tasks tasks_;  // destroyed first
 };
 
 }  // namespace varve

@@ -63,6 +63,7 @@ struct CopyState {
   // In the answer to a promise: for so long an older writer may still hold (protocol R36).
   std::chrono::microseconds hold_rest{0};
   std::uint32_t level = 0;  // the highest level of a log that this node reads
+  TxId incoming;  // the last one that a pull has written beside the log; it only shows progress
 
   LogPosition end() const { return branches.empty() ? committed : branches.back(); }
 };

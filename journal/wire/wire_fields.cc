@@ -65,6 +65,7 @@ void put(schema::CopyState::Builder out, const CopyState& state) {
   out.setWriterAlive(text_of(state.writer_alive));
   out.setHoldRestUs(static_cast<std::uint64_t>(state.hold_rest.count()));
   out.setLevel(state.level);
+  out.setIncoming(state.incoming.value);
 }
 
 Uuid get(schema::Id::Reader in) {
@@ -128,6 +129,7 @@ CopyState get(schema::CopyState::Reader in) {
   state.hold_rest =
       std::chrono::microseconds(std::min<std::uint64_t>(in.getHoldRestUs(), kHoldRestMax.count()));
   state.level = in.getLevel();
+  state.incoming = TxId{in.getIncoming()};
   return state;
 }
 

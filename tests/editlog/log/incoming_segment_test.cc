@@ -90,6 +90,22 @@ TEST_F(IncomingSegmentTest, survives_a_power_loss) {
   EXPECT_EQ(read(), written_);
 }
 
+TEST_F(IncomingSegmentTest, is_not_copied_after_a_clean_close) {
+  take_whole();
+  close();
+  open();
+  EXPECT_EQ(log_->recovery().segments_copied, 0u);
+}
+
+TEST_F(IncomingSegmentTest, a_small_one_gets_no_pattern_below_its_frames) {
+  announced_.bytes = 100 * kPageBytes;
+  const kj::Own<IncomingSegment> segment = take(begin());
+  const auto names = files();
+  const std::string file = content(*std::ranges::find_if(
+      names, [](const std::string& name) { return name.starts_with("edits_incoming_"); }));
+  EXPECT_TRUE(all_zero(as_bytes(file).subspan(kFramesOffset, 98 * kPageBytes)));
+}
+
 TEST_F(IncomingSegmentTest, may_grow) {
   take_whole();
   source_ = FrameSource(log_->end());
@@ -104,8 +120,14 @@ TEST_F(IncomingSegmentTest, counts_for_nothing_before_it_is_appended_and_leaves_
   EXPECT_TRUE(segment->is_whole());
   EXPECT_EQ(log_->end(), end);
   EXPECT_THAT(files(), Contains(StartsWith("edits_incoming_")));
+  int steps = 0;
+  world_.disk().observe([&steps](std::uint64_t, const SimOperation& operation) {
+    if (operation.op == SimOp::kTruncate) ++steps;
+  });
   segment = nullptr;
   settle();
+  world_.disk().observe(nullptr);
+  EXPECT_EQ(steps, 4) << "a promise may wait for the freeing of a large file";
   EXPECT_THAT(files(), Not(Contains(StartsWith("edits_incoming_"))));
 }
 

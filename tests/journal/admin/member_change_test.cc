@@ -115,6 +115,28 @@ TEST_F(MemberChangeTest, a_learner_that_cannot_reach_the_others_is_waited_for_wi
   EXPECT_TRUE(add(4));
 }
 
+TEST_F(MemberChangeTest, a_learner_that_takes_long_for_one_segment_is_waited_for) {
+  QuorumOptions options;
+  options.writer.retained_bytes = 4u << 10;
+  options.writer.segment_bytes = 10u << 20;
+  ASSERT_TRUE(rm_.open(options));
+  ASSERT_TRUE(rm_.reign());
+  rm_.append_many(22, 500'000);
+  cluster_.world().run_for(std::chrono::seconds(2));
+  cluster_.machine(4).disk().inject({.op = SimOp::kSync,
+                                     .path_part = "incoming",
+                                     .skip = 2,
+                                     .times = SimFault::kForever,
+                                     .error = 0,
+                                     .delay = std::chrono::seconds(1)});
+  MemberChangeOptions impatient;
+  impatient.stall_patience = std::chrono::seconds(3);
+  MemberChange adding(cluster_.client(2), cluster_.url(), impatient, watcher_);
+  const auto added = cluster_.world().wait(adding.add(SimCluster::address_of(4)));
+  EXPECT_TRUE(added) << added.error().text();
+  EXPECT_EQ(cluster_.copy(4).counts().segments_pulled_whole, 1u);
+}
+
 TEST_F(MemberChangeTest, the_writer_is_found_behind_whichever_node_it_is_connected_to) {
   begin();
   cluster_.world().network().cut("rm1", "n1");

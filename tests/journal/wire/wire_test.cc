@@ -56,6 +56,7 @@ CopyState some_state() {
   state.holed = true;
   state.node_name = "n1";
   state.level = 3;
+  state.incoming = TxId{77};
   return state;
 }
 

@@ -33,10 +33,14 @@ class PullRules : public RuleCluster {
   void order_pull(HandWriter& one) {
     one.to(2).send(wire::PullOrder{SimCluster::address_of(1), one.end()});
   }
-  // The first segment is on its way then.
-  void order_slow_pull(HandWriter& one) {
-    disk().inject(
-        {.op = SimOp::kSync, .path_part = "incoming", .error = 0, .delay = milliseconds(200)});
+  // The first segment is on its way then. Two syncs make the file, and the third one is that of its
+  // frames.
+  void order_slow_pull(HandWriter& one, std::uint64_t quick_syncs = 2) {
+    disk().inject({.op = SimOp::kSync,
+                   .path_part = "incoming",
+                   .skip = quick_syncs,
+                   .error = 0,
+                   .delay = milliseconds(200)});
     order_pull(one);
     pass(milliseconds(100));
     ASSERT_THAT(files(), Contains(StartsWith("edits_incoming_")));
@@ -79,8 +83,17 @@ TEST_F(PullRules, a_segment_on_its_way_keeps_no_promise_waiting_and_is_not_store
   EXPECT_LT(cluster_.world().clock().now() - began, milliseconds(50));
   EXPECT_EQ(one.to(2).refusal(), ErrorCode::kFenced);
   EXPECT_EQ(end_of(2), start_.txid);
+  EXPECT_EQ(cluster_.copy(2).counts().frames, 0u);
   pass(seconds(1));
   EXPECT_THAT(files(), Not(Contains(StartsWith("edits_incoming_"))));
+}
+
+TEST_F(PullRules, no_more_of_a_segment_is_written_after_a_promise) {
+  HandWriter one = ahead();
+  order_slow_pull(one, 0);
+  ASSERT_TRUE(writer(2, start_).promised_by(2));
+  EXPECT_EQ(one.to(2).refusal(), ErrorCode::kFenced);
+  EXPECT_EQ(cluster_.copy(2).state().incoming, TxId{0});
 }
 
 TEST_F(PullRules, a_segment_is_not_stored_when_the_end_has_moved_meanwhile) {
@@ -110,7 +123,7 @@ TEST_F(PullRules, a_segment_whose_pull_broke_off_comes_as_appends_the_next_time)
 // kNotFound would make the writer order a restart.
 TEST_F(PullRules, an_error_of_the_file_beside_the_log_ends_only_this_pull) {
   HandWriter one = ahead();
-  disk().inject({.op = SimOp::kWrite, .path_part = "incoming", .skip = 2, .error = ENOENT});
+  disk().inject({.op = SimOp::kWrite, .path_part = "incoming", .skip = 3, .error = ENOENT});
   order_pull(one);
   EXPECT_EQ(one.to(2).refusal(), ErrorCode::kBusy);
   order_pull(one);
