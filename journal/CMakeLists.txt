@@ -113,6 +113,7 @@ varve_library(journal
     shared/shared_verifier.cc
     shared/shared_view.cc
     shared/shared_writer.cc
+    wire/receive_buffer.cc
     wire/stall_guard.cc
     wire/stream_channel.cc
     wire/stream_head.cc

@@ -200,6 +200,7 @@ Task<void> NodeService::serve_append(HostedJournal& journal, kj::Own<StreamChann
   }
   channel->send(control_head(StreamKind::kOpened), wire::encode(wire::Opened(copy.state())));
   channel->set_limits({});
+  channel->allow_huge_pages();
   seams_.log(LogLevel::kInfo, fmt::format("journal {}: {} on {} writes, epoch {}", copy.name(),
                                           open.writer_name, open.writer_host, open.epoch.value));
   journal.hear_of_members(open.configuration);

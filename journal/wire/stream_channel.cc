@@ -13,10 +13,7 @@
 namespace varve {
 namespace {
 
-constexpr std::size_t kBufferBytes = 32u << 10;    // of a connection that is not busy
-constexpr std::size_t kBufferBytesMax = 1u << 20;  // read ahead of a busy one
-constexpr std::size_t kKeptBytesMax = 3u << 20;    // that nobody holds any more, of a busy one
-constexpr std::size_t kAtOnceBytes = 64u << 10;    // sent without waiting for more in the same turn
+constexpr std::size_t kAtOnceBytes = 64u << 10;  // sent without waiting for more in the same turn
 // A payload is read in pieces of at most this, so that bytes_moved() rises on a slow connection
 // too.
 constexpr std::size_t kReadBytesMax = 1u << 20;
@@ -30,19 +27,14 @@ kj::ArrayPtr<const kj::byte> to_kj(Bytes bytes) {
 
 StreamChannel::StreamChannel(kj::Own<kj::AsyncIoStream> stream, std::string peer,
                              ChannelLimits limits)
-    : stream_(kj::mv(stream)),
-      peer_(std::move(peer)),
-      limits_(limits),
-      buffer_bytes_(kBufferBytes),
-      buffers_(std::make_shared<BufferCache>(kKeptBytesMax)),
-      buffer_(std::make_shared<AlignedBuffer>(kBufferBytes)) {}
+    : stream_(kj::mv(stream)), peer_(std::move(peer)), limits_(limits) {}
 
 StreamChannel::~StreamChannel() noexcept(false) {}
 
 bool StreamChannel::has_message() const {
   if (head_) return have() >= head_->payload_bytes;
   if (have() < kSectorBytes) return false;
-  const auto head = load_as<StreamHead>(std::as_const(*buffer_).span(begin_, kSectorBytes));
+  const auto head = load_as<StreamHead>(buffer_.bytes().first(kSectorBytes));
   return have() - kSectorBytes >= head.payload_bytes || head_defect(head).has_value();
 }
 
@@ -53,19 +45,19 @@ Task<Result<StreamMessage>> StreamChannel::receive() {
     if (!head_ && have() >= kSectorBytes) CO_TRY(take_head());
     const std::uint64_t bytes = head_ ? head_->payload_bytes : kSectorBytes;
     if (have() >= bytes) co_return take_payload();
-    make_room(bytes);
-    const std::size_t room = buffer_->capacity() - end_;
+    const MutableBytes room = buffer_.room_for(bytes);
     const std::size_t least =
-        head_ ? std::min({static_cast<std::size_t>(bytes - have()), room, kReadBytesMax}) : 1;
+        head_ ? std::min({static_cast<std::size_t>(bytes - have()), room.size(), kReadBytesMax})
+              : 1;
     std::size_t got = 0;
     try {  // the call itself throws too, when the connection is broken already
-      kj::Promise<std::size_t> reading = stream_->tryRead(buffer_->data() + end_, least, room);
+      kj::Promise<std::size_t> reading = stream_->tryRead(room.data(), least, room.size());
       got = co_await kj::mv(reading);
     } catch (const kj::Exception&) {
       co_return fail(ErrorCode::kClosed, fmt::format("the connection to {} broke", peer_));
     }
     bytes_moved_ += got;
-    end_ += got;
+    buffer_.add(got);
     if (got < least)
       co_return fail(ErrorCode::kClosed,
                      fmt::format("{} closed the connection{}", peer_,
@@ -80,7 +72,7 @@ Result<StreamMessage> StreamChannel::take_message() {
 }
 
 Result<void> StreamChannel::take_head() {
-  const auto head = load_as<StreamHead>(std::as_const(*buffer_).span(begin_, kSectorBytes));
+  const auto head = load_as<StreamHead>(buffer_.bytes().first(kSectorBytes));
   if (const auto defect = head_defect(head))
     return fail(ErrorCode::kDamaged, fmt::format("from {}: {}", peer_, *defect));
   const std::uint64_t limit =
@@ -89,37 +81,18 @@ Result<void> StreamChannel::take_head() {
     return fail(ErrorCode::kTooLarge,
                 fmt::format("from {}: a message of {} bytes; at most {} are taken", peer_,
                             head.payload_bytes, limit));
-  begin_ += kSectorBytes;
+  buffer_.take(kSectorBytes);
   head_ = head;
   return ok();
 }
 
 Result<StreamMessage> StreamChannel::take_payload() {
-  StreamMessage message{*head_, std::as_const(*buffer_).span(begin_, head_->payload_bytes),
-                        buffer_};
+  StreamMessage message{*head_, buffer_.take(head_->payload_bytes), buffer_.keep()};
   head_.reset();
-  begin_ += message.payload.size();
   if (message.head.control_bytes > 0 && digest_of(message.control()) != message.head.control)
     return fail(ErrorCode::kDamaged,
                 fmt::format("from {}: the control message's digest does not hold", peer_));
   return message;
-}
-
-// The buffer is used again from its start when no message in it is in use any more. Otherwise its
-// rest is used, and then a new buffer. The buffer for a large message grows step by step, as the
-// message's bytes come.
-void StreamChannel::make_room(std::uint64_t bytes) {
-  if (have() == 0 && buffer_.use_count() == 1) begin_ = end_ = 0;
-  if (begin_ + bytes <= buffer_->capacity()) return;
-  const std::uint64_t wanted =
-      std::min<std::uint64_t>(bytes, std::max(2 * have(), kBufferBytesMax));
-  if (begin_ == 0 && end_ < buffer_->capacity() && wanted <= buffer_->capacity()) return;
-  buffer_bytes_ = std::min(2 * buffer_bytes_, kBufferBytesMax);
-  auto next = buffers_->take(std::max<std::size_t>(wanted, buffer_bytes_));
-  std::memcpy(next->data(), buffer_->data() + begin_, have());
-  end_ = have();
-  begin_ = 0;
-  buffer_ = std::move(next);
 }
 
 void StreamChannel::send(StreamHead head, std::string control) {

@@ -18,10 +18,10 @@
 #include <string>
 #include <vector>
 
-#include "base/buffer_cache.h"
 #include "base/task.h"
 #include "base/tasks.h"
 #include "editlog/format/frame.h"
+#include "journal/wire/receive_buffer.h"
 #include "journal/wire/stream_head.h"
 #include "varve/error.h"
 
@@ -51,6 +51,8 @@ class StreamChannel {
 
   // For the messages that are received from now on.
   void set_limits(ChannelLimits limits) { limits_ = limits; }
+  // For a connection whose frames go to a disk.
+  void allow_huge_pages() { buffer_.allow_huge_pages(); }
 
   // The next message. One call at a time.
   Task<Result<StreamMessage>> receive();
@@ -99,8 +101,7 @@ class StreamChannel {
 
   Result<void> take_head();
   Result<StreamMessage> take_payload();
-  void make_room(std::uint64_t bytes);
-  std::size_t have() const { return end_ - begin_; }
+  std::size_t have() const { return buffer_.bytes().size(); }
   void enqueue(Outgoing&& outgoing);
   void flush();
   Task<void> write_queued();
@@ -109,13 +110,9 @@ class StreamChannel {
   kj::Own<kj::AsyncIoStream> stream_;
   std::string peer_;
   ChannelLimits limits_;
-  std::size_t buffer_bytes_;  // of the next buffer, at least
-  const std::shared_ptr<BufferCache> buffers_;
-  std::shared_ptr<AlignedBuffer> buffer_;
-  std::size_t begin_ = 0;  // received and not yet given out: begin_ .. end_
-  std::size_t end_ = 0;
+  ReceiveBuffer buffer_;
   bool receiving_ = false;
-  std::optional<StreamHead> head_;  // of the message whose payload begins at begin_
+  std::optional<StreamHead> head_;  // of the message whose payload comes next
   std::uint64_t bytes_moved_ = 0;
   std::vector<Outgoing> queue_;
   std::vector<Outgoing> batch_;  // being written
