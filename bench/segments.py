@@ -60,24 +60,37 @@ def has_written(size, seconds):
     return lambda passes: seconds * sum(each["rolling"]["bytes_per_s"] for each in passes) >= size
 
 
+def burst(players, order, size):
+    """Both clusters are stopped between their turns, since a stop costs a little.
+
+    The turns alternate strictly. After two turns of rest the nodes would refill their stock.
+    """
+    passes = []
+    while not has_written(size, turns.TURN_S)(passes):
+        passes.append({})
+        for name, other in (order, reversed(order)):
+            with players[other].stopped():
+                passes[-1][name] = players[name].turn(IN_FLIGHT)
+    return mean_rates(passes)
+
+
 def bursts(bench, size):
-    with turns.InOneSegment(bench, "cluster", segment=ONE_SEGMENT) as one, \
-            rolling_cluster(bench) as rolling:
+    """Each cluster begins half of the bursts: the first turn meets a machine that was idle."""
+    with turns.InOneSegment(bench, "cluster") as one, rolling_cluster(bench) as rolling:
         rolling.turn(IN_FLIGHT, 0.2)
-        for _ in range(1 if bench.quick else 8):
-            if not one.has_room(4 * size):
+        for order in [("rolling", "one"), ("one", "rolling")] * (1 if bench.quick else 2):
+            if not one.has_room(2 * size):
                 break
             wait_for_idle_nodes(bench, "rolling")
             turns.rest(bench, 3 * size)  # each node has filled its stock again
-            yield mean_rates(
-                rolling_passes(one, rolling, turns.TURN_S, has_written(size, turns.TURN_S)))
+            yield burst({"rolling": rolling, "one": one}, order, size)
 
 
 def measure_bursts(bench, short):
     # The last file of the stock would be replaced at once. The last turn and the warm-up of each
     # turn write some more.
     size = 0.8 * (STOCK - 1) * SEGMENT
-    measured = [each for _ in range(min(bench.pairs, 2)) for each in bursts(bench, size)]
+    measured = [each for _ in range(bench.pairs) for each in bursts(bench, size)]
     bench.row(f"a burst of {short(size)}B, with a stock of {STOCK} segments",
               f"{short(turns.medians(measured, 'rolling')['rate'])}/s",
               f"{short(turns.medians(measured, 'one')['rate'])}/s (within one segment)",
