@@ -20,8 +20,7 @@ constexpr std::uint64_t kInUseDivisor = 16;
 constexpr std::uint64_t kSpareFiles = 16;
 // The file for the next roll grows at least this many times as fast as the log.
 constexpr std::uint64_t kLead = 4;
-// An idle log takes this many steps at once. Some disks are slower for good in space that was first
-// written in small pieces.
+// An idle log takes this many steps at once. Large writes fill a file sooner.
 constexpr std::uint64_t kIdleSteps = 8;
 
 std::string prepared_name(std::size_t number) {

@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <iterator>
 
+#include "base/result.h"
+#include "editlog/format/log_level.h"
 #include "journal/node/control_rule.h"
 
 namespace varve {
@@ -16,8 +18,6 @@ Epoch epoch_behind(const std::vector<LogPosition>& branches, TxId txid) {
     if (branch.txid > txid) return branch.epoch;
   return Epoch{0};
 }
-
-}  // namespace
 
 std::optional<std::string> frames_defect(const std::vector<FramePtr>& frames, Epoch behind,
                                          Epoch epoch, bool needs_segment) {
@@ -34,6 +34,16 @@ std::optional<std::string> frames_defect(const std::vector<FramePtr>& frames, Ep
     return fmt::format("the frame at txid {} does not open a segment where one must begin",
                        frames.front()->header().first_txid);
   return std::nullopt;
+}
+
+}  // namespace
+
+Result<void> check_frames(const std::vector<FramePtr>& frames, Epoch behind, Epoch epoch,
+                          bool needs_segment) {
+  if (const auto defect = frames_defect(frames, behind, epoch, needs_segment))
+    return fail(ErrorCode::kDamaged, *defect);
+  for (const FramePtr& frame : frames) TRY(check_level(frame->header(), frame->body()));
+  return ok();
 }
 
 std::optional<std::string> cut_defect(const std::vector<LogPosition>& branches, TxId to,

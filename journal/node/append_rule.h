@@ -8,15 +8,16 @@
 
 #include "editlog/format/frame.h"
 #include "journal/node/append_request.h"
+#include "varve/error.h"
 #include "varve/types.h"
 
 namespace varve {
 
-// Why an append of `epoch` may not store these frames behind a frame of epoch `behind`; nullopt: it
-// may. `needs_segment`: the first frame must open a segment.
+// Whether an append of `epoch` may store these frames behind a frame of epoch `behind`.
+// `needs_segment`: the first frame must open a segment. Errors: kDamaged, kNewerLayout.
 // Precondition: the frames chain to the log's end.
-std::optional<std::string> frames_defect(const std::vector<FramePtr>& frames, Epoch behind,
-                                         Epoch epoch, bool needs_segment);
+Result<void> check_frames(const std::vector<FramePtr>& frames, Epoch behind, Epoch epoch,
+                          bool needs_segment);
 
 // Why a log may not be cut behind `to` to store `next` there, for an append of `epoch`; nullopt: it
 // may. `branches`: LocalLog::branches(), so the first of them is committed.

@@ -168,10 +168,8 @@ class Pull {
     CO_ASSIGN_OR_RETURN(kj::Own<NodeConnection> connection,
                         co_await NodeConnection::open(seams_, order_.pull.source, std::move(open),
                                                       order_.patience));
-    wire::Request question = wire::SegmentsRequest{};
-    CO_ASSIGN_OR_RETURN(const wire::Answer answer, co_await connection->ask(std::move(question)));
-    const auto* held = std::get_if<wire::Segments>(&answer);
-    co_return held != nullptr ? held->all : std::vector<SegmentInfo>();
+    CO_ASSIGN_OR_RETURN(wire::Segments held, co_await connection->list_segments());
+    co_return std::move(held.all);
   }
 
   // One part of the segment is written while the next one arrives.

@@ -9,7 +9,6 @@
 #include "base/digest.h"
 #include "base/result.h"
 #include "editlog/format/control.h"
-#include "editlog/format/log_level.h"
 #include "journal/node/append_rule.h"
 #include "journal/node/control_rule.h"
 
@@ -242,11 +241,8 @@ std::optional<StoreAnswer> JournalCopy::objection_to(const std::vector<FramePtr>
   const FrameHeader& first = frames.front()->header();
   const LogPosition end = log_->end();
   if (first.previous != end.digest || first.first() != end.txid.next()) return Mismatch{};
-  if (const auto defect = frames_defect(frames, end.epoch, epoch, log_->needs_segment()))
-    return refuse(ErrorCode::kDamaged, *defect);
-  for (const FramePtr& frame : frames)
-    if (const auto known = check_level(frame->header(), frame->body()); !known)
-      return refuse(known.error());
+  if (const auto sound = check_frames(frames, end.epoch, epoch, log_->needs_segment()); !sound)
+    return refuse(sound.error());
   // Protocol R40: the copy was made anew, and others have purged what is below its beginning.
   if (end.txid == log_->start().position.txid && images_.newest() < end.txid)
     return refuse(

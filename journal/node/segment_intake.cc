@@ -3,7 +3,6 @@
 #include <utility>
 
 #include "base/result.h"
-#include "editlog/format/log_level.h"
 #include "journal/node/append_rule.h"
 
 namespace varve {
@@ -32,9 +31,7 @@ Task<std::shared_ptr<PulledSegment>> SegmentIntake::do_begin(FrameHeader first,
 
 Task<Result<void>> SegmentIntake::do_add(std::shared_ptr<PulledSegment> segment,
                                          std::vector<FramePtr> frames, Epoch epoch) {
-  if (const auto defect = frames_defect(frames, segment->end.epoch, epoch, false))
-    co_return fail(ErrorCode::kDamaged, *defect);
-  for (const FramePtr& frame : frames) CO_TRY(check_level(frame->header(), frame->body()));
+  CO_TRY(check_frames(frames, segment->end.epoch, epoch, false));
   CO_TRY(co_await segment->file->add(frames));
   segment->end = frames.back()->header().position();
   reached_ = segment->end.txid;

@@ -252,21 +252,17 @@ class Attempt {
 
   // The log stands still since that member has promised.
   Task<Result<void>> list_segments(std::string address, WonReign& reign) {
-    wire::Request request = wire::SegmentsRequest{};
-    CO_ASSIGN_OR_RETURN(const wire::Answer answer,
-                        co_await connections_.at(address)->ask(std::move(request)));
-    const auto* held = std::get_if<wire::Segments>(&answer);
-    if (held == nullptr)
-      co_return fail(ErrorCode::kDamaged, fmt::format("{} did not list its segments", address));
-    reign.segments = held->all;
+    CO_ASSIGN_OR_RETURN(const wire::Segments held,
+                        co_await connections_.at(address)->list_segments());
+    reign.segments = held.all;
     const TxId end = reign.end().txid;
-    if (!held->growing || held->all.empty() || held->all.back().last != end) co_return ok();
+    if (!held.growing || held.all.empty() || held.all.back().last != end) co_return ok();
     const SegmentStart own{reign.schema.compiled, reign.schema.transaction_type, reign.schema.name,
                            Configuration()};
     // Protocol R50.
-    if (held->growing->schema == schema_digest(own))
+    if (held.growing->schema == schema_digest(own))
       reign.segment =
-          Framer::Segment{held->growing->space, end.value + 1 - held->all.back().name.first.value};
+          Framer::Segment{held.growing->space, end.value + 1 - held.all.back().name.first.value};
     co_return ok();
   }
 

@@ -99,6 +99,15 @@ kj::Promise<Result<wire::Answer>> NodeConnection::ask(wire::Request request) {
       });
 }
 
+Task<Result<wire::Segments>> NodeConnection::list_segments() {
+  wire::Request request = wire::SegmentsRequest{};
+  CO_ASSIGN_OR_RETURN(wire::Answer answer, co_await ask(std::move(request)));
+  auto* held = std::get_if<wire::Segments>(&answer);
+  if (held == nullptr)
+    co_return fail(ErrorCode::kDamaged, fmt::format("{} did not list its segments", address()));
+  co_return std::move(*held);
+}
+
 Task<Result<wire::Answer>> NodeConnection::do_ask(wire::Request request) {
   const Turns::Turn turn = co_await turns_.take();
   const std::uint64_t number = ++number_;

@@ -48,6 +48,7 @@ class NodeConnection {
   kj::Promise<Result<wire::Answer>> ask(wire::Request request);
   // The same, but a refusal is a value.
   kj::Promise<Result<wire::Answer>> ask_for_answer(wire::Request request);
+  Task<Result<wire::Segments>> list_segments();
 
  private:
   Task<Result<wire::Answer>> do_ask(wire::Request request);
