@@ -68,6 +68,14 @@ bool same_file(int a, int b) {
          stat_a.st_ino == stat_b.st_ino;
 }
 
+// See PosixDirectory::sync(). This question leaves out the times of the file. When somebody has
+// seen them, Linux must update them at the next write, and that slows an append.
+bool has_shut_down(int fd) {
+  struct statx status {};
+  return ::statx(fd, "", AT_EMPTY_PATH | AT_STATX_DONT_SYNC, STATX_TYPE, &status) != 0 &&
+         errno == EIO;
+}
+
 }  // namespace
 
 Result<std::shared_ptr<PosixFile>> PosixFile::open(int directory_fd, const std::string& name,
@@ -171,6 +179,7 @@ Result<void> PosixFile::write_durably(std::uint64_t offset, const std::vector<By
       if (error_number == EINVAL) direct_ = false;
     }
     if (error_number == EINVAL) error_number = put(fd_, offset, pieces, RWF_DSYNC);
+    if (error_number == 0 && has_shut_down(fd_)) error_number = EIO;
     if (error_number == 0) return ok();
     if (error_number != EOPNOTSUPP && error_number != ENOSYS)
       return fail(write_error(error_number, offset, pieces));
