@@ -19,8 +19,7 @@ Task<Result<void>> SlotPair::write_slot(unsigned slot, std::string record) {
   AlignedBuffer buffer(record.size());
   std::memcpy(buffer.data(), record.data(), record.size());
   std::vector<Bytes> pieces{std::as_const(buffer).span(0, record.size())};
-  CO_TRY(co_await file_->write(slot * distance_, std::move(pieces)));
-  co_return co_await file_->sync();
+  co_return co_await file_->write_durably(slot * distance_, std::move(pieces));
 }
 
 Task<Result<std::string>> SlotPair::read(unsigned slot, std::size_t bytes) {

@@ -111,7 +111,10 @@ Task<Result<void>> SlotsFile::write(SlotState state, std::uint64_t sequence, uns
             "storing into {}: an earlier store failed, so its slots are in doubt: reopen the log",
             slots_.path()));
   failed_ = true;  // until both are written
-  if (wrong_size_) CO_TRY(co_await slots_.file().truncate(kSlotsFileBytes));
+  if (wrong_size_) {
+    CO_TRY(co_await slots_.file().truncate(kSlotsFileBytes));
+    CO_TRY(co_await slots_.file().sync());
+  }
   CO_TRY(co_await slots_.write(encode_slot(state, sequence), first));
   failed_ = wrong_size_ = out_of_step_ = false;
   damage_.reset();

@@ -187,6 +187,7 @@ TEST_F(SlotsOnDisk, any_other_length_is_told_and_mended) {
     EXPECT_TRUE((*slots)->damage().has_value());
     take(wait((*slots)->store((*slots)->state())));
     EXPECT_EQ(world_.disk().size_of(path("slots")), kSlotsFileBytes);
+    EXPECT_TRUE(world_.disk().unsynced().empty()) << size;
     EXPECT_EQ(take(reopen())->damage(), std::nullopt);
   }
 }
