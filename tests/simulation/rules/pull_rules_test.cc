@@ -109,6 +109,25 @@ TEST_F(PullRules, a_segment_is_not_stored_when_the_end_has_moved_meanwhile) {
   EXPECT_EQ(end_of(2), append.end().txid);
 }
 
+TEST_F(PullRules, a_segment_is_not_stored_when_the_log_was_opened_again_meanwhile) {
+  HandWriter one = ahead();
+  disk().inject(
+      {.op = SimOp::kSync, .path_part = "incoming", .skip = 2, .error = 0, .delay = seconds(3)});
+  order_pull(one);
+  pass(milliseconds(100));
+  disk().inject({.op = SimOp::kWrite, .path_part = "edits_", .error = EIO});
+  AppendRequest append{
+      .epoch = Epoch{1}, .writer = {1, 7}, .prev = start_, .frames = first_frames_};
+  cluster_.world().wait(cluster_.copy(2).append(append));
+  pass(seconds(5));
+  ASSERT_EQ(cluster_.copy(2).counts().reopens, 1u);
+  EXPECT_EQ(whole(), 0u);
+  EXPECT_EQ(end_of(2), start_.txid);
+  one.leave(2);
+  order_pull(one);
+  EXPECT_TRUE(one.to(2).is_stored(one.end()));
+}
+
 TEST_F(PullRules, a_segment_whose_pull_broke_off_comes_as_appends_the_next_time) {
   HandWriter one = ahead();
   order_slow_pull(one);
