@@ -24,6 +24,7 @@ varve_library(journal
     directory_member.cc
     admin/directory_target.cc
     admin/fencing.cc
+    quorum/early_connections.cc
     quorum/election_link.cc
     quorum/election_links.cc
     quorum/framed_segments.cc

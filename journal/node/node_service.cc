@@ -132,6 +132,9 @@ Task<void> NodeService::serve_opened(kj::Own<StreamChannel> channel, const PeerI
   kj::Promise<Result<StreamMessage>> receiving = channel->receive();
   auto first =
       co_await within(seams_.clock, options_.open_patience, kj::mv(receiving), "a new connection");
+  // A candidate that has lost closes its early connections without a word.
+  if (!first && first.error().code() == ErrorCode::kClosed && channel->bytes_moved() == 0)
+    co_return;
   if (!first || first->head.stream_kind() != StreamKind::kOpen) {
     ++refused_connections_;
     co_return;

@@ -110,6 +110,7 @@ class Attempt {
     request.epoch = *epoch_;
     request.writer = writer_;
     request.force = candidate_.claim.force;
+    if (candidate_.on_asking) candidate_.on_asking(address);
     CO_ASSIGN_OR_RETURN(const wire::Answer answer,
                         co_await connection->ask_for_answer(wire::Request(request)));
     if (const auto* refused = std::get_if<wire::Refusal>(&answer)) {

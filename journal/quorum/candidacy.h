@@ -2,6 +2,7 @@
 #pragma once
 
 #include <chrono>
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -27,6 +28,8 @@ struct Candidate {
   JournalIdentity journal;
   std::vector<std::string> addresses;  // of some members, which name the others
   WriterClaim claim;
+  // Is told the address of each voter that is asked for its promise. May be empty.
+  std::function<void(const std::string&)> on_asking;
 };
 
 // Asks the voters for promises, chooses the log to continue, and reads its tail. When it resolves,

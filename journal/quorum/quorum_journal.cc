@@ -48,6 +48,11 @@ Task<Result<kj::Own<JournalWriter>>> QuorumJournal::do_become_writer(WriterClaim
   candidate.journal = members_.journal();
   candidate.addresses = members_.addresses();
   candidate.claim = std::move(claim);
+  candidate.on_asking = [this](const std::string& address) {
+    early_.prepare(address);
+    if (options_.writer.replication.sign_interval.count() > 0) early_.prepare(address);
+  };
+  KJ_DEFER(early_.close_unused());
   CandidacyOptions candidacy = options_.candidacy;
   // Without force it is one attempt of many, and the process follows the log between them.
   if (!candidate.claim.force) candidacy.patience = std::min(candidacy.patience, kLease);
@@ -55,7 +60,7 @@ Task<Result<kj::Own<JournalWriter>>> QuorumJournal::do_become_writer(WriterClaim
                       co_await win_reign(seams_, std::move(candidate), std::move(candidacy)));
   QuorumWriterOptions options = options_.writer;
   options.on_members = [this](const Configuration& members) { members_.remember(members); };
-  auto writer = kj::heap<QuorumWriter>(seams_, std::move(reign), std::move(options));
+  auto writer = kj::heap<QuorumWriter>(seams_.over(early_), std::move(reign), std::move(options));
   CO_TRY(co_await writer->begin());
   members_.set_writer(writer.get());
   auto forget = kj::defer([this, gone = writer.get()] {

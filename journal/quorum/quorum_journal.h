@@ -12,6 +12,7 @@
 #include "base/task.h"
 #include "journal/journal.h"
 #include "journal/journal_url.h"
+#include "journal/quorum/early_connections.h"
 #include "journal/quorum/end_question.h"
 #include "journal/quorum/member_directory.h"
 #include "journal/quorum/quorum_options.h"
@@ -28,6 +29,7 @@ class QuorumJournal final : public Journal {
   QuorumJournal(Seams seams, JournalIdentity identity, QuorumOptions options)
       : seams_(seams),
         options_(std::move(options)),
+        early_(seams.clock, seams.network),
         members_(seams, std::move(identity), options_) {}
   ~QuorumJournal() noexcept(false) override {}
 
@@ -65,6 +67,7 @@ class QuorumJournal final : public Journal {
 
   Seams seams_;
   const QuorumOptions options_;
+  EarlyConnections early_;  // the network of the writer
   MemberDirectory members_;
 };
 

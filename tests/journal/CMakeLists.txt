@@ -30,6 +30,7 @@ varve_test(journal
     quorum/commit_notice_test.cc
     quorum/commit_rule_test.cc
     quorum/damage_met_test.cc
+    quorum/early_connections_test.cc
     quorum/frame_window_test.cc
     quorum/framed_segments_test.cc
     quorum/known_members_test.cc
@@ -43,8 +44,8 @@ varve_test(journal
     shared/shared_journal_test.cc
     shared/shared_verifier_test.cc
     wire/broken_stream_test.cc
-    wire/stall_guard_test.cc
     wire/receive_buffer_test.cc
+    wire/stall_guard_test.cc
     wire/stream_channel_test.cc
     wire/stream_head_test.cc
     wire/wire_test.cc

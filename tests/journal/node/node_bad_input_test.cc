@@ -53,6 +53,12 @@ TEST_F(NodeBadInput, half_a_head_and_half_a_message_are_given_up) {
     EXPECT_TRUE(closes_within(seconds(11), message.substr(0, length))) << length;
 }
 
+TEST_F(NodeBadInput, a_peer_that_closes_without_a_word_was_not_refused) {
+  connect();
+  pass(seconds(11));
+  EXPECT_EQ(refused_connections(), 0u);
+}
+
 TEST_F(NodeBadInput, connections_that_say_nothing_are_closed_and_do_not_pile_up) {
   std::vector<kj::Own<kj::AsyncIoStream>> silent;
   for (int i = 0; i < 50; ++i) silent.push_back(connect());

@@ -113,6 +113,17 @@ TEST_F(QuorumJournalTest, a_reign_goes_on_in_the_newest_segment_unless_its_schem
   }
 }
 
+// The round trips: open, promise, list the segments, open for appends, append. A simulated connect
+// takes one way.
+TEST_F(QuorumJournalTest, a_reign_begins_after_one_connect_and_five_round_trips) {
+  constexpr std::chrono::milliseconds kOneWay{20};
+  begin_reading();
+  cluster_.world().network().set_delay({kOneWay, kOneWay});
+  const auto began = cluster_.world().clock().now();
+  ASSERT_TRUE(rm_.reign());
+  EXPECT_EQ((cluster_.world().clock().now() - began) / kOneWay, 1 + 5 * 2);
+}
+
 TEST_F(QuorumJournalTest, entries_that_a_dead_writer_left_on_one_node_are_taken_back) {
   begin();
   rm_.append_many(3);
