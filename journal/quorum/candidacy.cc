@@ -18,7 +18,6 @@
 #include "journal/quorum/log_choice.h"
 #include "journal/segment_schema.h"
 #include "journal/wire/frame_stream.h"
-#include "journal/wire/node_connection.h"
 
 namespace varve {
 namespace {
@@ -72,6 +71,11 @@ class Attempt {
     Configuration configuration;  // of its log; empty when it cannot be read
   };
 
+  struct Greeting {
+    wire::CopyState state;
+    kj::Own<NodeConnection> connection;
+  };
+
   void talk_to(const std::string& address) {
     if (problems_.contains(address)) return;
     problems_[address] = "no answer yet";
@@ -89,17 +93,30 @@ class Attempt {
     }
   }
 
-  // True when it has promised or refused.
-  Task<Result<void>> ask(std::string address) {
+  // An open connection saves a handshake, but the node must answer this attempt (protocol R8).
+  Task<Result<Greeting>> greet(std::string address) {
+    kj::Own<NodeConnection> connection;
+    if (candidate_.take_connection) connection = candidate_.take_connection(address);
+    if (connection.get() != nullptr) {
+      wire::Request request = wire::StateRequest{};
+      const Result<wire::Answer> answer = co_await connection->ask(std::move(request));
+      if (const auto* state = answer ? std::get_if<wire::CopyState>(&*answer) : nullptr)
+        co_return Greeting{*state, kj::mv(connection)};
+    }
     wire::Open open = wire::Open::of(candidate_.journal);
-    CO_ASSIGN_OR_RETURN(
-        kj::Own<NodeConnection> connection,
-        co_await NodeConnection::open(seams_, address, std::move(open), options_.node_patience));
+    CO_ASSIGN_OR_RETURN(connection, co_await NodeConnection::open(seams_, address, std::move(open),
+                                                                  options_.node_patience));
     const auto* state = std::get_if<wire::CopyState>(&connection->opened());
     if (state == nullptr)
       co_return fail(ErrorCode::kNotFound,
                      fmt::format("{} has no journal {}", address, candidate_.journal.name));
-    note(address, *state);
+    co_return Greeting{*state, kj::mv(connection)};
+  }
+
+  // True when it has promised or refused.
+  Task<Result<void>> ask(std::string address) {
+    CO_ASSIGN_OR_RETURN(Greeting node, co_await greet(address));
+    note(address, node.state);
     // A node without a vote is not asked for a promise. The promise would not count, and if this
     // attempt fails the node would refuse the writer.
     while (!epoch_ || !votes(address)) {
@@ -112,11 +129,11 @@ class Attempt {
     request.force = candidate_.claim.force;
     if (candidate_.on_asking) candidate_.on_asking(address);
     CO_ASSIGN_OR_RETURN(const wire::Answer answer,
-                        co_await connection->ask_for_answer(wire::Request(request)));
+                        co_await node.connection->ask_for_answer(wire::Request(request)));
     if (const auto* refused = std::get_if<wire::Refusal>(&answer)) {
       problems_[address] = refused->text;
       highest_promised_ = std::max(highest_promised_, refused->promised);
-      if (refused->code == ErrorCode::kFenced) refused_.push_back(state->disk);
+      if (refused->code == ErrorCode::kFenced) refused_.push_back(node.state.disk);
       if (refused->code != ErrorCode::kFenced && refused->code != ErrorCode::kRefused)
         co_return fail(refused->error());
     } else if (const auto* granted = std::get_if<wire::CopyState>(&answer)) {
@@ -128,7 +145,7 @@ class Attempt {
       promised.address = address;
       promised.state = *granted;
       promised_.push_back(std::move(promised));
-      connections_[address] = kj::mv(connection);
+      connections_[address] = kj::mv(node.connection);
     }
     news_.raise();
     co_return ok();

@@ -10,6 +10,7 @@
 #include "base/task.h"
 #include "journal/journal.h"
 #include "journal/quorum/won_reign.h"
+#include "journal/wire/node_connection.h"
 
 namespace varve {
 
@@ -28,6 +29,8 @@ struct Candidate {
   JournalIdentity journal;
   std::vector<std::string> addresses;  // of some members, which name the others
   WriterClaim claim;
+  // Gives a connection to that node that is open already, or null. May be empty.
+  std::function<kj::Own<NodeConnection>(const std::string&)> take_connection;
   // Is told the address of each voter that is asked for its promise. May be empty.
   std::function<void(const std::string&)> on_asking;
 };

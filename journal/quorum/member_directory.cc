@@ -6,22 +6,31 @@
 
 #include "base/deadline.h"
 #include "base/digest.h"
+#include "base/flag.h"
 #include "base/patience.h"
 #include "base/result.h"
 #include "journal/directory_member.h"
 #include "journal/quorum/commit_rule.h"
-#include "journal/wire/node_connection.h"
 
 namespace varve {
 namespace {
 
 constexpr std::chrono::nanoseconds kAskAllAgain = std::chrono::milliseconds(50);
+constexpr std::chrono::nanoseconds kKeepConnections = std::chrono::milliseconds(100);
 
 }  // namespace
 
 Task<Result<void>> MemberDirectory::open(std::vector<std::string> addresses) {
   co_await recall(addresses);
-  co_return co_await survey(std::move(addresses));
+  const Flag opening(opening_);
+  CO_TRY(co_await survey(std::move(addresses)));
+  tasks_.add(seams_.clock.after(kKeepConnections).then([this] { connections_.clear(); }));
+  co_return ok();
+}
+
+kj::Own<NodeConnection> MemberDirectory::take_connection(const std::string& address) {
+  auto kept = connections_.extract(address);
+  return kept ? kj::mv(kept.mapped()) : kj::Own<NodeConnection>();
 }
 
 // --- The members file ---
@@ -133,6 +142,7 @@ Task<void> MemberDirectory::look_at(std::string address) {
   }
   problems_[address].clear();
   note(address, *state);
+  if (opening_) connections_[address] = kj::mv(*connection);
 }
 
 Task<void> MemberDirectory::look_again() {

@@ -2,7 +2,7 @@
 // knows.
 //
 // Owns:      what the nodes have answered; the members file on the client's own disk
-//            (known_members.h).
+//            (known_members.h); for a moment, the connections of open().
 // Threads:   the event loop's.
 // Errors:    open() fails when no majority answers, and says who did not answer, and why.
 #pragma once
@@ -23,6 +23,7 @@
 #include "journal/journal_identity.h"
 #include "journal/quorum/known_members.h"
 #include "journal/quorum/quorum_options.h"
+#include "journal/wire/node_connection.h"
 #include "journal/wire/wire.h"
 
 namespace varve {
@@ -38,6 +39,9 @@ class MemberDirectory {
   // answered. When it is known which journal is meant, an address that leads to another one of that
   // name is passed over and reported.
   Task<Result<void>> open(std::vector<std::string> addresses);
+  // The connection on which that node has just answered open(), or null. A candidate goes on with
+  // it.
+  kj::Own<NodeConnection> take_connection(const std::string& address);
 
   Seams seams() const { return seams_; }
   const QuorumOptions& options() const { return options_; }
@@ -107,6 +111,8 @@ class MemberDirectory {
   std::string configuration_;  // encoded
   Configuration members_;      // decoded
   KnownMembers remembered_;    // in the members file
+  bool opening_ = false;
+  std::map<std::string, kj::Own<NodeConnection>> connections_;  // of open(), by address
   Turns writing_down_;
   Tasks tasks_;  // destroyed first
 };

@@ -48,6 +48,9 @@ Task<Result<kj::Own<JournalWriter>>> QuorumJournal::do_become_writer(WriterClaim
   candidate.journal = members_.journal();
   candidate.addresses = members_.addresses();
   candidate.claim = std::move(claim);
+  candidate.take_connection = [this](const std::string& address) {
+    return members_.take_connection(address);
+  };
   candidate.on_asking = [this](const std::string& address) {
     early_.prepare(address);
     if (options_.writer.replication.sign_interval.count() > 0) early_.prepare(address);

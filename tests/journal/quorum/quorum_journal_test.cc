@@ -113,15 +113,38 @@ TEST_F(QuorumJournalTest, a_reign_goes_on_in_the_newest_segment_unless_its_schem
   }
 }
 
-// The round trips: open, promise, list the segments, open for appends, append. A simulated connect
-// takes one way.
-TEST_F(QuorumJournalTest, a_reign_begins_after_one_connect_and_five_round_trips) {
+// State, promise, list of segments, opening for appends, append. No connect is waited for.
+TEST_F(QuorumJournalTest, a_reign_begins_after_five_round_trips) {
   constexpr std::chrono::milliseconds kOneWay{20};
   begin_reading();
   cluster_.world().network().set_delay({kOneWay, kOneWay});
   const auto began = cluster_.world().clock().now();
   ASSERT_TRUE(rm_.reign());
-  EXPECT_EQ((cluster_.world().clock().now() - began) / kOneWay, 1 + 5 * 2);
+  EXPECT_EQ((cluster_.world().clock().now() - began) / kOneWay, 5 * 2);
+}
+
+TEST_F(QuorumJournalTest, who_does_not_stand_keeps_no_connection) {
+  begin_reading();
+  pass(std::chrono::seconds(1));
+  EXPECT_EQ(rm_.journal().members().take_connection(SimCluster::address_of(1)).get(), nullptr);
+}
+
+TEST_F(QuorumJournalTest, a_kept_connection_that_broke_does_not_delay_the_reign) {
+  begin_reading();
+  for (const unsigned node : {2u, 3u}) {
+    cluster_.kill(node);
+    cluster_.start(node);
+  }
+  const auto began = cluster_.world().clock().now();
+  ASSERT_TRUE(rm_.reign());
+  EXPECT_LT(cluster_.world().clock().now() - began, CandidacyOptions().retry);
+}
+
+TEST_F(QuorumJournalTest, answers_to_the_opening_do_not_count_for_a_candidate) {
+  begin_reading();
+  for (const unsigned node : {2u, 3u}) cluster_.kill(node);
+  EXPECT_FALSE(rm_.reign());
+  EXPECT_EQ(cluster_.copy(1).state().promised, Epoch{0});
 }
 
 TEST_F(QuorumJournalTest, entries_that_a_dead_writer_left_on_one_node_are_taken_back) {
