@@ -60,6 +60,14 @@ const char* in_words(ChaosFault fault) {
   return "";
 }
 
+void print_reigns(const ReplicaBoard& board) {
+  for (std::uint64_t number = 0; number < board.reigns_begun; ++number) {
+    const ReignRecord& reign = board.reigns[number];
+    fmt::print(stderr, "varve bench: rm{} began behind {} and acknowledged up to {}\n",
+               reign.replica + 1, reign.start.position.load(), reign.counters.acknowledged.load());
+  }
+}
+
 // The longest time in which nobody acknowledged a transaction.
 class PauseWatch {
  public:
@@ -265,10 +273,12 @@ Result<void> ChaosRun::judge(std::chrono::nanoseconds longest_pause) const {
   report.add("longest_pause_ms", std::chrono::duration<double, std::milli>(longest_pause).count());
   report.add("lost", static_cast<double>(board_.replicas.lost()));
   report.print(bench_.json);
-  if (board_.replicas.lost() > 0)
+  if (board_.replicas.lost() > 0) {
+    print_reigns(board_.replicas);
     return fail(
         ErrorCode::kDamaged,
         fmt::format("acknowledged transactions were lost; the files are in {}", directory_));
+  }
   if (longest_pause > kPauseMax)
     return fail(ErrorCode::kBusy,
                 fmt::format("nobody acknowledged anything for {:.1f} s; the files "
