@@ -20,9 +20,10 @@ RoleEvents ElectedReplica::with_election(RoleEvents events) {
     election_.on_active();
     active(epoch, std::move(hold));
   };
-  both.standby = [this, standby = std::move(events.standby)](const Error& why) {
+  both.standby = [this, standby = std::move(events.standby)](const Error& why,
+                                                             RoleEvents::Stopped stopped) {
     election_.on_standby(why);
-    standby(why);
+    standby(why, std::move(stopped));
   };
   return both;
 }

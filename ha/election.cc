@@ -178,6 +178,7 @@ bool Election::is_successor() const {
 
 bool Election::may_stand() const {
   if (core_.reign() || core_.unfit() || !links_->nobody_writes()) return false;
+  if (core_.is_stopping()) return false;
   if (is_successor()) return true;
   const nanoseconds now = seams_.clock.now();
   const bool for_another = given_up_.value > 0 && now - given_up_at_ < kForTheSuccessor;

@@ -41,7 +41,8 @@ class LoopReplica final : public LoopEngine<Replica> {
   }
 
   Result<Reign> lead() override {
-    return ask<Reign>("lead", [this] { return lead_here(); });
+    if (!callbacks_.is_current()) return ask<Reign>("lead", [this] { return lead_here(); });
+    return ask<Reign>("lead", [this, stopped = stopped_] { return lead_for_callback(stopped); });
   }
   Result<void> step_down() override {
     return ask<void>("step_down", [this] { return replica_->core().step_down(); });
@@ -80,8 +81,8 @@ class LoopReplica final : public LoopEngine<Replica> {
       reign_ = Reign(epoch, std::move(hold));
       if (roles_.active) callbacks_.post([this, reign = reign_] { roles_.active(reign); });
     };
-    events.standby = [this](const Error& why) {
-      if (roles_.standby) callbacks_.post([this, why] { roles_.standby(why); });
+    events.standby = [this](const Error& why, RoleEvents::Stopped stopped) {
+      callbacks_.post([this, why, stopped = std::move(stopped)] { call_standby(why, stopped); });
     };
     ElectionOptions election{roles_.name.empty() ? config.writer_name : roles_.name, roles_.address,
                              roles_.priority, roles_.elector == ReplicaOptions::Elector::kLeases};
@@ -93,7 +94,22 @@ class LoopReplica final : public LoopEngine<Replica> {
     co_return kj::Own<EngineCore>(kj::mv(core));
   }
 
+  // On the callbacks' thread, so active() has returned.
+  void call_standby(const Error& why, RoleEvents::Stopped stopped) {
+    stopped_ = std::move(stopped);
+    if (roles_.standby) roles_.standby(why);
+    tell(std::exchange(stopped_, nullptr));
+  }
+
   // --- The loop's ---
+  // A standby() that calls lead() says by this that the old work has stopped.
+  kj::Promise<Result<Reign>> lead_for_callback(const RoleEvents::Stopped& stopped) {
+    if (stopped) stopped();
+    if (!replica_->core().is_stopping()) return lead_here();
+    return Result<Reign>(fail(ErrorCode::kInvalidArgument,
+                              "lead: standby() is still to be called for the last reign, and that "
+                              "waits for the function that calls lead(): return from it first"));
+  }
   Task<Result<Reign>> lead_here() {
     CO_TRY(co_await replica_->core().lead());
     co_return reign_;
@@ -119,7 +135,8 @@ class LoopReplica final : public LoopEngine<Replica> {
   mutable PublishedView published_;
   // The loop's; to be used where LoopEngine says that there is one.
   ElectedReplica* replica_ = nullptr;
-  Reign reign_{Epoch{0}};  // the loop's: the last one
+  Reign reign_{Epoch{0}};        // the loop's: the last one
+  RoleEvents::Stopped stopped_;  // the callbacks' thread's; set while standby() runs
   CallbackThread callbacks_{"varve-roles"};
 };
 

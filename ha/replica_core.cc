@@ -39,7 +39,7 @@ ReplicaCore::ReplicaCore(Seams seams, kj::Own<JournalAccess> access, LeaderConfi
       views_(seams.clock, state_, published),
       latest_reads_(seams.clock, state_, [this] { return newest_end(); }),
       queue_(queue),
-      events_(std::move(events)) {
+      teller_(seams.clock, std::move(events)) {
   queue_.refuse(standby_refusal());
 }
 
@@ -190,17 +190,27 @@ std::optional<Error> ReplicaCore::unfit() const {
   if (checks_.doubt()) return checks_.doubt();
   if (checks_.contradiction()) return checks_.contradiction();
   if (problem_ && problem_->code() == ErrorCode::kNewerLayout) return problem_;
-  return std::nullopt;
+  return teller_.overdue();
 }
 
 Task<Result<Epoch>> ReplicaCore::lead(bool force) {
-  const Turns::Turn turn = co_await roles_.take();
-  if (leader_.get() != nullptr && !leader_->failure()) co_return leader_->epoch();
-  if (auto why = unfit()) co_return fail(why->within("becoming the active replica"));
-  if (leader_.get() != nullptr) {
-    reign_ = nullptr;
-    auto ended = co_await end_reign(*leader_->failure());
+  while (true) {
+    Turns::Turn turn = co_await roles_.take();
+    if (leader_.get() != nullptr && !leader_->failure()) co_return leader_->epoch();
+    if (auto why = unfit()) co_return fail(why->within("becoming the active replica"));
+    if (leader_.get() != nullptr) {
+      reign_ = nullptr;
+      auto ended = co_await end_reign(*leader_->failure());
+      follow();
+    }
+    // Protocol R52.
+    if (!teller_.is_stopping()) co_return co_await begin_reign(force);
+    turn.end();  // the user may need it to stop
+    co_await teller_.when_stopped_or_overdue();
   }
+}
+
+Task<Result<Epoch>> ReplicaCore::begin_reign(bool force) {
   co_await stop_following();
   auto stood = co_await stand(force);
   if (!stood && stood.error().code() == ErrorCode::kNotFound) {
@@ -244,8 +254,7 @@ Task<Result<void>> ReplicaCore::stand(bool force) {
   problem_.reset();
   queue_.accept();
   leader_->pump();
-  told_active_ = true;
-  events_.active(leader_->epoch(), leader_->hold());
+  teller_.tell_active(leader_->epoch(), leader_->hold());
   reign_ = running(watch_reign());
   co_return ok();
 }
@@ -253,19 +262,15 @@ Task<Result<void>> ReplicaCore::stand(bool force) {
 Task<void> ReplicaCore::watch_reign() {
   kj::Promise<Error> over = leader_->when_over();
   const Error why = co_await kj::mv(over);
-  tell_standby(why);  // at once: another replica may lead already
+  teller_.tell_standby(why);  // at once: another replica may lead already
   const Turns::Turn turn = co_await roles_.take();
   auto ended = co_await end_reign(why);
   follow();
 }
 
-void ReplicaCore::tell_standby(const Error& why) {
-  if (std::exchange(told_active_, false)) events_.standby(why);
-}
-
 // What is committed is applied, and every submitter is told. The state stays.
 Task<Result<void>> ReplicaCore::end_reign(Error why) {
-  tell_standby(why);
+  teller_.tell_standby(why);
   queue_.refuse(closed_ ? std::move(why) : standby_refusal());
   checks_.stop();
   auto ended = co_await leader_->leave();

@@ -26,19 +26,13 @@
 #include "ha/leader.h"
 #include "ha/live_state.h"
 #include "ha/published_view.h"
+#include "ha/role_teller.h"
 #include "ha/state_checks.h"
 #include "ha/state_follower.h"
 #include "ha/submit_queue.h"
 #include "ha/view_publisher.h"
 
 namespace varve {
-
-// Called on the loop, by turns: active, standby, active, ...
-struct RoleEvents {
-  // `hold`: see JournalWriter.
-  std::function<void(Epoch, std::shared_ptr<const ReignHold> hold)> active;
-  std::function<void(const Error& why)> standby;
-};
 
 class ReplicaCore final : public EngineCore {
  public:
@@ -52,7 +46,8 @@ class ReplicaCore final : public EngineCore {
   Task<Result<void>> load();
   // Follows the journal from now on, whenever it does not lead.
   void begin_following(MembersAhead ahead);
-  // The epoch of the reign, which has begun when this resolves. `force`: see WriterClaim.
+  // The epoch of the reign, which has begun when this resolves. `force`: see WriterClaim. It
+  // waits while is_stopping().
   Task<Result<Epoch>> lead(bool force = true);
   // Commits what was submitted, and follows.
   Task<Result<void>> step_down() {
@@ -65,6 +60,8 @@ class ReplicaCore final : public EngineCore {
 
   // The epoch of its reign; nullopt: it does not lead.
   std::optional<Epoch> reign() const;
+  // See RoleTeller.
+  bool is_stopping() const { return teller_.is_stopping(); }
   // Why it cannot lead.
   std::optional<Error> unfit() const;
   TxId applied() const { return state_.applied(); }
@@ -100,12 +97,12 @@ class ReplicaCore final : public EngineCore {
   Task<Result<void>> forget_doubted_state();
   void note(const Error& problem);
   void forget_journal();
+  Task<Result<Epoch>> begin_reign(bool force);
   Task<Result<void>> stand(bool force);
   Error standby_refusal() const;
   Task<void> watch_reign();
   Task<Result<void>> give_up_reign(Error why);
   Task<Result<void>> end_reign(Error why);
-  void tell_standby(const Error& why);
 
   Seams seams_;
   kj::Own<JournalAccess> access_;
@@ -115,7 +112,7 @@ class ReplicaCore final : public EngineCore {
   ViewPublisher views_;
   LatestReads latest_reads_;
   SubmitQueue& queue_;
-  const RoleEvents events_;
+  RoleTeller teller_;
   MembersAhead ahead_;
 
   Turns roles_;           // held while the role changes, and while the state is being loaded
@@ -125,7 +122,6 @@ class ReplicaCore final : public EngineCore {
   std::optional<Error> problem_;  // why the journal cannot be followed now
   std::string said_;              // of that, last
   std::string active_;            // who leads, as far as is known
-  bool told_active_ = false;      // and not yet events_.standby
   bool closed_ = false;
   kj::Canceler asked_;                     // of a standby's journal
   kj::Promise<void> reign_ = nullptr;      // waits for its end

@@ -75,7 +75,8 @@ struct ReplicaOptions {
   // This replica leads: everything that was ever committed is applied, and it takes transactions.
   std::function<void(Reign)> active;
   // It does not lead any more: another one does, the journal or the state failed, or it was told to
-  // step down or to close. `why` says which.
+  // step down or to close. `why` says which. Stop here every thread that submits for this reign:
+  // the replica does not lead again before this function has returned, or has called lead().
   std::function<void(const Error& why)> standby;
 };
 
@@ -133,9 +134,11 @@ class Replica : public Engine {
 
   // Becomes the active replica, and fences the one before. The state stays: only what this replica
   // has not seen yet is applied. Returns when it takes transactions; active() is called then. At an
-  // active replica it returns at once.
+  // active replica it returns at once. After a reign of its own it first waits for standby().
   // Errors: kIo: no majority of the journal nodes; kFenced: another candidate was faster; kRefused:
-  // the state is not fit to lead. The replica follows on then.
+  // the state is not fit to lead; kBusy: standby() has not returned 5 s after the last reign;
+  // kInvalidArgument: the caller is the active() of a reign that is over. The replica follows on
+  // then.
   virtual Result<Reign> lead() = 0;
 
   // Commits what was submitted before, and follows. At a standby it does nothing.

@@ -125,6 +125,40 @@ TEST_F(ElectionTest, R46_a_writer_frames_no_level_that_it_does_not_know) {
   commit(*next_after(nullptr), 10);
 }
 
+TEST_F(ElectionTest, R52_a_replica_stands_only_when_its_standby_function_has_returned) {
+  start_all();
+  SimReplica* slow = next_after(nullptr);
+  for (auto& replica : replicas_)
+    if (replica.get() != slow) replica->kill();
+  slow->standby_blocks = true;
+  ASSERT_TRUE(slow->step_down());
+  EXPECT_EQ(next_after(nullptr, seconds(2)), nullptr);
+  slow->return_from_standby();
+  EXPECT_EQ(next_after(nullptr, milliseconds(200)), slow);
+}
+
+TEST_F(ElectionTest, R52_a_replica_whose_standby_function_hangs_follows_and_says_why_it_is_unfit) {
+  start_all();
+  SimReplica* slow = next_after(nullptr);
+  slow->standby_blocks = true;
+  ASSERT_TRUE(slow->step_down());
+  SimReplica* next = next_after(slow);
+  const Result<Epoch> refused = slow->lead();
+  ASSERT_FALSE(refused);
+  EXPECT_EQ(refused.error().code(), ErrorCode::kBusy);
+
+  commit(*next, 10);
+  pass(milliseconds(500));
+  EXPECT_EQ(slow->state(), next->state());
+  const auto given = world().wait(next->elections().transfer_to(slow->election.name));
+  ASSERT_FALSE(given);
+  EXPECT_THAT(given.error().text(), HasSubstr("standby() has not returned"));
+
+  slow->return_from_standby();
+  pass(milliseconds(500));
+  EXPECT_TRUE(world().wait(next->elections().transfer_to(slow->election.name)));
+}
+
 TEST_F(ElectionTest, R51_in_a_pause_nobody_takes_over_who_was_not_told_to) {
   start_all();
   SimReplica* leader = next_after(nullptr);

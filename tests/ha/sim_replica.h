@@ -43,8 +43,9 @@ class SimReplica {
   ~SimReplica() noexcept { kill(); }
 
   Options options;
-  ElectionOptions election;  // the test elects, unless this says that it stands
-  std::string poison;        // apply() throws at it
+  ElectionOptions election;     // the test elects, unless this says that it stands
+  std::string poison;           // apply() throws at it
+  bool standby_blocks = false;  // until return_from_standby()
 
   Result<void> start() {
     kill();
@@ -61,8 +62,10 @@ class SimReplica {
       roles.push_back(fmt::format("active {}", epoch.value));
       entries_when_active = machine_->entries().size();
     };
-    events.standby = [this](const Error& why) {
+    events.standby = [this](const Error& why, RoleEvents::Stopped stopped) {
       roles.push_back(fmt::format("standby: {}", why.text()));
+      stopped_ = std::move(stopped);
+      if (!standby_blocks) return_from_standby();
     };
     replica_ = kj::heap<ElectedReplica>(seams(), kj::mv(access), std::move(config), *machine_,
                                         *queue_, *published_, std::move(events), election);
@@ -73,6 +76,7 @@ class SimReplica {
   // The process is gone; what it wrote is still with the operating system.
   void kill() {
     replica_ = nullptr;
+    stopped_ = nullptr;
     wakes_.clear();
     queue_.reset();
     under_way_ = 0;  // nobody is told any more
@@ -87,6 +91,11 @@ class SimReplica {
   Result<Epoch> lead() { return world_.wait(core().lead()); }
   Result<void> step_down() { return world_.wait(core().step_down()); }
   Result<void> resign(const std::string& why) { return world_.wait(core().resign(why)); }
+  bool is_in_standby() const { return stopped_ != nullptr; }
+  void return_from_standby() {
+    standby_blocks = false;
+    if (is_in_standby()) std::exchange(stopped_, nullptr)();
+  }
   Election& elections() { return *replica_->election(); }
   bool leads() { return replica_.get() != nullptr && replica_->core().reign().has_value(); }
 
@@ -149,6 +158,7 @@ class SimReplica {
   std::optional<LedgerMachine> machine_;
   std::optional<PublishedView> published_;
   std::optional<SubmitQueue> queue_;
+  RoleEvents::Stopped stopped_;
   Tasks wakes_;
   std::size_t under_way_ = 0;
   std::uint64_t number_ = 0;

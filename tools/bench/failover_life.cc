@@ -102,7 +102,7 @@ void FailoverLife::begin_work(Replica& replica) {
   }
   ReignRecord& reign = board_.replicas.begin_reign(options_.number, position);
   const auto note = [this, &reign](const Committed& done, steady_clock::time_point) {
-    reign.acknowledge_if_next(done.reply.code + 1);
+    reign.acknowledge(done.reply.code + 1);
     if (done.reply.code % kBetweenMedians == 0)
       board_.commit_ns = static_cast<std::int64_t>(load_->latencies().quantile_us(0.5) * 1e3);
   };

@@ -26,10 +26,6 @@ void ReignRecord::acknowledge(std::uint64_t position) {
   if (first_ns == 0) first_ns = std::chrono::steady_clock::now().time_since_epoch().count();
 }
 
-void ReignRecord::acknowledge_if_next(std::uint64_t position) {
-  if (position == counters.acknowledged + 1) acknowledge(position);
-}
-
 ReignRecord& ReplicaBoard::begin_reign(std::uint64_t replica, std::uint64_t position) {
   const std::uint64_t number = reigns_begun++;
   CHECK(number < kReignsMax, "the replicas do nothing but elect each other");

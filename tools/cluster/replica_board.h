@@ -33,9 +33,6 @@ struct ReignRecord {
   std::atomic<bool> is_over{false};       // nothing is under way any more
 
   void acknowledge(std::uint64_t position);
-  // The same, unless the position does not follow the last one. Then another reign has come in
-  // between, and the replica leads again: a thread may go on submitting until standby() stops it.
-  void acknowledge_if_next(std::uint64_t position);
 };
 
 struct ReplicaRecord {

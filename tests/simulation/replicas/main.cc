@@ -12,7 +12,7 @@
 namespace {
 
 // At least so many in 1,000 seeds.
-constexpr std::array<std::pair<const char*, std::uint64_t>, 18> kFloors{{
+constexpr std::array<std::pair<const char*, std::uint64_t>, 19> kFloors{{
     {"active replicas killed", 1000},
     {"checkpoints by standbys", 1000},
     {"clocks that stood still", 200},
@@ -28,6 +28,7 @@ constexpr std::array<std::pair<const char*, std::uint64_t>, 18> kFloors{{
     {"reigns", 3000},
     {"replicas started from nothing", 1000},
     {"replicas suspended", 500},
+    {"standby functions that block", 300},
     {"states compared at one txid", 10000},
     {"take-overs in time", 1000},
     {"transfers", 200},

@@ -34,6 +34,8 @@ void ReplicaChecks::check_roles() {
   for (const ReplicaLife& life : lives_) {
     const auto& hold = life.replica->hold;
     holding += hold != nullptr && hold->holds(life.machine->clock().since_boot());
+    if (life.replica->is_in_standby() && life.replica->leads())
+      throw Violation{life.name() + " leads, and its standby() has not returned"};
     for (const std::string& role : std::exchange(life.replica->roles, {})) {
       if (!role.starts_with("active ")) continue;
       ++counts_["reigns"];

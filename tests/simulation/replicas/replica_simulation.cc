@@ -85,6 +85,8 @@ class ReplicaLives {
       damage_memory(any());
     else if (what < 93)
       replace_disks_of_nodes();
+    else if (what < 96)
+      step_down_slowly();
     if (random().below(4) == 0) checks_.read_latest(any());
     pass(microseconds(random().below(what < 95 ? 50'000 : 1'500'000)));
   }
@@ -178,7 +180,10 @@ class ReplicaLives {
     machine.resume();
   }
   void wake_all() {
-    for (Life& life : lives_) wake(*life.machine);
+    for (Life& life : lives_) {
+      wake(*life.machine);
+      life.replica->return_from_standby();
+    }
   }
   void kill_or_start_node() {
     for (unsigned node = 1; node <= 3; ++node) {
@@ -274,6 +279,15 @@ class ReplicaLives {
     say(fmt::format("{} hands over to {}", active->name(), next.name()));
     const auto done = world().wait(active->replica->elections().transfer_to(next.name()));
     if (done) count("transfers");
+  }
+  // Its standby() returns only with wake_all().
+  void step_down_slowly() {
+    Life* active = leader();
+    if (active == nullptr) return;
+    say(active->name() + " steps down, and its standby() blocks");
+    count("standby functions that block");
+    active->replica->standby_blocks = true;
+    const auto stepped_down = active->replica->step_down();
   }
   // One after the other. Their logs begin behind the purged part, so an image comes first.
   void replace_disks_of_nodes() {

@@ -85,18 +85,5 @@ TEST_F(ReignJudgeTest, finds_a_state_that_is_not_the_one_after_its_transactions)
   EXPECT_EQ(judge_.wrong(), 1u);
 }
 
-TEST(ReplicaBoard, what_old_work_commits_in_a_later_reign_is_no_loss) {
-  const auto board = std::make_unique<ReplicaBoard>();
-  ReignRecord& old = board->begin_reign(0, 100);
-  old.acknowledge_if_next(101);
-  board->begin_reign(1, 101).acknowledge_if_next(102);
-  old.acknowledge_if_next(103);
-  old.acknowledge_if_next(104);
-  board->begin_reign(0, 104).acknowledge_if_next(105);
-  EXPECT_EQ(board->lost(), 0u);
-  board->begin_reign(2, 104).acknowledge_if_next(105);
-  EXPECT_EQ(board->lost(), 1u);
-}
-
 }  // namespace
 }  // namespace varve

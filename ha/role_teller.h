@@ -1,0 +1,64 @@
+// Tells the user of a replica its role, and knows whether the user has stopped the work of the last
+// reign (protocol R52).
+//
+// Threads: the event loop's.
+#pragma once
+
+#include <kj/async.h>
+
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <utility>
+
+#include "base/clock.h"
+#include "base/signal.h"
+#include "varve/replica.h"
+
+namespace varve {
+
+// Called on the loop, by turns: active, standby, active, ...
+struct RoleEvents {
+  // To be called on the loop when the work of that reign has stopped, unless the replica is gone by
+  // then. A second call does nothing.
+  using Stopped = std::function<void()>;
+
+  // `hold`: see JournalWriter.
+  std::function<void(Epoch, std::shared_ptr<const ReignHold> hold)> active;
+  std::function<void(const Error& why, Stopped stopped)> standby;
+};
+
+class RoleTeller {
+ public:
+  // After this time the other replicas hear that this one cannot lead.
+  static constexpr std::chrono::seconds kStopPatience{5};
+
+  RoleTeller(Clock& clock, RoleEvents events) : clock_(clock), events_(std::move(events)) {}
+  KJ_DISALLOW_COPY(RoleTeller);
+
+  // Precondition: !is_stopping().
+  void tell_active(Epoch epoch, std::shared_ptr<const ReignHold> hold);
+  // Does nothing when the user knows it already.
+  void tell_standby(const Error& why);
+
+  // The reign is over, and threads of the user may still work for it.
+  bool is_stopping() const { return stopping_since_.has_value(); }
+  // That has lasted for kStopPatience.
+  std::optional<Error> overdue() const;
+  // Precondition: is_stopping().
+  kj::Promise<void> when_stopped_or_overdue();
+
+ private:
+  void note_stopped(std::uint64_t reign);
+
+  Clock& clock_;
+  const RoleEvents events_;
+  std::uint64_t reigns_ = 0;  // that have ended
+  bool told_active_ = false;  // and not yet standby
+  std::optional<std::chrono::nanoseconds> stopping_since_;
+  Signal stopped_;
+};
+
+}  // namespace varve
