@@ -1,5 +1,6 @@
 // A reused file has old frames where a new file has the pattern. Recovery must still tell a torn
 // append from rot, also when new frames repeat the old bytes.
+#include "editlog/format/directory_survey.h"
 #include "editlog/format/old_sectors.h"
 #include "editlog/verify/log_verifier.h"
 #include "tests/editlog/log_fixture.h"
