@@ -30,6 +30,12 @@ namespace varve {
 // with nothing else to do writes inline.
 enum class RunOn : std::uint8_t { kDiskThread, kInline };
 
+// Bytes of a file that lie together on the device, from `offset` to that of the next extent.
+struct Extent {
+  std::uint64_t offset = 0;
+  std::uint64_t device_offset = 0;
+};
+
 class File {
  public:
   virtual ~File() noexcept(false) {}
@@ -68,6 +74,9 @@ class File {
   virtual kj::Promise<Result<void>> preallocate(std::uint64_t size) = 0;
 
   virtual kj::Promise<Result<std::uint64_t>> size() = 0;
+
+  // In the order of their offsets. Only a hint for speed: some or all may be missing.
+  virtual kj::Promise<std::vector<Extent>> extents() { return std::vector<Extent>(); }
 
   // For a long `work` that reads this file and computes much. It may run on another thread, with an
   // event loop of its own. So it must share nothing with others, and use no seam but the handle

@@ -2,6 +2,9 @@
 
 #include <fcntl.h>
 #include <fmt/format.h>
+#include <linux/fiemap.h>
+#include <linux/fs.h>
+#include <sys/ioctl.h>
 #include <sys/stat.h>
 #include <sys/uio.h>
 #include <unistd.h>
@@ -20,6 +23,7 @@ namespace varve {
 namespace {
 
 constexpr std::size_t kPiecesPerCall = 256;
+constexpr std::uint32_t kExtentsMax = 256;
 
 std::uint64_t total_bytes(const std::vector<Bytes>& pieces) {
   std::uint64_t total = 0;
@@ -116,6 +120,18 @@ ssize_t PosixFile::get(std::uint64_t offset, MutableBytes out) {
   }
   return retry_eintr(
       [&] { return ::pread(fd_, out.data(), out.size(), static_cast<off_t>(offset)); });
+}
+
+std::optional<std::size_t> PosixFile::read_cached(std::uint64_t offset, MutableBytes out) {
+  if (mode_.direct) return std::nullopt;
+  const iovec piece{out.data(), out.size()};
+  const ssize_t got = ::preadv2(fd_, &piece, 1, static_cast<off_t>(offset), RWF_NOWAIT);
+  if (got < 0) return std::nullopt;
+  const auto bytes = static_cast<std::size_t>(got);
+  if (bytes == out.size()) return bytes;
+  // A read is also short when the next page is not in the cache.
+  const Result<std::uint64_t> end = size();
+  return end && *end == offset + bytes ? std::optional(bytes) : std::nullopt;
 }
 
 Result<std::size_t> PosixFile::read(std::uint64_t offset, MutableBytes out) {
@@ -224,6 +240,20 @@ Result<std::uint64_t> PosixFile::size() const {
   if (::fstat(fd_, &stat) != 0)
     return fail(os_error(errno, fmt::format("asking for the size of {}", path_)));
   return static_cast<std::uint64_t>(stat.st_size);
+}
+
+Result<std::vector<Extent>> PosixFile::extents() const {
+  std::vector<std::byte> memory(sizeof(fiemap) + kExtentsMax * sizeof(fiemap_extent));
+  auto* map = reinterpret_cast<fiemap*>(memory.data());
+  map->fm_length = FIEMAP_MAX_OFFSET;
+  map->fm_extent_count = kExtentsMax;
+  if (::ioctl(fd_, FS_IOC_FIEMAP, map) != 0)
+    return fail(os_error(errno, fmt::format("asking where {} lies on its device", path_)));
+  std::vector<Extent> extents;
+  for (const fiemap_extent& extent : std::span(map->fm_extents, map->fm_mapped_extents))
+    if ((extent.fe_flags & FIEMAP_EXTENT_UNKNOWN) == 0)
+      extents.push_back({extent.fe_logical, extent.fe_physical});
+  return extents;
 }
 
 }  // namespace varve

@@ -8,6 +8,7 @@
 
 #include <atomic>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -28,6 +29,9 @@ class PosixFile {
 
   const std::string& path() const { return path_; }
   Result<std::size_t> read(std::uint64_t offset, MutableBytes out);
+  // read() that never waits for the disk. nullopt: the page cache does not have all of it, or the
+  // file is read past that cache.
+  std::optional<std::size_t> read_cached(std::uint64_t offset, MutableBytes out);
   Result<void> write(std::uint64_t offset, const std::vector<Bytes>& pieces);
   // One system call, pwritev2 with RWF_DSYNC, where the kernel has it; without the page cache where
   // the file system can.
@@ -36,6 +40,7 @@ class PosixFile {
   Result<void> truncate(std::uint64_t size);
   Result<void> preallocate(std::uint64_t size);
   Result<std::uint64_t> size() const;
+  Result<std::vector<Extent>> extents() const;
 
   bool is_direct() const { return direct_.load(std::memory_order_relaxed); }
 

@@ -9,6 +9,9 @@
 namespace varve {
 namespace {
 
+// To copy this much from the page cache takes less time than to wake a thread.
+constexpr std::size_t kInlineReadBytesMax = 64u << 10;
+
 // Each call blocks its thread.
 class BlockingFile final : public File {
  public:
@@ -42,6 +45,10 @@ class BlockingFile final : public File {
 
 kj::Promise<Result<std::size_t>> RealFile::read(std::uint64_t offset, MutableBytes out) {
   if (executor_.reads_may_be_left()) return read_by_copy(offset, out);
+  if (out.size() <= kInlineReadBytesMax) {
+    if (const std::optional<std::size_t> got = file_->read_cached(offset, out))
+      return executor_.run(RunOn::kInline, [got] { return Result<std::size_t>(*got); });
+  }
   return executor_.run(RunOn::kDiskThread,
                        [file = file_, offset, out] { return file->read(offset, out); });
 }
@@ -86,6 +93,12 @@ kj::Promise<Result<void>> RealFile::preallocate(std::uint64_t size) {
 
 kj::Promise<Result<std::uint64_t>> RealFile::size() {
   return executor_.run(RunOn::kInline, [file = file_] { return file->size(); });
+}
+
+kj::Promise<std::vector<Extent>> RealFile::extents() {
+  using Extents = std::vector<Extent>;
+  return executor_.run(RunOn::kDiskThread, [file = file_] { return file->extents(); })
+      .then([](Result<Extents>&& found) { return std::move(found).value_or(Extents()); });
 }
 
 kj::Promise<Result<void>> RealFile::read_aside(Reading work) {

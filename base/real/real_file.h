@@ -25,6 +25,7 @@ class RealFile final : public File {
   kj::Promise<Result<void>> truncate(std::uint64_t size) override;
   kj::Promise<Result<void>> preallocate(std::uint64_t size) override;
   kj::Promise<Result<std::uint64_t>> size() override;
+  kj::Promise<std::vector<Extent>> extents() override;
   kj::Promise<Result<void>> read_aside(Reading work) override;
 
  private:

@@ -22,6 +22,7 @@ class SimFile final : public File {
   kj::Promise<Result<void>> truncate(std::uint64_t size) override;
   kj::Promise<Result<void>> preallocate(std::uint64_t size) override;
   kj::Promise<Result<std::uint64_t>> size() override;
+  kj::Promise<std::vector<Extent>> extents() override;
 
  private:
   SimInode& inode() { return disk_.state_.inode(inode_); }

@@ -3,9 +3,13 @@
 #include <fcntl.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+#include <linux/magic.h>
 #include <sys/stat.h>
+#include <sys/vfs.h>
 
+#include <algorithm>
 #include <fstream>
+#include <set>
 #include <thread>
 
 #include "base/real/real_seams.h"
@@ -198,6 +202,35 @@ TEST_P(RealDirectoryTest, truncates_and_preallocates) {
   EXPECT_EQ(contents("f"), std::string("abc\0\0\0\0\0\0\0", 10));
   must(file->preallocate(5));
   EXPECT_EQ(must(file->size()), 10u);
+}
+
+TEST_P(RealDirectoryTest, a_read_is_whole_when_the_page_cache_has_only_its_beginning) {
+  const std::string page(kPageBytes, 'x');
+  auto file = create("f");
+  for (std::uint64_t i = 0; i < 8; ++i) must(file->write(i * kPageBytes, one(as_bytes(page))));
+  must(file->sync());
+  const kj::AutoCloseFd fd(::open(temp_.path("f").c_str(), O_RDONLY));
+  ASSERT_EQ(::posix_fadvise(fd, 4 * kPageBytes, 0, POSIX_FADV_DONTNEED), 0);
+  std::vector<std::byte> out(9 * kPageBytes);
+  EXPECT_EQ(must(file->read(0, out)), 8 * kPageBytes);
+  EXPECT_EQ(std::ranges::count(out, std::byte{'x'}), 8 * kPageBytes);
+}
+
+TEST_P(RealDirectoryTest, says_where_a_file_lies_on_the_device) {
+  struct statfs system {};
+  ASSERT_EQ(::statfs(temp_.path().c_str(), &system), 0);
+  if (system.f_type != EXT4_SUPER_MAGIC && system.f_type != XFS_SUPER_MAGIC)
+    GTEST_SKIP() << "only ext4 and XFS are sure to tell";
+  std::set<std::uint64_t> places;
+  for (const char* name : {"f", "g"}) {
+    auto file = create(name);
+    must(file->preallocate(1u << 20));
+    const std::vector<Extent> extents = real_.mailbox().run_until(file->extents());
+    ASSERT_FALSE(extents.empty());
+    EXPECT_EQ(extents.front().offset, 0u);
+    places.insert(extents.front().device_offset);
+  }
+  EXPECT_EQ(places.size(), 2u);
 }
 
 TEST_P(RealDirectoryTest, says_what_failed_at_which_path) {

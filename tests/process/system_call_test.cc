@@ -114,7 +114,7 @@ TEST_F(SystemCallTest, a_failed_sync_of_the_log_is_never_an_acknowledgement) {
   EXPECT_EQ(check(), "");
 }
 
-// Only this question tells that XFS has shut down during a durable write.
+// Only statx tells that XFS has shut down during a durable write.
 TEST_F(SystemCallTest, a_durable_write_fails_when_the_file_has_no_state_behind_it) {
   ASSERT_EQ(check(), "");
   const Ran ran = run(writer_with("statx", "error=EIO", 5));
