@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <span>
 #include <vector>
 
@@ -43,11 +44,14 @@ std::optional<std::string_view> take_line(std::string_view& text, std::string_vi
 
 Task<Result<std::string>> read_text(Directory& directory, std::string name, std::size_t bytes_max) {
   CO_ASSIGN_OR_RETURN(kj::Own<File> file, co_await directory.open(std::move(name), OpenMode{}));
-  std::string text(bytes_max, '\0');
-  CO_ASSIGN_OR_RETURN(const std::size_t bytes,
-                      co_await file->read(0, std::as_writable_bytes(std::span(text))));
-  text.resize(bytes);
-  co_return text;
+  // Nearly every text fits into a page, and a takeover would wait for the memory of a large one.
+  std::string text(std::min(bytes_max, kPageBytes), '\0');
+  while (true) {
+    CO_ASSIGN_OR_RETURN(const std::size_t bytes,
+                        co_await file->read(0, std::as_writable_bytes(std::span(text))));
+    if (bytes < text.size() || bytes == bytes_max) co_return text.substr(0, bytes);
+    text.resize(bytes_max);
+  }
 }
 
 Task<Result<void>> replace_text(Directory& directory, std::string name, std::string temporary,

@@ -78,13 +78,26 @@ class PreparedBytes {
   std::optional<HugePageBuffer> block_;
 };
 
+// The bytes from `offset` to the next multiple of `step` on the device. A file system may begin a
+// file at any block. A virtual disk overwrites faster what it first got in aligned pieces.
+std::uint64_t aligned_step(const std::vector<Extent>& extents, std::uint64_t offset,
+                           std::uint64_t step) {
+  const auto next = std::ranges::upper_bound(extents, offset, {}, &Extent::offset);
+  const Extent extent = next == extents.begin() ? Extent() : *std::prev(next);
+  const std::uint64_t on_device = extent.device_offset + (offset - extent.offset);
+  return step - round_down(on_device % step, kPageBytes);
+}
+
 Task<Result<void>> write_all(File& file, const PreparationOptions& options) {
   PreparedBytes content(options);
   CO_TRY(co_await file.preallocate(content.total()));
+  std::vector<Extent> extents;  // a file that takes one write needs none
+  if (content.total() > kBlockBytesMax || options.next_step) extents = co_await file.extents();
   while (content.offset() < content.total()) {
     FillStep step;
     if (options.next_step) step = co_await options.next_step(content.offset());
-    const PreparedBytes::Part part = content.next(step.bytes);
+    const PreparedBytes::Part part =
+        content.next(aligned_step(extents, content.offset(), step.bytes));
     if (part.bytes.empty()) continue;
     std::vector<Bytes> pieces{part.bytes};
     CO_TRY(co_await file.write(part.offset, std::move(pieces)));

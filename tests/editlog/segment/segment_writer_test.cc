@@ -102,6 +102,25 @@ TEST_F(SegmentWriterTest, prepared_content_survives_a_crash_once_its_name_does) 
   EXPECT_EQ(contents_of(std::string(kPreparedFile)), before);
 }
 
+TEST_F(SegmentWriterTest, the_writes_of_the_pattern_are_aligned_on_the_device) {
+  std::vector<std::uint64_t> begins;
+  world_.disk().observe([&](std::uint64_t, const SimOperation& operation) {
+    if (operation.op == SimOp::kWrite && operation.offset > 0) begins.push_back(operation.offset);
+  });
+  prepare(8 * kBlockBytesMax);
+  world_.disk().observe(nullptr);
+  auto file = take(wait(directory_->open(std::string(kPreparedFile), {})));
+  const std::vector<Extent> extents = wait(file->extents());
+  ASSERT_EQ(extents.size(), 2u);
+  const auto is_aligned = [&](std::uint64_t begin) {
+    const Extent& extent = extents[begin < extents[1].offset ? 0 : 1];
+    return (extent.device_offset + begin - extent.offset) % kBlockBytesMax == 0;
+  };
+  // One write crosses into the second extent, and ends anywhere in it.
+  EXPECT_GE(begins.size(), 8u);
+  EXPECT_EQ(std::ranges::count_if(begins, is_aligned), std::ssize(begins) - 1);
+}
+
 TEST_F(SegmentWriterTest, preparing_replaces_a_leftover) {
   prepare(kFileBytes, 1);
   prepare(kFileBytes, 2);
