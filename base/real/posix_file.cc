@@ -130,8 +130,8 @@ std::optional<std::size_t> PosixFile::read_cached(std::uint64_t offset, MutableB
   const auto bytes = static_cast<std::size_t>(got);
   if (bytes == out.size()) return bytes;
   // A read is also short when the next page is not in the cache.
-  const Result<std::uint64_t> end = size();
-  return end && *end == offset + bytes ? std::optional(bytes) : std::nullopt;
+  const bool at_end = ::lseek(fd_, 0, SEEK_END) == static_cast<off_t>(offset + bytes);
+  return at_end ? std::optional(bytes) : std::nullopt;
 }
 
 Result<std::size_t> PosixFile::read(std::uint64_t offset, MutableBytes out) {
