@@ -26,6 +26,8 @@ constexpr nanoseconds kForTheSuccessor = milliseconds(500);
 // Replicas that start at the same time see each other by then.
 constexpr nanoseconds kUntilTheTableIsFull = milliseconds(150);
 constexpr nanoseconds kTransferPatience = std::chrono::seconds(2);
+// When its standby() takes longer, the others must not count on this replica (protocol R52).
+constexpr milliseconds kSlowStop{100};
 // A replica that is further behind than the others does not stand while one of them can.
 constexpr std::uint64_t kFarBehind = 10'000;
 
@@ -71,9 +73,11 @@ wire::ReplicaInfo Election::self() const {
   self.released = released_;
   self.checked = core_.checked();
   self.level = newest_level();
+  std::optional<Error> problem = core_.unfit();
+  if (!problem) problem = core_.teller().stopping_for(kSlowStop);
   if (core_.reign()) {
     self.role = wire::ReplicaRole::kActive;
-  } else if (const auto problem = core_.unfit()) {
+  } else if (problem) {
     self.role = wire::ReplicaRole::kUnfit;
     self.problem = problem->text();
   }
@@ -178,7 +182,7 @@ bool Election::is_successor() const {
 
 bool Election::may_stand() const {
   if (core_.reign() || core_.unfit() || !links_->nobody_writes()) return false;
-  if (core_.is_stopping()) return false;
+  if (core_.teller().is_stopping()) return false;
   if (is_successor()) return true;
   const nanoseconds now = seams_.clock.now();
   const bool for_another = given_up_.value > 0 && now - given_up_at_ < kForTheSuccessor;
@@ -189,7 +193,10 @@ bool Election::may_stand() const {
 
 Task<void> Election::run() {
   while (true) {
-    co_await links_->when_news().exclusiveJoin(seams_.clock.after(kLookInterval));
+    kj::Promise<void> stopped = core_.teller().when_stopped().then([this] { links_->tell(); });
+    co_await links_->when_news()
+        .exclusiveJoin(seams_.clock.after(kLookInterval))
+        .exclusiveJoin(kj::mv(stopped));
     look();
     if (!may_stand()) continue;
     if (const unsigned others = is_successor() ? 0 : rank(); others > 0) {
@@ -229,10 +236,10 @@ Result<wire::ReplicaInfo> Election::successor(const std::string& name) const {
               fmt::format("no replica of the name {} is connected to the journal nodes", name));
 }
 
-Task<Result<void>> Election::transfer_to(std::string name) {
+Task<Result<void>> Election::transfer_to(std::string name, Caller caller) {
   const std::optional<Epoch> epoch = core_.reign();
   if (name == options_.name) {
-    if (!epoch) CO_TRY(co_await core_.lead(false));
+    if (!epoch) CO_TRY(co_await core_.lead(false, caller));
     co_return ok();
   }
   if (!epoch) co_return fail(ErrorCode::kNotActive, "transfer: this replica does not lead");

@@ -55,7 +55,7 @@ class Election final : private ElectionVoice {
   // Gives up the reign for the replica of that name, and waits until that one leads. Errors:
   // kNotActive: this replica does not lead; kNotFound, kRefused, kBusy: nothing has changed, or the
   // text says who leads instead. The replica of that name itself stands, if nobody leads.
-  Task<Result<void>> transfer_to(std::string name);
+  Task<Result<void>> transfer_to(std::string name, Caller caller = Caller::kOther);
 
  private:
   // ElectionVoice

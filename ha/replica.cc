@@ -41,8 +41,7 @@ class LoopReplica final : public LoopEngine<Replica> {
   }
 
   Result<Reign> lead() override {
-    if (!callbacks_.is_current()) return ask<Reign>("lead", [this] { return lead_here(); });
-    return ask<Reign>("lead", [this, stopped = stopped_] { return lead_for_callback(stopped); });
+    return ask_to_lead<Reign>("lead", true, [this](Caller caller) { return lead_here(caller); });
   }
   Result<void> step_down() override {
     return ask<void>("step_down", [this] { return replica_->core().step_down(); });
@@ -54,7 +53,8 @@ class LoopReplica final : public LoopEngine<Replica> {
     return ask<ActiveReplica>("active", [this] { return active_here(); });
   }
   Result<void> transfer_to(const std::string& name) override {
-    return ask<void>("transfer_to", [this, name] { return transfer_here(name); });
+    return ask_to_lead<void>("transfer_to", name == name_,
+                             [this, name](Caller caller) { return transfer_here(name, caller); });
   }
 
   View view() const override { return published_.newest(); }
@@ -84,8 +84,9 @@ class LoopReplica final : public LoopEngine<Replica> {
     events.standby = [this](const Error& why, RoleEvents::Stopped stopped) {
       callbacks_.post([this, why, stopped = std::move(stopped)] { call_standby(why, stopped); });
     };
-    ElectionOptions election{roles_.name.empty() ? config.writer_name : roles_.name, roles_.address,
-                             roles_.priority, roles_.elector == ReplicaOptions::Elector::kLeases};
+    name_ = roles_.name.empty() ? config.writer_name : roles_.name;
+    ElectionOptions election{name_, roles_.address, roles_.priority,
+                             roles_.elector == ReplicaOptions::Elector::kLeases};
     auto core =
         kj::heap<ElectedReplica>(seams, kj::mv(access), std::move(config), machine(), queue(),
                                  published_, std::move(events), std::move(election));
@@ -101,17 +102,22 @@ class LoopReplica final : public LoopEngine<Replica> {
     tell(std::exchange(stopped_, nullptr));
   }
 
-  // --- The loop's ---
-  // A standby() that calls lead() says by this that the old work has stopped.
-  kj::Promise<Result<Reign>> lead_for_callback(const RoleEvents::Stopped& stopped) {
-    if (stopped) stopped();
-    if (!replica_->core().is_stopping()) return lead_here();
-    return Result<Reign>(fail(ErrorCode::kInvalidArgument,
-                              "lead: standby() is still to be called for the last reign, and that "
-                              "waits for the function that calls lead(): return from it first"));
+  // ask() for what may begin a reign. `here`: it is this replica that shall lead. A standby() that
+  // asks for that says that the old work has stopped.
+  template <typename T>
+  Result<T> ask_to_lead(const char* function, bool here,
+                        std::function<kj::Promise<Result<T>>(Caller)> question) {
+    if (!callbacks_.is_current())
+      return ask<T>(function, [question] { return question(Caller::kOther); });
+    return ask<T>(function, [question, here, stopped = stopped_] {
+      if (here && stopped) stopped();
+      return question(Caller::kRoleFunction);
+    });
   }
-  Task<Result<Reign>> lead_here() {
-    CO_TRY(co_await replica_->core().lead());
+
+  // --- The loop's ---
+  Task<Result<Reign>> lead_here(Caller caller) {
+    CO_TRY(co_await replica_->core().lead(true, caller));
     co_return reign_;
   }
   kj::Promise<Result<ActiveReplica>> active_here() const {
@@ -124,14 +130,15 @@ class LoopReplica final : public LoopEngine<Replica> {
     }
     return Result<ActiveReplica>(fail(ErrorCode::kNotFound, "no replica leads now"));
   }
-  kj::Promise<Result<void>> transfer_here(const std::string& name) {
-    if (Election* election = replica_->election()) return election->transfer_to(name);
+  kj::Promise<Result<void>> transfer_here(const std::string& name, Caller caller) {
+    if (Election* election = replica_->election()) return election->transfer_to(name, caller);
     return Result<void>(fail(ErrorCode::kInvalidArgument,
                              "transfer_to: on a directory the caller elects: use step_down() here, "
                              "and lead() there"));
   }
 
   const ReplicaOptions roles_;
+  std::string name_;  // in the elections; set by open()
   mutable PublishedView published_;
   // The loop's; to be used where LoopEngine says that there is one.
   ElectedReplica* replica_ = nullptr;

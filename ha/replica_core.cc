@@ -190,10 +190,10 @@ std::optional<Error> ReplicaCore::unfit() const {
   if (checks_.doubt()) return checks_.doubt();
   if (checks_.contradiction()) return checks_.contradiction();
   if (problem_ && problem_->code() == ErrorCode::kNewerLayout) return problem_;
-  return teller_.overdue();
+  return std::nullopt;
 }
 
-Task<Result<Epoch>> ReplicaCore::lead(bool force) {
+Task<Result<Epoch>> ReplicaCore::lead(bool force, Caller caller) {
   while (true) {
     Turns::Turn turn = co_await roles_.take();
     if (leader_.get() != nullptr && !leader_->failure()) co_return leader_->epoch();
@@ -206,7 +206,8 @@ Task<Result<Epoch>> ReplicaCore::lead(bool force) {
     // Protocol R52.
     if (!teller_.is_stopping()) co_return co_await begin_reign(force);
     turn.end();  // the user may need it to stop
-    co_await teller_.when_stopped_or_overdue();
+    const Result<void> stopped = co_await teller_.wait_until_stopped(caller);
+    if (!stopped) co_return fail(stopped.error().within("becoming the active replica"));
   }
 }
 

@@ -47,8 +47,8 @@ class ReplicaCore final : public EngineCore {
   // Follows the journal from now on, whenever it does not lead.
   void begin_following(MembersAhead ahead);
   // The epoch of the reign, which has begun when this resolves. `force`: see WriterClaim. It
-  // waits while is_stopping().
-  Task<Result<Epoch>> lead(bool force = true);
+  // waits until the user has stopped the work of the last reign.
+  Task<Result<Epoch>> lead(bool force = true, Caller caller = Caller::kOther);
   // Commits what was submitted, and follows.
   Task<Result<void>> step_down() {
     return give_up_reign(Error(ErrorCode::kNotActive, "this replica was told to step down"));
@@ -60,8 +60,7 @@ class ReplicaCore final : public EngineCore {
 
   // The epoch of its reign; nullopt: it does not lead.
   std::optional<Epoch> reign() const;
-  // See RoleTeller.
-  bool is_stopping() const { return teller_.is_stopping(); }
+  RoleTeller& teller() { return teller_; }
   // Why it cannot lead.
   std::optional<Error> unfit() const;
   TxId applied() const { return state_.applied(); }

@@ -2,11 +2,16 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
-
 #include "base/check.h"
+#include "base/result.h"
 
 namespace varve {
+namespace {
+
+// The caller of lead() may hold a lock that standby() needs, so it does not wait for ever.
+constexpr std::chrono::seconds kStopPatience{5};
+
+}  // namespace
 
 void RoleTeller::tell_active(Epoch epoch, std::shared_ptr<const ReignHold> hold) {
   CHECK(!is_stopping(), "a reign begins while the work of the last one may go on");
@@ -26,18 +31,25 @@ void RoleTeller::note_stopped(std::uint64_t reign) {
   stopped_.raise();
 }
 
-std::optional<Error> RoleTeller::overdue() const {
-  if (!is_stopping() || clock_.now() - *stopping_since_ < kStopPatience) return std::nullopt;
+std::optional<Error> RoleTeller::stopping_for(std::chrono::milliseconds time) const {
+  if (!is_stopping() || clock_.now() - *stopping_since_ < time) return std::nullopt;
   return Error(ErrorCode::kBusy,
-               fmt::format("its last reign ended more than {} s ago, and its function active() or "
+               fmt::format("its last reign ended more than {} ms ago, and its function active() or "
                            "standby() has not returned",
-                           kStopPatience.count()));
+                           time.count()));
 }
 
-kj::Promise<void> RoleTeller::when_stopped_or_overdue() {
-  CHECK(is_stopping());
-  const std::chrono::nanoseconds left = *stopping_since_ + kStopPatience - clock_.now();
-  return stopped_.wait().exclusiveJoin(clock_.after(std::max(left, std::chrono::nanoseconds(0))));
+Task<Result<void>> RoleTeller::wait_until_stopped(Caller caller) {
+  if (caller == Caller::kRoleFunction)
+    co_return fail(ErrorCode::kInvalidArgument,
+                   "standby() is still to be called for the last reign, on the thread of the "
+                   "caller: return from this function first");
+  while (is_stopping()) {
+    if (auto late = stopping_for(kStopPatience)) co_return fail(*std::move(late));
+    const std::chrono::nanoseconds left = *stopping_since_ + kStopPatience - clock_.now();
+    co_await when_stopped().exclusiveJoin(clock_.after(left));
+  }
+  co_return ok();
 }
 
 }  // namespace varve

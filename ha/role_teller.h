@@ -15,6 +15,7 @@
 
 #include "base/clock.h"
 #include "base/signal.h"
+#include "base/task.h"
 #include "varve/replica.h"
 
 namespace varve {
@@ -30,11 +31,11 @@ struct RoleEvents {
   std::function<void(const Error& why, Stopped stopped)> standby;
 };
 
+// Who asks a replica to lead. Its own functions cannot wait for standby(): it has the same thread.
+enum class Caller : std::uint8_t { kOther, kRoleFunction };
+
 class RoleTeller {
  public:
-  // After this time the other replicas hear that this one cannot lead.
-  static constexpr std::chrono::seconds kStopPatience{5};
-
   RoleTeller(Clock& clock, RoleEvents events) : clock_(clock), events_(std::move(events)) {}
   KJ_DISALLOW_COPY(RoleTeller);
 
@@ -45,10 +46,12 @@ class RoleTeller {
 
   // The reign is over, and threads of the user may still work for it.
   bool is_stopping() const { return stopping_since_.has_value(); }
-  // That has lasted for kStopPatience.
-  std::optional<Error> overdue() const;
-  // Precondition: is_stopping().
-  kj::Promise<void> when_stopped_or_overdue();
+  // kBusy, when that has lasted for `time`.
+  std::optional<Error> stopping_for(std::chrono::milliseconds time) const;
+  // Resolves when is_stopping() next turns false.
+  kj::Promise<void> when_stopped() { return stopped_.wait(); }
+  // The same for a caller who wants to lead. Errors: those of Replica::lead().
+  Task<Result<void>> wait_until_stopped(Caller caller);
 
  private:
   void note_stopped(std::uint64_t reign);

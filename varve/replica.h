@@ -73,6 +73,8 @@ struct ReplicaOptions {
   // returned, unless it is called by one of them.
 
   // This replica leads: everything that was ever committed is applied, and it takes transactions.
+  // If it works for the whole reign, it must return when a submission fails: standby() and the next
+  // reign wait for it.
   std::function<void(Reign)> active;
   // It does not lead any more: another one does, the journal or the state failed, or it was told to
   // step down or to close. `why` says which. Stop here every thread that submits for this reign:
@@ -137,8 +139,8 @@ class Replica : public Engine {
   // active replica it returns at once. After a reign of its own it first waits for standby().
   // Errors: kIo: no majority of the journal nodes; kFenced: another candidate was faster; kRefused:
   // the state is not fit to lead; kBusy: standby() has not returned 5 s after the last reign;
-  // kInvalidArgument: the caller is the active() of a reign that is over. The replica follows on
-  // then.
+  // kInvalidArgument: the caller is one of the two functions, and a call of standby() waits for it.
+  // The replica follows on then.
   virtual Result<Reign> lead() = 0;
 
   // Commits what was submitted before, and follows. At a standby it does nothing.

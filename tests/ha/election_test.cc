@@ -134,7 +134,7 @@ TEST_F(ElectionTest, R52_a_replica_stands_only_when_its_standby_function_has_ret
   ASSERT_TRUE(slow->step_down());
   EXPECT_EQ(next_after(nullptr, seconds(2)), nullptr);
   slow->return_from_standby();
-  EXPECT_EQ(next_after(nullptr, milliseconds(200)), slow);
+  EXPECT_EQ(next_after(nullptr, milliseconds(20)), slow);
 }
 
 TEST_F(ElectionTest, R52_a_replica_whose_standby_function_hangs_follows_and_says_why_it_is_unfit) {
@@ -143,16 +143,15 @@ TEST_F(ElectionTest, R52_a_replica_whose_standby_function_hangs_follows_and_says
   slow->standby_blocks = true;
   ASSERT_TRUE(slow->step_down());
   SimReplica* next = next_after(slow);
-  const Result<Epoch> refused = slow->lead();
-  ASSERT_FALSE(refused);
-  EXPECT_EQ(refused.error().code(), ErrorCode::kBusy);
-
   commit(*next, 10);
   pass(milliseconds(500));
   EXPECT_EQ(slow->state(), next->state());
   const auto given = world().wait(next->elections().transfer_to(slow->election.name));
   ASSERT_FALSE(given);
   EXPECT_THAT(given.error().text(), HasSubstr("standby() has not returned"));
+  const Result<Epoch> refused = slow->lead();
+  ASSERT_FALSE(refused);
+  EXPECT_EQ(refused.error().code(), ErrorCode::kBusy);
 
   slow->return_from_standby();
   pass(milliseconds(500));

@@ -195,6 +195,31 @@ TEST_F(FailOverTest, a_replica_writes_under_its_own_name) {
   EXPECT_THAT(writers, ::testing::Contains(::testing::StartsWith("the standby on ")));
 }
 
+TEST_F(FailOverTest, its_standby_function_may_transfer_the_reign_to_itself) {
+  quorum_.start(directory_);
+  std::promise<Result<void>> transferred;
+  ReplicaOptions roles;
+  roles.name = "rm";
+  roles.elector = ReplicaOptions::Elector::kCaller;
+  roles.standby = [&](const Error& why) {
+    if (why.code() != ErrorCode::kNotActive) return;
+    Result<void> leads = replica_->transfer_to("rm");
+    // Without force it stands only when the nodes no longer hear its old reign.
+    while (!leads && leads.error().text().find("is alive") != std::string::npos)
+      leads = replica_->transfer_to("rm");
+    transferred.set_value(std::move(leads));
+  };
+  auto replica =
+      Replica::start(options_for(quorum_.url(), directory_.path("images")), roles, state_);
+  ASSERT_TRUE(replica) << replica.error().text();
+  replica_ = std::move(*replica);
+  ASSERT_TRUE(replica_->lead());
+  ASSERT_TRUE(replica_->step_down());
+  const Result<void> leads = transferred.get_future().get();
+  EXPECT_TRUE(leads) << leads.error().text();
+  EXPECT_TRUE(replica_->close());
+}
+
 // As a user does who elects in his callbacks.
 TEST_F(FailOverTest, its_functions_may_call_it_and_block) {
   constexpr int kReigns = 3;
