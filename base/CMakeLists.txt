@@ -71,6 +71,7 @@ varve_library(base_real
     real/real_network.cc
     real/real_random.cc
     real/real_seams.cc
+    real/socket_stream.cc
     real/thread_pool.cc
   LINKS varve_base)
 

@@ -10,6 +10,7 @@
 
 #include "base/kj_error.h"
 #include "base/real/address_race.h"
+#include "base/real/socket_stream.h"
 
 namespace varve {
 
@@ -37,18 +38,20 @@ kj::Own<kj::AsyncIoStream> with_keepalive(kj::Own<kj::AsyncIoStream> stream) {
 
 class RealListener final : public Listener {
  public:
-  explicit RealListener(kj::Own<kj::ConnectionReceiver> receiver) : receiver_(kj::mv(receiver)) {}
+  RealListener(kj::UnixEventPort& port, kj::Own<kj::ConnectionReceiver> receiver)
+      : port_(port), receiver_(kj::mv(receiver)) {}
 
   // Out of descriptors KJ throws at once, before there is a promise.
   kj::Promise<Accepted> accept() override {
     return kj::evalNow([this] { return receiver_->accept(); })
-        .then([](kj::Own<kj::AsyncIoStream> stream) {
-          return Accepted{with_keepalive(kj::mv(stream)), {}};
+        .then([&port = port_](kj::Own<kj::AsyncIoStream> stream) {
+          return Accepted{as_socket_stream(port, with_keepalive(kj::mv(stream))), {}};
         });
   }
   unsigned port() const override { return receiver_->getPort(); }
 
  private:
+  kj::UnixEventPort& port_;
   mutable kj::Own<kj::ConnectionReceiver> receiver_;
 };
 
@@ -78,15 +81,17 @@ Task<kj::Own<kj::AsyncIoStream>> RealNetwork::reach(std::string address) {
 kj::Promise<kj::Own<kj::AsyncIoStream>> RealNetwork::connect(std::string address) {
   using Connected = kj::Promise<kj::Own<kj::AsyncIoStream>>;
   return Connected(reach(std::move(address)))
-      .then([](kj::Own<kj::AsyncIoStream> stream) { return with_keepalive(kj::mv(stream)); })
+      .then([this](kj::Own<kj::AsyncIoStream> stream) {
+        return as_socket_stream(port_, with_keepalive(kj::mv(stream)));
+      })
       .catch_([](kj::Exception&& cause) -> Connected { return disconnected(cause_of(cause)); });
 }
 
 kj::Promise<kj::Own<Listener>> RealNetwork::listen(std::string address) {
   using Listening = kj::Promise<kj::Own<Listener>>;
   return network_.parseAddress(address.c_str())
-      .then([](kj::Own<kj::NetworkAddress> parsed) -> kj::Own<Listener> {
-        return kj::heap<RealListener>(parsed->listen());
+      .then([this](kj::Own<kj::NetworkAddress> parsed) -> kj::Own<Listener> {
+        return kj::heap<RealListener>(port_, parsed->listen());
       })
       .catch_([](kj::Exception&& cause) -> Listening { return disconnected(cause_of(cause)); });
 }

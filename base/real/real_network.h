@@ -1,6 +1,8 @@
 // TCP. A name may have several addresses: all of them are tried (address_race.h).
 #pragma once
 
+#include <kj/async-unix.h>
+
 #include <string>
 
 #include "base/clock.h"
@@ -11,7 +13,8 @@ namespace varve {
 
 class RealNetwork final : public Network {
  public:
-  RealNetwork(kj::Network& network, Clock& clock) : network_(network), clock_(clock) {}
+  RealNetwork(kj::Network& network, kj::UnixEventPort& port, Clock& clock)
+      : network_(network), port_(port), clock_(clock) {}
 
   kj::Promise<kj::Own<kj::AsyncIoStream>> connect(std::string address) override;
   kj::Promise<kj::Own<Listener>> listen(std::string address) override;
@@ -20,6 +23,7 @@ class RealNetwork final : public Network {
   Task<kj::Own<kj::AsyncIoStream>> reach(std::string address);
 
   kj::Network& network_;
+  kj::UnixEventPort& port_;
   Clock& clock_;
 };
 

@@ -41,7 +41,7 @@ RealSeams::RealSeams(RealSeamsOptions options)
                                  .nice = kWorkerNice}),
       clock_(mailbox_, io_.provider->getTimer()),
       disk_(mailbox_, disk_threads_, options.reads_may_be_left),
-      network_(with_host_names(io_), clock_),
+      network_(with_host_names(io_), io_.unixEventPort, clock_),
       workers_(worker_threads_) {}
 
 RealSeams::~RealSeams() noexcept = default;

@@ -8,6 +8,7 @@
 #include <dlfcn.h>
 #include <errno.h>
 #include <sys/epoll.h>
+#include <sys/socket.h>
 #include <sys/uio.h>
 #include <unistd.h>
 
@@ -62,11 +63,18 @@ auto timed(Call call, Function* function, Arguments... arguments) {
 int epoll_wait(int fd, epoll_event* events, int count, int timeout) {
   FORWARD(kWait, epoll_wait, fd, events, count, timeout);
 }
-ssize_t read(int fd, void* out, size_t bytes) {
-  FORWARD(kReceive, read, fd, out, bytes);
-}
 ssize_t pwritev2(int fd, const iovec* pieces, int count, off_t offset, int flags) {
   FORWARD(kStore, pwritev2, fd, pieces, count, offset, flags);
+}
+ssize_t recv(int fd, void* out, size_t bytes, int flags) {
+  FORWARD(kReceive, recv, fd, out, bytes, flags);
+}
+ssize_t sendmsg(int fd, const msghdr* message, int flags) {
+  FORWARD(kSend, sendmsg, fd, message, flags);
+}
+// Earlier builds use these two for their sockets.
+ssize_t read(int fd, void* out, size_t bytes) {
+  FORWARD(kReceive, read, fd, out, bytes);
 }
 ssize_t writev(int fd, const iovec* pieces, int count) {
   FORWARD(kSend, writev, fd, pieces, count);

@@ -31,6 +31,7 @@ varve_test(base
     sim_rpc_test.cc
     sim_trace_test.cc
     sim_world_test.cc
+    socket_stream_test.cc
     task_test.cc
     thread_pool_test.cc
   LINKS varve_test_support varve_base_sim varve_base_real varve_base_tls varve_tests_base_schema

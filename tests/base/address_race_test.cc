@@ -93,7 +93,8 @@ class AddressRaceTest : public ::testing::Test {
 
   SimWorld world_;
   NamedNetwork names_;
-  RealNetwork network_{names_, world_.clock()};
+  kj::UnixEventPort port_;  // not used: these streams have no sockets
+  RealNetwork network_{names_, port_, world_.clock()};
 };
 
 TEST_F(AddressRaceTest, reaches_a_name_whose_first_address_is_silent) {

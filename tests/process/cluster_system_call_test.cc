@@ -76,8 +76,8 @@ class ClusterSystemCallTest : public ClusterTest {
 };
 
 TEST_F(ClusterSystemCallTest, nothing_is_lost_by_a_kill_at_any_system_call_of_an_append_or_a_roll) {
-  const std::set<std::string> calls{"pwritev2",  "fdatasync", "fsync", "ftruncate",
-                                    "fallocate", "renameat",  "writev"};
+  const std::set<std::string> calls{"pwritev2",  "fdatasync", "fsync",  "ftruncate",
+                                    "fallocate", "renameat",  "sendmsg"};
   std::set<std::string> died_at;
   write();
   for (const std::string& call : calls)
@@ -94,7 +94,7 @@ TEST_F(ClusterSystemCallTest, nothing_is_lost_by_a_kill_at_any_system_call_of_an
 }
 
 TEST_F(ClusterSystemCallTest, nothing_is_lost_by_a_kill_at_any_system_call_of_a_promise) {
-  const std::set<std::string> calls{"pwritev2", "fdatasync", "fsync", "writev", "write"};
+  const std::set<std::string> calls{"pwritev2", "fdatasync", "fsync", "sendmsg", "write"};
   std::set<std::string> died_at;
   ASSERT_EQ(check(), "");
   for (const std::string& call : calls)

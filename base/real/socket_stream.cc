@@ -1,0 +1,149 @@
+#include "base/real/socket_stream.h"
+
+#include <fcntl.h>
+#include <kj/debug.h>
+#include <sys/socket.h>
+#include <sys/uio.h>
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <optional>
+#include <system_error>
+#include <utility>
+
+#include "base/kj_error.h"
+#include "base/real/eintr.h"
+#include "base/task.h"
+
+namespace varve {
+namespace {
+
+using Piece = kj::ArrayPtr<const kj::byte>;
+
+[[noreturn]] void throw_broken(int error_number) {
+  kj::throwFatalException(disconnected(std::generic_category().message(error_number)));
+}
+
+// The bytes of a write that the kernel has not taken yet.
+class Unsent {
+ public:
+  explicit Unsent(kj::ArrayPtr<const Piece> pieces) : later_(pieces) {}
+  explicit Unsent(Piece piece) : first_(piece) {}
+
+  // False: the socket is full, and a rest is left.
+  bool send_to(int socket) {
+    constexpr std::size_t kPiecesAtOnce = 256;
+    std::array<iovec, kPiecesAtOnce> vector;
+    for (skip(0); first_.size() > 0;) {
+      msghdr message{};
+      message.msg_iov = vector.data();
+      message.msg_iovlen = std::min(1 + later_.size(), vector.size());
+      for (std::size_t i = 0; i < message.msg_iovlen; ++i) {
+        const Piece piece = i == 0 ? first_ : later_[i - 1];
+        vector[i] = {const_cast<kj::byte*>(piece.begin()), piece.size()};
+      }
+      const ssize_t sent = retry_eintr([&] { return ::sendmsg(socket, &message, MSG_NOSIGNAL); });
+      if (sent < 0 && errno == EAGAIN) return false;
+      if (sent < 0) throw_broken(errno);
+      skip(static_cast<std::size_t>(sent));
+    }
+    return true;
+  }
+
+ private:
+  // Also skips empty pieces.
+  void skip(std::size_t bytes) {
+    while (bytes >= first_.size() && later_.size() > 0) {
+      bytes -= first_.size();
+      first_ = later_[0];
+      later_ = later_.slice(1, later_.size());
+    }
+    first_ = first_.slice(bytes, first_.size());
+  }
+
+  Piece first_;
+  kj::ArrayPtr<const Piece> later_;
+};
+
+#pragma GCC diagnostic push
+#pragma GCC diagnostic ignored "-Wnon-virtual-dtor"  // kj::Own knows the whole type
+class SocketStream final : public kj::AsyncIoStream {
+ public:
+  SocketStream(kj::UnixEventPort& port, kj::AutoCloseFd socket)
+      : socket_(kj::mv(socket)),
+        observer_(port, socket_, kj::UnixEventPort::FdObserver::OBSERVE_READ_WRITE) {}
+
+  kj::Promise<std::size_t> tryRead(void* out, std::size_t least, std::size_t most) override {
+    return receive(static_cast<kj::byte*>(out), least, most);
+  }
+  kj::Promise<void> write(const void* bytes, std::size_t size) override {
+    return send(Unsent(Piece(static_cast<const kj::byte*>(bytes), size)));
+  }
+  kj::Promise<void> write(kj::ArrayPtr<const Piece> pieces) override {
+    return send(Unsent(pieces));
+  }
+  kj::Promise<void> whenWriteDisconnected() override {
+    if (!hung_up_) hung_up_ = observer_.whenWriteDisconnected().fork();
+    return hung_up_->addBranch();
+  }
+
+  void shutdownWrite() override { KJ_SYSCALL(::shutdown(socket_, SHUT_WR)); }
+  void abortRead() override { KJ_SYSCALL(::shutdown(socket_, SHUT_RD)); }
+  void getsockopt(int level, int option, void* value, kj::uint* length) override {
+    KJ_SYSCALL(::getsockopt(socket_, level, option, value, length));
+  }
+  void setsockopt(int level, int option, const void* value, kj::uint length) override {
+    KJ_SYSCALL(::setsockopt(socket_, level, option, value, length));
+  }
+  void getsockname(sockaddr* address, kj::uint* length) override {
+    KJ_SYSCALL(::getsockname(socket_, address, length));
+  }
+  void getpeername(sockaddr* address, kj::uint* length) override {
+    KJ_SYSCALL(::getpeername(socket_, address, length));
+  }
+
+ private:
+  Task<std::size_t> receive(kj::byte* out, std::size_t least, std::size_t most) {
+    std::size_t done = 0;
+    do {
+      if (readable_) {
+        kj::Promise<void> readable = *std::exchange(readable_, std::nullopt);
+        co_await kj::mv(readable);
+      }
+      const std::size_t room = most - done;
+      const ssize_t got = retry_eintr([&] { return ::recv(socket_, out + done, room, 0); });
+      if (got == 0) break;
+      if (got < 0 && errno != EAGAIN) throw_broken(errno);
+      if (got > 0) done += static_cast<std::size_t>(got);
+      // The kernel tells of the end only once. It may have done so together with these bytes.
+      const bool may_be_at_end = observer_.atEndHint().orDefault(false);
+      if (got < 0 || (static_cast<std::size_t>(got) < room && !may_be_at_end))
+        readable_ = observer_.whenBecomesReadable();
+    } while (done < least);
+    co_return done;
+  }
+
+  kj::Promise<void> send(Unsent unsent) {
+    if (unsent.send_to(socket_)) return kj::READY_NOW;
+    return observer_.whenBecomesWritable().then([this, unsent] { return send(unsent); });
+  }
+
+  kj::AutoCloseFd socket_;
+  kj::UnixEventPort::FdObserver observer_;
+  // Set when a read has emptied the socket. It resolves when more has come since then.
+  std::optional<kj::Promise<void>> readable_;
+  std::optional<kj::ForkedPromise<void>> hung_up_;
+};
+#pragma GCC diagnostic pop
+
+}  // namespace
+
+kj::Own<kj::AsyncIoStream> as_socket_stream(kj::UnixEventPort& port,
+                                            kj::Own<kj::AsyncIoStream> stream) {
+  const int socket = ::fcntl(stream->getFd().orDefault(-1), F_DUPFD_CLOEXEC, 0);
+  if (socket < 0) return stream;
+  return kj::heap<SocketStream>(port, kj::AutoCloseFd(socket));
+}
+
+}  // namespace varve
