@@ -41,15 +41,4 @@ std::vector<FramePtr> RecentFrames::after(const LogPosition& after, TxId committ
   return found;
 }
 
-void RecentFrames::await_rise() {
-  auto paf = kj::newPromiseAndFulfiller<void>();
-  rising_ = kj::mv(paf.fulfiller);
-  risen_ = paf.promise.fork();
-}
-
-void RecentFrames::rise() {
-  rising_->fulfill();
-  await_rise();
-}
-
 }  // namespace varve

@@ -13,6 +13,7 @@
 #include <deque>
 #include <vector>
 
+#include "base/signal.h"
 #include "editlog/format/frame.h"
 #include "varve/types.h"
 
@@ -20,7 +21,7 @@ namespace varve {
 
 class RecentFrames {
  public:
-  RecentFrames() { await_rise(); }
+  RecentFrames() = default;
   KJ_DISALLOW_COPY(RecentFrames);
 
   void add_follower() { ++followers_; }
@@ -35,18 +36,14 @@ class RecentFrames {
   std::vector<FramePtr> after(const LogPosition& after, TxId committed) const;
 
   // Resolves at the next rise(): more is committed, or the log was replaced.
-  kj::Promise<void> when_risen() { return risen_.addBranch(); }
-  void rise();
+  kj::Promise<void> when_risen() { return risen_.wait(); }
+  void rise() { risen_.raise(); }
 
  private:
-  void await_rise();
-
   std::uint64_t followers_ = 0;
   std::deque<FramePtr> frames_;
   std::uint64_t bytes_ = 0;
-  kj::Own<kj::PromiseFulfiller<void>> rising_;
-  // All followers wait for branches of one promise, so a follower that has gone leaves nothing.
-  kj::ForkedPromise<void> risen_ = nullptr;
+  Signal risen_;
 };
 
 }  // namespace varve

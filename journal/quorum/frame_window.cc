@@ -48,10 +48,17 @@ void FrameWindow::pack(TxId committed) {
   }
 }
 
-// The first frame that ends above `txid`.
+// The first frame that ends above `txid`. It is mostly one of the newest, and the older ones are
+// not in the processor's cache. So the search begins at the end, and doubles its steps.
 std::deque<FramePtr>::const_iterator FrameWindow::first_above(TxId txid) const {
-  return std::ranges::partition_point(
-      frames_, [txid](const FramePtr& frame) { return frame->header().last() <= txid; });
+  const auto is_below = [txid](const FramePtr& frame) { return frame->header().last() <= txid; };
+  auto high = frames_.end();
+  for (std::ptrdiff_t step = 1; step <= high - frames_.begin(); step *= 2) {
+    const auto low = high - step;
+    if (is_below(*low)) return std::partition_point(low + 1, high, is_below);
+    high = low;
+  }
+  return std::partition_point(frames_.begin(), high, is_below);
 }
 
 std::optional<LogPosition> FrameWindow::at_or_below(TxId txid) const {

@@ -37,8 +37,11 @@ kj::Promise<Error> MemberSession::when_over() {
 }
 
 bool MemberSession::level() const {
-  return state_ == State::kStreaming && window_.empty() && next_ == log_.window().end() &&
-         told_committed_ == log_.committed().txid;
+  return state_ == State::kStreaming && window_.empty() && has_sent_all();
+}
+
+bool MemberSession::has_sent_all() const {
+  return next_ == log_.window().end() && told_committed_ == log_.committed().txid;
 }
 
 Error MemberSession::error(ErrorCode code, const std::string& text) const {
@@ -255,7 +258,7 @@ Result<void> MemberSession::take_request(std::uint64_t number, wire::Request req
 // --- Sending ---
 
 void MemberSession::wake() {
-  if (wake_scheduled_ || state_ != State::kStreaming) return;
+  if (wake_scheduled_ || state_ != State::kStreaming || has_sent_all()) return;
   wake_scheduled_ = true;
   tasks_.add(kj::evalLast([this]() {
     wake_scheduled_ = false;

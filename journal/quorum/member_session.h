@@ -85,6 +85,7 @@ class MemberSession {
   void try_to_order_pull();
   Task<void> order_restart(std::string source);
   void order(wire::Order order);
+  bool has_sent_all() const;
   void send_more();
   void send_append(const std::vector<FramePtr>& frames);
   Error error(ErrorCode code, const std::string& text) const;

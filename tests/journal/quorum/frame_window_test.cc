@@ -60,6 +60,16 @@ TEST_F(FrameWindowTest, holds_the_ends_of_its_frames_and_nothing_else) {
   EXPECT_FALSE(window_.holds({TxId{8}, Epoch{2}, position(4).digest})) << "above the end";
 }
 
+TEST_F(FrameWindowTest, finds_each_frame_in_windows_of_each_length) {
+  while (frames_.size() < 70) {
+    add(source_.data({10, 10}));
+    for (std::size_t i = 1; i < frames_.size(); ++i) {
+      ASSERT_EQ(window_.at_or_below(position(i).txid), position(i));
+      ASSERT_EQ(window_.at_or_below(TxId{position(i).txid.value - 1}), position(i - 1));
+    }
+  }
+}
+
 TEST_F(FrameWindowTest, the_epoch_of_a_position_is_not_looked_at) {
   LogPosition position_of_another_epoch = position(1);
   position_of_another_epoch.epoch = Epoch{77};
