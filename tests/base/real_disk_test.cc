@@ -4,14 +4,17 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 #include <linux/magic.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
 #include <sys/vfs.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <fstream>
 #include <set>
 #include <thread>
 
+#include "base/real/posix_file.h"
 #include "base/real/real_seams.h"
 #include "base/task.h"
 #include "tests/support/temp_directory.h"
@@ -204,16 +207,20 @@ TEST_P(RealDirectoryTest, truncates_and_preallocates) {
   EXPECT_EQ(must(file->size()), 10u);
 }
 
-TEST_P(RealDirectoryTest, a_read_is_whole_when_the_page_cache_has_only_its_beginning) {
-  const std::string page(kPageBytes, 'x');
-  auto file = create("f");
-  for (std::uint64_t i = 0; i < 8; ++i) must(file->write(i * kPageBytes, one(as_bytes(page))));
-  must(file->sync());
-  const kj::AutoCloseFd fd(::open(temp_.path("f").c_str(), O_RDONLY));
-  ASSERT_EQ(::posix_fadvise(fd, 4 * kPageBytes, 0, POSIX_FADV_DONTNEED), 0);
-  std::vector<std::byte> out(9 * kPageBytes);
-  EXPECT_EQ(must(file->read(0, out)), 8 * kPageBytes);
-  EXPECT_EQ(std::ranges::count(out, std::byte{'x'}), 8 * kPageBytes);
+// The kernel decides whether a page is missing in its cache. Memory that it cannot write gives the
+// same short read on every kernel.
+TEST_P(RealDirectoryTest, a_short_read_from_the_page_cache_counts_only_at_the_end_of_the_file) {
+  const auto page = static_cast<std::size_t>(::sysconf(_SC_PAGESIZE));
+  must(create("f")->write(0, one(as_bytes(std::string(2 * page, 'x')))));
+  PosixFile file("f", kj::AutoCloseFd(::open(temp_.path("f").c_str(), O_RDONLY)), {});
+  void* memory = ::mmap(nullptr, 2 * page, PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+  ASSERT_NE(memory, MAP_FAILED);
+  KJ_DEFER(::munmap(memory, 2 * page));
+  const MutableBytes out(static_cast<std::byte*>(memory), 2 * page);
+  if (!file.read_cached(0, out)) GTEST_SKIP() << "this file system has no read that never waits";
+  ASSERT_EQ(::mprotect(&out[page], page, PROT_NONE), 0);
+  EXPECT_EQ(file.read_cached(0, out), std::nullopt);
+  EXPECT_EQ(file.read_cached(page, out), page);
 }
 
 TEST_P(RealDirectoryTest, says_where_a_file_lies_on_the_device) {
