@@ -102,8 +102,8 @@ class LoopReplica final : public LoopEngine<Replica> {
     tell(std::exchange(stopped_, nullptr));
   }
 
-  // ask() for what may begin a reign. `here`: it is this replica that shall lead. A standby() that
-  // asks for that says that the old work has stopped.
+  // Like ask(), for a question that may begin a reign. `here` is true when this replica shall lead.
+  // When standby() itself asks for that, the work of the old reign counts as stopped.
   template <typename T>
   Result<T> ask_to_lead(const char* function, bool here,
                         std::function<kj::Promise<Result<T>>(Caller)> question) {

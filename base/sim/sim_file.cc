@@ -177,7 +177,7 @@ kj::Promise<Result<std::uint64_t>> SimFile::size() {
   return disk_.complete<std::uint64_t>(verdict, inode().seen().size());
 }
 
-// Two extents, which begin at other pages in each file.
+// Each half of the file is one extent. Their places on the device differ from file to file.
 kj::Promise<std::vector<Extent>> SimFile::extents() {
   const std::uint64_t half = round_down(inode().seen().size() / 2, kPageBytes);
   return std::vector<Extent>{{0, inode_ * kPageBytes}, {half, half + 3 * inode_ * kPageBytes}};

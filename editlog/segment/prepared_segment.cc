@@ -78,8 +78,9 @@ class PreparedBytes {
   std::optional<HugePageBuffer> block_;
 };
 
-// The bytes from `offset` to the next multiple of `step` on the device. A file system may begin a
-// file at any block. A virtual disk overwrites faster what it first got in aligned pieces.
+// The length of a write at `offset` that ends at a multiple of `step` on the device. An offset in
+// the file is not enough for that, because a file may begin at any block. Later appends are faster
+// on a virtual disk when the first writes were aligned.
 std::uint64_t aligned_step(const std::vector<Extent>& extents, std::uint64_t offset,
                            std::uint64_t step) {
   const auto next = std::ranges::upper_bound(extents, offset, {}, &Extent::offset);
