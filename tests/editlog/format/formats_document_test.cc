@@ -18,7 +18,6 @@ using testing::ElementsAre;
 using testing::HasSubstr;
 
 using formats::code_block;
-using formats::Row;
 using formats::table;
 
 TEST(FormatsDocument, tables_are_the_layouts_of_the_code) {
@@ -59,7 +58,7 @@ TEST(FormatsDocument, tables_leave_no_byte_out) {
   for (const char* heading : {"Slot", "SegmentHeader", "PreallocationRecord", "FrameHeader",
                               "IndexEntry", "SegmentTrailer"}) {
     std::uint64_t end = 0;
-    for (const Row& row : table(heading)) {
+    for (const formats::Row& row : table(heading)) {
       EXPECT_EQ(row.offset, end) << heading << ", " << row.name;
       end = row.offset + row.size;
     }
