@@ -25,3 +25,6 @@ add_test(NAME sources.a_wrong_include_is_found
 add_test(NAME sources.rules_of_the_protocol_that_they_name_exist
   COMMAND ${here}/rules_exist docs/protocol.md ${product} tests
   WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
+
+add_test(NAME sources.each_mutant_is_listed_and_applies
+  COMMAND ${PROJECT_SOURCE_DIR}/scripts/mutants --check)
