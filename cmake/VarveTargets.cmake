@@ -18,7 +18,7 @@ endif()
 if(PROJECT_IS_TOP_LEVEL AND CMAKE_UNITY_BUILD AND NOT DEFINED CMAKE_UNITY_BUILD_BATCH_SIZE)
   # Each batch makes the same templates again, which takes 10 to 15 s. So the batches are large.
   set(CMAKE_UNITY_BUILD_BATCH_SIZE 64)
-  # Such a batch needs up to 2 GiB. A machine may have more cores than it has memory for.
+  # Such a batch needs up to 2 GiB. So one compiler may run for each 2.5 GiB of memory.
   cmake_host_system_information(RESULT memory_mib QUERY TOTAL_PHYSICAL_MEMORY)
   math(EXPR batches_at_once "${memory_mib} / 2560")
   if(batches_at_once LESS 1)

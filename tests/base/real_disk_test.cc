@@ -207,8 +207,8 @@ TEST_P(RealDirectoryTest, truncates_and_preallocates) {
   EXPECT_EQ(must(file->size()), 10u);
 }
 
-// The kernel decides whether a page is missing in its cache. Memory that it cannot write gives the
-// same short read on every kernel.
+// A test cannot be sure that the kernel drops a page from its cache. So this test gets its short
+// read in another way: the kernel may not write into the second page of the buffer.
 TEST_P(RealDirectoryTest, a_short_read_from_the_page_cache_counts_only_at_the_end_of_the_file) {
   const auto page = static_cast<std::size_t>(::sysconf(_SC_PAGESIZE));
   must(create("f")->write(0, one(as_bytes(std::string(2 * page, 'x')))));
