@@ -7,7 +7,7 @@
 
 #include "base/check.h"
 #include "base/result.h"
-#include "ha/state_recovery.h"
+#include "ha/state/state_recovery.h"
 
 namespace varve {
 namespace {

@@ -24,13 +24,13 @@
 #include "ha/journal_access.h"
 #include "ha/latest_reads.h"
 #include "ha/leader.h"
-#include "ha/live_state.h"
-#include "ha/published_view.h"
 #include "ha/role_teller.h"
+#include "ha/state/live_state.h"
+#include "ha/state/published_view.h"
+#include "ha/state/submit_queue.h"
+#include "ha/state/view_publisher.h"
 #include "ha/state_checks.h"
 #include "ha/state_follower.h"
-#include "ha/submit_queue.h"
-#include "ha/view_publisher.h"
 
 namespace varve {
 

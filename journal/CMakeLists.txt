@@ -2,124 +2,124 @@ varve_schema(journal wire.capnp)
 
 varve_library(journal
   SOURCES
-    wire/append_client.cc
-    node/append_batch.cc
-    node/append_queue.cc
-    node/append_rule.cc
+    admin/directory_target.cc
+    admin/fencing.cc
+    admin/image_transfer.cc
+    admin/journal_source.cc
+    admin/journal_transfer.cc
+    admin/member_change.cc
+    admin/quorum_format.cc
+    admin/quorum_survey.cc
+    admin/quorum_target.cc
+    admin/reign_transfer.cc
+    admin/rights_check.cc
+    admin/shared_fencing.cc
+    admin/shared_move.cc
+    admin/shared_source.cc
+    directory_member.cc
+    framer.cc
+    history_reader.cc
+    journal_url.cc
+    local/directory_follower.cc
+    local/local_journal.cc
+    local/local_writer.cc
+    log_membership.cc
+    member_addresses.cc
     node/append_session.cc
+    node/connection_limits.cc
+    node/control_session.cc
+    node/copy/append_batch.cc
+    node/copy/append_queue.cc
+    node/copy/append_rule.cc
+    node/copy/control_rule.cc
+    node/copy/copy_activity.cc
+    node/copy/copy_damage.cc
+    node/copy/copy_images.cc
+    node/copy/copy_membership.cc
+    node/copy/fence.cc
+    node/copy/image_place.cc
+    node/copy/journal_copy.cc
+    node/copy/journal_copy_reports.cc
+    node/copy/node_status.cc
+    node/copy/recent_frames.cc
+    node/copy/reopening_log.cc
+    node/copy/segment_intake.cc
+    node/hosted_journal.cc
+    node/hosted_journals.cc
+    node/image_session.cc
+    node/journal_node.cc
+    node/lease/passed_questions.cc
+    node/lease/reign_history.cc
+    node/lease/replica_table.cc
+    node/lease/writer_lease.cc
+    node/node_service.cc
+    node/peer_membership.cc
+    node/peer_rights.cc
+    node/peer_roles.cc
+    node/read_session.cc
+    node/refusal_log.cc
+    node/replica_session.cc
+    node/sign_session.cc
+    node/upkeep/copy_repair.cc
+    node/upkeep/copy_scrub.cc
+    node/upkeep/frame_pull.cc
+    node/upkeep/image_keeper.cc
+    node/upkeep/scrub_record.cc
+    outcome.cc
     quorum/boot_history.cc
     quorum/candidacy.cc
     quorum/commit_notice.cc
     quorum/commit_rule.cc
     quorum/configuration_changes.cc
-    node/connection_limits.cc
-    node/control_rule.cc
-    node/control_session.cc
-    node/copy_images.cc
-    node/copy_activity.cc
-    node/copy_damage.cc
-    node/copy_membership.cc
-    node/copy_repair.cc
-    node/copy_scrub.cc
-    directory_member.cc
-    admin/directory_target.cc
-    admin/fencing.cc
     quorum/early_connections.cc
     quorum/election_link.cc
     quorum/election_links.cc
-    quorum/framed_segments.cc
+    quorum/end_question.cc
     quorum/frame_packer.cc
-    node/fence.cc
-    node/frame_pull.cc
-    wire/frame_stream.cc
     quorum/frame_window.cc
-    framer.cc
-    history_reader.cc
-    node/hosted_journal.cc
-    node/hosted_journals.cc
-    wire/image_client.cc
-    admin/image_transfer.cc
-    node/image_keeper.cc
-    node/image_place.cc
-    node/image_session.cc
-    wire/image_stream.cc
-    node/journal_copy.cc
-    node/journal_copy_reports.cc
-    node/journal_node.cc
-    admin/journal_source.cc
-    admin/journal_transfer.cc
-    journal_url.cc
+    quorum/framed_segments.cc
     quorum/known_members.cc
-    local/local_journal.cc
-    local/local_writer.cc
     quorum/log_choice.cc
-    log_membership.cc
-    admin/member_change.cc
     quorum/member_directory.cc
     quorum/member_replication.cc
     quorum/member_session.cc
     quorum/member_signs.cc
-    wire/node_connection.cc
-    node/node_service.cc
-    node/node_status.cc
-    member_addresses.cc
-    outcome.cc
-    node/passed_questions.cc
-    node/peer_membership.cc
-    node/peer_rights.cc
-    node/peer_roles.cc
     quorum/quorum_follower.cc
-    admin/quorum_format.cc
     quorum/quorum_journal.cc
     quorum/quorum_members.cc
     quorum/quorum_reader.cc
-    admin/quorum_survey.cc
-    admin/quorum_target.cc
     quorum/quorum_writer.cc
-    node/read_session.cc
-    node/recent_frames.cc
-    node/refusal_log.cc
-    admin/reign_transfer.cc
-    node/reopening_log.cc
     quorum/replica_findings.cc
-    node/replica_session.cc
-    node/reign_history.cc
-    node/replica_table.cc
     quorum/replica_watch.cc
-    admin/rights_check.cc
-    node/scrub_record.cc
-    node/segment_intake.cc
-    node/sign_session.cc
     quorum/send_window.cc
-    shared/shared_claim.cc
     segment_schema.cc
-    wire/state_votes.cc
-    quorum/end_question.cc
+    shared/shared_claim.cc
     shared/shared_directory.cc
     shared/shared_epoch_file.cc
     shared/shared_epoch_record.cc
     shared/shared_epochs.cc
-    admin/shared_fencing.cc
     shared/shared_follower.cc
     shared/shared_history.cc
     shared/shared_journal.cc
-    admin/shared_move.cc
     shared/shared_namespace.cc
     shared/shared_predecessor.cc
     shared/shared_purge.cc
     shared/shared_reader.cc
     shared/shared_reign.cc
-    admin/shared_source.cc
     shared/shared_takeover.cc
     shared/shared_verifier.cc
     shared/shared_view.cc
     shared/shared_writer.cc
+    wire/append_client.cc
+    wire/frame_stream.cc
+    wire/image_client.cc
+    wire/image_stream.cc
+    wire/node_connection.cc
     wire/receive_buffer.cc
     wire/stall_guard.cc
+    wire/state_votes.cc
     wire/stream_channel.cc
     wire/stream_head.cc
     wire/wire.cc
     wire/wire_fields.cc
-    node/writer_lease.cc
-    local/directory_follower.cc
   LINKS varve_editlog varve_fsimage varve_journal_schema)

@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "journal/node/node_status.h"
+#include "journal/node/copy/node_status.h"
 
 namespace varve {
 

@@ -13,7 +13,7 @@
 
 #include "base/clock.h"
 #include "base/task.h"
-#include "journal/node/node_status.h"
+#include "journal/node/copy/node_status.h"
 #include "pages/page_service.h"
 #include "pages/process_facts.h"
 

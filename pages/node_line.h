@@ -16,7 +16,7 @@
 
 #include "base/real/loop_mailbox.h"
 #include "base/tasks.h"
-#include "journal/node/node_status.h"
+#include "journal/node/copy/node_status.h"
 
 namespace varve {
 

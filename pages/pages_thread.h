@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "base/real/real_seams.h"
-#include "journal/node/node_status.h"
+#include "journal/node/copy/node_status.h"
 #include "pages/node_line.h"
 #include "varve/error.h"
 #include "varve/log_sink.h"

@@ -4,7 +4,7 @@
 
 #include <string>
 
-#include "journal/node/node_status.h"
+#include "journal/node/copy/node_status.h"
 #include "pages/process_facts.h"
 
 namespace varve {

@@ -15,7 +15,7 @@
 #include "base/clock.h"
 #include "base/task.h"
 #include "base/tasks.h"
-#include "journal/node/node_status.h"
+#include "journal/node/copy/node_status.h"
 
 namespace varve {
 

@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "ha/callback_thread.h"
+#include "ha/api/callback_thread.h"
 #include "hadoop/native/event_queue.h"
 #include "varve/replica.h"
 

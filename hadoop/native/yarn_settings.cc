@@ -1,7 +1,7 @@
 #include "hadoop/native/yarn_settings.h"
 
 #include "base/result.h"
-#include "ha/options.h"
+#include "ha/api/options.h"
 #include "hadoop/native/fields.h"
 #include "journal/journal_url.h"
 

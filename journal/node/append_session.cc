@@ -4,7 +4,7 @@
 
 #include "base/result.h"
 #include "editlog/format/frame_parser.h"
-#include "journal/node/frame_pull.h"
+#include "journal/node/upkeep/frame_pull.h"
 #include "journal/wire/frame_stream.h"
 #include "journal/wire/node_connection.h"
 #include "journal/wire/stall_guard.h"

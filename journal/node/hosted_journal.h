@@ -12,13 +12,13 @@
 
 #include "base/signal.h"
 #include "journal/node/append_session.h"
-#include "journal/node/copy_repair.h"
-#include "journal/node/copy_scrub.h"
-#include "journal/node/image_keeper.h"
-#include "journal/node/journal_copy.h"
-#include "journal/node/reign_history.h"
-#include "journal/node/replica_table.h"
-#include "journal/node/writer_lease.h"
+#include "journal/node/copy/journal_copy.h"
+#include "journal/node/lease/reign_history.h"
+#include "journal/node/lease/replica_table.h"
+#include "journal/node/lease/writer_lease.h"
+#include "journal/node/upkeep/copy_repair.h"
+#include "journal/node/upkeep/copy_scrub.h"
+#include "journal/node/upkeep/image_keeper.h"
 
 namespace varve {
 

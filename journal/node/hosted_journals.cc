@@ -7,7 +7,7 @@
 #include "base/digest.h"
 #include "base/result.h"
 #include "journal/journal_url.h"
-#include "journal/node/control_rule.h"
+#include "journal/node/copy/control_rule.h"
 
 namespace varve {
 namespace {

@@ -20,7 +20,7 @@
 #include "base/task.h"
 #include "base/tasks.h"
 #include "base/turns.h"
-#include "journal/node/copy_options.h"
+#include "journal/node/copy/copy_options.h"
 #include "journal/node/hosted_journal.h"
 #include "journal/node/node_options.h"
 #include "journal/wire/wire.h"

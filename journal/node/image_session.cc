@@ -7,8 +7,8 @@
 
 #include "base/result.h"
 #include "fsimage/image_pace.h"
-#include "journal/node/copy_images.h"
-#include "journal/node/image_place.h"
+#include "journal/node/copy/copy_images.h"
+#include "journal/node/copy/image_place.h"
 #include "journal/wire/frame_stream.h"
 #include "journal/wire/image_stream.h"
 #include "journal/wire/node_connection.h"

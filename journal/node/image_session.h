@@ -11,7 +11,7 @@
 
 #include "base/seams.h"
 #include "base/task.h"
-#include "journal/node/image_keeper.h"
+#include "journal/node/upkeep/image_keeper.h"
 #include "journal/wire/stream_channel.h"
 #include "journal/wire/wire.h"
 

@@ -15,11 +15,11 @@
 
 #include "base/seams.h"
 #include "base/task.h"
+#include "journal/node/copy/journal_copy.h"
+#include "journal/node/copy/node_status.h"
 #include "journal/node/hosted_journals.h"
-#include "journal/node/journal_copy.h"
 #include "journal/node/node_options.h"
 #include "journal/node/node_service.h"
-#include "journal/node/node_status.h"
 
 namespace varve {
 

@@ -9,10 +9,10 @@
 #include "base/network.h"
 #include "editlog/recovery/local_log_options.h"
 #include "journal/node/append_session.h"
-#include "journal/node/image_keeper.h"
-#include "journal/node/node_status.h"
+#include "journal/node/copy/node_status.h"
 #include "journal/node/peer_rights.h"
-#include "journal/node/repair_options.h"
+#include "journal/node/upkeep/image_keeper.h"
+#include "journal/node/upkeep/repair_options.h"
 
 namespace varve {
 

@@ -9,7 +9,7 @@
 
 #include "base/seams.h"
 #include "base/task.h"
-#include "journal/node/journal_copy.h"
+#include "journal/node/copy/journal_copy.h"
 #include "journal/wire/stream_channel.h"
 
 namespace varve {

@@ -8,8 +8,8 @@
 #include "base/seams.h"
 #include "base/task.h"
 #include "journal/node/hosted_journal.h"
-#include "journal/node/passed_questions.h"
-#include "journal/node/replica_table.h"
+#include "journal/node/lease/passed_questions.h"
+#include "journal/node/lease/replica_table.h"
 #include "journal/wire/stream_channel.h"
 
 namespace varve {

@@ -10,7 +10,7 @@
 #include "editlog/format/sealed_text.h"
 #include "editlog/format/slots.h"
 #include "editlog/format/version_file.h"
-#include "journal/node/scrub_record.h"
+#include "journal/node/upkeep/scrub_record.h"
 #include "journal/quorum/known_members.h"
 #include "tests/fuzz/entry_points.h"
 #include "tests/fuzz/exact_bytes.h"

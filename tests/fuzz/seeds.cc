@@ -9,7 +9,7 @@
 #include "editlog/format/segment_format.h"
 #include "fsimage/image_format.h"
 #include "fsimage/table_of_contents.h"
-#include "journal/node/scrub_record.h"
+#include "journal/node/upkeep/scrub_record.h"
 #include "journal/quorum/known_members.h"
 #include "tests/fuzz/node_seeds.h"
 #include "tests/tools/observatory.h"

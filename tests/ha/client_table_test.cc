@@ -1,5 +1,5 @@
 // What is remembered of numbered transactions: protocol R43.
-#include "ha/client_table.h"
+#include "ha/state/client_table.h"
 
 #include <fmt/format.h>
 #include <gtest/gtest.h>

@@ -1,4 +1,4 @@
-#include "ha/options.h"
+#include "ha/api/options.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -13,9 +13,9 @@
 #include "base/check.h"
 #include "base/sim/sim_world.h"
 #include "base/tasks.h"
-#include "ha/configured_journal.h"
+#include "ha/api/configured_journal.h"
+#include "ha/api/options.h"
 #include "ha/elected_replica.h"
-#include "ha/options.h"
 #include "tests/ha/ledger_machine.h"
 
 namespace varve {

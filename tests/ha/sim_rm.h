@@ -13,8 +13,8 @@
 
 #include "base/sim/sim_world.h"
 #include "base/tasks.h"
+#include "ha/api/options.h"
 #include "ha/leader.h"
-#include "ha/options.h"
 #include "journal/local/local_journal.h"
 #include "tests/ha/ledger_machine.h"
 

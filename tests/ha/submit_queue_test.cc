@@ -1,4 +1,4 @@
-#include "ha/submit_queue.h"
+#include "ha/state/submit_queue.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

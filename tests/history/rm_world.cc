@@ -4,8 +4,8 @@
 
 #include "base/result.h"
 #include "base/tasks.h"
+#include "ha/api/options.h"
 #include "ha/leader.h"
-#include "ha/options.h"
 #include "journal/local/local_journal.h"
 #include "rm/encoder.h"
 #include "tools/history/explain.h"

@@ -14,8 +14,8 @@
 #include "base/result.h"
 #include "base/sim/sim_world.h"
 #include "fsimage/image_directory.h"
-#include "journal/node/copy_images.h"
-#include "journal/node/journal_copy.h"
+#include "journal/node/copy/copy_images.h"
+#include "journal/node/copy/journal_copy.h"
 #include "journal/wire/image_client.h"
 
 namespace varve {

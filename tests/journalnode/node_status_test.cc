@@ -1,4 +1,4 @@
-#include "journal/node/node_status.h"
+#include "journal/node/copy/node_status.h"
 
 #include <gmock/gmock.h>
 

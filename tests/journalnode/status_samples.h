@@ -3,7 +3,7 @@
 
 #include <fmt/format.h>
 
-#include "journal/node/node_status.h"
+#include "journal/node/copy/node_status.h"
 
 namespace varve::testing {
 

@@ -2,8 +2,8 @@
 
 #include "base/check.h"
 #include "base/result.h"
+#include "ha/api/options.h"
 #include "ha/image_check.h"
-#include "ha/options.h"
 #include "journal/local/local_journal.h"
 
 namespace varve::testing {

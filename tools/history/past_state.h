@@ -9,7 +9,7 @@
 
 #include <functional>
 
-#include "ha/live_state.h"
+#include "ha/state/live_state.h"
 #include "tools/history/kept_history.h"
 
 namespace varve {

@@ -1,4 +1,4 @@
-#include "journal/node/append_batch.h"
+#include "journal/node/copy/append_batch.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "journal/node/fence.h"
+#include "journal/node/copy/fence.h"
 
 #include <gtest/gtest.h>
 

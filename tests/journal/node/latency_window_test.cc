@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "journal/node/latency_window.h"
+#include "journal/node/copy/latency_window.h"
 
 namespace varve {
 namespace {

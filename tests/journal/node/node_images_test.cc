@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "base/bytes.h"
-#include "journal/node/image_keeper.h"
+#include "journal/node/upkeep/image_keeper.h"
 #include "tests/journal/sim_cluster.h"
 #include "tests/journal/test_image.h"
 

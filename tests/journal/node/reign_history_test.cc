@@ -1,5 +1,5 @@
 // What a node remembers of the writers that have led.
-#include "journal/node/reign_history.h"
+#include "journal/node/lease/reign_history.h"
 
 #include <gtest/gtest.h>
 

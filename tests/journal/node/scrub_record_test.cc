@@ -1,4 +1,4 @@
-#include "journal/node/scrub_record.h"
+#include "journal/node/upkeep/scrub_record.h"
 
 #include <gtest/gtest.h>
 

@@ -1,5 +1,5 @@
 // For how long a node takes a writer for alive, and for how long it may hold.
-#include "journal/node/writer_lease.h"
+#include "journal/node/lease/writer_lease.h"
 
 #include <gtest/gtest.h>
 

@@ -6,7 +6,7 @@
 
 #include "base/digest.h"
 #include "fsimage/image_directory.h"
-#include "ha/options.h"
+#include "ha/api/options.h"
 #include "journal/local/local_journal.h"
 #include "tests/simulation/embedded/replica_process.h"
 

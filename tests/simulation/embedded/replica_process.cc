@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 
 #include "base/result.h"
-#include "ha/options.h"
+#include "ha/api/options.h"
 #include "journal/local/local_journal.h"
 
 namespace varve {

@@ -14,7 +14,7 @@
 #include "base/sim/sim_world.h"
 #include "base/tasks.h"
 #include "ha/leader.h"
-#include "ha/submit_queue.h"
+#include "ha/state/submit_queue.h"
 #include "tests/simulation/embedded/digest_ledger.h"
 #include "tests/simulation/embedded/submission_record.h"
 #include "varve/engine.h"

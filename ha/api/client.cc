@@ -1,0 +1,164 @@
+// The public library's Client: finds out who leads, and sends again.
+#include "varve/client.h"
+
+#include <fmt/format.h>
+
+#include <mutex>
+#include <optional>
+#include <utility>
+
+#include "base/real/loop_thread.h"
+#include "base/result.h"
+#include "ha/api/options.h"
+#include "journal/journal_url.h"
+#include "journal/quorum/replica_watch.h"
+
+namespace varve {
+namespace {
+
+using std::chrono::nanoseconds;
+
+constexpr std::chrono::milliseconds kPatienceMax = std::chrono::hours(24);
+// Before the same replica is asked again.
+constexpr nanoseconds kPause = std::chrono::milliseconds(50);
+
+struct FoundActive {
+  std::string address;
+  Epoch epoch;
+  TxId applied;
+};
+
+bool may_be_sent_again(ErrorCode code) {
+  switch (code) {
+    case ErrorCode::kNotActive:
+    case ErrorCode::kClosed:
+    case ErrorCode::kIo:
+    case ErrorCode::kFenced:
+    case ErrorCode::kBusy:
+    case ErrorCode::kNoSpace:
+    case ErrorCode::kOutcomeUnknown:
+      return true;
+    default:
+      return false;
+  }
+}
+
+class LoopClient final : public Client {
+ public:
+  LoopClient(ClientOptions options, JournalUrl journal)
+      : options_(std::move(options)), journal_(std::move(journal)) {}
+
+  Result<void> start() {
+    LoopThread::Options loop{.name = "varve-client", .seams = {}, .tls = options_.tls};
+    loop.seams.log = options_.log;
+    loop.seams.longest_spin = nanoseconds(0);
+    ASSIGN_OR_RETURN(loop_, LoopThread::start(std::move(loop)));
+    return ok();
+  }
+
+  Result<Committed> submit(Bytes transaction) override;
+  Result<std::string> active_address() override {
+    ASSIGN_OR_RETURN(const FoundActive leader, find_leader(until(), std::nullopt));
+    return leader.address;
+  }
+
+ private:
+  nanoseconds until() const { return loop_->seams().clock.now() + options_.patience; }
+  // Asks the journal nodes until one leads. Right after an attempt that failed they may still name
+  // the same one: it gets a pause. `tried`: the reign of that attempt.
+  Result<FoundActive> find_leader(nanoseconds until, std::optional<Epoch> tried) {
+    return loop_->ask<FoundActive>([this, until, tried] { return wait_for_leader(until, tried); });
+  }
+  Task<Result<FoundActive>> wait_for_leader(nanoseconds until, std::optional<Epoch> tried);
+
+  const ClientOptions options_;
+  const JournalUrl journal_;
+  std::mutex submitting_;
+  // Under submitting_.
+  std::optional<FoundActive> leader_;  // as of the last answer
+  std::optional<SubmissionId> next_;   // nullopt: a new identity is needed
+  std::unique_ptr<LoopThread> loop_;   // destroyed first
+};
+
+Task<Result<FoundActive>> LoopClient::wait_for_leader(nanoseconds until,
+                                                      std::optional<Epoch> tried) {
+  Clock& clock = loop_->seams().clock;
+  ReplicaWatch watch(loop_->seams(), journal_);
+  const nanoseconds same_again = clock.now() + kPause;
+  while (true) {
+    const ReplicaFindings findings = watch.findings();
+    const FoundReplica* found = findings.leader();
+    const nanoseconds now = clock.now();
+    if (found != nullptr && (found->info.epoch != tried || now >= same_again))
+      co_return FoundActive{found->info.address, found->info.epoch, found->info.applied};
+    if (now >= until)
+      co_return fail(ErrorCode::kBusy,
+                     found != nullptr ? "the patience is over"
+                                      : findings.why_nobody_leads().within("nobody leads").text());
+    const nanoseconds pause = found != nullptr ? std::min(same_again, until) - now : until - now;
+    co_await watch.when_news().exclusiveJoin(clock.after(pause));
+  }
+}
+
+Result<Committed> LoopClient::submit(Bytes transaction) {
+  const std::lock_guard lock(submitting_);
+  const nanoseconds until = this->until();
+  std::optional<Epoch> tried;
+  std::string problem;
+  while (true) {
+    const Result<FoundActive> leader =
+        leader_ ? Result<FoundActive>(*leader_) : find_leader(until, tried);
+    if (!leader) {
+      // If it was sent it may take effect later: its number must name no other transaction.
+      if (!tried) return fail(leader.error());
+      next_.reset();
+      return fail(ErrorCode::kOutcomeUnknown,
+                  fmt::format("sent, and not answered within {} ms: {}; {}",
+                              options_.patience.count(), problem, leader.error().text()));
+    }
+    if (!next_) {
+      auto id = loop_->ask<Uuid>([this]() -> kj::Promise<Result<Uuid>> {
+        return Result<Uuid>(loop_->seams().random.uuid());
+      });
+      if (!id) return fail(id.error());
+      next_ = SubmissionId{{*id, leader->applied}, 1};
+    }
+    Result<Committed> done = options_.send(leader->address, *next_, transaction);
+    if (done) {
+      ++next_->number;
+      leader_ = *leader;
+      return done;
+    }
+    const ErrorCode code = done.error().code();
+    if (!may_be_sent_again(code)) {
+      if (code == ErrorCode::kExpired || code == ErrorCode::kOutOfOrder) next_.reset();
+      return done;
+    }
+    problem = done.error().text();
+    tried = leader->epoch;
+    leader_.reset();
+  }
+}
+
+}  // namespace
+
+Result<std::unique_ptr<Client>> Client::open(ClientOptions options) {
+  if (!options.send)
+    return fail(ErrorCode::kInvalidArgument, "ClientOptions::send is empty: it sends transactions");
+  if (options.patience.count() < 1 || options.patience > kPatienceMax)
+    return fail(ErrorCode::kInvalidArgument,
+                fmt::format("ClientOptions::patience is {} ms, it must be in 1..{}",
+                            options.patience.count(), kPatienceMax.count()));
+  TRY(check_tls("tls", options.tls));
+  ASSIGN_OR_RETURN(JournalUrl url, parse_journal_url(options.journal));
+  if (url.kind != JournalUrl::Kind::kQuorum)
+    return fail(ErrorCode::kInvalidArgument,
+                fmt::format("ClientOptions::journal is {}: only journal nodes know who leads",
+                            options.journal));
+  if (!options.log) options.log = [](LogLevel, std::string_view) {};
+  auto client = std::make_unique<LoopClient>(std::move(options), std::move(url));
+  TRY(client->start());
+  return client;
+}
+
+}  // namespace varve

@@ -1,0 +1,182 @@
+// The public library's journal node: a thread with an event loop of its own, so that neither waits
+// for the engine's work.
+#include "varve/embedded_node.h"
+
+#include <fmt/format.h>
+
+#include <mutex>
+
+#include "base/host_port.h"
+#include "base/real/host_name.h"
+#include "base/real/loop_thread.h"
+#include "base/result.h"
+#include "ha/api/options.h"
+#include "journal/node/journal_node.h"
+#include "journal/node/peer_roles.h"
+#include "pages/member_watch.h"
+#include "pages/pages_thread.h"
+#include "pages/process_facts.h"
+#include "pages/status_json.h"
+
+namespace varve {
+namespace {
+
+constexpr unsigned kDiskThreads = 2;  // with one journal the durable writes are made on the loop
+constexpr unsigned kDiskThreadsMax = 64;  // what hangs on one disk leaves threads for the others
+
+Result<void> check(const EmbeddedNodeOptions& o) {
+  TRY(check_tls("tls", o.tls));
+  if (!o.http.empty() && !parse_host_port(o.http))
+    return fail(ErrorCode::kInvalidArgument,
+                fmt::format("option http is \"{}\"; it must be host:port", o.http));
+  if (o.directory.empty() || o.directory.front() != '/')
+    return fail(
+        ErrorCode::kInvalidArgument,
+        fmt::format("option directory is \"{}\"; it must be an absolute path", o.directory));
+  const std::optional<HostPort> address = parse_host_port(o.listen);
+  if (!address)
+    return fail(ErrorCode::kInvalidArgument,
+                fmt::format("option listen is \"{}\"; it must be host:port", o.listen));
+  if (!o.tls.any() && !o.allow_insecure && !address->is_loopback())
+    return fail(ErrorCode::kInvalidArgument,
+                fmt::format("option listen is \"{}\", which other machines reach: set tls, or "
+                            "permit it by allow_insecure",
+                            o.listen));
+  if (o.segment_bytes_max < (64u << 10) || o.segment_bytes_max > (16ull << 30))
+    return fail(ErrorCode::kInvalidArgument,
+                fmt::format("option segment_bytes_max is {}; it must be in 65536..17179869184",
+                            o.segment_bytes_max));
+  if (o.prepared_segments < 1 || o.prepared_segments > 4)
+    return fail(
+        ErrorCode::kInvalidArgument,
+        fmt::format("option prepared_segments is {}; it must be in 1..4", o.prepared_segments));
+  if (o.mark_delay.count() < 0)
+    return fail(
+        ErrorCode::kInvalidArgument,
+        fmt::format("option mark_delay is {} ms; it must not be negative", o.mark_delay.count()));
+  return ok();
+}
+
+NodeOptions node_options(const EmbeddedNodeOptions& o) {
+  NodeOptions options;
+  options.name = o.name;
+  options.directory = o.directory;
+  options.listen = o.listen;
+  options.version = "embedded";
+  options.log.segment_bytes = round_up(o.segment_bytes_max, kPageBytes);
+  options.log.prepared_segments = o.prepared_segments;
+  options.log.disk_reserve_bytes = o.disk_reserve_bytes;
+  options.log.mark_delay = o.mark_delay;
+  options.log.direct_io = o.direct_io;
+  const PeerRoles roles{o.tls.any(), o.writers, o.readers, o.admins};
+  options.rights = [roles](const PeerIdentity* peer) { return roles.of(peer); };
+  return options;
+}
+
+class LoopNode final : public EmbeddedNode {
+ public:
+  explicit LoopNode(EmbeddedNodeOptions options) : options_(std::move(options)) {
+    if (!options_.log) options_.log = [](LogLevel, std::string_view) {};
+  }
+  ~LoopNode() noexcept override {
+    const auto stopped = stop();
+    if (!stopped) options_.log(LogLevel::kError, stopped.error().within("stopping").text());
+  }
+
+  Result<void> start() {
+    LoopThread::Options loop{.name = "varve-node", .seams = {}, .tls = options_.tls};
+    loop.seams.disk_threads = kDiskThreads;
+    loop.seams.disk_threads_max = kDiskThreadsMax;
+    loop.seams.reads_may_be_left = true;
+    loop.seams.worker_threads = 1;
+    loop.seams.longest_spin = std::chrono::nanoseconds(0);  // the processors are the engine's
+    loop.seams.log = options_.log;
+    ASSIGN_OR_RETURN(loop_, LoopThread::start(std::move(loop)));
+    return loop_->ask<void>([this] { return open_node(); });
+  }
+
+  unsigned port() const override { return port_; }
+  unsigned http_port() const override { return http_port_; }
+
+  Result<void> reload_certificates() override {
+    if (!options_.tls.any())
+      return fail(ErrorCode::kInvalidArgument, "the node was started without certificates");
+    return loop_->ask<void>([this]() -> kj::Promise<Result<void>> {
+      if (node_.get() == nullptr)
+        return Result<void>(fail(ErrorCode::kClosed, "the node has stopped"));
+      return loop_->tls()->reload();
+    });
+  }
+
+  Result<void> stop() override {
+    const std::lock_guard lock(stopping_);
+    if (!stopped_) stopped_ = loop_ ? loop_->ask<void>([this] { return end_node(); }) : ok();
+    return *stopped_;
+  }
+
+ private:
+  // --- The loop's ---
+  Task<Result<void>> open_node() {
+    const Seams seams = loop_->seams();
+    NodeOptions options = node_options(options_);
+    options.render_status = [](NodeStatus status) {
+      const ProcessFacts process = measure_process();
+      status.memory_bytes = process.resident_bytes;
+      return status_json(status, process);
+    };
+    CO_ASSIGN_OR_RETURN(node_, co_await JournalNode::start(seams, std::move(options)));
+    port_ = node_->port();
+    co_return open_pages();
+  }
+  Result<void> open_pages() {
+    if (options_.http.empty()) return ok();
+    members_ = kj::heap<MemberWatch>(loop_->seams());
+    PagesOptions pages{options_.http, options_.http_hosts};
+    pages.hosts.push_back(host_name());
+    const auto ask = [this] {
+      return node_->status().then([this](NodeStatus status) {
+        status.others = members_->look(status);
+        status.memory_bytes = measure_process().resident_bytes;
+        return status;
+      });
+    };
+    ASSIGN_OR_RETURN(pages_,
+                     PagesThread::start(std::move(pages), loop_->mailbox(), ask, options_.log));
+    http_port_ = pages_->port();
+    return ok();
+  }
+  Task<Result<void>> end_node() {
+    if (node_.get() == nullptr) co_return ok();
+    pages_ = nullptr;
+    auto stopped = co_await node_->stop();
+    node_ = nullptr;
+    co_return stopped;
+  }
+
+  EmbeddedNodeOptions options_;
+  unsigned port_ = 0;       // written before start() returns
+  unsigned http_port_ = 0;  // the same
+
+  std::mutex stopping_;                  // held by the caller who stops it
+  std::optional<Result<void>> stopped_;  // under stopping_
+
+  // The loop's.
+  kj::Own<MemberWatch> members_;
+  kj::Own<JournalNode> node_;
+  std::unique_ptr<PagesThread> pages_;
+
+  std::unique_ptr<LoopThread> loop_;  // destroyed first
+};
+
+}  // namespace
+
+Result<std::unique_ptr<EmbeddedNode>> EmbeddedNode::start(EmbeddedNodeOptions options) {
+  TRY(check(options));
+  if (options.name.empty()) options.name = host_name();
+  auto node = std::make_unique<LoopNode>(std::move(options));
+  auto started = node->start();
+  if (!started) return fail(started.error());
+  return node;
+}
+
+}  // namespace varve

@@ -1,0 +1,58 @@
+// The public library's Engine: it leads for as long as it is open.
+#include "varve/engine.h"
+
+#include <utility>
+
+#include "base/result.h"
+#include "ha/api/configured_journal.h"
+#include "ha/api/loop_engine.h"
+#include "ha/api/memory_journal.h"
+#include "ha/api/options.h"
+#include "ha/api/validation.h"
+#include "ha/leader.h"
+#include "ha/state/live_state.h"
+#include "journal/journal_url.h"
+
+namespace varve {
+namespace {
+
+class LeadingEngine final : public LoopEngine<Engine> {
+ public:
+  using LoopEngine::LoopEngine;
+  ~LeadingEngine() noexcept override { end(); }
+
+  Result<void> open(std::string image_path, JournalUrl url) {
+    const bool far_away = url.kind == JournalUrl::Kind::kQuorum;
+    return start(far_away, [this, image_path = std::move(image_path), url = std::move(url)](
+                               Seams seams) { return open_leader(seams, image_path, url); });
+  }
+
+ private:
+  Task<Result<kj::Own<EngineCore>>> open_leader(Seams seams, std::string image_path,
+                                                JournalUrl url) {
+    CO_TRY(check_schema(machine().schema()));
+    ConfiguredJournal access(seams, options(), std::move(url), std::move(image_path));
+    CO_ASSIGN_OR_RETURN(OpenedJournal opened, co_await access.open());
+    LeaderConfig config = access.leader_config();
+    CO_ASSIGN_OR_RETURN(kj::Own<Leader> leader,
+                        co_await Leader::open(seams, kj::mv(opened.journal), kj::mv(opened.images),
+                                              std::move(config), state_, queue()));
+    co_return kj::Own<EngineCore>(kj::mv(leader));
+  }
+
+  LiveState state_{machine()};  // the loop's
+};
+
+}  // namespace
+
+Result<std::unique_ptr<Engine>> Engine::open(Options options, StateMachine& machine) {
+  TRY(check_options(options));
+  TRY(place_in_memory(options));
+  ASSIGN_OR_RETURN(JournalUrl url, parse_journal_url(options.journal));
+  ASSIGN_OR_RETURN(std::string images, image_path(options));
+  auto engine = std::make_unique<LeadingEngine>(std::move(options), machine);
+  TRY(engine->open(std::move(images), std::move(url)));
+  return engine;
+}
+
+}  // namespace varve

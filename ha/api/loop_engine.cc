@@ -1,0 +1,212 @@
+#include "ha/api/loop_engine.h"
+
+#include <fmt/format.h>
+
+#include <utility>
+
+#include "base/check.h"
+#include "base/own_future.h"
+#include "base/result.h"
+#include "ha/api/options.h"
+#include "ha/api/validation.h"
+#include "varve/replica.h"
+
+namespace varve {
+namespace {
+
+constexpr const char* kLoopName = "varve-loop";
+
+}  // namespace
+
+template <typename Interface>
+LoopEngine<Interface>::LoopEngine(Options options, StateMachine& machine)
+    : options_(std::move(options)),
+      machine_(machine),
+      queue_(queue_options(options_), [this] { wake(); }) {
+  if (!options_.log) options_.log = [](LogLevel, std::string_view) {};
+}
+
+template <typename Interface>
+void LoopEngine<Interface>::end() noexcept {
+  if (!loop_) return;
+  CHECK(!loop_->is_current(),
+        "an Engine is destroyed on its own thread varve-loop, in a completion perhaps: do it on "
+        "another thread");
+  const auto closed = this->close();
+  if (!closed) options_.log(LogLevel::kError, closed.error().within("closing").text());
+  // Nobody who has submitted is left without a word.
+  const auto told = loop_->ask<void>([this]() -> kj::Promise<Result<void>> {
+    while (queue_.tell_refused()) {
+    }
+    return ok();
+  });
+  CHECK(told);
+  loop_ = nullptr;
+}
+
+template <typename Interface>
+Result<void> LoopEngine<Interface>::start(bool far_away, CoreOpener open) {
+  LoopThread::Options loop{.name = kLoopName, .seams = {}, .tls = options_.tls};
+  loop.seams.worker_threads = options_.image_threads;
+  loop.seams.log = options_.log;
+  // Spinning for a disk's thread pays; spinning for nodes takes the processors from those that run
+  // beside.
+  if (far_away) loop.seams.longest_spin = std::chrono::nanoseconds(0);
+  ASSIGN_OR_RETURN(loop_, LoopThread::start(std::move(loop)));
+  return loop_->ask<void>([this, open = std::move(open)] { return open_core(open); });
+}
+
+template <typename Interface>
+void LoopEngine<Interface>::pump() {
+  if (core_.get() != nullptr)
+    core_->pump();
+  else
+    queue_.tell_refused();
+}
+
+template <typename Interface>
+Task<Result<void>> LoopEngine<Interface>::open_core(CoreOpener open) {
+  const Seams seams = loop_->seams();
+  CO_ASSIGN_OR_RETURN(core_, co_await open(seams));
+  co_return ok();
+}
+
+template <typename Interface>
+Task<Result<void>> LoopEngine<Interface>::end_core() {
+  if (core_.get() == nullptr) co_return ok();
+  auto closed = co_await core_->close();
+  questions_.clear();
+  last_status_ = core_->status();
+  core_ = nullptr;
+  co_return closed;
+}
+
+template <typename Interface>
+void LoopEngine<Interface>::submit_to_queue(Bytes transaction, Completion done,
+                                            const SubmissionId* id) {
+  std::optional<Error> unfit = id == nullptr ? std::nullopt : refusal_of(*id);
+  if (!unfit) unfit = refusal_of(machine_, transaction);
+  queue_.submit(transaction, done,
+                loop_->is_current() ? SubmitQueue::Full::kPass : SubmitQueue::Full::kBlock,
+                std::move(unfit), id);
+}
+
+template <typename Interface>
+std::future<Result<Committed>> LoopEngine<Interface>::future_of(
+    const std::function<void(Completion)>& submit) {
+  auto promise = std::make_shared<std::promise<Result<Committed>>>();
+  auto future = promise->get_future();
+  submit([promise](Result<Committed> done) { promise->set_value(std::move(done)); });
+  return loop_->is_current() ? not_waited_for_here(std::move(future), "Engine::submit()")
+                             : std::move(future);
+}
+
+template <typename Interface>
+void LoopEngine<Interface>::submit(Bytes transaction, Completion done) {
+  submit_to_queue(transaction, std::move(done), nullptr);
+}
+
+template <typename Interface>
+std::future<Result<Committed>> LoopEngine<Interface>::submit(Bytes transaction) {
+  return future_of([&](Completion done) { submit(transaction, std::move(done)); });
+}
+
+template <typename Interface>
+void LoopEngine<Interface>::submit(const SubmissionId& id, Bytes transaction, Completion done) {
+  submit_to_queue(transaction, std::move(done), &id);
+}
+
+template <typename Interface>
+std::future<Result<Committed>> LoopEngine<Interface>::submit(const SubmissionId& id,
+                                                             Bytes transaction) {
+  return future_of([&](Completion done) { submit(id, transaction, std::move(done)); });
+}
+
+template <typename Interface>
+bool LoopEngine<Interface>::try_submit(Bytes transaction, Completion done) {
+  return queue_.submit(transaction, done, SubmitQueue::Full::kRefuse,
+                       refusal_of(machine_, transaction));
+}
+
+template <typename Interface>
+Result<void> LoopEngine<Interface>::check_not_on_loop(const char* function) const {
+  if (!loop_->is_current()) return ok();
+  Error error(
+      ErrorCode::kInvalidArgument,
+      fmt::format(
+          "Engine::{}() was called on the thread {}, in a completion perhaps: it waits for that "
+          "thread, so call it on another one",
+          function, kLoopName));
+  options_.log(LogLevel::kError, error.text());
+  return fail(std::move(error));
+}
+
+template <typename Interface>
+Result<Outcome> LoopEngine<Interface>::outcome(const Ticket& ticket) const {
+  return ask<Outcome>("outcome", [this, ticket] { return core_->outcome(ticket); });
+}
+
+template <typename Interface>
+void LoopEngine<Interface>::inspect(const std::function<void()>& read) {
+  if (loop_->is_current()) return read();
+  bool has_read = false;  // also when close() has overtaken the answer
+  (void)ask<void>("inspect", [&]() -> kj::Promise<Result<void>> {
+    return core_
+        ->inspect([&] {
+          read();
+          has_read = true;
+        })
+        .then([] { return ok(); });
+  });
+  if (has_read) return;
+  // Closed, or closing: then the state machine is the caller's again.
+  { const std::lock_guard closed(closing_); }
+  read();
+}
+
+template <typename Interface>
+Result<TxId> LoopEngine<Interface>::checkpoint() {
+  return ask<TxId>("checkpoint", [this] { return core_->checkpoint(); });
+}
+
+template <typename Interface>
+Status LoopEngine<Interface>::status() const {
+  if (loop_->is_current()) return status_here();
+  return loop_
+      ->ask<Status>(
+          [this]() -> kj::Promise<Result<Status>> { return Result<Status>(status_here()); })
+      .value();
+}
+
+template <typename Interface>
+Result<ClientId> LoopEngine<Interface>::new_client() const {
+  return ask<ClientId>("new_client", [this]() -> kj::Promise<Result<ClientId>> {
+    return Result<ClientId>(ClientId{loop_->seams().random.uuid(), core_->status().applied});
+  });
+}
+
+template <typename Interface>
+Result<void> LoopEngine<Interface>::reload_certificates() {
+  return ask<void>("reload_certificates", [this]() -> kj::Promise<Result<void>> {
+    if (loop_->tls() == nullptr)
+      return Result<void>(
+          fail(ErrorCode::kInvalidArgument, "the engine was opened without certificates"));
+    return loop_->tls()->reload();
+  });
+}
+
+template <typename Interface>
+Result<void> LoopEngine<Interface>::close() {
+  TRY(check_not_on_loop("close"));
+  const std::lock_guard lock(closing_);
+  if (!closed_) {
+    queue_.close(Error(ErrorCode::kClosed, "not submitted: the engine is closing"));
+    closed_ = loop_->ask<void>([this] { return end_core(); });
+  }
+  return *closed_;
+}
+
+template class LoopEngine<Engine>;
+template class LoopEngine<Replica>;
+
+}  // namespace varve

@@ -1,0 +1,89 @@
+#include "ha/api/memory_journal.h"
+
+#include <fmt/format.h>
+#include <signal.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <cstdlib>
+#include <filesystem>
+#include <string>
+#include <string_view>
+#include <system_error>
+
+#include "base/result.h"
+#include "journal/journal_url.h"
+
+namespace varve {
+namespace {
+
+constexpr std::string_view kScheme = "memory:";
+constexpr const char* kMemory = "/dev/shm";
+constexpr std::string_view kPrefix = "varve-memory-";
+// Segments are preallocated, and tests may have many journals.
+constexpr std::uint64_t kSegmentBytesMax = 1u << 20;
+
+// The directory of this process, which is removed at its end.
+class MemoryDirectory {
+ public:
+  MemoryDirectory() : path_(fmt::format("{}/{}{}", kMemory, kPrefix, ::getpid())) {
+    remove_those_of_dead_processes();
+    std::filesystem::remove_all(path_, ignored_);  // of a process that had the same number
+    std::filesystem::create_directory(path_, error_);
+  }
+  // A forked child that ends must leave its parent's journals alone.
+  ~MemoryDirectory() {
+    if (::getpid() == owner_) std::filesystem::remove_all(path_, ignored_);
+  }
+  MemoryDirectory(const MemoryDirectory&) = delete;
+
+  Result<std::string> make(const std::string& name) {
+    std::error_code error = error_;
+    const std::string path = path_ + "/" + name;
+    if (!error) std::filesystem::create_directory(path, error);
+    if (error)
+      return fail(ErrorCode::kIo,
+                  fmt::format("making {} for a journal in memory: {}", path, error.message()));
+    return path;
+  }
+
+ private:
+  static void remove_those_of_dead_processes() {
+    std::error_code ignored;
+    for (const auto& entry : std::filesystem::directory_iterator(kMemory, ignored)) {
+      const std::string name = entry.path().filename();
+      if (!name.starts_with(kPrefix)) continue;
+      const int process = std::atoi(name.c_str() + kPrefix.size());
+      if (process > 0 && ::kill(process, 0) != 0 && errno == ESRCH)
+        std::filesystem::remove_all(entry.path(), ignored);
+    }
+  }
+
+  const pid_t owner_ = ::getpid();
+  const std::string path_;
+  std::error_code error_;
+  std::error_code ignored_;
+};
+
+}  // namespace
+
+Result<void> place_in_memory(Options& options) {
+  if (!options.journal.starts_with(kScheme)) return ok();
+  const std::string name = options.journal.substr(kScheme.size());
+  if (!is_journal_name(name))
+    return fail(ErrorCode::kInvalidArgument,
+                fmt::format("the journal {} needs a name of 1 to 64 letters, digits, '-', '_' and "
+                            "'.': \"memory:jobs\"",
+                            options.journal));
+  static MemoryDirectory directory;
+  ASSIGN_OR_RETURN(const std::string path, directory.make(name));
+  options.journal = "file://" + path + "/journal";
+  if (options.image_directory.empty()) options.image_directory = path + "/images";
+  options.segment_bytes_max = std::min(options.segment_bytes_max, kSegmentBytesMax);
+  options.disk_reserve_bytes = 0;
+  options.direct_io = false;
+  return ok();
+}
+
+}  // namespace varve

@@ -1,0 +1,205 @@
+// The public library's Replica: a core that follows and leads, a view for readers, and a thread for
+// the user's functions.
+#include "varve/replica.h"
+
+#include <fmt/format.h>
+
+#include <utility>
+
+#include "base/check.h"
+#include "base/result.h"
+#include "ha/api/callback_thread.h"
+#include "ha/api/configured_journal.h"
+#include "ha/api/loop_engine.h"
+#include "ha/api/memory_journal.h"
+#include "ha/api/options.h"
+#include "ha/api/validation.h"
+#include "ha/elected_replica.h"
+#include "ha/state/published_view.h"
+#include "journal/journal_url.h"
+
+namespace varve {
+namespace {
+
+constexpr std::chrono::milliseconds kWaitMax = std::chrono::hours(1);
+
+class LoopReplica final : public LoopEngine<Replica> {
+ public:
+  LoopReplica(Options options, ReplicaOptions roles, StateMachine& machine)
+      : LoopEngine(std::move(options), machine), roles_(std::move(roles)) {}
+  ~LoopReplica() noexcept override {
+    CHECK(!callbacks_.is_current(),
+          "a Replica is destroyed in one of its own functions active() and standby(): do it on "
+          "another thread");
+    end();
+  }
+
+  Result<void> open(std::string image_path, JournalUrl url) {
+    const bool far_away = url.kind == JournalUrl::Kind::kQuorum;
+    return start(far_away, [this, image_path = std::move(image_path), url = std::move(url)](
+                               Seams seams) { return open_replica(seams, image_path, url); });
+  }
+
+  Result<Reign> lead() override {
+    return ask_to_lead<Reign>("lead", true, [this](Caller caller) { return lead_here(caller); });
+  }
+  Result<void> step_down() override {
+    return ask<void>("step_down", [this] { return replica_->core().step_down(); });
+  }
+  Result<void> resign(const std::string& why) override {
+    return ask<void>("resign", [this, why] { return replica_->core().resign(why); });
+  }
+  Result<ActiveReplica> active() const override {
+    return ask<ActiveReplica>("active", [this] { return active_here(); });
+  }
+  Result<void> transfer_to(const std::string& name) override {
+    return ask_to_lead<void>("transfer_to", name == name_,
+                             [this, name](Caller caller) { return transfer_here(name, caller); });
+  }
+
+  View view() const override { return published_.newest(); }
+  Result<View> view(AtLeast wanted) const override;
+  Result<View> view(Latest wanted) const override;
+
+  Result<void> close() override {
+    auto closed = LoopEngine::close();
+    if (loop().is_current()) return closed;
+    published_.end();
+    callbacks_.drain();
+    return closed;
+  }
+
+ private:
+  Task<Result<kj::Own<EngineCore>>> open_replica(Seams seams, std::string image_path,
+                                                 JournalUrl url) {
+    CO_TRY(check_schema(machine().schema()));
+    auto access =
+        kj::heap<ConfiguredJournal>(seams, options(), std::move(url), std::move(image_path));
+    LeaderConfig config = access->leader_config();
+    RoleEvents events;
+    events.active = [this](Epoch epoch, std::shared_ptr<const ReignHold> hold) {
+      reign_ = Reign(epoch, std::move(hold));
+      if (roles_.active) callbacks_.post([this, reign = reign_] { roles_.active(reign); });
+    };
+    events.standby = [this](const Error& why, RoleEvents::Stopped stopped) {
+      callbacks_.post([this, why, stopped = std::move(stopped)] { call_standby(why, stopped); });
+    };
+    name_ = roles_.name.empty() ? config.writer_name : roles_.name;
+    ElectionOptions election{name_, roles_.address, roles_.priority,
+                             roles_.elector == ReplicaOptions::Elector::kLeases};
+    auto core =
+        kj::heap<ElectedReplica>(seams, kj::mv(access), std::move(config), machine(), queue(),
+                                 published_, std::move(events), std::move(election));
+    replica_ = core.get();
+    CO_TRY(co_await core->start());
+    co_return kj::Own<EngineCore>(kj::mv(core));
+  }
+
+  // On the callbacks' thread, so active() has returned.
+  void call_standby(const Error& why, RoleEvents::Stopped stopped) {
+    stopped_ = std::move(stopped);
+    if (roles_.standby) roles_.standby(why);
+    tell(std::exchange(stopped_, nullptr));
+  }
+
+  // Like ask(), for a question that may begin a reign. `here` is true when this replica shall lead.
+  // When standby() itself asks for that, the work of the old reign counts as stopped.
+  template <typename T>
+  Result<T> ask_to_lead(const char* function, bool here,
+                        std::function<kj::Promise<Result<T>>(Caller)> question) {
+    if (!callbacks_.is_current())
+      return ask<T>(function, [question] { return question(Caller::kOther); });
+    return ask<T>(function, [question, here, stopped = stopped_] {
+      if (here && stopped) stopped();
+      return question(Caller::kRoleFunction);
+    });
+  }
+
+  // --- The loop's ---
+  Task<Result<Reign>> lead_here(Caller caller) {
+    CO_TRY(co_await replica_->core().lead(true, caller));
+    co_return reign_;
+  }
+  kj::Promise<Result<ActiveReplica>> active_here() const {
+    if (Election* election = replica_->election()) {
+      if (auto active = election->active())
+        return Result<ActiveReplica>(
+            ActiveReplica{std::move(active->name), std::move(active->address), active->epoch});
+    } else if (const auto epoch = replica_->core().reign()) {
+      return Result<ActiveReplica>(ActiveReplica{roles_.name, roles_.address, *epoch});
+    }
+    return Result<ActiveReplica>(fail(ErrorCode::kNotFound, "no replica leads now"));
+  }
+  kj::Promise<Result<void>> transfer_here(const std::string& name, Caller caller) {
+    if (Election* election = replica_->election()) return election->transfer_to(name, caller);
+    return Result<void>(fail(ErrorCode::kInvalidArgument,
+                             "transfer_to: on a directory the caller elects: use step_down() here, "
+                             "and lead() there"));
+  }
+
+  const ReplicaOptions roles_;
+  std::string name_;  // in the elections; set by open()
+  mutable PublishedView published_;
+  // The loop's; to be used where LoopEngine says that there is one.
+  ElectedReplica* replica_ = nullptr;
+  Reign reign_{Epoch{0}};        // the loop's: the last one
+  RoleEvents::Stopped stopped_;  // the callbacks' thread's; set while standby() runs
+  CallbackThread callbacks_{"varve-roles"};
+};
+
+Result<void> check_within(std::chrono::milliseconds within) {
+  if (within.count() >= 0 && within <= kWaitMax) return ok();
+  return fail(ErrorCode::kInvalidArgument,
+              fmt::format("a view within {} ms is asked for; it must be in 0..{}", within.count(),
+                          kWaitMax.count()));
+}
+
+Result<View> LoopReplica::view(Latest wanted) const {
+  TRY(check_within(wanted.within));
+  ASSIGN_OR_RETURN(const TxId txid, ask<TxId>("view", [this, wanted] {
+                     return replica_->core().latest(wanted.within);
+                   }));
+  return view(AtLeast{txid, wanted.within});
+}
+
+Result<View> LoopReplica::view(AtLeast wanted) const {
+  TRY(check_within(wanted.within));
+  View newest = published_.newest();
+  if (newest.txid() >= wanted.txid) return newest;
+  // On the loop nobody may wait for the loop; but there the state itself is at hand.
+  bool ended = false;
+  if (!loop().is_current())
+    ended = !published_.wait_for(wanted.txid, wanted.within,
+                                 [this] { tell([this] { replica_->core().publish_view(); }); });
+  else if (has_core())
+    replica_->core().publish_view();
+  else
+    ended = true;
+  newest = published_.newest();
+  if (newest.txid() >= wanted.txid) return newest;
+  if (ended)
+    return fail(ErrorCode::kClosed,
+                fmt::format("a view with transaction {} is asked for: the replica is closed",
+                            wanted.txid.value));
+  return fail(
+      ErrorCode::kBusy,
+      fmt::format("a view with transaction {} is asked for, and after {} ms this replica has "
+                  "applied transaction {}: ask again, or ask the active replica",
+                  wanted.txid.value, wanted.within.count(), newest.txid().value));
+}
+
+}  // namespace
+
+Result<std::unique_ptr<Replica>> Replica::start(Options options, ReplicaOptions roles,
+                                                StateMachine& machine) {
+  if (options.writer_name.empty()) options.writer_name = roles.name;
+  TRY(check_options(options));
+  TRY(place_in_memory(options));
+  ASSIGN_OR_RETURN(JournalUrl url, parse_journal_url(options.journal));
+  ASSIGN_OR_RETURN(std::string images, image_path(options));
+  auto replica = std::make_unique<LoopReplica>(std::move(options), std::move(roles), machine);
+  TRY(replica->open(std::move(images), std::move(url)));
+  return replica;
+}
+
+}  // namespace varve

@@ -1,0 +1,133 @@
+#include "ha/state/apply_queue.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "base/check.h"
+#include "base/result.h"
+
+namespace varve {
+namespace {
+
+// Transactions applied before the loop looks at the disk and the queue again: the disk idles for
+// half of a slice on average.
+constexpr std::size_t kSliceTransactions = 32;
+
+// What only the state machine has to do with.
+std::size_t to_apply(const FrameHeader& frame) {
+  return frame.frame_kind() == FrameKind::kData ? frame.transactions : 0;
+}
+
+}  // namespace
+
+bool ApplyQueue::add(FrameView frame, std::vector<UserCompletion> completions,
+                     std::uint64_t bytes) {
+  CHECK(completions.empty() || completions.size() == to_apply(*frame.header), completions.size());
+  waiting_.push_back(Waiting{std::move(frame), std::move(completions), bytes, false});
+  waiting_.back().at_once = soon_applied();
+  return waiting_.back().at_once;
+}
+
+bool ApplyQueue::soon_applied() const {
+  if (running_ || waiting_.size() != 1) return false;
+  const std::size_t transactions = to_apply(*waiting_.front().frame.header);
+  return transactions <= options_.soon_transactions &&
+         cost_ * static_cast<double>(transactions) <=
+             static_cast<double>(options_.soon_for.count());
+}
+
+void ApplyQueue::start() {
+  if (running_ || waiting_.empty()) return;
+  running_ = true;
+  task_ = kj::Promise<void>(run()).eagerlyEvaluate(
+      [](kj::Exception&& e) { CHECK(false, e.getDescription().cStr()); });
+}
+
+Task<void> ApplyQueue::run() {
+  while (!waiting_.empty()) {
+    const Waiting frame = std::move(waiting_.front());
+    waiting_.pop_front();
+    TransactionCursor cursor = frame.frame.transactions();
+    const std::size_t all = to_apply(*frame.frame.header);
+    std::size_t index = 0;
+    while (!broken_) {
+      apply_slice(frame, cursor, index);
+      if (broken_ || index == all) break;
+      listener_.on_slice();
+      // The loop sees what the disk has done meanwhile.
+      co_await seams_.clock.after(std::chrono::nanoseconds(0));
+    }
+    if (broken_)
+      leave(frame, index);
+    else
+      finish(frame);
+  }
+  running_ = false;
+  listener_.on_idle();
+}
+
+void ApplyQueue::apply_slice(const Waiting& frame, TransactionCursor& cursor, std::size_t& index) {
+  const std::size_t begin = index;
+  const std::size_t all = to_apply(*frame.frame.header);
+  const std::size_t end = frame.at_once ? all : std::min(all, index + kSliceTransactions);
+  if (begin == end) return;
+  const auto began = seams_.clock.now();
+  for (; index < end; ++index) {
+    CHECK(cursor.next());
+    auto done = state_.apply(cursor);
+    if (!done) {
+      broken_.emplace(ErrorCode::kClosed, error_of(*state_.failure(), state_.machine()).text());
+      return;
+    }
+    if (frame.completions.empty()) continue;
+    if (*done)
+      frame.completions[index](std::move(**done));
+    else
+      frame.completions[index](fail(done->error()));
+  }
+  const auto took = static_cast<double>((seams_.clock.now() - began).count());
+  cost_ += (took / static_cast<double>(end - begin) - cost_) / 8;
+}
+
+// What is committed and will never be applied to this state: a later one applies it, or skips it.
+void ApplyQueue::leave(const Waiting& frame, std::size_t index) {
+  const FrameHeader& header = *frame.frame.header;
+  for (; index < frame.completions.size(); ++index) {
+    const TxId txid{header.first_txid + index};
+    Error unknown(ErrorCode::kOutcomeUnknown,
+                  fmt::format("transaction {} is durable and was not applied: {}", txid.value,
+                              broken_->text()));
+    frame.completions[index](
+        fail(unknown.with_ticket(Ticket{txid, Epoch{header.epoch}, header.self})));
+  }
+  for (auto& waiting : freezing_) waiting->fulfill(fail(*broken_));
+  freezing_.clear();
+  listener_.on_left(frame.bytes);
+}
+
+void ApplyQueue::finish(const Waiting& frame) {
+  state_.end_frame(frame.frame.header->position());
+  for (auto& waiting : freezing_) waiting->fulfill(freeze_now());
+  freezing_.clear();
+  listener_.on_applied(*frame.frame.header, frame.bytes);
+}
+
+kj::Promise<Result<FrozenState>> ApplyQueue::freeze() {
+  if (broken_) return Result<FrozenState>(fail(*broken_));
+  if (state_.applied() == state_.position().txid) return Result<FrozenState>(freeze_now());
+  auto paf = kj::newPromiseAndFulfiller<Result<FrozenState>>();
+  freezing_.push_back(kj::mv(paf.fulfiller));
+  return kj::mv(paf.promise);
+}
+
+FrozenState ApplyQueue::freeze_now() {
+  FrozenState frozen;
+  frozen.point = ImagePoint{journal_.namespace_id(), journal_.lineage(), state_.position(),
+                            journal_.configuration(), state_.machine().schema()};
+  frozen.declare = state_.freeze();
+  return frozen;
+}
+
+}  // namespace varve

@@ -1,0 +1,78 @@
+// A state machine, the clients that number their transactions, and how far the log is applied to
+// both: what a replica keeps from one role to the next.
+//
+// Threads:   the event loop's.
+// Errors:    when apply() throws nobody knows what the exception left of the state. failure() says
+//            where; nothing may be applied or frozen any more until another state is loaded.
+// Invariant: position().txid <= applied(); the two differ only while a frame is being applied.
+#pragma once
+
+#include <kj/common.h>
+
+#include <functional>
+#include <optional>
+#include <utility>
+
+#include "editlog/format/frame.h"
+#include "ha/state/apply_failure.h"
+#include "ha/state/client_table.h"
+#include "varve/state_machine.h"
+#include "varve/types.h"
+
+namespace varve {
+
+class LiveState {
+ public:
+  // `on_change` is called whenever position() has changed.
+  explicit LiveState(StateMachine& machine, std::function<void()> on_change = nothing)
+      : machine_(machine), on_change_(std::move(on_change)) {}
+  KJ_DISALLOW_COPY(LiveState);
+
+  StateMachine& machine() const { return machine_; }
+  // The machine has the state of the log at position().
+  bool is_good() const { return loaded_ && !failure_; }
+  const std::optional<ApplyFailure>& failure() const { return failure_; }
+  // The end of the last frame that was applied whole.
+  const LogPosition& position() const { return position_; }
+  // The last transaction that was applied.
+  TxId applied() const { return applied_; }
+
+  // The last record that skips a transaction and was known when the state was loaded. The state is
+  // without the transactions that the records up to this one skip.
+  TxId known_skip() const { return known_skip_; }
+  void set_known_skip(TxId record) { known_skip_ = record; }
+
+  // The machine may hold anything from now on, until begin_at().
+  void forget();
+  // Between the two, as StateMachine's.
+  Result<void> load(ImageSource& source);
+  Result<void> finish_load();
+  void reset();
+  // Machine and clients were given the state at `position`.
+  void begin_at(LogPosition position);
+
+  // What the submitter hears; nullopt: apply() threw. Precondition: is_good(), and the transaction,
+  // at which the cursor stands, follows applied().
+  std::optional<Result<Committed>> apply(const TransactionCursor& transaction);
+  // A record in the log says that no replica applies it.
+  void skip(const TransactionCursor& transaction);
+  // All of the frame that ends at `position` was applied, or it has nothing to apply.
+  void end_frame(LogPosition position);
+
+  // Declares the sections of an image of the state as it is now, when it is called.
+  std::function<void(ImageSink&)> freeze();
+
+ private:
+  static void nothing() {}
+
+  StateMachine& machine_;
+  ClientTable clients_;
+  const std::function<void()> on_change_;
+  bool loaded_ = false;
+  std::optional<ApplyFailure> failure_;
+  LogPosition position_;
+  TxId applied_;
+  TxId known_skip_;
+};
+
+}  // namespace varve

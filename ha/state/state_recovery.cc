@@ -1,0 +1,311 @@
+#include "ha/state/state_recovery.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <functional>
+#include <optional>
+
+#include "base/check.h"
+#include "base/digest.h"
+#include "base/result.h"
+#include "editlog/format/control.h"
+#include "editlog/format/log_level.h"
+
+namespace varve {
+namespace {
+
+constexpr std::size_t kReasonBytesMax = 1000;
+
+Result<void> check_belongs(const ImagePoint& point, const Journal& journal) {
+  if (point.namespace_id != journal.namespace_id())
+    return fail(
+        ErrorCode::kForeign,
+        fmt::format(
+            "it is of namespace {}, the journal of {}; use the image directory of this journal",
+            to_hex(point.namespace_id), to_hex(journal.namespace_id())));
+  if (point.lineage != journal.lineage())
+    return fail(ErrorCode::kForeign, fmt::format("it is of lineage {}, the journal of {}",
+                                                 point.lineage, journal.lineage()));
+  return ok();
+}
+
+// An image from between a skipped transaction and the record that skips it holds what no state may
+// hold.
+Result<void> check_without_skipped(TxId image, const SkippedTransactions& skipped) {
+  for (const auto& [txid, record] : skipped)
+    if (txid <= image && image < record)
+      return fail(ErrorCode::kRefused,
+                  fmt::format("transaction {} is in it, which was skipped later, by transaction {}",
+                              txid.value, record.value));
+  return ok();
+}
+
+Task<Result<RecoveredState>> load_from(Seams seams, ImageDirectory& images, Journal& journal,
+                                       LiveState& live, const SkippedTransactions& skipped,
+                                       TxId newest) {
+  live.forget();
+  RecoveredState state;
+  const LogPosition start = journal.start();
+  std::optional<Error> newest_error;
+  const std::vector<ImageInfo> candidates = images.images();
+  const std::function<Result<void>(ImageSource&)> declare = [&live](ImageSource& source) {
+    return live.load(source);
+  };
+  for (const ImageInfo& image : candidates) {
+    if (image.txid < start.txid) break;  // the log behind it is purged
+    if (image.txid > newest) continue;
+    const Result<void> without_skipped = check_without_skipped(image.txid, skipped);
+    if (!without_skipped) {
+      ++state.images_passed_over;
+      if (!newest_error) newest_error = without_skipped.error();
+      seams.log(LogLevel::kWarning, fmt::format("the image of txid {} is passed over: {}",
+                                                image.txid.value, without_skipped.error().text()));
+      continue;
+    }
+    auto point = co_await images.peek(image.txid);
+    Result<void> good = point ? check_belongs(*point, journal) : Result<void>(fail(point.error()));
+    if (!good && good.error().code() == ErrorCode::kForeign)
+      co_return fail(good.error().within(fmt::format("image of txid {}", image.txid.value)));
+    if (good && point->position.txid > journal.status().last)
+      co_return fail(ErrorCode::kDamaged,
+                     fmt::format("the image of txid {} is newer than the end of the log, txid {}: "
+                                 "the log has lost transactions; restore the "
+                                 "journal's files, or start a new journal from the image",
+                                 image.txid.value, journal.status().last.value));
+    if (good) {
+      auto loaded = co_await images.load(image.txid, declare);
+      if (loaded)
+        good = live.finish_load();
+      else
+        good = fail(loaded.error());
+    }
+    if (good) {
+      live.begin_at(point->position);
+      state.image = image.txid;
+      co_return state;
+    }
+    if (good.error().code() == ErrorCode::kNewerLayout ||
+        good.error().code() == ErrorCode::kRefused)
+      co_return fail(good.error());
+    ++state.images_passed_over;
+    if (!newest_error) newest_error = good.error();
+    seams.log(LogLevel::kError, fmt::format("the image of txid {} cannot be used: {}; falling back "
+                                            "to an older image and more log; look at it "
+                                            "with `varve image verify`",
+                                            image.txid.value, good.error().text()));
+  }
+  if (start.txid.value == 0) {
+    if (newest_error)
+      seams.log(LogLevel::kError,
+                "no image can be used; the whole log is replayed from its first transaction");
+    live.reset();
+    live.begin_at(start);
+    co_return state;
+  }
+  const std::string why = newest_error ? newest_error->text() : "there is none";
+  co_return fail(ErrorCode::kDamaged,
+                 fmt::format("recovering the state: the log begins behind txid {}, and no image at "
+                             "or above it can be used "
+                             "({}); put a good image of this journal into the image directory",
+                             start.txid.value, why));
+}
+
+// False: there is none elsewhere either.
+Task<bool> fetch_image(Seams seams, ImageDirectory& images, Journal& journal, TxId newest) {
+  const TxId least = journal.start().txid;
+  const TxId most = std::min(newest, journal.status().last);
+  auto fetched = co_await images.fetch(least, most);
+  if (!fetched) seams.log(LogLevel::kWarning, fetched.error().within("fetching an image").text());
+  co_return fetched.value_or(false);
+}
+
+}  // namespace
+
+Task<Result<RecoveredState>> load_newest_image(Seams seams, ImageDirectory& images,
+                                               Journal& journal, LiveState& live,
+                                               const SkippedTransactions& skipped, TxId newest) {
+  const TxId start = journal.start().txid;
+  const bool begins_here = std::ranges::any_of(images.images(), [&](const ImageInfo& image) {
+    return image.txid >= start && image.txid <= newest;
+  });
+  if (!begins_here) co_await fetch_image(seams, images, journal, newest);
+  auto loaded = co_await load_from(seams, images, journal, live, skipped, newest);
+  if (loaded || !begins_here || loaded.error().code() != ErrorCode::kDamaged) co_return loaded;
+  const bool fetched = co_await fetch_image(seams, images, journal, newest);
+  if (!fetched) co_return loaded;
+  co_return co_await load_from(seams, images, journal, live, skipped, newest);
+}
+
+Task<Result<void>> StateRecovery::begin() {
+  // Protocol R46. The record that raised the level may lie below the image.
+  CO_TRY(check_level(journal_.configuration()));
+  if (!live_.is_good()) CO_TRY(co_await load());
+  CO_TRY(co_await advance());
+  // Before anything is written: who cannot go on deposes nobody.
+  if (live_.failure() && live_.failure()->txid != asked_) co_return fail(refusal());
+  co_return ok();
+}
+
+Task<Result<void>> StateRecovery::finish(JournalWriter& writer) {
+  CO_TRY(take_remembered(writer));
+  // A hot standby mostly has all of it now, and no member is asked.
+  if (live_.is_good() && live_.position() == writer.committed()) co_return check_asked();
+  CO_TRY(co_await advance());
+  while (live_.failure()) {
+    if (live_.failure()->txid != asked_) co_return fail(refusal());
+    CO_TRY(co_await record_skip(writer));
+    CO_TRY(co_await load());
+    CO_TRY(co_await advance());
+  }
+  co_return check_asked();
+}
+
+Task<Result<void>> StateRecovery::load() {
+  CO_ASSIGN_OR_RETURN(state_, co_await load_newest_image(seams_, images_, journal_, live_, skipped_,
+                                                         newest_image_));
+  TxId newest;
+  for (const auto& [txid, record] : skipped_) newest = std::max(newest, record);
+  live_.set_known_skip(newest);
+  co_return ok();
+}
+
+// Goes on to the end of what may be read, or until apply() throws at a transaction that no record
+// skips.
+Task<Result<void>> StateRecovery::advance() {
+  while (true) {
+    if (!live_.failure()) {
+      CO_ASSIGN_OR_RETURN(const bool at_end, co_await replay());
+      if (at_end) co_return ok();
+    }
+    CO_ASSIGN_OR_RETURN(const bool found, co_await look_ahead());
+    if (!found) co_return ok();
+    CO_TRY(co_await load());
+  }
+}
+
+// What can be applied without asking anybody. advance() sees to the rest.
+Result<void> StateRecovery::take_remembered(const JournalWriter& writer) {
+  while (live_.is_good()) {
+    const std::vector<FramePtr> frames = writer.remembered_behind(live_.position());
+    if (frames.empty()) break;
+    for (const FramePtr& frame : frames) {
+      const FrameView view{&frame->header(), frame->body(), frame};
+      ASSIGN_OR_RETURN(const bool taken, take(view));
+      if (!taken) return ok();
+      count(view);
+    }
+  }
+  return ok();
+}
+
+// False: apply() threw, or there is a record that was not known.
+Task<Result<bool>> StateRecovery::replay() {
+  CO_ASSIGN_OR_RETURN(kj::Own<FrameReader> reader, co_await journal_.read_after(live_.position()));
+  while (true) {
+    CO_ASSIGN_OR_RETURN(const std::vector<FrameView> frames, co_await reader->next());
+    if (frames.empty()) co_return true;
+    for (const FrameView& frame : frames) {
+      CO_ASSIGN_OR_RETURN(const bool taken, take(frame));
+      if (!taken) co_return false;
+      count(frame);
+    }
+  }
+}
+
+void StateRecovery::count(const FrameView& frame) {
+  state_.replayed += frame.header->transactions;
+  state_.replayed_bytes += frame.header->frame_bytes();
+  live_.end_frame(frame.header->position());
+}
+
+Result<bool> StateRecovery::take(const FrameView& frame) {
+  TRY(check_level(*frame.header, frame.body));
+  if (frame.header->frame_kind() == FrameKind::kSkip) {
+    TransactionCursor transactions = frame.transactions();
+    CHECK(transactions.next());
+    ASSIGN_OR_RETURN(const Skip skip, decode_skip(transactions.bytes()));
+    return skipped_.contains(skip.txid);
+  }
+  if (frame.header->frame_kind() != FrameKind::kData) return true;
+  for (TransactionCursor c = frame.transactions(); c.next();)
+    if (!apply(c)) return false;
+  return true;
+}
+
+bool StateRecovery::apply(const TransactionCursor& transaction) {
+  const TxId txid = transaction.txid();
+  if (const auto skipped = skipped_.find(txid); skipped != skipped_.end()) {
+    live_.skip(transaction);
+    ++state_.skipped;
+    seams_.log(LogLevel::kWarning,
+               fmt::format(
+                   "transaction {} is not applied: transaction {} says that every replica skips it",
+                   txid.value, skipped->second.value));
+    return true;
+  }
+  return live_.apply(transaction).has_value();
+}
+
+// Reads on without applying anything. True: there are records that were not known.
+Task<Result<bool>> StateRecovery::look_ahead() {
+  CO_ASSIGN_OR_RETURN(kj::Own<FrameReader> reader, co_await journal_.read_after(live_.position()));
+  bool found = false;
+  while (true) {
+    CO_ASSIGN_OR_RETURN(const std::vector<FrameView> frames, co_await reader->next());
+    if (frames.empty()) co_return found;
+    for (const FrameView& frame : frames) {
+      if (frame.header->frame_kind() != FrameKind::kSkip) continue;
+      TransactionCursor transactions = frame.transactions();
+      CHECK(transactions.next());
+      CO_ASSIGN_OR_RETURN(const Skip skip, decode_skip(transactions.bytes()));
+      found |= skipped_.emplace(skip.txid, frame.header->first()).second;
+    }
+  }
+}
+
+Task<Result<void>> StateRecovery::record_skip(JournalWriter& writer) {
+  const TxId txid = live_.failure()->txid;
+  std::string body = encode(Skip{txid, live_.failure()->thrown.substr(0, kReasonBytesMax)});
+  auto appended = co_await writer.append_control(FrameKind::kSkip, std::move(body));
+  if (!appended)
+    co_return fail(appended.error().within(
+        fmt::format("recording that transaction {} is skipped", txid.value)));
+  const TxId record = (*appended)->header().first();
+  skipped_.emplace(txid, record);
+  recorded_ = true;
+  seams_.log(
+      LogLevel::kError,
+      fmt::format(
+          "transaction {} IS SKIPPED from now on, by every replica, as skip_transaction asks: its "
+          "submitter "
+          "may have been told that it is durable; apply() threw: {}; transaction {} is the record",
+          txid.value, live_.failure()->thrown, record.value));
+  co_return ok();
+}
+
+Error StateRecovery::refusal() const {
+  const Error error = error_of(*live_.failure(), live_.machine());
+  if (asked_.value == 0 || recorded_) return error;
+  return error.within(fmt::format(
+      "skip_transaction names transaction {}, which is not the one that fails: nothing was skipped",
+      asked_.value));
+}
+
+// An option that was left behind must not keep anybody from starting, nor lie in wait for a
+// transaction that is still to come.
+Result<void> StateRecovery::check_asked() const {
+  if (asked_.value == 0 || recorded_) return ok();
+  if (asked_ > live_.position().txid)
+    return fail(ErrorCode::kInvalidArgument,
+                fmt::format("skip_transaction names transaction {}, and the log ends at {}: only "
+                            "one that fails can be skipped; take the option away",
+                            asked_.value, live_.position().txid.value));
+  seams_.log(LogLevel::kWarning, fmt::format("skip_transaction names transaction {}, at which "
+                                             "nothing fails (any more): nothing was skipped by "
+                                             "this start; take the option away",
+                                             asked_.value));
+  return ok();
+}
+
+}  // namespace varve

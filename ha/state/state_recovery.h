@@ -1,0 +1,92 @@
+// Brings a state machine to the end of a journal: the newest good image, then the log behind it.
+//
+// A transaction whose apply() throws stops it. It is passed over only when a record in the log says
+// so, the same on every replica (docs/protocol.md, R49): also where apply() could take it, and in
+// no image between the two. So whenever such a record turns up the state is made anew, without that
+// transaction.
+//
+// Owns:    what is known of skipped transactions.
+// Threads: the event loop's.
+// Errors:  of begin() and finish() are final; the state is undefined then.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+
+#include "base/seams.h"
+#include "base/task.h"
+#include "fsimage/image_directory.h"
+#include "ha/state/live_state.h"
+#include "journal/journal.h"
+
+namespace varve {
+
+// How a state came to be.
+struct RecoveredState {
+  TxId image;                        // loaded; 0: none
+  std::uint64_t replayed = 0;        // transactions of the log
+  std::uint64_t replayed_bytes = 0;  // of frames
+  std::uint64_t skipped = 0;         // of those, not applied
+  std::uint64_t images_passed_over = 0;
+};
+
+// Transactions that no replica applies; of each the txid of the record that says so.
+using SkippedTransactions = std::map<TxId, TxId>;
+
+// Loads the newest image that is good, not below the start of the log, and not from between a
+// skipped transaction and the record that skips it. Falls back to older ones, and to an empty state
+// when the log goes back to its first transaction, and says so loudly each time. `newest`: no newer
+// image is used.
+// Errors: kDamaged when nothing is left to start from; kForeign.
+Task<Result<RecoveredState>> load_newest_image(Seams seams, ImageDirectory& images,
+                                               Journal& journal, LiveState& live,
+                                               const SkippedTransactions& skipped,
+                                               TxId newest = TxId{UINT64_MAX});
+
+class StateRecovery {
+ public:
+  // `skip`: the transaction that an operator wants to be skipped; 0: none. All others outlive this.
+  StateRecovery(Seams seams, ImageDirectory& images, Journal& journal, LiveState& live, TxId skip)
+      : seams_(seams), images_(images), journal_(journal), live_(live), asked_(skip) {}
+
+  // Newer images may be wrong. To be said before begin().
+  void use_images_up_to(TxId newest) { newest_image_ = newest; }
+
+  // Loads an image, unless the state is good already, and applies what is known to be committed.
+  // Writes nothing to the journal. kRefused: apply() threw, and neither the log nor the operator
+  // says that this transaction is to be skipped.
+  Task<Result<void>> begin();
+  // Applies the rest, also to a state that was kept up to date without begin(): with a writer all
+  // is committed that stands in the log. Records the skip that was asked for if apply() throws
+  // there.
+  Task<Result<void>> finish(JournalWriter& writer);
+
+  const RecoveredState& state() const { return state_; }
+
+ private:
+  Task<Result<void>> load();
+  Task<Result<void>> advance();
+  Result<void> take_remembered(const JournalWriter& writer);
+  Task<Result<bool>> replay();
+  void count(const FrameView& frame);
+  Result<bool> take(const FrameView& frame);
+  bool apply(const TransactionCursor& transaction);
+  Task<Result<bool>> look_ahead();
+  Task<Result<void>> record_skip(JournalWriter& writer);
+  Error refusal() const;
+  Result<void> check_asked() const;
+
+  Seams seams_;
+  ImageDirectory& images_;
+  Journal& journal_;
+  LiveState& live_;
+  const TxId asked_;
+  TxId newest_image_{UINT64_MAX};
+  RecoveredState state_;
+  SkippedTransactions skipped_;
+  bool recorded_ = false;  // asked_ is skipped from now on
+};
+
+}  // namespace varve

@@ -1,0 +1,267 @@
+#include "ha/state/submit_queue.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <chrono>
+
+#include "base/check.h"
+
+namespace varve {
+namespace {
+
+constexpr std::uint64_t kBuilderBytesMin = 16u << 10;
+constexpr std::size_t kKeptFramesMax = 8;  // full ones, whose memory waits for the next
+// Refused on submission and not yet told; then submitters wait.
+constexpr std::size_t kUntoldMax = 1u << 16;
+// After this many batches of refusals in a row, the submitters are what keeps the line broken.
+constexpr std::size_t kBrokenRoundsMax = 8;
+constexpr std::chrono::milliseconds kWholeLinePatience{10};
+
+// The transaction is unfit in itself, and those behind it are not.
+bool concerns_one(ErrorCode code) {
+  return code == ErrorCode::kTooLarge || code == ErrorCode::kRefused ||
+         code == ErrorCode::kInvalidArgument;
+}
+
+std::uint64_t bytes_with_id(Bytes transaction, const SubmissionId* id) {
+  return transaction.size() + (id == nullptr ? 0 : sizeof(SubmissionId));
+}
+
+}  // namespace
+
+SubmitQueue::SubmitQueue(SubmitQueueOptions options, std::function<void()> wake)
+    : options_(options),
+      wake_(std::move(wake)),
+      buffers_(std::make_shared<BufferCache>(kKeptFramesMax * options.frame_bytes_max)) {}
+
+// Memory for half more than what the last frame took: small frames stay cheap, large ones are
+// reached in a few steps.
+FrameBuilder SubmitQueue::new_builder(std::uint64_t transaction_bytes) const {
+  const std::uint64_t wanted =
+      std::clamp(last_taken_bytes_ + last_taken_bytes_ / 2, kBuilderBytesMin,
+                 options_.frame_bytes_max - sizeof(FrameHeader));
+  return FrameBuilder(*buffers_, std::max(wanted, transaction_space(transaction_bytes)));
+}
+
+SubmitQueue::Batch& SubmitQueue::last_batch_for(std::uint64_t transaction_bytes) {
+  if (batches_.empty() || !batches_.back().refused.empty() ||
+      !batches_.back().builder.fits(transaction_bytes)) {
+    batches_.push_back(Batch{.builder = new_builder(transaction_bytes)});
+    batches_.back().completions.reserve(last_taken_transactions_);
+  }
+  return batches_.back();
+}
+
+std::optional<Error> SubmitQueue::objection(std::uint64_t transaction_bytes,
+                                            std::uint64_t breaks) const {
+  if (transaction_bytes > options_.transaction_bytes_max)
+    return Error(
+        ErrorCode::kTooLarge,
+        fmt::format(
+            "submitting a transaction of {} bytes: the limit is {} bytes (transaction_bytes_max)",
+            transaction_bytes, options_.transaction_bytes_max));
+  if (closed_) return closed_;
+  if (line_is_broken() || breaks_ != breaks) return broken_by_;
+  return std::nullopt;
+}
+
+bool SubmitQueue::submit(Bytes transaction, Engine::Completion& done, Full full,
+                         std::optional<Error> unfit, const SubmissionId* id) {
+  const std::uint64_t bytes = bytes_with_id(transaction, id);
+  const std::uint64_t space = transaction_space(bytes);
+  bool wake = false;
+  bool pauses = false;
+  {
+    std::unique_lock lock(mutex_);
+    const std::uint64_t breaks = breaks_;
+    std::optional<Error> refused = unfit ? std::move(unfit) : objection(bytes, breaks);
+    if (!refused) {
+      const auto has_room = [&] {
+        return held_bytes_ == 0 || held_bytes_ + space <= options_.queue_bytes_max;
+      };
+      if (full == Full::kRefuse && !has_room()) return false;
+      if (full == Full::kBlock && !has_room()) {
+        room_.wait(lock, [&] { return has_room() || closed_ || breaks_ != breaks; });
+        // The line may have been broken and whole again: the submitter could not know.
+        refused = objection(bytes, breaks);
+      }
+    }
+    if (refused) {
+      const auto may_add = [&] { return untold_ < kUntoldMax; };
+      if (full == Full::kRefuse && !may_add()) return false;
+      if (full == Full::kBlock) room_.wait(lock, may_add);
+      add_refused(done, *std::move(refused));
+      pauses = full == Full::kBlock && !closed_ && broken_rounds_ >= kBrokenRoundsMax;
+    } else {
+      add(transaction, id, done);
+    }
+    std::swap(wake, wake_wanted_);
+  }
+  if (wake) wake_();
+  if (pauses) wait_for_whole_line();
+  return true;
+}
+
+// The wait has a limit, because a completion may need a lock that the submitter holds.
+void SubmitQueue::wait_for_whole_line() {
+  std::unique_lock lock(mutex_);
+  if (!room_.wait_for(lock, kWholeLinePatience, [this] { return broken_rounds_ == 0; }))
+    broken_rounds_ = 0;
+}
+
+void SubmitQueue::add(Bytes transaction, const SubmissionId* id, Engine::Completion& done) {
+  const std::uint64_t bytes = bytes_with_id(transaction, id);
+  const std::uint64_t space = transaction_space(bytes);
+  Batch& batch = last_batch_for(bytes);
+  batch.builder.add(transaction, id);
+  batch.completions.emplace_back(std::move(done));
+  batch.bytes += space;
+  waiting_bytes_ += space;
+  held_bytes_ += space;
+}
+
+// Behind what was submitted before. One that is unfit in itself breaks no line.
+void SubmitQueue::add_refused(Engine::Completion& done, Error why) {
+  if (batches_.size() == given_back_ || batches_.back().refused.empty())
+    batches_.push_back(Batch{.builder = FrameBuilder(*buffers_, 0)});
+  Batch& batch = batches_.back();
+  if (!concerns_one(why.code())) {
+    note_break(batch);
+    broken_by_ = why;
+  }
+  batch.completions.emplace_back(std::move(done));
+  batch.refused.push_back(std::move(why));
+  ++untold_;
+}
+
+void SubmitQueue::note_break(Batch& batch) {
+  if (!batch.breaks_line) ++broken_batches_;
+  batch.breaks_line = true;
+}
+
+SubmitQueue::Batch SubmitQueue::pop() {
+  Batch batch = std::move(batches_.front());
+  batches_.pop_front();
+  waiting_bytes_ -= batch.bytes;
+  last_taken_bytes_ = batch.bytes;
+  last_taken_transactions_ = batch.completions.size();
+  return batch;
+}
+
+std::optional<SubmitQueue::Batch> SubmitQueue::take() {
+  std::lock_guard lock(mutex_);
+  if (batches_.empty()) {
+    wake_wanted_ = true;
+    return std::nullopt;
+  }
+  if (!batches_.front().refused.empty()) return std::nullopt;
+  return pop();
+}
+
+std::optional<SubmitQueue::Batch> SubmitQueue::take_full(std::uint64_t enough) {
+  std::lock_guard lock(mutex_);
+  if (batches_.size() < 2 && (batches_.empty() || batches_.front().bytes < enough))
+    return std::nullopt;
+  if (!batches_.front().refused.empty()) return std::nullopt;
+  return pop();
+}
+
+void SubmitQueue::release(std::uint64_t bytes) {
+  {
+    std::lock_guard lock(mutex_);
+    held_bytes_ -= bytes;
+  }
+  room_.notify_all();
+}
+
+std::uint64_t SubmitQueue::waiting_bytes() const {
+  std::lock_guard lock(mutex_);
+  return waiting_bytes_;
+}
+
+std::uint64_t SubmitQueue::held_bytes() const {
+  std::lock_guard lock(mutex_);
+  return held_bytes_;
+}
+
+void SubmitQueue::close(Error why) {
+  {
+    std::lock_guard lock(mutex_);
+    if (!closed_) closed_ = std::move(why);
+  }
+  room_.notify_all();
+}
+
+void SubmitQueue::refuse(Error why) {
+  {
+    std::lock_guard lock(mutex_);
+    closed_ = std::move(why);
+  }
+  room_.notify_all();
+}
+
+void SubmitQueue::accept() {
+  std::lock_guard lock(mutex_);
+  closed_.reset();
+}
+
+void SubmitQueue::give_back(std::vector<UserCompletion> completions, std::vector<Error> refused,
+                            std::uint64_t bytes) {
+  CHECK(!refused.empty() && refused.size() == completions.size(), refused.size());
+  Batch batch{.builder = FrameBuilder(*buffers_, 0),
+              .completions = std::move(completions),
+              .bytes = bytes,
+              .refused = std::move(refused)};
+  std::lock_guard lock(mutex_);
+  note_break(batch);
+  untold_ += batch.completions.size();
+  batches_.insert(batches_.begin() + static_cast<std::ptrdiff_t>(given_back_), std::move(batch));
+  ++given_back_;
+}
+
+void SubmitQueue::break_line(const Error& why) {
+  {
+    std::lock_guard lock(mutex_);
+    ++breaks_;
+    broken_by_ = why;
+    for (Batch& batch : batches_) {
+      if (!batch.refused.empty()) continue;
+      batch.refused.assign(batch.completions.size(), why);
+      untold_ += batch.completions.size();
+      waiting_bytes_ -= batch.bytes;
+      note_break(batch);
+    }
+  }
+  room_.notify_all();
+}
+
+bool SubmitQueue::tell_refused() {
+  std::optional<Batch> batch;
+  {
+    std::lock_guard lock(mutex_);
+    if (batches_.empty() || batches_.front().refused.empty()) return false;
+    batch = std::move(batches_.front());
+    batches_.pop_front();
+    if (given_back_ > 0) --given_back_;
+    teller_ = std::this_thread::get_id();
+  }
+  for (std::size_t i = 0; i < batch->completions.size(); ++i)
+    batch->completions[i](fail(std::move(batch->refused[i])));
+  bool more = false;
+  {
+    std::lock_guard lock(mutex_);
+    teller_ = {};
+    if (batch->breaks_line) --broken_batches_;
+    broken_rounds_ = broken_batches_ == 0 ? 0 : broken_rounds_ + 1;
+    untold_ -= batch->completions.size();
+    held_bytes_ -= batch->bytes;
+    more = !batches_.empty();
+    wake_wanted_ = !more;
+  }
+  room_.notify_all();
+  if (more) wake_();
+  return true;
+}
+
+}  // namespace varve

@@ -1,0 +1,44 @@
+#include "ha/state/view_publisher.h"
+
+namespace varve {
+namespace {
+
+// Between two views, while they are read, and while nobody reads.
+constexpr std::chrono::nanoseconds kWhileRead = std::chrono::milliseconds(1);
+constexpr std::chrono::nanoseconds kWhileQuiet = std::chrono::milliseconds(100);
+// Nobody reads any more. A reader that was kept waiting for a moment is still one.
+constexpr std::chrono::nanoseconds kQuietAfter = std::chrono::seconds(1);
+
+}  // namespace
+
+void ViewPublisher::on_change() {
+  if (!has_news()) return;
+  if (published_.is_awaited(state_.applied())) return publish();
+  if (due_) return;
+  const auto now = clock_.now();
+  if (now >= last_ + pause_) return publish();
+  due_ = true;
+  timer_ = clock_.after(last_ + pause_ - now)
+               .then([this] {
+                 due_ = false;
+                 publish();
+               })
+               .eagerlyEvaluate(nullptr);
+}
+
+// A state that is made anew may be below what readers saw already.
+bool ViewPublisher::has_news() const {
+  return state_.is_good() && (!any_ || state_.applied() > last_txid_);
+}
+
+void ViewPublisher::publish() {
+  if (!has_news()) return;
+  any_ = true;
+  last_txid_ = state_.applied();
+  last_ = clock_.now();
+  if (published_.take_reads()) quiet_at_ = last_ + kQuietAfter;
+  pause_ = last_ < quiet_at_ ? kWhileRead : kWhileQuiet;
+  published_.publish(View(last_txid_, state_.machine().freeze()));
+}
+
+}  // namespace varve

@@ -1,0 +1,44 @@
+// Decides when the state is frozen for readers: after a frame, and not often enough to slow down
+// apply(). A tree of the state copies each node once that changes after a freeze.
+//
+// Threads: the event loop's.
+#pragma once
+
+#include <kj/async.h>
+
+#include <chrono>
+
+#include "base/clock.h"
+#include "ha/state/live_state.h"
+#include "ha/state/published_view.h"
+
+namespace varve {
+
+class ViewPublisher {
+ public:
+  // All outlive it.
+  ViewPublisher(Clock& clock, const LiveState& state, PublishedView& published)
+      : clock_(clock), state_(state), published_(published) {}
+  KJ_DISALLOW_COPY(ViewPublisher);
+
+  // More was applied, or somebody began to wait: publishes now or soon.
+  void on_change();
+  // Publishes now, unless readers have this state already.
+  void publish();
+
+ private:
+  bool has_news() const;
+
+  Clock& clock_;
+  const LiveState& state_;
+  PublishedView& published_;
+  TxId last_txid_;
+  std::chrono::nanoseconds last_{0};  // when it published last
+  std::chrono::nanoseconds pause_{0};
+  std::chrono::nanoseconds quiet_at_{0};  // unless somebody reads until then
+  bool any_ = false;                      // published
+  bool due_ = false;                      // timer_ runs
+  kj::Promise<void> timer_ = nullptr;
+};
+
+}  // namespace varve

@@ -1,0 +1,101 @@
+// The images that stand beside one copy of a log, in the folder `images` of its directory (protocol
+// R40 and R41).
+//
+// Owns:      the folder.
+// Threads:   the event loop's.
+// Durable:   what take_in() resolved with: read back from the disk under its final name.
+// Errors:    without a folder that can be opened there are no images, and open() is tried again.
+//            None of them is an error of the log.
+// Invariant: at most kImagesKept images and one that comes; the last one is never removed.
+#pragma once
+
+#include <kj/memory.h>
+
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "base/seams.h"
+#include "base/task.h"
+#include "base/turns.h"
+#include "fsimage/image_directory.h"
+#include "journal/node/copy/node_status.h"
+#include "journal/wire/wire.h"
+
+namespace varve {
+
+inline constexpr std::size_t kImagesKept = 2;
+// While an image comes, the free space is looked at again after this many bytes.
+inline constexpr std::uint64_t kRoomStepBytes = 64u << 20;
+
+class CopyImages {
+ public:
+  // `copy`: the copy's directory. `reserve_bytes` of the disk are left free. `counts` outlives
+  // this.
+  CopyImages(Seams seams, std::string copy, Uuid namespace_id, std::uint64_t reserve_bytes,
+             CopyCounts& counts);
+  KJ_DISALLOW_COPY(CopyImages);
+
+  // Finds what a last life left. Harmless when it is open.
+  Task<Result<void>> open();
+
+  // Newest first.
+  const std::vector<wire::HeldImage>& all() const { return images_; }
+  // Txid 0: there is none.
+  TxId newest() const { return images_.empty() ? TxId{0} : images_.front().position.txid; }
+  // Up to where a log that begins at `log_start` may be purged: the oldest image that such a log
+  // goes on from.
+  TxId purge_limit(TxId log_start) const;
+  bool holds(const LogPosition& position) const;
+
+  // Stores the file of an image, one at a time, and removes older ones that it makes unnecessary.
+  // `log_start`: where the log begins by now. Errors: kNoSpace; kDamaged: what came is not that
+  // image; those of `pieces`.
+  kj::Promise<Result<void>> take_in(wire::HeldImage image, ImagePieces pieces, Pace pace,
+                                    std::function<TxId()> log_start) {
+    return do_take_in(image, std::move(pieces), std::move(pace), std::move(log_start));
+  }
+
+  // The file, to be sent as it stands. A slow reader holds up neither newer images nor a purge: the
+  // image may be removed meanwhile, and its file can be read to its end all the same.
+  kj::Promise<Result<kj::Own<File>>> open_file(TxId txid) { return do_open_file(txid); }
+
+  // The replicas say that it is the image of no right state: it is set aside, and its log is kept.
+  Task<void> dispute(TxId txid);
+
+  // Reads every byte of all. A damaged one is set aside. Neither it nor one that cannot be read
+  // counts any more.
+  Task<void> scrub(Pace pace);
+
+ private:
+  Task<Result<void>> do_take_in(wire::HeldImage image, ImagePieces pieces, Pace pace,
+                                std::function<TxId()> log_start);
+  Task<Result<kj::Own<File>>> do_open_file(TxId txid);
+  // An image that comes.
+  struct Arrival {
+    ImagePieces pieces;
+    std::function<TxId()> log_start;
+    std::uint64_t bytes_left = 0;
+    std::uint64_t bytes_since_look = 0;  // at the free space
+  };
+  Task<Result<ImagePiece>> next_piece(Arrival& arrival);
+  Task<Result<void>> make_room(std::uint64_t bytes, TxId log_start);
+  Task<Result<void>> keep_newest(std::size_t count, TxId log_start);
+  void count(wire::HeldImage image);
+  void leave_out(TxId txid, const Error& why);
+  Task<void> set_aside(TxId txid, Error damage);
+  void forget(TxId txid);
+
+  Seams seams_;
+  const std::string path_;
+  const Uuid namespace_id_;
+  const std::uint64_t reserve_bytes_;
+  CopyCounts& counts_;
+  kj::Own<Directory> folder_;
+  kj::Own<ImageDirectory> directory_;
+  std::vector<wire::HeldImage> images_;  // newest first
+  Turns turns_;                          // of what changes the folder
+};
+
+}  // namespace varve

@@ -1,0 +1,37 @@
+#include "journal/node/lease/reign_history.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+namespace varve {
+namespace {
+
+constexpr std::size_t kReignsShown = 10;
+
+}  // namespace
+
+void ReignHistory::connect(Epoch epoch) {
+  if (!reigns_.empty() && reigns_.front().epoch == epoch) end_.reset();
+}
+
+void ReignHistory::begin(Epoch epoch, const std::string& writer) {
+  if (!reigns_.empty() && epoch <= reigns_.front().epoch) return;
+  end("was followed by another writer");
+  ReignStatus reign{.epoch = epoch, .writer = writer, .since_wall_us = clock_.wall_us()};
+  if (const auto ended = std::exchange(end_, std::nullopt)) {
+    reign.reason = ended->reason;
+    reign.pause_us = static_cast<std::uint64_t>(
+        std::chrono::duration_cast<std::chrono::microseconds>(clock_.now() - ended->at).count());
+  }
+  if (reigns_.size() == kReignsShown) reigns_.pop_back();
+  reigns_.insert(reigns_.begin(), std::move(reign));
+}
+
+void ReignHistory::end(std::string_view how, std::chrono::nanoseconds ago) {
+  if (reigns_.empty() || end_) return;
+  end_ = {fmt::format("{} {}", reigns_.front().writer, how), clock_.now() - ago};
+}
+
+}  // namespace varve

@@ -1,0 +1,83 @@
+#include "journal/node/lease/replica_table.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/check.h"
+
+namespace varve {
+namespace {
+
+constexpr std::size_t kGoneMax = 16;
+constexpr std::chrono::nanoseconds kGoneFor = std::chrono::hours(24);
+
+}  // namespace
+
+ReplicaTable::Row::Row(ReplicaTable& table, wire::ReplicaInfo replica, PassedQuestions& questions)
+    : table_(table), id_(replica.id) {
+  CHECK(!table.has_namesake(replica));
+  table.forget_gone(replica.name);
+  table_.entries_.emplace(id_, Entry{std::move(replica), &questions});
+  table_.changed_();
+}
+
+ReplicaTable::Row::~Row() {
+  table_.remember(std::move(table_.entries_.at(id_).replica));
+  table_.entries_.erase(id_);
+  table_.changed_();
+}
+
+void ReplicaTable::Row::update(wire::ReplicaInfo replica) {
+  replica.id = id_;
+  wire::ReplicaInfo& known = table_.entries_.at(id_).replica;
+  const bool changed = known.role != replica.role || known.epoch != replica.epoch ||
+                       known.successor != replica.successor || known.checked != replica.checked;
+  known = std::move(replica);
+  if (changed) table_.changed_();
+}
+
+bool ReplicaTable::has_namesake(const wire::ReplicaInfo& replica) const {
+  return std::ranges::any_of(entries_, [&](const auto& entry) {
+    return entry.first == replica.id || entry.second.replica.name == replica.name;
+  });
+}
+
+std::vector<wire::ReplicaInfo> ReplicaTable::all() const {
+  std::vector<wire::ReplicaInfo> all;
+  for (const auto& [id, entry] : entries_) all.push_back(entry.replica);
+  return all;
+}
+
+void ReplicaTable::remember(wire::ReplicaInfo replica) {
+  if (gone_.size() == kGoneMax) gone_.erase(gone_.begin());
+  replica.since_wall_us = clock_.wall_us();
+  gone_.push_back({std::move(replica), clock_.now()});
+}
+
+void ReplicaTable::forget_gone(const std::string& name) {
+  std::erase_if(gone_, [&](const Gone& gone) { return gone.replica.name == name; });
+}
+
+std::vector<wire::ReplicaInfo> ReplicaTable::gone() const {
+  std::vector<wire::ReplicaInfo> gone;
+  for (const Gone& one : gone_)
+    if (clock_.now() - one.since < kGoneFor) gone.push_back(one.replica);
+  return gone;
+}
+
+PassedQuestions* ReplicaTable::active() const {
+  const Entry* active = nullptr;
+  for (const auto& [id, entry] : entries_)
+    if (entry.replica.role == wire::ReplicaRole::kActive &&
+        (active == nullptr || entry.replica.epoch > active->replica.epoch))
+      active = &entry;
+  return active == nullptr ? nullptr : active->questions;
+}
+
+PassedQuestions* ReplicaTable::named(const std::string& name) const {
+  for (const auto& [id, entry] : entries_)
+    if (entry.replica.name == name) return entry.questions;
+  return nullptr;
+}
+
+}  // namespace varve

@@ -1,0 +1,157 @@
+#include "journal/node/upkeep/copy_repair.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cstdint>
+#include <memory>
+#include <set>
+#include <utility>
+#include <vector>
+
+#include "base/result.h"
+#include "editlog/format/control.h"
+#include "journal/member_addresses.h"
+#include "journal/wire/frame_stream.h"
+#include "journal/wire/node_connection.h"
+
+namespace varve {
+namespace {
+
+// For a segment in which a reader has met damage: as fast as the disk reads.
+constexpr std::uint64_t kUnboundedBytesPerSecond = std::uint64_t{1} << 34;
+
+// The frames of a stream up to `last`, as a log's reader gives them.
+class StreamedSegment final : public FrameReader {
+ public:
+  StreamedSegment(kj::Own<FrameStream> stream, TxId last) : stream_(kj::mv(stream)), last_(last) {}
+  ~StreamedSegment() noexcept(false) override {}
+
+  kj::Promise<Result<std::vector<FrameView>>> next() override { return do_next(); }
+
+ private:
+  Task<Result<std::vector<FrameView>>> do_next() {
+    std::vector<FrameView> views;
+    while (views.empty() && stream_->position().txid < last_) {
+      CO_ASSIGN_OR_RETURN(const std::vector<FramePtr> frames, co_await stream_->next());
+      for (const FramePtr& frame : frames)
+        views.push_back({&frame->header(), frame->body(), frame});
+    }
+    co_return views;
+  }
+
+  kj::Own<FrameStream> stream_;
+  TxId last_;
+};
+
+// True when the member's log has other frames there, ends before them, or begins behind them.
+bool has_no_such_frames(ErrorCode code) {
+  return code == ErrorCode::kNotFound || code == ErrorCode::kBusy || code == ErrorCode::kForeign;
+}
+
+bool is_damaged(const LocalLog& log, TxId place) {
+  const std::vector<DamagedSegment> damaged = log.damaged();
+  return std::ranges::any_of(damaged, [place](const DamagedSegment& d) {
+    return d.first <= place && place <= d.last.txid;
+  });
+}
+
+}  // namespace
+
+CopyRepair::CopyRepair(Seams seams, JournalCopy& copy, RepairOptions options)
+    : seams_(seams), copy_(copy), options_(options) {
+  tasks_.add(keep_mending());
+}
+
+CopyRepair::~CopyRepair() noexcept(false) {}
+
+std::vector<std::string> CopyRepair::peers() const {
+  const std::shared_ptr<LocalLog> log = copy_.log();
+  return member_addresses_of_both(log->configuration().bytes, writers_configuration_,
+                                  log->disk_id());
+}
+
+Task<void> CopyRepair::keep_mending() {
+  while (true) {
+    co_await seams_.clock.after(options_.retry);
+    if (copy_.failure()) continue;
+    co_await look_at_unreadable();
+    const std::vector<DamagedSegment> damaged = copy_.log()->damaged();
+    for (const DamagedSegment& segment : damaged) co_await mend(segment);
+  }
+}
+
+Task<void> CopyRepair::mend(DamagedSegment damaged) {
+  std::string problems;
+  const std::vector<std::string> addresses = peers();
+  bool none_has_it = addresses.empty();
+  for (const std::string& address : addresses) {
+    auto mended = co_await mend_from(address, damaged);
+    if (mended) {
+      seams_.log(LogLevel::kInfo,
+                 fmt::format("journal {}: txids {} to {} were damaged and are mended from {}",
+                             copy_.name(), damaged.first.value, damaged.last.txid.value, address));
+      co_return;
+    }
+    problems += fmt::format(" {};", mended.error().text());
+    none_has_it = none_has_it || has_no_such_frames(mended.error().code());
+    if (mended.error().code() != ErrorCode::kNotFound) continue;
+    // Members purge by the writer's order, when an image holds those transactions. So this copy
+    // may purge them too, instead of mending them. It purges up to the start of the other log,
+    // since the epoch of the last damaged frame may not be known.
+    auto start = co_await start_of_log_at(address);
+    if (!start || *start < damaged.last.txid) continue;
+    auto dropped = co_await copy_.damage().purge(damaged.last.txid, *start);
+    if (dropped || copy_.damage().give_up_hole(damaged.first)) co_return;
+    problems += fmt::format(" {};", dropped.error().text());
+  }
+  copy_.damage().note_unmended(damaged.first, none_has_it);
+  seams_.log(
+      LogLevel::kWarning,
+      fmt::format("journal {}: txids {} to {} are damaged ({}), and no member gives them now:{}",
+                  copy_.name(), damaged.first.value, damaged.last.txid.value, damaged.what,
+                  problems));
+}
+
+Task<Result<TxId>> CopyRepair::start_of_log_at(std::string address) {
+  wire::Open open = wire::Open::of(copy_.identity());
+  CO_ASSIGN_OR_RETURN(kj::Own<NodeConnection> connection,
+                      co_await NodeConnection::open(seams_, std::move(address), std::move(open),
+                                                    options_.patience));
+  const auto* state = std::get_if<wire::CopyState>(&connection->opened());
+  if (state == nullptr)
+    co_return fail(ErrorCode::kNotFound, fmt::format("it has no journal {}", copy_.name()));
+  co_return state->start.position.txid;
+}
+
+Task<Result<void>> CopyRepair::mend_from(std::string address, DamagedSegment damaged) {
+  std::vector<LogPosition> after{damaged.before};
+  CO_ASSIGN_OR_RETURN(
+      kj::Own<FrameStream> stream,
+      co_await FrameStream::open(seams_, std::move(address), copy_.identity(), std::move(after),
+                                 damaged.last, options_.patience));
+  kj::Own<FrameReader> good = kj::heap<StreamedSegment>(kj::mv(stream), damaged.last.txid);
+  co_return co_await copy_.damage().mend(damaged.first, kj::mv(good));
+}
+
+// Readers have met damage. Reading the whole segment makes it known to the log. A segment that
+// still grows is read when it is finalized: to open the log again for it could take a voter from a
+// writer that is well.
+Task<void> CopyRepair::look_at_unreadable() {
+  const std::shared_ptr<LocalLog> log = copy_.log();
+  const std::set<TxId> places = copy_.damage().unreadable();
+  for (const TxId place : places) {
+    const std::vector<SegmentInfo> segments = log->segments();
+    const auto holding = std::ranges::find_if(segments, [place](const SegmentInfo& segment) {
+      return segment.name.first <= place && place <= segment.last;
+    });
+    if (holding != segments.end() && !holding->name.last) continue;
+    if (holding != segments.end()) {
+      auto scrubbed = co_await log->scrub(holding->name.first, kUnboundedBytesPerSecond);
+      if (!scrubbed) co_return;
+    }
+    if (!is_damaged(*log, place)) copy_.damage().forget_unreadable(place);
+  }
+}
+
+}  // namespace varve

@@ -1,0 +1,213 @@
+#include "journal/node/upkeep/image_keeper.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+#include "base/result.h"
+#include "fsimage/image_pace.h"
+#include "journal/member_addresses.h"
+#include "journal/node/copy/copy_images.h"
+#include "journal/node/copy/image_place.h"
+#include "journal/wire/image_client.h"
+#include "journal/wire/state_votes.h"
+
+namespace varve {
+namespace {
+
+bool is_broken_connection(const Error& error) {
+  return error.code() == ErrorCode::kClosed || error.code() == ErrorCode::kIo;
+}
+
+}  // namespace
+
+ImageKeeper::ImageKeeper(Seams seams, JournalCopy& copy, ImageKeeperOptions options)
+    : seams_(seams),
+      copy_(copy),
+      options_(options),
+      failed_fetches_(seams.clock, options.retry),
+      woken_(lacks_image()) {
+  tasks_.add(look_again_and_again());
+}
+
+ImageKeeper::~ImageKeeper() noexcept(false) {}
+
+JournalIdentity ImageKeeper::journal() const {
+  return {copy_.name(), copy_.namespace_id(), copy_.lineage()};
+}
+
+// --- Looking at the others ---
+
+// Others have purged what is below the log's beginning, and this copy has no image of it: it was
+// just made, or its images were damaged.
+bool ImageKeeper::lacks_image() const {
+  return copy_.images().newest() < copy_.log()->start().position.txid;
+}
+
+void ImageKeeper::wake() {
+  woken_ = true;
+  if (waiting_.get() != nullptr) waiting_->fulfill();
+}
+
+kj::Promise<void> ImageKeeper::when_due() {
+  if (woken_) return kj::READY_NOW;
+  auto paf = kj::newPromiseAndFulfiller<void>();
+  waiting_ = kj::mv(paf.fulfiller);
+  const bool well = problem_.empty() && !lacks_image();
+  return paf.promise.exclusiveJoin(seams_.clock.after(well ? options_.interval : options_.retry));
+}
+
+Task<void> ImageKeeper::look_again_and_again() {
+  while (true) {
+    co_await when_due();
+    woken_ = false;
+    auto looked = co_await look();
+    const std::string problem = looked ? std::string() : looked.error().text();
+    if (!problem.empty() && problem != problem_)
+      seams_.log(LogLevel::kInfo, fmt::format("journal {}: the newest image does not come: {}",
+                                              copy_.name(), problem));
+    problem_ = problem;
+  }
+}
+
+// Asks all of them, also when one has nothing new: so they learn of what is new here.
+Task<Result<void>> ImageKeeper::look() {
+  if (copy_.failure() || copy_.removed()) co_return ok();
+  CO_TRY(co_await copy_.images().open());
+  const std::shared_ptr<LocalLog> log = copy_.log();
+  Result<void> looked = ok();
+  if (lacks_image()) {
+    auto covered = co_await do_cover(log->start());
+    if (!covered) looked = fail(covered.error());
+  }
+  for (const std::string& address : member_addresses(log->configuration().bytes, log->disk_id())) {
+    auto taken = co_await take_newer_from(address);
+    const bool away = !taken && taken.error().code() == ErrorCode::kClosed;
+    if (!taken && !away) looked = kj::mv(taken);
+  }
+  co_return looked;
+}
+
+Task<Result<void>> ImageKeeper::take_newer_from(std::string address) {
+  const TxId mine = copy_.images().newest();
+  CO_ASSIGN_OR_RETURN(const std::vector<wire::HeldImage> images,
+                      co_await ask_for_images(seams_, address, journal(), mine, options_.patience));
+  if (images.empty() || images.front().position.txid <= mine) co_return ok();
+  if (is_disputed(images.front(), replicas_)) co_return ok();
+  // Before it travels.
+  CO_TRY(co_await check_place_of_image(copy_.log(), images.front().position));
+  co_return co_await fetch(std::move(address), images.front());
+}
+
+Task<Result<void>> ImageKeeper::fetch(std::string address, wire::HeldImage image) {
+  const LogPosition position = image.position;
+  if (const auto objection = failed_fetches_.objection(address, position.txid))
+    co_return fail(*objection);
+  CO_ASSIGN_OR_RETURN(
+      kj::Own<ImageDownload> download,
+      co_await ImageDownload::open(seams_, address, journal(), position.txid, options_.patience));
+  const Result<void> stored =
+      co_await store({position, download->image().bytes}, download->pieces());
+  if (!stored) {
+    if (!is_broken_connection(stored.error()))
+      failed_fetches_.note(address, position.txid, stored.error());
+    co_return fail(stored.error());
+  }
+  seams_.log(LogLevel::kInfo, fmt::format("journal {}: the image of txid {} came from {}",
+                                          copy_.name(), position.txid.value, address));
+  co_return ok();
+}
+
+Task<Result<void>> ImageKeeper::store(wire::HeldImage image, ImagePieces pieces) {
+  Pace pace = beside_log(seams_.clock, [this] { return copy_.counts().batches; });
+  std::function<TxId()> log_start = [this] { return copy_.log()->start().position.txid; };
+  co_return co_await copy_.images().take_in(image, std::move(pieces), std::move(pace),
+                                            std::move(log_start));
+}
+
+// --- For others ---
+
+std::vector<wire::HeldImage> ImageKeeper::offers(TxId newest) {
+  if (newest > copy_.images().newest()) wake();
+  return copy_.images().all();
+}
+
+Task<Result<void>> ImageKeeper::take_in(wire::HeldImage image, ImagePieces pieces) {
+  CO_TRY(co_await copy_.images().open());
+  CO_TRY(co_await check_place_of_image(copy_.log(), image.position));
+  CO_TRY(co_await store(image, std::move(pieces)));
+  co_await look_for_disputes();
+  wake();
+  co_return ok();
+}
+
+// --- Disputed images ---
+
+void ImageKeeper::hear_of_states(std::vector<wire::ReplicaInfo> replicas) {
+  replicas_ = std::move(replicas);
+  const auto disputed = [this](const wire::HeldImage& i) { return is_disputed(i, replicas_); };
+  if (std::ranges::any_of(copy_.images().all(), disputed)) tasks_.add(look_for_disputes());
+}
+
+Task<void> ImageKeeper::look_for_disputes() {
+  const std::vector<wire::HeldImage> images = copy_.images().all();
+  for (const wire::HeldImage& image : images)
+    if (is_disputed(image, replicas_)) co_await copy_.images().dispute(image.position.txid);
+}
+
+// --- Before a copy begins anew ---
+
+kj::Promise<Result<void>> ImageKeeper::cover(LogStart start) {
+  auto paf = kj::newPromiseAndFulfiller<Result<void>>();
+  tasks_.add(kj::Promise<Result<void>>(do_cover(std::move(start)))
+                 .then([done = kj::mv(paf.fulfiller)](Result<void>&& covered) mutable {
+                   done->fulfill(kj::mv(covered));
+                 }));
+  return kj::mv(paf.promise);
+}
+
+// The newest members first, since the others may be gone.
+std::vector<std::string> ImageKeeper::members_for(const LogStart& start) const {
+  return member_addresses_of_both(writers_configuration_, start.configuration,
+                                  copy_.log()->disk_id());
+}
+
+// The frame of the image is not in this copy. That it is committed is the word of a member whose
+// log has it, as with the frames of a pull.
+Task<Result<void>> ImageKeeper::do_cover(LogStart start) {
+  CO_TRY(co_await copy_.images().open());
+  const TxId least = start.position.txid;
+  std::string problems;
+  const std::vector<std::string> addresses = members_for(start);
+  for (const std::string& address : addresses) {
+    if (copy_.images().newest() >= least) break;
+    const Result<void> covered = co_await cover_from(address, least);
+    if (!covered) problems += fmt::format(" {};", covered.error().text());
+  }
+  if (copy_.images().newest() >= least) co_return ok();
+  co_return fail(
+      ErrorCode::kBusy,
+      fmt::format("the log begins behind txid {}, and no member gives an image at or above "
+                  "it now:{}",
+                  least.value, problems));
+}
+
+Task<Result<void>> ImageKeeper::cover_from(std::string address, TxId least) {
+  const TxId mine = copy_.images().newest();
+  CO_ASSIGN_OR_RETURN(const std::vector<wire::HeldImage> images,
+                      co_await ask_for_images(seams_, address, journal(), mine, options_.patience));
+  Result<void> fetched =
+      fail(ErrorCode::kNotFound,
+           fmt::format("{} has no image at or above txid {}", address, least.value));
+  // The newest one may be damaged there.
+  for (const wire::HeldImage& image : images) {
+    if (image.position.txid < least) break;
+    fetched = co_await fetch(address, image);
+    if (fetched) break;
+  }
+  co_return fetched;
+}
+
+}  // namespace varve

@@ -1,0 +1,90 @@
+// Sees to it that one copy has the newest image that any member has: asks the others, fetches what
+// is newer or what was found damaged here, and tells them when a new one has come (protocol R40,
+// R41).
+//
+// Owns:    the fetch under way.
+// Threads: the event loop's. The copy outlives it.
+// Errors:  none reaches the copy's writer: what fails is said once, and tried again.
+#pragma once
+
+#include <kj/async.h>
+
+#include <chrono>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "base/seams.h"
+#include "base/tasks.h"
+#include "fsimage/image_directory.h"
+#include "journal/journal_identity.h"
+#include "journal/node/copy/journal_copy.h"
+#include "journal/node/upkeep/failed_fetches.h"
+#include "journal/wire/wire.h"
+
+namespace varve {
+
+struct ImageKeeperOptions {
+  std::chrono::nanoseconds interval = std::chrono::minutes(1);  // between looks at the others
+  std::chrono::nanoseconds retry = std::chrono::seconds(2);     // after one that failed
+  std::chrono::nanoseconds patience = std::chrono::seconds(5);  // with a peer
+};
+
+class ImageKeeper {
+ public:
+  ImageKeeper(Seams seams, JournalCopy& copy, ImageKeeperOptions options);
+  ~ImageKeeper() noexcept(false);
+  KJ_DISALLOW_COPY(ImageKeeper);
+
+  // Those on this disk, for a peer whose newest is of `newest`.
+  std::vector<wire::HeldImage> offers(TxId newest);
+
+  // Stores an image that somebody brings, if its frame is committed here. kBusy: it is not known to
+  // be; kForeign: another frame is.
+  Task<Result<void>> take_in(wire::HeldImage image, ImagePieces pieces);
+
+  // `configuration`: the newest that a writer knows. The members that the beginning of this log
+  // names may have left.
+  void hear_of_members(std::string configuration) {
+    writers_configuration_ = std::move(configuration);
+  }
+
+  // What the connected replicas say of their states. An image that is disputed counts for nothing
+  // (protocol R42).
+  void hear_of_states(std::vector<wire::ReplicaInfo> replicas);
+
+  // For a copy that is to begin anew behind `start`, as others do: when it resolves without an
+  // error an image at or above that place is here. The fetch goes on when the promise is dropped.
+  kj::Promise<Result<void>> cover(LogStart start);
+
+  // Why the last look at the others failed; empty: it did not.
+  const std::string& problem() const { return problem_; }
+
+ private:
+  Task<void> look_again_and_again();
+  kj::Promise<void> when_due();
+  void wake();
+  bool lacks_image() const;
+  Task<Result<void>> look();
+  Task<Result<void>> take_newer_from(std::string address);
+  Task<void> look_for_disputes();
+  Task<Result<void>> do_cover(LogStart start);
+  std::vector<std::string> members_for(const LogStart& start) const;
+  Task<Result<void>> cover_from(std::string address, TxId least);
+  Task<Result<void>> fetch(std::string address, wire::HeldImage image);
+  Task<Result<void>> store(wire::HeldImage image, ImagePieces pieces);
+  JournalIdentity journal() const;
+
+  Seams seams_;
+  JournalCopy& copy_;
+  const ImageKeeperOptions options_;
+  FailedFetches failed_fetches_;
+  std::vector<wire::ReplicaInfo> replicas_;
+  std::string writers_configuration_;  // empty: no writer has named one
+  std::string problem_;
+  bool woken_;
+  kj::Own<kj::PromiseFulfiller<void>> waiting_;
+  Tasks tasks_;  // destroyed first
+};
+
+}  // namespace varve
