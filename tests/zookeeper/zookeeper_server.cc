@@ -6,6 +6,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include <fstream>
+
 namespace varve {
 namespace {
 
@@ -38,11 +40,13 @@ bool listens(unsigned port) {
 }
 
 Launch server(const std::string& directory, unsigned port) {
+  const std::string configuration = directory + "/zoo.cfg";
+  std::ofstream(configuration) << "clientPortAddress=127.0.0.1\nclientPort=" << port
+                               << "\ndataDir=" << directory << "\ntickTime=500\n";
   return {
       .command = {find_program("java"), "-cp", "/etc/zookeeper/conf:/usr/share/java/zookeeper.jar",
                   "-Dzookeeper.jmx.log4j.disable=true", "-Dzookeeper.admin.enableServer=false",
-                  "org.apache.zookeeper.server.ZooKeeperServerMain", std::to_string(port),
-                  directory, "500"},
+                  "org.apache.zookeeper.server.ZooKeeperServerMain", configuration},
       .environment = {}};
 }
 
