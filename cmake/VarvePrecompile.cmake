@@ -42,7 +42,7 @@ set(headers
   <string_view> <thread> <tuple> <unordered_map> <utility> <variant> <vector>
   <capnp/message.h> <capnp/serialize.h>
   <kj/async-io.h> <kj/async.h> <kj/debug.h> <kj/exception.h> <kj/memory.h> <kj/vector.h>
-  <fmt/format.h> <tl/expected.hpp>)
+  <fmt/format.h> <fmt/ranges.h> <tl/expected.hpp>)
 varve_precompiled_headers(varve_precompiled LINKS PkgConfig::varve_capnp fmt::fmt tl::expected
                           HEADERS ${headers})
 if(VARVE_BUILD_TESTS)

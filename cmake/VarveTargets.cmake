@@ -7,10 +7,10 @@ set(VARVE_TEST_OPTIONS -O0 CACHE STRING "Compiler options for the code of tests"
 find_program(VARVE_CCACHE ccache)
 if(VARVE_CCACHE AND PROJECT_IS_TOP_LEVEL)
   set(CMAKE_CXX_COMPILER_LAUNCHER
-    ${CMAKE_COMMAND} -E env CCACHE_BASEDIR=/ CCACHE_NOHASHDIR=1
+    ${CMAKE_COMMAND} -E env CCACHE_BASEDIR=${PROJECT_SOURCE_DIR} CCACHE_NOHASHDIR=1
     CCACHE_SLOPPINESS=pch_defines,time_macros ${VARVE_CCACHE})
 endif()
-# The tests are some fifty large programs, and mold links them several times as fast as ld.
+# The tests are some thirty large programs, and mold links them several times as fast as ld.
 find_program(VARVE_MOLD mold)
 if(VARVE_MOLD AND VARVE_BUILD_TESTS)
   string(APPEND CMAKE_EXE_LINKER_FLAGS " -fuse-ld=mold")
@@ -50,6 +50,8 @@ target_compile_options(varve_flags INTERFACE
   $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>)
 # Nobody replaces our functions when a program is loaded. So g++ may inline them in spite of -fPIC.
 target_compile_options(varve_flags INTERFACE $<$<CXX_COMPILER_ID:GNU>:-fno-semantic-interposition>)
+# No object file holds the path of the clone, so the compiler's cache serves every clone.
+target_compile_options(varve_flags INTERFACE -ffile-prefix-map=${PROJECT_SOURCE_DIR}/=)
 target_include_directories(varve_flags INTERFACE
   ${PROJECT_SOURCE_DIR} ${PROJECT_BINARY_DIR}/generated)
 if(VARVE_PRECOMPILE)
@@ -75,6 +77,10 @@ if(VARVE_SANITIZE)
     -fsanitize=${VARVE_SANITIZE} -fno-sanitize=null,object-size,vptr${byte_checks}
     -fno-omit-frame-pointer -fno-sanitize-recover=all)
   target_link_options(varve_flags INTERFACE -fsanitize=${VARVE_SANITIZE})
+  if(VARVE_SANITIZE MATCHES "address" AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+    # Each check of an address is a call. Checks in line take a quarter more time to compile.
+    target_compile_options(varve_flags INTERFACE --param=asan-instrumentation-with-call-threshold=0)
+  endif()
 endif()
 if(CMAKE_UNITY_BUILD)
   # Several sources are compiled as one. g++ then takes their anonymous namespaces for a header's.
@@ -116,20 +122,30 @@ function(varve_schema folder)
   endif()
 endfunction()
 
-# varve_test(editlog SOURCES a_test.cc LINKS varve_editlog [LABELS thread] [OPTIMIZED]): the
-# executable editlog_test. Each of its cases is a test of ctest. The target tests_<label> builds all
-# tests with that label. A test's own code is compiled for far longer than it runs, and therefore
-# without optimization; OPTIMIZED is for a test with a long loop of its own.
+# varve_quick_to_compile(TARGET...): compiles code of tests without optimization. Such code is
+# compiled for far longer than it runs.
+function(varve_quick_to_compile)
+  foreach(target ${ARGN})
+    target_compile_options(${target} PRIVATE ${VARVE_TEST_OPTIONS})
+    target_link_libraries(${target} PRIVATE GTest::gmock)  # the flags of the precompiled headers
+    set_target_properties(${target} PROPERTIES
+      VARVE_READS_NO_BYTES ON VARVE_PRECOMPILED_HEADERS varve_precompiled_tests)
+  endforeach()
+endfunction()
+
+# varve_test(editlog SOURCES a_test.cc LINKS varve_editlog [LABELS thread] [LONG Suite.*...]
+#            [OPTIMIZED]): the executable editlog_test. Each of its cases is a test of ctest.
+#   LABELS     the target tests_<label> builds all tests with that label
+#   LONG       only `scripts/test --long` runs these cases: they are slow, or need root or a browser
+#   OPTIMIZED  for a test with a long loop of its own
 function(varve_test name)
-  cmake_parse_arguments(arg "OPTIMIZED" "" "SOURCES;LINKS;LABELS" ${ARGN})
+  cmake_parse_arguments(arg "OPTIMIZED" "" "SOURCES;LINKS;LABELS;LONG" ${ARGN})
   add_executable(${name}_test ${arg_SOURCES})
   set_target_properties(${name}_test PROPERTIES VARVE_READS_NO_BYTES ON)
   target_link_libraries(${name}_test PRIVATE
-    varve_flags ${arg_LINKS} GTest::gmock GTest::gtest_main)
+    varve_flags ${arg_LINKS} varve_test_paths GTest::gmock GTest::gtest_main)
   if(NOT arg_OPTIMIZED)
-    target_compile_options(${name}_test PRIVATE ${VARVE_TEST_OPTIONS})
-    set_target_properties(${name}_test PROPERTIES
-      VARVE_PRECOMPILED_HEADERS varve_precompiled_tests)
+    varve_quick_to_compile(${name}_test)
   endif()
   foreach(label ${arg_LABELS})
     if(NOT TARGET tests_${label})
@@ -141,6 +157,12 @@ function(varve_test name)
   if(arg_LABELS)
     list(APPEND properties LABELS ${arg_LABELS})
   endif()
-  gtest_discover_tests(${name}_test TEST_PREFIX ${name}. DISCOVERY_MODE PRE_TEST
-    PROPERTIES ${properties})
+  set(discovery TEST_PREFIX ${name}. DISCOVERY_MODE PRE_TEST DISCOVERY_TIMEOUT 120)
+  if(arg_LONG)
+    list(JOIN arg_LONG ":" long)
+    gtest_discover_tests(${name}_test ${discovery} TEST_FILTER "${long}"
+      PROPERTIES TIMEOUT 1800 LABELS long)
+    list(APPEND discovery TEST_FILTER "-${long}")
+  endif()
+  gtest_discover_tests(${name}_test ${discovery} PROPERTIES ${properties})
 endfunction()

@@ -56,11 +56,14 @@ varve_library(editlog
     segment/segment_scrub.cc
     segment/segment_writer.cc
     segment/slots_file.cc
+    segment/slots_view.cc
     segment/space_reserve.cc
     verify/leftover_verifier.cc
+    verify/located_findings.cc
     verify/log_verifier.cc
+    verify/recovery_record.cc
+    verify/segment_sweep.cc
     verify/segment_verifier.cc
-    segment/slots_view.cc
   LINKS varve_base varve_editlog_schema PkgConfig::varve_capnp)
 # A program may have another one (newest_level.cc).
 set_source_files_properties(format/newest_level.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)

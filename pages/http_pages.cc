@@ -1,6 +1,7 @@
 #include "pages/http_pages.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <kj/debug.h>
 
 #include "base/kj_error.h"

@@ -28,9 +28,6 @@ varve_library(rm
     rm_store_core.cc
     rm_types.cc
     snapshot.cc
-    trace.cc
-    trace_generator.cc
-    trace_replay.cc
     transaction_decoder.cc
     ${schema}.cc
   LINKS varve_ha varve_records varve_rm_schema)

@@ -7,16 +7,16 @@
 #include <csignal>
 #include <iostream>
 
-#include "tools/backup/repair_commands.h"
-#include "tools/bench/bench_command.h"
+#include "bench/load/bench_command.h"
+#include "tools/admin/ha_command.h"
+#include "tools/admin/journal_command.h"
+#include "tools/admin/rm_command.h"
 #include "tools/console/commands.h"
 #include "tools/console/exit_status.h"
+#include "tools/console/manual_commands.h"
 #include "tools/demo/demo_command.h"
-#include "tools/ha/ha_command.h"
-#include "tools/history_tool/history_commands.h"
-#include "tools/journal/journal_command.h"
-#include "tools/manual/manual_commands.h"
-#include "tools/rm/rm_command.h"
+#include "tools/history/history_commands.h"
+#include "tools/repair/repair_commands.h"
 
 namespace {
 

@@ -3,24 +3,26 @@
 
 #include "base/result.h"
 #include "tools/console/commands.h"
-#include "tools/exchange/image_export.h"
-#include "tools/exchange/import.h"
-#include "tools/exchange/log_export.h"
-#include "tools/query/image_check.h"
-#include "tools/query/image_delimited.h"
-#include "tools/query/image_diff.h"
-#include "tools/query/image_distribution.h"
-#include "tools/query/image_get.h"
-#include "tools/query/log_counts.h"
-#include "tools/query/log_follow.h"
-#include "tools/query/text_pattern.h"
-#include "tools/view/image_cat.h"
-#include "tools/view/image_stat.h"
-#include "tools/view/image_verify.h"
-#include "tools/view/log_cat.h"
-#include "tools/view/log_diff.h"
-#include "tools/view/log_stat.h"
-#include "tools/view/log_verify.h"
+#include "tools/image/image_cat.h"
+#include "tools/image/image_check.h"
+#include "tools/image/image_delimited.h"
+#include "tools/image/image_diff.h"
+#include "tools/image/image_distribution.h"
+#include "tools/image/image_export.h"
+#include "tools/image/image_get.h"
+#include "tools/image/image_importer.h"
+#include "tools/image/image_stat.h"
+#include "tools/image/image_verify.h"
+#include "tools/log/log_cat.h"
+#include "tools/log/log_counts.h"
+#include "tools/log/log_diff.h"
+#include "tools/log/log_export.h"
+#include "tools/log/log_follow.h"
+#include "tools/log/log_importer.h"
+#include "tools/log/log_stat.h"
+#include "tools/log/log_verify.h"
+#include "tools/log/text_pattern.h"
+#include "tools/view/import.h"
 #include "tools/view/view_command.h"
 
 namespace varve {
@@ -41,7 +43,8 @@ View telling(FallibleView view) {
 
 Task<Result<void>> import_from(Viewer& viewer, const ImportOptions& options) {
   CO_ASSIGN_OR_RETURN(const TextSource source, open_text(viewer.options().paths.front()));
-  co_return co_await import_files(viewer, source, options);
+  const MakeImporter importer = options.kind == "log" ? log_importer : image_importer;
+  co_return co_await import_files(viewer, source, options, importer);
 }
 
 void add_view_import(CLI::App& group, Command& chosen) {

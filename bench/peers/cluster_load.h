@@ -9,8 +9,8 @@
 #include <string>
 #include <thread>
 
+#include "bench/load/latency_histogram.h"
 #include "bench/peers/peer_load.h"
-#include "tools/bench/latency_histogram.h"
 
 namespace varve::peers {
 

@@ -15,7 +15,7 @@
 #include <thread>
 #include <vector>
 
-#include "tools/bench/latency_histogram.h"
+#include "bench/load/latency_histogram.h"
 
 namespace varve::peers {
 

@@ -32,4 +32,3 @@ varve_test(editlog
     segment/space_reserve_test.cc
     verify/log_verifier_test.cc
   LINKS varve_editlog varve_base_sim rapidcheck)
-target_compile_definitions(editlog_test PRIVATE VARVE_SOURCE_DIR="${PROJECT_SOURCE_DIR}")

@@ -14,5 +14,3 @@ varve_test(fsimage
     table_of_contents_test.cc
   LINKS varve_fsimage varve_base_real varve_test_support
   LABELS thread)
-target_compile_definitions(fsimage_test PRIVATE
-  VARVE_SOURCE_DIR="${CMAKE_CURRENT_SOURCE_DIR}/../..")

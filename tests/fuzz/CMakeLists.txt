@@ -1,7 +1,7 @@
 # Entry points for every parser. An ordinary test runs them on golden files. With
 # -DVARVE_BUILD_FUZZ=ON (preset `fuzz`, clang) the target `fuzzers` makes a libFuzzer program of
 # each, and scripts/fuzz runs them.
-if(NOT TARGET varve_tools OR NOT TARGET varve_rm)
+if(NOT TARGET varve_view OR NOT TARGET varve_rm)
   return()
 endif()
 
@@ -20,21 +20,23 @@ add_library(varve_fuzz STATIC
   wire_parsers.cc)
 target_link_libraries(varve_fuzz PUBLIC
   varve_flags varve_rm varve_journal varve_tools_test_support nlohmann_json::nlohmann_json)
-target_compile_definitions(varve_fuzz PRIVATE
-  VARVE_GOLDEN="${PROJECT_SOURCE_DIR}/tests/golden"
-  VARVE_FUZZ_FOUND="${CMAKE_CURRENT_SOURCE_DIR}/found")
 
 varve_test(fuzz SOURCES entry_points_test.cc LINKS varve_fuzz)
 
-# Different mutants every day. With the address sanitizer they run for a minute.
+# Different mutants every day. With the address sanitizer the long test runs for a minute.
 add_executable(mutant_fuzzer mutant_fuzzer.cc)
 target_link_libraries(mutant_fuzzer PRIVATE varve_fuzz CLI11::CLI11)
+if(NOT VARVE_BUILD_FUZZ)
+  varve_quick_to_compile(varve_fuzz mutant_fuzzer)
+endif()
 set(VARVE_FUZZ_SECONDS 5)
 if(VARVE_SANITIZE MATCHES "address")
   set(VARVE_FUZZ_SECONDS 60)
 endif()
 add_test(NAME fuzz.mutants COMMAND mutant_fuzzer --seconds ${VARVE_FUZZ_SECONDS})
-set_tests_properties(fuzz.mutants PROPERTIES TIMEOUT 300)
+add_test(NAME fuzz.few_mutants COMMAND mutant_fuzzer --seconds 5)
+set_tests_properties(fuzz.mutants PROPERTIES LABELS long TIMEOUT 600)
+set_tests_properties(fuzz.few_mutants PROPERTIES LABELS quick TIMEOUT 600)
 
 if(VARVE_BUILD_FUZZ)
   add_executable(write_seeds write_seeds.cc)

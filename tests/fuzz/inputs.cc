@@ -3,13 +3,15 @@
 #include <algorithm>
 #include <filesystem>
 
+#include "tests/support/test_paths.h"
 #include "tests/tools/observatory.h"
 
 namespace varve::fuzz {
 
 std::vector<std::string> found_by_fuzzing(std::string_view entry_point) {
   std::vector<std::string> found;
-  const std::filesystem::path directory = std::filesystem::path(VARVE_FUZZ_FOUND) / entry_point;
+  const std::filesystem::path directory =
+      std::filesystem::path(source_path("tests/fuzz/found")) / entry_point;
   if (!std::filesystem::exists(directory)) return found;
   for (const auto& entry : std::filesystem::directory_iterator(directory))
     found.push_back(testing::read_file(entry.path()));

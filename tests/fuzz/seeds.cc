@@ -12,6 +12,7 @@
 #include "journal/node/upkeep/scrub_record.h"
 #include "journal/quorum/known_members.h"
 #include "tests/fuzz/node_seeds.h"
+#include "tests/support/test_paths.h"
 #include "tests/tools/observatory.h"
 
 namespace varve::fuzz {
@@ -74,7 +75,7 @@ void add_file(const fs::path& path, Seeds& seeds) {
 
 Seeds gather() {
   Seeds seeds;
-  for (const auto& entry : fs::recursive_directory_iterator(VARVE_GOLDEN)) {
+  for (const auto& entry : fs::recursive_directory_iterator(source_path("tests/golden"))) {
     if (entry.is_regular_file()) add_file(entry.path(), seeds);
   }
   seeds["members"].push_back(

@@ -5,6 +5,6 @@ endif()
 
 add_executable(write_golden write_golden.cc golden_rm.cc)
 target_link_libraries(write_golden PRIVATE varve_flags varve_rm varve_tools_test_support)
+varve_quick_to_compile(write_golden)
 
 varve_test(golden SOURCES golden_rm.cc golden_test.cc LINKS varve_rm varve_tools_test_support)
-target_compile_definitions(golden_test PRIVATE VARVE_GOLDEN="${CMAKE_CURRENT_SOURCE_DIR}")

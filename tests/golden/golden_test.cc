@@ -9,11 +9,12 @@
 #include "editlog/format/segment_format.h"
 #include "tests/golden/golden_rm.h"
 #include "tests/support/temp_directory.h"
+#include "tests/support/test_paths.h"
 #include "tests/tools/observatory_world.h"
-#include "tools/view/image_cat.h"
-#include "tools/view/image_verify.h"
-#include "tools/view/log_cat.h"
-#include "tools/view/log_verify.h"
+#include "tools/image/image_cat.h"
+#include "tools/image/image_verify.h"
+#include "tools/log/log_cat.h"
+#include "tools/log/log_verify.h"
 
 namespace varve {
 namespace {
@@ -27,7 +28,7 @@ using varve::testing::Printed;
 using varve::testing::read_file;
 
 std::string golden(const std::string& path) {
-  return std::string(VARVE_GOLDEN) + (path.starts_with("reused") ? "/2/" : "/1/") + path;
+  return source_path("tests/golden") + (path.starts_with("reused") ? "/2/" : "/1/") + path;
 }
 
 // A real directory on a simulated disk: the viewers are read-only, and here they could not be

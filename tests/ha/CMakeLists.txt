@@ -1,3 +1,28 @@
-varve_test(ha SOURCES client_table_test.cc directory_replica_test.cc election_test.cc member_images_test.cc moving_state_test.cc numbered_client_test.cc options_test.cc poison_transaction_test.cc quorum_replica_test.cc replica_core_test.cc replica_test.cc state_checks_test.cc submit_queue_test.cc view_test.cc directory_follower_test.cc LINKS varve_ha varve_base_sim
-           LABELS thread)
-varve_test(engine SOURCES client_test.cc closed_replica_test.cc embedded_node_test.cc engine_test.cc engine_validation_test.cc fail_over_test.cc log_reader_test.cc role_functions_test.cc LINKS varve_ha LABELS thread)
+varve_test(ha
+  SOURCES
+    client_table_test.cc
+    client_test.cc
+    closed_replica_test.cc
+    directory_follower_test.cc
+    directory_replica_test.cc
+    election_test.cc
+    embedded_node_test.cc
+    engine_test.cc
+    engine_validation_test.cc
+    fail_over_test.cc
+    log_reader_test.cc
+    member_images_test.cc
+    moving_state_test.cc
+    numbered_client_test.cc
+    options_test.cc
+    poison_transaction_test.cc
+    quorum_replica_test.cc
+    replica_core_test.cc
+    replica_test.cc
+    role_functions_test.cc
+    shared_engine_test.cc
+    state_checks_test.cc
+    submit_queue_test.cc
+    view_test.cc
+  LINKS varve_ha varve_base_sim
+  LABELS thread)

@@ -10,9 +10,9 @@
 #include "tests/history/rm_model.h"
 #include "tests/history/rm_world.h"
 #include "tests/support/exhaustive_stride.h"
-#include "tools/query/image_diff.h"
-#include "tools/view/image_cat.h"
-#include "tools/view/log_diff.h"
+#include "tools/image/image_cat.h"
+#include "tools/image/image_diff.h"
+#include "tools/log/log_diff.h"
 
 namespace varve::testing {
 namespace {

@@ -5,9 +5,9 @@
 #include "base/text/wall_time.h"
 #include "fsimage/image_names.h"
 #include "tests/history/rm_world.h"
+#include "tools/history/browser_query.h"
+#include "tools/history/log_timeline.h"
 #include "tools/history/rm_records.h"
-#include "tools/report/browser_query.h"
-#include "tools/report/log_timeline.h"
 
 namespace varve::testing {
 namespace {

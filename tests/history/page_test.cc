@@ -4,11 +4,12 @@
 #include <fstream>
 
 #include "base/real/real_seams.h"
+#include "editlog/verify/recovery_record.h"
 #include "tests/history/rm_world.h"
 #include "tests/process/child_process.h"
 #include "tests/support/chromium.h"
 #include "tests/support/page_client.h"
-#include "tools/damage/recovery_record.h"
+#include "tests/support/test_paths.h"
 
 namespace varve::testing {
 namespace {
@@ -78,14 +79,15 @@ class HistoryPageTest : public ::testing::Test {
 
   std::string report(int exit_status) {
     const std::string file = directory_.path("report.html");
-    const Ran tool = run({{VARVE_TOOL, "report", "-o", file, directory_.path("data")}});
+    const Ran tool =
+        run({{built_path("bin/varve"), "report", "-o", file, directory_.path("data")}});
     EXPECT_EQ(tool.status, exit_status) << tool.output;
     return text_at("file://" + file);
   }
 
   void serve() {
     make_journal();
-    server_.emplace(Launch{{VARVE_TOOL, "serve", directory_.path("data")}});
+    server_.emplace(Launch{{built_path("bin/varve"), "serve", directory_.path("data")}});
     ASSERT_TRUE(server_->wait_until([&] { return server_->output().ends_with("server\n"); }))
         << server_->output();
     url_ = server_->output().substr(0, server_->output().find('\n'));

@@ -50,5 +50,3 @@ varve_test(journal
     wire/stream_head_test.cc
     wire/wire_test.cc
   LINKS varve_journal varve_base_real varve_base_sim rapidcheck)
-target_compile_definitions(journal_test PRIVATE VARVE_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
-varve_test(shared_engine SOURCES shared/shared_engine_test.cc LINKS varve_ha LABELS thread)

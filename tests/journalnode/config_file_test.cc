@@ -8,6 +8,7 @@
 
 #include "base/result.h"
 #include "tests/support/temp_directory.h"
+#include "tests/support/test_paths.h"
 #include "tools/journalnode/config_rules.h"
 
 namespace varve {
@@ -172,7 +173,7 @@ TEST(ConfigFile, that_cannot_be_read_is_named) {
 }
 
 std::string operations_document() {
-  const std::ifstream file(VARVE_SOURCE_DIR "/docs/operations.md");
+  const std::ifstream file(source_path("docs/operations.md"));
   std::ostringstream document;
   document << file.rdbuf();
   return std::move(document).str();

@@ -10,6 +10,7 @@
 #include "tests/journalnode/certificates.h"
 #include "tests/process/child_process.h"
 #include "tests/support/temp_directory.h"
+#include "tests/support/test_paths.h"
 
 namespace varve {
 namespace {
@@ -22,7 +23,7 @@ class JournalnodeTest : public ::testing::Test {
  protected:
   std::string data() const { return directory_.path("data"); }
   Launch launch(std::vector<std::string> arguments) const {
-    arguments.insert(arguments.begin(), VARVE_JOURNALNODE);
+    arguments.insert(arguments.begin(), built_path("bin/journalnode"));
     return {.command = std::move(arguments)};
   }
   // Starts the daemon on free ports, with small segments.
@@ -100,8 +101,7 @@ TEST_F(JournalnodeTest, checks_a_configuration_without_touching_anything) {
 }
 
 TEST_F(JournalnodeTest, takes_the_configuration_that_is_installed_with_it) {
-  const Ran ran =
-      run(launch({"--config", VARVE_SOURCE_DIR "/packaging/journalnode.toml", "--check"}));
+  const Ran ran = run(launch({"--config", source_path("packaging/journalnode.toml"), "--check"}));
   EXPECT_EQ(ran.output, "the configuration is good\n");
 }
 

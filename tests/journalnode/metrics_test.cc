@@ -10,6 +10,7 @@
 #include <sstream>
 
 #include "tests/journalnode/status_samples.h"
+#include "tests/support/test_paths.h"
 
 namespace varve {
 namespace {
@@ -104,7 +105,7 @@ TEST(Metrics, escape_odd_names) {
 
 // docs/operations.md has a row for each family: | `name` | type | help |.
 TEST(Metrics, stand_in_the_document) {
-  const std::ifstream file(VARVE_SOURCE_DIR "/docs/operations.md");
+  const std::ifstream file(source_path("docs/operations.md"));
   std::ostringstream document;
   document << file.rdbuf();
   std::string name;

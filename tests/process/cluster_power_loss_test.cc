@@ -6,7 +6,7 @@
 namespace varve {
 namespace {
 
-constexpr int kPowerLosses = 5;
+constexpr int kClusterPowerLosses = 5;
 
 class ClusterPowerLossTest : public ClusterDisks, public ::testing::WithParamInterface<FileSystem> {
  protected:
@@ -28,7 +28,7 @@ TEST_P(ClusterPowerLossTest,
        two_nodes_go_on_while_the_third_loses_its_power_and_it_is_level_again_by_itself) {
   begin_on(1, GetParam());
   write();
-  for (int round = 0; round < kPowerLosses && !HasFatalFailure(); ++round) {
+  for (int round = 0; round < kClusterPowerLosses && !HasFatalFailure(); ++round) {
     wait_for_more(1 + below(4000));
     lose_power(0);
     wait_for_more(2000);
@@ -43,7 +43,7 @@ TEST_P(ClusterPowerLossTest,
 
 TEST_P(ClusterPowerLossTest, nothing_acknowledged_is_lost_when_all_lose_their_power_at_once) {
   begin_on(3, GetParam());
-  for (int round = 0; round < kPowerLosses; ++round) {
+  for (int round = 0; round < kClusterPowerLosses; ++round) {
     write(1 + below(4000));
     if (HasFatalFailure()) return;
     for (std::size_t i = 0; i < disks(); ++i) lose_power(i);

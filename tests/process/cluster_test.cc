@@ -3,6 +3,7 @@
 #include <signal.h>
 
 #include "tests/process/log_directories.h"
+#include "tests/support/test_paths.h"
 
 namespace varve {
 
@@ -50,7 +51,7 @@ std::string ClusterTest::url() const {
 Launch ClusterTest::writer(const std::string& mode, std::vector<std::string> more) const {
   Launch launch;
   launch.command = client_prefix_;
-  for (const std::string& word : {std::string(VARVE_CLUSTER_WRITER), mode, url()})
+  for (const std::string& word : {built_path("tests/process/cluster_writer"), mode, url()})
     launch.command.push_back(word);
   if (mode == "format" || mode == "level") return launch;
   launch.command.push_back(record_path());

@@ -13,6 +13,7 @@
 #include "tests/process/journal_daemon.h"
 #include "tests/process/scratch_directory.h"
 #include "tests/support/page_client.h"
+#include "tests/support/test_paths.h"
 
 namespace varve {
 namespace {
@@ -34,8 +35,10 @@ class HangingDiskTest : public ::testing::Test {
   ~HangingDiskTest() noexcept override {}
 
   void SetUp() override {
-    node_.prefix = {"/usr/bin/env", std::string("LD_PRELOAD=") + VARVE_HANGING_DISK_CALLS,
-                    "VARVE_HANGING_PATH=/slow/edits_", "VARVE_HANGS=" + trigger()};
+    node_.prefix = {
+        "/usr/bin/env",
+        std::string("LD_PRELOAD=") + built_path("tests/process/libhanging_disk_calls.so"),
+        "VARVE_HANGING_PATH=/slow/edits_", "VARVE_HANGS=" + trigger()};
     node_.launch();
     ASSERT_TRUE(node_.wait_until_ready()) << node_.process().output();
   }

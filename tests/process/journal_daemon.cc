@@ -4,6 +4,8 @@
 
 #include <utility>
 
+#include "tests/support/test_paths.h"
+
 namespace varve {
 
 JournalDaemon::JournalDaemon(std::string name, std::string directory, std::string address)
@@ -19,7 +21,7 @@ void JournalDaemon::launch() {
   Launch launch;
   launch.command = prefix;
   for (const std::string& word :
-       {program.empty() ? VARVE_JOURNALNODE : program, std::string("--dir"), directory_,
+       {program.empty() ? built_path("bin/journalnode") : program, std::string("--dir"), directory_,
         std::string("--listen"), address_, std::string("--http"), pages_address(),
         std::string("--name"), name_, std::string("--log-segment-bytes=1048576"),
         std::string("--log-disk-reserve-bytes=1048576"), std::string("--log-mark-delay-ms=50")})

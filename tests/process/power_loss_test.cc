@@ -3,6 +3,7 @@
 
 #include "tests/process/loop_mount.h"
 #include "tests/process/writer_test.h"
+#include "tests/support/test_paths.h"
 
 namespace varve {
 namespace {
@@ -69,7 +70,8 @@ TEST_P(PowerLossTest, sees_the_loss_when_syncs_do_nothing) {
   ASSERT_EQ(check(), "");
   for (int round = 0; round < 20; ++round) {
     Launch launch = writer("write");
-    launch.environment.push_back("LD_PRELOAD=" + eatmydata + ":" + VARVE_NO_DSYNC);
+    launch.environment.push_back("LD_PRELOAD=" + eatmydata + ":" +
+                                 built_path("tests/process/libno_dsync.so"));
     // Its library comes after the two.
     launch.environment.push_back("ASAN_OPTIONS=verify_asan_link_order=0");
     lose_power_under_load(std::move(launch));

@@ -4,6 +4,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "tests/support/test_paths.h"
+
 namespace varve {
 
 WriterTest::WriterTest()
@@ -17,7 +19,7 @@ WriterTest::WriterTest()
 
 Launch WriterTest::writer(const std::string& mode, std::vector<std::string> more) const {
   Launch launch;
-  launch.command = {VARVE_CRASH_WRITER, mode, home_, record_path()};
+  launch.command = {built_path("tests/process/crash_writer"), mode, home_, record_path()};
   launch.command.insert(launch.command.end(), options.begin(), options.end());
   launch.command.insert(launch.command.end(), more.begin(), more.end());
   return launch;

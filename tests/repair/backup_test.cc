@@ -1,8 +1,8 @@
 #include <fmt/format.h>
 
 #include "tests/repair/repair_site.h"
-#include "tools/journal/format_command.h"
-#include "tools/view/log_stat.h"
+#include "tools/admin/format_command.h"
+#include "tools/log/log_stat.h"
 
 namespace varve {
 namespace {

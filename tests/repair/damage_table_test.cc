@@ -9,8 +9,8 @@
 #include "editlog/format/segment_names.h"
 #include "tests/editlog/reused_segment.h"
 #include "tests/repair/repair_site.h"
-#include "tools/view/image_verify.h"
-#include "tools/view/log_verify.h"
+#include "tools/image/image_verify.h"
+#include "tools/log/log_verify.h"
 
 namespace varve {
 namespace {

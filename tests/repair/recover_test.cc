@@ -1,14 +1,14 @@
 #include <fmt/format.h>
 
+#include "editlog/verify/recovery_record.h"
 #include "journal/admin/quorum_survey.h"
 #include "journal/node/journal_node.h"
 #include "tests/repair/repair_site.h"
 #include "tests/support/exhaustive_stride.h"
-#include "tools/damage/recovery_record.h"
-#include "tools/journal/member_commands.h"
-#include "tools/recover/file_swap.h"
-#include "tools/view/log_stat.h"
-#include "tools/view/log_verify.h"
+#include "tools/admin/member_commands.h"
+#include "tools/log/log_stat.h"
+#include "tools/log/log_verify.h"
+#include "tools/repair/file_swap.h"
 
 namespace varve {
 namespace {

@@ -9,9 +9,9 @@
 
 #include "base/sim/sim_world.h"
 #include "tests/tools/printed.h"
-#include "tools/backup/backup.h"
-#include "tools/backup/restore.h"
-#include "tools/recover/recover.h"
+#include "tools/repair/backup.h"
+#include "tools/repair/recover.h"
+#include "tools/repair/restore.h"
 #include "varve/engine.h"
 
 namespace varve {

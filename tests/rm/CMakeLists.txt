@@ -7,7 +7,5 @@ varve_test(rm
     rm_store_replica_test.cc
     rm_store_test.cc
     schema_test.cc
-    trace_test.cc
   LINKS varve_rm varve_ha
   LABELS thread)
-target_compile_definitions(rm_test PRIVATE VARVE_SOURCE_DIR="${PROJECT_SOURCE_DIR}")

@@ -8,6 +8,7 @@
 
 #include "rm/rm.capnp.h"
 #include "rm/rm_state.h"
+#include "tests/support/test_paths.h"
 #include "varve/rm_types.h"
 
 namespace varve {
@@ -62,7 +63,7 @@ TEST_F(CompiledSchemaTest, marks_key_material_as_secret) {
 }
 
 TEST_F(CompiledSchemaTest, is_the_same_wherever_the_tree_stands) {
-  EXPECT_EQ(compiled_.find(VARVE_SOURCE_DIR), std::string::npos);
+  EXPECT_EQ(compiled_.find(source_path("")), std::string::npos);
 }
 
 }  // namespace

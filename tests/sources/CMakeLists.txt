@@ -5,7 +5,7 @@ set(product varve base records editlog fsimage journal pages checkpointer ha rm 
 set(here ${CMAKE_CURRENT_SOURCE_DIR})
 
 add_test(NAME sources.no_class_is_defined_in_two_files
-  COMMAND ${here}/one_definition ${product} tests
+  COMMAND ${here}/one_definition ${product} bench/load tests
   WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
 add_test(NAME sources.a_second_definition_is_found
   COMMAND ${here}/finds_two_definitions ${here}/one_definition)
@@ -17,7 +17,7 @@ add_test(NAME sources.equal_names_are_found
   COMMAND ${here}/finds_equal_names ${here}/unique_names)
 
 add_test(NAME sources.rooms_include_only_what_they_stand_on
-  COMMAND ${here}/room_order ${here}/rooms ${product}
+  COMMAND ${here}/room_order ${here}/rooms ${product} bench/load
   WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
 add_test(NAME sources.a_wrong_include_is_found
   COMMAND ${here}/finds_wrong_include ${here}/room_order ${here}/rooms)

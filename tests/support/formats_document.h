@@ -1,4 +1,4 @@
-// Reads docs/formats.md for tests, below VARVE_SOURCE_DIR.
+// Reads docs/formats.md for tests.
 #pragma once
 
 #include <gtest/gtest.h>
@@ -11,10 +11,12 @@
 #include <string>
 #include <vector>
 
+#include "tests/support/test_paths.h"
+
 namespace varve::formats {
 
 inline std::string document() {
-  const std::ifstream file(VARVE_SOURCE_DIR "/docs/formats.md");
+  const std::ifstream file(source_path("docs/formats.md"));
   std::ostringstream text;
   text << file.rdbuf();
   return std::move(text).str();

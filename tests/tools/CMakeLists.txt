@@ -15,43 +15,36 @@ add_custom_target(tools_test_schema DEPENDS ${schema})
 # Other folders' tests use this too: records of a user's schema, and viewers on a simulated disk.
 add_library(varve_tools_test_support STATIC observatory.cc observatory_world.cc)
 target_link_libraries(varve_tools_test_support PUBLIC
-  varve_flags varve_tools varve_ha varve_base_sim)
-target_compile_definitions(varve_tools_test_support PRIVATE OBSERVATORY_SCHEMA="${schema}")
+  varve_flags varve_log_tools varve_image_tools varve_ha varve_base_sim varve_test_paths)
+varve_quick_to_compile(varve_tools_test_support)
 add_dependencies(varve_tools_test_support tools_test_schema)
-
-varve_test(viewers
-  SOURCES
-    exchange/exchange_test.cc
-    place/places_test.cc
-    query/log_query_test.cc
-    viewer_commands_test.cc
-  LINKS varve_tools_test_support varve_exchange varve_query varve_rm varve_test_support)
-add_dependencies(viewers_test varve)
-target_compile_definitions(viewers_test PRIVATE VARVE_TOOL="$<TARGET_FILE:varve>"
-  VARVE_SOURCE_DIR="${PROJECT_SOURCE_DIR}" VARVE_CAPNP="${CAPNP_EXECUTABLE}")
 
 varve_test(tools
   SOURCES
+    admin/journal_command_test.cc
+    admin/journal_process_test.cc
+    admin/replica_commands_test.cc
+    admin/shared_journal_test.cc
     bad_input_test.cc
     bench/bench_process_test.cc
+    cluster/trace_test.cc
     console/json_writer_test.cc
     demo/reign_judge_test.cc
-    ha/replica_commands_test.cc
-    journal/journal_command_test.cc
-    journal/journal_process_test.cc
-    journal/shared_journal_test.cc
+    exchange_test.cc
+    image/image_view_test.cc
+    log/log_diff_test.cc
+    log/log_query_test.cc
+    log/log_verify_test.cc
+    log/log_view_test.cc
     tool_process_test.cc
     view/compiled_schema_test.cc
     view/control_printer_test.cc
     view/filter_test.cc
     view/flipped_byte_test.cc
-    view/image_view_test.cc
-    view/log_diff_test.cc
-    view/log_verify_test.cc
-    view/log_view_test.cc
     view/log_walk_test.cc
+    view/places_test.cc
     view/record_printer_test.cc
-  LINKS varve_tools_test_support varve_demo varve_ha_tools varve_journal_tools varve_journalnode
-        nlohmann_json::nlohmann_json)
+    viewer_commands_test.cc
+  LINKS varve_tools_test_support varve_admin_tools varve_demo varve_journalnode varve_test_support)
 add_dependencies(tools_test varve journalnode)
-target_compile_definitions(tools_test PRIVATE VARVE_TOOL="$<TARGET_FILE:varve>")
+target_compile_definitions(tools_test PRIVATE VARVE_CAPNP="${CAPNP_EXECUTABLE}")

@@ -4,6 +4,7 @@
 #include <sstream>
 
 #include "base/check.h"
+#include "tests/support/test_paths.h"
 
 namespace varve::testing {
 
@@ -16,7 +17,7 @@ std::string read_file(const std::string& path) {
 }
 
 const std::string& observatory_schema() {
-  static const std::string schema = read_file(OBSERVATORY_SCHEMA);
+  static const std::string schema = read_file(built_path("tests/tools/observatory.bin"));
   return schema;
 }
 

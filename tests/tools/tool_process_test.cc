@@ -12,6 +12,7 @@
 
 #include "base/check.h"
 #include "tests/support/temp_directory.h"
+#include "tests/support/test_paths.h"
 #include "tests/tools/night_log.h"
 #include "tools/console/exit_status.h"
 #include "varve/engine.h"
@@ -37,8 +38,8 @@ class ToolProcessTest : public ::testing::Test {
 
   // Runs `varve` with these arguments, as a shell would read them.
   Ended run(const std::string& arguments) const {
-    const std::string command = std::string("'") + VARVE_TOOL + "' " + arguments + " >'" +
-                                path("out") + "' 2>'" + path("problems") + "' </dev/null";
+    const std::string command = std::string("'") + built_path("bin/varve") + "' " + arguments +
+                                " >'" + path("out") + "' 2>'" + path("problems") + "' </dev/null";
     const int status = std::system(command.c_str());
     CHECK(WIFEXITED(status), status);
     return {WEXITSTATUS(status), read_file(path("out")), read_file(path("problems"))};
@@ -162,9 +163,9 @@ TEST_F(ToolProcessTest, damage_is_status_one) {
 
 TEST_F(ToolProcessTest, ends_quietly_when_nobody_reads_any_more) {
   const std::string data = write_nights(500);  // much more than a pipe holds
-  const std::string command = std::string("bash -c 'set -o pipefail; \"") + VARVE_TOOL +
-                              "\" log cat " + data + " 2>" + path("problems") +
-                              " | head -n 1 >/dev/null'";
+  const std::string command = std::string("bash -c 'set -o pipefail; \"") +
+                              built_path("bin/varve") + "\" log cat " + data + " 2>" +
+                              path("problems") + " | head -n 1 >/dev/null'";
   EXPECT_EQ(WEXITSTATUS(std::system(command.c_str())), kExitFine);
   EXPECT_EQ(read_file(path("problems")), "");
 }
@@ -172,7 +173,7 @@ TEST_F(ToolProcessTest, ends_quietly_when_nobody_reads_any_more) {
 TEST_F(ToolProcessTest, a_full_disk_under_its_output_is_status_one) {
   if (!std::filesystem::exists("/dev/full")) GTEST_SKIP() << "there is no /dev/full";
   const std::string data = write_nights(5);
-  const std::string command = std::string("'") + VARVE_TOOL + "' log cat " + data +
+  const std::string command = std::string("'") + built_path("bin/varve") + "' log cat " + data +
                               " >/dev/full 2>'" + path("problems") + "'";
   EXPECT_EQ(WEXITSTATUS(std::system(command.c_str())), kExitFailed);
   EXPECT_THAT(read_file(path("problems")), HasSubstr("standard output"));
@@ -180,8 +181,8 @@ TEST_F(ToolProcessTest, a_full_disk_under_its_output_is_status_one) {
 
 TEST_F(ToolProcessTest, a_closed_standard_output_is_status_one_and_no_file_takes_its_place) {
   const std::string data = write_nights(5);
-  const std::string command =
-      std::string("'") + VARVE_TOOL + "' log cat " + data + " >&- 2>'" + path("problems") + "'";
+  const std::string command = std::string("'") + built_path("bin/varve") + "' log cat " + data +
+                              " >&- 2>'" + path("problems") + "'";
   EXPECT_EQ(WEXITSTATUS(std::system(command.c_str())), kExitFailed);
   EXPECT_THAT(read_file(path("problems")), HasSubstr("standard output: Bad file descriptor"));
 }

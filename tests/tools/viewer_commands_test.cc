@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "tests/journalnode/certificates.h"
 #include "tests/rm/samples.h"
+#include "tests/support/test_paths.h"
 #include "tests/tools/night_log.h"
 #include "varve/embedded_node.h"
 #include "varve/rm_store.h"
@@ -22,8 +23,9 @@ class ViewerCommands : public ::testing::Test {
  protected:
   // Returns output and problems, and then "failed" when a command has failed.
   std::string shell(const std::string& script) const {
-    std::ofstream(directory_.path("script")) << "varve() { timeout 60 '" VARVE_TOOL "' \"$@\"; }\n"
-                                             << script;
+    std::ofstream(directory_.path("script"))
+        << "varve() { timeout 60 '" << built_path("bin/varve") << "' \"$@\"; }\n"
+        << script;
     const std::string command =
         "cd '" + directory_.path("") + "' && bash -eo pipefail script >out 2>&1";
     const bool failed = std::system(command.c_str()) != 0;
@@ -103,7 +105,7 @@ TEST_F(ViewerCommands, the_files_of_the_demo_come_back) {
 }
 
 TEST_F(ViewerCommands, old_files_come_back) {
-  const std::string golden = VARVE_SOURCE_DIR "/tests/golden/1/";
+  const std::string golden = source_path("tests/golden/1/");
   for (const char* name : {"rm", "masked"}) expect_same_log(golden + name);
   for (const char* name : {"rm", "nights"}) expect_same_image(golden + name);
 }
@@ -168,8 +170,9 @@ TEST_F(ViewerCommands, cat_prints_xml) {
 
 TEST_F(ViewerCommands, a_terminal_shows_the_progress) {
   store_five();
-  EXPECT_THAT(shell("script -qec \"'" VARVE_TOOL "' log verify rm\" /dev/null </dev/null"),
-              HasSubstr(": verifying"));
+  EXPECT_THAT(
+      shell("script -qec \"'" + built_path("bin/varve") + "' log verify rm\" /dev/null </dev/null"),
+      HasSubstr(": verifying"));
   EXPECT_THAT(shell("varve log verify rm"), Not(HasSubstr(": verifying")));
 }
 
@@ -288,7 +291,8 @@ TEST_F(ViewerCommands, a_schema_brings_its_own_rules) {
     struct Star @0xd3a5b7c9e1f24681 $rules(["key name", "twins -> nights", "never mass < 0"]) {
       mass @0 :Int8; name @1 :Text; twins @2 :List(Text);
     })";
-  const std::string found = shell("root='" VARVE_SOURCE_DIR "' capnp='" VARVE_CAPNP
+  const std::string found = shell("root='" + source_path("") +
+                                  "' capnp='" VARVE_CAPNP
                                   "'"
                                   R"(
     schema=$("$capnp" compile -I"$root" -o- stars.capnp | od -An -v -tx1 | tr -d ' \n')
@@ -360,7 +364,8 @@ TEST_F(ViewerCommands, a_shared_directory_is_a_place) {
 }
 
 TEST_F(ViewerCommands, the_tests_that_the_document_names_exist) {
-  EXPECT_EQ(shell("cd '" VARVE_SOURCE_DIR "'"
+  EXPECT_EQ(shell("cd '" + source_path("") +
+                  "'"
                   R"sh(
     names=$(sed -n '/^## For users of HDFS/,$p' docs/tools.md | cut -sd'|' -f4 | grep -oE '\w+_\w+')
     for name in $names; do grep -rqF " $name)" tests || echo $name; done)sh"),

@@ -1,4 +1,5 @@
 # The same sources as this version and as the next one, which reads logs of a higher level.
+# upgrade_test.cc is a part of process_test.
 if(VARVE_SANITIZE OR NOT TARGET journalnode)
   return()
 endif()
@@ -11,10 +12,4 @@ add_executable(next_upgrade_replica upgrade_replica.cc next_level.cc)
 foreach(replica upgrade_replica next_upgrade_replica)
   target_link_libraries(${replica} PRIVATE varve_flags varve_ha)
 endforeach()
-
-varve_test(upgrade SOURCES upgrade_test.cc LINKS varve_cluster_test_support LABELS process)
-target_compile_definitions(upgrade_test PRIVATE
-  VARVE_NEXT_JOURNALNODE="$<TARGET_FILE:next_journalnode>" VARVE_TOOL="$<TARGET_FILE:varve>"
-  VARVE_REPLICA="$<TARGET_FILE:upgrade_replica>"
-  VARVE_NEXT_REPLICA="$<TARGET_FILE:next_upgrade_replica>")
-add_dependencies(upgrade_test next_journalnode varve upgrade_replica next_upgrade_replica)
+varve_quick_to_compile(next_journalnode upgrade_replica next_upgrade_replica)

@@ -12,6 +12,7 @@
 #include "tests/process/child_process.h"
 #include "tests/process/journal_daemon.h"
 #include "tests/support/temp_directory.h"
+#include "tests/support/test_paths.h"
 
 namespace varve {
 namespace {
@@ -31,7 +32,8 @@ class UpgradeTest : public ::testing::Test {
     url_ += "/rm";
     const Ran formatted = tool({"journal", "format", url_});
     ASSERT_EQ(formatted.status, 0) << formatted.output;
-    for (int i = 0; i < 3; ++i) replicas_.push_back(start_replica(i, VARVE_REPLICA));
+    for (int i = 0; i < 3; ++i)
+      replicas_.push_back(start_replica(i, built_path("tests/upgrade/upgrade_replica")));
     wait_for_work();
   }
   void start(JournalDaemon& node) {
@@ -39,7 +41,7 @@ class UpgradeTest : public ::testing::Test {
     ASSERT_TRUE(node.wait_until_ready()) << node.process().output();
   }
   Ran tool(std::vector<std::string> words) {
-    words.insert(words.begin(), VARVE_TOOL);
+    words.insert(words.begin(), built_path("bin/varve"));
     return run({.command = std::move(words), .environment = {}});
   }
   Ran ha(std::vector<std::string> words) {
@@ -64,7 +66,7 @@ class UpgradeTest : public ::testing::Test {
   }
   void replace_node(int number) {
     EXPECT_EQ(nodes_[number]->terminate(), 0);
-    nodes_[number]->program = VARVE_NEXT_JOURNALNODE;
+    nodes_[number]->program = built_path("tests/upgrade/next_journalnode");
     start(*nodes_[number]);
     wait_for_work();
   }
@@ -75,7 +77,7 @@ class UpgradeTest : public ::testing::Test {
   }
   void replace_replica(int number) {
     end_replica(number);
-    replicas_[number] = start_replica(number, VARVE_NEXT_REPLICA);
+    replicas_[number] = start_replica(number, built_path("tests/upgrade/next_upgrade_replica"));
     wait_for_work();
   }
   // The numbers of the last whole line like "acknowledged 12 of 34". A replica that has just
@@ -141,7 +143,7 @@ TEST_F(UpgradeTest, one_by_one_and_back_until_it_is_finalized) {
 
   // This version refuses, and changes nothing.
   end_replica(2);
-  replicas_[2] = start_replica(2, VARVE_REPLICA);
+  replicas_[2] = start_replica(2, built_path("tests/upgrade/upgrade_replica"));
   replicas_[2]->wait_until([&] { return entries_of(*replicas_[2]) > 0; });  // or until it ends
   ASSERT_EQ(entries_of(*replicas_[2]), 0u) << "it runs on a log that it cannot read";
   EXPECT_THAT(replicas_[2]->output(), HasSubstr("reads up to level 1"));
@@ -150,10 +152,10 @@ TEST_F(UpgradeTest, one_by_one_and_back_until_it_is_finalized) {
   nodes_[2]->launch();
   EXPECT_TRUE(nodes_[2]->wait_until_says("reads up to level 1")) << nodes_[2]->process().output();
   nodes_[2]->kill();
-  nodes_[2]->program = VARVE_NEXT_JOURNALNODE;
+  nodes_[2]->program = built_path("tests/upgrade/next_journalnode");
   start(*nodes_[2]);
   replicas_[2] = nullptr;
-  replicas_[2] = start_replica(2, VARVE_NEXT_REPLICA);
+  replicas_[2] = start_replica(2, built_path("tests/upgrade/next_upgrade_replica"));
   wait_for_work();
 
   for (const auto& replica : replicas_) acknowledged_ += acknowledged_by(*replica);

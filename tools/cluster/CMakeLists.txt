@@ -15,6 +15,9 @@ varve_library(cluster
     replica_reporter.cc
     replica_service.cc
     shared_memory.cc
+    trace.cc
+    trace_generator.cc
+    trace_replay.cc
     wait_until.cc
-  LINKS varve_journal varve_base_real Boost::filesystem)
+  LINKS varve_rm Boost::filesystem)
 target_link_libraries(varve PRIVATE varve_cluster)

@@ -1,6 +1,7 @@
 #include "tools/cluster/journal_chores.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <chrono>
 

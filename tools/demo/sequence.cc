@@ -9,9 +9,9 @@
 #include <vector>
 
 #include "base/result.h"
-#include "rm/trace.h"
-#include "rm/trace_generator.h"
-#include "rm/trace_replay.h"
+#include "tools/cluster/trace.h"
+#include "tools/cluster/trace_generator.h"
+#include "tools/cluster/trace_replay.h"
 
 namespace varve {
 namespace {

@@ -1,6 +1,7 @@
 #include "tools/history/explain.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <deque>
 #include <utility>

@@ -1,6 +1,7 @@
 #include "tools/history/history_index.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 

@@ -7,8 +7,8 @@
 
 #include "base/result.h"
 #include "base/text/wall_time.h"
-#include "tools/place/place.h"
 #include "tools/view/image_view.h"
+#include "tools/view/place.h"
 #include "tools/view/progress.h"
 
 namespace varve {

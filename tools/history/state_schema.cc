@@ -1,6 +1,7 @@
 #include "tools/history/state_schema.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 

@@ -13,7 +13,7 @@ varve_library(journalnode
     node_options.cc
     printable.cc
     service_notifier.cc
-  LINKS varve_tools varve_journal varve_base_real varve_base_tls varve_pages varve_manual CLI11::CLI11)
+  LINKS varve_base_tls varve_pages varve_console CLI11::CLI11)
 target_include_directories(varve_journalnode SYSTEM PRIVATE ${TOMLPLUSPLUS_INCLUDE_DIR})
 
 add_executable(journalnode main.cc)

@@ -7,13 +7,13 @@
 #include <deque>
 
 #include "base/result.h"
+#include "tools/console/completion.h"
+#include "tools/console/man_page.h"
+#include "tools/console/parser_help.h"
 #include "tools/journalnode/config_file.h"
 #include "tools/journalnode/config_rules.h"
 #include "tools/journalnode/nearest_word.h"
 #include "tools/journalnode/printable.h"
-#include "tools/manual/completion.h"
-#include "tools/manual/man_page.h"
-#include "tools/manual/parser_help.h"
 
 namespace varve {
 

@@ -1,6 +1,7 @@
 #include "tools/journalnode/config_value.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 

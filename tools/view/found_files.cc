@@ -7,8 +7,8 @@
 #include "base/result.h"
 #include "editlog/format/directory_survey.h"
 #include "fsimage/image_names.h"
-#include "tools/place/place.h"
-#include "tools/place/quorum_directory.h"
+#include "tools/view/place.h"
+#include "tools/view/quorum_directory.h"
 
 namespace varve {
 

@@ -11,8 +11,8 @@
 #include "base/seams.h"
 #include "base/task.h"
 #include "journal/shared/shared_view.h"
-#include "tools/place/quorum_place.h"
 #include "tools/view/found_files.h"
+#include "tools/view/quorum_place.h"
 
 namespace varve {
 

@@ -8,7 +8,7 @@
 #include "base/result.h"
 #include "editlog/format/directory_survey.h"
 #include "editlog/recovery/sector_sweep.h"
-#include "tools/place/quorum_frames.h"
+#include "tools/view/quorum_frames.h"
 #include "tools/view/segment_tail.h"
 
 namespace varve {

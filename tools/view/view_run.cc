@@ -15,7 +15,7 @@
 #include "editlog/format/segment_names.h"
 #include "fsimage/image_names.h"
 #include "journal/shared/shared_epochs.h"
-#include "tools/markup/xml_sink.h"
+#include "tools/view/xml_sink.h"
 
 namespace varve {
 

@@ -11,6 +11,8 @@
 #include <sstream>
 #include <vector>
 
+#include "tests/support/test_paths.h"
+
 namespace varve {
 namespace {
 
@@ -216,7 +218,7 @@ TEST(RecoveryTable, tail_facts_meet_exactly_one_row) {
 }
 
 TEST(RecoveryTable, the_page_has_each_row_with_its_decision) {
-  std::ifstream file(VARVE_SOURCE_DIR "/docs/recovery.md");
+  std::ifstream file(source_path("docs/recovery.md"));
   ASSERT_TRUE(file) << "docs/recovery.md";
   std::set<std::string> rows_on_page;
   for (std::string line; std::getline(file, line);) {

@@ -8,6 +8,7 @@
 #include <nlohmann/json.hpp>
 
 #include "tests/support/temp_directory.h"
+#include "tests/support/test_paths.h"
 #include "tests/tools/observatory.h"
 
 namespace varve {
@@ -20,8 +21,9 @@ class BenchProcessTest : public ::testing::Test {
   // Of `varve bench` with these arguments. Null: it failed.
   nlohmann::json figures_of(const std::string& arguments) const {
     const std::string out = directory_.path("out");
-    const std::string command = std::string("'") + VARVE_TOOL + "' bench " + arguments +
-                                " --json --dir '" + directory_.path("data") + "' >'" + out + "'";
+    const std::string command = std::string("'") + built_path("bin/varve") + "' bench " +
+                                arguments + " --json --dir '" + directory_.path("data") + "' >'" +
+                                out + "'";
     const int status = std::system(command.c_str());
     EXPECT_TRUE(WIFEXITED(status) && WEXITSTATUS(status) == 0) << status;
     const std::string printed = read_file(out);

@@ -5,8 +5,8 @@
 
 #include "editlog/segment/segment_file.h"
 #include "tests/tools/observatory_world.h"
-#include "tools/view/image_verify.h"
-#include "tools/view/log_verify.h"
+#include "tools/image/image_verify.h"
+#include "tools/log/log_verify.h"
 
 namespace varve {
 namespace {

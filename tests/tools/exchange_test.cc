@@ -1,0 +1,226 @@
+// Export and import of a schema that Varve does not know: odd records, bad input, and crashes.
+#include <gmock/gmock.h>
+
+#include <cmath>
+
+#include "base/result.h"
+#include "editlog/format/control.h"
+#include "tests/support/crash_walker.h"
+#include "tests/tools/observatory_world.h"
+#include "tests/tools/view_in.h"
+#include "tools/image/image_export.h"
+#include "tools/image/image_importer.h"
+#include "tools/log/log_export.h"
+#include "tools/log/log_importer.h"
+#include "tools/log/renumbering.h"
+#include "tools/view/import.h"
+#include "tools/view/xml_sink.h"
+
+namespace varve {
+
+namespace {
+
+using ::testing::HasSubstr;
+using varve::testing::make_night;
+using varve::testing::Printed;
+using FileContents = std::map<std::string, std::string>;
+
+FileContents contents_of(SimDisk& disk, const std::string& directory) {
+  FileContents files;
+  for (const std::string& name : disk.list(directory)) {
+    if (name != kReserveFile && !name.ends_with(".tmp"))
+      files[name] = as_text(disk.read_all(directory + "/" + name));
+  }
+  return files;
+}
+
+TextSource in_pieces(std::string_view text) {
+  return [text]() mutable -> Result<std::string> {
+    std::string piece(text.substr(0, 1000));
+    text.remove_prefix(piece.size());
+    return piece;
+  };
+}
+
+std::string as_xml(const std::string& json) {
+  StringSink text;
+  XmlSink xml(text);
+  xml.write(json);
+  xml.finish();
+  return text.text();
+}
+
+struct Exported {
+  std::string kind;
+  std::string json;
+  FileContents files;
+};
+
+// The log and the image of these nights.
+std::vector<Exported> export_nights(const std::function<void(testing::ObservatoryWorld&)>& record) {
+  testing::ObservatoryWorld world;
+  world.start();
+  record(world);
+  world.checkpoint();
+  world.stop();
+  const ViewOptions options{.paths = {"/data"}, .secrets = Secrets::kShow};
+  return {{"log", view_in(world.world(), options, log_export).out,
+           contents_of(world.disk(), "/data/journal")},
+          {"image", view_in(world.world(), options, image_export).out,
+           contents_of(world.disk(), "/data/images")}};
+}
+
+MakeImporter importer_of(const std::string& kind) {
+  return kind == "log" ? log_importer : image_importer;
+}
+
+Printed import_into(SimWorld& world, const std::string& kind, std::string_view text) {
+  return view_in(world, {}, [&](Viewer& viewer) {
+    return import_files(viewer, in_pieces(text), {kind, "/new"}, importer_of(kind));
+  });
+}
+
+void record_odd_nights(testing::ObservatoryWorld& world) {
+  using namespace std::string_literals;
+  world.record_nights(12);
+  for (const std::string& text : {""s, " \t\r\n "s, "<a>&amp;]]>"s, "\0\x01"s, "\xff"s,
+                                  "\xef\xbf\xbf"s, "größe"s, std::string(9000, 'x')})
+    world.record_nights(1, make_night([&](auto night) {
+                          night.set("fault", capnp::Text::Reader(text.c_str(), text.size()));
+                        }));
+  for (const float moon : {-0.0f, 1e-42f, 3e38f, INFINITY, std::nanf("7")})
+    world.record_nights(1, make_night([&](auto night) { night.set("moon", moon); }));
+  world.record_nights(1, make_night([](auto night) { night.clear("fault"); }));
+  world.record_nights(1, make_night([](auto night) { night.set("closed", capnp::VOID); }));
+  world.record_nights(1, make_night([](auto night) { night.init("counts", 0); }));
+  auto night = testing::make_full_night();
+  for (std::size_t i = 0; i < 80; i += 3) {
+    night.mutable_bytes()[i] ^= std::byte{0x45};
+    world.record_nights(1, night);
+    night.mutable_bytes()[i] ^= std::byte{0x45};
+  }
+}
+
+TEST(Exchange, a_foreign_schema_comes_back_byte_for_byte) {
+  for (const Exported& exported : export_nights(record_odd_nights)) {
+    for (const std::string& text : {exported.json, as_xml(exported.json)}) {
+      SimWorld world;
+      EXPECT_EQ(import_into(world, exported.kind, text).problems, "");
+      EXPECT_TRUE(contents_of(world.disk(), "/new") == exported.files) << text.substr(0, 90);
+    }
+  }
+}
+
+TEST(Exchange, an_edited_field_counts_and_not_the_bytes_beside_it) {
+  const auto out_of_order = make_night([](auto night) {
+    night.set("password", "sesame");
+    night.set("date", "monday");
+  });
+  std::string text =
+      export_nights([&](auto& world) { world.record_nights(1, out_of_order); })[0].json;
+  ASSERT_THAT(text, HasSubstr(R"(},"bytes":")"));
+  SimWorld world;
+  EXPECT_THAT(import_into(world, "log", text.replace(text.find("monday"), 3, "tues")).out,
+              HasSubstr("differs"));
+  EXPECT_THAT(view_in(world, {.paths = {"/new"}, .secrets = Secrets::kShow}, log_export).out,
+              HasSubstr("tuesday"));
+}
+
+void expect_sound_files_or_none(const std::string& kind, std::string_view text, bool may_pass) {
+  SimWorld world;
+  const Printed imported = import_into(world, kind, text);
+  if (imported.exit_status != kExitFine) {
+    EXPECT_THAT(world.disk().list("/new"), ::testing::IsEmpty()) << imported.problems;
+    return;
+  }
+  EXPECT_TRUE(may_pass) << text.size();
+  const ViewOptions options{.paths = {"/new"}, .secrets = Secrets::kShow};
+  EXPECT_THAT(view_in(world, options, kind == "log" ? log_export : image_export).out,
+              HasSubstr(R"({"end":)"));
+}
+
+TEST(Exchange, flipped_or_cut_input_gives_sound_files_or_none) {
+  for (const Exported& exported : export_nights([](auto& world) { world.record_nights(1); })) {
+    std::string text = exported.kind == "log" ? exported.json : as_xml(exported.json);
+    for (std::size_t i = 0; i + 1 < text.size(); i += kExhaustiveStride) {
+      // Schema and slot are long, and their parsers have tests of their own.
+      i = std::max(i + 8, text.find_first_not_of("0123456789abcdef", i)) - 8;
+      expect_sound_files_or_none(exported.kind, std::string_view(text).substr(0, i), false);
+      text[i] ^= 1;
+      expect_sound_files_or_none(exported.kind, text, true);
+      text[i] ^= 1;
+    }
+  }
+}
+
+TEST(Exchange, refuses_entities_and_endless_nesting) {
+  SimWorld world;
+  std::string deep;
+  for (int i = 0; i < 1000; ++i) deep += "<a>";
+  EXPECT_THAT(import_into(world, "log", deep).problems, HasSubstr("too deeply"));
+  EXPECT_THAT(import_into(world, "log", std::string(1000, '[')).problems, HasSubstr("too deeply"));
+  EXPECT_THAT(import_into(world, "log", "<!DOCTYPE a [<!ENTITY b 'c'>]><a/>").problems,
+              HasSubstr("document type"));
+}
+
+TEST(Renumbering, a_skip_follows_its_transaction) {
+  Renumbering txids(TxId{10});
+  txids.note(TxId{11}, TxId{11});
+  txids.note(TxId{14}, TxId{12});
+  txids.note(TxId{14}, TxId{13});  // a copied line
+  txids.note(TxId{15}, TxId{14});
+  for (const auto& [before, after] : {std::pair{5u, 5u}, {11, 11}, {14, 12}, {15, 14}}) {
+    std::string skip = encode(Skip{TxId{before}, "why"});
+    EXPECT_TRUE(txids.apply(FrameKind::kSkip, skip));
+    EXPECT_EQ(skip, encode(Skip{TxId{after}, "why"}));
+  }
+  std::string gone = encode(Skip{TxId{12}, "why"});
+  EXPECT_FALSE(txids.apply(FrameKind::kSkip, gone));
+}
+
+class ImportScenario final : public CrashScenario {
+ public:
+  explicit ImportScenario(const Exported& exported) : exported_(exported) {}
+
+  kj::Promise<Result<void>> setup(SimWorld& world) override {
+    world.disk().add_directory("/new");
+    return ok();
+  }
+  kj::Promise<Result<void>> run(SimWorld& world) override { return run_import(world); }
+  kj::Promise<Result<void>> check(SimWorld& world) override {
+    FileContents files = contents_of(world.disk(), "/new");
+    // A journal opens as soon as it has slots, and restores VERSION from them.
+    if (!done_ && files.contains("slots")) files.insert(*exported_.files.find("VERSION"));
+    const bool must_be_whole = done_ || files.contains("VERSION");
+    if (must_be_whole ? files == exported_.files : std::ranges::includes(exported_.files, files))
+      return ok();
+    return Result<void>(fail(ErrorCode::kDamaged, "a file is missing, or not whole"));
+  }
+
+ private:
+  Task<Result<void>> run_import(SimWorld& world) {
+    StandardOutput nowhere(-1);
+    const ViewOptions none;
+    const ImportOptions options{exported_.kind, "/new"};
+    Viewer viewer(world.seams(), none, nowhere, nowhere);
+    CO_TRY(co_await import_files(viewer, in_pieces(exported_.json), options,
+                                 importer_of(exported_.kind)));
+    done_ = true;
+    co_return ok();
+  }
+
+  const Exported& exported_;
+  bool done_ = false;
+};
+
+TEST(Exchange, a_crash_leaves_no_part_that_passes_for_the_whole) {
+  for (const Exported& exported : export_nights([](auto& world) { world.record_nights(5); })) {
+    const CrashWalkReport report =
+        walk_crashes([&] { return std::make_unique<ImportScenario>(exported); });
+    EXPECT_TRUE(report.passed()) << report.text();
+  }
+}
+
+}  // namespace
+
+}  // namespace varve

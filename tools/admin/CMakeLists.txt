@@ -1,0 +1,16 @@
+varve_library(admin_tools
+  SOURCES
+    fence_command.cc
+    fetch_command.cc
+    follow_command.cc
+    format_command.cc
+    member_commands.cc
+    node_details.cc
+    replica_commands.cc
+    replica_printer.cc
+    shared_status.cc
+    status_command.cc
+    status_printer.cc
+  LINKS varve_log_tools)
+target_sources(varve PRIVATE ha_command.cc journal_command.cc rm_command.cc)
+target_link_libraries(varve PRIVATE varve_admin_tools)

@@ -1,0 +1,194 @@
+#include "tools/admin/journal_command.h"
+
+#include <charconv>
+#include <memory>
+
+#include "journal/admin/member_change.h"
+#include "tools/admin/fence_command.h"
+#include "tools/admin/fetch_command.h"
+#include "tools/admin/follow_command.h"
+#include "tools/admin/format_command.h"
+#include "tools/admin/member_commands.h"
+#include "tools/admin/status_command.h"
+#include "tools/view/journal_run.h"
+
+namespace varve {
+
+namespace {
+
+using JournalWork = Task<void> (*)(JournalConsole&);
+using SharedOptions = std::shared_ptr<JournalOptions>;
+
+Result<JournalUrl> read_address(const JournalOptions& options) {
+  switch (options.meant) {
+    case JournalsMeant::kOfManyMachines:
+      return typed_journal_of_many(options.journal);
+    case JournalsMeant::kOfNodes:
+      return typed_quorum(options.journal);
+    default:
+      return typed_journal(options.journal);
+  }
+}
+
+int run_journal(const JournalOptions& options, JournalWork work) {
+  const auto address = read_address(options);
+  if (!address) return complain_of_usage(address.error().text());
+  if (!options.source.empty())
+    if (const auto source = typed_journal(options.source); !source)
+      return complain_of_usage(source.error().text());
+  if (options.from && *options.from > options.view.to)
+    return complain_of_usage("--from is above --to; name the lower txid first");
+  return run_on_console(options, work);
+}
+
+// The whole text must be one decimal number.
+TxId parse_txid(const std::string& name, const std::string& text) {
+  TxId txid;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), txid.value);
+  if (error == std::errc() && end == text.data() + text.size()) return txid;
+  throw CLI::ValidationError(name, "\"" + text + "\" is not a txid, a decimal number");
+}
+
+CLI::App* add_command(CLI::App& group, const std::string& name, const std::string& description,
+                      const SharedOptions& options, JournalWork work, Command& chosen) {
+  CLI::App* command = group.add_subcommand(name, description);
+  command
+      ->add_option("JOURNAL", options->journal,
+                   "the journal's address: quorum://HOST:PORT,.../NAME or shared:///DIRECTORY")
+      ->required()
+      ->type_name("");
+  command->add_flag("--json", options->view.json, "print JSON, one object on each line");
+  add_tls_options(*command, *options);
+  command->final_callback([options, work, &chosen] {
+    chosen = [options, work] { return run_journal(*options, work); };
+  });
+  return command;
+}
+
+// Says what is wrong with the word; empty: the word is good.
+using WordCheck = std::string (*)(const std::string& word);
+
+std::string check_node(const std::string& word) {
+  const auto address = check_node_address(word);
+  return address ? "" : address.error().text();
+}
+
+std::string check_directory(const std::string& word) {
+  const auto url = typed_journal(word);
+  return url && url->kind == JournalUrl::Kind::kFile ? "" : "\"" + word + "\" is not a directory";
+}
+
+// An argument behind the journal's address.
+void add_word(CLI::App& command, const SharedOptions& options, const std::string& name,
+              const std::string& description, WordCheck check) {
+  const auto take = [options, name, check](const CLI::results_t& words) {
+    if (const std::string wrong = check(words.back()); !wrong.empty())
+      throw CLI::ValidationError(name, wrong);
+    options->words.push_back(words.back());
+    return true;
+  };
+  command.add_option(name, take, description)->required()->type_name("");
+}
+
+void add_format(CLI::App& group, Command& chosen) {
+  const auto options = std::make_shared<JournalOptions>();
+  CLI::App* command = add_command(
+      group, "format",
+      "Make a new journal on nodes that hold none of this name; after a failure run it again",
+      options, journal_format, chosen);
+  command
+      ->add_option("--from", options->source,
+                   "move this journal to the address JOURNAL: from a directory (file:///DIR or a "
+                   "path) to a quorum, or from a quorum to file:///DIR")
+      ->type_name("JOURNAL");
+  command
+      ->add_option("--images", options->images,
+                   "with --from: the directory of the journal's images, which the nodes need when "
+                   "the log was purged; default: \"images\" beside the journal's directory")
+      ->type_name("DIR");
+}
+
+SharedOptions options_for(JournalsMeant meant) {
+  auto options = std::make_shared<JournalOptions>();
+  options->meant = meant;
+  return options;
+}
+
+void add_follow(CLI::App& group, Command& chosen) {
+  const auto options = options_for(JournalsMeant::kOfManyMachines);
+  CLI::App* command =
+      add_command(group, "follow", "Print transactions as they are committed, like log cat",
+                  options, journal_follow, chosen);
+  const auto from = [options](const CLI::results_t& words) {
+    options->from = parse_txid("--from", words.back());
+    return true;
+  };
+  const auto to = [options](const CLI::results_t& words) {
+    options->view.to = parse_txid("--to", words.back());
+    return true;
+  };
+  command->add_option("--from", from, "begin with this txid; default: the next transaction")
+      ->type_name("TXID");
+  command->add_option("--to", to, "end with this txid")->type_name("TXID");
+  command->add_flag_callback(
+      "--secrets", [options] { options->view.secrets = Secrets::kShow; },
+      "print keys, passwords and tokens too");
+}
+
+void add_timeout(CLI::App& command, const SharedOptions& options) {
+  command
+      .add_option("--timeout", options->timeout_s,
+                  "wait at most this long for the new member to become a voter; it goes on without "
+                  "the command; default: wait while the member makes progress")
+      ->type_name("SECONDS")
+      ->check(CLI::PositiveNumber);
+}
+
+void add_members(CLI::App& group, Command& chosen) {
+  auto options = options_for(JournalsMeant::kOfNodes);
+  CLI::App* add =
+      add_command(group, "add", "Make a node a member: it catches up, then becomes a voter",
+                  options, journal_add, chosen);
+  add_word(*add, options, "NODE", "HOST:PORT of a journal node that holds no journal of this name",
+           check_node);
+  add_timeout(*add, options);
+  options = options_for(JournalsMeant::kOfNodes);
+  CLI::App* remove =
+      add_command(group, "remove", "Remove a member", options, journal_remove, chosen);
+  add_word(*remove, options, "NODE", "HOST:PORT of the member", check_node);
+  remove->add_flag("--force", options->force,
+                   "remove it even when no majority of live members is left");
+  options = options_for(JournalsMeant::kOfNodes);
+  CLI::App* replace = add_command(group, "replace", "Replace a member by a new node", options,
+                                  journal_replace, chosen);
+  add_word(*replace, options, "OLD", "HOST:PORT of the member", check_node);
+  add_word(*replace, options, "NEW",
+           "HOST:PORT of a journal node that holds no journal of this name", check_node);
+  add_timeout(*replace, options);
+}
+
+}  // namespace
+
+void add_journal_commands(CLI::App& app, Command& chosen) {
+  CLI::App* group =
+      app.add_subcommand("journal",
+                         "Manage journals on journal nodes and in shared directories: make, watch, "
+                         "copy, move, fence, change members");
+  group->require_subcommand(1);
+  add_format(*group, chosen);
+  add_command(
+      *group, "status",
+      "Show the state of each node; exit status 1 when the journal could not serve a writer",
+      options_for(JournalsMeant::kOfManyMachines), journal_status, chosen);
+  add_follow(*group, chosen);
+  const auto options = std::make_shared<JournalOptions>();
+  CLI::App* fetch = add_command(
+      *group, "fetch", "Copy a journal into a directory for `varve log`; run it again to continue",
+      options, journal_fetch, chosen);
+  add_word(*fetch, options, "DIR", "a new or empty directory, or an earlier copy", check_directory);
+  add_command(*group, "fence", "Take a new epoch, so that no older writer can go on",
+              options_for(JournalsMeant::kOfManyMachines), journal_fence, chosen);
+  add_members(*group, chosen);
+}
+
+}  // namespace varve

@@ -1,0 +1,140 @@
+#include "tools/admin/replica_commands.h"
+
+#include <fmt/format.h>
+
+#include <utility>
+
+#include "editlog/format/log_level.h"
+#include "journal/admin/reign_transfer.h"
+#include "journal/quorum/replica_watch.h"
+#include "tools/admin/replica_printer.h"
+
+namespace varve {
+
+Task<void> ha_status(Viewer& console, JournalUrl journal) {
+  ReplicaWatch watch(console.seams(), std::move(journal));
+  while (!watch.has_heard_all()) co_await watch.when_news();
+  const ReplicaFindings findings = watch.findings();
+  // First, so that it stands above the table.
+  if (findings.leader() == nullptr)
+    console.problem(findings.why_nobody_leads().within("nobody leads"));
+  if (console.options().json)
+    print_replicas_json(console.out(), findings);
+  else
+    print_replicas(console.out(), findings);
+}
+
+Task<void> ha_transfer(Viewer& console, JournalUrl journal, std::string to) {
+  const std::string name = journal.name;
+  ReplicaWatch watch(console.seams(), std::move(journal));
+  while (watch.findings().leader() == nullptr && !watch.has_heard_all()) co_await watch.when_news();
+  const ReplicaFindings findings = watch.findings();
+  const FoundReplica* leader = findings.leader();
+  // While elections are paused nobody may lead: then the named one does when it is told to.
+  const FoundReplica* asked = leader != nullptr ? leader : findings.find(to);
+  if (asked == nullptr) {
+    console.problem(findings.why_nobody_leads().within("nobody leads"));
+    co_return;
+  }
+  if (leader != nullptr && leader->info.name == to) {
+    console.out().write(fmt::format("{} leads already\n", to));
+    co_return;
+  }
+  Clock& clock = console.seams().clock;
+  const auto began = clock.now();
+  const Result<void> done = co_await transfer_reign(console.seams(), name, asked->node, to);
+  const std::chrono::duration<double, std::milli> took = clock.now() - began;
+  if (done) {
+    const std::string before = leader == nullptr ? "" : " instead of " + leader->info.name;
+    console.out().write(fmt::format("{} leads{}, after {:.0f} ms\n", to, before, took.count()));
+    co_return;
+  }
+  console.problem(done.error());
+  if (done.error().code() == ErrorCode::kClosed || done.error().code() == ErrorCode::kIo)
+    console.note("the reign may have passed on all the same; `varve ha status` shows who leads");
+}
+
+Task<void> ha_pause(Viewer& console, JournalUrl journal, std::chrono::seconds time) {
+  const std::string name = journal.name;
+  ReplicaWatch watch(console.seams(), std::move(journal));
+  while (watch.findings().leader() == nullptr && !watch.has_heard_all()) co_await watch.when_news();
+  const ReplicaFindings findings = watch.findings();
+  const FoundReplica* leader = findings.leader();
+  if (leader == nullptr) {
+    console.problem(
+        findings.why_nobody_leads().within("nobody leads, and only the active replica "
+                                           "can do this; see `varve ha transfer`"));
+    co_return;
+  }
+  const auto seconds = static_cast<std::uint32_t>(time.count());
+  const Result<void> done = co_await pause_elections(console.seams(), name, leader->node, seconds);
+  if (!done)
+    console.problem(done.error());
+  else if (seconds == 0)
+    console.out().write("the replicas take over by themselves again\n");
+  else
+    console.out().write(
+        fmt::format("no replica takes over by itself for {} s; `varve ha resume` "
+                    "ends that, `varve ha transfer` works all the same\n",
+                    seconds));
+}
+
+Task<void> ha_finalize_upgrade(Viewer& console, JournalUrl journal) {
+  const std::string name = journal.name;
+  ReplicaWatch watch(console.seams(), std::move(journal));
+  while (!watch.has_heard_all()) co_await watch.when_news();
+  const ReplicaFindings findings = watch.findings();
+  const FoundReplica* leader = findings.leader();
+  if (leader == nullptr) {
+    console.problem(findings.why_nobody_leads().within("nobody leads"));
+    co_return;
+  }
+  const std::uint32_t level = leader->info.level;
+  if (level <= level_of(findings.configuration)) {
+    console.out().write(fmt::format("the log has level {}, the newest that version {} knows\n",
+                                    level_of(findings.configuration), leader->info.version));
+    co_return;
+  }
+  const std::vector<std::string> unable = findings.who_cannot_read(level);
+  if (!unable.empty()) {
+    console.problem(fmt::format("the log stays at level {}, since not all could go on with it:",
+                                level_of(findings.configuration)));
+    for (const std::string& line : unable) console.note(line);
+    co_return;
+  }
+  const Result<void> done = co_await raise_level(console.seams(), name, leader->node, level);
+  if (!done)
+    console.problem(done.error());
+  else
+    console.out().write(
+        fmt::format("the log has level {} now; versions before {} cannot read it any more\n", level,
+                    leader->info.version));
+}
+
+Task<void> ha_wait_active(Viewer& console, JournalUrl journal, std::chrono::seconds timeout,
+                          std::string other_than) {
+  ReplicaWatch watch(console.seams(), std::move(journal));
+  Clock& clock = console.seams().clock;
+  const std::chrono::nanoseconds until = clock.now() + timeout;
+  while (true) {
+    const ReplicaFindings findings = watch.findings();
+    const FoundReplica* leader = findings.leader();
+    if (leader != nullptr && leader->info.name != other_than) {
+      const std::string& address = leader->info.address;
+      console.out().write(
+          fmt::format("{}{}{}\n", leader->info.name, address.empty() ? "" : " ", address));
+      co_return;
+    }
+    const std::chrono::nanoseconds now = clock.now();
+    if (now >= until) {
+      console.problem(fmt::format("waited {} s: {}", timeout.count(),
+                                  leader == nullptr
+                                      ? findings.why_nobody_leads().within("nobody leads").text()
+                                      : fmt::format("{} still leads", other_than)));
+      co_return;
+    }
+    co_await watch.when_news().exclusiveJoin(clock.after(until - now));
+  }
+}
+
+}  // namespace varve

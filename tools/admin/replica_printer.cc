@@ -1,0 +1,123 @@
+#include "tools/admin/replica_printer.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <string>
+#include <string_view>
+
+#include "base/text/json_writer.h"
+#include "base/text/wall_time.h"
+
+namespace varve {
+
+namespace {
+
+std::string_view role_text(wire::ReplicaRole role) {
+  switch (role) {
+    case wire::ReplicaRole::kActive:
+      return "active";
+    case wire::ReplicaRole::kStandby:
+      return "standby";
+    case wire::ReplicaRole::kUnfit:
+      break;
+  }
+  return "unfit";
+}
+
+// To the second: "2024-02-29T23:59:59Z".
+std::string since_text(const wire::ReplicaInfo& replica) {
+  return to_utc(replica.since_wall_us).substr(0, 19) + "Z";
+}
+
+std::string problem_of(const wire::ReplicaInfo& replica, const FoundReplica* leader) {
+  if (replica.role == wire::ReplicaRole::kActive && leader != nullptr &&
+      replica.id != leader->info.id)
+    return fmt::format("it does not know yet that {} leads", leader->info.name);
+  return replica.problem;
+}
+
+void print_leader(TextSink& out, const ReplicaFindings& findings, const wire::ReplicaInfo& leader) {
+  std::string ready;
+  for (const FoundReplica& replica : findings.replicas)
+    if (replica.info.role == wire::ReplicaRole::kStandby)
+      ready += (ready.empty() ? "" : ", ") + replica.info.name;
+  out.write(fmt::format("{} is active since {}; {} can take over\n", leader.name,
+                        since_text(leader), ready.empty() ? "nobody" : ready));
+}
+
+void print_table(TextSink& out, const ReplicaFindings& findings) {
+  std::size_t name = 4;
+  std::size_t address = 7;
+  for (const FoundReplica& replica : findings.replicas) {
+    name = std::max(name, replica.info.name.size());
+    address = std::max(address, replica.info.address.size());
+  }
+  out.write(fmt::format("{:<{}} {:<7} {:<{}} {:>10} {:>8} {:>10} {:>8} {:<7} {}\n", "NAME", name,
+                        "ROLE", "ADDRESS", address, "APPLIED", "BEHIND", "CHECKED", "PRIORITY",
+                        "VERSION", "SINCE"));
+  for (const FoundReplica& replica : findings.replicas) {
+    const wire::ReplicaInfo& info = replica.info;
+    out.write(fmt::format("{:<{}} {:<7} {:<{}} {:>10} {:>8} {:>10} {:>8} {:<7} {}\n", info.name,
+                          name, role_text(info.role), info.address.empty() ? "-" : info.address,
+                          address, info.applied.value, findings.behind(info),
+                          info.checked.txid.value, info.priority, info.version, since_text(info)));
+  }
+}
+
+void print_json(JsonWriter& json, const ReplicaFindings& findings, const wire::ReplicaInfo& replica,
+                const FoundReplica* leader) {
+  json.begin_object();
+  json.field("name", replica.name);
+  json.field("role", role_text(replica.role));
+  json.field("address", replica.address);
+  json.field("applied_txid", replica.applied.value);
+  json.field("behind", findings.behind(replica));
+  json.field("checked_txid", replica.checked.txid.value);
+  json.field("priority", std::uint64_t{replica.priority});
+  json.field("version", replica.version);
+  json.field("since_us", replica.since_wall_us);
+  json.field("epoch", replica.epoch.value);
+  json.field("problem", problem_of(replica, leader));
+  json.end_object();
+}
+
+}  // namespace
+
+void print_replicas(TextSink& out, const ReplicaFindings& findings) {
+  const FoundReplica* leader = findings.leader();
+  if (leader != nullptr) print_leader(out, findings, leader->info);
+  if (const std::uint32_t seconds = findings.configuration.pause_seconds; seconds > 0)
+    out.write(
+        fmt::format("elections were paused for {} s: `varve ha resume` ends that\n", seconds));
+  if (!findings.replicas.empty()) print_table(out, findings);
+  for (const FoundReplica& replica : findings.replicas)
+    if (const std::string problem = problem_of(replica.info, leader); !problem.empty())
+      out.write(fmt::format("{}: {}\n", replica.info.name, problem));
+  for (const wire::ReplicaInfo& gone : findings.gone)
+    out.write(fmt::format("{} has been away since {}\n", gone.name, since_text(gone)));
+  for (const std::string& problem : findings.problems) out.write(problem + "\n");
+}
+
+void print_replicas_json(TextSink& out, const ReplicaFindings& findings) {
+  const FoundReplica* leader = findings.leader();
+  JsonWriter json(out);
+  json.begin_object();
+  json.field("journal", findings.journal);
+  json.field("leader", leader == nullptr ? std::string() : leader->info.name);
+  json.field("reason", leader == nullptr ? findings.why_nobody_leads().text() : std::string());
+  json.field("pause_seconds", findings.configuration.pause_seconds);
+  json.key("replicas");
+  json.begin_array();
+  for (const FoundReplica& replica : findings.replicas)
+    print_json(json, findings, replica.info, leader);
+  json.end_array();
+  json.key("node_problems");
+  json.begin_array();
+  for (const std::string& problem : findings.problems) json.text(problem);
+  json.end_array();
+  json.end_object();
+  json.end_line();
+}
+
+}  // namespace varve

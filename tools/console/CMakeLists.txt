@@ -1,0 +1,16 @@
+# Man pages and shell completion, made from the description that --help prints.
+varve_library(console SOURCES completion.cc man_page.cc LINKS fmt::fmt)
+target_sources(varve PRIVATE manual_commands.cc)
+target_link_libraries(varve PRIVATE varve_console)
+
+if(CMAKE_CROSSCOMPILING)
+  return()  # the programs must run to describe themselves
+endif()
+set(share ${PROJECT_BINARY_DIR}/share)
+add_custom_command(
+  OUTPUT ${share}/man/man1/varve.1
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/write_manuals $<TARGET_FILE_DIR:varve> ${share}
+  DEPENDS varve journalnode write_manuals
+  VERBATIM)
+add_custom_target(varve_manuals ALL DEPENDS ${share}/man/man1/varve.1)
+install(DIRECTORY ${share}/ DESTINATION ${CMAKE_INSTALL_DATAROOTDIR})

@@ -1,0 +1,94 @@
+#include "tools/image/field_path.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <deque>
+
+#include "base/kj_error.h"
+#include "base/result.h"
+#include "tools/console/kj_text.h"
+
+namespace varve {
+
+namespace {
+
+// A type may contain itself, so the search for a name needs an end.
+constexpr std::size_t kPathsSearchedMax = 10'000;
+constexpr std::size_t kStepsMax = 16;
+
+}  // namespace
+
+Result<FieldPath> FieldPath::find(const RecordPrinter& records, const std::string& name) {
+  std::deque<FieldPath> paths{FieldPath(records)};
+  std::vector<std::string> known;
+  for (std::size_t next = 0; next < paths.size() && paths.size() < kPathsSearchedMax; ++next) {
+    ASSIGN_OR_RETURN(const auto children, paths[next].children());
+    for (const FieldPath& child : children) {
+      if (child.name_ == name || child.name_.ends_with("." + name)) {
+        if (!child.hidden_) return child;
+        return fail(ErrorCode::kInvalidArgument, child.name_ + " is secret; add --secrets");
+      }
+      if (next == 0) known.push_back(child.name_);
+      if (child.type_.isStruct() && child.steps_.size() < kStepsMax) paths.push_back(child);
+    }
+  }
+  return fail(
+      ErrorCode::kInvalidArgument,
+      fmt::format("the records have no field \"{}\"; they have {}", name, fmt::join(known, ", ")));
+}
+
+Result<std::vector<FieldPath>> FieldPath::of_root(const RecordPrinter& records) {
+  ASSIGN_OR_RETURN(auto fields, FieldPath(records).children());
+  std::erase_if(fields, [](const FieldPath& field) { return field.hidden_; });
+  return fields;
+}
+
+Result<std::vector<FieldPath>> FieldPath::children() const {
+  std::vector<FieldPath> children;
+  try {
+    for (const auto field : type_.asStruct().getFields()) {
+      FieldPath& child = children.emplace_back(*this);
+      child.name_.append(name_.empty() ? "" : ".").append(view(field.getProto().getName()));
+      child.steps_.push_back(field);
+      child.hidden_ = hidden_ || records_->hides(field);
+      child.type_ = field.getType();
+      while (child.type_.isList()) child.type_ = child.type_.asList().getElementType();
+    }
+  } catch (const kj::Exception& error) {
+    return fail(ErrorCode::kDamaged, "the schema is malformed: " + cause_of(error));
+  }
+  return children;
+}
+
+bool FieldPath::is_number() const {
+  return type_.which() >= capnp::schema::Type::INT8 &&
+         type_.which() <= capnp::schema::Type::FLOAT64;
+}
+
+Result<std::vector<std::string>> FieldPath::values(Bytes record) const {
+  std::vector<std::string> values;
+  TRY(records_->read(record,
+                     [&](capnp::DynamicStruct::Reader root) { collect(record, root, 0, values); }));
+  return values;
+}
+
+void FieldPath::collect(Bytes record, capnp::DynamicValue::Reader value, std::size_t step,
+                        std::vector<std::string>& values) const {
+  if (value.getType() == capnp::DynamicValue::LIST) {
+    for (auto element : value.as<capnp::DynamicList>()) collect(record, element, step, values);
+  } else if (step < steps_.size()) {
+    const auto owner = value.as<capnp::DynamicStruct>();
+    if (owner.has(steps_[step])) collect(record, owner.get(steps_[step]), step + 1, values);
+  } else if (type_.isText()) {
+    values.emplace_back(view(value.as<capnp::Text>()));
+  } else {
+    StringSink printed;
+    JsonWriter json(printed);
+    records_->print_part(record, value, type_, json);
+    const std::string& text = printed.text();
+    values.push_back(text.starts_with('"') ? text.substr(1, text.size() - 2) : text);
+  }
+}
+
+}  // namespace varve

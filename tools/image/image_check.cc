@@ -1,0 +1,131 @@
+#include "tools/image/image_check.h"
+
+#include <fmt/format.h>
+
+#include "base/digest.h"
+#include "base/result.h"
+#include "tools/console/count_text.h"
+#include "tools/image/key_table.h"
+
+namespace varve {
+
+namespace {
+
+class SectionCheck {
+ public:
+  SectionCheck(Viewer& viewer, ImageReader& image, ImageSection& section)
+      : viewer_(viewer), image_(image), section_(section) {}
+
+  Task<Result<void>> run() {
+    const auto look = [this](Bytes record, RecordPlace place) {
+      check_record(record, place);
+      return ok();
+    };
+    CO_TRY(co_await section_.each(look));
+    if (section_.rules().has_key) CO_TRY(co_await check_keys());
+    for (const auto& reference : section_.rules().references) CO_TRY(co_await follow(reference));
+    co_return ok();
+  }
+  std::uint64_t findings() const { return findings_; }
+
+ private:
+  void check_record(Bytes record, RecordPlace place) {
+    if (section_.printer().records() == nullptr) return;
+    NullSink nowhere;
+    JsonWriter json(nowhere);
+    const Result<void> sound = section_.printer().records()->print(record, json);
+    if (!sound) return tell("malformed", record, place, sound.error().text());
+    for (const SectionRules::Never& never : section_.rules().nevers) {
+      if (section_.printer().fits(record, never.filter))
+        tell("impossible", record, place, never.text);
+    }
+  }
+
+  Task<Result<void>> check_keys() {
+    KeyTable keys(section_.entry().records, viewer_.options().key_bytes_max);
+    while (keys.next_share()) {
+      CO_TRY(co_await keys.fill(section_, &section_.rules().key));
+      keys.take_each_key();
+      for (const KeyTable::Entry& again : keys.rest()) {
+        CO_TRY(co_await section_.reader().load(again.place.chunk));
+        tell("duplicate", section_.reader().records().record(again.place.index), again.place,
+             "an earlier record has the same key");
+      }
+    }
+    co_return ok();
+  }
+
+  Task<Result<void>> follow(const SectionRules::Reference& reference) {
+    CO_ASSIGN_OR_RETURN(const auto target, ImageSection::open(viewer_, image_, reference.section));
+    if (target->rules().key.fields.size() != reference.from.fields.size())
+      co_return fail(
+          ErrorCode::kInvalidArgument,
+          fmt::format("{0} refers to {1}, which has no key of {2}; add --rule '{1}: key FIELD...'",
+                      section_.name(), target->name(),
+                      count_text(reference.from.fields.size(), "field")));
+    KeyTable keys(target->entry().records, viewer_.options().key_bytes_max);
+    const auto look = [&](Bytes record, RecordPlace place) {
+      const auto wanted = reference.from.keys_in(record);
+      if (!wanted) return ok();  // check_record() has told it
+      for (const std::string& key : *wanted) {
+        const Digest digest = digest_of(as_bytes(key));
+        if (keys.is_in_share(digest) && !keys.contains(digest))
+          tell("dangling", record, place,
+               fmt::format("{}/{} is not there", reference.section, key_for_people(key)));
+      }
+      return ok();
+    };
+    while (keys.next_share()) {
+      CO_TRY(co_await keys.fill(*target, &target->rules().key));
+      CO_TRY(co_await section_.each(look));
+    }
+    co_return ok();
+  }
+
+  void tell(std::string_view finding, Bytes record, RecordPlace place, std::string_view text) {
+    if (!section_.printer().fits(record)) return;
+    ++findings_;
+    std::string name = section_.name_of(record);
+    if (viewer_.options().json)
+      return section_.printer().print(record, "",
+                                      {{"finding", finding}, {"key", name}, {"text", text}});
+    if (name.empty())
+      name = fmt::format("{}, record {} of chunk {}", section_.name(), place.index, place.chunk);
+    viewer_.out().write(fmt::format("{}\t{}\t{}\n", finding, name, text));
+  }
+
+  Viewer& viewer_;
+  ImageReader& image_;
+  ImageSection& section_;
+  std::uint64_t findings_ = 0;
+};
+
+}  // namespace
+
+Task<Result<void>> image_check(Viewer& viewer) {
+  CO_ASSIGN_OR_RETURN(auto image,
+                      co_await open_newest_image(viewer, viewer.options().paths.front()));
+  CO_TRY(check_typed_rules(viewer.options(), *image));
+  std::uint64_t records = 0;
+  std::uint64_t rules = 0;
+  std::uint64_t findings = 0;
+  for (const SectionEntry& entry : image->toc().sections) {
+    CO_ASSIGN_OR_RETURN(const auto section, ImageSection::open(viewer, *image, entry));
+    SectionCheck check(viewer, *image, *section);
+    CO_TRY(co_await check.run());
+    const SectionRules& known = section->rules();
+    records += entry.records;
+    rules += (known.has_key ? 1 : 0) + known.references.size() + known.nevers.size();
+    findings += check.findings();
+  }
+  if (rules == 0)
+    viewer.note("the schema has no rules, so only the form of the records was checked; see --rule");
+  const std::string summary =
+      fmt::format("{}: {}, {}, {}", image->path(), count_text(records, "record"),
+                  count_text(rules, "rule"), count_text(findings, "finding"));
+  if (findings > 0) co_return fail(ErrorCode::kDamaged, summary);
+  if (!viewer.options().json) viewer.out().write(summary + "\n");
+  co_return ok();
+}
+
+}  // namespace varve

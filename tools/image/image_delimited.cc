@@ -1,0 +1,72 @@
+#include "tools/image/image_delimited.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include "base/result.h"
+#include "tools/image/image_section.h"
+
+namespace varve {
+
+namespace {
+
+Result<std::vector<FieldPath>> columns_of(const ImageSection& section,
+                                          const std::vector<std::string>& names) {
+  ASSIGN_OR_RETURN(const RecordPrinter* schema, section.schema());
+  if (names.empty()) return FieldPath::of_root(*schema);
+  std::vector<FieldPath> columns;
+  for (const std::string& name : names) {
+    ASSIGN_OR_RETURN(FieldPath column, FieldPath::find(*schema, name));
+    columns.push_back(std::move(column));
+  }
+  return columns;
+}
+
+void print_row(std::vector<std::string> cells, const std::string& delimiter, TextSink& out) {
+  for (std::string& cell : cells) {
+    if (cell.find_first_of("\"\r\n") == cell.npos && cell.find(delimiter) == cell.npos) continue;
+    std::string quoted = "\"";
+    for (const char c : cell) quoted.append(c == '"' ? 2 : 1, c);
+    cell = quoted + '"';
+  }
+  out.write(fmt::format("{}\n", fmt::join(cells, delimiter)));
+}
+
+void print_row_as_json(const std::vector<std::string>& names, const std::vector<std::string>& cells,
+                       TextSink& out) {
+  JsonWriter json(out);
+  json.begin_object();
+  for (std::size_t i = 0; i < names.size(); ++i) json.field(names[i], cells[i]);
+  json.end_object();
+  json.end_line();
+}
+
+}  // namespace
+
+Task<Result<void>> image_delimited(Viewer& viewer, DelimitedOptions options) {
+  CO_ASSIGN_OR_RETURN(auto image,
+                      co_await open_newest_image(viewer, viewer.options().paths.front()));
+  CO_ASSIGN_OR_RETURN(const auto section, ImageSection::open(viewer, *image, options.section));
+  CO_ASSIGN_OR_RETURN(const auto columns, columns_of(*section, options.columns));
+  std::vector<std::string> names;
+  for (const FieldPath& column : columns) names.push_back(column.name());
+  if (!options.no_header && !viewer.options().json)
+    print_row(names, options.delimiter, viewer.out());
+  const auto print = [&](Bytes record, RecordPlace) -> Result<void> {
+    if (!section->printer().fits(record)) return ok();
+    std::vector<std::string> cells;
+    for (const FieldPath& column : columns) {
+      ASSIGN_OR_RETURN(const auto values, column.values(record));
+      cells.push_back(fmt::format("{}", fmt::join(values, ",")));
+    }
+    if (viewer.options().json) {
+      print_row_as_json(names, cells, viewer.out());
+    } else {
+      print_row(std::move(cells), options.delimiter, viewer.out());
+    }
+    return ok();
+  };
+  co_return co_await section->each(print);
+}
+
+}  // namespace varve

@@ -1,0 +1,160 @@
+#include "tools/image/image_diff.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "base/check.h"
+#include "base/digest.h"
+#include "base/result.h"
+#include "tools/console/count_text.h"
+#include "tools/image/changed_fields.h"
+#include "tools/image/key_table.h"
+
+namespace varve {
+
+namespace {
+
+struct Differences {
+  std::uint64_t removed = 0;
+  std::uint64_t added = 0;
+  std::uint64_t changed = 0;
+};
+
+class SectionComparison {
+ public:
+  SectionComparison(Viewer& viewer, ImageSection& a, ImageSection& b, Differences& found)
+      : viewer_(viewer),
+        a_(a),
+        b_(b),
+        found_(found),
+        by_key_(a.rules().has_key && b.rules().has_key &&
+                a.rules().key.names() == b.rules().key.names()),
+        in_a_(a.entry().records, viewer.options().key_bytes_max) {}
+
+  Task<Result<void>> run() {
+    while (in_a_.next_share() && !viewer_.done()) {
+      CO_TRY(co_await in_a_.fill(a_, key_of(a_)));
+      for (std::uint32_t i = 0; i < b_.entry().chunks && !viewer_.done(); ++i)
+        CO_TRY(co_await compare_chunk(b_.entry().first_chunk + i));
+      for (const KeyTable::Entry& gone : in_a_.rest()) {
+        CO_TRY(co_await a_.reader().load(gone.place.chunk));
+        const Bytes record = a_.reader().records().record(gone.place.index);
+        if (!a_.printer().fits(record)) continue;
+        ++found_.removed;
+        print(a_, record, "- ", "removed");
+      }
+    }
+    a_.printer().finish();
+    b_.printer().finish();
+    co_return ok();
+  }
+
+ private:
+  const KeyFields* key_of(const ImageSection& side) const {
+    return by_key_ ? &side.rules().key : nullptr;
+  }
+
+  Task<Result<void>> compare_chunk(std::uint32_t chunk) {
+    CO_TRY(co_await b_.reader().load(chunk));
+    for (std::size_t i = 0; i < b_.reader().records().count(); ++i) {
+      const Bytes record = b_.reader().records().record(i);
+      const Digest key = KeyTable::digest_of_key(key_of(b_), record);
+      if (!in_a_.is_in_share(key)) continue;
+      const KeyTable::Entry* const old = in_a_.take(key);
+      if (old == nullptr && b_.printer().fits(record)) {
+        ++found_.added;
+        print(b_, record, "+ ", "added");
+      } else if (old != nullptr && old->record != digest_of(record)) {
+        CO_TRY(co_await a_.reader().load(old->place.chunk));
+        print_change(a_.reader().records().record(old->place.index), record);
+      }
+    }
+    co_return ok();
+  }
+
+  void print_change(Bytes before, Bytes after) {
+    if (!a_.printer().fits(before) && !b_.printer().fits(after)) return;
+    ++found_.changed;
+    if (viewer_.options().json) {
+      print(a_, before, "", "changed");
+      print(b_, after, "", "changed");
+      return;
+    }
+    print_title();
+    viewer_.out().write(fmt::format("~ {}: {}\n", b_.name_of(after),
+                                    changed_fields(**a_.schema(), before, **b_.schema(), after)));
+  }
+  void print(ImageSection& side, Bytes record, std::string_view sign, std::string_view change) {
+    print_title();
+    const std::string key = side.name_of(record);
+    side.printer().print(record, sign,
+                         {{"change", change}, {"key", key}, {"only_in", side.path()}});
+  }
+  void print_title() {
+    if (!viewer_.options().json && !std::exchange(titled_, true))
+      viewer_.out().write(a_.name() + ":\n");
+  }
+
+  Viewer& viewer_;
+  ImageSection& a_;
+  ImageSection& b_;
+  Differences& found_;
+  const bool by_key_;
+  KeyTable in_a_;
+  bool titled_ = false;
+};
+
+struct SectionPair {
+  SectionEntry a;
+  SectionEntry b;
+};
+
+// A section that only one image has is compared with an empty one.
+std::vector<SectionPair> pair_sections(const TableOfContents& a, const TableOfContents& b) {
+  std::vector<SectionPair> pairs;
+  for (const SectionEntry& entry : a.sections) pairs.push_back({entry, {.name = entry.name}});
+  for (const SectionEntry& entry : b.sections) {
+    const auto same =
+        std::ranges::find(pairs, entry.id, [](const SectionPair& p) { return p.a.id; });
+    if (same == pairs.end()) {
+      pairs.push_back({{.name = entry.name}, entry});
+    } else {
+      same->b = entry;
+    }
+  }
+  return pairs;
+}
+
+Task<Result<void>> diff_images(Viewer& viewer, std::string place_a, std::string place_b) {
+  CO_ASSIGN_OR_RETURN(auto a, co_await open_newest_image(viewer, std::move(place_a)));
+  CO_ASSIGN_OR_RETURN(auto b, co_await open_newest_image(viewer, std::move(place_b)));
+  if (!check_typed_rules(viewer.options(), *a)) CO_TRY(check_typed_rules(viewer.options(), *b));
+  Differences found;
+  const std::vector<SectionPair> pairs = pair_sections(a->toc(), b->toc());
+  for (const SectionPair& pair : pairs) {
+    CO_ASSIGN_OR_RETURN(const auto in_a, ImageSection::open(viewer, *a, pair.a));
+    CO_ASSIGN_OR_RETURN(const auto in_b, ImageSection::open(viewer, *b, pair.b));
+    SectionComparison comparison(viewer, *in_a, *in_b, found);
+    CO_TRY(co_await comparison.run());
+  }
+  if (found.removed + found.added + found.changed > 0)
+    viewer.problem(fmt::format("they differ: {} only in {}, {} only in {}, {} changed",
+                               count_text(found.removed, "record"), a->path(),
+                               count_text(found.added, "record"), b->path(), found.changed));
+  else if (!viewer.options().json)
+    viewer.out().write("the same records are in both\n");
+  co_return ok();
+}
+
+}  // namespace
+
+Task<void> image_diff(Viewer& viewer) {
+  const std::vector<std::string>& paths = viewer.options().paths;
+  CHECK(paths.size() == 2);
+  const Result<void> done = co_await diff_images(viewer, paths[0], paths[1]);
+  if (!done) viewer.problem(done.error());
+}
+
+}  // namespace varve

@@ -1,0 +1,48 @@
+#include "tools/image/image_get.h"
+
+#include <fmt/format.h>
+
+#include "base/result.h"
+#include "tools/image/image_section.h"
+#include "tools/image/rm_rules.h"
+
+namespace varve {
+
+namespace {
+
+Result<KeyFields> key_or_first_field(const ImageSection& section) {
+  if (section.rules().has_key) return section.rules().key;
+  ASSIGN_OR_RETURN(const RecordPrinter* schema, section.schema());
+  ASSIGN_OR_RETURN(const auto fields, FieldPath::of_root(*schema));
+  return fields.empty() ? KeyFields{} : KeyFields{{fields.front()}};
+}
+
+}  // namespace
+
+Task<Result<void>> image_get(Viewer& viewer, std::string key) {
+  key = key_of_yarn_name(key);
+  const auto slash = key.find('/');
+  const std::string wanted = slash == key.npos ? "" : key.substr(slash + 1);
+  CO_ASSIGN_OR_RETURN(auto image,
+                      co_await open_newest_image(viewer, viewer.options().paths.front()));
+  CO_TRY(check_typed_rules(viewer.options(), *image));
+  CO_ASSIGN_OR_RETURN(const auto section, ImageSection::open(viewer, *image, key.substr(0, slash)));
+  CO_ASSIGN_OR_RETURN(const KeyFields fields, key_or_first_field(*section));
+  bool found = false;
+  const auto look = [&](Bytes record, RecordPlace) {
+    const Result<std::string> own = fields.key_of(record);
+    if (own && key_for_people(*own) == wanted && section->printer().fits(record)) {
+      section->printer().print(record, "");
+      found = true;
+    }
+    return ok();
+  };
+  CO_TRY(co_await section->each(look));
+  section->printer().finish();
+  if (found) co_return ok();
+  co_return fail(ErrorCode::kNotFound,
+                 fmt::format("{} has no record {}; a key there is {}/{}", image->path(), key,
+                             section->name(), fields.names()));
+}
+
+}  // namespace varve

@@ -1,0 +1,74 @@
+#include "tools/image/section_printer.h"
+
+#include <fmt/format.h>
+
+#include "base/text/json_writer.h"
+#include "tools/view/record_field.h"
+
+namespace varve {
+
+SectionPrinter::SectionPrinter(Viewer& viewer, const ImageReader& image)
+    : viewer_(viewer), image_(image) {
+  const std::string& compiled = image_.toc().schema.compiled;
+  if (compiled.empty()) return;
+  auto schema = CompiledSchema::load(as_bytes(compiled));
+  if (schema)
+    schema_ = std::move(*schema);
+  else
+    viewer_.problem(schema.error().within(image_.path()));
+}
+
+void SectionPrinter::begin(const SectionEntry& section) {
+  section_ = section.info().name;
+  opaque_ = section.record_type == 0;
+  printer_.reset();
+  if (opaque_ || schema_ == nullptr) return;
+  const auto type = schema_->struct_type(section.record_type);
+  if (type)
+    printer_.emplace(schema_.get(), *type, viewer_.options().secrets);
+  else
+    viewer_.problem(type.error().within(fmt::format("{}: section {}", image_.path(), section_)));
+}
+
+bool SectionPrinter::fits(Bytes record) const {
+  return fits(record, viewer_.options().where);
+}
+
+bool SectionPrinter::fits(Bytes record, const Filter& where) const {
+  if (where.empty()) return true;
+  FilterSubject subject;
+  subject.add("section", section_);
+  subject.add("txid", FilterNumber{image_.header().txid});
+  subject.add("epoch", FilterNumber{image_.header().epoch});
+  if (printer_ && !printer_->add_values(record, where, subject)) subject.fields.resize(3);
+  return where.matches(subject);
+}
+
+void SectionPrinter::print(Bytes record, std::string_view sign, const std::vector<Label>& labels) {
+  const bool as_json = viewer_.options().json;
+  JsonWriter json(viewer_.out());
+  if (as_json) {
+    json.begin_object();
+    json.field("section", section_);
+    for (const auto& [name, value] : labels) {
+      if (!value.empty()) json.field(name, value);
+    }
+    json.key("record");
+  } else {
+    viewer_.out().write(sign);
+  }
+  if (!print_record_field(printer_ ? &*printer_ : nullptr, opaque_, viewer_.options().secrets,
+                          record, json))
+    ++undecoded_;
+  if (as_json) json.end_object();
+  json.end_line();
+}
+
+void SectionPrinter::finish() {
+  if (undecoded_ == 0) return;
+  viewer_.problem(
+      fmt::format("{}: {} records do not fit the schema in the image; they are printed as bytes",
+                  image_.path(), undecoded_));
+}
+
+}  // namespace varve

@@ -1,0 +1,192 @@
+#include "tools/log/log_counts.h"
+
+#include <map>
+#include <utility>
+
+#include "base/result.h"
+#include "base/text/wall_time.h"
+#include "editlog/format/control.h"
+#include "tools/log/count_table.h"
+#include "tools/log/log_stat.h"
+#include "tools/log/wanted_frames.h"
+#include "tools/view/control_printer.h"
+#include "tools/view/frame_printer.h"
+
+namespace varve {
+
+namespace {
+
+constexpr std::uint64_t kSecondUs = 1'000'000;
+constexpr std::uint64_t kMinuteUs = 60 * kSecondUs;
+constexpr std::size_t kHighestKept = 5;
+
+struct Tally {
+  std::uint64_t count = 0;
+  std::uint64_t bytes = 0;
+
+  void add(std::uint64_t size) {
+    ++count;
+    bytes += size;
+  }
+};
+
+struct EpochTally : Tally {
+  TxId first;
+  TxId last;
+  std::uint64_t first_wall_us = 0;
+};
+
+struct NotedTxid {
+  TxId txid;
+  std::string text;
+};
+using Highest = std::multimap<std::uint64_t, NotedTxid, std::greater<>>;
+
+void keep_if_high(Highest& highest, std::uint64_t value, TxId txid, std::string_view text) {
+  if (highest.size() == kHighestKept) {
+    if (value <= highest.rbegin()->first) return;
+    highest.erase(std::prev(highest.end()));
+  }
+  highest.emplace(value, NotedTxid{txid, std::string(text)});
+}
+
+class LogCounts {
+ public:
+  explicit LogCounts(Viewer& viewer) : viewer_(viewer), schema_(viewer.options(), viewer.out()) {}
+
+  void add(const FrameView& frame);
+  void print_sums();
+  void print_outliers();
+
+ private:
+  void note_distance(const FrameHeader& before, const FrameHeader& header);
+  void count(const FrameHeader& header, TxId txid, Bytes transaction);
+
+  Viewer& viewer_;
+  FramePrinter schema_;
+  std::optional<FrameHeader> before_;
+  std::map<std::string, Tally> kinds_;
+  std::map<std::string, Tally> operations_;
+  std::map<std::uint64_t, EpochTally> epochs_;
+  std::map<std::uint64_t, EpochStart> writers_;  // by epoch
+  std::map<std::uint64_t, Tally> minutes_;
+  std::vector<std::pair<TxId, TxId>> gaps_;
+  Highest largest_;  // by bytes
+  Highest pauses_;   // by microseconds
+};
+
+void LogCounts::add(const FrameView& frame) {
+  const FrameHeader& header = *frame.header;
+  if (header.rolls()) {
+    const auto begun = schema_.begin_segment(frame);
+    if (!begun) viewer_.problem(begun.error());
+  }
+  if (before_ && header.first() > viewer_.options().from) note_distance(*before_, header);
+  before_ = header;
+  for (TransactionCursor at = frame.transactions(); at.next();) {
+    if (header.frame_kind() == FrameKind::kEpochStart)
+      writers_[header.epoch] = decode_epoch_start(at.bytes()).value_or(EpochStart());
+    if (viewer_.options().wants(at.txid()) && schema_.fits(header, at.txid(), at.bytes()))
+      count(header, at.txid(), at.bytes());
+  }
+}
+
+void LogCounts::note_distance(const FrameHeader& before, const FrameHeader& header) {
+  if (header.first() > before.last().next()) {
+    gaps_.emplace_back(before.last().next(), header.first().previous());
+  } else if (header.wall_us >= before.wall_us + kSecondUs) {
+    keep_if_high(pauses_, header.wall_us - before.wall_us, before.last(), to_utc(before.wall_us));
+  }
+}
+
+void LogCounts::count(const FrameHeader& header, TxId txid, Bytes transaction) {
+  std::string_view kind = kind_name(header.frame_kind());
+  kinds_[std::string(kind)].add(transaction.size());
+  minutes_[header.wall_us / kMinuteUs].add(transaction.size());
+  EpochTally& epoch = epochs_[header.epoch];
+  if (epoch.count == 0) {
+    epoch.first = txid;
+    epoch.first_wall_us = header.wall_us;
+  }
+  epoch.last = txid;
+  epoch.add(transaction.size());
+  if (header.frame_kind() != FrameKind::kData) return;
+  std::uint64_t largest_operation = 0;
+  const auto count_operation = [&](std::string_view name, std::uint64_t bytes) {
+    operations_[std::string(name)].add(bytes);
+    if (bytes < largest_operation) return;
+    largest_operation = bytes;
+    kind = name;
+  };
+  if (schema_.records() != nullptr &&
+      !schema_.records()->each_operation(transaction, count_operation))
+    operations_["(malformed)"].add(transaction.size());
+  keep_if_high(largest_, transaction.size(), txid, kind);
+}
+
+void LogCounts::print_sums() {
+  CountTable kinds(viewer_, "kinds", {{"kind", -24}, {"transactions"}, {"bytes"}});
+  for (const auto& [kind, sum] : kinds_) kinds.print({kind, sum.count, sum.bytes});
+  CountTable operations(viewer_, "operations", {{"kind", -24}, {"operations"}, {"bytes"}});
+  for (const auto& [kind, sum] : operations_) operations.print({kind, sum.count, sum.bytes});
+  CountTable epochs(viewer_, "epochs",
+                    {{"epoch", 5},
+                     {"first_txid", 10},
+                     {"last_txid", 10},
+                     {"transactions", 12},
+                     {"bytes", 12},
+                     {"since", -27},
+                     {"writer", -12},
+                     {"host", -1}});
+  for (const auto& [epoch, sum] : epochs_)
+    epochs.print({epoch, sum.first.value, sum.last.value, sum.count, sum.bytes,
+                  to_utc(sum.first_wall_us), writers_[epoch].name, writers_[epoch].host});
+  CountTable minutes(viewer_, "minutes", {{"minute", -24}, {"transactions"}, {"bytes"}});
+  for (const auto& [minute, sum] : minutes_) {
+    const std::string time = to_utc(minute * kMinuteUs);
+    minutes.print({time.substr(0, time.rfind(':')), sum.count, sum.bytes});
+  }
+}
+
+void LogCounts::print_outliers() {
+  CountTable largest(viewer_, "largest", {{"kind", -24}, {"txid"}, {"bytes"}});
+  for (const auto& [bytes, one] : largest_) largest.print({one.text, one.txid.value, bytes});
+  CountTable pauses(viewer_, "pauses", {{"since", -27}, {"behind_txid", 11}, {"milliseconds"}});
+  for (const auto& [us, one] : pauses_) pauses.print({one.text, one.txid.value, us / 1000});
+  CountTable gaps(viewer_, "gaps", {{"first_missing"}, {"last_missing"}});
+  for (const auto& [first, last] : gaps_) gaps.print({first.value, last.value});
+}
+
+// log_stat() has told why a place or a segment cannot be opened.
+Task<Result<void>> count_place(Viewer& viewer, std::string place, LogCounts& counts) {
+  bool is_open = false;
+  const auto tell = [&](const Error& damage) {
+    if (is_open) viewer.problem(damage);
+  };
+  auto log = co_await LogWalk::open(viewer.seams(), place, tell);
+  if (!log && (viewer.exit_status() != kExitFine || log.error().code() == ErrorCode::kNotFound))
+    co_return ok();
+  if (!log) co_return fail(log.error());
+  is_open = true;
+  const auto add = [&](const FrameView& frame) {
+    counts.add(frame);
+    return ok();
+  };
+  co_return co_await each_wanted_frame(viewer, **log, add);
+}
+
+}  // namespace
+
+Task<void> log_stat_and_counts(Viewer& viewer) {
+  co_await log_stat(viewer);
+  viewer.flush();
+  LogCounts counts(viewer);
+  for (const std::string& place : viewer.options().paths) {
+    const Result<void> done = co_await count_place(viewer, place, counts);
+    if (!done) viewer.problem(done.error());
+  }
+  counts.print_sums();
+  counts.print_outliers();
+}
+
+}  // namespace varve

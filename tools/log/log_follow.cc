@@ -1,0 +1,87 @@
+#include "tools/log/log_follow.h"
+
+#include <fmt/format.h>
+
+#include "base/result.h"
+#include "journal/quorum/quorum_follower.h"
+#include "journal/shared/shared_follower.h"
+#include "tools/log/directory_tail.h"
+#include "tools/view/found_log.h"
+#include "tools/view/frame_printer.h"
+#include "tools/view/place.h"
+
+namespace varve {
+
+namespace {
+
+// The range to print. Without --from it begins with the next transaction.
+ViewOptions range_to_follow(Viewer& viewer, std::optional<TxId> from, const JournalStatus& status) {
+  ViewOptions options = viewer.options();
+  options.from = from.value_or(status.last.next());
+  if (options.from < status.first && options.from.value > 0)
+    viewer.note(fmt::format("txids {} to {} are purged; the journal begins at txid {}",
+                            options.from.value, status.first.value - 1, status.first.value));
+  return options;
+}
+
+// Returns true when there is nothing more to print.
+bool print_followed(Viewer& viewer, FramePrinter& printer, const std::vector<FrameView>& frames) {
+  for (const FrameView& frame : frames) {
+    if (frame.header->first() > viewer.options().to) return true;
+    if (frame.header->frame_kind() == FrameKind::kSegmentStart) {
+      const auto begun = printer.begin_segment(frame);
+      if (!begun) viewer.note(begun.error().text());
+    }
+    printer.print(frame);
+    if (frame.header->last() >= viewer.options().to) return true;
+  }
+  return false;
+}
+
+bool may_pass(const Error& error) {
+  return error.code() == ErrorCode::kIo || error.code() == ErrorCode::kClosed;
+}
+
+Task<Result<void>> follow_with(Viewer& viewer, JournalFollower& follower,
+                               std::optional<TxId> from) {
+  CO_ASSIGN_OR_RETURN(const JournalStatus status, co_await follower.begin());
+  const ViewOptions options = range_to_follow(viewer, from, status);
+  FramePrinter printer(options, viewer.out());
+  bool away = false;
+  while (!viewer.done()) {
+    const auto frames = co_await follower.next();
+    if (!frames && !may_pass(frames.error())) co_return fail(frames.error());
+    if (!frames) {
+      if (!away)
+        viewer.note(frames.error().within("waiting until the journal answers again").text());
+      away = true;
+      continue;
+    }
+    away = false;
+    const bool all = print_followed(viewer, printer, *frames);
+    viewer.flush();
+    if (all) break;
+  }
+  co_return ok();
+}
+
+}  // namespace
+
+Task<Result<void>> log_follow(Viewer& viewer, std::string place, std::optional<TxId> from) {
+  kj::Own<JournalFollower> follower;
+  if (is_quorum(place)) {
+    CO_ASSIGN_OR_RETURN(JournalUrl url, parse_journal_url(place));
+    follower = kj::heap<QuorumFollower>(viewer.seams(), std::move(url), QuorumOptions());
+  } else {
+    CO_ASSIGN_OR_RETURN(const std::string path, path_of_place(place));
+    const std::optional<std::string> shared = co_await find_shared(viewer.seams().disk, path);
+    if (shared || place.starts_with("shared://")) {
+      follower = kj::heap<SharedFollower>(viewer.seams(), shared.value_or(path), from);
+    } else {
+      follower = kj::heap<DirectoryTail>(viewer.seams(), path, from);
+    }
+  }
+  co_return co_await follow_with(viewer, *follower, from);
+}
+
+}  // namespace varve

@@ -1,0 +1,54 @@
+#include "tools/log/renumbering.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "base/result.h"
+#include "editlog/format/control.h"
+
+namespace varve {
+
+void Renumbering::note(TxId old_txid, TxId new_txid) {
+  Run& run = runs_.rbegin()->second;
+  if (old_txid <= run.old_last) return;
+  if (old_txid == run.old_last.next() && new_txid == at_or_before(run.old_last).next()) {
+    run.old_last = old_txid;
+  } else {
+    runs_[old_txid] = {old_txid, new_txid};
+  }
+}
+
+TxId Renumbering::at_or_before(TxId old_txid) const {
+  const auto& [old_first, run] = *std::prev(runs_.upper_bound(old_txid));
+  return TxId{run.new_first.value + (std::min(old_txid, run.old_last).value - old_first.value)};
+}
+
+// A record is encoded anew only when it changes, because that drops the fields of a later version.
+Result<void> Renumbering::apply(FrameKind kind, std::string& transaction) const {
+  const auto changes = [this](Configuration& configuration) {
+    const Configuration old = configuration;
+    configuration.txid = at_or_before(old.txid);
+    configuration.paused_at = at_or_before(old.paused_at);
+    return configuration != old;
+  };
+  if (runs_.size() == 1) return ok();
+  if (kind == FrameKind::kSegmentStart) {
+    ASSIGN_OR_RETURN(SegmentStart start, decode_segment_start(as_bytes(transaction)));
+    if (changes(start.configuration)) transaction = encode(start);
+  } else if (kind == FrameKind::kConfiguration) {
+    ASSIGN_OR_RETURN(Configuration configuration, decode_configuration(as_bytes(transaction)));
+    if (changes(configuration)) transaction = encode(configuration);
+  } else if (kind == FrameKind::kSkip) {
+    ASSIGN_OR_RETURN(const Skip skip, decode_skip(as_bytes(transaction)));
+    if (std::prev(runs_.upper_bound(skip.txid))->second.old_last < skip.txid)
+      return fail(
+          ErrorCode::kInvalidArgument,
+          fmt::format("it skips txid {}, which is gone; remove this entry too", skip.txid.value));
+    const TxId skipped = at_or_before(skip.txid);
+    if (skipped != skip.txid) transaction = encode(Skip{skipped, skip.reason});
+  }
+  return ok();
+}
+
+}  // namespace varve

@@ -1,0 +1,24 @@
+varve_library(repair_tools
+  SOURCES
+    backup.cc
+    backup_images.cc
+    chain_search.cc
+    dropped_frames.cc
+    file_swap.cc
+    found_image.cc
+    frame_run.cc
+    inventory.cc
+    journal_folders.cc
+    live_directory.cc
+    log_rewrite.cc
+    plan_text.cc
+    recover.cc
+    repair_plan.cc
+    repair_work.cc
+    restore.cc
+    segment_output.cc
+    segment_remains.cc
+    small_files.cc
+  LINKS varve_view)
+target_sources(varve PRIVATE repair_commands.cc)
+target_link_libraries(varve PRIVATE varve_repair_tools)

@@ -1,0 +1,48 @@
+// All that is left of a journal, in its own directory and in other copies. Taking the inventory
+// reads every byte and changes nothing. Memory grows with the number of files and damaged places.
+#pragma once
+
+#include <set>
+#include <string>
+#include <vector>
+
+#include "editlog/verify/located_findings.h"
+#include "tools/repair/found_image.h"
+#include "tools/repair/frame_run.h"
+
+namespace varve {
+
+class JournalConsole;
+
+struct Inventory {
+  JournalFolders folders;
+  SmallFiles small;
+  LineageId id;
+  std::vector<FilePath> files;  // the own ones in the home, among the images and among the epochs
+  std::vector<LocatedFinding> damage;  // what `varve log verify` finds
+  TxId verified_end;
+
+  std::vector<FrameRun> runs;  // the own ones first
+  std::vector<FoundImage> images;
+  ControlFacts facts;
+  std::vector<std::shared_ptr<void>> connections;  // to the quorums that runs point to
+
+  // Of all own files together; see SegmentRemains.
+  std::vector<LogPosition> traces;
+  TxId named;
+  std::set<TxId> idle;
+  bool open_end = false;
+
+  // nullptr: they are lost, or the journal is a shared one.
+  const SlotState* slots() const {
+    const auto found = small.slots.find(folders.home);
+    return found == small.slots.end() ? nullptr : &found->second;
+  }
+};
+
+// `others` are the addresses of other copies, as typed. The runs get a stop at or below `stop`.
+// Errors: kNotFound: no journal is there; kForeign: another copy is of another journal.
+Task<Result<Inventory>> take_inventory(JournalConsole& console, JournalFolders folders,
+                                       std::vector<std::string> others, TxId stop = {});
+
+}  // namespace varve

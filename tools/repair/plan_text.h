@@ -1,0 +1,13 @@
+// A plan as the operator reads it, and as the audit record keeps it.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "tools/repair/repair_plan.h"
+
+namespace varve {
+
+std::vector<std::string> plan_lines(const Inventory& all, const RepairPlan& plan);
+
+}  // namespace varve

@@ -1,0 +1,157 @@
+#include "tools/repair/repair_commands.h"
+
+#include <pwd.h>
+#include <unistd.h>
+#include <iostream>
+
+#include "base/real/host_name.h"
+#include "editlog/format/sealed_text.h"
+#include "tools/repair/backup.h"
+#include "tools/repair/recover.h"
+#include "tools/repair/restore.h"
+#include "tools/view/journal_run.h"
+
+namespace varve {
+namespace {
+
+std::string user_at_host() {
+  const passwd* user = ::getpwuid(::getuid());
+  return (user != nullptr ? user->pw_name : std::to_string(::getuid())) + "@" + host_name();
+}
+
+template <typename Options>
+struct RepairLine {
+  JournalOptions console;
+  Options options;
+};
+
+// The parser keeps the options alive.
+template <typename Options>
+RepairLine<Options>& run_when_chosen(CLI::App& command, Command& chosen,
+                                     Task<Result<void>> (*work)(JournalConsole&, Options)) {
+  const auto line = std::make_shared<RepairLine<Options>>();
+  const auto run = [line, work] {
+    if constexpr (requires(Options options) { options.by; }) line->options.by = user_at_host();
+    bool wrong_usage = false;
+    const int status = run_on_console(line->console, [&](JournalConsole& console) {
+      kj::Promise<Result<void>> working = work(console, line->options);
+      return Task<void>(working.then([&](Result<void>&& done) {
+        if (done) return;
+        wrong_usage = done.error().code() == ErrorCode::kInvalidArgument;
+        console.problem(done.error());
+      }));
+    });
+    return wrong_usage ? kExitUsage : status;
+  };
+  command.final_callback([run, &chosen] { chosen = run; });
+  return *line;
+}
+
+void add_image_folder(CLI::App& command, std::string& folder, const std::string& description) {
+  const auto parse = [&folder](const CLI::results_t& words) {
+    const auto url = typed_journal(words.back());
+    if (url) folder = url->path;
+    return !folder.empty();
+  };
+  command.add_option("--images", parse, description)->type_name("DIR");
+}
+
+void add_recover(CLI::App& app, Command& chosen) {
+  CLI::App& command = *app.add_subcommand(
+      "recover", "Repair a journal that does not start: show a plan, ask, and keep the originals");
+  auto& line = run_when_chosen(command, chosen, recover_journal);
+  RecoverOptions& options = line.options;
+  options.typed = [] {
+    std::string typed;
+    std::getline(std::cin, typed);
+    return typed;
+  };
+  command
+      .add_option("PLACE", options.place,
+                  "a journal's directory, file:///DIR, shared:///DIR, or the directory of a "
+                  "journal on a stopped node")
+      ->required()
+      ->type_name("");
+  command
+      .add_option("--from", options.from,
+                  "take what is missing from this copy: a backup, another node's directory, or a "
+                  "quorum; may be repeated")
+      ->allow_extra_args(false)
+      ->type_name("PLACE");
+  add_image_folder(command, options.images,
+                   "the journal's images, if they are not in \"images\" inside or beside it");
+  CLI::Option* dry_run =
+      command.add_flag("--dry-run", options.dry_run,
+                       "only show the plan; exit status 1 when there is something to do");
+  command.add_flag("--yes", options.yes, "carry out the plan without a question")
+      ->excludes(dry_run);
+  command.add_flag("--skip-lost", options.choices.skip_lost,
+                   "keep the transactions behind lost ones, although they may depend on them");
+  CLI::Option* reset =
+      command.add_flag("--new-lineage", options.choices.new_lineage,
+                       "a majority of the nodes is lost for good: make this copy the only member");
+  command
+      .add_option("--address", options.choices.address,
+                  "the node's address in the new lineage, if it changes")
+      ->check([](const std::string& word) {
+        const auto url = parse_journal_url("quorum://" + word + "/name");
+        return std::string(url && url->hosts.size() == 1 ? "" : "expected HOST:PORT");
+      })
+      ->needs(reset)
+      ->type_name("HOST:PORT");
+  command.add_flag_callback(
+      "--secrets", [&line] { line.console.view.secrets = Secrets::kShow; },
+      "print keys, passwords and tokens of dropped transactions too");
+  add_tls_options(command, line.console);
+}
+
+void add_backup(CLI::App& app, Command& chosen) {
+  CLI::App& command = *app.add_subcommand(
+      "backup",
+      "Copy the log and the newest image of a running journal; run it again to add what is new");
+  auto& line = run_when_chosen(command, chosen, back_up_journal);
+  command
+      .add_option(
+          "PLACE", line.options.place,
+          "a journal's directory, file:///DIR, shared:///DIR or quorum://HOST:PORT,.../NAME")
+      ->required()
+      ->type_name("");
+  command
+      .add_option("DIR", line.options.directory, "a new or empty directory, or an earlier backup")
+      ->required()
+      ->type_name("");
+  add_image_folder(command, line.options.images,
+                   "the journal's images, if they are not on its nodes or in \"images\" beside it");
+  add_tls_options(command, line.console);
+}
+
+void add_restore(CLI::App& app, Command& chosen) {
+  CLI::App& command =
+      *app.add_subcommand("restore", "Make a journal of a new namespace from a backup");
+  RestoreOptions& options = run_when_chosen(command, chosen, restore_journal).options;
+  command.add_option("DIR", options.backup, "the backup")->required()->type_name("");
+  command
+      .add_option("PLACE", options.place,
+                  "the new journal: a new or empty directory, file:///DIR or shared:///DIR")
+      ->required()
+      ->type_name("");
+  add_image_folder(command, options.images,
+                   "where the new journal's image goes, instead of \"images\" beside it");
+  const auto parse_to = [&options](const CLI::results_t& words) {
+    const auto txid = parse_decimal<std::uint64_t>(words.back());
+    if (txid) options.to = TxId{*txid};
+    return txid.has_value();
+  };
+  command.add_option("--to", parse_to, "end with the last frame that has no txid above this one")
+      ->type_name("TXID");
+}
+
+}  // namespace
+
+void add_repair_commands(CLI::App& app, Command& chosen) {
+  add_recover(app, chosen);
+  add_backup(app, chosen);
+  add_restore(app, chosen);
+}
+
+}  // namespace varve

@@ -1,0 +1,146 @@
+#include "tools/repair/repair_work.h"
+
+#include <utility>
+
+#include "base/result.h"
+#include "base/text/wall_time.h"
+#include "editlog/recovery/log_identity.h"
+#include "editlog/verify/recovery_record.h"
+#include "fsimage/image_names.h"
+#include "journal/shared/shared_epochs.h"
+#include "tools/repair/dropped_frames.h"
+#include "tools/repair/log_rewrite.h"
+#include "tools/repair/segment_output.h"
+#include "tools/view/journal_console.h"
+
+namespace varve {
+namespace {
+
+class RepairWork {
+ public:
+  RepairWork(JournalConsole& console, const Inventory& all, const RepairPlan& plan)
+      : console_(console),
+        seams_(console.seams()),
+        all_(all),
+        plan_(plan),
+        log_folder_(plan.target.shared ? plan.target.log_of(plan.slots.promised)
+                                       : plan.target.home),
+        swap_(seams_.disk, plan.target, plan.number),
+        rewrite_(all.facts, plan, seams_.clock.wall_us()),
+        output_(swap_, seams_.random, log_folder_, plan.committed) {}
+
+  Task<Result<void>> run(const RecoveryRecord& record) {
+    for (const ChainPiece& piece : plan_.chain.pieces) CO_TRY(co_await write_piece(piece));
+    if (plan_.takes_epoch) CO_TRY(co_await output_.add(rewrite_.begin_epoch(record.by)));
+    CO_TRY(co_await output_.close(SegmentOutput::Newest::kYes));
+    for (const FoundImage* image : plan_.images) CO_TRY(co_await write_image(*image));
+    if (plan_.lost_upto) CO_TRY(co_await write_dropped());
+    const auto texts = small_files(record);
+    for (const auto& text : texts) CO_TRY(co_await swap_.stage_text(text.first, text.second));
+    for (const FilePath& file : plan_.aside) swap_.set_aside(file);
+    CO_ASSIGN_OR_RETURN(const auto epochs,
+                        co_await names_in_folder(seams_.disk, plan_.target.epochs()));
+    for (const std::string& name : epochs)
+      if (parse_epoch_name(name) > plan_.slots.promised)
+        co_return fail(ErrorCode::kFenced, plan_.target.home +
+                                               ": a program has taken an epoch meanwhile; stop all "
+                                               "of them, and run the command again");
+    co_return co_await swap_.commit();
+  }
+
+ private:
+  Task<Result<void>> write_piece(ChainPiece piece) {
+    if (plan_.kept.contains(piece.run))
+      co_return co_await output_.close(SegmentOutput::Newest::kNo);
+    for (RunReader reader(seams_.disk, *piece.run, piece.last); !reader.done();) {
+      CO_ASSIGN_OR_RETURN(auto frames, co_await reader.next());
+      while (true) {
+        auto placeholders = rewrite_.fill_before(frames.front()->header());
+        if (placeholders.empty()) break;
+        CO_TRY(co_await output_.add(std::move(placeholders)));
+      }
+      for (FramePtr& frame : frames) frame = rewrite_.carry(frame);
+      CO_TRY(co_await output_.add(std::move(frames)));
+      console_.reached(rewrite_.end().txid, plan_.chain.end.txid);
+    }
+    co_return ok();
+  }
+
+  Task<Result<void>> write_image(const FoundImage& image) {
+    const ImagePoint point = rewrite_.moved(*image.point);
+    const FilePath path{plan_.target.images, image_name(point.position.txid)};
+    console_.progress("writing " + path.text());
+    CO_ASSIGN_OR_RETURN(auto file, co_await swap_.stage(path));
+    CO_TRY(co_await copy_image(seams_.disk, image.file, point, *file));
+    const FilePath staged = swap_.last_staged();
+    CO_ASSIGN_OR_RETURN(const FoundImage written,
+                        co_await examine_image(seams_, staged, lineage_of(point)));
+    if (!written.point) co_return fail(ErrorCode::kDamaged, written.defect);
+    co_return ok();
+  }
+
+  Task<Result<void>> write_dropped() {
+    const FilePath path{plan_.target.home, dropped_file_name(plan_.number)};
+    CO_ASSIGN_OR_RETURN(auto file, co_await swap_.stage(path));
+    ViewOptions format;
+    format.json = true;
+    format.secrets = Secrets::kShow;  // the file is as private as the log
+    std::uint64_t offset = 0;
+    const DroppedLines append = [&](const std::string& lines) {
+      return file->write(std::exchange(offset, offset + lines.size()), {as_bytes(lines)})
+          .then([](Result<void>&& written) { return written.map([] { return true; }); });
+    };
+    CO_TRY(co_await print_dropped(seams_.disk, all_, plan_, format, append));
+    co_return co_await file->sync();
+  }
+
+  std::vector<std::pair<FilePath, std::string>> small_files(const RecoveryRecord& record) const {
+    const JournalFolders& target = plan_.target;
+    SlotState slots = plan_.slots;
+    slots.mark = plan_.takes_epoch ? rewrite_.end() : plan_.chain.end;
+    // The end of a file that stays may stand in the page cache only: its mark must not rise.
+    if (!plan_.chain.pieces.empty() && plan_.kept.contains(plan_.chain.pieces.back().run))
+      slots.mark = all_.slots() != nullptr && plan_.chain.holds(all_.slots()->mark)
+                       ? all_.slots()->mark
+                       : slots.start.position;
+    const std::string version = encode_version(version_of(slots));
+    std::vector<std::pair<FilePath, std::string>> files = {
+        {{target.home, recovery_record_name(record.number)}, encode_recovery_record(record)},
+        {{log_folder_, std::string(kVersionFile)}, version},
+        {{log_folder_, std::string(kSlotsFile)}, encode_slot(slots, 1) + encode_slot(slots, 1)}};
+    if (!target.shared) return files;
+    const std::string slot = encode_epoch_slot({.namespace_id = slots.namespace_id,
+                                                .lineage = slots.lineage,
+                                                .epoch = slots.promised,
+                                                .writer = slots.promised_to,
+                                                .base = slots.start.position,
+                                                .start = slots.start.position,
+                                                .committed = slots.mark},
+                                               1);
+    const std::string between(kEpochSlotDistance - slot.size(), '\0');
+    files.push_back({{target.epochs(), epoch_name(slots.promised)}, slot + between + slot});
+    files.push_back({{target.home, std::string(kVersionFile)}, version});
+    return files;
+  }
+
+  JournalConsole& console_;
+  Seams seams_;
+  const Inventory& all_;
+  const RepairPlan& plan_;
+  std::string log_folder_;
+  FileSwap swap_;
+  LogRewrite rewrite_;
+  SegmentOutput output_;
+};
+
+}  // namespace
+
+Task<Result<void>> carry_out(JournalConsole& console, const Inventory& all, const RepairPlan& plan,
+                             std::string by, std::vector<std::string> lines) {
+  const RecoveryRecord record{plan.number, to_utc(console.seams().clock.wall_us()), std::move(by),
+                              std::move(lines)};
+  RepairWork work(console, all, plan);
+  co_return co_await work.run(record);
+}
+
+}  // namespace varve

@@ -1,0 +1,102 @@
+#include "tools/repair/restore.h"
+
+#include <fmt/format.h>
+#include <algorithm>
+
+#include "base/result.h"
+#include "editlog/format/sealed_text.h"
+#include "editlog/verify/recovery_record.h"
+#include "tools/repair/file_swap.h"
+#include "tools/repair/repair_work.h"
+
+namespace varve {
+namespace {
+
+// Only an interrupted restore may have left something there.
+Task<Result<void>> check_unused(Disk& disk, const JournalFolders& target) {
+  std::vector<std::string> folders = target.logs;
+  folders.push_back(target.home);
+  folders.push_back(target.epochs());
+  folders.push_back(target.images);
+  for (const std::string& folder : folders) {
+    CO_ASSIGN_OR_RETURN(const auto names, co_await names_in_folder(disk, folder));
+    for (const std::string& name : names)
+      if (!name.ends_with(kStagedSuffix) && name != "lost+found" &&
+          std::ranges::count(folders, folder + "/" + name) == 0)
+        co_return fail(
+            ErrorCode::kExists,
+            fmt::format("{} holds {}: restore into missing or empty directories", folder, name));
+  }
+  co_return ok();
+}
+
+// The swap must be that of the same restore. Its audit record tells.
+Task<Result<void>> finish_interrupted(Disk& disk, std::string home,
+                                      const std::vector<SwapStep>& steps,
+                                      const std::vector<std::string>& lines) {
+  const std::string name = recovery_record_name(1);
+  const std::vector<std::string> names{name + std::string(kStagedSuffix), name};
+  CO_ASSIGN_OR_RETURN(auto directory, co_await disk.open_directory(home));
+  for (const std::string& file : names) {
+    const auto text = co_await read_text(*directory, file, kRecoveryRecordBytesMax);
+    const auto record = decode_recovery_record(text.value_or(""));
+    if (record && record->lines == lines && std::ranges::count(steps, name, &SwapStep::to) > 0)
+      co_return co_await finish_swap(disk, home, steps);
+  }
+  co_return fail(ErrorCode::kRefused,
+                 fmt::format("{} holds another restore or a recovery that was interrupted: finish "
+                             "that with `varve recover`, or restore into another directory",
+                             home));
+}
+
+Task<Result<void>> restore_into(JournalConsole& console, const RestoreOptions& options,
+                                const JournalFolders& backup, const JournalFolders& target) {
+  Disk& disk = console.seams().disk;
+  CO_ASSIGN_OR_RETURN(const auto steps, co_await unfinished_swap(disk, target));
+  if (steps.empty()) CO_TRY(co_await check_unused(disk, target));
+  const std::vector<std::string> no_others;
+  CO_ASSIGN_OR_RETURN(const Inventory all, co_await take_inventory(console, backup, no_others,
+                                                                   options.to.value_or(TxId())));
+  for (const LocatedFinding& finding : all.damage)
+    console.note(finding.line(backup.home + "/" + finding.file));
+  for (const FoundImage& image : all.images)
+    if (!image.defect.empty()) console.note(image.defect);
+  CO_ASSIGN_OR_RETURN(const RepairPlan plan,
+                      plan_restore(all, target, options.to, console.seams().random));
+  const std::vector<std::string> lines(
+      1, fmt::format("restored the state of txid {} from {} (namespace {}, lineage {})",
+                     plan.chain.end.txid.value, backup.home, to_hex(all.id.namespace_id),
+                     all.id.lineage));
+  if (!steps.empty()) {
+    CO_TRY(co_await finish_interrupted(disk, target.home, steps, lines));
+    console.step("finished the interrupted run, which " + lines.front());
+    co_return ok();
+  }
+  CO_TRY(co_await carry_out(console, all, plan, options.by, lines));
+  console.step(lines.front());
+  console.step(fmt::format("{} is a new journal of namespace {}, with its images in {}",
+                           target.home, to_hex(plan.slots.namespace_id), target.images));
+  co_return ok();
+}
+
+}  // namespace
+
+Task<Result<void>> restore_journal(JournalConsole& console, RestoreOptions options) {
+  Disk& disk = console.seams().disk;
+  CO_ASSIGN_OR_RETURN(const JournalUrl from, typed_journal(options.backup));
+  CO_ASSIGN_OR_RETURN(const JournalUrl to, typed_journal(options.place));
+  if (from.kind == JournalUrl::Kind::kQuorum)
+    co_return fail(ErrorCode::kInvalidArgument, options.backup + " is not a directory");
+  if (to.kind == JournalUrl::Kind::kQuorum)
+    co_return fail(
+        ErrorCode::kInvalidArgument,
+        "restore into a directory, and move that to the nodes: varve journal format --from DIR " +
+            options.place);
+  CO_ASSIGN_OR_RETURN(const auto backup, co_await find_folders(disk, from, ""));
+  CO_ASSIGN_OR_RETURN(auto home, co_await disk.create_directory(to.path));
+  CO_ASSIGN_OR_RETURN(const auto lock, co_await home->lock());
+  CO_ASSIGN_OR_RETURN(const auto target, co_await find_folders(disk, to, options.images));
+  co_return co_await restore_into(console, options, backup, target);
+}
+
+}  // namespace varve

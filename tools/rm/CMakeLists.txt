@@ -1,1 +1,0 @@
-target_sources(varve PRIVATE ${CMAKE_CURRENT_SOURCE_DIR}/rm_command.cc)

@@ -1,0 +1,41 @@
+# What all viewers and commands share.
+varve_library(view
+  SOURCES
+    compiled_schema.cc
+    control_printer.cc
+    element.cc
+    entry_fields.cc
+    entry_reader.cc
+    filter.cc
+    filter_parser.cc
+    found_files.cc
+    found_log.cc
+    frame_printer.cc
+    image_view.cc
+    import.cc
+    import_schema.cc
+    journal_console.cc
+    journal_run.cc
+    json_element.cc
+    log_walk.cc
+    new_files.cc
+    place.cc
+    progress.cc
+    quorum_directory.cc
+    quorum_frames.cc
+    quorum_place.cc
+    record_builder.cc
+    record_exchange.cc
+    record_field.cc
+    record_printer.cc
+    record_values.cc
+    segment_tail.cc
+    segment_view.cc
+    struct_plans.cc
+    view_command.cc
+    view_run.cc
+    viewer.cc
+    xml_entries.cc
+    xml_sink.cc
+  LINKS varve_journal varve_base_tls CapnProto::capnp CLI11::CLI11 EXPAT::EXPAT
+        nlohmann_json::nlohmann_json)

@@ -1,0 +1,25 @@
+// Turns the entries of an export into files.
+//
+// Threads: the event loop's.
+// Errors:  the entries are not trusted. Each error is final.
+#pragma once
+
+#include <kj/memory.h>
+
+#include "tools/view/element.h"
+#include "tools/view/new_files.h"
+
+namespace varve {
+
+class Importer {
+ public:
+  virtual ~Importer() noexcept(false) {}
+
+  virtual Task<Result<void>> begin(const Element& head) = 0;
+  // An entry between the first and the last one.
+  virtual Task<Result<void>> take(const Element& entry) = 0;
+  // Syncs the files. Returns the digest that the last entry of an export of them would have.
+  virtual Task<Result<Digest>> finish() = 0;
+};
+
+}  // namespace varve

@@ -1,0 +1,41 @@
+// One run of a command on a journal: its options and its output.
+// Threads: the event loop's.
+#pragma once
+
+#include <string>
+
+#include "journal/admin/work_watcher.h"
+#include "journal/journal_url.h"
+#include "tools/view/journal_options.h"
+#include "tools/view/viewer.h"
+
+namespace varve {
+
+class JournalConsole final : public Viewer, public WorkWatcher {
+ public:
+  JournalConsole(Seams seams, const JournalOptions& asked, StandardOutput& out,
+                 StandardOutput& problems)
+      : Viewer(seams, asked.view, out, problems), asked_(asked), out_(out) {}
+
+  const JournalOptions& asked() const { return asked_; }
+  bool json() const { return asked_.view.json; }
+
+  // Prints a line, or {"step":...}, at once.
+  void step(const std::string& text) override;
+  // On a terminal: rewrites the line of progress, a few times a second.
+  void reached(TxId txid, TxId end) override;
+
+ private:
+  const JournalOptions& asked_;
+  StandardOutput& out_;
+  std::chrono::nanoseconds next_{0};
+};
+
+// Parses a typed address: a journal's, or the path of a directory. Errors: kInvalidArgument.
+Result<JournalUrl> typed_journal(const std::string& text);
+// The same, but only for a quorum or a shared directory.
+Result<JournalUrl> typed_journal_of_many(const std::string& text);
+// The same, but only for a quorum.
+Result<JournalUrl> typed_quorum(const std::string& text);
+
+}  // namespace varve

@@ -1,0 +1,14 @@
+// Reads one value of JSON.
+#pragma once
+
+#include <string_view>
+
+#include "tools/view/element.h"
+#include "varve/error.h"
+
+namespace varve {
+
+// The element is named kEntryName. Errors: kInvalidArgument.
+Result<Element> element_from_json(std::string_view text);
+
+}  // namespace varve

@@ -1,0 +1,101 @@
+#include "tools/view/record_exchange.h"
+
+#include <algorithm>
+#include <vector>
+
+#include "base/check.h"
+#include "base/result.h"
+#include "editlog/control.capnp.h"
+#include "tools/view/entry_fields.h"
+#include "tools/view/json_element.h"
+#include "tools/view/record_builder.h"
+
+namespace varve {
+
+namespace {
+
+Result<Element> printed_fields(const RecordPrinter& schema, Bytes record, StringSink& printed) {
+  JsonWriter json(printed);
+  TRY(schema.print(record, json));
+  return element_from_json(printed.text());
+}
+
+bool has_these_fields(const RecordPrinter& schema, const std::string& record,
+                      const Element& fields) {
+  std::vector<std::byte> aligned(record.size());
+  std::ranges::copy(as_bytes(record), aligned.begin());
+  StringSink printed;
+  const Result<Element> own = printed_fields(schema, aligned, printed);
+  return own && own->children == fields.children;
+}
+
+// Returns true when the fields give the record's bytes.
+bool export_fields(const RecordPrinter& schema, Bytes record, JsonWriter& json, TextSink& out) {
+  StringSink printed;
+  const Result<Element> fields = printed_fields(schema, record, printed);
+  if (!fields) return false;
+  json.key("record");
+  json.begin_object();
+  out.write(std::string_view(printed.text()).substr(1, printed.text().size() - 2));
+  json.end_object();
+  const auto comes_back = [&](RecordLayout layout) {
+    const Result<std::string> built = build_record(schema.type(), *fields, layout);
+    return built && *built == as_text(record);
+  };
+  if (comes_back(RecordLayout::kCanonical)) return true;
+  if (!comes_back(RecordLayout::kPlain)) return false;
+  json.field("layout", "plain");
+  return true;
+}
+
+capnp::StructSchema control_type(FrameKind kind) {
+  switch (kind) {
+    case FrameKind::kSegmentStart:
+      return capnp::Schema::from<schema::SegmentStart>();
+    case FrameKind::kEpochStart:
+      return capnp::Schema::from<schema::EpochStart>();
+    case FrameKind::kConfiguration:
+      return capnp::Schema::from<schema::Configuration>();
+    case FrameKind::kSkip:
+      return capnp::Schema::from<schema::Skip>();
+    case FrameKind::kCheckpointMark:
+      return capnp::Schema::from<schema::CheckpointMark>();
+    case FrameKind::kData:
+      break;
+  }
+  CHECK(false, "data is not a control transaction");
+}
+
+}  // namespace
+
+void export_record(const RecordPrinter* schema, Bytes record, JsonWriter& json, TextSink& out) {
+  if (schema != nullptr && export_fields(*schema, record, json, out)) return;
+  json.key("bytes");
+  json.hex(record);
+}
+
+Result<std::string> import_record(const RecordPrinter* schema, const Element& entry) {
+  EntryFields values(entry);
+  const Element* const fields = entry.find("record");
+  const bool has_bytes = fields == nullptr || values.has("bytes");
+  const bool is_plain = values.has("layout");
+  std::string bytes = has_bytes ? values.bytes("bytes") : "";
+  values.expect(!is_plain || values.text("layout") == "plain", "layout", "\"plain\"");
+  values.expect(fields == nullptr || schema != nullptr, "record", "a schema for its fields");
+  TRY(values.result());
+  if (fields == nullptr || (has_bytes && has_these_fields(*schema, bytes, *fields))) return bytes;
+  return build_record(schema->type(), *fields,
+                      is_plain ? RecordLayout::kPlain : RecordLayout::kCanonical);
+}
+
+RecordPrinter control_schema(FrameKind kind) {
+  return {nullptr, control_type(kind), Secrets::kShow};
+}
+
+Result<void> allow_export(bool has_secrets, Secrets secrets) {
+  if (!has_secrets || secrets == Secrets::kShow) return ok();
+  return fail(ErrorCode::kInvalidArgument,
+              "an export holds every byte, also keys, passwords and tokens; add --secrets");
+}
+
+}  // namespace varve

@@ -1,0 +1,84 @@
+#include "tools/view/xml_entries.h"
+
+#include <fmt/format.h>
+
+#include <new>
+
+#include "base/result.h"
+
+namespace varve {
+
+XmlEntries::XmlEntries(std::deque<NumberedEntry>& ready)
+    : ready_(ready), parser_(XML_ParserCreate(nullptr)) {
+  if (parser_ == nullptr) throw std::bad_alloc();
+  XML_SetUserData(parser_, this);
+  XML_SetStartElementHandler(parser_, [](void* self, const char* name, const char** attributes) {
+    static_cast<XmlEntries*>(self)->open(name, attributes);
+  });
+  XML_SetEndElementHandler(
+      parser_, [](void* self, const char*) { static_cast<XmlEntries*>(self)->close(); });
+  XML_SetCharacterDataHandler(parser_, [](void* self, const char* text, int bytes) {
+    static_cast<XmlEntries*>(self)->add_text({text, static_cast<std::size_t>(bytes)});
+  });
+  XML_SetStartDoctypeDeclHandler(
+      parser_, [](void* self, const char*, const char*, const char*, int) {
+        static_cast<XmlEntries*>(self)->refuse("a document type is not allowed");
+      });
+}
+
+XmlEntries::~XmlEntries() {
+  XML_ParserFree(parser_);
+}
+
+Result<void> XmlEntries::take(std::string_view piece) {
+  if (XML_Parse(parser_, piece.data(), static_cast<int>(piece.size()), piece.empty()) ==
+      XML_STATUS_OK)
+    return ok();
+  if (mistake_.empty()) mistake_ = XML_ErrorString(XML_GetErrorCode(parser_));
+  return fail(ErrorCode::kInvalidArgument,
+              fmt::format("line {}: the XML is malformed: {}", XML_GetCurrentLineNumber(parser_),
+                          mistake_));
+}
+
+void XmlEntries::open(const char* name, const char** attributes) {
+  Open& opened = open_.emplace_back();
+  opened.element.name = name;
+  opened.line = XML_GetCurrentLineNumber(parser_);
+  for (; *attributes != nullptr; attributes += 2) {
+    const std::string_view attribute = attributes[0];
+    const bool is_true = std::string_view(attributes[1]) == "true";
+    if (attribute == "null") opened.element.is_null = is_true;
+    if (attribute == "hex") opened.is_hex = is_true;
+  }
+  if (open_.size() > kElementDepthMax) refuse("elements are nested too deeply");
+}
+
+void XmlEntries::add_text(std::string_view text) {
+  if (open_.size() > 1) open_.back().element.text += text;
+}
+
+void XmlEntries::close() {
+  Open closed = std::move(open_.back());
+  open_.pop_back();
+  Element& element = closed.element;
+  if (!element.children.empty()) {
+    if (!is_blank(element.text)) return refuse("text stands between elements");
+    element.text.clear();
+  } else if (closed.is_hex) {
+    auto bytes = bytes_from_hex(element.text);
+    if (!bytes) return refuse("expected hexadecimal digits");
+    element.text = std::move(*bytes);
+  }
+  if (open_.size() == 1) {
+    ready_.push_back({std::move(element), closed.line});
+  } else if (!open_.empty()) {
+    open_.back().element.children.push_back(std::move(element));
+  }
+}
+
+void XmlEntries::refuse(std::string mistake) {
+  mistake_ = std::move(mistake);
+  XML_StopParser(parser_, XML_FALSE);
+}
+
+}  // namespace varve
