@@ -32,4 +32,4 @@ endif()
 add_test(NAME consumer.builds_against_an_installed_tree
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/build_and_run ${CMAKE_COMMAND} ${PROJECT_BINARY_DIR}
           ${CMAKE_CURRENT_SOURCE_DIR} "${VARVE_SANITIZE}")
-set_tests_properties(consumer.builds_against_an_installed_tree PROPERTIES TIMEOUT 600)
+set_tests_properties(consumer.builds_against_an_installed_tree PROPERTIES LABELS long TIMEOUT 900)

@@ -9,3 +9,4 @@ foreach(shell bash zsh fish)
   add_test(NAME manual.${shell}_completes
            COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/shell_completes ${shell} ${share})
 endforeach()
+set_tests_properties(manual.zsh_completes manual.fish_completes PROPERTIES LABELS long)

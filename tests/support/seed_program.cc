@@ -4,11 +4,13 @@
 #include <sys/time.h>
 #include <unistd.h>
 
+#include <CLI/CLI.hpp>
 #include <charconv>
 #include <cstdio>
 #include <cstdlib>
 #include <cstring>
 #include <ctime>
+#include <fstream>
 #include <optional>
 #include <utility>
 
@@ -65,11 +67,11 @@ std::uint64_t first_of_today(std::uint64_t count) {
 }  // namespace
 
 SeedProgram::SeedProgram(std::string what, unsigned steps)
-    : command_(std::move(what)), steps_(steps) {
-  CLI::Option* one = command_.add_option_function<std::uint64_t>(
+    : command_(std::make_unique<CLI::App>(std::move(what))), steps_(steps) {
+  CLI::Option* one = command_->add_option_function<std::uint64_t>(
       "--seed", [this](const std::uint64_t& seed) { set_seeds(seed, seed); }, "One seed");
   command_
-      .add_option_function<std::string>(
+      ->add_option_function<std::string>(
           "--seeds",
           [this](const std::string& text) {
             const auto range = range_of(text);
@@ -78,21 +80,42 @@ SeedProgram::SeedProgram(std::string what, unsigned steps)
           },
           "Seeds A..B; 1..100 unless given")
       ->excludes(one);
-  command_.add_option_function<std::uint64_t>(
+  command_->add_option_function<std::uint64_t>(
       "--rotate", [this](const std::uint64_t& count) { rotate(count); },
       "Number of seeds, other ones every day; VARVE_FIRST_SEED sets the first");
-  command_.add_option("--steps", steps_, "Of each seed")->capture_default_str();
-  command_.add_flag("--sync-is-noop", sync_is_noop_,
-                    "Syncs do nothing: the simulation must find the loss");
-  command_.add_flag("--trace", trace_, "Prints each step, disk operation and log line");
+  command_->add_option("--part", part_, "K N: only part K of N equal parts of the seeds")
+      ->expected(2)
+      ->check(CLI::PositiveNumber);
+  command_->add_option("--write-counts", counts_file_,
+                       "Writes the counts into this file, and leaves their floors to --add-counts");
+  command_
+      ->add_option("--add-counts", counts_of_parts_,
+                   "Runs no seed, and judges the sum of these files of --write-counts")
+      ->check(CLI::ExistingFile);
+  command_->add_option("--steps", steps_, "Of each seed")->capture_default_str();
+  command_->add_flag("--sync-is-noop", sync_is_noop_,
+                     "Syncs do nothing: the simulation must find the loss");
+  command_->add_flag("--trace", trace_, "Prints each step, disk operation and log line");
+}
+
+SeedProgram::~SeedProgram() = default;
+
+void SeedProgram::add_flag(const std::string& name, bool& value, const std::string& help) {
+  command_->add_flag(name, value, help);
+}
+
+void SeedProgram::add_file(const std::string& name, std::string& path, const std::string& help) {
+  command_->add_option(name, path, help)->check(CLI::ExistingFile);
 }
 
 void SeedProgram::parse(int argc, char** argv) {
   program_ = argv[0];
   try {
-    command_.parse(argc, argv);
+    command_->parse(argc, argv);
+    if (!part_.empty()) take_part();
+    for (const std::string& path : counts_of_parts_) add_counts_of(path);
   } catch (const CLI::ParseError& error) {
-    std::exit(command_.exit(error) == 0 ? 0 : 2);
+    std::exit(command_->exit(error) == 0 ? 0 : 2);
   }
   signal(SIGABRT, on_abort);
   signal(SIGSEGV, on_crash);
@@ -109,6 +132,37 @@ void SeedProgram::rotate(std::uint64_t count) {
   const std::uint64_t first = first_of_today(count);
   set_seeds(first, first + count - 1);
   fmt::print("seeds {} to {}; again: VARVE_FIRST_SEED={}\n", first_, last_, first_);
+}
+
+void SeedProgram::take_part() {
+  const std::uint64_t part = part_[0];
+  const std::uint64_t parts = part_[1];
+  if (part > parts) throw CLI::ValidationError("--part", "K is greater than N");
+  const std::uint64_t all = last_ + 1 - first_;
+  set_seeds(first_ + all * (part - 1) / parts, first_ + all * part / parts - 1);
+}
+
+// The file has the number of seeds, and then a line for each event: its count and its name.
+void SeedProgram::add_counts_of(const std::string& path) {
+  set_seeds(1, 0);
+  std::ifstream file(path);
+  std::uint64_t number = 0;
+  if (!(file >> number)) throw CLI::ValidationError("--add-counts", path + " has no counts");
+  seeds_ += number;
+  for (std::string what; file >> number >> std::ws && std::getline(file, what);)
+    counts_[what] += number;
+}
+
+bool SeedProgram::hand_over_counts() const {
+  if (counts_file_.empty()) return false;
+  std::ofstream file(counts_file_);
+  file << seeds_ << '\n';
+  for (const auto& [what, times] : counts_) file << times << ' ' << what << '\n';
+  return true;
+}
+
+void SeedProgram::count(const Counts& counts) {
+  for (const auto& [what, times] : counts) counts_[what] += times;
 }
 
 void SeedProgram::note_begin(std::uint64_t seed) {

@@ -15,6 +15,8 @@
 namespace varve {
 namespace {
 
+constexpr char kVirtualSeconds[] = "virtual seconds";
+
 // Runs seeds and adds up what they met.
 class SeedRun {
  public:
@@ -23,20 +25,20 @@ class SeedRun {
   ClusterReport run(std::uint64_t seed) {
     ClusterReport report = simulate_cluster(program_.begin<ClusterOptions>(seed));
     program_.end(report.failure);
-    virtual_hours_ += std::chrono::duration<double, std::ratio<3600>>(report.virtual_time).count();
-    for (const auto& [what, times] : report.counts) counts_[what] += times;
+    program_.count(report.counts);
+    const auto seconds = std::chrono::duration_cast<std::chrono::seconds>(report.virtual_time);
+    program_.count({{kVirtualSeconds, seconds.count()}});
     return report;
   }
 
   void print_totals() const {
-    fmt::print("{} seeds, {} failed, {:.1f} virtual hours\n", program_.seeds(), program_.failed(),
-               virtual_hours_);
-    for (const auto& [what, times] : counts_) fmt::print("  {:<40} {}\n", what, times);
+    fmt::print("{} seeds, {} failed\n", program_.seeds(), program_.failed());
+    for (const auto& [what, times] : program_.counts()) fmt::print("  {:<40} {}\n", what, times);
   }
 
   bool met_too_little() const {
-    std::map<std::string, std::uint64_t> counts = counts_;
-    counts[kVirtualHours] = static_cast<std::uint64_t>(virtual_hours_);
+    std::map<std::string, std::uint64_t> counts = program_.counts();
+    counts[kVirtualHours] = counts[kVirtualSeconds] / 3600;
     const std::vector<std::string> below = below_floors(counts, program_.seeds());
     for (const std::string& line : below) fmt::print("too little: {}\n", line);
     return !below.empty();
@@ -44,8 +46,6 @@ class SeedRun {
 
  private:
   SeedProgram& program_;
-  double virtual_hours_ = 0;
-  std::map<std::string, std::uint64_t> counts_;
 };
 
 constexpr char kTableTitle[] =
@@ -88,7 +88,7 @@ bool run_seeds(const SeedProgram& program, SeedRun& run, bool require_counts) {
     if (program.first() == program.last()) fmt::print("trace hash {:016x}\n", report.trace_hash);
   }
   run.print_totals();
-  return !require_counts || !run.met_too_little();
+  return program.hand_over_counts() || !require_counts || !run.met_too_little();
 }
 
 int run(int argc, char** argv) {
@@ -97,13 +97,10 @@ int run(int argc, char** argv) {
   bool require_counts = false;
   bool hashes = false;
   std::string table;
-  program.command().add_flag("--require-counts", require_counts,
-                             "Each event must reach its floor, scaled to the number of seeds");
-  program.command().add_flag("--hashes", hashes,
-                             "Prints each seed's trace hash, as the table has them");
-  program.command()
-      .add_option("--check-hashes", table, "Compares the seeds of a table with it")
-      ->check(CLI::ExistingFile);
+  program.add_flag("--require-counts", require_counts,
+                   "Each event must reach its floor, scaled to the number of seeds");
+  program.add_flag("--hashes", hashes, "Prints each seed's trace hash, as the table has them");
+  program.add_file("--check-hashes", table, "Compares the seeds of a table with it");
   program.parse(argc, argv);
   SeedRun run(program);
   bool good = true;

@@ -1,6 +1,7 @@
 #include "tests/simulation/cluster/network_faults.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <set>

@@ -54,15 +54,15 @@ int main(int argc, char** argv) {
   varve::SeedProgram program("Runs seeds of three replicas that elect by themselves",
                              varve::ReplicaSimulationOptions().steps);
   program.parse(argc, argv);
-  std::map<std::string, std::uint64_t> counts;
   for (std::uint64_t seed = program.first(); seed <= program.last(); ++seed) {
     const auto report =
         varve::simulate_replicas(program.begin<varve::ReplicaSimulationOptions>(seed));
     program.end(report.failure);
-    for (const auto& [what, count] : report.counts) counts[what] += count;
+    program.count(report.counts);
   }
   fmt::print("{} seeds, {} failed\n", program.seeds(), program.failed());
-  for (const auto& [what, count] : counts) fmt::print("  {:<32} {}\n", what, count);
-  const bool enough = program.seeds() < 100 || met_enough(counts, program.seeds());
+  for (const auto& [what, count] : program.counts()) fmt::print("  {:<32} {}\n", what, count);
+  const bool enough = program.hand_over_counts() || program.seeds() < 100 ||
+                      met_enough(program.counts(), program.seeds());
   return program.failed() == 0 && enough ? 0 : 1;
 }

@@ -7,7 +7,7 @@
 namespace varve {
 namespace {
 
-constexpr std::uint64_t kSeeds = 40;
+constexpr std::uint64_t kSharedSeeds = 40;
 
 TEST(SharedSimulation, one_seed_gives_one_history) {
   for (std::uint64_t seed = 1; seed <= 3; ++seed) {
@@ -21,7 +21,7 @@ TEST(SharedSimulation, one_seed_gives_one_history) {
 
 TEST(SharedSimulation, meets_every_kind_of_fault) {
   SharedSimulationReport total;
-  for (std::uint64_t seed = 1; seed <= kSeeds; ++seed) {
+  for (std::uint64_t seed = 1; seed <= kSharedSeeds; ++seed) {
     const SharedSimulationReport report = simulate_shared({.seed = seed});
     ASSERT_EQ(report.failure, "") << "seed " << seed;
     total.add(report);
@@ -31,7 +31,7 @@ TEST(SharedSimulation, meets_every_kind_of_fault) {
        {total.counts.fenced, total.counts.unknown, total.counts.no_space, total.counts.outcomes,
         total.counts.purges, total.counts.read, total.late_operations, total.power_losses})
     EXPECT_GT(count, 0u) << total.text();
-  EXPECT_GT(total.counts.reigns, 2 * kSeeds);
+  EXPECT_GT(total.counts.reigns, 2 * kSharedSeeds);
 }
 
 TEST(SharedSimulation, finds_the_loss_when_the_disk_does_not_sync) {
