@@ -19,9 +19,9 @@
 namespace varve {
 namespace {
 
-using testing::AllOf;
-using testing::ElementsAre;
-using testing::HasSubstr;
+using ::testing::AllOf;
+using ::testing::ElementsAre;
+using ::testing::HasSubstr;
 
 constexpr std::string_view kLine =
     "openb-pod-0001,6000,12288,1,460,,LS,Running,427061,12902960,427062\n";
@@ -138,7 +138,7 @@ TEST(TraceGenerator, has_the_mix_of_the_production_trace) {
   EXPECT_NEAR(percent[TraceTask::Phase::kSucceeded], 2, 1);
 }
 
-class TraceReplayTest : public testing::Test {
+class TraceReplayTest : public ::testing::Test {
  protected:
   static TraceTask task(std::string name, TraceTask::Phase phase, std::uint64_t creation,
                         std::optional<std::uint64_t> scheduled, std::uint64_t deletion) {
