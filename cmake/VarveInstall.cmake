@@ -26,7 +26,7 @@ install(FILES ${PROJECT_BINARY_DIR}/varve.pc DESTINATION ${CMAKE_INSTALL_LIBDIR}
 install(DIRECTORY varve/ DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/varve
         FILES_MATCHING PATTERN "*.h" PATTERN "*.capnp")
 if(VARVE_BUILD_TOOLS)
-  install(TARGETS varve journalnode)
+  install(TARGETS varve varve-demo varve-bench journalnode)
   configure_file(packaging/journalnode.service.in ${PROJECT_BINARY_DIR}/journalnode.service @ONLY)
   install(FILES ${PROJECT_BINARY_DIR}/journalnode.service DESTINATION lib/systemd/system)
   install(FILES docs/operations.md packaging/journalnode.toml DESTINATION ${CMAKE_INSTALL_DOCDIR})

@@ -1,31 +1,33 @@
 // The `varve` tool: commands for logs, images and journals, the demo, and the benchmarks.
 // Exit status: 0 success, 1 a failure or damage, 2 wrong usage.
-#include <fcntl.h>
-#include <unistd.h>
-
 #include <CLI/CLI.hpp>
-#include <csignal>
 #include <iostream>
+#include <string>
+#include <vector>
 
-#include "bench/load/bench_command.h"
 #include "tools/admin/ha_command.h"
 #include "tools/admin/journal_command.h"
 #include "tools/admin/rm_command.h"
 #include "tools/console/commands.h"
 #include "tools/console/exit_status.h"
 #include "tools/console/manual_commands.h"
-#include "tools/demo/demo_command.h"
+#include "tools/console/program_main.h"
+#include "tools/console/separate_commands.h"
 #include "tools/history/history_commands.h"
 #include "tools/repair/repair_commands.h"
 
 namespace {
 
-// When the caller has closed a standard descriptor, a file that is opened later would get its
-// number, and receive the output.
-void occupy_standard_descriptors() {
-  int descriptor = 0;
-  while (descriptor >= 0 && descriptor <= 2) descriptor = ::open("/dev/null", O_RDONLY);
-  if (descriptor > 2) ::close(descriptor);
+// The first word that names a command decides. Null: this program has that command, or there is
+// no such word.
+const varve::SeparateCommand* separate_command_in(CLI::App& app, int argc, char** argv) {
+  for (int i = 1; i < argc; ++i) {
+    for (const varve::SeparateCommand& command : varve::kSeparateCommands)
+      if (command.owns(argv[i])) return &command;
+    for (const CLI::App* command : app.get_subcommands({}))
+      if (command->check_name(argv[i])) return nullptr;
+  }
+  return nullptr;
 }
 
 constexpr char kFooter[] = R"(
@@ -42,11 +44,8 @@ Examples:
 }  // namespace
 
 int main(int argc, char** argv) {
-  occupy_standard_descriptors();
-  std::signal(SIGPIPE, SIG_IGN);  // a closed pipe shows as an error of the write
-  CLI::App app("Varve keeps the state of a resource manager alive.", "varve");
-  app.set_version_flag("--version", "varve " VARVE_VERSION);
-  app.require_subcommand(1);
+  CLI::App app;
+  varve::begin_program(app);
   varve::Command chosen;
   varve::add_log_commands(app, chosen);
   varve::add_image_commands(app, chosen);
@@ -55,17 +54,15 @@ int main(int argc, char** argv) {
   varve::add_ha_commands(app, chosen);
   varve::add_repair_commands(app, chosen);
   varve::add_rm_commands(app, chosen);
-  varve::add_demo_commands(app, chosen);
-  varve::add_bench_commands(app, chosen);
+  for (const varve::SeparateCommand& command : varve::kSeparateCommands)
+    app.add_subcommand(command.name, command.description);
   varve::add_manual_commands(app, chosen);
   app.footer(kFooter + 1);  // last, because commands that are added later inherit it
-  try {
-    app.parse(argc, argv);
-  } catch (const CLI::Success& help) {
-    return app.exit(help);
-  } catch (const CLI::ParseError& wrong) {
-    std::cerr << "varve: " << wrong.what() << " (see varve --help)\n";
-    return varve::kExitUsage;
+  if (const varve::SeparateCommand* command = separate_command_in(app, argc, argv)) {
+    const varve::Error error =
+        varve::exec_separate(*command, std::vector<std::string>(argv, argv + argc));
+    std::cerr << "varve: " << error.text() << "\n";
+    return varve::kExitFailed;
   }
-  return chosen();
+  return varve::parse_and_run(app, chosen, argc, argv);
 }

@@ -1,7 +1,6 @@
 #include "bench/load/failover_life.h"
 
 #include <fmt/format.h>
-#include <sys/prctl.h>
 
 #include <chrono>
 #include <csignal>
@@ -147,7 +146,6 @@ std::vector<std::string> words_of(const FailoverLifeOptions& options) {
 }
 
 Result<void> run_failover_life(const FailoverLifeOptions& options) {
-  ::prctl(PR_SET_PDEATHSIG, SIGKILL);
   ASSIGN_OR_RETURN(SharedMemory<FailoverBoard> board,
                    SharedMemory<FailoverBoard>::open(options.board));
   FailoverLife life(options, *board);

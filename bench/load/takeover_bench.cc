@@ -12,8 +12,8 @@
 #include "bench/load/bench_options.h"
 #include "bench/load/bench_report.h"
 #include "bench/load/counting_machine.h"
-#include "tools/cluster/life_process.h"
 #include "tools/cluster/local_cluster.h"
+#include "tools/console/subprocess.h"
 
 namespace varve {
 namespace {
@@ -94,7 +94,7 @@ class TimedWriter {
 
 Result<WriterTimes> start_and_kill_writer(std::vector<std::string> words, bool rolls) {
   if (rolls) words.emplace_back("--after-roll");
-  ASSIGN_OR_RETURN(LifeProcess writer, LifeProcess::start(words));
+  ASSIGN_OR_RETURN(Subprocess writer, Subprocess::start_self(words));
   std::istringstream line(writer.read_line().value_or(""));
   writer.kill_and_wait();
   WriterTimes times;

@@ -3,6 +3,11 @@
 add_library(varve_process_test_support STATIC
   child_process.cc loop_mount.cc number_set_machine.cc outside_record.cc reconcile.cc)
 target_link_libraries(varve_process_test_support PUBLIC varve_flags varve_base varve_base_sim)
+if(TARGET varve_console)
+  target_link_libraries(varve_process_test_support PUBLIC varve_console)
+else()  # a build without the tools
+  target_sources(varve_process_test_support PRIVATE ../../tools/console/subprocess.cc)
+endif()
 
 # Sanitizers are for what runs within one process. These tests run the daemons as they are shipped.
 if(VARVE_SANITIZE OR NOT TARGET journalnode)
@@ -45,7 +50,7 @@ varve_test(process
   LONG ClusterDiskTest.* ClusterNetworkTest.* ClusterPowerLossTest.* LoopDiskTest.* PowerLossTest.*
        ShutdownTest.* DiskTest.*_is_refused_in_one_line)
 add_dependencies(process_test crash_writer cluster_writer no_dsync hanging_disk_calls varve
-                 journalnode next_journalnode upgrade_replica next_upgrade_replica)
+                 varve-bench journalnode next_journalnode upgrade_replica next_upgrade_replica)
 
 set(here ${CMAKE_CURRENT_SOURCE_DIR})
 add_test(NAME chaos.twenty_seconds COMMAND ${here}/chaos $<TARGET_FILE:varve> 20)

@@ -3,12 +3,11 @@
 // Owns: the process. The destructor kills it and waits for its end.
 #pragma once
 
-#include <sys/types.h>
-
-#include <chrono>
 #include <functional>
 #include <string>
 #include <vector>
+
+#include "tools/console/subprocess.h"
 
 namespace varve {
 
@@ -24,8 +23,8 @@ class ChildProcess {
   ~ChildProcess();
   ChildProcess(const ChildProcess&) = delete;
 
-  void signal(int number);
-  bool ended();
+  void signal(int number) { process_.signal(number); }
+  bool ended() { return !process_.running(); }
   // A signal has stopped it, and no thread of it runs any more.
   bool stands_still() const;
   // Waits until `condition` holds, and checks it each millisecond. False when the process ends
@@ -40,13 +39,8 @@ class ChildProcess {
   std::string threads() const;
 
  private:
-  bool poll_end(std::chrono::milliseconds time);
-
-  pid_t pid_ = -1;
-  int pidfd_ = -1;
-  int output_ = -1;
-  int status_ = 0;
-  bool ended_ = false;
+  int output_;
+  Subprocess process_;
 };
 
 // Runs a command to its end. Returns the exit status, as wait() has it, and all that was printed.

@@ -46,5 +46,5 @@ varve_test(tools
     view/record_printer_test.cc
     viewer_commands_test.cc
   LINKS varve_tools_test_support varve_admin_tools varve_demo varve_journalnode varve_test_support)
-add_dependencies(tools_test varve journalnode)
+add_dependencies(tools_test varve varve-demo varve-bench journalnode)
 target_compile_definitions(tools_test PRIVATE VARVE_CAPNP="${CAPNP_EXECUTABLE}")

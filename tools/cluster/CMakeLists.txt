@@ -1,12 +1,11 @@
 # What benchmarks and the demo start for themselves: processes with replicas, journal node daemons,
-# and the network between them. These are the program journalnode, which is not built together with varve, because the
-# demo can do without.
+# and the network between them. The daemons are the program journalnode. This library does not
+# depend on that program, because the demo can do without.
 varve_library(cluster
   SOURCES
     connection_owner.cc
     cuttable_network.cc
     journal_chores.cc
-    life_process.cc
     local_cluster.cc
     node_process.cc
     process_usage.cc
@@ -19,5 +18,4 @@ varve_library(cluster
     trace_generator.cc
     trace_replay.cc
     wait_until.cc
-  LINKS varve_rm Boost::filesystem)
-target_link_libraries(varve PRIVATE varve_cluster)
+  LINKS varve_console varve_rm Boost::filesystem)

@@ -4,9 +4,11 @@
 #include <sys/types.h>
 
 #include <cstdint>
+#include <optional>
 #include <string>
-#include <vector>
+#include <utility>
 
+#include "tools/console/subprocess.h"
 #include "varve/error.h"
 
 namespace varve {
@@ -22,19 +24,17 @@ struct NodeProcessOptions {
 
 class NodeProcess {
  public:
-  // The daemon `journalnode` beside this program; returns when it is ready. Its port is then fixed
-  // for later starts.
+  // Starts the program `journalnode`, and returns when it is ready. Its port is then fixed for
+  // later starts.
   static Result<NodeProcess> start(NodeProcessOptions options);
-  NodeProcess(NodeProcess&& other) noexcept;
-  ~NodeProcess();  // kills it
 
-  pid_t pid() const { return pid_; }
-  bool running() const { return pid_ != 0; }
+  pid_t pid() const { return process_ ? process_->pid() : 0; }
+  bool running() const { return process_.has_value(); }
   unsigned port() const { return options_.port; }
   std::string address() const;
   const std::string& directory() const { return options_.directory; }
 
-  void kill();  // SIGKILL
+  void kill() { process_.reset(); }  // SIGKILL
   void pause();
   void go_on();
   Result<void> stop();  // SIGTERM, and waits for its end
@@ -44,14 +44,12 @@ class NodeProcess {
   Result<void> start_again();
 
  private:
-  explicit NodeProcess(NodeProcessOptions options);
+  explicit NodeProcess(NodeProcessOptions options) : options_(std::move(options)) {}
 
-  Result<void> spawn();
   Result<unsigned> wait_until_ready(std::uint64_t log_offset);
-  int wait();
 
   NodeProcessOptions options_;
-  pid_t pid_ = 0;
+  std::optional<Subprocess> process_;
 };
 
 }  // namespace varve

@@ -9,7 +9,7 @@
 namespace varve {
 
 Result<unsigned> ReplicaChild::start(std::vector<std::string> words) {
-  ASSIGN_OR_RETURN(LifeProcess process, LifeProcess::start(std::move(words)));
+  ASSIGN_OR_RETURN(Subprocess process, Subprocess::start_self(std::move(words)));
   process_.emplace(std::move(process));
   ASSIGN_OR_RETURN(const std::string line, hear());
   unsigned port = 0;

@@ -11,7 +11,7 @@
 #include <utility>
 #include <vector>
 
-#include "tools/cluster/life_process.h"
+#include "tools/console/subprocess.h"
 #include "varve/error.h"
 
 namespace varve {
@@ -40,7 +40,7 @@ class ReplicaChild {
 
   std::string name_;
   std::string log_;
-  std::optional<LifeProcess> process_;
+  std::optional<Subprocess> process_;
 };
 
 }  // namespace varve

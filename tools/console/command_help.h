@@ -1,6 +1,7 @@
 // What --help says about a command and the commands below it, as plain data.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -32,5 +33,11 @@ struct CommandHelp {
     return found;
   }
 };
+
+// The help on its way from one program to another: a row of fields, each with this byte behind it.
+inline constexpr char kHelpFieldEnd = '\0';
+std::string encode_help(CommandHelp help);
+// The fields come without their ends. nullopt: they are not what encode_help() writes.
+std::optional<CommandHelp> decode_help(const std::vector<std::string>& fields);
 
 }  // namespace varve

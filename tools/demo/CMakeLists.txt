@@ -1,7 +1,6 @@
 varve_library(demo
   SOURCES
     demo.cc
-    demo_command.cc
     demo_directory.cc
     demo_options.cc
     disturbance_plan.cc
@@ -19,5 +18,8 @@ varve_library(demo
     shell_words.cc
     state_hash.cc
     state_model.cc
-  LINKS varve_cluster varve_rm varve_ha Boost::filesystem CLI11::CLI11)
-target_link_libraries(varve PRIVATE varve_demo)
+  LINKS varve_cluster varve_rm varve_ha Boost::filesystem)
+
+add_executable(varve-demo main.cc)
+target_link_libraries(varve-demo PRIVATE varve_flags varve_demo CLI11::CLI11)
+set_target_properties(varve-demo PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/bin)

@@ -11,8 +11,8 @@
 #include <vector>
 
 #include "base/result.h"
-#include "tools/cluster/life_process.h"
 #include "tools/cluster/shared_counters.h"
+#include "tools/console/subprocess.h"
 #include "tools/demo/demo_directory.h"
 #include "tools/demo/dying_nodes.h"
 #include "tools/demo/judge.h"
@@ -50,10 +50,10 @@ class Demo {
   }
   std::uint64_t stretch() const { return options_.transactions / (options_.kills + 1); }
   std::uint64_t kill_point(std::uint64_t kill);
-  Result<LifeReport> begin_life(LifeProcess& process);
+  Result<LifeReport> begin_life(Subprocess& process);
   bool judge(const LifeReport& report);
-  Result<void> live_and_die(LifeProcess& process, std::uint64_t kill);
-  Result<void> live_to_the_end(LifeProcess& process);
+  Result<void> live_and_die(Subprocess& process, std::uint64_t kill);
+  Result<void> live_to_the_end(Subprocess& process);
   void print_summary() const;
 
   const DemoOptions options_;
@@ -75,7 +75,7 @@ std::uint64_t Demo::kill_point(std::uint64_t kill) {
   return kill * stretch() + stretch() / 4 + random_() % std::max<std::uint64_t>(stretch() / 2, 1);
 }
 
-Result<LifeReport> Demo::begin_life(LifeProcess& process) {
+Result<LifeReport> Demo::begin_life(Subprocess& process) {
   const auto line = process.read_line();
   const auto report = line ? parse_life_report(*line) : std::nullopt;
   if (!report)
@@ -105,7 +105,7 @@ bool Demo::judge(const LifeReport& report) {
   return !verdict.wrong && verdict.lost == 0;
 }
 
-Result<void> Demo::live_and_die(LifeProcess& process, std::uint64_t kill) {
+Result<void> Demo::live_and_die(Subprocess& process, std::uint64_t kill) {
   const std::uint64_t target = std::max(kill_point(kill), judge_.position() + 1);
   if (nodes_) TRY(nodes_->plan(judge_.position(), target, stretch()));
   process.write_line(fmt::format("go {}", judge_.position()));
@@ -130,7 +130,7 @@ Result<void> Demo::live_and_die(LifeProcess& process, std::uint64_t kill) {
   return ok();
 }
 
-Result<void> Demo::live_to_the_end(LifeProcess& process) {
+Result<void> Demo::live_to_the_end(Subprocess& process) {
   if (nodes_) TRY(nodes_->revive());
   process.write_line(fmt::format("go {}", judge_.position()));
   const auto began = Steady::now();
@@ -148,7 +148,7 @@ Result<void> Demo::live_to_the_end(LifeProcess& process) {
 Result<bool> Demo::run() {
   const auto began = Steady::now();
   for (std::uint64_t life = 0;; ++life) {
-    ASSIGN_OR_RETURN(LifeProcess process, LifeProcess::start(words_of(life_options())));
+    ASSIGN_OR_RETURN(Subprocess process, Subprocess::start_self(words_of(life_options())));
     ASSIGN_OR_RETURN(const LifeReport report, begin_life(process));
     if (life > 0) recoveries_ms_.push_back(static_cast<double>(report.recovery_us) / 1e3);
     if (!judge(report)) break;

@@ -7,9 +7,30 @@
 #include <cerrno>
 #include <cstring>
 
+#include "tools/console/programs.h"
 #include "tools/demo/shell_words.h"
 
 namespace varve {
+namespace {
+
+// Returns the word that starts `varve` from the current directory. When that program is not there
+// yet, prints how to get it.
+std::string offer_varve() {
+  const auto on_path = program_on_path("varve");
+  if (const auto beside = program_beside("varve"))
+    return beside == on_path ? "varve" : short_path(*beside);
+  const boost::filesystem::path bin = program_directory();
+  boost::system::error_code error;
+  if (boost::filesystem::exists(bin.parent_path() / "CMakeCache.txt", error)) {
+    fmt::print("Build the tool that shows the files:\n  cmake --build {} --target varve\n",
+               short_path(bin.parent_path().string()));
+    return short_path((bin / "varve").string());
+  }
+  if (!on_path) fmt::print("Install the tool varve, which shows the files.\n");
+  return "varve";
+}
+
+}  // namespace
 
 Result<std::string> make_demo_directory(const std::string& keep) {
   boost::system::error_code error;
@@ -48,7 +69,7 @@ void print_sizes(const std::string& directory) {
 
 void print_commands(const std::string& directory, const std::string& log,
                     const std::string& images) {
-  const std::string varve = this_program();
+  const std::string varve = offer_varve();
   fmt::print(
       "Look at the files:\n  {} log cat {} | tail\n  {} image stat {}\nand remove them:\n  rm -r "
       "{}\n",

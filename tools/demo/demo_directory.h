@@ -14,7 +14,7 @@ Result<std::string> make_demo_directory(const std::string& keep);
 void print_sizes(const std::string& directory);
 
 // Prints commands that a reader can copy into a shell: they look at a log and at images below the
-// directory, and remove it.
+// directory, and remove it. When the tool for this is not built yet, the first one builds it.
 void print_commands(const std::string& directory, const std::string& log,
                     const std::string& images);
 

@@ -1,7 +1,6 @@
 #include "tools/demo/replica_life.h"
 
 #include <fmt/format.h>
-#include <sys/prctl.h>
 
 #include <algorithm>
 #include <chrono>
@@ -119,7 +118,6 @@ Result<void> ReplicaLife::obey(const std::string& command) {
 }  // namespace
 
 Result<void> run_replica_life(const DemoReplicaOptions& options) {
-  ::prctl(PR_SET_PDEATHSIG, SIGKILL);  // which ends a stopped process too
   ASSIGN_OR_RETURN(SharedMemory<ReplicaBoard> board,
                    SharedMemory<ReplicaBoard>::open(options.board));
   ASSIGN_OR_RETURN(Sequence sequence, Sequence::open(options.trace, UINT64_MAX, options.seed));

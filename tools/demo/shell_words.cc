@@ -3,8 +3,7 @@
 #include <algorithm>
 #include <boost/filesystem.hpp>
 #include <cctype>
-#include <cstdlib>
-#include <sstream>
+#include <string_view>
 
 namespace varve {
 
@@ -17,17 +16,6 @@ bool is_plain(char c) {
          std::string_view("/._-+:,=@%").find(c) != std::string_view::npos;
 }
 
-// The program that a shell starts for this name.
-fs::path on_path(const std::string& name) {
-  const char* path = std::getenv("PATH");
-  std::istringstream directories(path == nullptr ? "" : path);
-  boost::system::error_code error;
-  for (std::string directory; std::getline(directories, directory, ':');)
-    if (const fs::path found = fs::path(directory) / name; fs::is_regular_file(found, error))
-      return fs::canonical(found, error);
-  return {};
-}
-
 }  // namespace
 
 std::string shell_word(const std::string& text) {
@@ -37,16 +25,12 @@ std::string shell_word(const std::string& text) {
   return word + "'";
 }
 
-std::string this_program() {
+std::string short_path(const std::string& path) {
   boost::system::error_code error;
-  const fs::path program = fs::read_symlink("/proc/self/exe", error);
-  if (error) return "varve";
-  const std::string name = program.filename().string();
-  if (on_path(name) == program) return shell_word(name);
-  std::string relative = fs::relative(program, error).string();
-  if (error || relative.empty()) return shell_word(program.string());
+  std::string relative = fs::relative(path, error).string();
+  if (error || relative.empty()) return shell_word(path);
   if (relative.find('/') == std::string::npos) relative = "./" + relative;
-  return shell_word(relative.size() < program.string().size() ? relative : program.string());
+  return shell_word(relative.size() < path.size() ? relative : path);
 }
 
 }  // namespace varve

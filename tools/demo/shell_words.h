@@ -8,8 +8,7 @@ namespace varve {
 // Quotes the text, if needed, as one word for a shell.
 std::string shell_word(const std::string& text);
 
-// The command that starts the running program from the current directory: its name when PATH
-// leads to it, else the shorter one of its absolute and its relative path.
-std::string this_program();
+// The shorter one of a file's absolute path and its path from the current directory, as one word.
+std::string short_path(const std::string& path);
 
 }  // namespace varve

@@ -1,16 +1,16 @@
-#include "tools/demo/demo_command.h"
-
+// The program varve-demo: `varve demo`, and the hidden commands of the processes that it kills.
+#include <CLI/CLI.hpp>
 #include <iostream>
 #include <memory>
 
 #include "tools/console/exit_status.h"
+#include "tools/console/program_main.h"
 #include "tools/demo/demo.h"
 #include "tools/demo/life.h"
 #include "tools/demo/replica_demo.h"
 #include "tools/demo/replica_life.h"
 
 namespace varve {
-
 namespace {
 
 int complain(const Error& error) {
@@ -59,13 +59,8 @@ void add_replica_command(CLI::App& app, Command& chosen) {
   });
 }
 
-}  // namespace
-
 void add_demo_commands(CLI::App& app, Command& chosen) {
-  CLI::App* command =
-      app.add_subcommand("demo",
-                         "Kill the active one of three resource managers again and again, and "
-                         "compare the state with the acknowledged transactions");
+  CLI::App* command = app.add_subcommand(kDemoCommand.name, kDemoCommand.description);
   const auto options = std::make_shared<DemoOptions>();
   command->add_flag("--embedded", options->embedded,
                     "only one resource manager, with a journal in its own process");
@@ -102,4 +97,9 @@ void add_demo_commands(CLI::App& app, Command& chosen) {
   add_replica_command(app, chosen);
 }
 
+}  // namespace
 }  // namespace varve
+
+int main(int argc, char** argv) {
+  return varve::separate_main(varve::kDemoCommand, varve::add_demo_commands, argc, argv);
+}

@@ -1,6 +1,4 @@
-// The command lines of `varve bench`.
-#include "bench/load/bench_command.h"
-
+// The program varve-bench: the command lines of `varve bench`.
 #include <fmt/format.h>
 
 #include <CLI/CLI.hpp>
@@ -19,6 +17,7 @@
 #include "bench/load/replica_bench.h"
 #include "bench/load/takeover_bench.h"
 #include "tools/console/exit_status.h"
+#include "tools/console/program_main.h"
 
 namespace varve {
 namespace {
@@ -252,11 +251,8 @@ void add_failover_life(CLI::App& app, Command& chosen) {
   });
 }
 
-}  // namespace
-
 void add_bench_commands(CLI::App& app, Command& chosen) {
-  CLI::App* group =
-      app.add_subcommand("bench", "Measure Varve, and the limits of the machine beside it");
+  CLI::App* group = app.add_subcommand(kBenchCommand.name, kBenchCommand.description);
   group->require_subcommand(1);
   add_log(*group, chosen);
   add_image(*group, chosen);
@@ -296,4 +292,9 @@ void add_bench_commands(CLI::App& app, Command& chosen) {
       ->capture_default_str();
 }
 
+}  // namespace
 }  // namespace varve
+
+int main(int argc, char** argv) {
+  return varve::separate_main(varve::kBenchCommand, varve::add_bench_commands, argc, argv);
+}

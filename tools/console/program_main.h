@@ -1,0 +1,69 @@
+// What main() of varve, varve-demo and varve-bench have in common. The code is in a header because
+// its users compile CLI11 anyway, which is slow.
+#pragma once
+
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <CLI/CLI.hpp>
+#include <csignal>
+#include <iostream>
+#include <string_view>
+#include <vector>
+
+#include "tools/console/commands.h"
+#include "tools/console/exit_status.h"
+#include "tools/console/parser_help.h"
+#include "tools/console/programs.h"
+#include "varve/version.h"
+
+namespace varve {
+
+// Prepares the process, and the parser for its commands.
+inline void begin_program(CLI::App& app) {
+  // When the caller has closed a standard descriptor, a file that is opened later would get its
+  // number, and receive the output.
+  int descriptor = 0;
+  while (descriptor >= 0 && descriptor <= 2) descriptor = ::open("/dev/null", O_RDONLY);
+  if (descriptor > 2) ::close(descriptor);
+  std::signal(SIGPIPE, SIG_IGN);  // a closed pipe shows as an error of the write
+
+  app.name("varve");
+  app.description("Varve keeps the state of a resource manager alive.");
+  app.set_version_flag("--version", "varve " VARVE_VERSION);
+  app.require_subcommand(1);
+}
+
+// Returns the exit status. The parser sets `chosen`.
+inline int parse_and_run(CLI::App& app, const Command& chosen, int argc, const char* const* argv) {
+  try {
+    app.parse(argc, argv);
+  } catch (const CLI::Success& help) {
+    return app.exit(help);
+  } catch (const CLI::ParseError& wrong) {
+    std::cerr << "varve: " << wrong.what() << " (see varve --help)\n";
+    return kExitUsage;
+  }
+  return chosen();
+}
+
+// main() of varve-NAME. `varve` starts it under the name "varve", with the whole command line.
+// Under any other name, its arguments are those that follow `varve NAME`.
+inline int separate_main(const SeparateCommand& command, void (*add_commands)(CLI::App&, Command&),
+                         int argc, char** argv) {
+  CLI::App app;
+  begin_program(app);
+  Command chosen;
+  add_commands(app, chosen);
+  const std::string_view only_argument = argc == 2 ? argv[1] : "";
+  if (only_argument == kDescribeArgument) {
+    std::cout << encode_help(help_of(*app.get_subcommand(command.name), "varve ")) << std::flush;
+    return std::cout ? kExitFine : kExitFailed;
+  }
+  std::vector<const char*> words(argv, argv + argc);
+  if (argc > 0 && argv[0] != app.get_name() && only_argument != "--version")
+    words.insert(words.begin() + 1, command.name);
+  return parse_and_run(app, chosen, static_cast<int>(words.size()), words.data());
+}
+
+}  // namespace varve
