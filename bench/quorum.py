@@ -23,8 +23,8 @@ ROUNDS = 3
 ATTEMPTS = 3
 WARMUP_S = 0.5
 STARTING_S = 3  # seconds until a cluster of Varve is under load
-WANTED_RATE = {1: 0.8, 64: 0.8, 1000: 0.8}
-WANTED_P50 = {1: 1.3, 64: 1.3, 1000: 1.3}
+TITLES = ("in flight", "system", "writes/s", "spread", "p50 ms", "p99 ms", "Varve's rate / this",
+          "spread", "Varve's p50 / this")
 PROGRAMS = {"etcd": "etcd", "zookeeper": "java", "qjm": "mvn"}
 
 
@@ -118,30 +118,22 @@ def milliseconds(microseconds):
     return f"{microseconds / 1000:.2f}" if microseconds < 10e3 else f"{microseconds / 1000:.0f}"
 
 
-def cell(comparison, system, inflight, short):
-    if not comparison.has(system, inflight):
-        return ""
+def span(values, show):
+    return f"{show(min(values))} to {show(max(values))}"
+
+
+def row_of(comparison, system, title, inflight, short):
     figures = comparison.middle(system, inflight)
-    latencies = f"{milliseconds(figures['p50'])} / {milliseconds(figures['p99'])}"
-    return f"{short(figures['rate'])}/s, {latencies}"
-
-
-def judged(ratio, met):
-    return f"{ratio:.2f}" + ("" if met is None else " ✓" if met else " ✗")
-
-
-def rows_of(comparison, clusters, short):
-    rows = []
-    for inflight in IN_FLIGHT:
-        rate, p50 = comparison.ratio(LIMIT, inflight), comparison.ratio(LIMIT, inflight, "p50")
-        rows.append(
-            (f"{inflight:,}", *(cell(comparison, system, inflight, short)
-                                for system in (LIMIT, VARVE, *(kind.name for kind in clusters))),
-             judged(rate, rate >= WANTED_RATE[inflight] if inflight in WANTED_RATE else None),
-             judged(p50, p50 <= WANTED_P50[inflight] if inflight in WANTED_P50 else None),
-             *(f"{comparison.ratio(kind.name, inflight):.1f}" if comparison.has(
-                 kind.name, inflight) else "" for kind in clusters)))
-    return rows
+    rounds = [Comparison([one]) for one in comparison.rounds]
+    measured = (f"{inflight:,}", title, short(figures["rate"]),
+                span([one.middle(system, inflight)["rate"] for one in rounds], short),
+                milliseconds(figures["p50"]), milliseconds(figures["p99"]))
+    if system == VARVE:
+        return (*measured, "", "", "")
+    show = "{:.2f}".format if system == LIMIT else "{:.1f}".format
+    return (*measured, show(comparison.ratio(system, inflight)),
+            span([one.ratio(system, inflight) for one in rounds], show),
+            f"{comparison.ratio(system, inflight, 'p50'):.2f}")
 
 
 def cpu_line(comparison, name, title):
@@ -167,10 +159,12 @@ def compare(bench, start_fanout, payload, short, with_peers):
         kind.name: f"{kind.title} {comparison.middle(kind.name, 1)['version']}"
         for kind in clusters
     }
-    titles = ("in flight", "limit: rate, p50 / p99 ms", VARVE, *titled.values(), "Varve / limit",
-              "p50 / limit's", *(f"Varve / {kind.title}" for kind in clusters))
+    rows = [row_of(comparison, name, title, inflight, short)
+            for inflight in IN_FLIGHT
+            for name, title in ((VARVE, VARVE), (LIMIT, "bare servers"), *titled.items())
+            if comparison.has(name, inflight)]
     lines = [cpu_line(comparison, name, title) for name, title in ((VARVE, VARVE), *titled.items())]
-    return titles, rows_of(comparison, clusters, short), lines
+    return TITLES, rows, lines
 
 
 def measure_follower(bench, short):
