@@ -1,3 +1,9 @@
+add_test(NAME examples.the_guide_quotes_them
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/guide_quotes_the_examples docs/guide.md examples/counter.cc
+          examples/scheduler/CMakeLists.txt examples/scheduler/scheduler.capnp
+          examples/scheduler/scheduler.h examples/scheduler/replicas.cc
+  WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
+
 if(TARGET counter)
   add_test(NAME examples.counter_remembers
     COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/counter_remembers $<TARGET_FILE:counter>)
@@ -15,5 +21,9 @@ if(TARGET counter)
       COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/scheduler_takes_over $<TARGET_FILE:scheduler>
               $<TARGET_FILE:journalnode> $<TARGET_FILE:varve> $<TARGET_FILE:scheduler-history>)
     set_tests_properties(examples.scheduler_takes_over PROPERTIES TIMEOUT 300)
+    add_test(NAME examples.replicas_serve_a_client
+      COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/replicas_serve_a_client $<TARGET_FILE:scheduler-replicas>
+              $<TARGET_FILE:varve>)
+    set_tests_properties(examples.replicas_serve_a_client PROPERTIES TIMEOUT 300)
   endif()
 endif()
