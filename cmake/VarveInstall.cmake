@@ -1,5 +1,5 @@
-# What `cmake --install` puts in place: the public headers, the library, the programs, and the files
-# for find_package(varve) and pkg-config.
+# What `cmake --install` puts in place: the public headers, the library, the programs, the manual,
+# and the files for find_package(varve) and pkg-config.
 include(CMakePackageConfigHelpers)
 
 set(config_directory ${CMAKE_INSTALL_LIBDIR}/cmake/varve)
@@ -25,9 +25,12 @@ install(FILES ${PROJECT_BINARY_DIR}/varve.pc DESTINATION ${CMAKE_INSTALL_LIBDIR}
 
 install(DIRECTORY varve/ DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/varve
         FILES_MATCHING PATTERN "*.h" PATTERN "*.capnp")
+# The pages link only to each other and to their pictures; tests/sources/links_exist checks that.
+install(DIRECTORY docs/ DESTINATION ${CMAKE_INSTALL_DOCDIR}
+        FILES_MATCHING PATTERN "*.md" PATTERN "*.png")
 if(VARVE_BUILD_TOOLS)
   install(TARGETS varve varve-demo varve-bench journalnode)
   configure_file(packaging/journalnode.service.in ${PROJECT_BINARY_DIR}/journalnode.service @ONLY)
   install(FILES ${PROJECT_BINARY_DIR}/journalnode.service DESTINATION lib/systemd/system)
-  install(FILES docs/operations.md packaging/journalnode.toml DESTINATION ${CMAKE_INSTALL_DOCDIR})
+  install(FILES packaging/journalnode.toml DESTINATION ${CMAKE_INSTALL_DOCDIR})
 endif()

@@ -1,4 +1,4 @@
-// A node's status as metrics for Prometheus: what /metrics serves. docs/operations.md lists the
+// A node's status as metrics for Prometheus: what /metrics serves. docs/monitoring.md lists the
 // families.
 #pragma once
 

@@ -1,4 +1,4 @@
-// A node's status as JSON, for /status and the status page. docs/operations.md describes the
+// A node's status as JSON, for /status and the status page. docs/monitoring.md describes the
 // fields.
 #pragma once
 

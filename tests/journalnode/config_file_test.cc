@@ -172,21 +172,21 @@ TEST(ConfigFile, that_cannot_be_read_is_named) {
               HasSubstr("at most 1048576 bytes"));
 }
 
-std::string operations_document() {
-  const std::ifstream file(source_path("docs/operations.md"));
+std::string configuration_document() {
+  const std::ifstream file(source_path("docs/configuration.md"));
   std::ostringstream document;
   document << file.rdbuf();
   return std::move(document).str();
 }
 
-TEST(OperationsDocument, has_the_table_of_the_keys) {
-  EXPECT_THAT(operations_document(), HasSubstr(config_table()))
-      << "docs/operations.md lacks this table:\n"
+TEST(ConfigurationDocument, has_the_table_of_the_keys) {
+  EXPECT_THAT(configuration_document(), HasSubstr(config_table()))
+      << "docs/configuration.md lacks this table:\n"
       << config_table();
 }
 
-TEST(OperationsDocument, has_an_example_that_is_a_good_configuration) {
-  const std::string document = operations_document();
+TEST(ConfigurationDocument, has_an_example_that_is_a_good_configuration) {
+  const std::string document = configuration_document();
   const std::size_t begin = document.find("```toml\n") + 8;
   const auto settings =
       parse_config(document.substr(begin, document.find("```\n", begin) - begin), "example")
