@@ -3,7 +3,6 @@ varve_library(log_tools
     count_table.cc
     directory_tail.cc
     frame_assembler.cc
-    imported_segment.cc
     log_cat.cc
     log_counts.cc
     log_diff.cc

@@ -7,8 +7,8 @@
 #include "editlog/format/txid_limit.h"
 #include "editlog/recovery/log_identity.h"
 #include "tools/log/frame_assembler.h"
-#include "tools/log/imported_segment.h"
 #include "tools/view/entry_fields.h"
+#include "tools/view/segment_output.h"
 
 namespace varve {
 
@@ -85,7 +85,8 @@ class LogImporter final : public Importer {
     if (frame->header().rolls()) {
       CO_TRY(co_await finish_segment());
       CO_ASSIGN_OR_RETURN(auto file, co_await files_.create());
-      segment_ = kj::heap<ImportedSegment>(kj::mv(file), frame->header(), space_);
+      segment_ = kj::heap<SegmentOutput>(kj::mv(file), frame->header());
+      if (space_) segment_->keep_in_progress(*space_);
     }
     if (segment_.get() == nullptr)
       co_return fail(ErrorCode::kInvalidArgument, "the first frame is no segment_start");
@@ -93,7 +94,8 @@ class LogImporter final : public Importer {
     // An edit changes the txid and the digest of the frame that is marked as durable.
     if (slot_ && frame->header().first() <= frames_->renumbering().at_or_before(old_mark_.txid))
       slot_->state.mark = last_;
-    co_return co_await segment_->append(*frame);
+    std::vector<FramePtr> frames(1, frame);
+    co_return co_await segment_->append(kj::mv(frames));
   }
 
   Task<Result<void>> finish_segment() {
@@ -109,7 +111,7 @@ class LogImporter final : public Importer {
   LogPosition old_mark_;
   std::optional<FrameAssembler> frames_;
   std::optional<PreallocationRecord> space_;  // of the segment that the next frame opens
-  kj::Own<ImportedSegment> segment_;
+  kj::Own<SegmentOutput> segment_;
   LogPosition last_;
 };
 

@@ -16,7 +16,6 @@ varve_library(repair_tools
     repair_plan.cc
     repair_work.cc
     restore.cc
-    segment_output.cc
     segment_remains.cc
     small_files.cc
   LINKS varve_view)

@@ -2,16 +2,18 @@
 
 #include <utility>
 
+#include "base/check.h"
 #include "base/result.h"
 #include "base/text/wall_time.h"
+#include "editlog/format/segment_names.h"
 #include "editlog/recovery/log_identity.h"
 #include "editlog/verify/recovery_record.h"
 #include "fsimage/image_names.h"
 #include "journal/shared/shared_epochs.h"
 #include "tools/repair/dropped_frames.h"
 #include "tools/repair/log_rewrite.h"
-#include "tools/repair/segment_output.h"
 #include "tools/view/journal_console.h"
+#include "tools/view/segment_output.h"
 
 namespace varve {
 namespace {
@@ -26,13 +28,12 @@ class RepairWork {
         log_folder_(plan.target.shared ? plan.target.log_of(plan.slots.promised)
                                        : plan.target.home),
         swap_(seams_.disk, plan.target, plan.number),
-        rewrite_(all.facts, plan, seams_.clock.wall_us()),
-        output_(swap_, seams_.random, log_folder_, plan.committed) {}
+        rewrite_(all.facts, plan, seams_.clock.wall_us()) {}
 
   Task<Result<void>> run(const RecoveryRecord& record) {
     for (const ChainPiece& piece : plan_.chain.pieces) CO_TRY(co_await write_piece(piece));
-    if (plan_.takes_epoch) CO_TRY(co_await output_.add(rewrite_.begin_epoch(record.by)));
-    CO_TRY(co_await output_.close(SegmentOutput::Newest::kYes));
+    if (plan_.takes_epoch) CO_TRY(co_await write_frames(rewrite_.begin_epoch(record.by)));
+    CO_TRY(co_await close_segment(Newest::kYes));
     for (const FoundImage* image : plan_.images) CO_TRY(co_await write_image(*image));
     if (plan_.lost_upto) CO_TRY(co_await write_dropped());
     const auto texts = small_files(record);
@@ -49,18 +50,46 @@ class RepairWork {
   }
 
  private:
+  enum class Newest : bool { kNo, kYes };
+
+  // Precondition: the frames chain, and only the first one may open a segment.
+  Task<Result<void>> write_frames(std::vector<FramePtr> frames) {
+    const FrameHeader& first = frames.front()->header();
+    if (first.rolls()) {
+      CO_TRY(co_await close_segment(Newest::kNo));
+      const FilePath path{log_folder_, in_progress_name(first.first())};
+      CO_ASSIGN_OR_RETURN(auto file, co_await swap_.stage(path));
+      segment_ = kj::heap<SegmentOutput>(kj::mv(file), first);
+    }
+    CHECK(segment_.get() != nullptr, first.first_txid);
+    co_return co_await segment_->append(std::move(frames));
+  }
+
+  // The newest segment stays in progress, and so does one that ends above what is committed.
+  Task<Result<void>> close_segment(Newest newest) {
+    if (segment_.get() == nullptr) co_return ok();
+    kj::Own<SegmentOutput> segment = kj::mv(segment_);
+    const SegmentContents& contents = segment->contents();
+    if (newest == Newest::kNo && contents.last().txid <= plan_.committed)
+      swap_.rename_last(segment->name());
+    else
+      segment->keep_in_progress(
+          make_preallocation_record(contents.header().namespace_id, seams_.random.uuid().low,
+                                    segment_file_bytes(contents.frame_bytes())));
+    co_return co_await segment->finish();
+  }
+
   Task<Result<void>> write_piece(ChainPiece piece) {
-    if (plan_.kept.contains(piece.run))
-      co_return co_await output_.close(SegmentOutput::Newest::kNo);
+    if (plan_.kept.contains(piece.run)) co_return co_await close_segment(Newest::kNo);
     for (RunReader reader(seams_.disk, *piece.run, piece.last); !reader.done();) {
       CO_ASSIGN_OR_RETURN(auto frames, co_await reader.next());
       while (true) {
         auto placeholders = rewrite_.fill_before(frames.front()->header());
         if (placeholders.empty()) break;
-        CO_TRY(co_await output_.add(std::move(placeholders)));
+        CO_TRY(co_await write_frames(std::move(placeholders)));
       }
       for (FramePtr& frame : frames) frame = rewrite_.carry(frame);
-      CO_TRY(co_await output_.add(std::move(frames)));
+      CO_TRY(co_await write_frames(std::move(frames)));
       console_.reached(rewrite_.end().txid, plan_.chain.end.txid);
     }
     co_return ok();
@@ -130,7 +159,7 @@ class RepairWork {
   std::string log_folder_;
   FileSwap swap_;
   LogRewrite rewrite_;
-  SegmentOutput output_;
+  kj::Own<SegmentOutput> segment_;  // null: none is open
 };
 
 }  // namespace

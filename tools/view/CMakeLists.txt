@@ -31,6 +31,7 @@ varve_library(view
     record_values.cc
     segment_tail.cc
     segment_view.cc
+    segment_output.cc
     struct_plans.cc
     view_command.cc
     view_run.cc

@@ -1,6 +1,7 @@
-#include "tools/log/imported_segment.h"
+#include "tools/view/segment_output.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "base/result.h"
 #include "editlog/format/segment_names.h"
@@ -8,21 +9,26 @@
 
 namespace varve {
 
-kj::Promise<Result<void>> ImportedSegment::append(const Frame& frame) {
+Task<Result<void>> SegmentOutput::append(std::vector<FramePtr> frames) {
   const std::uint64_t offset = contents_.end();
-  contents_.add(frame.header());
-  return write_piece(*file_, offset, frame.bytes());
+  std::vector<Bytes> pieces;
+  for (const FramePtr& frame : frames) {
+    contents_.add(frame->header());
+    pieces.push_back(frame->bytes());
+  }
+  co_return co_await file_->write(offset, std::move(pieces));
 }
 
-std::string ImportedSegment::name() const {
+std::string SegmentOutput::name() const {
   return space_ ? in_progress_name(contents_.first())
                 : finalized_name(contents_.first(), contents_.last().txid);
 }
 
-Task<Result<void>> ImportedSegment::finish() {
+Task<Result<void>> SegmentOutput::finish() {
   std::string head(as_text(bytes_of(contents_.header())));
   if (space_) {
     CO_TRY(co_await write_unwritten_space());
+    head.resize(kPreallocationOffset);
     head += as_text(bytes_of(*space_));
   } else {
     const AlignedBuffer footer = contents_.footer();
@@ -33,7 +39,7 @@ Task<Result<void>> ImportedSegment::finish() {
   co_return co_await file_->sync();
 }
 
-Task<Result<void>> ImportedSegment::write_unwritten_space() {
+Task<Result<void>> SegmentOutput::write_unwritten_space() {
   if (contents_.end() > frames_end_max(space_->file_bytes))
     space_ = make_preallocation_record(space_->namespace_id, space_->salt,
                                        segment_file_bytes(contents_.frame_bytes()));
