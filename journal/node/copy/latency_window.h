@@ -4,11 +4,12 @@
 // Threads: one.
 #pragma once
 
+#include <algorithm>
 #include <array>
-#include <bit>
 #include <chrono>
 #include <cstdint>
 
+#include "base/log_histogram.h"
 #include "journal/node/copy/node_status.h"
 
 namespace varve {
@@ -23,10 +24,7 @@ class LatencyWindow {
     sum_us_ += us;
     for (std::size_t i = kLatencyBoundsUs.size(); i > 0 && us <= kLatencyBoundsUs[i - 1]; --i)
       ++up_to_[i - 1];
-    Half& half = halves_[newest_];
-    ++half.counts[bucket_of(us)];
-    ++half.count;
-    half.max_us = std::max(half.max_us, us);
+    halves_[newest_].add(us);
   }
 
   LatencySummary summary(std::chrono::nanoseconds now) {
@@ -35,34 +33,18 @@ class LatencyWindow {
     summary.count = count_;
     summary.sum_us = sum_us_;
     summary.up_to = up_to_;
-    summary.p50_us = quantile(50);
-    summary.p90_us = quantile(90);
-    summary.p99_us = quantile(99);
-    summary.max_us = std::max(halves_[0].max_us, halves_[1].max_us);
+    Half both = halves_[0];
+    both.add(halves_[1]);
+    summary.p50_us = percentile(both, 50);
+    summary.p90_us = percentile(both, 90);
+    summary.p99_us = percentile(both, 99);
+    summary.max_us = both.max();
     return summary;
   }
 
  private:
   static constexpr std::chrono::nanoseconds kHalf = std::chrono::seconds(30);
-  static constexpr std::size_t kBuckets = 8 * 40;
-
-  struct Half {
-    std::array<std::uint32_t, kBuckets> counts{};
-    std::uint64_t count = 0;
-    std::uint64_t max_us = 0;
-  };
-
-  // Eight buckets for each power of two.
-  static std::size_t bucket_of(std::uint64_t us) {
-    if (us < 8) return us;
-    const unsigned power = 63 - static_cast<unsigned>(std::countl_zero(us));
-    return std::min<std::size_t>(kBuckets - 1, 8 * (power - 2) + ((us >> (power - 3)) & 7));
-  }
-  static std::uint64_t upper_bound_of(std::size_t bucket) {
-    if (bucket < 8) return bucket;
-    const std::size_t power = bucket / 8 + 2;
-    return ((8 + bucket % 8 + 1) << (power - 3)) - 1;
-  }
+  using Half = LogHistogram<3>;  // of microseconds
 
   void turn(std::chrono::nanoseconds now) {
     if (now - turned_ < kHalf) return;
@@ -72,17 +54,8 @@ class LatencyWindow {
     turned_ = now;
   }
 
-  std::uint64_t quantile(std::uint64_t percent) const {
-    const std::uint64_t all = halves_[0].count + halves_[1].count;
-    if (all == 0) return 0;
-    const std::uint64_t rank = (all * percent + 99) / 100;
-    std::uint64_t seen = 0;
-    for (std::size_t bucket = 0; bucket < kBuckets; ++bucket) {
-      seen += halves_[0].counts[bucket] + halves_[1].counts[bucket];
-      if (seen >= rank)
-        return std::min(upper_bound_of(bucket), std::max(halves_[0].max_us, halves_[1].max_us));
-    }
-    return std::max(halves_[0].max_us, halves_[1].max_us);
+  static std::uint64_t percentile(const Half& us, std::uint64_t percent) {
+    return us.at_rank((us.count() * percent + 99) / 100).most;
   }
 
   std::array<Half, 2> halves_;
