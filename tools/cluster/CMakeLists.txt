@@ -4,6 +4,7 @@
 varve_library(cluster
   SOURCES
     connection_owner.cc
+    csv_reader.cc
     cuttable_network.cc
     journal_chores.cc
     local_cluster.cc

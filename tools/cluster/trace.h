@@ -34,9 +34,11 @@ inline constexpr std::string_view kTraceHeader =
     "name,cpu_milli,memory_mib,num_gpu,gpu_milli,gpu_spec,qos,pod_phase,creation_time,deletion_"
     "time,scheduled_time";
 
-// The tasks in the order of the file. kInvalidArgument, with file and line, at the first line that
-// is wrong.
+// The tasks in the order of the file. The header has the columns of kTraceHeader in any order and
+// case; other columns are ignored. csv_reader.h says which forms of CSV are read. kInvalidArgument,
+// with file and line, at the first line that is wrong.
 Result<std::vector<TraceTask>> parse_trace(std::string_view csv, std::string_view file_name);
+Result<std::vector<TraceTask>> read_trace(const std::string& path);
 
 // The same text that parse_trace() takes.
 std::string format_trace(const std::vector<TraceTask>& tasks);

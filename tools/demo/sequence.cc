@@ -1,11 +1,5 @@
 #include "tools/demo/sequence.h"
 
-#include <fmt/format.h>
-
-#include <cerrno>
-#include <cstring>
-#include <fstream>
-#include <sstream>
 #include <vector>
 
 #include "base/result.h"
@@ -18,15 +12,6 @@ namespace {
 
 constexpr std::size_t kGeneratedTasks = 8000;  // as many as the production trace has
 
-Result<std::vector<TraceTask>> read_trace(const std::string& path) {
-  std::ifstream file(path, std::ios::binary);
-  std::ostringstream text;
-  if (!file || !(text << file.rdbuf()))
-    return fail(ErrorCode::kNotFound,
-                fmt::format("reading the trace {}: {}", path, std::strerror(errno)));
-  return parse_trace(text.str(), path);
-}
-
 }  // namespace
 
 Result<Sequence> Sequence::open(const std::string& trace, std::uint64_t transactions,
@@ -36,8 +21,6 @@ Result<Sequence> Sequence::open(const std::string& trace, std::uint64_t transact
     tasks = generate_trace(kGeneratedTasks, seed);
   } else {
     ASSIGN_OR_RETURN(tasks, read_trace(trace));
-    if (tasks.empty())
-      return fail(ErrorCode::kInvalidArgument, fmt::format("the trace {} has no tasks", trace));
   }
   return Sequence(std::make_unique<TraceReplay>(std::move(tasks), TraceReplayOptions{}),
                   transactions);

@@ -13,6 +13,7 @@
 #include "rm/rm_state.h"
 #include "rm/snapshot.h"
 #include "tests/support/test_paths.h"
+#include "tools/cluster/csv_reader.h"
 #include "tools/cluster/trace_generator.h"
 #include "tools/cluster/trace_replay.h"
 
@@ -71,7 +72,7 @@ TEST(Trace, names_file_and_line_of_what_is_wrong) {
   const std::string good(kLine);
   EXPECT_THAT(error_of(csv_of(good + "a,b\n")),
               AllOf(HasSubstr("line 3"), HasSubstr("expected 11 fields, found 2")));
-  EXPECT_THAT(error_of(csv_of(good + "\n")), HasSubstr("line 3"));
+  EXPECT_THAT(error_of(csv_of("\n" + good.substr(0, 9) + "\n")), HasSubstr("line 3"));
   EXPECT_THAT(error_of(csv_of("a,1,1,0,0,,LS,Running,1,2,1,9\n")), HasSubstr("found 12"));
   EXPECT_THAT(error_of(csv_of(",1,1,0,0,,LS,Running,1,2,1\n")), HasSubstr("name"));
   EXPECT_THAT(error_of(csv_of("a,x,1,0,0,,LS,Running,1,2,1\n")), HasSubstr("cpu_milli is \"x\""));
@@ -86,7 +87,60 @@ TEST(Trace, names_file_and_line_of_what_is_wrong) {
   EXPECT_THAT(error_of(csv_of("a,1,1,0,0,,LS,Running,3,2,3\n")),
               HasSubstr("creation_time <= scheduled_time <= deletion_time"));
   EXPECT_THAT(error_of(csv_of("a,1,1,0,0,,LS,Running,1,2,3\n")), HasSubstr("found 1, 3, 2"));
-  EXPECT_THAT(error_of(csv_of("\"a\",1,1,0,0,,LS,Running,1,2,1\n")), HasSubstr("quoted"));
+  EXPECT_THAT(error_of(csv_of("\"a,1,1,0,0,,LS,Running,1,2,1\n")), HasSubstr("quoted"));
+}
+
+TEST(Trace, is_the_same_in_each_form_of_csv) {
+  const std::string plain = csv_of(kLine);
+  const auto with = [&plain](char old, const std::string& other) {
+    std::string text;
+    for (const char c : plain) text += c == old ? other : std::string(1, c);
+    return text;
+  };
+  std::string quoted = "\"";
+  for (const char c : plain)
+    quoted += c == ',' || c == '\n' ? std::string{'"', c, '"'} : std::string{c};
+  quoted.pop_back();
+  const std::string other_columns =
+      "Scheduled_Time,note,name,cpu_milli,memory_mib,num_gpu,gpu_milli,gpu_spec,qos,pod_phase,"
+      "deletion_time,creation_time\n"
+      "427062,\"two\nlines\",openb-pod-0001,6000,12288,1,460,,LS,Running,12902960,427061\n";
+  for (const std::string& csv :
+       {quoted, "\xEF\xBB\xBF" + quoted, other_columns, with(',', ";"), with(',', "\t"),
+        with(',', " , "), "sep=;\r\n" + with(',', ";"), with('\n', "\r\n"), with('\n', "\r"),
+        with('\n', ",\n"), "\n" + with('\n', "\n\n \n,,,\n")}) {
+    const auto tasks = parse_trace(csv, "trace.csv");
+    ASSERT_TRUE(tasks) << csv << tasks.error().text();
+    EXPECT_EQ(format_trace(*tasks), plain) << csv;
+  }
+}
+
+TEST(Trace, a_quoted_field_keeps_separators_quotes_and_blanks) {
+  const std::string csv = csv_of("\" a,\"\"b\"\"\nc\",1,1,0,0,x;y,LS,Running,1,2,1\n");
+  const auto tasks = parse_trace(csv, "trace.csv");
+  ASSERT_TRUE(tasks) << tasks.error().text();
+  EXPECT_EQ(tasks->at(0).name, " a,\"b\"\nc");
+  EXPECT_EQ(tasks->at(0).gpu_spec, "x;y");
+  EXPECT_EQ(format_trace(*tasks), csv);
+  EXPECT_THAT(error_of(csv + "a,b\n"), HasSubstr("line 4"));
+}
+
+TEST(Trace, says_why_a_file_is_no_trace) {
+  EXPECT_THAT(error_of("\xEF\xBB\xBF\r\n"), HasSubstr("the file is empty"));
+  EXPECT_THAT(error_of("name,cpu\n"), HasSubstr("no column is named cpu_milli"));
+  EXPECT_THAT(error_of("qos," + csv_of(kLine)), HasSubstr("more than one column is named qos"));
+  EXPECT_THAT(error_of(std::string_view("\xFF\xFEn\0a\0", 6)), HasSubstr("UTF-16"));
+  EXPECT_THAT(error_of(csv_of("\"a\"b,1\n")), HasSubstr("line 2: the quoted field 1 goes on"));
+  EXPECT_THAT(error_of(csv_of("a,\"1\n2\",1,0,0,,LS,Running,1,2,1\n")), HasSubstr("is \"1?2\""));
+  EXPECT_THAT(read_trace(source_path("tests")).error().text(), HasSubstr("a regular file"));
+  EXPECT_EQ(read_trace(source_path("no such trace")).error().code(), ErrorCode::kNotFound);
+}
+
+TEST(Trace, a_line_has_a_limit) {
+  const std::string longest =
+      std::string(CsvReader::kRowBytesMax - (kLine.size() - 1), 'x') + std::string(kLine);
+  EXPECT_TRUE(parse_trace(csv_of(longest), "trace.csv"));
+  EXPECT_THAT(error_of(csv_of("x" + longest)), HasSubstr("line 2: the line has more than 65536"));
 }
 
 TEST(Trace, survives_every_flipped_byte_and_every_cut) {
