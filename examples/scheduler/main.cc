@@ -45,7 +45,8 @@ varve::Result<std::unique_ptr<varve::Engine>> open(const char* journal, const ch
       {.journal = journal, .image_directory = std::filesystem::absolute(name)}, roles, state);
 }
 
-int main(int, char** argv) {
+int main(int argc, char** argv) {
+  if (argc < 2 || argc > 3) return std::cerr << "usage: scheduler JOURNAL [NAME]\n", 2;
   scheduler::Scheduler state;
   auto engine = open(argv[1], argv[2], state);
   if (!engine) return std::cerr << engine.error().text() << "\n", 1;
