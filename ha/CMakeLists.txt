@@ -2,7 +2,6 @@ varve_library(ha
   SOURCES
     api/callback_thread.cc
     api/client.cc
-    api/configured_journal.cc
     api/embedded_node.cc
     api/engine.cc
     api/log_reader.cc
@@ -15,11 +14,8 @@ varve_library(ha
     checkpoint_pacer.cc
     elected_replica.cc
     election.cc
-    image_check.cc
     latest_reads.cc
     leader.cc
-    member_images.cc
-    quorum_tail.cc
     replica_core.cc
     role_teller.cc
     standby_images.cc

@@ -6,10 +6,10 @@
 
 namespace varve {
 
-ElectedReplica::ElectedReplica(Seams seams, kj::Own<JournalAccess> access, LeaderConfig config,
+ElectedReplica::ElectedReplica(Seams seams, JournalOpener opener, LeaderConfig config,
                                StateMachine& machine, SubmitQueue& queue, PublishedView& published,
                                RoleEvents events, ElectionOptions election)
-    : core_(seams, kj::mv(access), with_others(std::move(config), election.name), machine, queue,
+    : core_(seams, std::move(opener), with_others(std::move(config), election.name), machine, queue,
             published, with_election(std::move(events))),
       election_(seams, core_, std::move(election)) {}
 

@@ -15,9 +15,9 @@ namespace varve {
 class ElectedReplica final : public EngineCore {
  public:
   // `events` are called when the election knows of them.
-  ElectedReplica(Seams seams, kj::Own<JournalAccess> access, LeaderConfig config,
-                 StateMachine& machine, SubmitQueue& queue, PublishedView& published,
-                 RoleEvents events, ElectionOptions election);
+  ElectedReplica(Seams seams, JournalOpener opener, LeaderConfig config, StateMachine& machine,
+                 SubmitQueue& queue, PublishedView& published, RoleEvents events,
+                 ElectionOptions election);
   ~ElectedReplica() noexcept(false) override {}
 
   // Loads the state, and follows. On a quorum it takes part in elections from then on.

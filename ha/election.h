@@ -14,8 +14,8 @@
 #include "base/seams.h"
 #include "base/task.h"
 #include "base/tasks.h"
-#include "ha/journal_access.h"
 #include "ha/replica_core.h"
+#include "journal/kinds/opened_journal.h"
 #include "journal/quorum/election_links.h"
 
 namespace varve {

@@ -22,11 +22,11 @@ kj::Promise<void> running(kj::Promise<void> task) {
 
 }  // namespace
 
-ReplicaCore::ReplicaCore(Seams seams, kj::Own<JournalAccess> access, LeaderConfig config,
+ReplicaCore::ReplicaCore(Seams seams, JournalOpener opener, LeaderConfig config,
                          StateMachine& machine, SubmitQueue& queue, PublishedView& published,
                          RoleEvents events)
     : seams_(seams),
-      access_(kj::mv(access)),
+      open_(std::move(opener)),
       config_(std::move(config)),
       state_(machine,
              [this] {
@@ -80,7 +80,7 @@ Task<Result<void>> ReplicaCore::follow_once() {
   }
   problem_.reset();
   CO_ASSIGN_OR_RETURN(kj::Own<FrameReader> reader,
-                      co_await access_->follow(*opened_.journal, state_.position(), ahead_));
+                      co_await opened_.follow(state_.position(), ahead_));
   follower_ = kj::heap<StateFollower>(seams_, *opened_.journal, kj::mv(reader), state_,
                                       [this](const CheckpointMark& mark, FrozenState frozen) {
                                         checks_.begin(mark, std::move(frozen), *opened_.images);
@@ -93,7 +93,7 @@ Task<Result<void>> ReplicaCore::follow_once() {
 Task<Result<void>> ReplicaCore::prepare() {
   const bool is_open = opened_.journal.get() != nullptr;
   if (!is_open) {
-    CO_ASSIGN_OR_RETURN(opened_, co_await access_->open());
+    CO_ASSIGN_OR_RETURN(opened_, co_await open_());
   }
   if (checks_.doubt()) CO_TRY(co_await forget_doubted_state());
   const TxId start = opened_.journal->start().txid;

@@ -21,7 +21,6 @@
 #include "base/task.h"
 #include "base/turns.h"
 #include "ha/engine_core.h"
-#include "ha/journal_access.h"
 #include "ha/latest_reads.h"
 #include "ha/leader.h"
 #include "ha/role_teller.h"
@@ -31,15 +30,15 @@
 #include "ha/state/view_publisher.h"
 #include "ha/state_checks.h"
 #include "ha/state_follower.h"
+#include "journal/kinds/opened_journal.h"
 
 namespace varve {
 
 class ReplicaCore final : public EngineCore {
  public:
   // All references outlive it.
-  ReplicaCore(Seams seams, kj::Own<JournalAccess> access, LeaderConfig config,
-              StateMachine& machine, SubmitQueue& queue, PublishedView& published,
-              RoleEvents events);
+  ReplicaCore(Seams seams, JournalOpener opener, LeaderConfig config, StateMachine& machine,
+              SubmitQueue& queue, PublishedView& published, RoleEvents events);
   ~ReplicaCore() noexcept(false) override {}
 
   // Brings the state to the end of what is known to be committed.
@@ -64,8 +63,8 @@ class ReplicaCore final : public EngineCore {
   // Why it cannot lead.
   std::optional<Error> unfit() const;
   TxId applied() const { return state_.applied(); }
-  // See JournalAccess. Precondition: load() has succeeded, and nothing came after it.
-  JournalMembers members() const { return access_->members(*opened_.journal); }
+  // Precondition: load() has succeeded, and nothing came after it.
+  JournalMembers members() const { return opened_.members(); }
   // What a standby tells those who submit to it: which replica leads, and where. May be empty.
   void name_active(std::string who);
   // The digest of its state, for the others; and theirs.
@@ -104,7 +103,7 @@ class ReplicaCore final : public EngineCore {
   Task<Result<void>> end_reign(Error why);
 
   Seams seams_;
-  kj::Own<JournalAccess> access_;
+  const JournalOpener open_;
   const LeaderConfig config_;
   LiveState state_;
   StateChecks checks_;

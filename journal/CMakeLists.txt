@@ -3,23 +3,30 @@ varve_schema(journal wire.capnp)
 varve_library(journal
   SOURCES
     admin/directory_target.cc
-    admin/fencing.cc
     admin/image_transfer.cc
     admin/journal_source.cc
-    admin/journal_transfer.cc
     admin/member_change.cc
     admin/quorum_format.cc
     admin/quorum_survey.cc
     admin/quorum_target.cc
     admin/reign_transfer.cc
     admin/rights_check.cc
-    admin/shared_fencing.cc
-    admin/shared_move.cc
-    admin/shared_source.cc
     directory_member.cc
     framer.cc
     history_reader.cc
     journal_url.cc
+    kinds/directory_kinds.cc
+    kinds/found_files.cc
+    kinds/found_log.cc
+    kinds/image_check.cc
+    kinds/journal_folders.cc
+    kinds/journal_kind.cc
+    kinds/journal_transfer.cc
+    kinds/member_images.cc
+    kinds/place.cc
+    kinds/quorum_kind.cc
+    kinds/quorum_view.cc
+    kinds/shared_move.cc
     local/directory_follower.cc
     local/local_journal.cc
     local/local_writer.cc
@@ -98,7 +105,6 @@ varve_library(journal
     shared/shared_epoch_file.cc
     shared/shared_epoch_record.cc
     shared/shared_epochs.cc
-    shared/shared_follower.cc
     shared/shared_history.cc
     shared/shared_journal.cc
     shared/shared_namespace.cc

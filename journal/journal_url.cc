@@ -91,4 +91,8 @@ Result<JournalUrl> parse_journal_url(std::string_view url) {
   return result;
 }
 
+JournalUrl quorum_url(std::vector<std::string> hosts, std::string name) {
+  return {JournalUrl::Kind::kQuorum, "", std::move(hosts), std::move(name)};
+}
+
 }  // namespace varve

@@ -24,4 +24,7 @@ bool is_journal_name(std::string_view name);
 // kInvalidArgument: the text says what was expected.
 Result<JournalUrl> parse_journal_url(std::string_view url);
 
+// The address of the journal `name` on these nodes.
+JournalUrl quorum_url(std::vector<std::string> hosts, std::string name);
+
 }  // namespace varve

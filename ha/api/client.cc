@@ -10,7 +10,7 @@
 #include "base/real/loop_thread.h"
 #include "base/result.h"
 #include "ha/api/options.h"
-#include "journal/journal_url.h"
+#include "journal/kinds/journal_kind.h"
 #include "journal/quorum/replica_watch.h"
 
 namespace varve {
@@ -151,7 +151,7 @@ Result<std::unique_ptr<Client>> Client::open(ClientOptions options) {
                             options.patience.count(), kPatienceMax.count()));
   TRY(check_tls("tls", options.tls));
   ASSIGN_OR_RETURN(JournalUrl url, parse_journal_url(options.journal));
-  if (url.kind != JournalUrl::Kind::kQuorum)
+  if (!kind_of(url).traits().elects)
     return fail(ErrorCode::kInvalidArgument,
                 fmt::format("ClientOptions::journal is {}: only journal nodes know who leads",
                             options.journal));

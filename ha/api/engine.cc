@@ -4,14 +4,13 @@
 #include <utility>
 
 #include "base/result.h"
-#include "ha/api/configured_journal.h"
 #include "ha/api/loop_engine.h"
 #include "ha/api/memory_journal.h"
 #include "ha/api/options.h"
 #include "ha/api/validation.h"
 #include "ha/leader.h"
 #include "ha/state/live_state.h"
-#include "journal/journal_url.h"
+#include "journal/kinds/journal_kind.h"
 
 namespace varve {
 namespace {
@@ -22,7 +21,7 @@ class LeadingEngine final : public LoopEngine<Engine> {
   ~LeadingEngine() noexcept override { end(); }
 
   Result<void> open(std::string image_path, JournalUrl url) {
-    const bool far_away = url.kind == JournalUrl::Kind::kQuorum;
+    const bool far_away = kind_of(url).traits().far_away;
     return start(far_away, [this, image_path = std::move(image_path), url = std::move(url)](
                                Seams seams) { return open_leader(seams, image_path, url); });
   }
@@ -31,9 +30,9 @@ class LeadingEngine final : public LoopEngine<Engine> {
   Task<Result<kj::Own<EngineCore>>> open_leader(Seams seams, std::string image_path,
                                                 JournalUrl url) {
     CO_TRY(check_schema(machine().schema()));
-    ConfiguredJournal access(seams, options(), std::move(url), std::move(image_path));
-    CO_ASSIGN_OR_RETURN(OpenedJournal opened, co_await access.open());
-    LeaderConfig config = access.leader_config();
+    CO_ASSIGN_OR_RETURN(OpenedJournal opened,
+                        co_await kind_of(url).open(seams, url, options(), image_path));
+    LeaderConfig config = leader_config(options(), url);
     CO_ASSIGN_OR_RETURN(kj::Own<Leader> leader,
                         co_await Leader::open(seams, kj::mv(opened.journal), kj::mv(opened.images),
                                               std::move(config), state_, queue()));

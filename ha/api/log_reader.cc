@@ -13,13 +13,11 @@
 #include "base/real/loop_thread.h"
 #include "base/result.h"
 #include "base/signal.h"
+#include "base/tasks.h"
 #include "base/uuid.h"
 #include "editlog/format/log_level.h"
 #include "ha/api/options.h"
-#include "journal/journal_url.h"
-#include "journal/local/directory_follower.h"
-#include "journal/quorum/quorum_follower.h"
-#include "journal/shared/shared_follower.h"
+#include "journal/kinds/journal_kind.h"
 
 namespace varve {
 namespace {
@@ -57,23 +55,6 @@ std::optional<ReadPlace> parse_token(std::string_view token) {
   const auto digest = uuid_from_hex(parts[3]);
   if (!namespace_id || !txid || !epoch || !digest || !token.empty()) return std::nullopt;
   return ReadPlace{*namespace_id, {TxId{*txid}, Epoch{*epoch}, Digest{digest->low, digest->high}}};
-}
-
-kj::Own<JournalFollower> new_follower(Seams seams, const JournalUrl& url,
-                                      const std::optional<ReadPlace>& after) {
-  if (url.kind == JournalUrl::Kind::kFile) {
-    if (!after) return kj::heap<DirectoryFollower>(seams, url.path);
-    return kj::heap<DirectoryFollower>(seams, url.path, after->namespace_id, after->position);
-  }
-  if (url.kind == JournalUrl::Kind::kShared) {
-    if (!after) return kj::heap<SharedFollower>(seams, url.path, TxId{1});
-    const SharedReader::After place{after->position.txid, after->position.digest};
-    return kj::heap<SharedFollower>(seams, url.path, place);
-  }
-  if (!after) return kj::heap<QuorumFollower>(seams, url, QuorumOptions());
-  QuorumOptions options;
-  options.namespace_id = after->namespace_id;
-  return kj::heap<QuorumFollower>(seams, url, options, after->position);
 }
 
 // Reads one batch of frames ahead. A read is never given up when the patience of its caller ends.
@@ -134,7 +115,10 @@ class LoopLogReader final : public LogReader {
     loop.seams.longest_spin = nanoseconds(0);
     ASSIGN_OR_RETURN(loop_, LoopThread::start(std::move(loop)));
     return loop_->ask<void>([this]() -> kj::Promise<Result<void>> {
-      ahead_ = kj::heap<ReadAhead>(loop_->seams(), new_follower(loop_->seams(), journal_, place_));
+      const Seams seams = loop_->seams();
+      FollowFrom from;
+      if (place_) from = {place_->namespace_id, place_->position};
+      ahead_ = kj::heap<ReadAhead>(seams, kind_of(journal_).follow(seams, journal_, from));
       return ahead_->begin();
     });
   }

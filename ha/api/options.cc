@@ -4,9 +4,11 @@
 
 #include <algorithm>
 
+#include "base/real/host_name.h"
 #include "base/result.h"
+#include "ha/leader.h"
 #include "journal/journal_url.h"
-#include "journal/lease_times.h"
+#include "journal/kinds/journal_folders.h"
 #include "journal/writer_name.h"
 
 namespace varve {
@@ -76,35 +78,27 @@ Result<std::string> image_path(const Options& options) {
                             options.image_directory));
   }
   ASSIGN_OR_RETURN(const JournalUrl url, parse_journal_url(options.journal));
-  if (url.kind != JournalUrl::Kind::kFile)
+  if (!kind_of(url).traits().own_directory)
     return fail(ErrorCode::kInvalidArgument,
                 "option image_directory is missing; only a file: journal has a default for it");
-  return url.path.substr(0, url.path.rfind('/')) + "/images";
+  return images_beside(url.path);
 }
 
-LocalLogOptions log_options(const Options& o) {
-  return {.segment_bytes = round_up(o.segment_bytes_max, kPageBytes),
-          .disk_reserve_bytes = o.disk_reserve_bytes,
-          .mark_delay = o.mark_delay,
-          .direct_io = o.direct_io};
-}
-
-RollPolicy roll_policy(const Options& o) {
-  return {.transactions_max = o.segment_transactions_max, .age_max = o.segment_age_max};
-}
-
-QuorumOptions quorum_options(const Options& o) {
-  QuorumOptions options;
-  options.writer.segment_bytes = round_up(o.segment_bytes_max, kPageBytes);
-  options.writer.roll = roll_policy(o);
-  options.open_patience = o.quorum_patience;
-  options.candidacy.patience = o.quorum_patience;
-  options.writer.replication.sign_interval = kSignInterval;
-  options.writer.replication.silence_max = kLease;
-  // Nodes that come back wait for the writer for one lease.
-  options.writer.replication.patience = kLease / 2;
-  options.writer.replication.retry_max = kLease / 4;
-  return options;
+LeaderConfig leader_config(const Options& o, const JournalUrl& url) {
+  LeaderConfig config;
+  config.host = host_name();
+  config.writer_name = o.writer_name.empty() ? config.host : o.writer_name;
+  config.checkpoint = checkpoint_policy(o);
+  config.image_chunk_bytes = o.image_chunk_bytes;
+  config.skip = o.skip_transaction;
+  if (kind_of(url).traits().far_away) {
+    // While one frame is under way, its bytes and syncs cost less than the round trip of a second
+    // small one.
+    config.ahead_bytes = 64u << 10;
+    config.apply.soon_transactions = SIZE_MAX;
+    config.apply.soon_for = std::chrono::microseconds(200);
+  }
+  return config;
 }
 
 CheckpointPolicy checkpoint_policy(const Options& o) {

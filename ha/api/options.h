@@ -4,13 +4,13 @@
 #include <string>
 
 #include "checkpointer/checkpoint_policy.h"
-#include "editlog/log/local_log.h"
 #include "ha/state/submit_queue.h"
-#include "journal/local/local_journal.h"
-#include "journal/quorum/quorum_journal.h"
+#include "journal/kinds/journal_kind.h"
 #include "varve/engine.h"
 
 namespace varve {
+
+struct LeaderConfig;
 
 // kInvalidArgument with the option's name, its value and the legal range.
 Result<void> check_options(const Options& options);
@@ -22,9 +22,7 @@ Result<void> check_tls(const char* option, const TlsFiles& files);
 // journal.
 Result<std::string> image_path(const Options& options);
 
-LocalLogOptions log_options(const Options& options);
-RollPolicy roll_policy(const Options& options);
-QuorumOptions quorum_options(const Options& options);
+LeaderConfig leader_config(const Options& options, const JournalUrl& url);
 CheckpointPolicy checkpoint_policy(const Options& options);
 SubmitQueueOptions queue_options(const Options& options);
 

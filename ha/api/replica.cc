@@ -9,14 +9,13 @@
 #include "base/check.h"
 #include "base/result.h"
 #include "ha/api/callback_thread.h"
-#include "ha/api/configured_journal.h"
 #include "ha/api/loop_engine.h"
 #include "ha/api/memory_journal.h"
 #include "ha/api/options.h"
 #include "ha/api/validation.h"
 #include "ha/elected_replica.h"
 #include "ha/state/published_view.h"
-#include "journal/journal_url.h"
+#include "journal/kinds/journal_kind.h"
 
 namespace varve {
 namespace {
@@ -35,7 +34,7 @@ class LoopReplica final : public LoopEngine<Replica> {
   }
 
   Result<void> open(std::string image_path, JournalUrl url) {
-    const bool far_away = url.kind == JournalUrl::Kind::kQuorum;
+    const bool far_away = kind_of(url).traits().far_away;
     return start(far_away, [this, image_path = std::move(image_path), url = std::move(url)](
                                Seams seams) { return open_replica(seams, image_path, url); });
   }
@@ -73,9 +72,10 @@ class LoopReplica final : public LoopEngine<Replica> {
   Task<Result<kj::Own<EngineCore>>> open_replica(Seams seams, std::string image_path,
                                                  JournalUrl url) {
     CO_TRY(check_schema(machine().schema()));
-    auto access =
-        kj::heap<ConfiguredJournal>(seams, options(), std::move(url), std::move(image_path));
-    LeaderConfig config = access->leader_config();
+    JournalOpener opener = [this, seams, url, image_path] {
+      return kind_of(url).open(seams, url, options(), image_path);
+    };
+    LeaderConfig config = leader_config(options(), url);
     RoleEvents events;
     events.active = [this](Epoch epoch, std::shared_ptr<const ReignHold> hold) {
       reign_ = Reign(epoch, std::move(hold));
@@ -88,7 +88,7 @@ class LoopReplica final : public LoopEngine<Replica> {
     ElectionOptions election{name_, roles_.address, roles_.priority,
                              roles_.elector == ReplicaOptions::Elector::kLeases};
     auto core =
-        kj::heap<ElectedReplica>(seams, kj::mv(access), std::move(config), machine(), queue(),
+        kj::heap<ElectedReplica>(seams, std::move(opener), std::move(config), machine(), queue(),
                                  published_, std::move(events), std::move(election));
     replica_ = core.get();
     CO_TRY(co_await core->start());

@@ -44,10 +44,6 @@ class JournalSource {
 Task<Result<kj::Own<JournalSource>>> open_directory_source(Seams seams, std::string path,
                                                            LocalLogOptions options);
 
-// The journal in a shared directory, up to what its writers have announced as committed. They go on
-// meanwhile.
-Task<Result<kj::Own<JournalSource>>> open_shared_source(Seams seams, std::string path);
-
 struct ReignFor {
   std::string name;
   std::string host;

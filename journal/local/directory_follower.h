@@ -2,8 +2,9 @@
 // no lock and changes nothing.
 //
 // A frame that can be read may not be durable yet. It is committed when the header of a later frame
-// says so, or the mark in the slots. The mark of a journal node's copy proves nothing: what is
-// durable on one node may still be cut.
+// says so, or when its segment is finalized. The mark in the slots says only what is durable on
+// this disk. So the mark counts when this disk is the only member, and in a copy that has promised
+// nothing: `fetch` and `backup` make those, of committed frames.
 //
 // Threads:   the event loop's.
 // Invariant: every frame given out chains to the one before.
@@ -28,14 +29,24 @@ namespace varve {
 
 class DirectoryFollower final : public JournalFollower {
  public:
-  // From the start of the log.
-  DirectoryFollower(Seams seams, std::string path) : seams_(seams), path_(std::move(path)) {}
-  DirectoryFollower(Seams seams, std::string path, Uuid namespace_id, LogPosition after)
-      : seams_(seams), path_(std::move(path)), namespace_id_(namespace_id), given_{after} {}
+  DirectoryFollower(Seams seams, std::string path, FollowFrom from = {})
+      : seams_(seams),
+        path_(std::move(path)),
+        from_(from),
+        given_{from.after.value_or(LogPosition())} {}
+  // For a caller who knows that `committed` is. The caller compares the digest of `after` itself.
+  DirectoryFollower(Seams seams, std::string path, Uuid namespace_id, TxId after, TxId committed)
+      : DirectoryFollower(seams, std::move(path), {namespace_id, LogPosition{after, {}, {}}}) {
+    has_digest_ = false;
+    proven_ = committed;
+  }
   ~DirectoryFollower() noexcept(false) override {}
 
   Task<Result<JournalStatus>> begin() override;
-  Task<Result<std::vector<FrameView>>> next() override;
+  kj::Promise<Result<std::vector<FrameView>>> next() override { return do_next(); }
+
+  // As of the last look. The namespace is nil before the first.
+  const SlotState& slots() const { return slots_; }
 
  private:
   // The end of a frame, in the log and in its file.
@@ -49,9 +60,14 @@ class DirectoryFollower final : public JournalFollower {
     Place end;
   };
 
+  Task<Result<std::vector<FrameView>>> do_next();
   Task<Result<void>> look();
+  Task<Result<TxId>> find_end();
+  void begin_at_segment_of(TxId txid);
   Task<Result<void>> enter(SegmentName name);
   Task<Result<std::vector<FrameView>>> read_on();
+  Task<Result<void>> leave();
+  void note_proofs(const FrameHeader& header, Bytes body);
   Result<void> hold(std::vector<FrameView> frames, std::uint64_t offset);
   std::vector<FrameView> take_committed();
   Result<void> check_end() const;
@@ -59,17 +75,19 @@ class DirectoryFollower final : public JournalFollower {
 
   Seams seams_;
   const std::string path_;
-  Uuid namespace_id_;  // nil: the one that begin() finds
+  FollowFrom from_;
   kj::Own<Directory> directory_;
   Place given_;
-  TxId said_committed_;         // by the headers
-  bool is_only_voter_ = false;  // by the newest configuration that was read
+  bool has_digest_ = true;       // false: of given_ only the txid is known
+  TxId proven_;                  // as committed, by headers and by finalized segments
+  TxId configured_at_;           // the newest frame with a configuration that was read
+  bool is_only_member_ = false;  // by that configuration
 
   // One pass over the files, from given_ to the end of the log.
   SlotState slots_;
   std::deque<SegmentName> segments_;  // not entered yet
   std::deque<HeldFrame> held_;        // read, and not known to be committed
-  TxId segment_;
+  SegmentName segment_;
   std::string stop_;  // why the last segment gave no more
   kj::Own<File> file_;
   std::optional<SegmentReader> reader_;

@@ -1,43 +1,73 @@
 #include "journal/quorum/quorum_follower.h"
 
 #include <algorithm>
+#include <chrono>
 
 #include "base/result.h"
 #include "editlog/format/configuration_history.h"
 #include "journal/directory_member.h"
 
 namespace varve {
+namespace {
+
+// Nodes say this often what is committed.
+constexpr std::chrono::nanoseconds kLagInterval = std::chrono::milliseconds(100);
+
+}  // namespace
 
 Task<Result<JournalStatus>> QuorumFollower::begin() {
-  CO_ASSIGN_OR_RETURN(journal_, co_await QuorumJournal::open(seams_, url_, options_));
+  tasks_.clear();
+  CO_ASSIGN_OR_RETURN(own_journal_, co_await QuorumJournal::open(seams_, url_, options_));
+  journal_ = own_journal_.get();
   options_.namespace_id = journal_->namespace_id();  // an address may lead to another journal later
   options_.lineage = journal_->lineage();
-  at_ = after_.value_or(journal_->start());
-  reader_ = journal_->reader(at_);
+  if (!at_) at_ = journal_->start();
   JournalStatus status = journal_->status();
   status.last = journal_->members().known_committed();
   co_return status;
 }
 
-Task<Result<void>> QuorumFollower::open() {
-  if (reader_.get() != nullptr) co_return ok();
-  auto opened = co_await QuorumJournal::open(seams_, url_, options_);
-  if (!opened) co_return fail(opened.error());
-  journal_ = kj::mv(*opened);
-  reader_ = journal_->reader(at_);
-  co_return ok();
+// The node is changed once in a call, so that a slow one has time, and an error comes through.
+Task<Result<std::vector<FrameView>>> QuorumFollower::do_next() {
+  using Frames = Result<std::vector<FrameView>>;
+  if (journal_ == nullptr) CO_TRY(co_await begin());
+  const LogPosition before = at_.value_or(journal_->start());
+  if (reader_.get() == nullptr) reader_ = journal_->reader(before);
+  std::string better;
+  kj::Promise<Frames> reading = reader_->follow();
+  if (ahead_)
+    reading = reading.exclusiveJoin(
+        kj::Promise<std::string>(when_left_behind()).then([&better](std::string&& address) {
+          better = std::move(address);
+          return Frames();
+        }));
+  Frames frames = co_await kj::mv(reading);
+  if (!better.empty()) {
+    reader_ = journal_->reader(before);
+    reader_->begin_with(better);
+    auto from_better = co_await reader_->follow();
+    frames = kj::mv(from_better);
+  }
+  if (frames) {
+    at_ = reader_->position();
+    learn_members(*frames);
+  } else if (own_journal_.get() != nullptr) {
+    reader_ = nullptr;
+    journal_ = nullptr;  // the next call asks anew who the members are
+  }
+  co_return kj::mv(frames);
 }
 
-Task<Result<std::vector<FrameView>>> QuorumFollower::next() {
-  CO_TRY(co_await open());
-  auto frames = co_await reader_->follow();
-  if (!frames) {
-    reader_ = nullptr;  // the next call asks anew who the members are
-    co_return fail(frames.error());
+// Twice in a row: at the first look the frames may be on their way.
+Task<std::string> QuorumFollower::when_left_behind() {
+  bool was_behind = false;
+  while (true) {
+    co_await seams_.clock.after(kLagInterval);
+    const std::vector<std::string> ahead = ahead_(reader_->position().txid);
+    const bool is_behind = !ahead.empty() && std::ranges::count(ahead, reader_->source()) == 0;
+    if (is_behind && was_behind) co_return ahead.front();
+    was_behind = is_behind;
   }
-  at_ = reader_->position();
-  learn_members(*frames);
-  co_return kj::mv(*frames);
 }
 
 void QuorumFollower::learn_members(const std::vector<FrameView>& frames) {
@@ -46,10 +76,13 @@ void QuorumFollower::learn_members(const std::vector<FrameView>& frames) {
     if (!record) continue;
     const auto configuration = decode_configuration(as_bytes(record->bytes));
     if (!configuration) continue;
-    for (const Member& member : configuration->members)
-      if (!is_directory(member) &&
-          std::ranges::find(url_.hosts, member.address) == url_.hosts.end())
-        url_.hosts.push_back(member.address);
+    const bool is_change = frame.header->frame_kind() == FrameKind::kConfiguration;
+    if (is_change) journal_->members().remember(*configuration);
+    for (const Member& member : configuration->members) {
+      if (is_directory(member)) continue;
+      if (is_change) tasks_.add(journal_->members().look_at(member.address));
+      if (std::ranges::count(url_.hosts, member.address) == 0) url_.hosts.push_back(member.address);
+    }
   }
 }
 

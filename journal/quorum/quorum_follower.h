@@ -1,6 +1,9 @@
 // Follows the committed frames of a quorum. It goes on where it was when nodes die, when all of
 // them are away for a while, and when the members are replaced one by one.
 //
+// It reads from one node. When that node falls silent or hears no writer, other nodes are soon
+// ahead. A standby hears of that, and goes on with one of them.
+//
 // Threads: the event loop's.
 #pragma once
 
@@ -12,6 +15,7 @@
 
 #include "base/seams.h"
 #include "base/task.h"
+#include "base/tasks.h"
 #include "journal/journal_follower.h"
 #include "journal/quorum/quorum_journal.h"
 #include "journal/quorum/quorum_reader.h"
@@ -20,26 +24,36 @@ namespace varve {
 
 class QuorumFollower final : public JournalFollower {
  public:
-  // `after`: frames come from there on; nullopt: from the log's start.
+  // Opens the journal itself, and again after an error. Without `after` it gives the whole log.
   QuorumFollower(Seams seams, JournalUrl url, QuorumOptions options,
                  std::optional<LogPosition> after = std::nullopt)
-      : seams_(seams), url_(std::move(url)), options_(options), after_(after) {}
+      : seams_(seams), url_(std::move(url)), options_(std::move(options)), at_(after) {}
+  // Follows a journal that is open and outlives it. It needs no begin().
+  QuorumFollower(QuorumJournal& journal, LogPosition after, MembersAhead ahead)
+      : seams_(journal.members().seams()),
+        ahead_(std::move(ahead)),
+        at_(after),
+        journal_(&journal) {}
   ~QuorumFollower() noexcept(false) override {}
 
   Task<Result<JournalStatus>> begin() override;
-  Task<Result<std::vector<FrameView>>> next() override;
+  kj::Promise<Result<std::vector<FrameView>>> next() override { return do_next(); }
 
  private:
-  Task<Result<void>> open();
+  Task<Result<std::vector<FrameView>>> do_next();
+  // Resolves with the address of a better node.
+  Task<std::string> when_left_behind();
   void learn_members(const std::vector<FrameView>& frames);
 
   Seams seams_;
-  JournalUrl url_;
+  JournalUrl url_;  // with all members that were ever named
   QuorumOptions options_;
-  const std::optional<LogPosition> after_;
-  LogPosition at_;
-  kj::Own<QuorumJournal> journal_;
-  kj::Own<QuorumReader> reader_;  // destroyed first
+  const MembersAhead ahead_;
+  std::optional<LogPosition> at_;
+  kj::Own<QuorumJournal> own_journal_;
+  QuorumJournal* journal_ = nullptr;  // null: it must be opened
+  kj::Own<QuorumReader> reader_;
+  Tasks tasks_;  // destroyed first
 };
 
 }  // namespace varve

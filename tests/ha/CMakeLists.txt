@@ -10,6 +10,7 @@ varve_test(ha
     engine_test.cc
     engine_validation_test.cc
     fail_over_test.cc
+    journal_kinds_test.cc
     log_reader_test.cc
     member_images_test.cc
     moving_state_test.cc

@@ -4,7 +4,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "journal/admin/journal_transfer.h"
+#include "journal/kinds/journal_kind.h"
+#include "journal/kinds/journal_transfer.h"
 #include "tests/ha/sim_replica.h"
 #include "tests/journal/noting_watcher.h"
 #include "tests/journal/sim_cluster.h"
@@ -33,8 +34,8 @@ class DirectoryFollowerTest : public ::testing::Test {
       world().run_for(milliseconds(7));
     }
   }
-  void open(Seams seams, std::string path) {
-    follower_.emplace(seams, std::move(path));
+  void open(Seams seams, std::string path, FollowFrom from = {}) {
+    follower_.emplace(seams, std::move(path), from);
     ASSERT_TRUE(world().wait(follower_->begin()));
   }
   // Goes on in the background.
@@ -59,6 +60,12 @@ class DirectoryFollowerTest : public ::testing::Test {
     ASSERT_TRUE(writer.reign());
     ASSERT_TRUE(writer.append_and_wait("committed"));
     world().run_for(seconds(1));
+  }
+  // How far a backup of this directory gets.
+  TxId described_end(Seams seams, const std::string& path) {
+    const JournalUrl url = *parse_journal_url("file://" + path);
+    NotingWatcher watcher;
+    return world().wait(kind_of(url).describe(seams, url, watcher)).value()->end().txid;
   }
 
   SimCluster cluster_;
@@ -135,6 +142,78 @@ TEST_F(DirectoryFollowerTest, gives_nothing_that_only_one_node_has) {
   follow();
   EXPECT_FALSE(error_);
   EXPECT_THAT(read_, ElementsAre("committed"));
+}
+
+TEST_F(DirectoryFollowerTest, agrees_with_a_backup_on_the_mark_of_the_only_node_of_a_quorum) {
+  cluster_.start(1);
+  cluster_.format(1);
+  SimWriter writer(cluster_);
+  ASSERT_TRUE(writer.open());
+  ASSERT_TRUE(writer.reign());
+  ASSERT_TRUE(writer.append_and_wait("last"));
+  open(cluster_.machine(1).seams(), "/journal/rm");
+  follow();
+  EXPECT_EQ(described_end(cluster_.machine(1).seams(), "/journal/rm"), writer.writer().end().txid);
+  EXPECT_THAT(read_, ElementsAre("last"));
+}
+
+TEST_F(DirectoryFollowerTest, agrees_with_a_backup_on_a_finalized_segment) {
+  SimWriter writer(cluster_);
+  reign_on_nodes(writer);
+  const TxId end = writer.writer().end().txid;
+  writer.writer().roll();
+  ASSERT_TRUE(writer.append_and_wait("in the next segment"));
+  world().run_for(seconds(1));
+  cluster_.kill(1);
+  // Now no header says that the first segment's last frame is committed.
+  cluster_.machine(1).disk().remove_file("/journal/rm/" + in_progress_name(end.next()));
+  open(cluster_.machine(1).seams(), "/journal/rm");
+  follow();
+  EXPECT_EQ(described_end(cluster_.machine(1).seams(), "/journal/rm"), end);
+  EXPECT_THAT(read_, ElementsAre("committed"));
+}
+
+TEST_F(DirectoryFollowerTest, gives_an_uncommitted_frame_when_asked_and_says_when_it_is_cut) {
+  SimWriter writer(cluster_);
+  reign_on_nodes(writer);
+  const TxId committed = writer.writer().end().txid;
+  open(cluster_.machine(1).seams(), "/journal/rm", {.also_uncommitted = true});
+  cluster_.kill(2);
+  cluster_.kill(3);
+  {
+    const auto never = writer.append("on one node");
+    follow();
+  }
+  EXPECT_THAT(read_, ElementsAre("committed", "on one node"));
+  EXPECT_EQ(described_end(cluster_.machine(1).seams(), "/journal/rm"), committed);
+
+  writer.die();
+  cluster_.kill(1);
+  cluster_.start(2);
+  cluster_.start(3);
+  ASSERT_TRUE(writer.open());
+  ASSERT_TRUE(writer.reign());
+  writer.append_many(3);
+  cluster_.start(1);
+  world().run_for(seconds(10));
+  ASSERT_TRUE(error_);
+  EXPECT_EQ(error_->code(), ErrorCode::kDamaged);
+}
+
+TEST_F(DirectoryFollowerTest, passes_damage_before_the_place_where_it_begins) {
+  SimWriter writer(cluster_);
+  reign_on_nodes(writer);
+  ASSERT_TRUE(writer.append_and_wait("read before"));
+  const LogPosition after = writer.writer().end();
+  ASSERT_TRUE(writer.append_and_wait("wanted"));
+  ASSERT_TRUE(writer.append_and_wait("its proof"));
+  world().run_for(seconds(1));
+  cluster_.kill(1);
+  cluster_.rot(1, "read before");
+  open(cluster_.machine(1).seams(), "/journal/rm", {.after = after});
+  follow();
+  EXPECT_FALSE(error_);
+  EXPECT_THAT(read_, ElementsAre("wanted"));
 }
 
 TEST_F(DirectoryFollowerTest, gives_all_of_a_fetched_copy) {

@@ -13,7 +13,6 @@
 #include "base/check.h"
 #include "base/sim/sim_world.h"
 #include "base/tasks.h"
-#include "ha/api/configured_journal.h"
 #include "ha/api/options.h"
 #include "ha/elected_replica.h"
 #include "tests/ha/ledger_machine.h"
@@ -54,8 +53,8 @@ class SimReplica {
     published_.emplace();
     machine_.emplace();
     machine_->poison = poison;
-    auto access = kj::heap<ConfiguredJournal>(seams(), options, url_, images_);
-    LeaderConfig config = access->leader_config();
+    JournalOpener opener = [this] { return kind_of(url_).open(seams(), url_, options, images_); };
+    LeaderConfig config = leader_config(options, url_);
     RoleEvents events;
     events.active = [this](Epoch epoch, std::shared_ptr<const ReignHold> its_hold) {
       hold = std::move(its_hold);
@@ -67,7 +66,7 @@ class SimReplica {
       stopped_ = std::move(stopped);
       if (!standby_blocks) return_from_standby();
     };
-    replica_ = kj::heap<ElectedReplica>(seams(), kj::mv(access), std::move(config), *machine_,
+    replica_ = kj::heap<ElectedReplica>(seams(), std::move(opener), std::move(config), *machine_,
                                         *queue_, *published_, std::move(events), election);
     auto started = world_.wait(replica_->start());
     if (!started) replica_ = nullptr;

@@ -22,6 +22,12 @@ add_test(NAME sources.rooms_include_only_what_they_stand_on
 add_test(NAME sources.a_wrong_include_is_found
   COMMAND ${here}/finds_wrong_include ${here}/room_order ${here}/rooms)
 
+add_test(NAME sources.only_one_room_asks_for_the_kind_of_a_journal
+  COMMAND ${here}/kind_questions ${product} bench/load
+  WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
+add_test(NAME sources.a_question_for_the_kind_is_found
+  COMMAND ${here}/finds_kind_question ${here}/kind_questions)
+
 add_test(NAME sources.rules_of_the_protocol_that_they_name_exist
   COMMAND ${here}/rules_exist docs/protocol.md ${product} tests
   WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})

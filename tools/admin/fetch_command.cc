@@ -6,7 +6,8 @@
 #include "base/result.h"
 #include "base/text/json_writer.h"
 #include "base/uuid.h"
-#include "journal/admin/journal_transfer.h"
+#include "journal/kinds/journal_kind.h"
+#include "journal/kinds/journal_transfer.h"
 
 namespace varve {
 
@@ -27,7 +28,7 @@ void print_json(JournalConsole& console, const Transferred& fetched) {
 Task<Result<void>> fetch(JournalConsole& console) {
   CO_ASSIGN_OR_RETURN(JournalUrl from, typed_journal(console.asked().journal));
   CO_ASSIGN_OR_RETURN(JournalUrl to, typed_journal(console.asked().words.front()));
-  if (to.kind != JournalUrl::Kind::kFile)
+  if (!kind_of(to).traits().own_directory)
     co_return fail(ErrorCode::kInvalidArgument,
                    fmt::format("\"{}\" is not a directory", console.asked().words.front()));
   CO_ASSIGN_OR_RETURN(const Transferred fetched,

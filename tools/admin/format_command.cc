@@ -5,9 +5,10 @@
 #include "base/real/host_name.h"
 #include "base/result.h"
 #include "base/uuid.h"
-#include "journal/admin/journal_transfer.h"
 #include "journal/admin/quorum_format.h"
 #include "journal/admin/quorum_survey.h"
+#include "journal/kinds/journal_kind.h"
+#include "journal/kinds/journal_transfer.h"
 
 namespace varve {
 
@@ -17,12 +18,13 @@ constexpr std::chrono::nanoseconds kPatience = std::chrono::seconds(10);
 
 Task<Result<void>> make_new(JournalConsole& console) {
   CO_ASSIGN_OR_RETURN(JournalUrl url, typed_journal(console.asked().journal));
-  if (url.kind != JournalUrl::Kind::kQuorum)
-    co_return fail(
-        ErrorCode::kInvalidArgument,
-        fmt::format("{}: a journal in a directory needs no format; the first resource manager "
-                    "that is started with this address makes the journal",
-                    console.asked().journal));
+  const KindTraits traits = kind_of(url).traits();
+  if (!traits.has_nodes)
+    co_return fail(ErrorCode::kInvalidArgument,
+                   fmt::format("{}: {} needs no format; the first resource manager "
+                               "that is started with this address makes the journal",
+                               console.asked().journal,
+                               traits.has_files ? "a journal in a directory" : "this journal"));
   CO_ASSIGN_OR_RETURN(
       const Configuration made,
       co_await format_quorum(console.seams(), std::move(url), FormatPlan(), kPatience, &console));

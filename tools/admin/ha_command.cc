@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "base/result.h"
+#include "journal/kinds/journal_kind.h"
 #include "tools/admin/replica_commands.h"
 #include "tools/view/journal_run.h"
 
@@ -32,16 +33,16 @@ using HaWork = Task<void> (*)(Viewer&, const HaOptions&);
 
 Result<JournalUrl> journal_with_replicas(const std::string& text) {
   ASSIGN_OR_RETURN(JournalUrl url, parse_journal_url(text));
-  if (url.kind == JournalUrl::Kind::kShared)
-    return fail(ErrorCode::kInvalidArgument,
-                fmt::format("the replicas of {} do not know each other, because your own program "
-                            "elects there; `varve journal status {}` shows the newest writer",
-                            text, text));
-  if (url.kind == JournalUrl::Kind::kFile)
+  if (kind_of(url).traits().own_directory)
     return fail(ErrorCode::kInvalidArgument,
                 fmt::format("{} belongs to one process, so it has no standbys; this command is for "
                             "quorum://HOST:PORT,.../NAME",
                             text));
+  if (!kind_of(url).traits().elects)
+    return fail(ErrorCode::kInvalidArgument,
+                fmt::format("the replicas of {} do not know each other, because your own program "
+                            "elects there; `varve journal status {}` shows the newest writer",
+                            text, text));
   return url;
 }
 

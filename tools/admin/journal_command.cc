@@ -4,6 +4,7 @@
 #include <memory>
 
 #include "journal/admin/member_change.h"
+#include "journal/kinds/journal_kind.h"
 #include "tools/admin/fence_command.h"
 #include "tools/admin/fetch_command.h"
 #include "tools/admin/follow_command.h"
@@ -75,7 +76,7 @@ std::string check_node(const std::string& word) {
 
 std::string check_directory(const std::string& word) {
   const auto url = typed_journal(word);
-  return url && url->kind == JournalUrl::Kind::kFile ? "" : "\"" + word + "\" is not a directory";
+  return url && kind_of(*url).traits().own_directory ? "" : "\"" + word + "\" is not a directory";
 }
 
 // An argument behind the journal's address.

@@ -2,6 +2,7 @@
 
 #include "base/result.h"
 #include "journal/admin/quorum_survey.h"
+#include "journal/kinds/journal_kind.h"
 #include "tools/admin/shared_status.h"
 #include "tools/admin/status_printer.h"
 
@@ -13,8 +14,10 @@ constexpr std::chrono::nanoseconds kStatusPatience = std::chrono::seconds(5);
 
 Task<Result<void>> status(JournalConsole& console) {
   CO_ASSIGN_OR_RETURN(JournalUrl url, typed_journal_of_many(console.asked().journal));
-  if (url.kind == JournalUrl::Kind::kShared)
-    co_return co_await shared_status(console, std::move(url.path));
+  const KindTraits traits = kind_of(url).traits();
+  if (traits.has_files) co_return co_await shared_status(console, std::move(url.path));
+  if (!traits.has_nodes)
+    co_return fail(ErrorCode::kInvalidArgument, "this kind of journal tells no status");
   QuorumFindings findings =
       co_await survey_quorum(console.seams(), std::move(url), kStatusPatience);
   std::vector<NodeDetails> details;

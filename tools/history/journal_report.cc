@@ -8,6 +8,7 @@
 #include "editlog/verify/recovery_record.h"
 #include "fsimage/image_names.h"
 #include "fsimage/image_verifier.h"
+#include "journal/kinds/place.h"
 #include "tools/history/log_timeline.h"
 #include "tools/history/page_html.h"
 #include "tools/log/log_verify.h"
@@ -51,10 +52,8 @@ Task<void> print_checked_image(KeptHistory& history, std::string name, JsonWrite
 // The plan of a recovery may show dropped transactions, so it is left out.
 Task<Result<void>> print_recovery_list(Seams seams, std::string place, JsonWriter& json) {
   CO_ASSIGN_OR_RETURN(const FoundLog log, co_await find_log(seams, place));
-  if (log.quorum) co_return ok();
-  const std::string directory =
-      log.shared.get() != nullptr ? log.shared->path() : log.parts.front().files.directory->path();
-  const auto records = co_await read_recovery_records(seams.disk, directory);
+  if (log.home.empty()) co_return ok();
+  const auto records = co_await read_recovery_records(seams.disk, log.home);
   json.key("recoveries");
   json.begin_array();
   for (const RecoveryRecord& record : records)

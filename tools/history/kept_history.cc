@@ -7,8 +7,9 @@
 
 #include "base/result.h"
 #include "base/text/wall_time.h"
+#include "journal/kinds/journal_folders.h"
+#include "journal/kinds/place.h"
 #include "tools/view/image_view.h"
-#include "tools/view/place.h"
 #include "tools/view/progress.h"
 
 namespace varve {
@@ -29,7 +30,7 @@ Task<Result<void>> KeptHistory::list_images() {
   auto found = co_await find_images(viewer_.seams(), path);
   if (!found && !named && !is_address(path)) {
     // The path may name the journal's own directory. Only images of this log will be used.
-    const std::string beside = (std::filesystem::path(path) / "../images").lexically_normal();
+    const std::string beside = images_beside(std::filesystem::path(path).lexically_normal());
     auto found_beside = co_await find_images(viewer_.seams(), beside);
     if (found_beside) found = kj::mv(found_beside);
   }

@@ -1,7 +1,6 @@
 varve_library(log_tools
   SOURCES
     count_table.cc
-    directory_tail.cc
     frame_assembler.cc
     log_cat.cc
     log_counts.cc

@@ -6,10 +6,10 @@
 
 #include "base/result.h"
 #include "editlog/format/segment_names.h"
+#include "journal/kinds/journal_kind.h"
+#include "journal/kinds/place.h"
 #include "tools/log/wanted_frames.h"
-#include "tools/view/found_log.h"
 #include "tools/view/frame_printer.h"
-#include "tools/view/place.h"
 #include "tools/view/progress.h"
 #include "tools/view/segment_tail.h"
 #include "tools/view/segment_view.h"
@@ -169,9 +169,10 @@ Task<Result<void>> cat_walk(Viewer& viewer, FramePrinter& printer, std::string p
 }
 
 Task<Result<void>> cat(Viewer& viewer, FramePrinter& frames, std::string path) {
-  if (is_quorum(path) || viewer.options().recover)
+  CO_ASSIGN_OR_RETURN(const JournalUrl url, co_await locate_place(viewer.seams().disk, path));
+  if (!kind_of(url).traits().has_files || viewer.options().recover)
     co_return co_await cat_walk(viewer, frames, path);
-  CO_ASSIGN_OR_RETURN(FoundLog log, co_await find_log(viewer.seams(), path));
+  CO_ASSIGN_OR_RETURN(FoundLog log, co_await kind_of(url).find_log(viewer.seams(), url));
   for (LogPart& part : log.parts) co_await cat_part(viewer, frames, part);
   co_return ok();
 }

@@ -20,8 +20,7 @@ namespace {
 // The newer valid slot of a journal directory. Other places have none.
 Task<std::optional<DecodedSlot>> slot_of(const LogWalk& log) {
   std::optional<DecodedSlot> newer;
-  if (log.found().shared.get() != nullptr || !log.found().parts.front().files.whole_directory)
-    co_return newer;
+  if (log.found().epochs || !log.found().parts.front().files.whole_directory) co_return newer;
   const OpenMode to_read;
   auto file = co_await log.segments().front().directory->open(std::string(kSlotsFile), to_read);
   if (!file) co_return newer;

@@ -3,12 +3,10 @@
 #include <fmt/format.h>
 
 #include "base/result.h"
-#include "journal/quorum/quorum_follower.h"
-#include "journal/shared/shared_follower.h"
-#include "tools/log/directory_tail.h"
-#include "tools/view/found_log.h"
+#include "journal/kinds/journal_kind.h"
+#include "journal/kinds/place.h"
 #include "tools/view/frame_printer.h"
-#include "tools/view/place.h"
+#include "tools/view/log_walk.h"
 
 namespace varve {
 
@@ -68,19 +66,14 @@ Task<Result<void>> follow_with(Viewer& viewer, JournalFollower& follower,
 }  // namespace
 
 Task<Result<void>> log_follow(Viewer& viewer, std::string place, std::optional<TxId> from) {
-  kj::Own<JournalFollower> follower;
-  if (is_quorum(place)) {
-    CO_ASSIGN_OR_RETURN(JournalUrl url, parse_journal_url(place));
-    follower = kj::heap<QuorumFollower>(viewer.seams(), std::move(url), QuorumOptions());
-  } else {
-    CO_ASSIGN_OR_RETURN(const std::string path, path_of_place(place));
-    const std::optional<std::string> shared = co_await find_shared(viewer.seams().disk, path);
-    if (shared || place.starts_with("shared://")) {
-      follower = kj::heap<SharedFollower>(viewer.seams(), shared.value_or(path), from);
-    } else {
-      follower = kj::heap<DirectoryTail>(viewer.seams(), path, from);
-    }
+  CO_ASSIGN_OR_RETURN(JournalUrl url, co_await locate_place(viewer.seams().disk, place));
+  if (kind_of(url).traits().own_directory) {
+    // The place may be one segment, or the directory that holds "journal".
+    CO_ASSIGN_OR_RETURN(const auto log, co_await LogWalk::open(viewer.seams(), url.path));
+    url.path = log->found().home;
   }
+  const FollowFrom start{.txid = from, .also_uncommitted = true};
+  kj::Own<JournalFollower> follower = kind_of(url).follow(viewer.seams(), url, start);
   co_return co_await follow_with(viewer, *follower, from);
 }
 

@@ -9,8 +9,8 @@
 #include "editlog/format/control.h"
 #include "editlog/segment/segment_contents.h"
 #include "editlog/segment/slots_view.h"
+#include "journal/kinds/place.h"
 #include "tools/log/recovery_printer.h"
-#include "tools/view/found_log.h"
 #include "tools/view/segment_view.h"
 
 namespace varve {
@@ -122,31 +122,30 @@ void print_directory(Viewer& viewer, const std::string& path, const SlotState& s
   json.end_line();
 }
 
-void print_shared(Viewer& viewer, const FoundLog& log) {
-  const std::string& path = log.shared->path();
-  const std::string namespace_id = to_hex(log.shared->namespace_id());
+void print_epochs(Viewer& viewer, const std::string& path, const EpochsHead& head) {
+  const std::string namespace_id = to_hex(head.journal.namespace_id);
   if (!viewer.options().json) {
     viewer.out().write(
         fmt::format("{}: namespace {}, lineage {}, a shared journal\n  begins after txid {}, "
                     "newest epoch {}, announced as "
                     "committed up to txid {}\n",
-                    path, namespace_id, log.shared->lineage(), log.view.start.txid.value,
-                    log.view.epoch.value, log.view.committed.txid.value));
+                    path, namespace_id, head.journal.lineage, head.start.value, head.epoch.value,
+                    head.committed.value));
     return;
   }
   JsonWriter json(viewer.out());
   json.begin_object();
   json.field("directory", path);
   json.field("namespace", namespace_id);
-  json.field("lineage", log.shared->lineage());
-  json.field("start_txid", log.view.start.txid.value);
-  json.field("epoch", log.view.epoch.value);
-  json.field("committed_txid", log.view.committed.txid.value);
+  json.field("lineage", head.journal.lineage);
+  json.field("start_txid", head.start.value);
+  json.field("epoch", head.epoch.value);
+  json.field("committed_txid", head.committed.value);
   json.end_object();
   json.end_line();
 }
 
-void print_copy(Viewer& viewer, const JournalIdentity& journal, const QuorumPlace::Copy& copy) {
+void print_copy(Viewer& viewer, const JournalIdentity& journal, const RemoteLog::Copy& copy) {
   if (!viewer.options().json) {
     viewer.out().write(
         fmt::format("{}: namespace {}, lineage {}\n  begins after txid {}, committed up to txid "
@@ -168,9 +167,9 @@ void print_copy(Viewer& viewer, const JournalIdentity& journal, const QuorumPlac
 }
 
 Task<void> print_home(Viewer& viewer, FoundLog& log) {
-  if (log.shared.get() != nullptr) {
-    print_shared(viewer, log);
-    co_await print_recoveries(viewer, log.shared->path());
+  if (log.epochs) {
+    print_epochs(viewer, log.home, *log.epochs);
+    co_await print_recoveries(viewer, log.home);
     co_return;
   }
   FoundFiles& found = log.parts.front().files;
@@ -197,9 +196,9 @@ Task<void> print_part(Viewer& viewer, LogPart& part) {
 
 Task<Result<void>> stat_log(Viewer& viewer, std::string path) {
   CO_ASSIGN_OR_RETURN(FoundLog log, co_await find_log(viewer.seams(), path));
-  if (log.quorum) {
-    for (const auto& copy : log.quorum->copies) print_copy(viewer, log.quorum->journal, copy);
-    for (const std::string& line : log.quorum->missing) viewer.note(line);
+  if (log.remote) {
+    for (const auto& copy : log.remote->copies) print_copy(viewer, log.remote->journal, copy);
+    for (const std::string& line : log.remote->missing) viewer.note(line);
     co_return ok();
   }
   co_await print_home(viewer, log);

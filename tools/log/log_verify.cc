@@ -8,12 +8,10 @@
 #include "editlog/verify/located_findings.h"
 #include "editlog/verify/log_verifier.h"
 #include "editlog/verify/segment_verifier.h"
-#include "journal/shared/shared_verifier.h"
+#include "journal/kinds/journal_kind.h"
+#include "journal/kinds/place.h"
 #include "tools/console/count_text.h"
-#include "tools/view/found_log.h"
-#include "tools/view/place.h"
 #include "tools/view/progress.h"
-#include "tools/view/quorum_frames.h"
 #include "tools/view/segment_view.h"
 
 namespace varve {
@@ -72,19 +70,11 @@ Task<void> report(Viewer& viewer, const std::string& directory, const LogVerific
   summary.transactions += log.transactions;
 }
 
-Task<Result<void>> verify_directory(Viewer& viewer, Directory& directory, LogSummary& summary) {
-  VerifyProgress progress = progress_of(viewer, directory.path());
+Task<Result<void>> verify_directory(Viewer& viewer, JournalUrl url, LogSummary& summary) {
+  VerifyProgress progress = progress_of(viewer, url.path);
   CO_ASSIGN_OR_RETURN(const LogVerification log,
-                      co_await verify_log(directory, std::move(progress)));
-  co_await report(viewer, directory.path(), log, summary);
-  co_return ok();
-}
-
-Task<Result<void>> verify_shared_directory(Viewer& viewer, std::string path, LogSummary& summary) {
-  VerifyProgress progress = progress_of(viewer, path);
-  CO_ASSIGN_OR_RETURN(const LogVerification log,
-                      co_await verify_shared(viewer.seams(), path, std::move(progress)));
-  co_await report(viewer, path, log, summary);
+                      co_await kind_of(url).verify_files(viewer.seams(), url, std::move(progress)));
+  co_await report(viewer, url.path, log, summary);
   co_return ok();
 }
 
@@ -117,8 +107,8 @@ Task<Result<void>> verify_file(Viewer& viewer, Directory& directory, std::string
 }
 
 // Reads the committed frames of the place's only copy.
-Task<Result<void>> verify_copy(Viewer& viewer, const QuorumPlace& place, LogSummary& summary) {
-  kj::Own<FrameReader> reader = read_quorum(viewer.seams(), place, TxId());
+Task<Result<void>> verify_copy(Viewer& viewer, const RemoteLog& place, LogSummary& summary) {
+  kj::Own<FrameReader> reader = place.read(place, TxId());
   Progress progress(viewer, place.copies.front().node, 0);
   for (std::uint64_t bytes = 0;; progress.reached(bytes)) {
     CO_ASSIGN_OR_RETURN(const auto frames, co_await reader->next());
@@ -132,11 +122,12 @@ Task<Result<void>> verify_copy(Viewer& viewer, const QuorumPlace& place, LogSumm
   }
 }
 
-Task<Result<void>> verify_quorum(Viewer& viewer, std::string address, LogSummary& summary) {
-  CO_ASSIGN_OR_RETURN(QuorumPlace place, co_await QuorumPlace::ask(viewer.seams(), address));
+Task<Result<void>> verify_copies(Viewer& viewer, JournalUrl url, LogSummary& summary) {
+  CO_ASSIGN_OR_RETURN(const FoundLog log, co_await kind_of(url).find_log(viewer.seams(), url));
+  RemoteLog place = log.remote.value();
   for (const std::string& line : place.missing) viewer.problem("not verified: " + line);
-  const std::vector<QuorumPlace::Copy> copies = place.copies;
-  for (const QuorumPlace::Copy& copy : copies) {
+  const std::vector<RemoteLog::Copy> copies = place.copies;
+  for (const RemoteLog::Copy& copy : copies) {
     place.copies.assign(1, copy);
     const Result<void> good = co_await verify_copy(viewer, place, summary);
     if (good) continue;
@@ -149,11 +140,13 @@ Task<Result<void>> verify_quorum(Viewer& viewer, std::string address, LogSummary
 }
 
 Task<Result<void>> verify_path(Viewer& viewer, std::string path, LogSummary& summary) {
-  if (is_quorum(path)) co_return co_await verify_quorum(viewer, path, summary);
-  const std::optional<std::string> shared = co_await find_shared(viewer.seams().disk, path);
-  if (shared) co_return co_await verify_shared_directory(viewer, *shared, summary);
-  CO_ASSIGN_OR_RETURN(FoundFiles found, co_await find_segments(viewer.seams().disk, path));
-  if (found.whole_directory) co_return co_await verify_directory(viewer, *found.directory, summary);
+  CO_ASSIGN_OR_RETURN(JournalUrl url, co_await locate_place(viewer.seams().disk, path));
+  const KindTraits traits = kind_of(url).traits();
+  if (!traits.has_files) co_return co_await verify_copies(viewer, url, summary);
+  if (!traits.own_directory) co_return co_await verify_directory(viewer, url, summary);
+  CO_ASSIGN_OR_RETURN(FoundFiles found, co_await find_segments(viewer.seams().disk, url.path));
+  url.path = found.directory->path();
+  if (found.whole_directory) co_return co_await verify_directory(viewer, url, summary);
   co_return co_await verify_file(viewer, *found.directory, found.names.front(), summary);
 }
 

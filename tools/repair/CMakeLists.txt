@@ -8,8 +8,6 @@ varve_library(repair_tools
     found_image.cc
     frame_run.cc
     inventory.cc
-    journal_folders.cc
-    live_directory.cc
     log_rewrite.cc
     plan_text.cc
     recover.cc

@@ -4,10 +4,10 @@
 #include <algorithm>
 
 #include "base/result.h"
+#include "journal/kinds/journal_kind.h"
 #include "journal/log_membership.h"
 #include "tools/repair/backup_images.h"
 #include "tools/repair/frame_run.h"
-#include "tools/repair/live_directory.h"
 
 namespace varve {
 namespace {
@@ -61,14 +61,13 @@ class Backup {
   }
 
   Task<Result<kj::Own<JournalSource>>> open_source() {
-    const QuorumOptions options;
-    if (url_.kind == JournalUrl::Kind::kQuorum)
-      co_return co_await open_quorum_source(seams_, url_, options, std::nullopt, console_);
-    CO_ASSIGN_OR_RETURN(const auto folders,
-                        co_await find_folders(seams_.disk, url_, image_folder_));
-    image_folder_ = folders.images;
-    if (folders.shared) co_return co_await open_shared_source(seams_, folders.home);
-    co_return co_await open_live_directory(seams_.disk, folders);
+    if (kind_of(url_).traits().has_files) {
+      CO_ASSIGN_OR_RETURN(const auto folders,
+                          co_await find_folders(seams_.disk, url_, image_folder_));
+      image_folder_ = folders.images;
+      url_ = folders.url();
+    }
+    co_return co_await kind_of(url_).describe(seams_, url_, console_);
   }
 
   // Its disk is no member, so no program starts on a backup by mistake.
@@ -128,11 +127,8 @@ class Backup {
     CO_ASSIGN_OR_RETURN(auto images, co_await ImageDirectory::open(seams_, kj::mv(directory),
                                                                    log_->namespace_id()));
     const JournalIdentity journal{url_.name, log_->namespace_id(), log_->lineage()};
-    const BackupImages backup{*images, [this](LogPosition at) { return check_position(at); }};
-    if (image_folder_.empty())
-      CO_TRY(co_await back_up_image_of_nodes(console_, url_, journal, backup));
-    else
-      CO_TRY(co_await back_up_image_of_folder(console_, image_folder_, journal, backup));
+    const ImageIntake backup{*images, [this](LogPosition at) { return check_position(at); }};
+    CO_TRY(co_await back_up_image(console_, url_, image_folder_, journal, backup));
     if (!images->images().empty()) newest_image_ = images->images().front().txid;
     const TxId purged = source_->start().position.txid;
     const TxId needed = log_->end().txid < purged ? purged : log_->start().position.txid;
@@ -198,7 +194,7 @@ class Backup {
 Task<Result<void>> back_up_journal(JournalConsole& console, BackupOptions options) {
   CO_ASSIGN_OR_RETURN(const JournalUrl url, typed_journal(options.place));
   CO_ASSIGN_OR_RETURN(const JournalUrl to, typed_journal(options.directory));
-  if (to.kind != JournalUrl::Kind::kFile)
+  if (!kind_of(to).traits().own_directory)
     co_return fail(ErrorCode::kInvalidArgument, options.directory + " is not a directory");
   Backup backup(console, url, options.images, to.path);
   co_return co_await backup.run();

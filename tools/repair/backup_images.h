@@ -4,24 +4,16 @@
 // Durable: the image was verified and published when the task resolves.
 #pragma once
 
-#include <functional>
 #include <string>
 
-#include "fsimage/image_directory.h"
 #include "journal/journal_identity.h"
+#include "journal/kinds/journal_kind.h"
 #include "tools/view/journal_console.h"
 
 namespace varve {
 
-struct BackupImages {
-  ImageDirectory& directory;
-  // Fails when the backup's log has another frame at this position.
-  std::function<kj::Promise<Result<void>>(LogPosition)> check;
-};
-
-Task<Result<void>> back_up_image_of_folder(JournalConsole& console, std::string folder,
-                                           JournalIdentity journal, const BackupImages& backup);
-Task<Result<void>> back_up_image_of_nodes(JournalConsole& console, JournalUrl url,
-                                          JournalIdentity journal, const BackupImages& backup);
+// The images are those in `folder`, or without a folder those that the journal at `url` keeps.
+Task<Result<void>> back_up_image(JournalConsole& console, JournalUrl url, std::string folder,
+                                 JournalIdentity journal, const ImageIntake& backup);
 
 }  // namespace varve

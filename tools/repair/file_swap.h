@@ -13,7 +13,7 @@
 #include <string>
 #include <vector>
 
-#include "tools/repair/journal_folders.h"
+#include "journal/kinds/journal_folders.h"
 
 namespace varve {
 

@@ -11,7 +11,7 @@
 #include "editlog/format/control.h"
 #include "editlog/segment/frame_reader.h"
 #include "editlog/verify/segment_sweep.h"
-#include "tools/repair/journal_folders.h"
+#include "journal/kinds/journal_folders.h"
 
 namespace varve {
 

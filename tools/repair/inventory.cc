@@ -6,8 +6,7 @@
 
 #include "base/result.h"
 #include "fsimage/image_names.h"
-#include "journal/admin/journal_source.h"
-#include "journal/shared/shared_verifier.h"
+#include "journal/kinds/journal_kind.h"
 #include "tools/repair/segment_remains.h"
 #include "tools/view/journal_console.h"
 
@@ -33,7 +32,7 @@ class Stocktaking {
 
   Task<Result<void>> add_other(std::string address) {
     CO_ASSIGN_OR_RETURN(const JournalUrl url, typed_journal(address));
-    if (url.kind == JournalUrl::Kind::kQuorum) co_return co_await add_quorum(address, url);
+    if (!kind_of(url).traits().has_files) co_return co_await add_remote(address, url);
     CO_ASSIGN_OR_RETURN(const auto folders, co_await find_folders(disk_, url, ""));
     CO_ASSIGN_OR_RETURN(const auto small, co_await read_small_files(disk_, folders));
     if (!small.id) co_return fail(ErrorCode::kNotFound, address + " holds no journal");
@@ -91,10 +90,8 @@ class Stocktaking {
   Task<Result<void>> verify() {
     const std::string& home = all_.folders.home;
     console_.progress("verifying " + home);
-    CO_ASSIGN_OR_RETURN(auto directory, co_await disk_.open_directory(home));
-    auto verifying =
-        all_.folders.shared ? verify_shared(console_.seams(), home) : verify_log(*directory);
-    const auto verified = co_await kj::mv(verifying);
+    const JournalUrl url = all_.folders.url();
+    const auto verified = co_await kind_of(url).verify_files(console_.seams(), url, nullptr);
     if (!verified && !blames_the_file(verified.error())) co_return fail(verified.error());
     LogVerification log = verified.value_or(LogVerification());
     if (!verified) log.findings.damage("", 0, verified.error().text());
@@ -164,10 +161,9 @@ class Stocktaking {
     co_return ok();
   }
 
-  Task<Result<void>> add_quorum(std::string address, JournalUrl url) {
-    const QuorumOptions options;
-    CO_ASSIGN_OR_RETURN(auto opened, co_await open_quorum_source(console_.seams(), url, options,
-                                                                 std::nullopt, console_));
+  Task<Result<void>> add_remote(std::string address, JournalUrl url) {
+    CO_ASSIGN_OR_RETURN(auto opened,
+                        co_await kind_of(url).describe(console_.seams(), url, console_));
     JournalSource& source = *opened;
     all_.connections.push_back(std::make_shared<kj::Own<JournalSource>>(kj::mv(opened)));
     CO_TRY(admit(address, {source.namespace_id(), source.lineage()}));

@@ -6,6 +6,7 @@
 #include "base/result.h"
 #include "editlog/verify/recovery_record.h"
 #include "journal/admin/quorum_survey.h"
+#include "journal/kinds/journal_kind.h"
 #include "journal/shared/shared_epochs.h"
 #include "tools/repair/dropped_frames.h"
 #include "tools/repair/file_swap.h"
@@ -53,9 +54,7 @@ Task<Result<void>> preview_dropped(JournalConsole& console, const Inventory& all
 
 // A new lineage beside a working quorum would split the cluster in two.
 Task<Result<void>> check_majority_is_lost(Seams seams, const Inventory& all) {
-  JournalUrl url;
-  url.kind = JournalUrl::Kind::kQuorum;
-  url.name = all.folders.home.substr(all.folders.home.rfind('/') + 1);
+  JournalUrl url = quorum_url({}, all.folders.home.substr(all.folders.home.rfind('/') + 1));
   for (const Member& member : all.facts.newest.members)
     if (!member.address.empty()) url.hosts.push_back(member.address);
   if (url.hosts.empty()) co_return ok();
@@ -133,7 +132,7 @@ Task<Result<void>> plan_and_repair(JournalConsole& console, const RecoverOptions
 Task<Result<void>> recover_journal(JournalConsole& console, RecoverOptions options) {
   Disk& disk = console.seams().disk;
   CO_ASSIGN_OR_RETURN(const JournalUrl url, typed_journal(options.place));
-  if (url.kind == JournalUrl::Kind::kQuorum)
+  if (!kind_of(url).traits().has_files)
     co_return fail(ErrorCode::kInvalidArgument,
                    "a recovery works on the files of one node: stop the node, and name the "
                    "journal's directory on it");

@@ -6,6 +6,7 @@
 #include "base/result.h"
 #include "editlog/format/sealed_text.h"
 #include "editlog/verify/recovery_record.h"
+#include "journal/kinds/journal_kind.h"
 #include "tools/repair/file_swap.h"
 #include "tools/repair/repair_work.h"
 
@@ -85,9 +86,9 @@ Task<Result<void>> restore_journal(JournalConsole& console, RestoreOptions optio
   Disk& disk = console.seams().disk;
   CO_ASSIGN_OR_RETURN(const JournalUrl from, typed_journal(options.backup));
   CO_ASSIGN_OR_RETURN(const JournalUrl to, typed_journal(options.place));
-  if (from.kind == JournalUrl::Kind::kQuorum)
+  if (!kind_of(from).traits().has_files)
     co_return fail(ErrorCode::kInvalidArgument, options.backup + " is not a directory");
-  if (to.kind == JournalUrl::Kind::kQuorum)
+  if (!kind_of(to).traits().has_files)
     co_return fail(
         ErrorCode::kInvalidArgument,
         "restore into a directory, and move that to the nodes: varve journal format --from DIR " +

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "editlog/format/slots.h"
-#include "tools/repair/journal_folders.h"
+#include "journal/kinds/journal_folders.h"
 
 namespace varve {
 

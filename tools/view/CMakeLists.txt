@@ -8,8 +8,6 @@ varve_library(view
     entry_reader.cc
     filter.cc
     filter_parser.cc
-    found_files.cc
-    found_log.cc
     frame_printer.cc
     image_view.cc
     import.cc
@@ -19,11 +17,7 @@ varve_library(view
     json_element.cc
     log_walk.cc
     new_files.cc
-    place.cc
     progress.cc
-    quorum_directory.cc
-    quorum_frames.cc
-    quorum_place.cc
     record_builder.cc
     record_exchange.cc
     record_field.cc

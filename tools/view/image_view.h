@@ -10,7 +10,7 @@
 #include "base/task.h"
 #include "fsimage/chunk_records.h"
 #include "fsimage/image_reader.h"
-#include "tools/view/found_files.h"
+#include "journal/kinds/place.h"
 #include "tools/view/progress.h"
 
 namespace varve {

@@ -4,8 +4,8 @@
 
 #include "base/result.h"
 #include "base/text/json_writer.h"
+#include "journal/kinds/place.h"
 #include "tools/view/entry_fields.h"
-#include "tools/view/place.h"
 #include "tools/view/progress.h"
 
 namespace varve {

@@ -7,6 +7,7 @@
 
 #include "base/result.h"
 #include "base/text/json_writer.h"
+#include "journal/kinds/journal_kind.h"
 
 namespace varve {
 
@@ -45,7 +46,7 @@ Result<JournalUrl> typed_journal(const std::string& text) {
 
 Result<JournalUrl> typed_journal_of_many(const std::string& text) {
   ASSIGN_OR_RETURN(JournalUrl url, parse_journal_url(text));
-  if (url.kind == JournalUrl::Kind::kFile)
+  if (kind_of(url).traits().own_directory)
     return fail(ErrorCode::kInvalidArgument,
                 fmt::format("journal address \"{}\": a journal in a directory belongs to one "
                             "process, and `varve log stat {}` looks at it; this "
@@ -56,7 +57,7 @@ Result<JournalUrl> typed_journal_of_many(const std::string& text) {
 
 Result<JournalUrl> typed_quorum(const std::string& text) {
   ASSIGN_OR_RETURN(JournalUrl url, parse_journal_url(text));
-  if (url.kind != JournalUrl::Kind::kQuorum)
+  if (!kind_of(url).traits().has_nodes)
     return fail(ErrorCode::kInvalidArgument,
                 fmt::format("journal address \"{}\": only a quorum has members; this command is "
                             "for quorum://HOST:PORT,.../NAME",

@@ -8,22 +8,22 @@
 #include "base/result.h"
 #include "editlog/format/directory_survey.h"
 #include "editlog/recovery/sector_sweep.h"
-#include "tools/view/quorum_frames.h"
+#include "journal/kinds/place.h"
 #include "tools/view/segment_tail.h"
 
 namespace varve {
 
 namespace {
 
-std::vector<LogWalk::Segment> segments_on(const QuorumPlace& quorum, Directory& directory) {
+std::vector<LogWalk::Segment> segments_on(const RemoteLog& remote, Directory& directory) {
   std::vector<LogWalk::Segment> segments;
-  const LogPosition start = quorum.start();
-  for (const SegmentInfo& info : quorum.segments()) {
+  const LogPosition start = remote.start();
+  for (const SegmentInfo& info : remote.segments()) {
     const Digest previous = info.name.first == start.txid.next() ? start.digest : Digest{};
     segments.push_back(
         {.directory = &directory,
          .name = file_name(info.name),
-         .header = make_segment_header(quorum.journal.namespace_id, quorum.journal.lineage,
+         .header = make_segment_header(remote.journal.namespace_id, remote.journal.lineage,
                                        info.name.first, previous),
          .file_bytes = info.bytes});
   }
@@ -67,7 +67,7 @@ Task<Result<kj::Own<LogWalk>>> LogWalk::open(Seams seams, std::string place) {
 Task<Result<kj::Own<LogWalk>>> LogWalk::open(Seams seams, std::string place, OnDamage on_damage) {
   CO_ASSIGN_OR_RETURN(FoundLog log, co_await find_log(seams, place));
   std::vector<Segment> segments;
-  if (log.quorum) segments = segments_on(*log.quorum, *log.parts.front().files.directory);
+  if (log.remote) segments = segments_on(*log.remote, *log.parts.front().files.directory);
   for (LogPart& part : log.parts) {
     for (const std::string& name : part.files.names) {
       const auto segment = co_await open_perhaps_renamed(*part.files.directory, name);
@@ -82,7 +82,7 @@ Task<Result<kj::Own<LogWalk>>> LogWalk::open(Seams seams, std::string place, OnD
     }
   }
   if (segments.empty()) co_return fail(ErrorCode::kNotFound, place + " holds no segment");
-  co_return kj::heap<LogWalk>(seams, kj::mv(log), std::move(segments), std::move(place),
+  co_return kj::heap<LogWalk>(kj::mv(log), std::move(segments), std::move(place),
                               std::move(on_damage));
 }
 
@@ -108,7 +108,7 @@ Task<Result<std::optional<FrameView>>> LogWalk::next() {
   if (given_ == frames_.size()) {
     given_ = 0;
     frames_.clear();
-    Task<Result<void>> reading = log_.quorum ? read_from_nodes() : read_from_files();
+    Task<Result<void>> reading = log_.remote ? read_from_nodes() : read_from_files();
     CO_TRY(co_await kj::mv(reading));
     if (frames_.empty()) co_return std::optional<FrameView>();
   }
@@ -121,7 +121,7 @@ Task<Result<std::optional<FrameView>>> LogWalk::next() {
 Task<Result<void>> LogWalk::read_from_nodes() {
   if (nodes_.get() == nullptr) {
     const TxId first = next_segment_ == 0 ? TxId{} : segments_[next_segment_].header.first();
-    nodes_ = read_quorum(seams_, *log_.quorum, first);
+    nodes_ = log_.remote->read(*log_.remote, first);
   }
   CO_ASSIGN_OR_RETURN(frames_, co_await nodes_->next());
   co_return ok();

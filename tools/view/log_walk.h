@@ -12,8 +12,9 @@
 #include <string>
 #include <vector>
 
+#include "base/seams.h"
 #include "base/task.h"
-#include "tools/view/found_log.h"
+#include "journal/kinds/found_log.h"
 #include "tools/view/segment_view.h"
 
 namespace varve {
@@ -38,10 +39,8 @@ class LogWalk {
   // The same, but damage in files is no error: the walk tells it, and goes on with the next good
   // frame.
   static Task<Result<kj::Own<LogWalk>>> open(Seams seams, std::string place, OnDamage on_damage);
-  LogWalk(Seams seams, FoundLog log, std::vector<Segment> segments, std::string path,
-          OnDamage on_damage)
-      : seams_(seams),
-        log_(kj::mv(log)),
+  LogWalk(FoundLog log, std::vector<Segment> segments, std::string path, OnDamage on_damage)
+      : log_(kj::mv(log)),
         segments_(std::move(segments)),
         path_(std::move(path)),
         on_damage_(std::move(on_damage)) {}
@@ -66,7 +65,6 @@ class LogWalk {
   Task<Result<void>> leave();
   Task<Result<void>> go_on_behind(const SegmentStop& stop);
 
-  Seams seams_;
   FoundLog log_;
   std::vector<Segment> segments_;
   std::string path_;

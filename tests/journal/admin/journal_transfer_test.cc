@@ -1,4 +1,4 @@
-#include "journal/admin/journal_transfer.h"
+#include "journal/kinds/journal_transfer.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -18,11 +18,16 @@ struct JournalFolders {
 
   std::string epochs() const { return home + "/epochs"; }
   std::string log_of(Epoch epoch) const;
+  // The address of `home`, with the kind that its files show.
+  JournalUrl url() const;
 };
 
 // `url` names the journal's directory, or the one that holds it as "journal". Without `images` they
 // are in the folder "images" inside of it, as on a journal node, or else beside it.
 Task<Result<JournalFolders>> find_folders(Disk& disk, JournalUrl url, std::string images);
+
+// The folder "images" beside the directory of a journal.
+std::string images_beside(std::string journal);
 
 struct FilePath {
   std::string folder;

@@ -1,6 +1,7 @@
-#include "tools/repair/journal_folders.h"
+#include "journal/kinds/journal_folders.h"
 
 #include <algorithm>
+#include <filesystem>
 
 #include "base/result.h"
 #include "editlog/format/directory_survey.h"
@@ -10,6 +11,17 @@ namespace varve {
 
 std::string JournalFolders::log_of(Epoch epoch) const {
   return home + "/epoch_" + epoch_name(epoch);
+}
+
+JournalUrl JournalFolders::url() const {
+  return {.kind = shared ? JournalUrl::Kind::kShared : JournalUrl::Kind::kFile, .path = home};
+}
+
+std::string images_beside(std::string journal) {
+  if (!journal.starts_with('/'))
+    return (std::filesystem::path(journal) / "../images").lexically_normal();
+  while (journal.ends_with('/')) journal.pop_back();
+  return journal.substr(0, journal.rfind('/')) + "/images";
 }
 
 Task<Result<JournalFolders>> find_folders(Disk& disk, JournalUrl url, std::string images) {
@@ -33,8 +45,7 @@ Task<Result<JournalFolders>> find_folders(Disk& disk, JournalUrl url, std::strin
       (url.kind == JournalUrl::Kind::kShared || has("epochs") || !folders.logs.empty());
   if (!folders.shared) folders.logs.assign(1, home);
   folders.images = images;
-  if (images.empty())
-    folders.images = (has("images") ? home : home.substr(0, home.rfind('/'))) + "/images";
+  if (images.empty()) folders.images = has("images") ? home + "/images" : images_beside(home);
   co_return folders;
 }
 

@@ -1,4 +1,4 @@
-#include "ha/image_check.h"
+#include "journal/kinds/image_check.h"
 
 #include <fmt/format.h>
 

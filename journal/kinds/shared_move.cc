@@ -1,4 +1,4 @@
-#include "journal/admin/shared_move.h"
+#include "journal/kinds/shared_move.h"
 
 #include <fmt/format.h>
 
@@ -8,7 +8,7 @@
 
 #include "base/result.h"
 #include "editlog/format/control.h"
-#include "journal/admin/journal_target.h"
+#include "journal/kinds/journal_kind.h"
 #include "journal/local/local_writer.h"
 #include "journal/log_membership.h"
 #include "journal/shared/shared_reader.h"
@@ -26,7 +26,7 @@ class SharedMove {
   Task<Result<Transferred>> run(std::string path, JournalUrl to) {
     CO_ASSIGN_OR_RETURN(shared_, co_await SharedDirectory::open_existing(seams_, std::move(path)));
     CO_ASSIGN_OR_RETURN(view_, co_await view_shared(*shared_));
-    const bool to_directory = to.kind == JournalUrl::Kind::kFile;
+    const bool to_directory = kind_of(to).traits().own_directory;
     CO_TRY(co_await open_target(std::move(to)));
     result_.namespace_id = shared_->namespace_id();
     result_.first = view_.start.txid.next();
@@ -56,15 +56,8 @@ class SharedMove {
     history.start.position = view_.start;
     history.start.configuration = shared_->configuration();
     history.images = options_.images;
-    if (to.kind == JournalUrl::Kind::kQuorum) {
-      CO_ASSIGN_OR_RETURN(target_,
-                          co_await open_quorum_target(seams_, std::move(to), std::move(history),
-                                                      options_.node_patience, watcher_));
-    } else {
-      CO_ASSIGN_OR_RETURN(
-          target_, co_await open_directory_target(seams_, std::move(to.path), std::move(history),
-                                                  options_.log));
-    }
+    CO_ASSIGN_OR_RETURN(target_, co_await kind_of(to).open_target(seams_, to, std::move(history),
+                                                                  options_, watcher_));
     co_return ok();
   }
 

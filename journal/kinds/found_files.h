@@ -7,7 +7,6 @@
 #include <vector>
 
 #include "base/disk.h"
-#include "base/seams.h"
 #include "base/task.h"
 #include "varve/error.h"
 
@@ -24,10 +23,7 @@ struct FoundFiles {
 // have any name, and need not exist. Errors: kNotFound when a directory holds no segment.
 Task<Result<FoundFiles>> find_segments(Disk& disk, std::string path);
 
-// The same for images and "images". The address of a journal means the images in its directory, or
-// else those beside it.
-Task<Result<FoundFiles>> find_images(Disk& disk, std::string path);
-// The same for every kind of place: also the images on the nodes of a quorum.
-Task<Result<FoundFiles>> find_images(Seams seams, std::string place);
+// The same for images and "images".
+Task<Result<FoundFiles>> find_image_files(Disk& disk, std::string path);
 
 }  // namespace varve

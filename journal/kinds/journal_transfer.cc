@@ -1,4 +1,4 @@
-#include "journal/admin/journal_transfer.h"
+#include "journal/kinds/journal_transfer.h"
 
 #include <fmt/format.h>
 
@@ -10,8 +10,10 @@
 #include "journal/admin/journal_source.h"
 #include "journal/admin/journal_target.h"
 #include "journal/admin/rights_check.h"
-#include "journal/admin/shared_move.h"
 #include "journal/directory_member.h"
+#include "journal/kinds/journal_folders.h"
+#include "journal/kinds/journal_kind.h"
+#include "journal/kinds/shared_move.h"
 #include "journal/log_membership.h"
 
 namespace varve {
@@ -213,7 +215,7 @@ Task<Result<Transferred>> fill_and_change_home(Seams seams, JournalSource& sourc
 
 Task<Result<Transferred>> move_to_quorum(Seams seams, JournalUrl from, JournalUrl to,
                                          TransferOptions options, WorkWatcher& watcher) {
-  const std::string beside = from.path.substr(0, from.path.rfind('/')) + "/images";
+  const std::string beside = images_beside(from.path);
   CO_ASSIGN_OR_RETURN(kj::Own<JournalSource> source,
                       co_await open_directory_source(seams, std::move(from.path), options.log));
   const LocalLog& log = *source->log();
@@ -271,16 +273,8 @@ Task<Result<Transferred>> move_to_directory(Seams seams, JournalUrl from, Journa
 
 Task<Result<Transferred>> fetch_journal(Seams seams, JournalUrl from, std::string directory,
                                         TransferOptions options, WorkWatcher& watcher) {
-  kj::Own<JournalSource> source;
-  if (from.kind == JournalUrl::Kind::kQuorum) {
-    CO_ASSIGN_OR_RETURN(source, co_await open_quorum_source(seams, std::move(from), options.quorum,
-                                                            std::nullopt, watcher));
-  } else if (from.kind == JournalUrl::Kind::kFile) {
-    CO_ASSIGN_OR_RETURN(source,
-                        co_await open_directory_source(seams, std::move(from.path), options.log));
-  } else {
-    CO_ASSIGN_OR_RETURN(source, co_await open_shared_source(seams, std::move(from.path)));
-  }
+  CO_ASSIGN_OR_RETURN(kj::Own<JournalSource> source,
+                      co_await kind_of(from).open_source(seams, from, options, watcher));
   CO_ASSIGN_OR_RETURN(
       kj::Own<JournalTarget> target,
       co_await open_directory_target(seams, directory, history_of(*source), options.log));

@@ -1,4 +1,4 @@
-#include "ha/member_images.h"
+#include "journal/kinds/member_images.h"
 
 #include <fmt/format.h>
 

@@ -1,4 +1,4 @@
-#include "tools/view/found_files.h"
+#include "journal/kinds/found_files.h"
 
 #include <fmt/format.h>
 
@@ -7,14 +7,12 @@
 #include "base/result.h"
 #include "editlog/format/directory_survey.h"
 #include "fsimage/image_names.h"
-#include "tools/view/place.h"
-#include "tools/view/quorum_directory.h"
 
 namespace varve {
 
 namespace {
 
-struct Kind {
+struct FileSort {
   const char* what;
   const char* subdirectory;
   const char* file;
@@ -44,8 +42,8 @@ bool has_images(const std::vector<std::string>& names) {
   return !select_images(names).empty();
 }
 
-constexpr Kind kSegments = {"journal", "journal", "segment", is_journal, select_segments};
-constexpr Kind kImages = {"images", "images", "image", has_images, select_images};
+constexpr FileSort kSegments = {"journal", "journal", "segment", is_journal, select_segments};
+constexpr FileSort kImages = {"images", "images", "image", has_images, select_images};
 
 // Any other file of a journal directory can only be checked together with its directory.
 bool belongs_to_directory(const std::string& name) {
@@ -63,31 +61,30 @@ SplitPath split(const std::string& path) {
   return {slash == 0 ? "/" : path.substr(0, slash), path.substr(slash + 1)};
 }
 
-tl::unexpected<Error> nothing_in(const std::string& directory, const Kind& kind) {
+tl::unexpected<Error> nothing_in(const std::string& directory, const FileSort& sort) {
   return fail(
       ErrorCode::kNotFound,
       fmt::format(
           "{} holds no {}; name one {}, the directory of them, or the one that holds \"{}\"",
-          directory, kind.what, kind.file, kind.subdirectory));
+          directory, sort.what, sort.file, sort.subdirectory));
 }
 
-Task<Result<FoundFiles>> find_in(Disk& disk, kj::Own<Directory> directory, Kind kind) {
+Task<Result<FoundFiles>> find_in(Disk& disk, kj::Own<Directory> directory, FileSort sort) {
   CO_ASSIGN_OR_RETURN(const std::vector<std::string> names, co_await directory->list());
-  if (kind.is_home(names)) co_return FoundFiles{kj::mv(directory), kind.select(names), true};
-  if (!std::binary_search(names.begin(), names.end(), kind.subdirectory))
-    co_return nothing_in(directory->path(), kind);
+  if (sort.is_home(names)) co_return FoundFiles{kj::mv(directory), sort.select(names), true};
+  if (!std::binary_search(names.begin(), names.end(), sort.subdirectory))
+    co_return nothing_in(directory->path(), sort);
   CO_ASSIGN_OR_RETURN(auto below,
-                      co_await disk.open_directory(directory->path() + "/" + kind.subdirectory));
+                      co_await disk.open_directory(directory->path() + "/" + sort.subdirectory));
   CO_ASSIGN_OR_RETURN(const std::vector<std::string> names_below, co_await below->list());
-  if (kind.is_home(names_below))
-    co_return FoundFiles{kj::mv(below), kind.select(names_below), true};
-  co_return nothing_in(below->path(), kind);
+  if (sort.is_home(names_below))
+    co_return FoundFiles{kj::mv(below), sort.select(names_below), true};
+  co_return nothing_in(below->path(), sort);
 }
 
-Task<Result<FoundFiles>> find(Disk& disk, std::string typed, Kind kind) {
-  CO_ASSIGN_OR_RETURN(const std::string path, path_of_place(std::move(typed)));
+Task<Result<FoundFiles>> find(Disk& disk, std::string path, FileSort sort) {
   auto directory = co_await disk.open_directory(path);
-  if (directory) co_return co_await find_in(disk, kj::mv(*directory), kind);
+  if (directory) co_return co_await find_in(disk, kj::mv(*directory), sort);
   const SplitPath place = split(path);
   if (directory.error().code() != ErrorCode::kNotFound || place.name.empty())
     co_return fail(directory.error());
@@ -97,7 +94,7 @@ Task<Result<FoundFiles>> find(Disk& disk, std::string typed, Kind kind) {
     co_return fail(
         ErrorCode::kInvalidArgument,
         fmt::format("{} is not a {}; it is checked with its directory: varve log verify {}", path,
-                    kind.file, place.parent));
+                    sort.file, place.parent));
   co_return FoundFiles{kj::mv(*parent), {place.name}, false};
 }
 
@@ -107,22 +104,8 @@ Task<Result<FoundFiles>> find_segments(Disk& disk, std::string path) {
   return find(disk, std::move(path), kSegments);
 }
 
-Task<Result<FoundFiles>> find_images(Disk& disk, std::string path) {
-  auto inside = co_await find(disk, path, kImages);
-  if (inside || !is_address(path) || inside.error().code() != ErrorCode::kNotFound)
-    co_return kj::mv(inside);
-  CO_ASSIGN_OR_RETURN(const std::string journal, path_of_place(path));
-  const std::string parent = split(journal).parent;
-  co_return co_await find(disk, parent, kImages);
-}
-
-Task<Result<FoundFiles>> find_images(Seams seams, std::string place) {
-  if (!is_quorum(place)) co_return co_await find_images(seams.disk, place);
-  CO_ASSIGN_OR_RETURN(QuorumPlace quorum, co_await QuorumPlace::ask(seams, place));
-  kj::Own<Directory> directory = quorum_directory(seams, std::move(quorum));
-  CO_ASSIGN_OR_RETURN(std::vector<std::string> names, co_await directory->list());
-  if (names.empty()) co_return fail(ErrorCode::kNotFound, place + " holds no images");
-  co_return FoundFiles{kj::mv(directory), std::move(names), true};
+Task<Result<FoundFiles>> find_image_files(Disk& disk, std::string path) {
+  return find(disk, std::move(path), kImages);
 }
 
 }  // namespace varve

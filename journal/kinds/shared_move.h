@@ -10,7 +10,7 @@
 
 #include "base/seams.h"
 #include "base/task.h"
-#include "journal/admin/journal_transfer.h"
+#include "journal/kinds/journal_transfer.h"
 
 namespace varve {
 

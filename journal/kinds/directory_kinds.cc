@@ -1,0 +1,350 @@
+// file:// and shared://: the two kinds of journal whose files are in a directory on this machine.
+#include <algorithm>
+#include <chrono>
+#include <filesystem>
+
+#include "base/result.h"
+#include "editlog/format/directory_survey.h"
+#include "journal/kinds/image_check.h"
+#include "journal/kinds/journal_folders.h"
+#include "journal/kinds/journal_kind.h"
+#include "journal/local/directory_follower.h"
+#include "journal/local/local_journal.h"
+#include "journal/shared/shared_claim.h"
+#include "journal/shared/shared_journal.h"
+#include "journal/shared/shared_reader.h"
+#include "journal/shared/shared_verifier.h"
+
+namespace varve {
+namespace {
+
+// A directory does not report new frames: this reader looks again and again until there are some.
+class PollingReader final : public FrameReader {
+ public:
+  PollingReader(Clock& clock, kj::Own<FrameReader> reader)
+      : clock_(clock), reader_(kj::mv(reader)) {}
+  ~PollingReader() noexcept(false) override = default;
+
+  kj::Promise<Result<std::vector<FrameView>>> next() override { return do_next(); }
+
+ private:
+  static constexpr std::chrono::milliseconds kInterval{50};
+
+  Task<Result<std::vector<FrameView>>> do_next() {
+    while (true) {
+      auto frames = co_await reader_->next();
+      if (!frames || !frames->empty()) co_return kj::mv(frames);
+      co_await clock_.after(kInterval);
+    }
+  }
+
+  Clock& clock_;
+  kj::Own<FrameReader> reader_;
+};
+
+Task<Result<kj::Own<FrameReader>>> poll_behind(Clock& clock, Journal& journal, LogPosition after) {
+  CO_ASSIGN_OR_RETURN(kj::Own<FrameReader> reader, co_await journal.read_after(after));
+  co_return kj::Own<FrameReader>(kj::heap<PollingReader>(clock, kj::mv(reader)));
+}
+
+class DirectoryKind : public JournalKind {
+ public:
+  // Images of another journal keep a new one from being made.
+  Task<Result<OpenedJournal>> open(Seams seams, JournalUrl url, const Options& options,
+                                   std::string images) const override {
+    CO_TRY(co_await check_images(seams.disk, url.path, images));
+    OpenedJournal opened;
+    CO_ASSIGN_OR_RETURN(opened.journal, co_await open_journal(seams, url.path, options));
+    Journal& journal = *opened.journal;
+    CO_ASSIGN_OR_RETURN(opened.images,
+                        co_await open_own_images(seams, images, journal.namespace_id()));
+    opened.follow = [&clock = seams.clock, &journal](LogPosition after, const MembersAhead&) {
+      return poll_behind(clock, journal, after);
+    };
+    co_return kj::mv(opened);
+  }
+
+  // Those in the journal's directory, or else those beside it.
+  Task<Result<FoundFiles>> find_images(Seams seams, JournalUrl url) const override {
+    auto inside = co_await find_image_files(seams.disk, url.path);
+    if (inside || inside.error().code() != ErrorCode::kNotFound) co_return kj::mv(inside);
+    const std::string parent = std::filesystem::path(images_beside(url.path)).parent_path();
+    co_return co_await find_image_files(seams.disk, parent);
+  }
+
+ protected:
+  ~DirectoryKind() = default;
+
+ private:
+  virtual Task<Result<kj::Own<Journal>>> open_journal(Seams seams, std::string path,
+                                                      const Options& options) const = 0;
+};
+
+// What a journal in a directory was at one moment. Its writers go on.
+class DescribedJournal final : public JournalSource {
+ public:
+  struct Facts {
+    JournalIdentity journal;
+    LogStart start;
+    LogPosition committed;
+    TxId highest_txid;
+    Epoch highest_epoch;
+    std::function<kj::Own<FrameReader>(LogPosition)> read_after;
+  };
+  explicit DescribedJournal(Facts facts) : facts_(std::move(facts)) {}
+
+  Uuid namespace_id() const override { return facts_.journal.namespace_id; }
+  std::uint64_t lineage() const override { return facts_.journal.lineage; }
+  const LogStart& start() const override { return facts_.start; }
+  LogPosition end() const override { return facts_.committed; }
+  TxId highest_txid() const override { return facts_.highest_txid; }
+  Epoch highest_epoch() const override { return facts_.highest_epoch; }
+  kj::Promise<Result<kj::Own<FrameReader>>> read_after(LogPosition after) override {
+    return Result<kj::Own<FrameReader>>(facts_.read_after(after));
+  }
+  std::optional<Error> lost() const override { return std::nullopt; }
+  LocalLog* log() override { return nullptr; }
+
+ private:
+  const Facts facts_;
+};
+
+// --- file:// ---
+
+// The frames of a directory behind `at`, up to `end`, which is committed. It does not wait for
+// more.
+class FramesUpTo final : public FrameReader {
+ public:
+  FramesUpTo(Seams seams, std::string path, Uuid namespace_id, TxId at, TxId end)
+      : follower_(seams, std::move(path), namespace_id, at, end), at_(at), end_(end) {}
+  ~FramesUpTo() noexcept(false) override = default;
+
+  kj::Promise<Result<std::vector<FrameView>>> next() override { return do_next(); }
+
+ private:
+  Task<Result<std::vector<FrameView>>> do_next() {
+    if (at_ >= end_) co_return std::vector<FrameView>();
+    if (follower_.slots().namespace_id.is_nil()) CO_TRY(co_await follower_.begin());
+    CO_ASSIGN_OR_RETURN(std::vector<FrameView> frames, co_await follower_.next());
+    at_ = frames.back().header->last();
+    std::erase_if(frames, [this](const FrameView& frame) { return frame.header->first() > end_; });
+    co_return std::move(frames);
+  }
+
+  DirectoryFollower follower_;
+  TxId at_;
+  const TxId end_;
+};
+
+class FileKind final : public DirectoryKind {
+ public:
+  KindTraits traits() const override { return {.has_files = true, .own_directory = true}; }
+
+  Task<Result<Fenced>> fence(Seams, JournalUrl, std::string, std::string) const override {
+    co_return fail(ErrorCode::kInvalidArgument,
+                   "a journal in a directory is not fenced: it belongs to the process that holds "
+                   "the directory's lock");
+  }
+
+  Task<Result<kj::Own<JournalSource>>> describe(Seams seams, JournalUrl url,
+                                                WorkWatcher&) const override {
+    FollowFrom now;
+    now.txid.reset();
+    DirectoryFollower follower(seams, url.path, now);
+    const auto status = co_await follower.begin();
+    const SlotState& slots = follower.slots();
+    if (!status && slots.namespace_id.is_nil() && blames_the_file(status.error()))
+      co_return fail(ErrorCode::kNotFound,
+                     url.path + " holds no journal, or its slots are damaged");
+    if (!status) co_return fail(status.error());
+    const TxId end = status->last;
+    DescribedJournal::Facts facts;
+    facts.journal = {"", slots.namespace_id, slots.lineage};
+    facts.start = slots.start;
+    // Epoch and digest are known only at the mark.
+    facts.committed = end == slots.mark.txid ? slots.mark : LogPosition{end, {}, {}};
+    facts.highest_txid = end;
+    facts.highest_epoch = slots.promised;
+    facts.read_after = [seams, path = url.path, id = slots.namespace_id, end](LogPosition after) {
+      return kj::heap<FramesUpTo>(seams, path, id, after.txid, end);
+    };
+    co_return kj::Own<JournalSource>(kj::heap<DescribedJournal>(std::move(facts)));
+  }
+
+  kj::Own<JournalFollower> follow(Seams seams, JournalUrl url, FollowFrom from) const override {
+    return kj::heap<DirectoryFollower>(seams, std::move(url.path), from);
+  }
+
+  Task<Result<FoundLog>> find_log(Seams seams, JournalUrl url) const override {
+    LogPart part;
+    CO_ASSIGN_OR_RETURN(part.files, co_await find_segments(seams.disk, url.path));
+    FoundLog log;
+    log.home = part.files.directory->path();
+    log.parts.push_back(kj::mv(part));
+    co_return kj::mv(log);
+  }
+
+  Task<Result<LogVerification>> verify_files(Seams seams, JournalUrl url,
+                                             VerifyProgress progress) const override {
+    CO_ASSIGN_OR_RETURN(auto directory, co_await seams.disk.open_directory(url.path));
+    co_return co_await verify_log(*directory, std::move(progress));
+  }
+
+  Task<Result<kj::Own<JournalSource>>> open_source(Seams seams, JournalUrl url,
+                                                   const TransferOptions& options,
+                                                   WorkWatcher&) const override {
+    return open_directory_source(seams, std::move(url.path), options.log);
+  }
+
+  Task<Result<kj::Own<JournalTarget>>> open_target(Seams seams, JournalUrl url,
+                                                   CopiedHistory history,
+                                                   const TransferOptions& options,
+                                                   WorkWatcher&) const override {
+    return open_directory_target(seams, std::move(url.path), std::move(history), options.log);
+  }
+
+ private:
+  Task<Result<kj::Own<Journal>>> open_journal(Seams seams, std::string path,
+                                              const Options& options) const override {
+    LocalLogOptions log = log_options(options);
+    log.prepared_segments = options.prepared_segments;
+    const RollPolicy roll = roll_policy(options);
+    CO_ASSIGN_OR_RETURN(auto journal, co_await LocalJournal::open(seams, path, log, roll));
+    co_return kj::Own<Journal>(kj::mv(journal));
+  }
+};
+
+// --- shared:// ---
+
+class SharedFollower final : public JournalFollower {
+ public:
+  SharedFollower(Seams seams, std::string path, FollowFrom from)
+      : seams_(seams), path_(std::move(path)), from_(from) {}
+  ~SharedFollower() noexcept(false) override = default;
+
+  Task<Result<JournalStatus>> begin() override {
+    CO_ASSIGN_OR_RETURN(shared_, co_await SharedDirectory::open_existing(seams_, path_));
+    CO_ASSIGN_OR_RETURN(const SharedView view, co_await view_shared(*shared_));
+    CO_ASSIGN_OR_RETURN(const LogPosition committed, co_await known_committed(*shared_));
+    JournalStatus status;
+    status.first = view.start.txid.next();
+    status.last = std::max(view.start.txid, committed.txid);
+    status.segments = view.segments.size();
+    status.bytes = view.bytes();
+    SharedReader::After after;
+    after.txid = view.start.txid;
+    for (const SegmentInfo& segment : view.segments)
+      if (segment.name.first <= from_.txid.value_or(status.last.next()))
+        after.txid = std::max(after.txid, segment.name.first.previous());
+    if (from_.after) after = {from_.after->txid, from_.after->digest};
+    reader_ =
+        kj::heap<PollingReader>(seams_.clock, kj::heap<SharedReader>(*shared_, nullptr, after));
+    co_return status;
+  }
+  kj::Promise<Result<std::vector<FrameView>>> next() override { return reader_->next(); }
+
+ private:
+  Seams seams_;
+  const std::string path_;
+  const FollowFrom from_;
+  kj::Own<SharedDirectory> shared_;
+  kj::Own<FrameReader> reader_;  // destroyed first
+};
+
+class SharedKind final : public DirectoryKind {
+ public:
+  KindTraits traits() const override { return {.has_files = true}; }
+
+  // kFenced: another process took a higher epoch meanwhile.
+  Task<Result<Fenced>> fence(Seams seams, JournalUrl url, std::string, std::string) const override {
+    CO_ASSIGN_OR_RETURN(auto shared, co_await SharedDirectory::open_existing(seams, url.path));
+    const Uuid writer = seams.random.uuid();
+    CO_ASSIGN_OR_RETURN(ClaimedEpoch claimed, co_await claim_newest_epoch(*shared, writer));
+    CO_TRY(co_await claimed.file->store(claimed.record));
+    Fenced fenced;
+    fenced.effect = "no older writer can acknowledge a transaction any more";
+    fenced.epoch = claimed.record.epoch;
+    fenced.highest = Epoch{claimed.record.epoch.value - 1};
+    // To be read after the claim: an older writer had synced everything that it acknowledged before
+    // our epoch's file was there to be seen.
+    CO_ASSIGN_OR_RETURN(const SharedView view, co_await view_shared(*shared));
+    fenced.end = view.end;
+    co_return fenced;
+  }
+
+  Task<Result<kj::Own<JournalSource>>> describe(Seams seams, JournalUrl url,
+                                                WorkWatcher&) const override {
+    CO_ASSIGN_OR_RETURN(auto shared, co_await SharedDirectory::open_existing(seams, url.path));
+    CO_ASSIGN_OR_RETURN(const SharedView view, co_await view_shared(*shared));
+    DescribedJournal::Facts facts;
+    CO_ASSIGN_OR_RETURN(facts.committed, co_await known_committed(*shared));
+    if (facts.committed.txid < view.start.txid) facts.committed = view.start;
+    facts.journal = {"", shared->namespace_id(), shared->lineage()};
+    facts.start = {view.start, shared->configuration()};
+    facts.highest_txid = view.end.txid;
+    facts.highest_epoch = view.epoch;
+    facts.read_after = [&directory = *shared](LogPosition after) {
+      return kj::heap<SharedReader>(directory, nullptr,
+                                    SharedReader::After{after.txid, after.digest});
+    };
+    kj::Own<JournalSource> source = kj::heap<DescribedJournal>(std::move(facts));
+    co_return source.attach(kj::mv(shared));
+  }
+
+  kj::Own<JournalFollower> follow(Seams seams, JournalUrl url, FollowFrom from) const override {
+    return kj::heap<SharedFollower>(seams, std::move(url.path), from);
+  }
+
+  Task<Result<FoundLog>> find_log(Seams seams, JournalUrl url) const override {
+    CO_ASSIGN_OR_RETURN(auto shared, co_await SharedDirectory::open_existing(seams, url.path));
+    const auto view = co_await view_shared(*shared);
+    if (!view) co_return fail(view.error().within("the log of the shared journal " + url.path));
+    FoundLog log;
+    log.home = shared->path();
+    const JournalIdentity journal{"", shared->namespace_id(), shared->lineage()};
+    log.epochs = EpochsHead{journal, view->start.txid, view->epoch, view->committed.txid};
+    for (const SharedSegment& segment : view->older) {
+      LogPart part;
+      CO_ASSIGN_OR_RETURN(part.files.directory, co_await shared->open_log(segment.epoch));
+      part.files.names = {file_name(segment.name)};
+      part.files.whole_directory = true;
+      part.upto = segment.last.txid;
+      log.parts.push_back(kj::mv(part));
+    }
+    if (view->epoch.value == 0) co_return kj::mv(log);  // there was no writer yet
+    CO_ASSIGN_OR_RETURN(kj::Own<Directory> newest, co_await shared->open_log(view->epoch));
+    const std::string newest_path = newest->path();
+    LogPart part;
+    CO_ASSIGN_OR_RETURN(part.files, co_await find_segments(seams.disk, newest_path));
+    log.parts.push_back(kj::mv(part));
+    co_return kj::mv(log);
+  }
+
+  Task<Result<LogVerification>> verify_files(Seams seams, JournalUrl url,
+                                             VerifyProgress progress) const override {
+    return verify_shared(seams, std::move(url.path), std::move(progress));
+  }
+
+ private:
+  Task<Result<kj::Own<Journal>>> open_journal(Seams seams, std::string path,
+                                              const Options& options) const override {
+    const LocalLogOptions log = log_options(options);
+    const RollPolicy roll = roll_policy(options);
+    CO_ASSIGN_OR_RETURN(auto journal, co_await SharedJournal::open(seams, path, log, roll));
+    co_return kj::Own<Journal>(kj::mv(journal));
+  }
+};
+
+}  // namespace
+
+const JournalKind& file_kind() {
+  static constexpr FileKind kKind;
+  return kKind;
+}
+
+const JournalKind& shared_kind() {
+  static constexpr SharedKind kKind;
+  return kKind;
+}
+
+}  // namespace varve

@@ -1,0 +1,83 @@
+#include "journal/kinds/journal_kind.h"
+
+#include <algorithm>
+#include <array>
+
+#include "base/check.h"
+#include "base/result.h"
+#include "journal/lease_times.h"
+
+namespace varve {
+namespace {
+
+constexpr std::array kKindRows = {
+    KindRow{"file", JournalUrl::Kind::kFile, file_kind},
+    KindRow{"shared", JournalUrl::Kind::kShared, shared_kind},
+    KindRow{"quorum", JournalUrl::Kind::kQuorum, quorum_kind},
+};
+
+}  // namespace
+
+std::span<const KindRow> journal_kinds() {
+  return kKindRows;
+}
+
+const JournalKind& kind_of(const JournalUrl& url) {
+  const auto row = std::ranges::find(kKindRows, url.kind, &KindRow::parsed);
+  CHECK(row != kKindRows.end(), static_cast<int>(url.kind));
+  return row->kind();
+}
+
+Task<std::vector<OfferedImage>> JournalKind::offer_images(Seams, JournalUrl,
+                                                          JournalIdentity) const {
+  co_return std::vector<OfferedImage>();
+}
+
+Task<Result<LogVerification>> JournalKind::verify_files(Seams, JournalUrl, VerifyProgress) const {
+  co_return fail(ErrorCode::kInvalidArgument, "this kind of journal has no files on this machine");
+}
+
+Task<Result<kj::Own<JournalSource>>> JournalKind::open_source(Seams seams, JournalUrl url,
+                                                              const TransferOptions&,
+                                                              WorkWatcher& watcher) const {
+  return describe(seams, std::move(url), watcher);
+}
+
+Task<Result<kj::Own<JournalTarget>>> JournalKind::open_target(Seams, JournalUrl, CopiedHistory,
+                                                              const TransferOptions&,
+                                                              WorkWatcher&) const {
+  co_return fail(ErrorCode::kInvalidArgument, "no journal can move into this kind of journal");
+}
+
+LocalLogOptions log_options(const Options& o) {
+  return {.segment_bytes = round_up(o.segment_bytes_max, kPageBytes),
+          .disk_reserve_bytes = o.disk_reserve_bytes,
+          .mark_delay = o.mark_delay,
+          .direct_io = o.direct_io};
+}
+
+RollPolicy roll_policy(const Options& o) {
+  return {.transactions_max = o.segment_transactions_max, .age_max = o.segment_age_max};
+}
+
+QuorumOptions quorum_options(const Options& o) {
+  QuorumOptions options;
+  options.writer.segment_bytes = round_up(o.segment_bytes_max, kPageBytes);
+  options.writer.roll = roll_policy(o);
+  options.open_patience = o.quorum_patience;
+  options.candidacy.patience = o.quorum_patience;
+  options.writer.replication.sign_interval = kSignInterval;
+  options.writer.replication.silence_max = kLease;
+  // Nodes that come back wait for the writer for one lease.
+  options.writer.replication.patience = kLease / 2;
+  options.writer.replication.retry_max = kLease / 4;
+  return options;
+}
+
+Task<Result<kj::Own<ImageDirectory>>> open_own_images(Seams seams, std::string path,
+                                                      Uuid namespace_id) {
+  CO_ASSIGN_OR_RETURN(kj::Own<Directory> directory, co_await seams.disk.create_directory(path));
+  co_return co_await ImageDirectory::open(seams, kj::mv(directory), namespace_id);
+}
+
+}  // namespace varve

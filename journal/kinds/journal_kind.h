@@ -1,0 +1,120 @@
+// The door to a journal of any kind. The engine, the viewers, backup and the admin commands go
+// through it. They ask what a kind can do, and never which kind it is.
+//
+// A new kind is a class with this interface, a row in the table of journal_kind.cc, and its scheme
+// in the parser of addresses. It needs a fixture in tests/ha/journal_kinds_test.cc.
+//
+// Owns:    nothing: a kind has no state.
+// Threads: the event loop's; the table and the traits: any.
+// Errors:  kInvalidArgument for what a kind cannot do.
+#pragma once
+
+#include <functional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "editlog/verify/log_verifier.h"
+#include "journal/admin/journal_source.h"
+#include "journal/admin/journal_target.h"
+#include "journal/journal_url.h"
+#include "journal/kinds/found_log.h"
+#include "journal/kinds/journal_transfer.h"
+#include "journal/kinds/opened_journal.h"
+#include "journal/roll_policy.h"
+#include "varve/engine.h"
+
+namespace varve {
+
+struct KindTraits {
+  bool has_files = false;      // the address has the path of a directory on this machine
+  bool own_directory = false;  // that directory is one log, and its lock admits one process
+  bool has_nodes = false;      // journal nodes keep it: it is formatted, and has members
+  bool elects = false;         // replicas meet there, so it knows which one leads
+  bool far_away = false;       // a commit takes a round trip to other machines
+};
+
+struct Fenced {
+  Epoch epoch;              // no writer of an older one goes on
+  Epoch highest;            // the highest that was taken before
+  LogPosition end;          // everything that was ever acknowledged is at or below it
+  std::string_view effect;  // why the older writers stop, for people
+};
+
+// Where a copied image goes.
+struct ImageIntake {
+  ImageDirectory& directory;
+  // Refuses an image of this position before it is copied.
+  std::function<kj::Promise<Result<void>>(LogPosition)> check;
+};
+
+struct OfferedImage {
+  TxId txid;
+  std::string holder;  // a node or a folder, for people
+  std::function<Task<Result<SavedImage>>(const ImageIntake&)> copy;
+};
+
+class JournalKind {
+ public:
+  virtual KindTraits traits() const = 0;
+
+  // For an engine, whose own images are in the folder `images`. The options outlive the task. A
+  // journal without nodes is made when it does not exist.
+  virtual Task<Result<OpenedJournal>> open(Seams seams, JournalUrl url, const Options& options,
+                                           std::string images) const = 0;
+  // Ends the reign of the writer, and begins none. `name` and `host` say who does it.
+  virtual Task<Result<Fenced>> fence(Seams seams, JournalUrl url, std::string name,
+                                     std::string host) const = 0;
+
+  // --- These take no lock and change nothing. The writer goes on meanwhile. ---
+  // The journal's identity, its start, and its frames up to what is committed now. kNotFound, also
+  // from a reader: the writer may have renamed or purged a file; describe the journal again.
+  virtual Task<Result<kj::Own<JournalSource>>> describe(Seams seams, JournalUrl url,
+                                                        WorkWatcher& watcher) const = 0;
+  virtual kj::Own<JournalFollower> follow(Seams seams, JournalUrl url, FollowFrom from) const = 0;
+  // For the viewers: the segments, whatever is committed, and the images.
+  virtual Task<Result<FoundLog>> find_log(Seams seams, JournalUrl url) const = 0;
+  virtual Task<Result<FoundFiles>> find_images(Seams seams, JournalUrl url) const = 0;
+  // The images that the journal itself keeps. One may come from several holders.
+  virtual Task<std::vector<OfferedImage>> offer_images(Seams seams, JournalUrl url,
+                                                       JournalIdentity journal) const;
+  // Checks every byte of the files of a kind that has files.
+  virtual Task<Result<LogVerification>> verify_files(Seams seams, JournalUrl url,
+                                                     VerifyProgress progress) const;
+
+  // --- The ends of a copy or a move. The options outlive the task. ---
+  // Like describe(), but a kind may take its lock to learn that more is committed.
+  virtual Task<Result<kj::Own<JournalSource>>> open_source(Seams seams, JournalUrl url,
+                                                           const TransferOptions& options,
+                                                           WorkWatcher& watcher) const;
+  virtual Task<Result<kj::Own<JournalTarget>>> open_target(Seams seams, JournalUrl url,
+                                                           CopiedHistory history,
+                                                           const TransferOptions& options,
+                                                           WorkWatcher& watcher) const;
+
+ protected:
+  ~JournalKind() = default;
+};
+
+struct KindRow {
+  std::string_view scheme;
+  JournalUrl::Kind parsed;
+  const JournalKind& (*kind)();
+};
+std::span<const KindRow> journal_kinds();
+const JournalKind& kind_of(const JournalUrl& url);
+
+// What the options of an engine mean for its journal.
+LocalLogOptions log_options(const Options& options);
+RollPolicy roll_policy(const Options& options);
+QuorumOptions quorum_options(const Options& options);
+
+// For the table and the kinds only.
+const JournalKind& file_kind();
+const JournalKind& shared_kind();
+const JournalKind& quorum_kind();
+Task<Result<kj::Own<ImageDirectory>>> open_own_images(Seams seams, std::string path,
+                                                      Uuid namespace_id);
+
+}  // namespace varve

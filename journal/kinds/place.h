@@ -1,0 +1,31 @@
+// A place is what the user names on the command line: a path, or the address of a journal.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "base/seams.h"
+#include "base/task.h"
+#include "journal/journal_url.h"
+#include "journal/kinds/found_log.h"
+
+namespace varve {
+
+inline bool is_address(std::string_view place) {
+  return place.find("://") != std::string_view::npos;
+}
+
+// The path of a place on this machine, without slashes at its end.
+// Errors: kInvalidArgument for a malformed address, and for that of a journal without files.
+Result<std::string> path_of_place(std::string place);
+
+// The address of a place. For a directory its files decide on the kind. The path stays as it was
+// typed, so it may be relative, or name one file. Errors: kInvalidArgument.
+Task<Result<JournalUrl>> locate_place(Disk& disk, std::string place);
+
+// Like find_segments(), for every kind of place.
+Task<Result<FoundLog>> find_log(Seams seams, std::string place);
+// Like find_image_files(). An address means the images of that journal.
+Task<Result<FoundFiles>> find_images(Seams seams, std::string place);
+
+}  // namespace varve

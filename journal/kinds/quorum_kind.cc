@@ -1,0 +1,156 @@
+// quorum://: the journal on journal nodes, which keep its images too.
+#include <algorithm>
+#include <chrono>
+
+#include "base/result.h"
+#include "journal/admin/quorum_survey.h"
+#include "journal/kinds/image_check.h"
+#include "journal/kinds/journal_kind.h"
+#include "journal/kinds/member_images.h"
+#include "journal/kinds/quorum_view.h"
+#include "journal/quorum/quorum_follower.h"
+#include "journal/wire/image_client.h"
+
+namespace varve {
+namespace {
+
+constexpr std::chrono::seconds kImagePatience{10};
+
+Task<Result<kj::Own<FrameReader>>> follow_open_quorum(QuorumJournal& journal, LogPosition after,
+                                                      MembersAhead ahead) {
+  co_return kj::Own<FrameReader>(kj::heap<QuorumFollower>(journal, after, std::move(ahead)));
+}
+
+Task<Result<SavedImage>> fetch_from_node(Seams seams, std::string node, JournalIdentity journal,
+                                         TxId txid, const ImageIntake& intake) {
+  CO_ASSIGN_OR_RETURN(auto download,
+                      co_await ImageDownload::open(seams, node, journal, txid, kImagePatience));
+  const LogPosition position = download->image().position;
+  CO_TRY(co_await intake.check(position));
+  co_return co_await intake.directory.receive(position, download->pieces(), nullptr);
+}
+
+class QuorumKind final : public JournalKind {
+ public:
+  KindTraits traits() const override {
+    return {.has_nodes = true, .elects = true, .far_away = true};
+  }
+
+  // When the images name the journal, their directory is synced while the nodes answer.
+  Task<Result<OpenedJournal>> open(Seams seams, JournalUrl url, const Options& options,
+                                   std::string images) const override {
+    QuorumOptions quorum = quorum_options(options);
+    quorum.members_directory = images;
+    kj::Promise<Result<kj::Own<ImageDirectory>>> opening = nullptr;
+    const auto named = co_await journal_of_images(seams.disk, images);
+    if (named) {
+      quorum.namespace_id = named->namespace_id;
+      quorum.lineage = named->lineage;
+      opening = open_own_images(seams, images, named->namespace_id);
+    }
+    CO_ASSIGN_OR_RETURN(auto owned, co_await QuorumJournal::open(seams, url, std::move(quorum)));
+    QuorumJournal& journal = *owned;
+    if (!named) opening = open_own_images(seams, images, journal.namespace_id());
+    CO_ASSIGN_OR_RETURN(kj::Own<ImageDirectory> own, co_await kj::mv(opening));
+    OpenedJournal opened;
+    opened.journal = kj::mv(owned);
+    opened.images = kj::heap<MemberImages>(seams, kj::mv(own), journal, url.name);
+    opened.follow = [&journal](LogPosition after, MembersAhead ahead) {
+      return follow_open_quorum(journal, after, std::move(ahead));
+    };
+    opened.members = [&members = journal.members()] {
+      return JournalMembers{members.journal(), members.addresses()};
+    };
+    co_return kj::mv(opened);
+  }
+
+  Task<Result<Fenced>> fence(Seams seams, JournalUrl url, std::string name,
+                             std::string host) const override {
+    const CandidacyOptions options;
+    const QuorumFindings findings = co_await survey_quorum(seams, url, options.node_patience);
+    Fenced fenced;
+    fenced.effect = "a majority of the voters refuses all older writers from now on";
+    for (const NodeFinding& node : findings.nodes)
+      if (node.state) fenced.highest = std::max(fenced.highest, node.state->promised);
+    Candidate candidate;
+    candidate.journal.name = url.name;
+    if (const NodeFinding* best = findings.best()) {
+      candidate.journal.namespace_id = best->state->namespace_id;
+      candidate.journal.lineage = best->state->lineage;
+    }
+    candidate.addresses = findings.addresses();
+    if (candidate.addresses.empty()) candidate.addresses = std::move(url.hosts);
+    candidate.claim.name = std::move(name);
+    candidate.claim.host = std::move(host);
+    CO_ASSIGN_OR_RETURN(const WonReign reign,
+                        co_await win_reign(seams, std::move(candidate), options));
+    fenced.epoch = reign.epoch;
+    fenced.end = reign.end();
+    co_return fenced;
+  }
+
+  Task<Result<kj::Own<JournalSource>>> describe(Seams seams, JournalUrl url,
+                                                WorkWatcher& watcher) const override {
+    return open_quorum_source(seams, std::move(url), QuorumOptions(), std::nullopt, watcher);
+  }
+
+  // Nodes send frames only behind one whose digest the reader knows, so `from.txid` saves nothing.
+  kj::Own<JournalFollower> follow(Seams seams, JournalUrl url, FollowFrom from) const override {
+    QuorumOptions options;
+    options.namespace_id = from.namespace_id;
+    return kj::heap<QuorumFollower>(seams, std::move(url), std::move(options), from.after);
+  }
+
+  Task<Result<FoundLog>> find_log(Seams seams, JournalUrl url) const override {
+    return view_quorum(seams, std::move(url));
+  }
+
+  Task<Result<FoundFiles>> find_images(Seams seams, JournalUrl url) const override {
+    CO_ASSIGN_OR_RETURN(FoundLog log, co_await view_quorum(seams, url));
+    kj::Own<Directory>& directory = log.parts.front().files.directory;
+    CO_ASSIGN_OR_RETURN(std::vector<std::string> names, co_await directory->list());
+    if (names.empty()) co_return fail(ErrorCode::kNotFound, directory->path() + " holds no images");
+    co_return FoundFiles{kj::mv(directory), std::move(names), true};
+  }
+
+  Task<std::vector<OfferedImage>> offer_images(Seams seams, JournalUrl url,
+                                               JournalIdentity journal) const override {
+    const QuorumFindings findings = co_await survey_quorum(seams, url, kImagePatience);
+    std::vector<OfferedImage> offers;
+    for (const NodeFinding& node : findings.nodes) {
+      if (!node.state) continue;
+      const auto held =
+          co_await ask_for_images(seams, node.address, journal, TxId(), kImagePatience);
+      if (!held) continue;
+      for (const wire::HeldImage& image : *held) {
+        const TxId txid = image.position.txid;
+        offers.push_back({txid, node.address,
+                          std::bind_front(fetch_from_node, seams, node.address, journal, txid)});
+      }
+    }
+    co_return offers;
+  }
+
+  Task<Result<kj::Own<JournalSource>>> open_source(Seams seams, JournalUrl url,
+                                                   const TransferOptions& options,
+                                                   WorkWatcher& watcher) const override {
+    return open_quorum_source(seams, std::move(url), options.quorum, std::nullopt, watcher);
+  }
+
+  Task<Result<kj::Own<JournalTarget>>> open_target(Seams seams, JournalUrl url,
+                                                   CopiedHistory history,
+                                                   const TransferOptions& options,
+                                                   WorkWatcher& watcher) const override {
+    return open_quorum_target(seams, std::move(url), std::move(history), options.node_patience,
+                              watcher);
+  }
+};
+
+}  // namespace
+
+const JournalKind& quorum_kind() {
+  static constexpr QuorumKind kKind;
+  return kKind;
+}
+
+}  // namespace varve
