@@ -50,7 +50,7 @@ class UpgradeTest : public ::testing::Test {
     return tool(std::move(words));
   }
   static std::string name_of(int replica) { return "rm" + std::to_string(replica + 1); }
-  std::unique_ptr<ChildProcess> start_replica(int number, const char* program) {
+  std::unique_ptr<ChildProcess> start_replica(int number, const std::string& program) {
     return std::make_unique<ChildProcess>(
         Launch{.command = {program, url_, directory_.path(name_of(number)), name_of(number)},
                .environment = {}});
