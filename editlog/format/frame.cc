@@ -86,7 +86,9 @@ bool is_sequence(const FrameHeader& header, std::uint64_t body_bytes, WordAt wor
 }  // namespace
 
 bool body_is_well_formed(const FrameHeader& header, Bytes body) {
-  if (body.size() % 8 != 0 || right_mask(body, header.mask) != header.mask) return false;
+  if (body.size() % 8 != 0) return false;
+  // The first writers masked no frame, so a body without a mask may hold anything.
+  if (header.mask != 0 && right_mask(body, header.mask) != header.mask) return false;
   // Each length says where the next one is. Without a prefetch each would wait for the memory.
   constexpr std::uint64_t kLine = 64;
   constexpr std::uint64_t kAhead = 2048;

@@ -15,8 +15,9 @@
 
 namespace varve {
 
-// The mask that belongs to a body which wears `mask` now. A frame is well formed only when it is
-// the same one. Precondition, also below: the body is all between header and padding, whole words.
+// The mask that belongs to a body which wears `mask` now. A masked frame is well formed only when
+// it is the same one. Precondition, also below: the body is all between header and padding, whole
+// words.
 std::uint32_t right_mask(Bytes body, std::uint32_t mask);
 
 // Puts the mask on a plain body, or takes it off.

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/result.h"
+#include "editlog/format/older_trailer.h"
 #include "editlog/recovery/sector_sweep.h"
 
 namespace varve {
@@ -104,8 +105,7 @@ Task<Result<void>> compare_footer(File& file, SegmentScan& scan) {
   AlignedBuffer found(bytes);
   CO_ASSIGN_OR_RETURN(const std::size_t got,
                       co_await file.read(scan.contents.end(), found.span(0, bytes)));
-  scan.footer_whole =
-      got == bytes && std::ranges::equal(found.span(0, bytes), footer.span(0, bytes));
+  scan.footer_whole = is_same_footer(found.span(0, got), footer.span(0, bytes));
   co_return ok();
 }
 

@@ -2,8 +2,11 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "base/check.h"
 #include "base/result.h"
+#include "editlog/format/older_trailer.h"
 
 namespace varve {
 namespace {
@@ -41,6 +44,23 @@ std::optional<Error> check_index(const File& file, const SegmentFooter& footer) 
                             i, entry.first_txid, entry.offset));
   }
   return std::nullopt;
+}
+
+// A file that was cut may end inside a transaction which imitates an older trailer. No transaction
+// of a masked frame imitates a header, so the last headers show whether the frames end there.
+Task<Result<void>> check_frames_end(File& file, const SegmentFooter& footer) {
+  const SegmentTrailer& trailer = footer.trailer;
+  const std::uint64_t begin = footer.index.back().offset;
+  const std::uint64_t bytes = std::min(trailer.frames_end - begin, kIndexSpacing);
+  AlignedBuffer headers(bytes);
+  CO_TRY(co_await read_whole(file, begin, headers.span(0, bytes)));
+  for (std::uint64_t at = 0; at < bytes;) {
+    const auto header = load_as<FrameHeader>(headers.span(at, sizeof(FrameHeader)));
+    if (check_header(header, trailer.namespace_id)) break;
+    at += header.frame_bytes();
+    if (begin + at == trailer.frames_end && header.position() == footer.last()) co_return ok();
+  }
+  co_return fail(damaged(file, "its last frame does not end where its trailer says"));
 }
 
 }  // namespace
@@ -96,6 +116,7 @@ Task<Result<SegmentFooter>> read_segment_footer(File& file, SegmentHead head) {
   SegmentTrailer& trailer = footer.trailer;
   CO_TRY(co_await read_whole(file, head.file_bytes - sizeof(SegmentTrailer),
                              std::as_writable_bytes(std::span(&trailer, 1))));
+  const bool is_older = renew_trailer(trailer);
   if (auto error = check_segment_trailer(trailer, head.header, file.path()))
     co_return fail(*std::move(error));
   if (trailer.frames_end + footer_bytes(trailer.index_entries) != head.file_bytes)
@@ -115,6 +136,7 @@ Task<Result<SegmentFooter>> read_segment_footer(File& file, SegmentHead head) {
   if (!all_zero(padded.subspan(footer.index.size() * sizeof(IndexEntry))))
     co_return fail(damaged(file, "the padding of its index is not zeros"));
   if (auto error = check_index(file, footer)) co_return fail(*std::move(error));
+  if (is_older) CO_TRY(co_await check_frames_end(file, footer));
   co_return footer;
 }
 

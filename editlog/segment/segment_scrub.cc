@@ -7,6 +7,7 @@
 
 #include "base/check.h"
 #include "base/result.h"
+#include "editlog/format/older_trailer.h"
 #include "editlog/format/segment_names.h"
 #include "editlog/segment/segment_file.h"
 #include "editlog/segment/segment_reader.h"
@@ -74,8 +75,7 @@ class SegmentScrub {
     AlignedBuffer found(bytes);
     CO_ASSIGN_OR_RETURN(const std::size_t got,
                         co_await file.read(contents_.end(), found.span(0, bytes)));
-    if (got != bytes ||
-        !std::ranges::equal(std::as_const(found).span(0, bytes), footer.span(0, bytes)))
+    if (!is_same_footer(found.span(0, got), footer.span(0, bytes)))
       co_return fail(wrong(file, contents_.end(), "index or trailer are not those of the frames"));
     co_return ok();
   }

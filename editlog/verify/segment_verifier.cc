@@ -7,6 +7,7 @@
 
 #include "base/result.h"
 #include "editlog/format/directory_survey.h"
+#include "editlog/format/older_trailer.h"
 #include "editlog/format/unwritten_space.h"
 #include "editlog/recovery/recovery_table.h"
 #include "editlog/recovery/sector_sweep.h"
@@ -124,7 +125,7 @@ class SegmentVerifier {
     const std::optional<UnwrittenSpace> unwritten = scan.head.unwritten();
     auto look = [&](std::uint64_t offset, Bytes sector) {
       const bool of_footer = offset + sector.size() <= footer_end &&
-                             std::ranges::equal(sector, footer.span(offset - begin, sector.size()));
+                             is_same_footer(sector, footer.span(offset - begin, sector.size()));
       if (!of_footer && !(unwritten ? unwritten->holds(offset, sector) : is_one_word(sector)))
         findings_.damage(name_, offset, "neither unwritten nor the footer of the frames before it");
     };

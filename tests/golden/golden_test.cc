@@ -6,7 +6,10 @@
 
 #include "base/check.h"
 #include "editlog/format/frame.h"
+#include "editlog/format/older_trailer.h"
 #include "editlog/format/segment_format.h"
+#include "editlog/segment/segment_file.h"
+#include "editlog/segment/segment_scrub.h"
 #include "tests/golden/golden_rm.h"
 #include "tests/support/temp_directory.h"
 #include "tests/support/test_paths.h"
@@ -58,6 +61,18 @@ class Shown {
     EXPECT_EQ(viewed.problems, "");
     EXPECT_EQ(viewed.out, read_file(golden(file))) << file;
   }
+  // What a journal node finds when it reads a finalized segment in the background.
+  std::optional<std::string> scrub(const std::string& name) {
+    SimWorld& world = world_.world();
+    auto directory = world.wait(world.disk().open_directory("/golden/journal")).value();
+    auto file = world.wait(directory->open(name, {})).value();
+    const auto header = load_as<SegmentHeader>(world.disk().read_all("/golden/journal/" + name));
+    const auto head = world.wait(read_segment_head(*file, header.namespace_id)).value();
+    const auto footer = world.wait(read_segment_footer(*file, head));
+    if (!footer) return footer.error().text();
+    return world.wait(
+        scrub_segment(*directory, {header, footer->last()}, world.seams().clock, 1u << 30));
+  }
 
  private:
   ObservatoryWorld world_;
@@ -91,6 +106,24 @@ class GoldenMasked : public GoldenRm {
 class GoldenReused : public GoldenRm {
  protected:
   GoldenReused() : GoldenRm("reused") {}
+};
+
+class GoldenOlderTrailer : public GoldenRm {
+ protected:
+  GoldenOlderTrailer() : GoldenRm("older_trailer") {}
+
+  void expect_opens_whole_and_goes_on() {
+    Shown(data_).expect_prints(log_cat, "rm/log.jsonl");
+    auto store = open();
+    ASSERT_TRUE(store->engine().checkpoint());
+    Shown(data_).expect_prints(image_cat, "rm/state.jsonl");
+    ASSERT_TRUE(store->store_application(another_application()).get());
+    ASSERT_TRUE(store->close());
+    Shown(data_).expect_clean(log_verify);
+  }
+
+  const std::string name_ = finalized_name(TxId{1}, TxId{14});
+  const std::string segment_ = data_ + "/journal/" + name_;
 };
 
 TEST(Golden, log_verifies_clean) {
@@ -171,6 +204,49 @@ TEST_F(GoldenMasked, what_was_masked_is_what_was_stored) {
   }
   EXPECT_TRUE(state->reservations == expected.reservations);
   ASSERT_TRUE(store->close());
+}
+
+TEST_F(GoldenOlderTrailer, opens_whole_and_goes_on) {
+  const std::string file = read_file(segment_);
+  ASSERT_EQ(load_as<SegmentTrailer>(as_bytes(file).last(kSectorBytes)).magic, kOlderTrailerMagic);
+  Shown(data_).expect_clean(log_verify);
+  expect_opens_whole_and_goes_on();
+}
+
+TEST_F(GoldenOlderTrailer, gives_the_state_without_an_image) {
+  fs::remove_all(data_ + "/images");
+  auto store = open();
+  const auto replayed = store->load_state();
+  const std::string other = scratch_.path("other");
+  fs::copy(golden("rm"), other, fs::copy_options::recursive);
+  for (const auto& entry : fs::recursive_directory_iterator(other))
+    fs::permissions(entry.path(), fs::perms::owner_all);
+  const auto loaded = RmStore::open(golden_options(other), {}).value()->load_state();
+  EXPECT_TRUE(replayed.value() == loaded.value());
+}
+
+TEST_F(GoldenOlderTrailer, a_finalize_that_a_crash_ended_before_the_rename_is_finished) {
+  fs::rename(segment_, data_ + "/journal/" + in_progress_name(TxId{1}));
+  EXPECT_EQ(Shown(data_).view(log_verify).exit_status, kExitFine);
+  expect_opens_whole_and_goes_on();
+}
+
+TEST_F(GoldenOlderTrailer, is_no_damage_to_a_journal_node) {
+  EXPECT_EQ(Shown(data_).scrub(name_), std::nullopt);
+}
+
+TEST(GoldenOlderTrailerBytes, each_flipped_one_is_found) {
+  const std::string file =
+      read_file(golden("older_trailer/journal/" + finalized_name(TxId{1}, TxId{14})));
+  const Bytes older = as_bytes(file).last(kSectorBytes);
+  auto renewed = load_as<SegmentTrailer>(older);
+  ASSERT_TRUE(renew_trailer(renewed));
+  EXPECT_TRUE(is_same_footer(older, bytes_of(renewed)));
+  for (std::size_t at = 0; at < older.size(); ++at) {
+    std::vector<std::byte> flipped(older.begin(), older.end());
+    flipped[at] ^= std::byte{1};
+    EXPECT_FALSE(is_same_footer(flipped, bytes_of(renewed))) << at;
+  }
 }
 
 }  // namespace

@@ -98,7 +98,7 @@ TEST(FrameMask, covers_whatever_begins_a_sector) {
   }
 }
 
-// There is one form of each frame, whoever made it.
+// A frame has its own mask, or none: the first writers masked no frame.
 TEST(FrameMask, any_other_mask_is_refused) {
   const FramePtr frame = FrameSource().texts({with_words({kFrameMagic, kFrameMagic ^ 1, 5, 6, 7})});
   ASSERT_EQ(frame->header().mask, 2u);
@@ -108,7 +108,7 @@ TEST(FrameMask, any_other_mask_is_refused) {
     toggle_mask(body, frame->header().mask);
     toggle_mask(body, mask);
     copy.header().mask = mask;
-    EXPECT_EQ(is_good(copy), mask == 2) << mask;
+    EXPECT_EQ(is_good(copy), mask == 2 || mask == 0) << mask;
   }
 }
 

@@ -3,6 +3,7 @@
 // the header among them, and whether there are other copies or not.
 #include <fmt/format.h>
 
+#include "editlog/format/older_trailer.h"
 #include "editlog/recovery/recovery_table.h"
 #include "tests/editlog/log_fixture.h"
 #include "tests/support/forged_frames.h"
@@ -96,13 +97,15 @@ class HostileBody : public LogFixture {
   // A transaction that ends, at each second sector, like the finalized segment that it will stand
   // in.
   static std::string forged_trailers(std::size_t bytes, std::uint64_t frame_offset,
-                                     const SegmentHeader& segment, TxId last) {
+                                     const SegmentHeader& segment, TxId last,
+                                     std::array<char, 8> magic) {
     std::string transaction(bytes, '\0');
     const IndexEntry index{segment.first_txid, kFramesOffset};
     for (std::size_t at = transaction_of_sectors(1); at + 2 * kSectorBytes <= bytes;
          at += 2 * kSectorBytes) {
       std::memcpy(transaction.data() + at, &index, sizeof(index));
       SegmentTrailer trailer;
+      trailer.magic = magic;
       trailer.index_entries = 1;
       trailer.namespace_id = segment.namespace_id;
       trailer.lineage = segment.lineage;
@@ -173,8 +176,10 @@ TEST_F(HostileBody, does_not_pass_for_the_end_of_a_finalized_segment) {
   const std::vector<std::string> expected = judge_cut_files(std::string(bytes, 'x'), frame_offset);
   EXPECT_THAT(expected,
               ::testing::Each(::testing::Not(::testing::HasSubstr("sequence.broken_chain"))));
-  EXPECT_EQ(judge_cut_files(forged_trailers(bytes, frame_offset, segment, TxId{2}), frame_offset),
-            expected);
+  for (const auto& magic : {SegmentTrailer{}.magic, kOlderTrailerMagic})
+    EXPECT_EQ(judge_cut_files(forged_trailers(bytes, frame_offset, segment, TxId{2}, magic),
+                              frame_offset),
+              expected);
 }
 
 }  // namespace
