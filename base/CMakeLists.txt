@@ -12,6 +12,7 @@ varve_library(base
     slot_pair.cc
     task.cc
     text/json_writer.cc
+    text/nearest_word.cc
     text/output.cc
     text/utf8.cc
     text/wall_time.cc

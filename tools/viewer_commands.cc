@@ -22,6 +22,7 @@
 #include "tools/log/log_stat.h"
 #include "tools/log/log_verify.h"
 #include "tools/log/text_pattern.h"
+#include "tools/view/filter_check.h"
 #include "tools/view/import.h"
 #include "tools/view/view_command.h"
 
@@ -39,6 +40,26 @@ Task<void> view_and_tell(Viewer& viewer, FallibleView view) {
 // An error of the view becomes a problem of the viewer.
 View telling(FallibleView view) {
   return [view = std::move(view)](Viewer& viewer) { return view_and_tell(viewer, view); };
+}
+
+Task<void> view_if_filter_fits(Viewer& viewer, View view) {
+  const ViewOptions& options = viewer.options();
+  const Result<void> good =
+      co_await check_log_filter(viewer.seams(), options.paths, options.where, options.secrets);
+  if (good) {
+    co_await view(viewer);
+  } else {
+    viewer.problem(good.error());
+  }
+}
+
+// Declares a command on logs. It begins only when its filter fits their schemas.
+ViewCommand log_command(CLI::App& group, const char* name, const char* description, View view,
+                        Command& chosen) {
+  const View checked = [view = std::move(view)](Viewer& viewer) {
+    return view_if_filter_fits(viewer, view);
+  };
+  return {group, name, description, checked, chosen};
 }
 
 Task<Result<void>> import_from(Viewer& viewer, const ImportOptions& options) {
@@ -74,7 +95,7 @@ void add_log_stat(CLI::App& group, Command& chosen) {
   const View view = [brief](Viewer& viewer) {
     return *brief ? log_stat(viewer) : log_stat_and_counts(viewer);
   };
-  ViewCommand command(
+  ViewCommand command = log_command(
       group, "stat",
       "Print the segments of a log, its writers, its gaps, and counts by kind, epoch and minute",
       view, chosen);
@@ -98,7 +119,7 @@ Task<Result<void>> search_log(Viewer& viewer, LogSearch& search) {
 void add_log_grep(CLI::App& group, Command& chosen) {
   const auto search = std::make_shared<LogSearch>();
   const View view = telling([search](Viewer& viewer) { return search_log(viewer, *search); });
-  ViewCommand command(
+  ViewCommand command = log_command(
       group, "grep",
       "Print the transactions whose text matches a pattern; exit status 1 when none does", view,
       chosen);
@@ -190,7 +211,7 @@ void add_log_commands(CLI::App& app, Command& chosen) {
       "log", "Look at edit logs: segments, a journal directory, or a journal at any address");
   group.require_subcommand(1);
   const auto add = [&](const char* name, const View& view, const char* description) {
-    return ViewCommand(group, name, description, view, chosen);
+    return log_command(group, name, description, view, chosen);
   };
   add("cat", log_cat, "Print every transaction with the names of its fields")
       .places()

@@ -37,11 +37,24 @@
 
 namespace varve {
 
+namespace detail {
+// Cap'n Proto's own conversion of these to a std::string ends at the first zero byte.
+template <typename Text, typename Key>
+concept TextFor = std::same_as<Key, std::string> &&
+    (std::derived_from<Text, kj::StringPtr> || std::same_as<Text, capnp::Text::Builder>);
+
+template <typename Text>
+std::string whole_text(const Text& text) {
+  return {text.cStr(), text.size()};
+}
+}  // namespace detail
+
 // What can be read of a map of records. A Reader is valid until the map's next change, or as long
 // as the frozen state is there.
 //
 // key_of gives a record's key: a member function of its Reader, or a function of your own that
-// takes the Reader. Keys are ordered by <. Text is a std::string as a key.
+// takes the Reader. Keys are ordered by <. Text is a std::string as a key, with all its bytes:
+// a zero byte does not end it.
 template <typename Record, auto key_of>
 class Records {
  public:
@@ -81,13 +94,22 @@ class Records {
   // not smaller.
   Range from(const Key& key) const { return {Iterator(map_.lower_bound(key))}; }
 
+  // The same for a text of a record or a transaction.
+  bool contains(const detail::TextFor<Key> auto& key) const {
+    return contains(detail::whole_text(key));
+  }
+  std::optional<Reader> find(const detail::TextFor<Key> auto& key) const {
+    return find(detail::whole_text(key));
+  }
+  Range from(const detail::TextFor<Key> auto& key) const { return from(detail::whole_text(key)); }
+
  protected:
   explicit Records(const MapView<Key, Bytes>& map) : map_(map) {}
   Records(const Records&) = delete;
 
   static Key key(Reader record) {
     if constexpr (std::is_same_v<KeyGiven, capnp::Text::Reader>) {
-      return std::invoke(key_of, record).cStr();
+      return detail::whole_text(std::invoke(key_of, record));
     } else {
       return std::invoke(key_of, record);
     }
@@ -138,9 +160,14 @@ class RecordMap final : public Records<Record, key_of>, private RecordSection {
     });
     return true;
   }
+  template <detail::TextFor<Key> Text, std::invocable<Builder> Change>
+  bool change(const Text& key, Change&& change) {
+    return this->change(detail::whole_text(key), std::forward<Change>(change));
+  }
 
   // False when there is none.
   bool erase(const Key& key) { return map_.erase(key); }
+  bool erase(const detail::TextFor<Key> auto& key) { return erase(detail::whole_text(key)); }
   void clear() override {
     map_.clear();
     loader_ = {};

@@ -6,6 +6,8 @@
 #include "fsimage/image_names.h"
 #include "tests/history/rm_world.h"
 #include "tools/history/browser_query.h"
+#include "tools/history/browser_rows.h"
+#include "tools/history/explain.h"
 #include "tools/history/log_timeline.h"
 #include "tools/history/rm_records.h"
 
@@ -174,6 +176,28 @@ TEST(LogTimeline, joins_intervals_and_loses_no_transaction) {
   timeline.print(json);
   for (std::uint64_t us = 0; us < 3'600'000'000; us += 30'000'000)
     ASSERT_THAT(text.text(), HasSubstr(fmt::format(R"("us":{},"epoch":0,"transactions":30,)", us)));
+}
+
+TEST(SplitKeys, a_comma_parts_only_what_are_keys) {
+  const RecordFinder find = [](std::string_view key) -> Result<RecordLookup> {
+    if (key.starts_with("users/")) return RecordLookup{};
+    return fail(ErrorCode::kInvalidArgument, "no key");
+  };
+  using ::testing::ElementsAre;
+  EXPECT_THAT(split_keys({"users/a,b,users/c"}, find), ElementsAre("users/a,b", "users/c"));
+  EXPECT_THAT(split_keys({"users/a\\,users/c", "d"}, find), ElementsAre("users/a,users/c", "d"));
+}
+
+TEST(BrowserRows, a_filter_with_an_unknown_name_is_refused) {
+  RmState state;
+  StringSink out;
+  const auto rows = [&](const std::string& where) {
+    return print_record_rows(StateSections(state), StateSchema::of(state.schema()).value(), TxId{},
+                             BrowserQuery::parse("section=applications&where=" + where).value(),
+                             out);
+  };
+  EXPECT_TRUE(rows("user%3Dada"));
+  EXPECT_THAT(rows("usr%3Dada").error().text(), HasSubstr("no field"));
 }
 
 TEST(LogMoment, is_a_txid_or_a_time_with_its_zone) {

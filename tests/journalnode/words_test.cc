@@ -1,6 +1,6 @@
 #include <gtest/gtest.h>
 
-#include "tools/journalnode/nearest_word.h"
+#include "base/text/nearest_word.h"
 #include "tools/journalnode/printable.h"
 
 namespace varve {

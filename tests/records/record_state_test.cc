@@ -293,5 +293,22 @@ TEST_F(RecordImageTest, with_a_record_that_has_no_key_is_refused) {
   EXPECT_THAT(load_error(), HasSubstr("record 0 in chunk 0 of section shelves has no key: "));
 }
 
+TEST(RecordMapKeys, a_zero_byte_does_not_end_a_text) {
+  const std::string longer("anna\0x", 6);
+  const capnp::Text::Reader text(longer.c_str(), longer.size());
+  Warehouse state;
+  state.submit([](Change::Builder change) { change.initPutShelf().setName("anna"); });
+  EXPECT_FALSE(state.shelves.contains(text));
+  EXPECT_FALSE(state.shelves.find(text));
+  EXPECT_TRUE(state.shelves.from(text).first == std::default_sentinel);
+  EXPECT_FALSE(state.shelves.change(text, [](Shelf::Builder shelf) { shelf.setHeight(1); }));
+  state.submit([&](Change::Builder change) { change.initPutShelf().setName(text); });
+  EXPECT_EQ(state.shelves.size(), 2u);
+  EXPECT_TRUE(state.shelves.contains(longer));
+  state.submit([&](Change::Builder change) { change.setRemoveShelf(text); });
+  EXPECT_EQ(state.shelves.size(), 1u);
+  EXPECT_TRUE(state.shelves.contains("anna"));
+}
+
 }  // namespace
 }  // namespace varve

@@ -80,6 +80,27 @@ class ViewerCommands : public ::testing::Test {
         << place;
   }
 
+  // An image "stars" whose section "nights" has these records, of a struct with these rules.
+  void import_stars(const std::string& rules, const std::string& records) const {
+    std::ofstream(directory_.path("stars.capnp")) << R"(@0xc4d7e9f1a2b35871;
+      using import "/varve/rules.capnp".rules;
+      using import "/varve/varve.capnp".secret;
+      struct Star @0xd3a5b7c9e1f24681 $rules([)" << rules
+                                                  << R"(]) {
+        name @0 :Text; twin @1 :Text; code @2 :Text $secret; mass @3 :Float32;
+      })";
+    std::ofstream(directory_.path("records")) << records << "\n";
+    ASSERT_EQ(shell("root='" + source_path("") +
+                    "' capnp='" VARVE_CAPNP "'"
+                    R"(
+      schema=$("$capnp" compile -I"$root" -o- stars.capnp | od -An -v -tx1 | tr -d ' \n')
+      varve image export --secrets "$root/tests/golden/1/nights" -o old
+      { head -2 old | sed 's/"schema":"[^"]*"/"schema":"'$schema'"/'
+        sed 's/.*/{"record":&}/' records
+        tail -1 old; } | varve image import - stars >/dev/null)"),
+              "");
+  }
+
   TempDirectory directory_;
 };
 
@@ -307,6 +328,102 @@ TEST_F(ViewerCommands, a_schema_brings_its_own_rules) {
             "{\"mass\":-1,\"name\":\"pollux\"}\n"
             "impossible\tnights/pollux\tmass < 0\n"
             "dangling\tnights/castor\tnights/vega is not there\nfailed");
+}
+
+TEST_F(ViewerCommands, each_command_refuses_a_filter_with_an_unknown_name) {
+  store_five();
+  for (const std::string command :
+       {"log cat", "log stat", "log grep job", "log follow", "log export --secrets", "log diff rm",
+        "image cat", "image diff rm", "image check", "image export --secrets",
+        "image get application_1700000000000_1", "image delimited applications",
+        "image distribution applications", "explain meta"})
+    EXPECT_THAT(
+        shell("varve " + command + " rm --where 'not usr = alice'"),
+        ::testing::MatchesRegex("varve: [^\n]*no field \"usr\"; the nearest name is user\nfailed"))
+        << command;
+}
+
+TEST_F(ViewerCommands, a_value_that_its_field_cannot_have_is_refused) {
+  store_five();
+  const std::pair<std::string, std::string> cases[] = {
+      {"state = FAILED", "one of none, "},
+      {"state = 1", "is never"},
+      {"state > failed", "no order"},
+      {"kind = storeApplicaton", " storeApplication,"},
+      {"txid > abc", "is a number"},
+      {"memoryMib = 1k", "is a number"},
+      {"finishTime > 2026-03-01", "whose unit"},
+      {"time >= yesterday", "is no time"},
+      {"time >= 23.11.2026", "is no time"},
+      {"time >= 2026-02-30", "is no time"},
+      {"time >= 2026", "is no time"},
+      {"time ~ 2026-03-01", "not with ~"},
+      {"storeApplication = 1", "whether it is set"},
+      {"tokens", "add --secrets"},
+      {"context.user = alice", "no field"},
+      {"section = meta", "no field"}};
+  for (const auto& [where, why] : cases)
+    EXPECT_THAT(shell("varve log cat rm --where '" + where + "'"),
+                ::testing::AllOf(HasSubstr(why), ::testing::EndsWith("failed")))
+        << where;
+  EXPECT_THAT(shell("varve image cat rm --where 'section = aplications'"), HasSubstr("is never"));
+  EXPECT_THAT(shell("varve image delimited meta rm --where user"), HasSubstr("no field"));
+  EXPECT_EQ(shell("varve log cat --json --secrets rm --where \"tokens and user = 'alice' and "
+                  "state ~ no and kind = storeApplication and time > 2020-01-01\" | wc -l"),
+            "3\n");
+}
+
+TEST_F(ViewerCommands, a_filter_may_fit_only_one_of_several_schemas) {
+  store_five();
+  testing::NightLog nights;
+  const auto engine = *Engine::open(options_of("nights"), nights);
+  ASSERT_TRUE(engine->submit(testing::make_full_night().bytes()).get() && engine->close());
+  EXPECT_EQ(shell("varve log cat --json rm nights --where 'azimuth < 0 or user = alice' | wc -l"),
+            "4\n");
+}
+
+TEST_F(ViewerCommands, a_rule_with_an_unknown_name_is_no_clean_result) {
+  import_stars(R"("key name", "never mas < 0", "never mass = 0.1")",
+               R"({"name":"vega","mass":0.1})");
+  EXPECT_THAT(
+      shell("varve image check stars"),
+      ContainsRegex(
+          "no field \"mas\".*impossible\tnights/vega.*1 rule could not be checked\nfailed"));
+  EXPECT_THAT(shell("varve image check stars --rule 'nights: never code ~ a'"),
+              HasSubstr("add --secrets"));
+  EXPECT_EQ(shell("varve image get nights/vega stars"), "{\"name\":\"vega\",\"mass\":0.1}\n");
+}
+
+TEST_F(ViewerCommands, rules_on_secret_fields_are_checked_and_show_no_secret) {
+  import_stars(R"("key code", "twin -> nights", "never code = open")",
+               R"({"code":"sesame"}
+                  {"code":"sesame","twin":"simsim"}
+                  {"code":"open"})");
+  EXPECT_EQ(shell("varve image check stars 2>/dev/null"),
+            "impossible\tnights/<hidden>\tcode = open\n"
+            "duplicate\tnights/<hidden>\tan earlier record has the same key\n"
+            "dangling\tnights/<hidden>\tnights/<hidden> is not there\nfailed");
+  EXPECT_THAT(shell("varve image check stars --json"), Not(ContainsRegex("sesame")));
+  EXPECT_EQ(shell("varve image diff stars stars"), "the same records are in both\n");
+  EXPECT_THAT(shell("varve image get nights/sesame stars"), HasSubstr("add --secrets"));
+}
+
+TEST_F(ViewerCommands, a_zero_byte_in_a_key_does_not_part_it) {
+  import_stars(R"("key name twin")", R"({"name":"a\u0000","twin":"b"}
+                                        {"name":"a","twin":"\u0000b"})");
+  EXPECT_THAT(shell("varve image check stars"), HasSubstr(" 0 findings"));
+}
+
+TEST_F(ViewerCommands, a_question_by_time_tells_of_a_clock_that_went_back) {
+  store_five();
+  const auto replay = [this](const std::string& log) {
+    return shell("varve replay --to 2100-01-01 -o past_" + log + " " + log);
+  };
+  EXPECT_THAT(replay("rm"), Not(HasSubstr("clock")));
+  shell(R"(varve log export --secrets rm -o log
+    line=$(grep -n -m1 'job 3' log | cut -d: -f1)
+    sed $((line - 1))'s/"wall_us":[0-9]*/"wall_us":5000000000000000/' log | varve log import - stepped)");
+  EXPECT_THAT(replay("stepped"), ContainsRegex("clock went back.* of 2128-.*name a txid"));
 }
 
 TEST_F(ViewerCommands, a_quorum_with_tls_and_its_fetched_copy_are_places) {

@@ -5,6 +5,7 @@
 #include "base/result.h"
 #include "base/text/wall_time.h"
 #include "tools/view/control_printer.h"
+#include "tools/view/filter_check.h"
 #include "tools/view/frame_printer.h"
 
 namespace varve {
@@ -79,6 +80,9 @@ Result<void> print_record_rows(const StateSections& state, const StateSchema& sc
   if (section == sections.end())
     return fail(ErrorCode::kNotFound, "the state has no section " + query.section);
   const RecordPrinter* printer = schema.printer(section->record_type, Secrets::kHide);
+  FilterCheck filter(query.where);
+  if (printer != nullptr) filter.add_fields(*printer);
+  TRY(filter.result());
   JsonWriter json(out);
   json.begin_object();
   json.field("txid", txid.value);
@@ -99,6 +103,8 @@ Result<void> print_record_rows(const StateSections& state, const StateSchema& sc
 }
 
 Task<Result<void>> print_log_rows(KeptHistory& history, const BrowserQuery& query, TextSink& out) {
+  const std::vector<std::string> places(1, history.place().log);
+  CO_TRY(co_await check_log_filter(history.viewer().seams(), places, query.where, Secrets::kHide));
   BrowserQuery wanted = query;
   if (!wanted.from.txid && !wanted.from.wall_us) wanted.from.txid = history.index().end();
   LogRows rows(wanted, out);

@@ -9,6 +9,7 @@
 #include "base/result.h"
 #include "tools/history/change_printer.h"
 #include "tools/history/past_state.h"
+#include "tools/view/filter_check.h"
 
 namespace varve {
 
@@ -74,6 +75,33 @@ class RecordWatch {
 
 }  // namespace
 
+std::vector<std::string> split_keys(const std::vector<std::string>& words,
+                                    const RecordFinder& find) {
+  std::vector<std::string> keys;
+  for (const std::string& word : words) {
+    std::vector<std::string> pieces(1);
+    for (const char c : word) {
+      if (c != ',') {
+        pieces.back() += c;
+      } else if (pieces.back().ends_with('\\')) {
+        pieces.back().back() = c;
+      } else {
+        pieces.emplace_back();
+      }
+    }
+    const std::size_t before = keys.size();
+    for (const std::string& piece : pieces) {
+      if (piece.empty()) continue;
+      if (find && keys.size() > before && !find(piece) && find(keys.back() + "," + piece)) {
+        keys.back() += "," + piece;
+      } else {
+        keys.push_back(piece);
+      }
+    }
+  }
+  return keys;
+}
+
 Task<Result<void>> explain_records(KeptHistory& history, const LinkedState& state,
                                    ExplainQuestion question, TextSink& out) {
   const ViewOptions& options = history.viewer().options();
@@ -81,6 +109,9 @@ Task<Result<void>> explain_records(KeptHistory& history, const LinkedState& stat
   ChangePrinter printer(schema, history.index(), options, out);
   RecordWatch watch(history.viewer(), printer, question.last);
   CO_TRY(check_machine_fits(history, state.machine));
+  FilterCheck filter(options.where);
+  filter.add_transactions(schema.printer(schema.transaction_type(), options.secrets));
+  CO_TRY(filter.result());
   for (const std::string& key : question.keys) CO_TRY(watch.add(state.find, key));
 
   CO_ASSIGN_OR_RETURN(const TxId target, co_await history.txid_at(question.to));

@@ -26,6 +26,11 @@ struct ExplainQuestion {
   std::optional<std::uint64_t> last;  // only this many of the newest changes
 };
 
+// Commas part the keys in a word. A comma belongs to a key when a backslash stands before it, or
+// when the text behind it is no key by itself.
+std::vector<std::string> split_keys(const std::vector<std::string>& words,
+                                    const RecordFinder& find);
+
 // Prints each change, from the oldest state that is kept up to `to`, as the viewer's options say.
 // Errors: kNotFound when none of the records exists in all that time.
 Task<Result<void>> explain_records(KeptHistory& history, const LinkedState& state,

@@ -30,7 +30,7 @@ using HistoryWork = Task<Result<void>> (*)(KeptHistory&, const HistoryRun&);
 
 Task<Result<void>> run_explain(KeptHistory& history, const HistoryRun& run) {
   CO_TRY(co_await history.open());
-  const ExplainQuestion question{run.keys, run.to, run.last};
+  const ExplainQuestion question{split_keys(run.keys, run.state.find), run.to, run.last};
   co_return co_await explain_records(history, run.state, question, history.viewer().out());
 }
 
@@ -76,7 +76,6 @@ class HistoryCommands {
         ->expected(1)
         ->allow_extra_args(false)
         ->take_all()
-        ->delimiter(',')
         ->type_name("");
     add_moment("end at this moment");
     command_->add_option("--last", run_->last, "print only this many of the newest changes")

@@ -74,6 +74,18 @@ void KeptHistory::note_damage(const Error& error) {
   viewer_.problem(error);
 }
 
+void KeptHistory::note_clock_step(const FrameHeader& later, std::uint64_t wall_us) {
+  const auto older = std::ranges::find_if(index_.clock_steps(), [&](const ClockStep& step) {
+    return step.txid > later.first() && step.wall_us <= wall_us;
+  });
+  if (older == index_.clock_steps().end()) return;
+  viewer_.note(
+      fmt::format("a writer's clock went back: {} means the log before txid {} of {}, but "
+                  "txid {} is of {}; name a txid to go further",
+                  to_utc(wall_us), later.first_txid, to_utc(later.wall_us), older->txid.value,
+                  to_utc(older->wall_us)));
+}
+
 Task<Result<TxId>> KeptHistory::txid_at(LogMoment moment) {
   if (!moment.wall_us) co_return moment.txid.value_or(index_.end());
   TxId last;
@@ -83,6 +95,7 @@ Task<Result<TxId>> KeptHistory::txid_at(LogMoment moment) {
       last = header.last();
       return last < index_.end();
     }
+    note_clock_step(header, *moment.wall_us);
     if (last.value > 0 && last.next() == header.first()) return false;
     return fail(ErrorCode::kNotFound,
                 fmt::format("the log of {} is not kept; the next transaction is txid {} of {}",

@@ -40,7 +40,8 @@ class KeptHistory {
   const std::vector<Error>& damage() const { return damage_; }  // of the log
   const std::vector<std::string>& image_names() const { return images_.names; }
 
-  // A time means the end of the log before the first frame that was written later.
+  // A time means the end of the log before the first frame that was written later. The viewer
+  // gets a note when a frame behind that one is not later.
   Task<Result<TxId>> txid_at(LogMoment moment);
   // Reads from the beginning of the segment that holds `from`. After damage it goes on with the
   // next good frame, so `visit` may see a gap in the txids.
@@ -50,6 +51,7 @@ class KeptHistory {
  private:
   Task<Result<void>> list_images();
   void note_damage(const Error& error);
+  void note_clock_step(const FrameHeader& later, std::uint64_t wall_us);
 
   Viewer& viewer_;
   const HistoryPlace place_;

@@ -15,7 +15,7 @@ struct LogMoment {
   std::optional<std::uint64_t> wall_us;
 };
 
-// Takes "end", a txid, or a time: 2026-03-01[T08:00[:30[.25]]][Z|+01:00]. Without a zone it is UTC.
+// Takes "end", a txid, or a time as parse_wall_time() takes it.
 // Errors: kInvalidArgument.
 Result<LogMoment> parse_moment(std::string_view text);
 

@@ -20,15 +20,20 @@ constexpr std::size_t kStepsMax = 16;
 }  // namespace
 
 Result<FieldPath> FieldPath::find(const RecordPrinter& records, const std::string& name) {
+  ASSIGN_OR_RETURN(FieldPath field, find_even_hidden(records, name));
+  if (field.hidden_)
+    return fail(ErrorCode::kInvalidArgument, field.name_ + " is secret; add --secrets");
+  return field;
+}
+
+Result<FieldPath> FieldPath::find_even_hidden(const RecordPrinter& records,
+                                              const std::string& name) {
   std::deque<FieldPath> paths{FieldPath(records)};
   std::vector<std::string> known;
   for (std::size_t next = 0; next < paths.size() && paths.size() < kPathsSearchedMax; ++next) {
     ASSIGN_OR_RETURN(const auto children, paths[next].children());
     for (const FieldPath& child : children) {
-      if (child.name_ == name || child.name_.ends_with("." + name)) {
-        if (!child.hidden_) return child;
-        return fail(ErrorCode::kInvalidArgument, child.name_ + " is secret; add --secrets");
-      }
+      if (child.name_ == name || child.name_.ends_with("." + name)) return child;
       if (next == 0) known.push_back(child.name_);
       if (child.type_.isStruct() && child.steps_.size() < kStepsMax) paths.push_back(child);
     }

@@ -13,11 +13,14 @@ class FieldPath {
   // Of several fields with this name, the one nearest to the root counts. `records` outlives the
   // path. Errors: kInvalidArgument: there is no such field, or it is hidden.
   static Result<FieldPath> find(const RecordPrinter& records, const std::string& name);
+  // The same, but the field may be hidden. Then nobody may see its values.
+  static Result<FieldPath> find_even_hidden(const RecordPrinter& records, const std::string& name);
   // The root's fields that are not hidden.
   static Result<std::vector<FieldPath>> of_root(const RecordPrinter& records);
 
   const std::string& name() const { return name_; }  // from the root on
   bool is_number() const;
+  bool is_hidden() const { return hidden_; }
   // No value when the field is not set, and several when the path leads through a list. Texts come
   // as they are, and all else as in JSON. Errors: kDamaged.
   Result<std::vector<std::string>> values(Bytes record) const;

@@ -5,6 +5,7 @@
 #include "base/result.h"
 #include "tools/console/count_text.h"
 #include "tools/image/section_printer.h"
+#include "tools/view/filter_check.h"
 #include "tools/view/image_view.h"
 
 namespace varve {
@@ -13,6 +14,7 @@ namespace {
 
 Task<Result<void>> cat(Viewer& viewer, std::string path) {
   CO_ASSIGN_OR_RETURN(auto image, co_await open_newest_image(viewer, path));
+  CO_TRY(check_image_filter(viewer.options().where, *image, viewer.options().secrets));
   SectionPrinter printer(viewer, *image);
   SectionReader reader(viewer, *image);
   for (const SectionEntry& section : image->toc().sections) {

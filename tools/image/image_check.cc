@@ -2,10 +2,13 @@
 
 #include <fmt/format.h>
 
+#include <vector>
+
 #include "base/digest.h"
 #include "base/result.h"
 #include "tools/console/count_text.h"
 #include "tools/image/key_table.h"
+#include "tools/view/filter_check.h"
 
 namespace varve {
 
@@ -17,6 +20,7 @@ class SectionCheck {
       : viewer_(viewer), image_(image), section_(section) {}
 
   Task<Result<void>> run() {
+    choose_nevers();
     const auto look = [this](Bytes record, RecordPlace place) {
       check_record(record, place);
       return ok();
@@ -27,17 +31,36 @@ class SectionCheck {
     co_return ok();
   }
   std::uint64_t findings() const { return findings_; }
+  std::uint64_t wrong_rules() const { return section_.rules().nevers.size() - nevers_.size(); }
 
  private:
+  Secrets secrets_for(const SectionRules::Never& never) const {
+    return never.is_typed ? viewer_.options().secrets : Secrets::kShow;
+  }
+
+  // A wrong rule may stand in the schema of a stored image, so the other rules are still checked.
+  void choose_nevers() {
+    for (const SectionRules::Never& never : section_.rules().nevers) {
+      FilterCheck check(never.filter);
+      check.add_image(image_, secrets_for(never), section_.name());
+      if (const Result<void> good = check.result(); good) {
+        nevers_.push_back(&never);
+      } else {
+        viewer_.problem(good.error().within(
+            fmt::format("section {}: the rule {:?}", section_.name(), "never " + never.text)));
+      }
+    }
+  }
+
   void check_record(Bytes record, RecordPlace place) {
     if (section_.printer().records() == nullptr) return;
     NullSink nowhere;
     JsonWriter json(nowhere);
     const Result<void> sound = section_.printer().records()->print(record, json);
     if (!sound) return tell("malformed", record, place, sound.error().text());
-    for (const SectionRules::Never& never : section_.rules().nevers) {
-      if (section_.printer().fits(record, never.filter))
-        tell("impossible", record, place, never.text);
+    for (const SectionRules::Never* never : nevers_) {
+      if (section_.printer().fits(record, never->filter, secrets_for(*never)))
+        tell("impossible", record, place, never->text);
     }
   }
 
@@ -63,6 +86,7 @@ class SectionCheck {
           fmt::format("{0} refers to {1}, which has no key of {2}; add --rule '{1}: key FIELD...'",
                       section_.name(), target->name(),
                       count_text(reference.from.fields.size(), "field")));
+    const KeyFields& shown_as = reference.from.is_hidden() ? reference.from : target->rules().key;
     KeyTable keys(target->entry().records, viewer_.options().key_bytes_max);
     const auto look = [&](Bytes record, RecordPlace place) {
       const auto wanted = reference.from.keys_in(record);
@@ -71,7 +95,7 @@ class SectionCheck {
         const Digest digest = digest_of(as_bytes(key));
         if (keys.is_in_share(digest) && !keys.contains(digest))
           tell("dangling", record, place,
-               fmt::format("{}/{} is not there", reference.section, key_for_people(key)));
+               fmt::format("{}/{} is not there", reference.section, shown_as.for_people(key)));
       }
       return ok();
     };
@@ -97,6 +121,7 @@ class SectionCheck {
   Viewer& viewer_;
   ImageReader& image_;
   ImageSection& section_;
+  std::vector<const SectionRules::Never*> nevers_;  // those that fit the schema
   std::uint64_t findings_ = 0;
 };
 
@@ -106,8 +131,10 @@ Task<Result<void>> image_check(Viewer& viewer) {
   CO_ASSIGN_OR_RETURN(auto image,
                       co_await open_newest_image(viewer, viewer.options().paths.front()));
   CO_TRY(check_typed_rules(viewer.options(), *image));
+  CO_TRY(check_image_filter(viewer.options().where, *image, viewer.options().secrets));
   std::uint64_t records = 0;
   std::uint64_t rules = 0;
+  std::uint64_t wrong_rules = 0;
   std::uint64_t findings = 0;
   for (const SectionEntry& entry : image->toc().sections) {
     CO_ASSIGN_OR_RETURN(const auto section, ImageSection::open(viewer, *image, entry));
@@ -116,8 +143,13 @@ Task<Result<void>> image_check(Viewer& viewer) {
     const SectionRules& known = section->rules();
     records += entry.records;
     rules += (known.has_key ? 1 : 0) + known.references.size() + known.nevers.size();
+    wrong_rules += check.wrong_rules();
     findings += check.findings();
   }
+  if (wrong_rules > 0)
+    co_return fail(
+        ErrorCode::kInvalidArgument,
+        fmt::format("{}: {} could not be checked", image->path(), count_text(wrong_rules, "rule")));
   if (rules == 0)
     viewer.note("the schema has no rules, so only the form of the records was checked; see --rule");
   const std::string summary =

@@ -5,6 +5,7 @@
 
 #include "base/result.h"
 #include "tools/image/image_section.h"
+#include "tools/view/filter_check.h"
 
 namespace varve {
 
@@ -47,6 +48,8 @@ Task<Result<void>> image_delimited(Viewer& viewer, DelimitedOptions options) {
   CO_ASSIGN_OR_RETURN(auto image,
                       co_await open_newest_image(viewer, viewer.options().paths.front()));
   CO_ASSIGN_OR_RETURN(const auto section, ImageSection::open(viewer, *image, options.section));
+  CO_TRY(check_image_filter(viewer.options().where, *image, viewer.options().secrets,
+                            options.section));
   CO_ASSIGN_OR_RETURN(const auto columns, columns_of(*section, options.columns));
   std::vector<std::string> names;
   for (const FieldPath& column : columns) names.push_back(column.name());

@@ -11,6 +11,7 @@
 #include "tools/console/count_text.h"
 #include "tools/image/changed_fields.h"
 #include "tools/image/key_table.h"
+#include "tools/view/filter_check.h"
 
 namespace varve {
 
@@ -131,6 +132,10 @@ Task<Result<void>> diff_images(Viewer& viewer, std::string place_a, std::string 
   CO_ASSIGN_OR_RETURN(auto a, co_await open_newest_image(viewer, std::move(place_a)));
   CO_ASSIGN_OR_RETURN(auto b, co_await open_newest_image(viewer, std::move(place_b)));
   if (!check_typed_rules(viewer.options(), *a)) CO_TRY(check_typed_rules(viewer.options(), *b));
+  FilterCheck filter(viewer.options().where);
+  filter.add_image(*a, viewer.options().secrets);
+  filter.add_image(*b, viewer.options().secrets);
+  CO_TRY(filter.result());
   Differences found;
   const std::vector<SectionPair> pairs = pair_sections(a->toc(), b->toc());
   for (const SectionPair& pair : pairs) {

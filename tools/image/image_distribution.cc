@@ -7,6 +7,7 @@
 #include "tools/image/bar_chart.h"
 #include "tools/image/image_section.h"
 #include "tools/view/element.h"
+#include "tools/view/filter_check.h"
 
 namespace varve {
 
@@ -28,6 +29,8 @@ Task<Result<void>> image_distribution(Viewer& viewer, DistributionOptions option
   CO_ASSIGN_OR_RETURN(auto image,
                       co_await open_newest_image(viewer, viewer.options().paths.front()));
   CO_ASSIGN_OR_RETURN(const auto section, ImageSection::open(viewer, *image, options.section));
+  CO_TRY(check_image_filter(viewer.options().where, *image, viewer.options().secrets,
+                            options.section));
   std::optional<FieldPath> field;
   if (!options.field.empty()) {
     CO_ASSIGN_OR_RETURN(const RecordPrinter* schema, section->schema());

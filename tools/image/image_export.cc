@@ -3,6 +3,7 @@
 #include "base/result.h"
 #include "tools/image/section_printer.h"
 #include "tools/view/entry_fields.h"
+#include "tools/view/filter_check.h"
 #include "tools/view/image_view.h"
 #include "tools/view/record_exchange.h"
 
@@ -72,6 +73,7 @@ Task<Result<void>> image_export(Viewer& viewer) {
   SectionPrinter schema(viewer, *image);
   const bool schema_is_unreadable = viewer.exit_status() != kExitFine;
   CO_TRY(allow_export(schema.has_secrets() || schema_is_unreadable, viewer.options().secrets));
+  CO_TRY(check_image_filter(viewer.options().where, *image, viewer.options().secrets));
   SectionReader reader(viewer, *image);
   JsonWriter json(viewer.out());
   export_image_head(*image, json);

@@ -5,6 +5,7 @@
 #include "base/result.h"
 #include "tools/image/image_section.h"
 #include "tools/image/rm_rules.h"
+#include "tools/view/filter_check.h"
 
 namespace varve {
 
@@ -27,11 +28,16 @@ Task<Result<void>> image_get(Viewer& viewer, std::string key) {
                       co_await open_newest_image(viewer, viewer.options().paths.front()));
   CO_TRY(check_typed_rules(viewer.options(), *image));
   CO_ASSIGN_OR_RETURN(const auto section, ImageSection::open(viewer, *image, key.substr(0, slash)));
+  CO_TRY(check_image_filter(viewer.options().where, *image, viewer.options().secrets,
+                            section->name()));
   CO_ASSIGN_OR_RETURN(const KeyFields fields, key_or_first_field(*section));
+  if (fields.is_hidden())
+    co_return fail(ErrorCode::kInvalidArgument,
+                   fmt::format("the key {} is secret; add --secrets", fields.names()));
   bool found = false;
   const auto look = [&](Bytes record, RecordPlace) {
     const Result<std::string> own = fields.key_of(record);
-    if (own && key_for_people(*own) == wanted && section->printer().fits(record)) {
+    if (own && fields.for_people(*own) == wanted && section->printer().fits(record)) {
       section->printer().print(record, "");
       found = true;
     }

@@ -63,7 +63,7 @@ Result<const RecordPrinter*> ImageSection::schema() const {
 std::string ImageSection::name_of(Bytes record) const {
   const Result<std::string> key = rules_.key.key_of(record);
   if (!rules_.has_key || !key) return "";
-  return rules_.key.fields.empty() ? name() : name() + "/" + key_for_people(*key);
+  return rules_.key.fields.empty() ? name() : name() + "/" + rules_.key.for_people(*key);
 }
 
 Task<Result<void>> ImageSection::each(std::function<Result<void>(Bytes, RecordPlace)> use) {

@@ -31,16 +31,18 @@ void SectionPrinter::begin(const SectionEntry& section) {
 }
 
 bool SectionPrinter::fits(Bytes record) const {
-  return fits(record, viewer_.options().where);
+  return fits(record, viewer_.options().where, viewer_.options().secrets);
 }
 
-bool SectionPrinter::fits(Bytes record, const Filter& where) const {
+bool SectionPrinter::fits(Bytes record, const Filter& where, Secrets secrets) const {
   if (where.empty()) return true;
   FilterSubject subject;
   subject.add("section", section_);
   subject.add("txid", FilterNumber{image_.header().txid});
   subject.add("epoch", FilterNumber{image_.header().epoch});
-  if (printer_ && !printer_->add_values(record, where, subject)) subject.fields.resize(3);
+  if (printer_ &&
+      !RecordPrinter(schema_.get(), printer_->type(), secrets).add_values(record, where, subject))
+    subject.fields.resize(3);
   return where.matches(subject);
 }
 

@@ -26,7 +26,7 @@ class SectionPrinter {
   void begin(const SectionEntry& section);
   // Whether --where wants this record.
   bool fits(Bytes record) const;
-  bool fits(Bytes record, const Filter& where) const;
+  bool fits(Bytes record, const Filter& where, Secrets secrets) const;
   // In text `sign` stands before the record. In JSON the labels do, unless their values are empty.
   using Label = std::pair<std::string_view, std::string_view>;
   void print(Bytes record, std::string_view sign, const std::vector<Label>& labels = {});

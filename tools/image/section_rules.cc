@@ -19,6 +19,16 @@ namespace {
 // The id in varve/rules.capnp. It never changes, because users' compiled schemas contain it.
 constexpr std::uint64_t kRulesAnnotation = 0xe93b6d07c4a1f258;
 
+// Within a part of a key, this byte stands before each zero byte and before itself.
+constexpr char kKeyEscape = '\1';
+
+void append_key_part(std::string_view part, std::string& key) {
+  for (const char c : part) {
+    if (c == '\0' || c == kKeyEscape) key += kKeyEscape;
+    key += c;
+  }
+}
+
 Result<void> add_annotated(capnp::StructSchema type, std::vector<std::string>& texts) {
   try {
     for (const auto annotation : type.getProto().getAnnotations()) {
@@ -35,13 +45,14 @@ Result<void> add_annotated(capnp::StructSchema type, std::vector<std::string>& t
 Result<KeyFields> fields_named(const RecordPrinter& records, std::span<const std::string> names) {
   KeyFields key;
   for (const std::string& name : names) {
-    ASSIGN_OR_RETURN(FieldPath field, FieldPath::find(records, name));
+    ASSIGN_OR_RETURN(FieldPath field, FieldPath::find_even_hidden(records, name));
     key.fields.push_back(std::move(field));
   }
   return key;
 }
 
-Result<void> add_rule(const RecordPrinter& records, const std::string& text, SectionRules& rules) {
+Result<void> add_rule(const RecordPrinter& records, const std::string& text, bool is_typed,
+                      SectionRules& rules) {
   std::istringstream stream(text);
   const std::vector<std::string> words(std::istream_iterator<std::string>(stream), {});
   if (words.size() >= 3 && words[words.size() - 2] == "->") {
@@ -54,7 +65,7 @@ Result<void> add_rule(const RecordPrinter& records, const std::string& text, Sec
   } else if (words.size() >= 2 && words.front() == "never") {
     const std::string expression = text.substr(text.find("never") + words.front().size() + 1);
     ASSIGN_OR_RETURN(Filter filter, Filter::parse(expression));
-    rules.nevers.push_back({expression, std::move(filter)});
+    rules.nevers.push_back({expression, std::move(filter), is_typed});
   } else {
     return fail(ErrorCode::kInvalidArgument,
                 "expected 'key FIELD...', 'FIELD... -> SECTION' or 'never EXPRESSION'");
@@ -74,7 +85,7 @@ Result<std::vector<std::string>> KeyFields::keys_in(Bytes record) const {
   for (std::size_t i = 0; i < keys.size(); ++i) {
     for (const auto& values : parts) {
       // A field outside of the list has one value, which is a part of each key.
-      if (!values.empty()) keys[i] += values[std::min(i, values.size() - 1)];
+      if (!values.empty()) append_key_part(values[std::min(i, values.size() - 1)], keys[i]);
       keys[i] += '\0';
     }
     keys[i].pop_back();
@@ -93,19 +104,33 @@ std::string KeyFields::names() const {
   return all;
 }
 
-std::string key_for_people(std::string key) {
-  std::ranges::replace(key, '\0', '/');
-  return key;
+bool KeyFields::is_hidden() const {
+  return std::ranges::any_of(fields, &FieldPath::is_hidden);
+}
+
+std::string KeyFields::for_people(std::string_view key) const {
+  if (is_hidden()) return "<hidden>";
+  std::string text;
+  for (std::size_t i = 0; i < key.size(); ++i) {
+    if (key[i] == kKeyEscape) {
+      text += key[++i];
+    } else {
+      text += key[i] == '\0' ? '/' : key[i];
+    }
+  }
+  return text;
 }
 
 Result<SectionRules> SectionRules::of(const RecordPrinter& records,
                                       const std::vector<std::string>& typed) {
   std::vector<std::string> texts = rm_rules(records.type().getProto().getId());
   TRY(add_annotated(records.type(), texts));
+  const std::size_t first_typed = texts.size();
   texts.insert(texts.end(), typed.begin(), typed.end());
   SectionRules rules;
-  for (const std::string& text : texts) {
-    const Result<void> added = add_rule(records, text, rules);
+  for (std::size_t i = 0; i < texts.size(); ++i) {
+    const std::string& text = texts[i];
+    const Result<void> added = add_rule(records, text, i >= first_typed, rules);
     if (!added) return fail(added.error().within(fmt::format("the rule {:?}", text)));
   }
   return rules;

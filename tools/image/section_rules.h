@@ -3,6 +3,7 @@
 #pragma once
 
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "tools/image/field_path.h"
@@ -20,10 +21,10 @@ struct KeyFields {
   // The first of them, or an empty text.
   Result<std::string> key_of(Bytes record) const;
   std::string names() const;
+  bool is_hidden() const;
+  // A key of these fields as people write it, with "/" between its parts; or "<hidden>".
+  std::string for_people(std::string_view key) const;
 };
-
-// A key as people write it, with "/" between its parts.
-std::string key_for_people(std::string key);
 
 struct SectionRules {
   struct Reference {
@@ -33,6 +34,7 @@ struct SectionRules {
   struct Never {
     std::string text;
     Filter filter;
+    bool is_typed = false;  // else it is of the schema, and may ask for secret fields
   };
 
   // Takes the rules that Varve knows for the type, then those in the schema, then `typed`. The last

@@ -9,7 +9,6 @@ varve_library(journalnode
     daemon.cc
     daemon_signals.cc
     log_output.cc
-    nearest_word.cc
     node_options.cc
     printable.cc
     service_notifier.cc

@@ -7,12 +7,12 @@
 #include <deque>
 
 #include "base/result.h"
+#include "base/text/nearest_word.h"
 #include "tools/console/completion.h"
 #include "tools/console/man_page.h"
 #include "tools/console/parser_help.h"
 #include "tools/journalnode/config_file.h"
 #include "tools/journalnode/config_rules.h"
-#include "tools/journalnode/nearest_word.h"
 #include "tools/journalnode/printable.h"
 
 namespace varve {

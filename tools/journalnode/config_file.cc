@@ -8,7 +8,7 @@
 #include <fstream>
 
 #include "base/result.h"
-#include "tools/journalnode/nearest_word.h"
+#include "base/text/nearest_word.h"
 #include "tools/journalnode/printable.h"
 
 #define TOML_EXCEPTIONS 0

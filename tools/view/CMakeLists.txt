@@ -7,6 +7,7 @@ varve_library(view
     entry_fields.cc
     entry_reader.cc
     filter.cc
+    filter_check.cc
     filter_parser.cc
     frame_printer.cc
     image_view.cc

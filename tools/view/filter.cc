@@ -4,6 +4,7 @@
 #include <charconv>
 #include <cmath>
 #include <compare>
+#include <memory>
 
 #include "tools/view/filter_node.h"
 
@@ -34,6 +35,7 @@ std::string text_of(const FilterValue& value) {
 std::partial_ordering compare(const FilterValue& value, const FilterNode& wanted) {
   if (const auto* number = std::get_if<FilterNumber>(&value)) {
     if (wanted.number) return *number <=> *wanted.number;
+    if (wanted.wall_us) return *number <=> FilterNumber{*wanted.wall_us};
     if (wanted.real) return static_cast<double>(*number) <=> *wanted.real;
     return std::partial_ordering::unordered;
   }
@@ -68,7 +70,13 @@ bool holds(const FilterNode& node, const FilterSubject& subject) {
     return holds(*node.left, subject) && holds(*node.right, subject);
   if (node.kind == FilterNode::Kind::kOr)
     return holds(*node.left, subject) || holds(*node.right, subject);
+  // A date is compared with no number but the transaction's own time, which comes before its
+  // fields.
+  const auto written = std::ranges::find(subject.fields, "time", &FilterSubject::Field::path);
   return std::ranges::any_of(subject.fields, [&](const FilterSubject::Field& field) {
+    if (node.wall_us && std::holds_alternative<FilterNumber>(field.value) &&
+        &field != std::to_address(written))
+      return false;
     return names(node.name, field.path) && fits(field.value, node);
   });
 }

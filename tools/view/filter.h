@@ -6,7 +6,8 @@
 // names the fields around it too: application.user. In a list one element is enough. A name alone
 // is true when the field is set.
 //
-// Operators: = != < <= > >=, and ~ for "contains". Texts with blanks stand in quotes.
+// Operators: = != < <= > >=, and ~ for "contains". Texts with blanks stand in single or double
+// quotes. The parser knows no schema: see filter_check.h.
 #pragma once
 
 #include <cstdint>
@@ -39,6 +40,8 @@ struct FilterSubject {
   }
 };
 
+struct FilterNode;
+
 class Filter {
  public:
   // Matches everything.
@@ -50,6 +53,8 @@ class Filter {
   // The last parts of all names in it: other fields need not be in the subject.
   bool asks_for(std::string_view field) const { return names_.contains(field); }
   bool matches(const FilterSubject& subject) const;
+  // Each comparison, and each name that stands alone, from left to right.
+  const std::vector<std::shared_ptr<const FilterNode>>& comparisons() const { return comparisons_; }
 
   struct Node;
 
@@ -58,6 +63,7 @@ class Filter {
 
   std::shared_ptr<const Node> root_;
   std::set<std::string, std::less<>> names_;
+  std::vector<std::shared_ptr<const FilterNode>> comparisons_;
 };
 
 }  // namespace varve

@@ -33,6 +33,7 @@ struct FilterNode {
   std::string text;                    // as it was written
   std::optional<FilterNumber> number;  // the same, if it is one
   std::optional<double> real;
+  std::optional<std::int64_t> wall_us;
 };
 
 struct Filter::Node : FilterNode {};

@@ -1,38 +1,21 @@
 #include <fmt/format.h>
 
+#include <cctype>
 #include <charconv>
-#include <cstdio>
+#include <span>
 #include <utility>
+#include <vector>
 
 #include "base/result.h"
+#include "base/text/wall_time.h"
 #include "tools/view/filter_node.h"
 
 namespace varve {
 namespace {
 
 constexpr unsigned kFilterDepthMax = 100;
-
-// Microseconds since 1970 of "2026-03-01", "2026-03-01T08:00" or "2026-03-01T08:00:59.5Z", in UTC.
-std::optional<FilterNumber> time_in(const std::string& text) {
-  int year = 0;
-  int month = 0;
-  int day = 0;
-  int hour = 0;
-  int minute = 0;
-  double second = 0;
-  const int fields = std::sscanf(text.c_str(), "%4d-%2d-%2dT%2d:%2d:%lf", &year, &month, &day,
-                                 &hour, &minute, &second);
-  if (fields < 3 || fields == 4 || month < 1 || month > 12 || day < 1 || day > 31)
-    return std::nullopt;
-  // Days since 1970 of the Gregorian calendar, with years that begin in March.
-  const int shifted = month <= 2 ? year - 1 : year;
-  const int era = shifted / 400;
-  const int of_era = shifted - era * 400;
-  const int of_year = (153 * (month + (month > 2 ? -3 : 9)) + 2) / 5 + day - 1;
-  const FilterNumber days =
-      FilterNumber{era} * 146097 + of_era * 365 + of_era / 4 - of_era / 100 + of_year - 719468;
-  return ((days * 24 + hour) * 60 + minute) * 60'000'000 + static_cast<FilterNumber>(second * 1e6);
-}
+constexpr std::size_t kFilterBytesMax = 128u << 10;
+constexpr std::size_t kFilterBytesQuoted = 500;
 
 std::optional<FilterNumber> number_in(const std::string& text) {
   std::uint64_t magnitude = 0;
@@ -40,7 +23,7 @@ std::optional<FilterNumber> number_in(const std::string& text) {
   const char* const begin = text.data() + (negative ? 1 : 0);
   const char* const end = text.data() + text.size();
   const auto [stop, error] = std::from_chars(begin, end, magnitude);
-  if (error != std::errc() || stop != end) return time_in(text);
+  if (error != std::errc() || stop != end) return std::nullopt;
   return negative ? -FilterNumber{magnitude} : FilterNumber{magnitude};
 }
 
@@ -77,20 +60,18 @@ class FilterParser {
   using Part = std::shared_ptr<const FilterNode>;
 
   Result<Part> alternatives(unsigned depth) {
-    ASSIGN_OR_RETURN(Part left, all_of(depth));
-    while (take_word("or")) {
-      ASSIGN_OR_RETURN(Part right, all_of(depth));
-      left = joined(FilterNode::Kind::kOr, std::move(left), std::move(right));
-    }
-    return left;
+    std::vector<Part> parts;
+    do {
+      ASSIGN_OR_RETURN(parts.emplace_back(), all_of(depth));
+    } while (take_word("or"));
+    return balanced(FilterNode::Kind::kOr, parts);
   }
   Result<Part> all_of(unsigned depth) {
-    ASSIGN_OR_RETURN(Part left, one(depth));
-    while (take_word("and")) {
-      ASSIGN_OR_RETURN(Part right, one(depth));
-      left = joined(FilterNode::Kind::kAnd, std::move(left), std::move(right));
-    }
-    return left;
+    std::vector<Part> parts;
+    do {
+      ASSIGN_OR_RETURN(parts.emplace_back(), one(depth));
+    } while (take_word("and"));
+    return balanced(FilterNode::Kind::kAnd, parts);
   }
   Result<Part> one(unsigned depth) {
     if (depth == kFilterDepthMax) return wrong("fewer brackets");
@@ -107,6 +88,7 @@ class FilterParser {
     auto node = std::make_shared<FilterNode>();
     ASSIGN_OR_RETURN(node->name, word("the name of a field"));
     filter_.names_.insert(node->name.substr(node->name.rfind('.') + 1));
+    filter_.comparisons_.push_back(node);
     const bool negated = take("!=");
     if (!negated) node->kind = comparator();
     if (negated) node->kind = FilterNode::Kind::kEqual;
@@ -114,6 +96,7 @@ class FilterParser {
     ASSIGN_OR_RETURN(node->text, word("a value"));
     node->number = number_in(node->text);
     node->real = real_in(node->text);
+    node->wall_us = parse_wall_time(node->text);
     return negated ? joined(FilterNode::Kind::kNot, std::move(node), nullptr) : std::move(node);
   }
   FilterNode::Kind comparator() {
@@ -121,8 +104,14 @@ class FilterParser {
     if (take(">=")) return FilterNode::Kind::kGreaterOrEqual;
     if (take("<")) return FilterNode::Kind::kLess;
     if (take(">")) return FilterNode::Kind::kGreater;
-    if (take("=")) return FilterNode::Kind::kEqual;
+    if (take("==") || take("=")) return FilterNode::Kind::kEqual;
     return take("~") ? FilterNode::Kind::kContains : FilterNode::Kind::kIsSet;
+  }
+  // A long chain gives a flat tree, so that no walk through it needs a deep stack.
+  static Part balanced(FilterNode::Kind kind, std::span<const Part> parts) {
+    if (parts.size() == 1) return parts.front();
+    const std::size_t half = parts.size() / 2;
+    return joined(kind, balanced(kind, parts.first(half)), balanced(kind, parts.subspan(half)));
   }
   static Part joined(FilterNode::Kind kind, Part left, Part right) {
     auto node = std::make_shared<FilterNode>();
@@ -148,8 +137,8 @@ class FilterParser {
     return false;
   }
   Result<std::string> word(const char* what) {
-    if (take("\"")) {
-      const std::size_t end = text_.find('"', at_);
+    if (take("\"") || take("'")) {
+      const std::size_t end = text_.find(text_[at_ - 1], at_);
       if (end == std::string::npos) return wrong("a second quote");
       std::string quoted = text_.substr(at_, end - at_);
       at_ = end + 1;
@@ -157,13 +146,17 @@ class FilterParser {
     }
     skip_blanks();
     const std::size_t begin = at_;
+    for (const std::string_view quote : {"`", "\u2018", "\u201c", "\u201e"})
+      if (std::string_view(text_).substr(at_).starts_with(quote)) return wrong("a straight quote");
     while (at_ < text_.size() && is_part_of_word(text_[at_])) ++at_;
     if (at_ == begin) return wrong(what);
     return text_.substr(begin, at_ - begin);
   }
   tl::unexpected<Error> wrong(const std::string& expected) const {
     return fail(ErrorCode::kInvalidArgument,
-                fmt::format("expected {} at character {} of \"{}\"", expected, at_ + 1, text_));
+                fmt::format("expected {} at character {} of \"{}{}\"", expected, at_ + 1,
+                            text_.substr(0, kFilterBytesQuoted),
+                            text_.size() > kFilterBytesQuoted ? "..." : ""));
   }
 
   const std::string& text_;
@@ -172,6 +165,10 @@ class FilterParser {
 };
 
 Result<Filter> Filter::parse(const std::string& text) {
+  if (text.size() > kFilterBytesMax)
+    return fail(
+        ErrorCode::kInvalidArgument,
+        fmt::format("the filter has {} bytes, expected at most {}", text.size(), kFilterBytesMax));
   return FilterParser(text).parse();
 }
 

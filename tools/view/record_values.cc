@@ -2,6 +2,8 @@
 
 #include <kj/debug.h>
 
+#include <array>
+#include <charconv>
 #include <string>
 #include <utility>
 
@@ -13,6 +15,15 @@ namespace {
 
 constexpr unsigned kLevelsMax = 64;
 constexpr std::uint64_t kFieldsMax = 1u << 20;
+
+// The number that a viewer prints for a Float32: 0.1, and not 0.10000000149.
+double as_printed(float value) {
+  std::array<char, 64> digits{};
+  double wide = value;
+  std::from_chars(digits.data(),
+                  std::to_chars(digits.data(), digits.data() + digits.size(), value).ptr, wide);
+  return wide;
+}
 
 class ValueCollector {
  public:
@@ -33,19 +44,20 @@ class ValueCollector {
     const std::string_view name = view(field.getProto().getName());
     const std::string own = path.empty() ? std::string(name) : path + "." + std::string(name);
     const bool there = field.getProto().isGroup() || owner.has(field, capnp::HasMode::NON_NULL);
-    if (there) add_value(owner.get(field), own, filter_.asks_for(name), level);
+    if (there) add_value(owner.get(field), field.getType(), own, filter_.asks_for(name), level);
   }
-  void add_value(capnp::DynamicValue::Reader value, const std::string& path, bool wanted,
-                 unsigned level) {
+  void add_value(capnp::DynamicValue::Reader value, capnp::Type type, const std::string& path,
+                 bool wanted, unsigned level) {
     switch (value.getType()) {
       case capnp::DynamicValue::STRUCT:
         if (wanted) subject_.add(path, true);
         return add_struct(value.as<capnp::DynamicStruct>(), path, level + 1);
       case capnp::DynamicValue::LIST:
         for (auto element : value.as<capnp::DynamicList>())
-          add_value(element, path, wanted, level + 1);
+          add_value(element, type.asList().getElementType(), path, wanted, level + 1);
         return;
       default:
+        if (wanted && type.isFloat32()) return subject_.add(path, as_printed(value.as<float>()));
         if (wanted) add_scalar(value, path);
     }
   }

@@ -73,5 +73,33 @@ TEST(FilterTest, mistakes_are_shown_with_their_place) {
   EXPECT_THAT(problem(std::string(1000, '(') + "a"), HasSubstr("fewer brackets"));
 }
 
+TEST(FilterTest, a_time_counts_with_its_zone_and_its_time_of_day) {
+  for (const std::string time : {"2026-03-01T09:00+01:00", "2026-03-01T03:00:00-0500",
+                                 "2026-03-01T10:00+02", "2026-3-1T8:00", "'2026-03-01 08:00'",
+                                 "'2026-03-01 09:00:00,0 +0100'", "'2026-03-01 08:00:00 UTC'"})
+    EXPECT_TRUE(fits("time = " + time)) << time;
+}
+
+TEST(FilterTest, a_date_does_not_meet_a_field_that_is_named_time) {
+  FilterSubject subject = a_subject();
+  subject.add("resources.time", FilterNumber{1'700'000'000'000});
+  EXPECT_FALSE(Filter::parse("time < 2020-01-01")->matches(subject));
+  EXPECT_TRUE(Filter::parse("time = 1700000000000")->matches(subject));
+}
+
+TEST(FilterTest, single_quotes_are_quotes) {
+  EXPECT_TRUE(fits("user = 'anna'"));
+  EXPECT_TRUE(fits("user != o'anna and user != '\"'"));
+  EXPECT_FALSE(Filter::parse("user = 'anna"));
+  EXPECT_FALSE(Filter::parse("user = \u201canna\u201d"));
+}
+
+TEST(FilterTest, a_long_chain_is_answered_and_a_longer_one_is_refused) {
+  std::string chain;
+  for (int i = 0; i < 25'000; ++i) chain += "a or ";
+  EXPECT_TRUE(fits(chain + "moon"));
+  EXPECT_THAT(Filter::parse(chain + chain + "moon").error().text(), HasSubstr("at most 131072"));
+}
+
 }  // namespace
 }  // namespace varve

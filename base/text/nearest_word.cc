@@ -1,4 +1,4 @@
-#include "tools/journalnode/nearest_word.h"
+#include "base/text/nearest_word.h"
 
 #include <algorithm>
 #include <numeric>
