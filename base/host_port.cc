@@ -22,7 +22,7 @@ bool is_ipv6(const std::string& host) {
 bool is_host_name(std::string_view host) {
   const auto fits = [](char c) {
     return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '.' ||
-           c == '-';
+           c == '-' || c == '_';
   };
   // Digits and dots alone are an IPv4 address, or a mistyped one.
   const auto in_address = [](char c) { return (c >= '0' && c <= '9') || c == '.'; };
@@ -36,7 +36,7 @@ bool HostPort::is_loopback() const {
   if (is_ipv4(host)) return host.starts_with("127.");
   in6_addr address{};
   if (::inet_pton(AF_INET6, host.c_str(), &address) == 1) return IN6_IS_ADDR_LOOPBACK(&address);
-  return host == "localhost";
+  return plain_host_name(host) == "localhost";
 }
 
 bool HostPort::is_ip_address() const {
@@ -59,6 +59,26 @@ std::optional<HostPort> parse_host_port(std::string_view text) {
   parsed.host = host;
   return host == "*" || is_ipv4(parsed.host) || is_host_name(host) ? std::optional(parsed)
                                                                    : std::nullopt;
+}
+
+std::string plain_host_name(std::string_view host) {
+  if (host.ends_with('.')) host.remove_suffix(1);
+  std::string plain(host);
+  for (char& c : plain)
+    if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
+  return plain;
+}
+
+bool is_same_address(std::string_view a, std::string_view b) {
+  const std::optional<HostPort> one = parse_host_port(a);
+  const std::optional<HostPort> other = parse_host_port(b);
+  if (!one || !other || one->port != other->port) return a == b;
+  in6_addr first{};
+  in6_addr second{};
+  if (::inet_pton(AF_INET6, one->host.c_str(), &first) == 1 &&
+      ::inet_pton(AF_INET6, other->host.c_str(), &second) == 1)
+    return IN6_ARE_ADDR_EQUAL(&first, &second);
+  return plain_host_name(one->host) == plain_host_name(other->host);
 }
 
 }  // namespace varve

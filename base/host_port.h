@@ -21,4 +21,10 @@ struct HostPort {
 
 std::optional<HostPort> parse_host_port(std::string_view text);
 
+// In small letters and without a final dot, as certificates have it. A look-up needs the dot.
+std::string plain_host_name(std::string_view host);
+
+// True when two texts HOST:PORT differ only in their spelling. It looks no name up.
+bool is_same_address(std::string_view a, std::string_view b);
+
 }  // namespace varve

@@ -7,6 +7,8 @@
 
 #include <memory>
 
+#include "base/host_port.h"
+
 namespace varve {
 
 namespace {
@@ -43,7 +45,8 @@ bool certificate_has_name(const kj::TlsPeerIdentity& peer, const std::string& na
   auto* const certificate = static_cast<X509*>(peer.*certificate_member());
   if (certificate == nullptr || name.empty() || name.front() == '.') return false;
   constexpr unsigned kExactly = X509_CHECK_FLAG_NO_WILDCARDS | X509_CHECK_FLAG_NEVER_CHECK_SUBJECT;
-  return ::X509_check_host(certificate, name.data(), name.size(), kExactly, nullptr) == 1;
+  const std::string plain = plain_host_name(name);
+  return ::X509_check_host(certificate, plain.data(), plain.size(), kExactly, nullptr) == 1;
 }
 
 bool is_key_of(const std::string& key, const std::string& certificate) {

@@ -11,6 +11,7 @@
 #include <fstream>
 #include <sstream>
 
+#include "base/host_port.h"
 #include "base/kj_error.h"
 #include "base/patience.h"
 #include "base/real/certificates.h"
@@ -123,7 +124,7 @@ kj::Maybe<std::string> name_of(const std::string& address) {
   const bool is_address =
       ::inet_pton(AF_INET, host.c_str(), &ignored) == 1 || host.find_first_of("[:") != host.npos;
   if (is_address || host.empty()) return nullptr;
-  return host;
+  return plain_host_name(host);
 }
 
 }  // namespace

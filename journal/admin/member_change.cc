@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/host_port.h"
 #include "base/result.h"
 #include "journal/admin/quorum_format.h"
 #include "journal/wire/node_connection.h"
@@ -18,7 +19,7 @@ constexpr TxId kOnlyItsVote{~std::uint64_t{0}};
 
 Result<void> check_node_address(const std::string& address) {
   const auto url = parse_journal_url("quorum://" + address + "/x");
-  if (url && url->hosts.size() == 1 && url->name == "x") return ok();
+  if (url && url->hosts.front() == address) return ok();
   return fail(ErrorCode::kInvalidArgument,
               fmt::format("\"{}\" is not HOST:PORT of a journal node", address));
 }
@@ -97,7 +98,7 @@ Task<Result<void>> MemberChange::drop(std::string address, bool force) {
 Task<Result<void>> MemberChange::replace(std::string removed, std::string added) {
   CO_TRY(check_node_address(removed));
   CO_TRY(check_node_address(added));
-  if (removed == added)
+  if (is_same_address(removed, added))
     co_return fail(ErrorCode::kInvalidArgument,
                    fmt::format("{} cannot take its own place: with a new disk under the same "
                                "address, remove it, then add it",

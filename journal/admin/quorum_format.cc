@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/digest.h"
+#include "base/host_port.h"
 #include "base/result.h"
 #include "editlog/format/control.h"
 #include "journal/wire/node_connection.h"
@@ -109,7 +110,7 @@ Task<Result<Configuration>> format_quorum(Seams seams, JournalUrl url, FormatPla
   for (Host& host : hosts) {
     std::optional<Uuid> disk;
     for (const Member& member : configuration.members)
-      if (member.address == host.address) disk = member.disk;
+      if (is_same_address(member.address, host.address)) disk = member.disk;
     if (!disk)
       co_return fail(ErrorCode::kExists,
                      fmt::format("formatting: an unfinished format of journal {} does not name {}",

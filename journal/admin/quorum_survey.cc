@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/digest.h"
+#include "base/host_port.h"
 #include "base/result.h"
 #include "journal/directory_member.h"
 #include "journal/quorum/commit_rule.h"
@@ -96,7 +97,8 @@ void put_in_order(QuorumFindings& findings, FoundByAddress found) {
     found.erase(node);
   }
   for (auto& [address, finding] : found)
-    if (!is_shown(findings, finding)) findings.nodes.push_back(std::move(finding));
+    if (!is_shown(findings, finding) && findings.find(address) == nullptr)
+      findings.nodes.push_back(std::move(finding));
   for (NodeFinding& finding : findings.nodes) judge_member(finding);
 }
 
@@ -139,14 +141,14 @@ void judge_logs(QuorumFindings& findings, FoundByAddress& found,
 }  // namespace
 
 const NodeFinding* QuorumFindings::find(const std::string& address) const {
-  const auto found =
-      std::ranges::find_if(nodes, [&](const NodeFinding& n) { return n.address == address; });
+  const auto found = std::ranges::find_if(
+      nodes, [&](const NodeFinding& n) { return is_same_address(n.address, address); });
   return found == nodes.end() ? nullptr : &*found;
 }
 
 const Member* QuorumFindings::member(const std::string& address) const {
-  const auto found = std::ranges::find_if(configuration.members,
-                                          [&](const Member& m) { return m.address == address; });
+  const auto found = std::ranges::find_if(
+      configuration.members, [&](const Member& m) { return is_same_address(m.address, address); });
   return found == configuration.members.end() ? nullptr : &*found;
 }
 

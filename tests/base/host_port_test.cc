@@ -32,5 +32,15 @@ TEST(HostPort, knows_what_other_machines_cannot_reach) {
   }
 }
 
+TEST(HostPort, spellings_of_one_address_are_the_same) {
+  EXPECT_TRUE(is_same_address("J1.Example.com.:08485", "j1.example.com:8485"));
+  EXPECT_TRUE(is_same_address("[0:0::1]:1", "[::1]:1"));
+  EXPECT_TRUE(is_same_address("Node_1:1", "node_1:1"));
+  EXPECT_FALSE(is_same_address("j1:1", "j1:2"));
+  EXPECT_FALSE(is_same_address("j1:1", "j1.example.com:1"));
+  EXPECT_FALSE(is_same_address("[::1]:1", "[::2]:1"));
+  EXPECT_TRUE(parse_host_port("LocalHost.:1")->is_loopback());
+}
+
 }  // namespace
 }  // namespace varve

@@ -31,6 +31,16 @@ TEST(JournalUrl, names_the_members_of_a_quorum) {
   EXPECT_EQ(url->name, "rm-1");
 }
 
+TEST(JournalUrl, takes_blanks_and_semicolons_between_members_and_keeps_their_spelling) {
+  for (const char* text :
+       {"quorum://H1:1, h2.:2 ,\n\th3:3/rm", "quorum:// H1:1;h2.:2; h3:3 /rm\r\n"}) {
+    const auto url = parse_journal_url(text);
+    ASSERT_TRUE(url) << url.error().text();
+    EXPECT_THAT(url->hosts, ElementsAre("H1:1", "h2.:2", "h3:3"));
+    EXPECT_EQ(url->name, "rm");
+  }
+}
+
 struct BadUrl {
   const char* url;
   const char* why;
@@ -56,7 +66,9 @@ INSTANTIATE_TEST_SUITE_P(
         BadUrl{"quorum://h1:1/.hidden", "name is not"}, BadUrl{"quorum:///rm", "not HOST:PORT"},
         BadUrl{"quorum://h1/rm", "not HOST:PORT"}, BadUrl{"quorum://h1:0/rm", "port"},
         BadUrl{"quorum://h1:65536/rm", "port"}, BadUrl{"quorum://h1:8x/rm", "port"},
-        BadUrl{"quorum://h1:1,h1:1/rm", "twice"},
+        BadUrl{"quorum://h1:1,h1:1/rm", "twice"}, BadUrl{"quorum://h1:1,H1.:1/rm", "twice"},
+        BadUrl{"quorum://h1:1 h2:1/rm", "a blank"},
+        BadUrl{"quorum://h1:1,\u00a0h2:1/rm", "a blank"},
         BadUrl{"quorum://h1:1,,h2:1/rm", "not HOST:PORT"}));
 
 }  // namespace

@@ -90,6 +90,7 @@ TEST_F(TlsNetworkTest, carries_bytes_and_tells_who_is_there) {
   ASSERT_TRUE(reaches_server(*client_)) << problem_;
   EXPECT_TRUE(accepted_.identity->has_name("rm1"));
   EXPECT_TRUE(accepted_.identity->has_name("RM1"));
+  EXPECT_TRUE(accepted_.identity->has_name("rm1."));
   for (const char* name : {"rm2", "rm", "rm11", "somebody", "j1", "", ".", ".rm1", "*"})
     EXPECT_FALSE(accepted_.identity->has_name(name)) << name;
 }

@@ -459,6 +459,9 @@ TEST_F(ViewerCommands, a_quorum_with_tls_and_its_fetched_copy_are_places) {
     varve log diff imported $quorum)"),
             "the same up to txid 2\n");
   EXPECT_THAT(shell("varve log cat " + address), HasSubstr("no node of"));
+  EXPECT_THAT(shell(as("rm1") + "varve journal add ${quorum/localhost/LocalHost} LOCALHOST.:" +
+                    std::to_string((*node)->port())),
+              HasSubstr("is a member already"));
 }
 
 TEST_F(ViewerCommands, a_shared_directory_is_a_place) {

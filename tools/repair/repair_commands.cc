@@ -95,7 +95,7 @@ void add_recover(CLI::App& app, Command& chosen) {
                   "the node's address in the new lineage, if it changes")
       ->check([](const std::string& word) {
         const auto url = parse_journal_url("quorum://" + word + "/name");
-        return std::string(url && url->hosts.size() == 1 ? "" : "expected HOST:PORT");
+        return std::string(url && url->hosts.front() == word ? "" : "expected HOST:PORT");
       })
       ->needs(reset)
       ->type_name("HOST:PORT");
