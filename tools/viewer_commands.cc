@@ -82,6 +82,11 @@ void add_view_import(CLI::App& group, Command& chosen) {
       ->required()
       ->type_name("");
   command->add_flag("--json", run->options.json, "print the result as JSON");
+  command
+      ->add_option("--entry-size", options->limit.bytes_max,
+                   "refuse a larger entry; default: 160MiB")
+      ->transform(CLI::AsSizeValue(false).description(""))
+      ->type_name("SIZE");
   if (options->kind == "log")
     command->add_flag("--fix-txids", options->fix_txids,
                       "number the transactions anew, after some were removed or added");

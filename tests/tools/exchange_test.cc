@@ -1,7 +1,11 @@
 // Export and import of a schema that Varve does not know: odd records, bad input, and crashes.
 #include <gmock/gmock.h>
+#include <kj/encoding.h>
+#include <nlohmann/json.hpp>
 
+#include <array>
 #include <cmath>
+#include <sstream>
 
 #include "base/result.h"
 #include "editlog/format/control.h"
@@ -108,6 +112,89 @@ TEST(Exchange, a_foreign_schema_comes_back_byte_for_byte) {
       EXPECT_EQ(import_into(world, exported.kind, text).problems, "");
       EXPECT_TRUE(contents_of(world.disk(), "/new") == exported.files) << text.substr(0, 90);
     }
+  }
+}
+
+// With sorted keys.
+std::string saved_again(const std::string& json, int indent, const std::string& between) {
+  std::istringstream lines(json);
+  std::string text;
+  for (std::string line; std::getline(lines, line);)
+    text += (text.empty() ? "" : between) + nlohmann::json::parse(line).dump(indent);
+  return text;
+}
+
+std::string as_utf16(const std::string& text, bool big_endian) {
+  std::string bytes;
+  for (const char16_t unit : kj::encodeUtf16(kj::arrayPtr(text.data(), text.size())))
+    for (const bool high : {big_endian, !big_endian})
+      bytes += static_cast<char>(high ? unit >> 8 : unit);
+  return bytes;
+}
+
+TEST(Exchange, the_way_in_which_an_export_was_saved_changes_nothing) {
+  const auto record = [](testing::ObservatoryWorld& world) {
+    world.record_nights(2);
+    world.record_nights(1, make_night([](auto night) {
+                          night.set("date", "\U0001f319 \"}\\");
+                          night.init("exposures", 1);
+                          night.init("counts", 1);
+                        }));
+  };
+  for (const Exported& exported : export_nights(record)) {
+    const std::string& json = exported.json;
+    for (const std::string& text :
+         {saved_again(json, -1, "\n"), saved_again(json, 2, "\r\n"),
+          "[" + saved_again(json, 1, ",") + "]", "\ufeff" + json, "\ufeff" + as_xml(json),
+          as_utf16("\ufeff" + json, false), as_utf16(json, true),
+          as_utf16("\ufeff" + as_xml(json), true), as_utf16(as_xml(json), false)}) {
+      SimWorld world;
+      EXPECT_EQ(import_into(world, exported.kind, text).problems, "");
+      EXPECT_TRUE(contents_of(world.disk(), "/new") == exported.files) << text.substr(0, 90);
+    }
+  }
+}
+
+TEST(TextDecoder, a_piece_may_end_anywhere) {
+  const std::string text = "{\U0001f319\u00f6}";
+  const std::string bytes = as_utf16("\ufeff" + text, false);
+  TextDecoder decoder;
+  std::string decoded;
+  for (const char& byte : bytes) decoded += decoder.take({&byte, 1}).value();
+  EXPECT_EQ(decoded + decoder.take("").value(), text);
+  TextDecoder cut;
+  EXPECT_EQ(cut.take(bytes.substr(0, 6)).value(), "{");
+  EXPECT_FALSE(cut.take(""));
+}
+
+TEST(Exchange, a_mistake_in_the_text_is_named_with_its_line) {
+  const auto problem = [](const std::string& text) {
+    SimWorld world;
+    return import_into(world, "log", text).problems;
+  };
+  EXPECT_THAT(problem("\n{\"a\":1\n{}\n"), HasSubstr("line 2: the JSON is malformed"));
+  EXPECT_THAT(problem("{\n\"a\":x}"), HasSubstr("character 5 of the entry's line 2"));
+  EXPECT_THAT(problem("{\"a\":\"\xf6\"}"), HasSubstr("not in UTF-8"));
+  EXPECT_THAT(problem(std::string("{\0\0\0}\0\0\0", 8)), HasSubstr("UTF-32"));
+  std::string twice = export_nights([](auto& world) { world.record_nights(1); })[0].json;
+  EXPECT_THAT(problem(twice.insert(twice.find("\"moon\":"), "\"closed\":null,")),
+              HasSubstr("only one of"));
+}
+
+TEST(Exchange, an_entry_without_an_end_is_refused_at_its_limit) {
+  const std::array<std::string, 3> cases[] = {
+      {"", "x", "begins with {"},        {"{\"a\":\"", "x", "400000 bytes"},
+      {"{\"a\":[", "0,", "5000 values"}, {"<a><b>", "x", "400000 bytes"},
+      {"<a><b>", "<c/>", "5000 values"}, {"<a><!--", "x", "400000 bytes"}};
+  for (const auto& [head, filling, why] : cases) {
+    std::string piece;
+    while (piece.size() < 4000) piece += filling;
+    std::size_t pieces = 0;
+    EntryReader reader(
+        [&, head = head]() -> Result<std::string> { return pieces++ == 0 ? head + piece : piece; },
+        {.bytes_max = 400'000});
+    EXPECT_THAT(reader.next().error().text(), HasSubstr(why));
+    EXPECT_LT(pieces, 110u);
   }
 }
 

@@ -228,6 +228,18 @@ TEST_F(ViewerCommands, grep_chooses_by_text) {
   EXPECT_THAT(jobs("'[{'"), HasSubstr("no regular expression"));
 }
 
+TEST_F(ViewerCommands, grep_refuses_a_pattern_that_would_take_all_memory) {
+  store_five();
+  for (const std::string& pattern :
+       {std::string(30'000, '('), "a" + std::string(60, '+'), std::string("((a{999}){999}){999}"),
+        std::string("a{0,30000}")})
+    EXPECT_THAT(shell("varve log grep '" + pattern + "' rm"),
+                HasSubstr("the pattern is too large"));
+  EXPECT_THAT(shell("varve log grep '[](]?[[:alpha:]]{3} +3' rm"), HasSubstr("job 3"));
+  EXPECT_THAT(shell("varve log grep -F '" + std::string(30'000, '(') + "' rm"),
+              HasSubstr("no transaction matches"));
+}
+
 TEST_F(ViewerCommands, get_prints_one_record) {
   store_five();
   const std::string third = shell("varve image cat --json --where 'name = \"job 3\"' rm");

@@ -16,6 +16,7 @@ varve_library(view
     journal_console.cc
     journal_run.cc
     json_element.cc
+    json_entries.cc
     log_walk.cc
     new_files.cc
     progress.cc
@@ -28,6 +29,7 @@ varve_library(view
     segment_view.cc
     segment_output.cc
     struct_plans.cc
+    text_decoder.cc
     view_command.cc
     view_run.cc
     viewer.cc

@@ -5,12 +5,13 @@
 #include <unistd.h>
 
 #include <cerrno>
+#include <new>
 #include <utility>
 
 #include "base/os_error.h"
 #include "base/real/eintr.h"
 #include "base/result.h"
-#include "tools/view/json_element.h"
+#include "tools/view/json_entries.h"
 #include "tools/view/xml_entries.h"
 
 namespace varve {
@@ -29,16 +30,11 @@ Result<TextSource> open_text(const std::string& path) {
   };
 }
 
-EntryReader::EntryReader(TextSource source) : source_(std::move(source)) {}
-EntryReader::~EntryReader() = default;
-
 Result<std::optional<NumberedEntry>> EntryReader::next() {
-  while (ready_.empty() && !ended_) {
-    ASSIGN_OR_RETURN(const std::string piece, source_());
-    ended_ = piece.empty();
-    if (!std::exchange(begun_, true) && piece.starts_with('<'))
-      xml_ = std::make_unique<XmlEntries>(ready_);
-    TRY(xml_ ? xml_->take(piece) : take_json(ended_ ? "\n" : std::string_view(piece)));
+  try {
+    while (ready_.empty() && !ended_) TRY(take_piece());
+  } catch (const std::bad_alloc&) {
+    return fail(ErrorCode::kTooLarge, "the next entry does not fit into the memory");
   }
   if (ready_.empty()) return std::nullopt;
   NumberedEntry entry = std::move(ready_.front());
@@ -46,20 +42,19 @@ Result<std::optional<NumberedEntry>> EntryReader::next() {
   return entry;
 }
 
-Result<void> EntryReader::take_json(std::string_view piece) {
-  for (auto end = piece.find('\n'); end != piece.npos; end = piece.find('\n')) {
-    line_ += piece.substr(0, end);
-    piece.remove_prefix(end + 1);
-    ++lines_;
-    if (!is_blank(line_)) {
-      Result<Element> entry = element_from_json(line_);
-      if (!entry) return fail(entry.error().within("line " + std::to_string(lines_)));
-      ready_.push_back({std::move(*entry), lines_});
-    }
-    line_.clear();
+Result<void> EntryReader::take_piece() {
+  ASSIGN_OR_RETURN(const std::string piece, source_());
+  ended_ = piece.empty();
+  ASSIGN_OR_RETURN(const std::string text, decoder_.take(piece));
+  if (parser_ == nullptr) parser_ = std::make_unique<JsonEntries>(ready_, limit_);
+  if (!has_form_ && !is_blank(text)) {
+    has_form_ = true;
+    if (text[text.find_first_not_of(" \t\r\n")] == '<')
+      parser_ =
+          std::make_unique<XmlEntries>(ready_, limit_, decoder_.is_utf16() ? "UTF-8" : nullptr);
   }
-  line_ += piece;
-  return ok();
+  if (!text.empty()) TRY(parser_->take(text));
+  return ended_ ? parser_->take("") : ok();
 }
 
 }  // namespace varve

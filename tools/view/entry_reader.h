@@ -1,8 +1,8 @@
-// Reads the entries of JSON Lines, or of XML as XmlSink writes it, one at a time. The first
-// character tells which of the two it is.
+// Reads the entries of JSON, or of XML as XmlSink writes it, one at a time. The first character
+// that is no blank tells which of the two it is. The text may be in UTF-8 or UTF-16.
 //
-// Memory: one entry and one piece of the input.
-// Errors: those of the source, and kInvalidArgument with the line. Each error is final.
+// Memory: one entry within its limit, and one piece of the input.
+// Errors: those of the source; kInvalidArgument and kTooLarge with the line. Each error is final.
 #pragma once
 
 #include <cstdint>
@@ -11,8 +11,10 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 
-#include "tools/view/element.h"
+#include "tools/view/entry_parser.h"
+#include "tools/view/text_decoder.h"
 #include "varve/error.h"
 
 namespace varve {
@@ -22,31 +24,23 @@ using TextSource = std::function<Result<std::string>()>;
 // The text in a file or pipe; "-" is standard input.
 Result<TextSource> open_text(const std::string& path);
 
-struct NumberedEntry {
-  Element element;
-  std::uint64_t line = 0;  // where it begins
-};
-
-class XmlEntries;
-
 class EntryReader {
  public:
-  explicit EntryReader(TextSource source);
-  ~EntryReader();
+  EntryReader(TextSource source, EntryLimit limit) : source_(std::move(source)), limit_(limit) {}
 
   // nullopt: the input has ended.
   Result<std::optional<NumberedEntry>> next();
 
  private:
-  Result<void> take_json(std::string_view piece);
+  Result<void> take_piece();
 
   TextSource source_;
-  bool begun_ = false;
+  const EntryLimit limit_;
+  TextDecoder decoder_;
   bool ended_ = false;
+  bool has_form_ = false;  // a character has told whether it is XML
   std::deque<NumberedEntry> ready_;
-  std::unique_ptr<XmlEntries> xml_;  // null: the input is JSON
-  std::string line_;
-  std::uint64_t lines_ = 0;
+  std::unique_ptr<EntryParser> parser_;
 };
 
 }  // namespace varve

@@ -89,11 +89,13 @@ Task<Result<void>> import_files(Viewer& viewer, TextSource source, ImportOptions
         fmt::format("{} holds {}; name a missing or an empty directory", path, names.front()));
   Progress progress(viewer, "importing", 0);
   std::uint64_t bytes = 0;
-  EntryReader entries([&] {
-    Result<std::string> piece = source();
-    if (piece) progress.reached(bytes += piece->size());
-    return piece;
-  });
+  EntryReader entries(
+      [&] {
+        Result<std::string> piece = source();
+        if (piece) progress.reached(bytes += piece->size());
+        return piece;
+      },
+      options.limit);
   NewFiles files(*directory);
   const Result<bool> same = co_await write_entries(entries, files, options, make_importer);
   if (!same) {

@@ -14,6 +14,7 @@ struct ImportOptions {
   std::string kind;        // "log" or "image"
   std::string directory;   // missing or empty
   bool fix_txids = false;  // numbers the transactions of a log anew, without gaps
+  EntryLimit limit = {};
 };
 
 // `files` outlives the importer.

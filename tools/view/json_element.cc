@@ -2,12 +2,30 @@
 
 #include <nlohmann/json.hpp>
 
+#include <algorithm>
+#include <utility>
+
+#include "base/text/utf8.h"
+
 namespace varve {
 
 namespace {
 
+// `at` counts from 1.
+std::string malformed_at(std::string_view text, std::size_t at) {
+  const std::string_view before = text.substr(0, at == 0 ? 0 : at - 1);
+  const auto lines = std::ranges::count(before, '\n');
+  std::string mistake =
+      "the JSON is malformed at character " + std::to_string(at - (before.rfind('\n') + 1));
+  if (lines > 0) mistake += " of the entry's line " + std::to_string(lines + 1);
+  while (!text.empty() && utf8_length(text) > 0) text.remove_prefix(utf8_length(text));
+  return text.empty() ? mistake : mistake + "; it is not in UTF-8";
+}
+
 class JsonEvents final : public nlohmann::json_sax<nlohmann::json> {
  public:
+  explicit JsonEvents(std::string_view text) : text_(text) {}
+
   Element& root() { return root_; }
   const std::string& mistake() const { return mistake_; }
 
@@ -31,7 +49,7 @@ class JsonEvents final : public nlohmann::json_sax<nlohmann::json> {
   bool end_array() override { return close(); }
   // The library's own text would quote the input, which may be long and secret.
   bool parse_error(std::size_t at, const std::string&, const nlohmann::json::exception&) override {
-    mistake_ = "the JSON is malformed at character " + std::to_string(at);
+    mistake_ = malformed_at(text_, at);
     return false;
   }
 
@@ -55,6 +73,7 @@ class JsonEvents final : public nlohmann::json_sax<nlohmann::json> {
     return true;
   }
 
+  std::string_view text_;
   Element root_;
   std::vector<Element*> open_;
   std::string next_name_{kEntryName};
@@ -64,7 +83,7 @@ class JsonEvents final : public nlohmann::json_sax<nlohmann::json> {
 }  // namespace
 
 Result<Element> element_from_json(std::string_view text) {
-  JsonEvents events;
+  JsonEvents events(text);
   if (!nlohmann::json::sax_parse(text, &events))
     return fail(ErrorCode::kInvalidArgument, events.mistake());
   return std::move(events.root());

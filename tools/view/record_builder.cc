@@ -5,6 +5,9 @@
 #include <capnp/message.h>
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <vector>
+
 #include "base/kj_error.h"
 #include "base/result.h"
 
@@ -116,20 +119,46 @@ Result<void> fill_list(capnp::DynamicList::Builder target, const Element& value)
   return ok();
 }
 
-Result<void> fill_field(capnp::DynamicStruct::Builder target, const Element& value) {
-  KJ_IF_MAYBE (field, target.getSchema().findFieldByName(value.name.c_str())) {
-    if (!value.is_null) return fill_slot(target, *field, field->getType(), value);
-    target.clear(*field);  // this also chooses the member of a union
-    return ok();
+struct GivenField {
+  capnp::StructSchema::Field field;
+  const Element* value;
+
+  // The order of RecordPrinter. The members of a union share the last place.
+  unsigned place() const {
+    const bool in_union =
+        field.getProto().getDiscriminantValue() != capnp::schema::Field::NO_DISCRIMINANT;
+    return in_union ? field.getContainingStruct().getFields().size() : field.getIndex();
   }
-  return fail(ErrorCode::kInvalidArgument, "the schema has no such field");
+};
+
+// The order in which fields are set decides the bytes of a plain record. That of the input must
+// not.
+Result<std::vector<GivenField>> fields_in_order(capnp::StructSchema type, const Element& value) {
+  std::vector<GivenField> given;
+  for (const Element& child : value.children) {
+    KJ_IF_MAYBE (field, type.findFieldByName({child.name.c_str(), child.name.size()})) {
+      given.push_back({*field, &child});
+    } else {
+      return fail(ErrorCode::kInvalidArgument, child.name + ": the schema has no such field");
+    }
+  }
+  std::ranges::sort(given, {}, &GivenField::place);
+  const auto twice = std::ranges::adjacent_find(given, {}, &GivenField::place);
+  if (twice == given.end()) return given;
+  return fail(ErrorCode::kInvalidArgument, fmt::format("expected only one of {} and {}",
+                                                       twice[0].value->name, twice[1].value->name));
 }
 
 Result<void> fill_struct(capnp::DynamicStruct::Builder target, const Element& value) {
   if (!value.text.empty()) return not_a("fields", value);
-  for (const Element& child : value.children) {
-    const Result<void> filled = fill_field(target, child);
-    if (!filled) return fail(filled.error().within(child.name));
+  ASSIGN_OR_RETURN(const auto given, fields_in_order(target.getSchema(), value));
+  for (const auto& [field, child] : given) {
+    if (child->is_null) {
+      target.clear(field);  // this also chooses the member of a union
+      continue;
+    }
+    const Result<void> filled = fill_slot(target, field, field.getType(), *child);
+    if (!filled) return fail(filled.error().within(child->name));
   }
   return ok();
 }

@@ -20,13 +20,21 @@ Result<Element> printed_fields(const RecordPrinter& schema, Bytes record, String
   return element_from_json(printed.text());
 }
 
-bool has_these_fields(const RecordPrinter& schema, const std::string& record,
-                      const Element& fields) {
+// The items of a list have one name, so they keep their order.
+void sort_by_names(Element& element) {
+  std::ranges::stable_sort(element.children, {}, &Element::name);
+  for (Element& child : element.children) sort_by_names(child);
+}
+
+bool has_these_fields(const RecordPrinter& schema, const std::string& record, Element fields) {
   std::vector<std::byte> aligned(record.size());
   std::ranges::copy(as_bytes(record), aligned.begin());
   StringSink printed;
-  const Result<Element> own = printed_fields(schema, aligned, printed);
-  return own && own->children == fields.children;
+  Result<Element> own = printed_fields(schema, aligned, printed);
+  if (!own) return false;
+  sort_by_names(*own);
+  sort_by_names(fields);
+  return own->children == fields.children;
 }
 
 // Returns true when the fields give the record's bytes.

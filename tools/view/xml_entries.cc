@@ -8,8 +8,15 @@
 
 namespace varve {
 
-XmlEntries::XmlEntries(std::deque<NumberedEntry>& ready)
-    : ready_(ready), parser_(XML_ParserCreate(nullptr)) {
+namespace {
+
+// Expat holds a whole tag or comment, and reads it again for each piece.
+constexpr std::uint64_t kTagBytesMax = 1u << 20;
+
+}  // namespace
+
+XmlEntries::XmlEntries(std::deque<NumberedEntry>& ready, EntryLimit limit, const char* encoding)
+    : ready_(ready), limit_(limit), parser_(XML_ParserCreate(encoding)) {
   if (parser_ == nullptr) throw std::bad_alloc();
   XML_SetUserData(parser_, this);
   XML_SetStartElementHandler(parser_, [](void* self, const char* name, const char** attributes) {
@@ -31,6 +38,13 @@ XmlEntries::~XmlEntries() {
 }
 
 Result<void> XmlEntries::take(std::string_view piece) {
+  Result<void> fits = limit_.check(entry_bytes_, entry_values_);
+  if (silent_bytes_ > kTagBytesMax)
+    fits = fail(ErrorCode::kTooLarge, "a tag or a comment has more than 1 MiB");
+  if (!fits)
+    return fail(fits.error().within(fmt::format("line {}", XML_GetCurrentLineNumber(parser_))));
+  entry_bytes_ += piece.size();
+  silent_bytes_ += piece.size();
   if (XML_Parse(parser_, piece.data(), static_cast<int>(piece.size()), piece.empty()) ==
       XML_STATUS_OK)
     return ok();
@@ -41,6 +55,8 @@ Result<void> XmlEntries::take(std::string_view piece) {
 }
 
 void XmlEntries::open(const char* name, const char** attributes) {
+  silent_bytes_ = 0;
+  ++entry_values_;
   Open& opened = open_.emplace_back();
   opened.element.name = name;
   opened.line = XML_GetCurrentLineNumber(parser_);
@@ -54,6 +70,7 @@ void XmlEntries::open(const char* name, const char** attributes) {
 }
 
 void XmlEntries::add_text(std::string_view text) {
+  silent_bytes_ = 0;
   if (open_.size() > 1) open_.back().element.text += text;
 }
 
@@ -70,6 +87,7 @@ void XmlEntries::close() {
     element.text = std::move(*bytes);
   }
   if (open_.size() == 1) {
+    entry_bytes_ = entry_values_ = 0;
     ready_.push_back({std::move(element), closed.line});
   } else if (!open_.empty()) {
     open_.back().element.children.push_back(std::move(element));

@@ -9,23 +9,19 @@
 #include <string_view>
 #include <vector>
 
-#include "tools/view/entry_reader.h"
+#include "tools/view/entry_parser.h"
 
 namespace varve {
 
-inline bool is_blank(std::string_view text) {
-  return text.find_first_not_of(" \t\r\n") == text.npos;
-}
-
-class XmlEntries {
+class XmlEntries final : public EntryParser {
  public:
-  // Adds each whole entry to `ready`, which outlives it.
-  explicit XmlEntries(std::deque<NumberedEntry>& ready);
-  ~XmlEntries();
+  // Adds each whole entry to `ready`, which outlives it. `encoding`: nullptr when the document's
+  // own declaration counts.
+  XmlEntries(std::deque<NumberedEntry>& ready, EntryLimit limit, const char* encoding);
+  ~XmlEntries() override;
   XmlEntries(const XmlEntries&) = delete;
 
-  // An empty piece ends the document. Errors: kInvalidArgument with the line.
-  Result<void> take(std::string_view piece);
+  Result<void> take(std::string_view piece) override;
 
  private:
   struct Open : NumberedEntry {
@@ -38,8 +34,12 @@ class XmlEntries {
   void refuse(std::string mistake);
 
   std::deque<NumberedEntry>& ready_;
+  const EntryLimit limit_;
   XML_Parser parser_;
-  std::vector<Open> open_;  // from the root on
+  std::uint64_t entry_bytes_ = 0;
+  std::uint64_t entry_values_ = 0;
+  std::uint64_t silent_bytes_ = 0;  // since Expat has last reported something
+  std::vector<Open> open_;          // from the root on
   std::string mistake_;
 };
 

@@ -1,0 +1,71 @@
+#include "tools/view/json_entries.h"
+
+#include <utility>
+
+#include "base/result.h"
+#include "tools/view/json_element.h"
+
+namespace varve {
+
+Result<void> JsonEntries::take(std::string_view piece) {
+  const Result<void> taken = piece.empty() && !text_.empty() ? finish_entry() : take_all(piece);
+  if (!taken) return fail(taken.error().within("line " + std::to_string(first_line_)));
+  return ok();
+}
+
+Result<void> JsonEntries::take_all(std::string_view piece) {
+  for (const char c : piece) {
+    if (text_.empty()) {
+      TRY(take_between_entries(c));
+    } else {
+      text_ += c;
+      if (ends_entry(c)) TRY(finish_entry());
+    }
+    if (c == '\n') ++line_;
+  }
+  return limit_.check(text_.size(), values_);
+}
+
+Result<void> JsonEntries::take_between_entries(char c) {
+  first_line_ = line_;
+  if (is_blank({&c, 1}) || (in_list_ && c == ',')) return ok();
+  if (c == (in_list_ ? ']' : '[')) {
+    in_list_ = !in_list_;
+    return ok();
+  }
+  if (c != '{' && c != '[')
+    return fail(ErrorCode::kInvalidArgument,
+                "expected an entry of JSON, which begins with {, or XML");
+  text_ = c;
+  last_ = c;
+  depth_ = 1;
+  return ok();
+}
+
+bool JsonEntries::ends_entry(char c) {
+  if (in_string_) {
+    if (!std::exchange(is_escaped_, false)) {
+      is_escaped_ = c == '\\';
+      in_string_ = c != '"';
+    }
+    return c == '\n';
+  }
+  if (is_blank({&c, 1})) return false;
+  const char before = std::exchange(last_, c);
+  in_string_ = c == '"';
+  if (c == ',' || c == '{' || c == '[') ++values_;
+  if (c == '}' || c == ']') return --depth_ == 0;
+  if (c != '{' && c != '[') return false;
+  // An entry that lacks its last bracket must not take in all that follow.
+  return ++depth_ > kElementDepthMax || (before != ':' && before != ',' && before != '[');
+}
+
+Result<void> JsonEntries::finish_entry() {
+  TRY(limit_.check(text_.size(), std::exchange(values_, 0)));
+  ASSIGN_OR_RETURN(Element entry, element_from_json(text_));
+  ready_.push_back({std::move(entry), first_line_});
+  text_.clear();
+  return ok();
+}
+
+}  // namespace varve
