@@ -11,7 +11,7 @@ namespace varve {
 namespace {
 
 // A label's value is UTF-8 with three escaped characters. Other bytes become question marks.
-std::string escaped(std::string_view value) {
+std::string label_value(std::string_view value) {
   std::string text;
   while (!value.empty()) {
     const std::size_t length = utf8_length(value);
@@ -42,7 +42,7 @@ void PrometheusWriter::begin_sample(const Labels& labels, std::string_view suffi
   if (labels.empty()) return;
   char separator = '{';
   for (const auto& [label, value] : labels) {
-    text_ += fmt::format("{}{}=\"{}\"", separator, label, escaped(value));
+    text_ += fmt::format("{}{}=\"{}\"", separator, label, label_value(value));
     separator = ',';
   }
   text_ += '}';

@@ -182,6 +182,8 @@ void add_image_delimited(CLI::App& group, Command& chosen) {
       ->allow_extra_args(false)
       ->type_name("FIELDS");
   parser.add_option("--delimiter", options->delimiter, "between the columns; default: a tab");
+  parser.add_flag("--raw", options->raw,
+                  "print texts as they are, also control characters and formulas");
   parser.add_flag("--no-header", options->no_header, "do not print the names of the columns");
   command.places(1).filter().output();
 }

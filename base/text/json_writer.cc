@@ -76,23 +76,23 @@ void JsonWriter::quoted(std::string_view value) {
     while (plain < value.size()) {
       const std::size_t length = utf8_length(value.substr(plain));
       if (length == 0 || (length == 1 && escape_of(value[plain]) != '\0')) break;
+      if (length > 1 && control_code(value.substr(plain, length))) break;
       plain += length;
     }
     sink_.write(value.substr(0, plain));
     value.remove_prefix(plain);
     if (value.empty()) return;
-    const auto byte = static_cast<unsigned char>(value.front());
+    const std::size_t length = utf8_length(value);
     const char escape = escape_of(value.front());
-    if (utf8_length(value) == 0) {
+    if (length == 0) {
       sink_.write("\\ufffd");
-    } else if (escape == 'u') {
-      const char code[] = {'\\', 'u', '0', '0', kHexDigits[byte >> 4], kHexDigits[byte & 15]};
-      sink_.write({code, sizeof(code)});
+    } else if (length > 1 || escape == 'u') {
+      sink_.write(escaped(value.substr(0, length)));
     } else {
       const char code[] = {'\\', escape};
       sink_.write({code, sizeof(code)});
     }
-    value.remove_prefix(1);
+    value.remove_prefix(length == 0 ? 1 : length);
   }
 }
 

@@ -18,6 +18,7 @@ TEST(NearestWord, is_the_one_with_the_fewest_slips) {
 TEST(Printable, keeps_one_bounded_line_that_no_terminal_obeys) {
   EXPECT_EQ(printable("jörn"), "jörn");
   EXPECT_EQ(printable("a\nb\x1b[2J\xff"), "a?b?[2J?");
+  EXPECT_EQ(printable("a\u009b2J"), "a?2J");
   EXPECT_LT(printable(std::string(100'000, 'x')).size(), 300u);
 }
 

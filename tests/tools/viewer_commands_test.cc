@@ -8,6 +8,7 @@
 #include "tests/rm/samples.h"
 #include "tests/support/test_paths.h"
 #include "tests/tools/night_log.h"
+#include "tools/admin/replica_printer.h"
 #include "varve/embedded_node.h"
 #include "varve/rm_store.h"
 
@@ -436,6 +437,46 @@ TEST_F(ViewerCommands, a_question_by_time_tells_of_a_clock_that_went_back) {
     line=$(grep -n -m1 'job 3' log | cut -d: -f1)
     sed $((line - 1))'s/"wall_us":[0-9]*/"wall_us":5000000000000000/' log | varve log import - stepped)");
   EXPECT_THAT(replay("stepped"), ContainsRegex("clock went back.* of 2128-.*name a txid"));
+}
+
+TEST_F(ViewerCommands, a_text_is_no_formula_in_a_table) {
+  import_stars("", R"j({"name":"=1+1","twin":" @SUM(1)","mass":-1}
+                       {"name":"-5","twin":"+a\u001b"})j");
+  const std::string command = "varve image delimited nights stars --no-header --delimiter ,";
+  EXPECT_EQ(shell(command), "'=1+1,' @SUM(1),-1\n-5,'+a\\u001b,0\n");
+  EXPECT_EQ(shell(command + " --raw"), "=1+1, @SUM(1),-1\n-5,+a\x1b,0\n");
+}
+
+TEST_F(ViewerCommands, no_command_prints_a_users_control_characters) {
+  store_five();
+  shell(R"(odd='\\u001b\\u009b\\u202e\\nforged'
+    varve log export --secrets rm | sed "s/alice/$odd/; s/\"host\":\"/&$odd/" | varve log import - log
+    varve image export --secrets rm | sed "s/alice/$odd/; s/\"schema_name\":\"/&$odd/" | varve image import - image)");
+  for (const std::string command :
+       {"log cat log", "log cat --xml log", "log stat log", "log diff rm log",
+        "explain application_1700000000000_1 log", "image cat image", "image stat image",
+        "image diff rm image", "image distribution applications --by user image",
+        "image check image --rule 'applications: key user'",
+        "image check image --rule 'applications: user user -> applications'"}) {
+    const std::string out = shell("varve " + command);
+    if (command.find("xml") == std::string::npos) {
+      EXPECT_THAT(out, HasSubstr("forged")) << command;
+    }
+    for (const char* raw : {"\x1b", "\xc2\x9b", "\xe2\x80\xae", "\nforged"})
+      EXPECT_THAT(out, Not(HasSubstr(raw))) << command;
+  }
+}
+
+TEST(ReplicaPrinter, prints_no_control_characters_of_a_replica) {
+  ReplicaFindings findings;
+  wire::ReplicaInfo& info = findings.replicas.emplace_back().info;
+  info.name = info.address = info.version = info.problem = "a\x1b\nforged";
+  info.role = wire::ReplicaRole::kActive;
+  findings.gone.push_back(info);
+  StringSink out;
+  print_replicas(out, findings);
+  EXPECT_THAT(out.text(), HasSubstr("a\\u001b\\nforged"));
+  EXPECT_THAT(out.text(), Not(ContainsRegex("\x1b|\nforged")));
 }
 
 TEST_F(ViewerCommands, a_quorum_with_tls_and_its_fetched_copy_are_places) {

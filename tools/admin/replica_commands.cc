@@ -4,6 +4,7 @@
 
 #include <utility>
 
+#include "base/text/utf8.h"
 #include "editlog/format/log_level.h"
 #include "journal/admin/reign_transfer.h"
 #include "journal/quorum/replica_watch.h"
@@ -45,7 +46,7 @@ Task<void> ha_transfer(Viewer& console, JournalUrl journal, std::string to) {
   const Result<void> done = co_await transfer_reign(console.seams(), name, asked->node, to);
   const std::chrono::duration<double, std::milli> took = clock.now() - began;
   if (done) {
-    const std::string before = leader == nullptr ? "" : " instead of " + leader->info.name;
+    const std::string before = leader == nullptr ? "" : " instead of " + escaped(leader->info.name);
     console.out().write(fmt::format("{} leads{}, after {:.0f} ms\n", to, before, took.count()));
     co_return;
   }
@@ -120,9 +121,9 @@ Task<void> ha_wait_active(Viewer& console, JournalUrl journal, std::chrono::seco
     const ReplicaFindings findings = watch.findings();
     const FoundReplica* leader = findings.leader();
     if (leader != nullptr && leader->info.name != other_than) {
-      const std::string& address = leader->info.address;
+      const std::string address = escaped(leader->info.address);
       console.out().write(
-          fmt::format("{}{}{}\n", leader->info.name, address.empty() ? "" : " ", address));
+          fmt::format("{}{}{}\n", escaped(leader->info.name), address.empty() ? "" : " ", address));
       co_return;
     }
     const std::chrono::nanoseconds now = clock.now();

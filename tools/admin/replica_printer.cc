@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "base/text/json_writer.h"
+#include "base/text/utf8.h"
 #include "base/text/wall_time.h"
 
 namespace varve {
@@ -41,8 +42,8 @@ void print_leader(TextSink& out, const ReplicaFindings& findings, const wire::Re
   std::string ready;
   for (const FoundReplica& replica : findings.replicas)
     if (replica.info.role == wire::ReplicaRole::kStandby)
-      ready += (ready.empty() ? "" : ", ") + replica.info.name;
-  out.write(fmt::format("{} is active since {}; {} can take over\n", leader.name,
+      ready += (ready.empty() ? "" : ", ") + escaped(replica.info.name);
+  out.write(fmt::format("{} is active since {}; {} can take over\n", escaped(leader.name),
                         since_text(leader), ready.empty() ? "nobody" : ready));
 }
 
@@ -50,18 +51,19 @@ void print_table(TextSink& out, const ReplicaFindings& findings) {
   std::size_t name = 4;
   std::size_t address = 7;
   for (const FoundReplica& replica : findings.replicas) {
-    name = std::max(name, replica.info.name.size());
-    address = std::max(address, replica.info.address.size());
+    name = std::max(name, escaped(replica.info.name).size());
+    address = std::max(address, escaped(replica.info.address).size());
   }
   out.write(fmt::format("{:<{}} {:<7} {:<{}} {:>10} {:>8} {:>10} {:>8} {:<7} {}\n", "NAME", name,
                         "ROLE", "ADDRESS", address, "APPLIED", "BEHIND", "CHECKED", "PRIORITY",
                         "VERSION", "SINCE"));
   for (const FoundReplica& replica : findings.replicas) {
     const wire::ReplicaInfo& info = replica.info;
-    out.write(fmt::format("{:<{}} {:<7} {:<{}} {:>10} {:>8} {:>10} {:>8} {:<7} {}\n", info.name,
-                          name, role_text(info.role), info.address.empty() ? "-" : info.address,
-                          address, info.applied.value, findings.behind(info),
-                          info.checked.txid.value, info.priority, info.version, since_text(info)));
+    out.write(fmt::format("{:<{}} {:<7} {:<{}} {:>10} {:>8} {:>10} {:>8} {:<7} {}\n",
+                          escaped(info.name), name, role_text(info.role),
+                          info.address.empty() ? "-" : escaped(info.address), address,
+                          info.applied.value, findings.behind(info), info.checked.txid.value,
+                          info.priority, escaped(info.version), since_text(info)));
   }
 }
 
@@ -93,10 +95,10 @@ void print_replicas(TextSink& out, const ReplicaFindings& findings) {
   if (!findings.replicas.empty()) print_table(out, findings);
   for (const FoundReplica& replica : findings.replicas)
     if (const std::string problem = problem_of(replica.info, leader); !problem.empty())
-      out.write(fmt::format("{}: {}\n", replica.info.name, problem));
+      out.write(fmt::format("{}: {}\n", escaped(replica.info.name), escaped(problem)));
   for (const wire::ReplicaInfo& gone : findings.gone)
-    out.write(fmt::format("{} has been away since {}\n", gone.name, since_text(gone)));
-  for (const std::string& problem : findings.problems) out.write(problem + "\n");
+    out.write(fmt::format("{} has been away since {}\n", escaped(gone.name), since_text(gone)));
+  for (const std::string& problem : findings.problems) out.write(escaped(problem) + "\n");
 }
 
 void print_replicas_json(TextSink& out, const ReplicaFindings& findings) {

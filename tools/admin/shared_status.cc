@@ -7,6 +7,7 @@
 
 #include "base/result.h"
 #include "base/text/json_writer.h"
+#include "base/text/utf8.h"
 #include "base/uuid.h"
 #include "editlog/format/control.h"
 #include "journal/shared/shared_reader.h"
@@ -104,7 +105,7 @@ std::string writer_text(const SharedStatus& status) {
 
 void print_text(TextSink& out, const SharedStatus& status) {
   out.write(fmt::format("journal {}: namespace {}, lineage {}\n{}\n", status.path,
-                        to_hex(status.namespace_id), status.lineage, writer_text(status)));
+                        to_hex(status.namespace_id), status.lineage, escaped(writer_text(status))));
   out.write(fmt::format("txids {} to {}, committed up to {}\n", status.view.start.txid.value + 1,
                         status.view.end.txid.value, status.committed.txid.value));
   out.write(fmt::format("{:>7} {:<7} {:>12} {:>6} {:>14}\n", "EPOCH", "STATE", "COMMITTED", "FILES",

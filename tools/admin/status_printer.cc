@@ -6,6 +6,7 @@
 
 #include "base/digest.h"
 #include "base/text/json_writer.h"
+#include "base/text/utf8.h"
 #include "base/uuid.h"
 #include "tools/console/count_text.h"
 
@@ -86,24 +87,20 @@ void print_writer(TextSink& out, const QuorumFindings& findings,
     out.write("writer: none is connected\n");
     return;
   }
-  out.write(fmt::format("writer: {}{}{}, connected to {} of {}\n", writer->writer,
-                        writer->writer_host.empty() ? "" : " on ", writer->writer_host, connected,
-                        count_text(findings.configuration.members.size(), "member")));
+  out.write(fmt::format("writer: {}{}{}, connected to {} of {}\n", escaped(writer->writer),
+                        writer->writer_host.empty() ? "" : " on ", escaped(writer->writer_host),
+                        connected, count_text(findings.configuration.members.size(), "member")));
 }
 
 void print_remarks(TextSink& out, const NodeFinding& node, const NodeDetails& details) {
-  if (!node.problem.empty()) out.write(fmt::format("{}: {}\n", node.address, node.problem));
-  for (const std::string& line : details.damage)
-    out.write(fmt::format("{}: damage: {}\n", node.address, line));
-  if (!details.pull_problem.empty())
-    out.write(
-        fmt::format("{}: cannot fetch what it misses: {}\n", node.address, details.pull_problem));
-  if (!details.image_problem.empty())
-    out.write(fmt::format("{}: cannot fetch the newest image: {}\n", node.address,
-                          details.image_problem));
-  if (!details.pulling_from.empty())
-    out.write(
-        fmt::format("{}: fetches what it missed from {}\n", node.address, details.pulling_from));
+  const auto remark = [&](std::string_view what, const std::string& text) {
+    if (!text.empty()) out.write(escaped(fmt::format("{}: {}{}", node.address, what, text)) + "\n");
+  };
+  remark("", node.problem);
+  for (const std::string& line : details.damage) remark("damage: ", line);
+  remark("cannot fetch what it misses: ", details.pull_problem);
+  remark("cannot fetch the newest image: ", details.image_problem);
+  remark("fetches what it missed from ", details.pulling_from);
 }
 
 class StatusWriter {
@@ -183,7 +180,7 @@ void print_status(TextSink& out, const QuorumFindings& findings,
                   "NODE", "ROLE", "STATE", "EPOCH", "FIRST", "LAST", "COMMITTED", "DIGEST", "LAG",
                   "FILES", "DISK", "IMAGE"));
   for (std::size_t i = 0; i < details.size(); ++i)
-    out.write(row(findings, findings.nodes[i], details[i]) + "\n");
+    out.write(escaped(row(findings, findings.nodes[i], details[i])) + "\n");
   for (std::size_t i = 0; i < details.size(); ++i)
     print_remarks(out, findings.nodes[i], details[i]);
 }

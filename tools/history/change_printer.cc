@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
+#include "base/text/utf8.h"
 #include "base/text/wall_time.h"
 #include "tools/view/frame_printer.h"
 
@@ -22,7 +23,7 @@ Json tree_of(const StateSchema& schema, std::uint64_t type, Bytes record, Secret
 }
 
 std::string json_text(const Json& value) {
-  return value.dump(-1, ' ', false, Json::error_handler_t::replace);
+  return escaped(value.dump(-1, ' ', false, Json::error_handler_t::replace));
 }
 
 // A value of a record, twice. Both are nullptr when the record does not have it.

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "base/text/json_writer.h"
+#include "base/text/utf8.h"
 
 namespace varve {
 
@@ -48,7 +49,7 @@ struct ChartScale {
 
 void print_bars(const std::string& title, const std::vector<Bar>& bars, TextSink& out) {
   const ChartScale scale(bars);
-  out.write(title + "\n");
+  out.write(escaped(title) + "\n");
   for (const Bar& bar : bars)
     out.write(fmt::format("  {:<{}} {:>10} {:>5.1f} % |{}\n", shown_label(bar.label),
                           scale.label_width, bar.count, scale.percent(bar),

@@ -6,6 +6,7 @@
 
 #include "base/digest.h"
 #include "base/result.h"
+#include "base/text/utf8.h"
 #include "tools/console/count_text.h"
 #include "tools/image/key_table.h"
 #include "tools/view/filter_check.h"
@@ -115,7 +116,7 @@ class SectionCheck {
                                       {{"finding", finding}, {"key", name}, {"text", text}});
     if (name.empty())
       name = fmt::format("{}, record {} of chunk {}", section_.name(), place.index, place.chunk);
-    viewer_.out().write(fmt::format("{}\t{}\t{}\n", finding, name, text));
+    viewer_.out().write(fmt::format("{}\t{}\t{}\n", finding, escaped(name), escaped(text)));
   }
 
   Viewer& viewer_;

@@ -3,8 +3,12 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <algorithm>
+
 #include "base/result.h"
+#include "base/text/utf8.h"
 #include "tools/image/image_section.h"
+#include "tools/view/element.h"
 #include "tools/view/filter_check.h"
 
 namespace varve {
@@ -21,6 +25,14 @@ Result<std::vector<FieldPath>> columns_of(const ImageSection& section,
     columns.push_back(std::move(column));
   }
   return columns;
+}
+
+// A spreadsheet takes a cell behind an apostrophe as text, and no longer as a formula.
+std::string harmless_cell(std::string_view text) {
+  const std::string_view first =
+      text.substr(std::min(text.find_first_not_of(" \t\n"), text.size()), 1);
+  const bool is_formula = first.find_first_of("=+-@") == 0 && !number_from_text<double>(text);
+  return (is_formula ? "'" : "") + escaped(text, "\t\n");
 }
 
 void print_row(std::vector<std::string> cells, const std::string& delimiter, TextSink& out) {
@@ -52,7 +64,7 @@ Task<Result<void>> image_delimited(Viewer& viewer, DelimitedOptions options) {
                             options.section));
   CO_ASSIGN_OR_RETURN(const auto columns, columns_of(*section, options.columns));
   std::vector<std::string> names;
-  for (const FieldPath& column : columns) names.push_back(column.name());
+  for (const FieldPath& column : columns) names.push_back(escaped(column.name()));
   if (!options.no_header && !viewer.options().json)
     print_row(names, options.delimiter, viewer.out());
   const auto print = [&](Bytes record, RecordPlace) -> Result<void> {
@@ -61,6 +73,8 @@ Task<Result<void>> image_delimited(Viewer& viewer, DelimitedOptions options) {
     for (const FieldPath& column : columns) {
       ASSIGN_OR_RETURN(const auto values, column.values(record));
       cells.push_back(fmt::format("{}", fmt::join(values, ",")));
+      if (!options.raw && !viewer.options().json && !column.is_number())
+        cells.back() = harmless_cell(cells.back());
     }
     if (viewer.options().json) {
       print_row_as_json(names, cells, viewer.out());

@@ -15,6 +15,7 @@ struct DelimitedOptions {
   std::vector<std::string> columns;  // empty: the root's fields
   std::string delimiter = "\t";
   bool no_header = false;
+  bool raw = false;  // control characters and formulas stay as they are
 };
 
 // Cells are quoted as RFC 4180 says. The values of a list stand in one cell, with commas between

@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "base/digest.h"
 #include "base/result.h"
+#include "base/text/utf8.h"
 #include "tools/console/count_text.h"
 #include "tools/image/changed_fields.h"
 #include "tools/image/key_table.h"
@@ -84,8 +85,9 @@ class SectionComparison {
       return;
     }
     print_title();
-    viewer_.out().write(fmt::format("~ {}: {}\n", b_.name_of(after),
-                                    changed_fields(**a_.schema(), before, **b_.schema(), after)));
+    viewer_.out().write(
+        fmt::format("~ {}: {}\n", escaped(b_.name_of(after)),
+                    escaped(changed_fields(**a_.schema(), before, **b_.schema(), after))));
   }
   void print(ImageSection& side, Bytes record, std::string_view sign, std::string_view change) {
     print_title();

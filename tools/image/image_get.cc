@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "base/result.h"
+#include "base/text/utf8.h"
 #include "tools/image/image_section.h"
 #include "tools/image/rm_rules.h"
 #include "tools/view/filter_check.h"
@@ -34,10 +35,11 @@ Task<Result<void>> image_get(Viewer& viewer, std::string key) {
   if (fields.is_hidden())
     co_return fail(ErrorCode::kInvalidArgument,
                    fmt::format("the key {} is secret; add --secrets", fields.names()));
+  const std::string shown = escaped(wanted);  // so a key can be typed as `image check` prints it
   bool found = false;
   const auto look = [&](Bytes record, RecordPlace) {
     const Result<std::string> own = fields.key_of(record);
-    if (own && fields.for_people(*own) == wanted && section->printer().fits(record)) {
+    if (own && escaped(fields.for_people(*own)) == shown && section->printer().fits(record)) {
       section->printer().print(record, "");
       found = true;
     }

@@ -5,6 +5,7 @@
 #include "base/digest.h"
 #include "base/result.h"
 #include "base/text/json_writer.h"
+#include "base/text/utf8.h"
 #include "base/uuid.h"
 #include "tools/view/image_view.h"
 
@@ -69,7 +70,7 @@ void print_text(const ImageReader& image, TextSink& out) {
                   "schema \"{}\" of {} bytes\n",
                   image.path(), point.position.txid.value, point.position.epoch.value,
                   image.file_bytes(), to_hex(image.trailer().whole), to_hex(point.namespace_id),
-                  point.lineage, point.schema.name, point.schema.compiled.size()));
+                  point.lineage, escaped(point.schema.name), point.schema.compiled.size()));
   out.write(fmt::format("  {:<24} {:>5} {:>12} {:>8} {:>14} {:>14}\n", "SECTION", "ID", "RECORDS",
                         "CHUNKS", "STORED BYTES", "RAW BYTES"));
   for (const SectionEntry& section : image.toc().sections) {

@@ -8,10 +8,9 @@ std::string printable(std::string_view text, std::size_t bytes_max) {
   std::string shown;
   while (!text.empty() && shown.size() < bytes_max) {
     const std::size_t length = utf8_length(text);
-    const auto first = static_cast<unsigned char>(text.front());
-    const bool plain = length > 0 && first >= 0x20 && first != 0x7f;
+    const bool plain = length > 0 && !control_code(text.substr(0, length));
     shown += plain ? text.substr(0, length) : std::string_view("?");
-    text.remove_prefix(plain ? length : 1);
+    text.remove_prefix(length == 0 ? 1 : length);
   }
   if (!text.empty()) shown += "...";
   return shown;

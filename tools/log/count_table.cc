@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/text/json_writer.h"
+#include "base/text/utf8.h"
 
 namespace varve {
 
@@ -35,7 +36,7 @@ void CountTable::print_text(const std::vector<Cell>& row) {
   std::string line;
   for (std::size_t i = 0; i < row.size(); ++i) {
     const std::string text =
-        std::visit([](const auto& value) { return fmt::to_string(value); }, row[i]);
+        std::visit([](const auto& value) { return escaped(fmt::to_string(value)); }, row[i]);
     const int width = columns_[i].width;
     line +=
         width < 0 ? fmt::format("  {:<{}}", text, -width) : fmt::format("  {:>{}}", text, width);

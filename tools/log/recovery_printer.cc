@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "base/text/json_writer.h"
+#include "base/text/utf8.h"
 #include "editlog/verify/recovery_record.h"
 
 namespace varve {
@@ -11,9 +12,9 @@ Task<void> print_recoveries(Viewer& viewer, std::string directory) {
   const auto records = co_await read_recovery_records(viewer.seams().disk, directory);
   for (const RecoveryRecord& record : records) {
     if (!viewer.options().json) {
-      viewer.out().write(
-          fmt::format("recovery {} at {} by {}\n", record.number, record.time, record.by));
-      for (const std::string& line : record.lines) viewer.out().write("  " + line + "\n");
+      viewer.out().write(fmt::format("recovery {} at {} by {}\n", record.number,
+                                     escaped(record.time), escaped(record.by)));
+      for (const std::string& line : record.lines) viewer.out().write("  " + escaped(line) + "\n");
       continue;
     }
     JsonWriter json(viewer.out());

@@ -7,6 +7,7 @@
 
 #include "base/result.h"
 #include "base/text/json_writer.h"
+#include "base/text/utf8.h"
 #include "journal/kinds/journal_kind.h"
 
 namespace varve {
@@ -20,7 +21,7 @@ void JournalConsole::step(const std::string& text) {
     writer.end_object();
     writer.end_line();
   } else {
-    out_.write(text + "\n");
+    out_.write(escaped(text) + "\n");
   }
   out_.flush();
 }

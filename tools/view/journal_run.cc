@@ -5,6 +5,7 @@
 
 #include "base/real/real_seams.h"
 #include "base/real/tls_network.h"
+#include "base/text/utf8.h"
 #include "tools/console/exit_status.h"
 #include "tools/view/view_command.h"
 
@@ -26,7 +27,7 @@ int run_on_console(const JournalOptions& options,
   StandardOutput problems(STDERR_FILENO);
   RealSeamsOptions seams;
   seams.log = [&problems](LogLevel level, std::string_view line) {
-    if (level >= LogLevel::kWarning) problems.write(fmt::format("varve: {}\n", line));
+    if (level >= LogLevel::kWarning) problems.write(fmt::format("varve: {}\n", escaped(line)));
   };
   RealSeams real(std::move(seams));
   const Seams plain = real.seams();

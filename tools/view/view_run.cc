@@ -12,6 +12,7 @@
 #include "base/os_error.h"
 #include "base/real/real_seams.h"
 #include "base/real/tls_network.h"
+#include "base/text/utf8.h"
 #include "editlog/format/segment_names.h"
 #include "fsimage/image_names.h"
 #include "journal/shared/shared_epochs.h"
@@ -22,7 +23,7 @@ namespace varve {
 namespace {
 
 void say_line(std::string_view text) {
-  StandardOutput(STDERR_FILENO).write(fmt::format("varve: {}\n", text));
+  StandardOutput(STDERR_FILENO).write(fmt::format("varve: {}\n", escaped(text)));
 }
 
 int view_into(int descriptor, const ViewRun& run, const View& view, LoopMailbox& loop,

@@ -4,9 +4,11 @@
 
 #include <algorithm>
 #include <cctype>
+#include <cstdint>
 #include <utility>
 
 #include "base/check.h"
+#include "base/text/utf8.h"
 #include "tools/view/json_element.h"
 
 namespace varve {
@@ -30,25 +32,19 @@ bool xml_can_hold(std::string_view text) {
 }
 
 void append_escaped(std::string_view text, std::string& xml) {
-  for (const char c : text) {
-    switch (c) {
-      case '&':
-        xml += "&amp;";
-        break;
-      case '<':
-        xml += "&lt;";
-        break;
-      case '>':
-        xml += "&gt;";
-        break;
-      case '\n':
-        xml += "&#10;";
-        break;
-      case '\r':
-        xml += "&#13;";
-        break;
-      default:
-        xml += c;
+  while (!text.empty()) {
+    const std::string_view character = text.substr(0, std::max<std::size_t>(utf8_length(text), 1));
+    text.remove_prefix(character.size());
+    if (character == "&") {
+      xml += "&amp;";
+    } else if (character == "<") {
+      xml += "&lt;";
+    } else if (character == ">") {
+      xml += "&gt;";
+    } else if (const auto code = control_code(character); code && *code != '\t') {
+      xml += fmt::format("&#{};", static_cast<std::uint32_t>(*code));
+    } else {
+      xml += character;
     }
   }
 }
