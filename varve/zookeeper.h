@@ -26,7 +26,9 @@ struct ZooKeeperOptions {
   // When ZooKeeper has heard nothing from this process for so long, another replica leads. 1 s ..
   // 60 s; ZooKeeper's own bounds count too.
   std::chrono::milliseconds session{4000};
-  // "USER:PASSWORD" of ZooKeeper's digest scheme: only they may queue up. Empty: everybody may.
+  // "USER:PASSWORD" of ZooKeeper's digest scheme: only they may queue up in a path that the
+  // elector makes. A path that exists keeps its rights, and a warning tells when it is open to all.
+  // Empty: everybody may.
   std::string digest;
 
   LogSink log;  // empty: nothing is logged
@@ -35,9 +37,9 @@ struct ZooKeeperOptions {
 class ZooKeeperElector {
  public:
   // Returns at once; the replica leads when its turn has come. It must outlive the elector. While
-  // ZooKeeper cannot be reached everything stays as it is. When the session is over, the replica
-  // steps down, if a later one has not fenced it before. A replica that cannot lead queues up
-  // again behind the others. Errors: kInvalidArgument.
+  // ZooKeeper cannot be reached everything stays as it is, and a warning says so. When the session
+  // is over, the replica steps down, if a later one has not fenced it before. A replica that cannot
+  // lead queues up again behind the others. Errors: kInvalidArgument.
   static Result<std::unique_ptr<ZooKeeperElector>> start(ZooKeeperOptions options,
                                                          Replica& replica);
 

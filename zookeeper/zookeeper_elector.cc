@@ -3,8 +3,11 @@
 #include "varve/zookeeper.h"
 
 #include <algorithm>
+#include <chrono>
 #include <condition_variable>
+#include <memory>
 #include <mutex>
+#include <optional>
 #include <random>
 #include <string_view>
 #include <thread>
@@ -17,6 +20,7 @@ namespace varve {
 namespace {
 
 using std::chrono::milliseconds;
+using std::chrono::steady_clock;
 
 constexpr milliseconds kLookInterval{1000};
 constexpr milliseconds kRetry{200};
@@ -28,13 +32,20 @@ std::string_view number_of(std::string_view name) {
   return name.substr(name.size() - std::min<std::size_t>(name.size(), 10));
 }
 
-// Tells the own node from those of others when the answer to its creation was lost.
+// Tells the own nodes from those of others, also when the answer to a call was lost.
 std::string random_name() {
   std::random_device random;
   std::string name = "replica-";
   for (int i = 0; i < 4; ++i) name += std::to_string(random()) + "-";
   return name;
 }
+
+// The time since the session has lost its connection.
+struct Outage {
+  steady_clock::time_point next_step;
+  std::unique_ptr<ZooKeeperSession> trial;  // shows whether a new session would connect
+  bool trial_has_connected = false;
+};
 
 class QueueingElector final : public ZooKeeperElector {
  public:
@@ -51,13 +62,16 @@ class QueueingElector final : public ZooKeeperElector {
 
  private:
   void run();
+  Result<std::unique_ptr<ZooKeeperSession>> open_session();
   void take_part(ZooKeeperSession& session);
+  bool needs_new_session(Outage& outage);
   // How long to wait before the next look, if nothing changes.
   milliseconds look(ZooKeeperSession& session);
+  // Lists the queue, and removes from it the nodes that this elector has given up.
+  Result<std::vector<std::string>> tidy_queue(ZooKeeperSession& session);
   Result<void> queue_up(ZooKeeperSession& session);
-  // The name of the node before the own one; empty: the own one is the first. kNotFound: the own
-  // one is gone.
-  Result<std::string> predecessor(ZooKeeperSession& session) const;
+  // The name of the node before the own one; empty: the own one is the first.
+  std::string predecessor(const std::vector<std::string>& queue) const;
   milliseconds lead(ZooKeeperSession& session);
   void leave_queue(ZooKeeperSession& session);
   bool is_active() const { return replica_.status().role == Status::Role::kActive; }
@@ -68,12 +82,18 @@ class QueueingElector final : public ZooKeeperElector {
   void say(LogLevel level, const std::string& line) const {
     if (options_.log) options_.log(level, line);
   }
+  // Says a problem that lasts only once. Returns the pause before the next try.
+  milliseconds complain(const std::string& problem) {
+    if (std::exchange(problem_, problem) != problem) say(LogLevel::kWarning, problem);
+    return kRetry;
+  }
   std::string path_of(const std::string& name) const { return options_.path + "/" + name; }
 
   const ZooKeeperOptions options_;
   Replica& replica_;
-  std::string marker_;  // the beginning of the own node's name
-  std::string own_;     // that name; empty: it does not queue
+  const std::string marker_ = random_name();  // the beginning of the names of all own nodes
+  std::string own_;                           // the one that counts; empty: it does not queue
+  std::string problem_;                       // the last one that was said
   bool has_led_ = false;
   int attempts_ = 0;
 
@@ -99,75 +119,108 @@ bool QueueingElector::wait(milliseconds time) {
   return !ending_;
 }
 
+Result<std::unique_ptr<ZooKeeperSession>> QueueingElector::open_session() {
+  return ZooKeeperSession::open(options_.servers, options_.session, options_.digest,
+                                [this] { wake(); });
+}
+
 void QueueingElector::run() {
   do {
-    auto session = ZooKeeperSession::open(options_.servers, options_.session, options_.digest,
-                                          [this] { wake(); });
-    if (!session) {
-      say(LogLevel::kWarning, session.error().text());
-      continue;
+    if (const auto session = open_session()) {
+      take_part(**session);
+    } else {
+      complain(session.error().text());
     }
-    take_part(**session);
   } while (wait(kRetry));
 }
 
 void QueueingElector::take_part(ZooKeeperSession& session) {
-  marker_ = random_name();
   own_.clear();
+  std::optional<Outage> outage;
   milliseconds pause{0};
   while (wait(pause)) {
     if (session.over()) return step_down("the session with ZooKeeper is over");
+    if (session.connected()) {
+      outage.reset();
+      pause = look(session);
+      continue;
+    }
     // Without a connection everything stays as it is.
-    pause = session.connected() ? look(session) : kLookInterval;
+    pause = kLookInterval;
+    if (!outage) outage = Outage{.next_step = steady_clock::now() + options_.session};
+    if (needs_new_session(*outage)) return step_down("ZooKeeper takes only a new session");
   }
   step_down("the elector ends");
   leave_queue(session);
 }
 
+// Servers that were rebuilt, or put back to a backup, refuse a client that has seen more than they
+// have. They never tell it that its session is over. A new session also looks the names up anew.
+bool QueueingElector::needs_new_session(Outage& outage) {
+  if (steady_clock::now() < outage.next_step) return false;
+  outage.next_step = steady_clock::now() + options_.session;
+  complain("ZooKeeper: no connection to " + options_.servers +
+           "; nobody is elected until a server answers");
+  // The old session gets as much time again, because servers that are back may still know it.
+  if (outage.trial != nullptr && outage.trial->connected())
+    return std::exchange(outage.trial_has_connected, true);
+  outage.trial_has_connected = false;
+  outage.trial = open_session().value_or(nullptr);
+  return false;
+}
+
 milliseconds QueueingElector::look(ZooKeeperSession& session) {
-  if (own_.empty()) {
-    if (auto queued = queue_up(session); !queued) {
-      say(LogLevel::kWarning, queued.error().text());
-      return kRetry;
-    }
-  }
-  const auto before = predecessor(session);
-  if (!before && before.error().code() == ErrorCode::kNotFound) {
+  if (own_.empty())
+    if (const auto queued = queue_up(session); !queued) return complain(queued.error().text());
+  const auto queue = tidy_queue(session);
+  if (!queue && queue.error().code() != ErrorCode::kNotFound) return complain(queue.error().text());
+  if (!queue || std::ranges::find(*queue, own_) == queue->end()) {
     own_.clear();  // somebody has removed it
     step_down("its node in ZooKeeper is gone");
     return kRetry;
   }
-  if (!before) return kRetry;
-  if (before->empty()) return lead(session);
-  const auto there = session.watch(path_of(*before));
-  return there && *there ? kLookInterval : milliseconds(0);
+  const std::string before = predecessor(*queue);
+  const Result<bool> there = before.empty() ? Result<bool>(false) : session.watch(path_of(before));
+  if (!there) return complain(there.error().text());
+  problem_.clear();
+  if (before.empty()) return lead(session);
+  return *there ? kLookInterval : milliseconds(0);
+}
+
+// A create or a remove whose answer was lost leaves a node that would block all behind it.
+Result<std::vector<std::string>> QueueingElector::tidy_queue(ZooKeeperSession& session) {
+  auto queue = session.children(options_.path);
+  if (!queue) return queue;
+  const auto is_given_up = [this](const std::string& name) {
+    return name.starts_with(marker_) && name != own_;
+  };
+  for (const std::string& name : *queue) {
+    if (!is_given_up(name)) continue;
+    const auto removed = session.remove(path_of(name));
+    if (!removed && removed.error().code() != ErrorCode::kNotFound) return fail(removed.error());
+  }
+  std::erase_if(*queue, is_given_up);
+  return queue;
 }
 
 Result<void> QueueingElector::queue_up(ZooKeeperSession& session) {
   if (auto made = session.make_path(options_.path); !made) return made;
-  const auto names = session.children(options_.path);
-  if (!names) return fail(names.error());
-  for (const std::string& name : *names)
-    if (name.starts_with(marker_)) own_ = name;
-  if (!own_.empty()) return {};
   auto created = session.create_numbered(path_of(marker_));
   if (!created) return fail(created.error());
   own_ = std::move(*created);
+  if (!options_.digest.empty() && session.is_open_to_all(options_.path).value_or(false))
+    say(LogLevel::kWarning, "ZooKeeper: clients without the password may queue up in " +
+                                options_.path +
+                                "; take the right to create from world:anyone there");
   return {};
 }
 
-Result<std::string> QueueingElector::predecessor(ZooKeeperSession& session) const {
-  const auto names = session.children(options_.path);
-  if (!names) return fail(names.error());
+std::string QueueingElector::predecessor(const std::vector<std::string>& queue) const {
   std::string before;
-  bool found = false;
-  for (const std::string& name : *names) {
-    found |= name == own_;
+  for (const std::string& name : queue)
     if (number_of(name) < number_of(own_) &&
         (before.empty() || number_of(name) > number_of(before)))
       before = name;
-  }
-  if (!found) return fail(ErrorCode::kNotFound, "ZooKeeper: " + path_of(own_) + " is gone");
   return before;
 }
 
@@ -194,9 +247,8 @@ void QueueingElector::leave_queue(ZooKeeperSession& session) {
   attempts_ = 0;
   if (own_.empty()) return;
   const auto removed = session.remove(path_of(own_));
-  if (!removed) say(LogLevel::kWarning, removed.error().text());
+  if (!removed) complain(removed.error().text());
   own_.clear();
-  marker_ = random_name();
 }
 
 void QueueingElector::step_down(const char* why) {

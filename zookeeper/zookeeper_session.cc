@@ -2,9 +2,12 @@
 
 #include <zookeeper/zookeeper.h>
 
+#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <cstring>
+#include <span>
+#include <string_view>
 #include <utility>
 
 namespace varve {
@@ -38,14 +41,16 @@ Result<std::unique_ptr<ZooKeeperSession>> ZooKeeperSession::open(const std::stri
                                                                  std::chrono::milliseconds session,
                                                                  const std::string& digest,
                                                                  std::function<void()> changed) {
-  zoo_set_debug_level(static_cast<ZooLogLevel>(0));  // it would write to the program's stderr
   std::unique_ptr<ZooKeeperSession> opened(
       new ZooKeeperSession(std::move(changed), !digest.empty()));
-  opened->handle_ = zookeeper_init(servers.c_str(), on_event, static_cast<int>(session.count()),
-                                   nullptr, opened.get(), 0);
+  const log_callback_fn drop = [](const char*) {};  // it would write to the program's stderr
+  opened->handle_ = zookeeper_init2(servers.c_str(), on_event, static_cast<int>(session.count()),
+                                    nullptr, opened.get(), 0, drop);
   if (opened->handle_ == nullptr)
     return fail(ErrorCode::kIo,
                 "ZooKeeper: opening a session with " + servers + ": " + std::strerror(errno));
+  // Else the client looks the names up before each poll, and does no I/O when that fails.
+  zoo_set_servers_resolution_delay(opened->handle_, -1);
   if (!digest.empty()) {
     const int code = zoo_add_auth(opened->handle_, "digest", digest.data(),
                                   static_cast<int>(digest.size()), nullptr, nullptr);
@@ -71,13 +76,38 @@ bool ZooKeeperSession::connected() const {
 }
 
 Result<void> ZooKeeperSession::make_path(const std::string& path) {
+  // Other programs may put their nodes beside the last one.
+  std::array<ACL, 2> rights{ACL{ZOO_PERM_READ | ZOO_PERM_CREATE, ZOO_ANYONE_ID_UNSAFE},
+                            ACL{ZOO_PERM_ALL, ZOO_AUTH_IDS}};
+  const ACL_vector shared{static_cast<int>(rights.size()), rights.data()};
   for (std::size_t end = path.find('/', 1);; end = path.find('/', end + 1)) {
     const std::string part = path.substr(0, end);
-    const int code = zoo_create(handle_, part.c_str(), nullptr, -1, &ZOO_OPEN_ACL_UNSAFE,
-                                ZOO_PERSISTENT, nullptr, 0);
+    const bool is_last = end == std::string::npos;
+    // A create is refused for want of rights also when the node is there.
+    int code = zoo_exists(handle_, part.c_str(), 0, nullptr);
+    if (code == ZNONODE) {
+      const ACL_vector* const secure = is_last ? &ZOO_CREATOR_ALL_ACL : &shared;
+      code = zoo_create(handle_, part.c_str(), nullptr, -1,
+                        secured_ ? secure : &ZOO_OPEN_ACL_UNSAFE, ZOO_PERSISTENT, nullptr, 0);
+    } else if (code == ZNOAUTH) {
+      code = ZOK;  // it is there, and may not be read
+    }
     if (code != ZOK && code != ZNODEEXISTS) return fail(error_of(code, "creating " + part));
-    if (end == std::string::npos) return {};
+    if (is_last) return {};
   }
+}
+
+Result<bool> ZooKeeperSession::is_open_to_all(const std::string& path) {
+  ACL_vector rights{};
+  Stat ignored{};
+  const int code = zoo_get_acl(handle_, path.c_str(), &rights, &ignored);
+  if (code != ZOK) return fail(error_of(code, "reading the rights of " + path));
+  const bool is_open = std::ranges::any_of(
+      std::span(rights.data, static_cast<std::size_t>(rights.count)), [](const ACL& one) {
+        return std::string_view(one.id.scheme) == "world" && (one.perms & ZOO_PERM_CREATE) != 0;
+      });
+  deallocate_ACL_vector(&rights);
+  return is_open;
 }
 
 Result<std::string> ZooKeeperSession::create_numbered(const std::string& prefix) {

@@ -33,8 +33,11 @@ class ZooKeeperSession {
   // For good: its ephemeral nodes are gone.
   bool over() const { return over_; }
 
-  // Makes the missing ones of the nodes on this path.
+  // Makes the missing ones of the nodes on this path. With a digest only that user may make nodes
+  // in the last one, and remove any.
   Result<void> make_path(const std::string& path);
+  // True when a client without a password may make nodes there.
+  Result<bool> is_open_to_all(const std::string& path);
   // The name of the new node: `prefix`, and a number that is higher than all before.
   Result<std::string> create_numbered(const std::string& prefix);
   // Without order.

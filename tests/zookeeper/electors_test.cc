@@ -2,9 +2,13 @@
 // threads, real connections, a real server of ZooKeeper.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+#define THREADED  // declares the synchronous calls
+#include <zookeeper/zookeeper.h>
 
+#include <algorithm>
 #include <array>
 #include <chrono>
+#include <functional>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -39,7 +43,7 @@ class Electors : public ::testing::Test {
 
   void SetUp() override { quorum_.start(directory_); }
 
-  void start(std::size_t number) {
+  void start(std::size_t number, const std::string& digest = "") {
     Member& member = members_[number];
     Options options;
     options.journal = quorum_.url();
@@ -57,8 +61,12 @@ class Electors : public ::testing::Test {
     auto elector = ZooKeeperElector::start({.servers = server_->address(),
                                             .path = "/varve/test",
                                             .session = seconds(2),
-                                            .digest = "",
-                                            .log = {}},
+                                            .digest = digest,
+                                            .log =
+                                                [this](LogLevel, std::string_view line) {
+                                                  const std::lock_guard lock(mutex_);
+                                                  lines_.emplace_back(line);
+                                                }},
                                            *member.replica);
     ASSERT_TRUE(elector) << elector.error().text();
     member.elector = std::move(*elector);
@@ -106,12 +114,36 @@ class Electors : public ::testing::Test {
     const std::lock_guard lock(mutex_);
     member.roles.push_back(std::move(role));
   }
+  std::ptrdiff_t lines_with(const std::string& text) {
+    const std::lock_guard lock(mutex_);
+    return std::ranges::count_if(
+        lines_, [&](const std::string& line) { return line.find(text) != line.npos; });
+  }
+  static bool happens(const std::function<bool()>& condition) {
+    const auto until = steady_clock::now() + seconds(30);
+    while (!condition() && steady_clock::now() < until)
+      std::this_thread::sleep_for(milliseconds(5));
+    return condition();
+  }
+  // As an administrator does: makes the node if it is missing, and gives everybody these rights.
+  void allow(const char* path, int rights) {
+    const std::unique_ptr<zhandle_t, decltype(&zookeeper_close)> client(
+        zookeeper_init2(server_->address().c_str(), nullptr, 10'000, nullptr, nullptr, 0,
+                        [](const char*) {}),
+        zookeeper_close);
+    ASSERT_TRUE(happens([&] { return zoo_state(client.get()) == ZOO_CONNECTED_STATE; }));
+    zoo_create(client.get(), path, nullptr, -1, &ZOO_OPEN_ACL_UNSAFE, ZOO_PERSISTENT, nullptr, 0);
+    ACL one{rights, ZOO_ANYONE_ID_UNSAFE};
+    const ACL_vector all{1, &one};
+    ASSERT_EQ(zoo_set_acl(client.get(), path, -1, &all), ZOK);
+  }
 
   Way way_ = Way::kZooKeeper;
   TempDirectory directory_;
   EmbeddedQuorum quorum_;
   std::optional<ZooKeeperServer> server_;
   std::mutex mutex_;
+  std::vector<std::string> lines_;  // of all electors; under mutex_
   int number_ = 0;
   TxId last_;
   std::array<Member, 3> members_;
@@ -196,6 +228,56 @@ TEST_F(Electors, a_lost_session_ends_the_reign_and_somebody_leads_again) {
   Member* next = leader();
   ASSERT_NE(next, nullptr);
   commit(*next, 5);
+}
+
+TEST_F(Electors, a_node_whose_removal_failed_does_not_block_the_queue) {
+  start_all();
+  Member* active = leader();
+  ASSERT_NE(active, nullptr);
+  allow("/varve/test", ZOO_PERM_ALL & ~ZOO_PERM_DELETE);
+  ASSERT_TRUE(active->replica->step_down());
+  ASSERT_TRUE(happens([this] { return lines_with("removing") > 0; }));
+  allow("/varve/test", ZOO_PERM_ALL);
+  EXPECT_NE(leader(), nullptr);
+}
+
+TEST_F(Electors, a_replica_without_the_password_does_not_queue_up) {
+  server_.emplace();
+  start(0, "rm:sesame");
+  ASSERT_EQ(leader(), &members_[0]);
+  start(1);
+  ASSERT_TRUE(happens([this] { return lines_with("not authenticated") > 0; }));
+  start(2, "rm:sesame");
+  end(members_[0]);
+  EXPECT_EQ(leader(), &members_[2]);
+  EXPECT_EQ(lines_with("not authenticated"), 1);
+  EXPECT_EQ(lines_with("without the password"), 0);
+}
+
+TEST_F(Electors, a_prepared_path_below_a_closed_one_is_used_and_its_rights_are_told) {
+  server_.emplace();
+  allow("/varve", ZOO_PERM_ALL);
+  allow("/varve/test", ZOO_PERM_ALL);
+  allow("/varve", ZOO_PERM_READ);
+  start(0, "rm:sesame");
+  EXPECT_NE(leader(), nullptr);
+  EXPECT_EQ(lines_with("without the password"), 1);
+}
+
+TEST_F(Electors, a_missing_server_is_told_and_an_empty_one_in_its_place_elects) {
+  start_all();
+  Member* active = leader();
+  ASSERT_NE(active, nullptr);
+  // The clients see transactions that the next server does not have.
+  for (int i = 0; i < 30; ++i) allow("/varve", ZOO_PERM_ALL);
+  std::this_thread::sleep_for(milliseconds(1500));
+  const unsigned port = server_->port();
+  server_.reset();
+  EXPECT_TRUE(happens([this] { return lines_with("no connection") >= 3; }));
+  EXPECT_EQ(leader(), active);
+  end(*active);
+  server_.emplace(port);
+  EXPECT_NE(leader(), nullptr);
 }
 
 TEST(ZooKeeperOptionsTest, mistakes_are_named) {

@@ -52,8 +52,10 @@ Launch server(const std::string& directory, unsigned port) {
 
 }  // namespace
 
-ZooKeeperServer::ZooKeeperServer()
-    : port_(free_port()), process_(server(directory_.path(), port_)) {
+ZooKeeperServer::ZooKeeperServer() : ZooKeeperServer(free_port()) {}
+
+ZooKeeperServer::ZooKeeperServer(unsigned port)
+    : port_(port), process_(server(directory_.path(), port_)) {
   EXPECT_TRUE(process_.wait_until([this] { return listens(port_); })) << process_.output();
 }
 
