@@ -6,18 +6,18 @@
 
 namespace varve::task_detail {
 
-Node::Node(kj::Own<kj::_::PromiseNode>&& node) noexcept {
-  new (&storage_) kj::Own<kj::_::PromiseNode>(kj::mv(node));
+Node::Node(OwnNode&& node) noexcept {
+  new (&storage_) OwnNode(kj::mv(node));
 }
 
 Node::Node(Node&& other) noexcept : Node(kj::mv(other.get())) {}
 
 Node::~Node() noexcept {
-  get().~Own();
+  get().~OwnNode();
 }
 
 Coroutine::Coroutine(std::coroutine_handle<> frame, kj::_::ExceptionOrValue& result) noexcept
-    : frame_(frame), result_(result) {}
+    : FrameNode(frame), result_(result) {}
 
 Coroutine::~Coroutine() noexcept {}
 
@@ -38,15 +38,6 @@ void Coroutine::tracePromise(kj::_::TraceBuilder&, bool) {}
 
 void Coroutine::traceEvent(kj::_::TraceBuilder& builder) {
   ready_.traceEvent(builder);
-}
-
-kj::Maybe<kj::Own<kj::_::Event>> Coroutine::fire() {
-  frame_.resume();
-  return nullptr;
-}
-
-void Coroutine::disposeImpl(void*) const {
-  frame_.destroy();
 }
 
 void Wait::await_suspend(std::coroutine_handle<>) noexcept {

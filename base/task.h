@@ -25,6 +25,8 @@
 #include <type_traits>
 #include <utility>
 
+#include "base/kj_node.h"
+
 namespace varve {
 
 template <typename T>
@@ -37,24 +39,22 @@ namespace task_detail {
 // a coroutine's promise object or return type.
 class Node {
  public:
-  explicit Node(kj::Own<kj::_::PromiseNode>&& node) noexcept;
+  explicit Node(OwnNode&& node) noexcept;
   Node(Node&& other) noexcept;
   Node& operator=(Node&&) = delete;
   ~Node() noexcept;
 
-  kj::Own<kj::_::PromiseNode>& get() {
-    return *std::launder(reinterpret_cast<kj::Own<kj::_::PromiseNode>*>(&storage_));
-  }
+  OwnNode& get() { return *std::launder(reinterpret_cast<OwnNode*>(&storage_)); }
 
  private:
-  alignas(kj::Own<kj::_::PromiseNode>) unsigned char storage_[sizeof(kj::Own<kj::_::PromiseNode>)];
+  alignas(OwnNode) unsigned char storage_[sizeof(OwnNode)];
 };
 
 #pragma GCC diagnostic push
 #pragma GCC diagnostic ignored "-Wnon-virtual-dtor"  // KJ's own; nothing is deleted through them
-// The part of a coroutine's promise object that does not depend on its result. It is what KJ waits
-// for (a PromiseNode) and what KJ wakes (an Event), so a co_await allocates nothing of its own.
-class Coroutine : public kj::_::PromiseNode, public kj::_::Event, private kj::Disposer {
+// The part of a coroutine's promise object that does not depend on its result. KJ waits for it and
+// wakes it directly, so a co_await allocates nothing of its own.
+class Coroutine : public FrameNode {
  public:
   Coroutine(std::coroutine_handle<> frame, kj::_::ExceptionOrValue& result) noexcept;
   Coroutine(const Coroutine&) = delete;
@@ -64,9 +64,6 @@ class Coroutine : public kj::_::PromiseNode, public kj::_::Event, private kj::Di
   std::suspend_always final_suspend() noexcept { return {}; }
   void unhandled_exception() noexcept;
 
-  // Whoever drops it destroys the coroutine's frame.
-  kj::Own<kj::_::PromiseNode> own() { return {this, *this}; }
-
   void onReady(kj::_::Event* event) noexcept override { ready_.init(event); }
   void tracePromise(kj::_::TraceBuilder& builder, bool stop_at_next_event) override;
   void traceEvent(kj::_::TraceBuilder& builder) override;
@@ -75,10 +72,6 @@ class Coroutine : public kj::_::PromiseNode, public kj::_::Event, private kj::Di
   void finish() { ready_.arm(); }
 
  private:
-  kj::Maybe<kj::Own<kj::_::Event>> fire() override;
-  void disposeImpl(void*) const override;
-
-  std::coroutine_handle<> frame_;
   kj::_::ExceptionOrValue& result_;
   OnReadyEvent ready_;
 };
@@ -87,8 +80,7 @@ class Coroutine : public kj::_::PromiseNode, public kj::_::Event, private kj::Di
 // What a coroutine waits for.
 class Wait {
  public:
-  Wait(Coroutine& waiter, kj::Own<kj::_::PromiseNode>&& node) noexcept
-      : waiter_(waiter), node_(kj::mv(node)) {}
+  Wait(Coroutine& waiter, OwnNode&& node) noexcept : waiter_(waiter), node_(kj::mv(node)) {}
   Wait(const Wait&) = delete;
 
   bool await_ready() const noexcept { return false; }
@@ -190,7 +182,7 @@ class [[nodiscard]] Task {
 
   explicit Task(kj::Promise<T>&& promise) noexcept
       : node_(kj::_::PromiseNode::from(kj::mv(promise))) {}
-  explicit Task(kj::Own<kj::_::PromiseNode>&& node) noexcept : node_(kj::mv(node)) {}
+  explicit Task(task_detail::OwnNode&& node) noexcept : node_(kj::mv(node)) {}
   Task(Task&&) noexcept = default;
   Task& operator=(Task&&) = delete;
 
@@ -198,7 +190,7 @@ class [[nodiscard]] Task {
   operator kj::Promise<T>() && {
     return kj::_::PromiseNode::to<kj::Promise<T>>(kj::mv(node_.get()));
   }
-  kj::Own<kj::_::PromiseNode> release() && { return kj::mv(node_.get()); }
+  task_detail::OwnNode release() && { return kj::mv(node_.get()); }
 
   T wait(kj::WaitScope& scope) && { return kj::Promise<T>(kj::mv(*this)).wait(scope); }
 
