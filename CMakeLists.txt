@@ -12,6 +12,8 @@ option(VARVE_BUILD_BENCH
 option(VARVE_BUILD_FUZZ "Build the fuzzers (clang)" OFF)
 set(VARVE_SANITIZE "" CACHE STRING "Sanitizers to build with: address,undefined or thread")
 
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)  # Varve has none, and the scan would read each source twice
+
 list(APPEND CMAKE_MODULE_PATH ${CMAKE_CURRENT_SOURCE_DIR}/cmake)
 include(GNUInstallDirs)
 include(VarveDependencies)

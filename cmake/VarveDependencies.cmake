@@ -1,28 +1,68 @@
-# The libraries that Varve is built from. All are Debian packages, which scripts/setup installs.
+# The libraries that Varve is built from. scripts/setup installs them. All that is missing, or has a
+# wrong version, is named at once, each in one line.
+set(problems "")
+
+# varve_need(FOUND WHAT DEBIAN_PACKAGE): notes a problem unless the variable FOUND is true.
+macro(varve_need found what package)
+  if(NOT ${found})
+    string(APPEND problems "\n  Varve needs ${what} (in Debian: ${package})")
+  endif()
+endmacro()
+# varve_need_package(NAME DEBIAN_PACKAGE [VERSION] [ARGUMENT OF find_package]...)
+macro(varve_need_package name package)
+  find_package(${name} ${ARGN} QUIET)
+  if("${ARGN}" MATCHES "^([0-9.]+)")
+    varve_need(${name}_FOUND "${name} ${CMAKE_MATCH_1} or newer" ${package})
+  else()
+    varve_need(${name}_FOUND ${name} ${package})
+  endif()
+endmacro()
+# varve_need_modules(TARGET DEBIAN_PACKAGE MODULE...): gives PkgConfig::TARGET.
+macro(varve_need_modules target package)
+  pkg_check_modules(${target} QUIET IMPORTED_TARGET ${ARGN})
+  string(REPLACE ";" " and " modules "${ARGN}")
+  varve_need(${target}_FOUND "${modules}" ${package})
+endmacro()
+
+if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 12)
+  string(APPEND problems "\n  Varve needs g++ 12 or newer, and found ${CMAKE_CXX_COMPILER_VERSION}")
+endif()
 set(FOUND_LIBATOMIC TRUE)  # Debian's CapnProto package looks for a builtin in a way only C accepts
-find_package(CapnProto REQUIRED)  # for its tools, and for the libraries of tests and daemons
-find_package(fmt REQUIRED)
-find_package(Boost 1.74 REQUIRED COMPONENTS filesystem)
-find_package(tl-expected REQUIRED)
-find_package(OpenSSL REQUIRED)
-find_package(Threads REQUIRED)
-find_package(PkgConfig REQUIRED)
-# The installed library links these names, and not CapnProto's: a user may then call
-# find_package(CapnProto) before or after find_package(varve).
-pkg_check_modules(varve_capnp REQUIRED IMPORTED_TARGET capnp kj-async)
-pkg_check_modules(varve_kj_tls REQUIRED IMPORTED_TARGET kj-tls)
-pkg_check_modules(varve_kj_http REQUIRED IMPORTED_TARGET kj-http)
-pkg_check_modules(xxhash REQUIRED IMPORTED_TARGET libxxhash)
-pkg_check_modules(zstd REQUIRED IMPORTED_TARGET libzstd)
+# For its tools, and for the libraries of tests and daemons.
+varve_need_package(CapnProto "capnproto libcapnp-dev")
+if(CapnProto_FOUND AND NOT CapnProto_VERSION MATCHES "^(0\\.9|1)\\.")  # see base/kj_node.h
+  string(APPEND problems "\n  Varve needs Cap'n Proto 0.9 or 1.x, and found ${CapnProto_VERSION}")
+endif()
+varve_need_package(fmt libfmt-dev 9)
+varve_need_package(Boost libboost-filesystem-dev 1.74 CONFIG COMPONENTS filesystem)
+varve_need_package(tl-expected libexpected-dev)
+varve_need_package(OpenSSL libssl-dev)
+varve_need_package(Threads libc6-dev)
+varve_need_package(PkgConfig pkg-config)
+if(PkgConfig_FOUND)
+  # The installed library links these names, and not CapnProto's: a user may then call
+  # find_package(CapnProto) before or after find_package(varve).
+  varve_need_modules(varve_capnp libcapnp-dev capnp kj-async)
+  varve_need_modules(varve_kj_tls libcapnp-dev kj-tls)
+  varve_need_modules(varve_kj_http libcapnp-dev kj-http)
+  varve_need_modules(xxhash libxxhash-dev libxxhash)
+  varve_need_modules(zstd libzstd-dev libzstd)
+endif()
 if(VARVE_BUILD_TOOLS OR VARVE_BUILD_TESTS)
-  find_package(CLI11 REQUIRED)
+  varve_need_package(CLI11 libcli11-dev)
 endif()
 if(VARVE_BUILD_TOOLS)
-  find_package(EXPAT REQUIRED)
-  find_package(nlohmann_json REQUIRED)
-  find_path(TOMLPLUSPLUS_INCLUDE_DIR toml++/toml.h REQUIRED)  # Debian's package has no CMake file
+  varve_need_package(EXPAT libexpat1-dev)
+  varve_need_package(nlohmann_json nlohmann-json3-dev)
+  find_path(TOMLPLUSPLUS_INCLUDE_DIR toml++/toml.h)  # Debian 12's package has no CMake file
+  varve_need(TOMLPLUSPLUS_INCLUDE_DIR toml++ libtomlplusplus-dev)
 endif()
 if(VARVE_BUILD_TESTS)
-  find_package(GTest REQUIRED)
+  varve_need_package(GTest "libgtest-dev libgmock-dev")
+  find_path(RAPIDCHECK_INCLUDE_DIR rapidcheck.h)
+  varve_need(RAPIDCHECK_INCLUDE_DIR RapidCheck librapidcheck-dev)
   include(GoogleTest)
+endif()
+if(problems)
+  message(FATAL_ERROR "Libraries are missing, or have a wrong version:${problems}")
 endif()
