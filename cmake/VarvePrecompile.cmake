@@ -1,7 +1,7 @@
 # Precompiled headers: KJ, Cap'n Proto, fmt and the standard library are parsed once for the whole
 # build. That saves a third of the time to compile the product and half of the time for a test.
-# They hide a missing #include. -DVARVE_PRECOMPILE=OFF builds without them, and scripts/check
-# compiles each changed file without them.
+# They hide a missing #include. -DVARVE_PRECOMPILE=OFF builds without them, and scripts/lint
+# compiles each new file without them.
 
 # varve_precompiled_headers(NAME LINKS ... OPTIONS ... HEADERS ...): the headers, compiled once.
 function(varve_precompiled_headers name)
