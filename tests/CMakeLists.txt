@@ -1,6 +1,13 @@
 # One executable for each folder; the simulation, crash walker and real-process tests beside them.
 # `scripts/test` leaves out the tests with the label `long`. `scripts/test --long` leaves out those
 # with the label `quick`, which are long tests with smaller numbers.
+
+# varve_skipped_test(NAME REASON): stands for tests that cannot be built here.
+function(varve_skipped_test name reason)
+  add_test(NAME ${name} COMMAND sh -c "echo Skipped && echo '${reason}' && exit 77")
+  set_tests_properties(${name} PROPERTIES SKIP_RETURN_CODE 77)
+endfunction()
+
 file(GLOB test_folders RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*/CMakeLists.txt)
 foreach(list ${test_folders})
   get_filename_component(folder ${list} DIRECTORY)

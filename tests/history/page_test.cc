@@ -43,7 +43,7 @@ class HistoryPageTest : public ::testing::Test {
  protected:
   void SetUp() override {
     if (find_program("chromium").empty())
-      GTEST_SKIP() << "there is no chromium: scripts/setup installs it";
+      GTEST_SKIP() << "there is no chromium: scripts/setup --long installs it";
   }
 
   // Flips a bit in each file at this text, unless it is empty.

@@ -28,7 +28,7 @@ class StatusPageTest : public ::testing::Test {
  protected:
   void SetUp() override {
     if (find_program("chromium").empty())
-      GTEST_SKIP() << "there is no chromium: scripts/setup installs it";
+      GTEST_SKIP() << "there is no chromium: scripts/setup --long installs it";
     server_ = real_.mailbox().run_until(
         HttpServer::open(seams_.network, seams_.clock, "127.0.0.1:0", pages_, seams_.log));
     port_ = server_->port();

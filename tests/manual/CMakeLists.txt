@@ -11,4 +11,5 @@ foreach(shell bash zsh fish)
   add_test(NAME manual.${shell}_completes
            COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/shell_completes ${shell} ${share})
 endforeach()
-set_tests_properties(manual.zsh_completes manual.fish_completes PROPERTIES LABELS long)
+set_tests_properties(manual.zsh_completes manual.fish_completes PROPERTIES
+  LABELS long SKIP_RETURN_CODE 77)
