@@ -54,6 +54,13 @@ target_compile_options(varve_flags INTERFACE $<$<CXX_COMPILER_ID:GNU>:-fno-seman
 target_compile_options(varve_flags INTERFACE -ffile-prefix-map=${PROJECT_SOURCE_DIR}/=)
 target_include_directories(varve_flags INTERFACE
   ${PROJECT_SOURCE_DIR} ${PROJECT_BINARY_DIR}/generated)
+if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 14)
+  set(VARVE_FIRST_HEADER ${PROJECT_SOURCE_DIR}/base/kj_own_first.h)
+  # The precompiled headers begin with it, and nothing may stand before them.
+  set(precompiled $<BOOL:$<TARGET_PROPERTY:VARVE_HAS_PRECOMPILED_HEADERS>>)
+  target_compile_options(varve_flags INTERFACE
+    "$<$<NOT:${precompiled}>:--include=${VARVE_FIRST_HEADER}>")
+endif()
 if(VARVE_PRECOMPILE)
   # Libraries and programs share precompiled headers, which fit only code with these same flags.
   target_compile_options(varve_flags INTERFACE -fPIC
@@ -127,7 +134,7 @@ endfunction()
 function(varve_quick_to_compile)
   foreach(target ${ARGN})
     target_compile_options(${target} PRIVATE ${VARVE_TEST_OPTIONS})
-    target_link_libraries(${target} PRIVATE GTest::gmock)  # the flags of the precompiled headers
+    target_link_libraries(${target} PRIVATE varve_flags GTest::gmock)  # as the precompiled headers
     set_target_properties(${target} PROPERTIES
       VARVE_READS_NO_BYTES ON VARVE_PRECOMPILED_HEADERS varve_precompiled_tests)
   endforeach()

@@ -105,7 +105,7 @@ Result<std::shared_ptr<kj::TlsContext>> make_context(const TlsFiles& files) {
   options.minVersion = kj::TlsVersion::TLS_1_2;
   options.defaultKeypair = keypair;
   return parse_file(files.certificate, "a certificate that can be used",
-                    [&] { return std::make_shared<kj::TlsContext>(options); });
+                    [&] { return std::make_shared<kj::TlsContext>(kj::mv(options)); });
 }
 
 // A peer without certificates answers a handshake by silence, by an end, or by bytes that are no
