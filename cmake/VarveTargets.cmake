@@ -129,6 +129,38 @@ function(varve_schema folder)
   endif()
 endfunction()
 
+# varve_less_optimized(FOLDER...): their targets get -O1 in a release, which compiles in two thirds
+# of the time.
+function(varve_less_optimized)
+  if(VARVE_SANITIZE)
+    return()
+  endif()
+  set(options -O1)
+  if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 13
+     AND CMAKE_SYSTEM_PROCESSOR MATCHES "x86_64|AMD64")
+    # -O2 implies these, and g++ refuses precompiled headers that were made with other settings.
+    list(APPEND options -munroll-only-small-loops -mvzeroupper)
+  endif()
+  foreach(folder ${ARGN})
+    get_property(targets DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/${folder} PROPERTY BUILDSYSTEM_TARGETS)
+    set_property(TARGET ${targets} APPEND PROPERTY
+      COMPILE_OPTIONS "$<$<CONFIG:RelWithDebInfo>:${options}>")
+  endforeach()
+endfunction()
+
+# varve_unoptimized_under_sanitizers(FOLDER...): for code whose tests take less time than it takes
+# to optimize it.
+function(varve_unoptimized_under_sanitizers)
+  if(NOT VARVE_SANITIZE OR VARVE_BUILD_FUZZ)
+    return()
+  endif()
+  foreach(folder ${ARGN})
+    get_property(targets DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/${folder} PROPERTY BUILDSYSTEM_TARGETS)
+    set_property(TARGET ${targets} APPEND PROPERTY COMPILE_OPTIONS -O0)
+    set_property(TARGET ${targets} PROPERTY VARVE_PRECOMPILED_HEADERS varve_precompiled_unoptimized)
+  endforeach()
+endfunction()
+
 # varve_quick_to_compile(TARGET...): compiles code of tests without optimization. Such code is
 # compiled for far longer than it runs.
 function(varve_quick_to_compile)

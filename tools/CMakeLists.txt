@@ -10,17 +10,6 @@ foreach(room ${rooms})
   add_subdirectory(${room})
 endforeach()
 
-function(varve_optimize level)
-  foreach(room ${ARGN})
-    get_property(targets DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/${room} PROPERTY BUILDSYSTEM_TARGETS)
-    set_property(TARGET ${targets} APPEND PROPERTY
-      COMPILE_OPTIONS $<$<CONFIG:RelWithDebInfo>:${level}>)
-  endforeach()
-endfunction()
-if(VARVE_SANITIZE)
-  # The tests of the tools are short, so compiling takes longer than they do.
-  varve_optimize(-O0 . ${rooms})
-else()
-  # These parse command lines, or wait for nodes and disks. -O1 compiles in two thirds of the time.
-  varve_optimize(-O1 . console admin repair journalnode cluster demo)
-endif()
+varve_unoptimized_under_sanitizers(. ${rooms})
+# These parse command lines, or wait for nodes and disks.
+varve_less_optimized(. console admin repair journalnode cluster demo)
