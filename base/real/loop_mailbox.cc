@@ -110,7 +110,9 @@ void LoopMailbox::sleep_until(kj::Promise<void> promise) {
 // Not by Promise::poll(), which goes on for as long as anything is ready and looks outside only
 // then.
 bool LoopMailbox::run_ready(kj::ForkedPromise<void>& until) {
-  port_.poll();
+  // Another thread may have woken KJ's loop, as the name look-up of KJ 1.x does. Only the loop's
+  // own poll acts on that, so the wake-up is put back.
+  if (port_.poll()) port_.wake();
   bool over = false;
   auto end =
       until.addBranch().then([&over] { over = true; }, [&over](kj::Exception&&) { over = true; });
