@@ -209,6 +209,14 @@ TEST_F(ToolProcessTest, the_demo_ends_with_commands_that_can_be_copied) {
   EXPECT_FALSE(std::filesystem::exists(directory)) << "the last one removes it";
 }
 
+// Each life could do all the work before the demo looks at it.
+TEST_F(ToolProcessTest, the_demo_kills_each_life_however_little_work_there_is) {
+  const Ended demo = run("demo --embedded --transactions 40 --kills 5 --keep '" + path("d") + "'");
+  EXPECT_EQ(demo.exit_status, kExitFine) << demo.out << demo.problems;
+  EXPECT_THAT(demo.out, HasSubstr("kill -9 number  5"));
+  EXPECT_THAT(demo.out, HasSubstr("lost 0, wrong 0"));
+}
+
 // One of each disturbance, and none of them costs a transaction or a wrong state.
 TEST_F(ToolProcessTest, the_demo_with_replicas_loses_nothing) {
   const Ended demo = run("demo --transactions 50000 --kills 6 --keep '" + path("demo") + "'");

@@ -108,10 +108,13 @@ bool Demo::judge(const LifeReport& report) {
 Result<void> Demo::live_and_die(Subprocess& process, std::uint64_t kill) {
   const std::uint64_t target = std::max(kill_point(kill), judge_.position() + 1);
   if (nodes_) TRY(nodes_->plan(judge_.position(), target, stretch()));
-  process.write_line(fmt::format("go {}", judge_.position()));
+  const std::uint64_t latest =
+      std::min(std::max((kill + 1) * stretch(), target), options_.transactions);
+  process.write_line(fmt::format("go {} {}", judge_.position(), latest));
   const auto began = Steady::now();
-  // Kills the process at its point in the sequence, and only while transactions are in flight.
-  while (process.running() &&
+  // Kills the process at its point in the sequence, while transactions are in flight. When this
+  // process is too slow for that, the other one waits at the end of its part.
+  while (process.running() && counters_->acknowledged < latest &&
          (counters_->acknowledged < target || counters_->submitted == counters_->acknowledged)) {
     ::usleep(200);
     if (nodes_) TRY(nodes_->step(counters_->acknowledged));
@@ -132,7 +135,7 @@ Result<void> Demo::live_and_die(Subprocess& process, std::uint64_t kill) {
 
 Result<void> Demo::live_to_the_end(Subprocess& process) {
   if (nodes_) TRY(nodes_->revive());
-  process.write_line(fmt::format("go {}", judge_.position()));
+  process.write_line(fmt::format("go {} 0", judge_.position()));
   const auto began = Steady::now();
   const auto line = process.read_line();
   working_seconds_ += seconds_since(began);

@@ -4,6 +4,7 @@
 
 #include <cstdio>
 #include <iostream>
+#include <limits>
 #include <mutex>
 
 #include "base/result.h"
@@ -29,13 +30,20 @@ Options engine_options(const DemoLifeOptions& life) {
   return options;
 }
 
-// Plays the sequence from `position` on and waits until all of it is acknowledged.
+Result<void> demo_has_ended() {
+  return fail(ErrorCode::kInvalidArgument, "the demo that started this process has ended");
+}
+
+// Plays the rest of the sequence and waits until all of it is acknowledged. With `killed_by` it
+// stops at that position and waits for its death, so that a busy demo does not come too late.
 Result<void> play(RmStore& store, const DemoLifeOptions& options, Sequence& sequence,
-                  Counters& counters) {
+                  Counters& counters, std::uint64_t killed_by) {
   SubmissionWindow window(options.window);
   std::mutex mutex;
   std::optional<Error> failure;
-  while (auto transaction = sequence.next()) {
+  while (killed_by == 0 || sequence.position() < killed_by) {
+    auto transaction = sequence.next();
+    if (!transaction) break;
     window.enter();
     {
       std::lock_guard lock(mutex);
@@ -51,6 +59,13 @@ Result<void> play(RmStore& store, const DemoLifeOptions& options, Sequence& sequ
       }
       window.leave();
     });
+  }
+  if (killed_by != 0 && sequence.position() >= killed_by) {
+    window.wait_until_empty();
+    if (!failure) {
+      std::cin.ignore(std::numeric_limits<std::streamsize>::max());
+      return demo_has_ended();
+    }
   }
   TRY(store.close());
   if (failure) return fail(*failure);
@@ -92,12 +107,12 @@ Result<void> run_life(const DemoLifeOptions& options) {
 
   std::string go;
   std::uint64_t position = 0;
-  if (!(std::cin >> go >> position) || go != "go")
-    return fail(ErrorCode::kInvalidArgument, "the demo that started this process has ended");
+  std::uint64_t killed_by = 0;
+  if (!(std::cin >> go >> position >> killed_by) || go != "go") return demo_has_ended();
   sequence.skip_to(position);
   counters->submitted = position;
   counters->acknowledged = position;
-  TRY(play(*store, options, sequence, *counters));
+  TRY(play(*store, options, sequence, *counters, killed_by));
   fmt::print("finished\n");
   std::fflush(stdout);
   return ok();

@@ -1,9 +1,10 @@
 // One life of the demo's resource manager. It recovers, reports its state, and continues the
 // sequence until it is killed or done.
 //
-// It talks to the judge in lines: it prints "recovered ..." (see LifeReport), reads "go
-// <position>", and prints "finished" after a clean close. It writes the positions of the last
-// submitted and the last acknowledged transaction to the shared counters.
+// It talks to the judge in lines: it prints "recovered ..." (see LifeReport), reads "go <position>
+// <killed by>", and prints "finished" after a clean close. It submits nothing behind <killed by>,
+// unless that is 0. It writes the positions of the last submitted and the last acknowledged
+// transaction to the shared counters.
 #pragma once
 
 #include <optional>
