@@ -111,7 +111,7 @@ TEST_F(TlsNetworkTest, refuses_a_client_without_a_certificate) {
   kj::TlsContext::Options options;
   options.useSystemTrustStore = false;
   options.trustedCertificates = kj::arrayPtr(&trusted, 1);
-  kj::TlsContext nameless(options);
+  kj::TlsContext nameless(kj::mv(options));
   auto plain = world_.wait(world_.network().connect(kAddress));
   // TLS 1.3: the client does not know yet that the server refuses it.
   auto stream = world_.wait(nameless.wrapClient(kj::mv(plain), "j1"));

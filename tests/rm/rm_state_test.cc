@@ -236,7 +236,8 @@ TEST_F(RmStateTest, refuses_operations_of_an_unknown_kind) {
   capnp::MallocMessageBuilder message;
   auto list = message.initRoot<schema::rm::Transaction>().initOperations(1);
   list[0].setDeleteStore();
-  for (kj::byte& byte : capnp::toAny(list[0]).getDataSection())
+  auto data = capnp::toAny(list[0]).getDataSection();
+  for (kj::byte& byte : data)
     if (byte == std::variant_size_v<Operation> - 1) byte++;
   ASSERT_EQ(static_cast<unsigned>(list[0].which()), std::variant_size_v<Operation>);
   apply(StoreApplication{sample_application(1)});

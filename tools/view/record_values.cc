@@ -32,7 +32,8 @@ class ValueCollector {
 
   void add_struct(capnp::DynamicStruct::Reader value, const std::string& path, unsigned level) {
     KJ_REQUIRE(level < kLevelsMax, "values are nested too deeply");
-    for (auto field : value.getSchema().getNonUnionFields()) add_field(value, field, path, level);
+    const auto fields = value.getSchema().getNonUnionFields();
+    for (auto field : fields) add_field(value, field, path, level);
     KJ_IF_MAYBE (chosen, value.which()) add_field(value, *chosen, path, level);
   }
 

@@ -13,6 +13,14 @@ namespace {
 // Expat holds a whole tag or comment, and reads it again for each piece.
 constexpr std::uint64_t kTagBytesMax = 1u << 20;
 
+std::uint64_t line_of(XML_Parser parser) {
+#if XML_MAJOR_VERSION * 100 + XML_MINOR_VERSION >= 209
+  return XML_GetCurrentLineNumber64(parser);
+#else
+  return XML_GetCurrentLineNumber(parser);
+#endif
+}
+
 }  // namespace
 
 XmlEntries::XmlEntries(std::deque<NumberedEntry>& ready, EntryLimit limit, const char* encoding)
@@ -41,8 +49,7 @@ Result<void> XmlEntries::take(std::string_view piece) {
   Result<void> fits = limit_.check(entry_bytes_, entry_values_);
   if (silent_bytes_ > kTagBytesMax)
     fits = fail(ErrorCode::kTooLarge, "a tag or a comment has more than 1 MiB");
-  if (!fits)
-    return fail(fits.error().within(fmt::format("line {}", XML_GetCurrentLineNumber(parser_))));
+  if (!fits) return fail(fits.error().within(fmt::format("line {}", line_of(parser_))));
   entry_bytes_ += piece.size();
   silent_bytes_ += piece.size();
   if (XML_Parse(parser_, piece.data(), static_cast<int>(piece.size()), piece.empty()) ==
@@ -50,8 +57,7 @@ Result<void> XmlEntries::take(std::string_view piece) {
     return ok();
   if (mistake_.empty()) mistake_ = XML_ErrorString(XML_GetErrorCode(parser_));
   return fail(ErrorCode::kInvalidArgument,
-              fmt::format("line {}: the XML is malformed: {}", XML_GetCurrentLineNumber(parser_),
-                          mistake_));
+              fmt::format("line {}: the XML is malformed: {}", line_of(parser_), mistake_));
 }
 
 void XmlEntries::open(const char* name, const char** attributes) {
@@ -59,7 +65,7 @@ void XmlEntries::open(const char* name, const char** attributes) {
   ++entry_values_;
   Open& opened = open_.emplace_back();
   opened.element.name = name;
-  opened.line = XML_GetCurrentLineNumber(parser_);
+  opened.line = line_of(parser_);
   for (; *attributes != nullptr; attributes += 2) {
     const std::string_view attribute = attributes[0];
     const bool is_true = std::string_view(attributes[1]) == "true";
