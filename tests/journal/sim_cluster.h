@@ -99,8 +99,8 @@ class SimCluster {
     for (const std::string& name : disk.list(directory)) {
       if (!disk.exists(directory + "/" + name)) continue;  // the folder of images
       const auto bytes = disk.read_all(directory + "/" + name);
-      const auto found = std::ranges::search(as_text(bytes), text);
-      if (!found.empty()) place.emplace(name, found.begin() - as_text(bytes).begin());
+      const std::size_t found = as_text(bytes).find(text);
+      if (found != std::string::npos) place.emplace(name, found);
     }
     ASSERT_TRUE(place) << text;
     disk.flip_bits(directory + "/" + place->first, place->second);
