@@ -32,5 +32,13 @@ add_test(NAME sources.rules_of_the_protocol_that_they_name_exist
   COMMAND ${here}/rules_exist docs/protocol.md ${product} tests
   WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
 
+add_test(NAME sources.links_of_the_documents_exist
+  COMMAND ${here}/links_exist ${PROJECT_SOURCE_DIR})
+# docs/ is installed without the sources.
+add_test(NAME sources.the_manual_links_only_to_itself
+  COMMAND ${here}/links_exist ${PROJECT_SOURCE_DIR}/docs)
+add_test(NAME sources.a_broken_link_is_found
+  COMMAND ${here}/finds_broken_links ${here}/links_exist)
+
 add_test(NAME sources.each_mutant_is_listed_and_applies
   COMMAND ${PROJECT_SOURCE_DIR}/scripts/mutants --check)
