@@ -9,11 +9,11 @@
 namespace varve {
 namespace {
 
-constexpr std::uint64_t kSeeds = 150;
+constexpr std::uint64_t kManySeeds = 150;
 
 TEST(ManySeeds, meets_everything_that_it_counts) {
   std::map<std::string, std::uint64_t> counts;
-  for (std::uint64_t seed = 1; seed <= kSeeds; ++seed) {
+  for (std::uint64_t seed = 1; seed <= kManySeeds; ++seed) {
     ClusterOptions options;
     options.seed = seed;
     const ClusterReport report = simulate_cluster(options);
