@@ -34,7 +34,7 @@ class Certificates {
                     "-subj /CN={0} -keyout {0}.key -out {0}.pem",
                     name));
   }
-  // Makes NAME.pem and NAME.key, for the DNS name `dns`.
+  // Makes NAME.pem and NAME.key, for the DNS name `dns`. With 0 days it has expired at once.
   void make(const std::string& name, const std::string& dns, const std::string& authority,
             int days = 2) const {
     openssl(

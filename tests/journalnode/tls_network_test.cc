@@ -128,7 +128,7 @@ TEST_F(TlsNetworkTest, refuses_a_client_of_another_authority) {
 }
 
 TEST_F(TlsNetworkTest, refuses_a_client_whose_time_is_over) {
-  certificates().make("old", "rm1", "ca", -1);
+  certificates().make("old", "rm1", "ca", 0);
   listen();
   EXPECT_FALSE(reaches_server(*open(certificates().files("old"))));
   EXPECT_TRUE(world_.log_contains("certificate"));
@@ -136,7 +136,7 @@ TEST_F(TlsNetworkTest, refuses_a_client_whose_time_is_over) {
 
 TEST_F(TlsNetworkTest, believes_no_server_of_another_authority_another_name_or_another_time) {
   certificates().make("false_j1", "j1", "other");
-  certificates().make("old_j1", "j1", "ca", -1);
+  certificates().make("old_j1", "j1", "ca", 0);
   certificates().make("j2", "j2", "ca");
   for (const char* name : {"false_j1", "old_j1", "j2"}) {
     server_ = open(certificates().files(name));

@@ -12,8 +12,9 @@ target_link_libraries(varve_seed_program PUBLIC $<BUILD_INTERFACE:varve_flags> f
                                          PRIVATE CLI11::CLI11)
 varve_quick_to_compile(varve_seed_program)
 if(NOT VARVE_SANITIZE)
-  # Seeds allocate much, and take a sixth less time with this allocator.
-  find_library(VARVE_MIMALLOC mimalloc)
+  # Seeds allocate much, and take a sixth less time with this allocator. Its version 3.0 crashes on
+  # seeds that pass with the C library's allocator and under Valgrind.
+  find_library(VARVE_MIMALLOC libmimalloc.so.2)
   if(VARVE_MIMALLOC)
     target_link_libraries(varve_seed_program PUBLIC ${VARVE_MIMALLOC})
   endif()
