@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "base/result.h"
+#include "editlog/format/frame_mask.h"
 #include "editlog/format/frame_parser.h"
 #include "journal/node/upkeep/frame_pull.h"
 #include "journal/wire/frame_stream.h"
@@ -164,6 +165,15 @@ Result<void> AppendSession::take_append(const StreamMessage& message) {
       return fail(ErrorCode::kDamaged,
                   fmt::format("{} appends a frame of txid {} that does not follow txid {}",
                               channel_->peer(), first.first_txid, request.prev.txid.value));
+  }
+  // R16: only a frame of an older epoch may be from a writer that masked no frame.
+  for (const FramePtr& frame : request.frames) {
+    const FrameHeader& header = frame->header();
+    if (header.epoch >= writer_.epoch.value && header.mask == 0 &&
+        right_mask(frame->body(), 0) != 0)
+      return fail(ErrorCode::kDamaged,
+                  fmt::format("{} appends a frame of txid {} that lacks its mask", channel_->peer(),
+                              header.first_txid));
   }
   if (!request.frames.empty()) pull_problem_.clear();
   copy_.activity().note_writer(writer_.writer_name, writer_.writer_host,
