@@ -43,6 +43,14 @@ class HostileBodyRules : public RuleCluster {
                          cluster_.world().random());
   }
 
+  static FramePtr without_mask(const FramePtr& frame) {
+    auto copy = std::make_shared<FrameCopy>(frame);
+    toggle_mask(copy->padded_body().first(frame->header().body_bytes), frame->header().mask);
+    copy->header().mask = 0;
+    copy->reseal();
+    return std::make_shared<const Frame>(copy, copy->bytes().data());
+  }
+
   static constexpr std::uint32_t kSectors = 6;
   LogPosition before_;
 };
@@ -61,15 +69,20 @@ TEST_F(HostileBodyRules, a_frame_in_which_a_sector_looks_like_a_header_is_refuse
   HandWriter first = begun({1});
   const TxId before = end_of(1);
   const FramePtr frame = first.data(hostile_transaction());
-  auto copy = std::make_shared<FrameCopy>(frame);
-  toggle_mask(copy->padded_body().first(frame->header().body_bytes), frame->header().mask);
-  copy->header().mask = 0;
-  copy->reseal();
-  first.sends(1, {std::make_shared<const Frame>(copy, copy->bytes().data())});
+  first.sends(1, {without_mask(frame)});
   EXPECT_TRUE(first.to(1).is_closed());
   EXPECT_EQ(end_of(1), before);
   first.leave(1);
   EXPECT_TRUE(first.stores(1, {frame})) << "as it was sealed";
+}
+
+// The first writers masked no frame, and a later writer may have to hand on their tail.
+TEST_F(HostileBodyRules, a_frame_of_an_older_epoch_may_lack_its_mask) {
+  HandWriter first = begun({1});
+  const FramePtr old = without_mask(first.data(hostile_transaction()));
+  HandWriter second(cluster_, 2, old->header().position());
+  ASSERT_TRUE(second.promised_by(1));
+  EXPECT_TRUE(second.stores(1, {old, second.start_epoch()}));
 }
 
 }  // namespace
