@@ -40,6 +40,8 @@ if(PROJECT_IS_TOP_LEVEL)
   endif()
 endif()
 set(CMAKE_POSITION_INDEPENDENT_CODE ON)
+# Otherwise a library with a generated source waits for all libraries below it, and a core is idle.
+set(CMAKE_OPTIMIZE_DEPENDENCIES ON)
 
 add_library(varve_flags INTERFACE)
 target_compile_features(varve_flags INTERFACE cxx_std_20)
