@@ -80,6 +80,7 @@ endfunction()
 if(VARVE_SANITIZE)  # few seeds, because they are there to be read by the sanitizers
   set(few 15)
   set(many 60)
+  set(long_cases *.meets_every_kind_of_fault)
   varve_seeds(long rotating_seeds cluster_simulation --rotate ${many})
   varve_seeds(long rotating_seeds replica_simulation --rotate ${many})
 else()
@@ -111,7 +112,7 @@ varve_test(simulation
     ${many_seeds_test}
   LINKS varve_simulation
   LABELS simulation
-  LONG ManySeeds.*)
+  LONG ManySeeds.* ${long_cases})
 
 # The rules of the protocol by name, each in the shortest story that it decides.
 varve_test(cluster_rules

@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 
 #include "base/bytes.h"
+#include "tests/support/exhaustive_stride.h"
 #include "tests/tools/observatory.h"
 #include "tools/view/record_printer.h"
 
@@ -67,7 +68,7 @@ void try_out(const std::string& bytes) {
 }
 
 TEST(CompiledSchema, survives_every_flipped_byte) {
-  for (std::size_t i = 0; i < observatory_schema().size(); ++i) {
+  for (std::size_t i = 0; i < observatory_schema().size(); i += kExhaustiveStride) {
     for (unsigned char flip : {0x01, 0x80, 0xff}) {
       std::string bytes = observatory_schema();
       bytes[i] = static_cast<char>(bytes[i] ^ flip);

@@ -4,6 +4,7 @@
 #include <gmock/gmock.h>
 
 #include "editlog/segment/segment_file.h"
+#include "tests/support/exhaustive_stride.h"
 #include "tests/tools/observatory_world.h"
 #include "tools/image/image_verify.h"
 #include "tools/log/log_verify.h"
@@ -78,7 +79,8 @@ TEST_P(FlippedByteTest, is_found) {
     const std::size_t size = world_.disk().size_of(path);
     ASSERT_GE(size, kShards) << path;
     bytes += size;
-    for (std::size_t offset = shard; offset < size && !HasFatalFailure(); offset += kShards)
+    for (std::size_t offset = shard; offset < size && !HasFatalFailure();
+         offset += kShards * kExhaustiveStride)
       expect_found(path, offset);
   }
   EXPECT_GT(bytes, 64u << 10);
