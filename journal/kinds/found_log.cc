@@ -25,6 +25,7 @@ std::vector<SegmentInfo> RemoteLog::segments() const {
     }
   }
   std::vector<SegmentInfo> all;
+  all.reserve(by_first.size());
   for (const auto& [first, segment] : by_first) all.push_back(segment);
   return all;
 }
