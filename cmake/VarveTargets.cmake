@@ -116,8 +116,7 @@ function(varve_library folder)
 endfunction()
 
 # varve_schema(editlog control.capnp): the target varve_editlog_schema with the generated code. Its
-# header is "editlog/control.capnp.h", in <build>/generated. The target varve_schemas makes all.
-add_custom_target(varve_schemas)
+# header is "editlog/control.capnp.h", in <build>/generated.
 function(varve_schema folder)
   set(CAPNPC_OUTPUT_DIR ${PROJECT_BINARY_DIR}/generated/${folder})
   set(CAPNPC_SRC_PREFIX ${CMAKE_CURRENT_SOURCE_DIR})
@@ -128,7 +127,6 @@ function(varve_schema folder)
     $<BUILD_INTERFACE:${PROJECT_BINARY_DIR}/generated>)
   target_compile_features(varve_${folder}_schema PUBLIC cxx_std_20)
   target_link_libraries(varve_${folder}_schema PUBLIC PkgConfig::varve_capnp)
-  add_dependencies(varve_schemas varve_${folder}_schema)
   if(VARVE_SANITIZE)
     target_compile_options(varve_${folder}_schema PRIVATE -fsanitize=${VARVE_SANITIZE})
   endif()
