@@ -201,7 +201,8 @@ class RandomHistory {
 
 TEST(HistoryModel, explain_replay_and_diff_say_what_the_model_says) {
   const char* asked = std::getenv("VARVE_HISTORY_SEEDS");
-  const std::uint64_t seeds = asked != nullptr ? std::stoul(asked) : 12 / kExhaustiveStride;
+  const std::uint64_t seeds =
+      asked != nullptr ? std::stoul(asked) : (kExhaustiveStride == 1 ? 12 : 4);
   std::map<std::string, unsigned> counts;
   for (std::uint64_t seed = 1; seed <= seeds && !HasFailure(); ++seed) {
     SCOPED_TRACE(fmt::format("seed {}", seed));
