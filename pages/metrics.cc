@@ -52,6 +52,9 @@ constexpr NodeFamily kNodeFamilies[] = {
      "Connections refused or closed: malformed bytes, a wrong certificate, or too many "
      "connections.",
      [](const NodeStatus& s) { return s.refused_connections; }},
+    {"varve_journal_node_certificate_end_timestamp_seconds", "gauge",
+     "When the first certificate of the node's chain expires, in seconds since 1970; 0: no TLS.",
+     [](const NodeStatus& s) { return s.certificate_end_s; }},
 };
 
 // A metric of each journal.

@@ -1,11 +1,16 @@
 #include "base/real/certificates.h"
 
+#include <fmt/format.h>
 #include <openssl/bio.h>
 #include <openssl/err.h>
 #include <openssl/pem.h>
+#include <openssl/ssl.h>
 #include <openssl/x509v3.h>
 
+#include <algorithm>
+#include <ctime>
 #include <memory>
+#include <utility>
 
 #include "base/host_port.h"
 
@@ -24,7 +29,23 @@ struct CertificateMember {
 };
 template struct CertificateMember<&kj::TlsPeerIdentity::cert>;
 
+// The same for OpenSSL's context.
+using SslContext = void* kj::TlsContext::*;
+SslContext ssl_context_member();
+template <SslContext member>
+struct SslContextMember {
+  friend SslContext ssl_context_member() { return member; }
+};
+template struct SslContextMember<&kj::TlsContext::ctx>;
+
+constexpr unsigned kExactly = X509_CHECK_FLAG_NO_WILDCARDS | X509_CHECK_FLAG_NEVER_CHECK_SUBJECT;
+constexpr std::size_t kShownNamesMax = 4;
+constexpr std::size_t kShownBytesMax = 200;
+
 struct Free {
+  void operator()(X509_STORE_CTX* check) const { ::X509_STORE_CTX_free(check); }
+  void operator()(STACK_OF(X509) * all) const { sk_X509_pop_free(all, ::X509_free); }
+  void operator()(GENERAL_NAMES* names) const { ::GENERAL_NAMES_free(names); }
   void operator()(BIO* bio) const { ::BIO_free(bio); }
   void operator()(X509* certificate) const { ::X509_free(certificate); }
   void operator()(EVP_PKEY* key) const { ::EVP_PKEY_free(key); }
@@ -39,12 +60,183 @@ int no_password(char*, int, int, void*) {
   return 0;
 }
 
+std::unique_ptr<STACK_OF(X509), Free> certificates_in(const std::string& pem) {
+  std::unique_ptr<STACK_OF(X509), Free> all(sk_X509_new_null());
+  const auto text = reading(pem);
+  while (X509* next = ::PEM_read_bio_X509_AUX(text.get(), nullptr, no_password, nullptr))
+    if (sk_X509_push(all.get(), next) <= 0) ::X509_free(next);
+  return all;
+}
+
+// A stranger's certificate may hold any bytes.
+std::string shown(std::string text) {
+  text.resize(std::min(text.size(), kShownBytesMax));
+  std::ranges::replace_if(
+      text, [](char c) { return c < ' ' || c > '~' || c == ';'; }, '?');
+  return text;
+}
+
+std::string shown(const X509_NAME* name) {
+  char text[kShownBytesMax] = {};
+  ::X509_NAME_oneline(name, text, sizeof text);
+  return shown(std::string(text));
+}
+
+std::vector<std::string> dns_names(const X509* certificate) {
+  const std::unique_ptr<GENERAL_NAMES, Free> all(static_cast<GENERAL_NAMES*>(
+      ::X509_get_ext_d2i(certificate, NID_subject_alt_name, nullptr, nullptr)));
+  std::vector<std::string> names;
+  for (int i = 0; i < sk_GENERAL_NAME_num(all.get()); ++i) {
+    const GENERAL_NAME* name = sk_GENERAL_NAME_value(all.get(), i);
+    if (name->type != GEN_DNS) continue;
+    const unsigned char* bytes = ::ASN1_STRING_get0_data(name->d.dNSName);
+    names.emplace_back(bytes, bytes + ::ASN1_STRING_length(name->d.dNSName));
+  }
+  return names;
+}
+
+// "the certificate of j1, j1.example.com"
+std::string title_of(const X509* certificate) {
+  std::vector<std::string> names = dns_names(certificate);
+  names.resize(std::min(names.size(), kShownNamesMax));
+  std::string text;
+  for (const std::string& name : names) text += (text.empty() ? "" : ", ") + shown(name);
+  return "the certificate of " +
+         (text.empty() ? shown(::X509_get_subject_name(certificate)) : text);
+}
+
+std::tm calendar_of(const ASN1_TIME* time) {
+  std::tm calendar{};
+  ::ASN1_TIME_to_tm(time, &calendar);
+  return calendar;
+}
+
+std::int64_t seconds_of(const ASN1_TIME* time) {
+  std::tm calendar = calendar_of(time);
+  return ::timegm(&calendar);
+}
+
+std::string date_of(const ASN1_TIME* time) {
+  const std::tm t = calendar_of(time);
+  return fmt::format("{:04}-{:02}-{:02} {:02}:{:02}:{:02} UTC", t.tm_year + 1900, t.tm_mon + 1,
+                     t.tm_mday, t.tm_hour, t.tm_min, t.tm_sec);
+}
+
+// `error` is one of X509_V_ERR_*.
+std::string fault_of(const X509* certificate, int error) {
+  const std::string title = title_of(certificate);
+  if (error == X509_V_ERR_CERT_HAS_EXPIRED)
+    return fmt::format("{} expired on {}", title, date_of(::X509_get0_notAfter(certificate)));
+  if (error == X509_V_ERR_CERT_NOT_YET_VALID)
+    return fmt::format("{} is not valid before {}", title,
+                       date_of(::X509_get0_notBefore(certificate)));
+  if (error == X509_V_ERR_HOSTNAME_MISMATCH) return title + " is not for this host name";
+  return fmt::format("{}, signed by {}, is not trusted: {}", title,
+                     shown(::X509_get_issuer_name(certificate)),
+                     ::X509_verify_cert_error_string(error));
+}
+
+std::string fault_of(X509_STORE_CTX* check) {
+  const int error = ::X509_STORE_CTX_get_error(check);
+  const X509* certificate = ::X509_STORE_CTX_get_current_cert(check);
+  return certificate == nullptr ? ::X509_verify_cert_error_string(error)
+                                : fault_of(certificate, error);
+}
+
+// One for each thread, like OpenSSL's own errors: the callback cannot reach KJ's connection.
+std::string& last_refusal() {
+  thread_local std::string refusal;
+  return refusal;
+}
+
+int verify_and_keep_refusal(X509_STORE_CTX* check, void*) {
+  if (::X509_verify_cert(check) == 1) return 1;
+  last_refusal() = fault_of(check);
+  return 0;
+}
+
+// Dates are looked at apart, so that a wrong date hides no other fault.
+int pass_over_dates(int good, X509_STORE_CTX* check) {
+  const int error = ::X509_STORE_CTX_get_error(check);
+  const bool of_date =
+      error == X509_V_ERR_CERT_HAS_EXPIRED || error == X509_V_ERR_CERT_NOT_YET_VALID;
+  return of_date ? 1 : good;
+}
+
+void add_dates(const X509* certificate, std::int64_t now_s, CertificateFindings& findings) {
+  const ASN1_TIME* end = ::X509_get0_notAfter(certificate);
+  if (findings.ending.empty() || seconds_of(end) < findings.end_s) {
+    findings.end_s = seconds_of(end);
+    findings.ending = fmt::format("{} expires on {}", title_of(certificate), date_of(end));
+  }
+  if (!findings.out_of_date.empty()) return;
+  if (now_s >= seconds_of(end))
+    findings.out_of_date = fault_of(certificate, X509_V_ERR_CERT_HAS_EXPIRED);
+  else if (now_s < seconds_of(::X509_get0_notBefore(certificate)))
+    findings.out_of_date = fault_of(certificate, X509_V_ERR_CERT_NOT_YET_VALID);
+}
+
+void add_chain(STACK_OF(X509) * own, const std::string& authorities, std::int64_t now_s,
+               CertificateFindings& findings) {
+  const auto trusted = certificates_in(authorities);
+  const std::unique_ptr<X509_STORE_CTX, Free> check(::X509_STORE_CTX_new());
+  if (check == nullptr ||
+      ::X509_STORE_CTX_init(check.get(), nullptr, sk_X509_value(own, 0), own) != 1)
+    return;
+  ::X509_STORE_CTX_set0_trusted_stack(check.get(), trusted.get());
+  ::X509_STORE_CTX_set_time(check.get(), 0, now_s);
+  ::X509_STORE_CTX_set_verify_cb(check.get(), pass_over_dates);
+  if (::X509_verify_cert(check.get()) != 1) {
+    findings.doubts.push_back(fault_of(check.get()) +
+                              "; peers with the same authorities refuse it: they need the root "
+                              "authority, and this file needs the intermediate certificates");
+    return;
+  }
+  const STACK_OF(X509)* chain = ::X509_STORE_CTX_get0_chain(check.get());
+  for (int i = 1; i < sk_X509_num(chain); ++i) add_dates(sk_X509_value(chain, i), now_s, findings);
+}
+
+void add_name(X509* certificate, const std::string& host, CertificateFindings& findings) {
+  const auto is_exact = [](const std::string& name) { return name.find('*') == name.npos; };
+  if (std::ranges::none_of(dns_names(certificate), is_exact)) {
+    findings.doubts.push_back(title_of(certificate) +
+                              " has no DNS name without a wildcard in subjectAltName, so nodes "
+                              "give it no rights");
+  } else if (!host.empty() &&
+             ::X509_check_host(certificate, host.data(), host.size(), kExactly, nullptr) != 1) {
+    findings.doubts.push_back(
+        fmt::format("{} is not for {}, where the node listens; peers that use this name refuse it",
+                    title_of(certificate), host));
+  }
+}
+
 }  // namespace
+
+CertificateFindings examine_certificate(const std::string& chain, const std::string& authorities,
+                                        const std::string& host, std::int64_t now_s) {
+  CertificateFindings findings;
+  const auto own = certificates_in(chain);
+  if (X509* first = sk_X509_value(own.get(), 0)) {
+    add_dates(first, now_s, findings);
+    add_chain(own.get(), authorities, now_s, findings);
+    add_name(first, host, findings);
+  }
+  ::ERR_clear_error();  // or KJ takes it for its own
+  return findings;
+}
+
+void keep_refusals(kj::TlsContext& context) {
+  ::SSL_CTX_set_cert_verify_callback(static_cast<SSL_CTX*>(context.*ssl_context_member()),
+                                     verify_and_keep_refusal, nullptr);
+}
+
+std::string take_refusal() {
+  return std::exchange(last_refusal(), {});
+}
 
 bool certificate_has_name(const kj::TlsPeerIdentity& peer, const std::string& name) {
   auto* const certificate = static_cast<X509*>(peer.*certificate_member());
   if (certificate == nullptr || name.empty() || name.front() == '.') return false;
-  constexpr unsigned kExactly = X509_CHECK_FLAG_NO_WILDCARDS | X509_CHECK_FLAG_NEVER_CHECK_SUBJECT;
   const std::string plain = plain_host_name(name);
   return ::X509_check_host(certificate, plain.data(), plain.size(), kExactly, nullptr) == 1;
 }

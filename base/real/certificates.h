@@ -3,7 +3,9 @@
 
 #include <kj/compat/tls.h>
 
+#include <cstdint>
 #include <string>
+#include <vector>
 
 namespace varve {
 
@@ -14,5 +16,27 @@ bool certificate_has_name(const kj::TlsPeerIdentity& peer, const std::string& na
 // True when the private key belongs to the first certificate; both are texts in PEM. KJ itself
 // ignores a key that does not, without an error.
 bool is_key_of(const std::string& key, const std::string& certificate);
+
+// What a process can find out about its own certificate.
+struct CertificateFindings {
+  // The first end of a certificate in the chain, in seconds since 1970, and that certificate.
+  std::int64_t end_s = 0;
+  std::string ending;
+  // Why no peer takes it at this time; empty: its dates are good.
+  std::string out_of_date;
+  // Why some peers may refuse it. They may have other authorities, or use another name.
+  std::vector<std::string> doubts;
+};
+
+// `chain` and `authorities` are texts in PEM. `host` is the name that the certificate should have;
+// empty: any name.
+CertificateFindings examine_certificate(const std::string& chain, const std::string& authorities,
+                                        const std::string& host, std::int64_t now_s);
+
+// Of a peer's certificate that is refused, KJ says only "certificate verify failed". After this
+// call the context's handshakes keep the reason for take_refusal().
+void keep_refusals(kj::TlsContext& context);
+// Which certificate this thread refused last, and why; empty when that was taken already.
+std::string take_refusal();
 
 }  // namespace varve

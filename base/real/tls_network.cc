@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
+#include <filesystem>
 #include <fstream>
 #include <sstream>
 
@@ -23,6 +24,10 @@ namespace varve {
 namespace {
 
 constexpr std::chrono::seconds kLogPause{1};
+constexpr std::chrono::seconds kLookPause{5};
+constexpr std::chrono::seconds kRetryPause{60};
+constexpr std::int64_t kDayS = 86'400;
+constexpr std::int64_t kWarningS = 30 * kDayS;
 constexpr char kBegin[] = "-----BEGIN CERTIFICATE-----";
 
 class CertificateIdentity final : public PeerIdentity {
@@ -73,10 +78,42 @@ auto parse_file(const std::string& path, const char* expected, const Make& make)
   }
 }
 
-Result<std::shared_ptr<kj::TlsContext>> make_context(const TlsFiles& files) {
-  ASSIGN_OR_RETURN(const std::string certificate, read_pem(files.certificate));
-  ASSIGN_OR_RETURN(const std::string key, read_pem(files.key));
-  ASSIGN_OR_RETURN(const std::string authorities, read_pem(files.authorities));
+Result<TlsNetwork::Texts> read_texts(const TlsFiles& files) {
+  TlsNetwork::Texts texts;
+  ASSIGN_OR_RETURN(texts.certificate, read_pem(files.certificate));
+  ASSIGN_OR_RETURN(texts.key, read_pem(files.key));
+  ASSIGN_OR_RETURN(texts.authorities, read_pem(files.authorities));
+  return texts;
+}
+
+// A pipe can be read only once, and opening it again may wait for ever.
+bool is_pipe_or_device(const std::string& path) {
+  std::error_code ignored;
+  return std::filesystem::is_other(path, ignored);
+}
+
+std::int64_t whole_seconds(std::uint64_t wall_us) {
+  return static_cast<std::int64_t>(wall_us / 1'000'000);
+}
+
+Result<void> refuse_certificate(const TlsFiles& files, const std::string& reason) {
+  return fail(ErrorCode::kInvalidArgument,
+              fmt::format("reading {}: {}", files.certificate, reason));
+}
+
+std::vector<std::string> warnings_of(const TlsFiles& files, const CertificateFindings& findings,
+                                     std::int64_t now_s) {
+  std::vector<std::string> warnings = findings.doubts;
+  if (findings.out_of_date.empty() && findings.end_s - now_s <= kWarningS)
+    warnings.push_back(findings.ending + ": replace it before then");
+  for (std::string& warning : warnings) warning.insert(0, files.certificate + ": ");
+  return warnings;
+}
+
+Result<std::shared_ptr<kj::TlsContext>> make_context(const TlsFiles& files,
+                                                     const TlsNetwork::Texts& texts) {
+  const std::string& certificate = texts.certificate;
+  const std::string& key = texts.key;
   ASSIGN_OR_RETURN(auto chain, parse_file(files.certificate, "a certificate in PEM",
                                           [&] { return kj::TlsCertificate(certificate.c_str()); }));
   ASSIGN_OR_RETURN(auto private_key, parse_file(files.key, "a private key in PEM, not encrypted",
@@ -87,7 +124,7 @@ Result<std::shared_ptr<kj::TlsContext>> make_context(const TlsFiles& files) {
                             files.certificate));
   }
   kj::Vector<kj::TlsCertificate> trusted;
-  for (const std::string& part : split_certificates(authorities)) {
+  for (const std::string& part : split_certificates(texts.authorities)) {
     ASSIGN_OR_RETURN(auto authority, parse_file(files.authorities, "certificates in PEM",
                                                 [&] { return kj::TlsCertificate(part.c_str()); }));
     trusted.add(kj::mv(authority));
@@ -104,14 +141,21 @@ Result<std::shared_ptr<kj::TlsContext>> make_context(const TlsFiles& files) {
   options.trustedCertificates = trusted.asPtr();
   options.minVersion = kj::TlsVersion::TLS_1_2;
   options.defaultKeypair = keypair;
-  return parse_file(files.certificate, "a certificate that can be used",
-                    [&] { return std::make_shared<kj::TlsContext>(kj::mv(options)); });
+  return parse_file(files.certificate, "a certificate that can be used", [&] {
+    auto context = std::make_shared<kj::TlsContext>(kj::mv(options));
+    keep_refusals(*context);
+    return context;
+  });
 }
 
 // A peer without certificates answers a handshake by silence, by an end, or by bytes that are no
 // TLS; never by an alert.
 std::string handshake_cause(const kj::Exception& error) {
   const std::string cause = cause_of(error);
+  if (cause.find("certificate verify failed") != cause.npos) {
+    const std::string refusal = take_refusal();
+    if (!refusal.empty()) return "certificate verify failed: " + refusal;
+  }
   const bool speaks_tls =
       cause.find("certificate") != cause.npos || cause.find("alert") != cause.npos;
   return speaks_tls ? cause : cause + ": does the other side use certificates?";
@@ -127,24 +171,114 @@ kj::Maybe<std::string> name_of(const std::string& address) {
   return plain_host_name(host);
 }
 
+// The name that a certificate should have to be shown at `address`; empty: it is not known.
+std::string listening_name(const std::string& address) {
+  std::string name = name_of(address).orDefault(std::string());
+  return name == "*" ? std::string() : name;
+}
+
 }  // namespace
 
 Result<kj::Own<TlsNetwork>> TlsNetwork::open(Network& network, Clock& clock, TlsFiles files,
                                              std::chrono::milliseconds handshake_max,
                                              const LogSink& log) {
   auto tls = kj::heap<TlsNetwork>(network, clock, std::move(files), handshake_max, log);
-  TRY(tls->reload());
+  ASSIGN_OR_RETURN(Texts texts, read_texts(tls->files_));
+  TRY(tls->take(std::move(texts), Occasion::kStart));
+  tls->watching_ = tls->watch().eagerlyEvaluate(nullptr);
   return tls;
 }
 
-Result<void> TlsNetwork::check(const TlsFiles& files) {
-  TRY(make_context(files));
-  return ok();
+Result<std::vector<std::string>> TlsNetwork::check(const TlsFiles& files,
+                                                   const std::string& address,
+                                                   std::uint64_t wall_us) {
+  ASSIGN_OR_RETURN(const Texts texts, read_texts(files));
+  TRY(make_context(files, texts));
+  const std::int64_t now_s = whole_seconds(wall_us);
+  const CertificateFindings findings =
+      examine_certificate(texts.certificate, texts.authorities, listening_name(address), now_s);
+  if (!findings.out_of_date.empty()) TRY(refuse_certificate(files, findings.out_of_date));
+  return warnings_of(files, findings, now_s);
 }
 
 Result<void> TlsNetwork::reload() {
-  ASSIGN_OR_RETURN(context_, make_context(files_));
+  ASSIGN_OR_RETURN(Texts texts, read_texts(files_));
+  return take(std::move(texts), Occasion::kAsked);
+}
+
+Result<void> TlsNetwork::take(Texts texts, Occasion occasion) {
+  ASSIGN_OR_RETURN(auto context, make_context(files_, texts));
+  CertificateFindings findings = examine(texts);
+  if (occasion != Occasion::kStart && !findings.out_of_date.empty())
+    return refuse_certificate(files_, findings.out_of_date);
+  // Nobody has said that the files are complete.
+  if (occasion == Occasion::kNoticed && findings_.out_of_date.empty() &&
+      findings.doubts.size() > findings_.doubts.size())
+    return refuse_certificate(files_, findings.doubts.front());
+  context_ = std::move(context);
+  texts_ = std::move(texts);
+  findings_ = std::move(findings);
+  examined_s_ = whole_seconds(clock_.wall_us());
+  report();
   return ok();
+}
+
+CertificateFindings TlsNetwork::examine(const Texts& texts) const {
+  return examine_certificate(texts.certificate, texts.authorities, host_,
+                             whole_seconds(clock_.wall_us()));
+}
+
+void TlsNetwork::report() {
+  if (!findings_.out_of_date.empty())
+    log_(LogLevel::kError, fmt::format("{}: {}: peers refuse new connections", files_.certificate,
+                                       findings_.out_of_date));
+  for (const std::string& warning : warnings_of(files_, findings_, examined_s_))
+    log_(LogLevel::kWarning, warning);
+}
+
+kj::Promise<void> TlsNetwork::watch() {
+  return clock_.after(kLookPause).then([this] {
+    look_at_files();
+    look_at_dates();
+    return watch();
+  });
+}
+
+void TlsNetwork::look_at_files() {
+  if (is_pipe_or_device(files_.certificate) || is_pipe_or_device(files_.key) ||
+      is_pipe_or_device(files_.authorities))
+    return;
+  const auto keep_old = [this](const std::string& reason) {
+    if (reason == untaken_reason_) return;
+    untaken_reason_ = reason;
+    log_(LogLevel::kWarning, "the old certificates stay in use: " + reason);
+  };
+  const Result<Texts> texts = read_texts(files_);
+  if (!texts) return keep_old(texts.error().text());
+  if (*texts != texts_) {
+    // The same files are tried again, because a certificate's time may have begun.
+    if (*texts == untaken_ && clock_.now() < tried_at_ + kRetryPause) return;
+    untaken_ = *texts;
+    tried_at_ = clock_.now();
+    const Result<void> taken = take(*texts, Occasion::kNoticed);
+    if (!taken) return keep_old(taken.error().text());
+    log_(LogLevel::kInfo, "the changed certificates are in use: " + findings_.ending);
+  }
+  untaken_ = {};
+  untaken_reason_.clear();
+}
+
+// Examining takes time, so it is done daily, and whenever the dates may give another answer.
+void TlsNetwork::look_at_dates() {
+  const std::int64_t now_s = whole_seconds(clock_.wall_us());
+  const auto has_passed = [&](std::int64_t at_s) { return examined_s_ < at_s && at_s <= now_s; };
+  const bool due = now_s < examined_s_ || has_passed(examined_s_ + kDayS) ||
+                   has_passed(findings_.end_s - kWarningS) || has_passed(findings_.end_s);
+  if (!due && findings_.out_of_date.empty()) return;
+  findings_ = examine(texts_);
+  if (!due) return;
+  examined_s_ = now_s;
+  report();
 }
 
 kj::Promise<void> TlsNetwork::too_late() const {
@@ -195,6 +329,12 @@ kj::Promise<Accepted> TlsNetwork::greet(kj::Own<kj::AsyncIoStream> stream) {
 }
 
 kj::Promise<kj::Own<Listener>> TlsNetwork::listen(std::string address) {
+  host_ = listening_name(address);
+  const std::vector<std::string> known = findings_.doubts;
+  findings_.doubts = examine(texts_).doubts;
+  for (const std::string& doubt : findings_.doubts)
+    if (std::ranges::find(known, doubt) == known.end())
+      log_(LogLevel::kWarning, fmt::format("{}: {}", files_.certificate, doubt));
   return network_.listen(std::move(address))
       .then([this](kj::Own<Listener> listener) -> kj::Own<Listener> {
         return kj::heap<TlsListener>(kj::mv(listener), *this);

@@ -3,6 +3,8 @@
 //
 // Owns:    the certificates; each connection keeps those that it began with.
 // Threads: the event loop's. Must outlive its listeners and the connections being made.
+// Files:   looks at them every 5 s, and takes changed ones unless they are worse than those in use.
+//          Logs what is wrong with its own certificate, and warns daily in its last 30 days.
 // Names:   connect() takes host names only, not IP addresses: the server's certificate must be for
 //          the name.
 // Traps:   under TLS 1.3 connect() succeeds before the server has looked at our certificate. If the
@@ -15,9 +17,11 @@
 #include <chrono>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "base/clock.h"
 #include "base/network.h"
+#include "base/real/certificates.h"
 #include "varve/error.h"
 #include "varve/log_sink.h"
 #include "varve/tls_files.h"
@@ -29,12 +33,15 @@ constexpr std::chrono::milliseconds kTlsHandshakeMax{5000};  // the default
 class TlsNetwork final : public Network {
  public:
   // Fails with the file's name when one of them cannot be read, is damaged, or the key is not the
-  // certificate's.
+  // certificate's. A certificate that is out of date is only logged: the clock may be wrong, and a
+  // new one is taken when it comes.
   static Result<kj::Own<TlsNetwork>> open(Network& network, Clock& clock, TlsFiles files,
                                           std::chrono::milliseconds handshake_max,
                                           const LogSink& log);
-  // Looks for errors in the files and opens nothing.
-  static Result<void> check(const TlsFiles& files);
+  // Looks for errors in the files and opens nothing. A certificate that is out of date is an error.
+  // Returns the warnings that a network would log when it listens at `address`.
+  static Result<std::vector<std::string>> check(const TlsFiles& files, const std::string& address,
+                                                std::uint64_t wall_us);
   // Use open().
   TlsNetwork(Network& network, Clock& clock, TlsFiles files,
              std::chrono::milliseconds handshake_max, const LogSink& log)
@@ -44,7 +51,8 @@ class TlsNetwork final : public Network {
         handshake_max_(handshake_max),
         log_(log) {}
 
-  // Reads the files again, for connections from now on. On failure all stays as it is.
+  // Reads the files again, for connections from now on. On failure all stays as it is. A
+  // certificate that is out of date is a failure.
   Result<void> reload();
 
   kj::Promise<kj::Own<kj::AsyncIoStream>> connect(std::string address) override;
@@ -54,9 +62,28 @@ class TlsNetwork final : public Network {
 
   // Incoming connections that failed in the handshake.
   std::uint64_t refused() const { return refused_; }
+  // Of the certificate in use.
+  const CertificateFindings& findings() const { return findings_; }
+
+  // The contents of the files.
+  struct Texts {
+    std::string certificate;
+    std::string key;
+    std::string authorities;
+    bool operator==(const Texts&) const = default;
+  };
 
  private:
   friend class TlsListener;
+
+  enum class Occasion : std::uint8_t { kStart, kAsked, kNoticed };
+
+  Result<void> take(Texts texts, Occasion occasion);
+  CertificateFindings examine(const Texts& texts) const;
+  void report();
+  kj::Promise<void> watch();
+  void look_at_files();
+  void look_at_dates();
 
   kj::Promise<Accepted> greet(kj::Own<kj::AsyncIoStream> stream);
   kj::Promise<void> too_late() const;
@@ -71,6 +98,15 @@ class TlsNetwork final : public Network {
   std::uint64_t refused_ = 0;
   std::uint64_t unlogged_ = 0;
   std::chrono::nanoseconds logged_at_ = std::chrono::nanoseconds::min();
+  Texts texts_;       // those of context_
+  std::string host_;  // where it listens; empty: nowhere, or not at a name
+  CertificateFindings findings_;
+  std::int64_t examined_s_ = 0;  // by the wall clock
+  // Changed files that were not taken: their contents, when they were tried, and the reason.
+  Texts untaken_;
+  std::chrono::nanoseconds tried_at_{0};
+  std::string untaken_reason_;
+  kj::Promise<void> watching_ = nullptr;  // last: it ends before the members that it uses
 };
 
 }  // namespace varve

@@ -119,7 +119,8 @@ class LoopNode final : public EmbeddedNode {
   Task<Result<void>> open_node() {
     const Seams seams = loop_->seams();
     NodeOptions options = node_options(options_);
-    options.render_status = [](NodeStatus status) {
+    options.render_status = [this](NodeStatus status) {
+      add_certificate(status);
       const ProcessFacts process = measure_process();
       status.memory_bytes = process.resident_bytes;
       return status_json(status, process);
@@ -127,6 +128,12 @@ class LoopNode final : public EmbeddedNode {
     CO_ASSIGN_OR_RETURN(node_, co_await JournalNode::start(seams, std::move(options)));
     port_ = node_->port();
     co_return open_pages();
+  }
+  void add_certificate(NodeStatus& status) {
+    const TlsNetwork* tls = loop_->tls();
+    if (tls == nullptr) return;
+    status.certificate_end_s = static_cast<std::uint64_t>(tls->findings().end_s);
+    status.certificate_problem = tls->findings().out_of_date;
   }
   Result<void> open_pages() {
     if (options_.http.empty()) return ok();
@@ -136,6 +143,7 @@ class LoopNode final : public EmbeddedNode {
     const auto ask = [this] {
       return node_->status().then([this](NodeStatus status) {
         status.others = members_->look(status);
+        add_certificate(status);
         status.memory_bytes = measure_process().resident_bytes;
         return status;
       });

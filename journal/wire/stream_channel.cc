@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "base/digest.h"
 #include "base/flag.h"
+#include "base/kj_error.h"
 #include "base/result.h"
 
 namespace varve {
@@ -21,6 +22,13 @@ constexpr std::byte kZeros[kSectorBytes] = {};
 
 kj::ArrayPtr<const kj::byte> to_kj(Bytes bytes) {
   return {reinterpret_cast<const kj::byte*>(bytes.data()), bytes.size()};
+}
+
+// Under TLS 1.3 a client learns only at its first read why the server refuses its certificate.
+std::string tls_alert_in(const kj::Exception& error) {
+  const std::string cause = cause_of(error);
+  const std::size_t alert = cause.find(" alert ");
+  return alert == cause.npos ? "" : fmt::format(" (it sent the TLS{})", cause.substr(alert));
 }
 
 }  // namespace
@@ -53,8 +61,9 @@ Task<Result<StreamMessage>> StreamChannel::receive() {
     try {  // the call itself throws too, when the connection is broken already
       kj::Promise<std::size_t> reading = stream_->tryRead(room.data(), least, room.size());
       got = co_await kj::mv(reading);
-    } catch (const kj::Exception&) {
-      co_return fail(ErrorCode::kClosed, fmt::format("the connection to {} broke", peer_));
+    } catch (const kj::Exception& error) {
+      co_return fail(ErrorCode::kClosed,
+                     fmt::format("the connection to {} broke{}", peer_, tls_alert_in(error)));
     }
     bytes_moved_ += got;
     buffer_.add(got);

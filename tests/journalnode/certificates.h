@@ -30,13 +30,13 @@ class Certificates {
 
   void make_authority(const std::string& name) const {
     openssl(
-        fmt::format("req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -days 2 "
+        fmt::format("req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -days 99 "
                     "-subj /CN={0} -keyout {0}.key -out {0}.pem",
                     name));
   }
   // Makes NAME.pem and NAME.key, for the DNS name `dns`. With 0 days it has expired at once.
   void make(const std::string& name, const std::string& dns, const std::string& authority,
-            int days = 2) const {
+            int days = 90) const {
     openssl(
         fmt::format("req -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -subj "
                     "/CN=somebody -addext subjectAltName=DNS:{1} "

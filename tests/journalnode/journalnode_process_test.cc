@@ -131,6 +131,22 @@ TEST_F(JournalnodeTest, keeps_its_certificates_when_the_new_ones_are_wrong) {
   EXPECT_TRUE(says(daemon, "the old certificates stay in use: reading ")) << daemon.output();
 }
 
+TEST_F(JournalnodeTest, checks_the_dates_of_its_certificate) {
+  const testing::Certificates certificates;
+  const auto check = [&](int days) {
+    certificates.make("j1", "j1", "ca", days);
+    const TlsFiles files = certificates.files("j1");
+    return run(working({"--check", "--tls-certificate", files.certificate, "--tls-key", files.key,
+                        "--tls-authorities", files.authorities, "--tls-writers", "rm1"}));
+  };
+  const Ran expired = check(0);
+  EXPECT_EQ(expired.status, 2);
+  EXPECT_THAT(expired.output, HasSubstr("the certificate of j1 expired on "));
+  const Ran ending = check(10);
+  EXPECT_EQ(ending.status, 0);
+  EXPECT_THAT(ending.output, HasSubstr("the certificate of j1 expires on "));
+}
+
 TEST_F(JournalnodeTest, names_an_address_that_is_taken) {
   ChildProcess first(working());
   ASSERT_TRUE(says(first, "pages at port ")) << first.output();

@@ -59,6 +59,14 @@ TEST(Metrics, tell_of_members_that_do_not_answer_and_of_their_own_age) {
   EXPECT_THAT(metrics(node), HasSubstr("varve_journal_node_status_age_seconds 1.5\n"));
 }
 
+TEST(Metrics, tell_when_the_certificate_ends) {
+  NodeStatus node = testing::healthy_node();
+  node.certificate_end_s = 1'700'000'000;
+  node.certificate_problem = "the certificate of j1 expired";
+  EXPECT_THAT(metrics(node), HasSubstr("_certificate_end_timestamp_seconds 1700000000\n"));
+  EXPECT_THAT(metrics(node), HasSubstr("varve_journal_node_ready 0\n"));
+}
+
 TEST(Metrics, turn_when_something_is_wrong) {
   const std::string text = metrics(testing::damaged_node());
   for (const char* line :

@@ -4,6 +4,7 @@
 
 #include <gmock/gmock.h>
 
+#include <ctime>
 #include <deque>
 #include <fstream>
 
@@ -28,6 +29,21 @@ class TlsNetworkTest : public ::testing::Test {
   static void SetUpTestSuite() { certificates_ = new testing::Certificates; }
   static void TearDownTestSuite() { delete certificates_; }
   static const testing::Certificates& certificates() { return *certificates_; }
+
+  // OpenSSL dates certificates by the real clock. The hour covers those that a test makes later.
+  static Seams an_hour_from_now(SimWorld& world) {
+    const std::chrono::microseconds start(SimClock::kWallStartUs);
+    world.clock().jump_wall(std::chrono::seconds(std::time(nullptr) + 3600) - start);
+    return world.seams();
+  }
+  void look() { world_.run_for(std::chrono::seconds(6)); }
+  void pass_days(int days) {
+    world_.clock().jump_wall(std::chrono::days(days));
+    look();
+  }
+  Result<std::vector<std::string>> check(const TlsFiles& files, const char* address = kAddress) {
+    return TlsNetwork::check(files, address, world_.clock().wall_us());
+  }
 
   kj::Own<TlsNetwork> open(TlsFiles files) {
     auto opened = TlsNetwork::open(world_.network(), world_.clock(), std::move(files),
@@ -72,7 +88,7 @@ class TlsNetworkTest : public ::testing::Test {
   }
 
   SimWorld world_;
-  Seams seams_ = world_.seams();
+  Seams seams_ = an_hour_from_now(world_);
   kj::Own<TlsNetwork> server_ = open(certificates().files("j1"));
   kj::Own<TlsNetwork> client_ = open(certificates().files("rm1"));
   kj::Own<Listener> listener_;
@@ -264,11 +280,103 @@ TEST_F(TlsNetworkTest, takes_a_chain_through_an_authority_between) {
       "-keyout between.key -out between.csr");
   certificates().openssl(
       "x509 -req -in between.csr -copy_extensions copy -CA ca.pem -CAkey ca.key -CAcreateserial "
-      "-days 2 -out between.pem");
+      "-days 90 -out between.pem");
   certificates().make("far", "rm1", "between");
   certificates().shell("cat between.pem >> far.pem");
   listen();
   EXPECT_TRUE(reaches_server(*open(certificates().files("far")))) << problem_;
+}
+
+TEST_F(TlsNetworkTest, both_ends_say_why_a_server_is_refused) {
+  certificates().make("late_j1", "j1", "ca", 0);
+  server_ = open(certificates().files("late_j1"));
+  listen();
+  EXPECT_FALSE(reaches_server(*client_));
+  EXPECT_THAT(problem_, HasSubstr("verify failed: the certificate of j1 expired on 20"));
+  look();
+  EXPECT_TRUE(world_.log_contains("alert certificate expired"));
+}
+
+TEST_F(TlsNetworkTest, both_ends_say_why_a_client_is_refused) {
+  certificates().make("late_rm1", "rm1", "ca", 0);
+  client_ = open(certificates().files("late_rm1"));
+  listen();
+  const auto opened = world_.wait(
+      open_connection(seams_.over(*client_), kAddress, wire::Open(), std::chrono::seconds(5)));
+  ASSERT_FALSE(opened);
+  EXPECT_THAT(opened.error().text(), HasSubstr("certificate expired"));
+  EXPECT_TRUE(world_.log_contains("verify failed: the certificate of rm1 expired on 20"));
+}
+
+TEST_F(TlsNetworkTest, check_refuses_wrong_dates_and_warns_of_what_may_work) {
+  using ::testing::ElementsAre;
+  certificates().make("over", "j1", "ca", 0);
+  certificates().make("short", "j1", "ca", 29);
+  certificates().make("wild", "*.example.com", "ca");
+  const TlsFiles good = certificates().files("j1");
+  for (const char* address : {kAddress, "J1.:1", "0.0.0.0:1", "[::]:1", "*:1"})
+    EXPECT_THAT(*check(good, address), ElementsAre()) << address;
+  EXPECT_THAT(check(certificates().files("over")).error().text(), HasSubstr("j1 expired on 20"));
+  EXPECT_THAT(TlsNetwork::check(good, kAddress, 0).error().text(), HasSubstr("not valid before"));
+  EXPECT_THAT(*check(certificates().files("short")), ElementsAre(HasSubstr("j1 expires on 20")));
+  EXPECT_THAT(*check(good, "j2:1"), ElementsAre(HasSubstr("of j1 is not for j2")));
+  EXPECT_THAT(*check(certificates().files("wild")), ElementsAre(HasSubstr("no DNS name")));
+  EXPECT_THAT(*check(certificates().files("j1", "other")),
+              ElementsAre(HasSubstr("signed by /CN=ca, is not trusted")));
+}
+
+TEST_F(TlsNetworkTest, warns_before_the_end_and_tells_when_it_has_come) {
+  pass_days(59);
+  EXPECT_EQ(world_.log_lines().size(), 0u);
+  pass_days(1);
+  EXPECT_TRUE(world_.log_contains("the certificate of j1 expires on 20"));
+  look();
+  EXPECT_EQ(world_.log_lines().size(), 2u);  // the server's and the client's
+  EXPECT_EQ(server_->findings().out_of_date, "");
+  pass_days(30);
+  EXPECT_THAT(server_->findings().out_of_date, HasSubstr("j1 expired on 20"));
+  EXPECT_TRUE(world_.log_contains("peers refuse new connections"));
+}
+
+TEST_F(TlsNetworkTest, ends_with_its_authority_when_that_ends_first) {
+  certificates().make("long", "j1", "ca", 365);
+  server_ = open(certificates().files("long"));
+  EXPECT_THAT(server_->findings().ending, HasSubstr("/CN=ca expires"));
+  pass_days(100);
+  EXPECT_THAT(server_->findings().out_of_date, HasSubstr("/CN=ca expired"));
+}
+
+TEST_F(TlsNetworkTest, takes_changed_files_by_itself) {
+  certificates().make("renewed", "j1", "ca", 0);
+  server_ = open(certificates().files("renewed"));
+  listen();
+  EXPECT_FALSE(reaches_server(*client_));
+  certificates().make("renewed", "j1", "ca");
+  look();
+  EXPECT_TRUE(reaches_server(*client_)) << problem_;
+  EXPECT_EQ(server_->findings().out_of_date, "");
+}
+
+TEST_F(TlsNetworkTest, keeps_good_certificates_when_the_files_become_worse) {
+  certificates().make("worse", "j1", "ca");
+  server_ = open(certificates().files("worse"));
+  listen();
+  const auto stays = [this](std::size_t lines) {
+    world_.run_for(std::chrono::minutes(2));
+    EXPECT_TRUE(reaches_server(*client_)) << problem_;
+    EXPECT_EQ(world_.log_lines().size(), lines);
+  };
+  certificates().make("worse", "j1", "ca", 0);
+  EXPECT_FALSE(server_->reload());
+  stays(1);
+  certificates().make("worse", "j1", "other");
+  stays(2);
+  certificates().make("worse", "j2", "ca");
+  stays(3);
+  certificates().shell("rm worse.key");
+  stays(4);
+  certificates().shell("mkfifo worse.key");
+  stays(4);
 }
 
 TEST_F(TlsNetworkTest, names_the_file_that_is_wrong) {

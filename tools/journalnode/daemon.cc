@@ -102,7 +102,11 @@ class Daemon {
   // Adds the facts that the daemon knows and the node does not.
   NodeStatus completed(NodeStatus status) {
     status.memory_bytes = measure_process().resident_bytes;
-    if (tls_.get() != nullptr) status.refused_connections += tls_->refused();
+    if (tls_.get() != nullptr) {
+      status.refused_connections += tls_->refused();
+      status.certificate_end_s = static_cast<std::uint64_t>(tls_->findings().end_s);
+      status.certificate_problem = tls_->findings().out_of_date;
+    }
     return status;
   }
 
@@ -137,8 +141,9 @@ class Daemon {
 
 }  // namespace
 
-Result<void> check_files(const NodeConfig& config) {
-  return config.uses_tls() ? TlsNetwork::check(tls_files(config)) : ok();
+Result<std::vector<std::string>> check_files(const NodeConfig& config) {
+  if (!config.uses_tls()) return std::vector<std::string>();
+  return TlsNetwork::check(tls_files(config), config.listen, wall_us());
 }
 
 int run_daemon(const NodeConfig& config, const std::string& version) {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include "tools/journalnode/node_config.h"
 #include "varve/error.h"
@@ -9,7 +10,8 @@
 namespace varve {
 
 // Checks that the files which the configuration names can be used. Changes nothing.
-Result<void> check_files(const NodeConfig& config);
+// Returns warnings.
+Result<std::vector<std::string>> check_files(const NodeConfig& config);
 
 // Serves until SIGTERM or SIGINT, and returns the exit status.
 // Precondition: the process has no other thread yet.

@@ -35,10 +35,13 @@ int main(int argc, char** argv) {
     return std::cout ? varve::kExitFine : varve::kExitFailed;
   }
   if (invocation->check) {
-    if (const auto files = varve::check_files(invocation->config); !files) {
+    const auto files = varve::check_files(invocation->config);
+    if (!files) {
       std::cerr << "journalnode: " << files.error().text() << "\n";
       return varve::kExitUsage;
     }
+    for (const std::string& warning : *files)
+      std::cerr << "journalnode: warning: " << warning << "\n";
     std::cout << "the configuration is good\n" << std::flush;
     return varve::kExitFine;
   }

@@ -44,6 +44,7 @@ std::vector<std::string> reasons_not_ready(const NodeStatus& status) {
                                   status.directory, status.disk_free_bytes,
                                   status.disk_reserve_bytes));
   }
+  if (!status.certificate_problem.empty()) reasons.push_back(status.certificate_problem);
   for (const std::string& unopened : status.unopened)
     reasons.push_back(fmt::format("a journal cannot be opened: {}", unopened));
   for (const JournalCopyStatus& journal : status.journals) add_reasons(journal, reasons);

@@ -152,6 +152,9 @@ struct NodeStatus {
   std::vector<JournalCopyStatus> journals;  // by name
   // Journals that cannot be opened, with the reason; one line each.
   std::vector<std::string> unopened;
+  // The first end of a certificate in the node's chain, in seconds since 1970; 0: no TLS.
+  std::uint64_t certificate_end_s = 0;
+  std::string certificate_problem;  // why no peer takes it now; empty: its dates are good
 };
 
 // Why the node is not ready to take appends; empty when it is ready.
