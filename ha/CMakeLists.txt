@@ -26,6 +26,7 @@ varve_library(ha
     state/published_view.cc
     state/state_recovery.cc
     state/submit_queue.cc
+    state/unlogged_state.cc
     state/user_completion.cc
     state/view_publisher.cc
     state_checks.cc

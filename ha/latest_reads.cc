@@ -42,7 +42,7 @@ Task<void> LatestReads::ask_on() {
 // A frame of an older epoch at the end of the log may still be taken back. Only a state that has
 // come as far in that epoch, or into a later one, shows all that was acknowledged.
 void LatestReads::settle() {
-  if (answered_.empty() || !state_.is_good()) return;
+  if (answered_.empty() || !state_.is_good() || state_.unlogged()) return;
   const LogPosition at = state_.position();
   std::erase_if(answered_, [&](Answered& answered) {
     forget_who_has_left(answered.readers);

@@ -9,12 +9,15 @@
 #include "base/check.h"
 #include "base/result.h"
 #include "ha/state/state_recovery.h"
+#include "ha/state/unlogged_state.h"
 
 namespace varve {
 namespace {
 
 // Before a journal that could not be read is opened again.
 constexpr std::chrono::nanoseconds kOpenAgain = std::chrono::milliseconds(200);
+// Before an unlogged state that could not be saved is saved again.
+constexpr std::chrono::nanoseconds kSaveAgain = std::chrono::seconds(30);
 
 kj::Promise<void> running(kj::Promise<void> task) {
   return task.eagerlyEvaluate([](kj::Exception&& e) { CHECK(false, e.getDescription().cStr()); });
@@ -64,13 +67,35 @@ void ReplicaCore::follow() {
 }
 
 Task<void> ReplicaCore::keep_following() {
-  while (true) {
+  while (!state_.unlogged()) {
     auto followed = co_await follow_once();
     if (followed) continue;  // the state is made anew
-    note(followed.error());
+    if (opened_.journal.get() != nullptr)
+      co_await compare_with_log(*opened_.journal, state_, followed.error());
     forget_journal();
+    if (state_.unlogged()) break;
+    note(followed.error());
     co_await seams_.clock.after(kOpenAgain);
   }
+  while (true) {
+    co_await keep_unlogged_state();
+    if (unlogged_is_kept_) co_return;
+    co_await seams_.clock.after(kSaveAgain);
+  }
+}
+
+// Only this process has the transactions that the log has lost.
+Task<void> ReplicaCore::keep_unlogged_state() {
+  problem_ = state_.unlogged()->why;
+  if (std::exchange(said_, problem_->text()) != problem_->text())
+    seams_.log(LogLevel::kError, "this replica is unfit: " + said_);
+  if (!state_.is_good()) unlogged_is_kept_ = true;  // apply() threw, and left nothing to keep
+  if (unlogged_is_kept_) co_return;
+  const Result<void> saved = co_await save_unlogged(seams_, state_, config_.unlogged_directory);
+  unlogged_is_kept_ = saved.has_value();
+  if (!saved)
+    seams_.log(LogLevel::kError,
+               saved.error().within("keeping the state that is not in the log").text());
 }
 
 Task<Result<void>> ReplicaCore::follow_once() {
@@ -91,6 +116,7 @@ Task<Result<void>> ReplicaCore::follow_once() {
 // The journal is open, and the state is that of what is known to be committed; or apply() threw,
 // and only a record in the log can help.
 Task<Result<void>> ReplicaCore::prepare() {
+  if (state_.unlogged()) co_return fail(state_.unlogged()->why);
   const bool is_open = opened_.journal.get() != nullptr;
   if (!is_open) {
     CO_ASSIGN_OR_RETURN(opened_, co_await open_());
@@ -185,6 +211,7 @@ void ReplicaCore::name_active(std::string who) {
 
 std::optional<Error> ReplicaCore::unfit() const {
   if (closed_) return Error(ErrorCode::kClosed, "the replica is closed");
+  if (state_.unlogged()) return state_.unlogged()->why;
   if (state_.failure() && state_.failure()->txid != config_.skip)
     return error_of(*state_.failure(), state_.machine());
   if (checks_.doubt()) return checks_.doubt();
@@ -220,6 +247,8 @@ Task<Result<Epoch>> ReplicaCore::begin_reign(bool force) {
     stood = kj::mv(stood_again);
   }
   if (!stood) {
+    // Before the caller hears of it: the caller may end the process.
+    if (state_.unlogged()) co_await keep_unlogged_state();
     follow();
     co_return fail(stood.error().within("becoming the active replica"));
   }
@@ -325,6 +354,7 @@ kj::Promise<Result<LogPosition>> ReplicaCore::newest_end() {
 }
 
 kj::Promise<Result<TxId>> ReplicaCore::latest(std::chrono::nanoseconds within) {
+  if (state_.unlogged()) return Result<TxId>(fail(state_.unlogged()->why));
   return latest_reads_.wait().exclusiveJoin(seams_.clock.after(within).then([]() -> Result<TxId> {
     return fail(ErrorCode::kBusy,
                 "the latest view is asked for, and this replica cannot tell in time that it "

@@ -93,6 +93,7 @@ class ReplicaCore final : public EngineCore {
   Task<void> stop_following();
   Task<void> follow_anew();
   Task<Result<void>> forget_doubted_state();
+  Task<void> keep_unlogged_state();
   void note(const Error& problem);
   void forget_journal();
   Task<Result<Epoch>> begin_reign(bool force);
@@ -121,6 +122,7 @@ class ReplicaCore final : public EngineCore {
   std::string said_;              // of that, last
   std::string active_;            // who leads, as far as is known
   bool closed_ = false;
+  bool unlogged_is_kept_ = false;
   kj::Canceler asked_;                     // of a standby's journal
   kj::Promise<void> reign_ = nullptr;      // waits for its end
   kj::Promise<void> anew_ = nullptr;       // begins to follow with a state that is made anew

@@ -91,6 +91,7 @@ LeaderConfig leader_config(const Options& o, const JournalUrl& url) {
   config.checkpoint = checkpoint_policy(o);
   config.image_chunk_bytes = o.image_chunk_bytes;
   config.skip = o.skip_transaction;
+  if (const auto images = image_path(o)) config.unlogged_directory = *images + "/unlogged";
   if (kind_of(url).traits().far_away) {
     // While one frame is under way, its bytes and syncs cost less than the round trip of a second
     // small one.

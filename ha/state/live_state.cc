@@ -36,7 +36,7 @@ void LiveState::reset() {
 
 std::optional<Result<Committed>> LiveState::apply(const TransactionCursor& transaction) {
   const TxId txid = transaction.txid();
-  CHECK(is_good(), txid.value);
+  CHECK(is_good() && !unlogged_, txid.value);
   const std::optional<SubmissionId>& id = transaction.id();
   if (id) {
     if (auto answer = clients_.answer(*id)) {

@@ -14,12 +14,19 @@
 #include <utility>
 
 #include "editlog/format/frame.h"
+#include "fsimage/image_directory.h"
 #include "ha/state/apply_failure.h"
 #include "ha/state/client_table.h"
 #include "varve/state_machine.h"
 #include "varve/types.h"
 
 namespace varve {
+
+// See unlogged_state.h.
+struct Unlogged {
+  Error why;
+  ImagePoint point;
+};
 
 class LiveState {
  public:
@@ -41,6 +48,10 @@ class LiveState {
   // without the transactions that the records up to this one skip.
   TxId known_skip() const { return known_skip_; }
   void set_known_skip(TxId record) { known_skip_ = record; }
+
+  // The log does not have the frame at position(). That is final: nothing is applied any more.
+  const std::optional<Unlogged>& unlogged() const { return unlogged_; }
+  void set_unlogged(Unlogged unlogged) { unlogged_ = std::move(unlogged); }
 
   // The machine may hold anything from now on, until begin_at().
   void forget();
@@ -70,6 +81,7 @@ class LiveState {
   const std::function<void()> on_change_;
   bool loaded_ = false;
   std::optional<ApplyFailure> failure_;
+  std::optional<Unlogged> unlogged_;
   LogPosition position_;
   TxId applied_;
   TxId known_skip_;

@@ -11,6 +11,7 @@
 #include "base/result.h"
 #include "editlog/format/control.h"
 #include "editlog/format/log_level.h"
+#include "ha/state/unlogged_state.h"
 
 namespace varve {
 namespace {
@@ -148,6 +149,12 @@ Task<Result<void>> StateRecovery::begin() {
 }
 
 Task<Result<void>> StateRecovery::finish(JournalWriter& writer) {
+  // The writer's end is the end of the log, and a reader would find nothing to compare behind it.
+  const LogPosition end = writer.committed();
+  if (live_.position().txid >= end.txid && live_.position() != end) {
+    mark_unlogged(journal_, live_);
+    co_return fail(live_.unlogged()->why);
+  }
   CO_TRY(take_remembered(writer));
   // A hot standby mostly has all of it now, and no member is asked.
   if (live_.is_good() && live_.position() == writer.committed()) co_return check_asked();
@@ -175,8 +182,12 @@ Task<Result<void>> StateRecovery::load() {
 Task<Result<void>> StateRecovery::advance() {
   while (true) {
     if (!live_.failure()) {
-      CO_ASSIGN_OR_RETURN(const bool at_end, co_await replay());
-      if (at_end) co_return ok();
+      const Result<bool> at_end = co_await replay();
+      if (!at_end) {
+        co_await compare_with_log(journal_, live_, at_end.error());
+        co_return fail(live_.unlogged() ? live_.unlogged()->why : at_end.error());
+      }
+      if (*at_end) co_return ok();
     }
     CO_ASSIGN_OR_RETURN(const bool found, co_await look_ahead());
     if (!found) co_return ok();

@@ -24,6 +24,7 @@ varve_test(ha
     shared_engine_test.cc
     state_checks_test.cc
     submit_queue_test.cc
+    unlogged_state_test.cc
     view_test.cc
   LINKS varve_ha varve_base_sim
   LABELS thread)

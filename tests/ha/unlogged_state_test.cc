@@ -1,0 +1,110 @@
+// All disks of a quorum go back to a snapshot while replicas run (protocol R39).
+#include <map>
+
+#include "tests/ha/three_replicas.h"
+
+namespace varve {
+namespace {
+
+using std::chrono::seconds;
+using ::testing::HasSubstr;
+
+// The parameter is the number of commits that the journal loses.
+class UnloggedState : public ThreeReplicas, public ::testing::WithParamInterface<unsigned> {
+ protected:
+  void SetUp() override {
+    ThreeReplicas::SetUp();
+    for (auto& replica : replicas_) {
+      replica->options.image_directory = "/rm/images";
+      replica->election.stands = false;
+    }
+    ASSERT_TRUE(old_leader().start());
+    ASSERT_TRUE(old_standby().start());
+    ASSERT_TRUE(old_leader().lead());
+    commit(old_leader(), 1);
+    pass(seconds(1));
+    for (unsigned node = 1; node <= 3; ++node) {
+      cluster_.machine(node).disk().settle();
+      snapshots_.emplace(node, cluster_.machine(node).disk().snapshot());
+    }
+    commit_singly(old_leader(), GetParam());
+    pass(seconds(1));
+  }
+  SimReplica& old_leader() { return *replicas_[0]; }
+  SimReplica& old_standby() { return *replicas_[1]; }
+  SimReplica& newcomer() { return *replicas_[2]; }
+
+  void commit_singly(SimReplica& replica, unsigned count) {
+    for (unsigned i = 0; i < count; ++i) commit(replica, 1);
+  }
+  void put_the_snapshots_back() {
+    for (unsigned node = 1; node <= 3; ++node) cluster_.lose_power(node);
+    pass(seconds(1));
+    for (const auto& [node, snapshot] : snapshots_) {
+      cluster_.machine(node).disk().restore(snapshot);
+      cluster_.power_on(node);
+    }
+    pass(seconds(5));
+  }
+  void expect_unfit_with_its_image(SimReplica& replica) {
+    const std::optional<Error> why = replica.core().unfit();
+    EXPECT_THAT(why ? why->text() : "it is fit", HasSubstr("went back to an older copy"));
+    EXPECT_FALSE(replica.leads());
+    EXPECT_FALSE(world().wait(replica.core().latest(seconds(1))));
+    EXPECT_EQ(replica.state().size(), 1 + GetParam());
+    EXPECT_THAT(replica.disk().list("/rm/images/unlogged"),
+                ::testing::ElementsAre(
+                    fmt::format("fsimage_{:019}", replica.core().applied().value)));
+  }
+
+ private:
+  std::map<unsigned, SimDiskState> snapshots_;
+};
+
+TEST_P(UnloggedState, a_replica_that_is_ahead_of_the_log_does_not_lead) {
+  ASSERT_TRUE(old_leader().step_down());
+  pass(seconds(1));
+  put_the_snapshots_back();
+  for (SimReplica* replica : {&old_leader(), &old_standby()}) {
+    ASSERT_FALSE(replica->lead());
+    expect_unfit_with_its_image(*replica);
+  }
+  ASSERT_TRUE(newcomer().start());
+  ASSERT_TRUE(newcomer().lead());
+  EXPECT_EQ(newcomer().state().size(), 1U);
+}
+
+TEST_P(UnloggedState, a_standby_applies_nothing_of_the_other_history) {
+  old_leader().kill();
+  put_the_snapshots_back();
+  ASSERT_TRUE(newcomer().start());
+  ASSERT_TRUE(newcomer().lead());
+  commit_singly(newcomer(), 30);
+  pass(seconds(10));
+  expect_unfit_with_its_image(old_standby());
+
+  ASSERT_TRUE(old_standby().start());
+  pass(seconds(1));
+  EXPECT_EQ(old_standby().state(), newcomer().state());
+}
+
+TEST_P(UnloggedState, an_image_of_the_lost_history_is_refused_at_the_start) {
+  ASSERT_TRUE(world().wait(old_leader().core().checkpoint()));
+  old_leader().kill();
+  old_standby().kill();
+  put_the_snapshots_back();
+  ASSERT_TRUE(newcomer().start());
+  ASSERT_TRUE(newcomer().lead());
+  commit_singly(newcomer(), 30);
+  pass(seconds(1));
+  const Result<void> started = old_leader().start();
+  ASSERT_FALSE(started);
+  EXPECT_THAT(started.error().text(), HasSubstr("went back to an older copy"));
+  for (unsigned node = 1; node <= 3; ++node)
+    EXPECT_THAT(cluster_.copy(node).images().all(), ::testing::IsEmpty());
+}
+
+INSTANTIATE_TEST_SUITE_P(LostCommits, UnloggedState, ::testing::Values(1U, 2U, 3U, 5U, 20U));
+
+}  // namespace
+}  // namespace varve
