@@ -30,7 +30,13 @@ install(DIRECTORY docs/ DESTINATION ${CMAKE_INSTALL_DOCDIR}
         FILES_MATCHING PATTERN "*.md" PATTERN "*.png")
 if(VARVE_BUILD_TOOLS)
   install(TARGETS varve varve-demo varve-bench journalnode)
-  configure_file(packaging/journalnode.service.in ${PROJECT_BINARY_DIR}/journalnode.service @ONLY)
+  # The unit names the daemon by its whole path, and `cmake --install --prefix` can change that.
+  install(CODE "
+    get_filename_component(prefix \"\${CMAKE_INSTALL_PREFIX}/\" ABSOLUTE)
+    get_filename_component(CMAKE_INSTALL_FULL_BINDIR [[${CMAKE_INSTALL_BINDIR}]]
+                           ABSOLUTE BASE_DIR \"\${prefix}\")
+    configure_file([[${PROJECT_SOURCE_DIR}/packaging/journalnode.service.in]]
+                   [[${PROJECT_BINARY_DIR}/journalnode.service]] @ONLY)")
   install(FILES ${PROJECT_BINARY_DIR}/journalnode.service DESTINATION lib/systemd/system)
   install(FILES packaging/journalnode.toml DESTINATION ${CMAKE_INSTALL_DOCDIR})
 endif()
