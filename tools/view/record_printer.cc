@@ -18,7 +18,8 @@ namespace varve {
 
 namespace {
 
-constexpr unsigned kDepthMax = 64;
+// MessageView reads 64 levels. The printer also counts groups, and the values at the last level.
+constexpr unsigned kDepthMax = 80;
 
 // At most this many values are printed for a record of this size. A hostile schema can nest groups
 // without end, or declare huge lists of empty elements.

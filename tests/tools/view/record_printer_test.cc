@@ -109,6 +109,17 @@ TEST_F(RecordPrinterTest,
   }
 }
 
+TEST_F(RecordPrinterTest, prints_as_deep_as_a_state_machine_reads) {
+  const auto night = make_night([](capnp::DynamicStruct::Builder builder) {
+    auto exposure =
+        builder.init("exposures", 1).as<capnp::DynamicList>()[0].as<capnp::DynamicStruct>();
+    for (int level = 3; level < 64; ++level)
+      exposure = exposure.init("next").as<capnp::DynamicStruct>();
+    exposure.set("seconds", 47.5);
+  });
+  EXPECT_THAT(print(night.bytes()), HasSubstr("47.5"));
+}
+
 TEST_F(RecordPrinterTest, ends_at_a_record_that_contains_itself) {
   const auto night = make_night([](capnp::DynamicStruct::Builder builder) {
     auto exposure =
