@@ -128,4 +128,5 @@ varve_library(journal
     wire/stream_head.cc
     wire/wire.cc
     wire/wire_fields.cc
+    wire/address_file.cc
   LINKS varve_editlog varve_fsimage varve_journal_schema)

@@ -3,7 +3,10 @@
 #include <fmt/format.h>
 #include <pthread.h>
 
+#include <system_error>
+
 #include "base/kj_error.h"
+#include "base/real/open_seams.h"
 #include "base/result.h"
 #include "pages/http_pages.h"
 #include "pages/http_server.h"
@@ -19,7 +22,11 @@ Result<std::unique_ptr<PagesThread>> PagesThread::start(
   auto pages = std::make_unique<PagesThread>(std::move(options), std::move(line), log);
   std::promise<Result<void>> started;
   auto result = started.get_future();
-  pages->thread_ = std::thread([self = pages.get(), &started] { self->run(started); });
+  try {
+    pages->thread_ = std::thread([self = pages.get(), &started] { self->run(started); });
+  } catch (const std::system_error& error) {
+    return fail(ErrorCode::kBusy, "starting a thread: " + error.code().message());
+  }
   TRY(result.get());
   return pages;
 }
@@ -37,7 +44,12 @@ void PagesThread::run(std::promise<Result<void>>& started) {
   options.worker_threads = 1;
   options.longest_spin = std::chrono::nanoseconds(0);
   options.log = log_;
-  RealSeams real(options);
+  const auto made = open_seams(options);
+  if (!made) {
+    started.set_value(fail(made.error()));
+    return;
+  }
+  RealSeams& real = **made;
   line_->attach(real.mailbox());
   serve(real, started);
   line_->detach();

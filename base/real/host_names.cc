@@ -1,10 +1,12 @@
 #include "base/real/host_names.h"
 
+#include <arpa/inet.h>
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <kj/debug.h>
 #include <kj/io.h>
 #include <kj/vector.h>
+#include <net/if.h>
 #include <netdb.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -12,47 +14,95 @@
 #include <algorithm>
 #include <cctype>
 #include <cerrno>
+#include <charconv>
 #include <cstring>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <thread>
 #include <vector>
 
+#include "base/host_port.h"
 #include "base/kj_error.h"
 
 namespace varve {
 
 namespace {
 
-struct Found {
-  sockaddr_storage address{};
-  socklen_t length = 0;
-};
-
 // Written by the thread, then read by the loop.
 struct Answer {
   std::mutex mutex;
-  std::vector<Found> found;
+  KnownAddresses::Addresses found;
   std::string problem;
 };
 
-void look_up(Answer& answer, const std::string& host, const std::string& port) {
+void look_up(Answer& answer, const std::string& host) {
   addrinfo wanted{};
   wanted.ai_socktype = SOCK_STREAM;
-  wanted.ai_flags = AI_V4MAPPED | AI_ADDRCONFIG | AI_NUMERICSERV;
+  wanted.ai_flags = AI_V4MAPPED | AI_ADDRCONFIG;
   addrinfo* list = nullptr;
-  const int status = ::getaddrinfo(host.c_str(), port.c_str(), &wanted, &list);
+  const int status = ::getaddrinfo(host.c_str(), nullptr, &wanted, &list);
   const std::string problem = status == EAI_SYSTEM ? std::strerror(errno) : ::gai_strerror(status);
   std::lock_guard lock(answer.mutex);
-  if (status != 0) answer.problem = problem;
+  answer.problem = status == 0 ? "it has no IP address" : problem;
   for (const addrinfo* one = list; one != nullptr; one = one->ai_next) {
-    Found found;
-    found.length = std::min<socklen_t>(one->ai_addrlen, sizeof(found.address));
-    std::memcpy(&found.address, one->ai_addr, found.length);
-    answer.found.push_back(found);
+    char ip[NI_MAXHOST];
+    const int failed =
+        ::getnameinfo(one->ai_addr, one->ai_addrlen, ip, sizeof ip, nullptr, 0, NI_NUMERICHOST);
+    if (failed == 0) answer.found.emplace_back(ip);
   }
   if (list != nullptr) ::freeaddrinfo(list);
+}
+
+kj::Promise<Result<KnownAddresses::Addresses>> look_up_in_a_thread(kj::LowLevelAsyncIoProvider& io,
+                                                                   const std::string& host) {
+  using Found = Result<KnownAddresses::Addresses>;
+  auto looking = kj::evalNow([&]() -> kj::Promise<Found> {
+    int ends[2];
+    KJ_SYSCALL(::pipe2(ends, O_CLOEXEC));
+    auto end_of_thread = std::make_shared<kj::AutoCloseFd>(ends[1]);
+    using Io = kj::LowLevelAsyncIoProvider;
+    auto input = io.wrapInputFd(ends[0], Io::TAKE_OWNERSHIP | Io::ALREADY_CLOEXEC);
+    auto answer = std::make_shared<Answer>();
+    // The thread writes nothing to the pipe. When the thread ends, its end of the pipe is closed:
+    // that says that the answer is there.
+    std::thread([answer, host, end = std::move(end_of_thread)] {
+      look_up(*answer, host);
+    }).detach();
+    auto nothing = kj::heap<char>();
+    auto answered = input->tryRead(nothing.get(), 1, 1);
+    return answered.attach(kj::mv(input), kj::mv(nothing)).then([answer](std::size_t) -> Found {
+      const std::lock_guard lock(answer->mutex);
+      if (answer->found.empty()) return fail(ErrorCode::kIo, answer->problem);
+      return answer->found;
+    });
+  });
+  return looking.catch_(
+      [](kj::Exception&& cause) -> Found { return fail(ErrorCode::kIo, cause_of(cause)); });
+}
+
+// `ip` is as getnameinfo() writes it: an IPv6 address may end with % and its interface.
+kj::Own<kj::NetworkAddress> socket_address(kj::Network& network, const std::string& ip,
+                                           std::uint16_t port) {
+  sockaddr_in four{};
+  four.sin_family = AF_INET;
+  four.sin_port = htons(port);
+  if (::inet_pton(AF_INET, ip.c_str(), &four.sin_addr) == 1)
+    return network.getSockaddr(&four, sizeof four);
+  sockaddr_in6 six{};
+  six.sin6_family = AF_INET6;
+  six.sin6_port = htons(port);
+  const std::size_t percent = ip.find('%');
+  if (::inet_pton(AF_INET6, ip.substr(0, percent).c_str(), &six.sin6_addr) != 1)
+    kj::throwFatalException(disconnected(fmt::format("{} is no IP address", ip)));
+  if (percent != std::string::npos) {
+    const std::string scope = ip.substr(percent + 1);
+    if (std::from_chars(scope.data(), scope.data() + scope.size(), six.sin6_scope_id).ec !=
+        std::errc())
+      six.sin6_scope_id = ::if_nametoindex(scope.c_str());
+  }
+  return network.getSockaddr(&six, sizeof six);
 }
 
 #pragma GCC diagnostic push
@@ -61,12 +111,29 @@ void look_up(Answer& answer, const std::string& host, const std::string& port) {
 // The addresses of one name: connects to the first one that can be reached.
 class Addresses final : public kj::NetworkAddress {
  public:
-  explicit Addresses(kj::Array<kj::Own<kj::NetworkAddress>> all) : all_(kj::mv(all)) {}
+  Addresses(std::string name, kj::Array<kj::Own<kj::NetworkAddress>> all, const LogSink& log)
+      : name_(std::move(name)), all_(kj::mv(all)), log_(log) {}
 
   kj::Promise<kj::Own<kj::AsyncIoStream>> connect() override { return connect_from(0); }
-  kj::Own<kj::ConnectionReceiver> listen() override { return all_[0]->listen(); }
+  kj::Own<kj::ConnectionReceiver> listen() override {
+    kj::Own<kj::ConnectionReceiver> receiver = all_[0]->listen();
+    const std::string asked = all_[0]->toString().cStr();
+    const std::string bound =
+        fmt::format("{}:{}", asked.substr(0, asked.rfind(':')), receiver->getPort());
+    log_(LogLevel::kInfo, fmt::format("listening at {}, the address of {}", bound, name_));
+    const std::optional<HostPort> parsed = parse_host_port(bound);
+    if (parsed && parsed->is_loopback() && plain_host_name(name_) != "localhost")
+      log_(LogLevel::kWarning,
+           fmt::format("the name {} gave the loopback address {}, which no other machine reaches: "
+                       "listen at 0.0.0.0:{}, or correct /etc/hosts",
+                       name_, parsed->host, parsed->port));
+    return receiver;
+  }
   kj::Own<kj::NetworkAddress> clone() override {
-    return kj::heap<Addresses>(KJ_MAP(one, all_) { return one->clone(); });
+    auto copies = KJ_MAP(one, all_) {
+      return one->clone();
+    };
+    return kj::heap<Addresses>(name_, kj::mv(copies), log_);
   }
   kj::String toString() override {
     const auto texts = KJ_MAP(one, all_) {
@@ -82,7 +149,9 @@ class Addresses final : public kj::NetworkAddress {
     return connecting.catch_([this, index](kj::Exception&&) { return connect_from(index + 1); });
   }
 
+  std::string name_;
   kj::Array<kj::Own<kj::NetworkAddress>> all_;
+  const LogSink& log_;
 };
 #pragma GCC diagnostic pop
 
@@ -92,50 +161,38 @@ bool is_name(const std::string& host) {
          host.find_first_of(":*/[]") == std::string::npos;
 }
 
-bool is_port(const std::string& text) {
-  return !text.empty() && std::ranges::all_of(text, [](char c) { return c >= '0' && c <= '9'; });
-}
-
-kj::Own<kj::NetworkAddress> addresses_of(kj::Network& network, const std::string& host,
-                                         Answer& answer) {
-  const std::lock_guard lock(answer.mutex);
-  if (answer.found.empty())
-    kj::throwFatalException(
-        disconnected(fmt::format("looking up the name {}: {}", host, answer.problem)));
-  auto all = KJ_MAP(one, answer.found) {
-    return network.getSockaddr(&one.address, one.length);
-  };
-  if (all.size() == 1) return kj::mv(all[0]);
-  return kj::heap<Addresses>(kj::mv(all));
+std::optional<std::uint16_t> port_in(const std::string& text) {
+  std::uint16_t port = 0;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), port);
+  if (error != std::errc() || end != text.data() + text.size()) return std::nullopt;
+  return port;
 }
 
 }  // namespace
+
+HostNames::HostNames(kj::Network& network, kj::LowLevelAsyncIoProvider& io, Clock& clock,
+                     const LogSink& log)
+    : network_(network),
+      log_(log),
+      known_(
+          clock, [&io](const std::string& host) { return look_up_in_a_thread(io, host); }, log) {}
 
 kj::Promise<kj::Own<kj::NetworkAddress>> HostNames::parseAddress(kj::StringPtr address,
                                                                  kj::uint port_hint) {
   const std::string text = address.cStr();
   const std::size_t colon = text.rfind(':');
   const std::string host = text.substr(0, colon);
-  const std::string port = colon == std::string::npos ? std::string() : text.substr(colon + 1);
-  if (!is_name(host) || !is_port(port)) return network_.parseAddress(address, port_hint);
-  return kj::evalNow([&]() -> kj::Promise<kj::Own<kj::NetworkAddress>> {
-    int ends[2];
-    KJ_SYSCALL(::pipe2(ends, O_CLOEXEC));
-    auto end_of_thread = std::make_shared<kj::AutoCloseFd>(ends[1]);
-    using Io = kj::LowLevelAsyncIoProvider;
-    auto input = io_.wrapInputFd(ends[0], Io::TAKE_OWNERSHIP | Io::ALREADY_CLOEXEC);
-    auto answer = std::make_shared<Answer>();
-    // The thread writes nothing to the pipe. When the thread ends, its end of the pipe is closed:
-    // that says that the answer is there.
-    std::thread([answer, host, port, end = std::move(end_of_thread)] {
-      look_up(*answer, host, port);
-    }).detach();
-    auto nothing = kj::heap<char>();
-    auto answered = input->tryRead(nothing.get(), 1, 1);
-    return answered.attach(kj::mv(input), kj::mv(nothing)).then([this, host, answer](std::size_t) {
-      return addresses_of(network_, host, *answer);
-    });
-  });
+  const auto port = port_in(colon == std::string::npos ? std::string() : text.substr(colon + 1));
+  if (!is_name(host) || !port) return network_.parseAddress(address, port_hint);
+  using Found = Result<KnownAddresses::Addresses>;
+  return kj::Promise<Found>(known_.find(host))
+      .then([this, host, port = *port](Found&& found) -> kj::Own<kj::NetworkAddress> {
+        if (!found) kj::throwFatalException(disconnected(found.error().text()));
+        auto all = KJ_MAP(ip, *found) {
+          return socket_address(network_, ip, port);
+        };
+        return kj::heap<Addresses>(host, kj::mv(all), log_);
+      });
 }
 
 }  // namespace varve

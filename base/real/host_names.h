@@ -1,5 +1,5 @@
 // Looks up the names of hosts, each in a thread of its own. A look-up that is given up leaves its
-// thread to end by itself.
+// thread to end by itself. A name that is known does not wait for it (base/known_addresses.h).
 //
 // KJ's own look-up writes its answer to a pipe. When the reader of the pipe is gone, its thread
 // ends with an exception, which KJ prints to standard error: into the output of the user's program.
@@ -10,6 +10,8 @@
 
 #include <kj/async-io.h>
 
+#include "base/known_addresses.h"
+
 namespace varve {
 
 #pragma GCC diagnostic push
@@ -17,7 +19,8 @@ namespace varve {
     "-Wnon-virtual-dtor"  // kj::Network has no virtual destructor; kj::Own knows what to destroy
 class HostNames final : public kj::Network {
  public:
-  HostNames(kj::Network& network, kj::LowLevelAsyncIoProvider& io) : network_(network), io_(io) {}
+  HostNames(kj::Network& network, kj::LowLevelAsyncIoProvider& io, Clock& clock,
+            const LogSink& log);
 
   // KJ looks up everything that is not NAME:PORT.
   kj::Promise<kj::Own<kj::NetworkAddress>> parseAddress(kj::StringPtr address,
@@ -32,7 +35,8 @@ class HostNames final : public kj::Network {
 
  private:
   kj::Network& network_;
-  kj::LowLevelAsyncIoProvider& io_;
+  const LogSink& log_;
+  KnownAddresses known_;
 };
 #pragma GCC diagnostic pop
 

@@ -18,8 +18,8 @@ constexpr unsigned kEventsInARow = 64;  // before the loop looks outside, althou
 constexpr kj::Duration kReadyStretch = 1 * kj::MILLISECONDS;
 
 kj::AutoCloseFd open_eventfd() {
-  int fd = ::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
-  CHECK(fd >= 0, errno);
+  const int fd = ::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
+  if (fd < 0) KJ_FAIL_SYSCALL("eventfd()", errno);
   return kj::AutoCloseFd(fd);
 }
 

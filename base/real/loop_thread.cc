@@ -2,7 +2,10 @@
 
 #include <pthread.h>
 
+#include <system_error>
+
 #include "base/check.h"
+#include "base/real/open_seams.h"
 #include "base/result.h"
 
 namespace varve {
@@ -12,7 +15,11 @@ LoopThread::LoopThread(Options options) : options_(std::move(options)) {}
 Result<std::unique_ptr<LoopThread>> LoopThread::start(Options options) {
   std::promise<Result<void>> started;
   auto loop = std::make_unique<LoopThread>(std::move(options));
-  loop->thread_ = std::thread([&loop = *loop, &started] { loop.run(started); });
+  try {
+    loop->thread_ = std::thread([&loop = *loop, &started] { loop.run(started); });
+  } catch (const std::system_error& error) {
+    return fail(ErrorCode::kBusy, "starting a thread: " + error.code().message());
+  }
   TRY(started.get_future().get());
   return loop;
 }
@@ -27,7 +34,12 @@ LoopThread::~LoopThread() {
 void LoopThread::run(std::promise<Result<void>>& started) {
   pthread_setname_np(pthread_self(), options_.name.c_str());
   id_ = std::this_thread::get_id();
-  RealSeams real(options_.seams);
+  const auto made = open_seams(options_.seams);
+  if (!made) {
+    started.set_value(fail(made.error()));
+    return;
+  }
+  RealSeams& real = **made;
   real_ = &real;
   if (auto opened = open_tls(); !opened) {
     started.set_value(std::move(opened));

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "base/kj_error.h"
+#include "base/known_addresses.h"
 #include "base/real/address_race.h"
 #include "base/real/socket_stream.h"
 
@@ -89,7 +90,11 @@ kj::Promise<kj::Own<kj::AsyncIoStream>> RealNetwork::connect(std::string address
 
 kj::Promise<kj::Own<Listener>> RealNetwork::listen(std::string address) {
   using Listening = kj::Promise<kj::Own<Listener>>;
-  return network_.parseAddress(address.c_str())
+  // A socket stays where it was bound, so an old address is used only when the look-up fails.
+  kj::Promise<void> confirmed = kj::READY_NOW;
+  if (KnownAddresses* known = KnownAddresses::of_this_loop())
+    confirmed = known->confirm(address.substr(0, address.rfind(':')));
+  return confirmed.then([this, address] { return network_.parseAddress(address.c_str()); })
       .then([this](kj::Own<kj::NetworkAddress> parsed) -> kj::Own<Listener> {
         return kj::heap<RealListener>(port_, parsed->listen());
       })

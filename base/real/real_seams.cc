@@ -1,8 +1,13 @@
 #include "base/real/real_seams.h"
 
 #include <algorithm>
+#include <csignal>
+#include <mutex>
+#include <system_error>
 
+#include "base/kj_error.h"
 #include "base/real/host_names.h"
+#include "base/real/open_seams.h"
 
 namespace varve {
 
@@ -18,9 +23,19 @@ unsigned or_one_per_core(unsigned threads) {
   return threads > 0 ? threads : std::max(1u, std::thread::hardware_concurrency());
 }
 
+// KJ makes the whole process ignore SIGPIPE, and its children too. Our sockets do not need that.
+kj::AsyncIoContext set_up_io_and_keep_sigpipe() {
+  static std::mutex mutex;  // a second loop must not take KJ's action for that of the process
+  const std::lock_guard lock(mutex);
+  struct sigaction before = {};
+  ::sigaction(SIGPIPE, nullptr, &before);
+  KJ_DEFER(::sigaction(SIGPIPE, &before, nullptr));
+  return kj::setupAsyncIo();
+}
+
 // KJ's network with our look-up of names; it lives as long as the provider.
-kj::Network& with_host_names(kj::AsyncIoContext& io) {
-  auto names = kj::heap<HostNames>(io.provider->getNetwork(), *io.lowLevelProvider);
+kj::Network& with_host_names(kj::AsyncIoContext& io, Clock& clock, const LogSink& log) {
+  auto names = kj::heap<HostNames>(io.provider->getNetwork(), *io.lowLevelProvider, clock, log);
   HostNames& network = *names;
   io.provider = io.provider.attach(kj::mv(names));
   return network;
@@ -30,7 +45,7 @@ kj::Network& with_host_names(kj::AsyncIoContext& io) {
 
 RealSeams::RealSeams(RealSeamsOptions options)
     : log_(options.log ? std::move(options.log) : [](LogLevel, std::string_view) {}),
-      io_(kj::setupAsyncIo()),
+      io_(set_up_io_and_keep_sigpipe()),
       mailbox_(io_.unixEventPort, io_.waitScope, useful_spin(options.longest_spin)),
       disk_threads_(mailbox_, {.name = "varve-disk-",
                                .threads = options.disk_threads,
@@ -41,9 +56,19 @@ RealSeams::RealSeams(RealSeamsOptions options)
                                  .nice = kWorkerNice}),
       clock_(mailbox_, io_.provider->getTimer()),
       disk_(mailbox_, disk_threads_, options.reads_may_be_left),
-      network_(with_host_names(io_), io_.unixEventPort, clock_),
+      network_(with_host_names(io_, clock_, log_), io_.unixEventPort, clock_),
       workers_(worker_threads_) {}
 
 RealSeams::~RealSeams() noexcept = default;
+
+Result<std::unique_ptr<RealSeams>> open_seams(RealSeamsOptions options) {
+  try {
+    return std::make_unique<RealSeams>(std::move(options));
+  } catch (const kj::Exception& error) {
+    return fail(ErrorCode::kBusy, "starting an event loop: " + cause_of(error));
+  } catch (const std::system_error& error) {
+    return fail(ErrorCode::kBusy, "starting a thread: " + error.code().message());
+  }
+}
 
 }  // namespace varve

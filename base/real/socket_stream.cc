@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
+#include <csignal>
 #include <optional>
 #include <system_error>
 #include <utility>
@@ -23,6 +24,14 @@ using Piece = kj::ArrayPtr<const kj::byte>;
 
 [[noreturn]] void throw_broken(int error_number) {
   kj::throwFatalException(disconnected(std::generic_category().message(error_number)));
+}
+
+// KJ's own stream writes without MSG_NOSIGNAL, so a closed peer would end the process.
+void block_sigpipe_on_this_thread() {
+  sigset_t signals;
+  ::sigemptyset(&signals);
+  ::sigaddset(&signals, SIGPIPE);
+  ::pthread_sigmask(SIG_BLOCK, &signals, nullptr);
 }
 
 // The bytes of a write that the kernel has not taken yet.
@@ -142,7 +151,10 @@ class SocketStream final : public kj::AsyncIoStream {
 kj::Own<kj::AsyncIoStream> as_socket_stream(kj::UnixEventPort& port,
                                             kj::Own<kj::AsyncIoStream> stream) {
   const int socket = ::fcntl(stream->getFd().orDefault(-1), F_DUPFD_CLOEXEC, 0);
-  if (socket < 0) return stream;
+  if (socket < 0) {
+    if (stream->getFd() != nullptr) block_sigpipe_on_this_thread();
+    return stream;
+  }
   return kj::heap<SocketStream>(port, kj::AutoCloseFd(socket));
 }
 

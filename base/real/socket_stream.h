@@ -14,7 +14,8 @@
 namespace varve {
 
 // Takes the socket out of a stream on which no read and no write is under way. Gives the same
-// stream back when it has no socket, or when the process has no descriptor to spare.
+// stream back when it has no socket, or when the process has no descriptor to spare. In the second
+// case this thread blocks SIGPIPE from then on.
 kj::Own<kj::AsyncIoStream> as_socket_stream(kj::UnixEventPort& port,
                                             kj::Own<kj::AsyncIoStream> stream);
 

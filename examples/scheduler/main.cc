@@ -4,6 +4,7 @@
 //
 // Or several copies of it:   scheduler quorum://h1:8485,h2:8485,h3:8485/jobs NAME
 // One of them is active. When it dies, another one goes on. The others answer only list.
+#include <csignal>
 #include <filesystem>
 #include <iostream>
 #include <sstream>
@@ -47,6 +48,7 @@ varve::Result<std::unique_ptr<varve::Engine>> open(const char* journal, const ch
 
 int main(int argc, char** argv) {
   if (argc < 2 || argc > 3) return std::cerr << "usage: scheduler JOURNAL [NAME]\n", 2;
+  std::signal(SIGPIPE, SIG_IGN);  // it goes on when nobody reads its output any more
   scheduler::Scheduler state;
   auto engine = open(argv[1], argv[2], state);
   if (!engine) return std::cerr << engine.error().text() << "\n", 1;

@@ -6,6 +6,7 @@
 
 #include "base/kj_error.h"
 #include "base/result.h"
+#include "journal/wire/address_file.h"
 
 namespace varve {
 
@@ -26,6 +27,7 @@ Task<Result<kj::Own<JournalNode>>> JournalNode::start(Seams seams, NodeOptions o
                       co_await seams.disk.create_directory(options.directory));
   CO_ASSIGN_OR_RETURN(kj::Own<DirectoryLock> lock, co_await root->lock());
   auto node = kj::heap<JournalNode>(seams, std::move(options), kj::mv(root), kj::mv(lock));
+  co_await recall_addresses(seams, node->options_.directory);
   CO_TRY(co_await node->journals_.open_all());
   kj::Promise<kj::Own<Listener>> listening = seams.network.listen(node->options_.listen);
   kj::Own<Listener> listener;
@@ -37,7 +39,9 @@ Task<Result<kj::Own<JournalNode>>> JournalNode::start(Seams seams, NodeOptions o
   }
   if (listener.get() == nullptr)
     co_return fail(ErrorCode::kIo, fmt::format("listening on {}: {}", node->options_.listen, why));
-  node->service_.begin(kj::mv(listener));
+  // The addresses are noted for as long as the node listens.
+  kj::Promise<void> noting = keep_noting_addresses(seams, node->options_.directory);
+  node->service_.begin(listener.attach(kj::mv(noting)));
   node->journals_.keep_trying();
   co_return kj::mv(node);
 }

@@ -11,6 +11,7 @@
 #include "base/result.h"
 #include "journal/directory_member.h"
 #include "journal/quorum/commit_rule.h"
+#include "journal/wire/address_file.h"
 
 namespace varve {
 namespace {
@@ -37,6 +38,8 @@ kj::Own<NodeConnection> MemberDirectory::take_connection(const std::string& addr
 
 Task<void> MemberDirectory::recall(std::vector<std::string>& addresses) {
   if (options_.members_directory.empty()) co_return;
+  co_await recall_addresses(seams_, options_.members_directory);
+  tasks_.add(keep_noting_addresses(seams_, options_.members_directory));
   auto known = co_await read_known_members(seams_.disk, options_.members_directory);
   if (!known) {
     if (known.error().code() != ErrorCode::kNotFound)

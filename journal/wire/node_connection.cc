@@ -6,6 +6,7 @@
 
 #include "base/deadline.h"
 #include "base/kj_error.h"
+#include "base/known_addresses.h"
 #include "base/result.h"
 
 namespace varve {
@@ -62,9 +63,20 @@ Task<Result<OpenedConnection>> open_connection(Seams seams, std::string address,
 Task<Result<OpenedConnection>> open_or_be_refused(Seams seams, std::string address, wire::Open open,
                                                   std::chrono::nanoseconds patience) {
   std::string doing = fmt::format("connecting to {}", address);
+  const std::string host = address.substr(0, address.rfind(':'));
   kj::Promise<Result<OpenedConnection>> opening =
       do_open(seams, std::move(address), std::move(open));
-  co_return co_await within(seams.clock, patience, kj::mv(opening), std::move(doing));
+  Result<OpenedConnection> opened = co_await within(seams.clock, patience, kj::mv(opening), doing);
+  const KnownAddresses* known = KnownAddresses::of_this_loop();
+  if (!opened && opened.error().code() == ErrorCode::kIo && known != nullptr &&
+      known->is_waiting_for(host)) {
+    const auto ms = std::chrono::duration_cast<std::chrono::milliseconds>(patience).count();
+    co_return fail(ErrorCode::kIo,
+                   fmt::format("{}: looking up the name {}: no answer from the name server "
+                               "within {} ms",
+                               doing, host, ms));
+  }
+  co_return kj::mv(opened);
 }
 
 Task<Result<kj::Own<NodeConnection>>> NodeConnection::open(Seams seams, std::string address,

@@ -113,6 +113,7 @@ std::optional<std::string> Subprocess::read_line(char end) {
 
 void Subprocess::write_line(const std::string& line) {
   CHECK(in_ != nullptr);
+  std::signal(SIGPIPE, SIG_IGN);  // the child may have ended
   std::fputs((line + "\n").c_str(), in_.get());
   std::fflush(in_.get());
 }

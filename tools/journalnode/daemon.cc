@@ -5,6 +5,7 @@
 
 #include <chrono>
 
+#include "base/real/open_seams.h"
 #include "base/real/real_seams.h"
 #include "base/real/tls_network.h"
 #include "base/result.h"
@@ -156,7 +157,12 @@ int run_daemon(const NodeConfig& config, const std::string& version) {
   // The daemon does not spin: other processes of the machine need the processors.
   options.longest_spin = std::chrono::nanoseconds(0);
   options.log = log;
-  RealSeams real(options);
+  const auto made = open_seams(options);
+  if (!made) {
+    log(LogLevel::kError, made.error().text());
+    return kExitFailed;
+  }
+  RealSeams& real = **made;
   Daemon daemon(real, config);
   const Result<void> lived =
       real.mailbox().run_until(kj::Promise<Result<void>>(daemon.run(version)));

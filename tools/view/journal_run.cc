@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
+#include "base/real/open_seams.h"
 #include "base/real/real_seams.h"
 #include "base/real/tls_network.h"
 #include "base/text/utf8.h"
@@ -29,7 +30,12 @@ int run_on_console(const JournalOptions& options,
   seams.log = [&problems](LogLevel level, std::string_view line) {
     if (level >= LogLevel::kWarning) problems.write(fmt::format("varve: {}\n", escaped(line)));
   };
-  RealSeams real(std::move(seams));
+  const auto made = open_seams(seams);
+  if (!made) {
+    seams.log(LogLevel::kError, made.error().text());
+    return kExitFailed;
+  }
+  RealSeams& real = **made;
   const Seams plain = real.seams();
   kj::Own<TlsNetwork> tls;
   if (!options.tls_certificate.empty()) {

@@ -10,6 +10,7 @@
 #include <filesystem>
 
 #include "base/os_error.h"
+#include "base/real/open_seams.h"
 #include "base/real/real_seams.h"
 #include "base/real/tls_network.h"
 #include "base/text/utf8.h"
@@ -87,9 +88,14 @@ int run_view(const ViewRun& run, const View& view) {
     say_line("--from is above --to; name the lower txid first");
     return kExitUsage;
   }
-  RealSeams real({.log = [](LogLevel level, std::string_view line) {
+  const auto made = open_seams({.log = [](LogLevel level, std::string_view line) {
     if (level >= LogLevel::kWarning) say_line(line);
   }});
+  if (!made) {
+    say_line(made.error().text());
+    return kExitFailed;
+  }
+  RealSeams& real = **made;
   const Seams plain = real.seams();
   if (!run.tls.any()) return view_with(run, view, real.mailbox(), plain);
   auto tls = TlsNetwork::open(plain.network, plain.clock, run.tls, kTlsHandshakeMax, plain.log);

@@ -1,0 +1,90 @@
+#include "journal/wire/address_file.h"
+
+#include <gmock/gmock.h>
+
+#include "base/known_addresses.h"
+#include "base/sim/sim_world.h"
+#include "editlog/format/sealed_text.h"
+#include "journal/wire/node_connection.h"
+
+namespace varve {
+namespace {
+
+// Connects to nobody: it only waits for the address.
+class NetworkOfNames final : public Network {
+ public:
+  kj::Promise<kj::Own<kj::AsyncIoStream>> connect(std::string address) override {
+    kj::Promise<Result<KnownAddresses::Addresses>> finding =
+        KnownAddresses::of_this_loop()->find(address.substr(0, address.rfind(':')));
+    return finding.then([](Result<KnownAddresses::Addresses>&&) {
+      return kj::Promise<kj::Own<kj::AsyncIoStream>>(kj::NEVER_DONE);
+    });
+  }
+  kj::Promise<kj::Own<Listener>> listen(std::string) override { return kj::NEVER_DONE; }
+};
+
+class AddressFileTest : public ::testing::Test {
+ protected:
+  using Addresses = KnownAddresses::Addresses;
+  using Found = Result<Addresses>;
+  ~AddressFileTest() noexcept override {}
+
+  // As a new process does. Without an answer the name server is silent.
+  void start(const Addresses& answer = {}) {
+    known_.reset();
+    const auto look_up = [answer](const std::string&) -> kj::Promise<Found> {
+      if (answer.empty()) return kj::NEVER_DONE;
+      return Found(answer);
+    };
+    known_.emplace(world_.clock(), look_up, world_.seams().log);
+    world_.wait(recall_addresses(world_.seams(), "/home"));
+  }
+
+  void run_with(const Addresses& answer) {
+    start(answer);
+    Tasks tasks;
+    tasks.add(keep_noting_addresses(world_.seams(), "/home"));
+    ASSERT_TRUE(world_.wait(known_->find("j1")));
+    world_.run_for(std::chrono::seconds(1));
+  }
+
+  std::string why_no_connection() {
+    NetworkOfNames network;
+    const auto opened = world_.wait(
+        open_connection(world_.seams().over(network), "j1:8485", {}, std::chrono::seconds(2)));
+    return opened ? "connected" : opened.error().text();
+  }
+
+  SimWorld world_;
+  kj::Own<Directory> home_ = world_.wait(world_.disk().create_directory("/home")).value();
+  std::optional<KnownAddresses> known_;
+};
+
+TEST_F(AddressFileTest, a_restart_has_the_last_addresses_without_a_name_server) {
+  run_with({"10.0.0.1"});
+  run_with({"10.0.0.2", "fe80::1%eth0"});
+  start();
+  ASSERT_EQ(known_->all().size(), 1u);
+  EXPECT_THAT(world_.wait(known_->find("j1")).value(),
+              ::testing::ElementsAre("10.0.0.2", "fe80::1%eth0"));
+  EXPECT_THAT(world_.log_lines(), ::testing::IsEmpty());
+}
+
+TEST_F(AddressFileTest, a_damaged_file_is_passed_over_with_a_warning) {
+  std::string text = seal_lines("varve addresses\nhost j1 10.0.0.1\n");
+  text[text.find("10.")] = '2';
+  ASSERT_TRUE(world_.wait(replace_text(*home_, ".addresses", "new.tmp", text)));
+  start();
+  EXPECT_TRUE(known_->all().empty());
+  EXPECT_TRUE(world_.log_contains("/home/.addresses"));
+}
+
+TEST_F(AddressFileTest, an_error_blames_the_look_up_only_when_no_address_is_known) {
+  start();
+  EXPECT_THAT(why_no_connection(), ::testing::HasSubstr("looking up the name j1: no answer"));
+  known_->recall("j1", {"10.0.0.1"});
+  EXPECT_EQ(why_no_connection(), "connecting to j1:8485: no answer within 2000 ms");
+}
+
+}  // namespace
+}  // namespace varve
