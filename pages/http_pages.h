@@ -1,5 +1,5 @@
-// The HTTP pages of a journal node: /, /status, /metrics, /active, /healthz, /readyz. Only GET
-// without a body is allowed.
+// The HTTP pages of a journal node: /, /status, /metrics, /active, /healthz, /readyz. Only GET,
+// HEAD and OPTIONS without a body are allowed.
 //
 // Threads: the event loop's. Must outlive every request.
 // Errors:  when the node does not answer in time, the client gets 503. /healthz does not ask it.

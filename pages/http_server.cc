@@ -3,6 +3,8 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cctype>
+#include <string_view>
 
 #include "base/kj_error.h"
 
@@ -23,6 +25,63 @@ kj::HttpServerSettings settings(kj::HttpServerErrorHandler& errors) {
   return settings;
 }
 
+bool asks_to_close(const kj::HttpHeaders& headers) {
+  std::string options;
+  KJ_IF_MAYBE (value, headers.get(kj::HttpHeaderId::CONNECTION)) options = value->cStr();
+  for (char& c : options) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+  return options.find("close") != std::string::npos;
+}
+
+#pragma GCC diagnostic push
+#pragma GCC diagnostic ignored "-Wnon-virtual-dtor"  // as in page_service.h
+
+// A client's connection. KJ ignores a request's version and "Connection: close", and waits for the
+// next request. This stream then tells KJ that the client has ended, so KJ closes it.
+class ClientStream final : public kj::AsyncIoStream {
+ public:
+  explicit ClientStream(kj::Own<kj::AsyncIoStream> inner) : inner_(kj::mv(inner)) {}
+
+  void note_request(const kj::HttpHeaders& headers) {
+    ended_ = ended_ || line_end_.ends_with(kOldVersion) || asks_to_close(headers);
+  }
+
+  kj::Promise<std::size_t> tryRead(void* buffer, std::size_t least, std::size_t most) override {
+    if (ended_) return std::size_t{0};
+    return inner_->tryRead(buffer, least, most).then([this, buffer](std::size_t count) {
+      note_bytes({static_cast<const char*>(buffer), count});
+      return count;
+    });
+  }
+  kj::Promise<void> write(const void* buffer, std::size_t size) override {
+    return inner_->write(buffer, size);
+  }
+  kj::Promise<void> write(kj::ArrayPtr<const kj::ArrayPtr<const kj::byte>> pieces) override {
+    return inner_->write(pieces);
+  }
+  kj::Promise<void> whenWriteDisconnected() override { return inner_->whenWriteDisconnected(); }
+  void shutdownWrite() override { inner_->shutdownWrite(); }
+  void abortRead() override { inner_->abortRead(); }
+
+ private:
+  static constexpr std::string_view kOldVersion = "HTTP/1.0";
+
+  void note_bytes(std::string_view bytes) {
+    for (const char c : bytes) {
+      if (has_first_line_) return;
+      has_first_line_ = c == '\n' && !line_end_.empty();
+      if (c != '\r' && c != '\n') line_end_ += c;
+      if (line_end_.size() > kOldVersion.size()) line_end_.erase(0, 1);
+    }
+  }
+
+  kj::Own<kj::AsyncIoStream> inner_;
+  std::string line_end_;  // the last characters of the first line
+  bool has_first_line_ = false;
+  bool ended_ = false;
+};
+
+#pragma GCC diagnostic pop
+
 }  // namespace
 
 #pragma GCC diagnostic push
@@ -31,19 +90,22 @@ kj::HttpServerSettings settings(kj::HttpServerErrorHandler& errors) {
 // Serves the pages to one connection, and notes its requests.
 class HttpServer::Service final : public kj::HttpService {
  public:
-  Service(HttpServer& server, std::uint64_t visit) : server_(server), visit_(visit) {}
+  Service(HttpServer& server, std::uint64_t visit, kj::AsyncIoStream& stream)
+      : server_(server), visit_(visit), stream_(stream) {}
 
   kj::Promise<void> request(kj::HttpMethod method, kj::StringPtr url,
                             const kj::HttpHeaders& headers, kj::AsyncInputStream& body,
                             Response& response) override {
     const auto visit = server_.visits_.find(visit_);
     if (visit != server_.visits_.end()) visit->second.asked = ++server_.count_;
+    kj::downcast<ClientStream>(stream_).note_request(headers);
     return server_.pages_.request(method, url, headers, body, response);
   }
 
  private:
   HttpServer& server_;
   const std::uint64_t visit_;
+  kj::AsyncIoStream& stream_;  // a ClientStream
 };
 
 #pragma GCC diagnostic pop
@@ -67,8 +129,8 @@ HttpServer::HttpServer(kj::Own<Listener> listener, Clock& clock, PageService& pa
       server_(
           timer_, pages.headers(),
           // See serve()
-          [this](kj::AsyncIoStream&) -> kj::Own<kj::HttpService> {
-            return kj::heap<Service>(*this, count_);
+          [this](kj::AsyncIoStream& stream) -> kj::Own<kj::HttpService> {
+            return kj::heap<Service>(*this, count_, stream);
           },
           settings(*this)) {
   tasks_.add(accept_all());
@@ -105,7 +167,7 @@ void HttpServer::serve(kj::Own<kj::AsyncIoStream> stream) {
   const std::uint64_t number = ++count_;
   auto end = kj::newPromiseAndFulfiller<void>();
   visits_.emplace(number, Visit{number, kj::mv(end.fulfiller)});
-  tasks_.add(server_.listenHttp(kj::mv(stream))
+  tasks_.add(server_.listenHttp(kj::heap<ClientStream>(kj::mv(stream)))
                  .exclusiveJoin(kj::mv(end.promise))
                  .catch_([](kj::Exception&&) {})
                  .then([this, number] { visits_.erase(number); }));

@@ -54,7 +54,7 @@ kj::Promise<void> PageService::send(Answer answer, Response& response) const {
   headers.add("X-Content-Type-Options", "nosniff");
   headers.add("Content-Security-Policy", kContentPolicy);
   headers.add("Referrer-Policy", "no-referrer");
-  if (answer.code == 405) headers.add("Allow", "GET");
+  if (answer.code == 405) headers.add("Allow", "GET, HEAD, OPTIONS");
   auto stream = response.send(answer.code, reason_phrase(answer.code), headers, answer.body.size());
   auto body = kj::heap<std::string>(std::move(answer.body));
   auto writing = stream->write(body->data(), body->size());
@@ -70,7 +70,10 @@ kj::Promise<void> PageService::request(kj::HttpMethod method, kj::StringPtr url,
   if (!is_allowed(hosts_, headers))
     return send({.code = 403, .body = "this host name is not allowed; " + host_advice() + "\n"},
                 response);
-  if (method != kj::HttpMethod::GET) return send({.code = 405, .body = "only GET\n"}, response);
+  // Health checks read only the code, so HEAD and OPTIONS get that of GET. KJ omits HEAD's body.
+  if (method != kj::HttpMethod::GET && method != kj::HttpMethod::HEAD &&
+      method != kj::HttpMethod::OPTIONS)
+    return send({.code = 405, .body = "only GET, HEAD and OPTIONS\n"}, response);
   if (has_body(body))
     return send({.code = 400, .body = "a request must not have a body\n"}, response);
   const std::string text(url.begin(), url.end());

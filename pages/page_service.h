@@ -1,5 +1,5 @@
-// What all of Varve's HTTP pages share: only GET without a body, only under an allowed host name,
-// and headers that let a page load nothing from elsewhere.
+// What all of Varve's HTTP pages share: only GET, HEAD and OPTIONS without a body, only under an
+// allowed host name, and headers that let a page load nothing from elsewhere.
 //
 // Threads: the event loop's. Must outlive every request.
 // Errors:  a client that does not read its answer in time loses its connection.

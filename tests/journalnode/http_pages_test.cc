@@ -116,10 +116,18 @@ TEST_F(HttpPagesTest, say_when_the_node_does_not_answer) {
   EXPECT_EQ(world_.clock().now(), std::chrono::seconds(15));
 }
 
-TEST_F(HttpPagesTest, take_nothing_but_get) {
-  for (const kj::HttpMethod method :
-       {kj::HttpMethod::HEAD, kj::HttpMethod::POST, kj::HttpMethod::PUT, kj::HttpMethod::DELETE,
-        kj::HttpMethod::OPTIONS, kj::HttpMethod::PROPFIND}) {
+TEST_F(HttpPagesTest, give_head_and_options_the_code_of_get) {
+  node_ = testing::damaged_node();
+  for (const kj::HttpMethod method : {kj::HttpMethod::HEAD, kj::HttpMethod::OPTIONS}) {
+    EXPECT_EQ(ask("/healthz", method).code, 200u);
+    EXPECT_EQ(ask("/readyz", method).code, 503u);
+    EXPECT_EQ(ask("/x", method).code, 404u);
+  }
+}
+
+TEST_F(HttpPagesTest, take_no_method_that_changes_something) {
+  for (const kj::HttpMethod method : {kj::HttpMethod::POST, kj::HttpMethod::PUT,
+                                      kj::HttpMethod::DELETE, kj::HttpMethod::PROPFIND}) {
     EXPECT_EQ(ask("/status", method).code, 405u);
   }
   EXPECT_EQ(ask("/status", kj::HttpMethod::POST, "drop everything").code, 405u);

@@ -107,6 +107,26 @@ TEST_F(HttpServerTest, answers_several_requests_on_one_connection) {
     EXPECT_THAT(exchange(*stream, kGetStatus), StartsWith("HTTP/1.1 200 OK\r\n"));
 }
 
+TEST_F(HttpServerTest, closes_after_the_answer_when_the_client_expects_it) {
+  start();
+  for (const char* request :
+       {"OPTIONS /readyz HTTP/1.0\r\n\r\n", "HEAD /readyz HTTP/1.0\r\n\r\n",
+        "GET /readyz HTTP/1.1\r\nHost: 10.0.0.1:8480\r\nConnection: close\r\n\r\n",
+        "GET /readyz HTTP/1.1\r\nconnection: TE, Close\r\n\r\n"}) {
+    auto stream = connect();
+    EXPECT_THAT(exchange(*stream, request), StartsWith("HTTP/1.1 200 OK\r\n")) << request;
+    EXPECT_TRUE(has_ended(*stream)) << request;
+  }
+}
+
+TEST_F(HttpServerTest, answers_head_without_a_body_and_keeps_the_connection) {
+  start();
+  auto stream = connect();
+  EXPECT_THAT(exchange(*stream, "HEAD /status HTTP/1.1\r\n\r\n"),
+              ::testing::AllOf(StartsWith("HTTP/1.1 200 OK"), ::testing::EndsWith("\r\n\r\n")));
+  EXPECT_THAT(exchange(*stream, kGetStatus), StartsWith("HTTP/1.1 200 OK\r\n"));
+}
+
 TEST_F(HttpServerTest, refuses_bytes_that_are_no_http_and_lives_on) {
   start();
   for (const std::string& bytes :
