@@ -137,6 +137,7 @@ Task<Result<void>> recover_journal(JournalConsole& console, RecoverOptions optio
                    "a recovery works on the files of one node: stop the node, and name the "
                    "journal's directory on it");
   CO_ASSIGN_OR_RETURN(const auto folders, co_await find_folders(disk, url, options.images));
+  if (options.check_user && !options.dry_run) CO_TRY(options.check_user(folders.home));
   CO_ASSIGN_OR_RETURN(auto home, co_await disk.open_directory(folders.home));
   CO_ASSIGN_OR_RETURN(const auto lock, co_await home->lock());
   CO_ASSIGN_OR_RETURN(const auto steps, co_await unfinished_swap(disk, folders));

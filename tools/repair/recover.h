@@ -20,6 +20,8 @@ struct RecoverOptions {
   bool yes = false;
   std::string by;                      // user@host
   std::function<std::string()> typed;  // waits for a line of the operator
+  // Fails when this user must not write into the journal's directory. May be empty.
+  std::function<Result<void>(const std::string& home)> check_user;
 };
 
 // kRefused: there is something to do, and the operator has not confirmed it.

@@ -1,10 +1,13 @@
 #include "tools/repair/repair_commands.h"
 
+#include <fmt/format.h>
 #include <pwd.h>
+#include <sys/stat.h>
 #include <unistd.h>
 #include <iostream>
 
 #include "base/real/host_name.h"
+#include "base/result.h"
 #include "editlog/format/sealed_text.h"
 #include "tools/repair/backup.h"
 #include "tools/repair/recover.h"
@@ -17,6 +20,19 @@ namespace {
 std::string user_at_host() {
   const passwd* user = ::getpwuid(::getuid());
   return (user != nullptr ? user->pw_name : std::to_string(::getuid())) + "@" + host_name();
+}
+
+// New files have mode 0600, so the journal's owner could not open those of root.
+Result<void> check_not_root_for_another(const std::string& home) {
+  struct stat facts {};
+  if (::geteuid() != 0) return ok();
+  if (::stat((home + "/VERSION").c_str(), &facts) != 0 && ::stat(home.c_str(), &facts) != 0)
+    return ok();
+  if (facts.st_uid == 0) return ok();
+  return fail(ErrorCode::kRefused,
+              fmt::format("nothing was changed: {0} belongs to user {1}, who could not open files "
+                          "that root writes; run the command with sudo -u '#{1}'",
+                          home, facts.st_uid));
 }
 
 template <typename Options>
@@ -61,6 +77,7 @@ void add_recover(CLI::App& app, Command& chosen) {
       "recover", "Repair a journal that does not start: show a plan, ask, and keep the originals");
   auto& line = run_when_chosen(command, chosen, recover_journal);
   RecoverOptions& options = line.options;
+  options.check_user = check_not_root_for_another;
   options.typed = [] {
     std::string typed;
     std::getline(std::cin, typed);
