@@ -75,14 +75,40 @@ bool is_shown(const QuorumFindings& findings, const NodeFinding& finding) {
          });
 }
 
-void judge_member(NodeFinding& finding) {
+// Precondition: the node is a member, and answers with another disk than its own.
+std::string other_disk_text(const QuorumFindings& findings, const NodeFinding& finding) {
+  const Uuid disk = finding.state->disk;
+  const Uuid expected = finding.member->disk;
+  const auto answers_with = [&](const NodeFinding& node, Uuid wanted) {
+    return &node != &finding && node.state && node.state->disk == wanted;
+  };
+  for (const NodeFinding& node : findings.nodes) {
+    if (!node.member || node.member->disk != disk) continue;
+    if (answers_with(node, disk))
+      return fmt::format(
+          "it answers with the disk of member {}, which answers too: correct its address, or stop "
+          "it and give it its own disk back",
+          node.address);
+    return fmt::format(
+        "this is the disk of member {}: stop the nodes, and swap their disks or addresses back; "
+        "do not remove a member or empty a disk",
+        node.address);
+  }
+  for (const NodeFinding& node : findings.nodes)
+    if (answers_with(node, expected))
+      return fmt::format("its disk answers at {}: move the disk or the address back", node.address);
+  return fmt::format(
+      "another disk answers there ({}, expected {}): give it its own disk back; if that is lost, "
+      "remove the member and add it again, which needs a majority of the voters",
+      to_hex(disk), to_hex(expected));
+}
+
+void judge_member(const QuorumFindings& findings, NodeFinding& finding) {
   if (!finding.state || !finding.problem.empty()) return;
   if (finding.state->removed)
     finding.problem = "it was removed from the members";
   else if (finding.member && finding.member->disk != finding.state->disk)
-    finding.problem = fmt::format(
-        "another disk answers there ({}, expected {}): remove the member and add it again",
-        to_hex(finding.state->disk), to_hex(finding.member->disk));
+    finding.problem = other_disk_text(findings, finding);
   else if (!finding.state->tail_certain)
     finding.problem =
         "it may have lost the end of its log and does not vote until the writer has mended it";
@@ -99,7 +125,7 @@ void put_in_order(QuorumFindings& findings, FoundByAddress found) {
   for (auto& [address, finding] : found)
     if (!is_shown(findings, finding) && findings.find(address) == nullptr)
       findings.nodes.push_back(std::move(finding));
-  for (NodeFinding& finding : findings.nodes) judge_member(finding);
+  for (NodeFinding& finding : findings.nodes) judge_member(findings, finding);
 }
 
 // Finds the best log, of one namespace only: that of the first host that was named and answers.

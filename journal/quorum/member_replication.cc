@@ -84,10 +84,9 @@ Task<Error> MemberReplication::connect() {
   if (state->disk != member_.disk)
     co_return error(
         ErrorCode::kRefused,
-        fmt::format(
-            "another disk answers there ({}, expected {}): it is not that member any more; remove "
-            "it from the members and add it as a new one",
-            to_hex(state->disk), to_hex(member_.disk)));
+        fmt::format("another disk answers there ({}, expected {}): it is not that member any more; "
+                    "`varve journal status` says whose disk it is, and what to do",
+                    to_hex(state->disk), to_hex(member_.disk)));
   if (!lost_because_) lost_because_ = why_lost(*state);
   if (lost_because_) co_return error(ErrorCode::kRefused, *lost_because_);
   session_ =

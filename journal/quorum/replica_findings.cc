@@ -4,10 +4,12 @@
 
 #include <algorithm>
 #include <map>
+#include <string_view>
 #include <tuple>
 #include <utility>
 
 #include "base/bytes.h"
+#include "base/host_port.h"
 #include "base/uuid.h"
 #include "journal/directory_member.h"
 #include "journal/quorum/commit_rule.h"
@@ -16,6 +18,8 @@ namespace varve {
 namespace {
 
 using RollCalls = std::vector<const NodeRollCall*>;
+
+constexpr std::string_view kSwapped = " answers with the disk of member ";
 
 // Of two things that one replica said.
 bool was_said_later(const wire::ReplicaInfo& a, const wire::ReplicaInfo& b) {
@@ -51,6 +55,20 @@ Configuration newest_configuration(const RollCalls& calls) {
   }
   if (newest == nullptr) return {};
   return decode_configuration(as_bytes(newest->bytes)).value_or(Configuration());
+}
+
+// No writer counts a member's disk that answers at the address of another member.
+RollCalls without_swapped_disks(ReplicaFindings& findings, RollCalls calls) {
+  const std::vector<Member>& members = findings.configuration.members;
+  std::erase_if(calls, [&](const NodeRollCall* node) {
+    const auto owner = std::ranges::find(members, node->said->copy.disk, &Member::disk);
+    const auto is_here = [&](const Member& m) { return is_same_address(m.address, node->address); };
+    if (owner == members.end() || is_here(*owner) || std::ranges::none_of(members, is_here))
+      return false;
+    findings.problems.push_back(fmt::format("{}{}{}", node->address, kSwapped, owner->address));
+    return true;
+  });
+  return calls;
 }
 
 void count_voters(ReplicaFindings& findings, const RollCalls& calls) {
@@ -137,6 +155,10 @@ Error ReplicaFindings::why_nobody_leads() const {
                  fmt::format("no journal node answers{}{}", problems.empty() ? "" : ": ",
                              problems.empty() ? "" : problems.front()));
   if (auto moved = objection_to_home(journal, configuration)) return *std::move(moved);
+  const auto swapped = std::ranges::find_if(
+      problems, [](const std::string& line) { return line.find(kSwapped) != std::string::npos; });
+  if (answering < majority && swapped != problems.end())
+    return Error(ErrorCode::kIo, *swapped + "; `varve journal status` says what to do");
   if (answering < majority)
     return Error(ErrorCode::kIo,
                  fmt::format("{} of {} voters answer, a majority is {}: start the other journal "
@@ -193,7 +215,7 @@ ReplicaFindings find_replicas(std::string journal, const std::deque<NodeRollCall
   findings.replicas = merged_replicas(calls);
   findings.gone = gone_replicas(findings.replicas, calls);
   findings.readers = readers_of(findings, calls);
-  count_voters(findings, calls);
+  count_voters(findings, without_swapped_disks(findings, calls));
   return findings;
 }
 
