@@ -139,6 +139,7 @@ class StatusWriter {
     json_.field("image_txid", journal.image.value);
     json_.field("images", journal.images);
     json_.field("image_problem", journal.image_problem);
+    json_.field("refusal", journal.refusal);
   }
 
   void write_counts(const JournalCopyStatus& journal) {

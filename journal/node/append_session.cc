@@ -190,6 +190,11 @@ void AppendSession::answer(std::uint64_t number, const StoreAnswer& answer) {
     head.committed = copy_.log()->committed().txid.value;
     channel_->send(head);
   } else if (const auto* refused = std::get_if<wire::Refusal>(&answer)) {
+    if (refused->code == ErrorCode::kNoSpace) {
+      if (!copy_.activity().refuses())
+        seams_.log(LogLevel::kWarning, fmt::format("appends are refused: {}", refused->text));
+      copy_.activity().note_refusal(refused->text);
+    }
     channel_->send(control_head(StreamKind::kRefused, number), wire::encode(*refused));
   } else {
     channel_->send(control_head(StreamKind::kMismatch, number), wire::encode(copy_.state()));

@@ -204,13 +204,17 @@ Task<void> NodeService::serve_append(HostedJournal& journal, kj::Own<StreamChann
   channel->send(control_head(StreamKind::kOpened), wire::encode(wire::Opened(copy.state())));
   channel->set_limits({});
   channel->allow_huge_pages();
-  seams_.log(LogLevel::kInfo, fmt::format("journal {}: {} on {} writes, epoch {}", copy.name(),
-                                          open.writer_name, open.writer_host, open.epoch.value));
+  // A writer whose appends are refused connects again and again. That would flood the log.
+  const bool repeated = copy.activity().refuses();
+  if (!repeated)
+    seams_.log(LogLevel::kInfo, fmt::format("journal {}: {} on {} writes, epoch {}", copy.name(),
+                                            open.writer_name, open.writer_host, open.epoch.value));
   journal.hear_of_members(open.configuration);
   AppendSession session(seams_, copy, journal.images(), journal.lease(), kj::mv(channel),
                         std::move(open), options_.session);
   const HostedJournal::Seat seat(journal, session);
   const Error ended = co_await session.run();
+  if (repeated && copy.activity().refuses()) co_return;
   const LogLevel level = ended.code() == ErrorCode::kClosed ? LogLevel::kInfo : LogLevel::kWarning;
   seams_.log(level, fmt::format("journal {}: the connection of the writer of epoch {} ended: {}",
                                 copy.name(), session.writer().epoch.value, ended.text()));
@@ -230,6 +234,7 @@ Task<void> NodeService::serve_replica(HostedJournal& journal, kj::Own<StreamChan
                                       wire::ReplicaInfo replica) {
   const std::string name = replica.name;
   if (journal.replicas().has_namesake(replica)) {
+    refusals_.note_namesake(journal.copy().name(), name, channel->peer());
     wire::Refusal refusal;
     refusal.code = ErrorCode::kExists;
     refusal.text =

@@ -12,4 +12,15 @@ void RefusalLog::note(const wire::Refusal& refusal) {
   seams_.log(LogLevel::kWarning, fmt::format("a peer was refused: {}", refusal.text));
 }
 
+void RefusalLog::note_namesake(const std::string& journal, const std::string& name,
+                               const std::string& peer) {
+  const auto now = seams_.clock.now();
+  if (namesake_logged_ && now - *namesake_logged_ < std::chrono::minutes(1)) return;
+  namesake_logged_ = now;
+  seams_.log(LogLevel::kWarning,
+             fmt::format("journal {}: a second replica named {} connects from {} and is refused; "
+                         "unless the first one has just died, give each its own name",
+                         journal, name, peer));
+}
+
 }  // namespace varve

@@ -6,6 +6,7 @@
 
 #include <chrono>
 #include <optional>
+#include <string>
 
 #include "base/seams.h"
 #include "journal/wire/wire.h"
@@ -18,10 +19,13 @@ class RefusalLog {
 
   // Logs the refusal if it is kPermission and the last one was logged a second ago.
   void note(const wire::Refusal& refusal);
+  // Logs that a second replica uses this name, at most once in a minute.
+  void note_namesake(const std::string& journal, const std::string& name, const std::string& peer);
 
  private:
   Seams seams_;
   std::optional<std::chrono::nanoseconds> logged_;
+  std::optional<std::chrono::nanoseconds> namesake_logged_;
 };
 
 }  // namespace varve

@@ -20,6 +20,7 @@ varve_test(journalnode
     tls_network_test.cc
     tls_socket_test.cc
     words_test.cc
+    cluster_health_test.cc
   LINKS varve_journalnode varve_process_test_support nlohmann_json::nlohmann_json
   LONG StatusPageTest.*)
 add_dependencies(journalnode_test journalnode)

@@ -7,7 +7,9 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
+#include <atomic>
 #include <csignal>
 #include <thread>
 
@@ -68,6 +70,58 @@ TEST(LogOutput, writes_what_is_important_enough) {
   const ssize_t length = ::read(ends[0], bytes.data(), bytes.size());
   EXPECT_EQ(std::string(bytes.data(), static_cast<std::size_t>(length)),
             "1970-01-01T00:00:00.000000Z error something\n");
+  for (const int end : ends) ::close(end);
+}
+
+std::string drain_log(int descriptor) {
+  CHECK(::fcntl(descriptor, F_SETFL, O_NONBLOCK) == 0, errno);
+  std::string all;
+  std::array<char, 4096> bytes{};
+  for (ssize_t length = 0; (length = ::read(descriptor, bytes.data(), bytes.size())) > 0;)
+    all.append(bytes.data(), static_cast<std::size_t>(length));
+  return all;
+}
+
+TEST(LogOutput, drops_and_counts_the_lines_that_nobody_reads) {
+  constexpr std::uint64_t kLines = 2000;
+  for (const bool socket : {false, true}) {
+    std::array<int, 2> ends{};
+    ASSERT_EQ(socket ? ::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends.data())
+                     : ::pipe2(ends.data(), O_CLOEXEC),
+              0);
+    std::atomic<std::uint64_t> dropped = 0;
+    std::uint64_t now_us = 0;
+    const LogSink log = log_to(
+        ends[1], LogLevel::kInfo, [&now_us] { return now_us += 1'000'000; }, &dropped);
+    for (std::uint64_t i = 0; i < kLines; ++i) log(LogLevel::kInfo, std::string(3000, 'x'));
+    EXPECT_GT(dropped, 0u);
+    std::string text = drain_log(ends[0]);
+    log(LogLevel::kInfo, "again");
+    text += drain_log(ends[0]);
+    EXPECT_EQ(static_cast<std::uint64_t>(std::ranges::count(text, 'x')), (kLines - dropped) * 3000);
+    EXPECT_THAT(text, ::testing::HasSubstr(" warning log lines dropped: "));
+    EXPECT_THAT(text, EndsWith(" info again\n"));
+    EXPECT_EQ(::fcntl(ends[1], F_GETFL) & O_NONBLOCK, 0) << "other processes may share it";
+    for (const int end : ends) ::close(end);
+  }
+}
+
+TEST(LogOutput, cuts_a_flood_short_and_lets_other_lines_pass) {
+  std::array<int, 2> ends{};
+  ASSERT_EQ(::pipe2(ends.data(), O_CLOEXEC), 0);
+  std::atomic<std::uint64_t> dropped = 0;
+  std::uint64_t now_us = 0;
+  const LogSink log = log_to(
+      ends[1], LogLevel::kInfo, [&now_us] { return now_us; }, &dropped);
+  for (int port = 0; port < 500; ++port) log(LogLevel::kInfo, "port " + std::to_string(port));
+  EXPECT_EQ(dropped, 400u);
+  EXPECT_THAT(drain_log(ends[0]), EndsWith("port 99\n"));
+  log(LogLevel::kError, "another");
+  EXPECT_THAT(drain_log(ends[0]),
+              ::testing::AllOf(::testing::HasSubstr("dropped: 400;"), EndsWith("another\n")));
+  now_us = 60'000'000;
+  log(LogLevel::kInfo, "port 500");
+  EXPECT_THAT(drain_log(ends[0]), EndsWith("port 500\n"));
   for (const int end : ends) ::close(end);
 }
 

@@ -18,6 +18,9 @@ NodeDetails details_of(const Json& journal) {
   details.writer = text_in(journal, "writer");
   details.writer_host = text_in(journal, "writer_host");
   details.failure = text_in(journal, "failure");
+  if (const std::string refusal = text_in(journal, "refusal");
+      details.failure.empty() && !refusal.empty())
+    details.failure = "it refuses appends: " + refusal;
   details.pulling_from = text_in(journal, "pulling_from");
   details.pull_problem = text_in(journal, "pull_problem");
   if (const auto found = journal.find("writer_connected");

@@ -39,10 +39,11 @@ TlsFiles tls_files(const NodeConfig& config) {
 // Threads: the event loop's.
 class Daemon {
  public:
-  Daemon(RealSeams& real, const NodeConfig& config)
+  Daemon(RealSeams& real, const NodeConfig& config, const std::atomic<std::uint64_t>& dropped_lines)
       : seams_(real.seams()),
         mailbox_(real.mailbox()),
         config_(config),
+        dropped_lines_(dropped_lines),
         signals_(real.event_port()),
         notifier_(ServiceNotifier::from_environment()) {}
   KJ_DISALLOW_COPY(Daemon);
@@ -102,6 +103,7 @@ class Daemon {
 
   // Adds the facts that the daemon knows and the node does not.
   NodeStatus completed(NodeStatus status) {
+    status.dropped_log_lines = dropped_lines_;
     status.memory_bytes = measure_process().resident_bytes;
     if (tls_.get() != nullptr) {
       status.refused_connections += tls_->refused();
@@ -131,6 +133,7 @@ class Daemon {
   Seams seams_;
   LoopMailbox& mailbox_;
   const NodeConfig& config_;
+  const std::atomic<std::uint64_t>& dropped_lines_;
   DaemonSignals signals_;
   ServiceNotifier notifier_;
   kj::Own<TlsNetwork> tls_;
@@ -149,7 +152,8 @@ Result<std::vector<std::string>> check_files(const NodeConfig& config) {
 
 int run_daemon(const NodeConfig& config, const std::string& version) {
   DaemonSignals::capture();
-  const LogSink log = log_to(STDERR_FILENO, LogLevel::kInfo, wall_us);
+  std::atomic<std::uint64_t> dropped_lines = 0;
+  const LogSink log = log_to(STDERR_FILENO, LogLevel::kInfo, wall_us, &dropped_lines);
   RealSeamsOptions options;
   options.worker_threads = 1;
   options.disk_threads_max = kDiskThreadsMax;
@@ -163,7 +167,7 @@ int run_daemon(const NodeConfig& config, const std::string& version) {
     return kExitFailed;
   }
   RealSeams& real = **made;
-  Daemon daemon(real, config);
+  Daemon daemon(real, config, dropped_lines);
   const Result<void> lived =
       real.mailbox().run_until(kj::Promise<Result<void>>(daemon.run(version)));
   if (lived) return kExitFine;

@@ -1,6 +1,7 @@
 // The daemon's log: one line per event, to standard error.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <string>
@@ -14,9 +15,12 @@ namespace varve {
 // the result is one line and has no terminal commands.
 std::string log_line(LogLevel level, std::uint64_t wall_us, std::string_view text);
 
-// Writes lines of at least this level to `descriptor`, each with one system call. A line that
-// cannot be written is lost.
+// Writes lines of at least this level to `descriptor`, and never waits for the reader of a pipe, a
+// socket or a terminal. Drops a line that cannot be written at once. Also drops what exceeds 2,000
+// lines in a minute, or 100 lines that differ only in their numbers. The next line that is written
+// follows a warning with the count. `dropped`, if given, counts too, and must outlive the sink.
 // Threads: any, if `wall_us` allows it.
-LogSink log_to(int descriptor, LogLevel least, std::function<std::uint64_t()> wall_us);
+LogSink log_to(int descriptor, LogLevel least, std::function<std::uint64_t()> wall_us,
+               std::atomic<std::uint64_t>* dropped = nullptr);
 
 }  // namespace varve

@@ -18,6 +18,7 @@ void CopyActivity::note_stored(const std::vector<FramePtr>& frames,
   const auto now = clock_.now();
   sync_.add(now - began, now);
   last_append_wall_us_ = clock_.wall_us();
+  refusal_.clear();
   ++counts_.batches;
   if (writer_end_ > frames.back()->header().last()) ++counts_.batches_lagging;
   counts_.frames += frames.size();
@@ -27,13 +28,25 @@ void CopyActivity::note_stored(const std::vector<FramePtr>& frames,
 
 void CopyActivity::note_stored(const SegmentContents& segment) {
   last_append_wall_us_ = clock_.wall_us();
+  refusal_.clear();
   ++counts_.segments_pulled_whole;
   counts_.frames += segment.frames();
   counts_.bytes += segment.frame_bytes();
   counts_.transactions += segment.transactions();
 }
 
+void CopyActivity::note_refusal(std::string why) {
+  refusal_ = std::move(why);
+  refused_at_ = clock_.now();
+}
+
+bool CopyActivity::refuses() const {
+  constexpr std::chrono::seconds kRefusalLife{30};
+  return !refusal_.empty() && clock_.now() - refused_at_ < kRefusalLife;
+}
+
 void CopyActivity::fill(JournalCopyStatus& status) {
+  if (refuses()) status.refusal = refusal_;
   status.writer = writer_name_;
   status.writer_host = writer_host_;
   status.writer_end = std::max(writer_end_, status.end.txid);

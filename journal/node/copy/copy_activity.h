@@ -30,6 +30,11 @@ class CopyActivity {
   void note_stored(const std::vector<FramePtr>& frames, std::chrono::nanoseconds began);
   // A whole segment of a pull was stored. It is no batch.
   void note_stored(const SegmentContents& segment);
+  // An append was refused for want of space, inodes or descriptors.
+  void note_refusal(std::string why);
+  // True from a refusal until frames are stored. A writer tries again and again, so a refusal that
+  // is not repeated expires: without a writer nothing would show that there is room again.
+  bool refuses() const;
 
   void fill(JournalCopyStatus& status);
 
@@ -41,6 +46,8 @@ class CopyActivity {
   std::string writer_host_;
   TxId writer_end_;
   std::uint64_t last_append_wall_us_ = 0;
+  std::string refusal_;
+  std::chrono::nanoseconds refused_at_{0};
 };
 
 }  // namespace varve

@@ -21,6 +21,7 @@ void add_reasons(const JournalCopyStatus& journal, std::vector<std::string>& rea
     reasons.push_back(fmt::format("journal {}: {}", journal.name, reason));
   };
   if (!journal.failure.empty()) add(fmt::format("takes nothing more: {}", journal.failure));
+  if (!journal.refusal.empty()) add(fmt::format("refuses appends: {}", journal.refusal));
   if (!journal.tail_certain)
     add(fmt::format("where its log ends is not certain; what is proven ends at txid {}",
                     journal.end.txid.value));

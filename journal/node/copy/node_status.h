@@ -119,6 +119,8 @@ struct JournalCopyStatus {
   CopyCounts counts;
   LatencySummary sync;                    // of a batch's write with its sync
   std::uint64_t last_append_wall_us = 0;  // microseconds since 1970; 0: none yet
+  // Why appends are refused although the log has not failed; empty: they are not.
+  std::string refusal;
 };
 
 // Another node that holds members, as this node reached it last.
@@ -154,7 +156,8 @@ struct NodeStatus {
   std::vector<std::string> unopened;
   // The first end of a certificate in the node's chain, in seconds since 1970; 0: no TLS.
   std::uint64_t certificate_end_s = 0;
-  std::string certificate_problem;  // why no peer takes it now; empty: its dates are good
+  std::string certificate_problem;      // why no peer takes it now; empty: its dates are good
+  std::uint64_t dropped_log_lines = 0;  // of the daemon
 };
 
 // Why the node is not ready to take appends; empty when it is ready.
