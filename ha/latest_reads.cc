@@ -1,5 +1,8 @@
 #include "ha/latest_reads.h"
 
+#include <fmt/format.h>
+
+#include <optional>
 #include <utility>
 
 namespace varve {
@@ -9,6 +12,17 @@ constexpr std::chrono::nanoseconds kAskAgain = std::chrono::milliseconds(10);
 
 void forget_who_has_left(auto& readers) {
   std::erase_if(readers, [](auto& reader) { return !reader->isWaiting(); });
+}
+
+// A log that ends at `end` has all that was committed before the question (protocol R44).
+Result<void> check_end_covers(const LogPosition& end, const LogPosition& applied) {
+  if (end == applied || (end.txid > applied.txid && end.epoch >= applied.epoch)) return {};
+  return fail(ErrorCode::kDamaged,
+              fmt::format("the latest view is asked for: this replica has applied txid {} of epoch "
+                          "{}, which is not in the log that ends at txid {} of epoch {}; the "
+                          "journal went back to an older copy",
+                          applied.txid.value, applied.epoch.value, end.txid.value,
+                          end.epoch.value));
 }
 
 }  // namespace
@@ -24,7 +38,13 @@ Task<void> LatestReads::ask_on() {
   while (!new_.empty()) {
     // A reader that comes while the question is under way needs another one.
     Waiting readers = std::exchange(new_, {});
+    std::optional<LogPosition> applied;
+    if (state_.is_good() && state_.position().txid.value > 0) applied = state_.position();
     auto end = co_await question_();
+    if (end && applied) {
+      const Result<void> covers = check_end_covers(*end, *applied);
+      if (!covers) end = fail(covers.error());
+    }
     if (end) {
       answered_.push_back({*end, kj::mv(readers)});
       settle();

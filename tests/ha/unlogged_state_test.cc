@@ -74,6 +74,13 @@ TEST_P(UnloggedState, a_replica_that_is_ahead_of_the_log_does_not_lead) {
   EXPECT_EQ(newcomer().state().size(), 1U);
 }
 
+TEST_P(UnloggedState, a_standby_that_is_ahead_of_the_log_gives_no_latest_view) {
+  old_leader().kill();
+  ASSERT_TRUE(world().wait(old_standby().core().latest(seconds(1))));
+  put_the_snapshots_back();
+  EXPECT_FALSE(world().wait(old_standby().core().latest(seconds(10))));
+}
+
 TEST_P(UnloggedState, a_standby_applies_nothing_of_the_other_history) {
   old_leader().kill();
   put_the_snapshots_back();
