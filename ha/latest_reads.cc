@@ -17,12 +17,12 @@ void forget_who_has_left(auto& readers) {
 // A log that ends at `end` has all that was committed before the question (protocol R44).
 Result<void> check_end_covers(const LogPosition& end, const LogPosition& applied) {
   if (end == applied || (end.txid > applied.txid && end.epoch >= applied.epoch)) return {};
-  return fail(ErrorCode::kDamaged,
-              fmt::format("the latest view is asked for: this replica has applied txid {} of epoch "
-                          "{}, which is not in the log that ends at txid {} of epoch {}; the "
-                          "journal went back to an older copy",
-                          applied.txid.value, applied.epoch.value, end.txid.value,
-                          end.epoch.value));
+  return fail(
+      ErrorCode::kDamaged,
+      fmt::format("the latest view is asked for: this replica has applied txid {} of epoch "
+                  "{}, which is not in the log that ends at txid {} of epoch {}; the "
+                  "journal went back to an older copy",
+                  applied.txid.value, applied.epoch.value, end.txid.value, end.epoch.value));
 }
 
 }  // namespace

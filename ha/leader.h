@@ -54,7 +54,7 @@ struct LeaderConfig {
   // The other replicas, one of which makes the images; empty: there are none.
   StandbyImages::Others others;
   std::string unlogged_directory;  // for the image of a state that is not in the log
-  TxId last_mark;  // of a checkpoint that was made in a reign before
+  TxId last_mark;                  // of a checkpoint that was made in a reign before
   // Resolves when an image of this state may be made; empty: always.
   std::function<kj::Promise<Result<void>>()> confirm_state;
   // Hears of the state as of each checkpoint mark.

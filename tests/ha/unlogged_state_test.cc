@@ -52,9 +52,9 @@ class UnloggedState : public ThreeReplicas, public ::testing::WithParamInterface
     EXPECT_FALSE(replica.leads());
     EXPECT_FALSE(world().wait(replica.core().latest(seconds(1))));
     EXPECT_EQ(replica.state().size(), 1 + GetParam());
-    EXPECT_THAT(replica.disk().list("/rm/images/unlogged"),
-                ::testing::ElementsAre(
-                    fmt::format("fsimage_{:019}", replica.core().applied().value)));
+    EXPECT_THAT(
+        replica.disk().list("/rm/images/unlogged"),
+        ::testing::ElementsAre(fmt::format("fsimage_{:019}", replica.core().applied().value)));
   }
 
  private:
