@@ -19,6 +19,7 @@ varve_library(base
     uuid.cc
     wide_digest.cc
     known_addresses.cc
+    open_names.cc
   LINKS PkgConfig::varve_capnp fmt::fmt PkgConfig::xxhash tl::expected Threads::Threads)
 # At -O2 gcc leaves xxHash's inner loop as a call: 17 against 21 GB/s on the reference machine.
 set_source_files_properties(digest.cc wide_digest.cc PROPERTIES
@@ -75,6 +76,7 @@ varve_library(base_real
     real/real_seams.cc
     real/socket_stream.cc
     real/thread_pool.cc
+    real/posix_place.cc
   LINKS varve_base)
 
 # Beside them, so that who needs no TLS does not load OpenSSL.

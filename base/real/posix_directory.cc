@@ -6,6 +6,7 @@
 #include <sys/file.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
+#include <sys/sysmacros.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -48,7 +49,35 @@ std::string holder_of_lock(int fd) {
   return "another process";
 }
 
+// A line in the kernel's list of mounts: "36 35 0:52 / /mnt rw shared:1 - nfs4 server:/export rw".
+std::optional<std::string> network_file_system_at(int fd) {
+  struct stat status {};
+  // Only a file system without a block device has the major number 0.
+  if (::fstat(fd, &status) != 0 || major(status.st_dev) != 0) return std::nullopt;
+  const std::string wanted = fmt::format("0:{}", minor(status.st_dev));
+  std::ifstream mounts("/proc/self/mountinfo");
+  for (std::string line; std::getline(mounts, line);) {
+    std::istringstream words(line);
+    std::string number, parent, device, type;
+    words >> number >> parent >> device;
+    const std::size_t dash = line.find(" - ");
+    if (device != wanted || dash == std::string::npos) continue;
+    std::istringstream(line.substr(dash + 3)) >> type;
+    return is_network_file_system(type) ? std::optional(type) : std::nullopt;
+  }
+  return std::nullopt;
+}
+
 }  // namespace
+
+bool is_network_file_system(std::string_view type) {
+  if (type == "fuse.fuse-overlayfs") return false;  // the root of a container
+  return type == "nfs" || type == "nfs4" || type == "cifs" || type == "smb3" || type == "fuse" ||
+         type.starts_with("fuse.");
+}
+
+PosixDirectory::PosixDirectory(std::string path, kj::AutoCloseFd fd)
+    : path_(std::move(path)), fd_(kj::mv(fd)), place_(std::make_shared<PosixPlace>(path_)) {}
 
 std::string PosixDirectory::path_of(const std::string& name) const {
   CHECK(!name.empty() && name.find('/') == std::string::npos && name != "." && name != "..", name);
@@ -72,24 +101,32 @@ Result<std::shared_ptr<PosixDirectory>> PosixDirectory::create(const std::string
   const bool in_doubt = !synced && (created || synced.error().code() == ErrorCode::kIo ||
                                     is_passing_want(synced.error()));
   if (in_doubt) return fail(synced.error());
-  return open(path);
+  Result<std::shared_ptr<PosixDirectory>> opened = open(path);
+  if (opened) (*opened)->network_file_system_ = network_file_system_at((*opened)->fd_);
+  return opened;
 }
 
 Result<std::shared_ptr<PosixFile>> PosixDirectory::open_file(const std::string& name, OpenMode mode,
                                                              bool create) const {
-  return PosixFile::open(fd_, name, path_of(name), mode, create);
+  Result<std::shared_ptr<PosixFile>> file = PosixFile::open(fd_, name, path_of(name), mode, create);
+  if (file && mode.write) (*file)->keep_at(place_, name);
+  return file;
 }
 
 Result<void> PosixDirectory::rename(const std::string& from, const std::string& to) const {
   std::string doing = fmt::format("renaming {} to {}", path_of(from), path_of(to));
+  const auto changing = place_->changing();
   if (::renameat(fd_, from.c_str(), fd_, to.c_str()) != 0) return fail(os_error(errno, doing));
+  place_->names().renamed(from, to);
   return ok();
 }
 
 Result<void> PosixDirectory::remove(const std::string& name) const {
   std::string path = path_of(name);
+  const auto changing = place_->changing();
   if (::unlinkat(fd_, name.c_str(), 0) != 0)
     return fail(os_error(errno, fmt::format("removing {}", path)));
+  place_->names().removed(name);
   return ok();
 }
 
@@ -115,6 +152,7 @@ Result<std::vector<std::string>> PosixDirectory::list() const {
     if (name != "." && name != "..") names.emplace_back(name);
   }
   if (errno != 0) return failed(errno);
+  TRY(place_->verify_directory(fd_));
   std::sort(names.begin(), names.end());
   return names;
 }
@@ -126,7 +164,7 @@ Result<void> PosixDirectory::sync() const {
   struct stat status {};
   const bool synced = retry_eintr([&] { return ::fsync(fd_); }) == 0 && ::fstat(fd_, &status) == 0;
   if (!synced) return fail(os_error(errno, fmt::format("syncing directory {}", path_)));
-  return ok();
+  return place_->verify_directory(fd_);
 }
 
 Result<int> PosixDirectory::lock() const {

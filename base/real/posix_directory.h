@@ -1,16 +1,22 @@
 // System calls on one directory, relative to its descriptor. Every call blocks; any thread may make
-// it, several at once.
+// it, several at once. list() and sync() fail when the directory is not at its path any more.
 #pragma once
 
 #include <kj/io.h>
 
 #include <memory>
+#include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "base/real/posix_file.h"
 
 namespace varve {
+
+// Whether a mount of this type, as /proc/mounts has it, may be on several machines that do not see
+// each other's lock on a directory.
+bool is_network_file_system(std::string_view type);
 
 class PosixDirectory {
  public:
@@ -18,9 +24,11 @@ class PosixDirectory {
   // Creates the last component, mode 0700, when it is missing, and makes its name durable.
   static Result<std::shared_ptr<PosixDirectory>> create(const std::string& path);
 
-  PosixDirectory(std::string path, kj::AutoCloseFd fd) : path_(std::move(path)), fd_(kj::mv(fd)) {}
+  PosixDirectory(std::string path, kj::AutoCloseFd fd);
 
   const std::string& path() const { return path_; }
+  // Only create() finds that out.
+  const std::optional<std::string>& network_file_system() const { return network_file_system_; }
   Result<std::shared_ptr<PosixFile>> open_file(const std::string& name, OpenMode mode,
                                                bool create) const;
   Result<void> rename(const std::string& from, const std::string& to) const;
@@ -36,6 +44,8 @@ class PosixDirectory {
 
   std::string path_;
   kj::AutoCloseFd fd_;
+  std::shared_ptr<PosixPlace> place_;  // shared with the files that are open for writing
+  std::optional<std::string> network_file_system_;
 };
 
 }  // namespace varve

@@ -6,6 +6,7 @@
 #include <linux/fs.h>
 #include <sys/ioctl.h>
 #include <sys/stat.h>
+#include <sys/sysmacros.h>
 #include <sys/uio.h>
 #include <unistd.h>
 
@@ -99,8 +100,31 @@ Result<std::shared_ptr<PosixFile>> PosixFile::open(int directory_fd, const std::
                 fmt::format("{} {}: expected a regular file, found one of mode {:o}; move it away",
                             doing, path, stat.st_mode));
   auto file = std::make_shared<PosixFile>(std::move(path), kj::mv(owned), mode);
+  file->device_ = stat.st_dev;
+  file->inode_ = stat.st_ino;
   if (mode.direct) file->open_direct(directory_fd, name);
   return file;
+}
+
+void PosixFile::keep_at(std::shared_ptr<PosixPlace> place, const std::string& name) {
+  place_ = std::move(place);
+  name_ = place_->names().enter(name);
+}
+
+Result<void> PosixFile::verify_place() const {
+  return place_ ? place_->verify_file(fd_, name_) : ok();
+}
+
+// As a rule one system call: has_shut_down(), asked by the path, also shows which file is there.
+Result<void> PosixFile::confirm(std::uint64_t offset, const std::vector<Bytes>& pieces) const {
+  const std::string path = place_ ? place_->path_of(name_) : std::string();
+  struct statx status {};
+  const bool found = ::statx(AT_FDCWD, path.c_str(), AT_STATX_DONT_SYNC, STATX_INO, &status) == 0;
+  if (found && status.stx_ino == inode_ &&
+      makedev(status.stx_dev_major, status.stx_dev_minor) == device_)
+    return ok();
+  if ((!found && errno == EIO) || has_shut_down(fd_)) return fail(write_error(EIO, offset, pieces));
+  return verify_place();
 }
 
 void PosixFile::open_direct(int directory_fd, const std::string& name) {
@@ -195,8 +219,7 @@ Result<void> PosixFile::write_durably(std::uint64_t offset, const std::vector<By
       if (error_number == EINVAL) direct_ = false;
     }
     if (error_number == EINVAL) error_number = put(fd_, offset, pieces, RWF_DSYNC);
-    if (error_number == 0 && has_shut_down(fd_)) error_number = EIO;
-    if (error_number == 0) return ok();
+    if (error_number == 0) return confirm(offset, pieces);
     if (error_number != EOPNOTSUPP && error_number != ENOSYS)
       return fail(write_error(error_number, offset, pieces));
     dsync_ = false;
@@ -211,7 +234,7 @@ Result<void> PosixFile::sync() {
   const bool synced =
       retry_eintr([&] { return ::fdatasync(fd_); }) == 0 && ::fstat(fd_, &status) == 0;
   if (!synced) return fail(os_error(errno, fmt::format("syncing {}", path_)));
-  return ok();
+  return verify_place();
 }
 
 Result<void> PosixFile::truncate(std::uint64_t size) {

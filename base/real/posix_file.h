@@ -2,6 +2,7 @@
 //
 // Owns:    the descriptor, and a second one with O_DIRECT where asked for and possible.
 // Threads: any, several at once. Every call blocks.
+// Durable: after keep_at(), a sync or a durable write fails when the file is not at its path.
 #pragma once
 
 #include <kj/io.h>
@@ -13,6 +14,7 @@
 #include <vector>
 
 #include "base/disk.h"
+#include "base/real/posix_place.h"
 
 namespace varve {
 
@@ -28,6 +30,8 @@ class PosixFile {
       : path_(std::move(path)), fd_(kj::mv(fd)), mode_(mode) {}
 
   const std::string& path() const { return path_; }
+  // The file is `name` in `place`. To be called before another thread gets the file.
+  void keep_at(std::shared_ptr<PosixPlace> place, const std::string& name);
   Result<std::size_t> read(std::uint64_t offset, MutableBytes out);
   // read() that never waits for the disk. nullopt: the page cache does not have all of it, or the
   // file is read past that cache.
@@ -51,11 +55,18 @@ class PosixFile {
   // 0 or errno.
   int put(int fd, std::uint64_t offset, const std::vector<Bytes>& pieces, int flags) const;
   Error write_error(int error_number, std::uint64_t offset, const std::vector<Bytes>& pieces) const;
+  // What follows a durable write that the kernel has reported as done.
+  Result<void> confirm(std::uint64_t offset, const std::vector<Bytes>& pieces) const;
+  Result<void> verify_place() const;
 
   std::string path_;
   kj::AutoCloseFd fd_;
   kj::AutoCloseFd direct_fd_;
   OpenMode mode_;
+  std::shared_ptr<PosixPlace> place_;
+  OpenNames::Entry name_;
+  std::uint64_t device_ = 0;
+  std::uint64_t inode_ = 0;
   std::atomic<bool> direct_{false};  // use direct_fd_
   std::atomic<bool> dsync_{true};    // the kernel has RWF_DSYNC
 };

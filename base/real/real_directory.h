@@ -1,12 +1,13 @@
 // An open directory: PosixDirectory's calls, made on the disk threads.
 #pragma once
 
+#include "base/mounted_directory.h"
 #include "base/real/disk_executor.h"
 #include "base/real/posix_directory.h"
 
 namespace varve {
 
-class RealDirectory final : public Directory {
+class RealDirectory final : public Directory, public MountedDirectory {
  public:
   RealDirectory(DiskExecutor& executor, std::shared_ptr<PosixDirectory> directory)
       : executor_(executor), directory_(std::move(directory)) {}
@@ -20,6 +21,9 @@ class RealDirectory final : public Directory {
   kj::Promise<Result<void>> sync() override;
   kj::Promise<Result<kj::Own<DirectoryLock>>> lock() override;
   kj::Promise<Result<std::uint64_t>> free_bytes() override;
+  std::optional<std::string> network_file_system() const override {
+    return directory_->network_file_system();
+  }
 
  private:
   kj::Promise<Result<kj::Own<File>>> open_file(std::string name, OpenMode mode, bool create);

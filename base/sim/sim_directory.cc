@@ -38,9 +38,8 @@ Error SimDirectory::error(const SimDisk::Verdict& verdict, const SimOperation& o
 }
 
 kj::Promise<Result<kj::Own<File>>> SimDirectory::opened(const SimDisk::Verdict& verdict,
-                                                        const SimOperation& operation,
                                                         const std::string& name, OpenMode mode) {
-  kj::Own<File> file = kj::heap<SimFile>(disk_, operation.path, names().find(name), mode);
+  kj::Own<File> file = kj::heap<SimFile>(disk_, path_, name, open_names_, names().find(name), mode);
   return disk_.complete<kj::Own<File>>(verdict, kj::mv(file));
 }
 
@@ -53,7 +52,7 @@ kj::Promise<Result<kj::Own<File>>> SimDirectory::open(std::string name, OpenMode
   if (verdict.error == 0 && mode.write && disk_.read_only_) verdict.error = EROFS;
   if (verdict.error != 0)
     return disk_.complete<kj::Own<File>>(verdict, fail(error(verdict, operation)));
-  return opened(verdict, operation, name, mode);
+  return opened(verdict, name, mode);
 }
 
 kj::Promise<Result<kj::Own<File>>> SimDirectory::create(std::string name, OpenMode mode) {
@@ -65,7 +64,7 @@ kj::Promise<Result<kj::Own<File>>> SimDirectory::create(std::string name, OpenMo
   if (verdict.error != 0)
     return disk_.complete<kj::Own<File>>(verdict, fail(error(verdict, operation)));
   disk_.state_.create(path_, name);
-  return opened(verdict, operation, name, mode);
+  return opened(verdict, name, mode);
 }
 
 kj::Promise<Result<void>> SimDirectory::rename(std::string from, std::string to) {
@@ -75,6 +74,7 @@ kj::Promise<Result<void>> SimDirectory::rename(std::string from, std::string to)
   if (verdict.error == 0 && names().find(from) == 0) verdict.error = ENOENT;
   if (verdict.error != 0) return disk_.complete<void>(verdict, fail(error(verdict, operation)));
   names().rename(from, to, disk_.state_.next_unit());
+  open_names_->renamed(from, to);
   return disk_.complete<void>(verdict, ok());
 }
 
@@ -85,6 +85,7 @@ kj::Promise<Result<void>> SimDirectory::remove(std::string name) {
   if (verdict.error == 0 && names().find(name) == 0) verdict.error = ENOENT;
   if (verdict.error != 0) return disk_.complete<void>(verdict, fail(error(verdict, operation)));
   names().remove(name, disk_.state_.next_unit());
+  open_names_->removed(name);
   return disk_.complete<void>(verdict, ok());
 }
 

@@ -1,6 +1,9 @@
 // An open directory of the simulated disk.
 #pragma once
 
+#include <memory>
+
+#include "base/open_names.h"
 #include "base/sim/sim_disk.h"
 
 namespace varve {
@@ -24,12 +27,12 @@ class SimDirectory final : public Directory {
   std::string path_of(const std::string& name) const { return path_ + "/" + name; }
   Error error(const SimDisk::Verdict& verdict, const SimOperation& operation) const;
   kj::Promise<Result<kj::Own<File>>> opened(const SimDisk::Verdict& verdict,
-                                            const SimOperation& operation, const std::string& name,
-                                            OpenMode mode);
+                                            const std::string& name, OpenMode mode);
 
   SimDisk& disk_;
   std::string path_;
   std::uint64_t generation_;
+  std::shared_ptr<OpenNames> open_names_ = std::make_shared<OpenNames>();
 };
 
 }  // namespace varve

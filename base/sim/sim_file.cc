@@ -27,15 +27,25 @@ std::vector<Bytes> first_bytes(const std::vector<Bytes>& pieces, std::uint64_t b
 
 }  // namespace
 
-SimFile::SimFile(SimDisk& disk, std::string path, SimInodeNumber inode, OpenMode mode)
+SimFile::SimFile(SimDisk& disk, const std::string& directory, const std::string& name,
+                 std::shared_ptr<OpenNames> open_names, SimInodeNumber inode, OpenMode mode)
     : disk_(disk),
-      path_(std::move(path)),
+      directory_(directory),
+      path_(directory + "/" + name),
+      open_names_(std::move(open_names)),
+      name_(mode.write ? open_names_->enter(name) : nullptr),
       inode_(inode),
       mode_(mode),
       generation_(disk.generation_) {}
 
 Error SimFile::error(const SimDisk::Verdict& verdict, const SimOperation& operation) const {
   return os_error(verdict.error, operation.describe());
+}
+
+Result<void> SimFile::verify_place() {
+  const std::string name = name_ ? open_names_->name_of(name_) : std::string();
+  if (name.empty() || disk_.state_.names(directory_)->find(name) == inode_) return ok();
+  return fail(path_lost(directory_ + "/" + name));
 }
 
 void SimFile::check_writable() const {
@@ -114,7 +124,7 @@ std::optional<Result<void>> SimFile::write_durably_now(std::uint64_t offset,
     return Result<void>(fail(error(verdict, sync)));
   }
   if (!disk_.sync_is_noop_) inode().sync_only(from, upto);
-  return ok();
+  return verify_place();
 }
 
 Task<Result<void>> SimFile::sync_after(kj::Promise<Result<void>> written, std::uint64_t from,
@@ -135,6 +145,8 @@ kj::Promise<Result<void>> SimFile::sync_range(std::uint64_t from, std::uint64_t 
     inode().fail_sync(upto);
     return disk_.complete<void>(verdict, fail(error(verdict, operation)));
   }
+  if (Result<void> found = verify_place(); !found)
+    return disk_.complete<void>(verdict, std::move(found));
   return disk_.complete_with(verdict, [&disk = disk_, number = inode_, from, upto] {
     if (disk.sync_is_noop_) return;
     SimInode& inode = disk.state_.inode(number);

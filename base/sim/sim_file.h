@@ -1,6 +1,10 @@
-// An open file of the simulated disk.
+// An open file of the simulated disk. As on the real one, a sync fails when somebody else has
+// removed or renamed a file that is open for writing.
 #pragma once
 
+#include <memory>
+
+#include "base/open_names.h"
 #include "base/sim/sim_disk.h"
 #include "base/task.h"
 
@@ -8,7 +12,8 @@ namespace varve {
 
 class SimFile final : public File {
  public:
-  SimFile(SimDisk& disk, std::string path, SimInodeNumber inode, OpenMode mode);
+  SimFile(SimDisk& disk, const std::string& directory, const std::string& name,
+          std::shared_ptr<OpenNames> open_names, SimInodeNumber inode, OpenMode mode);
 
   const std::string& path() const override { return path_; }
   kj::Promise<Result<std::size_t>> read(std::uint64_t offset, MutableBytes out) override;
@@ -27,6 +32,7 @@ class SimFile final : public File {
  private:
   SimInode& inode() { return disk_.state_.inode(inode_); }
   Error error(const SimDisk::Verdict& verdict, const SimOperation& operation) const;
+  Result<void> verify_place();
   void check_writable() const;
   void check_alignment(std::uint64_t offset, const std::vector<Bytes>& pieces) const;
   // Writes as much as the verdict and the space allow; lowers bytes_done and sets the error when
@@ -38,7 +44,10 @@ class SimFile final : public File {
                                 std::uint64_t upto);
 
   SimDisk& disk_;
+  std::string directory_;
   std::string path_;
+  std::shared_ptr<OpenNames> open_names_;
+  OpenNames::Entry name_;  // null unless the file is open for writing
   SimInodeNumber inode_;
   OpenMode mode_;
   std::uint64_t generation_;

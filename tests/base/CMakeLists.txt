@@ -36,6 +36,7 @@ varve_test(base
     thread_pool_test.cc
     known_addresses_test.cc
     host_process_test.cc
+    lost_path_test.cc
   LINKS varve_test_support varve_base_sim varve_base_real varve_base_tls varve_tests_base_schema
         CapnProto::capnp-rpc
   LABELS thread)
