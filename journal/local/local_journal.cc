@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/digest.h"
+#include "base/mounted_directory.h"
 #include "base/result.h"
 #include "editlog/format/control.h"
 #include "journal/history_reader.h"
@@ -41,6 +42,12 @@ Task<Result<kj::Own<LocalJournal>>> LocalJournal::open(Seams seams, std::string 
                                                        LocalLogOptions options, RollPolicy roll) {
   auto directory = co_await seams.disk.create_directory(path);
   if (!directory) co_return fail(directory.error());
+  if (const std::optional<std::string> type = network_file_system_of(**directory))
+    co_return fail(ErrorCode::kRefused,
+                   fmt::format("{} lies in a file system of type {}, where the lock of a file:// "
+                               "journal does not keep out a writer on another machine: move the "
+                               "directory to a local disk, or use a shared:// journal",
+                               path, *type));
   auto formatted = co_await LocalLog::is_formatted(**directory);
   if (!formatted) co_return fail(formatted.error());
   if (!*formatted) {

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/open_names.h"
 #include "base/result.h"
 #include "journal/outcome.h"
 
@@ -84,9 +85,11 @@ Task<void> LocalWriter::write_pending(RunOn where) {
 }
 
 Task<Result<void>> LocalWriter::write(std::vector<FramePtr> frames, RunOn where) {
-  CO_TRY(co_await log_.append(std::move(frames), where));
-  if (gate_ != nullptr) CO_TRY(co_await gate_->may_commit());
-  co_return ok();
+  Result<void> appended = co_await log_.append(std::move(frames), where);
+  // A successor removes the files of this writer. Then the gate knows the better reason.
+  const bool asks = gate_ != nullptr && (appended || is_path_lost(appended.error()));
+  if (asks) CO_TRY(co_await gate_->may_commit());
+  co_return appended;
 }
 
 void LocalWriter::finish(std::deque<Pending> batch, const Result<void>& written) {

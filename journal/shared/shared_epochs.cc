@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/bytes.h"
+#include "base/open_names.h"
 #include "base/result.h"
 #include "base/slot_pair.h"
 
@@ -39,10 +40,26 @@ Task<Result<std::vector<Epoch>>> SharedEpochs::list() {
   co_return epochs;
 }
 
+Task<Result<void>> SharedEpochs::find(Epoch epoch) {
+  auto file = co_await directory_->open(epoch_name(epoch), OpenMode{});
+  if (!file) co_return fail(file.error());
+  co_return ok();
+}
+
 Task<Result<std::optional<Epoch>>> SharedEpochs::newer_than(Epoch epoch) {
+  // An NFS client keeps its listing while the directory's time is the same, and two creations can
+  // fall into one tick of the server's clock. A question for one name reaches the server. It comes
+  // first: if that name is removed already, the directory has changed again.
+  const Epoch next{epoch.value + 1};
+  const Result<void> next_taken = co_await find(next);
   CO_ASSIGN_OR_RETURN(const std::vector<Epoch> epochs, co_await list());
   std::optional<Epoch> newer;
+  if (next_taken) newer = next;
   if (!epochs.empty() && epochs.back() > epoch) newer = epochs.back();
+  if (newer) co_return newer;
+  if (next_taken.error().code() != ErrorCode::kNotFound) co_return fail(next_taken.error());
+  if (epochs.empty() || epochs.back() != epoch)
+    co_return fail(path_lost(directory_->path() + "/" + epoch_name(epoch)));
   co_return newer;
 }
 

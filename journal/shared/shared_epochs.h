@@ -28,7 +28,8 @@ class SharedEpochs {
 
   // All epochs, ascending. Reads the directory anew each time.
   Task<Result<std::vector<Epoch>>> list();
-  // The highest epoch if it is above `epoch`.
+  // The highest epoch if it is above `epoch`, which the caller has taken. An error when there is
+  // none and the file of `epoch` is gone.
   Task<Result<std::optional<Epoch>>> newer_than(Epoch epoch);
   // Takes an epoch: when it resolves, the file exists durably, and no other process can take that
   // number. kExists: another process has taken it.
@@ -41,6 +42,9 @@ class SharedEpochs {
   Task<Result<void>> remove(Epoch epoch);
 
  private:
+  // kNotFound: the epoch has no file.
+  Task<Result<void>> find(Epoch epoch);
+
   kj::Own<Directory> directory_;
 };
 

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "base/check.h"
+#include "base/open_names.h"
 #include "base/os_error.h"
 #include "base/result.h"
 
@@ -22,8 +23,10 @@ SharedReign::SharedReign(SharedDirectory& shared, kj::Own<SharedEpochFile> file,
   auto ending = kj::newPromiseAndFulfiller<Error>();
   ending_ = kj::mv(ending.fulfiller);
   when_over_ = ending.promise.fork();
-  log_failure_ =
-      log_->when_failed().then([this](Error&& error) { end(error); }).eagerlyEvaluate(nullptr);
+  auto on_failure = [this](Error&& error) {
+    return kj::Promise<Result<void>>(settle(fail(std::move(error)))).ignoreResult();
+  };
+  log_failure_ = log_->when_failed().then(kj::mv(on_failure)).eagerlyEvaluate(nullptr);
 }
 
 SharedReign::~SharedReign() noexcept(false) {}
@@ -35,9 +38,11 @@ void SharedReign::end(const Error& error) {
 }
 
 // An error ends the reign: readers and later writers rely on these steps.
-Result<void> SharedReign::settle(Result<void> result) {
+Task<Result<void>> SharedReign::settle(Result<void> result) {
+  // A successor removes the files of this reign. Then the reason is kFenced.
+  if (!result && is_path_lost(result.error())) CO_TRY(co_await look());
   if (!result) end(result.error());
-  return result;
+  co_return result;
 }
 
 Task<Result<void>> SharedReign::look() {
@@ -67,13 +72,13 @@ Task<Result<void>> SharedReign::look() {
 Task<Result<void>> SharedReign::do_announce() {
   if (over_) co_return fail(*over_);
   auto announced = co_await file_->announce(log_->committed());
-  co_return settle(std::move(announced));
+  co_return co_await settle(std::move(announced));
 }
 
 Task<Result<void>> SharedReign::do_move_start(LogPosition start) {
   if (over_) co_return fail(*over_);
   auto moved = co_await file_->move_start(start);
-  co_return settle(std::move(moved));
+  co_return co_await settle(std::move(moved));
 }
 
 void SharedReign::watch(std::chrono::nanoseconds period) {
@@ -95,7 +100,12 @@ Task<void> SharedReign::keep_watching(std::chrono::nanoseconds period) {
 
 Task<Result<void>> SharedReign::do_close() {
   watch_ = nullptr;
-  co_return co_await log_->close();
+  Result<void> closed = co_await log_->close();
+  if (closed || !is_path_lost(closed.error())) co_return closed;
+  // Nobody needs a mark in files that a successor has removed.
+  const Result<void> alone = co_await look();
+  if (!alone && alone.error().code() == ErrorCode::kFenced) co_return ok();
+  co_return closed;
 }
 
 }  // namespace varve

@@ -52,7 +52,7 @@ class SharedReign final : public CommitGate {
   Task<Result<void>> do_move_start(LogPosition start);
   Task<Result<void>> do_close();
   Task<void> keep_watching(std::chrono::nanoseconds period);
-  Result<void> settle(Result<void> result);
+  Task<Result<void>> settle(Result<void> result);
   void end(const Error& error);
 
   SharedDirectory& shared_;

@@ -1,5 +1,6 @@
 #include "journal/shared/shared_writer.h"
 
+#include "base/open_names.h"
 #include "base/result.h"
 
 namespace varve {
@@ -16,6 +17,10 @@ kj::Promise<Result<FramePtr>> SharedWriter::append_control(FrameKind kind, std::
 
 kj::Promise<Result<void>> SharedWriter::close() {
   return writer_.close().then([this](Result<void>&& closed) -> kj::Promise<Result<void>> {
+    // A successor may have removed the files.
+    if (!closed && is_path_lost(closed.error()))
+      return reign_->may_commit().then(
+          [closed](Result<void>&& alone) { return alone ? closed : kj::mv(alone); });
     if (!closed) return Result<void>(kj::mv(closed));
     return reign_->announce();
   });

@@ -50,4 +50,5 @@ varve_test(journal
     wire/stream_head_test.cc
     wire/wire_test.cc
     wire/address_file_test.cc
+    disk_accidents_test.cc
   LINKS varve_journal varve_base_real varve_base_sim rapidcheck)
