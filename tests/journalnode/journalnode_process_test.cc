@@ -100,6 +100,16 @@ TEST_F(JournalnodeTest, checks_a_configuration_without_touching_anything) {
   EXPECT_FALSE(std::filesystem::exists(data()));
 }
 
+TEST_F(JournalnodeTest, the_check_refuses_what_cannot_start) {
+  const Ran file = run(launch({"--check", "--dir", source_path("packaging/journalnode.toml")}));
+  EXPECT_EQ(file.status, 2);
+  EXPECT_THAT(file.output, HasSubstr("is not a directory"));
+  const Ran port = run(launch(
+      {"--check", "--dir", data(), "--listen", "127.0.0.1:8485", "--http", "127.0.0.1:8485"}));
+  EXPECT_EQ(port.status, 2);
+  EXPECT_THAT(port.output, HasSubstr("give each its own port"));
+}
+
 TEST_F(JournalnodeTest, takes_the_configuration_that_is_installed_with_it) {
   const Ran ran = run(launch({"--config", source_path("packaging/journalnode.toml"), "--check"}));
   EXPECT_EQ(ran.output, "the configuration is good\n");

@@ -4,7 +4,9 @@
 #include <unistd.h>
 
 #include <chrono>
+#include <filesystem>
 
+#include "base/host_port.h"
 #include "base/real/open_seams.h"
 #include "base/real/real_seams.h"
 #include "base/real/tls_network.h"
@@ -146,6 +148,15 @@ class Daemon {
 }  // namespace
 
 Result<std::vector<std::string>> check_files(const NodeConfig& config) {
+  std::error_code unknown;
+  const auto found = std::filesystem::status(config.directory, unknown);
+  if (std::filesystem::exists(found) && !std::filesystem::is_directory(found))
+    return fail(ErrorCode::kInvalidArgument,
+                fmt::format("dir {} is not a directory", config.directory));
+  const std::optional<HostPort> pages = parse_host_port(config.http);
+  if (pages && pages->port != 0 && is_same_address(config.http, config.listen))
+    return fail(ErrorCode::kInvalidArgument,
+                fmt::format("http and listen are both {}: give each its own port", config.http));
   if (!config.uses_tls()) return std::vector<std::string>();
   return TlsNetwork::check(tls_files(config), config.listen, wall_us());
 }
