@@ -34,6 +34,8 @@ struct SimLatency {
   // Time stands still in a plain call (File::write_durably_now). A disk whose writes take time
   // carries out this part of such calls all the same, and declines the others.
   unsigned plain_percent = 0;
+  // The whole machine stands still during a durable write of RunOn::kInline, as a real loop does.
+  bool inline_blocks = false;
 };
 
 class SimDisk final : public Disk {
@@ -67,6 +69,9 @@ class SimDisk final : public Disk {
   void observe(std::function<void(std::uint64_t number, const SimOperation&)> observer) {
     observer_ = std::move(observer);
   }
+
+  // Called with true when a write begins to block (SimLatency), and with false at its end.
+  void on_blocking(std::function<void(bool)> blocking) { blocking_ = std::move(blocking); }
 
   // --- Faults ---
   void inject(SimFault fault) { faults_.push_back(std::move(fault)); }
@@ -145,6 +150,7 @@ class SimDisk final : public Disk {
   kj::Own<kj::PromiseFulfiller<void>> crash_fulfiller_;
   kj::ForkedPromise<void> crash_promise_;
   std::function<void(std::uint64_t, const SimOperation&)> observer_;
+  std::function<void(bool)> blocking_;
   bool sync_is_noop_ = false;
   std::vector<SimFault> faults_;
   SimLatency latency_;

@@ -98,7 +98,11 @@ kj::Promise<Result<void>> SimFile::write_durably(std::uint64_t offset, std::vect
   check_alignment(offset, pieces);
   std::uint64_t first_unit = disk_.state_.next_unit();
   kj::Promise<Result<void>> written = write(offset, std::move(pieces), where);
-  return sync_after(kj::mv(written), first_unit, disk_.state_.next_unit());
+  kj::Promise<Result<void>> synced =
+      sync_after(kj::mv(written), first_unit, disk_.state_.next_unit());
+  if (where != RunOn::kInline || !disk_.latency_.inline_blocks || !disk_.blocking_) return synced;
+  disk_.blocking_(true);
+  return synced.attach(kj::defer([&disk = disk_] { disk.blocking_(false); }));
 }
 
 // The same two operations, in no time. A plain call cannot hang. So after a crash it declines, and

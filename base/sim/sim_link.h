@@ -19,6 +19,8 @@ struct SimLink {
   std::uint64_t bytes_per_second = 0;  // of all connections together; 0: no limit
   // The chance that a piece arrives in two parts, and each part again.
   unsigned split_percent = 0;
+  // The chance that a packet is lost. It is sent again after 200 ms, then after 400 ms, and so on.
+  unsigned loss_percent = 0;
 };
 
 }  // namespace varve

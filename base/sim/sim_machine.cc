@@ -23,6 +23,7 @@ SimMachine::SimMachine(SimWorld& world, std::string name, Random& seed)
       log_sink_([this](LogLevel level, std::string_view line) {
         world_.seams().log(level, name_ + ": " + std::string(line));
       }) {
+  disk_.on_blocking([this](bool blocked) { block(blocked); });
   follow_disk();
 }
 
@@ -67,12 +68,21 @@ void SimMachine::kill_connections() {
   resume();
 }
 
+void SimMachine::block(bool blocked) {
+  if (!blocked && blocked_) resume();
+  if (!blocked || clock_.is_suspended()) return;
+  suspend();
+  blocked_ = true;
+}
+
 void SimMachine::suspend() {
+  blocked_ = false;
   clock_.suspend();
   world_.network().suspend(name_);
 }
 
 void SimMachine::resume() {
+  blocked_ = false;
   if (!clock_.is_suspended()) return;
   clock_.resume();
   world_.network().resume(name_);

@@ -50,6 +50,7 @@ class SimMachine {
  private:
   void follow_disk();
   void back_on();
+  void block(bool blocked);
 
   SimWorld& world_;
   std::string name_;
@@ -58,6 +59,7 @@ class SimMachine {
   SimHostNetwork network_;
   LogSink log_sink_;
   bool off_ = false;
+  bool blocked_ = false;  // it is suspended only for a write on its loop
   Tasks tasks_;
 };
 

@@ -159,6 +159,11 @@ void SimNetwork::stall(const std::string& from, const std::string& to) {
   follow(SimHeal::kDeliver);
 }
 
+void SimNetwork::lose_large(const std::string& from, const std::string& to, std::size_t bytes_max) {
+  trace("lose large", from, to);
+  route(from, to).set_bytes_max(bytes_max);
+}
+
 void SimNetwork::set_blocked_between(const std::string& a, const std::string& b, bool blocked) {
   route(a, b).set_blocked(blocked);
   route(b, a).set_blocked(blocked);
@@ -199,6 +204,8 @@ void SimNetwork::heal(const std::string& a, const std::string& b, SimHeal how) {
   trace("heal", a, b);
   route(a, b).set_cut(false);
   route(b, a).set_cut(false);
+  route(a, b).set_bytes_max(std::nullopt);
+  route(b, a).set_bytes_max(std::nullopt);
   set_blocked_between(a, b, false);
   for (SimConnection* connection : connections_)
     if (connection->is_between(a, b)) connection->go_on();
@@ -213,6 +220,7 @@ void SimNetwork::heal_all(SimHeal how) {
   for (auto& [hosts, route] : routes_) {
     route.set_cut(false);
     route.set_blocked(false);
+    route.set_bytes_max(std::nullopt);
   }
   for (SimConnection* connection : connections_) connection->go_on();
   for (auto& [address, listener] : listeners_) listener->set_held(false);

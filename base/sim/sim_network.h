@@ -4,7 +4,8 @@
 // Threads:  the event loop's. Must outlive everything that it gave.
 // Hosts:    a SimHostNetwork connects and listens for its host. Without one, this network connects
 //           as host "" and listens as the host that the address names.
-// Faults:   between pairs of hosts: cut(), block(), stall(), flap(), partition(); heal() ends them.
+// Faults:   between pairs of hosts: cut(), block(), stall(), lose_large(), flap(), partition();
+//           heal() ends them.
 //           To one address: cut(), block(), hold_accepts(); mend() ends them. A host may lose its
 //           power or its process.
 // Healing:  a connection that held back bytes either delivers them late and in order, or breaks.
@@ -68,6 +69,9 @@ class SimNetwork final : public Network {
   void block(const std::string& from, const std::string& to);
   // The same for the connections of now alone; younger ones overtake them.
   void stall(const std::string& from, const std::string& to);
+  // As with a wrong MTU: no piece of more than `bytes_max` arrives this way, and nothing behind it
+  // on its connection.
+  void lose_large(const std::string& from, const std::string& to, std::size_t bytes_max);
   // Blocks both ways between hosts of different groups.
   void partition(const std::vector<std::set<std::string>>& groups);
   // Cuts or blocks both ways, by the seed, and heals, by itself and several times.

@@ -155,6 +155,11 @@ void SimPipe::send(Kind kind, std::string bytes) {
 void SimPipe::deliver_due() {
   if (stalled_) return hold_due();
   while (!under_way_.empty() && under_way_.front().arrival <= route_.clock().now()) {
+    clogged_ = route_.loses(under_way_.front().bytes.size());
+    if (clogged_) {
+      hold_due();
+      break;
+    }
     Packet packet = std::move(under_way_.front());
     under_way_.pop_front();
     arrive(std::move(packet));
@@ -177,7 +182,7 @@ bool SimPipe::holds_something() const {
 void SimPipe::set_stalled(bool stalled, bool acks_stalled) {
   acks_stalled_ = acks_stalled;
   if (!acks_stalled_) make_room(std::exchange(acks_held_, 0));
-  bool resumes = stalled_ && !stalled;
+  bool resumes = (stalled_ || clogged_) && !stalled;
   stalled_ = stalled;
   if (resumes)
     arrivals_.add(route_.clock().after(route_.draw_delay()).then([this] { deliver_due(); }));

@@ -92,6 +92,7 @@ class SimPipe final : public kj::Refcounted {
   bool ended_ = false;
   bool broken_ = false;
   bool stalled_ = false;
+  bool clogged_ = false;  // by a piece that is too large for the route
   bool acks_stalled_ = false;
   Reader reader_ = Reader::kOpen;
   Read* reading_ = nullptr;

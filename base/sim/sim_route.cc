@@ -20,7 +20,21 @@ std::chrono::nanoseconds SimRoute::draw_arrival(std::uint64_t bytes) {
     leaves = std::max(leaves, free_at_) + std::chrono::nanoseconds(bytes * 1'000'000'000 / rate);
     free_at_ = leaves;
   }
+  leaves += draw_repeats(bytes);
   return leaves + draw_delay();
+}
+
+// The time until the unluckiest packet of these bytes has come through.
+std::chrono::nanoseconds SimRoute::draw_repeats(std::uint64_t bytes) {
+  constexpr std::uint64_t kPacketBytes = 1400;
+  constexpr int kRepeatsMax = 6;
+  int most = 0;
+  for (std::uint64_t sent = 0; link().loss_percent > 0 && sent < bytes; sent += kPacketBytes) {
+    int repeats = 0;
+    while (repeats < kRepeatsMax && ground_.random.percent(link().loss_percent)) ++repeats;
+    most = std::max(most, repeats);
+  }
+  return std::chrono::milliseconds(200) * ((1 << most) - 1);
 }
 
 std::size_t SimRoute::draw_piece(std::size_t bytes) {

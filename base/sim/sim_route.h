@@ -47,6 +47,9 @@ class SimRoute {
   bool is_cut() const { return cut_; }
   void set_blocked(bool blocked);
   bool is_blocked() const { return blocked_; }
+  // nullopt: pieces of any size pass.
+  void set_bytes_max(std::optional<std::size_t> bytes) { bytes_max_ = bytes; }
+  bool loses(std::size_t bytes) const { return bytes_max_ && bytes > *bytes_max_; }
   // Something was held back; counts a block once.
   void meet_block();
 
@@ -58,6 +61,7 @@ class SimRoute {
 
  private:
   const SimLink& link() const { return link_ ? *link_ : ground_.link; }
+  std::chrono::nanoseconds draw_repeats(std::uint64_t bytes);
 
   SimNetworkGround& ground_;
   std::string from_;
@@ -65,6 +69,7 @@ class SimRoute {
   const SimRoute* reverse_ = nullptr;
   std::optional<SimLink> link_;
   std::chrono::nanoseconds free_at_{0};  // what is sent before then waits for what was sent earlier
+  std::optional<std::size_t> bytes_max_;
   bool cut_ = false;
   bool blocked_ = false;
   bool block_met_ = false;
