@@ -34,6 +34,7 @@ struct Configuration @0xf7b8d2e3a4c51933 {
   pauseSeconds @3 :UInt32;       # for so long no replica stands by itself, counted from when it hears of this; 0: they do
   pausedAt @4 :UInt64;           # a txid that was committed when the pause was ordered: tells one pause from another
   level @5 :UInt32;              # of the log: no kind, flag or section of a higher one is written; 0 is level 1
+  leaseMs @6 :UInt32;            # level 2: a node takes a writer for dead after this silence; 0: never set, 2 seconds
 }
 
 struct Member @0x8c3d5e7f9a1b2c44 {

@@ -129,4 +129,5 @@ varve_library(journal
     wire/wire.cc
     wire/wire_fields.cc
     wire/address_file.cc
+    lease_setting.cc
   LINKS varve_editlog varve_fsimage varve_journal_schema)

@@ -65,6 +65,9 @@ struct Replica @0x9082e991caacc623 {
   madeAnew @14 :Bool;           # its state differed from that of others, and was then made anew from the log
   level @15 :UInt32;            # the highest level of a log that it reads
   beingChecked @16 :UInt64;     # the mark at which it is busy with the digest or the image; 0: at none
+  roundTripUs @17 :UInt32;      # in which a majority of the voters mostly answers its large messages; 0: not told; the highest number: never
+  roundTripMaxUs @18 :UInt32;   # the same, at worst
+  toldUs @19 :UInt64;           # when it said this, by a monotonic clock of its own
 }
 
 # What a node tells the replicas that are connected to it.
@@ -127,6 +130,7 @@ struct NodeFacts @0xf0c6d92a4e8b1735 {
   version @1 :Text;
   boot @2 :Id;
   journals @3 :List(Text);
+  level @4 :UInt32;             # the highest level of a log that this node reads; 0 is level 1
 }
 
 struct Segment @0xd2b80e6f17c5a943 {
@@ -153,6 +157,7 @@ struct Change @0x94e7f3b60a1d8c52 {
     remove @2 :Id;
     pause @4 :UInt32;           # elections, for so many seconds; 0: they go on
     level @5 :UInt32;           # of the log, from now on
+    leaseMs @6 :UInt32;         # from now on
   }
   force @3 :Bool;
 }
@@ -189,6 +194,7 @@ struct Request @0xc7a15e8d3b92f604 {
     replicas @19 :Void;         # answered by a RollCall
     transfer @20 :Text;         # to the replica of this name; handed on to the active one
   }
+  padding @21 :Data;            # only makes the message large
 }
 
 struct Answer @0x86d4b9f2e07c3a15 {

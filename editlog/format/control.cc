@@ -38,6 +38,7 @@ void fill(schema::Configuration::Builder builder, const Configuration& configura
   builder.setPauseSeconds(configuration.pause_seconds);
   builder.setPausedAt(configuration.paused_at.value);
   builder.setLevel(configuration.level);
+  builder.setLeaseMs(configuration.lease_ms);
   if (configuration.members.empty()) return;
   auto members = builder.initMembers(static_cast<unsigned>(configuration.members.size()));
   for (unsigned i = 0; i < members.size(); ++i) {
@@ -81,6 +82,7 @@ Result<Configuration> value_of(schema::Configuration::Reader reader) {
   Configuration configuration{TxId{reader.getTxid()},     {},
                               reader.getMinCopies(),      reader.getPauseSeconds(),
                               TxId{reader.getPausedAt()}, reader.getLevel()};
+  configuration.lease_ms = reader.getLeaseMs();
   for (const auto& member : reader.getMembers()) {
     ASSIGN_OR_RETURN(const MemberRole role, value_of(member.getRole()));
     configuration.members.push_back(

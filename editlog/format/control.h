@@ -31,6 +31,8 @@ struct Configuration {
   std::uint32_t pause_seconds = 0;
   TxId paused_at;           // committed when the pause was ordered: tells one pause from another
   std::uint32_t level = 0;  // of the log, see log_level.h
+  // A node takes a writer for dead after this silence; 0: it was never set. Needs level 2.
+  std::uint32_t lease_ms = 0;
   bool operator==(const Configuration&) const = default;
 };
 

@@ -4,7 +4,7 @@
 namespace varve {
 
 std::uint32_t newest_level() {
-  return 1;
+  return 2;
 }
 
 }  // namespace varve

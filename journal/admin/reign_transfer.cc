@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/result.h"
+#include "journal/lease_setting.h"
 #include "journal/wire/node_connection.h"
 
 namespace varve {
@@ -46,6 +47,15 @@ Task<Result<void>> raise_level(Seams seams, std::string journal, std::string nod
                                std::uint32_t level) {
   wire::ChangeRequest wanted;
   wanted.change = wire::RaiseLevel{level};
+  wire::Request request = std::move(wanted);
+  co_return co_await order(seams, std::move(journal), std::move(node), std::move(request));
+}
+
+Task<Result<void>> set_lease(Seams seams, std::string journal, std::string node,
+                             std::chrono::milliseconds lease) {
+  CO_TRY(check_lease(lease));
+  wire::ChangeRequest wanted;
+  wanted.change = wire::SetLease{static_cast<std::uint32_t>(lease.count())};
   wire::Request request = std::move(wanted);
   co_return co_await order(seams, std::move(journal), std::move(node), std::move(request));
 }

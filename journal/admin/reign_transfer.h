@@ -1,6 +1,7 @@
 // An operator's orders to the replicas of a journal, through one of its nodes.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <string>
 
@@ -26,5 +27,10 @@ Task<Result<void>> pause_elections(Seams seams, std::string journal, std::string
 // ReplicaFindings::who_cannot_read() before. `node` and errors: as with a pause.
 Task<Result<void>> raise_level(Seams seams, std::string journal, std::string node,
                                std::uint32_t level);
+
+// Sets the journal's lease, and raises the log's level to kLeaseLevel: see raise_level().
+// kInvalidArgument: see check_lease().
+Task<Result<void>> set_lease(Seams seams, std::string journal, std::string node,
+                             std::chrono::milliseconds lease);
 
 }  // namespace varve

@@ -144,6 +144,8 @@ Task<Result<void>> change_home(Seams seams, JournalSource& source, JournalTarget
   Configuration configuration;
   configuration.txid = frames.next_txid();
   configuration.members = target.members();
+  configuration.level = start.configuration.level;
+  configuration.lease_ms = start.configuration.lease_ms;
   frames.add(FrameKind::kConfiguration, encode(configuration));
   frames.add(FrameKind::kEpochStart,
              encode(EpochStart{reign.writer, options.writer_name, options.host}));

@@ -139,7 +139,11 @@ class SharedMove {
 
   // The EpochStart behind the record proves that the record is whole, also in the copy alone.
   Task<Result<void>> leave() {
+    CO_ASSIGN_OR_RETURN(const Configuration before,
+                        decode_configuration(as_bytes(view_.configuration.bytes)));
     Configuration home;
+    home.level = before.level;
+    home.lease_ms = before.lease_ms;
     home.txid = writer_->end().txid.next();
     home.members = target_->members();
     std::string body = encode(home);

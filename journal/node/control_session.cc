@@ -6,6 +6,7 @@
 #include <utility>
 #include <variant>
 
+#include "editlog/format/log_level.h"
 #include "journal/outcome.h"
 #include "journal/segment_schema.h"
 #include "journal/wire/node_connection.h"
@@ -60,7 +61,7 @@ ControlSession::~ControlSession() noexcept(false) {}
 wire::Opened ControlSession::opened() const {
   if (const HostedJournal* journal = node_.journals.find(journal_)) return journal->state();
   return wire::NodeFacts{node_.options.name, node_.options.version, node_.boot,
-                         node_.journals.names()};
+                         node_.journals.names(), newest_level()};
 }
 
 Task<void> ControlSession::run() {

@@ -5,7 +5,7 @@
 #include <algorithm>
 
 #include "base/check.h"
-#include "journal/lease_times.h"
+#include "journal/lease_setting.h"
 
 namespace varve {
 
@@ -26,8 +26,18 @@ void HostedJournal::note_end_of_connection(Epoch epoch) {
 }
 
 void HostedJournal::note_life() {
-  if (!lease_.lives()) history_.end("was not heard for a whole lease", kLease);
+  if (!lease_.lives()) history_.end("was not heard for a whole lease", lease_time());
   tell_news();
+}
+
+// It is asked for with each message of the writer, so the bytes are decoded only when they change.
+std::chrono::nanoseconds HostedJournal::lease_time() {
+  const std::shared_ptr<LocalLog> log = copy_->log();
+  if (const std::string& newest = log->configuration().bytes; newest != configuration_) {
+    configuration_ = newest;
+    lease_time_ = lease_of(newest);
+  }
+  return lease_time_;
 }
 
 // The lease begins before the sync. On a slow disk the next standby would stand meanwhile.

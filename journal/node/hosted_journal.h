@@ -7,10 +7,13 @@
 #include <kj/memory.h>
 
 #include <algorithm>
+#include <chrono>
 #include <cstdint>
+#include <string>
 #include <vector>
 
 #include "base/signal.h"
+#include "journal/lease_times.h"
 #include "journal/node/append_session.h"
 #include "journal/node/copy/journal_copy.h"
 #include "journal/node/lease/reign_history.h"
@@ -73,7 +76,7 @@ class HostedJournal {
         lease_(
             seams.clock, copy_->fence().value > 0,
             [this] { return !sessions_.empty() && copy_->pending_bytes() > 0; },
-            [this] { note_life(); }) {}
+            [this] { note_life(); }, [this] { return lease_time(); }) {}
   ~HostedJournal() noexcept(false) {}
   KJ_DISALLOW_COPY(HostedJournal);
 
@@ -114,6 +117,8 @@ class HostedJournal {
   void note_end_of_connection(Epoch epoch);
   // lease_.lives() is another now.
   void note_life();
+  // By the newest configuration in this copy.
+  std::chrono::nanoseconds lease_time();
   bool is_present(Epoch epoch) const {
     return std::ranges::find(present_, epoch) != present_.end();
   }
@@ -132,6 +137,8 @@ class HostedJournal {
   std::uint64_t news_ = 0;
   Signal told_;
   ReplicaTable replicas_;
+  std::string configuration_;  // of which lease_time_ is
+  std::chrono::nanoseconds lease_time_ = kLease;
   WriterLease lease_;  // destroyed first
 };
 

@@ -30,7 +30,7 @@ Task<void> SignSession::answer_all() {
 Task<void> SignSession::when_silent() {
   do {
     heard_ = false;
-    co_await run_out(seams_.clock, kLease);
+    co_await run_out(seams_.clock, patience_under(journal_.lease().time()));
   } while (heard_);
 }
 

@@ -8,6 +8,7 @@
 #include "base/digest.h"
 #include "base/result.h"
 #include "editlog/format/log_level.h"
+#include "journal/lease_setting.h"
 #include "journal/quorum/commit_rule.h"
 
 namespace varve {
@@ -45,6 +46,8 @@ Result<Configuration> ConfigurationChanges::apply(const wire::ChangeRequest& req
     next.level = raise->level;
     return next;
   }
+  if (const auto* lease = std::get_if<wire::SetLease>(&request.change))
+    return with_lease(std::move(next), std::chrono::milliseconds(lease->lease_ms));
   const Uuid disk = std::get<wire::RemoveMember>(request.change).disk;
   if (std::erase_if(next.members, [&](const Member& member) { return member.disk == disk; }) == 0)
     return fail(ErrorCode::kNotFound, fmt::format("no member has the disk {}", to_hex(disk)));

@@ -53,7 +53,7 @@ Task<void> MemberReplication::run() {
     const std::chrono::nanoseconds jitter(
         seams_.random.below(static_cast<std::uint64_t>(retry_.count()) / 2 + 1));
     co_await seams_.clock.after(retry_ + jitter);
-    retry_ = std::min(2 * retry_, options_.retry_max);
+    retry_ = std::min(2 * retry_, interval_under(log_.lease(), options_.retry_max));
   }
 }
 

@@ -144,15 +144,21 @@ void MemberSession::settle_if_due() {
 // --- What the member says ---
 
 Task<Error> MemberSession::keep_alive() {
+  std::chrono::nanoseconds silence_max = options_.silence_max;
   while (true) {
-    co_await seams_.clock.after(options_.heartbeat);
+    const std::chrono::nanoseconds heartbeat = interval_under(log_.lease(), options_.heartbeat);
+    co_await seams_.clock.after(heartbeat);
+    if (const auto now = patience_under(log_.lease(), options_.silence_max); now != silence_max) {
+      silence_max = now;
+      silence_ = Patience(seams_.clock, silence_max);
+    }
     if (silence_.is_over()) {
-      const auto seconds = std::chrono::duration_cast<std::chrono::seconds>(options_.silence_max);
+      const auto seconds = std::chrono::duration_cast<std::chrono::seconds>(silence_max);
       co_return error(ErrorCode::kIo, fmt::format("nothing heard for {} s", seconds.count()));
     }
     if (state_ == State::kStreaming) {
       send_more();
-      if (seams_.clock.now() - said_ >= options_.heartbeat && window_.empty()) send_append({});
+      if (seams_.clock.now() - said_ >= heartbeat && window_.empty()) send_append({});
       settle_if_due();
     } else if (state_ == State::kStuck) {
       try_to_order_pull();

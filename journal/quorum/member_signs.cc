@@ -59,7 +59,7 @@ Task<void> MemberSigns::when_silent() {
   std::chrono::nanoseconds before{0};
   do {
     before = heard_;
-    co_await run_out(seams_.clock, kLease);
+    co_await run_out(seams_.clock, patience_under(log_.lease()));
   } while (heard_ != before);
 }
 

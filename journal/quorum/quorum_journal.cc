@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/result.h"
+#include "journal/lease_setting.h"
 #include "journal/lease_times.h"
 #include "journal/quorum/candidacy.h"
 #include "journal/wire/node_connection.h"
@@ -58,7 +59,8 @@ Task<Result<kj::Own<JournalWriter>>> QuorumJournal::do_become_writer(WriterClaim
   KJ_DEFER(early_.close_unused());
   CandidacyOptions candidacy = options_.candidacy;
   // Without force it is one attempt of many, and the process follows the log between them.
-  if (!candidate.claim.force) candidacy.patience = std::min(candidacy.patience, kLease);
+  if (!candidate.claim.force)
+    candidacy.patience = std::min(candidacy.patience, patience_under(lease_of(configuration())));
   CO_ASSIGN_OR_RETURN(WonReign reign,
                       co_await win_reign(seams_, std::move(candidate), std::move(candidacy)));
   QuorumWriterOptions options = options_.writer;

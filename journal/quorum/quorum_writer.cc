@@ -196,19 +196,22 @@ void QuorumWriter::on_contradiction(const std::string& text) {
 
 Task<void> QuorumWriter::watch() {
   Patience patience(seams_.clock, options_.commit_patience);
+  std::chrono::nanoseconds allowed = options_.commit_patience;
   // The end of the oldest frame that was not committed at the last look; 0: there was none.
   TxId awaited;
   while (!over_) {
     co_await seams_.clock.after(std::min(kWatchInterval, patience.step()));
     const TxId oldest = pending_.empty() ? TxId{0} : pending_.front().frame->header().last();
-    if (oldest.value == 0 || oldest != awaited) patience.renew();
+    if (oldest.value == 0 || oldest != awaited) {
+      allowed = patience_under(lease(), options_.commit_patience);
+      patience = Patience(seams_.clock, allowed);
+    }
     awaited = oldest;
     if (members_.majority_is_lost()) {
       end_reign(Error(ErrorCode::kIo,
                       "a majority of the voters is lost for good: bring their disks back"));
     } else if (patience.is_over()) {
-      const auto waited =
-          std::chrono::duration_cast<std::chrono::seconds>(options_.commit_patience);
+      const auto waited = std::chrono::duration_cast<std::chrono::seconds>(allowed);
       end_reign(
           Error(ErrorCode::kIo, fmt::format("no majority of the voters has answered for {} s{}",
                                             waited.count(), members_.problems_of_voters())));

@@ -26,6 +26,7 @@
 #include "editlog/format/control.h"
 #include "journal/framer.h"
 #include "journal/journal.h"
+#include "journal/lease_setting.h"
 #include "journal/quorum/commit_notice.h"
 #include "journal/quorum/configuration_changes.h"
 #include "journal/quorum/framed_segments.h"
@@ -41,7 +42,7 @@ struct QuorumWriterOptions {
   std::uint64_t segment_bytes = 64ull << 20;  // a new segment begins when the last one has these
   // Committed frames kept in memory for members that lag.
   std::uint64_t retained_bytes = 32ull << 20;
-  // The reign ends when frames wait and nothing is committed for this long.
+  // The reign ends when frames wait and nothing is committed for this long, or for a longer lease.
   std::chrono::nanoseconds commit_patience = std::chrono::seconds(20);
   // Hears of each configuration when it is committed.
   std::function<void(const Configuration&)> on_members;
@@ -97,6 +98,7 @@ class QuorumWriter final : public JournalWriter, private ReplicatedLog, private 
     return members_.source_for(disk, attempt);
   }
   bool notice_may_wait() override { return notice_.may_wait(); }
+  std::chrono::nanoseconds lease() const override { return lease_of(configuration()); }
   TxId first_own() const override { return first_own_; }
   void on_contradiction(const std::string& text) override;
   void on_acknowledged() override;

@@ -1,11 +1,13 @@
 // What the replication to one member needs of its writer, and tells it.
 #pragma once
 
+#include <chrono>
 #include <optional>
 #include <string>
 
 #include "base/task.h"
 #include "journal/journal_identity.h"
+#include "journal/lease_times.h"
 #include "journal/quorum/frame_window.h"
 #include "journal/wire/wire.h"
 
@@ -25,6 +27,8 @@ class ReplicatedLog {
   virtual std::optional<std::string> source_for(Uuid disk, std::uint64_t attempt) const = 0;
   // True: a frame will probably tell of committed() soon. If none does, the members are woken.
   virtual bool notice_may_wait() { return false; }
+  // By the newest configuration.
+  virtual std::chrono::nanoseconds lease() const { return kLease; }
   // The first txid of this writer's epoch.
   virtual TxId first_own() const = 0;
   // A member knows more to be committed than this writer has framed: the writer made a mistake, and

@@ -26,7 +26,8 @@ void put_change(schema::Change::Builder out, const ChangeRequest& request) {
                         },
                         [&](const RemoveMember& remove) { put(out.initRemove(), remove.disk); },
                         [&](const PauseElections& pause) { out.setPause(pause.seconds); },
-                        [&](const RaiseLevel& raise) { out.setLevel(raise.level); }},
+                        [&](const RaiseLevel& raise) { out.setLevel(raise.level); },
+                        [&](const SetLease& lease) { out.setLeaseMs(lease.lease_ms); }},
              request.change);
 }
 
@@ -45,6 +46,9 @@ Result<ChangeRequest> get_change(schema::Change::Reader in) {
       return request;
     case schema::Change::LEVEL:
       request.change = RaiseLevel{in.getLevel()};
+      return request;
+    case schema::Change::LEASE_MS:
+      request.change = SetLease{in.getLeaseMs()};
       return request;
   }
   return unknown("a change of members");
@@ -152,6 +156,7 @@ std::string encode(const Opened& opened) {
                             node.setName(text_of(facts.name));
                             node.setVersion(text_of(facts.version));
                             put(node.initBoot(), facts.boot);
+                            node.setLevel(facts.level);
                             auto journals =
                                 node.initJournals(static_cast<unsigned>(facts.journals.size()));
                             for (unsigned i = 0; i < journals.size(); ++i)
@@ -176,6 +181,7 @@ Result<Opened> decode_opened(Bytes bytes) {
                                                  facts.name = get(in.getNode().getName());
                                                  facts.version = get(in.getNode().getVersion());
                                                  facts.boot = get(in.getNode().getBoot());
+                                                 facts.level = in.getNode().getLevel();
                                                  for (auto journal : in.getNode().getJournals())
                                                    facts.journals.push_back(get(journal));
                                                  return Opened(std::move(facts));
@@ -190,7 +196,10 @@ Result<Opened> decode_opened(Bytes bytes) {
 std::string encode(const Request& request) {
   return encode_as<schema::Request>([&](schema::Request::Builder out) {
     std::visit(
-        Overloaded{[&](const StateRequest&) { out.setState(); },
+        Overloaded{[&](const StateRequest& state) {
+                     out.setState();
+                     if (state.padding_bytes > 0) out.initPadding(state.padding_bytes);
+                   },
                    [&](const PromiseRequest& promise) {
                      auto group = out.initPromise();
                      group.setEpoch(promise.epoch.value);

@@ -90,6 +90,15 @@ struct CheckedState {
 
   bool operator==(const CheckedState&) const = default;
 };
+// The time in which large messages of a replica are answered. Zero: it does not say.
+struct Reach {
+  static constexpr std::chrono::microseconds kNever{UINT32_MAX};
+
+  std::chrono::microseconds usual{0};
+  std::chrono::microseconds worst{0};
+
+  bool operator==(const Reach&) const = default;
+};
 // One replica of a state machine, as it speaks of itself.
 struct ReplicaInfo {
   Uuid id;  // drawn at each start
@@ -107,6 +116,8 @@ struct ReplicaInfo {
   // Of its state as of a transaction where all take it (protocol R42); txid 0: of none.
   CheckedState checked;
   std::uint32_t level = 0;  // the highest level of a log that it reads
+  Reach reach;              // to a majority of the voters
+  std::uint64_t told_us = 0;  // when it said this, by a monotonic clock of its own
 
   bool operator==(const ReplicaInfo&) const = default;
 };
@@ -150,6 +161,7 @@ struct NodeFacts {
   std::string version;
   Uuid boot;
   std::vector<std::string> journals;
+  std::uint32_t level = 0;  // the highest level of a log that this node reads; 0 is level 1
 };
 // An image on a node.
 struct HeldImage {
@@ -188,11 +200,16 @@ struct PauseElections {
 struct RaiseLevel {
   std::uint32_t level = 0;  // of the log, from now on
 };
+struct SetLease {
+  std::uint32_t lease_ms = 0;
+};
 struct ChangeRequest {
-  std::variant<AddMember, RemoveMember, PauseElections, RaiseLevel> change;
+  std::variant<AddMember, RemoveMember, PauseElections, RaiseLevel, SetLease> change;
   bool force = false;
 };
-struct StateRequest {};
+struct StateRequest {
+  std::uint32_t padding_bytes = 0;  // they only make the message large, and are not decoded
+};
 struct SegmentsRequest {};
 struct StatusRequest {};
 struct OutcomeRequest {

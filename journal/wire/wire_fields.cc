@@ -196,6 +196,9 @@ void put(schema::Replica::Builder out, const ReplicaInfo& replica) {
   out.setMadeAnew(replica.checked.made_anew);
   out.setBeingChecked(replica.checked.pending.value);
   out.setLevel(replica.level);
+  out.setRoundTripUs(static_cast<std::uint32_t>(replica.reach.usual.count()));
+  out.setRoundTripMaxUs(static_cast<std::uint32_t>(replica.reach.worst.count()));
+  out.setToldUs(replica.told_us);
 }
 ReplicaInfo get(schema::Replica::Reader in) {
   ReplicaInfo replica;
@@ -217,6 +220,9 @@ ReplicaInfo get(schema::Replica::Reader in) {
   replica.checked = {TxId{in.getChecked()}, get_digest(in.getCheckedState()), in.getMadeAnew(),
                      TxId{in.getBeingChecked()}};
   replica.level = in.getLevel();
+  replica.reach = {std::chrono::microseconds(in.getRoundTripUs()),
+                   std::chrono::microseconds(in.getRoundTripMaxUs())};
+  replica.told_us = in.getToldUs();
   return replica;
 }
 

@@ -28,3 +28,10 @@ varve_test(ha
     view_test.cc
   LINKS varve_ha varve_base_sim
   LABELS thread)
+
+# Hosts in the simulation, with one thread.
+varve_test(hosts
+  SOURCES
+    lease_setting_test.cc
+  LINKS varve_ha varve_base_sim
+  LABELS simulation)

@@ -25,9 +25,11 @@ Task<Result<void>> make_new(JournalConsole& console) {
                                "that is started with this address makes the journal",
                                console.asked().journal,
                                traits.has_files ? "a journal in a directory" : "this journal"));
+  FormatPlan plan;
+  plan.lease = console.asked().lease;
   CO_ASSIGN_OR_RETURN(
       const Configuration made,
-      co_await format_quorum(console.seams(), std::move(url), FormatPlan(), kPatience, &console));
+      co_await format_quorum(console.seams(), std::move(url), plan, kPatience, &console));
   console.step(fmt::format("the journal is ready; members are {}", members_text(made)));
   co_return ok();
 }

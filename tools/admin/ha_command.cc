@@ -10,6 +10,7 @@
 
 #include "base/result.h"
 #include "journal/kinds/journal_kind.h"
+#include "tools/admin/lease_option.h"
 #include "tools/admin/replica_commands.h"
 #include "tools/view/journal_run.h"
 
@@ -26,6 +27,7 @@ struct HaOptions {
   JournalUrl journal;
   std::string replica;  // transfer: the one that shall lead; wait-active: the one that shall not
   std::uint64_t time_s = 30;  // wait-active: at most; pause: for so long
+  std::chrono::milliseconds lease{0};  // set
 };
 
 using SharedHaOptions = std::shared_ptr<HaOptions>;
@@ -123,6 +125,17 @@ void add_ha_resume(CLI::App& group, Command& chosen) {
       chosen);
 }
 
+void add_ha_set(CLI::App& group, Command& chosen) {
+  const auto options = std::make_shared<HaOptions>();
+  CLI::App* command = add_ha_command(
+      group, "set", "Change the journal's lease while it runs", options,
+      [](Viewer& console, const HaOptions& asked) {
+        return ha_set_lease(console, asked.journal, asked.lease);
+      },
+      chosen);
+  add_lease_option(*command, options->lease)->required();
+}
+
 void add_ha_finalize_upgrade(CLI::App& group, Command& chosen) {
   const auto options = std::make_shared<HaOptions>();
   add_ha_command(
@@ -159,6 +172,7 @@ void add_ha_commands(CLI::App& app, Command& chosen) {
   add_ha_transfer(*group, chosen);
   add_ha_pause(*group, chosen);
   add_ha_resume(*group, chosen);
+  add_ha_set(*group, chosen);
   add_ha_wait_active(*group, chosen);
   add_ha_finalize_upgrade(*group, chosen);
 }

@@ -9,6 +9,7 @@
 #include "tools/admin/fetch_command.h"
 #include "tools/admin/follow_command.h"
 #include "tools/admin/format_command.h"
+#include "tools/admin/lease_option.h"
 #include "tools/admin/member_commands.h"
 #include "tools/admin/status_command.h"
 #include "tools/view/journal_run.h"
@@ -107,6 +108,7 @@ void add_format(CLI::App& group, Command& chosen) {
                    "with --from: the directory of the journal's images, which the nodes need when "
                    "the log was purged; default: \"images\" beside the journal's directory")
       ->type_name("DIR");
+  add_lease_option(*command, options->lease)->excludes("--from");
 }
 
 SharedOptions options_for(JournalsMeant meant) {

@@ -7,6 +7,7 @@
 #include "base/text/utf8.h"
 #include "editlog/format/log_level.h"
 #include "journal/admin/reign_transfer.h"
+#include "journal/lease_setting.h"
 #include "journal/quorum/replica_watch.h"
 #include "tools/admin/replica_printer.h"
 
@@ -78,6 +79,41 @@ Task<void> ha_pause(Viewer& console, JournalUrl journal, std::chrono::seconds ti
         fmt::format("no replica takes over by itself for {} s; `varve ha resume` "
                     "ends that, `varve ha transfer` works all the same\n",
                     seconds));
+}
+
+Task<void> ha_set_lease(Viewer& console, JournalUrl journal, std::chrono::milliseconds lease) {
+  const std::string name = journal.name;
+  ReplicaWatch watch(console.seams(), std::move(journal));
+  while (!watch.has_heard_all()) co_await watch.when_news();
+  const ReplicaFindings findings = watch.findings();
+  const FoundReplica* leader = findings.leader();
+  if (leader == nullptr) {
+    console.problem(findings.why_nobody_leads().within("nobody leads"));
+    co_return;
+  }
+  const std::string before = lease_text(lease_of(findings.configuration));
+  if (lease == lease_of(findings.configuration)) {
+    console.out().write(fmt::format("the lease is {} already\n", before));
+    co_return;
+  }
+  const bool raises = level_of(findings.configuration) < kLeaseLevel;
+  if (const auto unable = findings.who_cannot_read(kLeaseLevel); raises && !unable.empty()) {
+    console.problem(fmt::format("the lease stays {}: another one needs level {} of the log, and "
+                                "not all could go on with it:",
+                                before, kLeaseLevel));
+    for (const std::string& line : unable) console.note(line);
+    co_return;
+  }
+  const Result<void> done = co_await set_lease(console.seams(), name, leader->node, lease);
+  if (!done) {
+    console.problem(done.error());
+    co_return;
+  }
+  console.out().write(fmt::format("the lease is {} instead of {}\n", lease_text(lease), before));
+  if (raises)
+    console.out().write(fmt::format(
+        "the log has level {} now; versions without this setting cannot read it any more\n",
+        kLeaseLevel));
 }
 
 Task<void> ha_finalize_upgrade(Viewer& console, JournalUrl journal) {

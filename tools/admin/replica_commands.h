@@ -20,6 +20,9 @@ Task<void> ha_transfer(Viewer& console, JournalUrl journal, std::string to);
 // No replica takes over by itself for so long; 0: they do again.
 Task<void> ha_pause(Viewer& console, JournalUrl journal, std::chrono::seconds time);
 
+// Changes nothing when the log would need a level that somebody cannot read.
+Task<void> ha_set_lease(Viewer& console, JournalUrl journal, std::chrono::milliseconds lease);
+
 // Raises the log's level to the newest that the active replica knows, when all can read it.
 Task<void> ha_finalize_upgrade(Viewer& console, JournalUrl journal);
 

@@ -9,6 +9,7 @@
 #include "base/text/json_writer.h"
 #include "base/text/utf8.h"
 #include "base/text/wall_time.h"
+#include "journal/lease_setting.h"
 
 namespace varve {
 
@@ -92,6 +93,8 @@ void print_replicas(TextSink& out, const ReplicaFindings& findings) {
   if (const std::uint32_t seconds = findings.configuration.pause_seconds; seconds > 0)
     out.write(
         fmt::format("elections were paused for {} s: `varve ha resume` ends that\n", seconds));
+  if (findings.configuration.lease_ms > 0)
+    out.write(fmt::format("the lease is {}\n", lease_text(lease_of(findings.configuration))));
   if (!findings.replicas.empty()) print_table(out, findings);
   for (const FoundReplica& replica : findings.replicas)
     if (const std::string problem = problem_of(replica.info, leader); !problem.empty())
@@ -118,6 +121,7 @@ void print_replicas_json(TextSink& out, const ReplicaFindings& findings) {
   json.begin_array();
   for (const std::string& problem : findings.problems) json.text(problem);
   json.end_array();
+  json.field("lease_ms", static_cast<std::uint64_t>(lease_of(findings.configuration).count()));
   json.end_object();
   json.end_line();
 }

@@ -197,7 +197,10 @@ void choose_files(const Inventory& all, RepairPlan& plan) {
 
 Configuration RepairPlan::adapted(Configuration configuration) const {
   if (!founder) return configuration;
-  return {.txid = configuration.txid, .members = {*founder}, .level = configuration.level};
+  return {.txid = configuration.txid,
+          .members = {*founder},
+          .level = configuration.level,
+          .lease_ms = configuration.lease_ms};
 }
 
 std::string RepairPlan::adapted(const std::string& configuration) const {

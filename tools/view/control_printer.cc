@@ -15,6 +15,7 @@ void print(const Configuration& configuration, JsonWriter& json) {
   json.field("txid", configuration.txid.value);
   json.field("min_copies", configuration.min_copies);
   if (configuration.pause_seconds > 0) json.field("pause_seconds", configuration.pause_seconds);
+  if (configuration.lease_ms > 0) json.field("lease_ms", configuration.lease_ms);
   json.key("members");
   json.begin_array();
   for (const Member& member : configuration.members) {

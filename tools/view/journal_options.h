@@ -1,6 +1,7 @@
 // The options of `varve journal`.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -32,6 +33,7 @@ struct JournalOptions {
   std::string tls_certificate;
   std::string tls_key;
   std::string tls_authorities;
+  std::chrono::milliseconds lease{0};  // format; 0: it is not set
 };
 
 }  // namespace varve

@@ -18,12 +18,14 @@ constexpr std::chrono::nanoseconds kWhileBusy = std::chrono::milliseconds(100);
 }  // namespace
 
 WriterLease::WriterLease(Clock& clock, bool may_live, std::function<bool()> is_busy,
-                         std::function<void()> changed)
+                         std::function<void()> changed,
+                         std::function<std::chrono::nanoseconds()> time)
     : clock_(clock),
       is_busy_(std::move(is_busy)),
       changed_(std::move(changed)),
+      time_(std::move(time)),
       lives_(may_live),
-      until_(clock.now() + kLease),
+      until_(clock.now() + time_()),
       holds_(clock) {
   tasks_.add(watch());
 }
@@ -31,7 +33,8 @@ WriterLease::WriterLease(Clock& clock, bool may_live, std::function<bool()> is_b
 void WriterLease::hear() {
   ++heard_;
   expected_.reset();
-  until_ = clock_.now() + kLease;
+  const auto before = std::exchange(until_, clock_.now() + time_());
+  if (until_ < before) news_.raise();  // the lease is shorter now
   set(true);
 }
 

@@ -24,13 +24,14 @@ class WriterLease {
  public:
   // `may_live`: the copy has promised an epoch before this start, and its writer may live.
   // `is_busy`: the writer's messages wait since the disk is slow. `changed`: lives() is another
-  // now. The clock outlives it.
+  // now. `time`: the journal's lease as it is now. The clock outlives it.
   WriterLease(Clock& clock, bool may_live, std::function<bool()> is_busy,
-              std::function<void()> changed);
+              std::function<void()> changed, std::function<std::chrono::nanoseconds()> time);
   ~WriterLease() noexcept(false) {}
   KJ_DISALLOW_COPY(WriterLease);
 
   bool lives() const { return lives_; }
+  std::chrono::nanoseconds time() const { return time_(); }
 
   // A message of the reigning writer was read.
   void hear();
@@ -55,6 +56,7 @@ class WriterLease {
   Clock& clock_;
   const std::function<bool()> is_busy_;
   const std::function<void()> changed_;
+  const std::function<std::chrono::nanoseconds()> time_;
   bool lives_;
   std::chrono::nanoseconds until_;                    // by what was heard
   std::uint64_t heard_ = 0;                           // messages

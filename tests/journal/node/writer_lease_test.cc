@@ -18,7 +18,8 @@ class WriterLeaseTest : public ::testing::Test {
   ~WriterLeaseTest() noexcept override {}
   WriterLease& make(bool may_live) {
     return lease_.emplace(
-        world_.clock(), may_live, [this] { return busy_; }, [this] { ++changes_; });
+        world_.clock(), may_live, [this] { return busy_; }, [this] { ++changes_; },
+        [] { return kLease; });
   }
   void pass(std::chrono::nanoseconds time) { world_.run_for(time); }
 
