@@ -44,6 +44,9 @@ struct CopyState @0xe1a94c7b35d2f806 {
   holdRestUs @17 :UInt64;       # in the answer to a promise: for so long an older writer may still hold
   level @18 :UInt32;            # the highest level of a log that this node reads
   incoming @19 :UInt64;         # the last txid that a pull has written beside the log; it only shows progress
+  imageBytes @20 :UInt64;       # of the image that the copy takes in now; 0: it takes none
+  imageBytesCome @21 :UInt64;   # of these
+  imageSteps @22 :UInt64;       # pieces of that image that were written or read back
 }
 
 # One replica of a state machine, as it speaks of itself.

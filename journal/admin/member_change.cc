@@ -15,6 +15,33 @@ namespace {
 
 constexpr TxId kOnlyItsVote{~std::uint64_t{0}};
 
+double in_mebibytes(std::uint64_t bytes) {
+  return static_cast<double>(bytes) / (1u << 20);
+}
+
+// How far a learner is with its image, by what it said last.
+class ImageProgress {
+ public:
+  // True: the learner has come further. An image that begins anew again and again does not.
+  bool note(const wire::IncomingImage& now) {
+    const wire::IncomingImage before = std::exchange(last_, now);
+    if (now.steps < before.steps) ++ends_;
+    return now.steps != before.steps && ends_ <= kEndsMax;
+  }
+  // For people; empty: no image comes.
+  std::string text() const {
+    if (last_.bytes == 0) return "";
+    return fmt::format(", and has {:.1f} MiB of its image of {:.1f} MiB",
+                       in_mebibytes(last_.bytes_come), in_mebibytes(last_.bytes));
+  }
+
+ private:
+  static constexpr unsigned kEndsMax = 5;
+
+  wire::IncomingImage last_;
+  unsigned ends_ = 0;  // of fetches, whole or broken
+};
+
 }  // namespace
 
 Result<void> check_node_address(const std::string& address) {
@@ -196,6 +223,8 @@ Task<Result<void>> MemberChange::wait_for_member(std::string address, std::strin
                                                  TxId caught_up) {
   TxId reached;
   TxId incoming;  // the end stands still while a whole segment arrives
+  ImageProgress image;
+  std::uint64_t told_image_bytes = 0;
   std::string told;
   auto moved = seams_.clock.now();
   while (true) {
@@ -214,16 +243,25 @@ Task<Result<void>> MemberChange::wait_for_member(std::string address, std::strin
       if (now_at > reached || finding->state->incoming > incoming) moved = seams_.clock.now();
       incoming = std::max(incoming, finding->state->incoming);
       reached = std::max(reached, now_at);
-      watcher_.reached(now_at, findings_.end.txid);
+      const wire::IncomingImage& coming = finding->state->image;
+      if (image.note(coming)) moved = seams_.clock.now();
+      if (coming.bytes > 0 && std::exchange(told_image_bytes, coming.bytes) != coming.bytes)
+        watcher_.step(
+            fmt::format("{} fetches an image of {:.1f} MiB", address, in_mebibytes(coming.bytes)));
+      if (coming.bytes > 0)
+        watcher_.image_reached(coming.bytes_come, coming.bytes);
+      else
+        watcher_.reached(now_at, findings_.end.txid);
     }
     const std::string why = difficulty(finding);
     if (seams_.clock.now() - moved > options_.stall_patience)
       co_return fail(ErrorCode::kIo,
                      fmt::format("{} has not {} yet and comes no further: it is at txid {} of "
-                                 "{}{}{}; it goes on by itself as soon as it can, "
+                                 "{}{}{}{}; it goes on by itself as soon as it can, "
                                  "and the same command waits for it again",
                                  address, what == "votes" ? "got its vote" : what, reached.value,
-                                 findings_.end.txid.value, why.empty() ? "" : ": ", why));
+                                 findings_.end.txid.value, image.text(), why.empty() ? "" : ": ",
+                                 why));
     if (seams_.clock.now() - moved > options_.hint_patience && !why.empty() && why != told) {
       watcher_.step(fmt::format("waiting for {}, which comes no further than txid {} of {}: {}",
                                 address, reached.value, findings_.end.txid.value, why));

@@ -41,6 +41,13 @@ struct Refusal {
   Error error() const { return Error(code, text); }
 };
 
+// How far a copy is with the image that it takes in. It only shows progress.
+struct IncomingImage {
+  std::uint64_t bytes = 0;  // of the file; 0: no image comes
+  std::uint64_t bytes_come = 0;
+  std::uint64_t steps = 0;  // pieces that were written or read back
+};
+
 // Where one copy of a journal stands.
 struct CopyState {
   Uuid namespace_id;
@@ -64,6 +71,7 @@ struct CopyState {
   std::chrono::microseconds hold_rest{0};
   std::uint32_t level = 0;  // the highest level of a log that this node reads
   TxId incoming;  // the last one that a pull has written beside the log; it only shows progress
+  IncomingImage image;
 
   LogPosition end() const { return branches.empty() ? committed : branches.back(); }
 };

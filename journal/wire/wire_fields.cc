@@ -66,6 +66,9 @@ void put(schema::CopyState::Builder out, const CopyState& state) {
   out.setHoldRestUs(static_cast<std::uint64_t>(state.hold_rest.count()));
   out.setLevel(state.level);
   out.setIncoming(state.incoming.value);
+  out.setImageBytes(state.image.bytes);
+  out.setImageBytesCome(state.image.bytes_come);
+  out.setImageSteps(state.image.steps);
 }
 
 Uuid get(schema::Id::Reader in) {
@@ -130,6 +133,7 @@ CopyState get(schema::CopyState::Reader in) {
       std::chrono::microseconds(std::min<std::uint64_t>(in.getHoldRestUs(), kHoldRestMax.count()));
   state.level = in.getLevel();
   state.incoming = TxId{in.getIncoming()};
+  state.image = {in.getImageBytes(), in.getImageBytesCome(), in.getImageSteps()};
   return state;
 }
 

@@ -5,8 +5,11 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <array>
+#include <cstdint>
 #include <cstring>
 #include <memory>
+#include <random>
 #include <string>
 #include <utility>
 #include <vector>
@@ -24,10 +27,11 @@ namespace varve {
 class TestImage {
  public:
   static constexpr const char* kFolder = "/images_for_tests";
+  enum class Filling : std::uint8_t { kSame, kRandom };  // random bytes cannot be compressed
 
-  // Of the state of `journal` at `position`, with one record of `bytes` bytes.
+  // Of the state of `journal` at `position`, with `bytes` bytes of records.
   TestImage(SimWorld& world, Seams machine, JournalIdentity journal, LogPosition position,
-            std::size_t bytes = 1000)
+            std::size_t bytes = 1000, Filling filling = Filling::kSame)
       : world_(world), machine_(machine), journal_(std::move(journal)), position_(position) {
     auto folder = world_.wait(machine_.disk.create_directory(kFolder));
     EXPECT_TRUE(folder);
@@ -40,13 +44,9 @@ class TestImage {
     point.position = position_;
     const auto saved = world_.wait(
         images_->save(std::move(point),
-                      [bytes](ImageSink& sink) {
+                      [bytes, filling](ImageSink& sink) {
                         std::vector<RecordProducer> parts;
-                        parts.emplace_back([bytes, done = false](RecordBuffer& buffer) mutable {
-                          if (!std::exchange(done, true))
-                            std::memset(buffer.add(bytes).data(), 'x', bytes);
-                          return false;
-                        });
+                        parts.push_back(filling == Filling::kSame ? same(bytes) : random(bytes));
                         sink.add_section({.id = 1, .name = "state"}, std::move(parts));
                       },
                       {}));
@@ -95,6 +95,22 @@ class TestImage {
   }
 
  private:
+  static RecordProducer same(std::size_t bytes) {
+    return [bytes, done = false](RecordBuffer& buffer) mutable {
+      if (!std::exchange(done, true)) std::memset(buffer.add(bytes).data(), 'x', bytes);
+      return false;
+    };
+  }
+  static RecordProducer random(std::size_t bytes) {
+    return [left = bytes, numbers = std::mt19937_64()](RecordBuffer& buffer) mutable {
+      std::array<std::uint64_t, 512> record;
+      for (std::uint64_t& word : record) word = numbers();
+      std::memcpy(buffer.add(sizeof record).data(), record.data(), sizeof record);
+      left -= std::min(left, sizeof record);
+      return left > 0;
+    };
+  }
+
   SimWorld& world_;
   Seams machine_;
   JournalIdentity journal_;

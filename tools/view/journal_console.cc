@@ -26,10 +26,22 @@ void JournalConsole::step(const std::string& text) {
   out_.flush();
 }
 
-void JournalConsole::reached(TxId txid, TxId end) {
+bool JournalConsole::progress_is_due() {
   const auto now = seams().clock.now();
-  if (now < next_) return;
+  if (now < next_) return false;
   next_ = now + std::chrono::milliseconds(250);
+  return true;
+}
+
+void JournalConsole::image_reached(std::uint64_t bytes, std::uint64_t all) {
+  if (!progress_is_due()) return;
+  progress(bytes >= all ? std::string("image: it is read back")
+                        : fmt::format("image: {} of {} MiB, {} %", bytes >> 20, all >> 20,
+                                      bytes * 100 / all));
+}
+
+void JournalConsole::reached(TxId txid, TxId end) {
+  if (!progress_is_due()) return;
   const std::uint64_t whole = std::max<std::uint64_t>(1, end.value);
   progress(fmt::format("txid {} of {}, {} %", txid.value, end.value,
                        std::min<std::uint64_t>(100, txid.value * 100 / whole)));

@@ -24,8 +24,11 @@ class JournalConsole final : public Viewer, public WorkWatcher {
   void step(const std::string& text) override;
   // On a terminal: rewrites the line of progress, a few times a second.
   void reached(TxId txid, TxId end) override;
+  void image_reached(std::uint64_t bytes, std::uint64_t all) override;
 
  private:
+  bool progress_is_due();
+
   const JournalOptions& asked_;
   StandardOutput& out_;
   std::chrono::nanoseconds next_{0};

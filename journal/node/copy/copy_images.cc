@@ -59,9 +59,15 @@ Task<Result<void>> CopyImages::do_take_in(wire::HeldImage image, ImagePieces pie
   ImagePieces checked = [this, &arrival]() -> kj::Promise<Result<ImagePiece>> {
     return next_piece(arrival);
   };
+  incoming_ = {.bytes = image.bytes};
+  KJ_DEFER(incoming_ = {});
+  Pace counted = [this, &pace] {
+    ++incoming_.steps;
+    return pace ? pace() : std::chrono::nanoseconds(0);
+  };
   CO_ASSIGN_OR_RETURN(
       const SavedImage saved,
-      co_await directory_->receive(image.position, std::move(checked), std::move(pace)));
+      co_await directory_->receive(image.position, std::move(checked), std::move(counted)));
   count({image.position, saved.bytes, saved.state});
   ++counts_.images_stored;
   auto kept = co_await keep_newest(kImagesKept, log_start());
@@ -78,6 +84,7 @@ Task<Result<ImagePiece>> CopyImages::next_piece(Arrival& arrival) {
   CO_ASSIGN_OR_RETURN(const ImagePiece piece, co_await arrival.pieces());
   arrival.bytes_left -= std::min<std::uint64_t>(arrival.bytes_left, piece.bytes.size());
   arrival.bytes_since_look += piece.bytes.size();
+  incoming_.bytes_come = incoming_.bytes - arrival.bytes_left;
   co_return piece;
 }
 

@@ -48,6 +48,7 @@ class CopyImages {
   // goes on from.
   TxId purge_limit(TxId log_start) const;
   bool holds(const LogPosition& position) const;
+  const wire::IncomingImage& incoming() const { return incoming_; }
 
   // Stores the file of an image, one at a time, and removes older ones that it makes unnecessary.
   // `log_start`: where the log begins by now. Errors: kNoSpace; kDamaged: what came is not that
@@ -95,6 +96,7 @@ class CopyImages {
   kj::Own<Directory> folder_;
   kj::Own<ImageDirectory> directory_;
   std::vector<wire::HeldImage> images_;  // newest first
+  wire::IncomingImage incoming_;
   Turns turns_;                          // of what changes the folder
 };
 

@@ -28,6 +28,7 @@ wire::CopyState JournalCopy::state() const {
   state.node_name = options_.node_name;
   state.level = newest_level();
   state.incoming = intake_.reached();
+  state.image = images_.incoming();
   return state;
 }
 

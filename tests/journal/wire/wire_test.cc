@@ -59,6 +59,7 @@ CopyState some_state() {
   state.node_name = "n1";
   state.level = 3;
   state.incoming = TxId{77};
+  state.image = {78, 79, 80};
   return state;
 }
 
