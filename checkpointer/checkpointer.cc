@@ -95,7 +95,10 @@ Task<Result<SavedImage>> Checkpointer::make_image() {
   if (elsewhere_) {
     frozen_at_ = status_.since;
     auto made = co_await elsewhere_();
-    if (made) co_return kj::mv(made);
+    if (made) {
+      co_await note_images_elsewhere();
+      co_return kj::mv(made);
+    }
     if (made.error().code() != ErrorCode::kNotFound)
       seams_.log(LogLevel::kWarning,
                  fmt::format("checkpoint: {}; it is made here", made.error().text()));
@@ -127,19 +130,38 @@ Task<Result<TxId>> Checkpointer::save_and_purge() {
   status_.last_txid = txid;
 
   auto kept = co_await images_.retain(policy_.images_kept);
-  if (!kept || kept->empty()) {
-    if (!kept) seams_.log(LogLevel::kWarning, kept.error().within("removing old images").text());
+  if (!kept) {
+    seams_.log(LogLevel::kWarning, kept.error().within("removing old images").text());
     co_return txid;
   }
-  // Until there are as many images as wanted the log itself is the second copy: it stays whole.
-  if (kept->size() < policy_.images_kept) co_return txid;
-  const TxId limit = purge_limit(policy_, kept->back().txid, journal_.segments());
+  const TxId oldest = oldest_kept(*kept);
+  if (oldest.value == 0) co_return txid;
+  const TxId limit = purge_limit(policy_, oldest, journal_.segments());
   if (limit.value == 0) co_return txid;
   auto purged = co_await journal_.purge(limit);
   if (!purged)
     seams_.log(LogLevel::kWarning,
                purged.error().within("purging the log behind the images").text());
   co_return txid;
+}
+
+// A node lists only its two newest images. The older ones still count, because their makers keep as
+// many as the policy says.
+Task<void> Checkpointer::note_images_elsewhere() {
+  const std::vector<ImageInfo> held = co_await images_.held_elsewhere();
+  if (held.empty()) co_return;
+  images_elsewhere_.erase(images_elsewhere_.lower_bound(held.back().txid), images_elsewhere_.end());
+  for (const ImageInfo& image : held) images_elsewhere_.insert(image.txid);
+  while (images_elsewhere_.size() > policy_.images_kept)
+    images_elsewhere_.erase(images_elsewhere_.begin());
+}
+
+// Txid 0 until there are as many images as wanted: the log is the second copy then, and stays whole.
+TxId Checkpointer::oldest_kept(const std::vector<ImageInfo>& own) const {
+  std::set<TxId> all = images_elsewhere_;
+  for (const ImageInfo& image : own) all.insert(image.txid);
+  while (all.size() > policy_.images_kept) all.erase(all.begin());
+  return all.empty() || all.size() < policy_.images_kept ? TxId{0} : *all.begin();
 }
 
 void Checkpointer::record(const Result<TxId>& result, std::chrono::nanoseconds began) {

@@ -5,8 +5,8 @@
 // Owns:      nothing on disk; the counters and the one checkpoint under way.
 // Threads:   the event loop's.
 // Durable:   when run() resolves with a txid, that image is published (see ImageDirectory::save),
-//            older images beyond the policy are gone, and the log behind the oldest one kept is
-//            purged.
+//            here or elsewhere; older images beyond the policy are gone, and the log behind the
+//            oldest one kept is purged.
 // Errors:    run() resolves with the error of the image; a failure to purge is logged and tried
 //            again with the next checkpoint.
 // Invariant: the log above the oldest image kept is never purged.
@@ -18,7 +18,9 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
+#include <vector>
 
 #include "base/seams.h"
 #include "base/task.h"
@@ -50,7 +52,7 @@ class Checkpointer {
  public:
   // `freeze` gives the state at the end of a frame, at once or when the one being applied is done,
   // or says why there is none to be saved. `pace`: see SaveOptions. `elsewhere`: lets somebody else
-  // make the image, and fetches it; when that fails it is made here. Empty: there is nobody.
+  // make and keep the image; when that fails it is made here. Empty: there is nobody.
   Checkpointer(Seams seams, ImageDirectory& images, Journal& journal, CheckpointPolicy policy,
                std::size_t chunk_bytes, std::function<kj::Promise<Result<FrozenState>>()> freeze,
                std::function<std::chrono::nanoseconds()> pace,
@@ -76,6 +78,8 @@ class Checkpointer {
   Task<Result<TxId>> save_and_purge();
   Task<Result<SavedImage>> make_image();
   Task<Result<SavedImage>> save();
+  Task<void> note_images_elsewhere();
+  TxId oldest_kept(const std::vector<ImageInfo>& own) const;
   Task<void> watch_time();
   void begin();
   void record(const Result<TxId>& result, std::chrono::nanoseconds began);
@@ -89,6 +93,7 @@ class Checkpointer {
   const std::function<std::chrono::nanoseconds()> pace_;
   const std::function<kj::Promise<Result<SavedImage>>()> elsewhere_;
 
+  std::set<TxId> images_elsewhere_;  // the newest ones
   CheckpointerStatus status_;
   SinceCheckpoint frozen_at_;  // status_.since when the running one froze the state
   std::chrono::nanoseconds last_success_;

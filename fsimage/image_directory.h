@@ -103,6 +103,9 @@ class ImageDirectory {
   // images are in this directory only. Errors: those of receive(), and of whoever was asked.
   virtual kj::Promise<Result<bool>> fetch(TxId least, TxId most) = 0;
 
+  // The images that fetch() could bring, newest first. A place that does not answer has none.
+  virtual kj::Promise<std::vector<ImageInfo>> held_elsewhere() { return std::vector<ImageInfo>(); }
+
   // Reads only the header and the table of contents: what the image is of.
   virtual kj::Promise<Result<ImagePoint>> peek(TxId txid) = 0;
 

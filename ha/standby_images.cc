@@ -74,10 +74,9 @@ Task<Result<SavedImage>> StandbyImages::await(wire::ReplicaInfo maker, TxId txid
       busy_until = time;
       continue;
     }
-    auto fetched = co_await images_.fetch(txid, txid);
-    if (fetched.value_or(false))
-      for (const ImageInfo& image : images_.images())
-        if (image.txid == txid) co_return SavedImage{.txid = txid, .bytes = image.bytes};
+    const std::vector<ImageInfo> held = co_await images_.held_elsewhere();
+    for (const ImageInfo& image : held)
+      if (image.txid == txid) co_return SavedImage{.txid = txid, .bytes = image.bytes};
     if (!is_there || time - busy_until > kOnItsWayMin + 3 * (busy_until - began))
       co_return fail(ErrorCode::kBusy,
                      fmt::format("the standby {} {}", maker.name,

@@ -1,5 +1,5 @@
-// Lets a standby make the image of a checkpoint, and fetches it from the journal nodes. So the
-// active replica writes down nothing of its own state while it works.
+// Lets a standby make the image of a checkpoint, and waits until a journal node has it. So the
+// active replica neither writes nor fetches an image while it works (protocol R79).
 //
 // Threads: the event loop's.
 // Errors:  the caller makes the image itself then.
@@ -30,7 +30,7 @@ class StandbyImages {
   StandbyImages(Seams seams, ImageDirectory& images, Others others, Marker marker)
       : seams_(seams), images_(images), others_(std::move(others)), marker_(std::move(marker)) {}
 
-  // Resolves when the image is in `images`. kNotFound: no standby is fit to make it.
+  // Resolves when `images` finds the image elsewhere. kNotFound: no standby is fit to make it.
   Task<Result<SavedImage>> make();
 
  private:

@@ -43,7 +43,7 @@ Task<std::vector<MemberImages::Offer>> MemberImages::offers(TxId newest,
   for (std::size_t i = 0; i < answers.size(); ++i)
     if (answers[i])
       for (const wire::HeldImage& image : *answers[i])
-        offers.push_back({image.position, addresses[i]});
+        offers.push_back({image.position, addresses[i], image.bytes});
   std::ranges::stable_sort(offers, std::ranges::greater(),
                            [](const Offer& offer) { return offer.position.txid; });
   co_return offers;
@@ -145,6 +145,16 @@ Task<Result<bool>> MemberImages::do_fetch(TxId least, TxId most) {
   }
   if (problem) co_return fail(*problem);
   co_return false;
+}
+
+Task<std::vector<ImageInfo>> MemberImages::do_held_elsewhere() {
+  std::vector<Offer> held = co_await offers(TxId{0}, options_.short_patience);
+  if (held.empty()) held = co_await offers(TxId{0}, options_.patience);
+  std::vector<ImageInfo> images;
+  for (const Offer& offer : held)
+    if (images.empty() || images.back().txid != offer.position.txid)
+      images.push_back({offer.position.txid, offer.bytes});
+  co_return images;
 }
 
 // The log goes on from none of these any more. A standby makes no checkpoints that would remove

@@ -52,6 +52,7 @@ class MemberImages final : public ImageDirectory {
   }
   kj::Promise<Result<kj::Own<File>>> open_file(TxId txid) override { return own_->open_file(txid); }
   kj::Promise<Result<bool>> fetch(TxId least, TxId most) override { return do_fetch(least, most); }
+  kj::Promise<std::vector<ImageInfo>> held_elsewhere() override { return do_held_elsewhere(); }
   kj::Promise<Result<ImagePoint>> peek(TxId txid) override { return own_->peek(txid); }
   kj::Promise<Result<LoadedImage>> load(
       TxId txid, std::function<Result<void>(ImageSource&)> declare) override {
@@ -69,6 +70,7 @@ class MemberImages final : public ImageDirectory {
   struct Offer {
     LogPosition position;
     std::string address;
+    std::uint64_t bytes = 0;
   };
 
   Task<void> send_again_and_again();
@@ -77,6 +79,7 @@ class MemberImages final : public ImageDirectory {
   Task<Result<void>> send_newest();
   Task<Result<void>> send_to(std::string address, LogPosition position, std::uint64_t bytes);
   Task<Result<bool>> do_fetch(TxId least, TxId most);
+  Task<std::vector<ImageInfo>> do_held_elsewhere();
   Task<Result<void>> fetch_from(Offer offer);
   Task<void> remove_below(TxId log_start);
   Task<std::vector<Offer>> offers(TxId newest, std::chrono::nanoseconds patience);

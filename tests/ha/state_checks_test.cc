@@ -47,15 +47,36 @@ class StateChecksTest : public ThreeReplicas {
   TxId log_start(unsigned node) { return cluster_.copy(node).log()->start().position.txid; }
 };
 
-TEST_F(StateChecksTest, a_standby_makes_the_image_and_all_have_it) {
+TEST_F(StateChecksTest, a_standby_makes_the_image_and_all_nodes_have_it) {
   const TxId made = checkpoint();
   for (unsigned node = 1; node <= 3; ++node)
     EXPECT_THAT(images_on_node(node), Contains(image(made))) << node;
   EXPECT_THAT(images_of(maker()), Contains(image(made)));
-  EXPECT_THAT(images_of(leader()), Contains(image(made)));
+  EXPECT_THAT(images_of(leader()), Not(Contains(image(made))));
   EXPECT_THAT(images_of(other_standby()), Not(Contains(image(made))));
   for (auto& replica : replicas_) EXPECT_EQ(replica->core().checked().txid, made);
   EXPECT_EQ(leader().core().status().checkpoint.last_txid, made);
+}
+
+TEST_F(StateChecksTest, R79_the_active_one_purges_by_the_images_of_the_nodes_and_fetches_none) {
+  const auto fill_and_checkpoint = [this] {
+    commit(leader(), 1500);
+    return checkpoint();
+  };
+  fill_and_checkpoint();
+  EXPECT_EQ(log_start(1), TxId{0}) << "the log is the second copy";
+  const TxId second = fill_and_checkpoint();
+  const TxId before = log_start(1);
+  EXPECT_GT(before, TxId{0});
+  EXPECT_THAT(images_of(leader()), Not(Contains(HasSubstr("fsimage"))));
+  SimReplica& next = other_standby();
+  ASSERT_TRUE(next.lead());
+  pass(seconds(3));
+  ASSERT_EQ(&leader(), &next);
+  fill_and_checkpoint();
+  EXPECT_GT(log_start(1), before) << "the images of the last reign count";
+  EXPECT_LE(log_start(1), second);
+  EXPECT_THAT(images_of(next), Not(Contains(HasSubstr("fsimage"))));
 }
 
 TEST_F(StateChecksTest, the_active_one_makes_the_image_when_the_standby_dies) {
