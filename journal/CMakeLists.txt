@@ -130,4 +130,5 @@ varve_library(journal
     wire/wire_fields.cc
     wire/address_file.cc
     lease_setting.cc
+    quorum/member_tracker.cc
   LINKS varve_editlog varve_fsimage varve_journal_schema)

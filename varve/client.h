@@ -42,7 +42,7 @@ struct ClientOptions {
 
 class Client {
  public:
-  // Asks nobody yet. kInvalidArgument: an option is wrong; kIo: the certificates cannot be read.
+  // Waits for no node. kInvalidArgument: an option is wrong; kIo: the certificates cannot be read.
   static Result<std::unique_ptr<Client>> open(ClientOptions options);
   virtual ~Client() = default;
 

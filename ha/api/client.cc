@@ -11,6 +11,7 @@
 #include "base/result.h"
 #include "ha/api/options.h"
 #include "journal/kinds/journal_kind.h"
+#include "journal/quorum/member_tracker.h"
 #include "journal/quorum/replica_watch.h"
 
 namespace varve {
@@ -47,13 +48,23 @@ class LoopClient final : public Client {
  public:
   LoopClient(ClientOptions options, JournalUrl journal)
       : options_(std::move(options)), journal_(std::move(journal)) {}
+  ~LoopClient() noexcept override {
+    if (loop_ == nullptr) return;
+    (void)loop_->ask<void>([this]() -> kj::Promise<Result<void>> {
+      members_ = nullptr;
+      return ok();
+    });
+  }
 
   Result<void> start() {
     LoopThread::Options loop{.name = "varve-client", .seams = {}, .tls = options_.tls};
     loop.seams.log = options_.log;
     loop.seams.longest_spin = nanoseconds(0);
     ASSIGN_OR_RETURN(loop_, LoopThread::start(std::move(loop)));
-    return ok();
+    return loop_->ask<void>([this]() -> kj::Promise<Result<void>> {
+      members_ = kj::heap<MemberTracker>(loop_->seams(), journal_);
+      return ok();
+    });
   }
 
   Result<Committed> submit(Bytes transaction) override;
@@ -73,6 +84,7 @@ class LoopClient final : public Client {
 
   const ClientOptions options_;
   const JournalUrl journal_;
+  kj::Own<MemberTracker> members_;  // the loop's
   std::mutex submitting_;
   // Under submitting_.
   std::optional<FoundActive> leader_;  // as of the last answer
@@ -83,7 +95,7 @@ class LoopClient final : public Client {
 Task<Result<FoundActive>> LoopClient::wait_for_leader(nanoseconds until,
                                                       std::optional<Epoch> tried) {
   Clock& clock = loop_->seams().clock;
-  ReplicaWatch watch(loop_->seams(), journal_);
+  ReplicaWatch watch(loop_->seams(), members_->url());
   const nanoseconds same_again = clock.now() + kPause;
   while (true) {
     const ReplicaFindings findings = watch.findings();

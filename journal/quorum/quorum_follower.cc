@@ -17,10 +17,14 @@ constexpr std::chrono::nanoseconds kLagInterval = std::chrono::milliseconds(100)
 
 Task<Result<JournalStatus>> QuorumFollower::begin() {
   tasks_.clear();
+  journal_ = nullptr;
   CO_ASSIGN_OR_RETURN(own_journal_, co_await QuorumJournal::open(seams_, url_, options_));
   journal_ = own_journal_.get();
   options_.namespace_id = journal_->namespace_id();  // an address may lead to another journal later
   options_.lineage = journal_->lineage();
+  if (tracker_.get() == nullptr)
+    tracker_ = kj::heap<MemberTracker>(seams_, url_, journal_->members().journal(),
+                                   [this](const Configuration& newer) { learn(newer, true); });
   if (!at_) at_ = journal_->start();
   JournalStatus status = journal_->status();
   status.last = journal_->members().known_committed();
@@ -76,13 +80,17 @@ void QuorumFollower::learn_members(const std::vector<FrameView>& frames) {
     if (!record) continue;
     const auto configuration = decode_configuration(as_bytes(record->bytes));
     if (!configuration) continue;
-    const bool is_change = frame.header->frame_kind() == FrameKind::kConfiguration;
-    if (is_change) journal_->members().remember(*configuration);
-    for (const Member& member : configuration->members) {
-      if (is_directory(member)) continue;
-      if (is_change) tasks_.add(journal_->members().look_at(member.address));
-      if (std::ranges::count(url_.hosts, member.address) == 0) url_.hosts.push_back(member.address);
-    }
+    learn(*configuration, frame.header->frame_kind() == FrameKind::kConfiguration);
+  }
+}
+
+void QuorumFollower::learn(const Configuration& configuration, bool is_change) {
+  const bool tells_journal = is_change && journal_ != nullptr;
+  if (tells_journal) journal_->members().remember(configuration);
+  for (const Member& member : configuration.members) {
+    if (is_directory(member)) continue;
+    if (tells_journal) tasks_.add(journal_->members().look_at(member.address));
+    if (std::ranges::count(url_.hosts, member.address) == 0) url_.hosts.push_back(member.address);
   }
 }
 

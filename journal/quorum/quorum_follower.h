@@ -17,6 +17,7 @@
 #include "base/task.h"
 #include "base/tasks.h"
 #include "journal/journal_follower.h"
+#include "journal/quorum/member_tracker.h"
 #include "journal/quorum/quorum_journal.h"
 #include "journal/quorum/quorum_reader.h"
 
@@ -44,6 +45,7 @@ class QuorumFollower final : public JournalFollower {
   // Resolves with the address of a better node.
   Task<std::string> when_left_behind();
   void learn_members(const std::vector<FrameView>& frames);
+  void learn(const Configuration& configuration, bool is_change);
 
   Seams seams_;
   JournalUrl url_;  // with all members that were ever named
@@ -53,7 +55,8 @@ class QuorumFollower final : public JournalFollower {
   kj::Own<QuorumJournal> own_journal_;
   QuorumJournal* journal_ = nullptr;  // null: it must be opened
   kj::Own<QuorumReader> reader_;
-  Tasks tasks_;  // destroyed first
+  kj::Own<MemberTracker> tracker_;  // of its own journal: the user may take no frames for long
+  Tasks tasks_;                 // destroyed first
 };
 
 }  // namespace varve

@@ -51,4 +51,6 @@ varve_test(journal
     wire/wire_test.cc
     wire/address_file_test.cc
     disk_accidents_test.cc
+    admin/image_progress_test.cc
+    quorum/member_tracker_test.cc
   LINKS varve_journal varve_base_real varve_base_sim rapidcheck)

@@ -1,0 +1,75 @@
+#include "journal/quorum/member_tracker.h"
+
+#include <chrono>
+#include <cstddef>
+#include <utility>
+#include <variant>
+
+#include "base/bytes.h"
+#include "journal/directory_member.h"
+#include "journal/wire/node_connection.h"
+
+namespace varve {
+namespace {
+
+constexpr std::chrono::nanoseconds kWhoIsMemberInterval = std::chrono::seconds(1);
+constexpr std::chrono::nanoseconds kWhoIsMemberPatience = std::chrono::seconds(2);
+
+}  // namespace
+
+MemberTracker::MemberTracker(Seams seams, JournalUrl url, JournalIdentity known, OnChange on_change)
+    : seams_(seams),
+      given_(std::move(url)),
+      journal_(std::move(known)),
+      on_change_(std::move(on_change)) {
+  journal_.name = given_.name;
+  tasks_.add(ask_for_ever());
+}
+
+JournalUrl MemberTracker::url() const {
+  JournalUrl url = given_;
+  url.hosts = members_;
+  for (const std::string& host : given_.hosts)
+    if (!named_.contains(host)) url.hosts.push_back(host);
+  return url;
+}
+
+// The nodes take turns, because one that is cut off from the writer hears of no change.
+Task<void> MemberTracker::ask_for_ever() {
+  std::size_t turn = 0;
+  while (true) {
+    const std::vector<std::string> hosts = url().hosts;
+    for (std::size_t asked = 0; asked < hosts.size(); ++asked) {
+      const bool answered = co_await ask(hosts[turn++ % hosts.size()]);
+      if (answered) break;
+    }
+    co_await seams_.clock.after(kWhoIsMemberInterval);
+  }
+}
+
+Task<bool> MemberTracker::ask(std::string address) {
+  wire::Open open = wire::Open::of(journal_);
+  const auto opened =
+      co_await open_connection(seams_, std::move(address), std::move(open), kWhoIsMemberPatience);
+  const auto* state = opened ? std::get_if<wire::CopyState>(&opened->opened) : nullptr;
+  if (state == nullptr || state->holed) co_return false;
+  const auto configuration = decode_configuration(as_bytes(state->configuration.bytes));
+  if (!configuration) co_return false;
+  journal_.namespace_id = state->namespace_id;
+  journal_.lineage = state->lineage;
+  if (members_.empty() || configuration->txid > newest_) adopt(*configuration);
+  co_return true;
+}
+
+void MemberTracker::adopt(const Configuration& configuration) {
+  std::vector<std::string> members;
+  for (const Member& member : configuration.members)
+    if (!is_directory(member)) members.push_back(member.address);
+  if (members.empty()) return;  // the journal has moved to a directory, and may come back
+  newest_ = configuration.txid;
+  members_ = std::move(members);
+  named_.insert(members_.begin(), members_.end());
+  if (on_change_) on_change_(configuration);
+}
+
+}  // namespace varve
