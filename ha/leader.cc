@@ -18,6 +18,9 @@ constexpr std::uint64_t kInlineBytesMax = 64u << 10;
 // Full frames handed to the writer ahead of the one being written, so that they are sealed while
 // the disk works.
 constexpr std::uint64_t kAheadBytesMax = 8u << 20;
+// A frame that is not full follows fewer frames than these. So many are under way only when the
+// disks are slow, or the nodes are away.
+constexpr std::uint64_t kFramesUnderWayMax = 64;
 
 }  // namespace
 
@@ -77,6 +80,7 @@ Task<Result<void>> Leader::recover() {
       std::chrono::duration_cast<std::chrono::microseconds>(seams_.clock.now() - began)};
   counters_.recovery.skipped = state.skipped;
   begin_checkpoints(state, hot);
+  appends_.add(follow_own_records());
   co_return ok();
 }
 
@@ -95,18 +99,50 @@ void Leader::begin_checkpoints(const RecoveredState& state, bool hot) {
     checkpointer_->start_from(state.image, state.replayed, state.replayed_bytes);
 }
 
+Task<void> Leader::follow_own_records() {
+  while (true) {
+    pass_own_records();
+    co_await writer_->when_own_record_commits();
+  }
+}
+
+// All frames from here are applied, so the committed frames behind them are the writer's own
+// records. They have nothing to apply (protocol R76).
+void Leader::pass_own_records() {
+  if (!idle() || failure_ || !state_.is_good()) return;
+  const LogPosition committed = writer_->committed();
+  if (committed.txid > state_.position().txid) state_.end_frame(committed);
+}
+
 // A frame that still fills is taken only when the journal would be idle and `partial` says so; full
 // ones are sealed ahead of it.
 void Leader::take_frames(bool partial) {
   if (pumping_) return;
   pumping_ = true;
   while (in_flight_ == 0 || in_flight_bytes_ < kAheadBytesMax) {
-    auto batch = in_flight_ == 0 && partial ? queue_.take() : queue_.take_full(config_.ahead_bytes);
+    auto batch =
+        partial && partial_frame_may_go() ? queue_.take() : queue_.take_full(config_.ahead_bytes);
     if (!batch) break;
     append(std::move(*batch));
   }
   pumping_ = false;
   tell_refused();
+}
+
+// Nodes that are far away are idle while frames travel (protocol R77).
+bool Leader::partial_frame_may_go() {
+  if (in_flight_ == 0) return true;
+  const std::optional<std::chrono::nanoseconds> gap = writer_->frame_gap();
+  if (!gap || in_flight_ >= kFramesUnderWayMax) return false;
+  const std::chrono::nanoseconds rest = framed_at_ + *gap - seams_.clock.now();
+  if (rest.count() <= 0) return true;
+  if (!std::exchange(gap_is_timed_, true)) {
+    appends_.add(seams_.clock.after(rest).then([this] {
+      gap_is_timed_ = false;
+      pump();
+    }));
+  }
+  return false;
 }
 
 void Leader::append(SubmitQueue::Batch batch) {
@@ -115,6 +151,7 @@ void Leader::append(SubmitQueue::Batch batch) {
   const RunOn where = alone && bytes <= kInlineBytesMax ? RunOn::kInline : RunOn::kDiskThread;
   ++in_flight_;
   in_flight_bytes_ += bytes;
+  framed_at_ = seams_.clock.now();
   appends_.add(writer_->append(std::move(batch.builder), where)
                    .then([this, completions = std::move(batch.completions),
                           bytes](Result<FramePtr>&& frame) mutable {
@@ -222,6 +259,7 @@ void Leader::on_idle() {
     fail_reign(*apply_.broken());
     auto stopped = checkpointer_->stop();  // there is no state to be saved
   }
+  pass_own_records();
   tell_refused();
 }
 

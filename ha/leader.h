@@ -18,6 +18,7 @@
 #include <kj/async.h>
 #include <kj/memory.h>
 
+#include <chrono>
 #include <memory>
 #include <string>
 #include <vector>
@@ -110,6 +111,9 @@ class Leader final : public EngineCore, private ApplyQueue::Listener {
                  const Error& error);
   void fail_reign(const Error& error);
   void take_frames(bool partial);
+  bool partial_frame_may_go();
+  Task<void> follow_own_records();
+  void pass_own_records();
   bool far_away() const { return config_.ahead_bytes != UINT64_MAX; }
   // All that was taken from the queue is told, or given back.
   bool idle() const { return in_flight_ == 0 && apply_.idle(); }
@@ -135,6 +139,8 @@ class Leader final : public EngineCore, private ApplyQueue::Listener {
   CheckpointPacer pacer_;
   std::uint64_t in_flight_ = 0;  // frames handed to the writer
   std::uint64_t in_flight_bytes_ = 0;
+  std::chrono::nanoseconds framed_at_{0};  // the newest of these
+  bool gap_is_timed_ = false;              // pump() is called at the end of the writer's gap
   bool pumping_ = false;
   std::optional<Error> failure_;
   bool closing_ = false;

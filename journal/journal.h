@@ -7,6 +7,7 @@
 #include <kj/async.h>
 #include <kj/memory.h>
 
+#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -69,6 +70,14 @@ class JournalWriter {
 
   // Appends a control transaction, alone in its frame. Errors: as append().
   virtual kj::Promise<Result<FramePtr>> append_control(FrameKind kind, std::string body) = 0;
+
+  // How long after the last frame a frame that is not full may follow the frames under way.
+  // nullopt: only when they are committed.
+  virtual std::optional<std::chrono::nanoseconds> frame_gap() const { return std::nullopt; }
+
+  // Resolves when the next record is committed that the writer has framed by itself, such as a
+  // change of the members.
+  virtual kj::Promise<void> when_own_record_commits() { return kj::NEVER_DONE; }
 
   // Resolves with the reason when the reign ends before close(), as by a fence or a failing disk,
   // also while nothing is appended.

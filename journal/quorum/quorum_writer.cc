@@ -159,6 +159,7 @@ void QuorumWriter::commit() {
   if (!members_told_ && committed_.txid >= configuration().txid) {
     members_told_ = true;
     if (options_.on_members) options_.on_members(configuration());
+    own_record_.raise();
   }
   shrink_window();
   members_.wake();
@@ -179,6 +180,9 @@ void QuorumWriter::shrink_window() {
 void QuorumWriter::on_heard() {
   const std::chrono::nanoseconds heard = members_.heard_by_majority();
   hold_->set_until(heard.count() == 0 ? heard : heard + kHold);
+  if (heard <= heard_) return;
+  heard_ = heard;
+  pace_.note_round_trip(seams_.clock.since_boot() - heard);
 }
 
 // --- The end of the reign ---

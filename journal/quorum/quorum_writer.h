@@ -21,6 +21,7 @@
 #include <vector>
 
 #include "base/seams.h"
+#include "base/signal.h"
 #include "base/task.h"
 #include "base/tasks.h"
 #include "editlog/format/control.h"
@@ -29,6 +30,7 @@
 #include "journal/lease_setting.h"
 #include "journal/quorum/commit_notice.h"
 #include "journal/quorum/configuration_changes.h"
+#include "journal/quorum/frame_pace.h"
 #include "journal/quorum/framed_segments.h"
 #include "journal/quorum/quorum_members.h"
 #include "journal/quorum/won_reign.h"
@@ -64,6 +66,8 @@ class QuorumWriter final : public JournalWriter, private ReplicatedLog, private 
   std::vector<FramePtr> remembered_behind(LogPosition position) const override;
   kj::Promise<Result<FramePtr>> append(FrameBuilder&& transactions, RunOn where) override;
   kj::Promise<Result<FramePtr>> append_control(FrameKind kind, std::string body) override;
+  std::optional<std::chrono::nanoseconds> frame_gap() const override { return pace_.gap(); }
+  kj::Promise<void> when_own_record_commits() override { return own_record_.wait(); }
   kj::Promise<Error> when_over() override { return over_promise_.addBranch(); }
   std::shared_ptr<const ReignHold> hold() const override { return hold_; }
   void roll() override { framer_.roll(); }
@@ -138,6 +142,9 @@ class QuorumWriter final : public JournalWriter, private ReplicatedLog, private 
   kj::Own<kj::PromiseFulfiller<Error>> over_fulfiller_;
   kj::ForkedPromise<Error> over_promise_ = nullptr;
   kj::Maybe<kj::Own<kj::PromiseFulfiller<void>>> idle_;
+  Signal own_record_;
+  FramePace pace_;
+  std::chrono::nanoseconds heard_{0};  // the newest sign of life that pace_ knows of
   CommitNotice notice_;
   ConfigurationChanges changes_;
   QuorumMembers members_;      // they may wait for a change: destroyed before changes_
