@@ -31,4 +31,5 @@ varve_library(ha
     state/view_publisher.cc
     state_checks.cc
     state_follower.cc
+    api/reader_groups.cc
   LINKS varve_checkpointer varve_pages varve_records varve_base_real varve_base_tls)

@@ -27,7 +27,8 @@ Result<void> check_end_covers(const LogPosition& end, const LogPosition& applied
 
 }  // namespace
 
-kj::Promise<Result<TxId>> LatestReads::wait() {
+kj::Promise<Result<TxId>> LatestReads::wait(std::function<void()> on_asking) {
+  if (on_asking) on_asking_.push_back(std::move(on_asking));
   auto paf = kj::newPromiseAndFulfiller<Result<TxId>>();
   new_.push_back(kj::mv(paf.fulfiller));
   if (!std::exchange(asking_, true)) tasks_.add(ask_on());
@@ -38,6 +39,7 @@ Task<void> LatestReads::ask_on() {
   while (!new_.empty()) {
     // A reader that comes while the question is under way needs another one.
     Waiting readers = std::exchange(new_, {});
+    for (const std::function<void()>& tell : std::exchange(on_asking_, {})) tell();
     std::optional<LogPosition> applied;
     if (state_.is_good() && state_.position().txid.value > 0) applied = state_.position();
     auto end = co_await question_();

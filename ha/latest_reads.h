@@ -29,7 +29,8 @@ class LatestReads {
 
   // Resolves with a txid that is applied: a view that has it shows enough. Waits for ever when no
   // majority answers, or when nobody leads who could say what the end of the log is worth.
-  kj::Promise<Result<TxId>> wait();
+  // `on_asking` is called before the question that serves this reader is asked.
+  kj::Promise<Result<TxId>> wait(std::function<void()> on_asking = {});
 
   // More was applied.
   void on_change() { settle(); }
@@ -47,8 +48,9 @@ class LatestReads {
   Clock& clock_;
   const LiveState& state_;
   const Question question_;
-  Waiting new_;                     // the next question serves them
-  std::vector<Answered> answered_;  // not applied yet
+  Waiting new_;                                   // the next question serves them
+  std::vector<std::function<void()>> on_asking_;  // theirs
+  std::vector<Answered> answered_;                // not applied yet
   bool asking_ = false;
   Tasks tasks_;  // destroyed first
 };

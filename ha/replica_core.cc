@@ -353,9 +353,11 @@ kj::Promise<Result<LogPosition>> ReplicaCore::newest_end() {
       });
 }
 
-kj::Promise<Result<TxId>> ReplicaCore::latest(std::chrono::nanoseconds within) {
+kj::Promise<Result<TxId>> ReplicaCore::latest(std::chrono::nanoseconds within,
+                                              std::function<void()> on_asking) {
   if (state_.unlogged()) return Result<TxId>(fail(state_.unlogged()->why));
-  return latest_reads_.wait().exclusiveJoin(seams_.clock.after(within).then([]() -> Result<TxId> {
+  kj::Promise<Result<TxId>> applied = latest_reads_.wait(std::move(on_asking));
+  return applied.exclusiveJoin(seams_.clock.after(within).then([]() -> Result<TxId> {
     return fail(ErrorCode::kBusy,
                 "the latest view is asked for, and this replica cannot tell in time that it "
                 "has all that was acknowledged: ask again, or ask for AtLeast");

@@ -72,8 +72,9 @@ class ReplicaCore final : public EngineCore {
   void compare_with(const std::vector<wire::ReplicaInfo>& others);
 
   // A txid that is applied; a view that has it shows everything that was acknowledged before the
-  // call. kBusy: not within this time.
-  kj::Promise<Result<TxId>> latest(std::chrono::nanoseconds within);
+  // call, or before `on_asking` is called. kBusy: not within this time.
+  kj::Promise<Result<TxId>> latest(std::chrono::nanoseconds within,
+                                   std::function<void()> on_asking = {});
   // Gives readers the state as it is now.
   void publish_view() { views_.publish(); }
 

@@ -12,6 +12,7 @@
 #include "ha/api/loop_engine.h"
 #include "ha/api/memory_journal.h"
 #include "ha/api/options.h"
+#include "ha/api/reader_groups.h"
 #include "ha/api/validation.h"
 #include "ha/elected_replica.h"
 #include "ha/state/published_view.h"
@@ -140,6 +141,7 @@ class LoopReplica final : public LoopEngine<Replica> {
   const ReplicaOptions roles_;
   std::string name_;  // in the elections; set by open()
   mutable PublishedView published_;
+  mutable ReaderGroups readers_;
   // The loop's; to be used where LoopEngine says that there is one.
   ElectedReplica* replica_ = nullptr;
   Reign reign_{Epoch{0}};        // the loop's: the last one
@@ -156,10 +158,15 @@ Result<void> check_within(std::chrono::milliseconds within) {
 
 Result<View> LoopReplica::view(Latest wanted) const {
   TRY(check_within(wanted.within));
-  ASSIGN_OR_RETURN(const TxId txid, ask<TxId>("view", [this, wanted] {
-                     return replica_->core().latest(wanted.within);
-                   }));
-  return view(AtLeast{txid, wanted.within});
+  const ReaderGroups::Read read = [this](std::chrono::milliseconds within,
+                                         std::function<void()> on_asking) -> Result<View> {
+    ASSIGN_OR_RETURN(const TxId txid, ask<TxId>("view", [this, within, on_asking] {
+                       return replica_->core().latest(within, on_asking);
+                     }));
+    return view(AtLeast{txid, within});
+  };
+  if (loop().is_current()) return read(wanted.within, {});  // ask() refuses it
+  return readers_.latest(loop().seams().clock, wanted.within, read);
 }
 
 Result<View> LoopReplica::view(AtLeast wanted) const {

@@ -2,81 +2,113 @@
 
 #include <fmt/format.h>
 
-#include <set>
+#include <algorithm>
+#include <optional>
 #include <utility>
+#include <variant>
 
 #include "base/bytes.h"
 #include "base/patience.h"
 #include "base/result.h"
-#include "base/signal.h"
-#include "base/tasks.h"
 #include "journal/directory_member.h"
-#include "journal/quorum/log_choice.h"
-#include "journal/wire/node_connection.h"
 
 namespace varve {
 namespace {
 
-class EndQuestion {
- public:
-  EndQuestion(Seams seams, const JournalIdentity& journal, std::chrono::nanoseconds patience)
-      : seams_(seams), journal_(journal), patience_(patience) {}
-
-  // Each member once.
-  void ask(const std::string& address) {
-    if (asked_.insert(address).second) tasks_.add(hear(address));
-  }
-
-  // As a new writer would find it (protocol R11).
-  Task<Result<LogPosition>> answer() {
-    Patience patience(seams_.clock, patience_);
-    while (true) {
-      CO_ASSIGN_OR_RETURN(const std::optional<LogChoice> choice, choose_log(answers_));
-      if (choice) co_return answers_[choice->best].state.end();
-      if (patience.is_over())
-        co_return fail(ErrorCode::kBusy,
-                       fmt::format("journal {}: {} of {} nodes have said where the log ends, and "
-                                   "they are no majority: {}",
-                                   journal_.name, answers_.size(), asked_.size(), problem_));
-      co_await news_.wait().exclusiveJoin(seams_.clock.after(patience.step()));
-    }
-  }
-
- private:
-  Task<void> hear(std::string address) {
-    wire::Open open = wire::Open::of(journal_);
-    auto opened = co_await open_connection(seams_, address, std::move(open), patience_);
-    const auto* state = opened ? std::get_if<wire::CopyState>(&opened->opened) : nullptr;
-    if (state == nullptr) {
-      problem_ = opened ? fmt::format("{} has no such journal", address) : opened.error().text();
-      news_.raise();
-      co_return;
-    }
-    if (const auto members = decode_configuration(as_bytes(state->configuration.bytes)))
-      for (const Member& member : members->members)
-        if (!is_directory(member)) ask(member.address);
-    answers_.push_back({address, *state});
-    news_.raise();
-  }
-
-  Seams seams_;
-  const JournalIdentity& journal_;
-  const std::chrono::nanoseconds patience_;
-  std::set<std::string> asked_;
-  std::vector<PromiseAnswer> answers_;
-  std::string problem_ = "none has answered";  // of the last one that did not say
-  Signal news_;
-  Tasks tasks_;  // destroyed first
-};
+// Between attempts to connect to a node; doubled each time.
+constexpr std::chrono::nanoseconds kCallAgainMin = std::chrono::milliseconds(10);
+constexpr std::chrono::nanoseconds kCallAgainMax = std::chrono::milliseconds(500);
+// A connection that no question has used for this long is not used again. Its node may be no member
+// any more, or a firewall may have forgotten the connection.
+constexpr std::chrono::nanoseconds kUnusedMax = std::chrono::minutes(1);
 
 }  // namespace
 
-Task<Result<LogPosition>> ask_for_end(Seams seams, JournalIdentity journal,
-                                      std::vector<std::string> addresses,
-                                      std::chrono::nanoseconds patience) {
-  EndQuestion question(seams, journal, patience);
-  for (const std::string& address : addresses) question.ask(address);
-  co_return co_await question.answer();
+// As a new writer would find the end (protocol R11).
+Task<Result<LogPosition>> EndQuestion::ask(std::vector<std::string> addresses) {
+  const std::chrono::nanoseconds now = seams_.clock.now();
+  std::erase_if(links_, [now](const auto& to) { return now - to.second.wanted_at > kUnusedMax; });
+  const std::uint64_t question = ++questions_;
+  ++waiting_;
+  KJ_DEFER(--waiting_);
+  for (const std::string& address : addresses) want(address, question);
+  Patience patience(seams_.clock, patience_);
+  while (true) {
+    co_await answered_.wait().exclusiveJoin(seams_.clock.after(patience.step()));
+    const std::vector<PromiseAnswer> answers = answers_to(question);
+    CO_ASSIGN_OR_RETURN(const std::optional<LogChoice> choice, choose_log(answers));
+    if (choice) co_return answers[choice->best].state.end();
+    if (patience.is_over()) co_return fail(no_majority(question));
+  }
+}
+
+void EndQuestion::want(const std::string& address, std::uint64_t question) {
+  const auto [place, is_new] = links_.try_emplace(address);
+  Link& link = place->second;
+  if (question <= link.wanted) return;
+  link.wanted = question;
+  link.wanted_at = seams_.clock.now();
+  wanted_.raise();
+  if (is_new) link.tasks.add(serve(address, link));
+}
+
+Task<void> EndQuestion::serve(std::string address, Link& link) {
+  std::chrono::nanoseconds pause = kCallAgainMin;
+  while (true) {
+    while (waiting_ == 0 || link.answered >= link.wanted) co_await wanted_.wait();
+    const std::uint64_t served = questions_;  // protocol R75
+    const bool was_connected = link.connection.get() != nullptr;
+    auto state = co_await request_state(address, link);
+    if (!state) {
+      link.connection = nullptr;
+      link.problem = state.error().text();
+      if (was_connected) continue;  // the node may have started again
+      co_await seams_.clock.after(pause);
+      pause = std::min(2 * pause, kCallAgainMax);
+      continue;
+    }
+    pause = kCallAgainMin;
+    link.answered = served;
+    link.state = std::move(*state);
+    link.problem.clear();
+    if (const auto members = decode_configuration(as_bytes(link.state.configuration.bytes)))
+      for (const Member& member : members->members)
+        if (!is_directory(member)) want(member.address, served);
+    answered_.raise();
+  }
+}
+
+// A node also tells its state when a connection is opened.
+Task<Result<wire::CopyState>> EndQuestion::request_state(std::string address, Link& link) {
+  if (link.connection.get() == nullptr) {
+    wire::Open open = wire::Open::of(journal_);
+    CO_ASSIGN_OR_RETURN(link.connection,
+                        co_await NodeConnection::open(seams_, address, std::move(open), patience_));
+    if (const auto* state = std::get_if<wire::CopyState>(&link.connection->opened()))
+      co_return *state;
+  } else {
+    wire::Request request = wire::StateRequest{};
+    CO_ASSIGN_OR_RETURN(wire::Answer answer, co_await link.connection->ask(std::move(request)));
+    if (auto* state = std::get_if<wire::CopyState>(&answer)) co_return std::move(*state);
+  }
+  co_return fail(ErrorCode::kNotFound, fmt::format("{} has no such journal", address));
+}
+
+std::vector<PromiseAnswer> EndQuestion::answers_to(std::uint64_t question) const {
+  std::vector<PromiseAnswer> answers;
+  for (const auto& [address, link] : links_)
+    if (link.answered >= question) answers.push_back({address, link.state});
+  return answers;
+}
+
+Error EndQuestion::no_majority(std::uint64_t question) const {
+  std::string text =
+      fmt::format("journal {}: the nodes that have said where the log ends are no majority:",
+                  journal_.name);
+  for (const auto& [address, link] : links_)
+    if (link.wanted >= question && link.answered < question)
+      text += fmt::format(" {};", link.problem.empty() ? address + " is silent" : link.problem);
+  return Error(ErrorCode::kBusy, std::move(text));
 }
 
 }  // namespace varve

@@ -30,7 +30,8 @@ class QuorumJournal final : public Journal {
       : seams_(seams),
         options_(std::move(options)),
         early_(seams.clock, seams.network),
-        members_(seams, std::move(identity), options_) {}
+        members_(seams, std::move(identity), options_),
+        end_question_(seams, members_.journal(), options_.read_patience) {}
   ~QuorumJournal() noexcept(false) override {}
 
   Uuid namespace_id() const override { return members_.journal().namespace_id; }
@@ -45,7 +46,7 @@ class QuorumJournal final : public Journal {
   kj::Promise<Result<void>> purge(TxId upto) override { return do_purge(upto); }
   kj::Promise<Result<Outcome>> outcome(Ticket ticket) override { return do_outcome(ticket); }
   kj::Promise<Result<LogPosition>> newest_end() override {
-    return ask_for_end(seams_, members_.journal(), members_.addresses(), options_.read_patience);
+    return end_question_.ask(members_.addresses());
   }
   kj::Promise<Result<void>> close() override;
 
@@ -69,6 +70,7 @@ class QuorumJournal final : public Journal {
   const QuorumOptions options_;
   EarlyConnections early_;  // the network of the writer
   MemberDirectory members_;
+  EndQuestion end_question_;
 };
 
 }  // namespace varve

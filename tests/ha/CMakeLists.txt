@@ -26,6 +26,10 @@ varve_test(ha
     submit_queue_test.cc
     unlogged_state_test.cc
     view_test.cc
+    far_commit_test.cc
+    latest_reads_test.cc
+    reader_groups_test.cc
+    replaced_members_test.cc
   LINKS varve_ha varve_base_sim
   LABELS thread)
 
