@@ -182,7 +182,7 @@ void QuorumWriter::on_heard() {
   hold_->set_until(heard.count() == 0 ? heard : heard + kHold);
   if (heard <= heard_) return;
   heard_ = heard;
-  pace_.note_round_trip(seams_.clock.since_boot() - heard);
+  frame_pace_.note_round_trip(seams_.clock.since_boot() - heard);
 }
 
 // --- The end of the reign ---

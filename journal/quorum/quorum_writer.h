@@ -66,7 +66,7 @@ class QuorumWriter final : public JournalWriter, private ReplicatedLog, private 
   std::vector<FramePtr> remembered_behind(LogPosition position) const override;
   kj::Promise<Result<FramePtr>> append(FrameBuilder&& transactions, RunOn where) override;
   kj::Promise<Result<FramePtr>> append_control(FrameKind kind, std::string body) override;
-  std::optional<std::chrono::nanoseconds> frame_gap() const override { return pace_.gap(); }
+  std::optional<std::chrono::nanoseconds> frame_gap() const override { return frame_pace_.gap(); }
   kj::Promise<void> when_own_record_commits() override { return own_record_.wait(); }
   kj::Promise<Error> when_over() override { return over_promise_.addBranch(); }
   std::shared_ptr<const ReignHold> hold() const override { return hold_; }
@@ -143,8 +143,8 @@ class QuorumWriter final : public JournalWriter, private ReplicatedLog, private 
   kj::ForkedPromise<Error> over_promise_ = nullptr;
   kj::Maybe<kj::Own<kj::PromiseFulfiller<void>>> idle_;
   Signal own_record_;
-  FramePace pace_;
-  std::chrono::nanoseconds heard_{0};  // the newest sign of life that pace_ knows of
+  FramePace frame_pace_;
+  std::chrono::nanoseconds heard_{0};  // the newest sign of life that frame_pace_ knows of
   CommitNotice notice_;
   ConfigurationChanges changes_;
   QuorumMembers members_;      // they may wait for a change: destroyed before changes_
