@@ -5,7 +5,8 @@
 
 #include <chrono>
 #include <cstdint>
-#include <optional>
+#include <string>
+#include <vector>
 
 #include "base/tasks.h"
 #include "journal/admin/member_change.h"
@@ -129,6 +130,24 @@ TEST_F(LatestReadsTest, R76_the_active_replica_answers_after_a_change_that_no_wr
   ASSERT_TRUE(world().wait(
       pause_elections(cluster_.client(3), SimCluster::kJournal, SimCluster::address_of(2), 60)));
   expect_all();
+}
+
+// The change and the frame behind it are committed by the same answer.
+TEST_F(LatestReadsTest, R76_changes_beside_writes_skip_no_transaction) {
+  for (unsigned node = 1; node <= 3; ++node)
+    cluster_.machine(node).disk().set_latency({.sync = milliseconds(5)});
+  Tasks pausing;
+  for (std::uint32_t round = 1; round <= 5; ++round) {
+    active_.submit_many(1);
+    pausing.add(kj::Promise<Result<void>>(pause_elections(cluster_.client(3), SimCluster::kJournal,
+                                                          SimCluster::address_of(2), round))
+                    .then([](Result<void>&& paused) { EXPECT_TRUE(paused); }));
+    world().run_for(milliseconds(2));
+    active_.submit_many(1500);
+    active_.settle();
+    expect_latest(standby_);
+    ASSERT_EQ(active_.state(), standby_.state());
+  }
 }
 
 TEST_F(LatestReadsTest, reads_go_on_when_all_members_are_replaced) {

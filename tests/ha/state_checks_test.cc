@@ -79,7 +79,19 @@ TEST_F(StateChecksTest, R79_the_active_one_purges_by_the_images_of_the_nodes_and
   EXPECT_THAT(images_of(next), Not(Contains(HasSubstr("fsimage"))));
 }
 
-TEST_F(StateChecksTest, the_active_one_makes_the_image_when_the_standby_dies) {
+TEST_F(StateChecksTest, the_other_standby_makes_the_image_when_the_first_one_dies) {
+  commit(leader(), 100);
+  auto making = leader().core().checkpoint();
+  world().run_for(std::chrono::microseconds(600));  // the mark is on its way
+  maker().kill();
+  const auto made = world().wait(kj::mv(making));
+  ASSERT_TRUE(made) << made.error().text();
+  EXPECT_THAT(images_of(other_standby()), Contains(image(*made)));
+}
+
+TEST_F(StateChecksTest, the_active_one_makes_the_image_when_the_last_standby_dies) {
+  other_standby().kill();
+  pass(seconds(1));
   commit(leader(), 100);
   SimReplica* dying = &maker();
   auto making = leader().core().checkpoint();

@@ -104,7 +104,7 @@ TEST_P(UnloggedState, an_image_of_the_lost_history_is_refused_at_the_start) {
   ASSERT_TRUE(newcomer().lead());
   commit_singly(newcomer(), 30);
   pass(seconds(1));
-  const Result<void> started = old_leader().start();
+  const Result<void> started = old_standby().start();  // it has made the image
   ASSERT_FALSE(started);
   EXPECT_THAT(started.error().text(), HasSubstr("went back to an older copy"));
   for (unsigned node = 1; node <= 3; ++node)
