@@ -9,15 +9,12 @@
 #include "base/check.h"
 #include "base/result.h"
 #include "ha/state/state_recovery.h"
-#include "ha/state/unlogged_state.h"
 
 namespace varve {
 namespace {
 
 // Before a journal that could not be read is opened again.
 constexpr std::chrono::nanoseconds kOpenAgain = std::chrono::milliseconds(200);
-// Before an unlogged state that could not be saved is saved again.
-constexpr std::chrono::nanoseconds kSaveAgain = std::chrono::seconds(30);
 
 kj::Promise<void> running(kj::Promise<void> task) {
   return task.eagerlyEvaluate([](kj::Exception&& e) { CHECK(false, e.getDescription().cStr()); });
@@ -36,6 +33,7 @@ ReplicaCore::ReplicaCore(Seams seams, JournalOpener opener, LeaderConfig config,
                views_.on_change();
                latest_reads_.on_change();
              }),
+      unlogged_(seams, state_, config_.unlogged_directory),
       checks_(seams,
               {config_.replica_name, config_.image_chunk_bytes, config_.checkpoint.images_kept},
               [this] { return state_.applied().value; }),
@@ -77,25 +75,7 @@ Task<void> ReplicaCore::keep_following() {
     note(followed.error());
     co_await seams_.clock.after(kOpenAgain);
   }
-  while (true) {
-    co_await keep_unlogged_state();
-    if (unlogged_is_kept_) co_return;
-    co_await seams_.clock.after(kSaveAgain);
-  }
-}
-
-// Only this process has the transactions that the log has lost.
-Task<void> ReplicaCore::keep_unlogged_state() {
-  problem_ = state_.unlogged()->why;
-  if (std::exchange(said_, problem_->text()) != problem_->text())
-    seams_.log(LogLevel::kError, "this replica is unfit: " + said_);
-  if (!state_.is_good()) unlogged_is_kept_ = true;  // apply() threw, and left nothing to keep
-  if (unlogged_is_kept_) co_return;
-  const Result<void> saved = co_await save_unlogged(seams_, state_, config_.unlogged_directory);
-  unlogged_is_kept_ = saved.has_value();
-  if (!saved)
-    seams_.log(LogLevel::kError,
-               saved.error().within("keeping the state that is not in the log").text());
+  co_await unlogged_.try_until_kept();
 }
 
 Task<Result<void>> ReplicaCore::follow_once() {
@@ -150,7 +130,13 @@ Task<Result<void>> ReplicaCore::forget_doubted_state() {
   co_return ok();
 }
 
+// A state of a lost history has no vote: the log may have another one at the same txid.
+wire::CheckedState ReplicaCore::checked() const {
+  return state_.unlogged() ? wire::CheckedState() : checks_.own();
+}
+
 void ReplicaCore::compare_with(const std::vector<wire::ReplicaInfo>& others) {
+  if (state_.unlogged()) return;
   if (closed_ || !checks_.compare(others, reign().has_value())) return;
   if (leader_.get() != nullptr)
     leader_->end(checks_.doubt()->within("another replica must lead"));
@@ -248,7 +234,7 @@ Task<Result<Epoch>> ReplicaCore::begin_reign(bool force) {
   }
   if (!stood) {
     // Before the caller hears of it: the caller may end the process.
-    if (state_.unlogged()) co_await keep_unlogged_state();
+    if (state_.unlogged()) co_await unlogged_.try_once();
     follow();
     co_return fail(stood.error().within("becoming the active replica"));
   }
@@ -372,6 +358,8 @@ Status ReplicaCore::status() const {
                                    : Status::Role::kStandby;
   if (state_.failure())
     status.failure = error_of(*state_.failure(), state_.machine()).text();
+  else if (state_.unlogged())
+    status.failure = state_.unlogged()->why.text();
   else if (problem_)
     status.failure = problem_->text();
   status.applied = state_.applied();

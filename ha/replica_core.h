@@ -27,6 +27,7 @@
 #include "ha/state/live_state.h"
 #include "ha/state/published_view.h"
 #include "ha/state/submit_queue.h"
+#include "ha/state/unlogged_state.h"
 #include "ha/state/view_publisher.h"
 #include "ha/state_checks.h"
 #include "ha/state_follower.h"
@@ -68,7 +69,7 @@ class ReplicaCore final : public EngineCore {
   // What a standby tells those who submit to it: which replica leads, and where. May be empty.
   void name_active(std::string who);
   // The digest of its state, for the others; and theirs.
-  const wire::CheckedState& checked() const { return checks_.own(); }
+  wire::CheckedState checked() const;
   void compare_with(const std::vector<wire::ReplicaInfo>& others);
 
   // A txid that is applied; a view that has it shows everything that was acknowledged before the
@@ -94,7 +95,6 @@ class ReplicaCore final : public EngineCore {
   Task<void> stop_following();
   Task<void> follow_anew();
   Task<Result<void>> forget_doubted_state();
-  Task<void> keep_unlogged_state();
   void note(const Error& problem);
   void forget_journal();
   Task<Result<Epoch>> begin_reign(bool force);
@@ -108,6 +108,7 @@ class ReplicaCore final : public EngineCore {
   const JournalOpener open_;
   const LeaderConfig config_;
   LiveState state_;
+  UnloggedKeeper unlogged_;
   StateChecks checks_;
   ViewPublisher views_;
   LatestReads latest_reads_;
@@ -123,7 +124,6 @@ class ReplicaCore final : public EngineCore {
   std::string said_;              // of that, last
   std::string active_;            // who leads, as far as is known
   bool closed_ = false;
-  bool unlogged_is_kept_ = false;
   kj::Canceler asked_;                     // of a standby's journal
   kj::Promise<void> reign_ = nullptr;      // waits for its end
   kj::Promise<void> anew_ = nullptr;       // begins to follow with a state that is made anew

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <chrono>
 #include <utility>
 
 #include "base/check.h"
@@ -10,6 +11,11 @@
 #include "fsimage/image_directory.h"
 
 namespace varve {
+namespace {
+
+constexpr std::chrono::nanoseconds kSaveUnloggedAgain = std::chrono::seconds(30);
+
+}  // namespace
 
 void mark_unlogged(const Journal& journal, LiveState& live) {
   const LogPosition& at = live.position();
@@ -38,18 +44,38 @@ Task<void> compare_with_log(Journal& journal, LiveState& live, Error trouble) {
   if (outcome && *outcome == Outcome::kNever) mark_unlogged(journal, live);
 }
 
-Task<Result<void>> save_unlogged(Seams seams, LiveState& live, std::string directory) {
-  CHECK(live.unlogged() && live.is_good());
-  ImagePoint point = live.unlogged()->point;
-  CO_ASSIGN_OR_RETURN(kj::Own<Directory> opened, co_await seams.disk.create_directory(directory));
+Task<void> UnloggedKeeper::try_once() {
+  CHECK(live_.unlogged().has_value());
+  if (!std::exchange(said_, true))
+    seams_.log(LogLevel::kError, "this replica is unfit: " + live_.unlogged()->why.text());
+  if (!live_.is_good()) kept_ = true;  // apply() threw, and left nothing to keep
+  if (kept_) co_return;
+  const Result<void> saved = co_await save();
+  kept_ = saved.has_value();
+  if (!saved)
+    seams_.log(LogLevel::kError,
+               saved.error().within("keeping the state that is not in the log").text());
+}
+
+Task<void> UnloggedKeeper::try_until_kept() {
+  co_await try_once();
+  while (!kept_) {
+    co_await seams_.clock.after(kSaveUnloggedAgain);
+    co_await try_once();
+  }
+}
+
+Task<Result<void>> UnloggedKeeper::save() {
+  ImagePoint point = live_.unlogged()->point;
+  CO_ASSIGN_OR_RETURN(kj::Own<Directory> opened, co_await seams_.disk.create_directory(directory_));
   CO_ASSIGN_OR_RETURN(kj::Own<ImageDirectory> images,
-                      co_await ImageDirectory::open(seams, kj::mv(opened), point.namespace_id));
+                      co_await ImageDirectory::open(seams_, kj::mv(opened), point.namespace_id));
   SaveOptions options;
   CO_ASSIGN_OR_RETURN(const SavedImage saved,
-                      co_await images->save(std::move(point), live.freeze(), std::move(options)));
-  seams.log(LogLevel::kError, fmt::format("the state that is not in the log is kept in {}, as the "
-                                          "image of txid {}; look at it with `varve image`",
-                                          directory, saved.txid.value));
+                      co_await images->save(std::move(point), live_.freeze(), std::move(options)));
+  seams_.log(LogLevel::kError, fmt::format("the state that is not in the log is kept in {}, as the "
+                                           "image of txid {}; look at it with `varve image`",
+                                           directory_, saved.txid.value));
   co_return ok();
 }
 

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <string>
+#include <utility>
 
 #include "base/seams.h"
 #include "base/task.h"
@@ -20,8 +21,29 @@ void mark_unlogged(const Journal& journal, LiveState& live);
 // `trouble` is why the log could not be read behind the state. Most troubles need no question.
 Task<void> compare_with_log(Journal& journal, LiveState& live, Error trouble);
 
-// Saves the state as an image in `directory`, from which no replica loads.
-// Precondition: live.unlogged() and live.is_good().
-Task<Result<void>> save_unlogged(Seams seams, LiveState& live, std::string directory);
+// Only this process has the transactions that the log has lost. So it saves an unlogged state as an
+// image, in a directory from which no replica loads.
+//
+// Errors: they are logged.
+class UnloggedKeeper {
+ public:
+  // The state outlives it.
+  UnloggedKeeper(Seams seams, LiveState& live, std::string directory)
+      : seams_(seams), live_(live), directory_(std::move(directory)) {}
+
+  // Both log why the replica is unfit, and save the state unless that is done.
+  // Precondition: live.unlogged().
+  Task<void> try_once();
+  Task<void> try_until_kept();
+
+ private:
+  Task<Result<void>> save();
+
+  Seams seams_;
+  LiveState& live_;
+  const std::string directory_;
+  bool said_ = false;
+  bool kept_ = false;
+};
 
 }  // namespace varve

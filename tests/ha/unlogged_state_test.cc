@@ -49,6 +49,7 @@ class UnloggedState : public ThreeReplicas, public ::testing::WithParamInterface
   void expect_unfit_with_its_image(SimReplica& replica) {
     const std::optional<Error> why = replica.core().unfit();
     EXPECT_THAT(why ? why->text() : "it is fit", HasSubstr("went back to an older copy"));
+    EXPECT_THAT(replica.core().status().failure, HasSubstr("went back to an older copy"));
     EXPECT_FALSE(replica.leads());
     EXPECT_FALSE(world().wait(replica.core().latest(seconds(1))));
     EXPECT_EQ(replica.state().size(), 1 + GetParam());
@@ -109,6 +110,28 @@ TEST_P(UnloggedState, an_image_of_the_lost_history_is_refused_at_the_start) {
   EXPECT_THAT(started.error().text(), HasSubstr("went back to an older copy"));
   for (unsigned node = 1; node <= 3; ++node)
     EXPECT_THAT(cluster_.copy(node).images().all(), ::testing::IsEmpty());
+}
+
+TEST_P(UnloggedState, has_no_vote_when_states_are_compared) {
+  ASSERT_TRUE(world().wait(old_leader().core().checkpoint()));
+  pass(seconds(1));
+  ASSERT_GT(old_standby().core().checked().txid.value, 0U);
+  old_leader().kill();
+  put_the_snapshots_back();
+  ASSERT_FALSE(old_standby().lead());
+  EXPECT_EQ(old_standby().core().checked().txid.value, 0U);
+}
+
+TEST_P(UnloggedState, is_saved_when_its_disk_has_room_again) {
+  old_leader().kill();
+  put_the_snapshots_back();
+  old_standby().disk().set_capacity(0);
+  ASSERT_FALSE(old_standby().lead());
+  world().run_for(seconds(1));
+  ASSERT_TRUE(world().log_contains("keeping the state that is not in the log"));
+  old_standby().disk().set_capacity(std::nullopt);
+  world().run_for(seconds(31));
+  expect_unfit_with_its_image(old_standby());
 }
 
 INSTANTIATE_TEST_SUITE_P(LostCommits, UnloggedState, ::testing::Values(1U, 2U, 3U, 5U, 20U));
