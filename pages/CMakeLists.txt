@@ -11,6 +11,7 @@ add_custom_command(
 varve_library(pages
   SOURCES
     active_page.cc
+    completed_status.cc
     http_pages.cc
     http_server.cc
     member_watch.cc
@@ -24,4 +25,4 @@ varve_library(pages
     status_json.cc
     status_mirror.cc
     ${page}
-  LINKS varve_journal varve_base_real PkgConfig::varve_kj_http)
+  LINKS varve_journal varve_base_real varve_base_tls PkgConfig::varve_kj_http)

@@ -13,6 +13,7 @@
 #include "ha/api/options.h"
 #include "journal/node/journal_node.h"
 #include "journal/node/peer_roles.h"
+#include "pages/completed_status.h"
 #include "pages/member_watch.h"
 #include "pages/pages_thread.h"
 #include "pages/process_facts.h"
@@ -120,20 +121,11 @@ class LoopNode final : public EmbeddedNode {
     const Seams seams = loop_->seams();
     NodeOptions options = node_options(options_);
     options.render_status = [this](NodeStatus status) {
-      add_certificate(status);
-      const ProcessFacts process = measure_process();
-      status.memory_bytes = process.resident_bytes;
-      return status_json(status, process);
+      return status_json(with_process_facts(std::move(status), loop_->tls()), measure_process());
     };
     CO_ASSIGN_OR_RETURN(node_, co_await JournalNode::start(seams, std::move(options)));
     port_ = node_->port();
     co_return open_pages();
-  }
-  void add_certificate(NodeStatus& status) {
-    const TlsNetwork* tls = loop_->tls();
-    if (tls == nullptr) return;
-    status.certificate_end_s = static_cast<std::uint64_t>(tls->findings().end_s);
-    status.certificate_problem = tls->findings().out_of_date;
   }
   Result<void> open_pages() {
     if (options_.http.empty()) return ok();
@@ -143,9 +135,7 @@ class LoopNode final : public EmbeddedNode {
     const auto ask = [this] {
       return node_->status().then([this](NodeStatus status) {
         status.others = members_->look(status);
-        add_certificate(status);
-        status.memory_bytes = measure_process().resident_bytes;
-        return status;
+        return with_process_facts(std::move(status), loop_->tls());
       });
     };
     ASSIGN_OR_RETURN(pages_,

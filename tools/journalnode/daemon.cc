@@ -12,6 +12,7 @@
 #include "base/real/tls_network.h"
 #include "base/result.h"
 #include "journal/node/journal_node.h"
+#include "pages/completed_status.h"
 #include "pages/member_watch.h"
 #include "pages/pages_thread.h"
 #include "pages/status_json.h"
@@ -106,13 +107,7 @@ class Daemon {
   // Adds the facts that the daemon knows and the node does not.
   NodeStatus completed(NodeStatus status) {
     status.dropped_log_lines = dropped_lines_;
-    status.memory_bytes = measure_process().resident_bytes;
-    if (tls_.get() != nullptr) {
-      status.refused_connections += tls_->refused();
-      status.certificate_end_s = static_cast<std::uint64_t>(tls_->findings().end_s);
-      status.certificate_problem = tls_->findings().out_of_date;
-    }
-    return status;
+    return with_process_facts(std::move(status), tls_.get());
   }
 
   Task<void> reload_when_told() {

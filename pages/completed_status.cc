@@ -1,0 +1,19 @@
+#include "pages/completed_status.h"
+
+#include <cstdint>
+
+#include "base/real/tls_network.h"
+#include "pages/process_facts.h"
+
+namespace varve {
+
+NodeStatus with_process_facts(NodeStatus status, const TlsNetwork* tls) {
+  status.memory_bytes = measure_process().resident_bytes;
+  if (tls == nullptr) return status;
+  status.refused_connections += tls->refused();
+  status.certificate_end_s = static_cast<std::uint64_t>(tls->findings().end_s);
+  status.certificate_problem = tls->findings().out_of_date;
+  return status;
+}
+
+}  // namespace varve
