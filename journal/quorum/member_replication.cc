@@ -43,7 +43,8 @@ Task<void> MemberReplication::run() {
     const bool lasted = seams_.clock.now() - began >= kLasting;
     session_ = nullptr;
     note_end(ended);
-    if (worked) retry_ = options_.retry_min;
+    // A member without room proves the empty append of each new connection, and refuses the next.
+    if (worked && (lasted || ended.code() != ErrorCode::kNoSpace)) retry_ = options_.retry_min;
     if (worked && lasted) {
       // At once: the member waits only a moment before it lets another writer stand. One that ends
       // each connection soon, as with a full disk, has a pause.

@@ -53,4 +53,5 @@ varve_test(journal
     disk_accidents_test.cc
     admin/image_progress_test.cc
     quorum/member_tracker_test.cc
+    quorum/full_member_test.cc
   LINKS varve_journal varve_base_real varve_base_sim rapidcheck)
