@@ -234,6 +234,7 @@ Task<void> NodeService::serve_replica(HostedJournal& journal, kj::Own<StreamChan
                                       wire::ReplicaInfo replica) {
   const std::string name = replica.name;
   if (journal.replicas().has_namesake(replica)) {
+    journal.replicas().note_turned_away(replica);
     refusals_.note_namesake(journal.copy().name(), name, channel->peer());
     wire::Refusal refusal;
     refusal.code = ErrorCode::kExists;

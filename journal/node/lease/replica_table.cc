@@ -1,5 +1,7 @@
 #include "journal/node/lease/replica_table.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <utility>
 
@@ -10,6 +12,9 @@ namespace {
 
 constexpr std::size_t kGoneMax = 16;
 constexpr std::chrono::nanoseconds kGoneFor = std::chrono::hours(24);
+// A replica that is turned away tries again each second.
+constexpr std::chrono::nanoseconds kNamesakeFor = std::chrono::seconds(3);
+constexpr std::size_t kNamesakeAddressBytesMax = 300;
 
 }  // namespace
 
@@ -42,9 +47,25 @@ bool ReplicaTable::has_namesake(const wire::ReplicaInfo& replica) const {
   });
 }
 
+void ReplicaTable::note_turned_away(const wire::ReplicaInfo& replica) {
+  for (auto& [id, entry] : entries_) {
+    if (id == replica.id || entry.replica.name != replica.name) continue;
+    entry.namesake = fmt::format("this name is used twice, also by a process{}{}: give each "
+                                 "replica its own name",
+                                 replica.address.empty() ? "" : " at ",
+                                 replica.address.substr(0, kNamesakeAddressBytesMax));
+    entry.namesake_until = clock_.now() + kNamesakeFor;
+  }
+}
+
 std::vector<wire::ReplicaInfo> ReplicaTable::all() const {
   std::vector<wire::ReplicaInfo> all;
-  for (const auto& [id, entry] : entries_) all.push_back(entry.replica);
+  for (const auto& [id, entry] : entries_) {
+    all.push_back(entry.replica);
+    if (entry.namesake.empty() || clock_.now() >= entry.namesake_until) continue;
+    std::string& problem = all.back().problem;
+    problem += (problem.empty() ? "" : "; ") + entry.namesake;
+  }
   return all;
 }
 

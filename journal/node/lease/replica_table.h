@@ -41,6 +41,8 @@ class ReplicaTable {
 
   // Another process has that name, or the very same one is here already.
   bool has_namesake(const wire::ReplicaInfo& replica) const;
+  // This replica was turned away. For some seconds all() tells that as the problem of its namesake.
+  void note_turned_away(const wire::ReplicaInfo& replica);
   std::vector<wire::ReplicaInfo> all() const;
   // See wire::RollCall.
   std::vector<wire::ReplicaInfo> gone() const;
@@ -53,6 +55,8 @@ class ReplicaTable {
   struct Entry {
     wire::ReplicaInfo replica;
     PassedQuestions* questions;
+    std::string namesake = {};  // what is said of it
+    std::chrono::nanoseconds namesake_until{0};
   };
 
   struct Gone {
