@@ -21,17 +21,20 @@ thread_local KnownAddresses* addresses_of_this_loop = nullptr;
 }  // namespace
 
 KnownAddresses::KnownAddresses(Clock& clock, LookUp look_up, const LogSink& log)
-    : clock_(clock), look_up_(std::move(look_up)), log_(log) {
-  CHECK(addresses_of_this_loop == nullptr);
-  addresses_of_this_loop = this;
-}
+    : clock_(clock), look_up_(std::move(look_up)), log_(log) {}
 
 KnownAddresses::~KnownAddresses() noexcept {
-  addresses_of_this_loop = nullptr;
+  if (addresses_of_this_loop == this) addresses_of_this_loop = nullptr;
 }
 
-KnownAddresses* KnownAddresses::of_this_loop() {
-  return addresses_of_this_loop;
+KnownAddresses* KnownAddresses::of(Network& network) {
+  auto* with_own = dynamic_cast<NetworkWithAddresses*>(&network);
+  return with_own != nullptr ? with_own->known_addresses() : addresses_of_this_loop;
+}
+
+void KnownAddresses::serve_this_loop() {
+  CHECK(addresses_of_this_loop == nullptr);
+  addresses_of_this_loop = this;
 }
 
 Task<Result<KnownAddresses::Addresses>> KnownAddresses::find(std::string name) {
@@ -49,6 +52,11 @@ Task<Result<KnownAddresses::Addresses>> KnownAddresses::find(std::string name) {
   if (known.addresses.empty())
     co_return fail(ErrorCode::kIo, fmt::format("looking up the name {}: {}", name, known.problem));
   co_return Addresses(known.addresses);
+}
+
+void KnownAddresses::prepare(const std::string& name) {
+  const Name& known = names_[name];
+  if (known.addresses.empty() && !known.asking) tasks_.add(ask(name));
 }
 
 Task<void> KnownAddresses::confirm(std::string name) {

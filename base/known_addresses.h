@@ -2,7 +2,7 @@
 // connection to a host that is known. A name is looked up again in the background when it is used.
 //
 // Owns:    the look-ups under way. One goes on when nobody waits for it any more.
-// Threads: the event loop's. A loop has at most one.
+// Threads: the event loop's.
 // Bounds:  one look-up of a name at a time; of a known name, one in a second.
 #pragma once
 
@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "base/clock.h"
+#include "base/network.h"
 #include "base/signal.h"
 #include "base/task.h"
 #include "base/tasks.h"
@@ -33,12 +34,17 @@ class KnownAddresses {
   ~KnownAddresses() noexcept;
   KJ_DISALLOW_COPY(KnownAddresses);
 
-  // Null: this thread's network looks up no names.
-  static KnownAddresses* of_this_loop();
+  // The addresses that this network connects to: its own, or else those that serve this thread's
+  // loop. Null: it looks up no names.
+  static KnownAddresses* of(Network& network);
+  // From now on all networks of this thread use them. Precondition: no others serve the loop.
+  void serve_this_loop();
 
   // Waits for the name server only when no address is known. It gives addresses that nothing has
   // confirmed for half a minute after 100 ms at most: a quick name server corrects them first.
   Task<Result<Addresses>> find(std::string name);
+  // Begins a look-up if the name has no address, so that a later find() need not wait.
+  void prepare(const std::string& name);
   // Waits for a look-up of a known name, however long it takes.
   Task<void> confirm(std::string name);
   // True while the name has no address and its look-up is under way.
@@ -69,6 +75,16 @@ class KnownAddresses {
   std::map<std::string, Name> names_;
   Signal changed_;
   Tasks tasks_;  // destroyed first
+};
+
+// What a Network can tell besides, if it shares its loop with the networks of other processes.
+class NetworkWithAddresses {
+ public:
+  // Null: it looks up no names.
+  virtual KnownAddresses* known_addresses() = 0;
+
+ protected:
+  ~NetworkWithAddresses() = default;
 };
 
 }  // namespace varve

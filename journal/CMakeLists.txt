@@ -131,4 +131,5 @@ varve_library(journal
     wire/address_file.cc
     lease_setting.cc
     quorum/member_tracker.cc
+    node/member_names.cc
   LINKS varve_editlog varve_fsimage varve_journal_schema)

@@ -175,7 +175,9 @@ HostNames::HostNames(kj::Network& network, kj::LowLevelAsyncIoProvider& io, Cloc
     : network_(network),
       log_(log),
       known_(
-          clock, [&io](const std::string& host) { return look_up_in_a_thread(io, host); }, log) {}
+          clock, [&io](const std::string& host) { return look_up_in_a_thread(io, host); }, log) {
+  known_.serve_this_loop();
+}
 
 kj::Promise<kj::Own<kj::NetworkAddress>> HostNames::parseAddress(kj::StringPtr address,
                                                                  kj::uint port_hint) {

@@ -92,7 +92,7 @@ kj::Promise<kj::Own<Listener>> RealNetwork::listen(std::string address) {
   using Listening = kj::Promise<kj::Own<Listener>>;
   // A socket stays where it was bound, so an old address is used only when the look-up fails.
   kj::Promise<void> confirmed = kj::READY_NOW;
-  if (KnownAddresses* known = KnownAddresses::of_this_loop())
+  if (KnownAddresses* known = KnownAddresses::of(*this))
     confirmed = known->confirm(address.substr(0, address.rfind(':')));
   return confirmed.then([this, address] { return network_.parseAddress(address.c_str()); })
       .then([this](kj::Own<kj::NetworkAddress> parsed) -> kj::Own<Listener> {

@@ -3,6 +3,8 @@
 #include <array>
 #include <string_view>
 
+#include "base/kj_error.h"
+
 namespace varve {
 
 namespace {
@@ -21,7 +23,17 @@ std::string SimHostNetwork::known_to_all(std::string address) const {
 }
 
 kj::Promise<kj::Own<kj::AsyncIoStream>> SimHostNetwork::connect(std::string address) {
-  return network_.connect_from(host_, known_to_all(std::move(address)));
+  address = known_to_all(std::move(address));
+  const std::size_t colon = address.rfind(':');
+  if (known_ == nullptr || colon == std::string::npos)
+    return network_.connect_from(host_, std::move(address));
+  using Found = Result<KnownAddresses::Addresses>;
+  using Connected = kj::Promise<kj::Own<kj::AsyncIoStream>>;
+  kj::Promise<Found> finding = known_->find(address.substr(0, colon));
+  return finding.then([this, port = address.substr(colon)](Found&& found) -> Connected {
+    if (!found) return disconnected(found.error().text());
+    return network_.connect_from(host_, found->front() + port);
+  });
 }
 
 kj::Promise<kj::Own<Listener>> SimHostNetwork::listen(std::string address) {

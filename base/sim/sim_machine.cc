@@ -32,6 +32,16 @@ Seams SimMachine::seams() {
   return {clock_, disk_, network_, shared.random, shared.workers, log_sink_};
 }
 
+void SimMachine::use_name_server(KnownAddresses::LookUp look_up) {
+  look_up_ = std::move(look_up);
+  forget_addresses();
+}
+
+void SimMachine::forget_addresses() {
+  if (look_up_)
+    network_.set_known_addresses(std::make_unique<KnownAddresses>(clock_, look_up_, log_sink_));
+}
+
 void SimMachine::follow_disk() {
   tasks_.add(disk_.when_crashed().then([this] { power_off(); }));
 }
@@ -60,11 +70,13 @@ void SimMachine::back_on() {
   resume();
   tasks_.clear();
   follow_disk();
+  forget_addresses();
   world_.network().power_on(name_);
 }
 
 void SimMachine::kill_connections() {
   world_.network().kill_connections(name_);
+  forget_addresses();
   resume();
 }
 

@@ -34,6 +34,9 @@ class SimMachine {
   SimMachineClock& clock() { return clock_; }
   SimDisk& disk() { return disk_; }
   Network& network() { return network_; }
+  // From now on its process looks names up. What it has learnt ends with it, so the objects of the
+  // process must be gone before kill_connections() and power_on().
+  void use_name_server(KnownAddresses::LookUp look_up);
 
   bool is_off() const { return off_; }
   void power_off();
@@ -51,6 +54,7 @@ class SimMachine {
   void follow_disk();
   void back_on();
   void block(bool blocked);
+  void forget_addresses();
 
   SimWorld& world_;
   std::string name_;
@@ -58,6 +62,7 @@ class SimMachine {
   SimDisk disk_;
   SimHostNetwork network_;
   LogSink log_sink_;
+  KnownAddresses::LookUp look_up_;  // empty: names need no look-up
   bool off_ = false;
   bool blocked_ = false;  // it is suspended only for a write on its loop
   Tasks tasks_;

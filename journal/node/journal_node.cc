@@ -6,6 +6,7 @@
 
 #include "base/kj_error.h"
 #include "base/result.h"
+#include "journal/node/member_names.h"
 #include "journal/wire/address_file.h"
 
 namespace varve {
@@ -39,9 +40,10 @@ Task<Result<kj::Own<JournalNode>>> JournalNode::start(Seams seams, NodeOptions o
   }
   if (listener.get() == nullptr)
     co_return fail(ErrorCode::kIo, fmt::format("listening on {}: {}", node->options_.listen, why));
-  // The addresses are noted for as long as the node listens.
+  // The addresses are looked up and noted for as long as the node listens.
   kj::Promise<void> noting = keep_noting_addresses(seams, node->options_.directory);
-  node->service_.begin(listener.attach(kj::mv(noting)));
+  kj::Promise<void> looking_up = keep_knowing_members(seams, node->journals_);
+  node->service_.begin(listener.attach(kj::mv(noting), kj::mv(looking_up)));
   node->journals_.keep_trying();
   co_return kj::mv(node);
 }

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <sstream>
 #include <utility>
+#include <vector>
 
 #include "base/host_port.h"
 #include "base/known_addresses.h"
@@ -16,6 +17,7 @@ namespace varve {
 namespace {
 
 constexpr const char* kAddressFile = ".addresses";  // no journal has such a name
+constexpr std::uint32_t kAddressFileLayout = 1;
 constexpr std::size_t kAddressFileBytesMax = 1u << 20;
 constexpr std::chrono::nanoseconds kNotingPauseMin = std::chrono::milliseconds(50);
 constexpr std::chrono::nanoseconds kNotingPauseMax = std::chrono::seconds(10);
@@ -42,25 +44,34 @@ Task<Result<void>> read_address_file(Disk& disk, std::string directory, KnownAdd
   CO_ASSIGN_OR_RETURN(const std::string text,
                       co_await read_text(*home, kAddressFile, kAddressFileBytesMax));
   std::string_view rest = sealed_lines(text).value_or("");
-  if (!take_line(rest, "varve addresses"))
+  const bool ours = take_line(rest, "varve addresses").has_value();
+  const auto layout = parse_decimal<std::uint32_t>(take_line(rest, "layout ").value_or(""));
+  if (ours && layout > kAddressFileLayout)
+    co_return fail(ErrorCode::kNewerLayout,
+                   fmt::format("reading {}/{}: it has layout {}, and this version reads layout {}",
+                               home->path(), kAddressFile, *layout, kAddressFileLayout));
+  std::vector<std::string_view> hosts;
+  while (const auto line = take_line(rest, "host ")) hosts.push_back(*line);
+  if (!ours || layout != kAddressFileLayout || !rest.empty())
     co_return fail(ErrorCode::kDamaged,
                    fmt::format("reading {}/{}: its lines or their digest are not what was written",
                                home->path(), kAddressFile));
-  while (const auto line = take_line(rest, "host ")) recall_address_line(known, *line);
+  for (const std::string_view line : hosts) recall_address_line(known, line);
   co_return ok();
 }
 
 Task<Result<void>> write_address_file(Disk& disk, std::string directory, std::string lines) {
   CO_ASSIGN_OR_RETURN(kj::Own<Directory> home, co_await disk.open_directory(std::move(directory)));
   std::string temporary = fmt::format("{}.tmp", kAddressFile);
-  std::string text = seal_lines("varve addresses\n" + lines);
+  std::string text =
+      seal_lines(fmt::format("varve addresses\nlayout {}\n{}", kAddressFileLayout, lines));
   co_return co_await replace_text(*home, kAddressFile, std::move(temporary), std::move(text));
 }
 
 }  // namespace
 
 Task<void> recall_addresses(Seams seams, std::string directory) {
-  KnownAddresses* known = KnownAddresses::of_this_loop();
+  KnownAddresses* known = KnownAddresses::of(seams.network);
   if (known == nullptr) co_return;
   const Result<void> read = co_await read_address_file(seams.disk, std::move(directory), *known);
   if (!read && read.error().code() != ErrorCode::kNotFound)
@@ -68,7 +79,7 @@ Task<void> recall_addresses(Seams seams, std::string directory) {
 }
 
 Task<void> keep_noting_addresses(Seams seams, std::string directory) {
-  KnownAddresses* known = KnownAddresses::of_this_loop();
+  KnownAddresses* known = KnownAddresses::of(seams.network);
   if (known == nullptr) co_return;
   std::string noted;
   bool warned = false;

@@ -12,7 +12,7 @@
 
 namespace varve {
 
-// Gives this loop the addresses that are noted in the directory.
+// Gives the network the addresses that are noted in the directory.
 Task<void> recall_addresses(Seams seams, std::string directory);
 
 // Notes them whenever they have changed, until the task is dropped.

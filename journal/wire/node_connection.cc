@@ -67,7 +67,7 @@ Task<Result<OpenedConnection>> open_or_be_refused(Seams seams, std::string addre
   kj::Promise<Result<OpenedConnection>> opening =
       do_open(seams, std::move(address), std::move(open));
   Result<OpenedConnection> opened = co_await within(seams.clock, patience, kj::mv(opening), doing);
-  const KnownAddresses* known = KnownAddresses::of_this_loop();
+  const KnownAddresses* known = KnownAddresses::of(seams.network);
   if (!opened && opened.error().code() == ErrorCode::kIo && known != nullptr &&
       known->is_waiting_for(host)) {
     const auto ms = std::chrono::duration_cast<std::chrono::milliseconds>(patience).count();

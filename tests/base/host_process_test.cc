@@ -73,7 +73,7 @@ TEST(HostProcess, is_told_where_it_listens_and_warned_when_a_name_gave_loopback)
   EXPECT_THAT(warned, ::testing::Not(::testing::HasSubstr("loopback")));
 
   const std::string name(70, 'a');  // too long for a host name: no name server is asked
-  KnownAddresses::of_this_loop()->recall(name, {"127.0.1.1"});
+  KnownAddresses::of(network)->recall(name, {"127.0.1.1"});
   const auto listener = real.mailbox().run_until(network.listen(name + ":0"));
   EXPECT_THAT(told,
               ::testing::HasSubstr("listening at 127.0.1.1:" + std::to_string(listener->port())));
