@@ -42,7 +42,13 @@ add_library(varve_simulation STATIC
   shared/shared_oracle.cc
   shared/shared_process.cc
   shared/shared_simulation.cc
-  shared/shared_world.cc)
+  shared/shared_world.cc
+  lost_files.cc
+  replicas/lost_history.cc
+  replicas/lost_node_files.cc
+  replicas/name_faults.cc
+  replicas/replica_accidents.cc
+  replicas/replica_stage.cc)
 target_link_libraries(varve_simulation PUBLIC varve_flags varve_ha varve_base_sim GTest::gmock)
 set_target_properties(varve_simulation PROPERTIES VARVE_READS_NO_BYTES ON)
 

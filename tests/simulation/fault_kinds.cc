@@ -38,6 +38,8 @@ std::string_view to_string(FaultKind kind) {
       return "journal_rot";
     case FaultKind::kClockJump:
       return "clock_jump";
+    case FaultKind::kLostFiles:
+      return "lost_files";
   }
   return "?";
 }

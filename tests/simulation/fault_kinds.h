@@ -26,8 +26,9 @@ enum class FaultKind : std::uint8_t {
   kImageRot,      // counted when recovery fell back to an older image
   kJournalRot,    // counted when it was found
   kClockJump,
+  kLostFiles,  // deleted or moved under the process; counted when that ended its reign
 };
-inline constexpr std::size_t kFaultKinds = 16;
+inline constexpr std::size_t kFaultKinds = 17;
 
 std::string_view to_string(FaultKind kind);
 

@@ -8,6 +8,7 @@
 #include "editlog/format/version_file.h"
 #include "tests/simulation/embedded/log_audit.h"
 #include "tests/simulation/embedded/random_options.h"
+#include "tests/simulation/lost_files.h"
 #include "tests/simulation/trace_line.h"
 #include "tests/support/forged_frames.h"
 
@@ -289,6 +290,32 @@ void SimLife::jump_clock() {
   ++report_.faults[FaultKind::kClockJump];
   world_.clock().jump_wall(std::chrono::microseconds(
       static_cast<std::int64_t>(random_.below(1'000'000'000'000)) - 500'000'000'000));
+}
+
+void SimLife::lose_files() {
+  constexpr const char* kPrefixes[] = {"",      "",      "edits_inprogress", "edits_inprogress",
+                                       "edits", "slots", "edits_prepared",   "edits_0"};
+  const std::string prefix = kPrefixes[random_.below(std::size(kPrefixes))];
+  const auto how = random_.percent(50) ? LostFiles::How::kDeleted : LostFiles::How::kMoved;
+  trace(fmt::format("the files {}* are {}", prefix,
+                    how == LostFiles::How::kDeleted ? "deleted" : "moved"));
+  LostFiles lost(disk());
+  lost.take(ReplicaProcess::kJournal, prefix, how);
+  if (prefix.empty() && random_.percent(50)) lost.take(ReplicaProcess::kImages, "", how);
+  for (std::uint64_t left = 1 + random_.below(60); left > 0 && !failed(); --left) {
+    process_->submit(random_transaction(random_, replica_options_));
+    ++report_.submitted;
+    if (random_.percent(20)) pass(std::chrono::microseconds(random_.below(20'000)));
+  }
+  settle();
+  demand(process_->broken_promise().empty(), process_->broken_promise());
+  if (failed()) trace(fmt::format("reign over: {}", replica().status().failure));
+  if (failed() && lost.any()) ++report_.faults[FaultKind::kLostFiles];
+  if (disk().crashed()) power_back();
+  process_.reset();
+  trace("the files are back");
+  lost.put_back();
+  start();
 }
 
 void SimLife::heal() {

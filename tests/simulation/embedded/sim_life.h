@@ -50,6 +50,8 @@ class SimLife {
   void make_room();
   void set_read_only(bool read_only);
   void jump_clock();
+  // Files are deleted or moved while it works. Then it dies, and they come back as they were.
+  void lose_files();
   bool full() const { return full_; }
   bool read_only() const { return read_only_; }
 

@@ -32,7 +32,9 @@ void step(SimLife& life, SimRandom& random) {
     life.set_read_only(!life.read_only());
   } else if (what < 90) {
     life.jump_clock();
-  } else if (what < 95) {
+  } else if (what < 92) {
+    life.lose_files();
+  } else if (what < 96) {
     life.settle();
   } else {
     life.pass(milliseconds(random.below(5000)));

@@ -12,7 +12,7 @@
 namespace {
 
 // At least so many in 1,000 seeds.
-constexpr std::array<std::pair<const char*, std::uint64_t>, 19> kFloors{{
+constexpr std::array<std::pair<const char*, std::uint64_t>, 26> kFloors{{
     {"active replicas killed", 1000},
     {"checkpoints by standbys", 1000},
     {"clocks that stood still", 200},
@@ -20,18 +20,25 @@ constexpr std::array<std::pair<const char*, std::uint64_t>, 19> kFloors{{
     {"cuts towards a replica", 500},
     {"damaged memories of active replicas", 100},
     {"damaged memories of standbys", 200},
+    {"dead name servers", 500},
+    {"fail-overs without a name server", 200},
     {"forged resets", 500},
+    {"histories lost", 300},
     {"latest views", 5000},
     {"nodes begun anew from an image", 1000},
+    {"nodes that miss their files", 300},
     {"purged logs checked for an image", 10000},
     {"purges", 1000},
     {"reigns", 3000},
     {"replicas started from nothing", 1000},
     {"replicas suspended", 500},
+    {"slow name servers", 500},
     {"standby functions that block", 300},
+    {"starts without a name server", 300},
     {"states compared at one txid", 10000},
     {"take-overs in time", 1000},
     {"transfers", 200},
+    {"unlogged states kept", 300},
 }};
 
 bool met_enough(const std::map<std::string, std::uint64_t>& counts, std::uint64_t seeds) {

@@ -32,6 +32,14 @@ class NumberedCaller {
     if (called_ == &replica) called_ = nullptr;
   }
 
+  // The log has lost transactions, and this is its state now.
+  void go_back_to(const std::vector<std::string>& entries) {
+    const auto is_own = [this](const std::string& entry) { return entry.starts_with(prefix()); };
+    next_ = 1 + static_cast<std::uint64_t>(std::ranges::count_if(entries, is_own));
+    ++attempts_;
+    called_ = nullptr;
+  }
+
   std::uint64_t committed() const { return next_ - 1; }
   // What is wrong with a state; empty: nothing.
   std::string check(const std::vector<std::string>& entries) const {

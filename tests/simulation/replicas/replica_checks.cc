@@ -16,6 +16,14 @@ void ReplicaChecks::note_acknowledged(const std::string& transaction, TxId txid)
   newest_seen_ = std::max(newest_seen_, txid);
 }
 
+void ReplicaChecks::go_back_to(std::set<std::string> acknowledged) {
+  acknowledged_ = std::move(acknowledged);
+  newest_seen_ = TxId{0};
+  reigns_.clear();
+  state_hashes_.clear();
+  hashed_at_.clear();
+}
+
 void ReplicaChecks::read_latest(ReplicaLife& life) {
   if (!life.is_awake()) return;
   auto judge = [this, &life, least = newest_seen_](const Result<TxId>& read) {

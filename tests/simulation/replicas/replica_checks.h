@@ -23,6 +23,9 @@ class ReplicaChecks {
       : cluster_(cluster), lives_(lives), counts_(counts) {}
 
   void note_acknowledged(const std::string& transaction, TxId txid);
+  const std::set<std::string>& acknowledged() const { return acknowledged_; }
+  // The log has lost all but these transactions. Its txids and epochs will be used again.
+  void go_back_to(std::set<std::string> acknowledged);
   // Asks for the latest view. The answer must not be older than any txid that was seen before.
   void read_latest(ReplicaLife& life);
 

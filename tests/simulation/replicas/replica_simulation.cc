@@ -16,6 +16,7 @@
 #include "tests/journal/noting_watcher.h"
 #include "tests/journal/sim_cluster.h"
 #include "tests/simulation/replicas/numbered_caller.h"
+#include "tests/simulation/replicas/replica_accidents.h"
 #include "tests/simulation/replicas/replica_checks.h"
 #include "tests/support/wiped_directory.h"
 
@@ -45,6 +46,7 @@ class ReplicaLives {
       life.replica = std::make_unique<SimReplica>(world(), cluster_.url(), name);
       life.replica->election.stands = true;
       life.replica->options.quorum_patience = seconds(2);
+      life.replica->options.image_directory = "/rm/images";
       life.replica->options.checkpoint_transactions = 400;
       life.replica->options.extra_transactions_kept = 0;
       life.replica->on_reply = [this](const std::string& text, const Result<Committed>& done) {
@@ -89,6 +91,7 @@ class ReplicaLives {
       step_down_slowly();
     if (random().below(4) == 0) checks_.read_latest(any());
     pass(microseconds(random().below(what < 95 ? 50'000 : 1'500'000)));
+    accidents_.step();
   }
 
   void end_well() {
@@ -132,6 +135,22 @@ class ReplicaLives {
     }
     throw Violation{
         fmt::format("no replica leads after {} ms, although one could", at_most / milliseconds(1))};
+  }
+
+  ReplicaStage stage() {
+    return {.cluster = cluster_,
+            .lives = lives_,
+            .checks = checks_,
+            .callers = callers_,
+            .say = [this](const std::string& line) { say(line); },
+            .count = [this](const std::string& what) { count(what); },
+            .pass = [this](nanoseconds time) { pass(time); },
+            .leader = [this] { return leader(); },
+            .work = [this] { work(); },
+            .checkpoint = [this] { checkpoint(); },
+            .kill = [this](Life* life) { kill(life); },
+            .start = [this](Life& life) { start(life); },
+            .make_all_well = [this] { make_all_well(); }};
   }
 
   // --- What happens ---
@@ -225,6 +244,7 @@ class ReplicaLives {
   // one fit replica are left.
   void time_a_take_over() {
     pass(seconds(2));  // all connections are back
+    if (random().below(2) == 0) accidents_.names().break_server();
     Life& old = await_leader();
     work();
     pass(microseconds(random().below(3'000)));
@@ -267,8 +287,7 @@ class ReplicaLives {
   void wipe(Life& life) {
     kill(&life);
     say("wipe " + life.name());
-    const std::vector<std::string> names = images_of(life);
-    for (const std::string& name : names) life.replica->disk().remove_file("/rm/images/" + name);
+    wipe_directory(life.replica->disk(), "/rm/images");
     life.wiped = true;
     note_purges();
   }
@@ -328,6 +347,7 @@ class ReplicaLives {
     life.damaged = false;
   }
   void make_all_well() {
+    accidents_.names().mend_server();
     world().network().heal_all();
     wake_all();
     for (unsigned node = 1; node <= 3; ++node)
@@ -400,6 +420,7 @@ class ReplicaLives {
   ThreeLives lives_;
   ReplicaChecks checks_{cluster_, lives_, report_.counts};
   std::array<NumberedCaller, 2> callers_{NumberedCaller(1), NumberedCaller(2)};
+  ReplicaAccidents accidents_{stage()};
   std::array<TxId, 3> purged_;
   std::size_t logged_ = 0;  // lines that the trace has
   Tasks tasks_;             // destroyed first

@@ -2,7 +2,8 @@
 // are killed, replicas stand still, are cut off, lose their disks and have damaged memory. Nodes
 // get new disks. Clocks run at 0.99 to 1.01 of true time. Then the faults end. One replica must
 // lead, and all must have the same state. At last the active one goes, and another one must lead
-// within a lease and a second. Nothing may be missing. replica_checks.h has the other rules.
+// within a lease and a second. Nothing may be missing. replica_checks.h has the other rules, and
+// replica_accidents.h more faults.
 #pragma once
 
 #include <cstdint>
