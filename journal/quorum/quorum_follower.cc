@@ -24,7 +24,7 @@ Task<Result<JournalStatus>> QuorumFollower::begin() {
   options_.lineage = journal_->lineage();
   if (tracker_.get() == nullptr)
     tracker_ = kj::heap<MemberTracker>(seams_, url_, journal_->members().journal(),
-                                   [this](const Configuration& newer) { learn(newer, true); });
+                                       [this](const Configuration& newer) { learn(newer, true); });
   if (!at_) at_ = journal_->start();
   JournalStatus status = journal_->status();
   status.last = journal_->members().known_committed();

@@ -56,7 +56,7 @@ class QuorumFollower final : public JournalFollower {
   QuorumJournal* journal_ = nullptr;  // null: it must be opened
   kj::Own<QuorumReader> reader_;
   kj::Own<MemberTracker> tracker_;  // of its own journal: the user may take no frames for long
-  Tasks tasks_;                 // destroyed first
+  Tasks tasks_;                     // destroyed first
 };
 
 }  // namespace varve
