@@ -38,5 +38,6 @@ varve_test(ha
 varve_test(hosts
   SOURCES
     lease_setting_test.cc
+    golden_lease_test.cc
   LINKS varve_ha varve_base_sim
   LABELS simulation)
