@@ -22,30 +22,35 @@ namespace {
 namespace fs = std::filesystem;
 using Seeds = std::map<std::string, std::vector<std::string>, std::less<>>;
 
-void add_transactions(const FrameHeader& header, Bytes body, Seeds& seeds) {
+// `has_schema`: of the segment so far. Transactions without a schema are no records.
+void add_transactions(const FrameHeader& header, Bytes body, bool& has_schema, Seeds& seeds) {
   for (TransactionCursor cursor(header, body); cursor.next();) {
     const std::string bytes(as_text(cursor.bytes()));
     if (header.frame_kind() == FrameKind::kData) {
+      if (!has_schema) continue;
       seeds["record"].push_back(bytes);
       seeds["operations"].push_back(bytes);
       continue;
     }
     seeds["control"].push_back(bytes);
     const auto start = decode_segment_start(cursor.bytes());
-    if (start && header.frame_kind() == FrameKind::kSegmentStart)
-      seeds["schema"].push_back(start->schema);
+    if (!start || header.frame_kind() != FrameKind::kSegmentStart) continue;
+    has_schema = !start->schema.empty();
+    if (has_schema) seeds["schema"].push_back(start->schema);
   }
 }
 
 void add_segment(const std::string& file, Seeds& seeds) {
   seeds["segment"].push_back(file);
   Bytes rest = as_bytes(file).subspan(kFramesOffset);
+  bool has_schema = false;
   while (rest.size() >= sizeof(FrameHeader)) {
     const auto header = load_as<FrameHeader>(rest);
     if (header.magic != kFrameMagic) return;
     const Bytes frame = rest.first(header.frame_bytes());
     seeds["frame"].emplace_back(as_text(frame));
-    add_transactions(header, frame.subspan(sizeof(FrameHeader), header.body_bytes), seeds);
+    add_transactions(header, frame.subspan(sizeof(FrameHeader), header.body_bytes), has_schema,
+                     seeds);
     rest = rest.subspan(header.frame_bytes());
   }
 }
