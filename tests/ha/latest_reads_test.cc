@@ -112,6 +112,7 @@ TEST_F(LatestReadsTest, one_question_serves_all_who_wait) {
   expect_latest(standby_);
   const auto began = world().clock().now();
   std::vector<kj::Promise<Result<TxId>>> reads;
+  reads.reserve(100);
   for (int i = 0; i < 100; ++i) reads.push_back(standby_.core().latest(seconds(1)));
   for (auto& read : reads) EXPECT_TRUE(world().wait(kj::mv(read)));
   EXPECT_LT(world().clock().now() - began, microseconds(3 * 200)) << "two round trips";
