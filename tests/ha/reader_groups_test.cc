@@ -43,7 +43,7 @@ TEST_F(ReaderGroupsTest, R75_each_thread_sees_what_was_there_before_its_call) {
     std::this_thread::sleep_for(milliseconds(1));  // the question before is still under way
     on_asking();
     ++questions;
-    const View view(TxId{end}, nullptr);
+    View view(TxId{end}, nullptr);
     std::this_thread::sleep_for(std::chrono::microseconds(200));
     return view;
   };
