@@ -102,9 +102,9 @@ Result<void> refuse_certificate(const TlsFiles& files, const std::string& reason
 }
 
 std::vector<std::string> warnings_of(const TlsFiles& files, const CertificateFindings& findings,
-                                     std::int64_t now_s) {
+                                     std::int64_t now_s, bool of_the_end) {
   std::vector<std::string> warnings = findings.doubts;
-  if (findings.out_of_date.empty() && findings.end_s - now_s <= kWarningS)
+  if (of_the_end && findings.out_of_date.empty() && findings.end_s - now_s <= kWarningS)
     warnings.push_back(findings.ending + ": replace it before then");
   for (std::string& warning : warnings) warning.insert(0, files.certificate + ": ");
   return warnings;
@@ -181,10 +181,11 @@ std::string listening_name(const std::string& address) {
 
 Result<kj::Own<TlsNetwork>> TlsNetwork::open(Network& network, Clock& clock, TlsFiles files,
                                              std::chrono::milliseconds handshake_max,
-                                             const LogSink& log) {
+                                             const LogSink& log, User user) {
   auto tls = kj::heap<TlsNetwork>(network, clock, std::move(files), handshake_max, log);
   ASSIGN_OR_RETURN(Texts texts, read_texts(tls->files_));
-  TRY(tls->take(std::move(texts), Occasion::kStart));
+  TRY(tls->take(std::move(texts),
+                user == User::kCommand ? Occasion::kStartOfCommand : Occasion::kStart));
   tls->watching_ = tls->watch().eagerlyEvaluate(nullptr);
   return tls;
 }
@@ -198,7 +199,7 @@ Result<std::vector<std::string>> TlsNetwork::check(const TlsFiles& files,
   const CertificateFindings findings =
       examine_certificate(texts.certificate, texts.authorities, listening_name(address), now_s);
   if (!findings.out_of_date.empty()) TRY(refuse_certificate(files, findings.out_of_date));
-  return warnings_of(files, findings, now_s);
+  return warnings_of(files, findings, now_s, true);
 }
 
 Result<void> TlsNetwork::reload() {
@@ -209,7 +210,8 @@ Result<void> TlsNetwork::reload() {
 Result<void> TlsNetwork::take(Texts texts, Occasion occasion) {
   ASSIGN_OR_RETURN(auto context, make_context(files_, texts));
   CertificateFindings findings = examine(texts);
-  if (occasion != Occasion::kStart && !findings.out_of_date.empty())
+  const bool starts = occasion == Occasion::kStart || occasion == Occasion::kStartOfCommand;
+  if (!starts && !findings.out_of_date.empty())
     return refuse_certificate(files_, findings.out_of_date);
   // Nobody has said that the files are complete.
   if (occasion == Occasion::kNoticed && findings_.out_of_date.empty() &&
@@ -219,7 +221,7 @@ Result<void> TlsNetwork::take(Texts texts, Occasion occasion) {
   texts_ = std::move(texts);
   findings_ = std::move(findings);
   examined_s_ = whole_seconds(clock_.wall_us());
-  report();
+  report(occasion != Occasion::kStartOfCommand);
   return ok();
 }
 
@@ -228,11 +230,11 @@ CertificateFindings TlsNetwork::examine(const Texts& texts) const {
                              whole_seconds(clock_.wall_us()));
 }
 
-void TlsNetwork::report() {
+void TlsNetwork::report(bool of_the_end) {
   if (!findings_.out_of_date.empty())
     log_(LogLevel::kError, fmt::format("{}: {}: peers refuse new connections", files_.certificate,
                                        findings_.out_of_date));
-  for (const std::string& warning : warnings_of(files_, findings_, examined_s_))
+  for (const std::string& warning : warnings_of(files_, findings_, examined_s_, of_the_end))
     log_(LogLevel::kWarning, warning);
 }
 
@@ -278,7 +280,7 @@ void TlsNetwork::look_at_dates() {
   findings_ = examine(texts_);
   if (!due) return;
   examined_s_ = now_s;
-  report();
+  report(true);
 }
 
 kj::Promise<void> TlsNetwork::too_late() const {

@@ -32,12 +32,16 @@ constexpr std::chrono::milliseconds kTlsHandshakeMax{5000};  // the default
 
 class TlsNetwork final : public Network {
  public:
+  // A command does not warn at its start that its certificate will end. It is over long before
+  // that, and the certificates of people often last only for hours.
+  enum class User : std::uint8_t { kService, kCommand };
+
   // Fails with the file's name when one of them cannot be read, is damaged, or the key is not the
   // certificate's. A certificate that is out of date is only logged: the clock may be wrong, and a
   // new one is taken when it comes.
   static Result<kj::Own<TlsNetwork>> open(Network& network, Clock& clock, TlsFiles files,
                                           std::chrono::milliseconds handshake_max,
-                                          const LogSink& log);
+                                          const LogSink& log, User user = User::kService);
   // Looks for errors in the files and opens nothing. A certificate that is out of date is an error.
   // Returns the warnings that a network would log when it listens at `address`.
   static Result<std::vector<std::string>> check(const TlsFiles& files, const std::string& address,
@@ -76,11 +80,11 @@ class TlsNetwork final : public Network {
  private:
   friend class TlsListener;
 
-  enum class Occasion : std::uint8_t { kStart, kAsked, kNoticed };
+  enum class Occasion : std::uint8_t { kStart, kStartOfCommand, kAsked, kNoticed };
 
   Result<void> take(Texts texts, Occasion occasion);
   CertificateFindings examine(const Texts& texts) const;
-  void report();
+  void report(bool of_the_end);
   kj::Promise<void> watch();
   void look_at_files();
   void look_at_dates();

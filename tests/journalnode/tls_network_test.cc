@@ -338,6 +338,18 @@ TEST_F(TlsNetworkTest, warns_before_the_end_and_tells_when_it_has_come) {
   EXPECT_TRUE(world_.log_contains("peers refuse new connections"));
 }
 
+TEST_F(TlsNetworkTest, a_command_warns_of_the_end_only_when_it_runs_for_long) {
+  certificates().make("person", "j1", "ca", 3);
+  const auto command =
+      TlsNetwork::open(world_.network(), world_.clock(), certificates().files("person"),
+                       kTlsHandshakeMax, seams_.log, TlsNetwork::User::kCommand);
+  ASSERT_TRUE(command) << command.error().text();
+  look();
+  EXPECT_EQ(world_.log_lines().size(), 0u);
+  pass_days(1);
+  EXPECT_TRUE(world_.log_contains("person.pem: the certificate of j1 expires on 20"));
+}
+
 TEST_F(TlsNetworkTest, ends_with_its_authority_when_that_ends_first) {
   certificates().make("long", "j1", "ca", 365);
   server_ = open(certificates().files("long"));

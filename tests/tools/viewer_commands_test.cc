@@ -482,6 +482,7 @@ TEST(ReplicaPrinter, prints_no_control_characters_of_a_replica) {
 TEST_F(ViewerCommands, a_quorum_with_tls_and_its_fetched_copy_are_places) {
   const testing::Certificates certificates;
   certificates.make("node", "localhost", "ca");
+  certificates.make("j1", "j1", "ca", 1);  // the commands say nothing of its near end
   const auto node = EmbeddedNode::start({.directory = directory_.path("node"),
                                          .listen = "127.0.0.1:0",
                                          .tls = certificates.files("node"),

@@ -42,7 +42,7 @@ int run_on_console(const JournalOptions& options,
     auto opened =
         TlsNetwork::open(plain.network, plain.clock,
                          {options.tls_certificate, options.tls_key, options.tls_authorities},
-                         kTlsHandshakeMax, plain.log);
+                         kTlsHandshakeMax, plain.log, TlsNetwork::User::kCommand);
     if (!opened) return complain_of_usage(opened.error().text());
     tls = kj::mv(*opened);
   }

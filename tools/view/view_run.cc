@@ -98,7 +98,8 @@ int run_view(const ViewRun& run, const View& view) {
   RealSeams& real = **made;
   const Seams plain = real.seams();
   if (!run.tls.any()) return view_with(run, view, real.mailbox(), plain);
-  auto tls = TlsNetwork::open(plain.network, plain.clock, run.tls, kTlsHandshakeMax, plain.log);
+  auto tls = TlsNetwork::open(plain.network, plain.clock, run.tls, kTlsHandshakeMax, plain.log,
+                              TlsNetwork::User::kCommand);
   if (tls) return view_with(run, view, real.mailbox(), plain.over(**tls));
   say_line(tls.error().text());
   return kExitUsage;
