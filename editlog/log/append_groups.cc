@@ -17,4 +17,14 @@ std::vector<AppendGroup> group_by_segment(std::vector<FramePtr> frames) {
   return groups;
 }
 
+std::vector<std::vector<FramePtr>> split_where_committed(const std::vector<FramePtr>& frames) {
+  std::vector<std::vector<FramePtr>> writes;
+  for (const FramePtr& frame : frames) {
+    if (writes.empty() || frame->header().committed >= writes.back().front()->header().first_txid)
+      writes.emplace_back();
+    writes.back().push_back(frame);
+  }
+  return writes;
+}
+
 }  // namespace varve

@@ -13,6 +13,9 @@
 namespace varve {
 namespace {
 
+// A write with a cut in the slots takes five syncs. Fewer plain writes are quicker.
+constexpr std::size_t kPlainWritesMax = 4;
+
 SegmentPreparerOptions preparer_options(const LocalLogOptions& options, Uuid namespace_id) {
   const std::uint64_t file_bytes = usual_segment_bytes(options);
   // The reserve must do for one recovery copy.
@@ -128,6 +131,7 @@ std::optional<Result<void>> DirectoryLog::append_now(const std::vector<FramePtr>
   for (const FramePtr& frame : frames) {
     bytes += frame->header().frame_bytes();
     if (frame->header().rolls() || bytes > writer->space()) return std::nullopt;
+    if (frame->header().committed > end().txid.value) return std::nullopt;
   }
   const Turns::Turn turn = changes_.take_now();
   const std::uint64_t offset = writer->end();
@@ -197,8 +201,20 @@ Task<Result<void>> DirectoryLog::grow(PreparedSegment prepared) {
 Task<Result<void>> DirectoryLog::append_group(std::vector<FramePtr> group, RunOn where) {
   SegmentWriter* writer = contents_.writer();
   CHECK(writer != nullptr, group.front()->header().first_txid);
+  const auto writes = split_where_committed(group);
+  if (writes.size() <= kPlainWritesMax) {
+    for (const std::vector<FramePtr>& frames : writes) {
+      const std::uint64_t offset = writer->end();
+      CO_TRY(co_await writer->append(frames, where));
+      appended(frames, offset);
+    }
+    co_return ok();
+  }
+  // With a cut in the slots, recovery takes back all of an interrupted write.
   const std::uint64_t offset = writer->end();
+  CO_TRY(co_await marks_.begin_cut(end()));
   CO_TRY(co_await writer->append(group, where));
+  CO_TRY(co_await marks_.finish_cut());
   appended(group, offset);
   co_return ok();
 }

@@ -184,7 +184,10 @@ class Recovery {
     co_return kj::mv(writer);
   }
 
+  // The name of the next file must be durable first. Without that file, the sectors of an
+  // unfinished footer would look like damage in the tail.
   Task<Result<void>> finalize(LogSegment& segment) {
+    CO_TRY(co_await directory_.sync());
     CO_TRY(co_await segment.writer->finalize(directory_));
     segment.visible_end = segment.writer->end();
     segment.bytes = segment.visible_end + segment.writer->contents().footer_bytes();

@@ -184,6 +184,7 @@ class LogVerifier {
     SegmentPlace place{.name = name, .namespace_id = namespace_id_, .lineage = lineage_};
     if (i + 1 < found_.segments.size()) place.next = found_.segments[i + 1].first;
     if (result_.state) place.mark = result_.state->mark.txid;
+    if (result_.state && result_.state->cut) place.cut = result_.state->cut->txid;
     CheckedSegment checked;
     const File::Reading work = [&](File& aside) { return checked.read(aside, place); };
     CO_TRY(co_await file->read_aside(work));

@@ -134,6 +134,7 @@ class SegmentVerifier {
 
   Task<Result<void>> check_tail(const SegmentScan& scan) {
     const TxId last = scan.contents.last().txid;
+    if (place_.cut && *place_.cut <= last) co_return ok();
     const TxId mark = std::max(
         {place_.mark, scan.mark_behind, scan.committed ? scan.committed->position.txid : TxId{}});
     const RecoveryRow row = classify_tail({.next = scan.next,

@@ -18,6 +18,7 @@ struct SegmentPlace {
   std::uint64_t lineage = 0;
   std::optional<TxId> next;  // where the segment after it begins; absent: the newest
   TxId mark;                 // the slots' closing mark
+  std::optional<TxId> cut;   // the slots' cut: the next open removes all behind it
 };
 
 struct SegmentVerdict {

@@ -35,7 +35,7 @@ class DirectoryTarget final : public JournalTarget {
     return store(std::move(frames));
   }
   kj::Promise<Result<void>> finish(std::vector<FramePtr> frames) override {
-    return store_last(std::move(frames));
+    return store(std::move(frames));
   }
   kj::Promise<Result<void>> close() override { return log_->close(); }
   LocalLog* log() override { return log_.get(); }
@@ -70,20 +70,6 @@ class DirectoryTarget final : public JournalTarget {
     CO_TRY(co_await log_->append(std::move(frames)));
     log_->set_committed(log_->end());
     co_return ok();
-  }
-
-  // Recovery takes `committed` in a header as proof that those frames were durable. So a frame is
-  // not written together with one that it calls committed: a torn write would look like damage.
-  Task<Result<void>> store_last(std::vector<FramePtr> frames) {
-    std::vector<FramePtr> together;
-    for (FramePtr& frame : frames) {
-      if (!together.empty() && frame->header().committed > log_->end().txid.value) {
-        CO_TRY(co_await log_->append(std::move(together)));
-        together = {};
-      }
-      together.push_back(std::move(frame));
-    }
-    co_return co_await store(std::move(together));
   }
 
   kj::Own<LocalLog> log_;

@@ -40,6 +40,21 @@ class AppendScenario final : public LogScenario {
   }
 };
 
+// A backup, a move and a node that is behind get many frames at once. Each frame says that the one
+// before it is committed.
+class CopyScenario final : public LogScenario {
+  Task<Result<void>> work(SimWorld&, LocalLog& log) override {
+    std::vector<FramePtr> many{next(700), next(10), next(5), next(5), next(5)};
+    CO_TRY(co_await append(log, many));
+    std::vector<FramePtr> few{next(40), next(600), source_.segment_start(), next(50), next(5)};
+    co_return co_await append(log, few);
+  }
+  FramePtr next(std::size_t size) {
+    source_.set_committed(source_.end().txid);
+    return source_.data({size});
+  }
+};
+
 class RollScenario final : public LogScenario {
   Task<Result<void>> work(SimWorld& world, LocalLog& log) override {
     CO_TRY(co_await append_data(log, 300));
@@ -274,6 +289,11 @@ TEST(LocalLogCrash, format) {
 
 TEST(LocalLogCrash, append) {
   const CrashWalkReport report = walk_log<AppendScenario>();
+  EXPECT_TRUE(report.passed()) << report.text();
+}
+
+TEST(LocalLogCrash, copy_of_frames_that_call_each_other_committed) {
+  const CrashWalkReport report = walk_log<CopyScenario>();
   EXPECT_TRUE(report.passed()) << report.text();
 }
 

@@ -88,7 +88,9 @@ Task<SegmentPlace> place_of(Directory& directory, std::string name, SegmentView&
   if (segment.footer()) place.name.last = segment.footer()->last().txid;
   if (const auto named = parse_segment_name(name)) place.name = *named;
   const auto slots = co_await read_slots(directory);
-  if (slots && slots->namespace_id == header.namespace_id) place.mark = slots->mark.txid;
+  if (!slots || slots->namespace_id != header.namespace_id) co_return place;
+  place.mark = slots->mark.txid;
+  if (slots->cut) place.cut = slots->cut->txid;
   co_return place;
 }
 

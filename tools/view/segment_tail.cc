@@ -28,15 +28,16 @@ Task<Result<std::optional<std::string>>> judge_tail(Directory& directory, Segmen
   if (scan.footer_whole) co_return std::nullopt;
   const TxId end = scan.contents.last().txid;
   TxId mark = std::max(scan.mark_behind, scan.committed ? scan.committed->position.txid : TxId{});
-  if (slots && slots->namespace_id == segment.head().header.namespace_id)
-    mark = std::max(mark, slots->mark.txid);
+  const bool has_slots = slots && slots->namespace_id == segment.head().header.namespace_id;
+  if (has_slots) mark = std::max(mark, slots->mark.txid);
+  const bool taken_back = has_slots && slots->cut && slots->cut->txid <= end;
   const TailFacts facts{.next = scan.next,
                         .mark_above_end = mark > end,
                         .end_above_mark = mark < end,
                         .unwritten_sector = scan.unwritten_sector,
                         .zeroed_sector = scan.zeroed_sector};
   const RecoveryRow row = classify_tail(facts);
-  if (refuses(row))
+  if (refuses(row) && !taken_back)
     co_return fail(
         recovery_error(row, segment.path(), mark > end ? describe(mark, end) : scan.stop.text));
   if (scan.next == NextFrameState::kNone) co_return std::nullopt;
