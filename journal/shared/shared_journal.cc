@@ -72,6 +72,8 @@ Task<Result<kj::Own<JournalWriter>>> SharedJournal::do_become_writer(WriterClaim
   if (!taken) co_return fail(taken.error());
   auto reign = std::make_shared<kj::Own<SharedReign>>(kj::mv(*taken));
   std::shared_ptr<SharedReign> owner(reign, reign->get());
+  // A purge of our last reign may be under way. It uses reign_ and older_, which we replace.
+  const Turns::Turn turn = co_await removing_.take();
   auto older = co_await find_history(*shared_, owner->record());
   if (!older) {
     CO_TRY(co_await owner->may_commit());  // a newer writer may have purged them: that is no damage
