@@ -103,7 +103,8 @@ class LocalLog {
   // large as the frames that follow its first one in the same call ask for. kNoSpace: nothing was
   // stored. An append that ends with an EpochStart may always use the reserve. Precondition: the
   // frames chain to end() and carry this namespace and lineage, they fit (segment_space()), and no
-  // other append is under way. `where`: see RunOn.
+  // other append is under way. `where`: see RunOn. It takes more syncs when a header calls a frame
+  // of the same call committed (append_groups.h).
   virtual Task<Result<void>> append(std::vector<FramePtr> frames, RunOn where = RunOn::kDiskThread,
                                     Space space = Space::kSpare) = 0;
   // append() as a plain call that blocks the loop, for frames that fit into the segment in
