@@ -60,7 +60,7 @@ struct LeaderConfig {
   std::function<kj::Promise<Result<void>>()> confirm_state;
   // Hears of the state as of each checkpoint mark.
   std::function<void(FrozenState, ImageDirectory&)> on_mark;
-  ElectionAids aids;
+  ElectionAids* aids = nullptr;
 };
 
 class Leader final : public EngineCore, private ApplyQueue::Listener {

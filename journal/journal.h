@@ -27,16 +27,7 @@
 
 namespace varve {
 
-class NodeConnection;
-
-// What a replica's election does for its writer on a quorum. Each function may be empty.
-struct ElectionAids {
-  // Gives an idle control connection to the node at that address, or null.
-  std::function<kj::Own<NodeConnection>(const std::string&)> take_connection;
-  // Is asked while the commits of that epoch wait. An error ends the reign and its
-  // hold in the same turn of the loop.
-  std::function<std::optional<Error>(Epoch)> reason_to_give_way;
-};
+class ElectionAids;
 
 // What a process says of itself when it wants to write.
 struct WriterClaim {
@@ -45,7 +36,7 @@ struct WriterClaim {
   SchemaInfo schema;
   // Also while another writer lives. Only a quorum knows whether one does.
   bool force = true;
-  ElectionAids aids;
+  ElectionAids* aids = nullptr;  // for a quorum; see journal/quorum/election_aids.h
 };
 
 // Appends of one reign. Only one writer of a journal is active at a time; a later one fences it.

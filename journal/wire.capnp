@@ -71,6 +71,7 @@ struct Replica @0x9082e991caacc623 {
   roundTripUs @17 :UInt32;      # in which a majority of the voters mostly answers its large messages; 0: not told; the highest number: never
   roundTripMaxUs @18 :UInt32;   # the same, at worst
   toldUs @19 :UInt64;           # when it said this, by a monotonic clock of its own
+  votersReached @20 :UInt64;    # the voters that answer its large messages now: a bit for each, in the order of the configuration
 }
 
 # What a node tells the replicas that are connected to it.
@@ -210,6 +211,7 @@ struct Answer @0x86d4b9f2e07c3a15 {
     images @5 :List(Image);     # newest first
     rollCall @6 :RollCall;
   }
+  padding @7 :Data;             # as large as that of the request
 }
 
 # From the writer to a node, on the append connection.

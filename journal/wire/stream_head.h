@@ -33,7 +33,7 @@ enum class StreamKind : std::uint16_t {
   kFrames = 10,    // node, on a read connection: frames, in order
   kImage = 11,     // of an image's file, in order; without a payload: a sign of life
   kSign = 12,      // writer: a sign of life; the node answers it at once by kHeard (protocol R35)
-  kHeard = 13,     // node
+  kHeard = 13,     // node; in both, `committed` is the hold in milliseconds, or 0 for the shortest
   kReplica = 14,   // replica: control Replica, now and then
   kRollCall = 15,  // node: control RollCall, now and then
 };

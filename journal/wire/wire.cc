@@ -240,7 +240,7 @@ Result<Request> decode_request(Bytes bytes) {
       bytes, "a request", [](schema::Request::Reader in) -> Result<Request> {
         switch (in.which()) {
           case schema::Request::STATE:
-            return Request(StateRequest{});
+            return Request(StateRequest{static_cast<std::uint32_t>(in.getPadding().size())});
           case schema::Request::PROMISE:
             return Request(PromiseRequest{Epoch{in.getPromise().getEpoch()},
                                           get(in.getPromise().getWriter()),
@@ -284,8 +284,9 @@ Result<Request> decode_request(Bytes bytes) {
       });
 }
 
-std::string encode(const Answer& answer) {
+std::string encode(const Answer& answer, std::uint32_t padding_bytes) {
   return encode_as<schema::Answer>([&](schema::Answer::Builder out) {
+    if (padding_bytes > 0) out.initPadding(padding_bytes);
     std::visit(Overloaded{[&](const Refusal& refusal) { put(out.initRefused(), refusal); },
                           [&](const Done&) { out.setOk(); },
                           [&](const CopyState& state) { put(out.initState(), state); },

@@ -104,6 +104,7 @@ struct Reach {
 
   std::chrono::microseconds usual{0};
   std::chrono::microseconds worst{0};
+  std::uint64_t voters = 0;  // that answer now: a bit for each, in the order of the configuration
 
   bool operator==(const Reach&) const = default;
 };
@@ -216,7 +217,7 @@ struct ChangeRequest {
   bool force = false;
 };
 struct StateRequest {
-  std::uint32_t padding_bytes = 0;  // they only make the message large, and are not decoded
+  std::uint32_t padding_bytes = 0;  // they only make the request and its answer large
 };
 struct SegmentsRequest {};
 struct StatusRequest {};
@@ -264,7 +265,7 @@ std::string encode(const Refusal& refusal);
 std::string encode(const Open& open);
 std::string encode(const Opened& opened);
 std::string encode(const Request& request);
-std::string encode(const Answer& answer);
+std::string encode(const Answer& answer, std::uint32_t padding_bytes = 0);
 std::string encode(const Order& order);
 std::string encode(const ReplicaInfo& replica);
 std::string encode(const RollCall& call);

@@ -202,6 +202,7 @@ void put(schema::Replica::Builder out, const ReplicaInfo& replica) {
   out.setLevel(replica.level);
   out.setRoundTripUs(static_cast<std::uint32_t>(replica.reach.usual.count()));
   out.setRoundTripMaxUs(static_cast<std::uint32_t>(replica.reach.worst.count()));
+  out.setVotersReached(replica.reach.voters);
   out.setToldUs(replica.told_us);
 }
 ReplicaInfo get(schema::Replica::Reader in) {
@@ -225,7 +226,7 @@ ReplicaInfo get(schema::Replica::Reader in) {
                      TxId{in.getBeingChecked()}};
   replica.level = in.getLevel();
   replica.reach = {std::chrono::microseconds(in.getRoundTripUs()),
-                   std::chrono::microseconds(in.getRoundTripMaxUs())};
+                   std::chrono::microseconds(in.getRoundTripMaxUs()), in.getVotersReached()};
   replica.told_us = in.getToldUs();
   return replica;
 }

@@ -36,7 +36,7 @@ ReplicaInfo some_replica() {
   replica.released = true;
   replica.checked = {TxId{9}, Digest{10, 11}, true, TxId{12}};
   replica.level = 2;
-  replica.reach = {std::chrono::microseconds(300), wire::Reach::kNever};
+  replica.reach = {std::chrono::microseconds(300), wire::Reach::kNever, 5};
   replica.told_us = 77;
   return replica;
 }
