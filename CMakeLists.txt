@@ -22,7 +22,7 @@ include(VarveEmbedSchema)
 set_property(GLOBAL PROPERTY VARVE_SCHEMA_IMPORTS ${PROJECT_SOURCE_DIR})
 
 # From the ground up: a folder includes only folders that stand before it.
-foreach(folder base records editlog fsimage journal pages checkpointer ha rm)
+foreach(folder base store records editlog fsimage journal pages checkpointer ha rm)
   add_subdirectory(${folder})
 endforeach()
 include(VarveLibrary)

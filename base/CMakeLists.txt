@@ -77,7 +77,8 @@ varve_library(base_real
     real/socket_stream.cc
     real/thread_pool.cc
     real/posix_place.cc
-  LINKS varve_base)
+    real/real_stores.cc
+  LINKS varve_base varve_store ${CMAKE_DL_LIBS})
 
 # Beside them, so that who needs no TLS does not load OpenSSL.
 varve_library(base_tls SOURCES real/certificates.cc real/loop_thread.cc real/tls_listener.cc real/tls_network.cc

@@ -111,6 +111,10 @@ class Directory {
                                                     OpenMode mode = {.write = true}) = 0;
   // Replaces `to` when it exists.
   virtual kj::Promise<Result<void>> rename(std::string from, std::string to) = 0;
+  // Fails with kExists when `to` exists, also if another machine has just made it.
+  virtual kj::Promise<Result<void>> rename_to_new(std::string from, std::string /*to*/) {
+    return Result<void>(fail(ErrorCode::kReadOnly, path() + " cannot rename " + from));
+  }
   virtual kj::Promise<Result<void>> remove(std::string name) = 0;
   // Names of everything in it but "." and "..", sorted.
   virtual kj::Promise<Result<std::vector<std::string>>> list() = 0;

@@ -11,6 +11,8 @@
 
 namespace varve {
 
+class Stores;  // store/store.h
+
 struct Seams {
   Clock& clock;
   Disk& disk;
@@ -18,9 +20,10 @@ struct Seams {
   Random& random;
   Workers& workers;
   const LogSink& log;
+  Stores* stores = nullptr;  // null: directories are the only stores
 
   // The same but the network.
-  Seams over(Network& other) const { return {clock, disk, other, random, workers, log}; }
+  Seams over(Network& other) const { return {clock, disk, other, random, workers, log, stores}; }
 };
 
 }  // namespace varve

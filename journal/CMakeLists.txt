@@ -132,4 +132,4 @@ varve_library(journal
     lease_setting.cc
     quorum/member_tracker.cc
     node/member_names.cc
-  LINKS varve_editlog varve_fsimage varve_journal_schema)
+  LINKS varve_editlog varve_fsimage varve_journal_schema varve_store)

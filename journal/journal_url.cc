@@ -8,6 +8,7 @@
 
 #include "base/host_port.h"
 #include "base/result.h"
+#include "store/store_address.h"
 
 namespace varve {
 namespace {
@@ -19,8 +20,9 @@ constexpr std::string_view kQuorum = "quorum://";
 tl::unexpected<Error> refuse(std::string_view url, std::string_view why) {
   return fail(ErrorCode::kInvalidArgument,
               fmt::format("journal address \"{}\": {}; expected file:///DIRECTORY, "
-                          "shared:///DIRECTORY or quorum://HOST:PORT,.../NAME",
-                          url, why));
+                          "shared:///DIRECTORY, quorum://HOST:PORT,.../NAME, "
+                          "zk://HOST:PORT,.../PATH, hdfs://HOST:PORT,.../PATH or s3://BUCKET/PATH",
+                          without_keys(url), why));
 }
 
 Result<std::string> parse_path(std::string_view url, std::string_view path) {
@@ -89,6 +91,13 @@ bool is_journal_name(std::string_view name) {
 Result<JournalUrl> parse_journal_url(std::string_view url) {
   if (url.starts_with(kQuorum)) return parse_quorum(url);
   JournalUrl result;
+  if (has_store_scheme(url)) {
+    ASSIGN_OR_RETURN(ArchivedStoreAddress address, parse_archived_store_address(url));
+    result.kind = JournalUrl::Kind::kStored;
+    result.store = std::move(address.store);
+    result.archive = std::move(address.archive);
+    return result;
+  }
   std::string_view path;
   if (url.starts_with(kFile)) {
     result.kind = JournalUrl::Kind::kFile;

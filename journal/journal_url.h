@@ -1,21 +1,25 @@
 // Journal addresses: file:///var/lib/rm/journal, shared:///mnt/nfs/journal,
-// quorum://h1:8485,h2:8485,h3:8485/rm1.
+// quorum://h1:8485,h2:8485,h3:8485/rm1, and those of stores (store/store_address.h).
 #pragma once
 
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "varve/error.h"
+#include "varve/store.h"
 
 namespace varve {
 
 struct JournalUrl {
-  enum class Kind : std::uint8_t { kFile, kShared, kQuorum };
+  enum class Kind : std::uint8_t { kFile, kShared, kQuorum, kStored };
   Kind kind = Kind::kFile;
-  std::string path;                // kFile, kShared: an absolute path
-  std::vector<std::string> hosts;  // kQuorum: host:port
-  std::string name;                // kQuorum: of the journal on its nodes
+  std::string path;                     // kFile, kShared: an absolute path
+  std::vector<std::string> hosts;       // kQuorum: host:port
+  std::string name;                     // kQuorum: of the journal on its nodes
+  StoreAddress store;                   // kStored
+  std::optional<StoreAddress> archive;  // kStored
 };
 
 // A name has 1 to 64 letters, digits, '-', '_' and '.', and does not begin with '.'.

@@ -20,12 +20,13 @@
 
 #include "varve/engine.h"
 #include "varve/log_sink.h"
+#include "varve/store.h"
 #include "varve/tls_files.h"
 
 namespace varve {
 
 struct ClientOptions {
-  std::string journal;  // of the resource manager: a quorum's
+  std::string journal;  // of the resource manager; not a file:// journal
   TlsFiles tls;         // for journal nodes that ask for certificates; these need the right to read
 
   // Sends a transaction to the replica at `address` (ReplicaOptions::address) and waits for its
@@ -38,6 +39,7 @@ struct ClientOptions {
 
   std::chrono::milliseconds patience{60'000};  // for one transaction, 1 ms .. 24 h
   LogSink log;                                 // empty: nothing is logged
+  StoreOpener stores;                          // as Options::stores
 };
 
 class Client {

@@ -18,6 +18,7 @@
 #include "varve/error.h"
 #include "varve/log_sink.h"
 #include "varve/state_machine.h"
+#include "varve/store.h"
 #include "varve/submission.h"
 #include "varve/tls_files.h"
 #include "varve/types.h"
@@ -30,6 +31,7 @@ struct Options {
   // docs/shared-directory.md), or "quorum://h1:8485,h2:8485,h3:8485/rm1" (journal nodes that were
   // formatted for it; any member that answers names the others). "memory:NAME" is for your tests:
   // it is gone with the process, and until then the same name is the same journal.
+  // "zk://", "s3://" and "hdfs://" keep the log and the images in a store: see docs/stores.md.
   std::string journal;
   // Where the images live, an absolute path; empty: the directory "images" beside a file: journal.
   // A quorum's must be named.
@@ -85,6 +87,17 @@ struct Options {
   std::uint32_t image_threads = 0;           // 0: one per core
 
   LogSink log;  // empty: nothing is logged
+
+  // A directory or the address of a store, which gets a copy of the log and the images. No commit
+  // waits for it. Empty: no backup.
+  std::string backup;
+  // The newest transactions go to the backup this often.
+  std::chrono::milliseconds backup_interval{std::chrono::minutes(1)};
+  // On a store, commits begin at least this far apart. That bounds the number of paid requests.
+  std::chrono::milliseconds commit_interval{0};
+  // The lease of a journal that this process makes on a store. 0: the usual one of that store.
+  std::chrono::milliseconds store_lease{0};
+  StoreOpener stores;  // the program's own stores; may be empty
 };
 
 // A transaction that is durable and applied.

@@ -26,17 +26,19 @@
 
 #include "varve/error.h"
 #include "varve/log_sink.h"
+#include "varve/store.h"
 #include "varve/tls_files.h"
 #include "varve/types.h"
 
 namespace varve {
 
 struct LogReaderOptions {
-  std::string journal;  // quorum://, shared://, or file://: a journal, or a copy of one
+  std::string journal;  // the address of a journal of any kind, or of a copy of one
   TlsFiles tls;         // for journal nodes that ask for certificates; these need the right to read
   std::string token;    // go on behind this place; empty: begin with the oldest that is there
   TxId from;            // leave out those before this one
   LogSink log;          // empty: nothing is logged
+  StoreOpener stores;   // as Options::stores
 };
 
 struct LogEntry {

@@ -121,6 +121,20 @@ Result<void> PosixDirectory::rename(const std::string& from, const std::string& 
   return ok();
 }
 
+Result<void> PosixDirectory::rename_to_new(const std::string& from, const std::string& to) const {
+  const std::string doing = fmt::format("renaming {} to {}", path_of(from), path_of(to));
+  const auto changing = place_->changing();
+  if (::renameat2(fd_, from.c_str(), fd_, to.c_str(), RENAME_NOREPLACE) != 0) {
+    // NFS does not know that flag, but its links are exclusive too.
+    if (errno != EINVAL || ::linkat(fd_, from.c_str(), fd_, to.c_str(), 0) != 0)
+      return fail(os_error(errno, doing));
+    if (::unlinkat(fd_, from.c_str(), 0) != 0)
+      return fail(ErrorCode::kIo, os_error(errno, doing).text());
+  }
+  place_->names().renamed(from, to);
+  return ok();
+}
+
 Result<void> PosixDirectory::remove(const std::string& name) const {
   std::string path = path_of(name);
   const auto changing = place_->changing();

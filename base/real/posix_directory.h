@@ -32,6 +32,7 @@ class PosixDirectory {
   Result<std::shared_ptr<PosixFile>> open_file(const std::string& name, OpenMode mode,
                                                bool create) const;
   Result<void> rename(const std::string& from, const std::string& to) const;
+  Result<void> rename_to_new(const std::string& from, const std::string& to) const;
   Result<void> remove(const std::string& name) const;
   Result<std::vector<std::string>> list() const;
   Result<void> sync() const;

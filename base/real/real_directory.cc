@@ -44,6 +44,13 @@ kj::Promise<Result<void>> RealDirectory::rename(std::string from, std::string to
                        });
 }
 
+kj::Promise<Result<void>> RealDirectory::rename_to_new(std::string from, std::string to) {
+  return executor_.run(RunOn::kDiskThread,
+                       [directory = directory_, from = std::move(from), to = std::move(to)] {
+                         return directory->rename_to_new(from, to);
+                       });
+}
+
 kj::Promise<Result<void>> RealDirectory::remove(std::string name) {
   return executor_.run(RunOn::kDiskThread, [directory = directory_, name = std::move(name)] {
     return directory->remove(name);

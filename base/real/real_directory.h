@@ -16,6 +16,7 @@ class RealDirectory final : public Directory, public MountedDirectory {
   kj::Promise<Result<kj::Own<File>>> open(std::string name, OpenMode mode) override;
   kj::Promise<Result<kj::Own<File>>> create(std::string name, OpenMode mode) override;
   kj::Promise<Result<void>> rename(std::string from, std::string to) override;
+  kj::Promise<Result<void>> rename_to_new(std::string from, std::string to) override;
   kj::Promise<Result<void>> remove(std::string name) override;
   kj::Promise<Result<std::vector<std::string>>> list() override;
   kj::Promise<Result<void>> sync() override;

@@ -8,6 +8,7 @@
 #include "base/kj_error.h"
 #include "base/real/host_names.h"
 #include "base/real/open_seams.h"
+#include "base/real/real_stores.h"
 
 namespace varve {
 
@@ -57,7 +58,8 @@ RealSeams::RealSeams(RealSeamsOptions options)
       clock_(mailbox_, io_.provider->getTimer()),
       disk_(mailbox_, disk_threads_, options.reads_may_be_left),
       network_(with_host_names(io_, clock_, log_), io_.unixEventPort, clock_),
-      workers_(worker_threads_) {}
+      workers_(worker_threads_),
+      stores_(real_stores(mailbox_, clock_, std::move(options.stores))) {}
 
 RealSeams::~RealSeams() noexcept = default;
 

@@ -13,6 +13,7 @@
 #include "base/real/real_random.h"
 #include "base/real/real_workers.h"
 #include "base/seams.h"
+#include "varve/store.h"
 
 namespace varve {
 
@@ -27,6 +28,7 @@ struct RealSeamsOptions {
   // How long the loop and the disk threads spin before they sleep. Useless on a single core.
   std::chrono::nanoseconds longest_spin = std::chrono::microseconds(400);
   LogSink log;
+  StoreOpener stores;  // the program's own
 };
 
 class RealSeams {
@@ -35,7 +37,7 @@ class RealSeams {
   ~RealSeams() noexcept;
   KJ_DISALLOW_COPY(RealSeams);
 
-  Seams seams() { return {clock_, disk_, network_, random_, workers_, log_}; }
+  Seams seams() { return {clock_, disk_, network_, random_, workers_, log_, stores_.get()}; }
   LoopMailbox& mailbox() { return mailbox_; }
   kj::WaitScope& scope() { return io_.waitScope; }
   kj::UnixEventPort& event_port() { return io_.unixEventPort; }  // for signals
@@ -51,6 +53,7 @@ class RealSeams {
   RealNetwork network_;
   RealRandom random_;
   RealWorkers workers_;
+  kj::Own<Stores> stores_;
 };
 
 }  // namespace varve

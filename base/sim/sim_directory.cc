@@ -68,10 +68,20 @@ kj::Promise<Result<kj::Own<File>>> SimDirectory::create(std::string name, OpenMo
 }
 
 kj::Promise<Result<void>> SimDirectory::rename(std::string from, std::string to) {
+  return move(from, to, /*replace=*/true);
+}
+
+kj::Promise<Result<void>> SimDirectory::rename_to_new(std::string from, std::string to) {
+  return move(from, to, /*replace=*/false);
+}
+
+kj::Promise<Result<void>> SimDirectory::move(const std::string& from, const std::string& to,
+                                             bool replace) {
   SimOperation operation{.op = SimOp::kRename, .path = path_of(from), .to = path_of(to)};
   SimDisk::Verdict verdict = disk_.begin(operation, generation_);
   if (verdict.never) return kj::NEVER_DONE;
   if (verdict.error == 0 && names().find(from) == 0) verdict.error = ENOENT;
+  if (verdict.error == 0 && !replace && names().find(to) != 0) verdict.error = EEXIST;
   if (verdict.error != 0) return disk_.complete<void>(verdict, fail(error(verdict, operation)));
   names().rename(from, to, disk_.state_.next_unit());
   open_names_->renamed(from, to);

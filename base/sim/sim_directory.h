@@ -16,6 +16,7 @@ class SimDirectory final : public Directory {
   kj::Promise<Result<kj::Own<File>>> open(std::string name, OpenMode mode) override;
   kj::Promise<Result<kj::Own<File>>> create(std::string name, OpenMode mode) override;
   kj::Promise<Result<void>> rename(std::string from, std::string to) override;
+  kj::Promise<Result<void>> rename_to_new(std::string from, std::string to) override;
   kj::Promise<Result<void>> remove(std::string name) override;
   kj::Promise<Result<std::vector<std::string>>> list() override;
   kj::Promise<Result<void>> sync() override;
@@ -23,6 +24,7 @@ class SimDirectory final : public Directory {
   kj::Promise<Result<std::uint64_t>> free_bytes() override;
 
  private:
+  kj::Promise<Result<void>> move(const std::string& from, const std::string& to, bool replace);
   SimNames& names();
   std::string path_of(const std::string& name) const { return path_ + "/" + name; }
   Error error(const SimDisk::Verdict& verdict, const SimOperation& operation) const;

@@ -29,7 +29,8 @@ SimMachine::SimMachine(SimWorld& world, std::string name, Random& seed)
 
 Seams SimMachine::seams() {
   Seams shared = world_.seams();
-  return {clock_, disk_, network_, shared.random, shared.workers, log_sink_};
+  Stores* stores = stores_ != nullptr ? stores_ : shared.stores;
+  return {clock_, disk_, network_, shared.random, shared.workers, log_sink_, stores};
 }
 
 void SimMachine::use_name_server(KnownAddresses::LookUp look_up) {

@@ -30,6 +30,7 @@ class SimMachine {
   KJ_DISALLOW_COPY(SimMachine);
 
   Seams seams();
+  void use_stores(Stores& stores) { stores_ = &stores; }
   const std::string& name() const { return name_; }
   SimMachineClock& clock() { return clock_; }
   SimDisk& disk() { return disk_; }
@@ -62,6 +63,7 @@ class SimMachine {
   SimDisk disk_;
   SimHostNetwork network_;
   LogSink log_sink_;
+  Stores* stores_ = nullptr;        // null: the world's
   KnownAddresses::LookUp look_up_;  // empty: names need no look-up
   bool off_ = false;
   bool blocked_ = false;  // it is suspended only for a write on its loop

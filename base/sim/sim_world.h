@@ -28,7 +28,9 @@ class SimWorld {
   ~SimWorld() noexcept;
   KJ_DISALLOW_COPY(SimWorld);
 
-  Seams seams() { return {clock_, disk_, network_, random_, workers_, log_sink_}; }
+  Seams seams() { return {clock_, disk_, network_, random_, workers_, log_sink_, stores_}; }
+  // For the seams that the world and its machines give from now on.
+  void use_stores(Stores& stores) { stores_ = &stores; }
 
   // Precondition: the name is new. What the world draws later depends on the machines added before.
   SimMachine& add_machine(const std::string& name);
@@ -70,6 +72,7 @@ class SimWorld {
   SimWorkers workers_;
   std::vector<std::string> log_lines_;
   LogSink log_sink_;
+  Stores* stores_ = nullptr;
   std::map<std::string, std::unique_ptr<SimMachine>> machines_;  // by name
 };
 

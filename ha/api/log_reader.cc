@@ -112,6 +112,7 @@ class LoopLogReader final : public LogReader {
   Result<void> start() {
     LoopThread::Options loop{.name = "varve-reader", .seams = {}, .tls = options_.tls};
     loop.seams.log = options_.log;
+    loop.seams.stores = options_.stores;
     loop.seams.longest_spin = nanoseconds(0);
     ASSIGN_OR_RETURN(loop_, LoopThread::start(std::move(loop)));
     return loop_->ask<void>([this]() -> kj::Promise<Result<void>> {

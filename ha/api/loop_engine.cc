@@ -49,6 +49,7 @@ Result<void> LoopEngine<Interface>::start(bool far_away, CoreOpener open) {
   LoopThread::Options loop{.name = kLoopName, .seams = {}, .tls = options_.tls};
   loop.seams.worker_threads = options_.image_threads;
   loop.seams.log = options_.log;
+  loop.seams.stores = options_.stores;
   // Spinning for a disk's thread pays; spinning for nodes takes the processors from those that run
   // beside.
   if (far_away) loop.seams.longest_spin = std::chrono::nanoseconds(0);

@@ -31,6 +31,9 @@ class NfsDirectory final : public Directory, public MountedDirectory {
   kj::Promise<Result<void>> rename(std::string from, std::string to) override {
     return server_->rename(std::move(from), std::move(to));
   }
+  kj::Promise<Result<void>> rename_to_new(std::string from, std::string to) override {
+    return server_->rename_to_new(std::move(from), std::move(to));
+  }
   kj::Promise<Result<void>> remove(std::string name) override {
     return server_->remove(std::move(name));
   }

@@ -131,6 +131,9 @@ class LateDirectory final : public Directory {
   kj::Promise<Result<void>> rename(std::string from, std::string to) override {
     return send<void>(line_, [d = directory_, from, to] { return d->rename(from, to); });
   }
+  kj::Promise<Result<void>> rename_to_new(std::string from, std::string to) override {
+    return send<void>(line_, [d = directory_, from, to] { return d->rename_to_new(from, to); });
+  }
   kj::Promise<Result<void>> remove(std::string name) override {
     return send<void>(line_, [d = directory_, name] { return d->remove(name); });
   }

@@ -1,0 +1,6 @@
+varve_library(store
+  SOURCES
+    directory_store.cc
+    store.cc
+    store_address.cc
+  LINKS varve_base)

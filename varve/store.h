@@ -1,0 +1,86 @@
+// A passive store of named objects, on which Varve keeps a journal or a backup. Varve has stores
+// for zk://, s3:// and hdfs://. A program can bring its own: see docs/stores.md.
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "varve/error.h"
+#include "varve/types.h"
+
+namespace varve {
+
+// SCHEME://HOST,.../PATH?endpoint=URL&tls=yes&open=yes. It never holds a key.
+struct StoreAddress {
+  std::string scheme;  // "zk", "s3", "hdfs", "store" (only a program has these), or "file"
+  std::vector<std::string> hosts;  // HOST or HOST:PORT; for S3 the bucket
+  std::string path;                // begins with '/', and does not end with one
+  std::string endpoint;            // for S3: http(s)://HOST[:PORT]; empty: Amazon's
+  bool tls = false;
+  bool open = false;  // the user accepts that others can read the objects
+
+  bool operator==(const StoreAddress&) const = default;
+};
+
+std::string to_string(const StoreAddress& address);
+
+struct StoreTraits {
+  std::size_t object_bytes_max = std::size_t{8} << 20;  // Varve cuts larger things into parts
+  std::chrono::milliseconds lease{10'000};              // of a new journal
+  std::chrono::milliseconds poll_interval{250};         // how often a standby asks for news
+  std::uint64_t budget_bytes = 0;  // one journal keeps at most this much here; 0: no bound
+};
+
+enum class StoreRead : std::uint8_t {
+  kAny,      // may miss a new object, or show one that is not durable yet
+  kDurable,  // an object that it finds survives a crash of the store
+  kFresh,    // the same, and kNotFound was true at some moment during the call
+};
+
+using StoreBytes = std::vector<std::byte>;
+
+// Names:   "NAME" or "FOLDER/NAME", of letters, digits and "-_.%". Folders need not be made.
+// Threads: Varve calls from several threads at once. A call may block, but needs a time limit.
+// Errors:  kIo says that the call may take effect now, later or never; Varve tries again, and the
+//          store must not. kPermission, kNoSpace, kTooLarge and kInvalidArgument say that this call
+//          had no effect. An exception counts as kIo.
+class Store {
+ public:
+  virtual ~Store() = default;
+
+  virtual StoreTraits traits() const { return {}; }
+
+  // Makes the object whole and durable, or not at all. Of all calls for one name, from all
+  // machines, only one succeeds. The others get kExists.
+  virtual Result<void> create(const std::string& name, Bytes bytes) = 0;
+  // Makes or replaces the object. It need not be durable.
+  virtual Result<void> overwrite(const std::string& name, Bytes bytes) = 0;
+  // kNotFound is only for an object that is missing, never for a missing store or right.
+  virtual Result<StoreBytes> get(const std::string& name, StoreRead read) = 0;
+  // The names above `after` in the folder, sorted. Both are without the folder. The list has each
+  // object that is there all through the call. A missing folder is empty.
+  virtual Result<std::vector<std::string>> list(const std::string& folder,
+                                                const std::string& after) = 0;
+  // A missing object is no error.
+  virtual Result<void> remove(const std::string& name) = 0;
+
+  // Optional, and only a hint: calls `wake` on any thread when the object exists. A new watch of a
+  // name replaces the old one. It must not block.
+  virtual void watch(const std::string& /*name*/, const std::function<void()>& /*wake*/) {}
+  // Optional: Varve needs this store no longer, and calls under way should end soon.
+  virtual void cancel() {}
+};
+
+// Gives the program's own store for an address, or null to leave the address to Varve. Varve may
+// open one address several times, on any thread.
+using StoreOpener = std::function<Result<std::shared_ptr<Store>>(const StoreAddress& address)>;
+
+// Varve's own store for a zk://, s3:// or hdfs:// address. It connects at its first call.
+Result<std::shared_ptr<Store>> open_builtin_store(const StoreAddress& address);
+
+}  // namespace varve
