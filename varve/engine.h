@@ -98,6 +98,8 @@ struct Options {
   // The lease of a journal that this process makes on a store. 0: the usual one of that store.
   std::chrono::milliseconds store_lease{0};
   StoreOpener stores;  // the program's own stores; may be empty
+  // The backup keeps this many images, and the log behind the oldest of them.
+  std::uint32_t backup_images_kept = 24;  // 1 .. 10,000
 };
 
 // A transaction that is durable and applied.
@@ -151,6 +153,17 @@ struct Status {
     std::chrono::microseconds duration{0};
     std::uint64_t skipped = 0;  // transactions that the log says no replica applies
   } recovery;
+
+  // See Options::backup. Only the active replica works on the backup.
+  struct Backup {
+    bool running = false;
+    TxId txid;  // a restore reaches this transaction; 0: not known yet
+    // The backup has all that was committed this long ago. Before its first success this is the
+    // time since this replica began to work on it.
+    std::chrono::milliseconds age{0};
+    std::uint64_t failed = 0;
+    std::string last_error;  // empty after a success
+  } backup;
 };
 
 class Engine {
