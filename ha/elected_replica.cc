@@ -34,16 +34,24 @@ LeaderConfig ElectedReplica::with_others(LeaderConfig config, const std::string&
     if (!elects_) return {};
     return election_.others();
   };
+  config.complete_claim = [this](WriterClaim& claim) {
+    if (elects_) election_.links().complete(claim);
+  };
   return config;
 }
 
 Task<Result<void>> ElectedReplica::start() {
   CO_TRY(co_await core_.load());
-  JournalMembers members = core_.members();
-  elects_ = !members.addresses.empty();
-  if (elects_) election_.begin(std::move(members));
+  elects_ = core_.opened().meet != nullptr;
+  if (elects_) election_.begin(core_.opened());
   core_.begin_following([this](TxId txid) { return election_.members_ahead_of(txid); });
   co_return ok();
+}
+
+Task<Result<void>> ElectedReplica::close() {
+  Result<void> closed = co_await core_.close();
+  if (elects_) co_await election_.links().leave();
+  co_return closed;
 }
 
 }  // namespace varve

@@ -20,11 +20,11 @@ class ElectedReplica final : public EngineCore {
                  ElectionOptions election);
   ~ElectedReplica() noexcept(false) override {}
 
-  // Loads the state, and follows. On a quorum it takes part in elections from then on.
+  // Loads the state, and follows. Where replicas meet, it takes part in elections from then on.
   Task<Result<void>> start();
 
   ReplicaCore& core() { return core_; }
-  // Null: the journal is in a directory, where nobody elects.
+  // Null: replicas do not meet at this journal.
   Election* election() { return elects_ ? &election_ : nullptr; }
 
   void pump() override { core_.pump(); }
@@ -34,7 +34,7 @@ class ElectedReplica final : public EngineCore {
   kj::Promise<void> inspect(std::function<void()> read) override {
     return core_.inspect(std::move(read));
   }
-  Task<Result<void>> close() override { return core_.close(); }
+  Task<Result<void>> close() override;
 
  private:
   RoleEvents with_election(RoleEvents events);

@@ -50,10 +50,9 @@ Election::Election(Seams seams, ReplicaCore& core, ElectionOptions options)
       since_wall_us_(seams.clock.wall_us()),
       retry_(kRetryMin) {}
 
-void Election::begin(JournalMembers members) {
-  links_ = kj::heap<ElectionLinks>(seams_, std::move(members.journal), std::move(members.addresses),
-                                   static_cast<ElectionVoice&>(*this));
-  retry_at_ = seams_.clock.now() + kUntilTheTableIsFull;
+void Election::begin(const OpenedJournal& journal) {
+  links_ = journal.meet(*this);
+  retry_at_ = seams_.clock.now() + kUntilTheTableIsFull + links_->round_trip();
   tasks_.add(run());
 }
 
@@ -104,7 +103,7 @@ void Election::on_standby(const Error& why) {
   }
   // It was told to step down, or has resigned: another one first.
   if (why.code() == ErrorCode::kNotActive || why.code() == ErrorCode::kRefused)
-    retry_at_ = now + kForTheSuccessor;
+    retry_at_ = now + for_the_successor();
   if (links_.get() != nullptr) links_->tell();
 }
 
@@ -126,12 +125,12 @@ std::vector<wire::ReplicaInfo> Election::others() const {
 
 // The log names no time of day, so each replica counts from when it hears of the pause.
 void Election::look_for_pause() {
-  const Configuration& configuration = links_->configuration();
-  if (configuration.pause_seconds == 0) {
+  const ElectionPause pause = links_->pause();
+  if (pause.seconds == 0) {
     paused_until_ = nanoseconds(0);
-  } else if (configuration.paused_at != paused_at_ || paused_until_.count() == 0) {
-    paused_at_ = configuration.paused_at;
-    paused_until_ = seams_.clock.now() + std::chrono::seconds(configuration.pause_seconds);
+  } else if (pause.id != pause_id_ || paused_until_.count() == 0) {
+    pause_id_ = pause.id;
+    paused_until_ = seams_.clock.now() + std::chrono::seconds(pause.seconds);
   }
 }
 
@@ -176,8 +175,12 @@ unsigned Election::rank() const {
 
 // --- Standing ---
 
+nanoseconds Election::for_the_successor() const {
+  return kForTheSuccessor + (links_.get() == nullptr ? nanoseconds(0) : 4 * links_->round_trip());
+}
+
 bool Election::is_successor() const {
-  return given_to_ == id_ && seams_.clock.now() - given_up_at_ < kForTheSuccessor;
+  return given_to_ == id_ && seams_.clock.now() - given_up_at_ < for_the_successor();
 }
 
 bool Election::may_stand() const {
@@ -185,7 +188,7 @@ bool Election::may_stand() const {
   if (core_.teller().is_stopping()) return false;
   if (is_successor()) return true;
   const nanoseconds now = seams_.clock.now();
-  const bool for_another = given_up_.value > 0 && now - given_up_at_ < kForTheSuccessor;
+  const bool for_another = given_up_.value > 0 && now - given_up_at_ < for_the_successor();
   const bool is_punished = now < penalty_until_ && !rivals().empty();
   const bool is_paused = now < paused_until_;
   return options_.stands && now >= retry_at_ && !for_another && !is_punished && !is_paused;
@@ -200,7 +203,7 @@ Task<void> Election::run() {
     look();
     if (!may_stand()) continue;
     if (const unsigned others = is_successor() ? 0 : rank(); others > 0) {
-      co_await seams_.clock.after(others * kTurn);
+      co_await seams_.clock.after(others * (kTurn + links_->round_trip()));
       look();
       if (!may_stand()) continue;
     }
@@ -214,8 +217,9 @@ Task<void> Election::stand() {
   if (std::exchange(said_, reign.error().text()) != reign.error().text())
     seams_.log(LogLevel::kInfo, fmt::format("election: {}", said_));
   // Two that stood at the same moment must not do so again.
+  const nanoseconds spread = retry_ + links_->round_trip();
   retry_at_ = seams_.clock.now() +
-              nanoseconds(seams_.random.below(static_cast<std::uint64_t>(retry_.count())));
+              nanoseconds(seams_.random.below(static_cast<std::uint64_t>(spread.count())));
   retry_ = std::min(2 * retry_, kRetryMax);
 }
 
@@ -232,8 +236,8 @@ Result<wire::ReplicaInfo> Election::successor(const std::string& name) const {
                               core_.applied().value - replica.applied.value));
     return std::move(replica);
   }
-  return fail(ErrorCode::kNotFound,
-              fmt::format("no replica of the name {} is connected to the journal nodes", name));
+  return fail(ErrorCode::kNotFound, fmt::format("no replica of the name {} is connected to {}",
+                                                name, links_->meeting_place()));
 }
 
 Task<Result<void>> Election::transfer_to(std::string name, Caller caller) {
@@ -250,7 +254,8 @@ Task<Result<void>> Election::transfer_to(std::string name, Caller caller) {
   reign_ = *epoch;
   released_ = true;  // only now, since the hold is over (protocol R45)
   links_->tell();
-  const nanoseconds until = seams_.clock.now() + kTransferPatience;
+  const nanoseconds patience = kTransferPatience + 8 * links_->round_trip();
+  const nanoseconds until = seams_.clock.now() + patience;
   while (seams_.clock.now() < until) {
     const auto leads = active();
     if (leads && leads->epoch > *epoch) {
@@ -263,7 +268,7 @@ Task<Result<void>> Election::transfer_to(std::string name, Caller caller) {
   co_return fail(
       ErrorCode::kBusy,
       fmt::format("transfer: {} does not lead after {} s", name,
-                  std::chrono::duration_cast<std::chrono::seconds>(kTransferPatience).count()));
+                  std::chrono::duration_cast<std::chrono::seconds>(patience).count()));
 }
 
 // Once begun it goes on, also when the connection that brought the request ends.

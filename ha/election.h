@@ -1,4 +1,4 @@
-// Decides when this replica stands, by what the journal nodes say: protocol R33. Several replicas
+// Decides when this replica stands, by what its links say: protocol R33, S17. Several replicas
 // that could lead take turns, so that mostly one of them stands.
 //
 // Threads: the event loop's.
@@ -16,7 +16,7 @@
 #include "base/tasks.h"
 #include "ha/replica_core.h"
 #include "journal/kinds/opened_journal.h"
-#include "journal/quorum/election_links.h"
+#include "journal/wire/replica_links.h"
 
 namespace varve {
 
@@ -35,7 +35,9 @@ class Election final : private ElectionVoice {
   ~Election() noexcept(false) override {}
   KJ_DISALLOW_COPY(Election);
 
-  void begin(JournalMembers members);
+  // Precondition: replicas meet at this journal.
+  void begin(const OpenedJournal& journal);
+  ReplicaLinks& links() { return *links_; }
 
   // The core's role has changed.
   void on_active();
@@ -65,6 +67,7 @@ class Election final : private ElectionVoice {
   Task<void> transfer_and_tell(std::string to, kj::Own<kj::PromiseFulfiller<wire::Answer>> done);
   Task<void> run();
   Task<void> stand();
+  std::chrono::nanoseconds for_the_successor() const;
   bool is_successor() const;
   bool may_stand() const;
   void look();
@@ -78,7 +81,7 @@ class Election final : private ElectionVoice {
   ReplicaCore& core_;
   const ElectionOptions options_;
   const Uuid id_;
-  kj::Own<ElectionLinks> links_;
+  kj::Own<ReplicaLinks> links_;
 
   std::uint64_t since_wall_us_;            // it has had its role
   std::chrono::nanoseconds active_at_{0};  // when its last reign began
@@ -99,7 +102,7 @@ class Election final : private ElectionVoice {
   Uuid given_to_;
 
   // An operator has paused the elections: protocol R51.
-  TxId paused_at_;  // which pause it is
+  std::uint64_t pause_id_ = 0;
   std::chrono::nanoseconds paused_until_{0};
   Tasks tasks_;  // destroyed first
 };

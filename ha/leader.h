@@ -61,6 +61,8 @@ struct LeaderConfig {
   // Hears of the state as of each checkpoint mark.
   std::function<void(FrozenState, ImageDirectory&)> on_mark;
   ElectionAids* aids = nullptr;
+  // Adds what the election knows of the last writer. May be empty.
+  std::function<void(WriterClaim&)> complete_claim;
 };
 
 class Leader final : public EngineCore, private ApplyQueue::Listener {

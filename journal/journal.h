@@ -34,9 +34,13 @@ struct WriterClaim {
   std::string name;
   std::string host;
   SchemaInfo schema;
-  // Also while another writer lives. Only a quorum knows whether one does.
+  // Also while another writer lives.
   bool force = true;
   ElectionAids* aids = nullptr;  // for a quorum; see journal/quorum/election_aids.h
+  // For journals whose replicas leave notes (S17). Without force, a claim fails with kBusy when an
+  // epoch above `silent` is taken.
+  std::optional<Epoch> silent;
+  Epoch released;  // no writer of this epoch or an older one will hold again
 };
 
 // Appends of one reign. Only one writer of a journal is active at a time; a later one fences it.

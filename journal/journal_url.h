@@ -20,6 +20,7 @@ struct JournalUrl {
   std::string name;                     // kQuorum: of the journal on its nodes
   StoreAddress store;                   // kStored
   std::optional<StoreAddress> archive;  // kStored
+  bool elects = false;                  // kShared: the replicas elect by themselves
 };
 
 // A name has 1 to 64 letters, digits, '-', '_' and '.', and does not begin with '.'.

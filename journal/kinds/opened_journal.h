@@ -18,11 +18,8 @@
 
 namespace varve {
 
-// Where replicas meet: the nodes of a quorum.
-struct JournalMembers {
-  JournalIdentity journal;
-  std::vector<std::string> addresses;  // of some of them; empty: replicas do not meet here
-};
+class ElectionVoice;
+class ReplicaLinks;
 
 // The two functions use the journal: call them only while it lives.
 struct OpenedJournal {
@@ -30,7 +27,8 @@ struct OpenedJournal {
   kj::Own<ImageDirectory> images;  // destroyed first: it may use the journal
   // Gives the committed frames behind a position, as a JournalFollower does after begin().
   std::function<Task<Result<kj::Own<FrameReader>>>(LogPosition, MembersAhead)> follow;
-  std::function<JournalMembers()> members = [] { return JournalMembers(); };
+  // Links to the other replicas, which may outlive the journal. Empty: replicas do not meet here.
+  std::function<kj::Own<ReplicaLinks>(ElectionVoice&)> meet;
 };
 
 // Errors: kIo: try again.

@@ -8,6 +8,7 @@
 #include "journal/kinds/journal_kind.h"
 #include "journal/kinds/member_images.h"
 #include "journal/kinds/quorum_view.h"
+#include "journal/quorum/election_links.h"
 #include "journal/quorum/quorum_follower.h"
 #include "journal/wire/image_client.h"
 
@@ -58,8 +59,8 @@ class QuorumKind final : public JournalKind {
     opened.follow = [&journal](LogPosition after, MembersAhead ahead) {
       return follow_open_quorum(journal, after, std::move(ahead));
     };
-    opened.members = [&members = journal.members()] {
-      return JournalMembers{members.journal(), members.addresses()};
+    opened.meet = [seams, &members = journal.members()](ElectionVoice& voice) {
+      return kj::heap<ElectionLinks>(seams, members.journal(), members.addresses(), voice);
     };
     co_return kj::mv(opened);
   }

@@ -17,20 +17,11 @@
 #include "base/task.h"
 #include "base/tasks.h"
 #include "journal/journal_identity.h"
+#include "journal/wire/replica_links.h"
 #include "journal/wire/stream_channel.h"
 #include "journal/wire/wire.h"
 
 namespace varve {
-
-// What the links need of the replica.
-class ElectionVoice {
- public:
-  virtual ~ElectionVoice() noexcept(false) {}
-
-  virtual wire::ReplicaInfo self() const = 0;
-  // An operator wants the replica of this name to lead instead.
-  virtual Task<wire::Answer> transfer(std::string to) = 0;
-};
 
 class ElectionLink {
  public:

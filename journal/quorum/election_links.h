@@ -15,33 +15,41 @@
 #include "base/tasks.h"
 #include "editlog/format/control.h"
 #include "journal/journal_identity.h"
+#include "journal/lease_setting.h"
 #include "journal/quorum/election_link.h"
 
 namespace varve {
 
-class ElectionLinks {
+class ElectionLinks final : public ReplicaLinks {
  public:
   // `addresses`: of some members, which name the others. The voice outlives the links.
   ElectionLinks(Seams seams, JournalIdentity journal, std::vector<std::string> addresses,
                 ElectionVoice& voice);
-  ~ElectionLinks() noexcept(false) {}
+  ~ElectionLinks() noexcept(false) override {}
   KJ_DISALLOW_COPY(ElectionLinks);
 
   // Tells all members at once how this replica is. They hear it every tenth of a second anyway.
-  void tell();
+  void tell() override;
   // Resolves when a member has said something.
-  kj::Promise<void> when_news() { return news_.wait(); }
+  kj::Promise<void> when_news() override { return news_.wait(); }
 
   // A majority of the voters has said just now that it takes no writer for alive (protocol R33).
-  bool nobody_writes() const;
+  bool nobody_writes() const override;
   // The addresses of the members that have said just now that more than `txid` is committed.
-  std::vector<std::string> members_ahead_of(TxId txid) const;
+  std::vector<std::string> members_ahead_of(TxId txid) const override;
   // The highest epoch that a member has promised.
   Epoch promised() const;
   // The newest configuration that a member has told.
   const Configuration& configuration() const { return members_; }
   // All replicas that are connected to a member, with what they said last.
-  std::vector<wire::ReplicaInfo> replicas() const;
+  std::vector<wire::ReplicaInfo> replicas() const override;
+  ElectionPause pause() const override {
+    return {members_.paused_at.value, members_.pause_seconds};
+  }
+
+  std::chrono::nanoseconds round_trip() const override { return std::chrono::nanoseconds(0); }
+  std::chrono::nanoseconds lease() const override { return lease_of(members_); }
+  std::string_view meeting_place() const override { return "the journal nodes"; }
 
  private:
   void on_news();

@@ -204,7 +204,7 @@ TEST_P(EveryKind, is_followed_by_the_engine_that_has_it_open) {
   rest();
   EXPECT_FALSE(error_);
   EXPECT_THAT(read_, ElementsAre("b", "c"));
-  EXPECT_EQ(opened_.members().addresses.empty(), !kind().traits().elects);
+  EXPECT_EQ(opened_.meet == nullptr, !kind().traits().elects);
 }
 
 TEST_P(EveryKind, is_fenced_unless_a_lock_guards_it) {
