@@ -18,6 +18,14 @@ double seconds(std::chrono::nanoseconds time) {
   return std::chrono::duration<double>(time).count();
 }
 
+CheckpointPolicy policy_for(const Journal& journal, CheckpointPolicy policy) {
+  const std::uint64_t bytes_max = journal.checkpoint_bytes_max();
+  if (bytes_max == 0) return policy;
+  if (policy.log_bytes == 0 || policy.log_bytes > bytes_max) policy.log_bytes = bytes_max;
+  policy.extra_transactions = 0;
+  return policy;
+}
+
 }  // namespace
 
 Checkpointer::Checkpointer(Seams seams, ImageDirectory& images, Journal& journal,
@@ -28,7 +36,7 @@ Checkpointer::Checkpointer(Seams seams, ImageDirectory& images, Journal& journal
     : seams_(seams),
       images_(images),
       journal_(journal),
-      policy_(policy),
+      policy_(policy_for(journal, policy)),
       chunk_bytes_(chunk_bytes),
       freeze_(std::move(freeze)),
       pace_(std::move(pace)),

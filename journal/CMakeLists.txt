@@ -132,4 +132,13 @@ varve_library(journal
     lease_setting.cc
     quorum/member_tracker.cc
     node/member_names.cc
+    stored/stored_layout.cc
+    stored/stored_objects.cc
+    stored/stored_images.cc
+    stored/stored_log.cc
+    stored/stored_reader.cc
+    stored/stored_keeper.cc
+    stored/stored_writer.cc
+    stored/stored_journal.cc
+    kinds/stored_kind.cc
   LINKS varve_editlog varve_fsimage varve_journal_schema varve_store)

@@ -109,6 +109,8 @@ class Journal {
   virtual LogPosition start() const = 0;
   // The newest configuration at or below the end of the log (control.capnp, canonical).
   virtual const std::string& configuration() const = 0;
+  // Not 0: space is scarce. Then an image is due after this much log, and no extra log is kept.
+  virtual std::uint64_t checkpoint_bytes_max() const { return 0; }
 
   // Protocol R8 to R13: promise, choose the log, EpochStart. When it resolves, everything below the
   // writer's end is committed. kBusy: another writer lives, and the claim has no force.

@@ -23,6 +23,7 @@ std::span<const KindRow> journal_kinds() {
 }
 
 const JournalKind& kind_of(const JournalUrl& url) {
+  if (url.kind == JournalUrl::Kind::kStored) return stored_kind();
   const auto row = std::ranges::find(kKindRows, url.kind, &KindRow::parsed);
   CHECK(row != kKindRows.end(), static_cast<int>(url.kind));
   return row->kind();

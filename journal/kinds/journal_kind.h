@@ -114,6 +114,7 @@ QuorumOptions quorum_options(const Options& options);
 const JournalKind& file_kind();
 const JournalKind& shared_kind();
 const JournalKind& quorum_kind();
+const JournalKind& stored_kind();
 Task<Result<kj::Own<ImageDirectory>>> open_own_images(Seams seams, std::string path,
                                                       Uuid namespace_id);
 

@@ -55,3 +55,5 @@ varve_test(journal
     quorum/member_tracker_test.cc
     quorum/full_member_test.cc
   LINKS varve_journal varve_base_real varve_base_sim rapidcheck)
+
+varve_test(stored SOURCES stored/stored_journal_test.cc LINKS varve_journal varve_base_sim)

@@ -1,0 +1,103 @@
+// zk://, s3://, hdfs:// and store://: the journal and its images in a passive store.
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "base/result.h"
+#include "journal/kinds/image_check.h"
+#include "journal/kinds/journal_kind.h"
+#include "journal/lease_setting.h"
+#include "journal/stored/stored_journal.h"
+#include "journal/stored/stored_reader.h"
+
+namespace varve {
+namespace {
+
+// An open journal waits this many leases for its store, which may be electing a leader itself.
+constexpr int kLeasesOfPatience = 6;
+
+// Images of another journal keep a new one from being made.
+Task<Result<kj::Own<StoredLog>>> open_or_make_log(Seams seams, JournalUrl url,
+                                                  const Options& options, std::string images) {
+  const auto named = co_await journal_of_images(seams.disk, images);
+  std::optional<StoredVersion> fresh;
+  if (!named) {
+    fresh = new_stored_version(seams.random);
+    fresh->lease = options.store_lease;
+  }
+  const StoredPlace place{url.store, url.archive, options.quorum_patience};
+  auto log = co_await StoredLog::open_to_write(seams, place, fresh);
+  if (!log && named && log.error().code() == ErrorCode::kNotFound)
+    co_return fail(ErrorCode::kForeign,
+                   fmt::format("{}, but {} has images of one: correct the address, or restore the "
+                               "journal from a backup",
+                               log.error().text(), images));
+  co_return kj::mv(log);
+}
+
+class StoredKind final : public JournalKind {
+ public:
+  KindTraits traits() const override { return {.far_away = true}; }
+
+  Task<Result<OpenedJournal>> open(Seams seams, JournalUrl url, const Options& options,
+                                   std::string images) const override {
+    CO_ASSIGN_OR_RETURN(auto owned, co_await open_or_make_log(seams, url, options, images));
+    StoredLog& log = *owned;
+    log.objects().set_patience(
+        std::max(options.quorum_patience, kLeasesOfPatience * log.version().lease));
+    StoredWriterOptions writer;
+    writer.roll = roll_policy(options);
+    writer.segment_bytes = std::min(writer.segment_bytes, options.segment_bytes_max);
+    writer.commit_interval = options.commit_interval;
+    OpenedJournal opened;
+    CO_ASSIGN_OR_RETURN(opened.journal, co_await StoredJournal::open(kj::mv(owned), writer));
+    CO_ASSIGN_OR_RETURN(opened.images,
+                        co_await open_own_images(seams, images, log.version().namespace_id));
+    opened.follow = [&log](LogPosition after, const MembersAhead&) {
+      return read_stored_after(log, after, std::nullopt);
+    };
+    co_return kj::mv(opened);
+  }
+
+  // A claim alone stops no commit, so this is a whole reign without transactions.
+  Task<Result<Fenced>> fence(Seams seams, JournalUrl url, std::string name,
+                             std::string host) const override {
+    const StoredPlace place{url.store, url.archive};
+    CO_ASSIGN_OR_RETURN(auto log, co_await StoredLog::open_to_write(seams, place, std::nullopt));
+    const StoredWriterOptions options;
+    CO_ASSIGN_OR_RETURN(auto journal, co_await StoredJournal::open(kj::mv(log), options));
+    WriterClaim claim;
+    claim.name = std::move(name);
+    claim.host = std::move(host);
+    CO_ASSIGN_OR_RETURN(auto writer, co_await journal->become_writer(std::move(claim)));
+    CO_TRY(co_await writer->close());
+    co_return Fenced{writer->epoch(), Epoch{writer->epoch().value - 1},
+                     journal->writer()->inherited(),
+                     "the store refuses the next commit of each older writer"};
+  }
+
+  kj::Own<JournalFollower> follow(Seams seams, JournalUrl url, FollowFrom from) const override {
+    StoredPlace place{std::move(url.store), std::move(url.archive)};
+    place.viewer = from.also_uncommitted;
+    return follow_stored(seams, std::move(place), from);
+  }
+
+  Task<Result<kj::Own<JournalSource>>> describe(Seams, JournalUrl, WorkWatcher&) const override {
+    co_return fail(ErrorCode::kInvalidArgument, "a journal in a store cannot be copied");
+  }
+  Task<Result<FoundLog>> find_log(Seams, JournalUrl) const override {
+    co_return fail(ErrorCode::kInvalidArgument, "a journal in a store cannot be viewed");
+  }
+  Task<Result<FoundFiles>> find_images(Seams, JournalUrl) const override {
+    co_return fail(ErrorCode::kInvalidArgument, "a journal in a store cannot be viewed");
+  }
+};
+
+}  // namespace
+
+const JournalKind& stored_kind() {
+  static constexpr StoredKind kKind;
+  return kKind;
+}
+
+}  // namespace varve

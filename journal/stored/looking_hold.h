@@ -1,0 +1,61 @@
+// The hold of a writer whom nobody tells of a successor, so that it has to look (rule S18).
+//
+// Threads: the event loop's.
+#pragma once
+
+#include <algorithm>
+#include <chrono>
+#include <functional>
+#include <memory>
+
+#include "base/deadline.h"
+#include "base/task.h"
+#include "journal/lease_times.h"
+#include "journal/reign_hold.h"
+
+namespace varve {
+
+class LookingHold {
+ public:
+  // Succeeds when the next epoch was free at some moment of the call. kFenced: it is claimed.
+  using Look = std::function<kj::Promise<Result<void>>()>;
+
+  // To be made after the answer to the claim. `at_once`: all older holds are known to be over.
+  LookingHold(Clock& clock, std::chrono::nanoseconds lease, bool at_once, Look look)
+      : clock_(clock),
+        lease_(lease),
+        look_(std::move(look)),
+        hold_(std::make_shared<ReignHold>(
+            clock.since_boot() + (at_once ? std::chrono::nanoseconds(0) : longest(lease / 4)))) {}
+  LookingHold(const LookingHold&) = delete;
+  ~LookingHold() { end(); }
+
+  std::shared_ptr<const ReignHold> hold() const { return hold_; }
+  void end() { hold_->end(); }
+
+  Task<Result<void>> look() {
+    const std::chrono::nanoseconds sent = clock_.since_boot();
+    Result<void> passed = co_await look_();
+    if (passed) hold_->set_until(sent + lease_ / 4);
+    if (!passed && passed.error().code() == ErrorCode::kFenced) end();
+    co_return passed;
+  }
+
+  // Looks 16 times in a lease, until it finds a successor.
+  Task<Error> keep_looking() {
+    while (true) {
+      kj::Promise<void> due = clock_.after(lease_ / 16);
+      const Result<void> passed = co_await within<void>(clock_, lease_, look(), "looking");
+      if (!passed && passed.error().code() == ErrorCode::kFenced) co_return passed.error();
+      co_await kj::mv(due);
+    }
+  }
+
+ private:
+  Clock& clock_;
+  const std::chrono::nanoseconds lease_;
+  const Look look_;
+  const std::shared_ptr<ReignHold> hold_;
+};
+
+}  // namespace varve

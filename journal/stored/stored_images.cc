@@ -1,0 +1,174 @@
+#include "journal/stored/stored_images.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <memory>
+
+#include "base/check.h"
+#include "base/result.h"
+#include "fsimage/image_names.h"
+
+namespace varve {
+namespace {
+
+constexpr std::uint64_t kStoredPieceBytes = std::uint64_t{1} << 20;
+
+Task<Result<ImagePiece>> next_file_piece(Clock& clock, File& file, std::uint64_t& offset,
+                                         const Pace& pace) {
+  const std::chrono::nanoseconds rest = pace ? pace() : std::chrono::nanoseconds(0);
+  if (rest.count() > 0) co_await clock.after(rest);
+  const auto buffer = std::make_shared<AlignedBuffer>(kStoredPieceBytes);
+  CO_ASSIGN_OR_RETURN(const std::size_t size,
+                      co_await file.read(offset, buffer->span(0, kStoredPieceBytes)));
+  offset += size;
+  co_return ImagePiece{buffer->span(0, size), buffer};
+}
+
+Task<Result<ImagePiece>> next_stored_piece(PartsReader& reader) {
+  const std::uint64_t size = std::min(reader.bytes_left(), kStoredPieceBytes);
+  if (size == 0) co_return ImagePiece();
+  const auto buffer = std::make_shared<AlignedBuffer>(size);
+  CO_TRY(co_await reader.read(buffer->span(0, size)));
+  co_return ImagePiece{buffer->span(0, size), buffer};
+}
+
+}  // namespace
+
+void StoredImages::note_damage(TxId txid, const Error& error) {
+  counted_.erase(txid);
+  if (error.code() != ErrorCode::kDamaged || !damaged_.insert(txid).second) return;
+  objects_.seams().log(LogLevel::kError, fmt::format("the image of txid {} is passed over: {}",
+                                                     txid.value, error.text()));
+}
+
+Task<Result<std::vector<StoredImage>>> StoredImages::list() {
+  CO_ASSIGN_OR_RETURN(const StoreNames names, co_await objects_.list(kStoredImagesFolder));
+  std::map<TxId, ObjectHead> heads;
+  std::vector<StoredImage> images;
+  for (const std::string& name : names) {
+    const std::optional<TxId> txid = parse_image_name(name);
+    if (!txid || damaged_.contains(*txid)) continue;
+    Result<ObjectHead> head;
+    if (heads_.contains(*txid))
+      head = heads_.at(*txid);
+    else
+      head = co_await objects_.get_head(image_object(*txid));
+    if (head && head->last.position.txid != *txid)
+      head = fail(ErrorCode::kDamaged, objects_.where(image_object(*txid)) + " has another txid");
+    if (!head && !is_lost_object(head.error())) co_return fail(head.error());
+    if (!head) {
+      note_damage(*txid, head.error());
+      continue;
+    }
+    images.push_back({head->last.position, head->bytes});
+    heads.emplace(*txid, std::move(*head));
+  }
+  heads_ = std::move(heads);
+  std::ranges::reverse(images);
+  co_return images;
+}
+
+std::uint64_t StoredImages::bytes_needed() const {
+  std::uint64_t bytes = heads_.empty() ? 0 : heads_.rbegin()->second.bytes;
+  for (const auto& [txid, head] : heads_) bytes += head.bytes;
+  return bytes;
+}
+
+Task<Result<void>> StoredImages::put(ImageDirectory& from, TxId txid, Pace pace) {
+  // The file may have rotted since it was saved, and the log below it is about to go.
+  CO_TRY(co_await from.verify(txid, pace));
+  CO_ASSIGN_OR_RETURN(const ImagePoint point, co_await from.peek(txid));
+  CO_ASSIGN_OR_RETURN(kj::Own<File> file, co_await from.open_file(txid));
+  CO_ASSIGN_OR_RETURN(const std::uint64_t bytes, co_await file->size());
+  std::uint64_t offset = round_down(bytes - 1, kPageBytes);
+  const ImagePieces pieces = [&] {
+    return next_file_piece(objects_.seams().clock, *file, offset, pace);
+  };
+  CO_ASSIGN_OR_RETURN(const ImagePiece trailer, co_await pieces());  // has the digest of the whole
+  offset = 0;
+  const StoredImage image{point.position, bytes};
+  co_return co_await put(image, digest_of(trailer.bytes), pieces);
+}
+
+Task<Result<void>> StoredImages::put(StoredImage image, Digest id, ImagePieces pieces) {
+  const TxId txid = image.position.txid;
+  const std::uint64_t budget = objects_.store().traits().budget_bytes;
+  if (budget != 0 && !objects_.has_archive()) {
+    CO_ASSIGN_OR_RETURN(const std::vector<StoredImage> others, co_await list());
+    std::uint64_t bytes = image.bytes;
+    for (const StoredImage& other : others) bytes += other.position.txid == txid ? 0 : other.bytes;
+    if (bytes > budget / 4 * 3)
+      co_return fail(ErrorCode::kNoSpace,
+                     fmt::format("storing {}: the images would take {} bytes, and this store has "
+                                 "{} for them; move the journal to an address with archive=",
+                                 objects_.where(image_object(txid)), bytes, budget / 4 * 3));
+  }
+  CO_ASSIGN_OR_RETURN(ObjectHead head, co_await objects_.put_parts(kStoredImagesFolder, txid, id,
+                                                                   std::move(pieces)));
+  if (head.bytes != image.bytes)
+    co_return fail(ErrorCode::kDamaged,
+                   fmt::format("storing {}: expected {} bytes, got {}",
+                               objects_.where(image_object(txid)), image.bytes, head.bytes));
+  head.last.position = image.position;
+  CO_ASSIGN_OR_RETURN(heads_[txid], co_await objects_.put_head(image_object(txid), head));
+  counted_.insert(txid);
+  co_return ok();
+}
+
+Task<Result<ImagePieces>> StoredImages::pieces(TxId txid) {
+  CO_ASSIGN_OR_RETURN(ObjectHead head, co_await objects_.get_head(image_object(txid)));
+  const auto reader = std::make_shared<PartsReader>(objects_, std::move(head));
+  co_return ImagePieces([reader] { return next_stored_piece(*reader); });
+}
+
+Task<Result<SavedImage>> StoredImages::fetch(TxId txid, ImageDirectory& into, Pace pace) {
+  CO_ASSIGN_OR_RETURN(const ObjectHead head, co_await objects_.get_head(image_object(txid)));
+  PartsReader reader(objects_, head);
+  const ImagePieces pieces = [&reader] { return next_stored_piece(reader); };
+  Result<SavedImage> saved = co_await into.receive(head.last.position, pieces, std::move(pace));
+  if (saved)
+    counted_.insert(txid);
+  else
+    counted_.erase(txid);
+  co_return saved;
+}
+
+Task<Result<std::vector<TxId>>> StoredImages::counted(std::size_t wanted) {
+  CO_TRY(co_await list());
+  const std::map<TxId, ObjectHead> heads = heads_;
+  std::vector<TxId> good;
+  for (auto image = heads.rbegin(); image != heads.rend() && good.size() < wanted; ++image) {
+    const TxId txid = image->first;
+    if (!counted_.contains(txid)) {
+      const Result<void> whole = co_await objects_.verify(image->second);  // S14
+      if (!whole && !is_lost_object(whole.error())) co_return fail(whole.error());
+      if (!whole) {
+        note_damage(txid, whole.error());
+        continue;
+      }
+      counted_.insert(txid);
+    }
+    good.push_back(txid);
+  }
+  co_return good;
+}
+
+Task<Result<void>> StoredImages::retain(std::size_t keep) {
+  CHECK(keep >= 1);
+  CO_ASSIGN_OR_RETURN(const std::vector<TxId> kept, co_await counted(keep));
+  if (kept.size() < keep) co_return ok();  // S15
+  const TxId oldest = kept.back();
+  StoreNames names;
+  for (const auto& [txid, head] : heads_)
+    if (txid < oldest) names.push_back(image_object(txid));
+  for (const TxId txid : damaged_)
+    if (txid < oldest) names.push_back(image_object(txid));
+  CO_TRY(co_await objects_.remove(std::move(names)));
+  heads_.erase(heads_.begin(), heads_.lower_bound(oldest));
+  counted_.erase(counted_.begin(), counted_.lower_bound(oldest));
+  damaged_.erase(damaged_.begin(), damaged_.lower_bound(oldest));
+  co_return co_await objects_.remove_parts(kStoredImagesFolder, oldest.previous());
+}
+
+}  // namespace varve

@@ -1,0 +1,52 @@
+// The images in a store (rules S14 and S15). Any number of processes may use them at once.
+//
+// Threads:   the event loop's.
+// Invariant: an image is removed only when newer ones count: this process has read all their bytes.
+// Errors:    those of StoredObjects; kNotFound: the image was removed meanwhile.
+#pragma once
+
+#include <map>
+#include <set>
+#include <vector>
+
+#include "fsimage/image_directory.h"
+#include "journal/stored/stored_objects.h"
+
+namespace varve {
+
+struct StoredImage {
+  LogPosition position;
+  std::uint64_t bytes = 0;
+};
+
+class StoredImages {
+ public:
+  explicit StoredImages(StoredObjects& objects) : objects_(objects) {}
+
+  // Newest first. It reads only heads, and leaves out the images that it knows to be damaged.
+  Task<Result<std::vector<StoredImage>>> list();
+  // Copies a published image into the store. kNoSpace: the store's budget has no room for it.
+  Task<Result<void>> put(ImageDirectory& from, TxId txid, Pace pace = {});
+  // The same for bytes that the caller has verified. `id`: as for StoredObjects::put_parts().
+  Task<Result<void>> put(StoredImage image, Digest id, ImagePieces pieces);
+  Task<Result<SavedImage>> fetch(TxId txid, ImageDirectory& into, Pace pace = {});
+  // The bytes of an image, as ImageDirectory::receive() takes them.
+  Task<Result<ImagePieces>> pieces(TxId txid);
+  // Removes the images below the newest `keep` that count. Precondition: keep >= 1.
+  Task<Result<void>> retain(std::size_t keep);
+  // The newest images that count, at most `wanted`, newest first.
+  Task<Result<std::vector<TxId>>> counted(std::size_t wanted);
+
+  // The space for the images of the last list(), and for one more.
+  std::uint64_t bytes_needed() const;
+
+ private:
+  void note_damage(TxId txid, const Error& error);
+
+  StoredObjects& objects_;
+  std::map<TxId, ObjectHead> heads_;
+  std::set<TxId> counted_;
+  std::set<TxId> damaged_;
+};
+
+}  // namespace varve

@@ -1,0 +1,92 @@
+#include "journal/stored/stored_journal.h"
+
+#include <fmt/format.h>
+
+#include "base/check.h"
+#include "base/result.h"
+#include "journal/stored/stored_reader.h"
+
+namespace varve {
+
+Task<Result<kj::Own<StoredJournal>>> StoredJournal::open(kj::Own<StoredLog> log,
+                                                         StoredWriterOptions options) {
+  if (log->version().backup)
+    co_return fail(ErrorCode::kRefused,
+                   log->address() + " is a backup: make a journal of it with `varve restore`");
+  const std::uint64_t budget = log->objects().store().traits().budget_bytes;
+  if (budget != 0) options.segment_bytes = std::min(options.segment_bytes, budget / 32);
+  auto journal = kj::heap<StoredJournal>(kj::mv(log), options);
+  if (budget != 0 && !journal->log_->objects().has_archive()) {
+    journal->checkpoint_bytes_max_ = budget / 16;
+    CO_TRY(co_await journal->log_->images().list());  // they count against the budget
+  }
+  co_return kj::mv(journal);
+}
+
+Task<Result<kj::Own<JournalWriter>>> StoredJournal::take_over(WriterClaim claim) {
+  CHECK(writer_ == nullptr);
+  if (!options_.moves) CO_TRY(check_stored_home(*log_));
+  const Uuid id = log_->seams().random.uuid();
+  if (claim.force) claim.silent.reset();
+  CO_ASSIGN_OR_RETURN(const Epoch epoch,
+                      co_await claim_epoch(encode_claim(id, claim.name), claim.silent));
+  const auto keeper = std::make_shared<StoredKeeper>(*log_, epoch);
+  const bool holds_at_once = epoch.value == claim.released.value + 1;
+  auto writer = kj::heap<StoredWriter>(*log_, keeper, options_, epoch, holds_at_once);
+  CO_TRY(co_await writer->begin(std::move(claim), id));
+  keeper_ = keeper;
+  writer_ = writer.get();
+  co_return kj::Own<JournalWriter>(writer.attach(kj::defer([this] { writer_ = nullptr; })));
+}
+
+// Rule S2. No epoch is left out, because a writer looks only at the one above its own.
+Task<Result<Epoch>> StoredJournal::claim_epoch(std::string record, std::optional<Epoch> silent) {
+  for (Epoch epoch{log_->tip().epoch.value + 1};; ++epoch.value) {
+    if (silent && epoch.value > silent->value + 1)
+      co_return fail(ErrorCode::kBusy, fmt::format("{}: another replica has claimed epoch {}",
+                                                   log_->address(), epoch.value - 1));
+    const Result<void> claimed =
+        co_await log_->objects().create(claim_object(epoch), as_bytes(record));
+    if (claimed && epoch >= options_.epoch_min) co_return epoch;
+    if (!claimed && claimed.error().code() != ErrorCode::kExists) co_return fail(claimed.error());
+  }
+}
+
+// The log may have heard of a successor's frames, which are not for this writer's state.
+kj::Promise<Result<kj::Own<FrameReader>>> StoredJournal::read_after(LogPosition after) {
+  const LogPosition end = writer_ != nullptr ? writer_->committed() : log_->end();
+  return read_stored_after(*log_, after, end.txid);
+}
+
+kj::Promise<Result<void>> StoredJournal::purge(TxId upto) {
+  if (keeper_ == nullptr)
+    return Result<void>(fail(ErrorCode::kNotActive, "only the writer purges the log"));
+  return kj::Promise<Result<void>>(keeper_->purge(upto)).attach(std::shared_ptr(keeper_));
+}
+
+Task<Result<Outcome>> StoredJournal::find_outcome(Ticket ticket) {
+  if (ticket.txid.value == 0)
+    co_return fail(ErrorCode::kInvalidArgument,
+                   "asking for the outcome of txid 0: transactions are numbered from 1");
+  if (ticket.txid > log_->end().txid) CO_TRY(co_await log_->catch_up());
+  if (ticket.txid > log_->end().txid)
+    co_return log_->end().epoch > ticket.epoch ? Outcome::kNever : Outcome::kUnknownYet;
+  kj::Own<FrameReader> reader = read_stored(*log_, ticket.txid.previous(), ticket.txid);
+  const auto frames = co_await reader->next();
+  if (!frames && frames.error().code() == ErrorCode::kNotFound) co_return Outcome::kUnknownYet;
+  if (!frames) co_return fail(frames.error());
+  co_return frames->front().header->self == ticket.frame ? Outcome::kCommitted : Outcome::kNever;
+}
+
+// A writer without a successor knows the end. Others have to find it (S19).
+Task<Result<LogPosition>> StoredJournal::find_newest_end() {
+  const bool leads = writer_ != nullptr;
+  Task<Result<void>> asking = leads ? log_->look(writer_->epoch()) : log_->catch_up();
+  const Result<void> known = co_await std::move(asking);
+  if (known) co_return log_->end();
+  const ErrorCode code = known.error().code();
+  const bool passes = code == ErrorCode::kIo || code == ErrorCode::kFenced;
+  co_return fail(passes ? ErrorCode::kBusy : code, known.error().text());
+}
+
+}  // namespace varve

@@ -1,0 +1,58 @@
+// A journal in a passive store: ZooKeeper, HDFS, S3, or a program's own (docs/store-protocol.md).
+//
+// Owns:    the log. It outlives its writer and its readers, and has one writer at a time.
+// Threads: the event loop's.
+#pragma once
+
+#include <memory>
+
+#include "journal/journal.h"
+#include "journal/stored/stored_keeper.h"
+#include "journal/stored/stored_log.h"
+#include "journal/stored/stored_writer.h"
+
+namespace varve {
+
+class StoredJournal final : public Journal {
+ public:
+  // kRefused: the log is a backup.
+  static Task<Result<kj::Own<StoredJournal>>> open(kj::Own<StoredLog> log,
+                                                   StoredWriterOptions options);
+  StoredJournal(kj::Own<StoredLog> log, StoredWriterOptions options)
+      : log_(kj::mv(log)), options_(options) {}
+
+  StoredLog& log() { return *log_; }
+  const StoredWriter* writer() const { return writer_; }  // null: it has none now
+
+  Uuid namespace_id() const override { return log_->version().namespace_id; }
+  std::uint64_t lineage() const override { return log_->version().lineage; }
+  JournalStatus status() const override { return log_->status(); }
+  std::vector<SegmentInfo> segments() const override { return log_->segments(); }
+  LogPosition start() const override { return log_->start().position; }
+  const std::string& configuration() const override { return log_->configuration(); }
+  std::uint64_t checkpoint_bytes_max() const override { return checkpoint_bytes_max_; }
+
+  // Without force, kBusy: a rival has claimed the epoch above the silent one.
+  kj::Promise<Result<kj::Own<JournalWriter>>> become_writer(WriterClaim claim) override {
+    return take_over(std::move(claim));
+  }
+  kj::Promise<Result<kj::Own<FrameReader>>> read_after(LogPosition after) override;
+  kj::Promise<Result<void>> purge(TxId upto) override;
+  kj::Promise<Result<Outcome>> outcome(Ticket ticket) override { return find_outcome(ticket); }
+  kj::Promise<Result<LogPosition>> newest_end() override { return find_newest_end(); }
+  kj::Promise<Result<void>> close() override { return Result<void>(); }
+
+ private:
+  Task<Result<kj::Own<JournalWriter>>> take_over(WriterClaim claim);
+  Task<Result<Epoch>> claim_epoch(std::string record, std::optional<Epoch> silent);
+  Task<Result<Outcome>> find_outcome(Ticket ticket);
+  Task<Result<LogPosition>> find_newest_end();
+
+  kj::Own<StoredLog> log_;
+  const StoredWriterOptions options_;
+  std::uint64_t checkpoint_bytes_max_ = 0;
+  std::shared_ptr<StoredKeeper> keeper_;  // of the last writer
+  const StoredWriter* writer_ = nullptr;
+};
+
+}  // namespace varve

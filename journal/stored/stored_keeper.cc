@@ -1,0 +1,228 @@
+#include "journal/stored/stored_keeper.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <deque>
+
+#include "base/check.h"
+#include "base/result.h"
+#include "editlog/format/frame_chain.h"
+#include "editlog/segment/segment_contents.h"
+#include "journal/lease_times.h"
+#include "journal/stored/stored_reader.h"
+
+namespace varve {
+namespace {
+
+// The bytes of a finalized segment's file, made from its frames.
+class SegmentPieces {
+ public:
+  SegmentPieces(const StoredVersion& version, const LogStart& before, FrameReader& reader)
+      : reader_(reader),
+        contents_(make_segment_header(version.namespace_id, version.lineage,
+                                      before.position.txid.next(), before.position.digest)),
+        last_(before) {
+    const auto page = std::make_shared<StoreBytes>(kFramesOffset);
+    std::memcpy(page->data(), &contents_.header(), sizeof(SegmentHeader));
+    ready_.push_back({*page, page});
+  }
+
+  const LogStart& last() const { return last_; }
+
+  Task<Result<ImagePiece>> next() {
+    if (ready_.empty()) {
+      CO_ASSIGN_OR_RETURN(const std::vector<FrameView> frames, co_await reader_.next());
+      CO_TRY(frames.empty() ? add_footer() : add(frames));
+    }
+    ImagePiece piece = std::move(ready_.front());
+    ready_.pop_front();
+    co_return piece;
+  }
+
+ private:
+  Result<void> add(const std::vector<FrameView>& frames) {
+    for (const FrameView& frame : frames) {
+      const FrameChain chain(last_.position, contents_.header().lineage);
+      if (const auto objection = chain.objection(*frame.header))
+        return fail(ErrorCode::kDamaged, "packing a segment: " + *objection);
+      contents_.add(*frame.header);
+      advance_over(last_, *frame.header, frame.body);
+      ready_.push_back({frame.bytes(), frame.keep});
+    }
+    return ok();
+  }
+
+  Result<void> add_footer() {
+    if (contents_.empty()) return fail(ErrorCode::kInvalidArgument, "packing a segment: no frames");
+    const auto footer = std::make_shared<AlignedBuffer>(contents_.footer());
+    ready_.push_back({footer->span(0, contents_.footer_bytes()), footer});
+    ready_.emplace_back();
+    return ok();
+  }
+
+  FrameReader& reader_;
+  SegmentContents contents_;
+  LogStart last_;
+  std::deque<ImagePiece> ready_;
+};
+
+}  // namespace
+
+// --- Packing ---
+
+Task<Result<void>> StoredKeeper::pack() {
+  const Turns::Turn turn = co_await packing_.take();
+  const TxId end = log_.end().txid;
+  while (true) {
+    const TxId packed = log_.packed().position.txid;
+    const auto& tail = log_.tail();
+    const auto next = std::find_if(tail.upper_bound(packed.next()), tail.end(),
+                                   [](const auto& object) { return object.second.rolls; });
+    if (next == tail.end() || next->first > end) co_return ok();
+    for (auto object = tail.upper_bound(packed); object != next; ++object)
+      if (!object->second.fence) commits_.insert(object->first);
+    const LogPosition last = std::prev(next)->second.last;
+    kj::Own<FrameReader> frames = read_stored(log_, packed, last.txid);
+    CO_TRY(co_await put_segment(*frames, last.digest));
+  }
+}
+
+Task<Result<void>> StoredKeeper::put_segment(FrameReader& frames, Digest id) {
+  const LogStart before = log_.packed();
+  const TxId first = before.position.txid.next();
+  SegmentPieces segment(log_.version(), before, frames);
+  const ObjectPieces pieces = [&segment] { return segment.next(); };
+  CO_ASSIGN_OR_RETURN(ObjectHead head,
+                      co_await log_.objects().put_parts(kSegmentsFolder, first, id, pieces));
+  head.before = before;
+  head.last = segment.last();
+  const std::string name = segment_object(first, head.last.position.txid);
+  CO_TRY(co_await log_.objects().put_head(name, head));
+  is_whole_[first] = true;
+  CO_TRY(co_await log_.list_segments());
+  if (log_.packed().position.txid >= head.last.position.txid) co_return ok();
+  co_return fail(ErrorCode::kIo, log_.objects().where(name) + " was created, and is not listed");
+}
+
+// --- Trimming ---
+
+Task<Result<void>> StoredKeeper::trim() {
+  const TxId wanted = log_.packed().position.txid;
+  const Turns::Turn turn = co_await trimming_.take();
+  if (wanted <= trimmed_) co_return ok();
+  const TxId upto = log_.packed().position.txid;
+  // Standbys read the last objects meanwhile. And each listing that could miss the newest segment
+  // is over afterwards, so the older segments may be purged (S19).
+  co_await log_.seams().clock.after(longest(log_.listing_time_max()));
+  CO_ASSIGN_OR_RETURN(StoreNames names, co_await packed_objects(upto));
+  CO_TRY(co_await log_.look(epoch_));  // S11
+  CO_TRY(co_await log_.objects().remove(std::move(names)));
+  CO_TRY(co_await log_.objects().remove_parts(kTailFolder, whole_upto(upto)));
+  trimmed_ = upto;
+  commits_.erase(commits_.begin(), commits_.upper_bound(upto));
+  std::erase_if(is_whole_, [&](const auto& segment) {
+    return segment.first <= (segment.second ? upto : log_.start().position.txid);
+  });
+  co_return ok();
+}
+
+TxId StoredKeeper::whole_upto(TxId upto) const {
+  for (const auto& [first, whole] : is_whole_)
+    if (!whole) return std::min(upto, first.previous());
+  return upto;
+}
+
+// The objects of the tail that may go. The first call of a reign finds what older writers left.
+Task<Result<StoreNames>> StoredKeeper::packed_objects(TxId upto) {
+  const TxId after = std::max(trimmed_, log_.start().position.txid);
+  CO_ASSIGN_OR_RETURN(const StoreNames listed,
+                      co_await log_.objects().list(kTailFolder, stored_number(after.value)));
+  StoreNames names;
+  for (const std::string& name : listed) {
+    const TxId first{parse_stored_number(name).value_or(UINT64_MAX)};
+    if (first > upto) continue;
+    if (!commits_.contains(first)) {
+      const Result<TailObject> object = co_await log_.read_object(first);
+      if (!object && !is_lost_object(object.error())) co_return fail(object.error());
+      if (!object || object->fence) continue;  // S12
+    }
+    CO_ASSIGN_OR_RETURN(const bool safe, co_await is_safely_packed(first));
+    if (safe) names.push_back(tail_object(first));
+  }
+  co_return names;
+}
+
+// Rule S14.
+Task<Result<bool>> StoredKeeper::is_safely_packed(TxId txid) {
+  const auto above = log_.packed_segments().upper_bound(txid);
+  if (above == log_.packed_segments().begin()) co_return false;
+  const TxId first = std::prev(above)->first;
+  if (is_whole_.contains(first)) co_return is_whole_.at(first);
+  const Result<ObjectHead> head = co_await log_.segment_head(first, std::prev(above)->second.last);
+  Result<void> whole = head ? ok() : fail(head.error());
+  if (head) whole = co_await log_.objects().verify(*head);
+  if (!whole && !is_lost_object(whole.error())) co_return fail(whole.error());
+  if (!whole)
+    log_.seams().log(LogLevel::kError,
+                     whole.error().text() + "; the objects of this segment stay in the tail");
+  is_whole_[first] = whole.has_value();
+  co_return whole.has_value();
+}
+
+// --- Purging ---
+
+Task<Result<void>> StoredKeeper::purge(TxId upto) {
+  const Result<void> packed = co_await pack();
+  if (!packed && packed.error().code() != ErrorCode::kNoSpace) co_return packed;
+  if (purgeable(upto, log_.packed().position.txid) > purgeable(upto, trimmed_))
+    CO_TRY(co_await trim());
+  if (purgeable(upto, trimmed_).value == 0) co_return ok();
+  CO_ASSIGN_OR_RETURN(const std::vector<TxId> images, co_await log_.images().counted(1));
+  upto = std::min(upto, images.empty() ? TxId{0} : images.front());
+  const TxId last = purgeable(upto, trimmed_);
+  if (last.value == 0) co_return ok();
+  CO_TRY(co_await log_.look(epoch_));  // S13
+  co_return co_await remove_segments(last);
+}
+
+// The end of the last segment at or below `upto` that a trimmed one follows; 0: there is none.
+TxId StoredKeeper::purgeable(TxId upto, TxId trimmed) const {
+  TxId last;
+  for (const auto& [first, segment] : log_.packed_segments())
+    if (segment.last <= upto && segment.last < trimmed) last = segment.last;
+  return last;
+}
+
+// The mark comes first, so a head that a late request creates again is no part of the log.
+Task<Result<void>> StoredKeeper::remove_segments(TxId upto) {
+  StoredObjects& objects = log_.objects();
+  const Result<void> marked =
+      co_await objects.create(purge_mark_object(upto), as_bytes("purged\n"));
+  if (!marked && marked.error().code() != ErrorCode::kNoSpace) co_return marked;
+  CO_ASSIGN_OR_RETURN(const StoreNames listed, co_await objects.list(kSegmentsFolder));
+  StoreNames names;
+  for (const std::string& name : listed) {
+    const std::optional<SegmentName> segment = parse_segment_name(name);
+    if (segment ? segment->first <= upto : marked && parse_purge_mark(name).value_or(upto) < upto)
+      names.push_back(object_in(kSegmentsFolder, name));
+  }
+  CO_TRY(co_await objects.remove(std::move(names)));
+  CO_TRY(co_await log_.list_segments());
+  co_return co_await objects.remove_parts(kSegmentsFolder, upto);
+}
+
+std::uint64_t StoredKeeper::bytes_used() const {
+  const bool archived = log_.objects().has_archive();
+  std::uint64_t bytes = log_.unpacked_bytes() + (archived ? 0 : log_.images().bytes_needed());
+  const auto& segments = log_.packed_segments();
+  const TxId trimmed = std::max(trimmed_, inherited_);
+  for (auto at = archived ? segments.upper_bound(trimmed) : segments.begin(); at != segments.end();
+       ++at) {
+    const std::uint64_t copies = (archived ? 0 : 1) + (at->first > trimmed ? 1 : 0);
+    if (const std::optional<ObjectHead>& head = at->second.head) bytes += copies * head->bytes;
+  }
+  return bytes;
+}
+
+}  // namespace varve

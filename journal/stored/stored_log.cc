@@ -1,0 +1,467 @@
+#include "journal/stored/stored_log.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <deque>
+
+#include "base/check.h"
+#include "base/result.h"
+#include "editlog/format/control.h"
+#include "editlog/format/frame_chain.h"
+#include "editlog/format/frame_parser.h"
+#include "journal/lease_setting.h"
+#include "store/store_address.h"
+
+namespace varve {
+namespace {
+
+constexpr std::uint64_t kTailCacheBytes = std::uint64_t{12} << 20;
+constexpr std::uint64_t kObjectsAheadMax = 8;
+// A gap or a missing segment is believed when this many listings in a row have shown it.
+constexpr int kEqualListings = 3;
+
+// Lies in an archive, and names a journal that uses it.
+std::string archive_mark_object(Uuid store_id) {
+  return object_in("journals", to_hex(store_id));
+}
+
+TailObject tail_object_of(std::vector<FramePtr> frames, bool is_backup) {
+  TailObject object;
+  object.last = frames.back()->header().position();
+  object.rolls = frames.front()->header().rolls();
+  object.fence = !is_backup && frames.back()->header().frame_kind() == FrameKind::kEpochStart;
+  for (const FramePtr& frame : frames) {
+    object.bytes += frame->bytes().size();
+    if (frame->header().frame_kind() == FrameKind::kData) object.fence = false;
+  }
+  object.frames = std::move(frames);
+  return object;
+}
+
+// Copies the frames into one block of their size, and returns its bytes.
+Bytes join_frames(TailObject& object) {
+  const auto block = std::make_shared<AlignedBuffer>(object.bytes);
+  std::byte* to = block->data();
+  for (FramePtr& frame : object.frames) {
+    const Bytes bytes = frame->bytes();
+    std::memcpy(to, bytes.data(), bytes.size());
+    frame = std::make_shared<const Frame>(block, to);
+    to += bytes.size();
+  }
+  return block->span(0, object.bytes);
+}
+
+struct ListedSegments {
+  std::map<TxId, StoredSegment> segments;  // behind the last purge mark and the last gap
+  bool has_gap = false;
+};
+
+ListedSegments listed_segments(const StoreNames& names, TxId start) {
+  TxId end = start;
+  for (const std::string& name : names) end = std::max(end, parse_purge_mark(name).value_or(end));
+  ListedSegments listed;
+  for (const std::string& name : names) {
+    const std::optional<SegmentName> segment = parse_segment_name(name);
+    if (!segment || !segment->last || *segment->last <= end) continue;
+    if (segment->first != end.next()) listed = {{}, true};
+    end = *segment->last;
+    listed.segments[segment->first].last = end;
+  }
+  if (listed.segments.empty() && end > start) listed.has_gap = true;
+  return listed;
+}
+
+}  // namespace
+
+StoredVersion new_stored_version(Random& random) {
+  StoredVersion version;
+  version.namespace_id = random.uuid();
+  version.store_id = random.uuid();
+  Configuration configuration;
+  configuration.members.push_back({version.store_id, "", MemberRole::kVoter});
+  version.start.configuration = encode(configuration);
+  version.start.position.digest =
+      digest_of_new_start(version.namespace_id, version.lineage, version.start.configuration);
+  return version;
+}
+
+void advance_over(LogStart& point, const FrameHeader& frame, Bytes body) {
+  point.position = frame.position();
+  if (frame.frame_kind() != FrameKind::kConfiguration) return;
+  TransactionCursor record(frame, body);
+  CHECK(record.next(), frame.first_txid);
+  point.configuration = as_text(record.bytes());
+}
+
+// --- Opening ---
+
+StoredLog::StoredLog(Seams seams, kj::Own<AsyncStore> store, std::chrono::nanoseconds patience)
+    : objects_(seams, kj::mv(store), patience), images_(objects_) {}
+
+Task<Result<kj::Own<StoredLog>>> StoredLog::open(Seams seams, StoredPlace place) {
+  CO_ASSIGN_OR_RETURN(kj::Own<AsyncStore> store, co_await open_store(seams, place.store));
+  auto log = kj::heap<StoredLog>(seams, kj::mv(store), place.patience);
+  if (place.viewer) log->objects_.allow_weak_reads();
+  CO_TRY(co_await log->read_version(place));
+  CO_TRY(co_await log->find_end());
+  co_return kj::mv(log);
+}
+
+Task<Result<kj::Own<StoredLog>>> StoredLog::open_to_write(Seams seams, StoredPlace place,
+                                                          std::optional<StoredVersion> fresh) {
+  CO_ASSIGN_OR_RETURN(kj::Own<AsyncStore> store, co_await open_store(seams, place.store));
+  auto log = kj::heap<StoredLog>(seams, kj::mv(store), place.patience);
+  const Result<void> found = co_await log->read_version(place);
+  if (!found && (found.error().code() != ErrorCode::kNotFound || !fresh))
+    co_return fail(found.error());
+  CO_TRY(co_await log->objects_.probe());  // S1
+  if (!found && fresh) CO_TRY(co_await log->make(place, *fresh));
+  CO_TRY(co_await log->find_end());
+  co_return kj::mv(log);
+}
+
+Task<Result<void>> StoredLog::read_version(StoredPlace place) {
+  CO_ASSIGN_OR_RETURN(const auto bytes, co_await objects_.get(kVersionObject));
+  if (!bytes) co_return fail(ErrorCode::kNotFound, address() + " holds no journal");
+  CO_ASSIGN_OR_RETURN(version_, decode_stored_version(*bytes, objects_.where(kVersionObject)));
+  start_ = packed_ = end_ = version_.start;
+  if (!place.archive && version_.archive.empty()) co_return ok();
+  const std::string named = place.archive ? to_string(*place.archive) : version_.archive;
+  CO_ASSIGN_OR_RETURN(const StoreAddress archive, parse_store_address(named));
+  if (named != version_.archive) {  // its hosts may have new names
+    CO_ASSIGN_OR_RETURN(kj::Own<AsyncStore> store, co_await open_store(seams(), archive));
+    StoredObjects other(seams(), kj::mv(store), place.patience);
+    CO_ASSIGN_OR_RETURN(const auto mark,
+                        co_await other.get(archive_mark_object(version_.store_id)));
+    if (!mark)
+      co_return fail(
+          ErrorCode::kInvalidArgument,
+          fmt::format("the journal {} has {}, and not {}: correct the address, or move "
+                      "the journal with `varve journal format --from`",
+                      address(),
+                      version_.archive.empty() ? "no archive" : "the archive " + version_.archive,
+                      named));
+  }
+  CO_ASSIGN_OR_RETURN(kj::Own<AsyncStore> store, co_await open_store(seams(), archive));
+  objects_.use_archive(kj::mv(store), version_.store_id);
+  co_return ok();
+}
+
+// Of several processes that make the journal at once, all take the VERSION that was created.
+Task<Result<void>> StoredLog::make(StoredPlace place, StoredVersion version) {
+  if (version.lease.count() == 0) version.lease = objects_.store().traits().lease;
+  CO_TRY(check_lease(version.lease));
+  CO_ASSIGN_OR_RETURN(const StoreNames tail, co_await objects_.list(kTailFolder));
+  CO_ASSIGN_OR_RETURN(const StoreNames segments, co_await objects_.list(kSegmentsFolder));
+  if (tail.empty() && segments.empty()) {
+    version.archive = place.archive ? to_string(*place.archive) : "";
+    const std::string record = encode(version);
+    if (place.archive) {
+      CO_ASSIGN_OR_RETURN(kj::Own<AsyncStore> store, co_await open_store(seams(), *place.archive));
+      StoredObjects archive(seams(), kj::mv(store), place.patience);
+      CO_TRY(co_await archive.create(archive_mark_object(version.store_id), as_bytes(record)));
+    }
+    const Result<void> made = co_await objects_.create(kVersionObject, as_bytes(record));
+    if (!made && made.error().code() != ErrorCode::kExists) co_return made;
+    if (made) seams().log(LogLevel::kInfo, address() + ": new journal");
+  }
+  Result<void> found = co_await read_version(place);
+  if (found || found.error().code() != ErrorCode::kNotFound) co_return found;
+  co_return fail(ErrorCode::kDamaged,
+                 address() + " holds a log, but no VERSION: put it back from a copy");
+}
+
+Task<Result<void>> StoredLog::find_end() {
+  CO_TRY(co_await list_segments());
+  co_return co_await catch_up();
+}
+
+std::chrono::nanoseconds StoredLog::listing_time_max() const {
+  return std::max(version_.lease / 4, std::chrono::milliseconds(500));
+}
+
+std::string StoredLog::tip_configuration() const {
+  LogStart point = end_;
+  for (const TailObject& fence : fences_)
+    for (const FramePtr& frame : fence.frames) advance_over(point, frame->header(), frame->body());
+  return point.configuration;
+}
+
+std::vector<SegmentInfo> StoredLog::segments() const {
+  std::vector<SegmentInfo> all;
+  all.reserve(segments_.size() + 1);
+  for (const auto& [first, segment] : segments_)
+    all.push_back({{first, segment.last}, segment.last, segment.head ? segment.head->bytes : 0});
+  for (auto at = tail_.upper_bound(packed_.position.txid); at != tail_.end(); ++at) {
+    if (at->second.rolls || all.size() == segments_.size()) {
+      if (!all.empty()) all.back().name.last = all.back().last;
+      all.push_back({{at->first, std::nullopt}, {}, 0});
+    }
+    all.back().last = at->second.last.txid;
+    all.back().bytes += at->second.bytes;
+  }
+  return all;
+}
+
+JournalStatus StoredLog::status() const {
+  JournalStatus status{.first = start_.position.txid.next(), .last = end().txid};
+  for (const SegmentInfo& segment : segments()) {
+    ++status.segments;
+    status.bytes += segment.bytes;
+  }
+  return status;
+}
+
+// --- The tail ---
+
+// An object that was committed before the call is either listed, or trimmed and so in a segment.
+Task<Result<void>> StoredLog::catch_up() {
+  CO_ASSIGN_OR_RETURN(const StoreNames names,
+                      co_await objects_.list(kTailFolder, stored_number(end().txid.value)));
+  std::vector<TxId> listed;
+  for (const std::string& name : names)
+    if (const auto first = parse_stored_number(name)) listed.push_back(TxId{*first});
+  while (true) {
+    LogPosition stopped_at;
+    const Result<void> read = co_await read_listed(listed, stopped_at);
+    if (!read && read.error().code() != ErrorCode::kDamaged) co_return read;
+    CO_TRY(co_await list_segments());  // S3, S19
+    if (tip() == stopped_at || (read && (listed.empty() || stopped_at.txid >= listed.back())))
+      co_return read;
+  }
+}
+
+// kDamaged also for what a trim leaves: a hole, a head without parts, or a stale fence.
+Task<Result<void>> StoredLog::read_listed(std::vector<TxId> listed, LogPosition& stopped_at) {
+  std::map<TxId, Task<Result<std::optional<StoreBytes>>>> asked;
+  std::uint64_t largest = 0;
+  for (stopped_at = tip(); !listed.empty() && tip().txid < listed.back(); stopped_at = tip()) {
+    const TxId first = tip().txid.next();
+    const auto ask = [&](TxId txid) {
+      if (!asked.contains(txid)) asked.emplace(txid, objects_.get(tail_object(txid)));
+    };
+    asked.erase(asked.begin(), asked.lower_bound(first));
+    ask(first);
+    const std::uint64_t ahead = std::min(kObjectsAheadMax, kPartBytesMax / (largest + 1));
+    for (auto next = std::ranges::upper_bound(listed, first);
+         next != listed.end() && asked.size() < ahead; ++next)
+      ask(*next);
+    CO_ASSIGN_OR_RETURN(auto bytes, co_await std::move(asked.at(first)));
+    asked.erase(first);
+    if (!bytes && first == listed.back()) break;  // it was listed before it was durable
+    if (!bytes)
+      co_return fail(ErrorCode::kDamaged,
+                     objects_.where(tail_object(first)) +
+                         " is missing, and the log goes on behind it: put it back, or restore the "
+                         "journal from a backup");
+    largest = std::max(largest, bytes->size());
+    CO_ASSIGN_OR_RETURN(TailObject object, co_await decode_object(first, std::move(*bytes)));
+    CO_TRY(take(std::move(object)));
+  }
+  co_return ok();
+}
+
+Task<Result<bool>> StoredLog::step(StoreRead read) {
+  Result<TailObject> object = co_await read_object(tip().txid.next(), read);
+  const Result<void> taken = object ? take(std::move(*object)) : fail(object.error());
+  if (taken) co_return true;
+  if (taken.error().code() == ErrorCode::kNotFound) co_return false;
+  if (taken.error().code() != ErrorCode::kDamaged) co_return fail(taken.error());
+  CO_TRY(co_await catch_up());
+  co_return true;
+}
+
+kj::Promise<void> StoredLog::changed() {
+  return objects_.store().changed(tail_object(tip().txid.next())).exclusiveJoin(grown_.wait());
+}
+
+Task<Result<TailObject>> StoredLog::read_object(TxId first, StoreRead read) {
+  const std::string name = tail_object(first);
+  CO_ASSIGN_OR_RETURN(auto bytes, co_await objects_.get(name, read));
+  if (!bytes) co_return fail(ErrorCode::kNotFound, objects_.where(name) + " is missing");
+  co_return co_await decode_object(first, std::move(*bytes));
+}
+
+Task<Result<TailObject>> StoredLog::decode_object(TxId first, StoreBytes bytes) {
+  const std::string where = objects_.where(tail_object(first));
+  std::optional<ObjectHead> head;
+  if (is_object_head(bytes)) {
+    CO_ASSIGN_OR_RETURN(head, decode_object_head(bytes, where));
+  }
+  const std::uint64_t size = head ? head->bytes : bytes.size();
+  if (size == 0 || size > 2 * kBodyBytesLimit)
+    co_return fail(ErrorCode::kDamaged, fmt::format("{} cannot have {} bytes", where, size));
+  const auto block = std::make_shared<AlignedBuffer>(size);
+  if (head) {
+    PartsReader parts(objects_, *head);
+    const Result<void> read = co_await parts.read(block->span(0, size));
+    if (!read && read.error().code() == ErrorCode::kNotFound)
+      co_return fail(ErrorCode::kDamaged, read.error().text());
+    CO_TRY(read);
+  } else {
+    std::memcpy(block->data(), bytes.data(), size);
+  }
+  CO_ASSIGN_OR_RETURN(
+      std::vector<FramePtr> frames,
+      parse_frames(block->span(0, size), block, version_.namespace_id, version_.lineage, where));
+  if (const TxId found = frames.front()->header().first(); found != first)
+    co_return fail(ErrorCode::kDamaged, fmt::format("{} begins at txid {}", where, found.value));
+  co_return tail_object_of(std::move(frames), version_.backup);
+}
+
+// Rule S9.
+Result<void> StoredLog::take(TailObject object) {
+  const FrameHeader& header = object.frames.front()->header();
+  if (header.first() != tip().txid.next()) return ok();  // another task has been quicker
+  if (const auto objection = FrameChain(tip(), version_.lineage).objection(header))
+    return fail(ErrorCode::kDamaged,
+                objects_.where(tail_object(header.first())) + ": " + *objection);
+  if (object.fence) {
+    fences_.push_back(std::move(object));
+    return ok();
+  }
+  for (TailObject& fence : std::exchange(fences_, {})) confirm(std::move(fence));
+  confirm(std::move(object));
+  return ok();
+}
+
+void StoredLog::confirm(TailObject object) {
+  const TxId first = end().txid.next();
+  CHECK(object.frames.front()->header().previous == end().digest, first.value);
+  for (const FramePtr& frame : object.frames) advance_over(end_, frame->header(), frame->body());
+  unpacked_bytes_ += object.bytes;
+  cached_bytes_ += round_up(object.bytes, kPageBytes);
+  for (auto old = tail_.lower_bound(cached_from_);
+       old != tail_.end() && cached_bytes_ > kTailCacheBytes; ++old) {
+    cached_bytes_ -= round_up(old->second.bytes, kPageBytes);
+    old->second.frames = std::vector<FramePtr>();
+    cached_from_ = old->first.next();
+  }
+  tail_.emplace(first, std::move(object));
+  grown_.raise();
+}
+
+Task<Result<void>> StoredLog::commit(std::vector<FramePtr> frames) {
+  CHECK(!frames.empty());
+  for (std::size_t i = 1; i < frames.size(); ++i) CHECK(!frames[i]->header().rolls(), i);
+  const TxId first = frames.front()->header().first();
+  TailObject object = tail_object_of(std::move(frames), version_.backup);
+  Bytes bytes = object.bytes <= kPartBytesMax ? join_frames(object) : Bytes();
+  std::string record;
+  if (object.bytes > objects_.whole_bytes_max()) {
+    std::size_t given = 0;
+    const ObjectPieces pieces = [&]() -> Result<ImagePiece> {
+      if (given == object.frames.size()) return ImagePiece();
+      return ImagePiece{object.frames[given++]->bytes(), nullptr};
+    };
+    CO_ASSIGN_OR_RETURN(ObjectHead head, co_await objects_.put_parts(kTailFolder, first,
+                                                                     object.last.digest, pieces));
+    head.last.position = object.last;
+    record = encode(head);
+    bytes = as_bytes(record);
+  }
+  CO_TRY(co_await objects_.create(tail_object(first), bytes));
+  co_return take(std::move(object));
+}
+
+// --- Segments ---
+
+// A listing may miss a segment that is made meanwhile, and show one that is not durable. If it is
+// quick enough, it has the segment that was the newest when it began (S19).
+Task<Result<void>> StoredLog::list_segments() {
+  const Turns::Turn turn = co_await listing_.take();
+  StoreNames before;
+  int equal = 0;
+  while (true) {
+    CO_ASSIGN_OR_RETURN(StoreNames names,
+                        co_await objects_.list(kSegmentsFolder, "", listing_time_max()));
+    equal = names == before ? equal + 1 : 1;
+    ListedSegments listed = listed_segments(names, start_.position.txid);
+    before = std::move(names);
+    if (listed.has_gap && equal < kEqualListings) continue;
+    if (listed.segments.empty() && segments_.empty() && !listed.has_gap) co_return ok();
+    const Result<void> adopted = co_await adopt(std::move(listed.segments));
+    if (adopted || adopted.error().code() != ErrorCode::kNotFound) co_return adopted;
+    if (equal >= kEqualListings) co_return fail(ErrorCode::kDamaged, adopted.error().text());
+  }
+}
+
+Task<Result<void>> StoredLog::adopt(std::map<TxId, StoredSegment> listed) {
+  if (listed.empty() || listed.rbegin()->second.last < packed_.position.txid)
+    co_return fail(ErrorCode::kNotFound,
+                   address() + " has lost its newest segment: restore the journal from a backup");
+  CO_ASSIGN_OR_RETURN(const ObjectHead oldest,
+                      co_await segment_head(listed.begin()->first, listed.begin()->second.last));
+  CO_ASSIGN_OR_RETURN(const ObjectHead newest,
+                      co_await segment_head(listed.rbegin()->first, listed.rbegin()->second.last));
+  for (auto& [first, segment] : listed)
+    if (segments_.contains(first)) segment.head = std::move(segments_.at(first).head);
+  listed.begin()->second.head = oldest;
+  listed.rbegin()->second.head = newest;
+  segments_ = std::move(listed);
+  start_ = oldest.before;
+  if (packed_.position == newest.last.position) co_return ok();
+  packed_ = newest.last;
+  if (end().txid < packed_.position.txid) {
+    end_ = packed_;
+    fences_.clear();
+    grown_.raise();
+  }
+  forget_packed_objects();
+  co_return ok();
+}
+
+// The objects of the newest segment stay, so that a reader that lags a little needs no archive.
+void StoredLog::forget_packed_objects() {
+  tail_.erase(tail_.begin(), tail_.lower_bound(segments_.rbegin()->first));
+  unpacked_bytes_ = 0;
+  cached_bytes_ = 0;
+  for (const auto& [first, object] : tail_) {
+    if (first > packed_.position.txid) unpacked_bytes_ += object.bytes;
+    if (!object.frames.empty()) cached_bytes_ += round_up(object.bytes, kPageBytes);
+  }
+}
+
+Task<Result<ObjectHead>> StoredLog::segment_head(TxId first, TxId last) {
+  if (const auto known = segments_.find(first); known != segments_.end())
+    if (const std::optional<ObjectHead>& head = known->second.head) co_return *head;
+  const std::string name = segment_object(first, last);
+  CO_ASSIGN_OR_RETURN(ObjectHead head, co_await objects_.get_head(name));
+  if (head.before.position.txid.next() != first || head.last.position.txid != last)
+    co_return fail(ErrorCode::kDamaged, objects_.where(name) + " is the head of another segment");
+  if (segments_.contains(first)) segments_.at(first).head = head;
+  co_return head;
+}
+
+Task<Result<void>> StoredLog::measure() {
+  for (auto at = segments_.begin(); at != segments_.end();) {
+    const TxId first = at->first;
+    const Result<ObjectHead> head = co_await segment_head(first, at->second.last);
+    if (!head && !is_lost_object(head.error())) co_return fail(head.error());
+    at = segments_.upper_bound(first);
+  }
+  co_return ok();
+}
+
+// --- Epochs ---
+
+Task<Result<Epoch>> StoredLog::highest_epoch() {
+  Epoch highest = tip().epoch;
+  CO_ASSIGN_OR_RETURN(const StoreNames names,
+                      co_await objects_.list(kEpochsFolder, stored_number(highest.value)));
+  for (const std::string& name : names)
+    highest = std::max(highest, Epoch{parse_stored_number(name).value_or(0)});
+  co_return highest;
+}
+
+Task<Result<void>> StoredLog::look(Epoch own) {
+  const Epoch next{own.value + 1};
+  CO_ASSIGN_OR_RETURN(const auto claim,
+                      co_await objects_.get(claim_object(next), StoreRead::kFresh));
+  if (!claim) co_return ok();
+  co_return fail(ErrorCode::kFenced,
+                 fmt::format("{}: another writer has claimed epoch {}", address(), next.value));
+}
+
+}  // namespace varve

@@ -1,0 +1,134 @@
+// What one process knows of a log in a store: its segments, and the objects of its tail. Readers,
+// the writer and the keeper share it. The rules are in docs/store-protocol.md.
+//
+// Owns:      the store, and the frames of the newest 12 MiB of the tail.
+// Threads:   the event loop's. Tasks may run side by side, and may be dropped.
+// Invariant: start() <= packed() <= end() <= tip(). All up to end() is committed. Between end() and
+//            tip() are only fences, which may be stale.
+#pragma once
+
+#include <chrono>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/signal.h"
+#include "base/turns.h"
+#include "editlog/format/frame.h"
+#include "journal/journal.h"
+#include "journal/stored/stored_images.h"
+#include "journal/stored/stored_objects.h"
+
+namespace varve {
+
+struct StoredPlace {
+  StoreAddress store;
+  std::optional<StoreAddress> archive;  // nullopt: the one that VERSION names, if any
+  std::chrono::nanoseconds patience = std::chrono::seconds(10);
+  bool viewer = false;  // see StoredObjects::allow_weak_reads()
+};
+
+// One commit.
+struct TailObject {
+  LogPosition last;
+  std::uint64_t bytes = 0;
+  bool rolls = false;
+  bool fence = false;
+  std::vector<FramePtr> frames;  // empty: no longer in memory
+};
+
+struct StoredSegment {
+  TxId last;
+  std::optional<ObjectHead> head;  // nullopt: not read yet
+};
+
+class StoredLog {
+ public:
+  // Reads VERSION and finds the end. It writes nothing. kNotFound: there is no journal.
+  static Task<Result<kj::Own<StoredLog>>> open(Seams seams, StoredPlace place);
+  // Probes the store first. When there is no journal, it makes `fresh`, if that is given. It fills
+  // in the archive, and a lease of 0. The caller checks which journal it has got.
+  static Task<Result<kj::Own<StoredLog>>> open_to_write(Seams seams, StoredPlace place,
+                                                        std::optional<StoredVersion> fresh);
+  StoredLog(Seams seams, kj::Own<AsyncStore> store, std::chrono::nanoseconds patience);
+
+  Seams seams() const { return objects_.seams(); }
+  StoredObjects& objects() { return objects_; }
+  StoredImages& images() { return images_; }
+  const std::string& address() { return objects_.store().address(); }
+  const StoredVersion& version() const { return version_; }
+  // A slower listing of the segments does not count (S19).
+  std::chrono::nanoseconds listing_time_max() const;
+
+  const LogStart& start() const { return start_; }
+  const LogStart& packed() const { return packed_; }  // the end of the newest segment
+  const LogPosition& end() const { return end_.position; }
+  const LogPosition& tip() const { return fences_.empty() ? end() : fences_.back().last; }
+  const std::string& configuration() const { return end_.configuration; }
+  // The last object of a copied log may be a fence with a configuration.
+  std::string tip_configuration() const;
+  // Both by their first txids. The tail has all objects behind packed(), and some before.
+  const std::map<TxId, StoredSegment>& packed_segments() const { return segments_; }
+  const std::map<TxId, TailObject>& tail() const { return tail_; }
+  std::uint64_t unpacked_bytes() const { return unpacked_bytes_; }
+  // With those in the tail. A packed one has 0 bytes until its head is read.
+  std::vector<SegmentInfo> segments() const;
+  JournalStatus status() const;
+
+  // --- Reading ---
+  // Afterwards end() is at or above all that was committed before the call (S19).
+  Task<Result<void>> catch_up();
+  // Asks for the object behind tip(). False: the store showed none.
+  Task<Result<bool>> step(StoreRead read);
+  // Resolves when another step is worth its request, or another task has moved end().
+  kj::Promise<void> changed();
+  Task<Result<void>> list_segments();
+  Task<Result<ObjectHead>> segment_head(TxId first, TxId last);
+  // Reads the heads of all segments, for their sizes.
+  Task<Result<void>> measure();
+  // Verifies the frames, but not what they continue. kNotFound: it is missing.
+  Task<Result<TailObject>> read_object(TxId first, StoreRead read = StoreRead::kFresh);
+  // The highest epoch of which the store lists a claim, or else that of tip().
+  Task<Result<Epoch>> highest_epoch();
+  // kFenced: the next epoch is claimed.
+  Task<Result<void>> look(Epoch own);
+
+  // --- Writing ---
+  // Creates one object of the tail. Only the first frame may begin a segment. Errors: kExists:
+  // another object has the name; else as StoredObjects::create().
+  Task<Result<void>> commit(std::vector<FramePtr> frames);
+
+ private:
+  Task<Result<void>> read_version(StoredPlace place);
+  Task<Result<void>> make(StoredPlace place, StoredVersion version);
+  Task<Result<void>> find_end();
+  Task<Result<void>> read_listed(std::vector<TxId> listed, LogPosition& stopped_at);
+  Task<Result<TailObject>> decode_object(TxId first, StoreBytes bytes);
+  Result<void> take(TailObject object);
+  void confirm(TailObject object);
+  Task<Result<void>> adopt(std::map<TxId, StoredSegment> listed);
+  void forget_packed_objects();
+
+  StoredObjects objects_;
+  StoredImages images_;
+  StoredVersion version_;
+  LogStart start_;
+  LogStart packed_;
+  LogStart end_;
+  std::map<TxId, StoredSegment> segments_;
+  std::map<TxId, TailObject> tail_;
+  std::vector<TailObject> fences_;  // held back (S9)
+  std::uint64_t unpacked_bytes_ = 0;
+  std::uint64_t cached_bytes_ = 0;
+  TxId cached_from_;  // older objects have no frames in memory
+  Turns listing_;
+  Signal grown_;
+};
+
+// A journal without a history, whose only member is the store.
+StoredVersion new_stored_version(Random& random);
+// Moves a position, with its configuration, to the end of the next frame.
+void advance_over(LogStart& point, const FrameHeader& frame, Bytes body);
+
+}  // namespace varve

@@ -1,0 +1,320 @@
+#include "journal/stored/stored_objects.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+
+#include "base/check.h"
+#include "base/result.h"
+#include "store/store_probe.h"
+
+namespace varve {
+namespace {
+
+constexpr std::size_t kRequestsUnderWay = 8;
+// Before a larger object is sent again, the store is asked whether it has arrived.
+constexpr std::size_t kResendBytesMax = std::size_t{256} << 10;
+
+std::size_t parts_under_way(std::size_t part_bytes) {
+  return std::min(2 * kPartBytesMax / part_bytes, kRequestsUnderWay);
+}
+
+std::size_t part_bytes_in(const AsyncStore& store) {
+  return std::clamp(store.traits().object_bytes_max, kSectorBytes, kPartBytesMax);
+}
+
+std::string address_of_object(const AsyncStore& store, std::string_view name) {
+  return object_in(store.address().substr(0, store.address().find('?')), name);
+}
+
+// Growing random pauses between the attempts of one request.
+class StoreRetries {
+ public:
+  StoreRetries(Seams seams, std::chrono::nanoseconds patience)
+      : seams_(seams), until_(seams.clock.now() + patience) {}
+
+  // A process that has slept through its patience still gets a second attempt.
+  bool is_over() const { return pause_ > kFirstPause && seams_.clock.now() >= until_; }
+  kj::Promise<void> pause() {
+    const std::chrono::nanoseconds drawn(seams_.random.below(pause_.count()));
+    const std::chrono::nanoseconds time = (pause_ + drawn) / 2;
+    pause_ = std::min(2 * pause_, kLongestPause);
+    return seams_.clock.after(time);
+  }
+
+ private:
+  static constexpr std::chrono::nanoseconds kFirstPause = std::chrono::milliseconds(10);
+  static constexpr std::chrono::nanoseconds kLongestPause = std::chrono::seconds(1);
+
+  Seams seams_;
+  const std::chrono::nanoseconds until_;
+  std::chrono::nanoseconds pause_ = kFirstPause;
+};
+
+template <typename T>
+Task<Result<T>> until_answered(Seams seams, std::chrono::nanoseconds patience,
+                               std::function<kj::Promise<Result<T>>()> request) {
+  StoreRetries retries(seams, patience);
+  while (true) {
+    Result<T> answer = co_await request();
+    if (answer || answer.error().code() != ErrorCode::kIo || retries.is_over())
+      co_return std::move(answer);
+    co_await retries.pause();
+  }
+}
+
+// Waits for the oldest requests until at most `left` are under way.
+Task<Result<void>> await_requests(std::deque<Task<Result<void>>>& requests, std::size_t left) {
+  while (requests.size() > left) {
+    CO_TRY(co_await std::move(requests.front()));
+    requests.pop_front();
+  }
+  co_return ok();
+}
+
+Task<Result<StoreNames>> list_in_time(Clock& clock, AsyncStore& store, std::string folder,
+                                      std::string after,
+                                      std::optional<std::chrono::nanoseconds> time_max) {
+  const std::chrono::nanoseconds sent = clock.since_boot();
+  Result<StoreNames> names = co_await store.list(folder, after);
+  if (names && time_max && clock.since_boot() - sent > *time_max)
+    co_return fail(ErrorCode::kIo,
+                   fmt::format("listing {}: it takes more than {} ms; the store is too slow for "
+                               "this journal's lease",
+                               address_of_object(store, folder), time_max->count() / 1'000'000));
+  co_return std::move(names);
+}
+
+}  // namespace
+
+StoredObjects::StoredObjects(Seams seams, kj::Own<AsyncStore> store,
+                             std::chrono::nanoseconds patience)
+    : seams_(seams), store_(kj::mv(store)), patience_(patience) {}
+
+void StoredObjects::use_archive(kj::Own<AsyncStore> archive, Uuid owner) {
+  archive_ = kj::mv(archive);
+  owner_ = owner;
+}
+
+std::string StoredObjects::where(std::string_view name) const {
+  return address_of_object(*store_, name);
+}
+
+std::size_t StoredObjects::whole_bytes_max() const {
+  return part_bytes_in(*store_);
+}
+
+// --- Small objects ---
+
+Task<Result<void>> StoredObjects::create(std::string name, Bytes bytes) {
+  return create_in(*store_, std::move(name), bytes);
+}
+
+Task<Result<void>> StoredObjects::create_in(AsyncStore& store, std::string name, Bytes bytes) {
+  StoreRetries retries(seams_, patience_);
+  bool in_doubt = false;
+  while (true) {
+    const Result<void> created = co_await store.create(name, bytes);
+    if (created) co_return ok();
+    Error error = created.error();
+    const bool taken = error.code() == ErrorCode::kExists;
+    // S7: a refusal says nothing about an earlier request, which may still arrive.
+    in_doubt = in_doubt || taken || error.code() == ErrorCode::kIo;
+    if (!in_doubt) co_return fail(error);
+    if (taken || bytes.size() > kResendBytesMax) {
+      const Result<StoreBytes> found = co_await store.get(name, StoreRead::kFresh);
+      if (found && as_text(*found) == as_text(bytes)) co_return ok();  // S8
+      if (found)
+        co_return fail(ErrorCode::kExists,
+                       address_of_object(store, name) + " exists, with other bytes");
+      if (taken) error = found.error();
+    }
+    if (retries.is_over()) co_return fail(ErrorCode::kIo, error.text());
+    co_await retries.pause();
+  }
+}
+
+Task<Result<std::optional<StoreBytes>>> StoredObjects::get(std::string name, StoreRead read) {
+  return get_in(*store_, std::move(name), read);
+}
+
+Task<Result<std::optional<StoreBytes>>> StoredObjects::get_in(AsyncStore& store, std::string name,
+                                                              StoreRead read) {
+  const auto request = [&] { return store.get(name, read); };
+  Result<StoreBytes> bytes = co_await until_answered<StoreBytes>(seams_, patience_, request);
+  if (bytes) co_return std::optional(std::move(*bytes));
+  if (bytes.error().code() == ErrorCode::kNotFound) co_return std::optional<StoreBytes>();
+  if (bytes.error().code() == ErrorCode::kPermission && weak_reads_ && read != StoreRead::kAny)
+    co_return co_await get_in(store, name, StoreRead::kAny);
+  co_return fail(bytes.error());
+}
+
+Task<Result<StoreNames>> StoredObjects::list(std::string folder, std::string after,
+                                             std::optional<std::chrono::nanoseconds> time_max) {
+  return until_answered<StoreNames>(
+      seams_, patience_, [this, folder = std::move(folder), after = std::move(after), time_max] {
+        return list_in_time(seams_.clock, *store_, folder, after, time_max);
+      });
+}
+
+Task<Result<void>> StoredObjects::remove(StoreNames names) {
+  return remove_in(*store_, std::move(names));
+}
+
+Task<Result<void>> StoredObjects::remove_in(AsyncStore& store, StoreNames names) {
+  std::deque<Task<Result<void>>> requests;
+  for (const std::string& name : names) {
+    requests.push_back(
+        until_answered<void>(seams_, patience_, [&store, &name] { return store.remove(name); }));
+    CO_TRY(co_await await_requests(requests, kRequestsUnderWay - 1));
+  }
+  co_return co_await await_requests(requests, 0);
+}
+
+Task<Result<void>> StoredObjects::probe() {
+  return until_answered<void>(seams_, patience_,
+                              [this] { return probe_store(*store_, seams_.random); });
+}
+
+// --- Objects in parts ---
+
+StoredObjects::PartsPlace StoredObjects::place_of(const std::string& parts) {
+  if (!has_archive() || parts.starts_with(kTailFolder)) return {*store_, parts + "."};
+  return {*archive_, fmt::format("{}.{}.", to_hex(owner_), parts)};
+}
+
+Task<Result<ObjectHead>> StoredObjects::put_parts(std::string folder, TxId txid, Digest id,
+                                                  ObjectPieces pieces) {
+  ObjectHead head;
+  head.part_bytes = part_bytes_in(place_of(folder).store);
+  const std::array<std::uint64_t, 4> key = {id.low, id.high, head.part_bytes, salt_};
+  head.parts =
+      fmt::format("{}.{}.{}", folder, stored_number(txid.value), to_hex(digest_of(bytes_of(key))));
+  DigestStream digest;
+  std::deque<Task<Result<void>>> requests;
+  CO_ASSIGN_OR_RETURN(ImagePiece piece, co_await pieces());
+  for (std::uint64_t number = 0; !piece.bytes.empty(); ++number) {
+    CO_TRY(co_await await_requests(requests, parts_under_way(head.part_bytes) - 1));
+    StoreBytes part;
+    part.reserve(head.part_bytes);
+    while (part.size() < head.part_bytes && !piece.bytes.empty()) {
+      const std::size_t size = std::min(piece.bytes.size(), head.part_bytes - part.size());
+      part.insert(part.end(), piece.bytes.data(), piece.bytes.data() + size);
+      piece.bytes = piece.bytes.subspan(size);
+      if (!piece.bytes.empty()) break;
+      CO_ASSIGN_OR_RETURN(piece, co_await pieces());
+    }
+    digest.add(part);
+    head.bytes += part.size();
+    requests.push_back(put_part(head.parts, number, std::move(part)));
+  }
+  CO_TRY(co_await await_requests(requests, 0));  // S16: all parts are there before the head
+  if (head.bytes == 0) co_return fail(ErrorCode::kInvalidArgument, where(head.parts) + " is empty");
+  head.digest = digest.finish();
+  co_return head;
+}
+
+Task<Result<void>> StoredObjects::put_part(std::string parts, std::uint64_t number,
+                                           StoreBytes bytes) {
+  const PartsPlace place = place_of(parts);
+  const std::string name = object_in(kPartsFolder, place.prefix + std::to_string(number));
+  const Result<void> created = co_await create_in(place.store, name, bytes);
+  if (!created && created.error().code() != ErrorCode::kExists) co_return created;
+  if (created && parts.starts_with(kTailFolder)) co_return ok();
+  const Digest sent = digest_of(std::exchange(bytes, {}));
+  CO_ASSIGN_OR_RETURN(const auto found, co_await get_in(place.store, name, StoreRead::kFresh));
+  if (found && digest_of(*found) == sent) co_return ok();  // S14
+  // The name is not used again, because a late removal could hit the good part.
+  salt_ = seams_.random.next();
+  co_return fail(ErrorCode::kDamaged, address_of_object(place.store, name) +
+                                          " does not have the bytes that were written");
+}
+
+Task<Result<ObjectHead>> StoredObjects::put_head(std::string name, ObjectHead head) {
+  const std::string record = encode(head);
+  const Result<void> created = co_await create(name, as_bytes(record));
+  if (!created && created.error().code() != ErrorCode::kExists) co_return fail(created.error());
+  CO_ASSIGN_OR_RETURN(ObjectHead found, co_await get_head(name));
+  if (found.last.position != head.last.position)
+    co_return fail(ErrorCode::kDamaged, where(name) + " exists, and is of another history");
+  if (encode(found) != record) CO_TRY(co_await verify(found));
+  co_return found;
+}
+
+Task<Result<ObjectHead>> StoredObjects::get_head(std::string name) {
+  CO_ASSIGN_OR_RETURN(const auto bytes, co_await get(name));
+  if (!bytes) co_return fail(ErrorCode::kNotFound, where(name) + " is missing");
+  co_return decode_object_head(*bytes, where(name));
+}
+
+Task<Result<StoreBytes>> StoredObjects::get_part(ObjectHead head, std::uint64_t number) {
+  CHECK(number < head.part_count(), number, head.bytes);
+  const PartsPlace place = place_of(head.parts);
+  const std::string name = object_in(kPartsFolder, place.prefix + std::to_string(number));
+  // A part is durable before its head exists, so the cheapest read will do if it finds one.
+  CO_ASSIGN_OR_RETURN(auto bytes, co_await get_in(place.store, name, StoreRead::kAny));
+  if (!bytes) {
+    CO_ASSIGN_OR_RETURN(bytes, co_await get_in(place.store, name, StoreRead::kFresh));
+  }
+  if (!bytes)
+    co_return fail(ErrorCode::kNotFound, address_of_object(place.store, name) + " is missing");
+  const std::uint64_t expected = std::min(head.part_bytes, head.bytes - number * head.part_bytes);
+  if (bytes->size() != expected)
+    co_return fail(ErrorCode::kDamaged,
+                   fmt::format("reading {}: expected {} bytes, found {}",
+                               address_of_object(place.store, name), expected, bytes->size()));
+  co_return std::move(*bytes);
+}
+
+Task<Result<void>> StoredObjects::verify(ObjectHead head) {
+  PartsReader reader(*this, std::move(head));
+  while (reader.bytes_left() > 0) CO_TRY(co_await reader.next(kPartBytesMax));
+  co_return ok();
+}
+
+Task<Result<void>> StoredObjects::remove_parts(std::string folder, TxId upto) {
+  const PartsPlace place = place_of(folder);
+  const auto request = [&] { return place.store.list(kPartsFolder, place.prefix); };
+  CO_ASSIGN_OR_RETURN(const StoreNames listed,
+                      co_await until_answered<StoreNames>(seams_, patience_, request));
+  const std::string end = place.prefix + stored_number(upto.next().value);
+  StoreNames names;
+  for (const std::string& name : listed)
+    if (name.starts_with(place.prefix) && name < end)
+      names.push_back(object_in(kPartsFolder, name));
+  co_return co_await remove_in(place.store, std::move(names));
+}
+
+Task<Result<Bytes>> PartsReader::next(std::uint64_t bytes_max) {
+  if (bytes_left() == 0)
+    co_return fail(ErrorCode::kDamaged, objects_.where(head_.parts) + " ends too early");
+  if (rest_.empty()) {
+    part_ = StoreBytes();
+    while (parts_asked_ < head_.part_count() && ahead_.size() < parts_under_way(head_.part_bytes))
+      ahead_.push_back(objects_.get_part(head_, parts_asked_++));
+    CO_ASSIGN_OR_RETURN(part_, co_await std::move(ahead_.front()));
+    ahead_.pop_front();
+    digest_.add(part_);
+    if (part_.size() == bytes_left() && digest_.finish() != head_.digest)
+      co_return fail(ErrorCode::kDamaged,
+                     fmt::format("reading the parts {} of {}: their digest does not hold",
+                                 head_.parts, objects_.store().address()));
+    rest_ = part_;
+  }
+  const Bytes piece = rest_.first(std::min(rest_.size(), bytes_max));
+  rest_ = rest_.subspan(piece.size());
+  offset_ += piece.size();
+  co_return piece;
+}
+
+Task<Result<void>> PartsReader::read(MutableBytes out) {
+  while (!out.empty()) {
+    CO_ASSIGN_OR_RETURN(const Bytes piece, co_await next(out.size()));
+    std::memcpy(out.data(), piece.data(), piece.size());
+    out = out.subspan(piece.size());
+  }
+  co_return ok();
+}
+
+}  // namespace varve

@@ -1,0 +1,241 @@
+#include "journal/stored/stored_reader.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "base/check.h"
+#include "base/result.h"
+#include "editlog/format/frame_parser.h"
+#include "editlog/format/segment_format.h"
+#include "journal/history_reader.h"
+
+namespace varve {
+namespace {
+
+using StoredFrames = Result<std::vector<FramePtr>>;
+
+// A follower that finds this many objects in a row is behind, and asks for several at a time.
+constexpr int kStepsInARowMax = 32;
+
+// The frames of one packed segment, from its first.
+class PackedFrames {
+ public:
+  PackedFrames(StoredLog& log, const ObjectHead& head, std::string where)
+      : version_(log.version()),
+        parts_(log.objects(), head),
+        at_(head.before.position),
+        where_(std::move(where)) {}
+
+  bool at_end() const { return at_.txid >= parts_.head().last.position.txid; }
+
+  Task<StoredFrames> next() {
+    if (parts_.bytes_left() == parts_.head().bytes) {
+      StoreBytes page(kFramesOffset);
+      CO_TRY(co_await parts_.read(page));
+      const auto header = load_as<SegmentHeader>(page);
+      if (auto error = check_segment_header(header, version_.namespace_id, where_))
+        co_return fail(*error);
+    }
+    std::vector<FramePtr> frames;
+    for (std::uint64_t bytes = 0; !at_end() && bytes < kBlockBytesMax;) {
+      CO_ASSIGN_OR_RETURN(FramePtr frame, co_await next_frame());
+      bytes += round_up(frame->bytes().size(), kPageBytes);
+      frames.push_back(std::move(frame));
+    }
+    if (!at_end()) co_return frames;
+    if (at_ != parts_.head().last.position) co_return damaged("its head names another end");
+    while (parts_.bytes_left() > 0) CO_TRY(co_await parts_.next(kPartBytesMax));
+    co_return frames;
+  }
+
+ private:
+  Task<Result<FramePtr>> next_frame() {
+    FrameHeader header;
+    CO_TRY(co_await parts_.read(std::as_writable_bytes(std::span(&header, 1))));
+    if (const auto defect = check_header(header, version_.namespace_id))
+      co_return damaged(to_string(*defect));
+    const std::uint64_t size = header.frame_bytes();
+    if (header.first() != at_.txid.next() || header.previous != at_.digest ||
+        size - sizeof(header) > parts_.bytes_left())
+      co_return damaged("the next frame does not belong there");
+    const auto block = std::make_shared<AlignedBuffer>(size);
+    std::memcpy(block->data(), &header, sizeof(header));
+    CO_TRY(co_await parts_.read(block->span(sizeof(header), size - sizeof(header))));
+    CO_ASSIGN_OR_RETURN(
+        const std::vector<FramePtr> frames,
+        parse_frames(block->span(0, size), block, version_.namespace_id, version_.lineage, where_));
+    at_ = header.position();
+    co_return frames.front();
+  }
+
+  tl::unexpected<Error> damaged(std::string_view what) const {
+    return fail(ErrorCode::kDamaged,
+                fmt::format("reading {} behind txid {}: {}", where_, at_.txid.value, what));
+  }
+
+  const StoredVersion& version_;
+  PartsReader parts_;
+  LogPosition at_;
+  const std::string where_;
+};
+
+class StoredReader final : public FrameReader {
+ public:
+  StoredReader(StoredLog& log, TxId after, std::optional<TxId> upto)
+      : log_(log), clock_(log.seams().clock), at_(after), upto_(upto), listed_(clock_.now()) {}
+
+  kj::Promise<Result<std::vector<FrameView>>> next() override { return read(); }
+
+ private:
+  Task<Result<std::vector<FrameView>>> read() {
+    std::vector<FrameView> views;
+    while (views.empty() && !at_end()) {
+      while (at_ >= log_.end().txid) CO_TRY(co_await wait_for_more());
+      CO_ASSIGN_OR_RETURN(const std::vector<FramePtr> frames, co_await read_anywhere());
+      for (const FramePtr& frame : frames) {
+        const FrameHeader& header = frame->header();
+        if (header.last() <= at_ || at_end()) continue;
+        if (last_ && header.previous != last_->digest)
+          co_return fail(other_history(*last_, header.previous));
+        last_ = header.position();
+        at_ = header.last();
+        views.push_back({&header, frame->body(), frame});
+      }
+    }
+    co_return views;
+  }
+
+  bool at_end() const { return upto_ && at_ >= *upto_; }
+
+  Task<Result<void>> wait_for_more() {
+    // S9: the next object may have been trimmed. The log also forgets what is packed by now.
+    if (clock_.now() - listed_ >= log_.version().lease) {
+      CO_TRY(co_await log_.list_segments());
+      listed_ = clock_.now();
+      if (at_ < log_.end().txid) co_return ok();
+    }
+    CO_ASSIGN_OR_RETURN(const bool found, co_await log_.step(StoreRead::kDurable));
+    steps_in_a_row_ = found ? steps_in_a_row_ + 1 : 0;
+    if (steps_in_a_row_ == kStepsInARowMax) {
+      steps_in_a_row_ = 0;
+      co_return co_await log_.catch_up();
+    }
+    if (!found && at_ >= log_.end().txid) co_await log_.changed();
+    co_return ok();
+  }
+
+  // No frames: they have moved meanwhile, from the tail to a segment or out of the log.
+  Task<StoredFrames> read_anywhere() {
+    const auto holder = log_.tail().upper_bound(at_.next());
+    const TailObject* object = holder == log_.tail().begin() ? nullptr : &std::prev(holder)->second;
+    if (object != nullptr && object->last.txid > at_ && !object->frames.empty()) {
+      segment_ = nullptr;
+      co_return object->frames;
+    }
+    if (const TxId start = log_.start().position.txid; at_ < start)
+      co_return fail(ErrorCode::kNotFound,
+                     fmt::format("reading {} behind txid {}: the log is purged up to txid {}",
+                                 log_.address(), at_.value, start.value));
+    const bool packed = at_ < log_.packed().position.txid;
+    CHECK(packed || object != nullptr, at_.value);
+    Task<StoredFrames> reading =
+        packed ? read_segment() : read_again(std::prev(holder)->first, object->last);
+    StoredFrames frames = co_await std::move(reading);
+    if (frames || !is_lost_object(frames.error())) co_return frames;
+    CO_TRY(co_await log_.list_segments());
+    if (at_ < (packed ? log_.start() : log_.packed()).position.txid) co_return StoredFrames();
+    co_return fail(ErrorCode::kDamaged, frames.error().text());
+  }
+
+  Task<StoredFrames> read_again(TxId first, LogPosition last) {
+    CO_ASSIGN_OR_RETURN(TailObject object, co_await log_.read_object(first));
+    if (object.last == last) co_return std::move(object.frames);
+    co_return fail(ErrorCode::kDamaged, log_.objects().where(tail_object(first)) + " has changed");
+  }
+
+  // After an error, or when the task is dropped, the segment is read from its beginning again.
+  Task<StoredFrames> read_segment() {
+    kj::Own<PackedFrames> segment = kj::mv(segment_);
+    if (segment.get() == nullptr) {
+      const auto holder = std::prev(log_.packed_segments().upper_bound(at_.next()));
+      const TxId first = holder->first;
+      const TxId last = holder->second.last;
+      CO_ASSIGN_OR_RETURN(const ObjectHead head, co_await log_.segment_head(first, last));
+      segment =
+          kj::heap<PackedFrames>(log_, head, log_.objects().where(segment_object(first, last)));
+    }
+    StoredFrames frames = co_await segment->next();
+    if (frames && !segment->at_end()) segment_ = kj::mv(segment);
+    co_return frames;
+  }
+
+  StoredLog& log_;
+  Clock& clock_;
+  TxId at_;
+  std::optional<LogPosition> last_;  // of the last frame that was given out
+  const std::optional<TxId> upto_;
+  kj::Own<PackedFrames> segment_;
+  std::chrono::nanoseconds listed_;
+  int steps_in_a_row_ = 0;
+};
+
+class StoredFollower final : public JournalFollower {
+ public:
+  StoredFollower(Seams seams, StoredPlace place, FollowFrom from)
+      : seams_(seams), place_(std::move(place)), from_(from) {}
+
+  Task<Result<JournalStatus>> begin() override {
+    reader_ = nullptr;
+    CO_ASSIGN_OR_RETURN(log_, co_await StoredLog::open(seams_, place_));
+    const Uuid found = log_->version().namespace_id;
+    if (!from_.namespace_id.is_nil() && from_.namespace_id != found)
+      co_return fail(ErrorCode::kForeign,
+                     fmt::format("following {}: expected namespace {}, found {}", log_->address(),
+                                 to_hex(from_.namespace_id), to_hex(found)));
+    if (from_.after) {
+      CO_ASSIGN_OR_RETURN(reader_, co_await read_stored_after(*log_, *from_.after, std::nullopt));
+      co_return log_->status();
+    }
+    TxId after = log_->start().position.txid;
+    for (const SegmentInfo& segment : log_->segments())
+      if (!from_.txid || segment.name.first <= *from_.txid) after = segment.name.first.previous();
+    reader_ = read_stored(*log_, after, std::nullopt);
+    co_return log_->status();
+  }
+  kj::Promise<Result<std::vector<FrameView>>> next() override { return reader_->next(); }
+
+ private:
+  Seams seams_;
+  const StoredPlace place_;
+  const FollowFrom from_;
+  kj::Own<StoredLog> log_;
+  kj::Own<FrameReader> reader_;  // destroyed first
+};
+
+}  // namespace
+
+kj::Own<FrameReader> read_stored(StoredLog& log, TxId after, std::optional<TxId> upto) {
+  CHECK(!upto || *upto <= log.end().txid, log.end().txid.value);
+  return kj::heap<StoredReader>(log, after, upto);
+}
+
+Task<Result<kj::Own<FrameReader>>> read_stored_after(StoredLog& log, LogPosition after,
+                                                     std::optional<TxId> upto) {
+  if (after.txid > log.end().txid) CO_TRY(co_await log.catch_up());
+  const LogPosition end = log.end();
+  if (after.txid > end.txid)
+    co_return fail(ErrorCode::kNotFound,
+                   fmt::format("reading {} behind txid {}: the log ends at txid {}", log.address(),
+                               after.txid.value, end.txid.value));
+  if (after.txid == end.txid && after.digest != end.digest)
+    co_return fail(other_history(after, end.digest));
+  co_return kj::Own<FrameReader>(
+      kj::heap<HistoryReader>(read_stored(log, after.txid, upto), after));
+}
+
+kj::Own<JournalFollower> follow_stored(Seams seams, StoredPlace place, FollowFrom from) {
+  return kj::heap<StoredFollower>(seams, std::move(place), from);
+}
+
+}  // namespace varve

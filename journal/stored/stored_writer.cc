@@ -1,0 +1,277 @@
+#include "journal/stored/stored_writer.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "base/check.h"
+#include "base/flag.h"
+#include "base/result.h"
+#include "editlog/format/log_level.h"
+#include "journal/directory_member.h"
+#include "journal/outcome.h"
+
+namespace varve {
+namespace {
+
+FrameBuilder one_record(std::string_view body) {
+  FrameBuilder builder(transaction_space(body.size()));
+  builder.add(as_bytes(body));
+  return builder;
+}
+
+}  // namespace
+
+Result<void> check_stored_home(StoredLog& log) {
+  ASSIGN_OR_RETURN(const Configuration newest,
+                   decode_configuration(as_bytes(log.tip_configuration())));
+  if (const auto objection = objection_to_home(log.address(), newest); objection && gone_to(newest))
+    return fail(*objection);
+  for (const Member& member : newest.members)
+    if (member.disk == log.version().store_id && member.role == MemberRole::kVoter) return ok();
+  return fail(ErrorCode::kRefused,
+              log.address() +
+                  " is a copy of a journal that lives elsewhere: open that one, or finish moving "
+                  "it here with `varve journal format --from`");
+}
+
+StoredWriter::StoredWriter(StoredLog& log, std::shared_ptr<StoredKeeper> keeper,
+                           StoredWriterOptions options, Epoch epoch, bool holds_at_once)
+    : log_(log),
+      clock_(log.seams().clock),
+      keeper_(std::move(keeper)),
+      options_(options),
+      epoch_(epoch),
+      hold_(clock_, log.version().lease, holds_at_once, [this] { return log_.look(epoch_); }),
+      framer_(clock_, {epoch, log.version().namespace_id, log.version().lineage}, options.roll,
+              options.segment_bytes),
+      next_commit_(clock_.now()) {}
+
+// --- Taking over ---
+
+Task<Result<void>> StoredWriter::begin(WriterClaim claim, Uuid writer) {
+  segment_start_ = {claim.schema.compiled, claim.schema.transaction_type, claim.schema.name, {}};
+  const std::string epoch_start = encode(EpochStart{writer, claim.name, claim.host});
+  while (true) {
+    const Result<void> fenced = co_await create_fence(epoch_start);
+    if (!fenced && fenced.error().code() != ErrorCode::kExists) co_return fenced;
+    CO_TRY(co_await hold_.look());  // S5
+    if (fenced) break;
+  }
+  // An object that is no fence shows readers that the fence is not stale.
+  committed_ = framer_.end();
+  framer_.continue_behind(committed_, std::nullopt);
+  pending_.push_back({framer_.open_segment_for(0, committed_.txid), {}});
+  CO_TRY(co_await commit_next());
+  upkeep_.add(keep_looking());
+  upkeep_.add(keep_packing());
+  upkeep_.add(keep_trimming());
+  co_return ok();
+}
+
+// kExists: another writer was quicker.
+Task<Result<void>> StoredWriter::create_fence(std::string epoch_start) {
+  CO_TRY(co_await log_.catch_up());  // S3
+  const LogPosition tip = inherited_ = log_.tip();
+  if (tip.epoch >= epoch_)
+    co_return fail(ErrorCode::kFenced, fmt::format("{}: a writer of epoch {} has taken over",
+                                                   log_.address(), tip.epoch.value));
+  if (!options_.moves) CO_TRY(check_stored_home(log_));
+  CO_TRY(read_configuration(log_.tip_configuration()));
+  // A fence stays for good. So it ends the old segment, and needs no SegmentStart with a schema.
+  std::vector<FramePtr> frames;
+  if (tip.txid == log_.packed().position.txid) {
+    framer_.continue_behind(tip, std::nullopt);
+    frames.push_back(framer_.open_segment_for(0, log_.end().txid));
+  } else {
+    framer_.continue_behind(tip, Framer::Segment());
+  }
+  frames.push_back(framer_.seal(one_record(epoch_start), FrameKind::kEpochStart, log_.end().txid));
+  co_return co_await log_.commit(std::move(frames));
+}
+
+Result<void> StoredWriter::read_configuration(const std::string& configuration) {
+  TRY(check_level(configuration));
+  ASSIGN_OR_RETURN(segment_start_.configuration, decode_configuration(as_bytes(configuration)));
+  framer_.set_segment_start(encode(segment_start_));
+  return ok();
+}
+
+// --- Committing ---
+
+kj::Promise<Result<FramePtr>> StoredWriter::append(FrameBuilder&& transactions, RunOn) {
+  const std::uint64_t budget = log_.objects().store().traits().budget_bytes;
+  if (budget == 0 || over_) return enqueue(kj::mv(transactions), FrameKind::kData);
+  std::uint64_t bytes = keeper_->bytes_used() + transactions.body_bytes();
+  for (const Pending& pending : pending_) bytes += pending.frame->bytes().size();
+  if (bytes <= budget && refusals_ == 0) return enqueue(kj::mv(transactions), FrameKind::kData);
+  if (!making_room_) upkeep_.add(make_room());
+  return refuse_in_turn(Error(
+      ErrorCode::kNoSpace,
+      fmt::format("appending to {}: a journal may keep {} bytes in this store; {}", log_.address(),
+                  budget,
+                  log_.objects().has_archive()
+                      ? "it goes on when the archive has taken its segments"
+                      : "it goes on after a checkpoint, and has no such bound with archive=")));
+}
+
+// Appends resolve in order, and no frame passes one that is refused (protocol R48).
+Task<Result<FramePtr>> StoredWriter::refuse_in_turn(Error error) {
+  ++refusals_;
+  if (committing_) co_await idle_.wait();
+  commits_.add(clock_.after(std::chrono::nanoseconds(0)).then([this] { --refusals_; }));
+  co_return fail(std::move(error));
+}
+
+kj::Promise<Result<FramePtr>> StoredWriter::append_control(FrameKind kind, std::string body) {
+  CHECK(kind != FrameKind::kEpochStart);
+  kj::Promise<Result<FramePtr>> appended = enqueue(one_record(body), kind);
+  if (kind == FrameKind::kConfiguration) CHECK(read_configuration(body).has_value());
+  return appended;
+}
+
+kj::Promise<Result<FramePtr>> StoredWriter::enqueue(FrameBuilder&& transactions, FrameKind kind) {
+  if (over_) return Result<FramePtr>(fail(*over_));
+  if (FramePtr start = framer_.open_segment_for(transactions.body_bytes(), committed_.txid))
+    pending_.push_back({std::move(start), {}});
+  auto paired = kj::newPromiseAndFulfiller<Result<FramePtr>>();
+  pending_.push_back(
+      {framer_.seal(kj::mv(transactions), kind, committed_.txid), kj::mv(paired.fulfiller)});
+  if (!committing_) commits_.add(commit_pending());
+  return kj::mv(paired.promise);
+}
+
+// Rule S6.
+Task<void> StoredWriter::commit_pending() {
+  const Flag committing(committing_);
+  while (!pending_.empty()) {
+    if (const auto now = clock_.now(); now < next_commit_)
+      co_await clock_.after(next_commit_ - now);
+    next_commit_ = clock_.now() + options_.commit_interval;
+    Result<void> committed = over_ ? fail(*over_) : ok();
+    if (committed) committed = co_await commit_next();
+    if (!committed) refuse_pending(committed.error());
+  }
+  idle_.raise();
+}
+
+Task<Result<void>> StoredWriter::commit_next() {
+  const std::vector<FramePtr> frames = next_object();
+  const FrameHeader& first = frames.front()->header();
+  CHECK(first.first() == committed_.txid.next() && first.previous == committed_.digest,
+        first.first_txid, committed_.txid.value);
+  const Result<void> created = co_await log_.commit(frames);
+  if (!created && created.error().code() == ErrorCode::kExists)
+    co_return fail(ErrorCode::kFenced, "another writer has taken over: " + created.error().text());
+  CO_TRY(created);
+  committed_ = frames.back()->header().position();
+  if (first.rolls()) {
+    segment_first_ = first.first();
+    segment_objects_ = 0;
+    rolled_.raise();
+  }
+  if (++segment_objects_ == options_.segment_objects) framer_.roll();  // S10
+  for (const FramePtr& frame : frames) {
+    if (pending_.front().done.get() != nullptr) pending_.front().done->fulfill(FramePtr(frame));
+    pending_.pop_front();
+  }
+  co_return ok();
+}
+
+std::vector<FramePtr> StoredWriter::next_object() const {
+  std::vector<FramePtr> frames;
+  std::uint64_t bytes = 0;
+  for (const Pending& pending : pending_) {
+    bytes += pending.frame->bytes().size();
+    if (!frames.empty() && (pending.frame->header().rolls() || bytes > kPartBytesMax)) break;
+    frames.push_back(pending.frame);
+  }
+  return frames;
+}
+
+// After kNoSpace no request is under way, so the frames can be taken back.
+void StoredWriter::refuse_pending(const Error& error) {
+  const bool taken_back =
+      error.code() == ErrorCode::kNoSpace && read_configuration(log_.configuration()).has_value();
+  if (taken_back) {
+    const std::uint64_t transactions = committed_.txid.next().value - segment_first_.value;
+    framer_.continue_behind(committed_, Framer::Segment{0, transactions});
+  } else {
+    end_reign(error);
+  }
+  for (Pending& pending : std::exchange(pending_, {}))
+    if (pending.done.get() != nullptr)
+      pending.done->fulfill(
+          fail(taken_back ? error : outcome_unknown(pending.frame->header(), error)));
+}
+
+void StoredWriter::end_reign(const Error& why) {
+  if (over_) return;
+  over_ = why;
+  hold_.end();
+  ended_.raise();
+}
+
+kj::Promise<Error> StoredWriter::when_over() {
+  if (over_) return Error(*over_);
+  return ended_.wait().then([this] { return when_over(); });
+}
+
+Task<Result<void>> StoredWriter::finish() {
+  hold_.end();
+  upkeep_.clear();
+  while (committing_) co_await idle_.wait();
+  if (over_) co_return fail(*over_);
+  co_return ok();
+}
+
+// --- In the background ---
+
+Task<void> StoredWriter::keep_looking() {
+  const Error fenced = co_await hold_.keep_looking();
+  end_reign(fenced);
+}
+
+Task<void> StoredWriter::keep_packing() {
+  while (!over_) {
+    kj::Promise<void> rolled = rolled_.wait();
+    const Result<void> packed = co_await keeper_->pack();
+    packed_.raise();
+    if (packed)
+      co_await kj::mv(rolled);
+    else
+      co_await pause_after(packed.error().within("packing a segment"));
+  }
+}
+
+Task<void> StoredWriter::keep_trimming() {
+  Result<void> done = co_await log_.measure();  // for the budget, and for the extra log
+  while (!over_) {
+    if (!done) co_await pause_after(done.error().within("trimming the tail"));
+    if (!keeper_->has_untrimmed()) co_await packed_.wait();
+    done = co_await keeper_->trim();
+  }
+}
+
+// No checkpoint may be due, and none comes while appends are refused. So the segment ends, and the
+// log goes up to the newest image instead of the oldest one.
+Task<void> StoredWriter::make_room() {
+  const Flag making_room(making_room_);
+  framer_.roll();
+  if (FramePtr start = framer_.open_segment_for(0, committed_.txid))
+    pending_.push_back({std::move(start), {}});
+  if (!committing_) commits_.add(commit_pending());
+  if (log_.objects().has_archive()) co_return;
+  if (committing_) co_await idle_.wait();
+  const Result<void> purged = co_await keeper_->purge(committed_.txid);
+  if (!purged) co_await pause_after(purged.error().within("purging the log"));
+}
+
+Task<void> StoredWriter::pause_after(Error error) {
+  if (error.code() == ErrorCode::kFenced) end_reign(error);
+  if (!over_ && std::exchange(said_, error.text()) != error.text())
+    log_.seams().log(LogLevel::kWarning, error.text() + "; trying again");
+  co_await clock_.after(log_.version().lease);
+}
+
+}  // namespace varve

@@ -1,0 +1,105 @@
+// One reign on a store: its fence, its commits and its hold (rules S3 to S8, and S18).
+//
+// Owns:      the frames that are not committed yet; the looks, packs and trims in the background.
+// Threads:   the event loop's.
+// Durable:   a frame is committed when its object is created.
+// Invariant: at most one object is under way, and it continues committed().
+#pragma once
+
+#include <chrono>
+#include <deque>
+#include <memory>
+#include <optional>
+
+#include "base/signal.h"
+#include "base/tasks.h"
+#include "editlog/format/control.h"
+#include "journal/framer.h"
+#include "journal/journal.h"
+#include "journal/stored/looking_hold.h"
+#include "journal/stored/stored_keeper.h"
+
+namespace varve {
+
+struct StoredWriterOptions {
+  RollPolicy roll;
+  std::uint64_t segment_bytes = std::uint64_t{8} << 20;
+  std::uint64_t segment_objects = 1000;
+  std::chrono::nanoseconds commit_interval{0};  // between the beginnings of two commits, at least
+  Epoch epoch_min;                              // for a move: above all epochs of the source
+  bool moves = false;  // a move leads also while the store is not the journal's home
+};
+
+class StoredWriter final : public JournalWriter {
+ public:
+  // Precondition: this process has claimed `epoch`. `holds_at_once`: see LookingHold.
+  StoredWriter(StoredLog& log, std::shared_ptr<StoredKeeper> keeper, StoredWriterOptions options,
+               Epoch epoch, bool holds_at_once);
+
+  // To be called first. kFenced: a later candidate has come.
+  Task<Result<void>> begin(WriterClaim claim, Uuid writer);
+
+  const LogPosition& inherited() const { return inherited_; }  // the frame before the fence
+  Epoch epoch() const override { return epoch_; }
+  LogPosition end() const override { return framer_.end(); }
+  LogPosition committed() const override { return committed_; }
+  kj::Promise<Result<FramePtr>> append(FrameBuilder&& transactions, RunOn where) override;
+  kj::Promise<Result<FramePtr>> append_control(FrameKind kind, std::string body) override;
+  kj::Promise<Error> when_over() override;
+  std::shared_ptr<const ReignHold> hold() const override { return hold_.hold(); }
+  void roll() override { framer_.roll(); }
+  kj::Promise<Result<void>> close() override { return finish(); }
+
+ private:
+  struct Pending {
+    FramePtr frame;
+    kj::Own<kj::PromiseFulfiller<Result<FramePtr>>> done;  // null for a SegmentStart
+  };
+
+  Task<Result<void>> create_fence(std::string epoch_start);
+  Result<void> read_configuration(const std::string& configuration);
+  kj::Promise<Result<FramePtr>> enqueue(FrameBuilder&& transactions, FrameKind kind);
+  std::vector<FramePtr> next_object() const;
+  Task<void> commit_pending();
+  Task<Result<void>> commit_next();
+  Task<Result<FramePtr>> refuse_in_turn(Error error);
+  void refuse_pending(const Error& error);
+  void end_reign(const Error& why);
+  Task<void> keep_looking();
+  Task<void> keep_packing();
+  Task<void> keep_trimming();
+  Task<void> make_room();
+  Task<void> pause_after(Error error);
+  Task<Result<void>> finish();
+
+  StoredLog& log_;
+  Clock& clock_;
+  const std::shared_ptr<StoredKeeper> keeper_;
+  const StoredWriterOptions options_;
+  const Epoch epoch_;
+  LookingHold hold_;
+  Framer framer_;
+  SegmentStart segment_start_;
+  LogPosition inherited_;
+  LogPosition committed_;
+  TxId segment_first_;                 // of the segment that holds committed_
+  std::uint64_t segment_objects_ = 0;  // in that segment
+  std::deque<Pending> pending_;        // the first ones may be under way
+  int refusals_ = 0;                   // of which the caller has not heard yet
+  std::chrono::nanoseconds next_commit_;
+  bool committing_ = false;
+  bool making_room_ = false;
+  std::optional<Error> over_;
+  std::string said_;  // the last warning
+  Signal idle_;
+  Signal ended_;
+  Signal rolled_;
+  Signal packed_;
+  Tasks commits_;
+  Tasks upkeep_;  // destroyed first
+};
+
+// kRefused: by its newest configuration, the journal has left this store or not arrived yet.
+Result<void> check_stored_home(StoredLog& log);
+
+}  // namespace varve
