@@ -7,6 +7,7 @@
 
 #include "base/result.h"
 #include "editlog/format/log_level.h"
+#include "journal/quorum/election_aids.h"
 #include "varve/version.h"
 
 namespace varve {
@@ -18,6 +19,8 @@ using std::chrono::nanoseconds;
 constexpr nanoseconds kLookInterval = milliseconds(100);
 // Between the replicas that could lead: the first one has mostly a promise by then.
 constexpr nanoseconds kTurn = milliseconds(10);
+// One that probably cannot commit leaves the others this much more time.
+constexpr nanoseconds kBeforeTheLast = milliseconds(250);
 // The pause after an attempt that failed. It doubles with each one.
 constexpr nanoseconds kRetryMin = milliseconds(100);
 constexpr nanoseconds kRetryMax = std::chrono::seconds(2);
@@ -38,6 +41,11 @@ constexpr nanoseconds kGoodReign = std::chrono::minutes(10);
 // Whether a reign ended for no fault of the replica that had it.
 bool is_no_fault(ErrorCode code) {
   return code == ErrorCode::kFenced || code == ErrorCode::kNotActive || code == ErrorCode::kClosed;
+}
+
+// The cause may be the network or the journal, and may be gone at any moment.
+bool is_failed_commit(ErrorCode code) {
+  return code == ErrorCode::kIo || code == ErrorCode::kOutcomeUnknown;
 }
 
 }  // namespace
@@ -80,6 +88,7 @@ wire::ReplicaInfo Election::self() const {
     self.role = wire::ReplicaRole::kUnfit;
     self.problem = problem->text();
   }
+  if (links_.get() != nullptr) links_->describe(self);
   return self;
 }
 
@@ -90,13 +99,16 @@ void Election::on_active() {
   successor_ = {};
   released_ = false;
   retry_ = kRetryMin;
+  could_not_commit_ = false;
   if (links_.get() != nullptr) links_->tell();
 }
 
 void Election::on_standby(const Error& why) {
   const nanoseconds now = seams_.clock.now();
   since_wall_us_ = seams_.clock.wall_us();
-  if (!is_no_fault(why.code())) {
+  if (is_failed_commit(why.code())) {
+    could_not_commit_ = true;
+  } else if (!is_no_fault(why.code())) {
     if (now - active_at_ >= kGoodReign) penalty_ = nanoseconds(0);
     penalty_ = std::clamp(2 * penalty_, kPenaltyMin, kPenaltyMax);
     penalty_until_ = now + penalty_;
@@ -136,6 +148,7 @@ void Election::look_for_pause() {
 
 void Election::look() {
   look_for_pause();
+  links_->set_replaceable(options_.stands && seams_.clock.now() >= paused_until_);
   for (const wire::ReplicaInfo& replica : links_->replicas()) {
     if (replica.successor.is_nil() || replica.epoch <= given_up_) continue;
     given_up_ = replica.epoch;
@@ -144,6 +157,7 @@ void Election::look() {
   }
   core_.compare_with(others());
   const auto leads = active();
+  if (leads && leads->epoch > reign_) could_not_commit_ = false;
   if (!leads || leads->id == id_)
     core_.name_active("");
   else
@@ -157,20 +171,30 @@ std::vector<wire::ReplicaInfo> Election::rivals() const {
   for (const wire::ReplicaInfo& replica : rivals) furthest = std::max(furthest, replica.applied);
   std::erase_if(rivals, [&](const wire::ReplicaInfo& replica) {
     return replica.id == id_ || replica.role != wire::ReplicaRole::kStandby ||
-           replica.applied.value + kFarBehind < furthest.value;
+           !links_->could_commit(replica) || replica.applied.value + kFarBehind < furthest.value;
   });
   return rivals;
 }
 
-unsigned Election::rank() const {
-  unsigned before = 0;
-  for (const wire::ReplicaInfo& rival : rivals()) {
-    const bool far_behind = core_.applied().value + kFarBehind < rival.applied.value;
-    if (far_behind || rival.priority > options_.priority ||
-        (rival.priority == options_.priority && rival.name < options_.name))
-      ++before;
+nanoseconds Election::turn() const {
+  const wire::ReplicaInfo own = self();
+  const std::vector<wire::ReplicaInfo> all = rivals();
+  const auto is_slow = [&](const wire::ReplicaInfo& replica) {
+    const auto outdoes = [&](const wire::ReplicaInfo& other) {
+      return links_->could_commit(other) && is_far_quicker(other.reach, replica.reach.usual);
+    };
+    return outdoes(own) || std::ranges::any_of(all, outdoes);
+  };
+  const bool is_last = could_not_commit_ || !links_->could_commit(own) || is_slow(own);
+  nanoseconds wait = is_last && !all.empty() ? kBeforeTheLast : nanoseconds(0);
+  for (const wire::ReplicaInfo& rival : all) {
+    const bool far_behind = own.applied.value + kFarBehind < rival.applied.value;
+    const bool is_before = far_behind || rival.priority > own.priority ||
+                           (rival.priority == own.priority && rival.name < own.name);
+    if (is_last || (is_before && !is_slow(rival)))
+      wait += kTurn + links_->round_trip() + 2 * bounded_round_trip(rival.reach);
   }
-  return before;
+  return wait;
 }
 
 // --- Standing ---
@@ -202,8 +226,8 @@ Task<void> Election::run() {
         .exclusiveJoin(kj::mv(stopped));
     look();
     if (!may_stand()) continue;
-    if (const unsigned others = is_successor() ? 0 : rank(); others > 0) {
-      co_await seams_.clock.after(others * (kTurn + links_->round_trip()));
+    if (const nanoseconds wait = is_successor() ? nanoseconds(0) : turn(); wait.count() > 0) {
+      co_await seams_.clock.after(wait);
       look();
       if (!may_stand()) continue;
     }
@@ -214,6 +238,7 @@ Task<void> Election::run() {
 Task<void> Election::stand() {
   auto reign = co_await core_.lead(false);
   if (reign) co_return;
+  if (reign.error().code() == ErrorCode::kOutcomeUnknown) could_not_commit_ = true;
   if (std::exchange(said_, reign.error().text()) != reign.error().text())
     seams_.log(LogLevel::kInfo, fmt::format("election: {}", said_));
   // Two that stood at the same moment must not do so again.

@@ -72,8 +72,9 @@ class Election final : private ElectionVoice {
   bool may_stand() const;
   void look();
   void look_for_pause();
-  // How many others stand before this one. They could lead, and are not far behind.
-  unsigned rank() const;
+  // How long this one waits for those that stand before it (protocol R71).
+  std::chrono::nanoseconds turn() const;
+  // The other standbys that could commit, and are not far behind.
   std::vector<wire::ReplicaInfo> rivals() const;
   Result<wire::ReplicaInfo> successor(const std::string& name) const;
 
@@ -94,6 +95,7 @@ class Election final : private ElectionVoice {
   std::chrono::nanoseconds retry_;
   std::chrono::nanoseconds penalty_until_{0};
   std::chrono::nanoseconds penalty_{0};
+  bool could_not_commit_ = false;  // and no other replica has led since
   std::string said_;  // why the last attempt failed
 
   // The newest reign that was given up for somebody.

@@ -60,7 +60,6 @@ Task<Result<void>> Leader::recover() {
   const bool hot = state_.is_good();
   if (!hot) CO_TRY(co_await recovery.begin());
   WriterClaim claim{config_.writer_name, config_.host, state_.machine().schema(), config_.force};
-  claim.aids = config_.aids;
   if (config_.complete_claim) config_.complete_claim(claim);
   auto writer = co_await journal_->become_writer(std::move(claim));
   if (!writer) co_return fail(writer.error().within("becoming the writer"));

@@ -60,7 +60,6 @@ struct LeaderConfig {
   std::function<kj::Promise<Result<void>>()> confirm_state;
   // Hears of the state as of each checkpoint mark.
   std::function<void(FrozenState, ImageDirectory&)> on_mark;
-  ElectionAids* aids = nullptr;
   // Adds what the election knows of the last writer. May be empty.
   std::function<void(WriterClaim&)> complete_claim;
 };

@@ -46,8 +46,6 @@ class ReplicaCore final : public EngineCore {
   Task<Result<void>> load();
   // Follows the journal from now on, whenever it does not lead.
   void begin_following(MembersAhead ahead);
-  // For the reigns from now on. May be null.
-  void set_aids(ElectionAids* aids) { config_.aids = aids; }
   // The epoch of the reign, which has begun when this resolves. `force`: see WriterClaim. It
   // waits until the user has stopped the work of the last reign.
   Task<Result<Epoch>> lead(bool force = true, Caller caller = Caller::kOther);
@@ -108,7 +106,7 @@ class ReplicaCore final : public EngineCore {
 
   Seams seams_;
   const JournalOpener open_;
-  LeaderConfig config_;
+  const LeaderConfig config_;
   LiveState state_;
   UnloggedKeeper unlogged_;
   StateChecks checks_;

@@ -141,4 +141,6 @@ varve_library(journal
     stored/stored_writer.cc
     stored/stored_journal.cc
     kinds/stored_kind.cc
+    quorum/election_aids.cc
+    quorum/node_probe.cc
   LINKS varve_editlog varve_fsimage varve_journal_schema varve_store)

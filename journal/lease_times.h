@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <cstdint>
 
 namespace varve {
 
@@ -14,11 +15,17 @@ inline constexpr std::chrono::nanoseconds kGrace = std::chrono::milliseconds(5);
 // How often a writer that wants to know whether it holds asks each node.
 inline constexpr std::chrono::nanoseconds kSignInterval = std::chrono::milliseconds(50);
 
-// For so long after it began to ask, a writer counts a node's answer.
+// For so long after it began to ask, a writer counts a near node's answer.
 inline constexpr std::chrono::nanoseconds kHold = std::chrono::milliseconds(250);
 // No writer of any version counts longer. A node that starts does not know what it answered before,
 // so it assumes this.
 inline constexpr std::chrono::nanoseconds kHoldMax = std::chrono::seconds(1);
+// The hold that a sign of life asks for, or that its answer gives.
+constexpr std::chrono::nanoseconds hold_of(std::uint64_t ms) {
+  constexpr std::uint64_t kMillion = 1'000'000;
+  return std::chrono::milliseconds(
+      std::clamp<std::uint64_t>(ms, kHold.count() / kMillion, kHoldMax.count() / kMillion));
+}
 
 // Waits are made for kLease. This is one after which a writer or a connection is given up: it lasts
 // as long as a longer lease.

@@ -66,7 +66,7 @@ Task<Error> AppendSession::receive_all() {
       co_await channel_->when_unsent_below(limits_.unsent_bytes_max);
     auto message = co_await channel_->receive();
     if (!message) co_return message.error();
-    if (writer_.epoch >= copy_.fence()) lease_.hear();
+    if (writer_.epoch >= copy_.fence()) lease_.hear(writer_.epoch);
     const Result<void> served = serve_all(*message);
     if (store_arrived_now())
       co_await give_way();

@@ -58,8 +58,14 @@ ControlSession::ControlSession(Seams seams, const Node& node, kj::Own<StreamChan
 
 ControlSession::~ControlSession() noexcept(false) {}
 
-wire::Opened ControlSession::opened() const {
-  if (const HostedJournal* journal = node_.journals.find(journal_)) return journal->state();
+wire::CopyState ControlSession::tell_state(const HostedJournal& journal) {
+  wire::CopyState state = journal.state();
+  told_nobody_writes_ = state.writer_alive.empty();
+  return state;
+}
+
+wire::Opened ControlSession::opened() {
+  if (const HostedJournal* journal = node_.journals.find(journal_)) return tell_state(*journal);
   return wire::NodeFacts{node_.options.name, node_.options.version, node_.boot,
                          node_.journals.names(), newest_level()};
 }
@@ -80,14 +86,18 @@ Task<void> ControlSession::answer_all() {
     if (!message || message->head.stream_kind() != StreamKind::kRequest) co_return;
     auto request = wire::decode_request(message->control());
     wire::Answer answered = wire::Done{};
+    std::uint32_t padding_bytes = 0;
     if (request) {
+      if (const auto* probe = std::get_if<wire::StateRequest>(&*request))
+        padding_bytes = probe->padding_bytes;
       answered = co_await answer(std::move(*request));
       if (const auto* refused = std::get_if<wire::Refusal>(&answered))
         node_.refusals.note(*refused);
     } else {
       answered = wire::Refusal::of(request.error());
     }
-    channel_->send(control_head(StreamKind::kAnswer, message->head.number), wire::encode(answered));
+    channel_->send(control_head(StreamKind::kAnswer, message->head.number),
+                   wire::encode(answered, padding_bytes));
   }
 }
 
@@ -144,11 +154,13 @@ Task<wire::Answer> ControlSession::answer(wire::Request request) {
                             "no active replica is connected to this node, nor the one that shall "
                             "lead");
   }
-  co_return wire::Answer(journal->state());
+  co_return wire::Answer(tell_state(*journal));
 }
 
 Task<wire::Answer> ControlSession::promise(HostedJournal& journal, wire::PromiseRequest request) {
-  if (!request.force && journal.lease().forbids())
+  // This candidate could not know of the other one. The higher epoch wins (protocol R72).
+  const bool is_tie = told_nobody_writes_ && journal.lease().expects_candidate();
+  if (!request.force && !is_tie && journal.lease().forbids())
     co_return refused(ErrorCode::kBusy,
                       fmt::format("journal {} on {}: {} is alive", journal_, node_.options.name,
                                   journal.state().writer_alive));

@@ -45,13 +45,15 @@ class ControlSession {
   Task<wire::Answer> answer(wire::Request request);
   Task<wire::Answer> promise(HostedJournal& journal, wire::PromiseRequest request);
   Task<wire::Answer> pass(PassedQuestions* to, wire::Request request, std::string nobody);
-  wire::Opened opened() const;
+  wire::Opened opened();
+  wire::CopyState tell_state(const HostedJournal& journal);
 
   Seams seams_;
   const Node& node_;
   kj::Own<StreamChannel> channel_;
   PeerRights rights_;
   std::string journal_;
+  bool told_nobody_writes_ = false;  // by the last state on this connection
 };
 
 }  // namespace varve

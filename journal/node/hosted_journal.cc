@@ -56,7 +56,9 @@ Task<JournalCopy::PromiseAnswer> HostedJournal::promise(Epoch epoch, Uuid writer
 
 void HostedJournal::release(Epoch epoch) {
   lease_.holds().release(epoch);
-  if (epoch != copy_->fence()) return;
+  // The next writer may be connected before this node has its promise.
+  const auto is_newer = [epoch](Epoch present) { return present > epoch; };
+  if (epoch != copy_->fence() || std::ranges::any_of(present_, is_newer)) return;
   history_.end("gave up the lead");
   lease_.end();
 }

@@ -34,7 +34,7 @@ class HostedJournal {
     Presence(HostedJournal& journal, Epoch epoch) : journal_(journal), epoch_(epoch) {
       journal_.present_.push_back(epoch);
       journal_.history_.connect(epoch);
-      journal_.lease_.hear();
+      journal_.lease_.hear(epoch);
     }
     ~Presence() { journal_.note_end_of_connection(epoch_); }
     KJ_DISALLOW_COPY(Presence);

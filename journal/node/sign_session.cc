@@ -21,9 +21,11 @@ Task<void> SignSession::answer_all() {
     if (!message || message->head.stream_kind() != StreamKind::kSign) co_return;
     if (journal_.copy().objection(writer_.epoch, writer_.writer)) co_return;
     heard_ = true;
-    journal_.lease().hear();
-    if (journal_.lease().holds().give(writer_.epoch))
-      channel_->send(control_head(StreamKind::kHeard, message->head.number));
+    journal_.lease().hear(writer_.epoch);
+    StreamHead heard = control_head(StreamKind::kHeard, message->head.number);
+    heard.committed = message->head.committed;
+    if (journal_.lease().holds().give(writer_.epoch, hold_of(heard.committed)))
+      channel_->send(heard);
   }
 }
 

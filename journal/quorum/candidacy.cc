@@ -15,6 +15,7 @@
 #include "base/tasks.h"
 #include "journal/directory_member.h"
 #include "journal/quorum/commit_rule.h"
+#include "journal/quorum/election_aids.h"
 #include "journal/quorum/log_choice.h"
 #include "journal/segment_schema.h"
 #include "journal/wire/frame_stream.h"
@@ -23,6 +24,7 @@ namespace varve {
 namespace {
 
 constexpr std::uint64_t kEpochsApart = 1024;
+constexpr std::chrono::nanoseconds kAvoidAtMost = std::chrono::seconds(1);
 
 // One attempt: an epoch above every one that was seen, and the talks with all members about it.
 class Attempt {
@@ -44,7 +46,7 @@ class Attempt {
         co_return fail(ErrorCode::kBusy, fmt::format("{} writes and is alive", writer_alive_));
       if (epoch_) {
         CO_ASSIGN_OR_RETURN(const std::optional<LogChoice> choice, choose_log(promised_));
-        if (choice) {
+        if (choice && !is_outbid()) {
           CO_TRY(check_home(choice->configuration));
           auto reign = co_await take_over(*choice);
           if (reign) co_return kj::mv(reign);
@@ -52,7 +54,7 @@ class Attempt {
           problems_[promised_[choice->best].address] = reign.error().text();
           continue;
         }
-        if (fenced_out())
+        if (fenced_out() || is_outbid())
           co_return fail(
               ErrorCode::kFenced,
               fmt::format("epoch {} is promised to another candidate", highest_promised_.value));
@@ -84,6 +86,11 @@ class Attempt {
 
   // Asks again until the member has promised or refused.
   Task<void> converse(std::string address) {
+    // Its small answers may pass, and then the frames of its log would not.
+    const ElectionAids* aids = candidate_.claim.aids;
+    const auto until = seams_.clock.now() + kAvoidAtMost;
+    while (aids != nullptr && aids->avoids(address) && seams_.clock.now() < until)
+      co_await seams_.clock.after(options_.retry);
     while (true) {
       auto said = co_await ask(address);
       if (said) co_return;
@@ -117,6 +124,9 @@ class Attempt {
   Task<Result<void>> ask(std::string address) {
     CO_ASSIGN_OR_RETURN(Greeting node, co_await greet(address));
     note(address, node.state);
+    // The lease may end here a moment later than at the other voters.
+    if (!node.state.writer_alive.empty() && !candidate_.claim.force && !epoch_)
+      co_return fail(ErrorCode::kBusy, fmt::format("{} is alive", node.state.writer_alive));
     // A node without a vote is not asked for a promise. The promise would not count, and if this
     // attempt fails the node would refuse the writer.
     while (!epoch_ || !votes(address)) {
@@ -220,6 +230,14 @@ class Attempt {
     return ok();
   }
 
+  // A voter with a higher promise would end the reign at once (protocol R14). Without force a new
+  // attempt would have to wait for the lease of this one.
+  bool is_outbid() const {
+    return candidate_.claim.force && std::ranges::any_of(seen_, [this](const auto& seen) {
+             return seen.second.state.promised > *epoch_ && votes(seen.first);
+           });
+  }
+
   bool fenced_out() const {
     if (refused_.empty()) return false;
     // The voters that did not refuse must still be a majority, as far as voters are known.
@@ -248,11 +266,15 @@ class Attempt {
     reign.older_holds_until = older_holds_until_;
     reign.configuration = choice.configuration;
     reign.base = choice.highest_committed;
+    // The log stands still since that member has promised.
+    Task<Result<wire::Segments>> listing = connections_.at(best.address)->list_segments();
     if (reign.base.txid < end.txid) {
+      const Seams seams = seams_.over(
+          candidate_.network_for_tail ? candidate_.network_for_tail(best.address) : seams_.network);
       std::vector<LogPosition> after{reign.base};
       CO_ASSIGN_OR_RETURN(
           kj::Own<FrameStream> stream,
-          co_await FrameStream::open(seams_, best.address, reign.journal, std::move(after), end,
+          co_await FrameStream::open(seams, best.address, reign.journal, std::move(after), end,
                                      options_.node_patience));
       while (stream->position().txid < end.txid) {
         CO_ASSIGN_OR_RETURN(const std::vector<FramePtr> frames, co_await stream->next());
@@ -264,24 +286,21 @@ class Attempt {
       co_return fail(ErrorCode::kDamaged,
                      fmt::format("{} says that its log ends with {} at txid {}, found {}",
                                  best.address, to_hex(end.digest), end.txid.value, to_hex(found)));
-    CO_TRY(co_await list_segments(best.address, reign));
+    CO_ASSIGN_OR_RETURN(const wire::Segments held, co_await kj::mv(listing));
+    take_segments(held, reign);
     co_return kj::mv(reign);
   }
 
-  // The log stands still since that member has promised.
-  Task<Result<void>> list_segments(std::string address, WonReign& reign) {
-    CO_ASSIGN_OR_RETURN(const wire::Segments held,
-                        co_await connections_.at(address)->list_segments());
+  static void take_segments(const wire::Segments& held, WonReign& reign) {
     reign.segments = held.all;
     const TxId end = reign.end().txid;
-    if (!held.growing || held.all.empty() || held.all.back().last != end) co_return ok();
+    if (!held.growing || held.all.empty() || held.all.back().last != end) return;
     const SegmentStart own{reign.schema.compiled, reign.schema.transaction_type, reign.schema.name,
                            Configuration()};
     // Protocol R50.
     if (held.growing->schema == schema_digest(own))
       reign.segment =
           Framer::Segment{held.growing->space, end.value + 1 - held.all.back().name.first.value};
-    co_return ok();
   }
 
   std::string no_majority() const {

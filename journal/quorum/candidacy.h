@@ -33,6 +33,8 @@ struct Candidate {
   std::function<kj::Own<NodeConnection>(const std::string&)> take_connection;
   // Is told the address of each voter that is asked for its promise. May be empty.
   std::function<void(const std::string&)> on_asking;
+  // Gives a network on which a connection to that voter may be ready. May be empty.
+  std::function<Network&(const std::string&)> network_for_tail;
 };
 
 // Asks the voters for promises, chooses the log to continue, and reads its tail. When it resolves,

@@ -26,7 +26,8 @@ ElectionLink::ElectionLink(Seams seams, const JournalIdentity& journal, std::str
       journal_(journal),
       address_(std::move(address)),
       voice_(voice),
-      on_news_(std::move(on_news)) {
+      on_news_(std::move(on_news)),
+      probe_(seams, journal, address_) {
   tasks_.add(run());
 }
 
@@ -65,6 +66,7 @@ Task<Error> ElectionLink::connect() {
     co_return Error(ErrorCode::kDamaged,
                     fmt::format("{} did not say where its log ends", address_));
   channel_ = kj::mv(opened->channel);
+  probe_.hurry();
   hear({std::move(*state), {}});
   kj::Promise<Error> receiving = receive_all(*channel_);
   kj::Promise<Error> telling = tell_all(*channel_);

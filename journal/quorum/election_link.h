@@ -17,6 +17,7 @@
 #include "base/task.h"
 #include "base/tasks.h"
 #include "journal/journal_identity.h"
+#include "journal/quorum/node_probe.h"
 #include "journal/wire/replica_links.h"
 #include "journal/wire/stream_channel.h"
 #include "journal/wire/wire.h"
@@ -36,6 +37,7 @@ class ElectionLink {
   const wire::RollCall* heard_within(std::chrono::nanoseconds age) const;
   // Says at once how the replica is.
   void tell() { tell_.raise(); }
+  NodeProbe& probe() { return probe_; }
 
  private:
   Task<void> run();
@@ -53,6 +55,7 @@ class ElectionLink {
   const std::string address_;
   ElectionVoice& voice_;
   const std::function<void()> on_news_;
+  NodeProbe probe_;
   std::optional<wire::RollCall> heard_;
   std::chrono::nanoseconds heard_at_{0};
   std::string logged_problem_;

@@ -15,9 +15,9 @@ namespace {
 constexpr std::chrono::nanoseconds kJustNow = std::chrono::milliseconds(200);
 constexpr std::chrono::nanoseconds kEver = std::chrono::nanoseconds::max();
 
-// Of two things that one replica said, which one is newer.
+// Of two things that one replica said, which one is newer. An older version tells no time.
 auto age_of(const wire::ReplicaInfo& replica) {
-  return std::tuple(replica.epoch, replica.since_wall_us, replica.applied);
+  return std::tuple(replica.told_us, replica.epoch, replica.since_wall_us, replica.applied);
 }
 
 }  // namespace
@@ -32,6 +32,18 @@ ElectionLinks::ElectionLinks(Seams seams, JournalIdentity journal,
 
 void ElectionLinks::tell() {
   for (auto& link : links_) link->tell();
+}
+
+void ElectionLinks::describe(wire::ReplicaInfo& self) const {
+  self.reach = aids_.reach();
+  self.told_us = seams_.clock.now() / std::chrono::microseconds(1);
+  if (aids_.gave_way(self.epoch)) self.released = true;
+}
+
+ElectionLink* ElectionLinks::find(const std::string& address) {
+  for (auto& link : links_)
+    if (link.get() != nullptr && link->address() == address) return link.get();
+  return nullptr;
 }
 
 void ElectionLinks::on_news() {

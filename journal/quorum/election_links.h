@@ -14,8 +14,10 @@
 #include "base/signal.h"
 #include "base/tasks.h"
 #include "editlog/format/control.h"
+#include "journal/journal.h"
 #include "journal/journal_identity.h"
 #include "journal/lease_setting.h"
+#include "journal/quorum/election_aids.h"
 #include "journal/quorum/election_link.h"
 
 namespace varve {
@@ -46,8 +48,16 @@ class ElectionLinks final : public ReplicaLinks {
   ElectionPause pause() const override {
     return {members_.paused_at.value, members_.pause_seconds};
   }
+  void complete(WriterClaim& claim) const override { claim.aids = &aids_; }
+  void describe(wire::ReplicaInfo& self) const override;
+  bool could_commit(const wire::ReplicaInfo& replica) const override {
+    return reaches_majority(replica.reach, members_);
+  }
+  void set_replaceable(bool replaceable) override { aids_.set_replaceable(replaceable); }
+  // Null when no member has that address.
+  ElectionLink* find(const std::string& address);
 
-  std::chrono::nanoseconds round_trip() const override { return std::chrono::nanoseconds(0); }
+  std::chrono::nanoseconds round_trip() const override { return bounded_round_trip(aids_.reach()); }
   std::chrono::nanoseconds lease() const override { return lease_of(members_); }
   std::string_view meeting_place() const override { return "the journal nodes"; }
 
@@ -61,6 +71,7 @@ class ElectionLinks final : public ReplicaLinks {
   LogConfiguration configuration_;  // the newest that a member has told
   Configuration members_;           // the same, decoded
   std::vector<kj::Own<ElectionLink>> links_;
+  mutable ElectionAids aids_{seams_.clock, *this};  // the writer changes it
   Signal news_;
   Tasks tasks_;  // destroyed first
 };

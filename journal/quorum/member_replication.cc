@@ -37,15 +37,19 @@ void MemberReplication::start() {
 
 Task<void> MemberReplication::run() {
   while (true) {
+    // A new connection would renew the lease.
+    while (log_.silent_behind()) co_await seams_.clock.after(options_.retry_min);
     const auto began = seams_.clock.now();
+    const bool relayed = progress_.relays;
     const Error ended = co_await connect();
+    const bool turns_to_relay = progress_.relays && !relayed;
     const bool worked = connected() && session_->has_worked();
     const bool lasted = seams_.clock.now() - began >= kLasting;
     session_ = nullptr;
     note_end(ended);
     // A member without room proves the empty append of each new connection, and refuses the next.
     if (worked && (lasted || ended.code() != ErrorCode::kNoSpace)) retry_ = options_.retry_min;
-    if (worked && lasted) {
+    if ((worked && lasted) || turns_to_relay) {
       // At once: the member waits only a moment before it lets another writer stand. One that ends
       // each connection soon, as with a full disk, has a pause.
       co_await seams_.clock.after(std::chrono::nanoseconds(0));

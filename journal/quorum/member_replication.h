@@ -48,12 +48,19 @@ class MemberReplication {
   void send_now() {
     if (connected()) session_->send_now();
   }
+  // Commits wait for this member. If it lags, the writer brings it the frames (protocol R73).
+  void hurry() {
+    if (connected()) session_->hurry();
+  }
 
   // Txid 0: the member has acknowledged nothing yet.
   const LogPosition& acknowledged() const { return progress_.acknowledged; }
   // See MemberSigns.
   std::chrono::nanoseconds heard() const {
     return signs_.get() == nullptr ? std::chrono::nanoseconds(0) : signs_->heard();
+  }
+  std::chrono::nanoseconds held_until() const {
+    return signs_.get() == nullptr ? std::chrono::nanoseconds(0) : signs_->held_until();
   }
   bool connected() const { return session_.get() != nullptr; }
   bool streaming() const { return connected() && session_->streaming(); }

@@ -5,7 +5,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/check.h"
 #include "base/result.h"
+#include "journal/wire/frame_stream.h"
 #include "journal/wire/node_connection.h"
 
 namespace varve {
@@ -33,7 +35,10 @@ MemberSession::MemberSession(Seams seams, ReplicatedLog& log, const Member& memb
 kj::Promise<Error> MemberSession::when_over() {
   kj::Promise<Error> receiving = receive_all();
   kj::Promise<Error> guarding = keep_alive();
-  return receiving.exclusiveJoin(kj::mv(guarding));
+  kj::Promise<Error> giving_up = pull_given_up_.wait().then([this] {
+    return error(ErrorCode::kIo, "commits wait for its pull; the writer brings the frames instead");
+  });
+  return receiving.exclusiveJoin(kj::mv(guarding)).exclusiveJoin(kj::mv(giving_up));
 }
 
 bool MemberSession::level() const {
@@ -76,11 +81,14 @@ Result<void> MemberSession::match(const wire::CopyState& state) {
     return ok();
   }
   state_ = State::kStuck;
+  held_ = state.branches;
   return order_pull();
 }
 
 Result<void> MemberSession::order_pull() {
-  const auto source = log_.source_for(member_.disk, progress_.pulls);
+  const bool relays = progress_.relays && !holed_;
+  const auto source = relays ? log_.relay_source_for(member_.disk, progress_.failed_relays)
+                             : log_.source_for(member_.disk, progress_.pulls);
   if (!source) {
     state_ = State::kStuck;
     progress_.problem = fmt::format(
@@ -88,6 +96,10 @@ Result<void> MemberSession::order_pull() {
         "it answers",
         member_.address);
     if (holed_) return fail(ErrorCode::kDamaged, progress_.problem);
+    return ok();
+  }
+  if (relays) {
+    tasks_.add(relay(*source));
     return ok();
   }
   ++progress_.pulls;
@@ -121,11 +133,16 @@ Task<void> MemberSession::order_restart(std::string source) {
   order(std::move(restart));
 }
 
-void MemberSession::order(wire::Order order) {
+void MemberSession::forget_sent() {
   window_.restart();
   // The answer to an order to settle would not be read any more: it is given again.
   if (std::exchange(settling_, 0) != 0) mending_ = true;
+}
+
+void MemberSession::order(wire::Order order) {
+  forget_sent();
   state_ = State::kOrdered;
+  pulls_ = std::holds_alternative<wire::PullOrder>(order);
   ordered_ = window_.next_number();
   channel_->send(control_head(StreamKind::kOrder, ordered_), wire::encode(order));
 }
@@ -139,6 +156,60 @@ void MemberSession::settle_if_due() {
   settling_ = window_.next_number();
   channel_->send(control_head(StreamKind::kOrder, settling_),
                  wire::encode(wire::Order(wire::SettleOrder{settle_at_})));
+}
+
+// --- Relaying ---
+
+// A pull ends with its connection. On the next one the member says how far it has come.
+void MemberSession::hurry() {
+  const bool is_pulling = state_ == State::kOrdered && pulls_;
+  if (holed_ || progress_.failed_relays > 0 || (!is_pulling && state_ != State::kStuck)) return;
+  progress_.relays = true;
+  if (is_pulling)
+    pull_given_up_.raise();
+  else
+    try_to_order_pull();
+}
+
+Task<void> MemberSession::relay(std::string source) {
+  CHECK(!holed_, member_.address);
+  forget_sent();
+  state_ = State::kRelaying;
+  const std::uint64_t begun = window_.next_number();
+  const Result<void> relayed = co_await relay_frames(source, begun);
+  if (!window_.is_valid(begun)) co_return;  // the member has said anew where it stands
+  if (relayed) {
+    state_ = State::kStreaming;
+    send_append({});  // it may have had all of them
+    send_more();
+  } else if (relayed.error().code() == ErrorCode::kNotFound) {
+    state_ = State::kLookingUp;
+    co_await order_restart(std::move(source));
+  } else {
+    state_ = State::kStuck;
+    progress_.problem = relayed.error().text();
+    progress_.relays = false;  // pulls and relays take turns
+    ++progress_.failed_relays;
+  }
+}
+
+// The source proves that it has `to`, which is committed. So its frames are this writer's.
+Task<Result<void>> MemberSession::relay_frames(std::string source, std::uint64_t begun) {
+  const LogPosition to = log_.committed();
+  CO_ASSIGN_OR_RETURN(kj::Own<FrameStream> stream,
+                      co_await FrameStream::open(seams_, std::move(source), log_.journal(), held_,
+                                                 to, options_.patience));
+  if (!window_.is_valid(begun)) co_return ok();
+  next_ = stream->position();
+  while (next_.txid < to.txid && !log_.window().holds(next_)) {
+    CO_ASSIGN_OR_RETURN(const std::vector<FramePtr> frames, co_await stream->next());
+    while (window_.is_valid(begun) && window_.bytes() >= options_.window_bytes)
+      co_await answered_.wait();
+    if (!window_.is_valid(begun)) break;
+    send_append(frames);
+    held_ = {next_};
+  }
+  co_return ok();
 }
 
 // --- What the member says ---
@@ -158,7 +229,8 @@ Task<Error> MemberSession::keep_alive() {
     }
     if (state_ == State::kStreaming) {
       send_more();
-      if (seams_.clock.now() - said_ >= heartbeat && window_.empty()) send_append({});
+      if (seams_.clock.now() - said_ >= heartbeat && window_.empty() && !log_.silent_behind())
+        send_append({});
       settle_if_due();
     } else if (state_ == State::kStuck) {
       try_to_order_pull();
@@ -173,6 +245,7 @@ Task<Error> MemberSession::receive_all() {
     silence_.renew();
     auto taken = take(*message);
     if (!taken) co_return taken.error();
+    answered_.raise();
   }
 }
 
@@ -231,6 +304,10 @@ Result<void> MemberSession::take_stored(const StreamHead& head) {
 
 void MemberSession::acknowledge(const LogPosition& position) {
   proven_ = position.txid;
+  if (position.txid >= log_.window().base().txid) {
+    progress_.relays = false;
+    progress_.failed_relays = 0;
+  }
   if (position.txid <= progress_.acknowledged.txid) return;
   progress_.acknowledged = position;
   log_.on_acknowledged();
@@ -245,7 +322,11 @@ Result<void> MemberSession::take_refusal(const StreamHead& head, const wire::Ref
     state_ = purged ? State::kLookingUp : State::kStuck;
     progress_.problem = refusal.text;
     if (purged) tasks_.add(order_restart(source_));
-    if (purged || !holed_) return ok();
+    const bool unreachable = refusal.code == ErrorCode::kIo || refusal.code == ErrorCode::kClosed;
+    if (pulls_ && unreachable && !holed_ && member_.role != MemberRole::kLearner)
+      progress_.relays = true;  // on a new connection, as in hurry()
+    else if (purged || !holed_)
+      return ok();
   }
   return fail(error(refusal.code, refusal.text));
 }
@@ -281,10 +362,12 @@ void MemberSession::send_more() {
   while (state_ == State::kStreaming && window_.bytes() < options_.window_bytes) {
     if (!log.holds(next_)) {
       // The member was so slow that the writer's memory does not reach back to it any more.
+      held_ = {next_};
       if (window_.empty()) try_to_order_pull();
       return;
     }
-    const TxId upto = mending_ ? log_.committed().txid : log.end().txid;
+    const TxId upto =
+        mending_ ? log_.committed().txid : log_.silent_behind().value_or(log.end().txid);
     const std::vector<FramePtr> frames = log.behind(next_, upto, options_.message_bytes);
     if (frames.empty()) break;
     send_append(frames);

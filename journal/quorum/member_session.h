@@ -1,6 +1,7 @@
 // One connection to a member: finds the highest point that its copy and the writer's log have in
-// common, and sends the frames behind it, within a window of bytes. Orders a pull when the writer's
-// memory does not reach back to that point (protocol R17, R24 and R25).
+// common, and sends the frames behind it, within a window of bytes. When the writer's memory does
+// not reach back to that point, it orders a pull or relays the frames (protocol R17, R24, R25,
+// R73).
 //
 // Owns:      the connection; the frames that are being sent.
 // Threads:   the event loop's.
@@ -17,6 +18,7 @@
 
 #include "base/patience.h"
 #include "base/seams.h"
+#include "base/signal.h"
 #include "base/task.h"
 #include "base/tasks.h"
 #include "editlog/format/control.h"
@@ -37,6 +39,8 @@ struct MemberProgress {
   TxId joined;
   std::uint64_t pulls = 0;  // ordered
   std::string problem;      // why the member does not keep up, for people; empty when it does
+  bool relays = false;      // the writer brings the missing frames, and orders no pull
+  std::uint64_t failed_relays = 0;  // in a row
 };
 
 // Tells the writer that its reign is over when this refusal proves it (protocol R14).
@@ -58,6 +62,7 @@ class MemberSession {
   // See MemberReplication.
   void wake();
   void send_now();
+  void hurry();
   bool streaming() const { return state_ == State::kStreaming; }
   bool certain() const { return !mending_ && settling_ == 0; }
   bool level() const;
@@ -71,6 +76,7 @@ class MemberSession {
     kStreaming,
     kOrdered,    // an order is under way
     kLookingUp,  // asks another member where its log begins: this one will begin there too
+    kRelaying,   // sends frames that it reads from another member
   };
 
   Task<Error> receive_all();
@@ -85,6 +91,9 @@ class MemberSession {
   void try_to_order_pull();
   Task<void> order_restart(std::string source);
   void order(wire::Order order);
+  void forget_sent();
+  Task<void> relay(std::string source);
+  Task<Result<void>> relay_frames(std::string source, std::uint64_t begun);
   bool has_sent_all() const;
   void send_more();
   void send_append(const std::vector<FramePtr>& frames);
@@ -103,6 +112,10 @@ class MemberSession {
   TxId proven_;                // since it said where it stands
   TxId told_committed_;
   bool holed_ = false;          // its newest segment is damaged below its end: it takes no frames
+  std::vector<LogPosition> held_;  // by the member, when it was found to lag
+  bool pulls_ = false;             // the order under way is a pull
+  Signal pull_given_up_;
+  Signal answered_;
   std::string source_;          // of the newest pull
   bool mending_ = false;        // its tail is not certain: it takes only what is committed
   TxId settle_at_;              // when it holds this its tail is certain again

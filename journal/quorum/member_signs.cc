@@ -1,5 +1,6 @@
 #include "journal/quorum/member_signs.h"
 
+#include <algorithm>
 #include <utility>
 #include <variant>
 
@@ -17,7 +18,7 @@ MemberSigns::MemberSigns(Seams seams, ReplicatedLog& log, const Member& member,
 
 Task<void> MemberSigns::run() {
   while (true) {
-    co_await connect();
+    if (!log_.silent_behind()) co_await connect();
     co_await seams_.clock.after(options_.sign_interval);
   }
 }
@@ -38,8 +39,12 @@ Task<void> MemberSigns::connect() {
 
 Task<void> MemberSigns::send_all(StreamChannel& channel) {
   while (true) {
-    if (!signs_.too_many())
-      channel.send(control_head(StreamKind::kSign, signs_.add(seams_.clock.since_boot())));
+    if (!signs_.too_many() && !log_.silent_behind()) {
+      StreamHead sign = control_head(StreamKind::kSign, signs_.add(seams_.clock.since_boot()));
+      // The hold must last until the next answers come.
+      sign.committed = (2 * round_trip_ + 3 * kSignInterval) / std::chrono::milliseconds(1);
+      channel.send(sign);
+    }
     co_await seams_.clock.after(options_.sign_interval);
   }
 }
@@ -51,6 +56,8 @@ Task<void> MemberSigns::receive_all(StreamChannel& channel) {
     const auto sent = signs_.take(message->head.number);
     if (!sent || *sent <= heard_) continue;
     heard_ = *sent;
+    held_until_ = std::max(held_until_, heard_ + hold_of(message->head.committed));
+    round_trip_ = seams_.clock.since_boot() - heard_;
     log_.on_heard();
   }
 }

@@ -30,6 +30,8 @@ class MemberSigns {
   // When the newest sign that the member has heard began to be sent, by Clock::since_boot(); 0: it
   // has heard none.
   std::chrono::nanoseconds heard() const { return heard_; }
+  // Until then the member's answers count for the hold.
+  std::chrono::nanoseconds held_until() const { return held_until_; }
 
  private:
   Task<void> run();
@@ -43,6 +45,8 @@ class MemberSigns {
   const Member& member_;
   const ReplicationOptions options_;
   std::chrono::nanoseconds heard_{0};
+  std::chrono::nanoseconds held_until_{0};
+  std::chrono::nanoseconds round_trip_{0};  // of the newest answer
   SignsOfLife signs_;  // of this connection
   Tasks tasks_;        // destroyed first
 };

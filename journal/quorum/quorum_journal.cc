@@ -10,6 +10,7 @@
 #include "journal/lease_setting.h"
 #include "journal/lease_times.h"
 #include "journal/quorum/candidacy.h"
+#include "journal/quorum/election_aids.h"
 #include "journal/wire/node_connection.h"
 
 namespace varve {
@@ -49,12 +50,19 @@ Task<Result<kj::Own<JournalWriter>>> QuorumJournal::do_become_writer(WriterClaim
   candidate.journal = members_.journal();
   candidate.addresses = members_.addresses();
   candidate.claim = std::move(claim);
-  candidate.take_connection = [this](const std::string& address) {
-    return members_.take_connection(address);
+  ElectionAids* aids = candidate.claim.aids;
+  candidate.take_connection = [this, aids](const std::string& address) {
+    kj::Own<NodeConnection> kept = members_.take_connection(address);
+    return kept.get() != nullptr || aids == nullptr ? kj::mv(kept) : aids->take_connection(address);
   };
   candidate.on_asking = [this](const std::string& address) {
     early_.prepare(address);
     if (options_.writer.replication.sign_interval.count() > 0) early_.prepare(address);
+  };
+  // The tail is read on one of these connections, and another one is made meanwhile.
+  candidate.network_for_tail = [this](const std::string& address) -> Network& {
+    early_.prepare(address);
+    return early_;
   };
   KJ_DEFER(early_.close_unused());
   CandidacyOptions candidacy = options_.candidacy;
@@ -64,6 +72,7 @@ Task<Result<kj::Own<JournalWriter>>> QuorumJournal::do_become_writer(WriterClaim
   CO_ASSIGN_OR_RETURN(WonReign reign,
                       co_await win_reign(seams_, std::move(candidate), std::move(candidacy)));
   QuorumWriterOptions options = options_.writer;
+  options.aids = aids;
   options.on_members = [this](const Configuration& members) { members_.remember(members); };
   auto writer = kj::heap<QuorumWriter>(seams_.over(early_), std::move(reign), std::move(options));
   CO_TRY(co_await writer->begin());

@@ -56,6 +56,18 @@ void QuorumMembers::send_now() {
   for (auto& member : members_) member->send_now();
 }
 
+void QuorumMembers::hurry_voters() {
+  for (auto& member : members_)
+    if (member->member().role != MemberRole::kLearner) member->hurry();
+}
+
+std::vector<std::string> QuorumMembers::owing(TxId txid) const {
+  std::vector<std::string> addresses;
+  for (const auto& member : members_)
+    if (member->acknowledged().txid < txid) addresses.push_back(member->member().address);
+  return addresses;
+}
+
 TxId QuorumMembers::held_by_majority() const {
   std::vector<Acknowledgement> acknowledgements;
   for (const auto& member : members_)
@@ -64,11 +76,11 @@ TxId QuorumMembers::held_by_majority() const {
   return acknowledged_by_majority(configuration_, std::move(acknowledgements));
 }
 
-std::chrono::nanoseconds QuorumMembers::heard_by_majority() const {
+std::chrono::nanoseconds QuorumMembers::of_majority(TimeOfMember time) const {
   std::vector<std::chrono::nanoseconds> heard;
   for (const auto& member : members_)
     if (member->member().role != MemberRole::kLearner && !member->lost())
-      heard.push_back(member->heard());
+      heard.push_back(std::invoke(time, *member));
   const std::size_t majority = majority_of(configuration_);
   if (heard.size() < majority) return std::chrono::nanoseconds(0);
   std::ranges::sort(heard, std::greater<>());
@@ -105,7 +117,7 @@ std::size_t QuorumMembers::live_voters(const Configuration& configuration) const
   return live;
 }
 
-std::optional<std::string> QuorumMembers::source_for(Uuid disk, std::uint64_t attempt) const {
+std::vector<const MemberReplication*> QuorumMembers::sources_for(Uuid disk) const {
   std::vector<const MemberReplication*> sources;
   for (const auto& member : members_) {
     if (member->member().disk == disk || member->member().role == MemberRole::kWitness ||
@@ -113,7 +125,21 @@ std::optional<std::string> QuorumMembers::source_for(Uuid disk, std::uint64_t at
       continue;
     if (member->acknowledged().txid >= log_.window().base().txid) sources.push_back(member.get());
   }
+  return sources;
+}
+
+std::optional<std::string> QuorumMembers::source_for(Uuid disk, std::uint64_t attempt) const {
+  const std::vector<const MemberReplication*> sources = sources_for(disk);
   if (sources.empty()) return std::nullopt;
+  return sources[attempt % sources.size()]->member().address;
+}
+
+std::optional<std::string> QuorumMembers::relay_source_for(Uuid disk, std::uint64_t attempt) const {
+  std::vector<const MemberReplication*> sources = sources_for(disk);
+  if (sources.empty()) return std::nullopt;
+  std::ranges::stable_sort(sources, std::ranges::greater(), [](const MemberReplication* source) {
+    return source->acknowledged().txid;
+  });
   return sources[attempt % sources.size()]->member().address;
 }
 

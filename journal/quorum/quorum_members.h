@@ -51,12 +51,21 @@ class QuorumMembers {
   // See MemberReplication.
   void wake();
   void send_now();
+  void hurry_voters();
 
   // The highest txid that enough members hold by the commit rule.
   TxId held_by_majority() const;
   // The latest time such that a majority of the voters has heard a sign of life that was sent then
   // or later; 0: there is none.
-  std::chrono::nanoseconds heard_by_majority() const;
+  std::chrono::nanoseconds heard_by_majority() const {
+    return of_majority(&MemberReplication::heard);
+  }
+  // Until then the answers of a majority count for the hold.
+  std::chrono::nanoseconds hold_of_majority() const {
+    return of_majority(&MemberReplication::held_until);
+  }
+  // The addresses of the members that have not acknowledged `txid`.
+  std::vector<std::string> owing(TxId txid) const;
   // The highest txid at or below `txid` that every member holds.
   TxId held_by_all(TxId txid) const;
   // So many voters are lost for good that the others are no majority.
@@ -67,6 +76,7 @@ class QuorumMembers {
   std::size_t live_voters(const Configuration& configuration) const;
   // See ReplicatedLog.
   std::optional<std::string> source_for(Uuid disk, std::uint64_t attempt) const;
+  std::optional<std::string> relay_source_for(Uuid disk, std::uint64_t attempt) const;
 
   // nullptr when there is none with that disk.
   const MemberReplication* find(Uuid disk) const;
@@ -76,6 +86,10 @@ class QuorumMembers {
   std::string problems_of_voters() const;
 
  private:
+  using TimeOfMember = std::chrono::nanoseconds (MemberReplication::*)() const;
+
+  std::chrono::nanoseconds of_majority(TimeOfMember time) const;
+  std::vector<const MemberReplication*> sources_for(Uuid disk) const;
   Task<void> let_go(kj::Own<MemberReplication> member);
 
   Seams seams_;

@@ -1,6 +1,7 @@
 #include "journal/quorum/quorum_writer.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <utility>
@@ -12,12 +13,14 @@
 #include "editlog/format/txid_limit.h"
 #include "journal/lease_times.h"
 #include "journal/outcome.h"
+#include "journal/quorum/commit_rule.h"
+#include "journal/quorum/election_aids.h"
 
 namespace varve {
 namespace {
 
 constexpr std::uint64_t kRememberedBytes = 1u << 20;  // given at once
-constexpr std::chrono::nanoseconds kWatchInterval = std::chrono::milliseconds(100);
+constexpr std::chrono::nanoseconds kWatchInterval = std::chrono::milliseconds(50);
 
 // Room for frames in a new segment.
 std::uint64_t segment_space(std::uint64_t segment_bytes) {
@@ -153,6 +156,9 @@ void QuorumWriter::commit() {
   committed_ = *position;
   notice_.note_commit();
   while (!pending_.empty() && pending_.front().frame->header().last() <= committed_.txid) {
+    commits_.note_commit(pending_.front().frame->header().frame_bytes());
+    silent_behind_.reset();
+    said_cut_off_ = false;
     pending_.front().done->fulfill(std::move(pending_.front().frame));
     pending_.pop_front();
   }
@@ -179,7 +185,7 @@ void QuorumWriter::shrink_window() {
 
 void QuorumWriter::on_heard() {
   const std::chrono::nanoseconds heard = members_.heard_by_majority();
-  hold_->set_until(heard.count() == 0 ? heard : heard + kHold);
+  hold_->set_until(members_.hold_of_majority());
   if (heard <= heard_) return;
   heard_ = heard;
   frame_pace_.note_round_trip(seams_.clock.since_boot() - heard);
@@ -201,16 +207,17 @@ void QuorumWriter::on_contradiction(const std::string& text) {
 Task<void> QuorumWriter::watch() {
   Patience patience(seams_.clock, options_.commit_patience);
   std::chrono::nanoseconds allowed = options_.commit_patience;
-  // The end of the oldest frame that was not committed at the last look; 0: there was none.
-  TxId awaited;
   while (!over_) {
-    co_await seams_.clock.after(std::min(kWatchInterval, patience.step()));
-    const TxId oldest = pending_.empty() ? TxId{0} : pending_.front().frame->header().last();
-    if (oldest.value == 0 || oldest != awaited) {
+    const std::chrono::nanoseconds step = std::min(kWatchInterval, patience.step());
+    co_await seams_.clock.after(step);
+    commits_.look(step, pending_.empty() ? TxId{0} : pending_.front().frame->header().last());
+    if (commits_.waited().count() == 0) {
       allowed = patience_under(lease(), options_.commit_patience);
       patience = Patience(seams_.clock, allowed);
+    } else {
+      help_late_frame();
     }
-    awaited = oldest;
+    if (options_.aids != nullptr && !over_) heed_election();
     if (members_.majority_is_lost()) {
       end_reign(Error(ErrorCode::kIo,
                       "a majority of the voters is lost for good: bring their disks back"));
@@ -222,6 +229,31 @@ Task<void> QuorumWriter::watch() {
     }
     changes_.promote_if_caught_up();
   }
+}
+
+// Protocol R73. A voter that has fallen silent counts as live, so a long wait is reason enough.
+void QuorumWriter::help_late_frame() {
+  if (members_.live_voters(configuration()) < majority_of(configuration()) ||
+      commits_.waited() >= std::min(lease(), kLease) / 2)
+    members_.hurry_voters();
+}
+
+// Protocol R69 and R70.
+void QuorumWriter::heed_election() {
+  if (auto why = options_.aids->reason_to_give_way(epoch(), commits_.usual_wait()))
+    return end_reign(*std::move(why));
+  const TxId awaited = commits_.awaited();
+  if (commits_.waited().count() == 0 || !options_.aids->is_cut_off(members_.owing(awaited))) {
+    if (std::exchange(silent_behind_, std::nullopt)) members_.wake();
+    return;
+  }
+  CHECK(committed_.txid < awaited, committed_.txid.value, awaited.value);
+  silent_behind_ = awaited;
+  if (commits_.waited() < lease() / 2 || std::exchange(said_cut_off_, true)) return;
+  seams_.log(LogLevel::kWarning,
+             fmt::format("journal {}: txid {} does not reach {}; this writer lets its lease run "
+                         "out, so that another replica can lead",
+                         journal_.name, awaited.value, fmt::join(members_.owing(awaited), ", ")));
 }
 
 void QuorumWriter::end_reign(Error error) {

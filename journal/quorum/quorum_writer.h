@@ -29,6 +29,7 @@
 #include "journal/journal.h"
 #include "journal/lease_setting.h"
 #include "journal/quorum/commit_notice.h"
+#include "journal/quorum/commit_watch.h"
 #include "journal/quorum/configuration_changes.h"
 #include "journal/quorum/frame_pace.h"
 #include "journal/quorum/framed_segments.h"
@@ -48,6 +49,7 @@ struct QuorumWriterOptions {
   std::chrono::nanoseconds commit_patience = std::chrono::seconds(20);
   // Hears of each configuration when it is committed.
   std::function<void(const Configuration&)> on_members;
+  ElectionAids* aids = nullptr;  // of a replica that elects
 };
 
 class QuorumWriter final : public JournalWriter, private ReplicatedLog, private ConfigurationLog {
@@ -101,6 +103,10 @@ class QuorumWriter final : public JournalWriter, private ReplicatedLog, private 
   std::optional<std::string> source_for(Uuid disk, std::uint64_t attempt) const override {
     return members_.source_for(disk, attempt);
   }
+  std::optional<std::string> relay_source_for(Uuid disk, std::uint64_t attempt) const override {
+    return members_.relay_source_for(disk, attempt);
+  }
+  std::optional<TxId> silent_behind() const override { return silent_behind_; }
   bool notice_may_wait() override { return notice_.may_wait(); }
   std::chrono::nanoseconds lease() const override { return lease_of(configuration()); }
   TxId first_own() const override { return first_own_; }
@@ -122,6 +128,8 @@ class QuorumWriter final : public JournalWriter, private ReplicatedLog, private 
   void commit();
   void shrink_window();
   Task<void> watch();
+  void help_late_frame();
+  void heed_election();
   void end_reign(Error error);
   void signal_idle();
   Task<Result<void>> do_close();
@@ -145,6 +153,9 @@ class QuorumWriter final : public JournalWriter, private ReplicatedLog, private 
   Signal own_record_;
   FramePace frame_pace_;
   std::chrono::nanoseconds heard_{0};  // the newest sign of life that frame_pace_ knows of
+  CommitWatch commits_;
+  std::optional<TxId> silent_behind_;
+  bool said_cut_off_ = false;  // since the last commit
   CommitNotice notice_;
   ConfigurationChanges changes_;
   QuorumMembers members_;      // they may wait for a change: destroyed before changes_

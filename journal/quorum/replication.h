@@ -25,6 +25,13 @@ class ReplicatedLog {
   // The address of another member that answers and holds everything up to committed(); nullopt when
   // no member does. Each attempt names a different member if there are several.
   virtual std::optional<std::string> source_for(Uuid disk, std::uint64_t attempt) const = 0;
+  // The same for the writer's own reading. The members that are furthest come first.
+  virtual std::optional<std::string> relay_source_for(Uuid disk, std::uint64_t attempt) const {
+    return source_for(disk, attempt);
+  }
+  // The writer is cut off, and lets its lease run out (protocol R69). It gives no sign of life, and
+  // sends no frame behind this txid.
+  virtual std::optional<TxId> silent_behind() const { return std::nullopt; }
   // True: a frame will probably tell of committed() soon. If none does, the members are woken.
   virtual bool notice_may_wait() { return false; }
   // By the newest configuration.

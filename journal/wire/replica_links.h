@@ -55,6 +55,12 @@ class ReplicaLinks {
   virtual std::vector<std::string> members_ahead_of(TxId /*txid*/) const { return {}; }
   // Adds what the links know of the last writer.
   virtual void complete(WriterClaim& /*claim*/) const {}
+  // Adds what the links know of this replica.
+  virtual void describe(wire::ReplicaInfo& /*self*/) const {}
+  // By what a replica has said of its links, it could commit (protocol R68).
+  virtual bool could_commit(const wire::ReplicaInfo& /*replica*/) const { return true; }
+  // Whether the standbys would elect another leader if this one gave way (protocol R69, R70).
+  virtual void set_replaceable(bool /*replaceable*/) {}
 
   // How long news takes to another replica and back. Turns and patiences grow with it.
   virtual std::chrono::nanoseconds round_trip() const = 0;

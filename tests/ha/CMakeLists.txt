@@ -39,5 +39,6 @@ varve_test(hosts
   SOURCES
     lease_setting_test.cc
     golden_lease_test.cc
+    bad_network_test.cc
   LINKS varve_ha varve_base_sim
   LABELS simulation)

@@ -145,8 +145,7 @@ std::optional<StoreAnswer> JournalCopy::append_now(const AppendRequest& append) 
     return std::nullopt;
   if (!log_->tail_certain() || !same_place(append.prev, log_->end())) return std::nullopt;
   if (!append.frames.empty()) {
-    if (total_bytes(append.frames) > options_.inline_bytes_max ||
-        objection_to(append.frames, append.epoch))
+    if (!may_block_loop(append.frames) || objection_to(append.frames, append.epoch))
       return std::nullopt;
     const auto began = seams_.clock.now();
     const std::optional<Result<void>> stored = log_->append_now(append.frames);
@@ -209,8 +208,7 @@ Task<std::optional<StoreAnswer>> JournalCopy::store_behind_end(const AppendReque
   using Refused = std::optional<StoreAnswer>;
   if (Refused refused = objection_to(frames, append.epoch)) co_return refused;
   if (append.segment) co_return co_await store_segment(append);
-  const RunOn where =
-      total_bytes(frames) <= options_.inline_bytes_max ? RunOn::kInline : RunOn::kDiskThread;
+  const RunOn where = may_block_loop(frames) ? RunOn::kInline : RunOn::kDiskThread;
   // Frames that the last reign left uncommitted may use the reserve: without them the next reign
   // cannot begin.
   const bool inherited =
@@ -251,7 +249,18 @@ std::optional<StoreAnswer> JournalCopy::objection_to(const std::vector<FramePtr>
   return std::nullopt;
 }
 
+// The loop answers the writer's signs of life, so it does not wait for a slow disk (protocol R74).
+bool JournalCopy::may_block_loop(const std::vector<FramePtr>& frames) const {
+  return quick_syncs_owed_ == 0 && total_bytes(frames) <= options_.inline_bytes_max;
+}
+
 void JournalCopy::note_stored(const std::vector<FramePtr>& frames, std::chrono::nanoseconds began) {
+  constexpr std::chrono::milliseconds kSlowSync{25};
+  constexpr unsigned kQuickSyncsInARow = 32;
+  if (seams_.clock.now() - began >= kSlowSync)
+    quick_syncs_owed_ = kQuickSyncsInARow;
+  else if (quick_syncs_owed_ > 0)
+    --quick_syncs_owed_;
   activity_.note_stored(frames, began);
   for (const FramePtr& frame : frames) schema_.note(*frame);
   recent_.keep(frames);

@@ -135,6 +135,7 @@ class JournalCopy {
                                                     std::vector<FramePtr> frames);
   Task<std::optional<StoreAnswer>> store_segment(const AppendRequest& append);
   std::optional<StoreAnswer> objection_to(const std::vector<FramePtr>& frames, Epoch epoch) const;
+  bool may_block_loop(const std::vector<FramePtr>& frames) const;
   void note_stored(const std::vector<FramePtr>& frames, std::chrono::nanoseconds began);
   Task<std::optional<wire::Refusal>> make_promise_durable(Epoch epoch, Uuid writer);
   std::optional<wire::Refusal> refusal(Epoch epoch, Uuid writer) const;
@@ -146,6 +147,7 @@ class JournalCopy {
 
   Seams seams_;
   CopyOptions options_;
+  unsigned quick_syncs_owed_ = 0;  // until the loop itself writes again
   CopyActivity activity_;
   ReopeningLog log_;
   Fence fence_;

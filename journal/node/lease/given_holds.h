@@ -21,14 +21,14 @@ class GivenHolds {
 
   // A sign of life of this epoch's writer was read, and may be answered when this is true.
   // Precondition: no higher epoch is promised.
-  bool give(Epoch epoch) {
+  bool give(Epoch epoch, std::chrono::nanoseconds hold = kHold) {
     if (epoch > epoch_) {
       older_until_ = std::max(older_until_, until_);
       epoch_ = epoch;
       released_ = false;
     }
     if (epoch < epoch_ || released_) return false;
-    until_ = clock_.now() + longest(kHold);
+    until_ = std::max(until_, clock_.now() + longest(hold));
     return true;
   }
   // The writer of that epoch will never hold again. What older ones were given stays.
@@ -37,6 +37,7 @@ class GivenHolds {
     until_ = std::chrono::nanoseconds(0);
     released_ = true;
   }
+  bool is_released(Epoch epoch) const { return released_ && epoch == epoch_; }
   // To be asked after a promise was taken up: from then on no older writer is answered.
   std::chrono::nanoseconds rest() const {
     return std::max(std::max(older_until_, until_) - clock_.now(), std::chrono::nanoseconds(0));

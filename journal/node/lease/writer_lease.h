@@ -35,6 +35,10 @@ class WriterLease {
 
   // A message of the reigning writer was read.
   void hear();
+  // The same, unless that writer has given up. On a bad link its release overtakes other messages.
+  void hear(Epoch epoch) {
+    if (!holds_.is_released(epoch)) hear();
+  }
   // Its connection has ended.
   void disconnect();
   // A promise was taken up. Its candidate has a short lease, in which it may become the writer.
@@ -46,6 +50,8 @@ class WriterLease {
   // Whether a candidate without force gets no promise. Of two that stand at the same moment the
   // second one does: its higher epoch wins.
   bool forbids() const;
+  // A candidate has a promise, and was not heard as the writer yet.
+  bool expects_candidate() const { return expected_.has_value(); }
 
   GivenHolds& holds() { return holds_; }
 

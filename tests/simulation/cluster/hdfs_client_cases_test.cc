@@ -196,7 +196,7 @@ TEST_F(HdfsCase, testQueueLimiting) {
 }
 
 // The writer has purged the frames that a node needs from its memory, and the node reaches no
-// member that has them. So the writer must send it no later frame.
+// member that has them. So the writer must bring it those before any later frame (R73).
 TEST_F(HdfsCase, testStopSendingEditsWhenOutOfSync) {
   options.writer.retained_bytes = 0;
   auto writer = reign(1);
@@ -211,9 +211,9 @@ TEST_F(HdfsCase, testStopSendingEditsWhenOutOfSync) {
     append(*writer, {"e"});
     pass(milliseconds(100));
   }
-  EXPECT_EQ(copy(1).log()->end().txid, end);
-  EXPECT_EQ(copy(1).counts().frames, 0u);
-  world().network().heal_all();
+  EXPECT_EQ(copy(1).log()->end().txid.value, end.value + 23);
+  EXPECT_EQ(copy(1).counts().frames, 23u);
+  EXPECT_EQ(copy(1).counts().frames_pulled, 0u);
   EXPECT_EQ(level(), "");
 }
 

@@ -1,0 +1,145 @@
+#include "journal/quorum/election_aids.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <bit>
+#include <utility>
+
+#include "journal/lease_setting.h"
+#include "journal/quorum/commit_rule.h"
+#include "journal/quorum/election_links.h"
+
+namespace varve {
+namespace {
+
+// No commit counts as quicker than this, because it has a sync too.
+constexpr std::chrono::nanoseconds kQuickestCommit = std::chrono::milliseconds(1);
+constexpr std::chrono::nanoseconds kRoundTripMax = std::chrono::milliseconds(300);
+constexpr int kFarSlower = 100;
+constexpr int kFarSlowerAtWorst = 10;
+
+bool is_majority(std::uint64_t voters, const Configuration& configuration) {
+  return static_cast<std::size_t>(std::popcount(voters)) >= majority_of(configuration);
+}
+
+// The time in which the quickest `majority` of them have answered. Never 0, which means unknown.
+std::chrono::microseconds time_of(std::size_t majority, std::vector<std::chrono::nanoseconds> all) {
+  std::ranges::sort(all);
+  return std::max(std::chrono::ceil<std::chrono::microseconds>(all[majority - 1]),
+                  std::chrono::microseconds(1));
+}
+
+}  // namespace
+
+bool reaches_majority(const wire::Reach& reach, const Configuration& configuration) {
+  return reach.usual.count() == 0 || is_majority(reach.voters, configuration);
+}
+
+bool is_far_quicker(const wire::Reach& reach, std::chrono::nanoseconds time) {
+  const auto usual = std::max<std::chrono::nanoseconds>(reach.usual, kQuickestCommit);
+  return reach.usual.count() > 0 && kFarSlower * usual <= time &&
+         kFarSlowerAtWorst * reach.worst <= time;
+}
+
+std::chrono::nanoseconds bounded_round_trip(const wire::Reach& reach) {
+  if (reach.usual == wire::Reach::kNever) return std::chrono::nanoseconds(0);
+  return std::min<std::chrono::nanoseconds>(reach.usual, kRoundTripMax);
+}
+
+std::vector<ElectionAids::Voter> ElectionAids::voters() const {
+  std::vector<Voter> voters;
+  std::uint64_t bit = 1;
+  for (const Member& member : links_.configuration().members) {
+    if (member.role == MemberRole::kLearner) continue;
+    if (ElectionLink* link = links_.find(member.address))
+      voters.push_back({bit, &member, &link->probe()});
+    bit <<= 1;
+  }
+  return voters;
+}
+
+std::vector<wire::ReplicaInfo> ElectionAids::standbys() const {
+  std::vector<wire::ReplicaInfo> standbys = links_.replicas();
+  std::erase_if(standbys, [this](const wire::ReplicaInfo& replica) {
+    return replica.role != wire::ReplicaRole::kStandby ||
+           !is_majority(replica.reach.voters, links_.configuration());
+  });
+  return standbys;
+}
+
+wire::Reach ElectionAids::reach() const {
+  std::vector<std::chrono::nanoseconds> usual;
+  std::vector<std::chrono::nanoseconds> worst;
+  std::uint64_t reached = 0;
+  for (const Voter& voter : voters()) {
+    usual.push_back(voter.probe->usual());
+    worst.push_back(voter.probe->worst());
+    if (voter.probe->passes()) reached |= voter.bit;
+  }
+  const std::size_t majority = majority_of(links_.configuration());
+  if (usual.size() < majority) return {};
+  return {time_of(majority, std::move(usual)), time_of(majority, std::move(worst)), reached};
+}
+
+kj::Own<NodeConnection> ElectionAids::take_connection(const std::string& address) {
+  ElectionLink* link = links_.find(address);
+  return link == nullptr ? kj::Own<NodeConnection>() : link->probe().take_connection();
+}
+
+bool ElectionAids::avoids(const std::string& address) const {
+  ElectionLink* link = links_.find(address);
+  return link != nullptr && !link->probe().passes() &&
+         is_majority(reach().voters, links_.configuration());
+}
+
+bool ElectionAids::is_cut_off(const std::vector<std::string>& owing) {
+  if (!replaceable_) return false;
+  std::uint64_t slow_disks = 0;  // they would keep any other writer waiting too
+  for (const Voter& voter : voters()) {
+    if (std::ranges::count(owing, voter.member->address) == 0) continue;
+    voter.probe->hurry();
+    if (voter.probe->passes()) slow_disks |= voter.bit;
+  }
+  if (!reaches_majority(reach(), links_.configuration())) return true;
+  return std::ranges::any_of(standbys(), [&](const wire::ReplicaInfo& standby) {
+    return is_majority(standby.reach.voters & ~slow_disks, links_.configuration());
+  });
+}
+
+// A silent writer gets no refusal that would tell it (protocol R14).
+std::optional<Error> ElectionAids::fence_above(Epoch epoch) const {
+  for (const Voter& voter : voters()) {
+    const wire::RollCall* said =
+        links_.find(voter.member->address)->heard_within(std::chrono::nanoseconds::max());
+    if (said == nullptr || said->copy.disk != voter.member->disk) continue;
+    if (said->copy.promised > epoch)
+      return Error(ErrorCode::kFenced,
+                   fmt::format("the reign of epoch {} is over, epoch {} is promised: {} says so",
+                               epoch.value, said->copy.promised.value, voter.member->address));
+  }
+  return std::nullopt;
+}
+
+std::optional<Error> ElectionAids::reason_to_give_way(Epoch epoch,
+                                                      std::chrono::nanoseconds usual_wait) {
+  if (auto fenced = fence_above(epoch)) return fenced;
+  const Configuration& configuration = links_.configuration();
+  const std::chrono::nanoseconds round_trip = reach().usual;
+  if (std::exchange(watched_, epoch) != epoch || round_trip < kFarSlower * kQuickestCommit)
+    quick_at_ = clock_.now();
+  if (clock_.now() - quick_at_ < lease_of(configuration) || !replaceable_) return std::nullopt;
+  for (const wire::ReplicaInfo& standby : standbys()) {
+    if (!is_far_quicker(standby.reach, std::min(round_trip, usual_wait))) continue;
+    gave_way_ = epoch;
+    return Error(
+        ErrorCode::kIo,
+        fmt::format("a commit takes {} ms here, and {} reaches a majority in {:.1f} ms: "
+                    "check the network of this machine",
+                    usual_wait / std::chrono::milliseconds(1), standby.name,
+                    std::chrono::duration<double, std::milli>(standby.reach.usual).count()));
+  }
+  return std::nullopt;
+}
+
+}  // namespace varve

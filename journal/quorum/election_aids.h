@@ -1,0 +1,73 @@
+// What a replica's probes say about the voters, and what follows from that for its candidacy and
+// its writer: protocol R68 to R70. No rule of safety depends on it.
+//
+// Threads: the event loop's.
+#pragma once
+
+#include <kj/memory.h>
+
+#include <chrono>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/clock.h"
+#include "editlog/format/control.h"
+#include "journal/wire/node_connection.h"
+#include "journal/wire/wire.h"
+
+namespace varve {
+
+class ElectionLinks;
+class NodeProbe;
+
+// Also true for a replica that does not say what it reaches.
+bool reaches_majority(const wire::Reach& reach, const Configuration& configuration);
+// A replica with this reach is steadily a hundred times quicker than `time`.
+bool is_far_quicker(const wire::Reach& reach, std::chrono::nanoseconds time);
+// For turns and patiences, which a broken link must not lengthen without end.
+std::chrono::nanoseconds bounded_round_trip(const wire::Reach& reach);
+
+class ElectionAids {
+ public:
+  // Both outlive it.
+  ElectionAids(const Clock& clock, ElectionLinks& links) : clock_(clock), links_(links) {}
+
+  // Whether the standbys would elect another leader now. If not, this one does its best.
+  void set_replaceable(bool replaceable) { replaceable_ = replaceable; }
+
+  wire::Reach reach() const;
+  // An idle control connection to the node at that address, or null.
+  kj::Own<NodeConnection> take_connection(const std::string& address);
+  // The probes of that node fail, while those of a majority pass.
+  bool avoids(const std::string& address) const;
+
+  // For a writer whose oldest frame is late. `owing`: the addresses of the members that have not
+  // acknowledged it. True: the writer's own links are the cause (R69).
+  bool is_cut_off(const std::vector<std::string>& owing);
+  // The writer asks this at each look. An error must end the reign and its hold in the same turn of
+  // the loop (R70). `usual_wait`: see CommitWatch.
+  std::optional<Error> reason_to_give_way(Epoch epoch, std::chrono::nanoseconds usual_wait);
+  bool gave_way(Epoch epoch) const { return gave_way_ == epoch; }
+
+ private:
+  struct Voter {
+    std::uint64_t bit;  // of wire::Reach::voters
+    const Member* member;
+    NodeProbe* probe;
+  };
+
+  std::vector<Voter> voters() const;
+  std::vector<wire::ReplicaInfo> standbys() const;
+  std::optional<Error> fence_above(Epoch epoch) const;
+
+  const Clock& clock_;
+  ElectionLinks& links_;
+  bool replaceable_ = false;
+  Epoch watched_;
+  std::chrono::nanoseconds quick_at_{0};  // when the probes were last quick in that reign
+  std::optional<Epoch> gave_way_;
+};
+
+}  // namespace varve
