@@ -62,6 +62,9 @@ varve_simulation(simulation embedded)          # a resource manager with the emb
 varve_simulation(cluster_simulation cluster)   # a cluster of journal nodes
 varve_simulation(shared_simulation shared)     # processes on one shared directory
 varve_simulation(replica_simulation replicas)  # replicas that elect by themselves
+add_executable(network_simulation network/main.cc)  # hosts on a bad network
+target_link_libraries(network_simulation PRIVATE varve_flags varve_simulation varve_seed_program)
+set_target_properties(network_simulation PROPERTIES VARVE_READS_NO_BYTES ON)
 
 # varve_seeds(TIER NAME PROGRAM ARGUMENT...): a test of the tier `quick` or `long`. The program itself
 # limits the processor time of each seed, which does not depend on how busy the machine is.
@@ -96,7 +99,7 @@ else()
   varve_thousand_seeds(replica_simulation)
   set(many_seeds_test cluster/many_seeds_test.cc)
 endif()
-foreach(program simulation shared_simulation)
+foreach(program simulation shared_simulation network_simulation)
   varve_seeds(quick few_seeds ${program} --seeds 1..${few})
   varve_seeds(long seeds ${program} --seeds 1..${many})
 endforeach()
