@@ -107,9 +107,9 @@ class Varve(Player):
 class InOneSegment(Varve):
     """Nothing works in its background, where it would slow down the turns of the others."""
 
-    def __init__(self, bench, name, build=None, segment=LARGE_SEGMENT, **environment):
+    def __init__(self, bench, name, build=None, segment=LARGE_SEGMENT, more=(), **environment):
         self.segment = segment
-        super().__init__(bench, name, "--segment-bytes", segment, "--prepared-segments", 1,
+        super().__init__(bench, name, "--segment-bytes", segment, "--prepared-segments", 1, *more,
                          build=build, **environment)
         rest(bench, segment)
 

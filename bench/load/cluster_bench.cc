@@ -41,6 +41,10 @@ std::uint64_t segment_for(const ClusterBench& bench) {
       64ull << 20, 2ull << 30);
 }
 
+TlsFiles tls_of(const ClusterBench& bench) {
+  return {bench.tls, bench.tls, bench.tls};
+}
+
 class Run {
  public:
   Run(const ClusterBench& bench, LocalCluster cluster)
@@ -74,6 +78,7 @@ class Run {
 Result<void> Run::open() {
   Options options = bench_options(bench_.directory);
   options.journal = cluster_.url();
+  options.tls = tls_of(bench_);
   options.image_directory = boost::filesystem::absolute(bench_.directory).string() + "/images";
   options.segment_bytes_max = segment_for(bench_);
   options.checkpoint_log_bytes = bench_.purge_bytes;
@@ -221,9 +226,9 @@ Result<void> Run::carry_out(Fault fault) {
 Result<void> run_cluster_bench(const ClusterBench& bench) {
   ASSIGN_OR_RETURN(const Fault fault, NodeFault::parse(bench.fault));
   ASSIGN_OR_RETURN(const std::string directory, make_new_directory(bench.directory));
-  ASSIGN_OR_RETURN(
-      LocalCluster cluster,
-      LocalCluster::start(directory, bench.nodes, segment_for(bench), bench.prepared_segments));
+  ASSIGN_OR_RETURN(LocalCluster cluster,
+                   LocalCluster::start(directory, bench.nodes, segment_for(bench),
+                                       bench.prepared_segments, tls_of(bench)));
   const auto run = std::make_unique<Run>(bench, std::move(cluster));
   return bench.turns ? run->take_turns() : run->carry_out(fault);
 }

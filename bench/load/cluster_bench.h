@@ -26,6 +26,7 @@ struct ClusterBench {
   std::uint64_t purge_bytes = 0;  // between checkpoints, which purge all they can; 0: none
   bool turns = false;             // see load_turns.h
   bool json = false;
+  std::string tls;  // one PEM file with certificate and key; empty: no TLS
 };
 
 Result<void> run_cluster_bench(const ClusterBench& bench);

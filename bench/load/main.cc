@@ -13,6 +13,8 @@
 #include "bench/load/failover_life.h"
 #include "bench/load/image_bench.h"
 #include "bench/load/memory_bench.h"
+#include "bench/load/network_host.h"
+#include "bench/load/packet_switch.h"
 #include "bench/load/replay_bench.h"
 #include "bench/load/replica_bench.h"
 #include "bench/load/takeover_bench.h"
@@ -21,6 +23,11 @@
 
 namespace varve {
 namespace {
+
+int exit_status_of(const Result<void>& done) {
+  if (!done) fmt::print(stderr, "varve bench: {}\n", done.error().text());
+  return done ? kExitFine : kExitFailed;
+}
 
 // Declares the command `name`, which runs `run` on a Bench, and the options that all
 // benchmarks have.
@@ -36,13 +43,8 @@ std::pair<CLI::App*, std::shared_ptr<Bench>> add(CLI::App& group, const std::str
                    "Directory for the files; created when its parent exists")
       ->required();
   command->add_flag("--json", bench->json, "Print the result as one JSON object on the last line");
-  command->callback([bench, run, &chosen] {
-    chosen = [bench, run] {
-      const Result<void> done = run(*bench);
-      if (!done) fmt::print(stderr, "varve bench: {}\n", done.error().text());
-      return done ? kExitFine : kExitFailed;
-    };
-  });
+  command->callback(
+      [bench, run, &chosen] { chosen = [bench, run] { return exit_status_of(run(*bench)); }; });
   return {command, bench};
 }
 
@@ -150,6 +152,11 @@ void add_cluster(CLI::App& group, Command& chosen) {
       ->add_option("--purge-bytes", bench->purge_bytes,
                    "Make a checkpoint and purge after this many bytes of log; 0: never")
       ->capture_default_str();
+  command
+      ->add_option("--tls", bench->tls,
+                   "Use TLS: a PEM file with a self-signed certificate for localhost, and its key")
+      ->check(CLI::ExistingFile)
+      ->excludes("--followers", "--catch-up");
   command->add_flag("--distinct", bench->distinct,
                     "Begin each transaction with its number; otherwise all have the same bytes");
   command->add_flag("--turns", bench->turns,
@@ -242,13 +249,27 @@ void add_failover_life(CLI::App& app, Command& chosen) {
   command->add_option("--listen", life->listen);
   command->add_option("--applications", life->applications)->required();
   command->add_option("--rate", life->rate)->required();
-  command->callback([life, &chosen] {
-    chosen = [life] {
-      const Result<void> lived = run_failover_life(*life);
-      if (!lived) fmt::print(stderr, "varve bench: {}\n", lived.error().text());
-      return lived ? kExitFine : kExitFailed;
-    };
-  });
+  command->callback(
+      [life, &chosen] { chosen = [life] { return exit_status_of(run_failover_life(*life)); }; });
+}
+
+// The hidden commands of bench/hosts.py.
+void add_network(CLI::App& app, Command& chosen) {
+  CLI::App* command = app.add_subcommand("bench-host", "A replica with its node")->group("");
+  const auto host = std::make_shared<NetworkHostOptions>();
+  command->add_option("--name", host->name)->required();
+  command->add_option("--directory", host->directory)->required();
+  command->add_option("--listen", host->listen)->required();
+  command->add_option("--rate", host->rate)->required();
+  command->add_option("--payload", host->payload_bytes)->required();
+  command->callback(
+      [host, &chosen] { chosen = [host] { return exit_status_of(run_network_host(*host)); }; });
+
+  command = app.add_subcommand("bench-switch", "The network between such hosts")->group("");
+  const auto hosts = std::make_shared<unsigned>();
+  command->add_option("--hosts", *hosts)->check(CLI::Range(1, 254))->required();
+  command->callback(
+      [hosts, &chosen] { chosen = [hosts] { return exit_status_of(run_packet_switch(*hosts)); }; });
 }
 
 void add_bench_commands(CLI::App& app, Command& chosen) {
@@ -262,6 +283,7 @@ void add_bench_commands(CLI::App& app, Command& chosen) {
   add_replica(*group, chosen);
   add_chaos(*group, chosen);
   add_failover_life(app, chosen);
+  add_network(app, chosen);
   {
     auto [command, bench] = add<CheckpointBench>(
         *group, "checkpoint", "Append with and without a checkpoint at the same time",

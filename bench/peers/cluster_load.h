@@ -23,6 +23,7 @@ struct ClusterLoad {
   double seconds = 2;
   double warmup_seconds = 0.5;
   std::size_t value_bytes = 256;
+  std::string read_key;  // etcd only: the load reads this key, and writes nothing
 
   static ClusterLoad parse(int argc, char** argv) {
     const std::string address = argc > 1 ? argv[1] : "";

@@ -39,11 +39,11 @@ void append_field(std::string& to, char tag, const std::string& bytes) {
 }
 
 // A gRPC message (flag, length) with an etcdserverpb.PutRequest { bytes key = 1; bytes value = 2;
-// }.
+// }. Without a value it is also a RangeRequest for that key, which is linearizable by default.
 void fill_message(std::string& message, const std::string& key, const std::string& value) {
   message.assign(5, '\0');
   append_field(message, 0x0a, key);
-  append_field(message, 0x12, value);
+  if (!value.empty()) append_field(message, 0x12, value);
   const std::size_t size = message.size() - 5;
   for (int i = 0; i < 4; ++i)
     message[1 + static_cast<std::size_t>(i)] = static_cast<char>(size >> (24 - 8 * i));
@@ -66,6 +66,7 @@ EtcdConnection::EtcdConnection(const ClusterLoad& load, unsigned number, Answere
     : socket_(connect_to(load)),
       authority_(load.host + ":" + load.port),
       value_(load.value_bytes, 'v'),
+      read_key_(load.read_key),
       random_(number),
       answered_(std::move(answered)) {
   nghttp2_session_callbacks* callbacks = nullptr;
@@ -91,12 +92,17 @@ void EtcdConnection::submit(Put& put) {
                                       ":authority", "content-type", "te"};
   static const std::string values[] = {
       "POST", "http", "/etcdserverpb.KV/Put", "", "application/grpc", "trailers"};
+  static const std::string range = "/etcdserverpb.KV/Range";
+  const std::string& path = read_key_.empty() ? values[2] : range;
   const nghttp2_nv headers[] = {header(names[0], values[0]), header(names[1], values[1]),
-                                header(names[2], values[2]), header(names[3], authority_),
+                                header(names[2], path),      header(names[3], authority_),
                                 header(names[4], values[4]), header(names[5], values[5])};
   char key[17];
   std::snprintf(key, sizeof key, "%016llx", static_cast<unsigned long long>(random_() % kKeys));
-  fill_message(put.message, key, value_);
+  if (read_key_.empty())
+    fill_message(put.message, key, value_);
+  else
+    fill_message(put.message, read_key_, "");
   put.sent_bytes = 0;
   put.status.clear();
   put.sent = Steady::now();

@@ -54,6 +54,7 @@ class EtcdConnection {
   nghttp2_session* session_ = nullptr;
   std::string authority_;
   std::string value_;
+  std::string read_key_;  // not empty: each call reads this key instead
   std::mt19937_64 random_;
   std::deque<Put> puts_;
   std::string out_;

@@ -1,4 +1,5 @@
-// Puts keys into etcd, from one thread over several connections to one member.
+// Puts keys into etcd, from one thread over several connections to one member. With
+// `--read KEY` as the first arguments it makes linearizable reads of that key instead.
 #include <sys/epoll.h>
 
 #include <memory>
@@ -51,7 +52,9 @@ void put_until_over(const ClusterLoad& load, const MeasuredTime& time,
 
 int main(int argc, char** argv) {
   using namespace varve::peers;
-  const ClusterLoad load = ClusterLoad::parse(argc, argv);
+  const int skipped = argc > 2 && std::string(argv[1]) == "--read" ? 2 : 0;
+  ClusterLoad load = ClusterLoad::parse(argc - skipped, argv + skipped);
+  if (skipped > 0) load.read_key = argv[2];
   const MeasuredTime time(load);
   varve::LatencyHistogram latencies;
   std::thread putting([&] { put_until_over(load, time, latencies); });

@@ -6,6 +6,7 @@
 #include <chrono>
 
 #include "base/real/real_seams.h"
+#include "base/real/tls_network.h"
 #include "base/result.h"
 #include "journal/admin/member_change.h"
 #include "journal/admin/quorum_format.h"
@@ -30,11 +31,18 @@ std::string address_of(const std::string& journal, const std::vector<std::string
   return fmt::format("quorum://{}/{}", fmt::join(nodes, ","), journal);
 }
 
-Result<void> format_journal(const std::string& journal) {
+Result<void> format_journal(const std::string& journal, const TlsFiles& tls) {
   ASSIGN_OR_RETURN(JournalUrl url, parse_journal_url(journal));
   RealSeams real(RealSeamsOptions{.worker_threads = 1, .log = {}});
+  const Seams plain = real.seams();
+  kj::Own<TlsNetwork> secured;
+  if (tls.any()) {
+    ASSIGN_OR_RETURN(
+        secured, TlsNetwork::open(plain.network, plain.clock, tls, kTlsHandshakeMax, plain.log));
+  }
+  const Seams seams = tls.any() ? plain.over(*secured) : plain;
   auto formatted = real.mailbox().run_until(kj::Promise<Result<Configuration>>(
-      format_quorum(real.seams(), std::move(url), {}, std::chrono::seconds(10))));
+      format_quorum(seams, std::move(url), {}, std::chrono::seconds(10))));
   if (!formatted) return fail(formatted.error().within("formatting the journal"));
   return ok();
 }

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "varve/error.h"
+#include "varve/tls_files.h"
 
 namespace varve {
 
@@ -14,7 +15,7 @@ namespace varve {
 std::string address_of(const std::string& journal, const std::vector<std::string>& nodes);
 
 // Makes the journal of this address (quorum://...) on its nodes.
-Result<void> format_journal(const std::string& journal);
+Result<void> format_journal(const std::string& journal, const TlsFiles& tls = {});
 
 // The node at `address` has lost its disk, and runs on an empty one: it leaves the journal, and
 // joins it again. Returns when it has everything, and votes. Precondition: somebody writes.

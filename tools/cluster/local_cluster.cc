@@ -8,7 +8,8 @@
 namespace varve {
 
 Result<LocalCluster> LocalCluster::start(const std::string& directory, unsigned nodes,
-                                         std::uint64_t segment_bytes, unsigned prepared_segments) {
+                                         std::uint64_t segment_bytes, unsigned prepared_segments,
+                                         const TlsFiles& tls) {
   LocalCluster cluster;
   for (unsigned number = 1; number <= nodes; ++number) {
     NodeProcessOptions options;
@@ -16,10 +17,11 @@ Result<LocalCluster> LocalCluster::start(const std::string& directory, unsigned 
     options.log = options.directory + ".log";
     options.segment_bytes = segment_bytes;
     options.prepared_segments = prepared_segments;
+    options.tls = tls;
     ASSIGN_OR_RETURN(NodeProcess process, NodeProcess::start(std::move(options)));
     cluster.nodes_.push_back(std::move(process));
   }
-  TRY(format_journal(cluster.url()));
+  TRY(format_journal(cluster.url(), tls));
   return cluster;
 }
 

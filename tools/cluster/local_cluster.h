@@ -17,7 +17,8 @@ class LocalCluster {
   // Starts `nodes` daemons with directories node1, node2, ... below `directory`, and formats the
   // journal on them. The system chooses their ports.
   static Result<LocalCluster> start(const std::string& directory, unsigned nodes,
-                                    std::uint64_t segment_bytes, unsigned prepared_segments = 3);
+                                    std::uint64_t segment_bytes, unsigned prepared_segments = 3,
+                                    const TlsFiles& tls = {});
 
   unsigned size() const { return static_cast<unsigned>(nodes_.size()); }
   NodeProcess& node(unsigned number) { return nodes_.at(number - 1); }  // 1 is the first

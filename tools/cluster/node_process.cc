@@ -32,7 +32,7 @@ std::string text_behind(const std::string& path, std::uint64_t offset) {
 }  // namespace
 
 std::string NodeProcess::address() const {
-  return fmt::format("127.0.0.1:{}", options_.port);
+  return fmt::format("{}:{}", options_.tls.any() ? "localhost" : "127.0.0.1", options_.port);
 }
 
 Result<NodeProcess> NodeProcess::start(NodeProcessOptions options) {
@@ -51,7 +51,7 @@ Result<void> NodeProcess::start_again() {
                                     "--dir",
                                     options_.directory,
                                     "--listen",
-                                    address(),
+                                    fmt::format("127.0.0.1:{}", options_.port),
                                     "--http",
                                     "",
                                     "--log-prepared-segments",
@@ -60,6 +60,10 @@ Result<void> NodeProcess::start_again() {
                                     std::to_string(options_.disk_reserve_bytes),
                                     "--log-segment-bytes",
                                     std::to_string(options_.segment_bytes)};
+  if (const TlsFiles& tls = options_.tls; tls.any())
+    words.insert(words.end(), {"--tls-certificate", tls.certificate, "--tls-key", tls.key,
+                               "--tls-authorities", tls.authorities, "--tls-writers", "localhost",
+                               "--tls-readers", "localhost", "--tls-admins", "localhost"});
   Result<Subprocess> started =
       Subprocess::start({.program = path, .words = std::move(words), .errors = fd});
   ::close(fd);

@@ -10,6 +10,7 @@
 
 #include "tools/console/subprocess.h"
 #include "varve/error.h"
+#include "varve/tls_files.h"
 
 namespace varve {
 
@@ -20,6 +21,7 @@ struct NodeProcessOptions {
   std::uint64_t segment_bytes = 64ull << 20;
   std::uint64_t disk_reserve_bytes = 64ull << 20;  // it stores nothing new when less is free
   unsigned prepared_segments = 3;
+  TlsFiles tls;  // for the name localhost, which gets all rights
 };
 
 class NodeProcess {
