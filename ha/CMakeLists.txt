@@ -32,4 +32,5 @@ varve_library(ha
     state_checks.cc
     state_follower.cc
     api/reader_groups.cc
+    api/backup_thread.cc
   LINKS varve_checkpointer varve_pages varve_records varve_base_real varve_base_tls)

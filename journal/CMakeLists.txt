@@ -143,4 +143,10 @@ varve_library(journal
     kinds/stored_kind.cc
     quorum/election_aids.cc
     quorum/node_probe.cc
+    kinds/image_search.cc
+    kinds/running_backup.cc
+    kinds/shared_target.cc
+    kinds/stored_intake.cc
+    kinds/stored_move.cc
+    kinds/stored_view.cc
   LINKS varve_editlog varve_fsimage varve_journal_schema varve_store)

@@ -12,11 +12,20 @@ constexpr std::string_view kScheme = "file://";
 }  // namespace
 
 bool is_directory(const Member& member) {
-  return member.address.empty() || member.address.starts_with(kScheme);
+  return member.address.empty() || member.address.find("://") != std::string::npos;
 }
 
 std::string directory_address(const std::string& host, const std::string& path) {
   return fmt::format("{}{}{}{}", kScheme, host, path.starts_with('/') ? "" : "/", path);
+}
+
+std::string departure_address(const std::string& journal_address) {
+  return std::string(kScheme) + journal_address;
+}
+
+std::string departure_text(const std::string& address) {
+  const bool wraps_another = address.find("://", kScheme.size()) != std::string::npos;
+  return wraps_another ? address.substr(kScheme.size()) : address;
 }
 
 std::optional<std::string> gone_to(const Configuration& configuration) {
@@ -32,12 +41,12 @@ std::optional<Error> objection_to_home(const std::string& journal,
                  fmt::format("journal {} has moved to {}, as of txid {}: open it there; if that "
                              "move was interrupted, or to "
                              "bring the journal back, run `varve journal format --from`",
-                             journal, *gone, configuration.txid.value));
+                             journal, departure_text(*gone), configuration.txid.value));
   if (!configuration.members.empty() && std::ranges::all_of(configuration.members, is_directory))
     return Error(ErrorCode::kRefused,
-                 fmt::format("journal {} is an unfinished move from a directory to these nodes: "
+                 fmt::format("journal {} is an unfinished move to these nodes: "
                              "run `varve journal format "
-                             "--from DIRECTORY ADDRESS` again",
+                             "--from SOURCE ADDRESS` again",
                              journal));
   return std::nullopt;
 }

@@ -16,11 +16,15 @@
 
 namespace varve {
 
-// True: the member is a directory, and has no node to connect to.
+// True: the member is a directory or a store, and has no node to connect to.
 bool is_directory(const Member& member);
 std::string directory_address(const std::string& host, const std::string& path);
-// The address of the directory that the journal of these members has moved to; nullopt: it has not
-// moved.
+// The learner for a new home that is no directory. Its address begins with file:// too, because
+// all released versions know by that scheme that the journal has left.
+std::string departure_address(const std::string& journal_address);
+// The address in such a record, for people.
+std::string departure_text(const std::string& address);
+// The address of the learner that says where the journal has moved to; nullopt: it has not moved.
 std::optional<std::string> gone_to(const Configuration& configuration);
 
 // Why no resource manager may write to nodes with this newest configuration; nullopt when it may.

@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/own_future.h"
 #include "base/result.h"
+#include "ha/api/backup_thread.h"
 #include "ha/api/options.h"
 #include "ha/api/validation.h"
 #include "varve/replica.h"
@@ -16,6 +17,14 @@ namespace {
 
 constexpr const char* kLoopName = "varve-loop";
 
+LogSink one_line_at_a_time(LogSink log) {
+  const auto mutex = std::make_shared<std::mutex>();
+  return [log = std::move(log), mutex](LogLevel level, std::string_view line) {
+    const std::lock_guard lock(*mutex);
+    log(level, line);
+  };
+}
+
 }  // namespace
 
 template <typename Interface>
@@ -24,6 +33,12 @@ LoopEngine<Interface>::LoopEngine(Options options, StateMachine& machine)
       machine_(machine),
       queue_(queue_options(options_), [this] { wake(); }) {
   if (!options_.log) options_.log = [](LogLevel, std::string_view) {};
+  if (!options_.backup.empty()) options_.log = one_line_at_a_time(std::move(options_.log));
+}
+
+template <typename Interface>
+LoopEngine<Interface>::~LoopEngine() noexcept {
+  end();
 }
 
 template <typename Interface>
@@ -53,8 +68,21 @@ Result<void> LoopEngine<Interface>::start(bool far_away, CoreOpener open) {
   // Spinning for a disk's thread pays; spinning for nodes takes the processors from those that run
   // beside.
   if (far_away) loop.seams.longest_spin = std::chrono::nanoseconds(0);
+  if (!options_.backup.empty()) {
+    ASSIGN_OR_RETURN(backup_, BackupThread::start(options_));
+  }
   ASSIGN_OR_RETURN(loop_, LoopThread::start(std::move(loop)));
-  return loop_->ask<void>([this, open = std::move(open)] { return open_core(open); });
+  TRY(loop_->ask<void>([this, open = std::move(open)] { return open_core(open); }));
+  if (backup_)
+    backup_->begin([this] { return LoopEngine::status().role == Status::Role::kActive; });
+  return ok();
+}
+
+template <typename Interface>
+Status LoopEngine<Interface>::status_here() const {
+  Status status = core_.get() == nullptr ? last_status_ : core_->status();
+  if (backup_) status.backup = backup_->status(loop_->seams().clock);
+  return status;
 }
 
 template <typename Interface>
@@ -188,12 +216,13 @@ Result<ClientId> LoopEngine<Interface>::new_client() const {
 
 template <typename Interface>
 Result<void> LoopEngine<Interface>::reload_certificates() {
-  return ask<void>("reload_certificates", [this]() -> kj::Promise<Result<void>> {
+  TRY(ask<void>("reload_certificates", [this]() -> kj::Promise<Result<void>> {
     if (loop_->tls() == nullptr)
       return Result<void>(
           fail(ErrorCode::kInvalidArgument, "the engine was opened without certificates"));
     return loop_->tls()->reload();
-  });
+  }));
+  return backup_ ? backup_->reload_certificates() : ok();
 }
 
 template <typename Interface>
@@ -202,7 +231,9 @@ Result<void> LoopEngine<Interface>::close() {
   const std::lock_guard lock(closing_);
   if (!closed_) {
     queue_.close(Error(ErrorCode::kClosed, "not submitted: the engine is closing"));
+    const bool backs_up = backup_ && LoopEngine::status().role == Status::Role::kActive;
     closed_ = loop_->ask<void>([this] { return end_core(); });
+    if (backup_) backup_->finish(backs_up);
   }
   return *closed_;
 }

@@ -24,13 +24,15 @@
 
 namespace varve {
 
+class BackupThread;
+
 template <typename Interface>
 class LoopEngine : public Interface {
  public:
   using Completion = Engine::Completion;
 
   LoopEngine(Options options, StateMachine& machine);
-  ~LoopEngine() noexcept override { end(); }
+  ~LoopEngine() noexcept override;
 
   void submit(Bytes transaction, Completion done) override;
   std::future<Result<Committed>> submit(Bytes transaction) override;
@@ -88,11 +90,13 @@ class LoopEngine : public Interface {
   void pump();
   Task<Result<void>> open_core(CoreOpener open);
   Task<Result<void>> end_core();
-  Status status_here() const { return core_.get() == nullptr ? last_status_ : core_->status(); }
+  Status status_here() const;
 
   Options options_;
   StateMachine& machine_;
   SubmitQueue queue_;
+
+  std::unique_ptr<BackupThread> backup_;  // null without Options::backup
 
   mutable std::mutex closing_;          // held by the caller who closes
   std::optional<Result<void>> closed_;  // under closing_

@@ -64,6 +64,10 @@ Result<void> check_options(const Options& o) {
   TRY(in_range("quorum_patience",
                static_cast<std::uint64_t>(std::max<std::int64_t>(0, o.quorum_patience.count())),
                100, 3'600'000));
+  TRY(in_range("backup_images_kept", o.backup_images_kept, 1, 10'000));
+  TRY(not_negative("backup_interval", o.backup_interval));
+  TRY(in_range("backup_interval", static_cast<std::uint64_t>(o.backup_interval.count()), 10,
+               86'400'000));
   TRY(not_negative("segment_age_max", o.segment_age_max));
   TRY(not_negative("mark_delay", o.mark_delay));
   TRY(not_negative("checkpoint_interval", o.checkpoint_interval));

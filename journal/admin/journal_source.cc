@@ -47,7 +47,8 @@ class QuorumSource final : public JournalSource {
       : seams_(seams),
         journal_(kj::mv(journal)),
         start_(std::move(start)),
-        committed_(findings.committed) {
+        committed_(findings.committed),
+        found_(findings.configuration) {
     for (const NodeFinding& node : findings.nodes) {
       if (!node.state) continue;
       highest_ = std::max(highest_, node.state->promised);
@@ -78,6 +79,7 @@ class QuorumSource final : public JournalSource {
   kj::Promise<Result<kj::Own<FrameReader>>> read_after(LogPosition after) override {
     return journal_->read_after(after);
   }
+  Configuration configuration() const override { return found_; }
   std::optional<Error> lost() const override { return lost_; }
   kj::Promise<Result<void>> leave_for(std::string address) override {
     return do_leave_for(std::move(address));
@@ -89,6 +91,7 @@ class QuorumSource final : public JournalSource {
   // take itself for a member before the move's last frames say so.
   Task<Result<void>> do_leave_for(std::string address) {
     QuorumWriter& writer = *journal_->writer();
+    found_ = writer.configuration();
     if (gone_to(writer.configuration()) == address) co_return ok();
     wire::AddMember home;
     home.disk = seams_.random.uuid();
@@ -111,6 +114,7 @@ class QuorumSource final : public JournalSource {
   kj::Own<QuorumJournal> journal_;
   LogStart start_;
   LogPosition committed_;
+  Configuration found_;
   Epoch highest_;
   TxId highest_txid_;
   std::optional<Error> lost_;

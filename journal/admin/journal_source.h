@@ -28,9 +28,13 @@ class JournalSource {
   virtual TxId highest_txid() const = 0;    // in any copy, committed or not
   virtual Epoch highest_epoch() const = 0;  // promised, or in the log
   virtual kj::Promise<Result<kj::Own<FrameReader>>> read_after(LogPosition after) = 0;
+  // Learns what is committed now. False: it cannot; describe the journal again.
+  virtual kj::Promise<Result<bool>> refresh() { return Result<bool>(false); }
+  // The newest one. Only the sources that leave_for() changes know it.
+  virtual Configuration configuration() const { return {}; }
   // Why another process may write to it by now; nullopt: none can.
   virtual std::optional<Error> lost() const = 0;
-  // A quorum notes where its journal goes, as a record behind end(), and commits it. From then on
+  // A quorum or a store notes where its journal goes, in a record behind end(). From then on
   // no resource manager writes there (protocol R47). A second call changes nothing. A directory
   // does nothing here: the move's last frames close it. Precondition: no other process can write to
   // it.

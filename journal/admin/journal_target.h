@@ -1,4 +1,4 @@
-// What a journal is copied to: a directory, or copies on journal nodes. A later run continues an
+// What a journal is copied to: a directory, a store, or journal nodes. A later run continues an
 // interrupted copy where it ended.
 //
 // Threads: the event loop's.
@@ -16,20 +16,11 @@
 #include "base/task.h"
 #include "editlog/format/control.h"
 #include "editlog/log/local_log.h"
+#include "journal/admin/image_transfer.h"
 #include "journal/admin/work_watcher.h"
 #include "journal/journal_url.h"
 
 namespace varve {
-
-// The history that is copied.
-struct CopiedHistory {
-  Uuid namespace_id;
-  std::uint64_t lineage = 0;
-  LogStart start;
-  // Folder with images of the journal: nodes need one when the log does not go back to its first
-  // transaction.
-  std::string images;
-};
 
 class JournalTarget {
  public:
@@ -38,8 +29,8 @@ class JournalTarget {
   // The disks of the target, as voters.
   virtual const std::vector<Member>& members() const = 0;
   virtual Epoch highest_epoch() const = 0;
-  // True when an earlier run has finished the move of a source that ends at `source_end`. A
-  // directory compares the txid only; no copy of the source may hold a higher one.
+  // True when an earlier run has finished the move of a source that ends at `source_end`. For
+  // nodes that is the end of the move's last frames. The others take the txid before these frames.
   virtual bool finished(const LogPosition& source_end) const = 0;
   // Removes what an earlier run left above the source's end, and returns the frame behind which the
   // copy goes on. From now on only `epoch` appends.

@@ -139,8 +139,7 @@ Task<Result<kj::Own<JournalTarget>>> open_quorum_target(Seams seams, JournalUrl 
   const TxId begins = history.start.position.txid;
   if (begins.value > 0 && !empty.empty()) {
     watcher.step("sending an image to the nodes");
-    CO_TRY(co_await bring_image(seams, std::move(history.images), begins, journal, std::move(empty),
-                                patience));
+    CO_TRY(co_await bring_image(seams, history, journal, std::move(empty), patience));
   }
   co_return kj::Own<JournalTarget>(
       kj::heap<QuorumTarget>(seams, std::move(journal), std::move(copies), patience));

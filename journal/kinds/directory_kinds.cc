@@ -8,6 +8,7 @@
 #include "journal/kinds/image_check.h"
 #include "journal/kinds/journal_folders.h"
 #include "journal/kinds/journal_kind.h"
+#include "journal/kinds/shared_move.h"
 #include "journal/local/directory_follower.h"
 #include "journal/local/local_journal.h"
 #include "journal/shared/shared_claim.h"
@@ -323,6 +324,13 @@ class SharedKind final : public DirectoryKind {
   Task<Result<LogVerification>> verify_files(Seams seams, JournalUrl url,
                                              VerifyProgress progress) const override {
     return verify_shared(seams, std::move(url.path), std::move(progress));
+  }
+
+  Task<Result<kj::Own<JournalTarget>>> open_target(Seams seams, JournalUrl url,
+                                                   CopiedHistory history,
+                                                   const TransferOptions& options,
+                                                   WorkWatcher&) const override {
+    return open_shared_target(seams, std::move(url.path), std::move(history), options.log);
   }
 
  private:

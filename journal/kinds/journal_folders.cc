@@ -6,6 +6,7 @@
 #include "base/result.h"
 #include "editlog/format/directory_survey.h"
 #include "journal/shared/shared_epochs.h"
+#include "journal/stored/stored_layout.h"
 
 namespace varve {
 
@@ -15,6 +16,11 @@ std::string JournalFolders::log_of(Epoch epoch) const {
 
 JournalUrl JournalFolders::url() const {
   return {.kind = shared ? JournalUrl::Kind::kShared : JournalUrl::Kind::kFile, .path = home};
+}
+
+bool is_store_directory(const std::vector<std::string>& names) {
+  const auto has = [&names](const char* name) { return std::ranges::count(names, name) > 0; };
+  return has(kVersionObject) && (has(kTailFolder) || has(kSegmentsFolder));
 }
 
 std::string images_beside(std::string journal) {

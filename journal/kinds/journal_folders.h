@@ -26,6 +26,9 @@ struct JournalFolders {
 // are in the folder "images" inside of it, as on a journal node, or else beside it.
 Task<Result<JournalFolders>> find_folders(Disk& disk, JournalUrl url, std::string images);
 
+// True for the names in a directory that is used as a store, as by a backup that runs by itself.
+bool is_store_directory(const std::vector<std::string>& names);
+
 // The folder "images" beside the directory of a journal.
 std::string images_beside(std::string journal);
 

@@ -1,6 +1,7 @@
 #include "journal/kinds/journal_transfer.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <cstring>
@@ -11,9 +12,11 @@
 #include "journal/admin/journal_target.h"
 #include "journal/admin/rights_check.h"
 #include "journal/directory_member.h"
+#include "journal/kinds/image_search.h"
 #include "journal/kinds/journal_folders.h"
 #include "journal/kinds/journal_kind.h"
 #include "journal/kinds/shared_move.h"
+#include "journal/kinds/stored_move.h"
 #include "journal/log_membership.h"
 
 namespace varve {
@@ -30,31 +33,8 @@ FramePtr own(const FrameView& view) {
   return std::make_shared<Frame>(buffer, buffer->data());
 }
 
-// The frames behind `at`, which the target holds.
-Task<Result<void>> copy_frames(JournalSource& source, JournalTarget& target, LogPosition at,
-                               TxId end, std::uint64_t batch_bytes, WorkWatcher& watcher) {
-  if (at.txid >= end) co_return ok();
-  CO_ASSIGN_OR_RETURN(kj::Own<FrameReader> reader, co_await source.read_after(at));
-  TxId reached = at.txid;
-  while (reached < end) {
-    std::vector<FramePtr> batch;
-    std::uint64_t bytes = 0;
-    while (reached < end && bytes < batch_bytes) {
-      CO_ASSIGN_OR_RETURN(const std::vector<FrameView> views, co_await reader->next());
-      if (views.empty())
-        co_return fail(ErrorCode::kDamaged,
-                       fmt::format("the source's frames end at txid {}, its log at txid {}",
-                                   reached.value, end.value));
-      for (const FrameView& view : views) {
-        batch.push_back(own(view));
-        bytes += view.bytes().size();
-        reached = view.header->last();
-      }
-    }
-    CO_TRY(co_await target.append(std::move(batch)));
-    watcher.reached(reached, end);
-  }
-  co_return ok();
+FrameSink sink_of(JournalTarget& target) {
+  return std::bind_front(&JournalTarget::append, &target);
 }
 
 // The schema of the transactions at the end of the log. It stands in the newest SegmentStart that
@@ -135,10 +115,15 @@ Task<Result<std::vector<FramePtr>>> last_frames(JournalSource& source, LogPositi
 
 Task<Result<void>> change_home(Seams seams, JournalSource& source, JournalTarget& target,
                                MoveReign reign, const TransferOptions& options) {
-  LocalLog& log = source.log() != nullptr ? *source.log() : *target.log();
-  CO_ASSIGN_OR_RETURN(SegmentStart start, co_await newest_schema(log));
-  CO_ASSIGN_OR_RETURN(start.configuration,
-                      decode_configuration(as_bytes(log.configuration().bytes)));
+  LocalLog* const log = source.log() != nullptr ? source.log() : target.log();
+  // Writers on nodes and in stores begin a segment of their own, which has the schema.
+  SegmentStart start;
+  start.configuration = source.configuration();
+  if (log != nullptr) {
+    CO_ASSIGN_OR_RETURN(start, co_await newest_schema(*log));
+    CO_ASSIGN_OR_RETURN(start.configuration,
+                        decode_configuration(as_bytes(log->configuration().bytes)));
+  }
   MoveFrames frames(source, reign.epoch, seams.clock.wall_us());
   frames.add(FrameKind::kSegmentStart, encode(start));
   Configuration configuration;
@@ -152,16 +137,8 @@ Task<Result<void>> change_home(Seams seams, JournalSource& source, JournalTarget
   if (const auto lost = source.lost())
     co_return fail(lost->within("another process may have written to the source"));
   std::vector<FramePtr> last = frames.take();
-  if (source.log() != nullptr) CO_TRY(co_await close_home(log, reign, last));
+  if (source.log() != nullptr) CO_TRY(co_await close_home(*log, reign, last));
   co_return co_await target.finish(std::move(last));
-}
-
-CopiedHistory history_of(const JournalSource& source) {
-  CopiedHistory history;
-  history.namespace_id = source.namespace_id();
-  history.lineage = source.lineage();
-  history.start = source.start();
-  return history;
 }
 
 Transferred result_of(const JournalSource& source, LogPosition from) {
@@ -200,14 +177,15 @@ Task<Result<Transferred>> fill_and_change_home(Seams seams, JournalSource& sourc
   CO_ASSIGN_OR_RETURN(const LogPosition from,
                       co_await target.begin(reign.epoch, reign.writer, end));
   watcher.step(fmt::format("copying txids {} to {}", from.txid.value + 1, end.txid.value));
-  CO_TRY(co_await copy_frames(source, target, from, end.txid, options.batch_bytes, watcher));
+  CO_TRY(
+      co_await copy_frames(source, sink_of(target), from, end.txid, options.batch_bytes, watcher));
   if (closed_at) {
     CO_ASSIGN_OR_RETURN(std::vector<FramePtr> last, co_await last_frames(source, end));
     CO_TRY(co_await target.finish(std::move(last)));
   } else {
     CO_TRY(co_await source.leave_for(options.quorum.candidacy.moves_to));
-    CO_TRY(
-        co_await copy_frames(source, target, end, source.end().txid, options.batch_bytes, watcher));
+    CO_TRY(co_await copy_frames(source, sink_of(target), end, source.end().txid,
+                                options.batch_bytes, watcher));
     CO_TRY(co_await change_home(seams, source, target, reign, options));
   }
   CO_TRY(co_await target.close());
@@ -215,63 +193,141 @@ Task<Result<Transferred>> fill_and_change_home(Seams seams, JournalSource& sourc
   co_return result_of(source, from);
 }
 
-Task<Result<Transferred>> move_to_quorum(Seams seams, JournalUrl from, JournalUrl to,
-                                         TransferOptions options, WorkWatcher& watcher) {
-  const std::string beside = images_beside(from.path);
+// The addresses that the members of a new home get.
+std::vector<std::string> member_addresses_at(const JournalUrl& url) {
+  if (url.kind == JournalUrl::Kind::kQuorum) return url.hosts;
+  return {url.kind == JournalUrl::Kind::kStored ? to_string(url.store) : ""};
+}
+
+// How the record of R47 names a new home.
+std::string departure_for(const JournalUrl& url, const std::string& host) {
+  if (kind_of(url).traits().has_files) return directory_address(host, url.path);
+  if (url.kind == JournalUrl::Kind::kStored) return departure_address(to_string(url.store));
+  return departure_address(fmt::format("quorum://{}/{}", fmt::join(url.hosts, ","), url.name));
+}
+
+// `last`: the last one of the move's own frames.
+bool has_arrived(const JournalTarget& target, const JournalUrl& to, LogPosition last) {
+  if (!kind_of(to).traits().has_nodes) last.txid.value -= kMoveFrames;
+  return target.finished(last);
+}
+
+Transferred result_of_earlier_run(const JournalSource& source) {
+  Transferred before = result_of(source, source.end());
+  before.moved_before = true;
+  return before;
+}
+
+Task<Result<Transferred>> move_from_directory(Seams seams, JournalUrl from, JournalUrl to,
+                                              TransferOptions options, WorkWatcher& watcher) {
   CO_ASSIGN_OR_RETURN(kj::Own<JournalSource> source,
-                      co_await open_directory_source(seams, std::move(from.path), options.log));
+                      co_await open_directory_source(seams, from.path, options.log));
   const LocalLog& log = *source->log();
   const bool at_home = names_own_disk(log);
   if (!at_home && !log.removed())
     co_return fail(ErrorCode::kRefused,
                    "the source is a copy of a journal that lives elsewhere, not the journal "
                    "itself: move that one");
-  if (!at_home && !lives_at(log, to.hosts))
-    co_return fail(ErrorCode::kRefused,
+  const Error left(ErrorCode::kRefused,
                    fmt::format("the journal has left this directory: it lives {}",
                                home_text(log.configuration().bytes)));
-  CO_TRY(co_await check_right_to_write(seams, to, options.node_patience));
-  CopiedHistory history = history_of(*source);
-  history.images = options.images.empty() ? beside : options.images;
+  if (!at_home && !lives_at(log, member_addresses_at(to))) co_return fail(left);
+  const CopiedHistory history = history_of(*source);
   CO_ASSIGN_OR_RETURN(kj::Own<JournalTarget> target,
-                      co_await open_quorum_target(seams, std::move(to), std::move(history),
-                                                  options.node_patience, watcher));
-  if (!at_home && target->finished(source->end())) {
-    Transferred before = result_of(*source, source->end());
-    before.moved_before = true;
-    co_return before;
-  }
+                      co_await open_new_home(seams, from, to, history, options, watcher));
+  // Shared directories have no addresses, so only the disk tells one from another.
+  if (!at_home && kind_of(to).traits().has_files && !names_all(log, target->members()))
+    co_return fail(left);
+  if (!at_home && has_arrived(*target, to, source->end())) co_return result_of_earlier_run(*source);
   co_return co_await fill_and_change_home(seams, *source, *target, std::move(options), watcher);
 }
 
-// Looks at the directory before it fences the quorum: if an earlier run finished the move, no
-// writer has to be stopped.
-Task<Result<Transferred>> move_to_directory(Seams seams, JournalUrl from, JournalUrl to,
-                                            TransferOptions options, WorkWatcher& watcher) {
-  CO_TRY(co_await check_right_to_read(seams, from, options.quorum.candidacy.node_patience));
-  CO_TRY(co_await check_right_to_write(seams, from, options.quorum.candidacy.node_patience));
-  options.quorum.candidacy.moves_to = directory_address(options.host, to.path);
-  CO_ASSIGN_OR_RETURN(
-      kj::Own<JournalSource> seen,
-      co_await open_quorum_source(seams, from, options.quorum, std::nullopt, watcher));
-  CO_ASSIGN_OR_RETURN(
-      kj::Own<JournalTarget> target,
-      co_await open_directory_target(seams, to.path, history_of(*seen), options.log));
-  if (target->finished({seen->highest_txid(), Epoch{0}, {}})) {
-    Transferred before = result_of(*seen, target->log()->end());
-    before.moved_before = true;
-    co_return before;
+// From a quorum or a store. Looks at the target before it fences the source: if an earlier run
+// finished the move, or the target cannot be used, no writer has to be stopped.
+Task<Result<Transferred>> move_from_afar(Seams seams, JournalUrl from, JournalUrl to,
+                                         TransferOptions options, WorkWatcher& watcher) {
+  const bool from_nodes = kind_of(from).traits().has_nodes;
+  if (from_nodes) {
+    CO_TRY(co_await check_right_to_read(seams, from, options.quorum.candidacy.node_patience));
+    CO_TRY(co_await check_right_to_write(seams, from, options.quorum.candidacy.node_patience));
   }
+  const std::string moves_to = departure_for(to, options.host);
+  options.quorum.candidacy.moves_to = moves_to;
+  CO_ASSIGN_OR_RETURN(kj::Own<JournalSource> seen,
+                      co_await kind_of(from).open_source(seams, from, options, watcher));
+  const CopiedHistory history = history_of(*seen);
+  CO_ASSIGN_OR_RETURN(kj::Own<JournalTarget> target,
+                      co_await open_new_home(seams, from, to, history, options, watcher));
+  const LogPosition last{TxId{seen->highest_txid().value + kMoveFrames}, seen->end().epoch, {}};
+  if (has_arrived(*target, to, last)) co_return result_of_earlier_run(*seen);
   ReignFor reign;
   reign.name = options.writer_name;
   reign.host = options.host;
-  CO_ASSIGN_OR_RETURN(kj::Own<JournalSource> source,
-                      co_await open_quorum_source(seams, std::move(from), options.quorum,
-                                                  std::move(reign), watcher));
+  Task<Result<kj::Own<JournalSource>>> taking =
+      from_nodes ? open_quorum_source(seams, from, options.quorum, reign, watcher)
+                 : take_stored_source(seams, from, reign, moves_to, watcher);
+  CO_ASSIGN_OR_RETURN(kj::Own<JournalSource> source, co_await kj::mv(taking));
   co_return co_await fill_and_change_home(seams, *source, *target, std::move(options), watcher);
 }
 
 }  // namespace
+
+CopiedHistory history_of(const JournalSource& source) {
+  CopiedHistory history;
+  history.namespace_id = source.namespace_id();
+  history.lineage = source.lineage();
+  history.start = source.start();
+  return history;
+}
+
+Task<Result<kj::Own<JournalTarget>>> open_new_home(Seams seams, JournalUrl from, JournalUrl to,
+                                                   CopiedHistory history,
+                                                   const TransferOptions& options,
+                                                   WorkWatcher& watcher) {
+  const KindTraits traits = kind_of(to).traits();
+  if (traits.has_nodes) CO_TRY(co_await check_right_to_write(seams, to, options.node_patience));
+  const ImageSearch search{.url = from,
+                           .folder = options.images,
+                           .journal = {from.name, history.namespace_id, history.lineage},
+                           .least = history.start.position.txid};
+  history.image = std::bind_front(newest_good_image, seams, search);
+  CO_ASSIGN_OR_RETURN(kj::Own<JournalTarget> target,
+                      co_await kind_of(to).open_target(seams, to, history, options, watcher));
+  if (!traits.own_directory) co_return kj::mv(target);
+  // A program may keep its images in any folder, so the move goes on without this one.
+  const std::string folder = images_beside(to.path);
+  const Result<void> brought = co_await bring_image(seams, history, folder);
+  if (!brought)
+    watcher.step(fmt::format("{} gets no image, so the program must keep its image_directory: {}",
+                             folder, brought.error().text()));
+  co_return kj::mv(target);
+}
+
+Task<Result<void>> copy_frames(JournalSource& source, FrameSink append, LogPosition at, TxId end,
+                               std::uint64_t batch_bytes, WorkWatcher& watcher) {
+  if (at.txid >= end) co_return ok();
+  CO_ASSIGN_OR_RETURN(kj::Own<FrameReader> reader, co_await source.read_after(at));
+  TxId reached = at.txid;
+  while (reached < end) {
+    std::vector<FramePtr> batch;
+    std::uint64_t bytes = 0;
+    while (reached < end && bytes < batch_bytes) {
+      CO_ASSIGN_OR_RETURN(const std::vector<FrameView> views, co_await reader->next());
+      if (views.empty())
+        co_return fail(ErrorCode::kDamaged,
+                       fmt::format("the source's frames end at txid {}, its log at txid {}",
+                                   reached.value, end.value));
+      for (const FrameView& view : views) {
+        batch.push_back(own(view));
+        bytes += view.bytes().size();
+        reached = view.header->last();
+      }
+    }
+    CO_TRY(co_await append(std::move(batch)));
+    watcher.reached(reached, end);
+  }
+  co_return ok();
+}
 
 Task<Result<Transferred>> fetch_journal(Seams seams, JournalUrl from, std::string directory,
                                         TransferOptions options, WorkWatcher& watcher) {
@@ -288,8 +344,8 @@ Task<Result<Transferred>> fetch_journal(Seams seams, JournalUrl from, std::strin
             "{} is, or was, a journal of its own, not a copy of one; name another directory",
             directory));
   const LogPosition held = log.end();
-  CO_TRY(co_await copy_frames(*source, *target, held, source->end().txid, options.batch_bytes,
-                              watcher));
+  CO_TRY(co_await copy_frames(*source, sink_of(*target), held, source->end().txid,
+                              options.batch_bytes, watcher));
   CO_TRY(co_await target->close());
   co_return result_of(*source, held);
 }
@@ -297,19 +353,14 @@ Task<Result<Transferred>> fetch_journal(Seams seams, JournalUrl from, std::strin
 Task<Result<Transferred>> move_journal(Seams seams, JournalUrl from, JournalUrl to,
                                        TransferOptions options, WorkWatcher& watcher) {
   using Kind = JournalUrl::Kind;
-  if (from.kind == Kind::kFile && to.kind == Kind::kQuorum)
-    co_return co_await move_to_quorum(seams, std::move(from), std::move(to), std::move(options),
-                                      watcher);
-  if (from.kind == Kind::kQuorum && to.kind == Kind::kFile)
-    co_return co_await move_to_directory(seams, std::move(from), std::move(to), std::move(options),
-                                         watcher);
-  if (from.kind == Kind::kShared && to.kind != Kind::kShared)
-    co_return co_await move_from_shared(seams, std::move(from.path), std::move(to),
-                                        std::move(options), watcher);
-  co_return fail(ErrorCode::kInvalidArgument,
-                 "a journal moves from file:///DIRECTORY to quorum://HOST:PORT,.../NAME, from such "
-                 "a quorum to such a directory, or from "
-                 "shared:///DIRECTORY to either");
+  if (from.kind == to.kind && (from.kind != Kind::kStored || from.store == to.store))
+    co_return fail(ErrorCode::kInvalidArgument,
+                   "a journal moves to another kind of journal, or to another store; rename a "
+                   "directory instead, or change nodes with `varve journal replace`");
+  if (from.kind == Kind::kShared)
+    co_return co_await move_from_shared(seams, from.path, to, options, watcher);
+  const auto move = from.kind == Kind::kFile ? move_from_directory : move_from_afar;
+  co_return co_await move(seams, from, to, options, watcher);
 }
 
 }  // namespace varve

@@ -11,11 +11,15 @@
 #pragma once
 
 #include <chrono>
+#include <functional>
 #include <string>
+#include <vector>
 
 #include "base/seams.h"
 #include "base/task.h"
 #include "editlog/recovery/local_log_options.h"
+#include "journal/admin/journal_source.h"
+#include "journal/admin/journal_target.h"
 #include "journal/admin/work_watcher.h"
 #include "journal/journal_url.h"
 #include "journal/quorum/quorum_journal.h"
@@ -27,8 +31,7 @@ struct TransferOptions {
   QuorumOptions quorum;
   std::chrono::nanoseconds node_patience = std::chrono::seconds(30);  // with a node that is filled
   std::uint64_t batch_bytes = 4u << 20;
-  // Folder with images of a journal that moves to nodes: see CopiedHistory. Empty: the folder
-  // `images` beside a directory.
+  // A folder with images of the journal that moves, beside those that the journal keeps itself.
   std::string images;
   std::string writer_name = "varve journal";
   std::string host;
@@ -48,9 +51,21 @@ struct Transferred {
 Task<Result<Transferred>> fetch_journal(Seams seams, JournalUrl from, std::string directory,
                                         TransferOptions options, WorkWatcher& watcher);
 
-// From a directory to a quorum, from a quorum to a directory, or from a shared directory to either.
-// A directory must not be in use; a quorum and a shared directory are fenced first.
+// Between journals of different kinds, or between two stores, with the newest image. A directory
+// must not be in use; the other kinds are fenced first.
 Task<Result<Transferred>> move_journal(Seams seams, JournalUrl from, JournalUrl to,
                                        TransferOptions options, WorkWatcher& watcher);
+
+// --- The parts of a copy ---
+CopiedHistory history_of(const JournalSource& source);
+// Opens the new home of the journal at `from`, and gives it the newest image.
+Task<Result<kj::Own<JournalTarget>>> open_new_home(Seams seams, JournalUrl from, JournalUrl to,
+                                                   CopiedHistory history,
+                                                   const TransferOptions& options,
+                                                   WorkWatcher& watcher);
+// Gives the frames behind `at` to `append`, in batches, at least up to `end`.
+using FrameSink = std::function<kj::Promise<Result<void>>(std::vector<FramePtr>)>;
+Task<Result<void>> copy_frames(JournalSource& source, FrameSink append, LogPosition at, TxId end,
+                               std::uint64_t batch_bytes, WorkWatcher& watcher);
 
 }  // namespace varve

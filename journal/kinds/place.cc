@@ -3,6 +3,7 @@
 #include "base/result.h"
 #include "journal/kinds/journal_folders.h"
 #include "journal/kinds/journal_kind.h"
+#include "store/store_address.h"
 
 namespace varve {
 
@@ -26,6 +27,12 @@ Task<Result<JournalUrl>> locate_place(Disk& disk, std::string place) {
   }
   JournalUrl url;
   CO_ASSIGN_OR_RETURN(url.path, path_of_place(place));
+  const auto names = co_await names_in_folder(disk, url.path);
+  if (names && is_store_directory(*names)) {
+    url.kind = JournalUrl::Kind::kStored;
+    url.store = directory_address(url.path);
+    co_return url;
+  }
   const auto folders = co_await find_folders(disk, url, "");
   if (folders && folders->shared) co_return folders->url();
   co_return url;
@@ -37,6 +44,9 @@ Task<Result<FoundLog>> find_log(Seams seams, std::string place) {
 }
 
 Task<Result<FoundFiles>> find_images(Seams seams, std::string place) {
+  CO_ASSIGN_OR_RETURN(const JournalUrl located, co_await locate_place(seams.disk, place));
+  if (!kind_of(located).traits().has_files)
+    co_return co_await kind_of(located).find_images(seams, located);
   if (!is_address(place)) {
     CO_ASSIGN_OR_RETURN(const std::string path, path_of_place(place));
     co_return co_await find_image_files(seams.disk, path);

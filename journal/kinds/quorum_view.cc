@@ -10,6 +10,7 @@
 #include "base/uuid.h"
 #include "fsimage/image_names.h"
 #include "journal/admin/quorum_survey.h"
+#include "journal/kinds/read_only_files.h"
 #include "journal/wire/frame_stream.h"
 #include "journal/wire/image_client.h"
 
@@ -20,35 +21,19 @@ namespace {
 // How long a viewer waits for a node that says nothing.
 constexpr std::chrono::seconds kViewPatience{5};
 
-template <typename T = void>
-kj::Promise<Result<T>> only_readable(const std::string& path) {
-  return Result<T>(fail(ErrorCode::kReadOnly, path + " can only be read"));
-}
-
 // A fetched file, under the name that it has on the nodes.
-class FetchedFile final : public File {
+class FetchedFile final : public ReadOnlyFile {
  public:
-  using Done = kj::Promise<Result<void>>;
+  FetchedFile(kj::Own<File> file, std::string path)
+      : ReadOnlyFile(std::move(path)), file_(kj::mv(file)) {}
 
-  FetchedFile(kj::Own<File> file, std::string path) : file_(kj::mv(file)), path_(std::move(path)) {}
-
-  const std::string& path() const override { return path_; }
   kj::Promise<Result<std::size_t>> read(std::uint64_t offset, MutableBytes out) override {
     return file_->read(offset, out);
   }
   kj::Promise<Result<std::uint64_t>> size() override { return file_->size(); }
 
-  Done write(std::uint64_t, std::vector<Bytes>, RunOn) override { return only_readable(path_); }
-  Done write_durably(std::uint64_t, std::vector<Bytes>, RunOn) override {
-    return only_readable(path_);
-  }
-  Done sync() override { return only_readable(path_); }
-  Done truncate(std::uint64_t) override { return only_readable(path_); }
-  Done preallocate(std::uint64_t) override { return only_readable(path_); }
-
  private:
   kj::Own<File> file_;
-  std::string path_;
 };
 
 Task<Result<kj::Own<File>>> nameless_file(Seams seams) {
@@ -61,25 +46,13 @@ Task<Result<kj::Own<File>>> nameless_file(Seams seams) {
   co_return kj::mv(file);
 }
 
-class QuorumDirectory final : public Directory {
+class QuorumDirectory final : public ReadOnlyDirectory {
  public:
-  using Done = kj::Promise<Result<void>>;
-  using Opened = kj::Promise<Result<kj::Own<File>>>;
-
   QuorumDirectory(Seams seams, RemoteLog place) : seams_(seams), place_(std::move(place)) {}
 
   const std::string& path() const override { return place_.address; }
   Opened open(std::string name, OpenMode) override { return fetch(std::move(name)); }
   kj::Promise<Result<std::vector<std::string>>> list() override { return ask_for_names(); }
-
-  Opened create(std::string, OpenMode) override { return only_readable<kj::Own<File>>(path()); }
-  Done rename(std::string, std::string) override { return only_readable(path()); }
-  Done remove(std::string) override { return only_readable(path()); }
-  Done sync() override { return only_readable(path()); }
-  kj::Promise<Result<kj::Own<DirectoryLock>>> lock() override {
-    return only_readable<kj::Own<DirectoryLock>>(path());
-  }
-  kj::Promise<Result<std::uint64_t>> free_bytes() override { return Result<std::uint64_t>(0); }
 
  private:
   Task<Result<std::vector<std::string>>> ask_for_names() {

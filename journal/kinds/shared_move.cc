@@ -26,7 +26,7 @@ class SharedMove {
   Task<Result<Transferred>> run(std::string path, JournalUrl to) {
     CO_ASSIGN_OR_RETURN(shared_, co_await SharedDirectory::open_existing(seams_, std::move(path)));
     CO_ASSIGN_OR_RETURN(view_, co_await view_shared(*shared_));
-    const bool to_directory = kind_of(to).traits().own_directory;
+    const bool to_nodes = kind_of(to).traits().has_nodes;
     CO_TRY(co_await open_target(std::move(to)));
     result_.namespace_id = shared_->namespace_id();
     result_.first = view_.start.txid.next();
@@ -36,7 +36,7 @@ class SharedMove {
       left_ = true;
       LogPosition before_record = view_.end;
       before_record.txid = view_.configuration.txid.previous();
-      result_.moved_before = target_->finished(to_directory ? before_record : view_.end);
+      result_.moved_before = target_->finished(to_nodes ? view_.end : before_record);
       if (result_.moved_before) co_return result_;
     }
     CO_TRY(co_await reign());
@@ -55,9 +55,11 @@ class SharedMove {
     history.lineage = shared_->lineage();
     history.start.position = view_.start;
     history.start.configuration = shared_->configuration();
-    history.images = options_.images;
-    CO_ASSIGN_OR_RETURN(target_, co_await kind_of(to).open_target(seams_, to, std::move(history),
-                                                                  options_, watcher_));
+    JournalUrl from;
+    from.kind = JournalUrl::Kind::kShared;
+    from.path = shared_->path();
+    CO_ASSIGN_OR_RETURN(target_,
+                        co_await open_new_home(seams_, from, to, history, options_, watcher_));
     co_return ok();
   }
 

@@ -18,4 +18,9 @@ namespace varve {
 Task<Result<Transferred>> move_from_shared(Seams seams, std::string path, JournalUrl to,
                                            TransferOptions options, WorkWatcher& watcher);
 
+// For a move into a directory that is missing or empty, or that an earlier run has left.
+Task<Result<kj::Own<JournalTarget>>> open_shared_target(Seams seams, std::string path,
+                                                        CopiedHistory history,
+                                                        LocalLogOptions options);
+
 }  // namespace varve

@@ -6,6 +6,8 @@
 #include "base/result.h"
 #include "journal/kinds/image_check.h"
 #include "journal/kinds/journal_kind.h"
+#include "journal/kinds/stored_move.h"
+#include "journal/kinds/stored_view.h"
 #include "journal/lease_setting.h"
 #include "journal/stored/stored_journal.h"
 #include "journal/stored/stored_reader.h"
@@ -82,14 +84,30 @@ class StoredKind final : public JournalKind {
     return follow_stored(seams, std::move(place), from);
   }
 
-  Task<Result<kj::Own<JournalSource>>> describe(Seams, JournalUrl, WorkWatcher&) const override {
-    co_return fail(ErrorCode::kInvalidArgument, "a journal in a store cannot be copied");
+  Task<Result<kj::Own<JournalSource>>> describe(Seams seams, JournalUrl url,
+                                                WorkWatcher& /*watcher*/) const override {
+    return open_stored_source(seams, std::move(url), "");
   }
-  Task<Result<FoundLog>> find_log(Seams, JournalUrl) const override {
-    co_return fail(ErrorCode::kInvalidArgument, "a journal in a store cannot be viewed");
+  Task<Result<FoundLog>> find_log(Seams seams, JournalUrl url) const override {
+    return find_stored_log(seams, std::move(url));
   }
-  Task<Result<FoundFiles>> find_images(Seams, JournalUrl) const override {
-    co_return fail(ErrorCode::kInvalidArgument, "a journal in a store cannot be viewed");
+  Task<Result<FoundFiles>> find_images(Seams seams, JournalUrl url) const override {
+    return find_stored_images(seams, std::move(url));
+  }
+  Task<std::vector<OfferedImage>> offer_images(Seams seams, JournalUrl url,
+                                               JournalIdentity /*journal*/) const override {
+    return offer_stored_images(seams, std::move(url));
+  }
+  Task<Result<kj::Own<JournalSource>>> open_source(Seams seams, JournalUrl url,
+                                                   const TransferOptions& options,
+                                                   WorkWatcher& /*watcher*/) const override {
+    return open_stored_source(seams, std::move(url), options.quorum.candidacy.moves_to);
+  }
+  Task<Result<kj::Own<JournalTarget>>> open_target(Seams seams, JournalUrl url,
+                                                   CopiedHistory history,
+                                                   const TransferOptions& /*options*/,
+                                                   WorkWatcher& watcher) const override {
+    return open_stored_target(seams, std::move(url), std::move(history), watcher);
   }
 };
 

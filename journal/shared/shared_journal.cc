@@ -84,7 +84,8 @@ Task<Result<kj::Own<JournalWriter>>> SharedJournal::do_become_writer(WriterClaim
   const LogPosition begins = start_of(*older, owner->record().base);
   if (owner->record().has_older_segments()) CO_TRY(co_await owner->move_start(begins));
 
-  auto configuration = decode_configuration(as_bytes(shared_->configuration()));
+  // A move or a restore may have brought a level and a lease along.
+  auto configuration = decode_configuration(as_bytes(owner->log().configuration().bytes));
   if (!configuration) co_return fail(configuration.error());
   const SegmentStart segment_start{std::move(claim.schema.compiled), claim.schema.transaction_type,
                                    std::move(claim.schema.name), *configuration};

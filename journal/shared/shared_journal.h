@@ -46,7 +46,7 @@ class SharedJournal final : public Journal {
   JournalStatus status() const override;
   std::vector<SegmentInfo> segments() const override;
   LogPosition start() const override;
-  const std::string& configuration() const override { return shared_->configuration(); }
+  const std::string& configuration() const override { return view_.configuration.bytes; }
 
   kj::Promise<Result<kj::Own<JournalWriter>>> become_writer(WriterClaim claim) override;
   kj::Promise<Result<kj::Own<FrameReader>>> read_after(LogPosition after) override {

@@ -200,12 +200,39 @@ Task<Result<void>> StoredKeeper::remove_segments(TxId upto) {
   const Result<void> marked =
       co_await objects.create(purge_mark_object(upto), as_bytes("purged\n"));
   if (!marked && marked.error().code() != ErrorCode::kNoSpace) co_return marked;
+  co_return co_await remove_purged(upto, marked.has_value());
+}
+
+// No segment can tell the new start, so the purge mark does: it is VERSION with that start.
+Task<Result<void>> StoredKeeper::restart(LogStart start) {
+  StoredVersion anew = log_.version();
+  anew.start = start;
+  const std::string record = encode(anew);
+  const Result<void> marked =
+      co_await log_.objects().create(purge_mark_object(start.position.txid), as_bytes(record));
+  if (!marked && marked.error().code() == ErrorCode::kExists)
+    co_return fail(ErrorCode::kBusy, marked.error().text());
+  CO_TRY(marked);
+  // As before a trim: each listing that could miss the mark is over afterwards.
+  co_await log_.seams().clock.after(longest(log_.listing_time_max()));
+  co_return co_await remove_purged(start.position.txid, true);
+}
+
+Task<Result<void>> StoredKeeper::remove_purged(TxId upto, bool marked) {
+  StoredObjects& objects = log_.objects();
   CO_ASSIGN_OR_RETURN(const StoreNames listed, co_await objects.list(kSegmentsFolder));
   StoreNames names;
   for (const std::string& name : listed) {
     const std::optional<SegmentName> segment = parse_segment_name(name);
     if (segment ? segment->first <= upto : marked && parse_purge_mark(name).value_or(upto) < upto)
       names.push_back(object_in(kSegmentsFolder, name));
+  }
+  if (log_.version().backup) {  // it has no fences, and no trim looks below the start
+    CO_ASSIGN_OR_RETURN(const StoreNames tail, co_await objects.list(kTailFolder));
+    for (const std::string& name : tail)
+      if (parse_stored_number(name).value_or(UINT64_MAX) <= upto.value)
+        names.push_back(object_in(kTailFolder, name));
+    CO_TRY(co_await objects.remove_parts(kTailFolder, upto));
   }
   CO_TRY(co_await objects.remove(std::move(names)));
   CO_TRY(co_await log_.list_segments());

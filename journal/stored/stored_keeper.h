@@ -27,6 +27,9 @@ class StoredKeeper {
   Task<Result<void>> trim();
   // Packs and trims. Then it removes the segments at or below both `upto` and an image.
   Task<Result<void>> purge(TxId upto);
+  // For a copy whose journal has purged what it lacks: the log begins anew behind `start`.
+  // Precondition: the store has an image at or above it. kBusy: another process has been quicker.
+  Task<Result<void>> restart(LogStart start);
 
   bool has_untrimmed() const { return trimmed_ < log_.packed().position.txid; }
   // What counts against the store's budget.
@@ -38,6 +41,7 @@ class StoredKeeper {
   TxId whole_upto(TxId upto) const;
   TxId purgeable(TxId upto, TxId trimmed) const;
   Task<Result<void>> remove_segments(TxId upto);
+  Task<Result<void>> remove_purged(TxId upto, bool marked);
 
   StoredLog& log_;
   const Epoch epoch_;

@@ -55,6 +55,7 @@ Bytes join_frames(TailObject& object) {
 struct ListedSegments {
   std::map<TxId, StoredSegment> segments;  // behind the last purge mark and the last gap
   bool has_gap = false;
+  TxId end;  // of the last segment or purge mark
 };
 
 ListedSegments listed_segments(const StoreNames& names, TxId start) {
@@ -69,6 +70,7 @@ ListedSegments listed_segments(const StoreNames& names, TxId start) {
     listed.segments[segment->first].last = end;
   }
   if (listed.segments.empty() && end > start) listed.has_gap = true;
+  listed.end = end;
   return listed;
 }
 
@@ -104,7 +106,12 @@ Task<Result<kj::Own<StoredLog>>> StoredLog::open(Seams seams, StoredPlace place)
   auto log = kj::heap<StoredLog>(seams, kj::mv(store), place.patience);
   if (place.viewer) log->objects_.allow_weak_reads();
   CO_TRY(co_await log->read_version(place));
-  CO_TRY(co_await log->find_end());
+  if (place.reading == StoredPlace::Reading::kNoLog) co_return kj::mv(log);
+  log->bears_damage_ = place.reading == StoredPlace::Reading::kUpToDamage;
+  const Result<void> found = co_await log->find_end();
+  if (!found && !(log->bears_damage_ && is_lost_object(found.error())))
+    co_return fail(found.error());
+  if (!found) seams.log(LogLevel::kWarning, found.error().text());
   co_return kj::mv(log);
 }
 
@@ -381,6 +388,11 @@ Task<Result<void>> StoredLog::list_segments() {
     before = std::move(names);
     if (listed.has_gap && equal < kEqualListings) continue;
     if (listed.segments.empty() && segments_.empty() && !listed.has_gap) co_return ok();
+    if (listed.segments.empty() && listed.has_gap) {
+      CO_ASSIGN_OR_RETURN(const bool restarted, co_await adopt_restart(listed.end));
+      if (restarted) co_return ok();
+    }
+    if (bears_damage_) co_await drop_damaged_ends(listed.segments);
     const Result<void> adopted = co_await adopt(std::move(listed.segments));
     if (adopted || adopted.error().code() != ErrorCode::kNotFound) co_return adopted;
     if (equal >= kEqualListings) co_return fail(ErrorCode::kDamaged, adopted.error().text());
@@ -412,9 +424,42 @@ Task<Result<void>> StoredLog::adopt(std::map<TxId, StoredSegment> listed) {
   co_return ok();
 }
 
+// See StoredKeeper::restart(). False: the mark is that of a purge.
+Task<Result<bool>> StoredLog::adopt_restart(TxId mark) {
+  CO_ASSIGN_OR_RETURN(const auto bytes, co_await objects_.get(purge_mark_object(mark)));
+  const Result<StoredVersion> anew = decode_stored_version(bytes.value_or(StoreBytes()), "");
+  if (!anew || anew->store_id != version_.store_id || anew->start.position.txid != mark ||
+      mark < packed_.position.txid)
+    co_return false;
+  segments_.clear();
+  start_ = packed_ = anew->start;
+  if (end().txid < mark) {
+    end_ = start_;
+    fences_.clear();
+    grown_.raise();
+  }
+  forget_packed_objects();
+  co_return true;
+}
+
+// adopt() needs the heads of the oldest and of the newest segment.
+Task<void> StoredLog::drop_damaged_ends(std::map<TxId, StoredSegment>& listed) {
+  for (bool oldest = true; !listed.empty();) {
+    const auto at = oldest ? listed.begin() : std::prev(listed.end());
+    const Result<ObjectHead> head = co_await segment_head(at->first, at->second.last);
+    if (!head && is_lost_object(head.error())) {
+      seams().log(LogLevel::kWarning, head.error().text());
+      listed.erase(at);
+    } else if (!std::exchange(oldest, false)) {
+      break;
+    }
+  }
+}
+
 // The objects of the newest segment stay, so that a reader that lags a little needs no archive.
 void StoredLog::forget_packed_objects() {
-  tail_.erase(tail_.begin(), tail_.lower_bound(segments_.rbegin()->first));
+  const TxId kept = segments_.empty() ? start_.position.txid.next() : segments_.rbegin()->first;
+  tail_.erase(tail_.begin(), tail_.lower_bound(kept));
   unpacked_bytes_ = 0;
   cached_bytes_ = 0;
   for (const auto& [first, object] : tail_) {

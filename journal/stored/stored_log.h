@@ -27,6 +27,8 @@ struct StoredPlace {
   std::optional<StoreAddress> archive;  // nullopt: the one that VERSION names, if any
   std::chrono::nanoseconds patience = std::chrono::seconds(10);
   bool viewer = false;  // see StoredObjects::allow_weak_reads()
+  // How much open() reads. With kUpToDamage the log may be shorter than what was committed.
+  enum class Reading : std::uint8_t { kAll, kUpToDamage, kNoLog } reading = Reading::kAll;
 };
 
 // One commit.
@@ -108,6 +110,8 @@ class StoredLog {
   Result<void> take(TailObject object);
   void confirm(TailObject object);
   Task<Result<void>> adopt(std::map<TxId, StoredSegment> listed);
+  Task<Result<bool>> adopt_restart(TxId mark);
+  Task<void> drop_damaged_ends(std::map<TxId, StoredSegment>& listed);
   void forget_packed_objects();
 
   StoredObjects objects_;
@@ -122,6 +126,7 @@ class StoredLog {
   std::uint64_t unpacked_bytes_ = 0;
   std::uint64_t cached_bytes_ = 0;
   TxId cached_from_;  // older objects have no frames in memory
+  bool bears_damage_ = false;
   Turns listing_;
   Signal grown_;
 };

@@ -3,6 +3,10 @@ if(NOT TARGET varve)
 endif()
 varve_test(repair
   SOURCES backup_test.cc damage_table_test.cc recover_test.cc repair_crash_test.cc repair_site.cc
-  LINKS varve_admin_tools varve_repair_tools varve_log_tools varve_image_tools varve_ha varve_test_support)
+    real_journal_test.cc
+  LINKS varve_admin_tools varve_repair_tools varve_log_tools varve_image_tools varve_ha varve_test_support
+    varve_cluster
+  LONG *_for_many_seeds InterruptedMove.of_any_kind* RealJournal.moves_through*)
+add_dependencies(repair_test varve)
 add_test(NAME repair.commands
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/commands $<TARGET_FILE:varve> ${PROJECT_SOURCE_DIR}/tests/golden)

@@ -19,16 +19,24 @@ using namespace std::chrono_literals;
 class AnyJournalRm final : public SimRm {
  public:
   using SimRm::SimRm;
+  ~AnyJournalRm() noexcept override {}
 
  private:
   Task<Result<kj::Own<Journal>>> open_journal() override {
     const JournalUrl url = parse_journal_url(options.journal).value();
+    if (!options.image_directory.empty()) return open_with_images(url);
     if (url.kind == JournalUrl::Kind::kQuorum)
       return any(QuorumJournal::open(seams(), url, quorum_options(options)));
     if (url.kind == JournalUrl::Kind::kShared)
       return any(
           SharedJournal::open(seams(), url.path, log_options(options), roll_policy(options)));
     return any(LocalJournal::open(seams(), url.path, log_options(options), roll_policy(options)));
+  }
+  Task<Result<kj::Own<Journal>>> open_with_images(JournalUrl url) {
+    CO_ASSIGN_OR_RETURN(OpenedJournal opened,
+                        co_await kind_of(url).open(seams(), url, options, options.image_directory));
+    images_ = kj::mv(opened.images);
+    co_return kj::mv(opened.journal);
   }
   template <typename Kind>
   static Task<Result<kj::Own<Journal>>> any(Task<Result<kj::Own<Kind>>> opening) {
@@ -37,9 +45,12 @@ class AnyJournalRm final : public SimRm {
   }
   kj::Own<ImageDirectory> share_images(kj::Own<ImageDirectory> images,
                                        const Journal& journal) override {
+    if (images_.get() != nullptr) return kj::mv(images_);
     if (!options.journal.starts_with("quorum")) return images;
     return kj::heap<MemberImages>(seams(), kj::mv(images), journal, "rm");
   }
+
+  kj::Own<ImageDirectory> images_;
 };
 
 std::string numbered_text(int number) {
@@ -113,9 +124,13 @@ void RepairSite::live_and_stop() {
 }
 
 void RepairSite::start() {
+  must(try_start());
+}
+
+Result<void> RepairSite::try_start() {
   program_ = std::make_unique<AnyJournalRm>(world);
   program_->options = options;
-  must(program_->start());
+  return program_->start();
 }
 
 void RepairSite::write(int first, int last, std::size_t bytes) {
@@ -214,7 +229,7 @@ testing::Printed RepairSite::back_up(BackupOptions asked) {
 }
 
 testing::Printed RepairSite::restore(RestoreOptions asked) {
-  asked.backup = "/backup";
+  if (asked.backup.empty()) asked.backup = "/backup";
   return run([&](JournalConsole& console) { return restore_journal(console, asked); });
 }
 

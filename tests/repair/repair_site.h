@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "base/sim/sim_world.h"
+#include "tests/support/sim_store.h"
 #include "tests/tools/printed.h"
 #include "tools/repair/backup.h"
 #include "tools/repair/recover.h"
@@ -58,6 +59,7 @@ class RepairSite {
   ~RepairSite() noexcept;
 
   SimWorld world;
+  SimStores stores{world};
   const Home kind;
   const std::string home;
   const std::string images;
@@ -67,6 +69,7 @@ class RepairSite {
   void live_and_stop();
 
   void start();
+  Result<void> try_start();
   void write(int first, int last, std::size_t bytes = 1000);
   void checkpoint();
   void stop();

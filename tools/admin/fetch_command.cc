@@ -26,7 +26,8 @@ void print_json(JournalConsole& console, const Transferred& fetched) {
 }
 
 Task<Result<void>> fetch(JournalConsole& console) {
-  CO_ASSIGN_OR_RETURN(JournalUrl from, typed_journal(console.asked().journal));
+  CO_ASSIGN_OR_RETURN(JournalUrl from,
+                      co_await typed_copy(console.seams().disk, console.asked().journal));
   CO_ASSIGN_OR_RETURN(JournalUrl to, typed_journal(console.asked().words.front()));
   if (!kind_of(to).traits().own_directory)
     co_return fail(ErrorCode::kInvalidArgument,

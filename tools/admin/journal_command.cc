@@ -56,7 +56,8 @@ CLI::App* add_command(CLI::App& group, const std::string& name, const std::strin
   CLI::App* command = group.add_subcommand(name, description);
   command
       ->add_option("JOURNAL", options->journal,
-                   "the journal's address: quorum://HOST:PORT,.../NAME or shared:///DIRECTORY")
+                   "the journal's address: quorum://HOST:PORT,.../NAME, shared:///DIRECTORY, or "
+                   "one in a store (zk://, s3://, hdfs://)")
       ->required()
       ->type_name("");
   command->add_flag("--json", options->view.json, "print JSON, one object on each line");
@@ -100,13 +101,13 @@ void add_format(CLI::App& group, Command& chosen) {
       options, journal_format, chosen);
   command
       ->add_option("--from", options->source,
-                   "move this journal to the address JOURNAL: from a directory (file:///DIR or a "
-                   "path) to a quorum, or from a quorum to file:///DIR")
+                   "move this journal, with its newest image, to the address JOURNAL: to another "
+                   "kind of journal, or to another store")
       ->type_name("JOURNAL");
   command
       ->add_option("--images", options->images,
-                   "with --from: the directory of the journal's images, which the nodes need when "
-                   "the log was purged; default: \"images\" beside the journal's directory")
+                   "with --from: the directory of the journal's images, if they are not in the "
+                   "journal or in \"images\" beside it")
       ->type_name("DIR");
   add_lease_option(*command, options->lease)->excludes("--from");
 }
@@ -173,10 +174,10 @@ void add_members(CLI::App& group, Command& chosen) {
 }  // namespace
 
 void add_journal_commands(CLI::App& app, Command& chosen) {
-  CLI::App* group =
-      app.add_subcommand("journal",
-                         "Manage journals on journal nodes and in shared directories: make, watch, "
-                         "copy, move, fence, change members");
+  CLI::App* group = app.add_subcommand(
+      "journal",
+      "Manage journals on nodes, in stores and in shared directories: make, watch, "
+      "copy, move, fence, change members");
   group->require_subcommand(1);
   add_format(*group, chosen);
   add_command(

@@ -5,6 +5,7 @@
 #include "journal/kinds/journal_kind.h"
 #include "tools/admin/shared_status.h"
 #include "tools/admin/status_printer.h"
+#include "tools/admin/stored_status.h"
 
 namespace varve {
 
@@ -16,8 +17,7 @@ Task<Result<void>> status(JournalConsole& console) {
   CO_ASSIGN_OR_RETURN(JournalUrl url, typed_journal_of_many(console.asked().journal));
   const KindTraits traits = kind_of(url).traits();
   if (traits.has_files) co_return co_await shared_status(console, std::move(url.path));
-  if (!traits.has_nodes)
-    co_return fail(ErrorCode::kInvalidArgument, "this kind of journal tells no status");
+  if (!traits.has_nodes) co_return co_await stored_status(console, std::move(url));
   QuorumFindings findings =
       co_await survey_quorum(console.seams(), std::move(url), kStatusPatience);
   std::vector<NodeDetails> details;

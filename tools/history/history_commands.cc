@@ -145,7 +145,7 @@ class HistoryCommands {
     command_
         ->add_option("PLACE", run_->place.log,
                      "a directory, or a journal's address: file:///DIR, shared:///DIR, "
-                     "quorum://HOST:PORT,.../NAME")
+                     "quorum://HOST:PORT,.../NAME, zk://, s3:// or hdfs://")
         ->required()
         ->type_name("");
     command_

@@ -16,6 +16,7 @@ varve_library(repair_tools
     restore.cc
     segment_remains.cc
     small_files.cc
-  LINKS varve_view)
+    stored_backup.cc
+  LINKS varve_view varve_pages)
 target_sources(varve PRIVATE repair_commands.cc)
 target_link_libraries(varve PRIVATE varve_repair_tools)

@@ -8,6 +8,7 @@
 #include "journal/log_membership.h"
 #include "tools/repair/backup_images.h"
 #include "tools/repair/frame_run.h"
+#include "tools/repair/stored_backup.h"
 
 namespace varve {
 namespace {
@@ -192,10 +193,15 @@ class Backup {
 }  // namespace
 
 Task<Result<void>> back_up_journal(JournalConsole& console, BackupOptions options) {
-  CO_ASSIGN_OR_RETURN(const JournalUrl url, typed_journal(options.place));
-  CO_ASSIGN_OR_RETURN(const JournalUrl to, typed_journal(options.directory));
-  if (!kind_of(to).traits().own_directory)
-    co_return fail(ErrorCode::kInvalidArgument, options.directory + " is not a directory");
+  Disk& disk = console.seams().disk;
+  CO_ASSIGN_OR_RETURN(const JournalUrl url, co_await typed_copy(disk, options.place));
+  CO_ASSIGN_OR_RETURN(const JournalUrl to, co_await typed_copy(disk, options.directory));
+  const KindTraits traits = kind_of(to).traits();
+  if (traits.has_nodes || traits.has_files != traits.own_directory)
+    co_return fail(ErrorCode::kInvalidArgument,
+                   options.directory + " is not a directory, nor a store");
+  if (!traits.has_files || options.follow || options.images_kept)
+    co_return co_await back_up_to_store(console, url, to, options);
   Backup backup(console, url, options.images, to.path);
   co_return co_await backup.run();
 }

@@ -5,17 +5,26 @@
 //          run before.
 #pragma once
 
+#include <chrono>
+#include <functional>
+#include <optional>
 #include <string>
 
 #include "base/task.h"
 #include "tools/view/journal_console.h"
+#include "varve/engine.h"
 
 namespace varve {
 
 struct BackupOptions {
   std::string place;
   std::string images;     // an absolute path; empty: the usual folder, or the journal nodes
-  std::string directory;  // gets the folders "journal" and "images"
+  std::string directory;  // or the address of a store
+  bool follow = false;    // the task ends only when the target is refused
+  // These are for a backup in the layout of a store: see running_backup.h.
+  std::chrono::milliseconds interval = Options().backup_interval;
+  std::optional<std::uint32_t> images_kept;
+  std::function<Result<void>(const std::string&)> metrics;  // publishes them; may be empty
 };
 
 Task<Result<void>> back_up_journal(JournalConsole& console, BackupOptions options);

@@ -14,6 +14,11 @@ namespace {
 
 constexpr std::uint64_t kImageCopyBytes = 1u << 20;
 
+kj::Promise<Result<kj::Own<File>>> open_found(Disk& disk, const FoundImage& image) {
+  if (image.remote != nullptr) return image.remote->open(image.file.name, {});
+  return open_to_read(disk, image.file);
+}
+
 Task<Result<ImagePoint>> verified_point(kj::Own<File> file, Workers& workers) {
   CO_ASSIGN_OR_RETURN(auto image, co_await ImageReader::open(kj::mv(file)));
   CO_TRY(co_await verify_image(*image, workers));
@@ -46,10 +51,12 @@ ImageTrailer trailer_for(const ImageReader& image, const ImageHeader& header) {
 
 }  // namespace
 
-Task<Result<FoundImage>> examine_image(Seams seams, FilePath path, LineageId id) {
+Task<Result<FoundImage>> examine_image(Seams seams, FilePath path, LineageId id,
+                                       Directory* remote) {
   FoundImage found;
   found.file = path;
-  CO_ASSIGN_OR_RETURN(auto file, co_await open_to_read(seams.disk, path));
+  found.remote = remote;
+  CO_ASSIGN_OR_RETURN(auto file, co_await open_found(seams.disk, found));
   const auto point = co_await verified_point(kj::mv(file), seams.workers);
   if (!point && !blames_the_file(point.error())) co_return fail(point.error());
   if (!point) {
@@ -67,8 +74,8 @@ Task<Result<FoundImage>> examine_image(Seams seams, FilePath path, LineageId id)
   co_return found;
 }
 
-Task<Result<void>> copy_image(Disk& disk, FilePath from, ImagePoint point, File& to) {
-  CO_ASSIGN_OR_RETURN(auto opened, co_await open_to_read(disk, from));
+Task<Result<void>> copy_image(Disk& disk, const FoundImage& from, ImagePoint point, File& to) {
+  CO_ASSIGN_OR_RETURN(auto opened, co_await open_found(disk, from));
   File& file = *opened;
   CO_ASSIGN_OR_RETURN(auto image, co_await ImageReader::open(kj::mv(opened)));
   const ImageHeader header = header_at(image->header(), point);

@@ -12,6 +12,7 @@ namespace varve {
 
 struct FoundImage {
   FilePath file;
+  Directory* remote = nullptr;  // has the file, if that is on no disk here
   bool own = false;
   bool other_namespace = false;
   std::optional<ImagePoint> point;  // nullopt: it is damaged, or of another journal
@@ -19,10 +20,11 @@ struct FoundImage {
 };
 
 // Verifies every byte.
-Task<Result<FoundImage>> examine_image(Seams seams, FilePath path, LineageId id);
+Task<Result<FoundImage>> examine_image(Seams seams, FilePath path, LineageId id,
+                                       Directory* remote = nullptr);
 
 // Writes an image with the records of `from`, and with the identity, position and configuration of
 // `point`. The image's own point gives the same bytes. `to` is durable on return.
-Task<Result<void>> copy_image(Disk& disk, FilePath from, ImagePoint point, File& to);
+Task<Result<void>> copy_image(Disk& disk, const FoundImage& from, ImagePoint point, File& to);
 
 }  // namespace varve

@@ -38,6 +38,7 @@ void add_to_runs(std::vector<FrameRun>& runs, const FrameRun& like, std::uint64_
   FrameRun& run = runs.back();
   run.end_offset = offset + header.frame_bytes();
   run.last = header.position();
+  run.wall_us_max = std::max(run.wall_us_max, header.wall_us);
   run.committed = std::max(run.committed, TxId{header.committed});
 
   if (header.frame_kind() == FrameKind::kConfiguration)

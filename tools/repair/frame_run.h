@@ -36,6 +36,7 @@ struct FrameRun {
   LogPosition before;  // its epoch is not known
   LogPosition last;
   Epoch first_epoch;
+  std::uint64_t wall_us_max = 0;
   TxId committed;                        // the highest that a header says
   std::optional<Configuration> opening;  // of its first frame, if that opens a segment
   std::vector<LogPosition> stops;        // inner frames that an image or another run refers to

@@ -31,7 +31,7 @@ class Stocktaking {
   }
 
   Task<Result<void>> add_other(std::string address) {
-    CO_ASSIGN_OR_RETURN(const JournalUrl url, typed_journal(address));
+    CO_ASSIGN_OR_RETURN(const JournalUrl url, co_await typed_copy(disk_, address));
     if (!kind_of(url).traits().has_files) co_return co_await add_remote(address, url);
     CO_ASSIGN_OR_RETURN(const auto folders, co_await find_folders(disk_, url, ""));
     CO_ASSIGN_OR_RETURN(const auto small, co_await read_small_files(disk_, folders));
@@ -45,6 +45,7 @@ class Stocktaking {
     std::set<TxId> wanted = referred_txids();
     wanted.insert(also);
     for (FrameRun& run : all_.runs) {
+      run.stops.clear();
       auto next = wanted.upper_bound(run.before.txid);
       const auto end = wanted.lower_bound(run.last.txid);
       RunReader reader(disk_, run, run.last);
@@ -193,7 +194,7 @@ class Stocktaking {
 }  // namespace
 
 Task<Result<Inventory>> take_inventory(JournalConsole& console, JournalFolders folders,
-                                       std::vector<std::string> others, TxId stop) {
+                                       std::vector<std::string> others) {
   Inventory all;
   all.folders = folders;
   Stocktaking taking(console, all);
@@ -202,8 +203,13 @@ Task<Result<Inventory>> take_inventory(JournalConsole& console, JournalFolders f
   if (all.id.namespace_id.is_nil())
     co_return fail(ErrorCode::kNotFound,
                    folders.home + " holds no file of a journal that can be read");
-  CO_TRY(co_await taking.find_stops(stop));
+  CO_TRY(co_await taking.find_stops(TxId()));
   co_return std::move(all);
+}
+
+Task<Result<void>> find_stops(JournalConsole& console, Inventory& all, TxId also) {
+  Stocktaking taking(console, all);
+  co_return co_await taking.find_stops(also);
 }
 
 }  // namespace varve

@@ -40,9 +40,12 @@ struct Inventory {
   }
 };
 
-// `others` are the addresses of other copies, as typed. The runs get a stop at or below `stop`.
+// `others` are the addresses of other copies, as typed.
 // Errors: kNotFound: no journal is there; kForeign: another copy is of another journal.
 Task<Result<Inventory>> take_inventory(JournalConsole& console, JournalFolders folders,
-                                       std::vector<std::string> others, TxId stop = {});
+                                       std::vector<std::string> others);
+
+// Gives the runs a stop at each frame that something refers to, and one at or below `also`.
+Task<Result<void>> find_stops(JournalConsole& console, Inventory& all, TxId also);
 
 }  // namespace varve

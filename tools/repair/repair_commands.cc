@@ -4,10 +4,14 @@
 #include <pwd.h>
 #include <sys/stat.h>
 #include <unistd.h>
+#include <cstdlib>
+#include <filesystem>
+#include <fstream>
 #include <iostream>
 
 #include "base/real/host_name.h"
 #include "base/result.h"
+#include "base/text/wall_time.h"
 #include "editlog/format/sealed_text.h"
 #include "tools/repair/backup.h"
 #include "tools/repair/recover.h"
@@ -122,34 +126,93 @@ void add_recover(CLI::App& app, Command& chosen) {
   add_tls_options(command, line.console);
 }
 
+// Not through Disk, whose files only their owner can read.
+Result<void> publish_metrics(const std::string& path, const std::string& text) {
+  const std::string draft = path + ".tmp";
+  std::ofstream file(draft);
+  file << text;
+  file.close();
+  if (file && std::rename(draft.c_str(), path.c_str()) == 0) return ok();
+  return fail(ErrorCode::kIo, fmt::format("writing the metrics to {}: {}", path,
+                                          std::generic_category().message(errno)));
+}
+
 void add_backup(CLI::App& app, Command& chosen) {
   CLI::App& command = *app.add_subcommand(
       "backup",
       "Copy the log and the newest image of a running journal; run it again to add what is new");
   auto& line = run_when_chosen(command, chosen, back_up_journal);
   command
-      .add_option(
-          "PLACE", line.options.place,
-          "a journal's directory, file:///DIR, shared:///DIR or quorum://HOST:PORT,.../NAME")
+      .add_option("PLACE", line.options.place,
+                  "a journal's directory, or the address of a journal of any kind")
       ->required()
       ->type_name("");
   command
-      .add_option("DIR", line.options.directory, "a new or empty directory, or an earlier backup")
+      .add_option("DIR", line.options.directory,
+                  "a new or empty directory, a place in a store (zk://, s3://, hdfs://), or an "
+                  "earlier backup")
       ->required()
       ->type_name("");
   add_image_folder(command, line.options.images,
                    "the journal's images, if they are not on its nodes or in \"images\" beside it");
+  BackupOptions& options = line.options;
+  CLI::Option* follow = command.add_flag(
+      "--follow", options.follow,
+      "do not end: add what is new in each interval, and try again after failures");
+  command
+      .add_option_function<unsigned>(
+          "--interval",
+          [&options](unsigned seconds) { options.interval = std::chrono::seconds(seconds); },
+          "the time between two rounds of --follow; default: 60")
+      ->check(CLI::Range(1, 86'400))
+      ->needs(follow)
+      ->type_name("SECONDS");
+  command
+      .add_option_function<unsigned>(
+          "--images-kept", [&options](unsigned count) { options.images_kept = count; },
+          "keep this many images, and the log behind the oldest; with --follow or a store the "
+          "default is 24")
+      ->check(CLI::Range(1, 10'000))
+      ->type_name("N");
+  command
+      .add_option_function<std::string>(
+          "--metrics",
+          [&options](const std::string& path) {
+            options.metrics = std::bind_front(publish_metrics, path);
+          },
+          "keep the backup's age in this file, in the text format of Prometheus")
+      ->needs(follow)
+      ->type_name("FILE");
   add_tls_options(command, line.console);
+}
+
+// After a failed move the directory stays, because the move goes on from there.
+Task<Result<void>> restore_with_scratch(JournalConsole& console, RestoreOptions options) {
+  std::string scratch;
+  std::error_code failed;
+  options.scratch = [&]() -> Result<std::string> {
+    std::string path = std::filesystem::temp_directory_path(failed) / "varve-restore-XXXXXX";
+    if (failed || ::mkdtemp(path.data()) == nullptr)
+      return fail(ErrorCode::kIo, "cannot make a temporary directory: set TMPDIR to another place");
+    return scratch = path;
+  };
+  const Result<void> done = co_await restore_journal(console, options);
+  if (!scratch.empty() && (done || !std::filesystem::exists(scratch + "/journal/VERSION", failed)))
+    std::filesystem::remove_all(scratch, failed);
+  co_return done;
 }
 
 void add_restore(CLI::App& app, Command& chosen) {
   CLI::App& command =
       *app.add_subcommand("restore", "Make a journal of a new namespace from a backup");
-  RestoreOptions& options = run_when_chosen(command, chosen, restore_journal).options;
-  command.add_option("DIR", options.backup, "the backup")->required()->type_name("");
+  auto& line = run_when_chosen(command, chosen, restore_with_scratch);
+  RestoreOptions& options = line.options;
+  command.add_option("DIR", options.backup, "the backup: a directory, or a place in a store")
+      ->required()
+      ->type_name("");
   command
       .add_option("PLACE", options.place,
-                  "the new journal: a new or empty directory, file:///DIR or shared:///DIR")
+                  "the new journal: a new or empty directory, or an address of any kind")
       ->required()
       ->type_name("");
   add_image_folder(command, options.images,
@@ -157,10 +220,16 @@ void add_restore(CLI::App& app, Command& chosen) {
   const auto parse_to = [&options](const CLI::results_t& words) {
     const auto txid = parse_decimal<std::uint64_t>(words.back());
     if (txid) options.to = TxId{*txid};
-    return txid.has_value();
+    const auto wall_us = parse_wall_time(words.back());
+    if (!txid && wall_us >= 0) options.to_wall_us = static_cast<std::uint64_t>(*wall_us);
+    return options.to || options.to_wall_us;
   };
-  command.add_option("--to", parse_to, "end with the last frame that has no txid above this one")
-      ->type_name("TXID");
+  command
+      .add_option("--to", parse_to,
+                  "end with the last frame that has no txid above this one, or with the state at a "
+                  "time such as 2026-03-01T08:00:30 (UTC)")
+      ->type_name("TXID|TIME");
+  add_tls_options(command, line.console);
 }
 
 }  // namespace

@@ -100,7 +100,7 @@ class RepairWork {
     const FilePath path{plan_.target.images, image_name(point.position.txid)};
     console_.progress("writing " + path.text());
     CO_ASSIGN_OR_RETURN(auto file, co_await swap_.stage(path));
-    CO_TRY(co_await copy_image(seams_.disk, image.file, point, *file));
+    CO_TRY(co_await copy_image(seams_.disk, image, point, *file));
     const FilePath staged = swap_.last_staged();
     CO_ASSIGN_OR_RETURN(const FoundImage written,
                         co_await examine_image(seams_, staged, lineage_of(point)));

@@ -2,6 +2,7 @@
 // backup. After an interruption the same call finishes the work. See docs/repair.md.
 #pragma once
 
+#include <functional>
 #include <optional>
 #include <string>
 
@@ -15,7 +16,10 @@ struct RestoreOptions {
   std::string place;
   std::string images;  // of the new journal, an absolute path; empty: "images" beside it
   std::optional<TxId> to;
-  std::string by;  // user@host
+  std::string by;                           // user@host
+  std::optional<std::uint64_t> to_wall_us;  // instead of `to`
+  // Gives an empty directory, through which a journal goes to nodes or to a store.
+  std::function<Result<std::string>()> scratch;
 };
 
 Task<Result<void>> restore_journal(JournalConsole& console, RestoreOptions options);

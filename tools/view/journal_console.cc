@@ -9,6 +9,7 @@
 #include "base/text/json_writer.h"
 #include "base/text/utf8.h"
 #include "journal/kinds/journal_kind.h"
+#include "journal/kinds/place.h"
 
 namespace varve {
 
@@ -57,13 +58,21 @@ Result<JournalUrl> typed_journal(const std::string& text) {
   return parse_journal_url("file://" + path.string());
 }
 
+Task<Result<JournalUrl>> typed_copy(Disk& disk, std::string text) {
+  CO_ASSIGN_OR_RETURN(const JournalUrl typed, typed_journal(text));
+  if (!kind_of(typed).traits().own_directory) co_return typed;
+  CO_ASSIGN_OR_RETURN(const JournalUrl found, co_await locate_place(disk, typed.path));
+  co_return kind_of(found).traits().has_files ? typed : found;
+}
+
 Result<JournalUrl> typed_journal_of_many(const std::string& text) {
   ASSIGN_OR_RETURN(JournalUrl url, parse_journal_url(text));
   if (kind_of(url).traits().own_directory)
     return fail(ErrorCode::kInvalidArgument,
                 fmt::format("journal address \"{}\": a journal in a directory belongs to one "
                             "process, and `varve log stat {}` looks at it; this "
-                            "command is for quorum://HOST:PORT,.../NAME and shared:///DIRECTORY",
+                            "command is for quorum://HOST:PORT,.../NAME, shared:///DIRECTORY "
+                            "and stores",
                             text, url.path));
   return url;
 }

@@ -4,6 +4,7 @@
 
 #include <string>
 
+#include "base/task.h"
 #include "journal/admin/work_watcher.h"
 #include "journal/journal_url.h"
 #include "tools/view/journal_options.h"
@@ -36,7 +37,9 @@ class JournalConsole final : public Viewer, public WorkWatcher {
 
 // Parses a typed address: a journal's, or the path of a directory. Errors: kInvalidArgument.
 Result<JournalUrl> typed_journal(const std::string& text);
-// The same, but only for a quorum or a shared directory.
+// The same, but a directory may also be a backup in the layout of a store.
+Task<Result<JournalUrl>> typed_copy(Disk& disk, std::string text);
+// The same, but not for the directory of one process.
 Result<JournalUrl> typed_journal_of_many(const std::string& text);
 // The same, but only for a quorum.
 Result<JournalUrl> typed_quorum(const std::string& text);

@@ -42,7 +42,7 @@ ViewCommand& ViewCommand::places() {
   command_
       ->add_option("PATH", options().paths,
                    "a file, a directory, or a journal's address: file:///DIR, shared:///DIR, "
-                   "quorum://HOST:PORT,.../NAME")
+                   "quorum://HOST:PORT,.../NAME, zk://, s3:// or hdfs://")
       ->required()
       ->type_name("");
   return *this;

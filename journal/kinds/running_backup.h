@@ -1,0 +1,82 @@
+// Keeps a backup of a journal of any kind in a store, round after round. It reads the journal as a
+// viewer does, so no commit waits for it. Its rules, B1 to B7, are in docs/repair.md.
+//
+// Threads: the event loop's. One round at a time, which may be dropped at any step. Several
+//          processes may work on one backup.
+// Memory:  a batch of frames, the newest objects of the tail, and the parts under way.
+#pragma once
+
+#include <chrono>
+#include <functional>
+#include <optional>
+#include <string>
+
+#include "journal/admin/journal_source.h"
+#include "journal/kinds/stored_intake.h"
+
+namespace varve {
+
+struct BackupPlan {
+  JournalUrl journal;
+  std::string images;  // a folder with images beside those that the journal keeps; may be empty
+  JournalUrl target;   // from parse_backup_address()
+  std::chrono::nanoseconds interval{0};
+  std::uint32_t images_kept = 1;
+};
+
+// Takes the address of a store, an absolute path, or file:///PATH. Errors: kInvalidArgument.
+Result<JournalUrl> parse_backup_address(std::string_view text);
+
+// What the last round has left in the backup: at this time the journal had no more than `txid`.
+struct BackupNote {
+  TxId txid;
+  std::uint64_t wall_us = 0;
+};
+// nullopt: there is none, or it is torn.
+Task<Result<std::optional<BackupNote>>> read_backup_note(StoredObjects& objects);
+
+struct BackupState {
+  Status::Backup status;                 // without its age
+  std::chrono::nanoseconds complete_at;  // by Clock::since_boot()
+
+  Status::Backup at(std::chrono::nanoseconds since_boot) const;
+};
+
+class RunningBackup {
+ public:
+  // `changed` hears of each new state, and may be empty.
+  RunningBackup(Seams seams, BackupPlan plan, std::function<void(const BackupState&)> changed);
+  ~RunningBackup() noexcept {}  // NOLINT(modernize-use-equals-default): its members may throw
+
+  // Adds what is new, and removes what is too old. kExists: the target is no backup of this
+  // journal.
+  Task<Result<void>> round();
+  // Makes a round in each interval in which `wanted` says so, and logs the failures. It never ends.
+  Task<void> keep(std::function<bool()> wanted);
+
+  Status::Backup status() const { return state_.at(seams_.clock.since_boot()); }
+
+ private:
+  Task<Result<void>> copy_and_tidy();
+  Task<Result<void>> open_source();
+  Task<Result<void>> open_target();
+  Task<Result<void>> check_directory();
+  Task<Result<void>> check_history();
+  Task<Result<void>> check_in_source(LogPosition position);
+  Task<Result<void>> secure_start();
+  Task<Result<void>> copy_image(TxId least);
+  Task<Result<void>> add_new_image();
+  Task<Result<void>> copy_log(std::uint64_t began_us);
+  Task<Result<void>> remove_old();
+  void set_running(bool running);
+  void tell() const;
+
+  Seams seams_;
+  const BackupPlan plan_;
+  const std::function<void(const BackupState&)> changed_;
+  BackupState state_;
+  kj::Own<JournalSource> source_;  // null: to be opened
+  kj::Own<StoredIntake> target_;   // null: to be opened
+};
+
+}  // namespace varve

@@ -1,0 +1,117 @@
+#include "journal/kinds/stored_intake.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "base/result.h"
+#include "base/uuid.h"
+#include "journal/stored/stored_reader.h"
+
+namespace varve {
+namespace {
+
+constexpr std::uint64_t kCopiedObjectBytesMax = std::uint64_t{4} << 20;
+// A trim waits for readers, so small segments are packed together.
+constexpr std::uint64_t kUnpackedBytesMax = std::uint64_t{32} << 20;
+
+}  // namespace
+
+Task<Result<kj::Own<StoredIntake>>> StoredIntake::open(Seams seams, JournalUrl url,
+                                                       CopiedHistory history, Purpose purpose) {
+  StoredVersion fresh;
+  fresh.namespace_id = history.namespace_id;
+  fresh.lineage = history.lineage;
+  fresh.store_id = seams.random.uuid();
+  fresh.backup = purpose == Purpose::kBackup;
+  fresh.start = history.start;
+  const StoredPlace place{.store = url.store, .archive = url.archive};
+  CO_ASSIGN_OR_RETURN(auto log, co_await StoredLog::open_to_write(seams, place, fresh));
+  if (log->version().backup != fresh.backup)
+    co_return fail(ErrorCode::kExists,
+                   fmt::format("{} is {}; name another place", log->address(),
+                               fresh.backup ? "a journal, not a backup" : "a backup"));
+  CO_ASSIGN_OR_RETURN(const Epoch highest, co_await log->highest_epoch());
+  auto intake = kj::heap<StoredIntake>(kj::mv(log), highest);
+  CO_TRY(intake->check_identity(history));
+  co_return kj::mv(intake);
+}
+
+Result<void> StoredIntake::check_identity(const CopiedHistory& history) {
+  const StoredVersion& held = log_->version();
+  if (held.namespace_id == history.namespace_id && held.lineage == history.lineage) return ok();
+  return fail(ErrorCode::kExists,
+              fmt::format("{} is of namespace {}, lineage {}, and the journal is of namespace {}, "
+                          "lineage {}; name another place",
+                          log_->address(), to_hex(held.namespace_id), held.lineage,
+                          to_hex(history.namespace_id), history.lineage));
+}
+
+Task<Result<void>> StoredIntake::check_holds(LogPosition position) {
+  Digest held = log_->tip().digest;
+  if (position.txid != log_->tip().txid) {
+    if (position.txid <= log_->start().position.txid || position.txid > log_->end().txid)
+      co_return ok();
+    kj::Own<FrameReader> reader = read_stored(*log_, position.txid.previous(), position.txid);
+    CO_ASSIGN_OR_RETURN(const std::vector<FrameView> frames, co_await reader->next());
+    CHECK(!frames.empty(), position.txid.value);
+    held = frames.front().header->self;
+  }
+  if (held != position.digest) co_return fail(other_history_at(position.txid));
+  co_return ok();
+}
+
+Task<Result<void>> StoredIntake::append(std::vector<FramePtr> frames) {
+  const std::uint64_t bytes_max =
+      std::min<std::uint64_t>(kCopiedObjectBytesMax, log_->objects().whole_bytes_max());
+  std::vector<FramePtr> object;
+  std::uint64_t bytes = 0;
+  for (FramePtr& frame : frames) {
+    if (!object.empty() && (frame->header().rolls() || bytes + frame->bytes().size() > bytes_max)) {
+      CO_TRY(co_await commit(object, std::exchange(bytes, 0)));
+      object.clear();
+    }
+    bytes += frame->bytes().size();
+    object.push_back(std::move(frame));
+  }
+  if (!object.empty()) CO_TRY(co_await commit(std::move(object), bytes));
+  co_return ok();
+}
+
+Task<Result<void>> StoredIntake::commit(std::vector<FramePtr> frames, std::uint64_t bytes) {
+  const FrameHeader first = frames.front()->header();
+  const Error overtaken(ErrorCode::kBusy, "another process copies to " + log_->address());
+  if (first.first() <= log_->tip().txid) co_return fail(overtaken);
+  if (first.previous != log_->tip().digest) co_return fail(other_history_at(log_->tip().txid));
+  const std::uint64_t budget = log_->objects().store().traits().budget_bytes;
+  if (budget > 0 && keeper_.bytes_used() + bytes > budget)
+    co_return fail(ErrorCode::kNoSpace,
+                   fmt::format("{} takes at most {} bytes, and txid {} does not fit: keep less "
+                               "log, or name a new place with archive=",
+                               log_->address(), budget, first.first_txid));
+  const Result<void> created = co_await log_->commit(std::move(frames));
+  if (!created && created.error().code() == ErrorCode::kExists) co_return fail(overtaken);
+  CO_TRY(created);
+  if (first.rolls() && log_->unpacked_bytes() > kUnpackedBytesMax) CO_TRY(co_await pack());
+  co_return ok();
+}
+
+Task<Result<void>> StoredIntake::put_image(const SourceImage& image) {
+  const StoredImage facts{image.position(), image.reader->file_bytes()};
+  return log_->images().put(facts, image.reader->trailer().self, image.pieces());
+}
+
+Task<Result<void>> StoredIntake::pack() {
+  CO_TRY(co_await keeper_.pack());
+  if (keeper_.has_untrimmed()) CO_TRY(co_await keeper_.trim());
+  co_return ok();
+}
+
+Error StoredIntake::other_history_at(TxId txid) {
+  return {ErrorCode::kExists, fmt::format("{} has another txid {} than the journal: they are of "
+                                          "different histories; name another place",
+                                          log_->address(), txid.value)};
+}
+
+}  // namespace varve

@@ -1,0 +1,50 @@
+// Fills a store with committed frames and images of a journal that lives elsewhere: for a backup,
+// or for a move. It claims no epoch, because all who copy one history write the same frames.
+//
+// Threads: the event loop's. Tasks may be dropped.
+// Durable: what a task resolves with.
+// Errors:  kBusy: another process has added to the copy; kNoSpace: also above the store's budget.
+#pragma once
+
+#include <vector>
+
+#include "journal/admin/journal_target.h"
+#include "journal/stored/stored_keeper.h"
+
+namespace varve {
+
+class StoredIntake {
+ public:
+  enum class Purpose : std::uint8_t { kBackup, kMove };
+
+  // Makes the copy, or goes on with it. kExists: the store holds something else.
+  static Task<Result<kj::Own<StoredIntake>>> open(Seams seams, JournalUrl url,
+                                                  CopiedHistory history, Purpose purpose);
+  StoredIntake(kj::Own<StoredLog> log, Epoch highest)
+      : log_(kj::mv(log)), keeper_(*log_, highest), highest_epoch_(highest) {}
+
+  StoredLog& log() { return *log_; }
+  const StoredLog& log() const { return *log_; }
+  StoredKeeper& keeper() { return keeper_; }
+  Epoch highest_epoch() const { return highest_epoch_; }  // at the open
+
+  // kExists: the copy is of another namespace or lineage.
+  Result<void> check_identity(const CopiedHistory& history);
+  // kExists: the log has another frame there. A position outside the log passes.
+  Task<Result<void>> check_holds(LogPosition position);
+  // kExists: the frames do not continue log().tip().
+  Task<Result<void>> append(std::vector<FramePtr> frames);
+  Task<Result<void>> put_image(const SourceImage& image);
+  // Turns the finished segments of the tail into objects of their own.
+  Task<Result<void>> pack();
+
+ private:
+  Task<Result<void>> commit(std::vector<FramePtr> frames, std::uint64_t bytes);
+  Error other_history_at(TxId txid);
+
+  kj::Own<StoredLog> log_;
+  StoredKeeper keeper_;
+  const Epoch highest_epoch_;
+};
+
+}  // namespace varve

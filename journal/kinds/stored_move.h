@@ -1,0 +1,23 @@
+// A store at either end of a move (rule S20 of docs/store-protocol.md).
+//
+// Threads:   the event loop's.
+// Invariant: replicas write to a store only while its newest configuration names the store, and no
+//            place that the journal has gone to.
+#pragma once
+
+#include "journal/kinds/journal_kind.h"
+
+namespace varve {
+
+// Only reads. With `moves_to` it refuses what cannot move there.
+Task<Result<kj::Own<JournalSource>>> open_stored_source(Seams seams, JournalUrl url,
+                                                        std::string moves_to);
+// Takes the journal over, unless it has gone to `moves_to` already.
+Task<Result<kj::Own<JournalSource>>> take_stored_source(Seams seams, JournalUrl url, ReignFor reign,
+                                                        std::string moves_to, WorkWatcher& watcher);
+
+Task<Result<kj::Own<JournalTarget>>> open_stored_target(Seams seams, JournalUrl url,
+                                                        CopiedHistory history,
+                                                        WorkWatcher& watcher);
+
+}  // namespace varve
