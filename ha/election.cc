@@ -238,7 +238,7 @@ Task<void> Election::run() {
 Task<void> Election::stand() {
   auto reign = co_await core_.lead(false);
   if (reign) co_return;
-  if (reign.error().code() == ErrorCode::kOutcomeUnknown) could_not_commit_ = true;
+  if (is_failed_commit(reign.error().code())) could_not_commit_ = true;
   if (std::exchange(said_, reign.error().text()) != reign.error().text())
     seams_.log(LogLevel::kInfo, fmt::format("election: {}", said_));
   // Two that stood at the same moment must not do so again.

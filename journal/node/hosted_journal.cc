@@ -43,6 +43,8 @@ std::chrono::nanoseconds HostedJournal::lease_time() {
 // The lease begins before the sync. On a slow disk the next standby would stand meanwhile.
 Task<JournalCopy::PromiseAnswer> HostedJournal::promise(Epoch epoch, Uuid writer) {
   const Epoch before = copy_->fence();
+  ++promising_;
+  KJ_DEFER(--promising_);
   Task<JournalCopy::PromiseAnswer> syncing = copy_->promise(epoch, writer);
   if (copy_->fence() > before) {
     history_.end("was deposed while it led");

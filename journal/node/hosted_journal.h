@@ -75,7 +75,7 @@ class HostedJournal {
                   }),
         lease_(
             seams.clock, copy_->fence().value > 0,
-            [this] { return !sessions_.empty() && copy_->pending_bytes() > 0; },
+            [this] { return promising_ > 0 || (!sessions_.empty() && copy_->pending_bytes() > 0); },
             [this] { note_life(); }, [this] { return lease_time(); }) {}
   ~HostedJournal() noexcept(false) {}
   KJ_DISALLOW_COPY(HostedJournal);
@@ -133,6 +133,7 @@ class HostedJournal {
   kj::Own<CopyScrub> scrub_;
   std::vector<Epoch> present_;            // one entry for each connection of a writer
   std::vector<AppendSession*> sessions_;  // the one that connected last is the last
+  unsigned promising_ = 0;                // promises that wait for the disk
   ReignHistory history_;
   std::uint64_t news_ = 0;
   Signal told_;

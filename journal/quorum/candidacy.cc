@@ -86,10 +86,12 @@ class Attempt {
 
   // Asks again until the member has promised or refused.
   Task<void> converse(std::string address) {
-    // Its small answers may pass, and then the frames of its log would not.
+    // Its small answers may pass, and then the frames of its log would not. A claim with
+    // force has no other candidate behind it, and tries that node in the end.
     const ElectionAids* aids = candidate_.claim.aids;
     const auto until = seams_.clock.now() + kAvoidAtMost;
-    while (aids != nullptr && aids->avoids(address) && seams_.clock.now() < until)
+    while (aids != nullptr && aids->avoids(address) &&
+           (!candidate_.claim.force || seams_.clock.now() < until))
       co_await seams_.clock.after(options_.retry);
     while (true) {
       auto said = co_await ask(address);

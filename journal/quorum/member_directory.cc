@@ -264,7 +264,8 @@ std::vector<std::string> MemberDirectory::addresses() const {
   std::vector<std::string> all;
   if (writer_ != nullptr)
     for (const MemberView& view : writer_->members())
-      if (view.streaming) all.push_back(view.member.address);
+      if (view.streaming && !writer_->avoids(view.member.address))
+        all.push_back(view.member.address);
   const Configuration& newest = writer_knows_better() ? writer_->configuration() : members_;
   for (const Member& member : newest.members)
     if (member.role != MemberRole::kWitness && !is_directory(member) &&

@@ -134,15 +134,6 @@ std::optional<std::string> QuorumMembers::source_for(Uuid disk, std::uint64_t at
   return sources[attempt % sources.size()]->member().address;
 }
 
-std::optional<std::string> QuorumMembers::relay_source_for(Uuid disk, std::uint64_t attempt) const {
-  std::vector<const MemberReplication*> sources = sources_for(disk);
-  if (sources.empty()) return std::nullopt;
-  std::ranges::stable_sort(sources, std::ranges::greater(), [](const MemberReplication* source) {
-    return source->acknowledged().txid;
-  });
-  return sources[attempt % sources.size()]->member().address;
-}
-
 const MemberReplication* QuorumMembers::find(Uuid disk) const {
   for (const auto& member : members_)
     if (member->member().disk == disk) return member.get();

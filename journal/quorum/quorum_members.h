@@ -76,7 +76,7 @@ class QuorumMembers {
   std::size_t live_voters(const Configuration& configuration) const;
   // See ReplicatedLog.
   std::optional<std::string> source_for(Uuid disk, std::uint64_t attempt) const;
-  std::optional<std::string> relay_source_for(Uuid disk, std::uint64_t attempt) const;
+  std::vector<const MemberReplication*> sources_for(Uuid disk) const;
 
   // nullptr when there is none with that disk.
   const MemberReplication* find(Uuid disk) const;
@@ -89,7 +89,6 @@ class QuorumMembers {
   using TimeOfMember = std::chrono::nanoseconds (MemberReplication::*)() const;
 
   std::chrono::nanoseconds of_majority(TimeOfMember time) const;
-  std::vector<const MemberReplication*> sources_for(Uuid disk) const;
   Task<void> let_go(kj::Own<MemberReplication> member);
 
   Seams seams_;

@@ -69,6 +69,19 @@ Task<Result<void>> QuorumWriter::begin() {
   co_return ok();
 }
 
+bool QuorumWriter::avoids(const std::string& address) const {
+  return options_.aids != nullptr && options_.aids->avoids(address);
+}
+
+std::optional<std::string> QuorumWriter::relay_source_for(Uuid disk, std::uint64_t attempt) const {
+  std::vector<const MemberReplication*> sources = members_.sources_for(disk);
+  if (sources.empty()) return std::nullopt;
+  std::ranges::stable_sort(sources, std::greater<>(), [this](const MemberReplication* source) {
+    return std::pair(!avoids(source->member().address), source->acknowledged().txid.value);
+  });
+  return sources[attempt % sources.size()]->member().address;
+}
+
 // --- Framing ---
 
 std::vector<FramePtr> QuorumWriter::remembered_behind(LogPosition position) const {

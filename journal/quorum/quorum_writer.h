@@ -82,6 +82,8 @@ class QuorumWriter final : public JournalWriter, private ReplicatedLog, private 
   const Configuration& configuration() const { return members_.configuration(); }
   const std::string& encoded_configuration() const { return members_.encoded_configuration(); }
   std::vector<MemberView> members() const { return members_.views(); }
+  // Large messages from that member are lost, so it is a bad one to read from (protocol R68).
+  bool avoids(const std::string& address) const;
   std::uint64_t members_changed() const { return members_changed_; }
 
   const std::vector<SegmentInfo>& segments() const { return segments_.all(); }
@@ -103,9 +105,7 @@ class QuorumWriter final : public JournalWriter, private ReplicatedLog, private 
   std::optional<std::string> source_for(Uuid disk, std::uint64_t attempt) const override {
     return members_.source_for(disk, attempt);
   }
-  std::optional<std::string> relay_source_for(Uuid disk, std::uint64_t attempt) const override {
-    return members_.relay_source_for(disk, attempt);
-  }
+  std::optional<std::string> relay_source_for(Uuid disk, std::uint64_t attempt) const override;
   std::optional<TxId> silent_behind() const override { return silent_behind_; }
   bool notice_may_wait() override { return notice_.may_wait(); }
   std::chrono::nanoseconds lease() const override { return lease_of(configuration()); }

@@ -87,7 +87,9 @@ class NetworkSeed : private SimHosts {
   }
 
   // --- The promise, as docs/protocol.md has it ---
-  Time pause_max() const { return lease_ + seconds(1) + 20 * 2 * delay_ + 10 * sync_; }
+  Time pause_max() const {
+    return lease_ + seconds(1 + hanging_disks_) + 20 * 2 * delay_ + 10 * sync_;
+  }
   void expect_writes(const std::string& when) {
     Time longest{0};
     for (const Time until = now() + lease_ + seconds(1); now() < until; rest(pause_of_client_))
@@ -187,7 +189,8 @@ class NetworkSeed : private SimHosts {
   void break_node(unsigned node) {
     if (random().percent(50)) {
       happens("disks that hang", SimCluster::name_of(node));
-      return cluster_.machine(node).disk().set_latency({.sync = pause_max() + seconds(1)});
+      ++hanging_disks_;
+      return cluster_.machine(node).disk().set_latency({.sync = pause_max() + seconds(2)});
     }
     happens("nodes killed", SimCluster::name_of(node));
     cluster_.kill(node);
@@ -234,6 +237,7 @@ class NetworkSeed : private SimHosts {
     expect_writes("after all was mended");
     for (const Time until = now() + seconds(90); !all_are_level(); rest(milliseconds(250)))
       demand(now() < until, "a node or a replica does not catch up");
+    hanging_disks_ = 0;
   }
   bool all_are_level() {
     if (leader() == 0) return false;
@@ -249,6 +253,7 @@ class NetworkSeed : private SimHosts {
   Time lease_ = kLease;
   Time delay_{0};  // one way
   Time sync_{0};
+  unsigned hanging_disks_ = 0;
   std::set<unsigned> dead_replicas_;
   std::size_t logged_ = 0;  // lines that the trace has
 };
