@@ -20,6 +20,8 @@ include(VarveDependencies)
 include(VarveTargets)
 include(VarveEmbedSchema)
 set_property(GLOBAL PROPERTY VARVE_SCHEMA_IMPORTS ${PROJECT_SOURCE_DIR})
+# The programs of this build find the modules of VarveStores.cmake by this path.
+list(APPEND CMAKE_BUILD_RPATH ${PROJECT_BINARY_DIR})
 
 # From the ground up: a folder includes only folders that stand before it.
 foreach(folder base store records editlog fsimage journal pages checkpointer ha rm)
@@ -30,6 +32,7 @@ find_library(VARVE_ZOOKEEPER_CLIENT zookeeper_mt)
 if(VARVE_ZOOKEEPER_CLIENT)
   add_subdirectory(zookeeper)
 endif()
+include(VarveStores)
 if(VARVE_BUILD_TOOLS)
   add_subdirectory(tools)
   add_subdirectory(bench/load)

@@ -29,6 +29,10 @@ install(DIRECTORY varve/ DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/varve
 install(DIRECTORY docs/ DESTINATION ${CMAKE_INSTALL_DOCDIR}
         FILES_MATCHING PATTERN "*.md" PATTERN "*.png")
 if(VARVE_BUILD_TOOLS)
+  # The back ends of stores lie beside the library.
+  file(RELATIVE_PATH lib_from_bin ${CMAKE_INSTALL_FULL_BINDIR} ${CMAKE_INSTALL_FULL_LIBDIR})
+  set_property(TARGET varve varve-demo varve-bench APPEND PROPERTY
+    INSTALL_RPATH $ORIGIN/${lib_from_bin})
   install(TARGETS varve varve-demo varve-bench journalnode)
   # The unit names the daemon by its whole path, and `cmake --install --prefix` can change that.
   install(CODE "

@@ -3,4 +3,5 @@ varve_library(store
     directory_store.cc
     store.cc
     store_address.cc
+    store_contract.cc
   LINKS varve_base)

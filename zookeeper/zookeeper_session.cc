@@ -10,12 +10,23 @@
 #include <string_view>
 #include <utility>
 
+// Null where ZooKeeper's client was built without TLS, as Debian's is.
+extern "C" [[gnu::weak]] zhandle_t* zookeeper_init_ssl(const char*, const char*, watcher_fn, int,
+                                                       const clientid_t*, void*, int);
+
 namespace varve {
 namespace {
 
 constexpr int kPathBytesMax = 1024;
+constexpr int kQuotaExceeded = -125;  // the C client has no name for it
+
+const char* chars_of(Bytes data) {
+  return data.empty() ? "" : reinterpret_cast<const char*>(data.data());
+}
 
 Error error_of(int code, const std::string& doing) {
+  if (code == kQuotaExceeded)
+    return Error(ErrorCode::kNoSpace, "ZooKeeper: " + doing + ": the quota is used up");
   ErrorCode known = ErrorCode::kIo;
   if (code == ZCONNECTIONLOSS || code == ZOPERATIONTIMEOUT || code == ZSESSIONMOVED)
     known = ErrorCode::kBusy;
@@ -40,15 +51,21 @@ Result<void> result_of(int code, const std::string& doing) {
 Result<std::unique_ptr<ZooKeeperSession>> ZooKeeperSession::open(const std::string& servers,
                                                                  std::chrono::milliseconds session,
                                                                  const std::string& digest,
-                                                                 std::function<void()> changed) {
+                                                                 std::function<void()> changed,
+                                                                 const std::string& certificates) {
   std::unique_ptr<ZooKeeperSession> opened(
       new ZooKeeperSession(std::move(changed), !digest.empty()));
   const log_callback_fn drop = [](const char*) {};  // it would write to the program's stderr
-  opened->handle_ = zookeeper_init2(servers.c_str(), on_event, static_cast<int>(session.count()),
-                                    nullptr, opened.get(), 0, drop);
+  const auto time = static_cast<int>(session.count());
+  opened->handle_ =
+      certificates.empty()
+          ? zookeeper_init2(servers.c_str(), on_event, time, nullptr, opened.get(), 0, drop)
+          : zookeeper_init_ssl(servers.c_str(), certificates.c_str(), on_event, time, nullptr,
+                               opened.get(), 0);
   if (opened->handle_ == nullptr)
     return fail(ErrorCode::kIo,
                 "ZooKeeper: opening a session with " + servers + ": " + std::strerror(errno));
+  if (!certificates.empty()) zoo_set_log_callback(opened->handle_, drop);
   // Else the client looks the names up before each poll, and does no I/O when that fails.
   zoo_set_servers_resolution_delay(opened->handle_, -1);
   if (!digest.empty()) {
@@ -57,6 +74,10 @@ Result<std::unique_ptr<ZooKeeperSession>> ZooKeeperSession::open(const std::stri
     if (code != ZOK) return fail(error_of(code, "naming the user"));
   }
   return opened;
+}
+
+bool ZooKeeperSession::has_tls() {
+  return zookeeper_init_ssl != nullptr;
 }
 
 ZooKeeperSession::~ZooKeeperSession() {
@@ -137,6 +158,50 @@ Result<bool> ZooKeeperSession::watch(const std::string& path) {
 
 Result<void> ZooKeeperSession::remove(const std::string& path) {
   return result_of(zoo_delete(handle_, path.c_str(), -1), "removing " + path);
+}
+
+Result<void> ZooKeeperSession::create(const std::string& path, Bytes data) {
+  return result_of(zoo_create(handle_, path.c_str(), chars_of(data), static_cast<int>(data.size()),
+                              secured_ ? &ZOO_CREATOR_ALL_ACL : &ZOO_OPEN_ACL_UNSAFE,
+                              ZOO_PERSISTENT, nullptr, 0),
+                   "creating " + path);
+}
+
+Result<void> ZooKeeperSession::set(const std::string& path, Bytes data) {
+  return result_of(
+      zoo_set(handle_, path.c_str(), chars_of(data), static_cast<int>(data.size()), -1),
+      "writing " + path);
+}
+
+Result<std::vector<std::byte>> ZooKeeperSession::get(const std::string& path,
+                                                     std::size_t bytes_max) {
+  const auto buffer = std::make_unique_for_overwrite<std::byte[]>(bytes_max);
+  int size = static_cast<int>(bytes_max);
+  Stat node{};
+  const int code =
+      zoo_get(handle_, path.c_str(), 0, reinterpret_cast<char*>(buffer.get()), &size, &node);
+  if (code != ZOK) return fail(error_of(code, "reading " + path));
+  size = std::max(size, 0);  // -1: the node has no data
+  if (node.dataLength > size)
+    return fail(ErrorCode::kDamaged, "ZooKeeper: " + path + " is larger than any node of Varve");
+  return std::vector<std::byte>(buffer.get(), buffer.get() + size);
+}
+
+// A multi needs a majority. A sync does not: a leader that has lost its majority still answers it.
+Result<void> ZooKeeperSession::catch_up(const std::string& path) {
+  zoo_op_t check{};
+  zoo_op_result_t result{};
+  zoo_check_op_init(&check, path.c_str(), -1);
+  const int code = zoo_multi(handle_, 1, &check, &result);
+  if (code == ZNONODE && path != "/") return catch_up("/");
+  return result_of(code, "checking " + path);
+}
+
+void ZooKeeperSession::expect(const std::string& path) {
+  const stat_completion_t answered = [](int code, const Stat*, const void* session) {
+    if (code == ZOK) static_cast<const ZooKeeperSession*>(session)->changed_();
+  };
+  zoo_awexists(handle_, path.c_str(), on_event, this, answered, this);
 }
 
 }  // namespace varve

@@ -1,7 +1,7 @@
-// One session of ZooKeeper, with the few calls that an election needs.
+// One session of ZooKeeper, with the few calls that an election and a store need.
 //
 // Owns:    the session. Its ephemeral nodes go when the object is destroyed.
-// Threads: one at a time; `changed` is called on a thread of ZooKeeper's client.
+// Threads: any, several at once; `changed` is called on a thread of ZooKeeper's client.
 // Errors:  kBusy: ZooKeeper cannot be reached now, and nobody knows whether the call was carried
 //          out; kNotFound, kExists; others as ZooKeeper names them.
 #pragma once
@@ -22,10 +22,13 @@ namespace varve {
 class ZooKeeperSession {
  public:
   // `changed` is called when the connection has changed, or what a call watches.
+  // `certificates` is "AUTHORITIES,CERTIFICATE,KEY,PASSWORD", and needs has_tls(); empty: no TLS.
   static Result<std::unique_ptr<ZooKeeperSession>> open(const std::string& servers,
                                                         std::chrono::milliseconds session,
                                                         const std::string& digest,
-                                                        std::function<void()> changed);
+                                                        std::function<void()> changed,
+                                                        const std::string& certificates = "");
+  static bool has_tls();
   ~ZooKeeperSession();
   ZooKeeperSession(const ZooKeeperSession&) = delete;
 
@@ -45,6 +48,17 @@ class ZooKeeperSession {
   // False: it is not there. `changed` is called when it goes.
   Result<bool> watch(const std::string& path);
   Result<void> remove(const std::string& path);
+
+  // A persistent node. With a digest only that user may read it.
+  Result<void> create(const std::string& path, Bytes data);
+  Result<void> set(const std::string& path, Bytes data);
+  // kDamaged: the node is larger.
+  Result<std::vector<std::byte>> get(const std::string& path, std::size_t bytes_max);
+  // Later reads see all that was acknowledged to anybody before this call. `path` is a node that
+  // the user may read, if it exists.
+  Result<void> catch_up(const std::string& path);
+  // Does not block. `changed` is called when the node exists.
+  void expect(const std::string& path);
 
  private:
   ZooKeeperSession(std::function<void()> changed, bool secured)

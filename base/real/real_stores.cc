@@ -2,14 +2,20 @@
 
 #include <dlfcn.h>
 #include <fmt/format.h>
+#include <unistd.h>
 
+#include <future>
 #include <map>
 #include <mutex>
 #include <system_error>
 
+#include "base/real/open_seams.h"
 #include "base/real/thread_pool.h"
 #include "base/result.h"
 #include "base/signal.h"
+#include "store/back_end.h"
+#include "store/store_address.h"
+#include "store/store_contract.h"
 #include "varve/version.h"
 
 namespace varve {
@@ -156,6 +162,36 @@ class RealStores final : public Stores {
   std::map<std::string, ThreadedStore> stores_;
 };
 
+// Looks beside libvarve.so, and then where the system looks for the program's libraries.
+void* load_module(const std::string& file) {
+  Dl_info self{};
+  const std::string own = ::dladdr(&kStoreThreadsMax, &self) != 0 ? self.dli_fname : "";
+  const std::size_t slash = own.rfind("/libvarve.so");
+  const std::string beside = own.substr(0, slash) + "/" + file;
+  const bool is_beside = slash != std::string::npos && ::access(beside.c_str(), F_OK) == 0;
+  return ::dlopen((is_beside ? beside : file).c_str(), RTLD_NOW | RTLD_LOCAL);
+}
+
+Result<std::vector<StoreCheck>> check_on_a_new_loop(const std::string& text,
+                                                    const StoreCheckOptions& options) {
+  constexpr int kClients = 8;
+  ASSIGN_OR_RETURN(const StoreAddress address, parse_store_address(text));
+  ASSIGN_OR_RETURN(const std::unique_ptr<RealSeams> real,
+                   open_seams({.disk_threads = kClients, .longest_spin = {}}));
+  Seams seams = real->seams();
+  std::vector<kj::Own<Stores>> connections;
+  std::vector<kj::Own<AsyncStore>> opened;
+  std::vector<AsyncStore*> clients;
+  for (int client = 0; client < kClients; ++client) {
+    seams.stores =
+        connections.emplace_back(real_stores(real->mailbox(), seams.clock, options.stores));
+    ASSIGN_OR_RETURN(opened.emplace_back(), real->mailbox().run_until(open_store(seams, address)));
+    clients.push_back(opened.back());
+  }
+  return real->mailbox().run_until<std::vector<StoreCheck>>(
+      check_store_contract(clients, seams.random, options));
+}
+
 }  // namespace
 
 kj::Own<Stores> real_stores(LoopMailbox& mailbox, Clock& clock, StoreOpener own) {
@@ -168,9 +204,10 @@ Result<std::shared_ptr<Store>> open_builtin_store(const StoreAddress& address) {
     return fail(ErrorCode::kInvalidArgument,
                 to_string(address) + ": only a program that brings this store can open it");
   }
+  TRY(parse_store_address(to_string(address)));  // a program may have filled the fields itself
   const std::string file =
       fmt::format("libvarve_store_{}-{}.so", address.scheme == "zk" ? "zk" : "http", VARVE_VERSION);
-  void* module = ::dlopen(file.c_str(), RTLD_NOW | RTLD_LOCAL);
+  void* module = load_module(file);
   void* entry = module == nullptr ? nullptr : ::dlsym(module, "varve_store_opener");
   if (entry == nullptr) {
     return fail(ErrorCode::kInvalidArgument,
@@ -178,9 +215,18 @@ Result<std::shared_ptr<Store>> open_builtin_store(const StoreAddress& address) {
                             "build it",
                             address.scheme, ::dlerror()));
   }
-  // See store/back_end.h.
-  using Opener = Result<std::shared_ptr<Store>> (*)(const StoreAddress&);
-  return (*static_cast<const Opener*>(entry))(address);
+  Result<std::shared_ptr<Store>> store = (*static_cast<const BackEndOpener*>(entry))(address);
+  if (!store) return fail(store.error().within("opening " + to_string(address)));
+  return store;
+}
+
+std::vector<StoreCheck> check_store(const std::string& address, const StoreCheckOptions& options) {
+  // The caller's thread may have an event loop already.
+  Result<std::vector<StoreCheck>> checks = exception_as_error(without_keys(address), [&] {
+    return std::async(std::launch::async, check_on_a_new_loop, address, options).get();
+  });
+  if (!checks) return {{"the store opens", fail(checks.error())}};
+  return std::move(*checks);
 }
 
 }  // namespace varve

@@ -19,4 +19,5 @@ varve_library(cluster
     trace_generator.cc
     trace_replay.cc
     wait_until.cc
-  LINKS varve_console varve_rm Boost::filesystem)
+    store_server.cc
+  LINKS varve_base_real varve_console varve_rm Boost::filesystem)

@@ -1,0 +1,35 @@
+// What the back ends share. Each lies in a module, which open_builtin_store() loads.
+#pragma once
+
+#include <cstdlib>
+#include <memory>
+#include <string>
+
+#include "varve/store.h"
+
+namespace varve {
+
+using BackEndOpener = Result<std::shared_ptr<Store>> (*)(const StoreAddress&);
+
+// The only name that a module exports.
+extern "C" [[gnu::visibility("default")]] const BackEndOpener varve_store_opener;
+
+// An empty variable counts as a missing one.
+inline std::string environment_or(const char* name, const std::string& otherwise = "") {
+  const char* value = std::getenv(name);
+  return value == nullptr || *value == '\0' ? otherwise : value;
+}
+
+inline std::string with_default_port(const std::string& host, unsigned port) {
+  return host.find(':') == std::string::npos ? host + ":" + std::to_string(port) : host;
+}
+
+// Puts "creating tail/1 in zk://..." before an error.
+template <typename T>
+Result<T> in_store(const StoreAddress& address, const char* doing, const std::string& name,
+                   Result<T> result) {
+  if (result) return result;
+  return fail(result.error().within(doing + (" " + name) + " in " + to_string(address)));
+}
+
+}  // namespace varve

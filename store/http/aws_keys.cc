@@ -1,0 +1,218 @@
+#include "store/http/aws_keys.h"
+
+#include <fcntl.h>
+#include <fmt/chrono.h>
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <openssl/hmac.h>
+#include <openssl/sha.h>
+#include <poll.h>
+#include <spawn.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <csignal>
+#include <fstream>
+#include <nlohmann/json.hpp>
+
+#include "base/bytes.h"
+#include "base/result.h"
+
+namespace varve {
+namespace {
+
+constexpr int kProcessSilenceMs = 30'000;
+constexpr std::size_t kProcessOutputMax = std::size_t{64} << 10;
+
+using Sha256 = std::array<unsigned char, SHA256_DIGEST_LENGTH>;
+
+std::string hex_of(const Sha256& hash) {
+  return fmt::format("{:02x}", fmt::join(hash, ""));
+}
+
+std::string sha256_hex(Bytes bytes) {
+  Sha256 hash{};
+  SHA256(reinterpret_cast<const unsigned char*>(bytes.data()), bytes.size(), hash.data());
+  return hex_of(hash);
+}
+
+Sha256 hmac_of(Bytes key, std::string_view text) {
+  Sha256 hash{};
+  HMAC(EVP_sha256(), key.data(), static_cast<int>(key.size()),
+       reinterpret_cast<const unsigned char*>(text.data()), text.size(), hash.data(), nullptr);
+  return hash;
+}
+
+std::string stripped(std::string text) {
+  text.erase(text.find_last_not_of(" \t\r\n") + 1);
+  return text.erase(0, text.find_first_not_of(" \t"));
+}
+
+// Adds the settings of one section of an INI file. A missing file has none.
+void read_section(const std::string& path, const std::string& section, HttpFields& settings) {
+  std::ifstream file(path);
+  bool within = false;
+  for (std::string line; std::getline(file, line);) {
+    line = stripped(line.substr(line.starts_with("\xEF\xBB\xBF") ? 3 : 0));
+    const std::size_t equals = line.find('=');
+    if (line.starts_with('[')) {
+      within = stripped(line.substr(1, line.find(']') - 1)) == section;
+    } else if (within && equals != std::string::npos) {
+      // The name of a comment begins with its mark, so nobody asks for it.
+      std::string name = stripped(line.substr(0, equals));
+      for (char& c : name) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+      settings[name] = stripped(line.substr(equals + 1));
+    }
+  }
+}
+
+std::string profile_name() {
+  return environment_or("AWS_PROFILE", "default");
+}
+
+std::string credentials_file() {
+  return environment_or("AWS_SHARED_CREDENTIALS_FILE",
+                        environment_or("HOME") + "/.aws/credentials");
+}
+
+HttpFields read_profile() {
+  const std::string name = profile_name();
+  const std::string config =
+      environment_or("AWS_CONFIG_FILE", environment_or("HOME") + "/.aws/config");
+  HttpFields settings;
+  if (name == "default") read_section(config, name, settings);
+  read_section(config, "profile " + name, settings);
+  read_section(credentials_file(), name, settings);
+  return settings;
+}
+
+// False: the writer is silent for too long, or prints too much.
+bool read_to_the_end(int pipe, std::string& text) {
+  std::array<char, 4096> piece{};
+  pollfd readable{.fd = pipe, .events = POLLIN};
+  while (text.size() < kProcessOutputMax &&
+         TEMP_FAILURE_RETRY(::poll(&readable, 1, kProcessSilenceMs)) > 0) {
+    const ssize_t size = TEMP_FAILURE_RETRY(::read(pipe, piece.data(), piece.size()));
+    if (size <= 0) return size == 0;
+    text.append(piece.data(), size);
+  }
+  return false;
+}
+
+// Empty: the command failed. Its standard error is dropped, because it may show keys.
+std::string output_of_command(const std::string& command) {
+  std::array<int, 2> pipe{};
+  if (::pipe2(pipe.data(), O_CLOEXEC) != 0) return "";
+  posix_spawn_file_actions_t actions;
+  posix_spawn_file_actions_init(&actions);
+  posix_spawn_file_actions_adddup2(&actions, pipe[1], STDOUT_FILENO);
+  for (const int unused : {STDIN_FILENO, STDERR_FILENO})
+    posix_spawn_file_actions_addopen(&actions, unused, "/dev/null", O_RDWR, 0);
+  const std::array<const char*, 4> words = {"sh", "-c", command.c_str(), nullptr};
+  pid_t child = 0;
+  int status = ::posix_spawn(&child, "/bin/sh", &actions, nullptr,
+                             const_cast<char* const*>(words.data()), environ);
+  posix_spawn_file_actions_destroy(&actions);
+  ::close(pipe[1]);
+  std::string output;
+  if (status == 0) {
+    if (!read_to_the_end(pipe[0], output)) ::kill(child, SIGKILL);
+    TEMP_FAILURE_RETRY(::waitpid(child, &status, 0));
+  }
+  ::close(pipe[0]);
+  return status == 0 ? output : "";
+}
+
+// 2030-01-01T00:00:00.000+01:00
+std::optional<std::time_t> read_expiry(const std::string& text) {
+  std::tm time{};
+  const char* rest = ::strptime(text.c_str(), "%Y-%m-%dT%H:%M:%S", &time);
+  if (rest == nullptr) return std::nullopt;
+  std::tm zone{};
+  ::strptime(rest + std::strspn(rest, ".0123456789"), "%z", &zone);
+  return ::timegm(&time) - zone.tm_gmtoff;
+}
+
+Result<AwsKeys> keys_of_process(const std::string& command) {
+  const auto json = nlohmann::json::parse(output_of_command(command), nullptr, false);
+  const auto text = [&](const char* name) {
+    return json.contains(name) && json[name].is_string() ? json[name].get<std::string>() : "";
+  };
+  AwsKeys keys{text("AccessKeyId"), text("SecretAccessKey"), text("SessionToken"),
+               read_expiry(text("Expiration"))};
+  if (!keys.id.empty() && !keys.secret.empty()) return keys;
+  return fail(ErrorCode::kPermission,
+              fmt::format("the credential_process of the profile \"{}\" failed, or printed no "
+                          "keys; run it by hand to see why",
+                          profile_name()));
+}
+
+Result<AwsKeys> first_keys() {
+  AwsKeys keys{stripped(environment_or("AWS_ACCESS_KEY_ID")),
+               stripped(environment_or("AWS_SECRET_ACCESS_KEY")),
+               stripped(environment_or("AWS_SESSION_TOKEN"))};
+  if (!keys.id.empty() || !keys.secret.empty()) return keys;
+  HttpFields profile = read_profile();
+  keys = {profile["aws_access_key_id"], profile["aws_secret_access_key"],
+          profile["aws_session_token"]};
+  const std::string command = profile["credential_process"];
+  return keys.id.empty() && !command.empty() ? keys_of_process(command) : keys;
+}
+
+}  // namespace
+
+Result<AwsKeys> find_aws_keys() {
+  ASSIGN_OR_RETURN(AwsKeys keys, first_keys());
+  if (keys.id.empty() || keys.secret.empty()) {
+    return fail(ErrorCode::kPermission,
+                fmt::format("there are no keys; set both AWS_ACCESS_KEY_ID and "
+                            "AWS_SECRET_ACCESS_KEY, or the profile \"{}\" in {}",
+                            profile_name(), credentials_file()));
+  }
+  // These two become headers.
+  if (std::ranges::any_of(keys.id + keys.token, [](char c) { return c <= ' ' || c > '~'; })) {
+    return fail(ErrorCode::kPermission,
+                "the key's id or token holds a blank, or a character that is not plain ASCII");
+  }
+  return keys;
+}
+
+Result<std::string> find_aws_region() {
+  std::string region = environment_or("AWS_REGION", environment_or("AWS_DEFAULT_REGION"));
+  if (region.empty()) region = read_profile()["region"];
+  if (region != url_escaped(region))
+    return fail(ErrorCode::kInvalidArgument, "the region is not a name like us-east-1");
+  return region.empty() ? "us-east-1" : region;
+}
+
+void sign_s3_request(S3Request& request, const AwsKeys& keys, const std::string& region,
+                     std::time_t now) {
+  const std::string time = fmt::format("{:%Y%m%dT%H%M%SZ}", fmt::gmtime(now));
+  const std::string day = time.substr(0, 8);
+  const std::string body_hash = sha256_hex(request.body);
+  request.headers["x-amz-date"] = time;
+  request.headers["x-amz-content-sha256"] = body_hash;
+  if (!keys.token.empty()) request.headers["x-amz-security-token"] = keys.token;
+  std::string lines;
+  std::string names;
+  for (const auto& [name, value] : request.headers) {
+    lines += fmt::format("{}:{}\n", name, value);
+    names += (names.empty() ? "" : ";") + name;
+  }
+  const std::string canonical =
+      fmt::format("{}\n{}\n{}\n{}\n{}\n{}", request.method, url_escaped(request.path, "/"),
+                  url_query(request.query), lines, names, body_hash);
+  const std::string scope = fmt::format("{}/{}/s3/aws4_request", day, region);
+  const std::string signed_text =
+      fmt::format("AWS4-HMAC-SHA256\n{}\n{}\n{}", time, scope, sha256_hex(as_bytes(canonical)));
+  Sha256 hash = hmac_of(as_bytes("AWS4" + keys.secret), day);
+  for (const char* step : {region.c_str(), "s3", "aws4_request", signed_text.c_str()})
+    hash = hmac_of(bytes_of(hash), step);
+  request.headers["authorization"] =
+      fmt::format("AWS4-HMAC-SHA256 Credential={}/{},SignedHeaders={},Signature={}", keys.id, scope,
+                  names, hex_of(hash));
+}
+
+}  // namespace varve

@@ -1,0 +1,264 @@
+// The back end for s3://. A create is a PUT with "If-None-Match: *", and every read is fresh.
+#include <expat.h>
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+#include <set>
+
+#include "base/bytes.h"
+#include "base/result.h"
+#include "store/http/aws_keys.h"
+
+namespace varve {
+namespace {
+
+// Keys are looked for again this long before they expire.
+constexpr std::time_t kKeyMarginSeconds = 300;
+constexpr std::time_t kKeyRetrySeconds = 10;
+// A server may reset the connection while it refuses a larger body, and then its answer is lost.
+constexpr std::size_t kSmallBodyBytes = std::size_t{64} << 10;
+
+// The texts of a document's elements by their names. A broken document has none.
+class XmlTexts {
+ public:
+  explicit XmlTexts(Bytes document) {
+    const std::unique_ptr<XML_ParserStruct, void (*)(XML_Parser)> parser(XML_ParserCreate(nullptr),
+                                                                         XML_ParserFree);
+    XML_SetUserData(parser.get(), this);
+    XML_SetElementHandler(
+        parser.get(), [](void* self, const char*, const char**) { of(self).text_.clear(); },
+        [](void* self, const char* name) {
+          of(self).texts_[name].push_back(std::exchange(of(self).text_, ""));
+        });
+    XML_SetCharacterDataHandler(
+        parser.get(), [](void* self, const char* text, int size) { of(self).text_.append(text, size); });
+    if (XML_Parse(parser.get(), as_text(document).data(), static_cast<int>(document.size()), 1) !=
+        XML_STATUS_OK)
+      texts_.clear();
+  }
+
+  const std::vector<std::string>& all(const std::string& name) { return texts_[name]; }
+  std::string first(const std::string& name) { return all(name).empty() ? "" : all(name).front(); }
+
+ private:
+  static XmlTexts& of(void* self) { return *static_cast<XmlTexts*>(self); }
+
+  std::string text_;
+  std::map<std::string, std::vector<std::string>> texts_;
+};
+
+struct S3Refusal {
+  std::string_view code;
+  ErrorCode meaning;
+  std::string_view text;
+};
+
+constexpr std::string_view kWrongRegion = "the bucket is in another region; set AWS_REGION";
+constexpr std::string_view kQuotaUsed = "the bucket's quota is used up";
+constexpr auto kS3Refusals = std::to_array<S3Refusal>({
+    {"NoSuchKey", ErrorCode::kNotFound, "there is no such object"},
+    {"NoSuchBucket", ErrorCode::kInvalidArgument, "the bucket does not exist; make it first"},
+    {"InvalidAccessKeyId", ErrorCode::kPermission, "the server does not know the key's id"},
+    {"SignatureDoesNotMatch", ErrorCode::kPermission, "the secret key is wrong"},
+    {"ExpiredToken", ErrorCode::kPermission, "the keys have expired"},
+    {"InvalidToken", ErrorCode::kPermission, "the session token is wrong"},
+    // A process that was stopped while it sent a request gets this too.
+    {"RequestTimeTooSkewed", ErrorCode::kIo, "this machine's clock is far from the server's"},
+    {"RequestTimeout", ErrorCode::kIo, "the request came too slowly"},
+    {"IncompleteBody", ErrorCode::kIo, "the request was cut"},
+    {"XAmzContentSHA256Mismatch", ErrorCode::kIo, "the request was damaged on its way"},
+    {"PermanentRedirect", ErrorCode::kInvalidArgument, kWrongRegion},
+    {"AuthorizationHeaderMalformed", ErrorCode::kInvalidArgument, kWrongRegion},
+    {"NotImplemented", ErrorCode::kInvalidArgument, "the store has no conditional writes"},
+    {"EntityTooLarge", ErrorCode::kTooLarge, "the object is too large"},
+    {"QuotaExceeded", ErrorCode::kNoSpace, kQuotaUsed},
+    {"XMinioAdminBucketQuotaExceeded", ErrorCode::kNoSpace, kQuotaUsed},
+});
+
+// Only the code is shown: the rest of such an answer may repeat the key's id and the token.
+Error error_of_s3(const HttpAnswer& answer) {
+  const std::string code = XmlTexts(answer.body).first("Code");
+  const long status = answer.status;
+  const auto error = [&](ErrorCode meaning, std::string_view text) {
+    return Error(meaning, fmt::format("{} (HTTP {}{}{})", text, status, code.empty() ? "" : " ",
+                                      printable_line(code)));
+  };
+  const auto* known = std::ranges::find(kS3Refusals, code, &S3Refusal::code);
+  if (known != kS3Refusals.end()) return error(known->meaning, known->text);
+  if (status == 412) return error(ErrorCode::kExists, "the object exists");
+  if (status == 507) return error(ErrorCode::kNoSpace, "the store is full");
+  if (status == 401 || status == 403) {
+    return error(ErrorCode::kPermission,
+                 "a right is missing; the key needs s3:GetObject, s3:PutObject, s3:DeleteObject "
+                 "and s3:ListBucket");
+  }
+  if (status == 307 || status == 408 || status == 409 || status == 429 || status >= 499)
+    return error(ErrorCode::kIo, "the server cannot do that now");
+  // A proxy answers so while the store behind it starts.
+  if (code.empty()) return error(ErrorCode::kIo, "the answer is not one of S3; check endpoint=");
+  return error(ErrorCode::kInvalidArgument, "the server refuses the request");
+}
+
+class S3Store final : public Store {
+ public:
+  S3Store(StoreAddress address, std::string region, AwsKeys keys)
+      : address_(std::move(address)),
+        region_(std::move(region)),
+        origin_(address_.endpoint),
+        bucket_path_("/" + address_.hosts.front()),
+        http_(environment_or("AWS_CA_BUNDLE")),
+        is_private_(address_.open),
+        keys_(std::move(keys)) {
+    if (!origin_.empty()) return;
+    // Amazon's certificates do not cover the host of a bucket with dots.
+    const std::string& bucket = address_.hosts.front();
+    if (bucket.find('.') == std::string::npos) bucket_path_.clear();
+    origin_ = fmt::format("https://{}s3.{}.amazonaws.com", bucket_path_.empty() ? bucket + "." : "",
+                          region_);
+  }
+
+  Result<void> create(const std::string& name, Bytes bytes) override {
+    return in_store(address_, "creating", name, put_new(name, bytes));
+  }
+  Result<void> overwrite(const std::string& name, Bytes bytes) override {
+    return in_store(address_, "writing", name, put(name, bytes, {}));
+  }
+  Result<StoreBytes> get(const std::string& name, StoreRead /*read*/) override {
+    return in_store(address_, "reading", name, ask({.method = "GET", .path = path_of(name)}));
+  }
+  Result<std::vector<std::string>> list(const std::string& folder,
+                                        const std::string& after) override {
+    return in_store(address_, "listing", folder, list_pages(folder, after));
+  }
+  Result<void> remove(const std::string& name) override {
+    const Result<StoreBytes> removed = ask({.method = "DELETE", .path = path_of(name)});
+    if (removed || removed.error().code() == ErrorCode::kNotFound) return ok();
+    return in_store<void>(address_, "removing", name, fail(removed.error()));
+  }
+  void cancel() override { http_.cancel(); }
+
+ private:
+  std::string path_of(const std::string& name) const {
+    return bucket_path_ + address_.path + "/" + name;
+  }
+
+  // The old keys stay in use while one call looks for new ones, and when it finds none.
+  AwsKeys current_keys(bool refused) {
+    const std::time_t now = std::time(nullptr);
+    std::unique_lock lock(mutex_);
+    const bool ending = keys_.expires && now + kKeyMarginSeconds > *keys_.expires;
+    if (!refused && (!ending || std::abs(now - looked_at_) < kKeyRetrySeconds)) return keys_;
+    looked_at_ = now;
+    lock.unlock();
+    const Result<AwsKeys> found = find_aws_keys();
+    lock.lock();
+    if (found) keys_ = *found;
+    return keys_;
+  }
+
+  Result<StoreBytes> send(const S3Request& request) {
+    std::string url = origin_ + url_escaped(request.path, "/");
+    if (!request.query.empty()) url += "?" + url_query(request.query);
+    Result<HttpAnswer> answer = http_.send({request.method, url, request.headers, request.body});
+    if (!answer && answer.error().code() == ErrorCode::kBusy)
+      return fail(ErrorCode::kIo, answer.error().text());
+    if (!answer) return fail(answer.error());
+    if (!answer->is_success()) return fail(error_of_s3(*answer));
+    return std::move(answer->body);
+  }
+
+  Result<StoreBytes> send_signed(S3Request request, const AwsKeys& keys) {
+    request.headers["host"] = origin_.substr(origin_.find("//") + 2);
+    sign_s3_request(request, keys, region_, std::time(nullptr));
+    return send(request);
+  }
+
+  Result<StoreBytes> ask(const S3Request& request) {
+    const AwsKeys keys = current_keys(/*refused=*/false);
+    Result<StoreBytes> answer = send_signed(request, keys);
+    if (answer || answer.error().code() != ErrorCode::kPermission) return answer;
+    // The refused request had no effect, and the keys may have been replaced.
+    const AwsKeys newer = current_keys(/*refused=*/true);
+    return newer == keys ? answer : send_signed(request, newer);
+  }
+
+  // Before the first write: tries to read an object of its own without keys.
+  Result<void> refuse_a_public_bucket() {
+    if (is_private_) return ok();
+    const std::string path = path_of("probe/" + random_object_name());
+    TRY(ask({.method = "PUT", .path = path}));
+    const Result<StoreBytes> read = send({.method = "GET", .path = path});
+    TRY(ask({.method = "DELETE", .path = path}));
+    if (read) {
+      return fail(ErrorCode::kPermission,
+                  "everybody can read this bucket; close it, or add open=yes to the address");
+    }
+    if (read.error().code() == ErrorCode::kIo) return fail(read.error());
+    is_private_ = true;
+    return ok();
+  }
+
+  Result<void> put(const std::string& name, Bytes bytes, HttpFields headers) {
+    TRY(refuse_a_public_bucket());
+    const Result<StoreBytes> answer = ask({"PUT", path_of(name), {}, std::move(headers), bytes});
+    if (answer) return ok();
+    // Amazon answers so when a removal overtakes a conditional write.
+    if (answer.error().code() == ErrorCode::kNotFound)
+      return fail(ErrorCode::kIo, answer.error().text());
+    return fail(answer.error());
+  }
+
+  Result<void> put_new(const std::string& name, Bytes bytes) {
+    Result<void> done = put(name, bytes, {{"if-none-match", "*"}});
+    if (done || done.error().code() != ErrorCode::kIo || bytes.size() <= kSmallBodyBytes)
+      return done;
+    const Result<StoreBytes> found = ask({.method = "GET", .path = path_of(name)});
+    if (found) return fail(ErrorCode::kExists, "the object exists");
+    return done;
+  }
+
+  Result<std::vector<std::string>> list_pages(const std::string& folder, const std::string& after) {
+    const std::string prefix = address_.path.substr(1) + "/" + folder + "/";
+    HttpFields query = {{"list-type", "2"}, {"prefix", prefix}, {"delimiter", "/"}};
+    if (!after.empty()) query["start-after"] = prefix + after;
+    std::set<std::string> names;
+    while (true) {
+      ASSIGN_OR_RETURN(const StoreBytes body, ask({"GET", bucket_path_ + "/", query}));
+      XmlTexts page(body);
+      for (const std::string& key : page.all("Key"))
+        if (key.starts_with(prefix)) names.insert(key.substr(prefix.size()));
+      if (page.first("IsTruncated") == "false")
+        return std::vector<std::string>(names.upper_bound(after), names.end());
+      const std::string next = page.first("NextContinuationToken");
+      if (next.empty() || next == std::exchange(query["continuation-token"], next))
+        return fail(ErrorCode::kIo, "the answer is not a whole listing of S3; check endpoint=");
+    }
+  }
+
+  const StoreAddress address_;
+  const std::string region_;
+  std::string origin_;       // http(s)://HOST
+  std::string bucket_path_;  // empty: the host names the bucket
+  CurlClient http_;
+  std::atomic<bool> is_private_;  // or the user does not care
+
+  std::mutex mutex_;  // for all below
+  AwsKeys keys_;
+  std::time_t looked_at_ = 0;
+};
+
+}  // namespace
+
+Result<std::shared_ptr<Store>> open_s3_store(const StoreAddress& address) {
+  if (address.endpoint.starts_with("http:") && !address.open && !is_loopback_url(address.endpoint)) {
+    return fail(ErrorCode::kInvalidArgument,
+                "over http:// others can read the objects; use https://, or add open=yes to the "
+                "address");
+  }
+  ASSIGN_OR_RETURN(std::string region, find_aws_region());
+  ASSIGN_OR_RETURN(AwsKeys keys, find_aws_keys());
+  return std::make_shared<S3Store>(address, std::move(region), std::move(keys));
+}
+
+}  // namespace varve

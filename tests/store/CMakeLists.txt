@@ -1,0 +1,27 @@
+varve_test(store SOURCES store_test.cc LINKS varve_base_real varve_test_support LABELS thread)
+if(VARVE_SANITIZE)
+  return()
+endif()
+
+if(TARGET varve_http_objects)
+  target_sources(store_test PRIVATE http_stores_test.cc)
+  target_link_libraries(store_test PRIVATE varve_http_objects)
+else()
+  varve_skipped_test(store.http "there is no libcurl: scripts/setup --stores installs it")
+endif()
+if(NOT VARVE_BUILD_TOOLS)
+  return()
+endif()
+
+add_executable(with_store with_store.cc)
+target_link_libraries(with_store PRIVATE varve_cluster)
+varve_quick_to_compile(with_store)
+add_dependencies(with_store varve_store_back_ends)
+
+# Each server starts once, for all tests that have "real_store" in their names.
+foreach(scheme zk s3 hdfs)
+  add_test(NAME store.suites_on_${scheme}
+    COMMAND with_store ${scheme} ${CMAKE_CURRENT_SOURCE_DIR}/real_store_suites
+            $<TARGET_FILE:store_test>)
+  set_tests_properties(store.suites_on_${scheme} PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 900 COST 100)
+endforeach()
