@@ -34,8 +34,8 @@ LeaderConfig ElectedReplica::with_others(LeaderConfig config, const std::string&
     if (!elects_) return {};
     return election_.others();
   };
-  config.complete_claim = [this](WriterClaim& claim) {
-    if (elects_) election_.links().complete(claim);
+  config.on_claim = [this](WriterClaim& claim) {
+    return elects_ ? election_.links().stand(claim) : nullptr;
   };
   return config;
 }

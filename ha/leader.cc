@@ -60,7 +60,7 @@ Task<Result<void>> Leader::recover() {
   const bool hot = state_.is_good();
   if (!hot) CO_TRY(co_await recovery.begin());
   WriterClaim claim{config_.writer_name, config_.host, state_.machine().schema(), config_.force};
-  if (config_.complete_claim) config_.complete_claim(claim);
+  const auto candidacy = config_.on_claim ? config_.on_claim(claim) : nullptr;
   auto writer = co_await journal_->become_writer(std::move(claim));
   if (!writer) co_return fail(writer.error().within("becoming the writer"));
   writer_ = kj::mv(*writer);
@@ -317,6 +317,7 @@ Task<Result<void>> Leader::seal() {
   auto written = co_await writer_->close();
   auto closed = co_await journal_->close();
   closed_ = true;
+  if (config_.on_closed) co_await config_.on_closed();
   if (failure_) co_return fail(*failure_);
   if (!written) co_return fail(written.error());
   co_return kj::mv(closed);

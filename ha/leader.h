@@ -60,8 +60,9 @@ struct LeaderConfig {
   std::function<kj::Promise<Result<void>>()> confirm_state;
   // Hears of the state as of each checkpoint mark.
   std::function<void(FrozenState, ImageDirectory&)> on_mark;
-  // Adds what the election knows of the last writer. May be empty.
-  std::function<void(WriterClaim&)> complete_claim;
+  // See ReplicaLinks::stand() and leave(). Both may be empty.
+  std::function<std::shared_ptr<const void>(WriterClaim&)> on_claim;
+  std::function<kj::Promise<void>()> on_closed;
 };
 
 class Leader final : public EngineCore, private ApplyQueue::Listener {

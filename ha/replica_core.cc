@@ -100,6 +100,7 @@ Task<Result<void>> ReplicaCore::prepare() {
   const bool is_open = opened_.journal.get() != nullptr;
   if (!is_open) {
     CO_ASSIGN_OR_RETURN(opened_, co_await open_());
+    if (opened_.heed) opened_.heed(config_.others);
   }
   if (checks_.doubt()) CO_TRY(co_await forget_doubted_state());
   const TxId start = opened_.journal->start().txid;

@@ -65,7 +65,7 @@ class ReplicaCore final : public EngineCore {
   std::optional<Error> unfit() const;
   TxId applied() const { return state_.applied(); }
   // Precondition: load() has succeeded, and nothing came after it.
-  const OpenedJournal& opened() const { return opened_; }
+  OpenedJournal& opened() { return opened_; }
   // What a standby tells those who submit to it: which replica leads, and where. May be empty.
   void name_active(std::string who);
   // The digest of its state, for the others; and theirs.

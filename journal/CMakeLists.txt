@@ -149,4 +149,11 @@ varve_library(journal
     kinds/stored_intake.cc
     kinds/stored_move.cc
     kinds/stored_view.cc
+    kinds/cached_images.cc
+    kinds/replica_survey.cc
+    kinds/store_images.cc
+    notes/note.cc
+    notes/note_board.cc
+    notes/note_links.cc
+    shared/shared_end.cc
   LINKS varve_editlog varve_fsimage varve_journal_schema varve_store)

@@ -105,6 +105,12 @@ Result<JournalUrl> parse_journal_url(std::string_view url) {
   } else if (url.starts_with(kShared)) {
     result.kind = JournalUrl::Kind::kShared;
     path = url.substr(kShared.size());
+    if (const std::size_t option = path.rfind("?elect="); option != std::string_view::npos) {
+      result.elects = path.substr(option) == "?elect=yes";
+      if (!result.elects && path.substr(option) != "?elect=no")
+        return refuse(url, "the option elect is neither yes nor no");
+      path = path.substr(0, option);
+    }
   } else {
     return refuse(url, "unknown kind");
   }

@@ -11,8 +11,8 @@
 #include "base/result.h"
 #include "ha/api/options.h"
 #include "journal/kinds/journal_kind.h"
+#include "journal/kinds/replica_survey.h"
 #include "journal/quorum/member_tracker.h"
-#include "journal/quorum/replica_watch.h"
 
 namespace varve {
 namespace {
@@ -63,7 +63,8 @@ class LoopClient final : public Client {
     loop.seams.longest_spin = nanoseconds(0);
     ASSIGN_OR_RETURN(loop_, LoopThread::start(std::move(loop)));
     return loop_->ask<void>([this]() -> kj::Promise<Result<void>> {
-      members_ = kj::heap<MemberTracker>(loop_->seams(), journal_);
+      if (kind_of(journal_).traits().has_nodes)
+        members_ = kj::heap<MemberTracker>(loop_->seams(), journal_);
       return ok();
     });
   }
@@ -85,7 +86,7 @@ class LoopClient final : public Client {
 
   const ClientOptions options_;
   const JournalUrl journal_;
-  kj::Own<MemberTracker> members_;  // the loop's
+  kj::Own<MemberTracker> members_;  // the loop's; null: the journal has no nodes
   std::mutex submitting_;
   // Under submitting_.
   std::optional<FoundActive> leader_;  // as of the last answer
@@ -96,10 +97,11 @@ class LoopClient final : public Client {
 Task<Result<FoundActive>> LoopClient::wait_for_leader(nanoseconds until,
                                                       std::optional<Epoch> tried) {
   Clock& clock = loop_->seams().clock;
-  ReplicaWatch watch(loop_->seams(), members_->url());
+  const JournalUrl url = members_.get() == nullptr ? journal_ : members_->url();
+  kj::Own<ReplicaSurvey> watch = survey_replicas(loop_->seams(), url, SurveyProof::kNotNeeded);
   const nanoseconds same_again = clock.now() + kPause;
   while (true) {
-    const ReplicaFindings findings = watch.findings();
+    const ReplicaFindings findings = watch->findings();
     const FoundReplica* found = findings.leader();
     const nanoseconds now = clock.now();
     if (found != nullptr && (found->info.epoch != tried || now >= same_again))
@@ -109,7 +111,7 @@ Task<Result<FoundActive>> LoopClient::wait_for_leader(nanoseconds until,
                      found != nullptr ? "the patience is over"
                                       : findings.why_nobody_leads().within("nobody leads").text());
     const nanoseconds pause = found != nullptr ? std::min(same_again, until) - now : until - now;
-    co_await watch.when_news().exclusiveJoin(clock.after(pause));
+    co_await watch->when_news().exclusiveJoin(clock.after(pause));
   }
 }
 
@@ -164,9 +166,10 @@ Result<std::unique_ptr<Client>> Client::open(ClientOptions options) {
                             options.patience.count(), kPatienceMax.count()));
   TRY(check_tls("tls", options.tls));
   ASSIGN_OR_RETURN(JournalUrl url, parse_journal_url(options.journal));
-  if (!kind_of(url).traits().elects)
+  if (!replicas_meet_at(url))
     return fail(ErrorCode::kInvalidArgument,
-                fmt::format("ClientOptions::journal is {}: only journal nodes know who leads",
+                fmt::format("ClientOptions::journal is {}: only journal nodes, stores and "
+                            "shared:///DIR?elect=yes know who leads",
                             options.journal));
   if (!options.log) options.log = [](LogLevel, std::string_view) {};
   auto client = std::make_unique<LoopClient>(std::move(options), std::move(url));

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/result.h"
+#include "ha/api/engine_note.h"
 #include "ha/api/loop_engine.h"
 #include "ha/api/memory_journal.h"
 #include "ha/api/options.h"
@@ -33,9 +34,13 @@ class LeadingEngine final : public LoopEngine<Engine> {
     CO_ASSIGN_OR_RETURN(OpenedJournal opened,
                         co_await kind_of(url).open(seams, url, options(), image_path));
     LeaderConfig config = leader_config(options(), url);
+    std::shared_ptr<EngineNote> note;  // journal nodes hear the writer by themselves
+    if (opened.meet && !kind_of(url).traits().has_nodes)
+      note = EngineNote::begin(seams, opened, config);
     CO_ASSIGN_OR_RETURN(kj::Own<Leader> leader,
                         co_await Leader::open(seams, kj::mv(opened.journal), kj::mv(opened.images),
                                               std::move(config), state_, queue()));
+    if (note) note->speak_for(*leader);
     co_return kj::Own<EngineCore>(kj::mv(leader));
   }
 

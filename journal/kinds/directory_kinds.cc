@@ -9,12 +9,17 @@
 #include "journal/kinds/journal_folders.h"
 #include "journal/kinds/journal_kind.h"
 #include "journal/kinds/shared_move.h"
+#include "journal/kinds/store_images.h"
+#include "journal/lease_setting.h"
 #include "journal/local/directory_follower.h"
 #include "journal/local/local_journal.h"
+#include "journal/notes/note_links.h"
 #include "journal/shared/shared_claim.h"
 #include "journal/shared/shared_journal.h"
 #include "journal/shared/shared_reader.h"
 #include "journal/shared/shared_verifier.h"
+#include "store/directory_store.h"
+#include "store/store_address.h"
 
 namespace varve {
 namespace {
@@ -252,9 +257,51 @@ class SharedFollower final : public JournalFollower {
   kj::Own<FrameReader> reader_;  // destroyed first
 };
 
+// The images in a shared directory. Those of an older lineage fit the log no more, so each lineage
+// has a folder of its own.
+struct SharedImages {
+  static constexpr std::chrono::seconds kPatience{10};
+
+  SharedImages(Seams seams, const std::string& home, std::uint64_t lineage)
+      : objects(seams, directory_store(seams, home + "/store_" + std::to_string(lineage)),
+                kPatience) {}
+
+  Task<Result<TxId>> oldest_kept(std::size_t keep) {
+    CO_ASSIGN_OR_RETURN(const std::vector<TxId> kept, co_await images.counted(keep));
+    co_return kept.empty() ? TxId() : kept.back();
+  }
+
+  StoredObjects objects;
+  StoredImages images{objects};
+};
+
 class SharedKind final : public DirectoryKind {
  public:
   KindTraits traits() const override { return {.has_files = true}; }
+
+  Task<Result<OpenedJournal>> open(Seams seams, JournalUrl url, const Options& options,
+                                   std::string images) const override {
+    if (options.store_lease.count() != 0) CO_TRY(check_lease(options.store_lease));
+    CO_ASSIGN_OR_RETURN(OpenedJournal opened,
+                        co_await DirectoryKind::open(seams, url, options, images));
+    auto& journal = kj::downcast<SharedJournal>(*opened.journal);
+    const auto lease = options.store_lease.count() > 0 ? options.store_lease : kSharedLease;
+    const auto shared = std::make_shared<SharedImages>(seams, url.path, journal.lineage());
+    keep_images_in_store(seams, opened, shared->images,
+                         {shared->objects.store().address(), options.images_kept, lease});
+    opened.images = opened.images.attach(std::shared_ptr(shared));
+    // Without elections a purge needs only the own images: the directory may be too small for more.
+    if (!url.elects) co_return kj::mv(opened);
+    journal.limit_purges(std::bind_front(&SharedImages::oldest_kept, shared, options.images_kept));
+    const NotePlace place{.store = directory_address(url.path),
+                          .namespace_id = journal.namespace_id(),
+                          .lineage = journal.lineage(),
+                          .lease = lease,
+                          .hold = kSharedLease / 4,
+                          .unused = Epoch{1}};  // it decides the namespace
+    opened.meet = std::bind_front(note_links, seams, place);
+    co_return kj::mv(opened);
+  }
 
   // kFenced: another process took a higher epoch meanwhile.
   Task<Result<Fenced>> fence(Seams seams, JournalUrl url, std::string, std::string) const override {

@@ -15,13 +15,13 @@
 #include "journal/journal.h"
 #include "journal/journal_follower.h"
 #include "journal/journal_identity.h"
+#include "journal/wire/replica_links.h"
 
 namespace varve {
 
-class ElectionVoice;
-class ReplicaLinks;
+using OtherReplicas = std::function<std::vector<wire::ReplicaInfo>()>;
 
-// The two functions use the journal: call them only while it lives.
+// The functions use the journal: call them only while it lives.
 struct OpenedJournal {
   kj::Own<Journal> journal;
   kj::Own<ImageDirectory> images;  // destroyed first: it may use the journal
@@ -29,6 +29,8 @@ struct OpenedJournal {
   std::function<Task<Result<kj::Own<FrameReader>>>(LogPosition, MembersAhead)> follow;
   // Links to the other replicas, which may outlive the journal. Empty: replicas do not meet here.
   std::function<kj::Own<ReplicaLinks>(ElectionVoice&)> meet;
+  // Tells the images whose states theirs are compared with. Empty: they need not know.
+  std::function<void(OtherReplicas)> heed;
 };
 
 // Errors: kIo: try again.

@@ -6,9 +6,11 @@
 #include "base/result.h"
 #include "journal/kinds/image_check.h"
 #include "journal/kinds/journal_kind.h"
+#include "journal/kinds/store_images.h"
 #include "journal/kinds/stored_move.h"
 #include "journal/kinds/stored_view.h"
 #include "journal/lease_setting.h"
+#include "journal/notes/note_links.h"
 #include "journal/stored/stored_journal.h"
 #include "journal/stored/stored_reader.h"
 
@@ -39,7 +41,7 @@ Task<Result<kj::Own<StoredLog>>> open_or_make_log(Seams seams, JournalUrl url,
 
 class StoredKind final : public JournalKind {
  public:
-  KindTraits traits() const override { return {.far_away = true}; }
+  KindTraits traits() const override { return {.elects = true, .far_away = true}; }
 
   Task<Result<OpenedJournal>> open(Seams seams, JournalUrl url, const Options& options,
                                    std::string images) const override {
@@ -55,6 +57,12 @@ class StoredKind final : public JournalKind {
     CO_ASSIGN_OR_RETURN(opened.journal, co_await StoredJournal::open(kj::mv(owned), writer));
     CO_ASSIGN_OR_RETURN(opened.images,
                         co_await open_own_images(seams, images, log.version().namespace_id));
+    const StoredVersion& version = log.version();
+    keep_images_in_store(seams, opened, log.images(),
+                         {log.address(), options.images_kept, version.lease});
+    const NotePlace place{url.store, version.namespace_id, version.lineage, version.lease,
+                          version.lease / 4};
+    opened.meet = std::bind_front(note_links, seams, place);
     opened.follow = [&log](LogPosition after, const MembersAhead&) {
       return read_stored_after(log, after, std::nullopt);
     };

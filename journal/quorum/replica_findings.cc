@@ -148,6 +148,7 @@ const FoundReplica* ReplicaFindings::find(const std::string& name) const {
 }
 
 Error ReplicaFindings::why_nobody_leads() const {
+  if (no_leader) return *no_leader;
   const std::size_t voters = voters_of(configuration);
   const std::size_t majority = majority_of(configuration);
   if (voters == 0)
@@ -176,6 +177,10 @@ Error ReplicaFindings::why_nobody_leads() const {
                              writer));
   if (replicas.empty())
     return Error(ErrorCode::kNotFound, "no replica is connected to the journal nodes");
+  return why_none_stands();
+}
+
+Error ReplicaFindings::why_none_stands() const {
   const auto is_fit = [](const FoundReplica& replica) {
     return replica.info.role == wire::ReplicaRole::kStandby;
   };

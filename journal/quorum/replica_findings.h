@@ -40,6 +40,7 @@ struct ReplicaFindings {
   std::vector<std::string> problems;    // of nodes, one line each
   std::vector<wire::ReplicaInfo> gone;  // within the last day; `since_wall_us`: when they left
   std::vector<LevelReader> readers;
+  std::optional<Error> no_leader;  // of a journal without nodes: why nobody leads
 
   // The active replica of the newest reign, when a majority of the voters hears it. nullptr: none
   // leads.
@@ -48,6 +49,8 @@ struct ReplicaFindings {
   const FoundReplica* find(const std::string& name) const;
   // Precondition: there is no leader.
   Error why_nobody_leads() const;
+  // Precondition: no writer lives, and there are replicas.
+  Error why_none_stands() const;
   // How many transactions the furthest replica is ahead of this one.
   std::uint64_t behind(const wire::ReplicaInfo& replica) const;
   // Those that could not go on with a log of that level; one line each.

@@ -12,9 +12,13 @@ Error deposed_while_claiming(const SharedDirectory& shared, Epoch claimed, Epoch
                       newer.value, claimed.value)};
 }
 
-Task<Result<ClaimedEpoch>> claim_newest_epoch(SharedDirectory& shared, Uuid writer) {
+Task<Result<ClaimedEpoch>> claim_newest_epoch(SharedDirectory& shared, Uuid writer,
+                                              std::optional<Epoch> silent) {
   for (int attempt = 0; attempt < kSharedLooks; ++attempt) {
     CO_ASSIGN_OR_RETURN(const std::vector<Epoch> epochs, co_await shared.epochs().list());
+    if (silent && !epochs.empty() && epochs.back() > *silent)
+      co_return fail(ErrorCode::kBusy, fmt::format("{}: another process has taken epoch {}",
+                                                   shared.path(), epochs.back().value));
     ClaimedEpoch claimed;
     claimed.record.namespace_id = shared.namespace_id();
     claimed.record.lineage = shared.lineage();

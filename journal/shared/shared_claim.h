@@ -15,7 +15,9 @@ struct ClaimedEpoch {
 };
 
 // Takes the next epoch above all that exist. kFenced: other processes took higher ones meanwhile.
-Task<Result<ClaimedEpoch>> claim_newest_epoch(SharedDirectory& shared, Uuid writer);
+// kBusy: there is an epoch above `silent`, and nothing was changed.
+Task<Result<ClaimedEpoch>> claim_newest_epoch(SharedDirectory& shared, Uuid writer,
+                                              std::optional<Epoch> silent = std::nullopt);
 
 Error deposed_while_claiming(const SharedDirectory& shared, Epoch claimed, Epoch newer);
 

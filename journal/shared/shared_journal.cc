@@ -17,12 +17,6 @@
 
 namespace varve {
 
-namespace {
-// An idle writer looks for a newer epoch, and announces its last transactions, after mark_delay,
-// but no more often than this.
-constexpr std::chrono::milliseconds kWatchMin{100};
-}  // namespace
-
 SharedJournal::~SharedJournal() noexcept(false) {}
 
 Task<Result<kj::Own<SharedJournal>>> SharedJournal::open(Seams seams, std::string path,
@@ -68,7 +62,8 @@ kj::Promise<Result<kj::Own<JournalWriter>>> SharedJournal::become_writer(WriterC
 Task<Result<kj::Own<JournalWriter>>> SharedJournal::do_become_writer(WriterClaim claim) {
   const Uuid writer_id = seams_.random.uuid();
   SharedTakeover takeover(*shared_, options_, writer_id);
-  auto taken = co_await takeover.run();
+  if (claim.force) claim.silent.reset();
+  auto taken = co_await takeover.run(claim.silent);
   if (!taken) co_return fail(taken.error());
   auto reign = std::make_shared<kj::Own<SharedReign>>(kj::mv(*taken));
   std::shared_ptr<SharedReign> owner(reign, reign->get());
@@ -99,7 +94,7 @@ Task<Result<kj::Own<JournalWriter>>> SharedJournal::do_become_writer(WriterClaim
   auto begun = co_await writer->begin(std::move(epoch_start));
   if (!begun)
     co_return fail(begun.error().within(fmt::format("starting epoch {}", owner->epoch().value)));
-  owner->watch(std::max(options_.mark_delay, kWatchMin));
+  owner->watch(options_.mark_delay, claim.released.value + 1 == owner->epoch().value);
   reign_ = std::move(owner);
   older_ = std::move(*older);
   tasks_.add(tidy());
@@ -145,6 +140,10 @@ Task<Result<void>> SharedJournal::do_purge(TxId upto) {
   if (!reign_)
     co_return fail(ErrorCode::kRefused,
                    fmt::format("purging {}: only the writer purges", shared_->path()));
+  if (purge_limit_) {
+    CO_ASSIGN_OR_RETURN(const TxId limit, co_await purge_limit_());
+    upto = std::min(upto, limit);
+  }
   const Turns::Turn turn = co_await removing_.take();
   const TxId committed = reign_->log().committed().txid;
   CO_TRY(co_await reign_->may_commit());
@@ -155,6 +154,16 @@ Task<Result<LogPosition>> SharedJournal::committed_now() {
   CO_ASSIGN_OR_RETURN(const LogPosition known, co_await known_committed(*shared_));
   const bool ours_is_higher = reign_ && reign_->log().committed().txid > known.txid;
   co_return ours_is_higher ? reign_->log().committed() : known;
+}
+
+Task<Result<LogPosition>> SharedJournal::do_newest_end() {
+  if (const std::shared_ptr<SharedReign> reign = reign_) {
+    const Result<void> alone = co_await reign->may_commit();
+    if (alone) co_return reign->log().committed();
+  }
+  const Result<LogPosition> end = co_await end_.find();
+  if (!end) co_return fail(ErrorCode::kBusy, end.error().text());
+  co_return end;
 }
 
 Task<Result<Outcome>> SharedJournal::do_outcome(Ticket ticket) {

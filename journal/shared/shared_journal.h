@@ -19,6 +19,7 @@
 #include "journal/journal.h"
 #include "journal/local/local_journal.h"
 #include "journal/shared/shared_directory.h"
+#include "journal/shared/shared_end.h"
 #include "journal/shared/shared_history.h"
 #include "journal/shared/shared_reign.h"
 #include "journal/shared/shared_view.h"
@@ -55,7 +56,12 @@ class SharedJournal final : public Journal {
   // kRefused: not the writer.
   kj::Promise<Result<void>> purge(TxId upto) override { return do_purge(upto); }
   kj::Promise<Result<Outcome>> outcome(Ticket ticket) override { return do_outcome(ticket); }
+  kj::Promise<Result<LogPosition>> newest_end() override { return do_newest_end(); }
   kj::Promise<Result<void>> close() override { return do_close(); }
+
+  // From now on a purge goes no further than `limit` says.
+  using PurgeLimit = std::function<Task<Result<TxId>>()>;
+  void limit_purges(PurgeLimit limit) { purge_limit_ = std::move(limit); }
 
  private:
   Task<Result<kj::Own<JournalWriter>>> do_become_writer(WriterClaim claim);
@@ -64,12 +70,15 @@ class SharedJournal final : public Journal {
   Task<void> tidy();
   Task<Result<Outcome>> do_outcome(Ticket ticket);
   Task<Result<LogPosition>> committed_now();
+  Task<Result<LogPosition>> do_newest_end();
   Task<Result<void>> do_close();
 
   Seams seams_;
   kj::Own<SharedDirectory> shared_;
   const LocalLogOptions options_;
   const RollPolicy roll_;
+  PurgeLimit purge_limit_;
+  SharedEnd end_{*shared_};
   SharedView view_;                     // as of the last open or take-over
   std::shared_ptr<SharedReign> reign_;  // ours, over or not
   std::vector<SharedSegment> older_;    // of older epochs, when there is a reign

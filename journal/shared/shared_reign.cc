@@ -14,6 +14,8 @@ namespace {
 // times.
 constexpr std::chrono::milliseconds kLookAgain{100};
 constexpr int kLooksMax = 100;
+// Readers wait for the last frames of a burst for at most twice this time.
+constexpr std::chrono::milliseconds kAnnounceTick{100};
 
 }  // namespace
 
@@ -34,6 +36,7 @@ SharedReign::~SharedReign() noexcept(false) {}
 void SharedReign::end(const Error& error) {
   if (over_) return;
   over_ = error;
+  end_hold();
   ending_->fulfill(Error(error));
 }
 
@@ -81,17 +84,25 @@ Task<Result<void>> SharedReign::do_move_start(LogPosition start) {
   co_return co_await settle(std::move(moved));
 }
 
-void SharedReign::watch(std::chrono::nanoseconds period) {
-  watch_ = kj::Promise<void>(keep_watching(period)).eagerlyEvaluate([](kj::Exception&& e) {
-    CHECK(false, e.getDescription().cStr());
-  });
+void SharedReign::watch(std::chrono::nanoseconds period, bool released) {
+  hold_.emplace(shared_.seams().clock, kSharedLease, released, [this] { return may_commit(); });
+  if (over_) end_hold();
+  kj::Promise<void> announcing = keep_announcing(period);
+  kj::Promise<Error> looking = hold_->keep_looking();
+  // An announcement that is under way goes on to its end.
+  watch_ = announcing.attach(looking.exclusiveJoin(when_over()).eagerlyEvaluate(nullptr))
+               .eagerlyEvaluate([](kj::Exception&& e) { CHECK(false, e.getDescription().cStr()); });
 }
 
-Task<void> SharedReign::keep_watching(std::chrono::nanoseconds period) {
+Task<void> SharedReign::keep_announcing(std::chrono::nanoseconds period) {
+  Clock& clock = shared_.seams().clock;
+  std::chrono::nanoseconds due = clock.now() + period;
   while (!over_) {
-    co_await shared_.seams().clock.after(period);
-    auto alone = co_await look();
-    if (alone && log_->committed() != record().committed) {
+    const LogPosition before = log_->committed();
+    co_await clock.after(kAnnounceTick);
+    if (log_->committed() != before && clock.now() < due) continue;
+    due = clock.now() + period;
+    if (log_->committed() != record().committed) {
       auto announced = co_await do_announce();
       (void)announced;  // an error is in over()
     }
@@ -100,6 +111,7 @@ Task<void> SharedReign::keep_watching(std::chrono::nanoseconds period) {
 
 Task<Result<void>> SharedReign::do_close() {
   watch_ = nullptr;
+  end_hold();
   Result<void> closed = co_await log_->close();
   if (closed || !is_path_lost(closed.error())) co_return closed;
   // Nobody needs a mark in files that a successor has removed.

@@ -19,8 +19,13 @@
 #include "journal/local/local_writer.h"
 #include "journal/shared/shared_directory.h"
 #include "journal/shared/shared_epoch_file.h"
+#include "journal/stored/looking_hold.h"
 
 namespace varve {
+
+// All writers of all versions must count their holds by the same lease, so this one never changes.
+// It is also the default for elections.
+inline constexpr std::chrono::milliseconds kSharedLease{4000};
 
 class SharedReign final : public CommitGate {
  public:
@@ -42,8 +47,14 @@ class SharedReign final : public CommitGate {
   kj::Promise<Result<void>> announce() { return do_announce(); }
   // Notes durably that the log begins at `start`. To be called before anything below is removed.
   kj::Promise<Result<void>> move_start(LogPosition start) { return do_move_start(start); }
-  // From now on looks for a newer epoch, and announces what is committed, every `period`.
-  void watch(std::chrono::nanoseconds period);
+  // From now on looks for a newer epoch, and holds by that. It announces what is committed when
+  // commits pause, and after `period` at the latest. `released`: all older holds are over.
+  void watch(std::chrono::nanoseconds period, bool released = false);
+  // Null before watch().
+  std::shared_ptr<const ReignHold> hold() const { return hold_ ? hold_->hold() : nullptr; }
+  void end_hold() {
+    if (hold_) hold_->end();
+  }
   kj::Promise<Result<void>> close() { return do_close(); }
 
  private:
@@ -51,7 +62,7 @@ class SharedReign final : public CommitGate {
   Task<Result<void>> do_announce();
   Task<Result<void>> do_move_start(LogPosition start);
   Task<Result<void>> do_close();
-  Task<void> keep_watching(std::chrono::nanoseconds period);
+  Task<void> keep_announcing(std::chrono::nanoseconds period);
   Task<Result<void>> settle(Result<void> result);
   void end(const Error& error);
 
@@ -61,6 +72,7 @@ class SharedReign final : public CommitGate {
   std::optional<Error> over_;
   kj::Own<kj::PromiseFulfiller<Error>> ending_;
   kj::ForkedPromise<Error> when_over_ = nullptr;
+  std::optional<LookingHold> hold_;
   kj::Promise<void> log_failure_ = nullptr;
   kj::Promise<void> watch_ = nullptr;
 };

@@ -21,8 +21,8 @@ FramePtr frame_of(const FrameView& view) {
 
 }  // namespace
 
-Task<Result<kj::Own<SharedReign>>> SharedTakeover::run() {
-  CO_ASSIGN_OR_RETURN(ClaimedEpoch claimed, co_await claim_newest_epoch(shared_, writer_));
+Task<Result<kj::Own<SharedReign>>> SharedTakeover::run(std::optional<Epoch> silent) {
+  CO_ASSIGN_OR_RETURN(ClaimedEpoch claimed, co_await claim_newest_epoch(shared_, writer_, silent));
   record_ = claimed.record;
   auto log = co_await take_over(*claimed.file);
   if (log) co_return kj::heap<SharedReign>(shared_, kj::mv(claimed.file), kj::mv(*log));

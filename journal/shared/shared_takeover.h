@@ -30,8 +30,9 @@ class SharedTakeover {
   // When it resolves, the copy is durable in the new epoch's log; the EpochStart is still to be
   // appended.
   // Errors: kRefused: the journal has left the directory; kFenced: another process took a higher
-  // epoch meanwhile; kDamaged and the others of opening a log; kNoSpace.
-  Task<Result<kj::Own<SharedReign>>> run();
+  // epoch meanwhile; kDamaged and the others of opening a log; kNoSpace. `silent`: as for
+  // claim_newest_epoch().
+  Task<Result<kj::Own<SharedReign>>> run(std::optional<Epoch> silent = std::nullopt);
 
  private:
   Task<Result<kj::Own<LocalLog>>> take_over(SharedEpochFile& file);

@@ -16,6 +16,7 @@ kj::Promise<Result<FramePtr>> SharedWriter::append_control(FrameKind kind, std::
 }
 
 kj::Promise<Result<void>> SharedWriter::close() {
+  reign_->end_hold();
   return writer_.close().then([this](Result<void>&& closed) -> kj::Promise<Result<void>> {
     // A successor may have removed the files.
     if (!closed && is_path_lost(closed.error()))

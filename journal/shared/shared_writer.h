@@ -22,7 +22,7 @@ class SharedWriter final : public JournalWriter {
       : reign_(std::move(reign)),
         writer_(seams, reign_->log(), roll, reign_->epoch(), std::move(segment_start),
                 reign_.get()) {}
-  ~SharedWriter() noexcept(false) override = default;
+  ~SharedWriter() noexcept(false) override { reign_->end_hold(); }
 
   Epoch epoch() const override { return writer_.epoch(); }
   LogPosition end() const override { return writer_.end(); }
@@ -30,7 +30,7 @@ class SharedWriter final : public JournalWriter {
   kj::Promise<Result<FramePtr>> append(FrameBuilder&& transactions, RunOn where) override;
   kj::Promise<Result<FramePtr>> append_control(FrameKind kind, std::string body) override;
   kj::Promise<Error> when_over() override { return reign_->when_over(); }
-  std::shared_ptr<const ReignHold> hold() const override { return writer_.hold(); }
+  std::shared_ptr<const ReignHold> hold() const override { return reign_->hold(); }
   void roll() override { writer_.roll(); }
   kj::Promise<Result<void>> close() override;
 

@@ -8,6 +8,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -61,6 +62,11 @@ class ReplicaLinks {
   virtual bool could_commit(const wire::ReplicaInfo& /*replica*/) const { return true; }
   // Whether the standbys would elect another leader if this one gave way (protocol R69, R70).
   virtual void set_replaceable(bool /*replaceable*/) {}
+  // Completes the claim for a take-over, which lasts until the result is dropped.
+  virtual std::shared_ptr<const void> stand(WriterClaim& claim) {
+    complete(claim);
+    return nullptr;
+  }
 
   // How long news takes to another replica and back. Turns and patiences grow with it.
   virtual std::chrono::nanoseconds round_trip() const = 0;

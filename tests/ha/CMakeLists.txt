@@ -40,5 +40,7 @@ varve_test(hosts
     lease_setting_test.cc
     golden_lease_test.cc
     bad_network_test.cc
+    note_election_test.cc
   LINKS varve_ha varve_base_sim
-  LABELS simulation)
+  LABELS simulation
+  LONG ReplicasInAWeakStore.many_seeds)

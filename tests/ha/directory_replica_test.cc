@@ -46,7 +46,7 @@ TEST_F(DirectoryReplicaTest, replicas_of_a_shared_directory_follow_and_take_over
   EXPECT_THAT(a.roles, ElementsAre(StartsWith("active"), StartsWith("standby")));
 }
 
-TEST_F(DirectoryReplicaTest, one_that_starts_behind_a_purge_without_an_image_says_so) {
+TEST_F(DirectoryReplicaTest, one_that_starts_behind_a_purge_needs_a_shared_image) {
   SimReplica a(world_, url(JournalUrl::Kind::kShared), "", "/rm/images-a");
   SimReplica b(world_, url(JournalUrl::Kind::kShared), "", "/rm/images-b");
   a.options.extra_transactions_kept = 0;
@@ -58,10 +58,25 @@ TEST_F(DirectoryReplicaTest, one_that_starts_behind_a_purge_without_an_image_say
     ASSERT_TRUE(world_.wait(a.core().checkpoint()));
   }
   ASSERT_GT(a.core().status().first_in_log, TxId{1});
+  world_.disk().inject({.path_part = "/store_0", .times = SimFault::kForever, .error = ENOENT});
   const auto started = b.start();
   ASSERT_FALSE(started);
   EXPECT_EQ(started.error().code(), ErrorCode::kDamaged);
   EXPECT_THAT(started.error().text(), HasSubstr("no image at or above it"));
+  world_.disk().clear_faults();
+  ASSERT_TRUE(b.start());
+  EXPECT_EQ(b.state(), a.state());
+}
+
+TEST_F(DirectoryReplicaTest, in_a_shared_directory_the_caller_elects_unless_the_address_says_so) {
+  SimReplica a(world_, url(JournalUrl::Kind::kShared), "");
+  a.election.stands = true;
+  ASSERT_TRUE(a.start());
+  world_.run_for(seconds(20));
+  EXPECT_THAT(a.roles, IsEmpty());
+  EXPECT_FALSE(world_.disk().exists("/rm/journal/replicas"));
+  EXPECT_FALSE(parse_journal_url("shared:///rm/journal?elect=no").value().elects);
+  EXPECT_FALSE(parse_journal_url("shared:///rm/journal?elect=true"));
 }
 
 TEST_F(DirectoryReplicaTest, a_local_journal_has_one_replica_which_may_lead_again_and_again) {

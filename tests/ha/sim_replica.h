@@ -45,6 +45,7 @@ class SimReplica {
   ElectionOptions election;     // the test elects, unless this says that it stands
   std::string poison;           // apply() throws at it
   bool standby_blocks = false;  // until return_from_standby()
+  Disk* mounted = nullptr;      // is used instead of the disk of its machine
 
   Result<void> start() {
     kill();
@@ -144,7 +145,10 @@ class SimReplica {
 
  private:
   Seams seams() {
-    return machine_name_.empty() ? world_.seams() : world_.machine(machine_name_).seams();
+    const Seams own =
+        machine_name_.empty() ? world_.seams() : world_.machine(machine_name_).seams();
+    if (mounted == nullptr) return own;
+    return {own.clock, *mounted, own.network, own.random, own.workers, own.log, own.stores};
   }
   void pump() {
     if (replica_.get() != nullptr) replica_->pump();

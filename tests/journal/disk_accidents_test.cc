@@ -52,8 +52,9 @@ class NfsDisk final : public Disk {
 
   kj::Promise<Result<kj::Own<Directory>>> open_directory(std::string path) override {
     return server_.open_directory(path).then([this, path](Result<kj::Own<Directory>>&& opened) {
+      const auto& listing = listings_.try_emplace(path, server_.list(path)).first->second;
       return Result<kj::Own<Directory>>(
-          kj::Own<Directory>(kj::heap<NfsDirectory>(kj::mv(*opened), server_.list(path))));
+          kj::Own<Directory>(kj::heap<NfsDirectory>(kj::mv(*opened), listing)));
     });
   }
   kj::Promise<Result<kj::Own<Directory>>> create_directory(std::string path) override {
@@ -63,6 +64,7 @@ class NfsDisk final : public Disk {
 
  private:
   SimDisk& server_;
+  std::map<std::string, std::vector<std::string>> listings_;  // as of the first open
 };
 
 class DiskAccidents : public SharedFixture {
@@ -124,6 +126,46 @@ TEST_F(DiskAccidents, a_look_sees_the_next_epoch_in_spite_of_an_old_listing) {
   EXPECT_FALSE(world_.wait(epochs.newer_than(Epoch{7})).value().has_value());
   world_.disk().write_all("/mnt/" + epoch_name(Epoch{8}), {});
   EXPECT_EQ(world_.wait(epochs.newer_than(Epoch{7})).value().value_or(Epoch{0}).value, 8u);
+}
+
+TEST_F(DiskAccidents, the_newest_end_is_never_that_of_an_old_listing) {
+  lead_and_append();
+  for (const bool new_writer : {false, true}) {
+    NfsDisk nfs(world_.disk());
+    const Seams sim = world_.seams();
+    const Seams seams{sim.clock, nfs, sim.network, sim.random, sim.workers, sim.log};
+    auto standby = world_.wait(SharedJournal::open(seams, kPath, options_, roll_)).value();
+    const LogPosition acknowledged = append(0, {"b"})->header().position();
+    EXPECT_EQ(world_.wait(standby->newest_end()).value(), acknowledged);
+    world_.disk().inject(
+        {.op = SimOp::kRemove, .path_part = log_path(2) + "/edits", .times = SimFault::kForever});
+    // The old segment keeps its name for a while.
+    world_.disk().inject({.op = SimOp::kRename,
+                          .path_part = segments_of(2).back(),
+                          .error = 0,
+                          .delay = std::chrono::seconds(1)});
+    if (new_writer) lead(1);
+    at(0).writer->roll();
+    append(new_writer ? 1 : 0, {"c"});
+    EXPECT_FALSE(world_.wait(standby->newest_end())) << new_writer;
+    world_.run_for(std::chrono::seconds(2));
+    world_.disk().clear_faults();
+  }
+}
+
+TEST_F(DiskAccidents, a_new_reign_waits_for_the_slow_purge_of_the_last_one) {
+  two_reigns();
+  world_.disk().inject({.op = SimOp::kRemove,
+                        .path_part = log_path(2),
+                        .error = 0,
+                        .delay = std::chrono::seconds(5)});
+  bool purged = false;
+  Tasks purging;
+  purging.add(at(1).journal->purge(TxId{100}).then([&](Result<void>&&) { purged = true; }));
+  world_.run_for(std::chrono::seconds(1));
+  ASSERT_FALSE(purged);
+  lead(1);
+  EXPECT_TRUE(purged);
 }
 
 TEST_F(DiskAccidents, a_local_journal_refuses_a_network_file_system) {

@@ -10,6 +10,7 @@
 
 #include "base/result.h"
 #include "journal/kinds/journal_kind.h"
+#include "journal/kinds/replica_survey.h"
 #include "tools/admin/lease_option.h"
 #include "tools/admin/replica_commands.h"
 #include "tools/view/journal_run.h"
@@ -40,10 +41,11 @@ Result<JournalUrl> journal_with_replicas(const std::string& text) {
                 fmt::format("{} belongs to one process, so it has no standbys; this command is for "
                             "quorum://HOST:PORT,.../NAME",
                             text));
-  if (!kind_of(url).traits().elects)
+  if (!replicas_meet_at(url))
     return fail(ErrorCode::kInvalidArgument,
                 fmt::format("the replicas of {} do not know each other, because your own program "
-                            "elects there; `varve journal status {}` shows the newest writer",
+                            "elects there; `varve journal status {}` shows the newest writer. If "
+                            "their address ends with ?elect=yes, add that here too",
                             text, text));
   return url;
 }
@@ -57,7 +59,10 @@ CLI::App* add_ha_command(CLI::App& group, const std::string& name, const std::st
     options->journal = std::move(*url);
     return true;
   };
-  command->add_option("--journal", take, "the journal's address: quorum://HOST:PORT,.../NAME")
+  command
+      ->add_option("--journal", take,
+                   "the journal's address: quorum://HOST:PORT,.../NAME, that of a store, or "
+                   "shared:///DIR?elect=yes")
       ->required()
       ->type_name("JOURNAL");
   add_tls_options(*command, options->common);

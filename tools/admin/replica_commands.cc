@@ -7,16 +7,17 @@
 #include "base/text/utf8.h"
 #include "editlog/format/log_level.h"
 #include "journal/admin/reign_transfer.h"
+#include "journal/kinds/journal_kind.h"
+#include "journal/kinds/replica_survey.h"
 #include "journal/lease_setting.h"
-#include "journal/quorum/replica_watch.h"
 #include "tools/admin/replica_printer.h"
 
 namespace varve {
 
 Task<void> ha_status(Viewer& console, JournalUrl journal) {
-  ReplicaWatch watch(console.seams(), std::move(journal));
-  while (!watch.has_heard_all()) co_await watch.when_news();
-  const ReplicaFindings findings = watch.findings();
+  kj::Own<ReplicaSurvey> watch = survey_replicas(console.seams(), std::move(journal));
+  while (!watch->has_heard_all()) co_await watch->when_news();
+  const ReplicaFindings findings = watch->findings();
   // First, so that it stands above the table.
   if (findings.leader() == nullptr)
     console.problem(findings.why_nobody_leads().within("nobody leads"));
@@ -27,10 +28,10 @@ Task<void> ha_status(Viewer& console, JournalUrl journal) {
 }
 
 Task<void> ha_transfer(Viewer& console, JournalUrl journal, std::string to) {
-  const std::string name = journal.name;
-  ReplicaWatch watch(console.seams(), std::move(journal));
-  while (watch.findings().leader() == nullptr && !watch.has_heard_all()) co_await watch.when_news();
-  const ReplicaFindings findings = watch.findings();
+  kj::Own<ReplicaSurvey> watch = survey_replicas(console.seams(), std::move(journal));
+  while (watch->findings().leader() == nullptr && !watch->has_heard_all())
+    co_await watch->when_news();
+  const ReplicaFindings findings = watch->findings();
   const FoundReplica* leader = findings.leader();
   // While elections are paused nobody may lead: then the named one does when it is told to.
   const FoundReplica* asked = leader != nullptr ? leader : findings.find(to);
@@ -44,7 +45,7 @@ Task<void> ha_transfer(Viewer& console, JournalUrl journal, std::string to) {
   }
   Clock& clock = console.seams().clock;
   const auto began = clock.now();
-  const Result<void> done = co_await transfer_reign(console.seams(), name, asked->node, to);
+  const Result<void> done = co_await watch->transfer(*asked, to);
   const std::chrono::duration<double, std::milli> took = clock.now() - began;
   if (done) {
     const std::string before = leader == nullptr ? "" : " instead of " + escaped(leader->info.name);
@@ -57,19 +58,9 @@ Task<void> ha_transfer(Viewer& console, JournalUrl journal, std::string to) {
 }
 
 Task<void> ha_pause(Viewer& console, JournalUrl journal, std::chrono::seconds time) {
-  const std::string name = journal.name;
-  ReplicaWatch watch(console.seams(), std::move(journal));
-  while (watch.findings().leader() == nullptr && !watch.has_heard_all()) co_await watch.when_news();
-  const ReplicaFindings findings = watch.findings();
-  const FoundReplica* leader = findings.leader();
-  if (leader == nullptr) {
-    console.problem(
-        findings.why_nobody_leads().within("nobody leads, and only the active replica "
-                                           "can do this; see `varve ha transfer`"));
-    co_return;
-  }
+  kj::Own<ReplicaSurvey> watch = survey_replicas(console.seams(), std::move(journal));
   const auto seconds = static_cast<std::uint32_t>(time.count());
-  const Result<void> done = co_await pause_elections(console.seams(), name, leader->node, seconds);
+  const Result<void> done = co_await watch->pause(seconds);
   if (!done)
     console.problem(done.error());
   else if (seconds == 0)
@@ -82,10 +73,16 @@ Task<void> ha_pause(Viewer& console, JournalUrl journal, std::chrono::seconds ti
 }
 
 Task<void> ha_set_lease(Viewer& console, JournalUrl journal, std::chrono::milliseconds lease) {
+  if (!kind_of(journal).traits().has_nodes) {
+    console.problem(
+        "only a quorum's lease can be changed while it runs; here the option store_lease sets it: "
+        "in a store when the journal is made, in a shared directory when a replica starts");
+    co_return;
+  }
   const std::string name = journal.name;
-  ReplicaWatch watch(console.seams(), std::move(journal));
-  while (!watch.has_heard_all()) co_await watch.when_news();
-  const ReplicaFindings findings = watch.findings();
+  kj::Own<ReplicaSurvey> watch = survey_replicas(console.seams(), std::move(journal));
+  while (!watch->has_heard_all()) co_await watch->when_news();
+  const ReplicaFindings findings = watch->findings();
   const FoundReplica* leader = findings.leader();
   if (leader == nullptr) {
     console.problem(findings.why_nobody_leads().within("nobody leads"));
@@ -117,10 +114,14 @@ Task<void> ha_set_lease(Viewer& console, JournalUrl journal, std::chrono::millis
 }
 
 Task<void> ha_finalize_upgrade(Viewer& console, JournalUrl journal) {
+  if (!kind_of(journal).traits().has_nodes) {
+    console.problem("there is nothing to finalize: only a quorum uses a higher level of the log");
+    co_return;
+  }
   const std::string name = journal.name;
-  ReplicaWatch watch(console.seams(), std::move(journal));
-  while (!watch.has_heard_all()) co_await watch.when_news();
-  const ReplicaFindings findings = watch.findings();
+  kj::Own<ReplicaSurvey> watch = survey_replicas(console.seams(), std::move(journal));
+  while (!watch->has_heard_all()) co_await watch->when_news();
+  const ReplicaFindings findings = watch->findings();
   const FoundReplica* leader = findings.leader();
   if (leader == nullptr) {
     console.problem(findings.why_nobody_leads().within("nobody leads"));
@@ -150,11 +151,11 @@ Task<void> ha_finalize_upgrade(Viewer& console, JournalUrl journal) {
 
 Task<void> ha_wait_active(Viewer& console, JournalUrl journal, std::chrono::seconds timeout,
                           std::string other_than) {
-  ReplicaWatch watch(console.seams(), std::move(journal));
+  kj::Own<ReplicaSurvey> watch = survey_replicas(console.seams(), std::move(journal));
   Clock& clock = console.seams().clock;
   const std::chrono::nanoseconds until = clock.now() + timeout;
   while (true) {
-    const ReplicaFindings findings = watch.findings();
+    const ReplicaFindings findings = watch->findings();
     const FoundReplica* leader = findings.leader();
     if (leader != nullptr && leader->info.name != other_than) {
       const std::string address = escaped(leader->info.address);
@@ -170,7 +171,7 @@ Task<void> ha_wait_active(Viewer& console, JournalUrl journal, std::chrono::seco
                                       : fmt::format("{} still leads", other_than)));
       co_return;
     }
-    co_await watch.when_news().exclusiveJoin(clock.after(until - now));
+    co_await watch->when_news().exclusiveJoin(clock.after(until - now));
   }
 }
 

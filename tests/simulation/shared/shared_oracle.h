@@ -38,6 +38,7 @@ class SharedOracle {
   const std::string& broken() const { return broken_; }
 
   TxId last() const { return frames_.empty() ? TxId{0} : frames_.rbegin()->first; }
+  Epoch last_epoch() const { return frames_.empty() ? Epoch{0} : frames_.rbegin()->second.epoch; }
   TxId purged() const { return purged_; }
   const std::vector<Ticket>& tickets() const { return tickets_; }
   std::uint64_t frames() const { return frames_.size(); }

@@ -53,6 +53,27 @@ void SharedProcess::purge(TxId upto) {
   tasks_.add(do_purge(upto));
 }
 
+void SharedProcess::ask_for_end() {
+  if (opened() && !std::exchange(asking_, true)) tasks_.add(do_ask_for_end());
+}
+
+Task<void> SharedProcess::do_ask_for_end() {
+  const std::pair known(oracle_.last_epoch(), oracle_.last());
+  const Result<LogPosition> end = co_await journal_->newest_end();
+  asking_ = false;
+  if (!end) co_return;
+  ++counts_.ends;
+  if (std::pair(end->epoch, end->txid) < known)
+    oracle_.violate(fmt::format("{}: the newest end is txid {}, but txid {} was known before",
+                                name_, end->txid.value, known.second.value));
+}
+
+unsigned SharedProcess::writers_that_hold() const {
+  unsigned holding = 0;
+  for (const auto& writer : writers_) holding += writer->hold()->holds(seams_.clock.since_boot());
+  return holding;
+}
+
 // No fault of this simulation damages synced bytes. So a report of damage is a violation, and a
 // foreign journal at this address too.
 void SharedProcess::met(const Error& error, const char* doing) {

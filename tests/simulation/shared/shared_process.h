@@ -31,6 +31,8 @@ struct SharedCounts {
   std::uint64_t read = 0;  // frames, by readers
   std::uint64_t outcomes = 0;
   std::uint64_t purges = 0;
+  std::uint64_t ends = 0;   // answers of newest_end()
+  std::uint64_t holds = 0;  // moments at which a writer held
 };
 
 class SharedProcess {
@@ -49,9 +51,11 @@ class SharedProcess {
   void roll();
   void poll();
   void purge(TxId upto);
+  void ask_for_end();
 
   bool opened() const { return journal_.get() != nullptr; }
   bool reigns() const { return !writers_.empty() && !over_; }
+  unsigned writers_that_hold() const;
   bool stalled() const { return stalled_; }
   LogPosition committed() const { return writers_.back()->committed(); }
 
@@ -60,6 +64,7 @@ class SharedProcess {
   Task<void> do_stand();
   Task<void> do_append(std::vector<std::string> transactions);
   Task<void> do_poll();
+  Task<void> do_ask_for_end();
   Task<void> do_purge(TxId upto);
   Task<Result<void>> read_all(const char* what);
   Task<void> ask_outcomes();
@@ -79,6 +84,7 @@ class SharedProcess {
   bool over_ = false;
   bool standing_ = false;
   bool polling_ = false;
+  bool asking_ = false;
   bool purging_ = false;
   bool stalled_ = false;
   Tasks tasks_;

@@ -2,7 +2,9 @@
 // killed with writes under way, others stand still, the file server loses its power, and disks fail
 // or are full. Then the faults end. One process must become the writer, and nothing may be missing.
 //
-// Checked all the time: the invariants 1 to 4 of docs/protocol.md, and 5 for the log.
+// Checked all the time: the invariants 1 to 4 of docs/protocol.md, and 5 for the log. Two writers
+// never hold at once, and no end of the log is stale. Each fourth seed goes on with whole replicas,
+// which elect by themselves and share their images (tests/ha/note_replicas.h).
 #pragma once
 
 #include <cstdint>
@@ -34,6 +36,7 @@ struct SharedSimulationReport {
   std::uint64_t full_disks = 0;
   std::uint64_t late_operations = 0;  // took effect after the death of their process
   std::uint64_t audits = 0;           // times that an outsider has read the whole log
+  std::uint64_t latest_reads = 0;
 
   void add(const SharedSimulationReport& other);
   std::string text() const;

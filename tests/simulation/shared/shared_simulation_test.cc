@@ -29,7 +29,8 @@ TEST(SharedSimulation, meets_every_kind_of_fault) {
   std::cout << total.text() << "\n";
   for (const std::uint64_t count :
        {total.counts.fenced, total.counts.unknown, total.counts.no_space, total.counts.outcomes,
-        total.counts.purges, total.counts.read, total.late_operations, total.power_losses})
+        total.counts.purges, total.counts.read, total.late_operations, total.power_losses,
+        total.counts.ends, total.counts.holds, total.latest_reads})
     EXPECT_GT(count, 0u) << total.text();
   EXPECT_GT(total.counts.reigns, 2 * kSharedSeeds);
 }

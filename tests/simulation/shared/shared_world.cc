@@ -157,6 +157,7 @@ void SharedWorld::pass(std::chrono::nanoseconds time) {
 
 void SharedWorld::step() {
   SharedProcess& process = *machines_[some()].process;
+  process.ask_for_end();
   const std::uint64_t what = random_.below(100);
   if (full_ && random_.percent(40)) fill_or_empty();
   if (what < 40) {
@@ -223,6 +224,10 @@ void SharedWorld::audit() {
 }
 
 void SharedWorld::check() {
+  unsigned holding = 0;
+  for (const Machine& machine : machines_) holding += machine.process->writers_that_hold();
+  report_.counts.holds += holding;
+  if (holding > 1) oracle_.violate("two writers hold");
   if (!oracle_.broken().empty()) throw Violation{oracle_.broken()};
 }
 

@@ -1,0 +1,106 @@
+// The images of an engine whose journal keeps images too. Its own directory is a cache: an image
+// that is saved here is sent there, and an image that is missing here is fetched.
+//
+// Owns:    the directory, the holders, and the sending under way.
+// Threads: the event loop's.
+// Durable: save(): in the own directory. The journal decides which images allow a purge.
+// Errors:  a failure to send is no error of save(): it is logged once, and tried again.
+#pragma once
+
+#include <kj/async.h>
+#include <kj/memory.h>
+
+#include <chrono>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "base/seams.h"
+#include "base/tasks.h"
+#include "base/turns.h"
+#include "fsimage/image_directory.h"
+#include "journal/journal.h"
+
+namespace varve {
+
+// Those who keep the images of a journal: its nodes, or a store.
+class ImageHolders {
+ public:
+  struct Offer {
+    LogPosition position;
+    std::string address;
+    std::uint64_t bytes = 0;
+  };
+
+  virtual ~ImageHolders() noexcept(false) = default;
+
+  // Newest first. `needed`: the caller cannot do without, so slow holders are waited for.
+  virtual Task<Result<std::vector<Offer>>> offers(bool needed) = 0;
+  // Succeeds when a holder has this image, or a newer one.
+  virtual Task<Result<void>> send(ImageDirectory& from, ImagePoint point, std::uint64_t bytes) = 0;
+  virtual Task<Result<void>> fetch(Offer offer, ImageDirectory& into) = 0;
+};
+
+struct CachedImagesOptions {
+  // After an attempt to send that failed; doubled up to a minute while it fails again.
+  std::chrono::nanoseconds retry = std::chrono::seconds(1);
+  // The last process may not have sent its newest image. That waits for so long, because a start
+  // needs the holders' disks for its first commit.
+  std::chrono::nanoseconds after_start = std::chrono::milliseconds(100);
+  // save() waits for the first attempt to send.
+  bool save_sends = false;
+};
+
+class CachedImages : public ImageDirectory {
+ public:
+  // The journal outlives this.
+  CachedImages(Seams seams, kj::Own<ImageDirectory> own, const Journal& journal,
+               kj::Own<ImageHolders> holders, CachedImagesOptions options);
+
+  const std::vector<ImageInfo>& images() const override { return own_->images(); }
+  kj::Promise<Result<SavedImage>> save(ImagePoint point, std::function<void(ImageSink&)> declare,
+                                       SaveOptions options) override;
+  kj::Promise<Result<SavedImage>> receive(LogPosition position, ImagePieces pieces,
+                                          Pace pace) override {
+    return own_->receive(position, std::move(pieces), std::move(pace));
+  }
+  kj::Promise<Result<kj::Own<File>>> open_file(TxId txid) override { return own_->open_file(txid); }
+  kj::Promise<Result<bool>> fetch(TxId least, TxId most) override { return do_fetch(least, most); }
+  kj::Promise<std::vector<ImageInfo>> held_elsewhere() override { return do_held_elsewhere(); }
+  kj::Promise<Result<ImagePoint>> peek(TxId txid) override { return own_->peek(txid); }
+  kj::Promise<Result<LoadedImage>> load(
+      TxId txid, std::function<Result<void>(ImageSource&)> declare) override {
+    return own_->load(txid, std::move(declare));
+  }
+  kj::Promise<Result<void>> verify(TxId txid, Pace pace) override {
+    return own_->verify(txid, std::move(pace));
+  }
+  kj::Promise<Result<void>> set_aside(TxId txid) override { return own_->set_aside(txid); }
+  kj::Promise<Result<std::vector<ImageInfo>>> retain(std::size_t keep) override {
+    return own_->retain(keep);
+  }
+
+ private:
+  using Offer = ImageHolders::Offer;
+
+  Task<Result<SavedImage>> send_saved(SavedImage saved);
+  Task<void> send_again_and_again();
+  kj::Promise<void> when_due();
+  void wake();
+  Task<Result<void>> send_newest();
+  Task<Result<bool>> do_fetch(TxId least, TxId most);
+  Task<std::vector<ImageInfo>> do_held_elsewhere();
+  Task<void> remove_below(TxId log_start);
+
+  Seams seams_;
+  kj::Own<ImageDirectory> own_;
+  const Journal& journal_;
+  kj::Own<ImageHolders> holders_;
+  const CachedImagesOptions options_;
+  Turns sending_;
+  bool due_ = false;
+  kj::Own<kj::PromiseFulfiller<void>> waiting_;
+  Tasks tasks_;  // destroyed first
+};
+
+}  // namespace varve

@@ -1,0 +1,202 @@
+#include "journal/kinds/replica_survey.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "base/result.h"
+#include "journal/admin/reign_transfer.h"
+#include "journal/kinds/journal_kind.h"
+#include "journal/notes/note_board.h"
+#include "journal/quorum/replica_watch.h"
+#include "store/store_address.h"
+
+namespace varve {
+namespace {
+
+class NodeSurvey final : public ReplicaSurvey {
+ public:
+  NodeSurvey(Seams seams, JournalUrl url)
+      : seams_(seams), name_(url.name), watch_(seams, std::move(url)) {}
+
+  kj::Promise<void> when_news() override { return watch_.when_news(); }
+  bool has_heard_all() const override { return watch_.has_heard_all(); }
+  ReplicaFindings findings() const override { return watch_.findings(); }
+
+  Task<Result<void>> transfer(FoundReplica asked, std::string to) override {
+    return transfer_reign(seams_, name_, asked.node, std::move(to));
+  }
+
+  Task<Result<void>> pause(std::uint32_t seconds) override {
+    while (findings().leader() == nullptr && !has_heard_all()) co_await when_news();
+    const ReplicaFindings found = findings();
+    if (found.leader() == nullptr)
+      co_return fail(found.why_nobody_leads().within(
+          "nobody leads, and only the active replica can do this; see `varve ha transfer`"));
+    co_return co_await pause_elections(seams_, name_, found.leader()->node, seconds);
+  }
+
+ private:
+  Seams seams_;
+  const std::string name_;
+  ReplicaWatch watch_;
+};
+
+class NoteSurvey final : public ReplicaSurvey {
+ public:
+  NoteSurvey(Seams seams, StoreAddress store, SurveyProof proof)
+      : seams_(seams), board_(seams, {.store = std::move(store)}), proof_(proof) {
+    tasks_.add(read_on());
+  }
+
+  kj::Promise<void> when_news() override { return news_.wait(); }
+
+  bool has_heard_all() const override {
+    const auto is_in_doubt = [this](const auto& known) {
+      return board_.is_there(known.second) && !lives(known.second);
+    };
+    return problem_ || (has_read_ && std::ranges::none_of(board_.notes(), is_in_doubt));
+  }
+
+  ReplicaFindings findings() const override {
+    ReplicaFindings found;
+    found.journal = to_string(board_.place().store);
+    found.configuration.pause_seconds = board_.pause().seconds;
+    for (const HeardNote* heard : board_.replicas()) {
+      if (!lives(*heard)) continue;
+      wire::ReplicaInfo replica = heard->note.replica;
+      if (found.find(replica.name) != nullptr && replica.problem.empty())
+        replica.problem = "this name is used twice: give each replica its own name";
+      found.replicas.push_back({std::move(replica), ""});
+    }
+    add_those_away(found);
+    if (const HeardNote* writer = board_.writer())
+      found.configuration.lease_ms = static_cast<std::uint32_t>(writer->note.lease.count());
+    found.no_leader = why_no_leader(found);
+    found.hearing = found.no_leader ? 0 : 1;  // the store is the only voter
+    return found;
+  }
+
+  Task<Result<void>> transfer(FoundReplica asked, std::string to) override {
+    if (!board_.notes().contains(asked.info.id))
+      co_return fail(ErrorCode::kClosed, fmt::format("{} is gone", asked.info.name));
+    const Note note = board_.notes().at(asked.info.id).note;
+    const TransferWish wish{seams_.random.next() | 1, asked.info.id, note.counter, std::move(to)};
+    CO_TRY(co_await board_.write(kWishObject, encode(wish)));
+    const Result<void> answer = co_await answer_to(wish, note);
+    // A wish that stays does no harm: a replica grants it once, and only while it is new.
+    [[maybe_unused]] const Result<void> removed = co_await board_.remove(kWishObject);
+    co_return answer;
+  }
+
+  Task<Result<void>> pause(std::uint32_t seconds) override {
+    while (!has_read_ && !problem_) co_await when_news();
+    if (problem_) co_return fail(*problem_);
+    if (board_.notes().empty()) co_return fail(no_notes());
+    if (seconds == 0) co_return co_await board_.remove(kPauseObject);
+    const ElectionPause pause{seams_.random.next(), seconds};
+    CO_TRY(co_await board_.write(kPauseObject, encode(pause)));
+    // By then each replica has read it.
+    co_await seams_.clock.after(longest_lease() / 2);
+    co_return ok();
+  }
+
+ private:
+  static constexpr std::chrono::seconds kFailingMax{2};
+  static constexpr std::chrono::seconds kAnswerPatienceMin{5};
+
+  Task<void> read_on() {
+    std::chrono::nanoseconds read_at = seams_.clock.now();
+    while (true) {
+      const Result<void> read = co_await board_.read_all();
+      if (read) {
+        has_read_ = true;
+        read_at = seams_.clock.now();
+        problem_.reset();
+      } else if (read.error().code() != ErrorCode::kIo ||
+                 seams_.clock.now() - read_at >= kFailingMax) {
+        problem_ = read.error();
+      }
+      news_.raise();
+      co_await seams_.clock.after(board_.poll_interval());
+    }
+  }
+
+  bool lives(const HeardNote& heard) const {
+    return board_.is_there(heard) && (heard.has_changed || proof_ == SurveyProof::kNotNeeded);
+  }
+
+  std::chrono::milliseconds longest_lease() const {
+    std::chrono::milliseconds lease{0};
+    for (const auto& [process, heard] : board_.notes()) lease = std::max(lease, heard.note.lease);
+    return lease;
+  }
+
+  void add_those_away(ReplicaFindings& found) const {
+    std::map<std::string, wire::ReplicaInfo> away;
+    for (const auto& [process, heard] : board_.notes()) {
+      wire::ReplicaInfo replica = heard.note.replica;
+      if (board_.is_there(heard) || replica.name.empty() || found.find(replica.name) != nullptr)
+        continue;
+      replica.since_wall_us = std::max(heard.note.wall_us, away[replica.name].since_wall_us);
+      away[replica.name] = replica;
+    }
+    for (auto& [name, replica] : away) found.gone.push_back(std::move(replica));
+  }
+
+  Error no_notes() const {
+    return {ErrorCode::kNotFound,
+            fmt::format("no replica is running on {}", to_string(board_.place().store))};
+  }
+
+  std::optional<Error> why_no_leader(const ReplicaFindings& found) const {
+    if (problem_) return problem_;
+    if (!has_read_) return Error(ErrorCode::kIo, found.journal + " has not answered yet");
+    const HeardNote* writer = board_.writer();
+    if (writer != nullptr && writer->note.is_active() && lives(*writer)) {
+      if (!writer->note.replica.name.empty()) return std::nullopt;
+      return Error(ErrorCode::kBusy,
+                   "a writer is alive that is no replica; replicas stand when it has ended");
+    }
+    if (!has_heard_all())
+      return Error(ErrorCode::kBusy, "the note of an active replica has not changed yet");
+    return found.replicas.empty() ? no_notes() : found.why_none_stands();
+  }
+
+  Task<Result<void>> answer_to(TransferWish wish, Note asked) {
+    const auto until = seams_.clock.now() + kAnswerPatienceMin + 6 * asked.lease;
+    while (seams_.clock.now() < until) {
+      co_await when_news();
+      const auto heard = board_.notes().find(wish.asked);
+      if (heard == board_.notes().end()) break;
+      const Note& note = heard->second.note;
+      if (note.wish == wish.id && note.refusal) co_return fail(note.refusal->error());
+      if (note.wish == wish.id) co_return ok();
+      if (!board_.is_there(heard->second)) break;
+    }
+    co_return fail(ErrorCode::kIo, fmt::format("transfer: {} does not answer", asked.replica.name));
+  }
+
+  Seams seams_;
+  NoteBoard board_;
+  const SurveyProof proof_;
+  bool has_read_ = false;
+  std::optional<Error> problem_;
+  Signal news_;
+  Tasks tasks_;  // destroyed first
+};
+
+}  // namespace
+
+bool replicas_meet_at(const JournalUrl& url) {
+  return url.elects || kind_of(url).traits().elects;
+}
+
+kj::Own<ReplicaSurvey> survey_replicas(Seams seams, JournalUrl url, SurveyProof proof) {
+  const KindTraits traits = kind_of(url).traits();
+  if (traits.has_nodes) return kj::heap<NodeSurvey>(seams, std::move(url));
+  return kj::heap<NoteSurvey>(seams, traits.has_files ? directory_address(url.path) : url.store,
+                              proof);
+}
+
+}  // namespace varve

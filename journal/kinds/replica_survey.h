@@ -1,0 +1,42 @@
+// The replicas of a journal as a client or an operator sees them: through its nodes, or by their
+// notes. It asks again and again while it lives.
+//
+// Threads: the event loop's.
+// Errors:  a place that does not answer is a finding, not an error.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "base/seams.h"
+#include "base/task.h"
+#include "journal/journal_url.h"
+#include "journal/quorum/replica_findings.h"
+
+namespace varve {
+
+class ReplicaSurvey {
+ public:
+  virtual ~ReplicaSurvey() noexcept(false) = default;
+
+  virtual kj::Promise<void> when_news() = 0;
+  // Waiting longer would not make the findings more complete.
+  virtual bool has_heard_all() const = 0;
+  virtual ReplicaFindings findings() const = 0;
+
+  // Errors of both: as those of journal/admin/reign_transfer.h.
+  // `asked` is the leader, or the replica of the name `to` when nobody leads.
+  virtual Task<Result<void>> transfer(FoundReplica asked, std::string to) = 0;
+  // 0 ends a pause.
+  virtual Task<Result<void>> pause(std::uint32_t seconds) = 0;
+};
+
+// A note shows that its replica lives only when it changes, which takes a quarter of a lease.
+enum class SurveyProof : std::uint8_t { kNeeded, kNotNeeded };
+
+bool replicas_meet_at(const JournalUrl& url);
+// Precondition: replicas meet there.
+kj::Own<ReplicaSurvey> survey_replicas(Seams seams, JournalUrl url,
+                                       SurveyProof proof = SurveyProof::kNeeded);
+
+}  // namespace varve

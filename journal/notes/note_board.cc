@@ -1,0 +1,167 @@
+#include "journal/notes/note_board.h"
+
+#include <algorithm>
+#include <deque>
+#include <tuple>
+
+#include "base/bytes.h"
+#include "base/deadline.h"
+#include "base/result.h"
+#include "base/uuid.h"
+#include "journal/stored/stored_layout.h"
+
+namespace varve {
+namespace {
+
+constexpr std::size_t kNoteReadsAtOnce = 8;
+constexpr std::chrono::milliseconds kNotePollMin{10};
+constexpr std::chrono::milliseconds kNotePollMax{250};
+constexpr std::chrono::milliseconds kPatienceWithoutLease{10'000};
+
+}  // namespace
+
+std::chrono::nanoseconds NoteBoard::poll_interval() const {
+  std::chrono::milliseconds interval = kNotePollMax;
+  if (place_.lease.count() > 0) interval = std::min(interval, place_.lease / 16);
+  if (store_.get() != nullptr) interval = std::min(interval, store_->traits().poll_interval);
+  return std::max(interval, kNotePollMin);
+}
+
+// --- Calls of the store ---
+
+kj::Promise<Result<void>> NoteBoard::in_time(kj::Promise<Result<void>> call) {
+  const auto patience = place_.lease.count() > 0 ? place_.lease : kPatienceWithoutLease;
+  return within(seams_.clock, patience, kj::mv(call), store_->address());
+}
+
+Task<Result<void>> NoteBoard::connect() {
+  const Turns::Turn turn = co_await connecting_.take();
+  if (store_.get() != nullptr) co_return ok();
+  CO_ASSIGN_OR_RETURN(store_, co_await open_store(seams_, place_.store));
+  co_return ok();
+}
+
+Task<Result<void>> NoteBoard::write(std::string name, std::string text) {
+  CO_TRY(co_await connect());
+  co_return co_await in_time(store_->overwrite(std::move(name), as_bytes(text)));
+}
+
+Task<Result<void>> NoteBoard::remove(std::string name) {
+  CO_TRY(co_await connect());
+  co_return co_await in_time(store_->remove(std::move(name)));
+}
+
+Task<Result<void>> NoteBoard::read_all() {
+  CO_TRY(co_await connect());
+  CO_TRY(co_await in_time(read_folder()));
+  if (may_miss_an_epoch()) CO_TRY(co_await in_time(read_epochs()));
+  co_return ok();
+}
+
+Task<Result<void>> NoteBoard::read_again(Uuid process) {
+  co_return co_await in_time(read_object(note_object(process)));
+}
+
+Task<Result<void>> NoteBoard::read_folder() {
+  CO_ASSIGN_OR_RETURN(const StoreNames listed, co_await store_->list(kNotesFolder, ""));
+  StoreNames names;
+  for (const std::string& name : listed) names.push_back(object_in(kNotesFolder, name));
+  // A listing may miss an object that is being replaced, so a note stays while it is fresh.
+  std::erase_if(notes_, [&](const auto& known) {
+    return !is_there(known.second) && std::ranges::count(names, note_object(known.first)) == 0;
+  });
+  for (const auto& [process, heard] : notes_) {
+    std::erase(names, note_object(process));
+    if (!heard.note.left) names.push_back(note_object(process));
+  }
+  if (pause_.seconds > 0 && std::ranges::count(names, kPauseObject) == 0)
+    names.emplace_back(kPauseObject);
+  wish_.reset();
+
+  std::deque<kj::Promise<Result<void>>> reads;
+  while (!names.empty() || !reads.empty()) {
+    for (; !names.empty() && reads.size() < kNoteReadsAtOnce; names.pop_back())
+      reads.push_back(read_object(names.back()));
+    kj::Promise<Result<void>> read = kj::mv(reads.front());
+    reads.pop_front();
+    CO_TRY(co_await kj::mv(read));
+  }
+  co_return ok();
+}
+
+// A torn object says nothing new, and neither does one that is not ours.
+Task<Result<void>> NoteBoard::read_object(std::string name) {
+  const bool is_note = uuid_from_hex(name.substr(name.find('/') + 1)).has_value();
+  if (!is_note && name != kPauseObject && name != kWishObject) co_return ok();
+  const Result<StoreBytes> bytes = co_await store_->get(name, StoreRead::kAny);
+  if (!bytes) {
+    const ErrorCode code = bytes.error().code();
+    if (code != ErrorCode::kNotFound && code != ErrorCode::kDamaged) co_return fail(bytes.error());
+    if (name == kPauseObject) pause_ = {};
+  } else if (name == kPauseObject) {
+    pause_ = decode_pause(*bytes).value_or(pause_);
+  } else if (name == kWishObject) {
+    wish_ = decode_wish(*bytes);
+  } else if (std::optional<Note> note = decode_note(*bytes)) {
+    if (name == note_object(note->replica.id)) hear(std::move(*note));
+  }
+  co_return ok();
+}
+
+void NoteBoard::hear(Note note) {
+  const bool is_ours = note.namespace_id == place_.namespace_id && note.lineage == place_.lineage;
+  if (!is_ours && !place_.namespace_id.is_nil()) return;
+  const auto [known, is_new] = notes_.try_emplace(note.replica.id);
+  if (!is_new && note.counter <= known->second.note.counter) return;
+  known->second = {std::move(note), seams_.clock.now(), !is_new};
+}
+
+// A writer that lives looks for a newer epoch itself, and its note tells when it has found one.
+bool NoteBoard::may_miss_an_epoch() const {
+  const HeardNote* last = writer();
+  if (last == nullptr || !last->note.is_active()) return true;
+  if (seams_.clock.now() - last->heard_at > lease_of(*last) / 2) return true;
+  return std::ranges::any_of(
+      notes_, [this](const auto& known) { return known.second.note.replica.epoch > claimed_; });
+}
+
+Task<Result<void>> NoteBoard::read_epochs() {
+  // It lists the highest one again, because a store may show a claim that then vanishes.
+  std::uint64_t below = std::max<std::uint64_t>(claimed_.value, 1) - 1;
+  CO_ASSIGN_OR_RETURN(const StoreNames names,
+                      co_await store_->list(kEpochsFolder, stored_number(below)));
+  for (const std::string& name : names)
+    below = std::max(below, parse_stored_number(name).value_or(0));
+  claimed_ = Epoch{below};
+  co_return ok();
+}
+
+// --- What the notes say ---
+
+std::chrono::nanoseconds NoteBoard::lease_of(const HeardNote& heard) const {
+  return std::max(place_.lease, heard.note.lease);
+}
+
+bool NoteBoard::is_there(const HeardNote& heard) const {
+  return !heard.note.left && seams_.clock.now() - heard.heard_at < lease_of(heard);
+}
+
+const HeardNote* NoteBoard::writer() const {
+  if (claimed_.value == 0) return nullptr;
+  for (const auto& [process, heard] : notes_)
+    if (heard.note.replica.epoch == claimed_) return &heard;
+  return nullptr;
+}
+
+std::vector<const HeardNote*> NoteBoard::replicas() const {
+  std::vector<const HeardNote*> there;
+  for (const auto& [process, heard] : notes_)
+    if (is_there(heard) && !heard.note.replica.name.empty()) there.push_back(&heard);
+  std::ranges::stable_sort(there, [](const HeardNote* a, const HeardNote* b) {
+    return std::tie(a->note.replica.name, b->heard_at) <
+           std::tie(b->note.replica.name, a->heard_at);
+  });
+  return there;
+}
+
+}  // namespace varve

@@ -1,0 +1,309 @@
+#include "journal/notes/note_links.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <memory>
+#include <tuple>
+#include <utility>
+
+#include "base/signal.h"
+#include "base/tasks.h"
+#include "journal/journal.h"
+#include "journal/lease_times.h"
+
+namespace varve {
+namespace {
+
+using std::chrono::nanoseconds;
+
+// The operator of an older wish has given up.
+constexpr std::uint64_t kWishAgeNotesMax = 16;
+constexpr nanoseconds kNoteKept = std::chrono::hours(24);
+
+// The others wait for a change of these fields, so it is written at once.
+auto urgent_part(const Note& note) {
+  const wire::ReplicaInfo& replica = note.replica;
+  return std::tuple(replica.role, replica.epoch, replica.successor, replica.checked, note.claims,
+                    note.released, note.wish);
+}
+
+class NoteLinks final : public ReplicaLinks {
+ public:
+  NoteLinks(Seams seams, NotePlace place, ElectionVoice& voice)
+      : seams_(seams), board_(seams, std::move(place)), voice_(voice), sign_at_(now()) {
+    own_.namespace_id = board_.place().namespace_id;
+    own_.lineage = board_.place().lineage;
+    own_.lease = board_.place().lease;
+    // The voice may need the links to say how it is.
+    tasks_.add(kj::evalLater([this] {
+      tasks_.add(write_on());
+      tasks_.add(read_on());
+    }));
+  }
+
+  void tell() override { told_.raise(); }
+  kj::Promise<void> when_news() override { return news_.wait(); }
+  kj::Promise<void> leave() override { return write_last_note(); }
+
+  bool nobody_writes() const override {
+    if (!is_recent(read_at_) || !is_recent(written_at_)) return false;
+    if (board_.claimed() <= board_.place().unused) return true;
+    const HeardNote* writer = board_.writer();
+    if (writer != nullptr && !writer->note.is_active()) return true;
+    return *read_at_ - sign_at_ >= silence_needed();
+  }
+
+  std::vector<wire::ReplicaInfo> replicas() const override {
+    std::vector<wire::ReplicaInfo> all(1, voice_.self());
+    for (const HeardNote* heard : board_.replicas())
+      if (heard->note.replica.id != all.front().id) all.push_back(heard->note.replica);
+    return all;
+  }
+  ElectionPause pause() const override { return board_.pause(); }
+
+  std::shared_ptr<const void> stand(WriterClaim& claim) override {
+    claim.silent = nobody_writes() ? board_.claimed() : Epoch();
+    for (const auto& [process, heard] : board_.notes())
+      claim.released = std::max(claim.released, heard.note.released);
+    last_claim_ = Epoch{board_.claimed().value + 1};
+    auto candidacy = std::make_shared<Epoch>(last_claim_);
+    candidacy_ = candidacy;
+    tell();
+    return candidacy;
+  }
+
+  nanoseconds round_trip() const override {
+    return 2 * (board_.poll_interval() + std::min(write_time_ + read_time_, lease() / 4));
+  }
+  nanoseconds lease() const override { return board_.place().lease; }
+  std::string_view meeting_place() const override { return "the journal"; }
+
+ private:
+  nanoseconds now() const { return seams_.clock.now(); }
+  // Of a call that is made four times in a lease.
+  bool is_recent(std::optional<nanoseconds> sent_at) const {
+    return sent_at && now() - *sent_at <= lease() * 3 / 4;
+  }
+
+  // --- The own note ---
+
+  Task<void> write_on() {
+    auto written = urgent_part(own_);
+    while (true) {
+      compose();
+      const nanoseconds began = now();
+      const nanoseconds due_in = written_at_ ? *written_at_ + lease() / 4 - began : nanoseconds(0);
+      const auto urgent = urgent_part(own_);
+      if (urgent == written && due_in.count() > 0) {
+        const nanoseconds rest = std::min(due_in, board_.poll_interval());
+        co_await told_.wait().exclusiveJoin(seams_.clock.after(rest));
+        continue;
+      }
+      Turns::Turn turn = co_await writing_.take();
+      const Result<void> done = co_await write_note();
+      turn.end();
+      report(done, write_fails_);
+      if (!done) {
+        co_await seams_.clock.after(board_.poll_interval());
+        continue;
+      }
+      if (!written_at_ || urgent != written) expect_news();
+      written = urgent;
+      written_at_ = began;
+      write_time_ = now() - began;
+    }
+  }
+
+  void compose() {
+    const Epoch before = own_.replica.epoch;
+    own_.replica = voice_.self();
+    if (own_.replica.epoch != before) reign_seen_at_ = now();
+    own_.claims = candidacy_.expired() ? Epoch() : last_claim_;
+    // After a very short reign, the writer before it may still hold (S18).
+    const bool older_holds_are_over = now() - reign_seen_at_ >= longest(board_.place().hold);
+    if ((own_.replica.released || own_.left) && !own_.is_active() && older_holds_are_over)
+      own_.released = own_.replica.epoch;
+  }
+
+  Task<Result<void>> write_note() {
+    ++own_.counter;
+    own_.wall_us = seams_.clock.wall_us();
+    return board_.write(note_object(own_.replica.id), encode(own_));
+  }
+
+  Task<void> write_last_note() {
+    if (own_.left) co_return;
+    // A write that is under way could arrive behind the last one.
+    const Turns::Turn turn = co_await writing_.take();
+    tasks_.clear();
+    own_.left = true;
+    compose();
+    if (write_fails_) co_return;  // the others wait for a lease, as after a crash
+    const Result<void> done = co_await write_note();
+    report(done, write_fails_);
+  }
+
+  void report(const Result<void>& done, bool& fails) const {
+    if (std::exchange(fails, !done) || done) return;
+    seams_.log(LogLevel::kWarning, fmt::format("elections: {}; trying again", done.error().text()));
+  }
+
+  // --- The notes of the others ---
+
+  // While nothing happens, only the writer's note is read at each poll: requests may cost money.
+  Task<void> read_on() {
+    while (true) {
+      kj::Promise<void> stirred = stirred_.wait();
+      const auto before = urgent_parts();
+      const HeardNote* writer = board_.writer();
+      if (must_read_all()) {
+        co_await read_all();
+      } else if (writer != nullptr && writer->note.is_active() && !own_.is_active()) {
+        const Result<void> read = co_await board_.read_again(writer->note.replica.id);
+        report(read, read_fails_);
+      }
+      look_for_signs();
+      if (urgent_parts() != before) expect_news();
+      news_.raise();
+      co_await stirred.exclusiveJoin(seams_.clock.after(board_.poll_interval()));
+    }
+  }
+
+  std::vector<decltype(urgent_part(Note()))> urgent_parts() const {
+    std::vector<decltype(urgent_part(Note()))> parts;
+    for (const auto& [process, heard] : board_.notes()) parts.push_back(urgent_part(heard.note));
+    return parts;
+  }
+
+  void expect_news() {
+    lively_until_ = now() + lease() / 2;
+    stirred_.raise();
+  }
+
+  bool must_read_all() const {
+    if (!read_at_ || now() - *read_at_ >= lease() / 4 || now() < lively_until_) return true;
+    const nanoseconds overdue = now() - sign_at_ - silence_needed();
+    return overdue.count() >= 0 && overdue < lease();
+  }
+
+  Task<void> read_all() {
+    const nanoseconds began = now();
+    const Epoch claimed = board_.claimed();
+    const Result<void> read = co_await board_.read_all();
+    report(read, read_fails_);
+    if (!read) co_return;
+    if (board_.claimed() != claimed) sign_at_ = now();
+    // The writer may have had the same trouble with the store, so the count begins again.
+    if (!is_recent(read_at_) || !is_recent(written_at_)) sign_at_ = now();
+    read_at_ = began;
+    read_time_ = now() - began;
+    take_wish();
+    if (!std::exchange(tidying_, true)) tasks_.add(tidy());
+  }
+
+  // Signs of life come from the writer's note, from that of a candidate, and from the log.
+  void look_for_signs() {
+    if (std::exchange(applied_, own_.replica.applied) != own_.replica.applied) sign_at_ = now();
+    const Epoch claimed = board_.claimed();
+    for (const auto& [process, heard] : board_.notes()) {
+      const Note& note = heard.note;
+      const bool leads = note.is_active() && note.replica.epoch >= claimed;
+      const bool takes_over = note.claims.value > 0 && note.claims <= claimed;
+      if (leads || takes_over) sign_at_ = std::max(sign_at_, heard.heard_at);
+    }
+  }
+
+  nanoseconds silence_needed() const {
+    if (const HeardNote* writer = board_.writer()) return board_.lease_of(*writer);
+    // The highest epoch may be of an attempt of this replica that failed. Another one tries first.
+    return last_claim_ == board_.claimed() ? 2 * lease() : lease();
+  }
+
+  // --- Operators ---
+
+  void take_wish() {
+    const std::optional<TransferWish>& wish = board_.wish();
+    if (!wish || wish->asked != own_.replica.id || granting_) return;
+    if (wish->counter <= answered_at_ || wish->counter + kWishAgeNotesMax < own_.counter) return;
+    granting_ = true;
+    tasks_.add(grant(*wish));
+  }
+
+  Task<void> grant(TransferWish wish) {
+    const wire::Answer answer = co_await voice_.transfer(wish.to);
+    const auto* refusal = std::get_if<wire::Refusal>(&answer);
+    own_.wish = wish.id;
+    own_.refusal = refusal == nullptr ? std::nullopt : std::optional(*refusal);
+    answered_at_ = own_.counter;
+    granting_ = false;
+    tell();
+  }
+
+  // Removes a pause that is over, and old notes. The next read repeats a removal that fails.
+  Task<void> tidy() {
+    StoreNames names;
+    const ElectionPause paused = board_.pause();
+    if (std::exchange(pause_id_, paused.id) != paused.id) pause_heard_at_ = now();
+    if (paused.seconds > 0 && now() - pause_heard_at_ >= std::chrono::seconds(paused.seconds))
+      names.emplace_back(kPauseObject);
+    for (const auto& [process, heard] : board_.notes())
+      if (own_.is_active() && is_old(heard)) names.push_back(note_object(process));
+    for (const std::string& name : names) {
+      const Result<void> removed = co_await board_.remove(name);
+      report(removed, removal_fails_);
+    }
+    tidying_ = false;
+  }
+
+  // The last note of each name stays for a day, for `varve ha status`.
+  bool is_old(const HeardNote& heard) const {
+    if (board_.is_there(heard) || heard.note.replica.epoch >= own_.replica.epoch) return false;
+    if (heard.note.replica.name.empty() || now() - heard.heard_at > kNoteKept) return true;
+    return std::ranges::any_of(board_.notes(), [&](const auto& other) {
+      return other.second.note.replica.name == heard.note.replica.name &&
+             other.second.heard_at > heard.heard_at;
+    });
+  }
+
+  Seams seams_;
+  NoteBoard board_;
+  ElectionVoice& voice_;
+
+  Note own_;
+  nanoseconds reign_seen_at_{0};
+  Epoch last_claim_;
+  std::weak_ptr<const void> candidacy_;
+  std::uint64_t answered_at_ = 0;  // the counter of the own note at the last answer to a wish
+  bool granting_ = false;
+
+  // When the last call that succeeded was sent, and how long it took.
+  std::optional<nanoseconds> written_at_;
+  std::optional<nanoseconds> read_at_;
+  nanoseconds write_time_{0};
+  nanoseconds read_time_{0};
+  bool write_fails_ = false;
+  bool read_fails_ = false;
+  bool removal_fails_ = false;
+
+  nanoseconds sign_at_;  // the silence of the writer is counted from here
+  TxId applied_;
+  nanoseconds lively_until_{0};
+  std::uint64_t pause_id_ = 0;
+  nanoseconds pause_heard_at_{0};
+  bool tidying_ = false;
+
+  Turns writing_;
+  Signal told_;
+  Signal stirred_;
+  Signal news_;
+  Tasks tasks_;  // destroyed first
+};
+
+}  // namespace
+
+kj::Own<ReplicaLinks> note_links(Seams seams, NotePlace place, ElectionVoice& voice) {
+  return kj::heap<NoteLinks>(seams, std::move(place), voice);
+}
+
+}  // namespace varve

@@ -1,0 +1,354 @@
+// Replicas that elect by notes and share their images, in a store and in a shared directory.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "journal/kinds/replica_survey.h"
+#include "journal/notes/note.h"
+#include "tests/ha/note_replicas.h"
+
+namespace varve {
+namespace {
+
+using std::chrono::milliseconds;
+using ::testing::HasSubstr;
+using ::testing::IsEmpty;
+using ::testing::SizeIs;
+
+constexpr milliseconds kNoteLease = NoteReplicas::kLeaseTime;
+
+// rm0 leads and holds, and rm1 follows.
+class TwoByNotes : public ::testing::Test {
+ protected:
+  explicit TwoByNotes(const char* address) : all_(world_, address) {}
+  ~TwoByNotes() noexcept override {}
+
+  void SetUp() override {
+    ASSERT_TRUE(all_.start(0));
+    ASSERT_TRUE(all_.start(1));
+    ASSERT_LT(until_it_leads(0), kNoteLease / 2);
+    all_.rest(kNoteLease);
+    ASSERT_TRUE(all_.holds(0));
+  }
+
+  NoteReplicas::Time until_it_leads(std::size_t i) {
+    return all_.until([&] { return all_.leader() == i; });
+  }
+  void write(std::size_t i) {
+    all_[i].submit_many(60);
+    all_[i].settle();
+    EXPECT_THAT(all_[i].errors, IsEmpty());
+  }
+  void checkpoint_thrice() {
+    for (int image = 0; image < 3; ++image) {
+      write(0);
+      write(0);
+      ASSERT_TRUE(world_.wait(all_[0].core().checkpoint()));
+    }
+    all_.rest(kNoteLease);
+  }
+  kj::Own<ReplicaSurvey> survey() {
+    kj::Own<ReplicaSurvey> asking = survey_replicas(world_.seams(), all_.url());
+    all_.until([&] { return asking->has_heard_all(); });
+    return asking;
+  }
+  Result<void> order_transfer(const std::string& asked, const std::string& to) {
+    kj::Own<ReplicaSurvey> asking = survey();
+    return world_.wait(asking->transfer(*asking->findings().find(asked), to));
+  }
+
+  SimWorld world_{1};
+  NoteReplicas all_;
+};
+
+const char* address_with_notes(const std::string& kind) {
+  return kind == "store" ? NoteReplicas::kStore : NoteReplicas::kShared;
+}
+
+class ByNotes : public TwoByNotes, public ::testing::WithParamInterface<std::string> {
+ protected:
+  ByNotes() : TwoByNotes(address_with_notes(GetParam())) {}
+};
+INSTANTIATE_TEST_SUITE_P(Kinds, ByNotes, ::testing::Values("store", "shared"),
+                         [](const auto& kind) { return kind.param; });
+
+TEST_P(ByNotes, S17_an_idle_writer_keeps_its_reign) {
+  EXPECT_FALSE(world_.wait(all_[1].elections().transfer_to("rm1")));
+  all_.rest(4 * kNoteLease);
+  EXPECT_THAT(all_[0].roles, SizeIs(1));
+  EXPECT_EQ(all_[1].elections().active().value_or(wire::ReplicaInfo()).name, "rm0");
+}
+
+TEST_P(ByNotes, S17_either_may_die_and_the_other_leads_a_lease_later) {
+  for (const std::size_t dead : {0, 1}) {
+    write(dead);
+    all_.kill(dead);
+    const auto took = until_it_leads(1 - dead);
+    EXPECT_GE(took, kNoteLease * 3 / 4);
+    EXPECT_LE(took, kNoteLease * 5 / 4);
+    ASSERT_TRUE(all_.start(dead));
+  }
+  EXPECT_THAT(all_[0].state(), SizeIs(120));
+}
+
+TEST_P(ByNotes, after_a_close_the_other_leads_and_holds_at_once) {
+  ASSERT_TRUE(all_[0].close());
+  EXPECT_LT(all_.until([&] { return all_.holds(1); }), kNoteLease / 5);
+}
+
+TEST_P(ByNotes, S17_a_standby_that_slept_deposes_nobody) {
+  all_.machine(1).suspend();
+  all_.rest(2 * kNoteLease);
+  all_.machine(1).resume();
+  all_.rest(2 * kNoteLease);
+  EXPECT_THAT(all_[1].roles, IsEmpty());
+}
+
+TEST_P(ByNotes, S18_a_successor_holds_only_when_a_sleeping_writer_does_not) {
+  all_.machine(0).suspend();
+  ASSERT_TRUE(all_[1].lead());
+  EXPECT_TRUE(all_.holds(0));
+  EXPECT_LT(all_.until([&] { return all_.holds(1); }), kNoteLease);
+}
+
+TEST_P(ByNotes, S18_a_very_short_reign_releases_nothing) {
+  ASSERT_TRUE(all_.start(2));
+  all_.rest(kNoteLease);
+  all_.machine(0).suspend();
+  ASSERT_TRUE(all_[1].lead());
+  ASSERT_TRUE(all_[1].close());
+  until_it_leads(2);
+  EXPECT_GT(all_.until([&] { return all_.holds(2); }), kNoteLease / 8);
+}
+
+TEST_P(ByNotes, S17_a_candidate_with_old_news_fences_nobody) {
+  OpenedJournal late =
+      world_.wait(kind_of(all_.url()).open(world_.seams(), all_.url(), all_[2].options, "/rm/late"))
+          .value();
+  const WriterClaim claim{.force = false, .silent = all_[0].core().reign()};
+  ASSERT_TRUE(all_[1].lead());
+  const auto writer = world_.wait(late.journal->become_writer(claim));
+  ASSERT_FALSE(writer);
+  EXPECT_EQ(writer.error().code(), ErrorCode::kBusy);
+  write(1);
+}
+
+TEST_P(ByNotes, latest_has_what_was_just_acknowledged) {
+  for (const std::size_t reader : {1, 0, 1, 1}) {
+    write(0);
+    const Result<TxId> latest = world_.wait(all_[reader].core().latest(milliseconds(500)));
+    ASSERT_TRUE(latest) << latest.error().text();
+    EXPECT_EQ(all_[reader].state(), all_[0].state());
+  }
+}
+
+TEST_P(ByNotes, a_new_replica_starts_from_the_journal_alone) {
+  checkpoint_thrice();
+  ASSERT_GT(all_[0].core().status().first_in_log, TxId{1});
+  EXPECT_THAT(all_[1].core().opened().images->images(), SizeIs(2)) << "the standby makes them";
+  all_.kill(0);
+  all_.kill(1);
+  ASSERT_TRUE(all_.start(2));
+  EXPECT_THAT(world_.wait(all_[2].core().opened().images->held_elsewhere()), SizeIs(2));
+  EXPECT_LT(until_it_leads(2), 2 * kNoteLease);
+  EXPECT_EQ(all_[2].state(), all_[0].state());
+}
+
+TEST_P(ByNotes, S13_the_log_stays_while_the_journal_takes_no_image) {
+  ASSERT_TRUE(all_[1].close());
+  all_.rest(kNoteLease);
+  world_.disk().inject({.op = SimOp::kCreate,
+                        .path_part = "/store_0",
+                        .times = SimFault::kForever,
+                        .error = ENOSPC});
+  all_.store().before = [](const SimStoreCall& call) -> Result<void> {
+    if (call.verb != SimStoreCall::kCreate || !call.name.starts_with("images/")) return {};
+    return fail(ErrorCode::kNoSpace, "full");
+  };
+  checkpoint_thrice();
+  ASSERT_TRUE(all_.start(2));
+  EXPECT_EQ(all_[2].state(), all_[0].state());
+
+  world_.disk().clear_faults();
+  all_.store().before = nullptr;
+  all_.rest(4 * kNoteLease);
+  EXPECT_THAT(world_.wait(all_[2].core().opened().images->held_elsewhere()), SizeIs(1));
+}
+
+TEST_P(ByNotes, R42_the_image_of_a_damaged_standby_is_not_shared) {
+  write(0);
+  all_.rest(kNoteLease / 2);
+  all_[1].ledger().damage_memory();
+  ASSERT_TRUE(world_.wait(all_[0].core().checkpoint()));
+  ASSERT_TRUE(all_.start(2));
+  all_.rest(kNoteLease);
+  EXPECT_EQ(all_[1].state(), all_[0].state());
+  EXPECT_EQ(all_[2].state(), all_[0].state());
+}
+
+TEST_P(ByNotes, an_operator_transfers_the_reign_or_hears_why_not) {
+  ASSERT_TRUE(all_.start(2));
+  all_.rest(kNoteLease / 2);
+  const Result<void> refused = order_transfer("rm0", "rm9");
+  ASSERT_FALSE(refused);
+  EXPECT_THAT(refused.error().text(), HasSubstr("no replica of the name rm9"));
+  ASSERT_TRUE(order_transfer("rm0", "rm2"));
+  EXPECT_TRUE(all_.holds(2));
+  EXPECT_THAT(all_[1].roles, IsEmpty());
+}
+
+TEST_P(ByNotes, R51_in_a_pause_only_an_operator_elects) {
+  ASSERT_TRUE(world_.wait(survey()->pause(3600)));
+  all_.kill(0);
+  all_.rest(2 * kNoteLease);
+  const ReplicaFindings found = survey()->findings();
+  ASSERT_EQ(found.leader(), nullptr);
+  EXPECT_THAT(found.why_nobody_leads().text(), HasSubstr("paused"));
+  EXPECT_THAT(found.gone, SizeIs(1));
+  ASSERT_TRUE(order_transfer("rm1", "rm1"));
+  ASSERT_TRUE(all_.start(0));
+  all_.kill(1);
+  ASSERT_TRUE(world_.wait(survey()->pause(0)));
+  EXPECT_LT(until_it_leads(0), 2 * kNoteLease);
+}
+
+class NotesInStore : public TwoByNotes {
+ protected:
+  NotesInStore() : TwoByNotes(NoteReplicas::kStore) {}
+
+  void fail_calls(std::function<bool(const SimStoreCall&)> fails) {
+    all_.store().before = [fails = std::move(fails)](const SimStoreCall& call) -> Result<void> {
+      if (fails(call)) return fail(ErrorCode::kIo, "away");
+      return {};
+    };
+  }
+  bool is_from(std::size_t i, const SimStoreCall& call) {
+    return call.sender == &all_.machine(i).clock();
+  }
+  std::string note_of_the_writer() {
+    return note_object(all_[0].elections().active().value_or(wire::ReplicaInfo()).id);
+  }
+};
+
+TEST_F(NotesInStore, S17_the_count_begins_again_after_an_outage) {
+  for (const bool reads_work : {false, true}) {
+    fail_calls([&](const auto& call) { return !reads_work || call.verb == call.kOverwrite; });
+    all_.rest(2 * kNoteLease);
+    fail_calls([&](const auto& call) { return is_from(0, call); });  // it connects later
+    all_.rest(kNoteLease / 2);
+    all_.store().before = nullptr;
+    all_.rest(kNoteLease);
+    EXPECT_THAT(all_[1].roles, IsEmpty());
+  }
+}
+
+TEST_F(NotesInStore, S17_commits_are_signs_of_life) {
+  fail_calls([&](const auto& call) { return is_from(0, call) && call.verb == call.kOverwrite; });
+  for (int round = 0; round < 6; ++round) {
+    write(0);
+    all_.rest(kNoteLease / 2);
+  }
+  EXPECT_THAT(all_[1].roles, IsEmpty());
+}
+
+TEST_F(NotesInStore, S17_an_old_or_torn_note_is_no_sign_of_life) {
+  const std::string name = note_of_the_writer();
+  std::vector<StoreBytes> notes{StoreBytes(7), all_.store().objects.at(name)};
+  all_.rest(kNoteLease / 2);
+  notes.push_back(all_.store().objects.at(name));
+  all_.kill(0);
+  for (std::size_t round = 0; round < 12; ++round) {
+    all_.store().objects[name] = notes[round % notes.size()];
+    all_.rest(kNoteLease / 8);
+  }
+  EXPECT_EQ(all_.leader(), 1U);
+}
+
+TEST_F(NotesInStore, S17_a_slow_candidate_is_left_alone) {
+  ASSERT_TRUE(all_.start(2));
+  fail_calls([&](const auto& call) { return is_from(1, call) && call.name.starts_with("tail/"); });
+  all_.kill(0);
+  all_.rest(4 * kNoteLease);
+  all_.store().before = nullptr;
+  EXPECT_LT(until_it_leads(1), 2 * kNoteLease);
+  EXPECT_THAT(all_[2].roles, IsEmpty());
+}
+
+TEST_F(NotesInStore, a_wish_that_stays_is_granted_once) {
+  fail_calls(
+      [](const auto& call) { return call.verb == call.kRemove && call.name == kWishObject; });
+  ASSERT_TRUE(order_transfer("rm0", "rm1"));
+  ASSERT_TRUE(world_.wait(all_[1].elections().transfer_to("rm0")));
+  all_.rest(kNoteLease);
+  EXPECT_EQ(all_.leader(), 0U);
+}
+
+TEST_F(NotesInStore, old_notes_and_a_pause_that_is_over_are_removed) {
+  ASSERT_TRUE(world_.wait(survey()->pause(2)));
+  for (int life = 0; life < 3; ++life) {
+    ASSERT_TRUE(all_.start(1));
+    all_.rest(kNoteLease / 4);
+  }
+  all_.rest(2 * kNoteLease);
+  EXPECT_THAT(all_.store().names("replicas/"), SizeIs(2));
+}
+
+TEST_F(NotesInStore, namesakes_disturb_no_reign_and_are_reported) {
+  all_[2].election.name = "rm0";
+  ASSERT_TRUE(all_.start(2));
+  all_.rest(2 * kNoteLease);
+  EXPECT_THAT(all_[0].roles, SizeIs(1));
+  EXPECT_THAT(survey()->findings().replicas.at(1).info.problem, HasSubstr("used twice"));
+}
+
+TEST_F(NotesInStore, an_operator_hears_that_the_store_refuses) {
+  all_.store().faults.denied = true;
+  EXPECT_EQ(survey()->findings().why_nobody_leads().code(), ErrorCode::kPermission);
+}
+
+TEST_F(NotesInStore, idle_replicas_write_and_list_four_times_in_a_lease) {
+  std::map<SimStoreCall::Verb, int> calls;
+  fail_calls([&](const SimStoreCall& call) {
+    if (call.name.starts_with("replicas") || call.name == "epochs") ++calls[call.verb];
+    return false;
+  });
+  all_.rest(5 * kNoteLease);
+  EXPECT_NEAR(calls[SimStoreCall::kOverwrite], 2 * 4 * 5, 2);
+  EXPECT_LE(calls[SimStoreCall::kList], 2 * 4 * 5);
+}
+
+TEST_F(NotesInStore, a_note_with_a_flipped_or_missing_byte_is_refused) {
+  const StoreBytes whole = all_.store().objects.at(note_of_the_writer());
+  ASSERT_EQ(encode(decode_note(whole).value_or(Note())), as_text(whole));
+  for (std::size_t at = 0; at < whole.size(); ++at) {
+    StoreBytes flipped = whole;
+    flipped[at] ^= std::byte{1};
+    EXPECT_FALSE(decode_note(flipped)) << at;
+    EXPECT_FALSE(decode_note(Bytes(whole).first(at))) << at;
+  }
+}
+
+void shake_replicas_in_a_store(std::uint64_t first, std::uint64_t last) {
+  std::uint64_t latest_reads = 0;
+  for (std::uint64_t seed = first; seed <= last; ++seed) {
+    SimWorld world(seed);
+    NoteReplicas all(world, NoteReplicas::kStore);
+    try {
+      all.shake(world.random(), 40);
+    } catch (const Violation& broken) {
+      ADD_FAILURE() << "seed " << seed << ": " << broken.text;
+    }
+    latest_reads += all.latest_reads();
+  }
+  EXPECT_GT(latest_reads, last - first);
+}
+
+TEST(ReplicasInAWeakStore, few_seeds) {
+  shake_replicas_in_a_store(1, 5);
+}
+
+TEST(ReplicasInAWeakStore, many_seeds) {
+  shake_replicas_in_a_store(6, 200);
+}
+
+}  // namespace
+}  // namespace varve
