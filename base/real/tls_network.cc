@@ -15,6 +15,7 @@
 #include "base/host_port.h"
 #include "base/kj_error.h"
 #include "base/patience.h"
+#include "base/real/batching_stream.h"
 #include "base/real/certificates.h"
 #include "base/real/tls_listener.h"
 #include "base/result.h"
@@ -294,7 +295,7 @@ kj::Promise<kj::Own<kj::AsyncIoStream>> TlsNetwork::connect(std::string address)
   KJ_IF_MAYBE (name, name_of(address)) {
     auto handshake = [this, host = *name](kj::Own<kj::AsyncIoStream> stream) {
       std::shared_ptr<kj::TlsContext> context = context_;
-      auto wrapping = context->wrapClient(kj::mv(stream), host.c_str());
+      auto wrapping = context->wrapClient(as_batching_stream(kj::mv(stream)), host.c_str());
       auto late = too_late().then([]() -> kj::Own<kj::AsyncIoStream> { KJ_UNREACHABLE; });
       return wrapping.attach(std::move(context))
           .exclusiveJoin(kj::mv(late))
@@ -315,6 +316,7 @@ kj::Promise<kj::Own<kj::AsyncIoStream>> TlsNetwork::connect(std::string address)
 
 kj::Promise<Accepted> TlsNetwork::greet(kj::Own<kj::AsyncIoStream> stream) {
   std::shared_ptr<kj::TlsContext> context = context_;
+  stream = as_batching_stream(kj::mv(stream));
   auto wrapping = context->wrapServer(
       kj::AuthenticatedStream{kj::mv(stream), kj::UnknownPeerIdentity::newInstance()});
   auto late = too_late().then([]() -> Accepted { KJ_UNREACHABLE; });
