@@ -25,7 +25,7 @@ Task<Result<kj::Own<StoredJournal>>> StoredJournal::open(kj::Own<StoredLog> log,
 
 Task<Result<kj::Own<JournalWriter>>> StoredJournal::take_over(WriterClaim claim) {
   CHECK(writer_ == nullptr);
-  if (!options_.moves) CO_TRY(check_stored_home(*log_));
+  CO_TRY(check_stored_home(*log_));
   const Uuid id = log_->seams().random.uuid();
   if (claim.force) claim.silent.reset();
   CO_ASSIGN_OR_RETURN(const Epoch epoch,
@@ -47,8 +47,8 @@ Task<Result<Epoch>> StoredJournal::claim_epoch(std::string record, std::optional
                                                    log_->address(), epoch.value - 1));
     const Result<void> claimed =
         co_await log_->objects().create(claim_object(epoch), as_bytes(record));
-    if (claimed && epoch >= options_.epoch_min) co_return epoch;
-    if (!claimed && claimed.error().code() != ErrorCode::kExists) co_return fail(claimed.error());
+    if (claimed.has_value()) co_return epoch;
+    if (claimed.error().code() != ErrorCode::kExists) co_return fail(claimed.error());
   }
 }
 
@@ -78,10 +78,17 @@ Task<Result<Outcome>> StoredJournal::find_outcome(Ticket ticket) {
   co_return frames->front().header->self == ticket.frame ? Outcome::kCommitted : Outcome::kNever;
 }
 
+// A standby may have shown the commit under way already, before the writer has its answer.
+Task<Result<void>> StoredJournal::confirm_own_end() {
+  const Epoch epoch = writer_->epoch();
+  if (writer_->end().txid > log_->end().txid) CO_TRY(co_await log_->step(StoreRead::kFresh));
+  co_return co_await log_->look(epoch);
+}
+
 // A writer without a successor knows the end. Others have to find it (S19).
 Task<Result<LogPosition>> StoredJournal::find_newest_end() {
   const bool leads = writer_ != nullptr;
-  Task<Result<void>> asking = leads ? log_->look(writer_->epoch()) : log_->catch_up();
+  Task<Result<void>> asking = leads ? confirm_own_end() : log_->catch_up();
   const Result<void> known = co_await std::move(asking);
   if (known) co_return log_->end();
   const ErrorCode code = known.error().code();

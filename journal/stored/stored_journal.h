@@ -46,6 +46,7 @@ class StoredJournal final : public Journal {
   Task<Result<kj::Own<JournalWriter>>> take_over(WriterClaim claim);
   Task<Result<Epoch>> claim_epoch(std::string record, std::optional<Epoch> silent);
   Task<Result<Outcome>> find_outcome(Ticket ticket);
+  Task<Result<void>> confirm_own_end();
   Task<Result<LogPosition>> find_newest_end();
 
   kj::Own<StoredLog> log_;

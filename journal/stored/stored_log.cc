@@ -380,12 +380,17 @@ Task<Result<void>> StoredLog::list_segments() {
   const Turns::Turn turn = co_await listing_.take();
   StoreNames before;
   int equal = 0;
+  std::string missing;
   while (true) {
     CO_ASSIGN_OR_RETURN(StoreNames names,
                         co_await objects_.list(kSegmentsFolder, "", listing_time_max()));
     equal = names == before ? equal + 1 : 1;
+    before = names;
+    // It was not durable when this call began, or it is purged and a newer one is listed now.
+    const auto is_segment = [](const auto& name) { return parse_segment_name(name).has_value(); };
+    const auto newest = std::find_if(names.rbegin(), names.rend(), is_segment);
+    if (newest != names.rend() && *newest == missing) newest->clear();
     ListedSegments listed = listed_segments(names, start_.position.txid);
-    before = std::move(names);
     if (listed.has_gap && equal < kEqualListings) continue;
     if (listed.segments.empty() && segments_.empty() && !listed.has_gap) co_return ok();
     if (listed.segments.empty() && listed.has_gap) {
@@ -393,20 +398,24 @@ Task<Result<void>> StoredLog::list_segments() {
       if (restarted) co_return ok();
     }
     if (bears_damage_) co_await drop_damaged_ends(listed.segments);
-    const Result<void> adopted = co_await adopt(std::move(listed.segments));
+    const Result<void> adopted = co_await adopt(std::move(listed.segments), missing);
     if (adopted || adopted.error().code() != ErrorCode::kNotFound) co_return adopted;
     if (equal >= kEqualListings) co_return fail(ErrorCode::kDamaged, adopted.error().text());
   }
 }
 
-Task<Result<void>> StoredLog::adopt(std::map<TxId, StoredSegment> listed) {
+// `missing` gets the name of the newest segment, if that has no head.
+Task<Result<void>> StoredLog::adopt(std::map<TxId, StoredSegment> listed, std::string& missing) {
   if (listed.empty() || listed.rbegin()->second.last < packed_.position.txid)
     co_return fail(ErrorCode::kNotFound,
                    address() + " has lost its newest segment: restore the journal from a backup");
+  const auto back = listed.rbegin();
+  const Result<ObjectHead> found = co_await segment_head(back->first, back->second.last);
+  if (!found) missing = finalized_name(back->first, back->second.last);
+  CO_TRY(found);
+  const ObjectHead& newest = *found;
   CO_ASSIGN_OR_RETURN(const ObjectHead oldest,
                       co_await segment_head(listed.begin()->first, listed.begin()->second.last));
-  CO_ASSIGN_OR_RETURN(const ObjectHead newest,
-                      co_await segment_head(listed.rbegin()->first, listed.rbegin()->second.last));
   for (auto& [first, segment] : listed)
     if (segments_.contains(first)) segment.head = std::move(segments_.at(first).head);
   listed.begin()->second.head = oldest;

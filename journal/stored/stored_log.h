@@ -109,9 +109,9 @@ class StoredLog {
   Task<Result<TailObject>> decode_object(TxId first, StoreBytes bytes);
   Result<void> take(TailObject object);
   void confirm(TailObject object);
-  Task<Result<void>> adopt(std::map<TxId, StoredSegment> listed);
   Task<Result<bool>> adopt_restart(TxId mark);
   Task<void> drop_damaged_ends(std::map<TxId, StoredSegment>& listed);
+  Task<Result<void>> adopt(std::map<TxId, StoredSegment> listed, std::string& missing);
   void forget_packed_objects();
 
   StoredObjects objects_;

@@ -76,7 +76,7 @@ Task<Result<void>> StoredWriter::create_fence(std::string epoch_start) {
   if (tip.epoch >= epoch_)
     co_return fail(ErrorCode::kFenced, fmt::format("{}: a writer of epoch {} has taken over",
                                                    log_.address(), tip.epoch.value));
-  if (!options_.moves) CO_TRY(check_stored_home(log_));
+  CO_TRY(check_stored_home(log_));
   CO_TRY(read_configuration(log_.tip_configuration()));
   // A fence stays for good. So it ends the old segment, and needs no SegmentStart with a schema.
   std::vector<FramePtr> frames;

@@ -26,8 +26,6 @@ struct StoredWriterOptions {
   std::uint64_t segment_bytes = std::uint64_t{8} << 20;
   std::uint64_t segment_objects = 1000;
   std::chrono::nanoseconds commit_interval{0};  // between the beginnings of two commits, at least
-  Epoch epoch_min;                              // for a move: above all epochs of the source
-  bool moves = false;  // a move leads also while the store is not the journal's home
 };
 
 class StoredWriter final : public JournalWriter {

@@ -347,6 +347,25 @@ TEST_F(InStore, a_deposed_writer_does_not_know_the_newest_end) {
   EXPECT_EQ(code_of(wait(old.journal->newest_end())), ErrorCode::kBusy);
 }
 
+TEST_F(InStore, the_newest_end_of_the_writer_is_not_behind_that_of_a_standby) {
+  Process& writer = lead();
+  Gate& answer = hold_answers(writer, Call::kCreate, "tail/");
+  auto appended = append(writer, "a");
+  reach(answer);
+  const LogPosition shown = must(wait(open().journal->newest_end()));
+  EXPECT_EQ(must(wait(writer.journal->newest_end())), shown);
+}
+
+TEST_F(InStore, a_segment_that_is_listed_before_it_is_durable_is_no_damage) {
+  Process& writer = lead();
+  Gate& head = hold_requests(writer, Call::kCreate, "segments/");
+  commit(writer, {"a"});
+  reach(head);
+  store_.faults = {.vanishes = 1000, .delay_max = 1h};
+  head.open();
+  EXPECT_THAT(history(), ElementsAre("a"));
+}
+
 TEST_F(InStore, a_hole_in_the_tail_is_damage_and_gets_no_fence) {
   Process& writer = lead();
   Process& standby = open();
