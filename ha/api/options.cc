@@ -9,6 +9,7 @@
 #include "ha/leader.h"
 #include "journal/journal_url.h"
 #include "journal/kinds/journal_folders.h"
+#include "journal/lease_setting.h"
 #include "journal/writer_name.h"
 
 namespace varve {
@@ -69,6 +70,10 @@ Result<void> check_options(const Options& o) {
   TRY(in_range("backup_interval", static_cast<std::uint64_t>(o.backup_interval.count()), 10,
                86'400'000));
   TRY(not_negative("segment_age_max", o.segment_age_max));
+  TRY(not_negative("commit_interval", o.commit_interval));
+  if (o.store_lease.count() != 0)
+    TRY(in_range("store_lease", std::max<std::int64_t>(0, o.store_lease.count()), kLeaseMin.count(),
+                 kLeaseMax.count()));
   TRY(not_negative("mark_delay", o.mark_delay));
   TRY(not_negative("checkpoint_interval", o.checkpoint_interval));
   return ok();

@@ -112,12 +112,14 @@ Task<Result<RecoveredState>> load_from(Seams seams, ImageDirectory& images, Jour
                              start.txid.value, why));
 }
 
-// False: there is none elsewhere either.
-Task<bool> fetch_image(Seams seams, ImageDirectory& images, Journal& journal, TxId newest) {
+// False: there is no good one elsewhere either. An error: there may be one, out of reach now.
+Task<Result<bool>> fetch_image(Seams seams, ImageDirectory& images, Journal& journal, TxId newest) {
   const TxId least = journal.start().txid;
   const TxId most = std::min(newest, journal.status().last);
   auto fetched = co_await images.fetch(least, most);
   if (!fetched) seams.log(LogLevel::kWarning, fetched.error().within("fetching an image").text());
+  if (!fetched && fetched.error().code() != ErrorCode::kDamaged)
+    co_return fail(fetched.error().within("fetching an image"));
   co_return fetched.value_or(false);
 }
 
@@ -130,11 +132,14 @@ Task<Result<RecoveredState>> load_newest_image(Seams seams, ImageDirectory& imag
   const bool begins_here = std::ranges::any_of(images.images(), [&](const ImageInfo& image) {
     return image.txid >= start && image.txid <= newest;
   });
-  if (!begins_here) co_await fetch_image(seams, images, journal, newest);
+  if (!begins_here) {
+    const Result<bool> brought = co_await fetch_image(seams, images, journal, newest);
+    if (!brought && start.value > 0) co_return fail(brought.error());
+  }
   auto loaded = co_await load_from(seams, images, journal, live, skipped, newest);
   if (loaded || !begins_here || loaded.error().code() != ErrorCode::kDamaged) co_return loaded;
-  const bool fetched = co_await fetch_image(seams, images, journal, newest);
-  if (!fetched) co_return loaded;
+  const Result<bool> fetched = co_await fetch_image(seams, images, journal, newest);
+  if (!fetched.value_or(false)) co_return loaded;
   co_return co_await load_from(seams, images, journal, live, skipped, newest);
 }
 
