@@ -43,7 +43,7 @@ if(VARVE_BUILD_FUZZ)
   target_link_libraries(write_seeds PRIVATE varve_fuzz)
   add_custom_target(fuzzers DEPENDS write_seeds)
   foreach(entry frame segment slot version control image toc chunk schema record operations stream
-                node answers members)
+                node answers members stored)
     add_executable(fuzz_${entry} libfuzzer_main.cc)
     target_compile_definitions(fuzz_${entry} PRIVATE VARVE_FUZZ_ENTRY="${entry}")
     target_link_libraries(fuzz_${entry} PRIVATE varve_fuzz)

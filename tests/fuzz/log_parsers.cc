@@ -12,6 +12,7 @@
 #include "editlog/format/version_file.h"
 #include "journal/node/upkeep/scrub_record.h"
 #include "journal/quorum/known_members.h"
+#include "journal/stored/stored_layout.h"
 #include "tests/fuzz/entry_points.h"
 #include "tests/fuzz/exact_bytes.h"
 #include "tests/fuzz/reseal.h"
@@ -97,6 +98,16 @@ bool run_sealed(Bytes input, Result<T> (*decode)(std::string_view, const std::st
   return false;
 }
 
+template <typename T>
+bool parse_stored(Result<T> (*decode)(Bytes, std::string_view), const std::string& text) {
+  const Result<T> decoded = decode(ExactBytes(as_bytes(text)).bytes(), "the object");
+  if (!decoded) return false;
+  const std::string again = encode(*decoded);
+  const Result<T> decoded_again = decode(as_bytes(again), "the object");
+  CHECK(decoded_again && encode(*decoded_again) == again, "what was decoded can be encoded");
+  return true;
+}
+
 }  // namespace
 
 bool run_frame(Bytes input) {
@@ -113,6 +124,15 @@ bool run_slot(Bytes input) {
 
 bool run_version(Bytes input) {
   return run_sealed(input, decode_version, encode_version);
+}
+
+bool run_stored(Bytes input) {
+  const auto parse = [](const std::string& text) {
+    return parse_stored(decode_stored_version, text) || parse_stored(decode_object_head, text);
+  };
+  const std::string text(as_text(input));
+  parse(seal_lines(text.substr(0, text.rfind("digest "))));
+  return parse(text);
 }
 
 bool run_members(Bytes input) {

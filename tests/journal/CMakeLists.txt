@@ -56,4 +56,10 @@ varve_test(journal
     quorum/full_member_test.cc
   LINKS varve_journal varve_base_real varve_base_sim rapidcheck)
 
-varve_test(stored SOURCES stored/stored_journal_test.cc LINKS varve_journal varve_base_sim)
+varve_test(stored
+  SOURCES stored/stored_journal_test.cc stored/stored_layout_test.cc
+  LINKS varve_journal varve_base_sim)
+if(VARVE_BUILD_TOOLS AND NOT VARVE_SANITIZE)  # tests/store starts the servers
+  target_sources(stored_test PRIVATE stored/real_store_test.cc)
+  target_link_libraries(stored_test PRIVATE varve_ha varve_process_test_support)
+endif()

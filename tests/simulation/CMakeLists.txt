@@ -66,6 +66,12 @@ add_executable(network_simulation network/main.cc)  # hosts on a bad network
 target_link_libraries(network_simulation PRIVATE varve_flags varve_simulation varve_seed_program)
 set_target_properties(network_simulation PROPERTIES VARVE_READS_NO_BYTES ON)
 
+# A journal in a store.
+add_executable(store_simulation cluster/hold_watch.cc
+  store/log_life.cc store/main.cc store/replicas_life.cc store/store_stage.cc)
+target_link_libraries(store_simulation PRIVATE varve_flags varve_ha varve_base_sim varve_seed_program)
+varve_quick_to_compile(store_simulation)
+
 # varve_seeds(TIER NAME PROGRAM ARGUMENT...): a test of the tier `quick` or `long`. The program itself
 # limits the processor time of each seed, which does not depend on how busy the machine is.
 function(varve_seeds tier name program)
@@ -99,7 +105,7 @@ else()
   varve_thousand_seeds(replica_simulation)
   set(many_seeds_test cluster/many_seeds_test.cc)
 endif()
-foreach(program simulation shared_simulation network_simulation)
+foreach(program simulation shared_simulation network_simulation store_simulation)
   varve_seeds(quick few_seeds ${program} --seeds 1..${few})
   varve_seeds(long seeds ${program} --seeds 1..${many})
 endforeach()
