@@ -14,6 +14,7 @@ constexpr std::array kKindRows = {
     KindRow{"file", JournalUrl::Kind::kFile, file_kind},
     KindRow{"shared", JournalUrl::Kind::kShared, shared_kind},
     KindRow{"quorum", JournalUrl::Kind::kQuorum, quorum_kind},
+    KindRow{"store", JournalUrl::Kind::kStored, stored_kind},  // also zk, s3 and hdfs
 };
 
 }  // namespace
@@ -23,7 +24,6 @@ std::span<const KindRow> journal_kinds() {
 }
 
 const JournalKind& kind_of(const JournalUrl& url) {
-  if (url.kind == JournalUrl::Kind::kStored) return stored_kind();
   const auto row = std::ranges::find(kKindRows, url.kind, &KindRow::parsed);
   CHECK(row != kKindRows.end(), static_cast<int>(url.kind));
   return row->kind();

@@ -47,11 +47,11 @@ class NoteLinks final : public ReplicaLinks {
   kj::Promise<void> leave() override { return write_last_note(); }
 
   bool nobody_writes() const override {
-    if (!is_recent(read_at_) || !is_recent(written_at_)) return false;
+    if (!reaches_the_store()) return false;
     if (board_.claimed() <= board_.place().unused) return true;
     const HeardNote* writer = board_.writer();
     if (writer != nullptr && !writer->note.is_active()) return true;
-    return *read_at_ - sign_at_ >= silence_needed();
+    return read_at_ && *read_at_ - sign_at_ >= silence_needed();
   }
 
   std::vector<wire::ReplicaInfo> replicas() const override {
@@ -85,6 +85,7 @@ class NoteLinks final : public ReplicaLinks {
   bool is_recent(std::optional<nanoseconds> sent_at) const {
     return sent_at && now() - *sent_at <= lease() * 3 / 4;
   }
+  bool reaches_the_store() const { return is_recent(read_at_) && is_recent(written_at_); }
 
   // --- The own note ---
 
@@ -193,9 +194,8 @@ class NoteLinks final : public ReplicaLinks {
     const Result<void> read = co_await board_.read_all();
     report(read, read_fails_);
     if (!read) co_return;
-    if (board_.claimed() != claimed) sign_at_ = now();
     // The writer may have had the same trouble with the store, so the count begins again.
-    if (!is_recent(read_at_) || !is_recent(written_at_)) sign_at_ = now();
+    if (!reaches_the_store() || board_.claimed() != claimed) sign_at_ = now();
     read_at_ = began;
     read_time_ = now() - began;
     take_wish();

@@ -46,7 +46,7 @@ Task<Result<LogPosition>> SharedEnd::announced() {
     if (record && record->active()) committed = record->committed;
   }
   CO_ASSIGN_OR_RETURN(const auto newer, co_await shared_.epochs().newer_than(epochs.back()));
-  if (newer) co_return end_has_moved();
+  if (newer.has_value()) co_return end_has_moved();
   co_return committed;
 }
 

@@ -31,6 +31,7 @@ varve_test(ha
     latest_reads_test.cc
     reader_groups_test.cc
     replaced_members_test.cc
+    replicas_without_nodes_test.cc
   LINKS varve_ha varve_base_sim
   LABELS thread)
 

@@ -1,19 +1,25 @@
 // What every kind of journal must do. The suite runs once for each row of the table of kinds.
+// Under `with_store` it also runs on a real store, in real time.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <chrono>
+#include <memory>
 #include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "base/real/real_seams.h"
 #include "base/tasks.h"
 #include "fsimage/image_names.h"
 #include "journal/kinds/journal_kind.h"
 #include "journal/kinds/place.h"
 #include "tests/journal/noting_watcher.h"
 #include "tests/journal/sim_cluster.h"
+#include "tests/store/real_store.h"
+#include "tests/support/sim_store.h"
+#include "tests/support/temp_directory.h"
 
 namespace varve {
 namespace {
@@ -29,6 +35,8 @@ struct KindFixture {
 std::optional<KindFixture> fixture_of_kind(const std::string& scheme) {
   if (scheme == "file") return KindFixture{"file:///rm/journal"};
   if (scheme == "shared") return KindFixture{"shared:///rm/journal"};
+  if (scheme == "store") return KindFixture{"store://a/rm"};
+  if (scheme == "real_store") return KindFixture{new_real_store_address()};
   if (scheme == "quorum")
     return KindFixture{"quorum://n1:8485,n2:8485,n3:8485/rm", [](SimCluster& cluster) {
                          cluster.start_all();
@@ -40,6 +48,7 @@ std::optional<KindFixture> fixture_of_kind(const std::string& scheme) {
 std::vector<std::string> schemes_of_kinds() {
   std::vector<std::string> schemes;
   for (const KindRow& row : journal_kinds()) schemes.emplace_back(row.scheme);
+  if (!new_real_store_address().empty()) schemes.emplace_back("real_store");
   return schemes;
 }
 
@@ -50,11 +59,18 @@ class EveryKind : public ::testing::TestWithParam<std::string> {
   void SetUp() override {
     const std::optional<KindFixture> fixture = fixture_of_kind(GetParam());
     if (!fixture) FAIL() << "the kind " << GetParam() << " has no fixture";
-    ASSERT_TRUE(fixture->address.starts_with(GetParam() + "://"));
     address_ = fixture->address;
     url_ = must(parse_journal_url(address_));
     options_.segment_bytes_max = 64u << 10;
     options_.disk_reserve_bytes = 0;
+    if (GetParam() == "real_store") {
+      directory_ = std::make_unique<TempDirectory>();
+      real_ = std::make_unique<RealSeams>();
+      return;
+    }
+    ASSERT_TRUE(address_.starts_with(GetParam() + "://"));
+    cluster_ = std::make_unique<SimCluster>();
+    stores_ = std::make_unique<SimStores>(cluster_->world());
     disk().add_directory("/rm");
     prepare_ = fixture->prepare;
   }
@@ -66,20 +82,31 @@ class EveryKind : public ::testing::TestWithParam<std::string> {
   }
   template <typename Work>
   auto wait(Work&& work) {
-    return cluster_.world().wait(kj::fwd<Work>(work));
+    using Value = decltype(cluster_->world().wait(kj::fwd<Work>(work)));
+    kj::Promise<Value> promise = kj::fwd<Work>(work);
+    return real_ ? promise.wait(real_->scope()) : cluster_->world().wait(kj::mv(promise));
   }
   const JournalKind& kind() const { return kind_of(url_); }
-  Seams seams() { return cluster_.client(); }
-  SimDisk& disk() { return cluster_.world().machine("rm1").disk(); }
-  // Then the journal has noted all that is committed.
-  void rest() { cluster_.world().run_for(std::chrono::seconds(3)); }
+  Seams seams() { return real_ ? real_->seams() : cluster_->client(); }
+  std::string local(const std::string& path) const {
+    return real_ ? directory_->path(path.substr(path.rfind('/') + 1)) : path;
+  }
+  SimDisk& disk() { return cluster_->world().machine("rm1").disk(); }
+  // Then the journal has noted all that is committed, and a follower has read it.
+  void rest() {
+    if (!real_) return cluster_->world().run_for(std::chrono::seconds(3));
+    Clock& clock = seams().clock;
+    const auto until = clock.now() + std::chrono::minutes(1);
+    while (follows_ && !error_ && read_upto_ < written_upto_ && clock.now() < until)
+      wait(clock.after(std::chrono::milliseconds(5)));
+  }
 
   void reign() {
-    if (prepare_ != nullptr) std::exchange(prepare_, nullptr)(cluster_);
+    if (prepare_ != nullptr) std::exchange(prepare_, nullptr)(*cluster_);
     writer_ = nullptr;
     opened_.images = nullptr;
     opened_.journal = nullptr;
-    opened_ = must(wait(kind().open(seams(), url_, options_, "/rm/images")));
+    opened_ = must(wait(kind().open(seams(), url_, options_, local("/rm/images"))));
     writer_ = must(wait(opened_.journal->become_writer({"writer", "host", {}})));
   }
   Result<FramePtr> append(const std::string& text) {
@@ -91,19 +118,21 @@ class EveryKind : public ::testing::TestWithParam<std::string> {
   LogPosition commit(const std::vector<std::string>& texts) {
     for (const std::string& text : texts) {
       writer_->roll();
-      must(append(text));
+      written_upto_ = must(append(text))->header().last();
     }
     rest();
     return writer_->committed();
   }
 
   void keep(const std::vector<FrameView>& frames) {
+    if (!frames.empty()) read_upto_ = frames.back().header->last();
     for (const FrameView& frame : frames)
       if (frame.header->frame_kind() == FrameKind::kData)
         for (TransactionCursor c = frame.transactions(); c.next();)
           read_.emplace_back(as_text(c.bytes()));
   }
   Task<void> read_on(kj::Own<FrameReader> reader) {
+    follows_ = true;
     while (!error_) {
       const auto frames = co_await reader->next();
       if (frames)
@@ -116,6 +145,7 @@ class EveryKind : public ::testing::TestWithParam<std::string> {
   JournalStatus follow(const FollowFrom& from) {
     kj::Own<JournalFollower> follower = kind().follow(seams(), url_, from);
     const JournalStatus status = must(wait(follower->begin()));
+    if (!from.txid) read_upto_ = status.last;
     reading_.add(read_on(kj::mv(follower)));
     rest();
     return status;
@@ -126,7 +156,12 @@ class EveryKind : public ::testing::TestWithParam<std::string> {
       keep(frames);
   }
 
-  SimCluster cluster_;
+  // Either the first two, or the other two.
+  std::unique_ptr<SimCluster> cluster_;
+  std::unique_ptr<SimStores> stores_;
+  std::unique_ptr<TempDirectory> directory_;
+  std::unique_ptr<RealSeams> real_;
+
   void (*prepare_)(SimCluster&) = nullptr;
   std::string address_;
   JournalUrl url_;
@@ -136,6 +171,9 @@ class EveryKind : public ::testing::TestWithParam<std::string> {
   kj::Own<JournalWriter> writer_;
   std::vector<std::string> read_;
   std::optional<Error> error_;
+  bool follows_ = false;
+  TxId read_upto_;
+  TxId written_upto_;
   Tasks reading_;
 };
 INSTANTIATE_TEST_SUITE_P(Kinds, EveryKind, ::testing::ValuesIn(schemes_of_kinds()),
@@ -260,7 +298,7 @@ TEST_P(EveryKind, leads_to_the_images_that_its_engine_saved) {
   const auto offers = wait(kind().offer_images(seams(), url_, journal));
   ASSERT_EQ(offers.empty(), kind().traits().has_files);
   if (offers.empty()) return;
-  auto copies = must(wait(open_own_images(seams(), "/copies", point.namespace_id)));
+  auto copies = must(wait(open_own_images(seams(), local("/copies"), point.namespace_id)));
   const ImageIntake intake{*copies, [](LogPosition) { return kj::Promise<Result<void>>(ok()); }};
   must(wait(offers.front().copy(intake)));
   EXPECT_EQ(must(wait(copies->peek(point.position.txid))).position, point.position);
@@ -272,10 +310,11 @@ TEST_P(EveryKind, is_fetched_into_a_directory) {
   writer_ = nullptr;
   opened_.images = nullptr;
   opened_.journal = nullptr;
+  const std::string copy = local("/copy");
   TransferOptions options;
   options.log = log_options(options_);
-  EXPECT_EQ(must(wait(fetch_journal(seams(), url_, "/copy", options, watcher_))).end, end);
-  url_ = must(parse_journal_url("file:///copy"));
+  EXPECT_EQ(must(wait(fetch_journal(seams(), url_, copy, options, watcher_))).end, end);
+  url_ = must(parse_journal_url("file://" + copy));
   follow({});
   EXPECT_THAT(read_, ElementsAre("a", "b"));
 }
@@ -287,6 +326,8 @@ TEST_P(EveryKind, is_not_made_by_a_look) {
   (void)wait(find_log(seams(), address_));
   (void)wait(find_images(seams(), address_));
   EXPECT_FALSE(wait(kind().fence(seams(), url_, "operator", "host")));
+  if (real_) return;
+  EXPECT_THAT(stores_->at("store://a/rm").names(""), ElementsAre());
   EXPECT_THAT(disk().list("/rm"), ElementsAre());
 }
 

@@ -2,9 +2,13 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <fstream>
+#include <iterator>
+
 #include "journal/kinds/replica_survey.h"
 #include "journal/notes/note.h"
 #include "tests/ha/note_replicas.h"
+#include "tests/support/test_paths.h"
 
 namespace varve {
 namespace {
@@ -325,6 +329,20 @@ TEST_F(NotesInStore, a_note_with_a_flipped_or_missing_byte_is_refused) {
     EXPECT_FALSE(decode_note(flipped)) << at;
     EXPECT_FALSE(decode_note(Bytes(whole).first(at))) << at;
   }
+}
+
+std::string golden_note(const std::string& name) {
+  std::ifstream in(source_path("tests/golden/1/notes/" + name), std::ios::binary);
+  return {std::istreambuf_iterator<char>(in), {}};
+}
+
+TEST(GoldenNotes, are_read) {
+  const Note note = decode_note(as_bytes(golden_note("note"))).value_or(Note());
+  EXPECT_EQ(note.replica.name, "rm0");
+  EXPECT_EQ(note.lease, kNoteLease);
+  EXPECT_TRUE(note.is_active());
+  EXPECT_EQ(decode_wish(as_bytes(golden_note("transfer"))).value_or(TransferWish()).to, "rm1");
+  EXPECT_EQ(decode_pause(as_bytes(golden_note("pause"))).value_or(ElectionPause()).seconds, 600U);
 }
 
 void shake_replicas_in_a_store(std::uint64_t first, std::uint64_t last) {
