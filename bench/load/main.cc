@@ -17,6 +17,7 @@
 #include "bench/load/packet_switch.h"
 #include "bench/load/replay_bench.h"
 #include "bench/load/replica_bench.h"
+#include "bench/load/store_bench.h"
 #include "bench/load/takeover_bench.h"
 #include "tools/console/exit_status.h"
 #include "tools/console/program_main.h"
@@ -86,6 +87,21 @@ void add_log(CLI::App& group, Command& chosen) {
       ->capture_default_str();
   command->add_flag("--rm", bench->rm,
                     "Use transactions of a resource manager, and apply them to its state");
+}
+
+void add_store(CLI::App& group, Command& chosen) {
+  auto [command, bench] = add<StoreBench>(
+      group, "store", "Compare a journal on a store with the store's bare calls", run_store_bench,
+      chosen);
+  command->add_option("--server", bench->scheme, "The server to start on loopback")
+      ->check(CLI::IsMember({"zk", "s3", "hdfs"}))
+      ->required();
+  command->add_option("--payload", bench->payload_bytes, "Bytes of a transaction")
+      ->check(CLI::Range(1, 4096))
+      ->capture_default_str();
+  command->add_option("--seconds", bench->seconds, "How long to measure each")
+      ->check(CLI::PositiveNumber)
+      ->capture_default_str();
 }
 
 void add_image(CLI::App& group, Command& chosen) {
@@ -281,6 +297,7 @@ void add_bench_commands(CLI::App& app, Command& chosen) {
   add_takeover(*group, chosen);
   add_failover(*group, chosen);
   add_replica(*group, chosen);
+  add_store(*group, chosen);
   add_chaos(*group, chosen);
   add_failover_life(app, chosen);
   add_network(app, chosen);

@@ -6,11 +6,9 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <atomic>
 #include <cerrno>
 #include <functional>
 #include <memory>
-#include <thread>
 
 #include "base/bytes.h"
 #include "base/check.h"
@@ -19,7 +17,7 @@
 #include "bench/load/bench_options.h"
 #include "bench/load/bench_report.h"
 #include "bench/load/filling.h"
-#include "bench/load/load.h"
+#include "bench/load/peak_memory.h"
 #include "bench/load/rm_workload.h"
 #include "rm/rm_state.h"
 
@@ -80,30 +78,6 @@ std::uint64_t bare_state_bytes(std::uint64_t transactions) {
   }
   return anonymous_bytes() - before;
 }
-
-// Records the highest anonymous memory of this process.
-class Peak {
- public:
-  Peak() : thread_([this] { watch(); }) {}
-  ~Peak() { stop(); }
-  std::uint64_t stop() {
-    over_ = true;
-    if (thread_.joinable()) thread_.join();
-    return peak_;
-  }
-
- private:
-  void watch() {
-    while (!over_) {
-      peak_ = std::max(peak_, anonymous_bytes());
-      sleep_for(0.01);
-    }
-  }
-
-  std::atomic<bool> over_{false};
-  std::uint64_t peak_ = 0;
-  std::thread thread_;
-};
 
 std::uint64_t opening_bytes(const Options& options) {
   const std::uint64_t before = anonymous_bytes();
