@@ -112,6 +112,7 @@ TEST_P(ByNotes, S18_a_successor_holds_only_when_a_sleeping_writer_does_not) {
   ASSERT_TRUE(all_[1].lead());
   EXPECT_TRUE(all_.holds(0));
   EXPECT_LT(all_.until([&] { return all_.holds(1); }), kNoteLease);
+  EXPECT_FALSE(all_.holds(0));
 }
 
 TEST_P(ByNotes, S18_a_very_short_reign_releases_nothing) {
