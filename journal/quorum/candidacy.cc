@@ -24,6 +24,7 @@ namespace varve {
 namespace {
 
 constexpr std::uint64_t kEpochsApart = 1024;
+constexpr std::chrono::nanoseconds kForQuickVoters = std::chrono::milliseconds(300);
 constexpr std::chrono::nanoseconds kAvoidAtMost = std::chrono::seconds(1);
 
 // One attempt: an epoch above every one that was seen, and the talks with all members about it.
@@ -41,8 +42,8 @@ class Attempt {
   Task<Result<WonReign>> run(Patience& patience) {
     for (const std::string& address : candidate_.addresses) talk_to(address);
     while (true) {
-      if (!epoch_) choose_epoch();
-      if (!epoch_ && !writer_alive_.empty() && !candidate_.claim.force)
+      choose_epoch();
+      if (!writer_alive_.empty() && !candidate_.claim.force)
         co_return fail(ErrorCode::kBusy, fmt::format("{} writes and is alive", writer_alive_));
       if (epoch_) {
         CO_ASSIGN_OR_RETURN(const std::optional<LogChoice> choice, choose_log(promised_));
@@ -135,6 +136,11 @@ class Attempt {
       problems_[address] = votes(address) ? "no promise yet" : "it answers, and has no vote";
       co_await changed(options_.node_patience);
     }
+    // If this attempt fails, a late promise would end the winner's reign (protocol R72).
+    const ElectionAids* aids = candidate_.claim.aids;
+    const auto until = seams_.clock.now() + kForQuickVoters;
+    while (aids != nullptr && aids->is_slow(address) && seams_.clock.now() < until)
+      co_await seams_.clock.after(options_.retry);
     wire::PromiseRequest request;
     request.epoch = *epoch_;
     request.writer = writer_;
@@ -207,15 +213,16 @@ class Attempt {
           seen->second.state.disk != member.disk)
         continue;
       ++answered;
-      if (seen->second.state.writer_alive.empty()) continue;
+      const wire::CopyState& state = seen->second.state;
+      if (state.writer_alive.empty() || state.promised_to == writer_) continue;
       ++hear_a_writer;
-      writer_alive = seen->second.state.writer_alive;
+      writer_alive = state.writer_alive;
     }
     // Without force no majority is asked that hears a writer (protocol R33).
     const std::size_t majority = majority_of(best->configuration);
     if (voters_of(best->configuration) - hear_a_writer < majority) writer_alive_ = writer_alive;
     if (!candidate_.claim.force) answered -= hear_a_writer;
-    if (answered < majority) return;
+    if (epoch_ || answered < majority) return;
     // Two candidates at the same time must not choose the same epoch: a node that promised it to
     // the loser would refuse the winner for its whole reign.
     epoch_ =

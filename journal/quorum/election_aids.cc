@@ -93,6 +93,12 @@ bool ElectionAids::avoids(const std::string& address) const {
          is_majority(reach().voters, links_.configuration());
 }
 
+bool ElectionAids::is_slow(const std::string& address) const {
+  ElectionLink* link = links_.find(address);
+  return link != nullptr &&
+         link->probe().usual() > kFarSlower * kQuickestCommit + 3 * reach().usual;
+}
+
 bool ElectionAids::is_cut_off(const std::vector<std::string>& owing) {
   if (!replaceable_) return false;
   std::uint64_t slow_disks = 0;  // they would keep any other writer waiting too

@@ -42,6 +42,8 @@ class ElectionAids {
   kj::Own<NodeConnection> take_connection(const std::string& address);
   // The probes of that node fail, while those of a majority pass.
   bool avoids(const std::string& address) const;
+  // That node answers much later than a majority does.
+  bool is_slow(const std::string& address) const;
 
   // For a writer whose oldest frame is late. `owing`: the addresses of the members that have not
   // acknowledged it. True: the writer's own links are the cause (R69).

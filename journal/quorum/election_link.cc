@@ -39,7 +39,10 @@ Task<void> ElectionLink::run() {
   std::chrono::nanoseconds retry = kRetryMin;
   while (true) {
     const Error ended = co_await connect();
-    if (heard_) retry = kRetryMin;
+    if (heard_) {
+      retry = kRetryMin;
+      probe_.hurry();
+    }
     answers_.clear();
     channel_ = nullptr;
     heard_.reset();

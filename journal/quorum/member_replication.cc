@@ -37,8 +37,9 @@ void MemberReplication::start() {
 
 Task<void> MemberReplication::run() {
   while (true) {
-    // A new connection would renew the lease.
-    while (log_.silent_behind()) co_await seams_.clock.after(options_.retry_min);
+    // A new connection would renew the lease. But a relay may be all that the commit waits for.
+    while (log_.silent_behind() && !progress_.relays)
+      co_await seams_.clock.after(options_.retry_min);
     const auto began = seams_.clock.now();
     const bool relayed = progress_.relays;
     const Error ended = co_await connect();

@@ -246,7 +246,10 @@ Task<void> QuorumWriter::watch() {
 
 // Protocol R73. A voter that has fallen silent counts as live, so a long wait is reason enough.
 void QuorumWriter::help_late_frame() {
-  if (members_.live_voters(configuration()) < majority_of(configuration()) ||
+  const bool one_fails = std::ranges::any_of(members_.all(), [this](const auto& member) {
+    return member->streaming() && avoids(member->member().address);
+  });
+  if (one_fails || members_.live_voters(configuration()) < majority_of(configuration()) ||
       commits_.waited() >= std::min(lease(), kLease) / 2)
     members_.hurry_voters();
 }

@@ -1,6 +1,7 @@
 // Writes go on, and the right replica leads, when links are far, lossy or partly broken.
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <chrono>
 #include <cstdint>
 #include <string>
@@ -156,6 +157,21 @@ TEST_F(BadNetwork, R72_one_of_two_far_replicas_wins_when_they_stand_at_one_momen
   const auto second = replica(2).core().lead(false);
   const auto third = replica(3).core().lead(false);
   EXPECT_LT(ms_until_written(), 1500);
+}
+
+TEST_F(BadNetwork, R72_a_candidate_asks_no_slow_voter_that_it_does_not_need) {
+  SimLink far;
+  far.delay = {milliseconds(70), milliseconds(70)};
+  set_links_of(1, far);
+  set_sync(milliseconds(100));  // the slow voter answers before the others have promised
+  rest(seconds(4));
+  kill_replica(1);
+  work(seconds(2));
+  EXPECT_EQ(reigns(), 2u);
+  const auto promises = std::ranges::count_if(world().log_lines(), [](const std::string& line) {
+    return line.starts_with("n1:") && line.ends_with("older writers are refused");
+  });
+  EXPECT_EQ(promises, 1) << "only to the first leader";
 }
 
 TEST_F(BadNetworkOfFive, R73_in_a_ring_the_writer_brings_frames_to_the_node_that_it_needs) {

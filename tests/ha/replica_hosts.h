@@ -21,13 +21,14 @@
 
 namespace varve {
 
-class SimHosts {
+class HostsWithReplicas {
  protected:
   using Time = std::chrono::nanoseconds;
   using Link = std::function<void(const std::string& from, const std::string& to)>;
 
   // Hosts count from 1.
-  SimHosts(unsigned hosts, std::uint64_t seed) : cluster_(seed, hosts, hosts + 1), waiting_(hosts) {
+  HostsWithReplicas(unsigned hosts, std::uint64_t seed)
+      : cluster_(seed, hosts, hosts + 1), waiting_(hosts) {
     set_delay(std::chrono::microseconds(200));
     for (unsigned host = 1; host <= hosts; ++host) {
       const std::string name = "rm" + std::to_string(host);
@@ -42,7 +43,7 @@ class SimHosts {
       };
     }
   }
-  ~SimHosts() noexcept {}
+  ~HostsWithReplicas() noexcept {}
 
   static void demand(bool holds, const std::string& or_else) {
     if (!holds) throw std::runtime_error(or_else);
@@ -209,9 +210,9 @@ class SimHosts {
   std::vector<std::unique_ptr<SimReplica>> replicas_;  // destroyed first
 };
 
-class ReplicaHosts : public ::testing::Test, protected SimHosts {
+class ReplicaHosts : public ::testing::Test, protected HostsWithReplicas {
  protected:
-  explicit ReplicaHosts(unsigned hosts = 3) : SimHosts(hosts, 1) {}
+  explicit ReplicaHosts(unsigned hosts = 3) : HostsWithReplicas(hosts, 1) {}
   ~ReplicaHosts() noexcept override {}
 };
 

@@ -35,10 +35,12 @@ struct NetworkSeedOptions {
   std::function<void(std::string_view)> trace;
 };
 
-class NetworkSeed : private SimHosts {
+class NetworkSeed : private HostsWithReplicas {
  public:
   NetworkSeed(const NetworkSeedOptions& options, SeedProgram::Counts& counts)
-      : SimHosts(options.seed % 3 == 0 ? 5 : 3, options.seed), options_(options), counts_(counts) {
+      : HostsWithReplicas(options.seed % 3 == 0 ? 5 : 3, options.seed),
+        options_(options),
+        counts_(counts) {
     cluster_.segment_bytes = 1u << 20;
     for (unsigned host = 1; host <= hosts(); ++host)
       replica(host).options.segment_bytes_max = cluster_.segment_bytes;
