@@ -24,6 +24,11 @@ foreach(scheme zk s3 hdfs)
     COMMAND with_store ${scheme} ${CMAKE_CURRENT_SOURCE_DIR}/real_store_suites
             $<TARGET_FILE:store_test> $<TARGET_FILE:stored_test> $<TARGET_FILE:ha_test>)
   set_tests_properties(store.suites_on_${scheme} PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 900 COST 100)
+
+  add_test(NAME store.demo_on_${scheme}
+    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/demo_loses_nothing $<TARGET_FILE:varve-demo> ${scheme})
+  set_tests_properties(store.demo_on_${scheme} PROPERTIES
+    SKIP_RETURN_CODE 77 TIMEOUT 900 LABELS long)
 endforeach()
 
 add_test(NAME store.zk_with_an_archive_on_hdfs
@@ -32,3 +37,8 @@ add_test(NAME store.zk_with_an_archive_on_hdfs
           $<TARGET_FILE:stored_test>)
 set_tests_properties(store.zk_with_an_archive_on_hdfs PROPERTIES
   SKIP_RETURN_CODE 77 TIMEOUT 900 LABELS long)
+
+add_test(NAME store.journal_check_passes_a_directory
+  COMMAND varve journal check ${CMAKE_CURRENT_BINARY_DIR}/checked)
+set_tests_properties(store.journal_check_passes_a_directory PROPERTIES
+  PASS_REGULAR_EXPRESSION "ok: a race for one name has one winner" FAIL_REGULAR_EXPRESSION "varve: ")

@@ -1,5 +1,6 @@
 varve_library(admin_tools
   SOURCES
+    check_command.cc
     fence_command.cc
     fetch_command.cc
     follow_command.cc

@@ -5,6 +5,7 @@
 
 #include "journal/admin/member_change.h"
 #include "journal/kinds/journal_kind.h"
+#include "tools/admin/check_command.h"
 #include "tools/admin/fence_command.h"
 #include "tools/admin/fetch_command.h"
 #include "tools/admin/follow_command.h"
@@ -193,6 +194,10 @@ void add_journal_commands(CLI::App& app, Command& chosen) {
   add_command(*group, "fence", "Take a new epoch, so that no older writer can go on",
               options_for(JournalsMeant::kOfManyMachines), journal_fence, chosen);
   add_members(*group, chosen);
+  add_command(*group, "check", "Test whether a store is fit for a journal, with 8 racing clients",
+              std::make_shared<JournalOptions>(), journal_check, chosen)
+      ->get_option("JOURNAL")
+      ->description("a zk://, s3:// or hdfs:// address, or /DIRECTORY");
 }
 
 }  // namespace varve

@@ -71,7 +71,7 @@ std::uint64_t ReplicaBoard::behind(std::size_t replica) const {
 }
 
 bool ReplicaBoard::all_follow() const {
-  for (std::size_t replica = 0; replica < kReplicas; ++replica)
+  for (std::size_t replica = 0; replica < replicas_used(); ++replica)
     if (behind(replica) > kFarBehind) return false;
   return true;
 }

@@ -49,7 +49,10 @@ struct ReplicaBoard {
   std::array<ReplicaRecord, kReplicas> replicas;
   std::array<ReignRecord, kReignsMax> reigns;
   std::atomic<std::uint64_t> reigns_begun{0};
-  std::atomic<bool> is_over{false};  // nobody submits anything more
+  std::atomic<bool> is_over{false};             // nobody submits anything more
+  std::atomic<std::size_t> replicas_unused{0};  // the last ones
+
+  std::size_t replicas_used() const { return kReplicas - replicas_unused; }
 
   // For the replica that has become the active one.
   ReignRecord& begin_reign(std::uint64_t replica, std::uint64_t position);

@@ -77,4 +77,11 @@ void print_commands(const std::string& directory, const std::string& log,
       shell_word(directory));
 }
 
+void print_store_commands(const std::string& address) {
+  const std::string varve = offer_varve();
+  fmt::print(
+      "The journal stays in the store until you remove it. Look at it:\n  {} log cat {} | tail\n",
+      varve, shell_word(address));
+}
+
 }  // namespace varve

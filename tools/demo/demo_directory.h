@@ -18,4 +18,7 @@ void print_sizes(const std::string& directory);
 void print_commands(const std::string& directory, const std::string& log,
                     const std::string& images);
 
+// The same for a journal on a store.
+void print_store_commands(const std::string& address);
+
 }  // namespace varve

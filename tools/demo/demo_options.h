@@ -9,7 +9,8 @@ namespace varve {
 
 struct DemoOptions {
   // Of one resource manager: "embedded" in its process, or a "quorum" of journal nodes that the
-  // demo starts. Empty: three resource managers that are a quorum themselves.
+  // demo starts. Empty: three resource managers that are a quorum themselves. For two on a
+  // store: its address, or "zk", "s3" or "hdfs" for a server that the demo starts.
   std::string journal;
   bool embedded = false;  // the same as --journal embedded
   std::string trace;      // CSV file; empty: the built-in generator
@@ -31,7 +32,7 @@ struct DemoLifeOptions {
   std::uint64_t seed = 0;
 };
 
-// One life of one of the three.
+// One life of one of the replicas.
 struct DemoReplicaOptions {
   std::string name;
   std::uint64_t number = 0;  // from 0

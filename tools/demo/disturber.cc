@@ -28,7 +28,7 @@ Result<std::string> Disturber::begin(Disturbance what, ReplicaHost& replica) {
       replica.pause();
       return fmt::format("{} hangs (SIGSTOP)", name);
     case Disturbance::kCutOff:
-      network_.cut_off(replica.number());
+      network_->cut_off(replica.number());
       return fmt::format("{} is cut off from the others", name);
     case Disturbance::kKill:
       replica.kill();
@@ -51,7 +51,7 @@ Result<std::string> Disturber::end(Disturbance what, ReplicaHost& replica) {
       return fmt::format("{} goes on (SIGCONT), as a standby", name);
     case Disturbance::kCutOff:
       std::this_thread::sleep_for(kAway);
-      network_.rejoin();
+      network_->rejoin();
       return fmt::format("{} reaches the others again, and is a standby", name);
     case Disturbance::kKill:
       TRY(replica.start());
@@ -60,7 +60,7 @@ Result<std::string> Disturber::end(Disturbance what, ReplicaHost& replica) {
     case Disturbance::kLoseDisk:
       TRY(replica.erase_disk());  // not before, since the others have the same disk in fact
       TRY(replica.start());
-      TRY(readmit_node(journal_, network_.address(replica.number())));
+      if (network_ != nullptr) TRY(readmit_node(journal_, network_->address(replica.number())));
       TRY(replica.order("follow"));
       return fmt::format("{} is started with an empty disk, and has everything again", name);
   }

@@ -15,8 +15,8 @@ namespace varve {
 
 class Disturber {
  public:
-  // Both outlive it. `journal`: its URL.
-  Disturber(std::vector<ReplicaHost>& replicas, CuttableNetwork& network, std::string journal)
+  // Both outlive it. `journal`: its URL. On a store the network is null: nobody is cut off.
+  Disturber(std::vector<ReplicaHost>& replicas, CuttableNetwork* network, std::string journal)
       : replicas_(replicas), network_(network), journal_(std::move(journal)) {}
 
   // Returns what was done, in words.
@@ -27,7 +27,7 @@ class Disturber {
 
  private:
   std::vector<ReplicaHost>& replicas_;
-  CuttableNetwork& network_;
+  CuttableNetwork* network_;
   const std::string journal_;
 };
 

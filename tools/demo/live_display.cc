@@ -58,7 +58,7 @@ std::string LiveDisplay::state() {
   acknowledged_ = acknowledged;
   if (rate == 0) return "nobody acknowledges transactions now";
   std::string line = fmt::format("rm{} is active: {:.0f} transactions/s", reign->replica + 1, rate);
-  for (std::size_t replica = 0; replica < ReplicaBoard::kReplicas; ++replica)
+  for (std::size_t replica = 0; replica < board_.replicas_used(); ++replica)
     if (replica != reign->replica)
       line += fmt::format(", rm{} is {} behind", replica + 1, board_.behind(replica));
   return line;

@@ -3,6 +3,7 @@
 #include <iostream>
 #include <memory>
 
+#include "store/store_address.h"
 #include "tools/console/exit_status.h"
 #include "tools/console/program_main.h"
 #include "tools/demo/demo.h"
@@ -16,6 +17,30 @@ namespace {
 int complain(const Error& error) {
   std::cerr << "varve: " << error.text() << "\n";
   return kExitFailed;
+}
+
+// A take-over on a store waits for a lease, so that demo has each disturbance only once.
+constexpr std::uint64_t kStoreDemoKills = 6;
+constexpr std::uint64_t kStoreDemoTransactions = 200'000;
+
+bool names_a_store(const std::string& journal) {
+  return journal == "zk" || journal == "s3" || journal == "hdfs" || has_store_scheme(journal);
+}
+
+// Says what is wrong; empty: nothing.
+std::string check_demo_journal(const std::string& journal) {
+  if (journal == "embedded" || journal == "quorum" || names_a_store(journal)) return "";
+  return without_keys(journal) + " is not embedded, quorum, zk, s3, hdfs or the address of a store";
+}
+
+Result<bool> run_chosen_demo(DemoOptions options, const CLI::App& command) {
+  if (!names_a_store(options.journal))
+    return options.embedded || !options.journal.empty() ? run_demo(options)
+                                                        : run_replica_demo(options);
+  if (options.embedded) return fail(ErrorCode::kInvalidArgument, "--embedded uses no store");
+  if (command.count("--kills") == 0) options.kills = kStoreDemoKills;
+  if (command.count("--transactions") == 0) options.transactions = kStoreDemoTransactions;
+  return run_store_demo(options);
 }
 
 // The hidden commands that the demo uses to start the processes that it kills.
@@ -65,10 +90,13 @@ void add_demo_commands(CLI::App& app, Command& chosen) {
   command->add_flag("--embedded", options->embedded,
                     "only one resource manager, with a journal in its own process");
   command
-      ->add_option("--journal", options->journal,
-                   "only one resource manager; embedded: as --embedded; quorum: on three journal "
-                   "nodes, which the demo starts and also kills, one at a time")
-      ->check(CLI::IsMember({"embedded", "quorum"}));
+      ->add_option(
+          "--journal", options->journal,
+          "embedded: as --embedded; quorum: one resource manager on three journal "
+          "nodes, which the demo starts and also kills, one at a time; zk, s3 or hdfs: two on such "
+          "a server, which it starts and also kills; an address: two on a new path of your own "
+          "store. On a store the defaults are 6 kills and 200000 transactions")
+      ->check(check_demo_journal);
   command
       ->add_option("--trace", options->trace,
                    "replay this CSV file, which has the columns of openb_pod_list_default.csv")
@@ -85,10 +113,9 @@ void add_demo_commands(CLI::App& app, Command& chosen) {
       ->capture_default_str();
   command->add_option("--seed", options->seed, "seed of their random moments")
       ->capture_default_str();
-  command->final_callback([options, &chosen] {
-    chosen = [options] {
-      const bool alone = options->embedded || !options->journal.empty();
-      const Result<bool> fine = alone ? run_demo(*options) : run_replica_demo(*options);
+  command->final_callback([options, command, &chosen] {
+    chosen = [options, command] {
+      const Result<bool> fine = run_chosen_demo(*options, *command);
       if (!fine) return complain(fine.error());
       return *fine ? kExitFine : kExitFailed;
     };

@@ -2,20 +2,24 @@
 
 #include <fmt/format.h>
 #include <sys/resource.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <chrono>
 #include <cstdio>
 #include <functional>
 #include <memory>
+#include <span>
 #include <string>
 #include <thread>
 #include <vector>
 
 #include "base/result.h"
+#include "store/store_address.h"
 #include "tools/cluster/cuttable_network.h"
 #include "tools/cluster/journal_chores.h"
 #include "tools/cluster/replica_board.h"
+#include "tools/cluster/store_server.h"
 #include "tools/cluster/wait_until.h"
 #include "tools/demo/demo_directory.h"
 #include "tools/demo/disturbance_plan.h"
@@ -43,19 +47,37 @@ std::string journal_on(const CuttableNetwork& network) {
   return address_of("rm", nodes);
 }
 
+struct DemoJournal {
+  std::string address;
+  CuttableNetwork* network = nullptr;  // of a quorum
+  StoreServer* server = nullptr;       // of a store that the demo has started
+};
+
+// The demo must not write into somebody's journal or archive.
+Result<void> expect_unused(const StoreAddress& address) {
+  const Error used(ErrorCode::kExists, to_string(address) + " is in use; give the demo a new path");
+  if (address.scheme == "file")
+    return ::access((address.path + "/parts").c_str(), F_OK) == 0 ? fail(used) : ok();
+  ASSIGN_OR_RETURN(const std::shared_ptr<Store> store, open_builtin_store(address));
+  const Result<StoreBytes> version = store->get("VERSION", StoreRead::kFresh);
+  if (!version && version.error().code() != ErrorCode::kNotFound) return fail(version.error());
+  ASSIGN_OR_RETURN(const std::vector<std::string> parts, store->list("parts", ""));
+  return version || !parts.empty() ? fail(used) : ok();
+}
+
 class ReplicaDemo {
  public:
-  // The board and the network outlive it.
+  // The board, the network and the server outlive it.
   ReplicaDemo(const DemoOptions& options, std::string directory, ReplicaBoard& board,
-              CuttableNetwork& network, Sequence sequence)
+              DemoJournal journal, Sequence sequence)
       : options_(options),
         directory_(std::move(directory)),
-        journal_(journal_on(network)),
+        journal_(std::move(journal)),
         board_(board),
-        disturber_(replicas_, network, journal_),
+        disturber_(replicas_, journal_.network, journal_.address),
         judge_(board, std::move(sequence)) {
-    for (std::uint64_t number = 0; number < ReplicaBoard::kReplicas; ++number)
-      replicas_.emplace_back(options_of(number), network);
+    for (std::uint64_t number = 0; number < board.replicas_used(); ++number)
+      replicas_.emplace_back(options_of(number), journal_.network);
   }
 
   Result<bool> run();
@@ -66,9 +88,14 @@ class ReplicaDemo {
     return wait_until(what, condition, kPatienceMax, directory_ + "/rm*.log");
   }
 
+  std::span<const ReplicaRecord> records() const {
+    return {board_.replicas.data(), replicas_.size()};
+  }
+
   Result<void> start_all();
   Result<void> work(LiveDisplay& display);
   Result<void> disturb(Disturbance what, LiveDisplay& display);
+  Result<void> kill_server(LiveDisplay& display);
   void write_image(LiveDisplay& display);
   Result<void> note_last_states();
   Result<void> stop_all();
@@ -76,7 +103,7 @@ class ReplicaDemo {
 
   const DemoOptions options_;
   const std::string directory_;
-  const std::string journal_;
+  const DemoJournal journal_;
   ReplicaBoard& board_;
   std::vector<ReplicaHost> replicas_;
   Disturber disturber_;
@@ -90,7 +117,7 @@ DemoReplicaOptions ReplicaDemo::options_of(std::uint64_t number) const {
   options.number = number;
   options.directory = directory_ + "/" + options.name;
   options.board = directory_ + "/board";
-  options.journal = journal_;
+  options.journal = journal_.address;
   options.trace = options_.trace;
   options.transactions = options_.transactions;
   options.window = options_.window;
@@ -100,7 +127,7 @@ DemoReplicaOptions ReplicaDemo::options_of(std::uint64_t number) const {
 
 Result<void> ReplicaDemo::start_all() {
   for (ReplicaHost& replica : replicas_) TRY(replica.start());
-  TRY(format_journal(journal_));
+  if (journal_.network != nullptr) TRY(format_journal(journal_.address));
   for (ReplicaHost& replica : replicas_) TRY(replica.order("follow"));
   return wait("a replica was active", [this] { return board_.newest_reign() != nullptr; });
 }
@@ -123,7 +150,21 @@ Result<void> ReplicaDemo::work(LiveDisplay& display) {
               [this] { return board_.newest_reign()->is_over.load(); });
 }
 
+Result<void> ReplicaDemo::kill_server(LiveDisplay& display) {
+  journal_.server->kill();
+  display.say("the store's server is killed (SIGKILL)");
+  TRY(journal_.server->start_again());
+  const std::uint64_t before = board_.newest_reign()->counters.acknowledged;
+  TRY(wait("the work went on",
+           [&] { return board_.newest_reign()->counters.acknowledged > before; }));
+  display.say(fmt::format("the server is started again, and {} goes on",
+                          replicas_[board_.newest_reign()->replica].name()));
+  return ok();
+}
+
 Result<void> ReplicaDemo::disturb(Disturbance what, LiveDisplay& display) {
+  if (what == Disturbance::kCutOff && journal_.server != nullptr) return kill_server(display);
+  if (what == Disturbance::kCutOff && journal_.network == nullptr) what = Disturbance::kStop;
   ReplicaHost& replica = replicas_[board_.newest_reign()->replica];
   const auto began = std::chrono::steady_clock::now().time_since_epoch();
   const Result<std::string> done = disturber_.begin(what, replica);
@@ -160,7 +201,7 @@ Result<void> ReplicaDemo::note_last_states() {
   while (true) {
     for (ReplicaHost& replica : replicas_) TRY(replica.order(fmt::format("note {}", txid)));
     const auto applied = [](const ReplicaRecord& record) { return record.applied.load(); };
-    const auto [first, last] = std::ranges::minmax_element(board_.replicas, {}, applied);
+    const auto [first, last] = std::ranges::minmax_element(records(), {}, applied);
     // A replica that was behind may have caught up only after it noted its state.
     if (first->applied == txid && last->applied == txid) return ok();
     txid = last->applied;
@@ -180,15 +221,15 @@ Result<void> ReplicaDemo::stop_all() {
 bool ReplicaDemo::judge_last_states() {
   const Digest hash = board_.replicas.front().last.hash();
   bool equal = true;
-  for (const ReplicaRecord& record : board_.replicas) {
+  for (const ReplicaRecord& record : records()) {
     judge_.judge_last(record.last);
     equal = equal && record.last.hash() == hash;
   }
-  fmt::print("The three copies of the state are {} at transaction {}: digest {:016x}{:016x}.\n",
-             equal ? "equal" : "NOT EQUAL", board_.replicas.front().applied.load(), hash.high,
-             hash.low);
+  fmt::print("The {} copies of the state are {} at transaction {}: digest {:016x}{:016x}.\n",
+             replicas_.size() == 2 ? "two" : "three", equal ? "equal" : "NOT EQUAL",
+             board_.replicas.front().applied.load(), hash.high, hash.low);
   const std::uint64_t lost = judge_.lost();
-  print_sizes(directory_);
+  if (journal_.network != nullptr) print_sizes(directory_);
   fmt::print("\nlost {}, wrong {}\n\n", lost, judge_.wrong());
   return equal && lost == 0 && judge_.wrong() == 0;
 }
@@ -239,9 +280,43 @@ Result<bool> run_replica_demo(const DemoOptions& options) {
       "The files are in {}\n\n",
       directory);
   std::fflush(stdout);
-  ReplicaDemo demo(options, directory, *board, *network, std::move(sequence));
+  ReplicaDemo demo(options, directory, *board, {journal_on(*network), network.get()},
+                   std::move(sequence));
   ASSIGN_OR_RETURN(const bool fine, demo.run());
   print_commands(directory, "rm1/node/rm", "rm1/node/rm/images");
+  return fine;
+}
+
+Result<bool> run_store_demo(const DemoOptions& options) {
+  ASSIGN_OR_RETURN(Sequence sequence, Sequence::open(options.trace, UINT64_MAX, options.seed));
+  const bool is_users = has_store_scheme(options.journal);
+  if (is_users) {
+    ASSIGN_OR_RETURN(const ArchivedStoreAddress place,
+                     parse_archived_store_address(options.journal));
+    TRY(expect_unused(place.store));
+    if (place.archive) TRY(expect_unused(*place.archive));
+  }
+  ASSIGN_OR_RETURN(const std::string directory, make_demo_directory(options.keep));
+  std::unique_ptr<StoreServer> server;
+  if (!is_users) {
+    ASSIGN_OR_RETURN(server, StoreServer::start(options.journal, directory + "/server"));
+  }
+  const std::string address = is_users ? options.journal : server->address("rm");
+  ASSIGN_OR_RETURN(SharedMemory<ReplicaBoard> board,
+                   SharedMemory<ReplicaBoard>::create(directory + "/board"));
+  board->replicas_unused = ReplicaBoard::kReplicas - 2;
+  fmt::print(
+      "Varve demo: two resource managers, rm1 and rm2, keep the state of a cluster on\n{}\n"
+      "The log and the images are in that store. Again and again the active one is disturbed, and\n"
+      "the other one takes over when the lease has run out. The demo compares its state with all\n"
+      "transactions that were acknowledged before.\n"
+      "The local files are in {}\n\n",
+      address, directory);
+  std::fflush(stdout);
+  ReplicaDemo demo(options, directory, *board, {address, nullptr, server.get()},
+                   std::move(sequence));
+  ASSIGN_OR_RETURN(const bool fine, demo.run());
+  if (is_users) print_store_commands(address);
   return fine;
 }
 

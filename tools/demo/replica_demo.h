@@ -10,4 +10,7 @@ namespace varve {
 // Returns true when no transaction was lost and no state was wrong.
 Result<bool> run_replica_demo(const DemoOptions& options);
 
+// The same with two resource managers on the store of DemoOptions::journal.
+Result<bool> run_store_demo(const DemoOptions& options);
+
 }  // namespace varve

@@ -15,7 +15,7 @@ Result<void> ReplicaHost::start() {
     return fail(ErrorCode::kIo,
                 fmt::format("making the directory {}: {}", options_.directory, error.message()));
   ASSIGN_OR_RETURN(const unsigned port, process_.start(words_of(options_)));
-  network_->set_node(number(), process_.pid(), port);
+  if (network_ != nullptr) network_->set_node(number(), process_.pid(), port);
   return ok();
 }
 

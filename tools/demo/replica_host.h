@@ -16,10 +16,10 @@ namespace varve {
 
 class ReplicaHost {
  public:
-  // The network outlives it.
-  ReplicaHost(DemoReplicaOptions options, CuttableNetwork& network)
+  // The network outlives it. Null: the journal is on a store.
+  ReplicaHost(DemoReplicaOptions options, CuttableNetwork* network)
       : options_(std::move(options)),
-        network_(&network),
+        network_(network),
         process_(options_.name, options_.directory + ".log") {}
 
   const std::string& name() const { return options_.name; }

@@ -11,6 +11,7 @@
 #include <sstream>
 
 #include "base/result.h"
+#include "store/store_address.h"
 #include "tools/cluster/replica_board.h"
 #include "tools/cluster/replica_reporter.h"
 #include "tools/cluster/replica_service.h"
@@ -56,6 +57,7 @@ class ReplicaLife {
 };
 
 Result<unsigned> ReplicaLife::start_node() {
+  if (has_store_scheme(options_.journal)) return 0;  // a store needs no nodes
   EmbeddedNodeOptions node;
   node.name = options_.name;
   node.directory = options_.directory + "/node";

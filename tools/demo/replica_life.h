@@ -1,4 +1,4 @@
-// One life of one of the demo's three resource managers: a journal node and a replica in a process.
+// One life of one of the demo's resource managers: a replica, and on a quorum a journal node.
 //
 // It obeys these commands (see tools/cluster/replica_service.h):
 //
