@@ -92,25 +92,14 @@ TEST(DirectoryStore, keeps_the_contract_on_the_simulated_disk) {
               IsEmpty());
 }
 
-// A second client reads the object while the first one creates it.
-class CreateAndReadScenario final : public CrashScenario {
+class CreateObjectScenario final : public CrashScenario {
  public:
-  kj::Promise<Result<void>> run(SimWorld& world) override { return create_and_read(world); }
+  kj::Promise<Result<void>> run(SimWorld& world) override { return create(world); }
   kj::Promise<Result<void>> check(SimWorld& world) override { return compare(world); }
 
  private:
-  Task<void> read(SimWorld& world) {
+  Task<Result<void>> create(SimWorld& world) {
     auto store = directory_store(world.seams(), "/store");
-    while (!promised_) {
-      const Result<StoreBytes> found = co_await store->get("tail/1", StoreRead::kDurable);
-      if (found) promised_ = true;
-      co_await world.clock().after(10us);
-      if (++reads_ == 1000) co_return;
-    }
-  }
-  Task<Result<void>> create_and_read(SimWorld& world) {
-    auto store = directory_store(world.seams(), "/store");
-    const Task<void> reading = read(world);
     CO_TRY(co_await store->create("tail/1", as_bytes(bytes_)));
     promised_ = true;
     co_return co_await store->create("epochs/1", as_bytes(bytes_));
@@ -126,13 +115,23 @@ class CreateAndReadScenario final : public CrashScenario {
 
   const std::string bytes_ = std::string(1500, 'x');
   bool promised_ = false;
-  unsigned reads_ = 0;
 };
 
 TEST(DirectoryStore, has_a_whole_object_or_none_after_each_crash) {
   const CrashWalkReport report = walk_crashes(
-      [] { return std::make_unique<CreateAndReadScenario>(); }, {.operation_stride = 1});
+      [] { return std::make_unique<CreateObjectScenario>(); }, {.operation_stride = 1});
   EXPECT_TRUE(report.passed()) << report.text();
+}
+
+TEST(DirectoryStore, a_durable_read_syncs_the_name_that_a_dead_writer_left) {
+  SimWorld world;
+  auto folder = world.wait(world.disk().create_directory("/store")).value();
+  ASSERT_TRUE(world.wait(folder->create("VERSION")));
+  auto store = directory_store(world.seams(), "/store");
+  ASSERT_TRUE(world.wait(store->get("VERSION", StoreRead::kAny)));
+  ASSERT_FALSE(world.disk().unsynced().empty());
+  ASSERT_TRUE(world.wait(store->get("VERSION", StoreRead::kDurable)));
+  EXPECT_TRUE(world.disk().unsynced().empty());
 }
 
 enum class StoreFlaw : std::uint8_t { kNone, kNoCondition, kRace, kOnePage, kCuts, kThrows };
