@@ -56,7 +56,8 @@ Task<Result<void>> BackupThread::end_work(bool last_round) {
   Result<void> done;
   if (backup_ && last_round) {
     const Seams seams = loop_->seams();
-    done = co_await within<void>(seams.clock, kLastRoundMax, backup_->round(), "its last round");
+    done =
+        co_await within<void>(seams.clock, kLastRoundMax, backup_->last_round(), "its last round");
     if (!done) seams.log(LogLevel::kWarning, done.error().within("backup").text());
   }
   backup_.reset();

@@ -10,6 +10,7 @@
 #include "journal/kinds/journal_kind.h"
 #include "journal/kinds/shared_move.h"
 #include "journal/kinds/store_images.h"
+#include "journal/kinds/stored_view.h"
 #include "journal/lease_setting.h"
 #include "journal/local/directory_follower.h"
 #include "journal/local/local_journal.h"
@@ -263,8 +264,7 @@ struct SharedImages {
   static constexpr std::chrono::seconds kPatience{10};
 
   SharedImages(Seams seams, const std::string& home, std::uint64_t lineage)
-      : objects(seams, directory_store(seams, home + "/store_" + std::to_string(lineage)),
-                kPatience) {}
+      : objects(seams, directory_store(seams, shared_store_path(home, lineage)), kPatience) {}
 
   Task<Result<TxId>> oldest_kept(std::size_t keep) {
     CO_ASSIGN_OR_RETURN(const std::vector<TxId> kept, co_await images.counted(keep));
@@ -274,6 +274,12 @@ struct SharedImages {
   StoredObjects objects;
   StoredImages images{objects};
 };
+
+std::shared_ptr<StoredObjects> shared_objects(Seams seams, const std::string& home,
+                                              std::uint64_t lineage) {
+  const auto shared = std::make_shared<SharedImages>(seams, home, lineage);
+  return {shared, &shared->objects};
+}
 
 class SharedKind final : public DirectoryKind {
  public:
@@ -371,6 +377,22 @@ class SharedKind final : public DirectoryKind {
   Task<Result<LogVerification>> verify_files(Seams seams, JournalUrl url,
                                              VerifyProgress progress) const override {
     return verify_shared(seams, std::move(url.path), std::move(progress));
+  }
+
+  // Older versions have put no images into the directory.
+  Task<Result<FoundFiles>> find_images(Seams seams, JournalUrl url) const override {
+    const auto shared = co_await SharedDirectory::open_existing(seams, url.path);
+    if (shared) {
+      const auto objects = shared_objects(seams, url.path, (*shared)->lineage());
+      CO_ASSIGN_OR_RETURN(FoundFiles found, co_await stored_image_files(objects));
+      if (!found.names.empty()) co_return kj::mv(found);
+    }
+    co_return co_await DirectoryKind::find_images(seams, url);
+  }
+
+  Task<std::vector<OfferedImage>> offer_images(Seams seams, JournalUrl url,
+                                               JournalIdentity journal) const override {
+    return offer_images_among(shared_objects(seams, url.path, journal.lineage));
   }
 
   Task<Result<kj::Own<JournalTarget>>> open_target(Seams seams, JournalUrl url,

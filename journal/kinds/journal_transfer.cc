@@ -286,8 +286,9 @@ Task<Result<kj::Own<JournalTarget>>> open_new_home(Seams seams, JournalUrl from,
                                                    WorkWatcher& watcher) {
   const KindTraits traits = kind_of(to).traits();
   if (traits.has_nodes) CO_TRY(co_await check_right_to_write(seams, to, options.node_patience));
+  const bool beside = options.images.empty() && kind_of(from).traits().has_files;
   const ImageSearch search{.url = from,
-                           .folder = options.images,
+                           .folder = beside ? images_beside(from.path) : options.images,
                            .journal = {from.name, history.namespace_id, history.lineage},
                            .least = history.start.position.txid};
   history.image = std::bind_front(newest_good_image, seams, search);

@@ -138,6 +138,11 @@ Task<Result<void>> RunningBackup::round() {
   co_return done;
 }
 
+Task<Result<void>> RunningBackup::last_round() {
+  ending_ = true;
+  return round();
+}
+
 Task<Result<void>> RunningBackup::copy_and_tidy() {
   const std::chrono::nanoseconds began = seams_.clock.since_boot();
   const std::uint64_t began_us = seams_.clock.wall_us();
@@ -149,6 +154,7 @@ Task<Result<void>> RunningBackup::copy_and_tidy() {
     state_.status.txid = target_->log().end().txid;
     state_.complete_at = began;
     tell();
+    if (ending_) co_return ok();
     copied = co_await add_new_image();
   } else if (!ended_with(copied, ErrorCode::kNoSpace)) {
     co_return copied;
@@ -203,7 +209,14 @@ Task<Result<void>> RunningBackup::check_history() {
   const LogPosition start = source_->start().position;
   const LogPosition end = source_->end();
   if (start.txid == target_->log().tip().txid) CO_TRY(co_await target_->check_holds(start));
-  if (end.digest != Digest()) CO_TRY(co_await target_->check_holds(end));
+  if (end.digest != Digest()) co_return co_await target_->check_holds(end);
+  // A busy directory does not know the digest of its end. Another process may have been quicker
+  // than this one, or the journal has gone back.
+  if (end.txid < target_->log().tip().txid)
+    co_return fail(ErrorCode::kBusy,
+                   fmt::format("{} goes on behind the journal's txid {}; if the journal has gone "
+                               "back, name another place",
+                               target_->log().address(), end.txid.value));
   co_return ok();
 }
 

@@ -51,6 +51,8 @@ class RunningBackup {
   // Adds what is new, and removes what is too old. kExists: the target is no backup of this
   // journal.
   Task<Result<void>> round();
+  // A round that copies only what a restore needs, and removes nothing.
+  Task<Result<void>> last_round();
   // Makes a round in each interval in which `wanted` says so, and logs the failures. It never ends.
   Task<void> keep(std::function<bool()> wanted);
 
@@ -75,6 +77,7 @@ class RunningBackup {
   const BackupPlan plan_;
   const std::function<void(const BackupState&)> changed_;
   BackupState state_;
+  bool ending_ = false;
   kj::Own<JournalSource> source_;  // null: to be opened
   kj::Own<StoredIntake> target_;   // null: to be opened
 };

@@ -18,6 +18,11 @@ namespace varve {
 Task<Result<Transferred>> move_from_shared(Seams seams, std::string path, JournalUrl to,
                                            TransferOptions options, WorkWatcher& watcher);
 
+// The store with the images of a shared directory.
+inline std::string shared_store_path(const std::string& home, std::uint64_t lineage) {
+  return home + "/store_" + std::to_string(lineage);
+}
+
 // For a move into a directory that is missing or empty, or that an earlier run has left.
 Task<Result<kj::Own<JournalTarget>>> open_shared_target(Seams seams, std::string path,
                                                         CopiedHistory history,

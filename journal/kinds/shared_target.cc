@@ -84,7 +84,8 @@ class SharedTarget final : public JournalTarget {
   Task<Result<void>> bring_shared_image() {
     CO_ASSIGN_OR_RETURN(const std::optional<SourceImage> image, co_await image_to_bring(history_));
     if (!image) co_return ok();
-    StoredObjects objects(seams_, directory_store(seams_, home_->path()), std::chrono::seconds(10));
+    const std::string store = shared_store_path(home_->path(), history_.lineage);
+    StoredObjects objects(seams_, directory_store(seams_, store), std::chrono::seconds(10));
     StoredImages images(objects);
     const StoredImage facts{image->position(), image->reader->file_bytes()};
     co_return co_await images.put(facts, image->reader->trailer().self, image->pieces());

@@ -84,10 +84,11 @@ std::shared_ptr<StoredObjects> objects_of(const std::shared_ptr<StoredLog>& log)
   return {log, &log->objects()};
 }
 
-Task<Result<SavedImage>> fetch_from_store(std::shared_ptr<StoredLog> log, LogPosition position,
-                                          const ImageIntake& intake) {
+Task<Result<SavedImage>> fetch_from_store(std::shared_ptr<StoredObjects> objects,
+                                          LogPosition position, const ImageIntake& intake) {
   CO_TRY(co_await intake.check(position));
-  co_return co_await log->images().fetch(position.txid, intake.directory);
+  StoredImages images(*objects);
+  co_return co_await images.fetch(position.txid, intake.directory);
 }
 
 }  // namespace
@@ -147,16 +148,21 @@ Task<Result<FoundFiles>> find_stored_images(Seams seams, JournalUrl url) {
   co_return kj::mv(found);
 }
 
-Task<std::vector<OfferedImage>> offer_stored_images(Seams seams, JournalUrl url) {
+Task<std::vector<OfferedImage>> offer_images_among(std::shared_ptr<StoredObjects> objects) {
   std::vector<OfferedImage> offers;
-  const auto log = co_await open_for_its_images(seams, url);
-  if (!log) co_return offers;
-  const auto images = co_await (*log)->images().list();
-  if (!images) co_return offers;
-  for (const StoredImage& image : *images)
-    offers.push_back({image.position.txid, (*log)->address(),
-                      std::bind_front(fetch_from_store, *log, image.position)});
+  StoredImages images(*objects);
+  const auto listed = co_await images.list();
+  if (!listed) co_return offers;
+  for (const StoredImage& image : *listed)
+    offers.push_back({image.position.txid, objects->store().address(),
+                      std::bind_front(fetch_from_store, objects, image.position)});
   co_return offers;
+}
+
+Task<std::vector<OfferedImage>> offer_stored_images(Seams seams, JournalUrl url) {
+  const auto log = co_await open_for_its_images(seams, url);
+  if (!log) co_return std::vector<OfferedImage>();
+  co_return co_await offer_images_among(objects_of(*log));
 }
 
 }  // namespace varve

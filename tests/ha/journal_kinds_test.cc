@@ -296,7 +296,7 @@ TEST_P(EveryKind, leads_to_the_images_that_its_engine_saved) {
 
   const JournalIdentity journal{url_.name, point.namespace_id, point.lineage};
   const auto offers = wait(kind().offer_images(seams(), url_, journal));
-  ASSERT_EQ(offers.empty(), kind().traits().has_files);
+  ASSERT_EQ(offers.empty(), kind().traits().own_directory);
   if (offers.empty()) return;
   auto copies = must(wait(open_own_images(seams(), local("/copies"), point.namespace_id)));
   const ImageIntake intake{*copies, [](LogPosition) { return kj::Promise<Result<void>>(ok()); }};

@@ -13,6 +13,7 @@
 #include "tests/ha/ledger_machine.h"
 #include "tests/support/test_paths.h"
 #include "tests/tools/memory_file.h"
+#include "tools/cluster/store_server.h"
 #include "tools/console/subprocess.h"
 #include "varve/replica.h"
 
@@ -189,6 +190,48 @@ TEST_F(RealJournal, is_followed_by_the_command_which_tells_how_far_it_is) {
   }
   follower.kill_and_wait();
   expect_all_in_backup(top.path("backup"));
+}
+
+TEST_F(RealJournal, moves_through_nodes_and_all_real_stores_and_back_to_a_file) {
+  std::vector<std::unique_ptr<StoreServer>> servers;
+  for (const char* scheme : {"zk", "s3", "hdfs"}) {
+    auto server = StoreServer::start(scheme, top.path(scheme));
+    if (!server && server.error().code() == ErrorCode::kNotFound)
+      GTEST_SKIP() << server.error().text();
+    ASSERT_TRUE(server) << server.error().text();
+    servers.push_back(std::move(*server));
+  }
+  EmbeddedQuorum nodes;
+  ASSERT_NO_FATAL_FAILURE(nodes.start(top));
+  const std::string backup = servers[1]->address("backup");
+  std::string home = new_file_journal("first");
+  for (const std::string& next :
+       {nodes.url() + "2", servers[0]->address("rm"), servers[1]->address("rm"),
+        servers[2]->address("rm"), new_file_journal("last")}) {
+    SCOPED_TRACE(home);
+    Options options = options_for(home);
+    options.backup = backup;
+    options.backup_interval = 1s;
+    LedgerMachine state;
+    const auto started = Replica::start(options, {}, state);
+    ASSERT_TRUE(started) << started.error().text();
+    Replica& replica = **started;
+    ASSERT_TRUE(home.starts_with("file") ? replica.lead().has_value() : leads_soon(replica));
+    replica.inspect([&] { EXPECT_EQ(state.entries(), acknowledged); });
+    commit(replica, 20);
+    ASSERT_TRUE(replica.checkpoint());
+    const TxId last = commit(replica, 3);
+    ASSERT_TRUE(comes_true([&] { return replica.status().backup.txid >= last; }))
+        << replica.status().backup.last_error;
+    ASSERT_TRUE(replica.close());
+    EXPECT_THAT(run({"journal", "format", "--from", home, next}), HasSubstr("moved: "));
+    EXPECT_FALSE(Engine::open(options_for(home), state));
+    home = next;
+    run({"log", "verify", home});
+    run({"image", "verify", home});
+  }
+  expect_all_in(home);
+  expect_all_in_backup(backup);
 }
 
 }  // namespace

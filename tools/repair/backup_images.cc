@@ -58,9 +58,9 @@ Task<Result<void>> back_up_image(JournalConsole& console, JournalUrl url, std::s
                                  JournalIdentity journal, const ImageIntake& backup) {
   const Seams seams = console.seams();
   std::vector<OfferedImage> offers;
-  if (folder.empty()) {
+  if (folder.empty() || kind_of(url).traits().has_files)
     offers = co_await kind_of(url).offer_images(seams, url, journal);
-  } else {
+  if (!folder.empty()) {
     CO_ASSIGN_OR_RETURN(const auto names, co_await names_in_folder(seams.disk, folder));
     for (const std::string& name : names)
       if (const auto txid = parse_image_name(name))

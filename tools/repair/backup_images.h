@@ -12,7 +12,8 @@
 
 namespace varve {
 
-// The images are those in `folder`, or without a folder those that the journal at `url` keeps.
+// The images are those in `folder`, and those that the journal at `url` keeps. With a folder, no
+// other machine is asked.
 Task<Result<void>> back_up_image(JournalConsole& console, JournalUrl url, std::string folder,
                                  JournalIdentity journal, const ImageIntake& backup);
 

@@ -90,6 +90,7 @@ Task<Result<void>> back_up_to_store(JournalConsole& console, JournalUrl journal,
   if (kind_of(journal).traits().has_files) {
     CO_ASSIGN_OR_RETURN(const auto found, co_await find_folders(console.seams().disk, journal, ""));
     plan.journal = found.url();
+    if (plan.images.empty()) plan.images = found.images;
   }
   TxId said;
   RunningBackup backup(console.seams(), plan, [&](const BackupState& state) {
