@@ -217,6 +217,16 @@ TEST_F(InStore, a_commit_that_may_still_arrive_is_never_called_refused) {
   EXPECT_EQ(must(wait(lead().journal->outcome(ticket))), Outcome::kNever);
 }
 
+TEST_F(InStore, own_bytes_that_are_not_durable_yet_are_no_commit) {
+  StoredObjects& objects = open().log().objects();
+  store_.faults.vanishes = 1000;
+  auto first_request = objects.store().create("tail/x", as_bytes("a"));
+  world_.run_for(store_.latency);
+  store_.faults = {};
+  must(wait(objects.create("tail/x", as_bytes("a"))));
+  EXPECT_TRUE(store_.objects.contains("tail/x"));
+}
+
 TEST_F(InStore, a_writer_goes_on_after_the_store_was_full) {
   Process& writer = lead();
   commit(writer, {"a"});
