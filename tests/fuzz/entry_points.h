@@ -27,7 +27,7 @@ bool run_segment(Bytes input);     // a segment file, in progress or finalized
 bool run_slot(Bytes input);        // one slot
 bool run_version(Bytes input);     // VERSION
 bool run_members(Bytes input);     // members
-bool run_stored(Bytes input);      // VERSION or a head, in a store
+bool run_stored(Bytes input);      // VERSION, a head or a note, in a store
 bool run_control(Bytes input);     // a control transaction
 bool run_image(Bytes input);       // an image file
 bool run_toc(Bytes input);         // an image's table of contents

@@ -11,6 +11,7 @@
 #include "editlog/format/slots.h"
 #include "editlog/format/version_file.h"
 #include "journal/node/upkeep/scrub_record.h"
+#include "journal/notes/note.h"
 #include "journal/quorum/known_members.h"
 #include "journal/stored/stored_layout.h"
 #include "tests/fuzz/entry_points.h"
@@ -128,7 +129,9 @@ bool run_version(Bytes input) {
 
 bool run_stored(Bytes input) {
   const auto parse = [](const std::string& text) {
-    return parse_stored(decode_stored_version, text) || parse_stored(decode_object_head, text);
+    return parse_stored(decode_stored_version, text) || parse_stored(decode_object_head, text) ||
+           decode_note(as_bytes(text)) || decode_wish(as_bytes(text)) ||
+           decode_pause(as_bytes(text));
   };
   const std::string text(as_text(input));
   parse(seal_lines(text.substr(0, text.rfind("digest "))));

@@ -50,6 +50,11 @@ class NfsDisk final : public Disk {
  public:
   explicit NfsDisk(SimDisk& server) : server_(server) {}
 
+  // The client has listed the directory just before that file was made.
+  void list_without(const std::string& path, const std::string& name) {
+    std::erase(listings_[path] = server_.list(path), name);
+  }
+
   kj::Promise<Result<kj::Own<Directory>>> open_directory(std::string path) override {
     return server_.open_directory(path).then([this, path](Result<kj::Own<Directory>>&& opened) {
       const auto& listing = listings_.try_emplace(path, server_.list(path)).first->second;
@@ -139,16 +144,12 @@ TEST_F(DiskAccidents, the_newest_end_is_never_that_of_an_old_listing) {
     EXPECT_EQ(world_.wait(standby->newest_end()).value(), acknowledged);
     world_.disk().inject(
         {.op = SimOp::kRemove, .path_part = log_path(2) + "/edits", .times = SimFault::kForever});
-    // The old segment keeps its name for a while.
-    world_.disk().inject({.op = SimOp::kRename,
-                          .path_part = segments_of(2).back(),
-                          .error = 0,
-                          .delay = std::chrono::seconds(1)});
     if (new_writer) lead(1);
     at(0).writer->roll();
     append(new_writer ? 1 : 0, {"c"});
+    world_.run_for(std::chrono::milliseconds(50));
+    if (!new_writer) nfs.list_without(log_path(2), segments_of(2).back());
     EXPECT_FALSE(world_.wait(standby->newest_end())) << new_writer;
-    world_.run_for(std::chrono::seconds(2));
     world_.disk().clear_faults();
   }
 }
