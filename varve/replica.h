@@ -8,12 +8,12 @@
 //   auto replica = varve::Replica::start(options, roles, state);  // returns as a standby
 //
 // On a quorum the replicas elect by themselves: when the active one dies, another one leads some
-// milliseconds later. Or the election is yours (ZooKeeper's, etcd's, an operator's): then call
-// lead(). Two replicas that both lead harm nothing, for lead() fences the one before.
+// milliseconds later. In a store, and on shared:///DIR?elect=yes, that takes a lease. Or the
+// election is yours (ZooKeeper's, etcd's, an operator's): then call lead(). Two replicas that both
+// lead harm nothing, for lead() fences the one before.
 //
-// On a quorum and in a shared directory any number of replicas follow. A file: journal belongs to
-// one process at a time: its only replica starts as a standby and may lead, and a second one is
-// refused with kLocked.
+// Any number of replicas may follow. Only a file: journal belongs to one process at a time: its
+// replica starts as a standby and may lead, and a second one is refused with kLocked.
 #pragma once
 
 #include <chrono>
@@ -42,11 +42,10 @@ class Reign {
   // Ask before each effect on the outside world. While it is true, it is false at every other
   // replica. It begins to be true up to a third of a second after active() is called, and it is
   // false when this process has stood still, or has lost the majority of the journal nodes. The
-  // answer is of the past when you read it: so let other machines check the epoch too. On a
-  // shared: journal it is always false. Any thread; takes some nanoseconds.
+  // answer is of the past when you read it: so let other machines check the epoch too. Without
+  // journal nodes it begins later: see docs/elections.md. Any thread; takes some nanoseconds.
   bool holds() const;
-  // Waits until holds() is true. kNotActive: the reign is over; kInvalidArgument: on a shared:
-  // journal.
+  // Waits until holds() is true. kNotActive: the reign is over.
   Result<void> wait_until_it_holds() const;
 
  private:
@@ -61,7 +60,7 @@ struct ReplicaOptions {
   // Where this replica's clients reach it. Varve only hands it on: see Replica::active().
   std::string address;
   enum class Elector : std::uint8_t {
-    kLeases,  // the journal nodes. They are there on a quorum only; elsewhere the caller elects.
+    kLeases,  // the replicas. On file:, and on shared: without ?elect=yes, the caller elects.
     kCaller,  // you, by lead() and step_down()
   };
   Elector elector = Elector::kLeases;
@@ -117,7 +116,7 @@ struct AtLeast {
 };
 
 // Asks for a view that shows every transaction that was acknowledged before the call, to whomever.
-// It costs a question to the journal nodes. On a shared: journal nobody can answer it.
+// It costs a question to the journal.
 struct Latest {
   std::chrono::milliseconds within{1000};  // 0 .. 1 h
 };
@@ -150,8 +149,8 @@ class Replica : public Engine {
   // stands only when no other one can, for a second at first. That time doubles with each call.
   virtual Result<void> resign(const std::string& why) = 0;
 
-  // Which replica leads, as the journal nodes know. kNotFound: none does now. On a directory only
-  // the active replica itself can answer.
+  // Which replica leads, as the journal knows. kNotFound: none does now. On a directory without
+  // ?elect=yes only the active replica itself can answer.
   virtual Result<ActiveReplica> active() const = 0;
   // Lets the replica of that name lead instead of this one, and returns when it does. What is
   // submitted meanwhile fails with kNotActive. Errors: kNotActive: this replica does not lead;
@@ -163,7 +162,7 @@ class Replica : public Engine {
   virtual View view() const = 0;
   // Waits for a view with that transaction. kBusy: there is none within the time; kClosed.
   virtual Result<View> view(AtLeast wanted) const = 0;
-  // The same. Also kInvalidArgument: on a shared: journal, and on "varve-loop".
+  // The same. Also kInvalidArgument: on "varve-loop".
   virtual Result<View> view(Latest wanted) const = 0;
 };
 
