@@ -17,6 +17,7 @@ namespace varve {
 namespace {
 
 constexpr std::size_t kReasonBytesMax = 1000;
+constexpr unsigned kOvertakenMax = 10;
 
 Result<void> check_belongs(const ImagePoint& point, const Journal& journal) {
   if (point.namespace_id != journal.namespace_id())
@@ -147,7 +148,19 @@ Task<Result<void>> StateRecovery::begin() {
   // Protocol R46. The record that raised the level may lie below the image.
   CO_TRY(check_level(journal_.configuration()));
   if (!live_.is_good()) CO_TRY(co_await load());
-  CO_TRY(co_await advance());
+  Result<void> advanced = co_await advance();
+  // The writer may purge the log during the replay. It has a newer image then.
+  for (unsigned again = 0; again < kOvertakenMax && !advanced; ++again) {
+    if (advanced.error().code() != ErrorCode::kNotFound ||
+        live_.position().txid >= journal_.start().txid)
+      break;
+    seams_.log(LogLevel::kInfo, advanced.error().text() + "; a newer image is loaded");
+    const Result<LogPosition> end = co_await journal_.newest_end();
+    if (!end) break;
+    CO_TRY(co_await load());
+    advanced = co_await advance();
+  }
+  CO_TRY(advanced);
   // Before anything is written: who cannot go on deposes nobody.
   if (live_.failure() && live_.failure()->txid != asked_) co_return fail(refusal());
   co_return ok();

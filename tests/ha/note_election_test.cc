@@ -278,6 +278,35 @@ TEST_F(NotesInStore, S17_a_slow_candidate_is_left_alone) {
   EXPECT_THAT(all_[2].roles, IsEmpty());
 }
 
+Task<void> write_and_purge(SimReplica& writer, Clock& clock) {
+  for (int image = 0; image < 4; ++image) {
+    writer.submit_many(60);
+    co_await clock.after(kNoteLease / 2);
+    const auto written = co_await writer.core().checkpoint();
+    EXPECT_TRUE(written);
+  }
+  co_await clock.after(kNoteLease);
+}
+
+TEST_F(NotesInStore, a_start_that_a_purge_overtakes_loads_a_newer_image) {
+  all_.replace(1);
+  for (int segment = 0; segment < 4; ++segment) write(0);
+  all_.rest(2 * kNoteLease);
+  const std::string oldest = all_.store().names("parts/").at(0);
+  std::optional<kj::ForkedPromise<void>> purged;
+  all_.store().before = [&](const SimStoreCall& call) -> kj::Promise<Result<void>> {
+    if (call.sender != &all_.machine(1).clock() || call.name != oldest) return Result<void>();
+    if (!purged) purged = kj::Promise<void>(write_and_purge(all_[0], world_.clock())).fork();
+    return purged->addBranch().then([] { return Result<void>(); });
+  };
+  const Result<void> started = all_.start(1);
+  all_.store().before = nullptr;
+  ASSERT_TRUE(started) << started.error().text();
+  EXPECT_FALSE(all_.store().objects.contains(oldest));
+  all_.rest(kNoteLease);
+  EXPECT_EQ(all_[1].state(), all_[0].state());
+}
+
 TEST_F(NotesInStore, a_wish_that_stays_is_granted_once) {
   fail_calls(
       [](const auto& call) { return call.verb == call.kRemove && call.name == kWishObject; });

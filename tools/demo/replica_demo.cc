@@ -33,6 +33,8 @@ namespace {
 
 constexpr std::chrono::seconds kPatienceMax{120};
 constexpr std::chrono::milliseconds kJudgeInterval{100};
+constexpr std::chrono::milliseconds kTransferPause{200};
+constexpr int kTransferRetries = 30;
 constexpr int kJudgeNice = 10;  // the processors are the replicas'
 
 std::string in_words(std::chrono::nanoseconds time) {
@@ -166,8 +168,14 @@ Result<void> ReplicaDemo::disturb(Disturbance what, LiveDisplay& display) {
   if (what == Disturbance::kCutOff && journal_.server != nullptr) return kill_server(display);
   if (what == Disturbance::kCutOff && journal_.network == nullptr) what = Disturbance::kStop;
   ReplicaHost& replica = replicas_[board_.newest_reign()->replica];
-  const auto began = std::chrono::steady_clock::now().time_since_epoch();
-  const Result<std::string> done = disturber_.begin(what, replica);
+  auto began = std::chrono::steady_clock::now().time_since_epoch();
+  Result<std::string> done = disturber_.begin(what, replica);
+  // On a store the leader knows its standby only from notes, which are some seconds old.
+  for (int again = 0; !done && journal_.network == nullptr && again < kTransferRetries; ++again) {
+    std::this_thread::sleep_for(kTransferPause);
+    began = std::chrono::steady_clock::now().time_since_epoch();
+    done = disturber_.begin(what, replica);
+  }
   if (!done && what != Disturbance::kTransfer) return fail(done.error());
   if (!done) {
     display.say(done.error().text());  // it does no harm that an order is refused
