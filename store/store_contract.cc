@@ -132,8 +132,9 @@ class StoreContract {
     CO_ASSIGN_OR_RETURN(StoreNames names, co_await reader_.list("probe", after));
     std::erase_if(names, [this](const std::string& name) { return !name.starts_with(prefix_); });
     if (names == expected) co_return ok();
-    co_return breach(fmt::format("expected {} sorted names after \"{}\", and found another list of {}",
-                                 expected.size(), after, names.size()));
+    co_return breach(
+        fmt::format("expected {} sorted names after \"{}\", and found another list of {}",
+                    expected.size(), after, names.size()));
   }
 
   Task<Result<void>> race(std::string name) {

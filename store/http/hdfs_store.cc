@@ -62,9 +62,9 @@ Error error_of_hdfs(const HttpAnswer& answer) {
   };
   const auto error = [&](ErrorCode code, std::string_view text) {
     const bool hidden = message.empty() || names("oken") || names("delegation");
-    return Error(code, fmt::format("{} (HTTP {}{}{}{})", text, answer.status,
-                                   exception.empty() ? "" : " ", printable_line(exception),
-                                   hidden ? "" : ": " + message));
+    return Error(
+        code, fmt::format("{} (HTTP {}{}{}{})", text, answer.status, exception.empty() ? "" : " ",
+                          printable_line(exception), hidden ? "" : ": " + message));
   };
   if (exception == "FileNotFoundException") return {ErrorCode::kNotFound, "there is no such file"};
   if (exception == "FileAlreadyExistsException") return {ErrorCode::kExists, "the file exists"};
@@ -314,7 +314,8 @@ class HdfsStore final : public Store {
     std::unique_lock lock(mutex_);
     if (made_.contains(path)) return ok();
     lock.unlock();
-    const Result<HttpAnswer> made = node.ask("PUT", path, {{"op", "MKDIRS"}, {"permission", "700"}});
+    const Result<HttpAnswer> made =
+        node.ask("PUT", path, {{"op", "MKDIRS"}, {"permission", "700"}});
     if (has_code(made, ErrorCode::kExists))
       return fail(ErrorCode::kInvalidArgument, path + " is a file");
     TRY(made);

@@ -31,8 +31,9 @@ class XmlTexts {
         [](void* self, const char* name) {
           of(self).texts_[name].push_back(std::exchange(of(self).text_, ""));
         });
-    XML_SetCharacterDataHandler(
-        parser.get(), [](void* self, const char* text, int size) { of(self).text_.append(text, size); });
+    XML_SetCharacterDataHandler(parser.get(), [](void* self, const char* text, int size) {
+      of(self).text_.append(text, size);
+    });
     if (XML_Parse(parser.get(), as_text(document).data(), static_cast<int>(document.size()), 1) !=
         XML_STATUS_OK)
       texts_.clear();
@@ -251,7 +252,8 @@ class S3Store final : public Store {
 }  // namespace
 
 Result<std::shared_ptr<Store>> open_s3_store(const StoreAddress& address) {
-  if (address.endpoint.starts_with("http:") && !address.open && !is_loopback_url(address.endpoint)) {
+  if (address.endpoint.starts_with("http:") && !address.open &&
+      !is_loopback_url(address.endpoint)) {
     return fail(ErrorCode::kInvalidArgument,
                 "over http:// others can read the objects; use https://, or add open=yes to the "
                 "address");

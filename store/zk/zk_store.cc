@@ -191,8 +191,9 @@ class ZkStore final : public Store {
     if (error.code() == ErrorCode::kBusy || error.code() == ErrorCode::kClosed)
       return fail(ErrorCode::kIo, error.text());
     if (error.code() != ErrorCode::kPermission) return fail(error);
-    return fail(error.code(), error.text() + "; check the login in VARVE_ZK_AUTH or "
-                                             "VARVE_ZK_AUTH_FILE, and the node's ACL");
+    return fail(error.code(), error.text() +
+                                  "; check the login in VARVE_ZK_AUTH or "
+                                  "VARVE_ZK_AUTH_FILE, and the node's ACL");
   }
 
   const StoreAddress address_;
@@ -212,7 +213,8 @@ Result<std::shared_ptr<Store>> open_zk_store(const StoreAddress& address) {
   ASSIGN_OR_RETURN(std::string login, read_login());
   std::string certificates = address.tls ? environment_or("VARVE_ZK_TLS") : "";
   if (address.tls && !ZooKeeperSession::has_tls())
-    return fail(ErrorCode::kInvalidArgument, "this machine's libzookeeper_mt was built without TLS");
+    return fail(ErrorCode::kInvalidArgument,
+                "this machine's libzookeeper_mt was built without TLS");
   if (address.tls && std::ranges::count(certificates, ',') != 3) {
     return fail(ErrorCode::kInvalidArgument,
                 "for TLS set VARVE_ZK_TLS to AUTHORITIES,CERTIFICATE,KEY,PASSWORD");

@@ -137,7 +137,7 @@ class LoopbackStoreServer final : public StoreServer {
   Result<Subprocess> launch(SubprocessOptions command) const {
     const kj::AutoCloseFd log(
         ::open(log_path().c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600));
-    if (log < 0) return fail(os_error(errno, "opening " + log_path()));
+    if (log.get() < 0) return fail(os_error(errno, "opening " + log_path()));
     command.output = command.errors = log;
     return Subprocess::start(std::move(command));
   }
