@@ -40,7 +40,8 @@ class ReplicaCore final : public EngineCore {
   // All references outlive it.
   ReplicaCore(Seams seams, JournalOpener opener, LeaderConfig config, StateMachine& machine,
               SubmitQueue& queue, PublishedView& published, RoleEvents events);
-  ~ReplicaCore() noexcept(false) override {}
+  // An image under way uses the directory, which is destroyed before the checks.
+  ~ReplicaCore() noexcept(false) override { checks_.stop(); }
 
   // Brings the state to the end of what is known to be committed.
   Task<Result<void>> load();
