@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <functional>
 #include <optional>
+#include <utility>
 
 #include "base/check.h"
 #include "base/digest.h"
@@ -116,8 +117,17 @@ Task<Result<RecoveredState>> load_from(Seams seams, ImageDirectory& images, Jour
 // False: there is no good one elsewhere either. An error: there may be one, out of reach now.
 Task<Result<bool>> fetch_image(Seams seams, ImageDirectory& images, Journal& journal, TxId newest) {
   const TxId least = journal.start().txid;
-  const TxId most = std::min(newest, journal.status().last);
+  TxId most = std::min(newest, journal.status().last);
   auto fetched = co_await images.fetch(least, most);
+  // Newer checkpoints may have removed all images up to the end that this process knows.
+  for (unsigned again = 0; again < kOvertakenMax && least.value > 0; ++again) {
+    if (fetched ? *fetched : fetched.error().code() != ErrorCode::kNotFound) break;
+    const Result<LogPosition> end = co_await journal.newest_end();
+    if (!end && end.error().code() == ErrorCode::kBusy) fetched = fail(end.error());
+    const TxId known = std::exchange(most, std::min(newest, journal.status().last));
+    if (most == known) break;
+    fetched = co_await images.fetch(journal.start().txid, most);
+  }
   if (!fetched) seams.log(LogLevel::kWarning, fetched.error().within("fetching an image").text());
   if (!fetched && fetched.error().code() != ErrorCode::kDamaged)
     co_return fail(fetched.error().within("fetching an image"));

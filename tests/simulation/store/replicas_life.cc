@@ -63,13 +63,10 @@ class StoredReplicas {
     replica.options.extra_transactions_kept = 0;
     replica.options.images_kept = 1 + stage_.random().below(2);
     replica.on_reply = std::bind_front(&StoredReplicas::on_reply, this);
-    const StoreNames images = stage_.store().names("images/");
     const Result<void> started = replica.start();
     stage_.note(started ? "starts" : "failed starts", started ? name : started.error().text());
     if (started) return;
-    // A start that others overtake with their checkpoints may find no image for the log it knows.
-    const bool overtaken = images != stage_.store().names("images/");
-    stage_.require(started.error().code() != ErrorCode::kDamaged || overtaken,
+    stage_.require(started.error().code() != ErrorCode::kDamaged,
                    "false alarm: " + started.error().text());
     host.replica = nullptr;
   }
