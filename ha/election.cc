@@ -29,6 +29,7 @@ constexpr nanoseconds kForTheSuccessor = milliseconds(500);
 // Replicas that start at the same time see each other by then.
 constexpr nanoseconds kUntilTheTableIsFull = milliseconds(150);
 constexpr nanoseconds kTransferPatience = std::chrono::seconds(2);
+constexpr nanoseconds kNewsAgeMax = std::chrono::seconds(4);
 // When its standby() takes longer, the others must not count on this replica (protocol R52).
 constexpr milliseconds kSlowStop{100};
 // A replica that is further behind than the others does not stand while one of them can.
@@ -250,19 +251,31 @@ Task<void> Election::stand() {
 
 // --- Transfer ---
 
-Result<wire::ReplicaInfo> Election::successor(const std::string& name) const {
+Result<wire::ReplicaInfo> Election::successor(const std::string& name, TxId applied) const {
   for (wire::ReplicaInfo& replica : links_->replicas()) {
     if (replica.name != name) continue;
     if (replica.role == wire::ReplicaRole::kUnfit)
       return fail(ErrorCode::kRefused, fmt::format("{} cannot lead: {}", name, replica.problem));
-    if (replica.applied.value + kFarBehind < core_.applied().value)
+    if (replica.applied.value + kFarBehind < applied.value)
       return fail(ErrorCode::kBusy,
                   fmt::format("{} is {} transactions behind: wait until it has caught up", name,
-                              core_.applied().value - replica.applied.value));
+                              applied.value - replica.applied.value));
     return std::move(replica);
   }
   return fail(ErrorCode::kNotFound, fmt::format("no replica of the name {} is connected to {}",
                                                 name, links_->meeting_place()));
+}
+
+// Under load a standby seems far behind only because its news is old.
+Task<Result<wire::ReplicaInfo>> Election::await_successor(std::string name) {
+  const TxId applied = core_.applied();
+  const nanoseconds until = seams_.clock.now() + std::min(links_->lease() / 2, kNewsAgeMax);
+  while (true) {
+    Result<wire::ReplicaInfo> next = successor(name, applied);
+    if (next || next.error().code() != ErrorCode::kBusy || seams_.clock.now() >= until)
+      co_return next;
+    co_await links_->when_news().exclusiveJoin(seams_.clock.after(kLookInterval));
+  }
 }
 
 Task<Result<void>> Election::transfer_to(std::string name, Caller caller) {
@@ -272,7 +285,9 @@ Task<Result<void>> Election::transfer_to(std::string name, Caller caller) {
     co_return ok();
   }
   if (!epoch) co_return fail(ErrorCode::kNotActive, "transfer: this replica does not lead");
-  CO_ASSIGN_OR_RETURN(const wire::ReplicaInfo next, successor(name));
+  CO_ASSIGN_OR_RETURN(const wire::ReplicaInfo next, co_await await_successor(name));
+  if (core_.reign() != epoch)
+    co_return fail(ErrorCode::kNotActive, "transfer: this replica does not lead any more");
   successor_ = next.id;  // the others hear it before they hear that the writer has gone
   links_->tell();
   CO_TRY(co_await core_.step_down());

@@ -76,7 +76,8 @@ class Election final : private ElectionVoice {
   std::chrono::nanoseconds turn() const;
   // The other standbys that could commit, and are not far behind.
   std::vector<wire::ReplicaInfo> rivals() const;
-  Result<wire::ReplicaInfo> successor(const std::string& name) const;
+  Result<wire::ReplicaInfo> successor(const std::string& name, TxId applied) const;
+  Task<Result<wire::ReplicaInfo>> await_successor(std::string name);
 
   Seams seams_;
   ReplicaCore& core_;

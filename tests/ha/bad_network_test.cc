@@ -204,6 +204,16 @@ TEST_F(BadNetwork, R73_a_pull_that_hangs_does_not_stop_commits) {
   EXPECT_LT(ms_until_written(), 500);
 }
 
+TEST_F(BadNetwork, a_transfer_waits_for_news_of_a_standby_that_seems_far_behind) {
+  set_delay(milliseconds(50));
+  replica(1).submit_many(11'000);
+  for (const char* node : {"n1", "n2", "n3"}) network().block("rm2", node);
+  replica(1).settle();
+  network().heal_all(SimHeal::kDeliver);
+  const Result<void> done = world().wait(replica(1).elections().transfer_to("rm2"));
+  EXPECT_TRUE(done) << done.error().text();
+}
+
 TEST_F(BadNetwork, R74_a_reign_holds_on_slow_disks) {
   set_sync(milliseconds(400));
   work(seconds(2));
