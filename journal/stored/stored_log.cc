@@ -380,11 +380,13 @@ Task<Result<void>> StoredLog::list_segments() {
   const Turns::Turn turn = co_await listing_.take();
   StoreNames before;
   int equal = 0;
+  int misses = 0;  // of a head, with these equal listings
   std::string missing;
   while (true) {
     CO_ASSIGN_OR_RETURN(StoreNames names,
                         co_await objects_.list(kSegmentsFolder, "", listing_time_max()));
     equal = names == before ? equal + 1 : 1;
+    if (equal == 1) misses = 0;
     before = names;
     // It was not durable when this call began, or it is purged and a newer one is listed now.
     const auto is_segment = [](const auto& name) { return parse_segment_name(name).has_value(); };
@@ -400,7 +402,7 @@ Task<Result<void>> StoredLog::list_segments() {
     if (bears_damage_) co_await drop_damaged_ends(listed.segments);
     const Result<void> adopted = co_await adopt(std::move(listed.segments), missing);
     if (adopted || adopted.error().code() != ErrorCode::kNotFound) co_return adopted;
-    if (equal >= kEqualListings) co_return fail(ErrorCode::kDamaged, adopted.error().text());
+    if (++misses >= kEqualListings) co_return fail(ErrorCode::kDamaged, adopted.error().text());
   }
 }
 
