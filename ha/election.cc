@@ -192,8 +192,9 @@ nanoseconds Election::turn() const {
     const bool far_behind = own.applied.value + kFarBehind < rival.applied.value;
     const bool is_before = far_behind || rival.priority > own.priority ||
                            (rival.priority == own.priority && rival.name < own.name);
+    const nanoseconds its_round_trip = bounded_round_trip(rival.reach);
     if (is_last || (is_before && !is_slow(rival)))
-      wait += kTurn + links_->round_trip() + 2 * bounded_round_trip(rival.reach);
+      wait += kTurn + std::max(links_->round_trip(), its_round_trip) + 2 * its_round_trip;
   }
   return wait;
 }
@@ -219,19 +220,27 @@ bool Election::may_stand() const {
   return options_.stands && now >= retry_at_ && !for_another && !is_punished && !is_paused;
 }
 
+// The turn is counted anew when a candidate has come between, and follows the news of the rivals.
 Task<void> Election::run() {
+  std::optional<nanoseconds> free_since;
+  nanoseconds pause = kLookInterval;
   while (true) {
     kj::Promise<void> stopped = core_.teller().when_stopped().then([this] { links_->tell(); });
     co_await links_->when_news()
-        .exclusiveJoin(seams_.clock.after(kLookInterval))
+        .exclusiveJoin(seams_.clock.after(std::exchange(pause, kLookInterval)))
         .exclusiveJoin(kj::mv(stopped));
     look();
-    if (!may_stand()) continue;
-    if (const nanoseconds wait = is_successor() ? nanoseconds(0) : turn(); wait.count() > 0) {
-      co_await seams_.clock.after(wait);
-      look();
-      if (!may_stand()) continue;
+    if (!may_stand()) {
+      free_since.reset();
+      continue;
     }
+    const nanoseconds now = seams_.clock.now();
+    if (!free_since) free_since = now;
+    if (const nanoseconds rest = *free_since + turn() - now; rest.count() > 0 && !is_successor()) {
+      pause = std::min(rest, kLookInterval);
+      continue;
+    }
+    free_since.reset();
     co_await stand();
   }
 }
