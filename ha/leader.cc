@@ -180,10 +180,9 @@ kj::Promise<Result<TxId>> Leader::mark(const CheckpointMark& mark) {
                        done->fulfill(fail(frame.error()));
                      const bool nothing_framed =
                          !frame && frame.error().code() == ErrorCode::kNoSpace;
-                     if (nothing_framed)
-                       --in_flight_;
-                     else
-                       on_appended(std::move(frame), {}, 0);
+                     if (!nothing_framed) return on_appended(std::move(frame), {}, 0);
+                     --in_flight_;
+                     pump();  // transactions may have waited for the mark
                    }));
   return kj::mv(paf.promise);
 }
