@@ -122,8 +122,7 @@ class NetworkSeed : private HostsWithReplicas {
     const std::size_t before = reigns();
     if (std::exchange(lease_, lease) != lease) {
       happens("changes of the lease", fmt::format("{} ms", lease / milliseconds(1)));
-      const auto set = set_the_lease(std::chrono::duration_cast<milliseconds>(lease));
-      demand(set.has_value(), set ? "" : set.error().text());
+      change_lease();
     }
     happens(fmt::format("delays of {:3} ms", delay_ / milliseconds(1)));
     happens(fmt::format("syncs of {:3} ms", sync_ / milliseconds(1)));
@@ -131,6 +130,14 @@ class NetworkSeed : private HostsWithReplicas {
     set_sync(sync_);
     work(milliseconds(2500 + random().below(500)));
     demand(reigns() == before && leader() != 0, "a leader is deposed without a fault");
+  }
+  // A node may be level while its disk still hangs. It has no writer then.
+  void change_lease() {
+    for (const Time until = now() + seconds(30);; rest(seconds(1))) {
+      const auto set = set_the_lease(std::chrono::duration_cast<milliseconds>(lease_));
+      if (set) return;
+      demand(set.error().code() == ErrorCode::kNotFound && now() < until, set.error().text());
+    }
   }
   SimLink good_link() const {
     SimLink link;
