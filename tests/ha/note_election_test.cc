@@ -307,6 +307,25 @@ TEST_F(NotesInStore, a_start_that_a_purge_overtakes_loads_a_newer_image) {
   EXPECT_EQ(all_[1].state(), all_[0].state());
 }
 
+TEST_F(NotesInStore, a_transaction_goes_on_behind_a_checkpoint_record_without_room) {
+  write(0);
+  const std::size_t before = all_[0].state().size();
+  bool refused = false;
+  all_.store().before = [&](const SimStoreCall& call) -> kj::Promise<Result<void>> {
+    if (refused || call.verb != call.kCreate || !call.name.starts_with("tail/"))
+      return Result<void>();
+    refused = true;
+    all_[0].submit_many(1);
+    return world_.clock().after(milliseconds(10)).then([] {
+      return Result<void>(fail(ErrorCode::kNoSpace, "the store is full"));
+    });
+  };
+  EXPECT_TRUE(world_.wait(all_[0].core().checkpoint()));
+  all_.store().before = nullptr;
+  all_.rest(kNoteLease);
+  EXPECT_EQ(all_[0].state().size(), before + 1);
+}
+
 TEST_F(NotesInStore, a_wish_that_stays_is_granted_once) {
   fail_calls(
       [](const auto& call) { return call.verb == call.kRemove && call.name == kWishObject; });
