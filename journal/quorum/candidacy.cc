@@ -60,7 +60,7 @@ class Attempt {
               ErrorCode::kFenced,
               fmt::format("epoch {} is promised to another candidate", highest_promised_.value));
       }
-      if (patience.is_over()) co_return fail(ErrorCode::kIo, no_majority());
+      if (patience.is_over() && !waits_for_disks()) co_return fail(ErrorCode::kIo, no_majority());
       co_await changed(patience.step());
     }
   }
@@ -146,9 +146,12 @@ class Attempt {
     request.writer = writer_;
     request.force = candidate_.claim.force;
     if (candidate_.on_asking) candidate_.on_asking(address);
+    ++being_promised_;
+    KJ_DEFER(--being_promised_);
     CO_ASSIGN_OR_RETURN(const wire::Answer answer,
                         co_await node.connection->ask_for_answer(wire::Request(request)));
     if (const auto* refused = std::get_if<wire::Refusal>(&answer)) {
+      promises_due_ = {};
       problems_[address] = refused->text;
       highest_promised_ = std::max(highest_promised_, refused->promised);
       if (refused->code == ErrorCode::kFenced) refused_.push_back(node.state.disk);
@@ -227,6 +230,8 @@ class Attempt {
     // the loser would refuse the winner for its whole reign.
     epoch_ =
         Epoch{std::max(highest_promised_, above_).value + 1 + seams_.random.below(kEpochsApart)};
+    majority_ = majority;
+    if (!candidate_.claim.force) promises_due_ = seams_.clock.now() + options_.node_patience;
     news_.raise();
   }
 
@@ -245,6 +250,13 @@ class Attempt {
     return candidate_.claim.force && std::ranges::any_of(seen_, [this](const auto& seen) {
              return seen.second.state.promised > *epoch_ && votes(seen.first);
            });
+  }
+
+  // The old writer is fenced by now, and the next candidate would wait for the same disks
+  // (protocol R80).
+  bool waits_for_disks() const {
+    return seams_.clock.now() < promises_due_ && being_promised_ > 0 &&
+           promised_.size() + being_promised_ >= majority_;
   }
 
   bool fenced_out() const {
@@ -354,6 +366,9 @@ class Attempt {
   std::vector<PromiseAnswer> promised_;
   std::map<std::string, kj::Own<NodeConnection>> connections_;  // to these, by address
   std::vector<Uuid> refused_;
+  std::size_t majority_ = 0;
+  std::size_t being_promised_ = 0;            // voters that were asked, and have not answered
+  std::chrono::nanoseconds promises_due_{0};  // 0: it does not wait for them beyond its patience
   Signal news_;  // a member has answered
   Tasks tasks_;  // destroyed first
 };

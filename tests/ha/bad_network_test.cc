@@ -174,6 +174,14 @@ TEST_F(BadNetwork, R72_a_candidate_asks_no_slow_voter_that_it_does_not_need) {
   EXPECT_EQ(promises, 1) << "only to the first leader";
 }
 
+TEST_F(BadNetwork, R80_a_candidate_waits_for_promises_that_take_longer_than_a_lease) {
+  set_sync(milliseconds(1200));  // a promise takes two syncs
+  kill_replica(1);
+  work(seconds(15));
+  EXPECT_NE(leader(), 0u);
+  EXPECT_EQ(candidacies(), 2u);
+}
+
 TEST_F(BadNetworkOfFive, R73_in_a_ring_the_writer_brings_frames_to_the_node_that_it_needs) {
   form_ring();
   work(seconds(6));
