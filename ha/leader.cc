@@ -226,8 +226,9 @@ void Leader::give_back(std::vector<UserCompletion>&& completions, std::uint64_t 
 void Leader::fail_reign(const Error& error) {
   if (failure_) return;
   failure_ = error;
-  seams_.log(LogLevel::kError, fmt::format("the reign of epoch {} is over: {}",
-                                           writer_->epoch().value, error.text()));
+  const std::string over = fmt::format("the reign of epoch {} is over", writer_->epoch().value);
+  seams_.log(LogLevel::kError,
+             error.text().starts_with(over) ? error.text() : error.within(over).text());
   if (ending_.get() != nullptr) ending_->fulfill(Error(error));
   const ErrorCode code = error.code() == ErrorCode::kOutcomeUnknown ? ErrorCode::kIo : error.code();
   const Error refused(code, fmt::format("not appended, the reign is over: {}", error.text()));
