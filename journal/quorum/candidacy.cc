@@ -226,12 +226,12 @@ class Attempt {
     if (voters_of(best->configuration) - hear_a_writer < majority) writer_alive_ = writer_alive;
     if (!candidate_.claim.force) answered -= hear_a_writer;
     if (epoch_ || answered < majority) return;
+    majority_ = majority;
+    if (!candidate_.claim.force) promises_due_ = seams_.clock.now() + options_.node_patience;
     // Two candidates at the same time must not choose the same epoch: a node that promised it to
     // the loser would refuse the winner for its whole reign.
     epoch_ =
         Epoch{std::max(highest_promised_, above_).value + 1 + seams_.random.below(kEpochsApart)};
-    majority_ = majority;
-    if (!candidate_.claim.force) promises_due_ = seams_.clock.now() + options_.node_patience;
     news_.raise();
   }
 
