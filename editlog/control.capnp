@@ -35,6 +35,12 @@ struct Configuration @0xf7b8d2e3a4c51933 {
   pausedAt @4 :UInt64;           # a txid that was committed when the pause was ordered: tells one pause from another
   level @5 :UInt32;              # of the log: no kind, flag or section of a higher one is written; 0 is level 1
   leaseMs @6 :UInt32;            # level 2: a node takes a writer for dead after this silence; 0: never set, 2 seconds
+  ballotLow @7 :UInt64;          # level 3: the ballot at the arbiter, which decides between two voters; 0: none
+  ballotHigh @8 :UInt64;
+  onlyLow @9 :UInt64;            # level 3: the only disk that may win this ballot; 0: both may
+  onlyHigh @10 :UInt64;
+  aloneSince @11 :UInt64;        # level 3: the record with which the sole voter went on alone; 0: it did not
+  aloneSinceUs @12 :UInt64;      # the wall clock of that record's writer, for people
 }
 
 struct Member @0x8c3d5e7f9a1b2c44 {

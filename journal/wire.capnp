@@ -72,6 +72,16 @@ struct Replica @0x9082e991caacc623 {
   roundTripMaxUs @18 :UInt32;   # the same, at worst
   toldUs @19 :UInt64;           # when it said this, by a monotonic clock of its own
   votersReached @20 :UInt64;    # the voters that answer its large messages now: a bit for each, in the order of the configuration
+  arbiter @21 :ArbiterView;     # absent: it has no arbiter
+}
+
+# What one replica has found at its arbiter.
+struct ArbiterView @0xa94f6b20d7c3e158 {
+  state @0 :UInt8;              # wire::ArbiterState
+  address @1 :Text;
+  ballot @2 :Id;                # that it has looked for; zero: the configuration names none
+  winner @3 :Id;                # the disk that has won that ballot
+  problem @4 :Text;             # for people; empty: there is none
 }
 
 # What a node tells the replicas that are connected to it.

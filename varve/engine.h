@@ -100,6 +100,12 @@ struct Options {
   StoreOpener stores;  // the program's own stores; may be empty
   // The backup keeps this many images, and the log behind the oldest of them.
   std::uint32_t backup_images_kept = 24;  // 1 .. 10,000
+
+  // For a quorum of two nodes: the store that decides which copy goes on when the other is away.
+  // "zk://h1:2181,h2:2181,h3:2181/varve/rm", "s3://...", "hdfs://...", "shared:///DIRECTORY", or a
+  // store of `stores`. It must outlive the loss of either machine, and all replicas must name the
+  // same one. No commit waits for it. Empty: each commit needs both nodes.
+  std::string arbiter;
 };
 
 // A transaction that is durable and applied.
@@ -164,6 +170,17 @@ struct Status {
     std::uint64_t failed = 0;
     std::string last_error;  // empty after a success
   } backup;
+
+  // Of a quorum. See Options::arbiter.
+  struct Copies {
+    std::uint32_t voters = 0;  // the nodes that vote; 0: this journal has no nodes
+    // One node of two goes on alone since this transaction. 0: none does.
+    TxId alone_since;
+    std::chrono::system_clock::time_point alone_since_time;
+    // There are two voters, and this replica finds that the arbiter would let either go on alone.
+    bool arbiter_ready = false;
+    std::string arbiter_problem;  // empty without an arbiter, and while it has no problem
+  } copies;
 };
 
 class Engine {

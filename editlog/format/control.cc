@@ -39,6 +39,12 @@ void fill(schema::Configuration::Builder builder, const Configuration& configura
   builder.setPausedAt(configuration.paused_at.value);
   builder.setLevel(configuration.level);
   builder.setLeaseMs(configuration.lease_ms);
+  builder.setBallotLow(configuration.ballot.low);
+  builder.setBallotHigh(configuration.ballot.high);
+  builder.setOnlyLow(configuration.only.low);
+  builder.setOnlyHigh(configuration.only.high);
+  builder.setAloneSince(configuration.alone_since.value);
+  builder.setAloneSinceUs(configuration.alone_since_us);
   if (configuration.members.empty()) return;
   auto members = builder.initMembers(static_cast<unsigned>(configuration.members.size()));
   for (unsigned i = 0; i < members.size(); ++i) {
@@ -83,6 +89,10 @@ Result<Configuration> value_of(schema::Configuration::Reader reader) {
                               reader.getMinCopies(),      reader.getPauseSeconds(),
                               TxId{reader.getPausedAt()}, reader.getLevel()};
   configuration.lease_ms = reader.getLeaseMs();
+  configuration.ballot = {reader.getBallotLow(), reader.getBallotHigh()};
+  configuration.only = {reader.getOnlyLow(), reader.getOnlyHigh()};
+  configuration.alone_since = TxId{reader.getAloneSince()};
+  configuration.alone_since_us = reader.getAloneSinceUs();
   for (const auto& member : reader.getMembers()) {
     ASSIGN_OR_RETURN(const MemberRole role, value_of(member.getRole()));
     configuration.members.push_back(

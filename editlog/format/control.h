@@ -33,6 +33,12 @@ struct Configuration {
   std::uint32_t level = 0;  // of the log, see log_level.h
   // A node takes a writer for dead after this silence; 0: it was never set. Needs level 2.
   std::uint32_t lease_ms = 0;
+  // The rest needs level 3 (docs/protocol.md, R53 to R66).
+  Uuid ballot{};  // at the arbiter, which decides between two voters; nil: none
+  Uuid only{};    // the only disk that may win the ballot; nil: both may
+  // The record with which the winner of a ballot became the sole voter. 0: no copy is alone.
+  TxId alone_since{};
+  std::uint64_t alone_since_us = 0;  // the wall clock of that record's writer, for people
   bool operator==(const Configuration&) const = default;
 };
 

@@ -13,6 +13,9 @@
 
 namespace varve {
 
+// A log that has named a ballot has at least this level (docs/protocol.md, R66).
+inline constexpr std::uint32_t kBallotLevel = 3;
+
 // The highest that this version reads.
 std::uint32_t newest_level();
 

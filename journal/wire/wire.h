@@ -108,6 +108,24 @@ struct Reach {
 
   bool operator==(const Reach&) const = default;
 };
+enum class ArbiterState : std::uint8_t {
+  kNone,     // the replica has no arbiter in its options
+  kAway,     // it does not answer, or has not answered yet
+  kIdle,     // it answers, and the configuration names no ballot
+  kOpen,     // the ballot is there, and either voter could win it
+  kMissing,  // it answers, and nobody can win the ballot any more
+  kDecided,  // `winner` has won the ballot
+};
+// What one replica has found at its arbiter (protocol R64). It may be some seconds old.
+struct ArbiterView {
+  ArbiterState state = ArbiterState::kNone;
+  std::string address;
+  Uuid ballot;          // that it has looked for; nil: the configuration names none
+  Uuid winner;          // a disk
+  std::string problem;  // for people; empty: there is none
+
+  bool operator==(const ArbiterView&) const = default;
+};
 // One replica of a state machine, as it speaks of itself.
 struct ReplicaInfo {
   Uuid id;  // drawn at each start
@@ -127,6 +145,7 @@ struct ReplicaInfo {
   std::uint32_t level = 0;  // the highest level of a log that it reads
   Reach reach;              // to a majority of the voters
   std::uint64_t told_us = 0;  // when it said this, by a monotonic clock of its own
+  ArbiterView arbiter;
 
   bool operator==(const ReplicaInfo&) const = default;
 };

@@ -182,6 +182,30 @@ HeldImage get(schema::Image::Reader in) {
   return image;
 }
 
+namespace {
+
+void put_arbiter(schema::ArbiterView::Builder out, const ArbiterView& view) {
+  out.setState(static_cast<std::uint8_t>(view.state));
+  out.setAddress(text_of(view.address));
+  put(out.initBallot(), view.ballot);
+  put(out.initWinner(), view.winner);
+  out.setProblem(text_of(view.problem));
+}
+ArbiterView get_arbiter(schema::ArbiterView::Reader in) {
+  ArbiterView view;
+  // Nobody can count on an arbiter in a state that this version does not know.
+  view.state = in.getState() <= static_cast<std::uint8_t>(ArbiterState::kDecided)
+                   ? static_cast<ArbiterState>(in.getState())
+                   : ArbiterState::kAway;
+  view.address = get(in.getAddress()).substr(0, kReplicaProblemMax);
+  view.ballot = get(in.getBallot());
+  view.winner = get(in.getWinner());
+  view.problem = get(in.getProblem()).substr(0, kReplicaProblemMax);
+  return view;
+}
+
+}  // namespace
+
 void put(schema::Replica::Builder out, const ReplicaInfo& replica) {
   put(out.initId(), replica.id);
   out.setName(text_of(replica.name));
@@ -204,6 +228,7 @@ void put(schema::Replica::Builder out, const ReplicaInfo& replica) {
   out.setRoundTripMaxUs(static_cast<std::uint32_t>(replica.reach.worst.count()));
   out.setVotersReached(replica.reach.voters);
   out.setToldUs(replica.told_us);
+  if (replica.arbiter.state != ArbiterState::kNone) put_arbiter(out.initArbiter(), replica.arbiter);
 }
 ReplicaInfo get(schema::Replica::Reader in) {
   ReplicaInfo replica;
@@ -228,6 +253,7 @@ ReplicaInfo get(schema::Replica::Reader in) {
   replica.reach = {std::chrono::microseconds(in.getRoundTripUs()),
                    std::chrono::microseconds(in.getRoundTripMaxUs()), in.getVotersReached()};
   replica.told_us = in.getToldUs();
+  if (in.hasArbiter()) replica.arbiter = get_arbiter(in.getArbiter());
   return replica;
 }
 

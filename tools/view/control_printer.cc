@@ -16,6 +16,12 @@ void print(const Configuration& configuration, JsonWriter& json) {
   json.field("min_copies", configuration.min_copies);
   if (configuration.pause_seconds > 0) json.field("pause_seconds", configuration.pause_seconds);
   if (configuration.lease_ms > 0) json.field("lease_ms", configuration.lease_ms);
+  if (!configuration.ballot.is_nil()) json.field("ballot", to_hex(configuration.ballot));
+  if (!configuration.only.is_nil()) json.field("only", to_hex(configuration.only));
+  if (configuration.alone_since.value > 0) {
+    json.field("alone_since", configuration.alone_since.value);
+    json.field("alone_since_us", configuration.alone_since_us);
+  }
   json.key("members");
   json.begin_array();
   for (const Member& member : configuration.members) {
