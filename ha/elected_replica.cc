@@ -48,6 +48,14 @@ Task<Result<void>> ElectedReplica::start() {
   co_return ok();
 }
 
+Status ElectedReplica::status() const {
+  Status status = core_.status();
+  if (!elects_) return status;
+  status.lease = std::chrono::duration_cast<std::chrono::milliseconds>(election_.links().lease());
+  election_.links().report(status);
+  return status;
+}
+
 Task<Result<void>> ElectedReplica::close() {
   Result<void> closed = co_await core_.close();
   if (elects_) co_await election_.links().leave();

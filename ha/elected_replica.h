@@ -30,7 +30,7 @@ class ElectedReplica final : public EngineCore {
   void pump() override { core_.pump(); }
   kj::Promise<Result<TxId>> checkpoint() override { return core_.checkpoint(); }
   kj::Promise<Result<Outcome>> outcome(Ticket ticket) override { return core_.outcome(ticket); }
-  Status status() const override { return core_.status(); }
+  Status status() const override;
   kj::Promise<void> inspect(std::function<void()> read) override {
     return core_.inspect(std::move(read));
   }

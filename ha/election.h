@@ -38,6 +38,7 @@ class Election final : private ElectionVoice {
   // Precondition: replicas meet at this journal.
   void begin(const OpenedJournal& journal);
   ReplicaLinks& links() { return *links_; }
+  const ReplicaLinks& links() const { return *links_; }
 
   // The core's role has changed.
   void on_active();

@@ -338,6 +338,7 @@ Status Leader::status() const {
   status.segments = journal.segments;
   status.log_bytes = journal.bytes;
   status.queue_bytes = queue_.held_bytes();
+  journal_->report(status);
   if (checkpointer_.get() == nullptr) return status;
   const CheckpointerStatus checkpoint = checkpointer_->status();
   status.checkpoint = {

@@ -73,6 +73,9 @@ varve_library(journal
     node/upkeep/image_keeper.cc
     node/upkeep/scrub_record.cc
     outcome.cc
+    quorum/arbiter.cc
+    quorum/ballot_box.cc
+    quorum/ballot_keeper.cc
     quorum/boot_history.cc
     quorum/candidacy.cc
     quorum/commit_notice.cc
@@ -91,6 +94,8 @@ varve_library(journal
     quorum/member_replication.cc
     quorum/member_session.cc
     quorum/member_signs.cc
+    quorum/newer_lineage.cc
+    quorum/pair_rule.cc
     quorum/quorum_follower.cc
     quorum/quorum_journal.cc
     quorum/quorum_members.cc

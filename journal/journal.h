@@ -111,6 +111,8 @@ class Journal {
   virtual const std::string& configuration() const = 0;
   // Not 0: space is scarce. Then an image is due after this much log, and no extra log is kept.
   virtual std::uint64_t checkpoint_bytes_max() const { return 0; }
+  // Adds what only this kind of journal knows, for the user of its writer.
+  virtual void report(Status& /*status*/) const {}
 
   // Protocol R8 to R13: promise, choose the log, EpochStart. When it resolves, everything below the
   // writer's end is committed. kBusy: another writer lives, and the claim has no force.

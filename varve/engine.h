@@ -181,6 +181,9 @@ struct Status {
     bool arbiter_ready = false;
     std::string arbiter_problem;  // empty without an arbiter, and while it has no problem
   } copies;
+
+  // After this silence the active replica is taken for dead. 0: there is no lease, or it is unknown.
+  std::chrono::milliseconds lease{0};
 };
 
 class Engine {

@@ -39,7 +39,7 @@ struct StoreTraits {
 enum class StoreRead : std::uint8_t {
   kAny,      // may miss a new object, or show one that is not durable yet
   kDurable,  // an object that it finds survives a crash of the store
-  kFresh,    // the same, and kNotFound was true at some moment during the call
+  kFresh,    // the same, and the answer was true at some moment during the call
 };
 
 using StoreBytes = std::vector<std::byte>;
@@ -66,7 +66,7 @@ class Store {
   // object that is there all through the call. A missing folder is empty.
   virtual Result<std::vector<std::string>> list(const std::string& folder,
                                                 const std::string& after) = 0;
-  // A missing object is no error.
+  // A missing object is no error. For an arbiter the removal must be durable when the call returns.
   virtual Result<void> remove(const std::string& name) = 0;
 
   // Optional, and only a hint: calls `wake` on any thread when the object exists. A new watch of a

@@ -10,6 +10,7 @@
 #include "journal/journal_url.h"
 #include "journal/kinds/journal_folders.h"
 #include "journal/lease_setting.h"
+#include "journal/quorum/arbiter.h"
 #include "journal/writer_name.h"
 
 namespace varve {
@@ -39,6 +40,17 @@ Result<void> check_writer_name(const std::string& name) {
                           kWriterNameBytesMax));
 }
 
+Result<void> check_arbiter(const Options& options) {
+  if (options.arbiter.empty()) return ok();
+  const Result<StoreAddress> address = parse_arbiter_address(options.arbiter);
+  if (!address) return fail(address.error().within("option arbiter"));
+  const Result<JournalUrl> url = parse_journal_url(options.journal);
+  if (!url || kind_of(*url).traits().has_nodes) return ok();
+  return fail(ErrorCode::kInvalidArgument,
+              "option arbiter is set, and the journal has no nodes; only a quorum:// journal can "
+              "have an arbiter");
+}
+
 }  // namespace
 
 Result<void> check_tls(const char* option, const TlsFiles& files) {
@@ -53,6 +65,7 @@ Result<void> check_tls(const char* option, const TlsFiles& files) {
 Result<void> check_options(const Options& o) {
   TRY(check_tls("tls", o.tls));
   TRY(check_writer_name(o.writer_name));
+  TRY(check_arbiter(o));
   TRY(in_range("transaction_bytes_max", o.transaction_bytes_max, 0, kTransactionBytesLimit));
   TRY(in_range("frame_bytes_max", o.frame_bytes_max, 4 * kKiB, 16 * kMiB));
   TRY(in_range("segment_bytes_max", o.segment_bytes_max, 64 * kKiB, 16 * kGiB));

@@ -88,7 +88,7 @@ Task<std::optional<ImagesJournal>> journal_of_images(Disk& disk, std::string ima
     auto file = co_await (*directory)->open(images.back(), OpenMode{});
     if (!file) continue;
     const auto header = co_await read_image_header(**file);
-    if (header) co_return ImagesJournal{header->namespace_id, header->lineage};
+    if (header) co_return ImagesJournal{header->namespace_id, header->lineage, TxId{header->txid}};
   }
   co_return std::nullopt;
 }

@@ -22,6 +22,7 @@ Task<Result<void>> check_images(Disk& disk, std::string journal_path, std::strin
 struct ImagesJournal {
   Uuid namespace_id;
   std::uint64_t lineage = 0;
+  TxId txid;  // of that image
 };
 // Which journal the images belong to, as the newest says whose header can be read; nullopt: none
 // does.

@@ -8,6 +8,7 @@
 #include "journal/kinds/journal_kind.h"
 #include "journal/kinds/member_images.h"
 #include "journal/kinds/quorum_view.h"
+#include "journal/quorum/arbiter.h"
 #include "journal/quorum/election_links.h"
 #include "journal/quorum/quorum_follower.h"
 #include "journal/wire/image_client.h"
@@ -42,11 +43,15 @@ class QuorumKind final : public JournalKind {
                                    std::string images) const override {
     QuorumOptions quorum = quorum_options(options);
     quorum.members_directory = images;
+    if (!options.arbiter.empty()) {
+      CO_ASSIGN_OR_RETURN(quorum.arbiter, parse_arbiter_address(options.arbiter));
+    }
     kj::Promise<Result<kj::Own<ImageDirectory>>> opening = nullptr;
     const auto named = co_await journal_of_images(seams.disk, images);
     if (named) {
       quorum.namespace_id = named->namespace_id;
       quorum.lineage = named->lineage;
+      quorum.newest_image = named->txid;
       opening = open_own_images(seams, images, named->namespace_id);
     }
     CO_ASSIGN_OR_RETURN(auto owned, co_await QuorumJournal::open(seams, url, std::move(quorum)));
@@ -59,8 +64,10 @@ class QuorumKind final : public JournalKind {
     opened.follow = [&journal](LogPosition after, MembersAhead ahead) {
       return follow_open_quorum(journal, after, std::move(ahead));
     };
-    opened.meet = [seams, &members = journal.members()](ElectionVoice& voice) {
-      return kj::heap<ElectionLinks>(seams, members.journal(), members.addresses(), voice);
+    opened.meet = [seams, &journal](ElectionVoice& voice) {
+      const MemberDirectory& members = journal.members();
+      return kj::heap<ElectionLinks>(seams, members.journal(), members.addresses(), voice,
+                                     journal.arbiter());
     };
     co_return kj::mv(opened);
   }

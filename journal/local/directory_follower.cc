@@ -7,6 +7,7 @@
 #include "base/result.h"
 #include "base/uuid.h"
 #include "editlog/format/configuration_history.h"
+#include "editlog/format/control.h"
 #include "editlog/format/directory_survey.h"
 #include "editlog/segment/segment_file.h"
 #include "editlog/segment/slots_view.h"

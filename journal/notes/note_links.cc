@@ -78,6 +78,7 @@ class NoteLinks final : public ReplicaLinks {
   }
   nanoseconds lease() const override { return board_.place().lease; }
   std::string_view meeting_place() const override { return "the journal"; }
+  using ReplicaLinks::report;
 
  private:
   nanoseconds now() const { return seams_.clock.now(); }

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <map>
 #include <optional>
+#include <set>
 #include <utility>
 
 #include "base/check.h"
@@ -14,9 +15,11 @@
 #include "base/signal.h"
 #include "base/tasks.h"
 #include "journal/directory_member.h"
+#include "journal/quorum/arbiter.h"
 #include "journal/quorum/commit_rule.h"
 #include "journal/quorum/election_aids.h"
 #include "journal/quorum/log_choice.h"
+#include "journal/quorum/newer_lineage.h"
 #include "journal/segment_schema.h"
 #include "journal/wire/frame_stream.h"
 
@@ -26,6 +29,10 @@ namespace {
 constexpr std::uint64_t kEpochsApart = 1024;
 constexpr std::chrono::nanoseconds kForQuickVoters = std::chrono::milliseconds(300);
 constexpr std::chrono::nanoseconds kAvoidAtMost = std::chrono::seconds(1);
+// With an arbiter: how long to wait for the other node of two, unless it is known to be silent.
+constexpr std::chrono::nanoseconds kForThePartner = std::chrono::seconds(1);
+constexpr std::chrono::nanoseconds kForASilentLearner = std::chrono::milliseconds(100);
+constexpr std::chrono::nanoseconds kPartnerStep = std::chrono::milliseconds(20);
 
 // One attempt: an epoch above every one that was seen, and the talks with all members about it.
 class Attempt {
@@ -42,11 +49,14 @@ class Attempt {
   Task<Result<WonReign>> run(Patience& patience) {
     for (const std::string& address : candidate_.addresses) talk_to(address);
     while (true) {
+      if (superseded_) co_return fail(*superseded_);
+      consult_arbiter();
       choose_epoch();
       if (!writer_alive_.empty() && !candidate_.claim.force)
         co_return fail(ErrorCode::kBusy, fmt::format("{} writes and is alive", writer_alive_));
       if (epoch_) {
-        CO_ASSIGN_OR_RETURN(const std::optional<LogChoice> choice, choose_log(promised_));
+        CO_ASSIGN_OR_RETURN(const std::optional<LogChoice> choice,
+                            choose_log(promised_, verdict_));
         if (choice && !is_outbid()) {
           CO_TRY(check_home(choice->configuration));
           auto reign = co_await take_over(*choice);
@@ -61,7 +71,10 @@ class Attempt {
               fmt::format("epoch {} is promised to another candidate", highest_promised_.value));
       }
       if (patience.is_over() && !waits_for_disks()) co_return fail(ErrorCode::kIo, no_majority());
-      co_await changed(patience.step());
+      if (candidate_.arbiter == nullptr)
+        co_await changed(patience.step());
+      else
+        co_await changed(kPartnerStep).exclusiveJoin(candidate_.arbiter->when_news());
     }
   }
 
@@ -83,6 +96,20 @@ class Attempt {
     if (problems_.contains(address)) return;
     problems_[address] = "no answer yet";
     tasks_.add(converse(address));
+    if (candidate_.arbiter != nullptr) tasks_.add(scout(address));
+  }
+
+  // A candidate may win without this member, but must heed its lineage and its promise (R65).
+  Task<void> scout(std::string address) {
+    const Result<wire::CopyState> copy =
+        co_await look_at_any_lineage(seams_, address, candidate_.journal, options_.node_patience);
+    scouted_.insert(address);
+    if (!copy || copy->lineage != candidate_.journal.lineage) failed_.insert(address);
+    if (!copy && !seen_.contains(address)) problems_[address] = copy.error().text();
+    if (copy && !superseded_) superseded_ = superseded_by(candidate_.journal, *copy, address);
+    if (copy && !failed_.contains(address))
+      highest_promised_ = std::max(highest_promised_, copy->promised);
+    news_.raise();
   }
 
   // Asks again until the member has promised or refused.
@@ -98,6 +125,8 @@ class Attempt {
       auto said = co_await ask(address);
       if (said) co_return;
       problems_[address] = said.error().text();
+      if (said.error().code() != ErrorCode::kBusy && scouted_.contains(address))
+        failed_.insert(address);
       news_.raise();
       co_await seams_.clock.after(options_.retry);
     }
@@ -127,6 +156,7 @@ class Attempt {
   Task<Result<void>> ask(std::string address) {
     CO_ASSIGN_OR_RETURN(Greeting node, co_await greet(address));
     note(address, node.state);
+    failed_.erase(address);
     // The lease may end here a moment later than at the other voters.
     if (!node.state.writer_alive.empty() && !candidate_.claim.force && !epoch_)
       co_return fail(ErrorCode::kBusy, fmt::format("{} is alive", node.state.writer_alive));
@@ -165,6 +195,7 @@ class Attempt {
       PromiseAnswer promised;
       promised.address = address;
       promised.state = *granted;
+      if (promised_.empty()) first_promise_at_ = seams_.clock.now();
       promised_.push_back(std::move(promised));
       connections_[address] = kj::mv(node.connection);
     }
@@ -193,12 +224,65 @@ class Attempt {
     });
   }
 
+  // --- One voter of two: protocol R56 to R58 ---
+
+  static bool is_sound(const wire::CopyState& state) { return state.tail_certain && !state.holed; }
+
+  bool hears_writer(const wire::CopyState& state) const {
+    return !state.writer_alive.empty() && state.promised_to != writer_;
+  }
+
+  bool is_silent(const std::string& address) const {
+    return candidate_.claim.aids != nullptr && candidate_.claim.aids->is_silent(address);
+  }
+
+  // This attempt cannot count on that voter.
+  bool is_away(const Member& voter) const {
+    const auto seen = seen_.find(voter.address);
+    if (seen == seen_.end())
+      return failed_.contains(voter.address) || is_silent(voter.address) ||
+             seams_.clock.now() - began_ >= kForThePartner;
+    const wire::CopyState& state = seen->second.state;
+    if (state.disk != voter.disk || !is_sound(state)) return true;
+    const auto promise = std::ranges::find(promised_, voter.address, &PromiseAnswer::address);
+    if (promise != promised_.end()) return promise->left_out;
+    if (std::ranges::count(refused_, voter.disk) > 0) return false;  // for another candidate
+    return failed_.contains(voter.address) ||
+           (!promised_.empty() && seams_.clock.now() - first_promise_at_ >= kForThePartner);
+  }
+
+  // It asks before any promise if it can: the loser's promise would end the winner's reign.
+  void consult_arbiter() {
+    if (candidate_.arbiter == nullptr) return;
+    verdict_ = candidate_.arbiter->verdict();
+    for (const auto& [address, seen] : seen_) {
+      const Configuration& pair = seen.configuration;
+      if (!may_win(pair, seen.state.disk)) continue;
+      const Member& other = partner_of(pair, seen.state.disk);
+      const Member& own = partner_of(pair, other.disk);
+      if (own.address != address || is_away(own) || !is_away(other)) continue;
+      if (candidate_.claim.force || !hears_writer(seen.state))
+        candidate_.arbiter->ask_for(pair, own.disk);
+    }
+  }
+
+  // The learner of a sole voter may have a higher promise or lineage (R65).
+  bool awaits_learner(const Configuration& configuration) const {
+    if (candidate_.arbiter == nullptr || configuration.alone_since.value == 0) return false;
+    return std::ranges::any_of(configuration.members, [this](const Member& member) {
+      const auto patience = is_silent(member.address) ? kForASilentLearner : kForThePartner;
+      return member.role == MemberRole::kLearner && !is_directory(member) &&
+             !scouted_.contains(member.address) && seams_.clock.now() - began_ < patience;
+    });
+  }
+
   // Asks for no promise before a majority has answered: a candidate that reaches fewer members must
   // not disturb the writer.
   void choose_epoch() {
     const Seen* best = nullptr;
     LogPosition end;
     for (const auto& [address, seen] : seen_) {
+      if (candidate_.arbiter != nullptr && !is_sound(seen.state)) continue;
       const LogPosition other = seen.state.end();
       if (best != nullptr &&
           (other.epoch < end.epoch || (other.epoch == end.epoch && other.txid <= end.txid)))
@@ -206,24 +290,25 @@ class Attempt {
       best = &seen;
       end = other;
     }
-    if (best == nullptr) return;
+    if (best == nullptr || (!epoch_ && awaits_learner(best->configuration))) return;
+    const Configuration counting = counted(best->configuration, verdict_);
     std::size_t answered = 0;
     std::size_t hear_a_writer = 0;
     std::string writer_alive;
-    for (const Member& member : best->configuration.members) {
+    for (const Member& member : counting.members) {
       const auto seen = seen_.find(member.address);
       if (member.role == MemberRole::kLearner || seen == seen_.end() ||
           seen->second.state.disk != member.disk)
         continue;
       ++answered;
       const wire::CopyState& state = seen->second.state;
-      if (state.writer_alive.empty() || state.promised_to == writer_) continue;
+      if (!hears_writer(state)) continue;
       ++hear_a_writer;
       writer_alive = state.writer_alive;
     }
     // Without force no majority is asked that hears a writer (protocol R33).
-    const std::size_t majority = majority_of(best->configuration);
-    if (voters_of(best->configuration) - hear_a_writer < majority) writer_alive_ = writer_alive;
+    const std::size_t majority = majority_of(counting);
+    if (voters_of(counting) - hear_a_writer < majority) writer_alive_ = writer_alive;
     if (!candidate_.claim.force) answered -= hear_a_writer;
     if (epoch_ || answered < majority) return;
     majority_ = majority;
@@ -330,6 +415,8 @@ class Attempt {
                     epoch_ ? fmt::format("promised epoch {}", epoch_->value) : "answered");
     for (const auto& [address, problem] : problems_)
       text += fmt::format(" {}: {};", address, problem.empty() ? standing(address) : problem);
+    if (candidate_.arbiter != nullptr && !candidate_.arbiter->view().ballot.is_nil())
+      text += " " + candidate_.arbiter->view().problem;
     return text;
   }
   // Where the member's log ends, and why its promise may not be enough.
@@ -369,6 +456,12 @@ class Attempt {
   std::size_t majority_ = 0;
   std::size_t being_promised_ = 0;            // voters that were asked, and have not answered
   std::chrono::nanoseconds promises_due_{0};  // 0: it does not wait for them beyond its patience
+  const std::chrono::nanoseconds began_ = seams_.clock.now();
+  std::chrono::nanoseconds first_promise_at_{0};
+  std::set<std::string> scouted_;    // addresses
+  std::set<std::string> failed_;     // addresses whose last connection or promise has failed
+  std::optional<Error> superseded_;  // by a higher lineage
+  Verdict verdict_;
   Signal news_;  // a member has answered
   Tasks tasks_;  // destroyed first
 };

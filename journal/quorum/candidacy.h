@@ -14,6 +14,8 @@
 
 namespace varve {
 
+class Arbiter;
+
 struct CandidacyOptions {
   std::chrono::nanoseconds patience =
       std::chrono::seconds(10);  // for a majority, over all attempts
@@ -35,13 +37,16 @@ struct Candidate {
   std::function<void(const std::string&)> on_asking;
   // Gives a network on which a connection to that voter may be ready. May be empty.
   std::function<Network&(const std::string&)> network_for_tail;
+  // Lets one voter of a pair be enough (protocol R58). Null: a pair needs both.
+  Arbiter* arbiter = nullptr;
 };
 
 // Asks the voters for promises, chooses the log to continue, and reads its tail. When it resolves,
 // a majority of the voters has promised the epoch.
 // Errors: kIo: no majority answered in time (the text says who did not, and why); kFenced: another
 // candidate is ahead; kBusy: another writer lives, and the claim has no force; kDamaged: the chosen
-// log ends below what is committed; kRefused: the journal has moved away.
+// log ends below what is committed; kRefused: the journal has moved away; kForeign: a member has
+// the journal in a higher lineage.
 Task<Result<WonReign>> win_reign(Seams seams, Candidate candidate, CandidacyOptions options);
 
 }  // namespace varve

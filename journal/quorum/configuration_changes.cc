@@ -8,10 +8,44 @@
 #include "base/digest.h"
 #include "base/result.h"
 #include "editlog/format/log_level.h"
+#include "editlog/format/txid_limit.h"
+#include "journal/directory_member.h"
 #include "journal/lease_setting.h"
 #include "journal/quorum/commit_rule.h"
+#include "journal/quorum/pair_rule.h"
 
 namespace varve {
+namespace {
+
+// Commits wait for a new partner until it is level, so its last round must be short.
+constexpr std::chrono::nanoseconds kPartnersRoundMax = std::chrono::milliseconds(500);
+constexpr std::chrono::nanoseconds kRelapseWithin = std::chrono::seconds(10);
+constexpr std::chrono::nanoseconds kRelapseWaitMin = std::chrono::seconds(1);
+constexpr std::chrono::nanoseconds kRelapseWaitMax = std::chrono::minutes(1);
+
+Configuration not_alone(Configuration configuration) {
+  configuration.alone_since = TxId{0};
+  configuration.alone_since_us = 0;
+  return configuration;
+}
+
+// nullopt: that disk is no learner.
+std::optional<Configuration> with_voter(Configuration configuration, Uuid disk) {
+  const auto member = std::ranges::find(configuration.members, disk, &Member::disk);
+  if (member == configuration.members.end() || member->role != MemberRole::kLearner)
+    return std::nullopt;
+  member->role = MemberRole::kVoter;
+  return not_alone(std::move(configuration));
+}
+
+Configuration with_ballot(Configuration configuration, Uuid ballot, Uuid only = Uuid()) {
+  configuration.ballot = ballot;
+  configuration.only = only;
+  if (!ballot.is_nil()) configuration.level = std::max(configuration.level, kBallotLevel);
+  return configuration;
+}
+
+}  // namespace
 
 Task<Result<void>> ConfigurationChanges::change(wire::ChangeRequest request) {
   const Turns::Turn turn = co_await turns_.take();
@@ -19,6 +53,10 @@ Task<Result<void>> ConfigurationChanges::change(wire::ChangeRequest request) {
     co_await seams_.clock.after(log_.older_holds_until() - seams_.clock.since_boot());
   if (log_.over()) co_return fail(*log_.over());
   CO_ASSIGN_OR_RETURN(Configuration next, apply(request));
+  if (has_ballot(members_.configuration()) && !is_pair(next)) {
+    CO_TRY(co_await make_way_for(next, request.force));
+    CO_ASSIGN_OR_RETURN(next, apply(request));
+  }
   if (auto refused = objection(next, request.force)) co_return fail(*std::move(refused));
   co_return co_await log_.frame_configuration(std::move(next));
 }
@@ -51,7 +89,7 @@ Result<Configuration> ConfigurationChanges::apply(const wire::ChangeRequest& req
   const Uuid disk = std::get<wire::RemoveMember>(request.change).disk;
   if (std::erase_if(next.members, [&](const Member& member) { return member.disk == disk; }) == 0)
     return fail(ErrorCode::kNotFound, fmt::format("no member has the disk {}", to_hex(disk)));
-  return next;
+  return next.members.size() == 1 ? not_alone(std::move(next)) : next;
 }
 
 // The third writer's majority need not share a node with the first one's when the second replaces
@@ -65,6 +103,10 @@ bool ConfigurationChanges::older_writers_hold() const {
 bool ConfigurationChanges::last_change_is_committed() const {
   const LogPosition committed = log_.committed();
   return committed.epoch == log_.epoch() && committed.txid >= members_.configuration().txid;
+}
+
+bool ConfigurationChanges::may_change() const {
+  return !log_.over() && !older_writers_hold() && last_change_is_committed();
 }
 
 std::optional<Error> ConfigurationChanges::objection(const Configuration& next, bool force) const {
@@ -82,19 +124,28 @@ std::optional<Error> ConfigurationChanges::objection(const Configuration& next, 
   return std::nullopt;
 }
 
+bool ConfigurationChanges::awaits_partner() const {
+  return log_.has_arbiter() && voters_of(members_.configuration()) == 1;
+}
+
 // A learner has caught up when it holds what was committed when its round began. One learner after
 // the other has a round.
 void ConfigurationChanges::promote_if_caught_up() {
-  if (log_.over() || promoting_ || older_writers_hold() || !last_change_is_committed()) return;
+  if (promoting_ || !may_change()) return;
   for (const auto& member : members_.all()) {
     if (member->member().role != MemberRole::kLearner || !member->streaming()) continue;
     const Uuid disk = member->member().disk;
+    const std::chrono::nanoseconds now = seams_.clock.now();
     if (!round_ || round_->disk != disk) {
       const MemberReplication* other = round_ ? members_.find(round_->disk) : nullptr;
       if (other != nullptr && other->streaming()) continue;
-      round_ = Round{disk, log_.committed().txid};
+      round_ = Round{disk, log_.committed().txid, now};
     }
     if (member->acknowledged().txid < round_->target) continue;
+    if (awaits_partner() && (now - round_->began > kPartnersRoundMax || now < no_partner_until_)) {
+      round_.reset();
+      return;
+    }
     promoting_ = true;
     tasks_.add(promote(disk));
     return;
@@ -102,22 +153,102 @@ void ConfigurationChanges::promote_if_caught_up() {
 }
 
 Task<void> ConfigurationChanges::promote(Uuid disk) {
+  std::optional<Configuration> next = with_voter(members_.configuration(), disk);
+  Uuid ballot;
+  // Before the turn, so that no other change waits for the arbiter.
+  if (awaits_partner() && next && !objection(*next, false))
+    ballot = co_await log_.make_ballot(*next);
   const Turns::Turn turn = co_await turns_.take();
-  Configuration next = members_.configuration();
-  bool found = false;
-  for (Member& member : next.members) {
-    if (member.disk != disk || member.role != MemberRole::kLearner) continue;
-    member.role = MemberRole::kVoter;
-    found = true;
+  next = with_voter(members_.configuration(), disk);
+  if (next && !log_.over() && has_ballot(members_.configuration())) {
+    const Result<void> dropped = co_await make_way_for(*next, false);
+    next = dropped ? with_voter(members_.configuration(), disk) : std::nullopt;
   }
   round_.reset();
-  if (found && !log_.over() && !objection(next, false)) {
-    auto promoted = co_await log_.frame_configuration(std::move(next));
+  if (next && !log_.over() && !objection(*next, false)) {
+    // If only the partner stores this record, the sole voter is still a majority by its own log.
+    if (!ballot.is_nil()) next = with_ballot(*next, ballot, partner_of(*next, disk).disk);
+    promoted_at_ = seams_.clock.now();
+    auto promoted = co_await log_.frame_configuration(*std::move(next));
     if (promoted)
       seams_.log(LogLevel::kInfo,
                  fmt::format("journal {}: a learner has caught up and votes", log_.journal().name));
   }
   promoting_ = false;
+}
+
+// --- The records of a pair ---
+
+Task<bool> ConfigurationChanges::frame(Configuration next) {
+  const Result<void> framed = co_await log_.frame_configuration(std::move(next));
+  co_return framed.has_value();
+}
+
+// Protocol R59.
+Task<bool> ConfigurationChanges::go_alone() {
+  const Turns::Turn turn = co_await turns_.take();
+  if (!may_change() || !members_.has_verdict()) co_return false;
+  const Configuration& pair = members_.configuration();
+  const Member& loser = partner_of(pair, members_.verdict().winner);
+  const std::string& why = members_.find(loser.disk)->problem();
+  seams_.log(LogLevel::kWarning,
+             fmt::format("journal {}: ONE COPY: {} goes on alone until {} has caught up{}{}",
+                         log_.journal().name, partner_of(pair, loser.disk).address, loser.address,
+                         why.empty() ? "" : "; ", why));
+  const std::chrono::nanoseconds now = seams_.clock.now();
+  const bool is_relapse = promoted_at_ && now - *promoted_at_ < kRelapseWithin;
+  relapse_wait_ = is_relapse ? std::clamp(2 * relapse_wait_, kRelapseWaitMin, kRelapseWaitMax)
+                             : std::chrono::nanoseconds(0);
+  no_partner_until_ = now + relapse_wait_;
+  round_.reset();
+  Configuration next = with_ballot(counted(pair, members_.verdict()), Uuid());
+  next.alone_since = TxId{kTxidMax};
+  next.alone_since_us = seams_.clock.wall_us();
+  co_return co_await frame(std::move(next));
+}
+
+// The second record of protocol R60.
+Task<bool> ConfigurationChanges::let_both_win() {
+  const Turns::Turn turn = co_await turns_.take();
+  const Configuration& pair = members_.configuration();
+  if (!may_change() || !has_ballot(pair) || pair.only.is_nil()) co_return false;
+  co_return co_await frame(with_ballot(pair, pair.ballot));
+}
+
+Task<bool> ConfigurationChanges::add_ballot(std::vector<Uuid> voters, Uuid ballot) {
+  const Turns::Turn turn = co_await turns_.take();
+  const Configuration& pair = members_.configuration();
+  if (!may_change() || has_ballot(pair) || gone_to(pair) || voting_disks(pair) != voters)
+    co_return false;
+  co_return co_await frame(with_ballot(pair, ballot));
+}
+
+Task<bool> ConfigurationChanges::drop_ballot() {
+  const Turns::Turn turn = co_await turns_.take();
+  const Configuration& pair = members_.configuration();
+  if (!may_change() || !has_ballot(pair) || gone_to(pair)) co_return false;
+  const Result<void> dropped = co_await drop_ballot_in_turn();
+  co_return dropped.has_value();
+}
+
+// Other voters need a pair without a ballot before them (protocol R61).
+Task<Result<void>> ConfigurationChanges::make_way_for(Configuration next, bool force) {
+  if (auto refused = objection(next, force)) co_return fail(*std::move(refused));
+  co_return co_await drop_ballot_in_turn();
+}
+
+// A pair without a ballot needs both voters, and one may have died unnoticed. So the writer first
+// repeats the configuration: if a voter does not store that, the other can still win the ballot.
+Task<Result<void>> ConfigurationChanges::drop_ballot_in_turn() {
+  const auto both_keep_up = [this] {
+    return !members_.has_verdict() && members_.live_voters(members_.configuration()) == 2;
+  };
+  if (both_keep_up()) CO_TRY(co_await log_.frame_configuration(members_.configuration()));
+  if (!both_keep_up())
+    co_return fail(ErrorCode::kBusy,
+                   "one of the two voters does not keep up, and only the arbiter can let the other "
+                   "go on alone, also with force: wait for that, or bring the node back");
+  co_return co_await log_.frame_configuration(with_ballot(members_.configuration(), Uuid()));
 }
 
 }  // namespace varve

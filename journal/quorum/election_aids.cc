@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "journal/lease_setting.h"
+#include "journal/quorum/arbiter.h"
 #include "journal/quorum/commit_rule.h"
 #include "journal/quorum/election_links.h"
 
@@ -16,11 +17,20 @@ namespace {
 // No commit counts as quicker than this, because it has a sync too.
 constexpr std::chrono::nanoseconds kQuickestCommit = std::chrono::milliseconds(1);
 constexpr std::chrono::nanoseconds kRoundTripMax = std::chrono::milliseconds(300);
+// A node says something every tenth of a second.
+constexpr std::chrono::nanoseconds kNodeIsSilent = std::chrono::milliseconds(250);
 constexpr int kFarSlower = 100;
 constexpr int kFarSlowerAtWorst = 10;
 
 bool is_majority(std::uint64_t voters, const Configuration& configuration) {
   return static_cast<std::size_t>(std::popcount(voters)) >= majority_of(configuration);
+}
+
+bool could_commit_with(std::uint64_t voters, const wire::ArbiterView& arbiter,
+                       const Configuration& configuration) {
+  if (is_majority(voters, configuration)) return true;
+  if (!has_ballot(configuration) || voters == 0) return false;
+  return looks_winnable(arbiter, configuration, voting_disks(configuration)[voters == 1 ? 0 : 1]);
 }
 
 // The time in which the quickest `majority` of them have answered. Never 0, which means unknown.
@@ -32,8 +42,9 @@ std::chrono::microseconds time_of(std::size_t majority, std::vector<std::chrono:
 
 }  // namespace
 
-bool reaches_majority(const wire::Reach& reach, const Configuration& configuration) {
-  return reach.usual.count() == 0 || is_majority(reach.voters, configuration);
+bool reaches_majority(const wire::Reach& reach, const wire::ArbiterView& arbiter,
+                      const Configuration& configuration) {
+  return reach.usual.count() == 0 || could_commit_with(reach.voters, arbiter, configuration);
 }
 
 bool is_far_quicker(const wire::Reach& reach, std::chrono::nanoseconds time) {
@@ -57,6 +68,18 @@ std::vector<ElectionAids::Voter> ElectionAids::voters() const {
     bit <<= 1;
   }
   return voters;
+}
+
+std::vector<wire::ReplicaInfo> ElectionAids::replicas() const {
+  return links_.replicas();
+}
+
+const std::shared_ptr<Arbiter>& ElectionAids::arbiter() const {
+  return links_.arbiter();
+}
+
+wire::ArbiterView ElectionAids::arbiter_view() const {
+  return arbiter() == nullptr ? wire::ArbiterView() : arbiter()->view();
 }
 
 std::vector<wire::ReplicaInfo> ElectionAids::standbys() const {
@@ -90,7 +113,13 @@ kj::Own<NodeConnection> ElectionAids::take_connection(const std::string& address
 bool ElectionAids::avoids(const std::string& address) const {
   ElectionLink* link = links_.find(address);
   return link != nullptr && !link->probe().passes() &&
-         is_majority(reach().voters, links_.configuration());
+         could_commit_with(reach().voters, arbiter_view(), links_.configuration());
+}
+
+bool ElectionAids::is_silent(const std::string& address) const {
+  ElectionLink* link = links_.find(address);
+  return link != nullptr &&
+         (!link->probe().passes() || link->heard_within(kNodeIsSilent) == nullptr);
 }
 
 bool ElectionAids::is_slow(const std::string& address) const {
@@ -107,7 +136,7 @@ bool ElectionAids::is_cut_off(const std::vector<std::string>& owing) {
     voter.probe->hurry();
     if (voter.probe->passes()) slow_disks |= voter.bit;
   }
-  if (!reaches_majority(reach(), links_.configuration())) return true;
+  if (!reaches_majority(reach(), arbiter_view(), links_.configuration())) return true;
   return std::ranges::any_of(standbys(), [&](const wire::ReplicaInfo& standby) {
     return is_majority(standby.reach.voters & ~slow_disks, links_.configuration());
   });

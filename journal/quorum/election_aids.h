@@ -8,6 +8,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -19,11 +20,14 @@
 
 namespace varve {
 
+class Arbiter;
 class ElectionLinks;
 class NodeProbe;
 
-// Also true for a replica that does not say what it reaches.
-bool reaches_majority(const wire::Reach& reach, const Configuration& configuration);
+// Also true for a replica that does not say what it reaches, and for one that reaches a voter of a
+// pair who could win the ballot.
+bool reaches_majority(const wire::Reach& reach, const wire::ArbiterView& arbiter,
+                      const Configuration& configuration);
 // A replica with this reach is steadily a hundred times quicker than `time`.
 bool is_far_quicker(const wire::Reach& reach, std::chrono::nanoseconds time);
 // For turns and patiences, which a broken link must not lengthen without end.
@@ -38,10 +42,15 @@ class ElectionAids {
   void set_replaceable(bool replaceable) { replaceable_ = replaceable; }
 
   wire::Reach reach() const;
+  std::vector<wire::ReplicaInfo> replicas() const;
+  // Null when the replica has none.
+  const std::shared_ptr<Arbiter>& arbiter() const;
   // An idle control connection to the node at that address, or null.
   kj::Own<NodeConnection> take_connection(const std::string& address);
   // The probes of that node fail, while those of a majority pass.
   bool avoids(const std::string& address) const;
+  // That node's probes fail, or it has stopped telling how it is.
+  bool is_silent(const std::string& address) const;
   // That node answers much later than a majority does.
   bool is_slow(const std::string& address) const;
 
@@ -61,6 +70,7 @@ class ElectionAids {
   };
 
   std::vector<Voter> voters() const;
+  wire::ArbiterView arbiter_view() const;
   std::vector<wire::ReplicaInfo> standbys() const;
   std::optional<Error> fence_above(Epoch epoch) const;
 

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "journal/directory_member.h"
+#include "journal/quorum/arbiter.h"
 #include "journal/quorum/commit_rule.h"
 
 namespace varve {
@@ -23,11 +24,21 @@ auto age_of(const wire::ReplicaInfo& replica) {
 }  // namespace
 
 ElectionLinks::ElectionLinks(Seams seams, JournalIdentity journal,
-                             std::vector<std::string> addresses, ElectionVoice& voice)
-    : seams_(seams), journal_(std::move(journal)), voice_(voice) {
+                             std::vector<std::string> addresses, ElectionVoice& voice,
+                             std::shared_ptr<Arbiter> arbiter)
+    : seams_(seams), journal_(std::move(journal)), voice_(voice), arbiter_(std::move(arbiter)) {
   for (std::string& address : addresses)
     links_.push_back(kj::heap<ElectionLink>(seams_, journal_, std::move(address), voice_,
                                             [this] { on_news(); }));
+  if (arbiter_ != nullptr) tasks_.add(pass_on_arbiter());
+}
+
+Task<void> ElectionLinks::pass_on_arbiter() {
+  while (true) {
+    co_await arbiter_->when_news();
+    tell();
+    news_.raise();
+  }
 }
 
 void ElectionLinks::tell() {
@@ -38,6 +49,16 @@ void ElectionLinks::describe(wire::ReplicaInfo& self) const {
   self.reach = aids_.reach();
   self.told_us = seams_.clock.now() / std::chrono::microseconds(1);
   if (aids_.gave_way(self.epoch)) self.released = true;
+  if (arbiter_ != nullptr) self.arbiter = arbiter_->view();
+}
+
+void ElectionLinks::report(Status& status) const {
+  if (status.copies.voters > 0) return;
+  TxId committed;
+  for (const auto& link : links_)
+    if (const wire::RollCall* said = link->heard_within(kEver))
+      committed = std::max(committed, said->copy.committed.txid);
+  status.copies = copies_of(members_, committed, arbiter_.get());
 }
 
 ElectionLink* ElectionLinks::find(const std::string& address) {
@@ -46,16 +67,32 @@ ElectionLink* ElectionLinks::find(const std::string& address) {
   return nullptr;
 }
 
+// A candidate would go by it. One voter of a pair may go on without the record of a silent node.
+const LogConfiguration* ElectionLinks::of_best_log() const {
+  const auto rank = [](const wire::CopyState& copy) {
+    return std::tuple(copy.tail_certain, copy.end().epoch, copy.end().txid);
+  };
+  const wire::CopyState* best = nullptr;
+  for (const auto& link : links_) {
+    const wire::RollCall* said = link->heard_within(kJustNow);
+    if (said != nullptr && !said->copy.holed && (best == nullptr || rank(said->copy) > rank(*best)))
+      best = &said->copy;
+  }
+  return best == nullptr ? nullptr : &best->configuration;
+}
+
 void ElectionLinks::on_news() {
   const LogConfiguration* newest = nullptr;
   for (const auto& link : links_)
     if (const wire::RollCall* said = link->heard_within(kEver))
       if (!said->copy.holed && (newest == nullptr || said->copy.configuration.txid > newest->txid))
         newest = &said->copy.configuration;
+  if (arbiter_ != nullptr) newest = of_best_log();
   // It may be older than the last one: a record that was never committed is gone with its node.
   if (newest != nullptr && newest->bytes != configuration_.bytes) {
     configuration_ = *newest;
     members_ = decode_configuration(as_bytes(configuration_.bytes)).value_or(Configuration());
+    if (arbiter_ != nullptr) arbiter_->follow(members_);
     // Not here: a link may have called this.
     tasks_.add(kj::evalLater([this] { follow_members(); }));
   }
@@ -93,7 +130,20 @@ bool ElectionLinks::nobody_writes() const {
       }
     }
   }
-  return silent >= majority_of(members_);
+  if (silent >= majority_of(members_)) return true;
+  if (arbiter_ == nullptr || silent == 0 || !has_ballot(members_)) return false;
+  return std::ranges::any_of(voting_disks(members_), [this](Uuid disk) {
+    return said_just_now(partner_of(members_, disk).disk) == nullptr &&
+           !looks_hopeless(arbiter_->view(), members_, disk);
+  });
+}
+
+const wire::CopyState* ElectionLinks::said_just_now(Uuid disk) const {
+  for (const auto& link : links_) {
+    const wire::RollCall* said = link->heard_within(kJustNow);
+    if (said != nullptr && said->copy.disk == disk) return &said->copy;
+  }
+  return nullptr;
 }
 
 std::vector<std::string> ElectionLinks::members_ahead_of(TxId txid) const {

@@ -7,6 +7,7 @@
 #include <kj/memory.h>
 
 #include <chrono>
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -25,8 +26,9 @@ namespace varve {
 class ElectionLinks final : public ReplicaLinks {
  public:
   // `addresses`: of some members, which name the others. The voice outlives the links.
+  // `arbiter` may be null.
   ElectionLinks(Seams seams, JournalIdentity journal, std::vector<std::string> addresses,
-                ElectionVoice& voice);
+                ElectionVoice& voice, std::shared_ptr<Arbiter> arbiter = nullptr);
   ~ElectionLinks() noexcept(false) override {}
   KJ_DISALLOW_COPY(ElectionLinks);
 
@@ -36,6 +38,7 @@ class ElectionLinks final : public ReplicaLinks {
   kj::Promise<void> when_news() override { return news_.wait(); }
 
   // A majority of the voters has said just now that it takes no writer for alive (protocol R33).
+  // One voter of a pair is enough when the other says nothing, and the ballot may be won (R58).
   bool nobody_writes() const override;
   // The addresses of the members that have said just now that more than `txid` is committed.
   std::vector<std::string> members_ahead_of(TxId txid) const override;
@@ -50,24 +53,30 @@ class ElectionLinks final : public ReplicaLinks {
   }
   void complete(WriterClaim& claim) const override { claim.aids = &aids_; }
   void describe(wire::ReplicaInfo& self) const override;
+  void report(Status& status) const override;
   bool could_commit(const wire::ReplicaInfo& replica) const override {
-    return reaches_majority(replica.reach, members_);
+    return reaches_majority(replica.reach, replica.arbiter, members_);
   }
   void set_replaceable(bool replaceable) override { aids_.set_replaceable(replaceable); }
   // Null when no member has that address.
   ElectionLink* find(const std::string& address);
+  const std::shared_ptr<Arbiter>& arbiter() const { return arbiter_; }
 
   std::chrono::nanoseconds round_trip() const override { return bounded_round_trip(aids_.reach()); }
   std::chrono::nanoseconds lease() const override { return lease_of(members_); }
   std::string_view meeting_place() const override { return "the journal nodes"; }
 
  private:
+  const wire::CopyState* said_just_now(Uuid disk) const;
+  const LogConfiguration* of_best_log() const;
+  Task<void> pass_on_arbiter();
   void on_news();
   void follow_members();
 
   Seams seams_;
   const JournalIdentity journal_;
   ElectionVoice& voice_;
+  const std::shared_ptr<Arbiter> arbiter_;
   LogConfiguration configuration_;  // the newest that a member has told
   Configuration members_;           // the same, decoded
   std::vector<kj::Own<ElectionLink>> links_;

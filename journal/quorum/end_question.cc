@@ -21,6 +21,13 @@ constexpr std::chrono::nanoseconds kCallAgainMax = std::chrono::milliseconds(500
 // A connection that no question has used for this long is not used again. Its node may be no member
 // any more, or a firewall may have forgotten the connection.
 constexpr std::chrono::nanoseconds kUnusedMax = std::chrono::minutes(1);
+// One voter of a pair is asked this often whether it has gone on alone (protocol R63).
+constexpr std::chrono::nanoseconds kAskPairAgain = std::chrono::milliseconds(20);
+
+bool names_ballot(const PromiseAnswer& answer) {
+  const auto configuration = decode_configuration(as_bytes(answer.state.configuration.bytes));
+  return configuration && has_ballot(*configuration);
+}
 
 }  // namespace
 
@@ -33,12 +40,21 @@ Task<Result<LogPosition>> EndQuestion::ask(std::vector<std::string> addresses) {
   KJ_DEFER(--waiting_);
   for (const std::string& address : addresses) want(address, question);
   Patience patience(seams_.clock, patience_);
+  bool asks_again = false;
   while (true) {
-    co_await answered_.wait().exclusiveJoin(seams_.clock.after(patience.step()));
+    const std::chrono::nanoseconds step =
+        asks_again ? std::min(kAskPairAgain, patience.step()) : patience.step();
+    const std::chrono::nanoseconds until = seams_.clock.now() + step;
+    co_await answered_.wait().exclusiveJoin(seams_.clock.after(step));
     const std::vector<PromiseAnswer> answers = answers_to(question);
     CO_ASSIGN_OR_RETURN(const std::optional<LogChoice> choice, choose_log(answers));
     if (choice) co_return answers[choice->best].state.end();
     if (patience.is_over()) co_return fail(no_majority(question));
+    if (asks_again && seams_.clock.now() >= until) {
+      const std::uint64_t again = ++questions_;
+      for (const PromiseAnswer& answer : answers) want(answer.address, again);
+    }
+    asks_again = std::ranges::any_of(answers, names_ballot);
   }
 }
 

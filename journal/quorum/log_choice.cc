@@ -18,7 +18,8 @@ bool is_better(const LogPosition& a, const LogPosition& b) {
 
 }  // namespace
 
-Result<std::optional<LogChoice>> choose_log(const std::vector<PromiseAnswer>& answers) {
+Result<std::optional<LogChoice>> choose_log(const std::vector<PromiseAnswer>& answers,
+                                            const Verdict& verdict) {
   // A member with an unknown tail fences older writers too, but says nothing about the log.
   const auto certain = [](const PromiseAnswer& answer) {
     return answer.state.tail_certain && !answer.left_out;
@@ -45,13 +46,14 @@ Result<std::optional<LogChoice>> choose_log(const std::vector<PromiseAnswer>& an
     return certain(answer) && !is_better(answer.state.end(), state.end());
   };
   std::size_t voters = 0;
-  for (const Member& member : choice.configuration.members) {
+  const Configuration counting = counted(choice.configuration, verdict);
+  for (const Member& member : counting.members) {
     const bool answered = std::ranges::any_of(answers, [&](const PromiseAnswer& a) {
       return a.state.disk == member.disk && a.address == member.address && counts(a);
     });
     if (member.role != MemberRole::kLearner && answered) ++voters;
   }
-  if (voters < majority_of(choice.configuration)) return std::optional<LogChoice>();
+  if (voters < majority_of(counting)) return std::optional<LogChoice>();
   if (choice.highest_committed.txid > state.end().txid)
     return fail(ErrorCode::kDamaged,
                 fmt::format("the best log of a majority ends at txid {} on {}, but txid {} is "

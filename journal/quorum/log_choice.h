@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "editlog/format/control.h"
+#include "journal/quorum/pair_rule.h"
 #include "journal/wire/wire.h"
 
 namespace varve {
@@ -25,8 +26,9 @@ struct LogChoice {
 };
 
 // The choice, when the certain answers make a majority of the voters that the best log's
-// configuration names; nullopt: wait for more.
+// configuration names; nullopt: wait for more. The winner of a verdict is such a majority (R55).
 // kDamaged: the chosen log ends below what an answer knows to be committed.
-Result<std::optional<LogChoice>> choose_log(const std::vector<PromiseAnswer>& answers);
+Result<std::optional<LogChoice>> choose_log(const std::vector<PromiseAnswer>& answers,
+                                            const Verdict& verdict = {});
 
 }  // namespace varve

@@ -221,8 +221,13 @@ bool MemberDirectory::majority_seen() const {
     std::size_t answered = 0;
     for (const Member& member : configuration->members)
       if (member.role != MemberRole::kLearner && seen_.contains(member.address)) ++answered;
-    return answered >= majority_of(*configuration);
+    return answered >= majority_of(*configuration) ||
+           (may_go_alone(seen.second) && seen.second.state.end().txid >= options_.newest_image);
   });
+}
+
+bool MemberDirectory::may_go_alone(const Copy& copy) const {
+  return options_.arbiter && copy.members && may_win(*copy.members, copy.state.disk);
 }
 
 // All that were asked have answered, and none of them is a member of anything.
@@ -243,6 +248,13 @@ Error MemberDirectory::nobody_answers() const {
   std::string text = fmt::format("journal {}: no majority of its members answers:", journal_.name);
   for (const auto& [address, problem] : problems_)
     text += fmt::format(" {}: {};", address, problem.empty() ? "well" : problem);
+  for (const auto& [address, copy] : seen_) {
+    if (!may_go_alone(copy)) continue;
+    text += fmt::format(
+        " {} went on alone, and the copy on {} lacks acknowledged transactions: start that node; "
+        "if its disk is lost for good, see `varve recover --new-lineage`",
+        partner_of(*copy.members, copy.state.disk).address, address);
+  }
   const std::string& directory = options_.members_directory;
   if (!foreign_.empty() && !directory.empty())
     text += fmt::format(

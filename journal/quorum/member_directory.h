@@ -96,6 +96,7 @@ class MemberDirectory {
   Error nobody_answers() const;
   bool all_foreign() const { return foreign_.size() == problems_.size(); }
   bool majority_seen() const;
+  bool may_go_alone(const Copy& copy) const;
   std::optional<Error> unfinished_move() const;
 
   Seams seams_;

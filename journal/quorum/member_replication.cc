@@ -7,6 +7,7 @@
 
 #include "base/digest.h"
 #include "journal/directory_member.h"
+#include "journal/quorum/newer_lineage.h"
 #include "journal/wire/node_connection.h"
 
 namespace varve {
@@ -46,8 +47,10 @@ Task<void> MemberReplication::run() {
     const bool turns_to_relay = progress_.relays && !relayed;
     const bool worked = connected() && session_->has_worked();
     const bool lasted = seams_.clock.now() - began >= kLasting;
+    unreachable_ = !connected();
     session_ = nullptr;
     note_end(ended);
+    if (unreachable_) log_.on_unreachable();
     // A member without room proves the empty append of each new connection, and refuses the next.
     if (worked && (lasted || ended.code() != ErrorCode::kNoSpace)) retry_ = options_.retry_min;
     if ((worked && lasted) || turns_to_relay) {
@@ -83,6 +86,12 @@ Task<Error> MemberReplication::connect() {
   if (!opened) co_return opened.error();
   if (const auto* refused = std::get_if<wire::Refusal>(&opened->opened)) {
     note_fence(log_, member_, *refused);
+    if (refused->code == ErrorCode::kForeign && log_.is_partner(member_.disk)) {
+      const auto copy =
+          co_await look_at_any_lineage(seams_, member_.address, log_.journal(), options_.patience);
+      if (auto why = copy ? superseded_by(log_.journal(), *copy, member_.address) : std::nullopt)
+        log_.on_contradiction(why->text());
+    }
     co_return error(refused->code, refused->text);
   }
   const auto* state = std::get_if<wire::CopyState>(&opened->opened);
@@ -95,6 +104,8 @@ Task<Error> MemberReplication::connect() {
                     to_hex(state->disk), to_hex(member_.disk)));
   if (!lost_because_) lost_because_ = why_lost(*state);
   if (lost_because_) co_return error(ErrorCode::kRefused, *lost_because_);
+  unreachable_ = false;
+  level_read_ = state->level;
   session_ =
       kj::heap<MemberSession>(seams_, log_, member_, progress_, options_, kj::mv(opened->channel));
   auto matched = session_->match(*state);

@@ -12,6 +12,7 @@
 #include <kj/memory.h>
 
 #include <chrono>
+#include <cstdint>
 #include <optional>
 #include <string>
 
@@ -71,6 +72,10 @@ class MemberReplication {
   // The member showed less than it had acknowledged, as an old copy of its disk does; or two live
   // nodes answer in turn, each with that disk. It never counts again in this reign.
   bool lost() const { return lost_because_.has_value(); }
+  // The last attempt to connect has failed.
+  bool unreachable() const { return unreachable_; }
+  // The highest level of a log that the member reads; 0: it has not answered yet.
+  std::uint32_t level_read() const { return level_read_; }
   // Why the member does not keep up, for people; empty when it does.
   const std::string& problem() const { return progress_.problem; }
 
@@ -89,6 +94,8 @@ class MemberReplication {
   BootHistory boots_;
   std::optional<std::string> lost_because_;
   std::chrono::nanoseconds retry_;  // between attempts to connect
+  bool unreachable_ = false;
+  std::uint32_t level_read_ = 0;
   std::string logged_problem_;
   kj::Own<MemberSession> session_;
   kj::Own<MemberSigns> signs_;  // null: nobody asks whether the reign holds

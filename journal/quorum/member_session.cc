@@ -17,7 +17,8 @@ namespace varve {
 void note_fence(ReplicatedLog& log, const Member& member, const wire::Refusal& refusal) {
   const bool fenced =
       refusal.code == ErrorCode::kFenced && refusal.promised >= log.introduction().epoch;
-  if (fenced && member.role != MemberRole::kLearner) log.on_fenced(refusal.promised, refusal.text);
+  const bool is_needed = member.role != MemberRole::kLearner || log.is_partner(member.disk);
+  if (fenced && is_needed) log.on_fenced(refusal.promised, refusal.text);
 }
 
 MemberSession::MemberSession(Seams seams, ReplicatedLog& log, const Member& member,

@@ -9,6 +9,7 @@
 #include "base/result.h"
 #include "journal/lease_setting.h"
 #include "journal/lease_times.h"
+#include "journal/quorum/arbiter.h"
 #include "journal/quorum/candidacy.h"
 #include "journal/quorum/election_aids.h"
 #include "journal/wire/node_connection.h"
@@ -23,6 +24,8 @@ Task<Result<kj::Own<QuorumJournal>>> QuorumJournal::open(Seams seams, JournalUrl
   identity.lineage = options.lineage;
   auto journal = kj::heap<QuorumJournal>(seams, std::move(identity), std::move(options));
   CO_TRY(co_await journal->members_.open(std::move(url.hosts)));
+  if (const std::optional<StoreAddress>& address = journal->options_.arbiter)
+    journal->arbiter_ = std::make_shared<Arbiter>(seams, journal->members_.journal(), *address);
   co_return kj::mv(journal);
 }
 
@@ -35,6 +38,12 @@ JournalStatus QuorumJournal::status() const {
   status.segments = segments.size();
   for (const SegmentInfo& segment : segments) status.bytes += segment.bytes;
   return status;
+}
+
+void QuorumJournal::report(Status& status) const {
+  if (writer() == nullptr) return;
+  status.copies = copies_of(writer()->configuration(), writer()->committed().txid, arbiter_.get());
+  status.lease = lease_of(writer()->configuration());
 }
 
 std::vector<SegmentInfo> QuorumJournal::segments() const {
@@ -51,6 +60,9 @@ Task<Result<kj::Own<JournalWriter>>> QuorumJournal::do_become_writer(WriterClaim
   candidate.addresses = members_.addresses();
   candidate.claim = std::move(claim);
   ElectionAids* aids = candidate.claim.aids;
+  // The links have outlived earlier journal objects, and theirs has looked at the ballot.
+  if (aids != nullptr && aids->arbiter() != nullptr) arbiter_ = aids->arbiter();
+  candidate.arbiter = arbiter_.get();
   candidate.take_connection = [this, aids](const std::string& address) {
     kj::Own<NodeConnection> kept = members_.take_connection(address);
     return kept.get() != nullptr || aids == nullptr ? kj::mv(kept) : aids->take_connection(address);
@@ -73,6 +85,7 @@ Task<Result<kj::Own<JournalWriter>>> QuorumJournal::do_become_writer(WriterClaim
                       co_await win_reign(seams_, std::move(candidate), std::move(candidacy)));
   QuorumWriterOptions options = options_.writer;
   options.aids = aids;
+  options.arbiter = arbiter_.get();
   options.on_members = [this](const Configuration& members) { members_.remember(members); };
   auto writer = kj::heap<QuorumWriter>(seams_.over(early_), std::move(reign), std::move(options));
   CO_TRY(co_await writer->begin());

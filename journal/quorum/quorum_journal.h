@@ -5,6 +5,7 @@
 // Errors:    what no majority answers fails with kIo and says who did not answer, and why.
 #pragma once
 
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -40,6 +41,7 @@ class QuorumJournal final : public Journal {
   std::vector<SegmentInfo> segments() const override;
   LogPosition start() const override { return members_.start(); }
   const std::string& configuration() const override { return members_.configuration(); }
+  void report(Status& status) const override;
 
   kj::Promise<Result<kj::Own<JournalWriter>>> become_writer(WriterClaim claim) override;
   kj::Promise<Result<kj::Own<FrameReader>>> read_after(LogPosition after) override;
@@ -58,6 +60,8 @@ class QuorumJournal final : public Journal {
   const MemberDirectory& members() const { return members_; }
   // nullptr when no writer of this journal object reigns.
   QuorumWriter* writer() const { return members_.writer(); }
+  // Null when the options name none.
+  const std::shared_ptr<Arbiter>& arbiter() const { return arbiter_; }
 
  private:
   Task<Result<kj::Own<JournalWriter>>> do_become_writer(WriterClaim claim);
@@ -68,6 +72,7 @@ class QuorumJournal final : public Journal {
 
   Seams seams_;
   const QuorumOptions options_;
+  std::shared_ptr<Arbiter> arbiter_;
   EarlyConnections early_;  // the network of the writer
   MemberDirectory members_;
   EndQuestion end_question_;

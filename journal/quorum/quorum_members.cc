@@ -4,6 +4,7 @@
 #include <functional>
 #include <utility>
 
+#include "base/check.h"
 #include "journal/quorum/commit_rule.h"
 
 namespace varve {
@@ -11,6 +12,7 @@ namespace varve {
 void QuorumMembers::adopt(Configuration next) {
   configuration_ = std::move(next);
   encoded_configuration_ = encode(configuration_);
+  counted_ = counted(configuration_, verdict_);
   std::vector<kj::Own<MemberReplication>> staying;
   for (auto& member : members_) {
     const auto named = std::ranges::find_if(
@@ -30,6 +32,17 @@ void QuorumMembers::adopt(Configuration next) {
         kj::heap<MemberReplication>(seams_, log_, member, configuration_.txid, options_));
     members_.back()->start();
   }
+}
+
+void QuorumMembers::set_verdict(const Verdict& verdict) {
+  CHECK(settles(verdict, configuration_), configuration_.txid.value);
+  verdict_ = verdict;
+  counted_ = counted(configuration_, verdict_);
+}
+
+MemberRole QuorumMembers::counted_role(const MemberReplication& member) const {
+  const auto named = std::ranges::find(counted_.members, member.member().disk, &Member::disk);
+  return named == counted_.members.end() ? MemberRole::kLearner : named->role;
 }
 
 // A removed member takes part until it knows that the record of its removal is committed.
@@ -72,16 +85,16 @@ TxId QuorumMembers::held_by_majority() const {
   std::vector<Acknowledgement> acknowledgements;
   for (const auto& member : members_)
     acknowledgements.push_back(
-        {member->member().role, member->lost() ? TxId{0} : member->acknowledged().txid});
-  return acknowledged_by_majority(configuration_, std::move(acknowledgements));
+        {counted_role(*member), member->lost() ? TxId{0} : member->acknowledged().txid});
+  return acknowledged_by_majority(counted_, std::move(acknowledgements));
 }
 
 std::chrono::nanoseconds QuorumMembers::of_majority(TimeOfMember time) const {
   std::vector<std::chrono::nanoseconds> heard;
   for (const auto& member : members_)
-    if (member->member().role != MemberRole::kLearner && !member->lost())
+    if (counted_role(*member) != MemberRole::kLearner && !member->lost())
       heard.push_back(std::invoke(time, *member));
-  const std::size_t majority = majority_of(configuration_);
+  const std::size_t majority = majority_of(counted_);
   if (heard.size() < majority) return std::chrono::nanoseconds(0);
   std::ranges::sort(heard, std::greater<>());
   return heard[majority - 1];
@@ -95,8 +108,8 @@ TxId QuorumMembers::held_by_all(TxId txid) const {
 bool QuorumMembers::majority_is_lost() const {
   std::size_t left = 0;
   for (const auto& member : members_)
-    if (member->member().role != MemberRole::kLearner && !member->lost()) ++left;
-  return left < majority_of(configuration_);
+    if (counted_role(*member) != MemberRole::kLearner && !member->lost()) ++left;
+  return left < majority_of(counted_);
 }
 
 bool QuorumMembers::someone_lags() const {

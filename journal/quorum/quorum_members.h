@@ -17,6 +17,7 @@
 #include "base/tasks.h"
 #include "editlog/format/control.h"
 #include "journal/quorum/member_replication.h"
+#include "journal/quorum/pair_rule.h"
 #include "journal/quorum/replication.h"
 
 namespace varve {
@@ -45,6 +46,10 @@ class QuorumMembers {
   const Configuration& configuration() const { return configuration_; }
   // The same in canonical form (control.capnp).
   const std::string& encoded_configuration() const { return encoded_configuration_; }
+  // From now on its winner is a majority, while the configuration names its ballot (R55).
+  void set_verdict(const Verdict& verdict);
+  const Verdict& verdict() const { return verdict_; }
+  bool has_verdict() const { return settles(verdict_, configuration_); }
   // Ends all replication. Safe to call from within a member's own message.
   void stop();
 
@@ -88,6 +93,7 @@ class QuorumMembers {
  private:
   using TimeOfMember = std::chrono::nanoseconds (MemberReplication::*)() const;
 
+  MemberRole counted_role(const MemberReplication& member) const;
   std::chrono::nanoseconds of_majority(TimeOfMember time) const;
   Task<void> let_go(kj::Own<MemberReplication> member);
 
@@ -96,6 +102,8 @@ class QuorumMembers {
   const ReplicationOptions options_;
   Configuration configuration_;
   std::string encoded_configuration_;
+  Verdict verdict_;
+  Configuration counted_;  // configuration_ under verdict_
   std::vector<kj::Own<MemberReplication>> members_;
   bool stopped_ = false;
   Tasks tasks_;  // destroyed first

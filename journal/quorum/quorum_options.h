@@ -3,10 +3,12 @@
 
 #include <chrono>
 #include <cstdint>
+#include <optional>
 #include <string>
 
 #include "journal/quorum/candidacy.h"
 #include "journal/quorum/quorum_writer.h"
+#include "varve/store.h"
 #include "varve/types.h"
 
 namespace varve {
@@ -24,6 +26,11 @@ struct QuorumOptions {
   std::chrono::nanoseconds read_patience = std::chrono::seconds(5);
   // Where a writer notes who the members are, and open() looks for it; empty: nowhere.
   std::string members_directory;
+  // Decides between two voters (arbiter.h); nullopt: a pair needs both.
+  std::optional<StoreAddress> arbiter;
+  // The caller has an image of this txid. One voter of a pair that ends below it is stale, and
+  // open() goes on waiting for the other.
+  TxId newest_image;
 };
 
 }  // namespace varve

@@ -46,7 +46,8 @@ QuorumWriter::QuorumWriter(Seams seams, WonReign reign, QuorumWriterOptions opti
       hold_(std::make_shared<ReignHold>(reign.older_holds_until)),
       notice_(seams.clock, [this] { members_.wake(); }),
       changes_(seams, members_, *this),
-      members_(seams, *this, options_.replication) {
+      members_(seams, *this, options_.replication),
+      keeper_(seams, members_, changes_, *this, options_.arbiter, options_.aids) {
   auto paf = kj::newPromiseAndFulfiller<Error>();
   over_fulfiller_ = kj::mv(paf.fulfiller);
   over_promise_ = paf.promise.fork();
@@ -54,6 +55,7 @@ QuorumWriter::QuorumWriter(Seams seams, WonReign reign, QuorumWriterOptions opti
   framer_.continue_behind(window_.end(), reign.segment);
   adopt(std::move(reign.configuration));
   tasks_.add(watch());
+  keeper_.start();
 }
 
 QuorumWriter::~QuorumWriter() noexcept(false) {
@@ -128,6 +130,7 @@ kj::Promise<Result<FramePtr>> QuorumWriter::enqueue(FrameBuilder&& transactions,
 }
 
 Task<Result<void>> QuorumWriter::frame_configuration(Configuration next) {
+  CHECK(may_follow(configuration(), next, members_.verdict()), configuration().txid.value);
   next.txid = TxId{kTxidMax};  // the longest form
   const std::uint64_t bytes_max = encode(next).size();
   if (bytes_max > kConfigurationBytesMax)
@@ -135,6 +138,7 @@ Task<Result<void>> QuorumWriter::frame_configuration(Configuration next) {
                                                      bytes_max, kConfigurationBytesMax));
   open_segment_for(transaction_space(bytes_max));
   next.txid = window_.end().txid.next();
+  next.alone_since = std::min(next.alone_since, next.txid);  // see ConfigurationLog
   kj::Promise<Result<FramePtr>> framed = append_control(FrameKind::kConfiguration, encode(next));
   ++members_changed_;
   adopt(std::move(next));
@@ -159,6 +163,11 @@ void QuorumWriter::on_acknowledged() {
   changes_.promote_if_caught_up();
 }
 
+void QuorumWriter::count_again() {
+  on_heard();
+  commit();
+}
+
 void QuorumWriter::commit() {
   if (over_) return;
   const TxId held = members_.held_by_majority();
@@ -179,6 +188,7 @@ void QuorumWriter::commit() {
     members_told_ = true;
     if (options_.on_members) options_.on_members(configuration());
     own_record_.raise();
+    keeper_.wake();
   }
   shrink_window();
   members_.wake();
@@ -206,6 +216,11 @@ void QuorumWriter::on_heard() {
 
 // --- The end of the reign ---
 
+bool QuorumWriter::is_partner(Uuid disk) const {
+  return (has_arbiter() || configuration().alone_since.value > 0) &&
+         std::ranges::count(configuration().members, disk, &Member::disk) > 0;
+}
+
 void QuorumWriter::on_fenced(Epoch promised, const std::string& text) {
   end_reign(Error(ErrorCode::kFenced,
                   fmt::format("the reign of epoch {} is over, epoch {} is promised: {}",
@@ -231,7 +246,7 @@ Task<void> QuorumWriter::watch() {
       help_late_frame();
     }
     if (options_.aids != nullptr && !over_) heed_election();
-    if (members_.majority_is_lost()) {
+    if (members_.majority_is_lost() && !keeper_.could_go_alone(TxId{0})) {
       end_reign(Error(ErrorCode::kIo,
                       "a majority of the voters is lost for good: bring their disks back"));
     } else if (patience.is_over()) {
@@ -259,7 +274,8 @@ void QuorumWriter::heed_election() {
   if (auto why = options_.aids->reason_to_give_way(epoch(), commits_.usual_wait()))
     return end_reign(*std::move(why));
   const TxId awaited = commits_.awaited();
-  if (commits_.waited().count() == 0 || !options_.aids->is_cut_off(members_.owing(awaited))) {
+  if (commits_.waited().count() == 0 || keeper_.could_go_alone(awaited) ||
+      !options_.aids->is_cut_off(members_.owing(awaited))) {
     if (std::exchange(silent_behind_, std::nullopt)) members_.wake();
     return;
   }

@@ -28,6 +28,7 @@
 #include "journal/framer.h"
 #include "journal/journal.h"
 #include "journal/lease_setting.h"
+#include "journal/quorum/ballot_keeper.h"
 #include "journal/quorum/commit_notice.h"
 #include "journal/quorum/commit_watch.h"
 #include "journal/quorum/configuration_changes.h"
@@ -50,6 +51,7 @@ struct QuorumWriterOptions {
   // Hears of each configuration when it is committed.
   std::function<void(const Configuration&)> on_members;
   ElectionAids* aids = nullptr;  // of a replica that elects
+  Arbiter* arbiter = nullptr;    // null: the options name none
 };
 
 class QuorumWriter final : public JournalWriter, private ReplicatedLog, private ConfigurationLog {
@@ -113,6 +115,8 @@ class QuorumWriter final : public JournalWriter, private ReplicatedLog, private 
   void on_contradiction(const std::string& text) override;
   void on_acknowledged() override;
   void on_heard() override;
+  void on_unreachable() override { keeper_.wake(); }
+  bool is_partner(Uuid disk) const override;
   void on_fenced(Epoch promised, const std::string& text) override;
   Task<wire::Answer> change_members(wire::ChangeRequest request) override;
 
@@ -120,6 +124,12 @@ class QuorumWriter final : public JournalWriter, private ReplicatedLog, private 
   const std::optional<Error>& over() const override { return over_; }
   std::chrono::nanoseconds older_holds_until() const override { return hold_->from(); }
   Task<Result<void>> frame_configuration(Configuration next) override;
+  bool has_arbiter() const override { return options_.arbiter != nullptr; }
+  Task<Uuid> make_ballot(Configuration pair) override {
+    return keeper_.make_ballot(std::move(pair));
+  }
+  void count_again() override;
+  void end_reign(Error error) override;
 
   void adopt(Configuration next);
   void open_segment_for(std::uint64_t body_bytes);
@@ -130,7 +140,6 @@ class QuorumWriter final : public JournalWriter, private ReplicatedLog, private 
   Task<void> watch();
   void help_late_frame();
   void heed_election();
-  void end_reign(Error error);
   void signal_idle();
   Task<Result<void>> do_close();
 
@@ -159,6 +168,7 @@ class QuorumWriter final : public JournalWriter, private ReplicatedLog, private 
   CommitNotice notice_;
   ConfigurationChanges changes_;
   QuorumMembers members_;      // they may wait for a change: destroyed before changes_
+  BallotKeeper keeper_;
   bool members_told_ = false;  // options_.on_members has heard of the configuration
   std::uint64_t members_changed_ = 0;
   bool packing_ = false;  // of the window's frames, at the end of this turn

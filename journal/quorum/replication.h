@@ -45,6 +45,10 @@ class ReplicatedLog {
   virtual void on_acknowledged() = 0;
   // A member has heard a newer sign of life.
   virtual void on_heard() = 0;
+  // An attempt to connect to a member has failed.
+  virtual void on_unreachable() {}
+  // That member is one of a pair, or may become one. Protocol R65 applies to it.
+  virtual bool is_partner(Uuid /*disk*/) const { return false; }
   // A voter promised a higher epoch: the reign is over.
   virtual void on_fenced(Epoch promised, const std::string& text) = 0;
   virtual Task<wire::Answer> change_members(wire::ChangeRequest request) = 0;

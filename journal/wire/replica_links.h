@@ -18,6 +18,7 @@
 
 namespace varve {
 
+struct Status;
 struct WriterClaim;
 
 // What the links need of the replica.
@@ -58,6 +59,8 @@ class ReplicaLinks {
   virtual void complete(WriterClaim& /*claim*/) const {}
   // Adds what the links know of this replica.
   virtual void describe(wire::ReplicaInfo& /*self*/) const {}
+  // Adds what the links know of the journal's copies, unless a writer has said it.
+  virtual void report(Status& /*status*/) const {}
   // By what a replica has said of its links, it could commit (protocol R68).
   virtual bool could_commit(const wire::ReplicaInfo& /*replica*/) const { return true; }
   // Whether the standbys would elect another leader if this one gave way (protocol R69, R70).

@@ -36,7 +36,8 @@ void ReplicaTable::Row::update(wire::ReplicaInfo replica) {
   replica.id = id_;
   wire::ReplicaInfo& known = table_.entries_.at(id_).replica;
   const bool changed = known.role != replica.role || known.epoch != replica.epoch ||
-                       known.successor != replica.successor || known.checked != replica.checked;
+                       known.successor != replica.successor || known.checked != replica.checked ||
+                       known.arbiter != replica.arbiter;
   known = std::move(replica);
   if (changed) table_.changed_();
 }
