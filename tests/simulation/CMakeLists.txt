@@ -66,6 +66,17 @@ add_executable(network_simulation network/main.cc)  # hosts on a bad network
 target_link_libraries(network_simulation PRIVATE varve_flags varve_simulation varve_seed_program)
 set_target_properties(network_simulation PROPERTIES VARVE_READS_NO_BYTES ON)
 
+# Two hosts and an arbiter.
+add_library(varve_pair_of_hosts STATIC pair/pair_of_hosts.cc)
+target_link_libraries(varve_pair_of_hosts PUBLIC varve_flags varve_ha varve_base_sim GTest::gmock)
+add_executable(pair_simulation pair/main.cc)
+target_link_libraries(pair_simulation PRIVATE varve_pair_of_hosts varve_seed_program)
+set_target_properties(varve_pair_of_hosts pair_simulation PROPERTIES VARVE_READS_NO_BYTES ON)
+varve_test(pair
+  SOURCES pair/pair_histories_test.cc
+  LINKS varve_pair_of_hosts
+  LABELS simulation)
+
 # A journal in a store.
 add_executable(store_simulation cluster/hold_watch.cc
   store/log_life.cc store/main.cc store/replicas_life.cc store/store_stage.cc)
@@ -109,6 +120,8 @@ foreach(program simulation shared_simulation network_simulation store_simulation
   varve_seeds(quick few_seeds ${program} --seeds 1..${few})
   varve_seeds(long seeds ${program} --seeds 1..${many})
 endforeach()
+varve_seeds(quick few_seeds pair_simulation --seeds 1..15)
+varve_seeds(long rotating_seeds pair_simulation --rotate ${many})
 foreach(program cluster_simulation replica_simulation)
   varve_seeds(quick few_rotating_seeds ${program} --rotate ${few})
 endforeach()
@@ -138,6 +151,7 @@ varve_test(cluster_rules
     rules/hostile_body_rules_test.cc
     rules/image_rules_test.cc
     rules/lease_rules_test.cc
+    rules/pair_rules_test.cc
     rules/plain_append_rules_test.cc
     rules/promise_rules_test.cc
     rules/pull_rules_test.cc
