@@ -101,6 +101,7 @@ varve_library(journal
     quorum/quorum_members.cc
     quorum/quorum_reader.cc
     quorum/quorum_writer.cc
+    quorum/redundancy.cc
     quorum/replica_findings.cc
     quorum/replica_watch.cc
     quorum/send_window.cc

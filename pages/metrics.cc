@@ -5,6 +5,8 @@
 #include <algorithm>
 
 #include "base/uuid.h"
+#include "journal/quorum/commit_rule.h"
+#include "pages/journal_redundancy.h"
 #include "pages/lag.h"
 #include "pages/prometheus_writer.h"
 
@@ -155,6 +157,66 @@ constexpr JournalFamily kJournalFamilies[] = {
      [](const Journal& j) -> std::uint64_t { return j.removed ? 1 : 0; }},
 };
 
+// A metric of all copies of a journal, as this node knows them.
+struct CopiesFamily {
+  std::string_view name;
+  std::string_view help;
+  std::uint64_t (*value)(const Redundancy& copies);
+};
+
+constexpr CopiesFamily kCopiesFamilies[] = {
+    {"varve_journal_voters", "Members that vote.",
+     [](const Redundancy& r) -> std::uint64_t { return voters_of(r.configuration); }},
+    {"varve_journal_ballot", "1 when two voters have a ballot at an arbiter.",
+     [](const Redundancy& r) -> std::uint64_t { return r.configuration.ballot.is_nil() ? 0 : 1; }},
+    {"varve_journal_one_copy", "1 while one node of two goes on alone.",
+     [](const Redundancy& r) -> std::uint64_t { return r.lone_copy() != nullptr ? 1 : 0; }},
+    {"varve_journal_one_copy_since_timestamp_seconds",
+     "Since when it does so, in seconds since 1970; 0: none does.",
+     [](const Redundancy& r) { return r.configuration.alone_since_us / 1'000'000; }},
+    {"varve_journal_survives_failure",
+     "1 when the journal would go on without any one of the voters that answer.",
+     [](const Redundancy& r) -> std::uint64_t { return r.why_no_voter_may_fail() ? 0 : 1; }},
+};
+
+// A metric of each replica that is connected to this node.
+struct ReplicaFamily {
+  std::string_view name;
+  std::string_view help;
+  std::uint64_t (*value)(const ReplicaStatus& replica, const JournalCopyStatus& journal);
+};
+
+constexpr ReplicaFamily kReplicaFamilies[] = {
+    {"varve_journal_replica_active", "1 for the replica that leads, and 0 for the others.",
+     [](const ReplicaStatus& r, const Journal& j) -> std::uint64_t { return leads(r, j) ? 1 : 0; }},
+    {"varve_journal_replica_fit", "0 when the replica cannot lead, else 1.",
+     [](const ReplicaStatus& r, const Journal&) -> std::uint64_t { return r.fit ? 1 : 0; }},
+    {"varve_journal_replica_applied_txid", "Last transaction in the replica's state.",
+     [](const ReplicaStatus& r, const Journal&) { return r.applied.value; }},
+    {"varve_journal_replica_behind_transactions",
+     "Committed transactions that the replica has not applied.", behind_of},
+    {"varve_journal_replica_finds_ballot",
+     "1 when the replica finds the journal's ballot open at the arbiter.",
+     [](const ReplicaStatus& r, const Journal& j) -> std::uint64_t {
+       return finds_open_ballot(r.arbiter, j.configuration) ? 1 : 0;
+     }},
+};
+
+void write_copies_and_replicas(PrometheusWriter& out, const NodeStatus& status) {
+  for (const CopiesFamily& family : kCopiesFamilies) {
+    out.family(family.name, "gauge", family.help);
+    for (const JournalCopyStatus& journal : status.journals)
+      out.sample({{"journal", journal.name}}, family.value(redundancy_of(journal, status)));
+  }
+  for (const ReplicaFamily& family : kReplicaFamilies) {
+    out.family(family.name, "gauge", family.help);
+    for (const JournalCopyStatus& journal : status.journals)
+      for (const ReplicaStatus& replica : journal.replicas)
+        out.sample({{"journal", journal.name}, {"replica", replica.name}},
+                   family.value(replica, journal));
+  }
+}
+
 void write_node(PrometheusWriter& out, const NodeStatus& status, const ProcessFacts& process) {
   out.family("varve_journal_node_info", "gauge", "Always 1; the labels describe the node.");
   out.sample({{"name", status.name},
@@ -211,6 +273,7 @@ std::string metrics_text(const NodeStatus& status, const ProcessFacts& process) 
   for (const JournalCopyStatus& journal : status.journals)
     out.sample({{"journal", journal.name}}, seconds(journal.last_append_wall_us));
   write_sync(out, status.journals);
+  write_copies_and_replicas(out, status);
   return out.text();
 }
 

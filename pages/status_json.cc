@@ -3,6 +3,8 @@
 #include "base/digest.h"
 #include "base/text/json_writer.h"
 #include "base/uuid.h"
+#include "journal/quorum/commit_rule.h"
+#include "pages/journal_redundancy.h"
 #include "pages/lag.h"
 
 namespace varve {
@@ -39,7 +41,7 @@ class StatusWriter {
     write(status.others);
     json_.key("journals");
     json_.begin_array();
-    for (const JournalCopyStatus& journal : status.journals) write(journal);
+    for (const JournalCopyStatus& journal : status.journals) write(journal, status);
     json_.end_array();
     json_.end_object();
   }
@@ -60,14 +62,27 @@ class StatusWriter {
     json_.end_array();
   }
 
-  void write(const JournalCopyStatus& journal) {
+  void write(const JournalCopyStatus& journal, const NodeStatus& node) {
     json_.begin_object();
     write_identity(journal);
     write_log(journal);
     write_counts(journal);
     write_sync(journal.sync);
     write_replicas(journal);
+    write(redundancy_of(journal, node));
     json_.end_object();
+  }
+
+  void write(const Redundancy& journal) {
+    const std::optional<std::string> why = journal.why_no_voter_may_fail();
+    json_.field("voters", std::uint64_t{voters_of(journal.configuration)});
+    flag("one_copy", journal.lone_copy() != nullptr);
+    json_.field("one_copy_since_txid", journal.configuration.alone_since.value);
+    json_.field("one_copy_since_us", journal.configuration.alone_since_us);
+    flag("survives_failure", !why);
+    json_.field("survival_problem", why.value_or(""));
+    flag("pair_with_arbiter", journal.is_pair_with_arbiter());
+    json_.field("waits_for", journal.why_a_copy_waits().value_or(""));
   }
 
   void write_replicas(const JournalCopyStatus& journal) {
@@ -80,6 +95,9 @@ class StatusWriter {
       flag("active", replica.active);
       flag("fit", replica.fit);
       json_.field("since_us", replica.since_wall_us);
+      json_.field("applied_txid", replica.applied.value);
+      json_.field("behind", behind_of(replica, journal));
+      json_.field("ballot", std::string_view(word_for(replica.arbiter.state)));
       json_.end_object();
     }
     json_.end_array();
@@ -108,7 +126,7 @@ class StatusWriter {
     flag("removed", journal.removed);
     json_.key("members");
     json_.begin_array();
-    for (const Member& member : journal.members) {
+    for (const Member& member : journal.configuration.members) {
       json_.begin_object();
       json_.field("disk", to_hex(member.disk));
       json_.field("address", member.address);

@@ -20,7 +20,7 @@ namespace {
 using FoundByAddress = std::map<std::string, NodeFinding>;
 
 Task<Result<void>> ask_node(Seams seams, std::string journal, NodeFinding& finding,
-                            std::chrono::nanoseconds patience) {
+                            std::chrono::nanoseconds patience, SurveyOf what) {
   wire::Open open;
   open.journal = journal;
   auto opened = co_await open_or_be_refused(seams, finding.address, std::move(open), patience);
@@ -40,13 +40,19 @@ Task<Result<void>> ask_node(Seams seams, std::string journal, NodeFinding& findi
                       co_await connection.ask_for_answer(wire::StatusRequest{}));
   if (const auto* held = std::get_if<wire::Segments>(&segments)) finding.segments = held->all;
   if (const auto* text = std::get_if<std::string>(&details)) finding.details = *text;
+  if (what == SurveyOf::kCopiesAndReplicas) {
+    CO_ASSIGN_OR_RETURN(const wire::Answer replicas,
+                        co_await connection.ask_for_answer(wire::ReplicasRequest{}));
+    if (const auto* call = std::get_if<wire::RollCall>(&replicas))
+      finding.replicas = call->replicas;
+  }
   finding.state = *state;
   co_return ok();
 }
 
 Task<void> look_at(Seams seams, std::string journal, NodeFinding& finding,
-                   std::chrono::nanoseconds patience) {
-  auto asked = co_await ask_node(seams, std::move(journal), finding, patience);
+                   std::chrono::nanoseconds patience, SurveyOf what) {
+  auto asked = co_await ask_node(seams, std::move(journal), finding, patience, what);
   if (!asked) finding.problem = asked.error().text();
 }
 
@@ -193,7 +199,23 @@ std::vector<std::string> QuorumFindings::addresses() const {
   return all;
 }
 
-Task<QuorumFindings> survey_quorum(Seams seams, JournalUrl url, std::chrono::nanoseconds patience) {
+Redundancy QuorumFindings::redundancy() const {
+  Redundancy found{configuration, {}, {}};
+  std::map<std::string, const wire::ReplicaInfo*> replicas;
+  for (const NodeFinding& node : nodes) {
+    if (!node.member || !node.state) continue;
+    if (node.problem.empty()) found.sound.push_back(node.member->disk);
+    for (const wire::ReplicaInfo& replica : node.replicas) {
+      const wire::ReplicaInfo*& known = replicas[replica.name];
+      if (known == nullptr || replica.told_us > known->told_us) known = &replica;
+    }
+  }
+  for (const auto& [name, replica] : replicas) found.add(*replica);
+  return found;
+}
+
+Task<QuorumFindings> survey_quorum(Seams seams, JournalUrl url, std::chrono::nanoseconds patience,
+                                   SurveyOf what) {
   FoundByAddress found;
   for (std::vector<std::string> asked = url.hosts; !asked.empty(); asked = new_addresses(found)) {
     kj::Vector<kj::Promise<void>> looking;
@@ -201,7 +223,7 @@ Task<QuorumFindings> survey_quorum(Seams seams, JournalUrl url, std::chrono::nan
       NodeFinding& finding = found[address];
       if (!finding.address.empty()) continue;
       finding.address = address;
-      looking.add(look_at(seams, url.name, finding, patience));
+      looking.add(look_at(seams, url.name, finding, patience, what));
     }
     kj::Promise<void> all = kj::joinPromises(looking.releaseAsArray());
     co_await kj::mv(all);
@@ -229,6 +251,9 @@ std::optional<Error> objection_to_writing(const QuorumFindings& findings) {
   const auto choice = choose_log(answers);
   if (!choice) return choice.error();
   if (*choice) return std::nullopt;
+  const Redundancy copies = findings.redundancy();
+  if (const auto why = copies.why_a_copy_waits()) return Error(ErrorCode::kIo, *why);
+  if (copies.is_pair_with_arbiter() && !copies.why_it_stops()) return std::nullopt;
   const auto is_voter = [](const Member& m) { return m.role != MemberRole::kLearner; };
   const auto voters = std::ranges::count_if(findings.configuration.members, is_voter);
   const auto can_vote = std::ranges::count_if(findings.nodes, [&](const NodeFinding& n) {

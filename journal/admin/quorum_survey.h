@@ -6,6 +6,7 @@
 #pragma once
 
 #include <chrono>
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <vector>
@@ -15,6 +16,7 @@
 #include "editlog/format/control.h"
 #include "editlog/recovery/local_log_options.h"
 #include "journal/journal_url.h"
+#include "journal/quorum/redundancy.h"
 #include "journal/wire/wire.h"
 
 namespace varve {
@@ -28,6 +30,7 @@ struct NodeFinding {
   std::vector<SegmentInfo> segments;
   std::string details;  // the node's own status, JSON; may be empty
   std::string problem;  // why there is no state, or why the copy cannot be used
+  std::vector<wire::ReplicaInfo> replicas{};  // that are connected to it; see SurveyOf
 };
 
 struct QuorumFindings {
@@ -45,11 +48,16 @@ struct QuorumFindings {
   const NodeFinding* best() const;
   // The addresses of the members, then of every other node with a copy.
   std::vector<std::string> addresses() const;
+  // Nodes with a problem do not count.
+  Redundancy redundancy() const;
 };
+
+enum class SurveyOf : std::uint8_t { kCopies, kCopiesAndReplicas };
 
 // Asks all nodes that `url` names, at once, and then those that their configurations name. Waits at
 // most `patience` for each.
-Task<QuorumFindings> survey_quorum(Seams seams, JournalUrl url, std::chrono::nanoseconds patience);
+Task<QuorumFindings> survey_quorum(Seams seams, JournalUrl url, std::chrono::nanoseconds patience,
+                                   SurveyOf what = SurveyOf::kCopies);
 
 // Why the quorum could not serve a writer now; nullopt when it could. Nodes with a problem do not
 // count.

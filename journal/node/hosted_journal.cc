@@ -95,7 +95,8 @@ JournalCopyStatus HostedJournal::status() {
   for (const wire::ReplicaInfo& replica : replicas_.all())
     status.replicas.push_back({replica.name, replica.address,
                                replica.role == wire::ReplicaRole::kActive,
-                               replica.role != wire::ReplicaRole::kUnfit, replica.since_wall_us});
+                               replica.role != wire::ReplicaRole::kUnfit, replica.since_wall_us,
+                               replica.epoch, replica.applied, replica.arbiter});
   std::ranges::sort(status.replicas, {}, &ReplicaStatus::name);
   status.reigns = history_.reigns();
   return status;

@@ -46,15 +46,21 @@ RollCalls calls_of_one_journal(const std::deque<NodeRollCall>& nodes,
   return calls;
 }
 
+// A stale copy may end with a record of a higher txid that was never committed.
+auto age_of_configuration(const wire::CopyState& copy) {
+  return std::tuple(copy.branches.empty() ? Epoch() : copy.end().epoch, copy.configuration.txid);
+}
+
 Configuration newest_configuration(const RollCalls& calls) {
-  const LogConfiguration* newest = nullptr;
+  const wire::CopyState* newest = nullptr;
   for (const NodeRollCall* node : calls) {
     const wire::CopyState& copy = node->said->copy;
-    if (!copy.holed && (newest == nullptr || copy.configuration.txid > newest->txid))
-      newest = &copy.configuration;
+    if (copy.holed) continue;
+    if (newest == nullptr || age_of_configuration(copy) > age_of_configuration(*newest))
+      newest = &copy;
   }
   if (newest == nullptr) return {};
-  return decode_configuration(as_bytes(newest->bytes)).value_or(Configuration());
+  return decode_configuration(as_bytes(newest->configuration.bytes)).value_or(Configuration());
 }
 
 // No writer counts a member's disk that answers at the address of another member.
@@ -71,17 +77,24 @@ RollCalls without_swapped_disks(ReplicaFindings& findings, RollCalls calls) {
   return calls;
 }
 
-void count_voters(ReplicaFindings& findings, const RollCalls& calls) {
+void note_members(ReplicaFindings& findings, const RollCalls& calls) {
   for (const Member& member : findings.configuration.members) {
-    if (member.role == MemberRole::kLearner) continue;
+    FoundNode& found = findings.nodes.emplace_back(FoundNode{member});
     const auto call = std::ranges::find_if(
         calls, [&](const NodeRollCall* node) { return node->said->copy.disk == member.disk; });
     if (call == calls.end()) continue;
+    const wire::CopyState& copy = (*call)->said->copy;
+    found.answers = true;
+    found.name = copy.node_name;
+    found.is_sound = copy.tail_certain && !copy.holed;
+    found.hears_writer = !copy.writer_alive.empty();
+    if (!copy.branches.empty()) found.end = copy.end().txid;
+    findings.committed = std::max(findings.committed, copy.committed.txid);
+    if (member.role == MemberRole::kLearner) continue;
     ++findings.answering;
-    const std::string& writer = (*call)->said->copy.writer_alive;
-    if (writer.empty()) continue;
+    if (!found.hears_writer) continue;
     ++findings.hearing;
-    findings.writer = writer;
+    findings.writer = copy.writer_alive;
   }
 }
 
@@ -160,6 +173,12 @@ Error ReplicaFindings::why_nobody_leads() const {
       problems, [](const std::string& line) { return line.find(kSwapped) != std::string::npos; });
   if (answering < majority && swapped != problems.end())
     return Error(ErrorCode::kIo, *swapped + "; `varve journal status` says what to do");
+  if (answering < majority) {
+    if (const auto why = redundancy().why_a_copy_waits()) return Error(ErrorCode::kIo, *why);
+    if (!redundancy().why_it_stops())
+      return Error(ErrorCode::kNotActive,
+                   "one of two voters is away, and the other one does not go on alone yet");
+  }
   if (answering < majority)
     return Error(ErrorCode::kIo,
                  fmt::format("{} of {} voters answer, a majority is {}: start the other journal "
@@ -201,6 +220,14 @@ std::uint64_t ReplicaFindings::behind(const wire::ReplicaInfo& replica) const {
   return furthest.value - replica.applied.value;
 }
 
+Redundancy ReplicaFindings::redundancy() const {
+  Redundancy found{configuration, {}, {}};
+  for (const FoundNode& node : nodes)
+    if (node.is_sound) found.sound.push_back(node.member.disk);
+  for (const FoundReplica& replica : replicas) found.add(replica.info);
+  return found;
+}
+
 std::vector<std::string> ReplicaFindings::who_cannot_read(std::uint32_t level) const {
   std::vector<std::string> lines;
   for (const LevelReader& reader : readers) {
@@ -220,7 +247,7 @@ ReplicaFindings find_replicas(std::string journal, const std::deque<NodeRollCall
   findings.replicas = merged_replicas(calls);
   findings.gone = gone_replicas(findings.replicas, calls);
   findings.readers = readers_of(findings, calls);
-  count_voters(findings, without_swapped_disks(findings, calls));
+  note_members(findings, without_swapped_disks(findings, calls));
   return findings;
 }
 

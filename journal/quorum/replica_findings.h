@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "editlog/format/control.h"
+#include "journal/quorum/redundancy.h"
 #include "journal/wire/wire.h"
 
 namespace varve {
@@ -22,6 +23,15 @@ struct NodeRollCall {
 struct FoundReplica {
   wire::ReplicaInfo info;
   std::string node;  // to which it is connected
+};
+
+struct FoundNode {
+  Member member;
+  bool answers = false;  // with the member's disk; the fields below are of that answer
+  std::string name{};
+  bool is_sound = false;  // it is certain of its log
+  bool hears_writer = false;
+  TxId end{};
 };
 
 // A member, or a replica that was there within the last day.
@@ -41,6 +51,8 @@ struct ReplicaFindings {
   std::vector<wire::ReplicaInfo> gone;  // within the last day; `since_wall_us`: when they left
   std::vector<LevelReader> readers;
   std::optional<Error> no_leader;  // of a journal without nodes: why nobody leads
+  std::vector<FoundNode> nodes;    // the members
+  TxId committed;                  // the highest that a member knows of
 
   // The active replica of the newest reign, when a majority of the voters hears it. nullptr: none
   // leads.
@@ -53,6 +65,7 @@ struct ReplicaFindings {
   Error why_none_stands() const;
   // How many transactions the furthest replica is ahead of this one.
   std::uint64_t behind(const wire::ReplicaInfo& replica) const;
+  Redundancy redundancy() const;
   // Those that could not go on with a log of that level; one line each.
   std::vector<std::string> who_cannot_read(std::uint32_t level) const;
 };

@@ -24,3 +24,6 @@ varve_test(journalnode
   LINKS varve_journalnode varve_process_test_support nlohmann_json::nlohmann_json
   LONG StatusPageTest.*)
 add_dependencies(journalnode_test journalnode)
+
+add_test(NAME journalnode.alerts_fire COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/alerts_fire)
+set_tests_properties(journalnode.alerts_fire PROPERTIES SKIP_RETURN_CODE 77 LABELS long)

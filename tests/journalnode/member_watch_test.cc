@@ -53,7 +53,8 @@ TEST_F(MemberWatchTest, finds_the_others_well) {
 
 TEST_F(MemberWatchTest, looks_for_no_node_where_the_journal_has_moved_to_a_directory) {
   NodeStatus status = cluster_.world().wait(cluster_.node(1).status());
-  status.journals[0].members.push_back({Uuid{9, 9}, "file://hill/home", MemberRole::kLearner});
+  status.journals[0].configuration.members.push_back(
+      {Uuid{9, 9}, "file://hill/home", MemberRole::kLearner});
   watch_.look(status);
   cluster_.world().run_for(seconds(5));
   EXPECT_EQ(watch_.look(status).size(), 2u);

@@ -59,6 +59,49 @@ TEST(Metrics, tell_of_members_that_do_not_answer_and_of_their_own_age) {
   EXPECT_THAT(metrics(node), HasSubstr("varve_journal_node_status_age_seconds 1.5\n"));
 }
 
+TEST(Metrics, say_who_leads_and_how_far_each_standby_is_behind) {
+  NodeStatus node = testing::paired_node();
+  node.journals[0].replicas.push_back({.name = "deposed", .active = true, .epoch = Epoch{6}});
+  for (const char* line : {"_replica_active{journal=\"pair\",replica=\"rm1\"} 1\n",
+                           "_replica_active{journal=\"pair\",replica=\"rm2\"} 0\n",
+                           "_replica_active{journal=\"pair\",replica=\"deposed\"} 0\n",
+                           "_replica_behind_transactions{journal=\"pair\",replica=\"rm1\"} 0\n",
+                           "_replica_behind_transactions{journal=\"pair\",replica=\"rm2\"} 60\n"}) {
+    EXPECT_THAT(metrics(node), HasSubstr(line));
+  }
+}
+
+TEST(Metrics, say_whether_a_pair_would_survive_a_failure) {
+  NodeStatus node = testing::paired_node();
+  EXPECT_THAT(metrics(node), HasSubstr("_survives_failure{journal=\"pair\"} 1\n"));
+  node.others = {{"j2.example.com:8485", false, 1, "", {}}};
+  EXPECT_THAT(metrics(node), HasSubstr("_survives_failure{journal=\"pair\"} 0\n"));
+  node.others.clear();
+  node.journals[0].replicas[1].arbiter.state = wire::ArbiterState::kMissing;
+  EXPECT_THAT(metrics(node), HasSubstr("_survives_failure{journal=\"pair\"} 0\n"));
+  EXPECT_THAT(metrics(node), HasSubstr("_finds_ballot{journal=\"pair\",replica=\"rm2\"} 0\n"));
+  for (const char* line : {"_one_copy{journal=\"pair\"} 1\n", "_voters{journal=\"pair\"} 1\n",
+                           "_since_timestamp_seconds{journal=\"pair\"} 1699999700\n"}) {
+    EXPECT_THAT(metrics(testing::lone_node()), HasSubstr(line));
+  }
+}
+
+TEST(Metrics, include_each_one_that_an_alert_rule_names) {
+  std::ostringstream file;
+  file << std::ifstream(source_path("packaging/varve-alerts.yml")).rdbuf();
+  const std::string rules = file.str();
+  const std::string text = metrics(testing::paired_node());
+  const std::regex name("varve_[a-z_]+");
+  std::set<std::string> named;
+  for (std::sregex_iterator found(rules.begin(), rules.end(), name), end; found != end; ++found)
+    named.insert(found->str());
+  EXPECT_TRUE(named.contains("varve_journal_one_copy"));
+  for (const std::string& metric : named)
+    EXPECT_TRUE(text.find("\n" + metric + "{") != std::string::npos ||
+                text.find("\n" + metric + " ") != std::string::npos)
+        << metric;
+}
+
 TEST(Metrics, tell_when_the_certificate_ends) {
   NodeStatus node = testing::healthy_node();
   node.certificate_end_s = 1'700'000'000;

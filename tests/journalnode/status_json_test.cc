@@ -66,6 +66,18 @@ TEST(StatusJson, tells_of_the_other_members_nodes) {
                              {"missing", json::array({"rm2"})}}));
 }
 
+TEST(StatusJson, tells_of_one_copy_and_of_the_next_failure) {
+  const json pair = shown(testing::paired_node())["journals"][0];
+  EXPECT_EQ(pair["survives_failure"], true);
+  EXPECT_EQ(pair["replicas"][1]["behind"], 60);
+  EXPECT_EQ(pair["replicas"][1]["ballot"], "open");
+  const json alone = shown(testing::lone_node())["journals"][0];
+  EXPECT_EQ(alone["one_copy"], true);
+  EXPECT_EQ(alone["one_copy_since_txid"], 5121);
+  EXPECT_EQ(alone["survival_problem"], "only j1.example.com:8485 has all transactions");
+  EXPECT_EQ(alone["waits_for"], "");
+}
+
 TEST(StatusJson, gives_the_reasons_in_words) {
   const json node = shown(testing::damaged_node());
   EXPECT_EQ(node["ready"], false);

@@ -249,10 +249,18 @@ TEST_F(StatusPageTest, says_that_a_removed_node_takes_no_appends) {
   EXPECT_THAT(document_, HasSubstr("this copy was removed from the members and takes nothing"));
 }
 
+TEST_F(StatusPageTest, warns_of_one_copy) {
+  node_at_ = [](unsigned) { return testing::lone_node(); };
+  show(3);
+  EXPECT_EQ(text("verdict"), "Takes appends, but has problems");
+  EXPECT_THAT(document_, HasSubstr("ONE COPY: j1.example.com:8485 goes on alone since"));
+}
+
 TEST_F(StatusPageTest, says_where_a_journal_has_moved_to) {
   node_at_ = [](unsigned) {
     NodeStatus node = testing::healthy_node();
-    node.journals[0].members.push_back({Uuid{9, 9}, "file://hill/home", MemberRole::kLearner});
+    node.journals[0].configuration.members.push_back(
+        {Uuid{9, 9}, "file://hill/home", MemberRole::kLearner});
     return node;
   };
   show(3);

@@ -14,9 +14,9 @@ inline JournalCopyStatus healthy_journal(const std::string& name = "rm1") {
   journal.disk = Uuid{1, 0xd15c};
   journal.directory = "/var/lib/varve/" + name;
   journal.member = true;
-  journal.members = {{Uuid{1, 0xd15c}, "j1.example.com:8485", MemberRole::kVoter},
-                     {Uuid{2, 0xd15c}, "j2.example.com:8485", MemberRole::kVoter},
-                     {Uuid{3, 0xd15c}, "j3.example.com:8485", MemberRole::kLearner}};
+  journal.configuration.members = {{Uuid{1, 0xd15c}, "j1.example.com:8485", MemberRole::kVoter},
+                                   {Uuid{2, 0xd15c}, "j2.example.com:8485", MemberRole::kVoter},
+                                   {Uuid{3, 0xd15c}, "j3.example.com:8485", MemberRole::kLearner}};
   journal.promised = Epoch{7};
   journal.writer = "rm-a";
   journal.writer_host = "rm-a.example.com";
@@ -82,6 +82,37 @@ inline NodeStatus led_node() {
                      .reason = "rm1 died, or lost its connection",
                      .pause_us = 12'300},
                     {.epoch = Epoch{6}, .writer = "rm1", .since_wall_us = since - 60'000'000}};
+  return node;
+}
+
+// Two voters with a ballot, which both of their replicas find. rm1 leads, and rm2 is 60 behind.
+inline NodeStatus paired_node() {
+  NodeStatus node = empty_node();
+  node.journals = {healthy_journal("pair")};
+  JournalCopyStatus& journal = node.journals.front();
+  journal.configuration.members.pop_back();
+  journal.configuration.ballot = Uuid{0xba, 1};
+  const wire::ArbiterView view{.state = wire::ArbiterState::kOpen,
+                               .address = "zk://z1:2181/rm",
+                               .ballot = journal.configuration.ballot};
+  journal.replicas = {
+      {.name = "rm1",
+       .active = true,
+       .epoch = Epoch{7},
+       .applied = TxId{1'234'560},
+       .arbiter = view},
+      {.name = "rm2", .applied = TxId{1'234'500}, .arbiter = view}};
+  return node;
+}
+
+// The same after this copy has won the ballot, five minutes ago.
+inline NodeStatus lone_node() {
+  NodeStatus node = paired_node();
+  Configuration& configuration = node.journals.front().configuration;
+  configuration.members.back().role = MemberRole::kLearner;
+  configuration.ballot = Uuid{};
+  configuration.alone_since = TxId{5121};
+  configuration.alone_since_us = node.now_wall_us - 300'000'000;
   return node;
 }
 

@@ -40,8 +40,8 @@ JournalCopyStatus JournalCopy::status() {
   status.lineage = lineage();
   status.disk = log_->disk_id();
   if (const auto configuration = decode_configuration(as_bytes(log_->configuration().bytes)))
-    status.members = configuration->members;
-  for (const Member& member : status.members) {
+    status.configuration = *configuration;
+  for (const Member& member : status.configuration.members) {
     if (member.disk != status.disk) continue;
     status.member = true;
     status.role = member.role;

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "editlog/format/control.h"
+#include "journal/wire/wire.h"
 #include "varve/types.h"
 
 namespace varve {
@@ -63,6 +64,9 @@ struct ReplicaStatus {
   bool active = false;
   bool fit = true;                  // to lead
   std::uint64_t since_wall_us = 0;  // it has had its role
+  Epoch epoch{};                    // of its reign, or of the last one that it gave up
+  TxId applied{};
+  wire::ArbiterView arbiter{};
 };
 
 struct ReignStatus {
@@ -85,7 +89,7 @@ struct JournalCopyStatus {
   MemberRole role = MemberRole::kVoter;  // in the newest configuration of this copy's log
   bool member = false;                   // that configuration names this copy
   bool removed = false;                  // it was a member, and is none any more
-  std::vector<Member> members;           // of that configuration
+  Configuration configuration;           // that one
 
   Epoch promised;
   // Name of the writer whose appends are taken; empty: unknown, or there is none.

@@ -1,0 +1,108 @@
+# Alert rules for Prometheus. Name this file under rule_files, and scrape /metrics of every journal
+# node. docs/monitoring.md explains the metrics. Journals of one name on different clusters need
+# different values of the label job.
+groups:
+  - name: varve-journals
+    rules:
+      - alert: VarveOneCopy
+        expr: max by (job, journal) (varve_journal_one_copy) == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "ONE COPY: a node of journal {{ $labels.journal }} goes on alone"
+          description: >-
+            The loss of its disk loses what only it has. Start the other node, or mend the network.
+      - alert: VarveNoFailureSurvived
+        # A journal that is meant to have one node is left out, and so is one with ONE COPY.
+        expr: >-
+          min by (job, journal) (varve_journal_survives_failure == 0 and varve_journal_voters > 1)
+          unless max by (job, journal) (varve_journal_one_copy) == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Journal {{ $labels.journal }} would stop at the next failure of a node"
+          description: A voter or the arbiter is away. `varve journal status` says which one.
+      - alert: VarveNoWriter
+        expr: max by (job, journal) (varve_journal_writer_connected) == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "Nobody writes to journal {{ $labels.journal }}"
+          description: "`varve ha status` says why nobody leads."
+      - alert: VarveCommitsStandStill
+        expr: >-
+          max by (job, journal) (varve_journal_end_txid)
+          > max by (job, journal) (varve_journal_committed_txid)
+          and max by (job, journal) (changes(varve_journal_committed_txid[1m])) == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "Journal {{ $labels.journal }} commits nothing, and transactions wait"
+          description: Too few voters store them. `varve journal status` says which ones do not.
+      - alert: VarveNoStandby
+        expr: >-
+          count by (job, journal) (max by (job, journal, replica) (varve_journal_replica_fit) == 1)
+          < 2
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "No replica of journal {{ $labels.journal }} can take over"
+          description: "`varve ha status` shows the replicas that are away or unfit."
+      - alert: VarveStandbyBehind
+        # It has not applied what was committed a minute ago, whatever the rate is.
+        expr: >-
+          max by (job, journal, replica) (varve_journal_replica_applied_txid)
+          < on (job, journal) group_left ()
+          max by (job, journal) (varve_journal_committed_txid offset 1m)
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.replica }} is more than a minute behind in {{ $labels.journal }}"
+          description: A take-over would first have to apply all of that.
+      - alert: VarveLeaderChangesOften
+        expr: max by (job, journal) (changes(varve_journal_last_writer_epoch[15m])) > 5
+        labels: {severity: warning}
+        annotations:
+          summary: "The writer of journal {{ $labels.journal }} changes again and again"
+          description: The status page of a node has the last switches, with their reasons.
+
+  - name: varve-nodes
+    rules:
+      - alert: VarveNodeNotReady
+        expr: varve_journal_node_ready == 0
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "The journal node {{ $labels.instance }} takes no appends"
+          description: Its page /readyz says why.
+      - alert: VarveMemberSilent
+        expr: varve_journal_node_silent_members > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Another member does not answer the journal node {{ $labels.instance }}"
+          description: Its status page names that member.
+      - alert: VarveCopyDamaged
+        expr: varve_journal_damage > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "The copy of {{ $labels.journal }} on {{ $labels.instance }} stays damaged"
+          description: The node could not mend it from other members. See docs/repair.md.
+      - alert: VarveDiskNearlyFull
+        expr: >-
+          varve_journal_node_disk_free_bytes < 2 * varve_journal_node_disk_reserve_bytes
+          or predict_linear(varve_journal_node_disk_free_bytes[1h], 4 * 3600)
+          < varve_journal_node_disk_reserve_bytes
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "The disk of the journal node {{ $labels.instance }} will be full soon"
+          description: A checkpoint lets the node purge its log.
+      - alert: VarveCertificateEnds
+        expr: >-
+          (varve_journal_node_certificate_end_timestamp_seconds > 0) - time() < 14 * 86400
+        labels: {severity: warning}
+        annotations:
+          summary: "The certificate of the journal node {{ $labels.instance }} ends within 14 days"
+          description: See docs/tls.md.
