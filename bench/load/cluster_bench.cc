@@ -20,6 +20,8 @@
 #include "bench/load/node_level.h"
 #include "bench/load/open_loop.h"
 #include "tools/cluster/local_cluster.h"
+#include "tools/cluster/pair_chores.h"
+#include "tools/cluster/wait_until.h"
 
 namespace varve {
 namespace {
@@ -47,8 +49,11 @@ TlsFiles tls_of(const ClusterBench& bench) {
 
 class Run {
  public:
-  Run(const ClusterBench& bench, LocalCluster cluster)
-      : bench_(bench), cluster_(std::move(cluster)), payload_(bench.payload_bytes, 'v') {}
+  Run(const ClusterBench& bench, LocalCluster cluster, std::string arbiter)
+      : bench_(bench),
+        cluster_(std::move(cluster)),
+        arbiter_(std::move(arbiter)),
+        payload_(bench.payload_bytes, 'v') {}
 
   Result<void> carry_out(Fault fault);
   Result<void> take_turns();
@@ -65,6 +70,7 @@ class Run {
 
   const ClusterBench& bench_;
   LocalCluster cluster_;
+  const std::string arbiter_;  // its address
   std::string payload_;
   std::uint64_t submitted_ = 0;
   CommitTimes times_;
@@ -79,12 +85,17 @@ Result<void> Run::open() {
   Options options = bench_options(bench_.directory);
   options.journal = cluster_.url();
   options.tls = tls_of(bench_);
+  options.arbiter = arbiter_;
   options.image_directory = boost::filesystem::absolute(bench_.directory).string() + "/images";
   options.segment_bytes_max = segment_for(bench_);
   options.checkpoint_log_bytes = bench_.purge_bytes;
   options.extra_transactions_kept = 0;
   cluster_.wait_for_quiet_disks();  // or the reign would begin in a small file
   ASSIGN_OR_RETURN(engine_, Engine::open(options, machine_));
+  if (!arbiter_.empty())
+    TRY(wait_until(
+        "the arbiter had a ballot", [this] { return engine_->status().copies.arbiter_ready; },
+        std::chrono::seconds(60), bench_.directory + "/*.log"));
   ASSIGN_OR_RETURN(const JournalUrl url, parse_journal_url(cluster_.url()));
   for (unsigned i = 0; i < bench_.followers; ++i)
     followers_.push_back(std::make_unique<Follower>(url, times_));
@@ -225,11 +236,17 @@ Result<void> Run::carry_out(Fault fault) {
 
 Result<void> run_cluster_bench(const ClusterBench& bench) {
   ASSIGN_OR_RETURN(const Fault fault, NodeFault::parse(bench.fault));
+  if (!bench.arbiter.empty() && bench.nodes != 2)
+    return fail(ErrorCode::kInvalidArgument, "--arbiter needs --nodes 2");
   ASSIGN_OR_RETURN(const std::string directory, make_new_directory(bench.directory));
+  LocalArbiter arbiter;
+  if (!bench.arbiter.empty()) {
+    ASSIGN_OR_RETURN(arbiter, LocalArbiter::start(bench.arbiter, directory + "/arbiter"));
+  }
   ASSIGN_OR_RETURN(LocalCluster cluster,
                    LocalCluster::start(directory, bench.nodes, segment_for(bench),
                                        bench.prepared_segments, tls_of(bench)));
-  const auto run = std::make_unique<Run>(bench, std::move(cluster));
+  const auto run = std::make_unique<Run>(bench, std::move(cluster), arbiter.address);
   return bench.turns ? run->take_turns() : run->carry_out(fault);
 }
 

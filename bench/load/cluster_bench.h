@@ -27,6 +27,7 @@ struct ClusterBench {
   bool turns = false;             // see load_turns.h
   bool json = false;
   std::string tls;  // one PEM file with certificate and key; empty: no TLS
+  std::string arbiter;  // of two nodes: "zk" or "directory"; empty: none
 };
 
 Result<void> run_cluster_bench(const ClusterBench& bench);

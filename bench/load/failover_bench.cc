@@ -12,6 +12,7 @@
 #include <optional>
 #include <vector>
 
+#include "base/bytes.h"
 #include "base/result.h"
 #include "bench/load/bench_options.h"
 #include "bench/load/bench_report.h"
@@ -20,8 +21,10 @@
 #include "bench/load/node_level.h"
 #include "bench/load/writer_watch.h"
 #include "journal/journal_url.h"
+#include "store/store_address.h"
 #include "tools/cluster/journal_chores.h"
 #include "tools/cluster/local_cluster.h"
+#include "tools/cluster/pair_chores.h"
 #include "tools/cluster/replica_child.h"
 #include "tools/cluster/shared_memory.h"
 #include "tools/cluster/wait_until.h"
@@ -35,6 +38,9 @@ constexpr std::chrono::seconds kPatience{120};
 constexpr std::uint64_t kApplicationsPerSecond = 1000;  // at least, while the state is filled
 // A process that is back hears of the others within a second.
 constexpr double kQuietSeconds = 1.5;
+constexpr double kUntilStoppedSeconds = 0.1;
+constexpr int kBareArbiterWrites = 21;
+constexpr double kBetweenBareWritesSeconds = 0.05;
 
 // What happens after a kill, in this order. Each step is named by its end.
 constexpr std::array kSteps = {"process_ended", "writer_missed", "epoch_promised", "active",
@@ -47,7 +53,8 @@ nanoseconds now() {
 class FailoverRun {
  public:
   // The board outlives it. `directory`: an absolute path.
-  FailoverRun(const FailoverBench& bench, std::string directory, FailoverBoard& board);
+  FailoverRun(const FailoverBench& bench, std::string directory, FailoverBoard& board,
+              const std::string& arbiter);
 
   Result<void> carry_out();
 
@@ -57,7 +64,10 @@ class FailoverRun {
   Result<void> follow(std::size_t replica);
   Result<void> start_all();
   Result<void> catch_up();
+  Result<void> calm_down();
   Result<void> measure_one();
+  Result<void> measure_loss_of_standby();
+  Result<void> measure_arbiter();
   void note_steps(nanoseconds killed, nanoseconds ended);
   void report() const;
 
@@ -71,16 +81,21 @@ class FailoverRun {
   std::unique_ptr<WriterWatch> watch_;
   LatencyHistogram totals_;
   LatencyHistogram commits_;
+  LatencyHistogram without_standby_;  // of a pair, as the next one
+  LatencyHistogram arbiter_writes_;
   std::array<LatencyHistogram, kSteps.size()> steps_;
 };
 
-FailoverRun::FailoverRun(const FailoverBench& bench, std::string directory, FailoverBoard& board)
+FailoverRun::FailoverRun(const FailoverBench& bench, std::string directory, FailoverBoard& board,
+                         const std::string& arbiter)
     : bench_(bench), directory_(std::move(directory)), board_(board) {
-  for (std::uint64_t number = 0; number < ReplicaBoard::kReplicas; ++number) {
+  if (!arbiter.empty()) board.replicas.replicas_unused = ReplicaBoard::kReplicas - 2;
+  for (std::uint64_t number = 0; number < board.replicas.replicas_used(); ++number) {
     FailoverLifeOptions life = life_below(directory_, number);
     if (bench.nodes == "embedded") life.listen = "127.0.0.1:0";
     life.applications = bench.applications;
     life.rate = bench.rate;
+    life.arbiter = arbiter;
     processes_.emplace_back(life.name, life.directory + ".log");
     lives_.push_back(std::move(life));
   }
@@ -110,8 +125,9 @@ Result<void> FailoverRun::start_all() {
     TRY(start(life.number));
   }
   if (bench_.nodes == "embedded") {
-    journal_ =
-        address_of(LocalCluster::kJournal, {lives_[0].listen, lives_[1].listen, lives_[2].listen});
+    std::vector<std::string> nodes;
+    for (const FailoverLifeOptions& life : lives_) nodes.push_back(life.listen);
+    journal_ = address_of(LocalCluster::kJournal, nodes);
     TRY(format_journal(journal_));
   } else {
     ASSIGN_OR_RETURN(LocalCluster cluster, LocalCluster::start(directory_, ReplicaBoard::kReplicas,
@@ -144,10 +160,49 @@ Result<void> FailoverRun::catch_up() {
   return ok();
 }
 
-Result<void> FailoverRun::measure_one() {
+Result<void> FailoverRun::calm_down() {
   TRY(catch_up());
   sleep_for(kQuietSeconds);
-  TRY(catch_up());  // with what came while the first one took long
+  if (!bench_.arbiter.empty()) TRY(wait_for_two_copies(journal_, kPatience));
+  return catch_up();  // with what came while the first one took long
+}
+
+// Until a transaction is acknowledged that was submitted after the standby's end.
+Result<void> FailoverRun::measure_loss_of_standby() {
+  TRY(calm_down());
+  const std::uint64_t standby = 1 - board_.replicas.newest_reign()->replica;
+  const nanoseconds killed = now();
+  if (bench_.by == "stop") {
+    processes_[standby].pause();
+    sleep_for(kUntilStoppedSeconds);
+  } else {
+    processes_[standby].kill();
+  }
+  const WorkMark mark = board_.replicas.mark();
+  TRY(wait("the active replica went on alone",
+           [&] { return board_.replicas.has_gone_on_since(mark); }));
+  without_standby_.add(now() - killed);
+  if (bench_.by == "stop") processes_[standby].kill();
+  TRY(start(standby));
+  return follow(standby);
+}
+
+// One write after a quiet time, as a verdict is.
+Result<void> FailoverRun::measure_arbiter() {
+  ASSIGN_OR_RETURN(const StoreAddress place, parse_store_address(lives_.front().arbiter + "-bare"));
+  ASSIGN_OR_RETURN(const std::shared_ptr<Store> store, open_builtin_store(place));
+  TRY(store->create("connected", as_bytes("yes")));
+  for (int number = 0; number < kBareArbiterWrites; ++number) {
+    sleep_for(kBetweenBareWritesSeconds);
+    const nanoseconds began = now();
+    TRY(store->create(std::to_string(number), as_bytes("a verdict")));
+    arbiter_writes_.add(now() - began);
+  }
+  return ok();
+}
+
+Result<void> FailoverRun::measure_one() {
+  TRY(calm_down());
   commits_.add(nanoseconds(board_.commit_ns));
   const ReignRecord* const before = board_.replicas.newest_reign();
   const std::uint64_t active = before->replica;
@@ -195,12 +250,21 @@ void FailoverRun::report() const {
   add("commit_ms", commits_, 0.5);
   for (std::size_t step = 0; step < kSteps.size(); ++step)
     add(fmt::format("to_{}_ms", kSteps[step]), steps_[step], 0.5);
+  if (without_standby_.count() > 0) {
+    add("standby_median_ms", without_standby_, 0.5);
+    add("standby_p99_ms", without_standby_, 0.99);
+  }
+  if (arbiter_writes_.count() > 0) add("arbiter_write_ms", arbiter_writes_, 0.5);
   report.print(bench_.json);
 }
 
 Result<void> FailoverRun::carry_out() {
   TRY(start_all());
-  for (std::uint64_t kill = 0; kill < bench_.kills; ++kill) TRY(measure_one());
+  for (std::uint64_t kill = 0; kill < bench_.kills; ++kill) {
+    TRY(measure_one());
+    if (!bench_.arbiter.empty()) TRY(measure_loss_of_standby());
+  }
+  if (bench_.arbiter == "zk") TRY(measure_arbiter());
   report();
   if (const std::uint64_t lost = board_.replicas.lost(); lost > 0)
     return fail(ErrorCode::kDamaged,
@@ -215,7 +279,11 @@ Result<void> run_failover_bench(const FailoverBench& bench) {
   ASSIGN_OR_RETURN(const std::string directory, make_new_directory(bench.directory));
   ASSIGN_OR_RETURN(SharedMemory<FailoverBoard> board,
                    SharedMemory<FailoverBoard>::create(directory + "/board"));
-  const auto run = std::make_unique<FailoverRun>(bench, directory, *board);
+  LocalArbiter arbiter;
+  if (!bench.arbiter.empty()) {
+    ASSIGN_OR_RETURN(arbiter, LocalArbiter::start(bench.arbiter, directory + "/arbiter"));
+  }
+  const auto run = std::make_unique<FailoverRun>(bench, directory, *board, arbiter.address);
   return run->carry_out();
 }
 

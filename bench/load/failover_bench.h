@@ -18,6 +18,7 @@ struct FailoverBench {
   std::string nodes = "embedded";
   std::string by = "kill";  // or "stop": the active one stands still
   bool json = false;
+  std::string arbiter;  // "zk" or "directory": two replicas have this arbiter; empty: three, none
 };
 
 // Fails when an acknowledged transaction was lost, after it has printed the figures.

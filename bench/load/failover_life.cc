@@ -74,6 +74,7 @@ Result<void> FailoverLife::obey(const std::string& command) {
   engine.journal = command.substr(kFollow.size());
   engine.image_directory = options_.directory + "/images";
   engine.writer_name = options_.name;
+  engine.arbiter = options_.arbiter;
   engine.log = log_;
   ReplicaOptions roles;
   roles.name = options_.name;
@@ -105,7 +106,11 @@ void FailoverLife::begin_work(Replica& replica) {
     if (done.reply.code % kBetweenMedians == 0)
       board_.commit_ns = static_cast<std::int64_t>(load_->latencies().quantile_us(0.5) * 1e3);
   };
-  load_ = std::make_unique<OpenLoop>(replica, options_.rate, source, note);
+  const TransactionSource counted = [source, &reign](std::uint64_t number) {
+    ++reign.counters.submitted;
+    return source(number);
+  };
+  load_ = std::make_unique<OpenLoop>(replica, options_.rate, counted, note);
   load_->start();
 }
 
@@ -142,6 +147,7 @@ std::vector<std::string> words_of(const FailoverLifeOptions& options) {
                                     "--rate",
                                     fmt::format("{}", options.rate)};
   if (!options.listen.empty()) words.insert(words.end(), {"--listen", options.listen});
+  if (!options.arbiter.empty()) words.insert(words.end(), {"--arbiter", options.arbiter});
   return words;
 }
 

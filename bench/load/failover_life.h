@@ -28,6 +28,7 @@ struct FailoverLifeOptions {
   std::string listen;        // host:port of its journal node; empty: it has none
   std::uint64_t applications = 0;
   double rate = 0;  // transactions per second
+  std::string arbiter;  // its address; empty: none
 };
 
 // The life of replica `number`, below the directory of a run that has `directory`/board.

@@ -173,6 +173,9 @@ void add_cluster(CLI::App& group, Command& chosen) {
                    "Use TLS: a PEM file with a self-signed certificate for localhost, and its key")
       ->check(CLI::ExistingFile)
       ->excludes("--followers", "--catch-up");
+  command
+      ->add_option("--arbiter", bench->arbiter, "Of two nodes: zk, which is started, or directory")
+      ->check(CLI::IsMember({"zk", "directory"}));
   command->add_flag("--distinct", bench->distinct,
                     "Begin each transaction with its number; otherwise all have the same bytes");
   command->add_flag("--turns", bench->turns,
@@ -215,6 +218,12 @@ void add_failover(CLI::App& group, Command& chosen) {
   command->add_option("--by", bench->by, "What happens to the active one: kill or stop (SIGSTOP)")
       ->check(CLI::IsMember({"kill", "stop"}))
       ->capture_default_str();
+  command
+      ->add_option("--arbiter", bench->arbiter,
+                   "Two replicas instead, with this arbiter: zk, which is started, or directory. "
+                   "The standby is disturbed as often as the active one")
+      ->check(CLI::IsMember({"zk", "directory"}))
+      ->excludes("--nodes");
 }
 
 void add_replica(CLI::App& group, Command& chosen) {
@@ -263,6 +272,7 @@ void add_failover_life(CLI::App& app, Command& chosen) {
   command->add_option("--directory", life->directory)->required();
   command->add_option("--board", life->board)->required();
   command->add_option("--listen", life->listen);
+  command->add_option("--arbiter", life->arbiter);
   command->add_option("--applications", life->applications)->required();
   command->add_option("--rate", life->rate)->required();
   command->callback(
