@@ -31,6 +31,15 @@ foreach(scheme zk s3 hdfs)
     SKIP_RETURN_CODE 77 TIMEOUT 900 LABELS long)
 endforeach()
 
+set(pair_demo ${CMAKE_CURRENT_SOURCE_DIR}/pair_loses_nothing $<TARGET_FILE:varve-demo>)
+add_test(NAME pair.demo_with_a_directory
+  COMMAND ${pair_demo} --arbiter directory --transactions 14000 --rate 1000 --kills 6)
+add_test(NAME pair.demo_with_zookeeper COMMAND ${pair_demo} --arbiter zk --transactions 100000)
+add_test(NAME pair.chaos_of_three_minutes COMMAND ${pair_demo} --chaos 180 --rate 1000)
+set_tests_properties(pair.demo_with_a_directory PROPERTIES TIMEOUT 600 LABELS process)
+set_tests_properties(pair.demo_with_zookeeper pair.chaos_of_three_minutes PROPERTIES
+  SKIP_RETURN_CODE 77 TIMEOUT 900 LABELS "process;long")
+
 add_test(NAME store.zk_with_an_archive_on_hdfs
   COMMAND with_store hdfs /bin/sh -c [[VARVE_TEST_ARCHIVE=$VARVE_TEST_STORE exec "$@"]] sh
           $<TARGET_FILE:with_store> zk ${CMAKE_CURRENT_SOURCE_DIR}/real_store_suites

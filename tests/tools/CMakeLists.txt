@@ -23,6 +23,7 @@ varve_test(tools
   SOURCES
     admin/journal_command_test.cc
     admin/journal_process_test.cc
+    admin/pair_commands_test.cc
     admin/replica_commands_test.cc
     admin/shared_journal_test.cc
     bad_input_test.cc

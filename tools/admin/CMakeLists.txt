@@ -7,8 +7,10 @@ varve_library(admin_tools
     format_command.cc
     member_commands.cc
     node_details.cc
+    redundancy_printer.cc
     replica_commands.cc
     replica_printer.cc
+    safe_to_stop.cc
     shared_status.cc
     status_command.cc
     status_printer.cc

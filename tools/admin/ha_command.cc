@@ -7,12 +7,14 @@
 #include <memory>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "base/result.h"
 #include "journal/kinds/journal_kind.h"
 #include "journal/kinds/replica_survey.h"
 #include "tools/admin/lease_option.h"
 #include "tools/admin/replica_commands.h"
+#include "tools/admin/safe_to_stop.h"
 #include "tools/view/journal_run.h"
 
 namespace varve {
@@ -29,6 +31,7 @@ struct HaOptions {
   std::string replica;  // transfer: the one that shall lead; wait-active: the one that shall not
   std::uint64_t time_s = 30;  // wait-active: at most; pause: for so long
   std::chrono::milliseconds lease{0};  // set
+  std::vector<std::string> names;      // safe-to-stop
 };
 
 using SharedHaOptions = std::shared_ptr<HaOptions>;
@@ -166,6 +169,24 @@ void add_ha_wait_active(CLI::App& group, Command& chosen) {
       ->type_name("NAME");
 }
 
+void add_ha_safe_to_stop(CLI::App& group, Command& chosen) {
+  const auto options = std::make_shared<HaOptions>();
+  options->time_s = 3;
+  CLI::App* command = add_ha_command(
+      group, "safe-to-stop", "Say whether the journal goes on without a replica or a node", options,
+      [](Viewer& console, const HaOptions& asked) {
+        return ha_safe_to_stop(console, asked.journal, asked.names,
+                               std::chrono::seconds(asked.time_s));
+      },
+      chosen);
+  command->add_option("NAME", options->names, "replicas, nodes or hosts that shall stop together")
+      ->required();
+  add_time(*command, "--timeout", *options, "wait at most this long until it is safe; default: 3s");
+  command->add_flag("--json", options->common.view.json, "print one JSON object");
+  command->footer(
+      "Exit status: 0 the journal goes on; 1 it would not, or nobody knows; 2 wrong usage.");
+}
+
 }  // namespace
 
 void add_ha_commands(CLI::App& app, Command& chosen) {
@@ -179,6 +200,7 @@ void add_ha_commands(CLI::App& app, Command& chosen) {
   add_ha_resume(*group, chosen);
   add_ha_set(*group, chosen);
   add_ha_wait_active(*group, chosen);
+  add_ha_safe_to_stop(*group, chosen);
   add_ha_finalize_upgrade(*group, chosen);
 }
 

@@ -10,6 +10,7 @@
 #include "base/text/utf8.h"
 #include "base/text/wall_time.h"
 #include "journal/lease_setting.h"
+#include "tools/admin/redundancy_printer.h"
 
 namespace varve {
 
@@ -82,6 +83,9 @@ void print_json(JsonWriter& json, const ReplicaFindings& findings, const wire::R
   json.field("since_us", replica.since_wall_us);
   json.field("epoch", replica.epoch.value);
   json.field("problem", problem_of(replica, leader));
+  json.field("arbiter", replica.arbiter.address);
+  json.field("ballot", std::string_view(word_for(replica.arbiter.state)));
+  json.field("arbiter_problem", replica.arbiter.problem);
   json.end_object();
 }
 
@@ -90,6 +94,7 @@ void print_json(JsonWriter& json, const ReplicaFindings& findings, const wire::R
 void print_replicas(TextSink& out, const ReplicaFindings& findings) {
   const FoundReplica* leader = findings.leader();
   if (leader != nullptr) print_leader(out, findings, leader->info);
+  print_redundancy(out, findings.redundancy());
   if (const std::uint32_t seconds = findings.configuration.pause_seconds; seconds > 0)
     out.write(
         fmt::format("elections were paused for {} s: `varve ha resume` ends that\n", seconds));
@@ -99,6 +104,9 @@ void print_replicas(TextSink& out, const ReplicaFindings& findings) {
   for (const FoundReplica& replica : findings.replicas)
     if (const std::string problem = problem_of(replica.info, leader); !problem.empty())
       out.write(fmt::format("{}: {}\n", escaped(replica.info.name), escaped(problem)));
+  for (const FoundReplica& replica : findings.replicas)
+    if (const wire::ArbiterView& view = replica.info.arbiter; !view.problem.empty())
+      out.write(escaped(fmt::format("{}: arbiter: {}", replica.info.name, view.problem)) + "\n");
   for (const wire::ReplicaInfo& gone : findings.gone)
     out.write(fmt::format("{} has been away since {}\n", escaped(gone.name), since_text(gone)));
   for (const std::string& problem : findings.problems) out.write(escaped(problem) + "\n");
@@ -122,6 +130,7 @@ void print_replicas_json(TextSink& out, const ReplicaFindings& findings) {
   for (const std::string& problem : findings.problems) json.text(problem);
   json.end_array();
   json.field("lease_ms", static_cast<std::uint64_t>(lease_of(findings.configuration).count()));
+  if (!findings.nodes.empty()) write_redundancy(json, findings.redundancy());
   json.end_object();
   json.end_line();
 }

@@ -18,8 +18,8 @@ Task<Result<void>> status(JournalConsole& console) {
   const KindTraits traits = kind_of(url).traits();
   if (traits.has_files) co_return co_await shared_status(console, std::move(url.path));
   if (!traits.has_nodes) co_return co_await stored_status(console, std::move(url));
-  QuorumFindings findings =
-      co_await survey_quorum(console.seams(), std::move(url), kStatusPatience);
+  QuorumFindings findings = co_await survey_quorum(console.seams(), std::move(url), kStatusPatience,
+                                                   SurveyOf::kCopiesAndReplicas);
   std::vector<NodeDetails> details;
   for (NodeFinding& node : findings.nodes) {
     details.push_back(parse_node_details(node.details, findings.journal));

@@ -8,6 +8,7 @@
 #include "base/text/json_writer.h"
 #include "base/text/utf8.h"
 #include "base/uuid.h"
+#include "tools/admin/redundancy_printer.h"
 #include "tools/console/count_text.h"
 
 namespace varve {
@@ -122,6 +123,7 @@ class StatusWriter {
     json_.begin_array();
     for (std::size_t i = 0; i < details.size(); ++i) write(findings_.nodes[i], details[i]);
     json_.end_array();
+    write_redundancy(json_, findings_.redundancy());
     json_.end_object();
     json_.end_line();
   }
@@ -174,6 +176,7 @@ class StatusWriter {
 void print_status(TextSink& out, const QuorumFindings& findings,
                   const std::vector<NodeDetails>& details) {
   print_head(out, findings);
+  print_redundancy(out, findings.redundancy());
   print_writer(out, findings, details);
   out.write(
       fmt::format("{:<23} {:<7} {:<7} {:>5} {:>8} {:>10} {:>10} {:<8} {:>8} {:>5} {:>9} {:>9}\n",

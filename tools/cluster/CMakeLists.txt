@@ -9,6 +9,7 @@ varve_library(cluster
     journal_chores.cc
     local_cluster.cc
     node_process.cc
+    pair_chores.cc
     process_usage.cc
     replica_board.cc
     replica_child.cc

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <span>
 
 #include "base/check.h"
 
@@ -54,6 +55,25 @@ std::uint64_t ReplicaBoard::lost() const {
     before = &reign;
   }
   return lost;
+}
+
+std::uint64_t ReplicaBoard::overlapping_holds() const {
+  const auto begun = std::span(reigns).first(reigns_begun);
+  return std::ranges::count_if(begun, [&](const ReignRecord& older) {
+    return std::ranges::any_of(begun, [&](const ReignRecord& newer) {
+      return newer.epoch > older.epoch && newer.held_first_ns != 0 &&
+             newer.held_first_ns < older.held_last_ns;
+    });
+  });
+}
+
+WorkMark ReplicaBoard::mark() const {
+  const ReignRecord* reign = newest_reign();
+  return {reign, reign->counters.submitted};
+}
+
+bool ReplicaBoard::has_gone_on_since(const WorkMark& mark) const {
+  return newest_reign() != mark.reign || mark.reign->counters.acknowledged > mark.submitted;
 }
 
 std::uint64_t ReplicaBoard::furthest() const {

@@ -31,6 +31,11 @@ struct ReignRecord {
   Counters counters;
   std::atomic<std::int64_t> first_ns{0};  // steady_clock at its first acknowledgement; 0: none yet
   std::atomic<bool> is_over{false};       // nothing is under way any more
+  std::atomic<std::uint64_t> epoch{0};
+  // By steady_clock, Reign::holds() was true at or before the first time, and at or after the
+  // second one. 0: never.
+  std::atomic<std::int64_t> held_first_ns{0};
+  std::atomic<std::int64_t> held_last_ns{0};
 
   void acknowledge(std::uint64_t position);
 };
@@ -40,6 +45,12 @@ struct ReplicaRecord {
   std::atomic<std::uint64_t> behind{0};        // transactions, as far as the replica knows
   std::atomic<std::uint64_t> first_in_log{0};  // txid
   NotedState last;                             // when all work is over
+};
+
+// How far the work was at one moment.
+struct WorkMark {
+  const ReignRecord* reign = nullptr;
+  std::uint64_t submitted = 0;
 };
 
 struct ReplicaBoard {
@@ -61,6 +72,13 @@ struct ReplicaBoard {
   const ReignRecord* newest_reign() const;
   // Transactions that a reign acknowledged, and that the next one did not begin with.
   std::uint64_t lost() const;
+  // Reigns that still held after one of a higher epoch had held.
+  std::uint64_t overlapping_holds() const;
+
+  // Precondition: there is a newest reign.
+  WorkMark mark() const;
+  // A transaction was acknowledged that was submitted after the mark, or in a newer reign.
+  bool has_gone_on_since(const WorkMark& mark) const;
 
   // The last txid that any replica has applied.
   std::uint64_t furthest() const;

@@ -90,6 +90,14 @@ class LoopbackStoreServer final : public StoreServer {
     for (Subprocess& process : processes_) process.signal(number);
   }
 
+  Result<void> erase() override {
+    kill();
+    std::error_code error;
+    std::filesystem::remove_all(directory_ + "/data", error);
+    if (error) return fail(ErrorCode::kIo, "erasing " + directory_ + ": " + error.message());
+    return make_folder("data");
+  }
+
   Result<void> start_again() override {
     ASSIGN_OR_RETURN(const StoreAddress place, parse_store_address(address("ready")));
     const Result<std::shared_ptr<Store>> store = open_builtin_store(place);

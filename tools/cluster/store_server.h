@@ -27,6 +27,7 @@ class StoreServer {
   virtual void kill() = 0;                 // SIGKILL
   virtual Result<void> start_again() = 0;  // with the same data and ports
   virtual void signal(int number) = 0;     // SIGSTOP, SIGCONT
+  virtual Result<void> erase() = 0;        // kills a ZooKeeper, and deletes its data
 };
 
 }  // namespace varve

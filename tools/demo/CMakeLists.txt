@@ -9,6 +9,7 @@ varve_library(demo
     judge.cc
     life.cc
     live_display.cc
+    pair_chaos.cc
     reign_judge.cc
     reign_work.cc
     replica_demo.cc

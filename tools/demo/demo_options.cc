@@ -32,6 +32,8 @@ std::vector<std::string> words_of(const DemoReplicaOptions& options) {
   add_option(words, "--transactions", std::to_string(options.transactions));
   add_option(words, "--window", std::to_string(options.window));
   add_option(words, "--seed", std::to_string(options.seed));
+  add_option(words, "--rate", std::to_string(options.rate));
+  add_option(words, "--arbiter", options.arbiter);
   return words;
 }
 

@@ -19,6 +19,10 @@ struct DemoOptions {
   std::uint64_t kills = 12;     // and other disturbances
   std::uint64_t window = 1000;  // transactions under way
   std::uint64_t seed = 1;
+  std::uint64_t machines = 3;  // of the resource managers that are a quorum themselves: 2 or 3
+  std::string arbiter;         // of two: "zk" or "directory"; empty: ZooKeeper if it is installed
+  std::uint64_t chaos_s = 0;   // of two: for so long faults come at random; 0: as planned
+  std::uint64_t rate = 25'000;  // as many transactions per second as a small machine also judges
 };
 
 // One life of the only resource manager.
@@ -43,6 +47,8 @@ struct DemoReplicaOptions {
   std::uint64_t transactions = 0;  // of the whole demo, about
   std::uint64_t window = 0;
   std::uint64_t seed = 0;
+  std::uint64_t rate = 0;  // transactions per second
+  std::string arbiter;     // its address; empty: none
 };
 
 // The words behind `varve` that start such a process.

@@ -29,7 +29,8 @@ Result<std::string> Disturber::begin(Disturbance what, ReplicaHost& replica) {
       return fmt::format("{} hangs (SIGSTOP)", name);
     case Disturbance::kCutOff:
       network_->cut_off(replica.number());
-      return fmt::format("{} is cut off from the others", name);
+      return fmt::format("{} is cut off from the {}", name,
+                         replicas_.size() == 2 ? "other one" : "others");
     case Disturbance::kKill:
       replica.kill();
       return fmt::format("{} is killed (SIGKILL)", name);
@@ -52,6 +53,7 @@ Result<std::string> Disturber::end(Disturbance what, ReplicaHost& replica) {
     case Disturbance::kCutOff:
       std::this_thread::sleep_for(kAway);
       network_->rejoin();
+      if (replicas_.size() == 2) return fmt::format("{} reaches the other one again", name);
       return fmt::format("{} reaches the others again, and is a standby", name);
     case Disturbance::kKill:
       TRY(replica.start());

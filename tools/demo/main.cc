@@ -34,6 +34,9 @@ std::string check_demo_journal(const std::string& journal) {
 }
 
 Result<bool> run_chosen_demo(DemoOptions options, const CLI::App& command) {
+  if (options.machines == 2) return run_pair_demo(options);
+  if (options.chaos_s > 0 || !options.arbiter.empty())
+    return fail(ErrorCode::kInvalidArgument, "--chaos and --arbiter need --machines 2");
   if (!names_a_store(options.journal))
     return options.embedded || !options.journal.empty() ? run_demo(options)
                                                         : run_replica_demo(options);
@@ -76,6 +79,8 @@ void add_replica_command(CLI::App& app, Command& chosen) {
   command->add_option("--transactions", options->transactions)->required();
   command->add_option("--window", options->window)->required();
   command->add_option("--seed", options->seed)->required();
+  command->add_option("--rate", options->rate)->required()->check(CLI::PositiveNumber);
+  command->add_option("--arbiter", options->arbiter);
   command->final_callback([options, &chosen] {
     chosen = [options] {
       const Result<void> lived = run_replica_life(*options);
@@ -113,6 +118,23 @@ void add_demo_commands(CLI::App& app, Command& chosen) {
       ->capture_default_str();
   command->add_option("--seed", options->seed, "seed of their random moments")
       ->capture_default_str();
+  command
+      ->add_option("--machines", options->machines,
+                   "3; or 2, with an arbiter that decides which one goes on alone")
+      ->check(CLI::Range(2, 3))
+      ->excludes("--journal", "--embedded");
+  command
+      ->add_option("--arbiter", options->arbiter,
+                   "of two machines: zk, which the demo starts, or directory; default: zk if it is "
+                   "installed")
+      ->check(CLI::IsMember({"zk", "directory"}));
+  command
+      ->add_option("--chaos", options->chaos_s,
+                   "of two machines: disturb them and ZooKeeper at random for so many seconds")
+      ->check(CLI::Range(1, 3600));
+  command->add_option("--rate", options->rate, "transactions per second, where replicas run")
+      ->capture_default_str()
+      ->check(CLI::Range(1, 1'000'000));
   command->final_callback([options, command, &chosen] {
     chosen = [options, command] {
       const Result<bool> fine = run_chosen_demo(*options, *command);

@@ -9,6 +9,7 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <thread>
 
 #include "tools/cluster/replica_board.h"
 #include "tools/demo/sequence.h"
@@ -21,16 +22,18 @@ namespace varve {
 class ReignWork {
  public:
   // The board outlives it. `replica`: its place there. `window`: transactions under way.
+  // `rate`: transactions per second.
   ReignWork(ReplicaBoard& board, std::size_t replica, Sequence sequence, std::uint64_t window,
-            LogSink log)
+            std::uint64_t rate, LogSink log)
       : board_(board),
         replica_(replica),
         sequence_(std::move(sequence)),
         window_(window),
+        rate_(rate),
         log_(std::move(log)) {}
 
   // Returns when this replica takes nothing more, or all work is over.
-  void run(RmStore& store);
+  void run(RmStore& store, const Reign& held);
 
  private:
   void submit(RmStore& store, ReignRecord& reign);
@@ -39,8 +42,10 @@ class ReignWork {
   const std::size_t replica_;
   Sequence sequence_;
   SubmissionWindow window_;
+  const std::uint64_t rate_;
   const LogSink log_;
   std::atomic<bool> refused_{false};
+  std::jthread hold_watch_;  // of the last reign, also after its end
 };
 
 }  // namespace varve

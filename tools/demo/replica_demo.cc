@@ -12,12 +12,14 @@
 #include <span>
 #include <string>
 #include <thread>
+#include <utility>
 #include <vector>
 
 #include "base/result.h"
 #include "store/store_address.h"
 #include "tools/cluster/cuttable_network.h"
 #include "tools/cluster/journal_chores.h"
+#include "tools/cluster/pair_chores.h"
 #include "tools/cluster/replica_board.h"
 #include "tools/cluster/store_server.h"
 #include "tools/cluster/wait_until.h"
@@ -25,6 +27,7 @@
 #include "tools/demo/disturbance_plan.h"
 #include "tools/demo/disturber.h"
 #include "tools/demo/live_display.h"
+#include "tools/demo/pair_chaos.h"
 #include "tools/demo/reign_judge.h"
 #include "tools/demo/replica_host.h"
 
@@ -34,6 +37,7 @@ namespace {
 constexpr std::chrono::seconds kPatienceMax{120};
 constexpr std::chrono::milliseconds kJudgeInterval{100};
 constexpr std::chrono::milliseconds kTransferPause{200};
+constexpr std::chrono::milliseconds kUntilCut{200};
 constexpr int kTransferRetries = 30;
 constexpr int kJudgeNice = 10;  // the processors are the replicas'
 
@@ -42,9 +46,9 @@ std::string in_words(std::chrono::nanoseconds time) {
   return ms < 1000 ? fmt::format("{:.0f} ms", ms) : fmt::format("{:.1f} s", ms / 1000);
 }
 
-std::string journal_on(const CuttableNetwork& network) {
+std::string journal_on(const CuttableNetwork& network, std::size_t replicas) {
   std::vector<std::string> nodes;
-  for (std::size_t replica = 0; replica < ReplicaBoard::kReplicas; ++replica)
+  for (std::size_t replica = 0; replica < replicas; ++replica)
     nodes.push_back(network.address(replica));
   return address_of("rm", nodes);
 }
@@ -53,6 +57,8 @@ struct DemoJournal {
   std::string address;
   CuttableNetwork* network = nullptr;  // of a quorum
   StoreServer* server = nullptr;       // of a store that the demo has started
+  const LocalArbiter* arbiter = nullptr;      // of two nodes
+  std::vector<ArbiterLine>* lines = nullptr;  // to it, in a chaos
 };
 
 // The demo must not write into somebody's journal or archive.
@@ -96,6 +102,9 @@ class ReplicaDemo {
 
   Result<void> start_all();
   Result<void> work(LiveDisplay& display);
+  Result<void> follow_the_plan(LiveDisplay& display);
+  Result<void> heal_pair(LiveDisplay& display);
+  Result<void> split_pair(LiveDisplay& display);
   Result<void> disturb(Disturbance what, LiveDisplay& display);
   Result<void> kill_server(LiveDisplay& display);
   void write_image(LiveDisplay& display);
@@ -111,6 +120,7 @@ class ReplicaDemo {
   Disturber disturber_;
   ReignJudge judge_;
   std::vector<std::chrono::nanoseconds> fail_overs_;
+  Uuid ballot_;  // of two nodes, when they last had one
 };
 
 DemoReplicaOptions ReplicaDemo::options_of(std::uint64_t number) const {
@@ -124,6 +134,9 @@ DemoReplicaOptions ReplicaDemo::options_of(std::uint64_t number) const {
   options.transactions = options_.transactions;
   options.window = options_.window;
   options.seed = options_.seed;
+  options.rate = options_.rate;
+  if (journal_.arbiter != nullptr) options.arbiter = journal_.arbiter->address;
+  if (journal_.lines != nullptr) options.arbiter = (*journal_.lines)[number].address;
   return options;
 }
 
@@ -135,6 +148,20 @@ Result<void> ReplicaDemo::start_all() {
 }
 
 Result<void> ReplicaDemo::work(LiveDisplay& display) {
+  if (journal_.lines != nullptr) {
+    PairChaos chaos(
+        {replicas_, *journal_.network, *journal_.lines, *journal_.arbiter->server, board_, display},
+        directory_ + "/rm*.log", options_.seed);
+    TRY(chaos.run(std::chrono::seconds(options_.chaos_s)));
+  } else {
+    TRY(follow_the_plan(display));
+  }
+  board_.is_over = true;
+  return wait("all transactions were acknowledged",
+              [this] { return board_.newest_reign()->is_over.load(); });
+}
+
+Result<void> ReplicaDemo::follow_the_plan(LiveDisplay& display) {
   const auto reached = [this](std::uint64_t position) {
     return [this, position] {
       return board_.newest_reign()->counters.acknowledged >= position && board_.all_follow();
@@ -142,14 +169,37 @@ Result<void> ReplicaDemo::work(LiveDisplay& display) {
   };
   for (const PlannedDisturbance& planned :
        plan_disturbances(options_.kills, options_.transactions, options_.seed)) {
+    TRY(heal_pair(display));
     TRY(wait("all replicas followed", reached(planned.at)));
     TRY(disturb(planned.what, display));
     if (planned.what == Disturbance::kTransfer) write_image(display);
   }
-  TRY(wait("all replicas followed", reached(options_.transactions)));
-  board_.is_over = true;
-  return wait("all transactions were acknowledged",
-              [this] { return board_.newest_reign()->is_over.load(); });
+  TRY(heal_pair(display));
+  return wait("all replicas followed", reached(options_.transactions));
+}
+
+Result<void> ReplicaDemo::heal_pair(LiveDisplay& display) {
+  if (journal_.arbiter == nullptr) return ok();
+  ASSIGN_OR_RETURN(const Uuid ballot, wait_for_two_copies(journal_.address, kPatienceMax));
+  if (std::exchange(ballot_, ballot) != ballot)
+    display.say("both nodes have the log and vote: either machine may fail");
+  return ok();
+}
+
+// Both sides live and ask the arbiter. Mostly the active one is the first.
+Result<void> ReplicaDemo::split_pair(LiveDisplay& display) {
+  ReplicaHost& replica = replicas_[board_.newest_reign()->replica];
+  const auto began = std::chrono::steady_clock::now();
+  ASSIGN_OR_RETURN(const std::string done, disturber_.begin(Disturbance::kCutOff, replica));
+  std::this_thread::sleep_for(kUntilCut);
+  const WorkMark mark = board_.mark();
+  TRY(wait("one replica went on alone", [&] { return board_.has_gone_on_since(mark); }));
+  display.say(fmt::format("{}: the arbiter lets {} go on alone after {}", done,
+                          replicas_[board_.newest_reign()->replica].name(),
+                          in_words(std::chrono::steady_clock::now() - began)));
+  ASSIGN_OR_RETURN(const std::string back, disturber_.end(Disturbance::kCutOff, replica));
+  display.say(back);
+  return ok();
 }
 
 Result<void> ReplicaDemo::kill_server(LiveDisplay& display) {
@@ -166,6 +216,7 @@ Result<void> ReplicaDemo::kill_server(LiveDisplay& display) {
 
 Result<void> ReplicaDemo::disturb(Disturbance what, LiveDisplay& display) {
   if (what == Disturbance::kCutOff && journal_.server != nullptr) return kill_server(display);
+  if (what == Disturbance::kCutOff && journal_.arbiter != nullptr) return split_pair(display);
   if (what == Disturbance::kCutOff && journal_.network == nullptr) what = Disturbance::kStop;
   ReplicaHost& replica = replicas_[board_.newest_reign()->replica];
   auto began = std::chrono::steady_clock::now().time_since_epoch();
@@ -238,8 +289,12 @@ bool ReplicaDemo::judge_last_states() {
              board_.replicas.front().applied.load(), hash.high, hash.low);
   const std::uint64_t lost = judge_.lost();
   if (journal_.network != nullptr) print_sizes(directory_);
+  const std::uint64_t overlaps = board_.overlapping_holds();
+  const auto has_held = [](const ReignRecord& reign) { return reign.held_first_ns != 0; };
+  fmt::print("Reign::holds() was true in {} reigns, and {} of them overlapped with a newer one.\n",
+             std::ranges::count_if(board_.reigns, has_held), overlaps);
   fmt::print("\nlost {}, wrong {}\n\n", lost, judge_.wrong());
-  return equal && lost == 0 && judge_.wrong() == 0;
+  return equal && lost == 0 && judge_.wrong() == 0 && overlaps == 0;
 }
 
 Result<bool> ReplicaDemo::run() {
@@ -288,8 +343,42 @@ Result<bool> run_replica_demo(const DemoOptions& options) {
       "The files are in {}\n\n",
       directory);
   std::fflush(stdout);
-  ReplicaDemo demo(options, directory, *board, {journal_on(*network), network.get()},
+  ReplicaDemo demo(options, directory, *board,
+                   {journal_on(*network, ReplicaBoard::kReplicas), network.get()},
                    std::move(sequence));
+  ASSIGN_OR_RETURN(const bool fine, demo.run());
+  print_commands(directory, "rm1/node/rm", "rm1/node/rm/images");
+  return fine;
+}
+
+Result<bool> run_pair_demo(const DemoOptions& options) {
+  const bool is_chaos = options.chaos_s > 0;
+  if (is_chaos && options.arbiter == "directory")
+    return fail(ErrorCode::kInvalidArgument, "--chaos needs ZooKeeper as the arbiter");
+  ASSIGN_OR_RETURN(Sequence sequence, Sequence::open(options.trace, UINT64_MAX, options.seed));
+  ASSIGN_OR_RETURN(const std::string directory, make_demo_directory(options.keep));
+  ASSIGN_OR_RETURN(const LocalArbiter arbiter,
+                   LocalArbiter::start(is_chaos ? "zk" : options.arbiter, directory + "/arbiter"));
+  ASSIGN_OR_RETURN(SharedMemory<ReplicaBoard> board,
+                   SharedMemory<ReplicaBoard>::create(directory + "/board"));
+  board->replicas_unused = ReplicaBoard::kReplicas - 2;
+  ASSIGN_OR_RETURN(std::unique_ptr<CuttableNetwork> network, CuttableNetwork::start(2));
+  std::vector<ArbiterLine> lines;
+  while (is_chaos && lines.size() < 2) {
+    ASSIGN_OR_RETURN(ArbiterLine line, ArbiterLine::open(arbiter.address));
+    lines.push_back(std::move(line));
+  }
+  fmt::print(
+      "Varve demo: two resource managers, rm1 and rm2, keep the state of a cluster. Each has the\n"
+      "whole log on its own disk. Again and again one is disturbed, and the other one goes on\n"
+      "alone. An arbiter decides which one, and holds no transaction:\n{}\n"
+      "The demo compares the state with all transactions that were acknowledged before.\n"
+      "The files are in {}\n\n",
+      arbiter.address, directory);
+  std::fflush(stdout);
+  const DemoJournal journal{journal_on(*network, 2), network.get(), nullptr, &arbiter,
+                            is_chaos ? &lines : nullptr};
+  ReplicaDemo demo(options, directory, *board, journal, std::move(sequence));
   ASSIGN_OR_RETURN(const bool fine, demo.run());
   print_commands(directory, "rm1/node/rm", "rm1/node/rm/images");
   return fine;

@@ -10,6 +10,9 @@ namespace varve {
 // Returns true when no transaction was lost and no state was wrong.
 Result<bool> run_replica_demo(const DemoOptions& options);
 
+// The same with two resource managers and an arbiter.
+Result<bool> run_pair_demo(const DemoOptions& options);
+
 // The same with two resource managers on the store of DemoOptions::journal.
 Result<bool> run_store_demo(const DemoOptions& options);
 

@@ -37,7 +37,7 @@ class ReplicaLife {
       : options_(options),
         log_(log),
         board_(board),
-        work_(board, options.number, std::move(sequence), options.window, log) {}
+        work_(board, options.number, std::move(sequence), options.window, options.rate, log) {}
 
   Result<unsigned> start_node();
   Result<void> obey(const std::string& command);
@@ -76,10 +76,13 @@ Result<void> ReplicaLife::follow() {
   engine.segment_bytes_max = segment_bytes(options_);
   engine.checkpoint_transactions = std::max<std::uint64_t>(options_.transactions / 5, 1000);
   engine.extra_transactions_kept = 0;
+  engine.arbiter = options_.arbiter;
   engine.log = log_;
   ReplicaOptions roles;
   roles.name = options_.name;
-  roles.active = [this, store = started_.get_future().share()](Reign) { work_.run(*store.get()); };
+  roles.active = [this, store = started_.get_future().share()](const Reign& reign) {
+    work_.run(*store.get(), reign);
+  };
   RmOptions rm_options;
   // The sequence itself removes old applications. So the judge knows when they are removed.
   rm_options.completed_applications_max = SIZE_MAX;

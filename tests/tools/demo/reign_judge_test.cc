@@ -54,6 +54,21 @@ TEST_F(ReignJudgeTest, is_content_when_each_reign_has_what_was_acknowledged_befo
   EXPECT_EQ(judge_.wrong(), 0u);
 }
 
+TEST_F(ReignJudgeTest, counts_a_reign_that_holds_after_a_newer_one_has) {
+  const auto hold = [this](std::uint64_t epoch, std::int64_t first_ns, std::int64_t last_ns) {
+    ReignRecord& reign = board_->begin_reign(0, 0);
+    reign.epoch = epoch;
+    reign.held_first_ns = first_ns;
+    reign.held_last_ns = last_ns;
+  };
+  hold(1, 10, 20);
+  hold(2, 0, 0);
+  hold(3, 21, 30);
+  EXPECT_EQ(board_->overlapping_holds(), 0u);
+  hold(4, 29, 40);
+  EXPECT_EQ(board_->overlapping_holds(), 1u);
+}
+
 TEST_F(ReignJudgeTest, counts_what_the_next_reign_lacks) {
   reign(0, 100);
   reign(93, 200);
