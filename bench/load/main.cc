@@ -18,6 +18,7 @@
 #include "bench/load/replay_bench.h"
 #include "bench/load/replica_bench.h"
 #include "bench/load/store_bench.h"
+#include "bench/load/submit_bench.h"
 #include "bench/load/takeover_bench.h"
 #include "tools/console/exit_status.h"
 #include "tools/console/program_main.h"
@@ -102,6 +103,31 @@ void add_store(CLI::App& group, Command& chosen) {
   command->add_option("--seconds", bench->seconds, "How long to measure each")
       ->check(CLI::PositiveNumber)
       ->capture_default_str();
+}
+
+void add_submit(CLI::App& app, CLI::App& group, Command& chosen) {
+  auto [command, bench] = add<SubmitBench>(
+      group, "submit", "Submit through a standby and through a client, and kill the leader",
+      run_submit_bench, chosen);
+  command->add_option("--payload", bench->payload_bytes, "Bytes of a transaction")
+      ->check(CLI::Range(0, 1 << 20))
+      ->capture_default_str();
+  command->add_option("--inflight", bench->inflight, "Transactions under way")
+      ->check(CLI::PositiveNumber)
+      ->capture_default_str();
+  command->add_option("--seconds", bench->seconds, "How long to measure each")
+      ->check(CLI::Range(0.1, 3600.0))
+      ->capture_default_str();
+  command->add_option("--kills", bench->kills, "How often the leader is killed")
+      ->capture_default_str();
+
+  command = app.add_subcommand("bench-listener", "A replica that listens")->group("");
+  const auto life = std::make_shared<ListenerLife>();
+  command->add_option("NAME", life->name)->required();
+  command->add_option("DIRECTORY", life->directory)->required();
+  command->add_option("JOURNAL", life->journal)->required();
+  command->callback(
+      [life, &chosen] { chosen = [life] { return exit_status_of(run_listener_life(*life)); }; });
 }
 
 void add_image(CLI::App& group, Command& chosen) {
@@ -308,6 +334,7 @@ void add_bench_commands(CLI::App& app, Command& chosen) {
   add_failover(*group, chosen);
   add_replica(*group, chosen);
   add_store(*group, chosen);
+  add_submit(app, *group, chosen);
   add_chaos(*group, chosen);
   add_failover_life(app, chosen);
   add_network(app, chosen);
