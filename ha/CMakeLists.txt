@@ -33,4 +33,13 @@ varve_library(ha
     state_follower.cc
     api/reader_groups.cc
     api/backup_thread.cc
+    api/connected_client.cc
+    api/replica_start.cc
+    serving_replica.cc
+    submit/replica_lines.cc
+    submit/replica_search.cc
+    submit/submit_service.cc
+    submit/submit_session.cc
+    submit/submit_wire.cc
+    submit/submitter.cc
   LINKS varve_checkpointer varve_pages varve_records varve_base_real varve_base_tls)

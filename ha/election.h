@@ -39,6 +39,7 @@ class Election final : private ElectionVoice {
   void begin(const OpenedJournal& journal);
   ReplicaLinks& links() { return *links_; }
   const ReplicaLinks& links() const { return *links_; }
+  Uuid id() const { return id_; }
 
   // The core's role has changed.
   void on_active();

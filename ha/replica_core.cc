@@ -32,6 +32,7 @@ ReplicaCore::ReplicaCore(Seams seams, JournalOpener opener, LeaderConfig config,
              [this] {
                views_.on_change();
                latest_reads_.on_change();
+               applied_.raise();
              }),
       unlogged_(seams, state_, config_.unlogged_directory),
       checks_(seams,
@@ -48,6 +49,7 @@ Task<Result<void>> ReplicaCore::load() {
   {
     const Turns::Turn turn = co_await roles_.take();
     CO_TRY(co_await prepare());
+    namespace_id_ = opened_.journal->namespace_id();
   }
   views_.publish();  // also of an empty log
   co_return ok();

@@ -18,6 +18,7 @@
 #include <string>
 
 #include "base/seams.h"
+#include "base/signal.h"
 #include "base/task.h"
 #include "base/turns.h"
 #include "ha/engine_core.h"
@@ -65,6 +66,11 @@ class ReplicaCore final : public EngineCore {
   // Why it cannot lead.
   std::optional<Error> unfit() const;
   TxId applied() const { return state_.applied(); }
+  // Resolves when a frame was applied, or another state was loaded.
+  kj::Promise<void> when_applied() { return applied_.wait(); }
+  // Of the journal, since load().
+  Uuid namespace_id() const { return namespace_id_; }
+  const ClientTable& clients() const { return state_.clients(); }
   // Precondition: load() has succeeded, and nothing came after it.
   OpenedJournal& opened() { return opened_; }
   // What a standby tells those who submit to it: which replica leads, and where. May be empty.
@@ -108,6 +114,7 @@ class ReplicaCore final : public EngineCore {
   Seams seams_;
   const JournalOpener open_;
   const LeaderConfig config_;
+  Signal applied_;
   LiveState state_;
   UnloggedKeeper unlogged_;
   StateChecks checks_;
@@ -116,6 +123,7 @@ class ReplicaCore final : public EngineCore {
   SubmitQueue& queue_;
   RoleTeller teller_;
   MembersAhead ahead_;
+  Uuid namespace_id_;
 
   Turns roles_;           // held while the role changes, and while the state is being loaded
   OpenedJournal opened_;  // of a standby; null while a leader has it, or it cannot be read

@@ -5,7 +5,7 @@ target_link_libraries(varve PRIVATE varve_flags varve_log_tools varve_image_tool
 target_compile_definitions(varve PRIVATE VARVE_VERSION="${PROJECT_VERSION}")
 set_target_properties(varve PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/bin)
 
-set(rooms console view log image history admin repair journalnode cluster demo)
+set(rooms console view log image history admin repair submit journalnode cluster demo)
 foreach(room ${rooms})
   add_subdirectory(${room})
 endforeach()

@@ -15,6 +15,7 @@
 #include "tools/console/separate_commands.h"
 #include "tools/history/history_commands.h"
 #include "tools/repair/repair_commands.h"
+#include "tools/submit/submit_command.h"
 
 namespace {
 
@@ -52,6 +53,7 @@ int main(int argc, char** argv) {
   varve::add_history_commands(app, chosen);
   varve::add_journal_commands(app, chosen);
   varve::add_ha_commands(app, chosen);
+  varve::add_submit_command(app, chosen);
   varve::add_repair_commands(app, chosen);
   varve::add_rm_commands(app, chosen);
   for (const varve::SeparateCommand& command : varve::kSeparateCommands)

@@ -1,22 +1,21 @@
-// The client's side of a resource manager that has several replicas.
+// The client's side of a program that has several replicas.
 //
 //   varve::ClientOptions options;
 //   options.journal = "quorum://h1:8485,h2:8485,h3:8485/rm1";
-//   options.send = [](const std::string& address, const varve::SubmissionId& id,
-//                     varve::Bytes transaction) { return my_call(address, id, transaction); };
 //   auto client = varve::Client::open(options);
 //   varve::Result<varve::Committed> done = (*client)->submit(transaction);
 //
-// It asks the journal nodes which replica leads. When that one dies or steps down, it sends the
-// transaction again to the next one, which applies it once in all. How a transaction travels is the
-// resource manager's affair: its server gives what comes to Engine::submit(id, transaction, done),
-// and sends the result back.
+// It asks the journal for the replicas, which listen for submissions (ReplicaOptions::listen), and
+// sends to the one that leads. As soon as another one leads, it sends all that has no answer to
+// that one. Each transaction takes effect once, in the order of submission: docs/submissions.md.
 #pragma once
 
 #include <chrono>
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "varve/engine.h"
 #include "varve/log_sink.h"
@@ -27,12 +26,17 @@ namespace varve {
 
 struct ClientOptions {
   std::string journal;  // of the resource manager; not a file:// journal
-  TlsFiles tls;         // for journal nodes that ask for certificates; these need the right to read
+  // Its name must be among the `readers` of the journal nodes, and the `writers` of the replicas.
+  TlsFiles tls;
 
-  // Sends a transaction to the replica at `address` (ReplicaOptions::address) and waits for its
-  // answer. The code of an error decides. After kNotActive, kClosed, kIo, kFenced, kBusy, kNoSpace
-  // and kOutcomeUnknown the transaction is sent again, perhaps to another replica. Any other one
-  // goes to the caller.
+  // Empty, unless transactions must travel by a transport of your own. Your server then gives them
+  // to Engine::submit(id, transaction, done), and sends the result back.
+  //
+  // It sends one to the replica at `address` (ReplicaOptions::address) and waits for its answer.
+  // Nothing interrupts it, so it needs a time-out. The code of an error decides. After kNotActive,
+  // kClosed, kIo, kFenced, kBusy, kNoSpace and kOutcomeUnknown the transaction is sent again,
+  // perhaps to another replica. Any other one goes to the caller. One transaction is under way at a
+  // time: every submit() waits, and calls its completion on the caller's thread.
   using Send = std::function<Result<Committed>(const std::string& address, const SubmissionId& id,
                                                Bytes transaction)>;
   Send send;
@@ -40,21 +44,50 @@ struct ClientOptions {
   std::chrono::milliseconds patience{60'000};  // for one transaction, 1 ms .. 24 h
   LogSink log;                                 // empty: nothing is logged
   StoreOpener stores;                          // as Options::stores
+
+  // host:port of replicas. With these `journal` may be empty, or shared: without ?elect=yes. Not
+  // with `send`.
+  std::vector<std::string> replicas;
+  // Of transactions without an answer. Above it submit() blocks.
+  std::uint64_t queue_bytes_max = 8ull << 20;
+};
+
+// How long the caller waits for one transaction.
+struct Within {
+  std::chrono::milliseconds time;  // 1 ms .. 24 h
 };
 
 class Client {
  public:
   // Waits for no node. kInvalidArgument: an option is wrong; kIo: the certificates cannot be read.
   static Result<std::unique_ptr<Client>> open(ClientOptions options);
+  // Waits up to 5 s for answers, and calls every completion. Not in a completion.
   virtual ~Client() = default;
 
-  // Returns when the transaction has taken effect, once. Any thread; one transaction is under way
-  // at a time. Errors: kOutcomeUnknown: the patience is over, and the transaction may still take
-  // effect; else what the replica said.
+  // Returns when the transaction has taken effect, once. Any thread, but not in a completion.
+  // Errors: kRefused, kTooLarge: the replica has refused this transaction alone. kOutcomeUnknown:
+  // the patience is over, and the transaction may still take effect. kBusy, kPermission, kClosed:
+  // it was not sent. kExpired, kOutOfOrder: see varve/submission.h. After all but the first two,
+  // the transactions behind it fail too, as Engine::submit() says.
   virtual Result<Committed> submit(Bytes transaction) = 0;
 
   // The replica that leads. kBusy: none does within the patience.
   virtual Result<std::string> active_address() = 0;
+
+  // The same as submit() above, without waiting. Any thread. It copies `transaction`. Completions
+  // come in the order of submission, on the thread "varve-client", and must not throw. At most 64
+  // transactions are under way, and the others wait in a queue.
+  virtual void submit(Bytes transaction, Engine::Completion done) { done(submit(transaction)); }
+
+  // With a deadline. When it has passed, the result is kOutcomeUnknown, at once and out of order.
+  // The transaction keeps its place and may still take effect, so those behind it go on. These two
+  // do not wait for room in the queue: they fail with kBusy.
+  virtual Result<Committed> submit(Bytes transaction, Within /*deadline*/) {
+    return submit(transaction);
+  }
+  virtual void submit(Bytes transaction, Within deadline, Engine::Completion done) {
+    done(submit(transaction, deadline));
+  }
 };
 
 }  // namespace varve

@@ -22,6 +22,7 @@
 #include <memory>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "varve/engine.h"
 
@@ -57,7 +58,8 @@ struct ReplicaOptions {
   // By which the other replicas know this one; empty: Options::writer_name, or the host's name.
   // Each replica needs its own. Without a writer_name the log has this name too.
   std::string name;
-  // Where this replica's clients reach it. Varve only hands it on: see Replica::active().
+  // Where this replica's clients reach it: see Replica::active(). With `listen` it must lead there,
+  // and empty means that host and port. Without `listen` Varve only hands it on.
   std::string address;
   enum class Elector : std::uint8_t {
     kLeases,  // the replicas. On file:, and on shared: without ?elect=yes, the caller elects.
@@ -79,6 +81,39 @@ struct ReplicaOptions {
   // step down or to close. `why` says which. Stop here every thread that submits for this reign:
   // the replica does not lead again before this function has returned, or has called lead().
   std::function<void(const Error& why)> standby;
+
+  // --- Submissions from other processes: docs/submissions.md ---
+
+  // host:port, where Client, `varve submit` and the other replicas hand in transactions; port 0:
+  // any; empty: nowhere. With Options::tls both ends show a certificate, as at a journal node.
+  std::string listen;
+  // With certificates only these names may submit. The replicas that forward must be among them.
+  std::vector<std::string> writers;
+  // Without certificates it listens on loopback addresses only, unless this is set.
+  bool allow_insecure = false;
+  std::uint32_t connections_max = 256;  // 4 .. 65,536; each client and each replica takes one
+
+  // submit() works in every role: the transaction goes to the replica that leads, and again to the
+  // next one. It takes effect once and in order, and view() shows it when its completion is called.
+  // So a submission does not fail when a reign ends: ask Reign::holds(). At most 64 transactions
+  // are under way, and the others wait. It needs `listen`, at all replicas.
+  bool forward = false;
+  // When a transaction has no answer for this long, it fails, and so do all behind it. Those that
+  // were sent fail with kOutcomeUnknown, without a ticket.
+  std::chrono::milliseconds forward_patience{60'000};  // 1 ms .. 24 h
+  // The addresses of the replicas. Only shared: without ?elect=yes needs them, because the other
+  // journals know them.
+  std::vector<std::string> replicas;
+
+  // --- The start ---
+
+  // For this long start() tries again while a majority of the nodes, or the store, does not answer.
+  // 0: one attempt, which takes up to Options::quorum_patience. milliseconds::max(): for ever.
+  std::chrono::milliseconds start_patience{0};
+  // start() formats a quorum when no node has a journal of that name that was used, and this
+  // replica has no image. All nodes must answer then, and name this program in `admins`. Several
+  // replicas may do so at once. If all nodes have lost their disks, the state begins empty.
+  bool format_if_empty = false;
 };
 
 // The state as of one transaction. It never changes. Copies of a View share it. What changes later
@@ -121,15 +156,17 @@ struct Latest {
   std::chrono::milliseconds within{1000};  // 0 .. 1 h
 };
 
-// All functions of Engine work at a standby too, but for these: submissions and checkpoint() fail
-// with kNotActive. status() says how far it is behind. After an exception out of apply() a replica
-// applies nothing more and does not lead: status().role is kFailed, and status().failure names the
-// transaction. It goes on by itself when a record in the log says that the transaction is skipped.
+// All functions of Engine work at a standby too, but for these: checkpoint() fails with kNotActive,
+// and so do submissions without ReplicaOptions::forward. status() says how far it is behind. After
+// an exception out of apply() a replica applies nothing more and does not lead: status().role is
+// kFailed, and status().failure names the transaction. It goes on by itself when a record in the
+// log says that the transaction is skipped.
 class Replica : public Engine {
  public:
   // Loads the newest image, applies the log behind it, and returns as a standby that follows.
   // Errors: those of Engine::open(). kDamaged: the log was purged, and there is no image at or
-  // above its beginning.
+  // above its beginning. kIo: the journal does not answer yet (see start_patience), or `listen`
+  // cannot be bound.
   static Result<std::unique_ptr<Replica>> start(Options options, ReplicaOptions roles,
                                                 StateMachine& machine);
 
@@ -164,6 +201,9 @@ class Replica : public Engine {
   virtual Result<View> view(AtLeast wanted) const = 0;
   // The same. Also kInvalidArgument: on "varve-loop".
   virtual Result<View> view(Latest wanted) const = 0;
+
+  // Of ReplicaOptions::listen; 0: it does not listen. Any thread.
+  virtual unsigned port() const { return 0; }
 };
 
 }  // namespace varve

@@ -1,15 +1,19 @@
-// The public library's Client: finds out who leads, and sends again.
+// Opens the public library's Client. The one here has the user's own transport: it finds out who
+// leads, and sends again.
 #include "varve/client.h"
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <mutex>
 #include <optional>
 #include <utility>
 
 #include "base/real/loop_thread.h"
 #include "base/result.h"
+#include "ha/api/connected_client.h"
 #include "ha/api/options.h"
+#include "ha/api/replica_start.h"
 #include "journal/kinds/journal_kind.h"
 #include "journal/kinds/replica_survey.h"
 #include "journal/quorum/member_tracker.h"
@@ -19,7 +23,6 @@ namespace {
 
 using std::chrono::nanoseconds;
 
-constexpr std::chrono::milliseconds kPatienceMax = std::chrono::hours(24);
 // Before the same replica is asked again.
 constexpr nanoseconds kPause = std::chrono::milliseconds(50);
 
@@ -69,7 +72,11 @@ class LoopClient final : public Client {
     });
   }
 
-  Result<Committed> submit(Bytes transaction) override;
+  using Client::submit;
+  Result<Committed> submit(Bytes transaction) override {
+    return submit(transaction, Within{options_.patience});
+  }
+  Result<Committed> submit(Bytes transaction, Within deadline) override;
   Result<std::string> active_address() override {
     ASSIGN_OR_RETURN(const FoundActive leader, find_leader(until(), std::nullopt));
     return leader.address;
@@ -115,9 +122,11 @@ Task<Result<FoundActive>> LoopClient::wait_for_leader(nanoseconds until,
   }
 }
 
-Result<Committed> LoopClient::submit(Bytes transaction) {
+Result<Committed> LoopClient::submit(Bytes transaction, Within deadline) {
+  TRY(check_patience("Within::time", deadline.time));
   const std::lock_guard lock(submitting_);
-  const nanoseconds until = this->until();
+  const std::chrono::milliseconds patience = std::min(deadline.time, options_.patience);
+  const nanoseconds until = loop_->seams().clock.now() + patience;
   std::optional<Epoch> tried;
   std::string problem;
   while (true) {
@@ -129,7 +138,7 @@ Result<Committed> LoopClient::submit(Bytes transaction) {
       next_.reset();
       return fail(ErrorCode::kOutcomeUnknown,
                   fmt::format("sent, and not answered within {} ms: {}; {}",
-                              options_.patience.count(), problem, leader.error().text()));
+                              patience.count(), problem, leader.error().text()));
     }
     if (!next_) {
       auto id = loop_->ask<Uuid>([this]() -> kj::Promise<Result<Uuid>> {
@@ -158,20 +167,25 @@ Result<Committed> LoopClient::submit(Bytes transaction) {
 }  // namespace
 
 Result<std::unique_ptr<Client>> Client::open(ClientOptions options) {
-  if (!options.send)
-    return fail(ErrorCode::kInvalidArgument, "ClientOptions::send is empty: it sends transactions");
-  if (options.patience.count() < 1 || options.patience > kPatienceMax)
-    return fail(ErrorCode::kInvalidArgument,
-                fmt::format("ClientOptions::patience is {} ms, it must be in 1..{}",
-                            options.patience.count(), kPatienceMax.count()));
+  TRY(check_patience("ClientOptions::patience", options.patience));
   TRY(check_tls("tls", options.tls));
+  TRY(check_addresses("ClientOptions::replicas", options.replicas));
+  if (options.send && !options.replicas.empty())
+    return fail(ErrorCode::kInvalidArgument,
+                "ClientOptions::replicas is not for ClientOptions::send, which gets its addresses "
+                "from the journal");
+  if (!options.log) options.log = [](LogLevel, std::string_view) {};
+  if (options.journal.empty() && !options.replicas.empty())
+    return open_connected_client(std::move(options), std::nullopt);
   ASSIGN_OR_RETURN(JournalUrl url, parse_journal_url(options.journal));
-  if (!replicas_meet_at(url))
+  if (!replicas_meet_at(url)) {
+    if (!options.replicas.empty()) return open_connected_client(std::move(options), std::nullopt);
     return fail(ErrorCode::kInvalidArgument,
                 fmt::format("ClientOptions::journal is {}: only journal nodes, stores and "
-                            "shared:///DIR?elect=yes know who leads",
+                            "shared:///DIR?elect=yes know who leads; name the replicas",
                             options.journal));
-  if (!options.log) options.log = [](LogLevel, std::string_view) {};
+  }
+  if (!options.send) return open_connected_client(std::move(options), std::move(url));
   auto client = std::make_unique<LoopClient>(std::move(options), std::move(url));
   TRY(client->start());
   return client;

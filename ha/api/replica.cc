@@ -13,8 +13,10 @@
 #include "ha/api/memory_journal.h"
 #include "ha/api/options.h"
 #include "ha/api/reader_groups.h"
+#include "ha/api/replica_start.h"
 #include "ha/api/validation.h"
 #include "ha/elected_replica.h"
+#include "ha/serving_replica.h"
 #include "ha/state/published_view.h"
 #include "journal/kinds/journal_kind.h"
 
@@ -61,6 +63,8 @@ class LoopReplica final : public LoopEngine<Replica> {
   Result<View> view(AtLeast wanted) const override;
   Result<View> view(Latest wanted) const override;
 
+  unsigned port() const override { return port_; }
+
   Result<void> close() override {
     auto closed = LoopEngine::close();
     if (loop().is_current()) return closed;
@@ -73,6 +77,25 @@ class LoopReplica final : public LoopEngine<Replica> {
   Task<Result<kj::Own<EngineCore>>> open_replica(Seams seams, std::string image_path,
                                                  JournalUrl url) {
     CO_TRY(check_schema(machine().schema()));
+    address_ = roles_.address;
+    kj::Own<Listener> listener;
+    if (!roles_.listen.empty()) {
+      CO_ASSIGN_OR_RETURN(listener, co_await listen_for_submissions(seams.network, roles_.listen));
+      port_ = listener->port();
+      if (address_.empty()) address_ = address_of_listener(roles_.listen, port_);
+    }
+    StartAttempts attempts(seams, url, options(), roles_, image_path);
+    while (true) {
+      CO_TRY(co_await attempts.prepare());
+      auto core = co_await start_core(seams, image_path, url, listener);
+      if (core) co_return kj::mv(core);
+      CO_TRY(co_await attempts.pause_after(core.error()));
+    }
+  }
+
+  // It takes the listener when it succeeds.
+  Task<Result<kj::Own<EngineCore>>> start_core(Seams seams, std::string image_path, JournalUrl url,
+                                               kj::Own<Listener>& listener) {
     JournalOpener opener = [this, seams, url, image_path] {
       return kind_of(url).open(seams, url, options(), image_path);
     };
@@ -86,13 +109,14 @@ class LoopReplica final : public LoopEngine<Replica> {
       callbacks_.post([this, why, stopped = std::move(stopped)] { call_standby(why, stopped); });
     };
     name_ = roles_.name.empty() ? config.writer_name : roles_.name;
-    ElectionOptions election{name_, roles_.address, roles_.priority,
+    ElectionOptions election{name_, address_, roles_.priority,
                              roles_.elector == ReplicaOptions::Elector::kLeases};
-    auto core =
-        kj::heap<ElectedReplica>(seams, std::move(opener), std::move(config), machine(), queue(),
-                                 published_, std::move(events), std::move(election));
-    replica_ = core.get();
-    CO_TRY(co_await core->start());
+    auto core = kj::heap<ServingReplica>(seams, serving_options(options(), roles_), queue(),
+                                         published_, machine());
+    replica_ = &core->make_replica(std::move(opener), std::move(config), std::move(events),
+                                   std::move(election));
+    CO_TRY(co_await replica_->start());
+    if (listener.get() != nullptr) core->begin(kj::mv(listener));
     co_return kj::Own<EngineCore>(kj::mv(core));
   }
 
@@ -127,7 +151,7 @@ class LoopReplica final : public LoopEngine<Replica> {
         return Result<ActiveReplica>(
             ActiveReplica{std::move(active->name), std::move(active->address), active->epoch});
     } else if (const auto epoch = replica_->core().reign()) {
-      return Result<ActiveReplica>(ActiveReplica{roles_.name, roles_.address, *epoch});
+      return Result<ActiveReplica>(ActiveReplica{roles_.name, address_, *epoch});
     }
     return Result<ActiveReplica>(fail(ErrorCode::kNotFound, "no replica leads now"));
   }
@@ -139,7 +163,10 @@ class LoopReplica final : public LoopEngine<Replica> {
   }
 
   const ReplicaOptions roles_;
-  std::string name_;  // in the elections; set by open()
+  // These three are set by open().
+  std::string name_;  // in the elections
+  std::string address_;
+  unsigned port_ = 0;
   mutable PublishedView published_;
   mutable ReaderGroups readers_;
   // The loop's; to be used where LoopEngine says that there is one.
@@ -203,6 +230,7 @@ Result<std::unique_ptr<Replica>> Replica::start(Options options, ReplicaOptions 
   TRY(check_options(options));
   TRY(place_in_memory(options));
   ASSIGN_OR_RETURN(JournalUrl url, parse_journal_url(options.journal));
+  TRY(check_replica_options(options, roles, url));
   ASSIGN_OR_RETURN(std::string images, image_path(options));
   auto replica = std::make_unique<LoopReplica>(std::move(options), std::move(roles), machine);
   TRY(replica->open(std::move(images), std::move(url)));

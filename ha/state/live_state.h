@@ -62,6 +62,8 @@ class LiveState {
   // Machine and clients were given the state at `position`.
   void begin_at(LogPosition position);
 
+  const ClientTable& clients() const { return clients_; }
+
   // What the submitter hears; nullopt: apply() threw. Precondition: is_good(), and the transaction,
   // at which the cursor stands, follows applied().
   std::optional<Result<Committed>> apply(const TransactionCursor& transaction);

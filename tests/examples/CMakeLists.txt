@@ -2,6 +2,7 @@ add_test(NAME examples.the_guide_quotes_them
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/guide_quotes_the_examples docs/guide.md examples/counter.cc
           examples/scheduler/CMakeLists.txt examples/scheduler/scheduler.capnp
           examples/scheduler/scheduler.h examples/scheduler/replicas.cc
+          examples/kv/kv.cc
   WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
 
 if(TARGET counter)
@@ -13,6 +14,9 @@ if(TARGET counter)
             $<$<TARGET_EXISTS:varve>:$<TARGET_FILE:varve>>)
   set_tests_properties(examples.scheduler_survives PROPERTIES TIMEOUT 300)
   if(TARGET journalnode)
+    add_test(NAME examples.kv_takes_writes
+      COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/kv_takes_writes $<TARGET_FILE:kv> $<TARGET_FILE:varve>)
+    set_tests_properties(examples.kv_takes_writes PROPERTIES TIMEOUT 300)
     add_test(NAME examples.scheduler_explains
       COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/scheduler_explains $<TARGET_FILE:scheduler>
               $<TARGET_FILE:scheduler-history> $<TARGET_FILE:varve>)

@@ -17,9 +17,10 @@ add_library(varve_fuzz STATIC
   reseal_log.cc
   reseal_stream.cc
   seeds.cc
+  submit_surface.cc
   wire_parsers.cc)
 target_link_libraries(varve_fuzz PUBLIC
-  varve_flags varve_rm varve_journal varve_tools_test_support nlohmann_json::nlohmann_json)
+  varve_flags varve_rm varve_ha varve_tools_test_support nlohmann_json::nlohmann_json)
 
 varve_test(fuzz SOURCES entry_points_test.cc LINKS varve_fuzz)
 
@@ -43,7 +44,7 @@ if(VARVE_BUILD_FUZZ)
   target_link_libraries(write_seeds PRIVATE varve_fuzz)
   add_custom_target(fuzzers DEPENDS write_seeds)
   foreach(entry frame segment slot version control image toc chunk schema record operations stream
-                node answers members stored)
+                node answers members stored submit)
     add_executable(fuzz_${entry} libfuzzer_main.cc)
     target_compile_definitions(fuzz_${entry} PRIVATE VARVE_FUZZ_ENTRY="${entry}")
     target_link_libraries(fuzz_${entry} PRIVATE varve_fuzz)

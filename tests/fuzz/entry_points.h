@@ -38,5 +38,6 @@ bool run_operations(Bytes input);  // a transaction of the resource manager
 bool run_stream(Bytes input);   // messages between journal nodes: heads, control messages, frames
 bool run_node(Bytes input);     // the bytes of a connection to a journal node
 bool run_answers(Bytes input);  // the answers of a journal node, to all kinds of clients
+bool run_submit(Bytes input);   // a connection between a submitter and a replica, at both ends
 
 }  // namespace varve::fuzz

@@ -10,4 +10,7 @@ namespace varve::fuzz {
 // The entry point accepts all of them.
 std::vector<std::string> seeds_of(std::string_view entry_point);
 
+// Those of the entry point "submit", which has no files.
+std::vector<std::string> submit_seeds();
+
 }  // namespace varve::fuzz

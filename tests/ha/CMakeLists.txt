@@ -32,6 +32,7 @@ varve_test(ha
     reader_groups_test.cc
     replaced_members_test.cc
     replicas_without_nodes_test.cc
+    submit_anywhere_test.cc
   LINKS varve_ha varve_base_sim
   LABELS thread)
 
@@ -42,6 +43,7 @@ varve_test(hosts
     golden_lease_test.cc
     bad_network_test.cc
     note_election_test.cc
+    submission_rules_test.cc
   LINKS varve_ha varve_base_sim
   LABELS simulation
   LONG ReplicasInAWeakStore.many_seeds)

@@ -117,7 +117,9 @@ TEST_F(ClientTest, says_that_nobody_leads) {
 TEST(ClientOptionsTest, are_checked) {
   ClientOptions options;
   options.journal = "quorum://localhost:1/rm";
-  EXPECT_THAT(Client::open(options).error().text(), HasSubstr("ClientOptions::send"));
+  options.replicas = {"no port"};
+  EXPECT_THAT(Client::open(options).error().text(), HasSubstr("ClientOptions::replicas"));
+  options.replicas.clear();
   options.send = [](const std::string&, const SubmissionId&, Bytes) -> Result<Committed> {
     return Committed{};
   };

@@ -18,7 +18,9 @@ add_executable(crash_writer crash_writer.cc)
 target_link_libraries(crash_writer PRIVATE varve_process_test_support varve_ha)
 add_executable(cluster_writer cluster_writer.cc member_levels.cc number_submitter.cc)
 target_link_libraries(cluster_writer PRIVATE varve_process_test_support varve_journal varve_base_real)
-varve_quick_to_compile(crash_writer cluster_writer)
+add_executable(submit_host submit_host.cc)
+target_link_libraries(submit_host PRIVATE varve_flags varve_ha)
+varve_quick_to_compile(crash_writer cluster_writer submit_host)
 add_library(no_dsync MODULE no_dsync.cc)
 add_library(hanging_disk_calls MODULE hanging_disk_calls.cc)
 
@@ -42,15 +44,18 @@ varve_test(process
     power_loss_test.cc
     refused_test.cc
     shutdown_test.cc
+    submit_test.cc
     system_call_test.cc
     writer_test.cc
-  LINKS varve_process_test_support varve_journal varve_base_real
+  LINKS varve_process_test_support varve_journal varve_base_real varve_cluster
   LABELS process
-  # These need root.
+  # All but the last one need root.
   LONG ClusterDiskTest.* ClusterNetworkTest.* ClusterPowerLossTest.* LoopDiskTest.* PowerLossTest.*
-       ShutdownTest.* DiskTest.*_is_refused_in_one_line)
+       ShutdownTest.* DiskTest.*_is_refused_in_one_line
+       WritingHosts.also_after_forty_faults)
 add_dependencies(process_test crash_writer cluster_writer no_dsync hanging_disk_calls varve
-                 varve-bench journalnode next_journalnode upgrade_replica next_upgrade_replica)
+                 varve-bench journalnode next_journalnode upgrade_replica next_upgrade_replica
+                 submit_host)
 
 set(here ${CMAKE_CURRENT_SOURCE_DIR})
 add_test(NAME chaos.twenty_seconds COMMAND ${here}/chaos $<TARGET_FILE:varve> 20)

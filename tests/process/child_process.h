@@ -23,6 +23,7 @@ class ChildProcess {
   ~ChildProcess();
   ChildProcess(const ChildProcess&) = delete;
 
+  pid_t pid() const { return process_.pid(); }
   void signal(int number) { process_.signal(number); }
   bool ended() { return !process_.running(); }
   // A signal has stopped it, and no thread of it runs any more.

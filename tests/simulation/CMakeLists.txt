@@ -83,6 +83,12 @@ add_executable(store_simulation cluster/hold_watch.cc
 target_link_libraries(store_simulation PRIVATE varve_flags varve_ha varve_base_sim varve_seed_program)
 varve_quick_to_compile(store_simulation)
 
+# Replicas that forward, and clients.
+add_executable(forwarding_simulation forwarding/main.cc)
+target_link_libraries(forwarding_simulation
+  PRIVATE varve_flags varve_ha varve_base_sim varve_seed_program GTest::gmock)
+varve_quick_to_compile(forwarding_simulation)
+
 # varve_seeds(TIER NAME PROGRAM ARGUMENT...): a test of the tier `quick` or `long`. The program itself
 # limits the processor time of each seed, which does not depend on how busy the machine is.
 function(varve_seeds tier name program)
@@ -122,6 +128,8 @@ foreach(program simulation shared_simulation network_simulation store_simulation
 endforeach()
 varve_seeds(quick few_seeds pair_simulation --seeds 1..15)
 varve_seeds(long rotating_seeds pair_simulation --rotate ${many})
+varve_seeds(quick few_seeds forwarding_simulation --rotate 12)
+varve_seeds(long seeds forwarding_simulation --rotate ${many})
 foreach(program cluster_simulation replica_simulation)
   varve_seeds(quick few_rotating_seeds ${program} --rotate ${few})
 endforeach()

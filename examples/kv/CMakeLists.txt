@@ -1,0 +1,6 @@
+cmake_minimum_required(VERSION 3.23)
+project(kv LANGUAGES CXX)
+find_package(varve REQUIRED)
+add_executable(kv kv.cc)
+varve_embed_schema(kv kv.capnp)
+target_link_libraries(kv PRIVATE varve::varve)

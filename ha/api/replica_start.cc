@@ -1,0 +1,175 @@
+#include "ha/api/replica_start.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+#include "base/host_port.h"
+#include "base/kj_error.h"
+#include "base/real/host_name.h"
+#include "base/result.h"
+#include "ha/api/options.h"
+#include "ha/api/validation.h"
+#include "journal/admin/quorum_format.h"
+#include "journal/admin/quorum_survey.h"
+#include "journal/kinds/image_check.h"
+#include "journal/kinds/journal_kind.h"
+#include "journal/kinds/replica_survey.h"
+
+namespace varve {
+namespace {
+
+constexpr std::chrono::milliseconds kPatienceMax = std::chrono::hours(24);
+constexpr std::chrono::milliseconds kStartPause{100};
+// A node that does not answer delays each start by this.
+constexpr std::chrono::seconds kEmptyQuestionPatience{1};
+
+tl::unexpected<Error> bad_option(const std::string& text) {
+  return fail(ErrorCode::kInvalidArgument, "option " + text);
+}
+
+Result<void> check_listen(const Options& options, const ReplicaOptions& roles) {
+  const std::optional<HostPort> listen = parse_host_port(roles.listen);
+  if (!listen)
+    return bad_option(fmt::format("listen is \"{}\"; it must be host:port", roles.listen));
+  if (!options.tls.any() && !roles.allow_insecure && !listen->is_loopback())
+    return bad_option(fmt::format(
+        "listen is \"{}\", which other machines reach: set tls, or permit it by allow_insecure",
+        roles.listen));
+  if (options.tls.any() && roles.writers.empty())
+    return bad_option("writers is empty, so no certificate may submit at `listen`");
+  if (!options.tls.any() && !roles.writers.empty())
+    return bad_option("writers needs tls: without certificates everybody may submit");
+  if (!roles.address.empty() && !parse_host_port(roles.address))
+    return bad_option(
+        fmt::format("address is \"{}\"; with listen it must be host:port", roles.address));
+  if (roles.connections_max < 4 || roles.connections_max > 65'536)
+    return bad_option(
+        fmt::format("connections_max is {}; it must be in 4..65536", roles.connections_max));
+  return ok();
+}
+
+}  // namespace
+
+Result<void> check_patience(const char* option, std::chrono::milliseconds patience) {
+  if (patience.count() >= 1 && patience <= kPatienceMax) return ok();
+  return fail(ErrorCode::kInvalidArgument, fmt::format("{} is {} ms, it must be in 1..{}", option,
+                                                       patience.count(), kPatienceMax.count()));
+}
+
+Result<void> check_addresses(const char* option, const std::vector<std::string>& addresses) {
+  for (const std::string& address : addresses)
+    if (!parse_host_port(address))
+      return fail(ErrorCode::kInvalidArgument,
+                  fmt::format("{} has \"{}\"; each must be host:port", option, address));
+  return ok();
+}
+
+Result<void> check_replica_options(const Options& options, const ReplicaOptions& roles,
+                                   const JournalUrl& url) {
+  if (roles.start_patience.count() < 0)
+    return bad_option(fmt::format("start_patience is {} ms; it must not be negative",
+                                  roles.start_patience.count()));
+  if (!roles.listen.empty()) TRY(check_listen(options, roles));
+  if (!roles.forward) return ok();
+  if (roles.listen.empty())
+    return bad_option("forward needs listen, because the others forward to this replica in turn");
+  if (roles.replicas.empty() && !replicas_meet_at(url) && !kind_of(url).traits().own_directory)
+    return bad_option(
+        fmt::format("forward needs the option replicas, because those of {} do not know each other",
+                    options.journal));
+  TRY(check_addresses("option replicas", roles.replicas));
+  return check_patience("option forward_patience", roles.forward_patience);
+}
+
+ServingOptions serving_options(const Options& options, const ReplicaOptions& roles) {
+  const auto objection = [](const StateMachine& machine, const SubmissionId& id, Bytes bytes) {
+    const std::optional<Error> of_id = refusal_of(id);
+    return of_id ? of_id : refusal_of(machine, bytes);
+  };
+  return {.roles = {options.tls.any(), roles.writers, {}, {}},
+          .connections_max = roles.connections_max,
+          .queue = queue_options(options),
+          .objection = objection,
+          .forward = roles.forward,
+          .patience = roles.forward ? roles.forward_patience : std::chrono::milliseconds(0),
+          .replicas = roles.replicas};
+}
+
+Task<Result<kj::Own<Listener>>> listen_for_submissions(Network& network, std::string listen) {
+  try {
+    kj::Promise<kj::Own<Listener>> listening = network.listen(listen);
+    kj::Own<Listener> listener = co_await kj::mv(listening);
+    co_return kj::mv(listener);
+  } catch (const kj::Exception& cause) {
+    co_return fail(ErrorCode::kIo,
+                   fmt::format("listening for submissions at {}: {}", listen, cause_of(cause)));
+  }
+}
+
+std::string address_of_listener(const std::string& listen, unsigned port) {
+  const std::string host = listen.substr(0, listen.rfind(':'));
+  const bool is_any = host == "*" || host == "0.0.0.0" || host == "[::]";
+  return fmt::format("{}:{}", is_any ? host_name() : host, port);
+}
+
+// Replicas that format at once get in each other's way, so a format has more than one attempt.
+StartAttempts::StartAttempts(Seams seams, JournalUrl url, const Options& options,
+                             const ReplicaOptions& roles, std::string images)
+    : seams_(seams),
+      url_(std::move(url)),
+      images_(std::move(images)),
+      quorum_patience_(options.quorum_patience),
+      formats_(roles.format_if_empty && kind_of(url_).traits().has_nodes),
+      patience_(formats_ ? std::max(roles.start_patience, quorum_patience_) : roles.start_patience),
+      began_(seams.clock.now()) {}
+
+Task<Result<void>> StartAttempts::prepare() {
+  while (formats_) {
+    const Result<void> formatted = co_await format_if_empty();
+    if (formatted) break;
+    if (formatted.error().code() == ErrorCode::kInvalidArgument) co_return formatted;
+    // Also without the right: an operator may format it meanwhile.
+    CO_TRY(co_await pause(formatted.error()));
+  }
+  co_return ok();
+}
+
+// No replica opens the journal while a node lacks its copy. A reign would end the format for good.
+Task<Result<void>> StartAttempts::format_if_empty() {
+  const auto known = co_await journal_of_images(seams_.disk, images_);
+  if (known) co_return ok();
+  const QuorumFindings found = co_await survey_quorum(seams_, url_, kEmptyQuestionPatience);
+  const auto was_used = [](const NodeFinding& node) {
+    return node.state &&
+           (node.state->promised.value > 0 || node.state->end() != node.state->start.position);
+  };
+  if (std::ranges::any_of(found.nodes, was_used)) co_return ok();
+  if (found.best() != nullptr && std::ranges::none_of(found.nodes, &NodeFinding::has_none))
+    co_return ok();
+  // All begin at the same node, which lets only one of them pass.
+  JournalUrl sorted = url_;
+  std::ranges::sort(sorted.hosts);
+  CO_TRY(co_await format_quorum(seams_, sorted, FormatPlan(), quorum_patience_));
+  seams_.log(LogLevel::kInfo, fmt::format("the journal {} is formatted", url_.name));
+  co_return ok();
+}
+
+Task<Result<void>> StartAttempts::pause_after(Error why) {
+  const bool may_pass = why.code() == ErrorCode::kIo || why.code() == ErrorCode::kClosed;
+  if (!may_pass || !kind_of(url_).traits().far_away) co_return fail(std::move(why));
+  co_return co_await pause(std::move(why));
+}
+
+Task<Result<void>> StartAttempts::pause(Error why) {
+  if (std::chrono::floor<std::chrono::milliseconds>(seams_.clock.now() - began_) >= patience_)
+    co_return fail(std::move(why));
+  if (std::exchange(said_, why.text()) != why.text())
+    seams_.log(LogLevel::kWarning, fmt::format("waiting for the journal: {}", why.text()));
+  co_await seams_.clock.after(kStartPause);
+  co_return ok();
+}
+
+}  // namespace varve

@@ -1,0 +1,55 @@
+// What Replica::start() does before the replica loads its state: it checks the options, binds the
+// listener, formats an empty quorum, and waits for the journal.
+//
+// Threads: the checks: any; all else: the event loop's.
+#pragma once
+
+#include <chrono>
+#include <string>
+#include <vector>
+
+#include "base/seams.h"
+#include "base/task.h"
+#include "ha/serving_replica.h"
+#include "journal/journal_url.h"
+#include "varve/replica.h"
+
+namespace varve {
+
+// kInvalidArgument, with the option's name.
+Result<void> check_replica_options(const Options& options, const ReplicaOptions& roles,
+                                   const JournalUrl& url);
+Result<void> check_patience(const char* option, std::chrono::milliseconds patience);
+Result<void> check_addresses(const char* option, const std::vector<std::string>& addresses);
+
+ServingOptions serving_options(const Options& options, const ReplicaOptions& roles);
+
+Task<Result<kj::Own<Listener>>> listen_for_submissions(Network& network, std::string listen);
+// Where others reach it. Precondition: `listen` is host:port.
+std::string address_of_listener(const std::string& listen, unsigned port);
+
+class StartAttempts {
+ public:
+  StartAttempts(Seams seams, JournalUrl url, const Options& options, const ReplicaOptions& roles,
+                std::string images);
+
+  // Before each attempt. It formats the journal when that is wanted and needed.
+  Task<Result<void>> prepare();
+  // Gives `why` back when no more attempt shall follow.
+  Task<Result<void>> pause_after(Error why);
+
+ private:
+  Task<Result<void>> format_if_empty();
+  Task<Result<void>> pause(Error why);
+
+  Seams seams_;
+  const JournalUrl url_;
+  const std::string images_;
+  const std::chrono::milliseconds quorum_patience_;
+  const bool formats_;
+  const std::chrono::milliseconds patience_;
+  const std::chrono::nanoseconds began_;
+  std::string said_;
+};
+
+}  // namespace varve

@@ -1,0 +1,125 @@
+#include "ha/serving_replica.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace varve {
+
+ServingReplica::ServingReplica(Seams seams, ServingOptions options, SubmitQueue& queue,
+                               PublishedView& published, StateMachine& machine)
+    : seams_(seams),
+      options_(std::move(options)),
+      users_queue_(queue),
+      published_(published),
+      machine_(machine),
+      ground_{
+          .clock = seams.clock,
+          .queue = !options_.forward
+                       ? queue
+                       : own_queue_.emplace(options_.queue, [this] { wake_replica(); }),
+          .standing = [this] { return standing(); },
+          .objection = [this](const SubmissionId& id,
+                              Bytes bytes) { return options_.objection(machine_, id, bytes); },
+          .remembered =
+              [this](const SubmissionId& id) { return replica_->core().clients().answer(id); }} {}
+
+ElectedReplica& ServingReplica::make_replica(JournalOpener opener, LeaderConfig config,
+                                             RoleEvents events, ElectionOptions election) {
+  RoleEvents both;
+  both.active = [this, active = std::move(events.active)](Epoch epoch,
+                                                          std::shared_ptr<const ReignHold> hold) {
+    told_active_ = true;
+    ground_.role_changed.raise();
+    active(epoch, std::move(hold));
+  };
+  both.standby = [this, standby = std::move(events.standby)](const Error& why,
+                                                             RoleEvents::Stopped stopped) {
+    told_active_ = false;
+    ground_.role_changed.raise();
+    standby(why, std::move(stopped));
+  };
+  replica_ =
+      kj::heap<ElectedReplica>(seams_, std::move(opener), std::move(config), machine_,
+                               ground_.queue, published_, std::move(both), std::move(election));
+  return *replica_;
+}
+
+void ServingReplica::begin(kj::Own<Listener> listener) {
+  journal_ = replica_->core().namespace_id();
+  service_ = kj::heap<SubmitService>(seams_, ground_, options_.roles, options_.connections_max);
+  service_->begin(kj::mv(listener));
+  if (options_.forward) begin_forwarding();
+}
+
+void ServingReplica::wake_replica() {
+  wakes_.add(kj::evalLater([this] { replica_->pump(); }));
+}
+
+submit_wire::Standing ServingReplica::standing() {
+  const Election* election = replica_->election();
+  const std::uint64_t bytes_max = options_.queue.transaction_bytes_max;
+  return {.journal = journal_,
+          .replica = election == nullptr ? Uuid{} : election->id(),
+          .reign = told_active_ ? replica_->core().reign().value_or(Epoch{0}) : Epoch{0},
+          .applied = replica_->core().applied(),
+          .transaction_bytes_max =
+              bytes_max - std::min<std::uint64_t>(bytes_max, sizeof(SubmissionId))};
+}
+
+// While this replica leads, its transactions take the same way, but through memory. So they outlive
+// its reign too.
+void ServingReplica::begin_forwarding() {
+  lines_ = kj::heap<ReplicaLines>(seams_, journal_);
+  submitter_ = kj::heap<Submitter>(seams_, users_queue_, *lines_, options_.patience,
+                                   [this](TxId txid) { return shows(txid); });
+  lines_->add("this replica", [this] { return service_->connect_here(); });
+  for (const std::string& address : options_.replicas) lines_->add(address);
+  if (Election* election = replica_->election()) tasks_.add(follow_list(*election));
+  tasks_.add(follow_state());
+}
+
+Task<void> ServingReplica::follow_list(Election& election) {
+  while (true) {
+    lines_->set_listed(election.others());
+    co_await election.links().when_news();
+  }
+}
+
+Task<void> ServingReplica::follow_state() {
+  while (true) {
+    co_await replica_->core().when_applied();
+    submitter_->pump();
+  }
+}
+
+bool ServingReplica::shows(TxId txid) {
+  if (txid > shown_ && txid <= replica_->core().applied()) {
+    replica_->core().publish_view();
+    shown_ = published_.newest().txid();
+  }
+  return txid <= shown_;
+}
+
+void ServingReplica::pump() {
+  if (submitter_.get() != nullptr)
+    submitter_->pump();
+  else
+    replica_->pump();
+}
+
+Status ServingReplica::status() const {
+  Status status = replica_->status();
+  if (own_queue_) status.queue_bytes = users_queue_.held_bytes();
+  return status;
+}
+
+Task<Result<void>> ServingReplica::close() {
+  if (submitter_.get() != nullptr) co_await submitter_->close();
+  tasks_.clear();
+  Result<void> closed = co_await replica_->close();
+  // The last answers go out.
+  if (service_.get() != nullptr) co_await seams_.clock.after(std::chrono::nanoseconds(0));
+  co_return closed;
+}
+
+}  // namespace varve

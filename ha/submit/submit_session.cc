@@ -1,0 +1,243 @@
+#include "ha/submit/submit_session.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+#include <variant>
+
+#include "base/bytes.h"
+#include "base/deadline.h"
+#include "base/result.h"
+#include "journal/wire/stall_guard.h"
+
+namespace varve {
+namespace {
+
+// For Hello, and for a submitter that stops in the middle of a message or does not read.
+constexpr std::chrono::seconds kSubmitterPatience{10};
+constexpr std::chrono::seconds kStandingInterval{1};
+constexpr std::chrono::milliseconds kFullQueuePause{1};
+constexpr std::uint64_t kUnsentAnswerBytesMax = 256u << 10;
+
+Error too_large(std::uint64_t bytes, std::uint64_t bytes_max) {
+  return {ErrorCode::kTooLarge,
+          fmt::format("submitting a transaction of {} bytes: the active replica takes {} bytes "
+                      "(transaction_bytes_max, less {} for the number)",
+                      bytes, bytes_max, sizeof(SubmissionId))};
+}
+
+}  // namespace
+
+SubmitSession::~SubmitSession() noexcept {
+  if (rounds_ != nullptr && --rounds_->sessions == 0) ground_.submitters.erase(submitter_);
+}
+
+Task<Error> SubmitSession::run(bool may_submit) {
+  Result<void> ended = co_await greet(may_submit);
+  if (ended) {
+    tasks_.add(tell_standing());
+    kj::Promise<Error> stalled = when_stalled(ground_.clock, channel_, kSubmitterPatience);
+    kj::Promise<Result<void>> taking = take_all();
+    ended = co_await taking.exclusiveJoin(
+        stalled.then([](Error&& why) -> Result<void> { return fail(std::move(why)); }));
+  }
+  large_.reset();
+  if (ended.error().code() == ErrorCode::kClosed) co_return ended.error();
+  submit_wire::send(channel_, submit_wire::Refusal{ended.error()});
+  co_await channel_.when_unsent_below(0).exclusiveJoin(ground_.clock.after(kStandingInterval));
+  co_return ended.error();
+}
+
+Task<Result<void>> SubmitSession::greet(bool may_submit) {
+  kj::Promise<Result<StreamMessage>> receiving = channel_.receive();
+  CO_ASSIGN_OR_RETURN(
+      const StreamMessage first,
+      co_await within(ground_.clock, kSubmitterPatience, kj::mv(receiving), "a new connection"));
+  if (!may_submit)
+    co_return fail(ErrorCode::kPermission,
+                   "no name in this certificate may submit: add one to the replica's `writers`");
+  CO_ASSIGN_OR_RETURN(const submit_wire::Message message, submit_wire::decode(first.control()));
+  const auto* hello = std::get_if<submit_wire::Hello>(&message);
+  if (hello == nullptr) co_return fail(ErrorCode::kDamaged, "the first message is no Hello");
+  submitter_ = hello->submitter;
+  rounds_ = &ground_.submitters[submitter_];
+  ++rounds_->sessions;
+  bytes_max_ = ground_.standing().transaction_bytes_max;
+  co_return ok();
+}
+
+// So a submitter hears of a new leader from that one itself, at once (U6).
+Task<void> SubmitSession::tell_standing() {
+  std::optional<Epoch> told;
+  while (true) {
+    const submit_wire::Standing standing = ground_.standing();
+    if (std::exchange(told, standing.reign) != standing.reign || channel_.unsent_bytes() == 0)
+      submit_wire::send(channel_, standing);
+    co_await ground_.role_changed.wait().exclusiveJoin(ground_.clock.after(kStandingInterval));
+  }
+}
+
+Task<Result<void>> SubmitSession::take_all() {
+  while (true) {
+    kj::Promise<Result<StreamMessage>> receiving = channel_.receive();
+    if (large_)
+      receiving = within(ground_.clock, large_->until - ground_.clock.now(), kj::mv(receiving),
+                         "the rest of a large transaction");
+    CO_ASSIGN_OR_RETURN(const StreamMessage received, co_await kj::mv(receiving));
+    CO_ASSIGN_OR_RETURN(const submit_wire::Message message,
+                        submit_wire::decode(received.control()));
+    if (const auto* batch = std::get_if<submit_wire::Batch>(&message)) {
+      CO_TRY(co_await take(*batch));
+      large_.reset();
+    } else if (const auto* piece = std::get_if<submit_wire::Piece>(&message)) {
+      CO_TRY(co_await take(*piece));
+    } else {
+      co_return fail(ErrorCode::kDamaged, "a message is neither a batch nor a piece");
+    }
+  }
+}
+
+Task<Result<void>> SubmitSession::take(submit_wire::Piece piece) {
+  if (piece.all > bytes_max_) co_return fail(too_large(piece.all, bytes_max_));
+  if (!large_) {
+    Turns::Turn turn = co_await ground_.large.take();
+    // The others wait meanwhile, so it must come with 1 MiB/s.
+    const auto time = kSubmitterPatience + std::chrono::seconds(piece.all >> 20);
+    large_.emplace(Large{std::move(turn), piece.all, ground_.clock.now() + time, {}});
+  }
+  if (piece.all != large_->all || large_->bytes.size() + piece.bytes.size() > piece.all)
+    co_return fail(ErrorCode::kDamaged, "a piece does not fit the pieces before it");
+  if (ground_.clock.now() > large_->until)
+    co_return fail(ErrorCode::kIo, "a large transaction comes too slowly");
+  large_->bytes += as_text(piece.bytes);
+  co_return ok();
+}
+
+Task<Result<void>> SubmitSession::take(const submit_wire::Batch& batch) {
+  using Form = submit_wire::Entry::Form;
+  if (batch.round == 0 || batch.round == UINT64_MAX)
+    co_return fail(ErrorCode::kDamaged, "a batch has no round");
+  // U4: what is late on this submitter's other connections counts no more.
+  rounds_->lowest = std::max(rounds_->lowest, batch.round);
+  bool is_open = is_current(batch);
+  for (submit_wire::Entry entry : batch.entries) {
+    if (entry.form == Form::kLeftOut && entry.size <= bytes_max_)
+      co_return fail(ErrorCode::kDamaged, "a transaction is left out that is not too large");
+    if (entry.form == Form::kInPieces) {
+      if (!large_ || large_->bytes.size() != entry.size || batch.entries.size() != 1)
+        co_return fail(ErrorCode::kDamaged, "a batch does not fit the pieces before it");
+      entry.bytes = as_bytes(large_->bytes);
+    }
+    while (is_open && !(has_room() && submit(batch, entry))) {
+      co_await wait_for_room();
+      is_open = is_current(batch);
+    }
+    is_open = is_open && batch.round >= rounds_->lowest;
+  }
+  co_return ok();
+}
+
+// U3, U4. Another Standing tells the submitter of another reign.
+bool SubmitSession::is_current(const submit_wire::Batch& batch) const {
+  const Epoch reign = ground_.standing().reign;
+  return reign.value > 0 && batch.reign == reign && batch.round >= rounds_->lowest;
+}
+
+bool SubmitSession::has_room() const {
+  return unanswered_ < submit_wire::kWindow && channel_.unsent_bytes() <= kUnsentAnswerBytesMax;
+}
+
+Task<void> SubmitSession::wait_for_room() {
+  if (channel_.unsent_bytes() > kUnsentAnswerBytesMax)
+    co_await channel_.when_unsent_below(kUnsentAnswerBytesMax);
+  else if (unanswered_ >= submit_wire::kWindow)
+    co_await answered_.wait();
+  else
+    co_await ground_.clock.after(kFullQueuePause);
+}
+
+// False: the queue is full.
+bool SubmitSession::submit(const submit_wire::Batch& batch, const submit_wire::Entry& entry) {
+  std::optional<Error> unfit = entry.size > bytes_max_ ? too_large(entry.size, bytes_max_)
+                                                       : ground_.objection(entry.id, entry.bytes);
+  const bool is_unfit = unfit.has_value();
+  Engine::Completion done;
+  if (is_unfit) {
+    done = [self = weak_from_this(), reign = batch.reign, round = batch.round,
+            id = entry.id](const Result<Committed>& refused) {
+      if (const auto session = self.lock()) session->on_unfit(reign, round, id, refused.error());
+    };
+  } else {
+    done = [self = weak_from_this(), round = batch.round](Result<Committed> result) {
+      if (const auto session = self.lock()) session->on_done(round, std::move(result));
+    };
+  }
+  if (!ground_.queue.submit(entry.bytes, done, SubmitQueue::Full::kRefuse, std::move(unfit),
+                            &entry.id))
+    return false;
+  ++unanswered_;
+  // Its number stays free, so those behind it would only fill the log.
+  if (is_unfit) rounds_->lowest = batch.round + 1;
+  return true;
+}
+
+void SubmitSession::on_done(std::uint64_t round, Result<Committed> done) {
+  using Rest = submit_wire::Answers::Rest;
+  --unanswered_;
+  answered_.raise();
+  if (round <= ended_round_) return;
+  if (done) return answers_of(round).results.push_back(std::move(done));
+  const ErrorCode code = done.error().code();
+  if (code != ErrorCode::kExpired && code != ErrorCode::kOutOfOrder)
+    return end_round(round, Rest::kSendLater, done.error().text());
+  answers_of(round).results.push_back(std::move(done));
+  end_round(round, Rest::kSendAgain);
+}
+
+// U5: a replica with other limits may have taken it before. All that was submitted before it is
+// applied now, unless the reign is over.
+void SubmitSession::on_unfit(Epoch reign, std::uint64_t round, const SubmissionId& id,
+                             const Error& why) {
+  using Rest = submit_wire::Answers::Rest;
+  --unanswered_;
+  answered_.raise();
+  if (round <= ended_round_) return;
+  if (ground_.standing().reign != reign)
+    return end_round(round, Rest::kSendLater, "the reign is over");
+  std::optional<Result<Committed>> before;
+  if (why.code() != ErrorCode::kInvalidArgument) before = ground_.remembered(id);
+  if (before && (*before || before->error().code() == ErrorCode::kExpired))
+    answers_of(round).results.push_back(*std::move(before));
+  else
+    answers_of(round).results.emplace_back(fail(why));
+  end_round(round, Rest::kSendAgain);
+}
+
+void SubmitSession::end_round(std::uint64_t round, submit_wire::Answers::Rest rest,
+                              std::string why) {
+  submit_wire::Answers& answers = answers_of(round);
+  answers.rest = rest;
+  answers.why = std::move(why);
+  ended_round_ = round;
+  rounds_->lowest = std::max(rounds_->lowest, round + 1);
+}
+
+// The answers of one turn of the loop go out together.
+submit_wire::Answers& SubmitSession::answers_of(std::uint64_t round) {
+  if (answers_ && (answers_->round != round || answers_->results.size() == submit_wire::kWindow))
+    send_answers();
+  if (answers_) return *answers_;
+  tasks_.add(kj::evalLater([this] { send_answers(); }));
+  submit_wire::Answers& answers = answers_.emplace();
+  answers.round = round;
+  answers.results.reserve(unanswered_ + 1);
+  return answers;
+}
+
+void SubmitSession::send_answers() {
+  if (answers_) submit_wire::send(channel_, std::move(*answers_));
+  answers_.reset();
+}
+
+}  // namespace varve

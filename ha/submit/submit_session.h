@@ -1,0 +1,96 @@
+// One connection of a submitter, at a replica: docs/submissions.md.
+//
+// Owns:    the connection, and the answers that are not sent yet.
+// Threads: the event loop's.
+// Errors:  a bad message ends this connection with a refusal, and nothing else.
+// Bounds:  it reads no more while a window of transactions has no answer, or while the submitter
+//          does not read its answers (U7).
+#pragma once
+
+#include <kj/async-io.h>
+
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "base/clock.h"
+#include "base/signal.h"
+#include "base/task.h"
+#include "base/tasks.h"
+#include "base/turns.h"
+#include "ha/state/submit_queue.h"
+#include "ha/submit/submit_wire.h"
+
+namespace varve {
+
+// What the sessions of one replica share.
+struct SubmitGround {
+  Clock& clock;
+  SubmitQueue& queue;
+  std::function<submit_wire::Standing()> standing;
+  // Why the transaction is unfit in itself.
+  std::function<std::optional<Error>(const SubmissionId&, Bytes)> objection;
+  // As ClientTable::answer(). Precondition: the replica leads.
+  std::function<std::optional<Result<Committed>>(const SubmissionId&)> remembered;
+
+  struct Rounds {
+    std::uint64_t lowest = 0;  // that the replica still takes
+    std::size_t sessions = 0;
+  };
+  std::map<Uuid, Rounds> submitters{};
+  Turns large{};  // one transaction at a time comes in pieces
+  Signal role_changed{};
+};
+
+class SubmitSession final : public std::enable_shared_from_this<SubmitSession> {
+ public:
+  // The ground outlives it.
+  SubmitSession(SubmitGround& ground, kj::Own<kj::AsyncIoStream> stream)
+      : ground_(ground), channel_(kj::mv(stream), "a submitter", submit_wire::kToReplica) {}
+  ~SubmitSession() noexcept;
+  KJ_DISALLOW_COPY(SubmitSession);
+
+  // Says why the connection has ended; kClosed: the submitter has left.
+  Task<Error> run(bool may_submit);
+
+ private:
+  struct Large {
+    Turns::Turn turn;
+    std::uint64_t all = 0;
+    std::chrono::nanoseconds until;
+    std::string bytes;
+  };
+
+  Task<Result<void>> greet(bool may_submit);
+  Task<Result<void>> take_all();
+  Task<Result<void>> take(submit_wire::Piece piece);
+  Task<Result<void>> take(const submit_wire::Batch& batch);
+  bool is_current(const submit_wire::Batch& batch) const;
+  bool has_room() const;
+  Task<void> wait_for_room();
+  bool submit(const submit_wire::Batch& batch, const submit_wire::Entry& entry);
+  void on_done(std::uint64_t round, Result<Committed> done);
+  void on_unfit(Epoch reign, std::uint64_t round, const SubmissionId& id, const Error& why);
+  void end_round(std::uint64_t round, submit_wire::Answers::Rest rest, std::string why = {});
+  submit_wire::Answers& answers_of(std::uint64_t round);
+  void send_answers();
+  Task<void> tell_standing();
+
+  SubmitGround& ground_;
+  StreamChannel channel_;
+  Uuid submitter_;
+  SubmitGround::Rounds* rounds_ = nullptr;  // null before Hello
+  std::uint64_t bytes_max_ = 0;             // of a transaction
+  std::optional<Large> large_;
+  std::size_t unanswered_ = 0;
+  std::uint64_t ended_round_ = 0;  // the newest that gets no more answers
+  std::optional<submit_wire::Answers> answers_;
+  Signal answered_;
+  Tasks tasks_;  // destroyed first
+};
+
+}  // namespace varve

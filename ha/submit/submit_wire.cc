@@ -1,0 +1,233 @@
+#include "ha/submit/submit_wire.h"
+
+#include <fmt/format.h>
+
+#include <string_view>
+#include <utility>
+
+#include "base/bytes.h"
+#include "base/result.h"
+
+namespace varve::submit_wire {
+namespace {
+
+constexpr std::uint32_t kMagic = 0x42555356;  // "VSUB"
+constexpr std::uint16_t kVersion = 1;
+constexpr std::size_t kWord = 8;
+constexpr std::uint32_t kNoError = UINT32_MAX;
+
+// The numbers are those of Message's alternatives.
+enum class Kind : std::uint16_t { kHello, kPiece, kBatch, kStanding, kAnswers, kRefusal };
+
+struct Tag {
+  std::uint32_t magic = kMagic;
+  std::uint16_t version = kVersion;
+  Kind kind = Kind::kHello;
+};
+struct PieceHead {
+  std::uint64_t all = 0;
+  std::uint64_t size = 0;
+};
+struct BatchHead {
+  Epoch reign;
+  std::uint64_t round = 0;
+  std::uint64_t entries = 0;
+};
+struct EntryHead {
+  SubmissionId id;
+  Entry::Form form = Entry::Form::kWhole;
+  std::uint32_t size = 0;
+};
+struct AnswersHead {
+  std::uint64_t round = 0;
+  Answers::Rest rest = Answers::Rest::kWait;
+  std::uint32_t results = 0;
+  std::uint64_t why_size = 0;
+};
+// The reply's data or the error's text follows.
+struct ResultHead {
+  TxId txid;
+  std::uint64_t code = 0;
+  std::uint32_t error = kNoError;
+  std::uint32_t size = 0;
+};
+static_assert(sizeof(Tag) == 8 && sizeof(Hello) == 16 && sizeof(Standing) == 56);
+static_assert(sizeof(PieceHead) == 16 && sizeof(BatchHead) == 24 && sizeof(EntryHead) == 40);
+static_assert(sizeof(AnswersHead) == 24 && sizeof(ResultHead) == 24);
+
+class MessageWriter {
+ public:
+  template <typename Layout>
+  void put(const Layout& layout) {
+    out_ += as_text(bytes_of(layout));
+  }
+
+  void operator()(const Hello& hello) { put(hello); }
+  void operator()(const Standing& standing) { put(standing); }
+  void operator()(const Refusal& refusal) { put_error(refusal.why); }
+  void operator()(const Piece& piece) {
+    put(PieceHead{piece.all, piece.bytes.size()});
+    put_padded(as_text(piece.bytes));
+  }
+  void operator()(const Batch& batch) {
+    std::size_t size = out_.size() + sizeof(BatchHead);
+    for (const Entry& entry : batch.entries) size += sizeof(EntryHead) + entry.bytes.size() + kWord;
+    out_.reserve(size);
+    put(BatchHead{batch.reign, batch.round, batch.entries.size()});
+    for (const Entry& entry : batch.entries) {
+      put(EntryHead{entry.id, entry.form, entry.size});
+      put_padded(as_text(entry.bytes));
+    }
+  }
+  void operator()(const Answers& answers) {
+    put(AnswersHead{answers.round, answers.rest, static_cast<std::uint32_t>(answers.results.size()),
+                    answers.why.size()});
+    put_padded(answers.why);
+    for (const Result<Committed>& result : answers.results) {
+      if (result)
+        put_result({result->txid, result->reply.code}, result->reply.data);
+      else
+        put_error(result.error());
+    }
+  }
+
+  std::string take() { return std::move(out_); }
+
+ private:
+  void put_padded(std::string_view bytes) {
+    out_ += bytes;
+    out_.resize(round_up(out_.size(), kWord));
+  }
+  void put_result(ResultHead head, std::string_view bytes) {
+    head.size = static_cast<std::uint32_t>(bytes.size());
+    put(head);
+    put_padded(bytes);
+  }
+  void put_error(const Error& error) {
+    put_result({.txid = {}, .error = static_cast<std::uint32_t>(error.code())}, error.text());
+  }
+
+  std::string out_;
+};
+
+// After the first defect it gives empty values.
+class MessageReader {
+ public:
+  explicit MessageReader(Bytes bytes) : rest_(bytes) {}
+
+  template <typename Layout>
+  Layout take() {
+    const Bytes bytes = take_padded(sizeof(Layout));
+    return bytes.empty() ? Layout{} : load_as<Layout>(bytes);
+  }
+
+  Piece piece() {
+    const auto head = take<PieceHead>();
+    require(head.size > 0 && head.size <= head.all, "a piece does not fit its transaction");
+    return {head.all, take_padded(head.size)};
+  }
+  Batch batch() {
+    const auto head = take<BatchHead>();
+    require(head.entries <= kWindow, "it has too many transactions");
+    Batch batch{head.reign, head.round, {}};
+    if (is_good()) batch.entries.reserve(head.entries);
+    while (is_good() && batch.entries.size() < head.entries) {
+      const auto entry = take<EntryHead>();
+      require(entry.form <= Entry::Form::kLeftOut, "a transaction has an unknown form");
+      const Bytes bytes = take_padded(entry.form == Entry::Form::kWhole ? entry.size : 0);
+      batch.entries.push_back({entry.id, entry.form, entry.size, bytes});
+    }
+    return batch;
+  }
+  Answers answers() {
+    const auto head = take<AnswersHead>();
+    require(head.results <= kWindow, "it has too many answers");
+    require(head.rest <= Answers::Rest::kSendLater, "it ends a round in an unknown way");
+    Answers answers{head.round, head.rest, std::string(as_text(take_padded(head.why_size))), {}};
+    if (is_good()) answers.results.reserve(head.results);
+    while (is_good() && answers.results.size() < head.results) answers.results.push_back(result());
+    return answers;
+  }
+  Refusal refusal() {
+    const Result<Committed> said = result();
+    require(!said, "a refusal has no reason");
+    return {said ? Error(ErrorCode::kDamaged, "") : said.error()};
+  }
+
+  Result<Message> finish(Message message) {
+    require(rest_.empty(), "bytes follow its end");
+    if (is_good()) return message;
+    return fail(ErrorCode::kDamaged, fmt::format("a malformed message: {}", defect_));
+  }
+
+ private:
+  bool is_good() const { return defect_.empty(); }
+  void require(bool holds, std::string_view otherwise) {
+    if (!holds && is_good()) defect_ = otherwise;
+  }
+  Bytes take_padded(std::uint64_t size) {
+    require(size <= rest_.size() && round_up(size, kWord) <= rest_.size(), "it ends too early");
+    if (!is_good()) return {};
+    const Bytes padded = rest_.first(round_up(size, kWord));
+    require(all_zero(padded.subspan(size)), "its padding is not zero");
+    rest_ = rest_.subspan(padded.size());
+    return padded.first(size);
+  }
+  // A newer replica may have more codes than this program knows, so any number passes.
+  Result<Committed> result() {
+    const auto head = take<ResultHead>();
+    std::string bytes(as_text(take_padded(head.size)));
+    if (head.error == kNoError) return Committed{head.txid, {head.code, std::move(bytes)}};
+    require(head.error <= UINT8_MAX && head.txid.value == 0 && head.code == 0,
+            "an error has bad fields");
+    return fail(static_cast<ErrorCode>(head.error & UINT8_MAX), std::move(bytes));
+  }
+
+  Bytes rest_;
+  std::string_view defect_;
+};
+
+}  // namespace
+
+std::string encode(const Message& message) {
+  MessageWriter writer;
+  writer.put(Tag{.kind = static_cast<Kind>(message.index())});
+  std::visit(writer, message);
+  return writer.take();
+}
+
+Result<Message> decode(Bytes bytes) {
+  MessageReader reader(bytes);
+  const auto tag = reader.take<Tag>();
+  if (bytes.size() < sizeof(Tag) || tag.magic != kMagic)
+    return fail(ErrorCode::kForeign, "a message that is not about submissions");
+  if (tag.version != kVersion)
+    return fail(ErrorCode::kNewerLayout,
+                fmt::format("a message of version {}; this program speaks version {}", tag.version,
+                            kVersion));
+  switch (tag.kind) {
+    case Kind::kHello:
+      return reader.finish(reader.take<Hello>());
+    case Kind::kPiece:
+      return reader.finish(reader.piece());
+    case Kind::kBatch:
+      return reader.finish(reader.batch());
+    case Kind::kStanding:
+      return reader.finish(reader.take<Standing>());
+    case Kind::kAnswers:
+      return reader.finish(reader.answers());
+    case Kind::kRefusal:
+      return reader.finish(reader.refusal());
+  }
+  return fail(ErrorCode::kDamaged,
+              fmt::format("a message of the unknown kind {}", static_cast<unsigned>(tag.kind)));
+}
+
+void send(StreamChannel& channel, const Message& message) {
+  const bool asks = message.index() <= static_cast<std::size_t>(Kind::kBatch);
+  StreamHead head;
+  head.kind = static_cast<std::uint16_t>(asks ? StreamKind::kRequest : StreamKind::kAnswer);
+  channel.send_at_once([&] { channel.send(head, encode(message)); });
+}
+
+}  // namespace varve::submit_wire

@@ -1,0 +1,93 @@
+// The messages between a submitter and a replica: docs/submissions.md. Each one is the control part
+// of a message of a StreamChannel. Pure.
+//
+// Errors: the bytes are not trusted. kForeign: they are of another protocol; kNewerLayout: of a
+//         newer version of this one; kDamaged: malformed.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "journal/wire/stream_channel.h"
+#include "varve/engine.h"
+
+namespace varve::submit_wire {
+
+// A submitter has at most this many transactions under way, because a replica remembers no more
+// answers (U2).
+inline constexpr std::size_t kWindow = 64;
+// A larger transaction travels in pieces of this size. A batch ends when it has reached it.
+inline constexpr std::size_t kPieceBytes = 128u << 10;
+inline constexpr ChannelLimits kToReplica{.frames_bytes_max = 0,
+                                          .control_bytes_max = 3 * kPieceBytes};
+inline constexpr ChannelLimits kToSubmitter{.frames_bytes_max = 0, .control_bytes_max = UINT32_MAX};
+
+// --- To a replica ---
+
+// The first message. All connections of one submitter have the same id.
+struct Hello {
+  Uuid submitter;
+};
+
+// A part of the transaction that the next batch has in the form kInPieces.
+struct Piece {
+  std::uint64_t all = 0;  // bytes of the transaction
+  Bytes bytes;
+};
+
+struct Entry {
+  enum class Form : std::uint32_t {
+    kWhole,
+    kInPieces,
+    kLeftOut,  // it is too large for this replica, which must still answer it (U5)
+  };
+  SubmissionId id;
+  Form form = Form::kWhole;
+  std::uint32_t size = 0;
+  Bytes bytes;  // of kWhole
+};
+
+struct Batch {
+  Epoch reign;
+  std::uint64_t round = 0;
+  std::vector<Entry> entries;  // at most kWindow
+};
+
+// --- To a submitter ---
+
+// The answer to Hello. It comes again when the role changes, and each second.
+struct Standing {
+  Uuid journal;  // its namespace
+  Uuid replica;  // its id in the elections
+  Epoch reign;   // 0: it does not lead
+  TxId applied;
+  std::uint64_t transaction_bytes_max = 0;
+};
+
+struct Answers {
+  // What the submitter does with the transactions of this round that have no answer yet.
+  enum class Rest : std::uint32_t { kWait, kSendAgain, kSendLater };
+  std::uint64_t round = 0;
+  Rest rest = Rest::kWait;
+  std::string why;                         // of kSendLater
+  std::vector<Result<Committed>> results;  // at most kWindow, in the order of the round
+};
+
+// The last message of a connection.
+struct Refusal {
+  Error why;
+};
+
+using Message = std::variant<Hello, Piece, Batch, Standing, Answers, Refusal>;
+
+std::string encode(const Message& message);
+// Transactions and pieces point into `bytes`.
+Result<Message> decode(Bytes bytes);
+
+// Sends without waiting for the end of the loop's turn.
+void send(StreamChannel& channel, const Message& message);
+
+}  // namespace varve::submit_wire

@@ -1,0 +1,258 @@
+#include "ha/submit/submitter.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "base/check.h"
+#include "base/flag.h"
+#include "base/result.h"
+#include "ha/state/client_table.h"
+
+namespace varve {
+namespace {
+
+static_assert(submit_wire::kWindow <= kAnswersOfAClientMax);
+
+constexpr std::chrono::milliseconds kRoundPause{50};
+constexpr std::chrono::seconds kClosePatience{5};
+
+// The memory of a batch's transactions. Only a frame can be read, so the batch is sealed.
+struct ReadBatch {
+  explicit ReadBatch(FrameBuilder&& builder)
+      : frame(std::move(builder).seal({.epoch = Epoch{1}, .first = TxId{1}})),
+        cursor(frame->transactions()) {}
+
+  FramePtr frame;
+  TransactionCursor cursor;
+};
+
+}  // namespace
+
+Submitter::Submitter(Seams seams, SubmitQueue& queue, ReplicaLines& lines,
+                     std::chrono::nanoseconds patience, Shows shows)
+    : seams_(seams), queue_(queue), lines_(lines), patience_(patience), shows_(std::move(shows)) {
+  lines_.on_answers = [this](submit_wire::Answers answers) { on_answers(std::move(answers)); };
+  tasks_.add(follow_lines());
+}
+
+Task<void> Submitter::follow_lines() {
+  while (true) {
+    co_await lines_.when_news();
+    pump();
+  }
+}
+
+void Submitter::pump() {
+  if (pumping_) return;
+  const Flag pumping(pumping_);
+  tell_answered();
+  take();
+  send();
+  if (answered_.empty() && open_.empty()) queue_.tell_refused();
+  watch_patience();
+}
+
+std::optional<std::chrono::nanoseconds> Submitter::waits_since() const {
+  if (open_.empty()) return std::nullopt;
+  return open_.front().taken.since;
+}
+
+// The rest stays in the queue, where it fills whole batches.
+void Submitter::take() {
+  while (open_.size() < submit_wire::kWindow) {
+    std::optional<SubmitQueue::Batch> batch = queue_.take();
+    if (!batch) return;
+    const auto read = std::make_shared<ReadBatch>(std::move(batch->builder));
+    const std::chrono::nanoseconds now = seams_.clock.now();
+    for (UserCompletion& done : batch->completions) {
+      TransactionCursor& cursor = read->cursor;
+      CHECK(cursor.next());
+      const std::uint64_t bytes =
+          transaction_space(cursor.bytes().size() + (cursor.id() ? sizeof(SubmissionId) : 0));
+      open_.push_back({{std::move(done), bytes, now}, cursor.bytes(), read, cursor.id()});
+    }
+  }
+}
+
+// --- Sending ---
+
+void Submitter::send() {
+  if (open_.empty()) return;
+  const std::optional<ReplicaLines::Leading> leader = lines_.leader();
+  if (!leader) {
+    const Error why = lines_.why_no_leader();
+    if (why.code() == ErrorCode::kPermission) give_up(why);
+    return;
+  }
+  const bool goes_on =
+      in_round_ && leader->connection == connection_ && leader->standing.reign == reign_;
+  if (!goes_on && !begin_round(*leader)) return;
+  while (sent_ < std::min(open_.size(), submit_wire::kWindow)) send_batch(*leader);
+}
+
+// A round begins with the first transaction that has no answer (U1).
+bool Submitter::begin_round(const ReplicaLines::Leading& leader) {
+  const Epoch reign = leader.standing.reign;
+  // U3: an older reign does not know what a newer one has done with it.
+  if (open_.front().sends > 0 && reign < reign_) return false;
+  if (pauses_ && reign == reign_) return false;
+  if (!next_) next_ = SubmissionId{{seams_.random.uuid(), leader.standing.applied}, 1};
+  ++round_;
+  in_round_ = true;
+  reign_ = reign;
+  connection_ = leader.connection;
+  sent_ = 0;
+  number_ = next_->number;
+  return true;
+}
+
+void Submitter::send_batch(const ReplicaLines::Leading& leader) {
+  using Form = submit_wire::Entry::Form;
+  using submit_wire::kPieceBytes;
+  const std::size_t end = std::min(open_.size(), submit_wire::kWindow);
+  submit_wire::Batch batch{reign_, round_, {}};
+  batch.entries.reserve(end - sent_);
+  for (std::size_t bytes = 0; sent_ < end && bytes < kPieceBytes; ++sent_) {
+    Open& open = open_[sent_];
+    const std::size_t size = open.transaction.size();
+    Form form = size > kPieceBytes ? Form::kInPieces : Form::kWhole;
+    if (size > leader.standing.transaction_bytes_max) form = Form::kLeftOut;
+    if (form == Form::kInPieces && !batch.entries.empty()) break;
+    for (std::size_t at = 0; form == Form::kInPieces && at < size; at += kPieceBytes) {
+      const Bytes piece = open.transaction.subspan(at, std::min(kPieceBytes, size - at));
+      submit_wire::send(leader.channel, submit_wire::Piece{size, piece});
+    }
+    batch.entries.push_back({open.id ? *open.id : SubmissionId{next_->client, number_++}, form,
+                             static_cast<std::uint32_t>(size),
+                             form == Form::kWhole ? open.transaction : Bytes()});
+    ++open.sends;
+    bytes += size;
+  }
+  submit_wire::send(leader.channel, std::move(batch));
+}
+
+// --- Answers ---
+
+void Submitter::on_answers(submit_wire::Answers answers) {
+  using Rest = submit_wire::Answers::Rest;
+  if (!in_round_ || answers.round != round_) return;
+  for (Result<Committed>& result : answers.results)
+    if (in_round_ && sent_ > 0) on_result(std::move(result));
+  if (answers.rest != Rest::kWait) in_round_ = false;
+  problem_ = std::move(answers.why);
+  if (answers.rest == Rest::kSendLater && !std::exchange(pauses_, true)) {
+    tasks_.add(seams_.clock.after(kRoundPause).then([this] {
+      pauses_ = false;
+      pump();
+    }));
+  }
+  pump();
+}
+
+void Submitter::on_result(Result<Committed> result) {
+  Open& first = open_.front();
+  std::optional<Error> lost_count;
+  if (result) {
+    if (!first.id) ++next_->number;
+  } else {
+    in_round_ = false;  // U5: the next one gets its number
+    const ErrorCode code = result.error().code();
+    if (!first.id && (code == ErrorCode::kExpired || code == ErrorCode::kOutOfOrder)) {
+      next_.reset();
+      // U10: the replicas have forgotten a quiet submitter. What it has sent once had no effect.
+      if (code == ErrorCode::kExpired && first.sends == 1) return;
+      lost_count = result.error();
+    }
+  }
+  answered_.push_back({std::move(first.taken), std::move(result)});
+  open_.pop_front();
+  --sent_;
+  ++answered_count_;
+  if (lost_count)
+    give_up(Error(ErrorCode::kBusy, "one before it has failed: " + lost_count->text()));
+}
+
+void Submitter::tell_answered() {
+  std::uint64_t bytes = 0;
+  for (; !answered_.empty(); answered_.pop_front()) {
+    Answered& first = answered_.front();
+    if (first.result && shows_ && !shows_(first.result->txid)) {
+      if (seams_.clock.now() < first.taken.since + patience_) break;
+      first.result = fail(ErrorCode::kOutcomeUnknown,
+                          fmt::format("it is committed as txid {}, and this replica has not "
+                                      "applied it in time",
+                                      first.result->txid.value));
+    }
+    bytes += first.taken.bytes;
+    if (first.result)
+      first.taken.done(std::move(*first.result));
+    else
+      first.taken.done(fail(first.result.error()));
+  }
+  if (bytes > 0) queue_.release(bytes);
+}
+
+// --- Giving up ---
+
+void Submitter::watch_patience() {
+  if (timer_runs_ || (answered_.empty() && open_.empty())) return;
+  const Taken& oldest = answered_.empty() ? open_.front().taken : answered_.front().taken;
+  timer_runs_ = true;
+  tasks_.add(seams_.clock.after(oldest.since + patience_ - seams_.clock.now()).then([this] {
+    timer_runs_ = false;
+    if (!open_.empty() && seams_.clock.now() >= open_.front().taken.since + patience_)
+      give_up(Error(ErrorCode::kBusy,
+                    fmt::format("no answer within {} ms: {}",
+                                patience_ / std::chrono::milliseconds(1), what_is_wrong())));
+    pump();
+  }));
+}
+
+std::string Submitter::what_is_wrong() const {
+  if (const std::optional<ReplicaLines::Leading> leader = lines_.leader())
+    return fmt::format("{} leads{}{}", leader->address,
+                       problem_.empty() ? "" : ", and says: ", problem_);
+  const std::string more = explain ? explain() : "";
+  return lines_.why_no_leader().text() + (more.empty() ? "" : "; ") + more;
+}
+
+// U11: all behind the first one fail too, so the log has no holes. Their numbers may be used up.
+void Submitter::give_up(const Error& why) {
+  const Error unsent = why.within("not sent");
+  const Error unknown(ErrorCode::kOutcomeUnknown, "sent, and given up: " + why.text());
+  std::vector<UserCompletion> completions;
+  std::vector<Error> errors;
+  std::uint64_t bytes = 0;
+  for (Open& open : open_) {
+    if (open.sends > 0) next_.reset();
+    completions.push_back(std::move(open.taken.done));
+    errors.push_back(open.sends > 0 ? unknown : unsent);
+    bytes += open.taken.bytes;
+  }
+  open_.clear();
+  in_round_ = false;
+  if (!errors.empty()) queue_.give_back(std::move(completions), std::move(errors), bytes);
+  queue_.break_line(unsent);
+}
+
+Task<void> Submitter::close() {
+  const Error closing(ErrorCode::kClosed, "closed before there was an answer");
+  queue_.close(Error(ErrorCode::kClosed, "not submitted: closing"));
+  // It is refused, and told behind all that was submitted before.
+  const auto told = std::make_shared<Signal>();
+  kj::Promise<void> all_told = told->wait();
+  Engine::Completion last = [told](const Result<Committed>&) { told->raise(); };
+  queue_.submit({}, last, SubmitQueue::Full::kPass);
+  tasks_.add(seams_.clock.after(kClosePatience).then([this, closing] {
+    patience_ = std::chrono::nanoseconds(0);
+    give_up(closing);
+    pump();
+  }));
+  pump();
+  co_await kj::mv(all_told);
+}
+
+}  // namespace varve

@@ -1,0 +1,169 @@
+// Gives the fuzzer's bytes to a replica, as a submitter's connection, and to a submitter, as a
+// replica's.
+#include <kj/async-io.h>
+
+#include <array>
+#include <chrono>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/check.h"
+#include "base/digest.h"
+#include "ha/submit/submit_session.h"
+#include "ha/submit/submitter.h"
+#include "tests/fuzz/entry_points.h"
+#include "tests/fuzz/exact_bytes.h"
+#include "tests/fuzz/reseal.h"
+#include "tests/fuzz/seeds.h"
+#include "tests/fuzz/the_world.h"
+
+namespace varve::fuzz {
+namespace {
+
+constexpr submit_wire::Standing kSeedStanding{{1, 1}, {2, 2}, Epoch{3}, TxId{4}, 1000};
+
+// True when all the bytes are messages.
+bool decodes_submissions(Bytes rest) {
+  while (rest.size() >= sizeof(StreamHead)) {
+    const auto head = load_as<StreamHead>(rest);
+    rest = rest.subspan(sizeof(StreamHead));
+    if (head_defect(head) || head.payload_bytes > rest.size()) return false;
+    const ExactBytes control(rest.first(head.control_bytes));
+    const Result<submit_wire::Message> message = submit_wire::decode(control.bytes());
+    if (!message) return false;
+    CHECK(submit_wire::encode(*message) == as_text(control.bytes()), "a message has one form");
+    rest = rest.subspan(head.payload_bytes);
+  }
+  return rest.empty();
+}
+
+Task<void> drop_what_comes(kj::AsyncIoStream& stream) {
+  std::array<char, 4096> buffer{};
+  for (std::size_t got = 1; got > 0;)
+    got = co_await stream.tryRead(buffer.data(), 1, buffer.size());
+}
+
+// The other end of a connection. It sends the bytes, and then it is silent.
+class FuzzedPeer {
+ public:
+  explicit FuzzedPeer(Bytes bytes) {
+    const auto ignore = [](kj::Exception&&) {};
+    if (!bytes.empty()) tasks_.add(pipe_.ends[0]->write(bytes.data(), bytes.size()).catch_(ignore));
+    tasks_.add(kj::Promise<void>(drop_what_comes(*pipe_.ends[0])).catch_(ignore));
+  }
+  ~FuzzedPeer() noexcept {}
+
+  // Null after the first call.
+  kj::Own<kj::AsyncIoStream> take_stream() { return kj::mv(pipe_.ends[1]); }
+
+ private:
+  kj::TwoWayPipe pipe_ = kj::newTwoWayPipe();
+  Tasks tasks_;
+};
+
+void play_submitter(Bytes bytes) {
+  SubmitQueue queue({}, [] {});
+  SubmitGround ground{
+      .clock = the_world().clock(),
+      .queue = queue,
+      .standing = [] { return kSeedStanding; },
+      .objection = [](const SubmissionId&, Bytes transaction) -> std::optional<Error> {
+        CHECK(transaction.size() <= kSeedStanding.transaction_bytes_max, transaction.size());
+        if (as_text(transaction) != "bad") return std::nullopt;
+        return Error(ErrorCode::kRefused, "it is bad");
+      },
+      .remembered = [](const SubmissionId&) { return std::nullopt; }};
+  FuzzedPeer peer(bytes);
+  auto session = std::make_shared<SubmitSession>(ground, peer.take_stream());
+  kj::Promise<void> running =
+      kj::Promise<Error>(session->run(true)).ignoreResult().eagerlyEvaluate(nullptr);
+  for (bool has_answered = true; has_answered;) {
+    the_world().run_for(std::chrono::milliseconds(1));
+    has_answered = queue.tell_refused();
+    while (const std::optional<SubmitQueue::Batch> batch = queue.take()) {
+      CHECK(batch->completions.size() <= submit_wire::kWindow, batch->completions.size());
+      for (const UserCompletion& done : batch->completions) done(Committed{TxId{5}, {}});
+      queue.release(batch->bytes);
+      has_answered = true;
+    }
+  }
+  running = nullptr;
+  session = nullptr;
+  CHECK(ground.submitters.empty() && !ground.large.taken(), "a session leaves nothing behind");
+}
+
+void play_replica(Bytes bytes) {
+  SubmitQueue queue({}, [] {});
+  FuzzedPeer peer(bytes);
+  ReplicaLines lines(the_world().seams(), Uuid{});
+  Submitter submitter(the_world().seams(), queue, lines, std::chrono::milliseconds(100));
+  int told = 0;
+  for (int i = 0; i < 3; ++i) {
+    Engine::Completion done = [&told, i](const Result<Committed>&) { CHECK(told++ == i, told, i); };
+    queue.submit(as_bytes("transaction"), done, SubmitQueue::Full::kPass);
+  }
+  submitter.pump();
+  lines.add("the fuzzer", [&peer]() -> kj::Promise<kj::Own<kj::AsyncIoStream>> {
+    kj::Own<kj::AsyncIoStream> stream = peer.take_stream();
+    if (stream.get() == nullptr) return kj::NEVER_DONE;
+    return kj::mv(stream);
+  });
+  the_world().run_for(std::chrono::milliseconds(200));
+  CHECK(told == 3, told);
+}
+
+bool play_both_ends(Bytes bytes) {
+  play_submitter(bytes);
+  play_replica(bytes);
+  return decodes_submissions(bytes);
+}
+
+std::string connection_of(const std::vector<submit_wire::Message>& messages) {
+  std::string bytes;
+  for (const submit_wire::Message& message : messages) {
+    std::string control = submit_wire::encode(message);
+    StreamHead head;
+    head.kind = static_cast<std::uint16_t>(StreamKind::kRequest);
+    head.control_bytes = control.size();
+    head.control = digest_of(as_bytes(control));
+    control.resize(round_up(control.size(), kSectorBytes));
+    head.payload_bytes = control.size();
+    head.self = head.compute_self();
+    bytes.append(as_text(bytes_of(head))).append(control);
+  }
+  return bytes;
+}
+
+}  // namespace
+
+bool run_submit(Bytes input) {
+  ExactBytes bytes(input);
+  const bool accepted = play_both_ends(bytes.bytes());
+  reseal_stream(bytes.mutable_bytes(), std::nullopt);
+  play_both_ends(bytes.bytes());
+  return accepted;
+}
+
+std::vector<std::string> submit_seeds() {
+  using namespace submit_wire;
+  const auto entry = [](std::uint64_t number, Entry::Form form, std::uint32_t size,
+                        std::string_view bytes) {
+    return Entry{{{{5, 5}, TxId{4}}, number}, form, size, as_bytes(bytes)};
+  };
+  const Hello hello{{5, 5}};
+  const Epoch reign = kSeedStanding.reign;
+  const Committed done{TxId{5}, {1, "reply"}};
+  return {
+      connection_of({hello, Batch{reign, 1, {entry(1, {}, 1, "a"), entry(2, {}, 3, "bad")}},
+                     Batch{reign, 2, {entry(2, Entry::Form::kLeftOut, 5000, "")}}}),
+      connection_of({hello, Piece{7, as_bytes("one")}, Piece{7, as_bytes("more")},
+                     Batch{reign, 1, {entry(1, Entry::Form::kInPieces, 7, "")}}}),
+      connection_of({kSeedStanding, kSeedStanding, Answers{1, Answers::Rest::kWait, "", {done}},
+                     Answers{1, Answers::Rest::kSendAgain, "", {fail(ErrorCode::kExpired, "who")}},
+                     Answers{2, Answers::Rest::kSendLater, "full", {done}}}),
+      connection_of({Refusal{Error(ErrorCode::kPermission, "no")}})};
+}
+
+}  // namespace varve::fuzz

@@ -1,0 +1,135 @@
+// Replicas that listen and forward, and clients, each on a machine of its own in the simulation.
+#pragma once
+
+#include <chrono>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "base/result.h"
+#include "base/sim/sim_world.h"
+#include "base/tasks.h"
+#include "ha/api/options.h"
+#include "ha/api/replica_start.h"
+#include "ha/serving_replica.h"
+#include "ha/submit/replica_search.h"
+#include "journal/kinds/journal_kind.h"
+#include "tests/ha/ledger_machine.h"
+
+namespace varve {
+
+// One life of a process that submits.
+class SimSubmitter {
+ public:
+  explicit SimSubmitter(SimMachine& machine) : machine_(machine) {}
+  virtual ~SimSubmitter() noexcept { machine_.kill_connections(); }
+
+  SimMachine& machine() { return machine_; }
+
+  void submit(const std::string& transaction, Engine::Completion done,
+              const SubmissionId* id = nullptr) {
+    queue_.submit(as_bytes(transaction), done, SubmitQueue::Full::kPass, std::nullopt, id);
+  }
+  // The result goes to `results`.
+  void submit(const std::string& transaction) {
+    submit(transaction, [this](Result<Committed> done) { results.push_back(std::move(done)); });
+  }
+  // Whether a reader here sees the transaction.
+  virtual bool shows(TxId /*txid*/) { return true; }
+
+  std::vector<Result<Committed>> results;
+
+ protected:
+  SubmitQueue& queue() { return queue_; }
+  virtual void pump() = 0;
+
+ private:
+  SimMachine& machine_;
+  Tasks wakes_;
+  SubmitQueue queue_{{}, [this] { wakes_.add(kj::evalLater([this] { pump(); })); }};
+};
+
+class SimClient final : public SimSubmitter {
+ public:
+  // Without a journal the test names the replicas.
+  SimClient(SimMachine& machine, const std::optional<JournalUrl>& journal,
+            std::chrono::nanoseconds patience = std::chrono::minutes(1))
+      : SimSubmitter(machine),
+        lines_(machine.seams(), Uuid{}),
+        submitter_(machine.seams(), queue(), lines_, patience) {
+    if (journal) search_ = kj::heap<ReplicaSearch>(machine.seams(), *journal, lines_, submitter_);
+  }
+  ~SimClient() noexcept override {}
+
+  ReplicaLines& lines() { return lines_; }
+  Task<void> close() { return submitter_.close(); }
+
+ private:
+  void pump() override { submitter_.pump(); }
+
+  ReplicaLines lines_;
+  Submitter submitter_;
+  kj::Own<ReplicaSearch> search_;
+};
+
+// It listens at NAME:7000, forwards, and stands in elections.
+class SimServer final : public SimSubmitter {
+ public:
+  SimServer(SimMachine& machine, JournalUrl journal)
+      : SimSubmitter(machine), journal_(std::move(journal)) {
+    options.segment_bytes_max = 64u << 10;
+    options.disk_reserve_bytes = 0;
+    options.checkpoint_interval = std::chrono::milliseconds(0);
+    options.image_chunk_bytes = 4096;
+    options.quorum_patience = std::chrono::seconds(3);
+    options.writer_name = machine.name();
+    roles.listen = machine.name() + ":7000";
+    roles.forward = true;
+    if (!machine.disk().exists("/rm")) machine.disk().add_directory("/rm");
+  }
+  ~SimServer() noexcept override {}
+
+  // These three are read by start().
+  Options options;
+  ReplicaOptions roles;
+  LedgerMachine ledger;
+
+  Task<Result<void>> start() {
+    const Seams seams = machine().seams();
+    CO_ASSIGN_OR_RETURN(kj::Own<Listener> listener,
+                        co_await listen_for_submissions(seams.network, roles.listen));
+    core_ = kj::heap<ServingReplica>(seams, serving_options(options, roles), queue(), published_,
+                                     ledger);
+    replica_ = &make_replica(seams);
+    CO_TRY(co_await replica_->start());
+    core_->begin(kj::mv(listener));
+    runs_ = true;
+    co_return ok();
+  }
+  bool runs() const { return runs_; }
+  ElectedReplica& replica() { return *replica_; }
+  bool leads() { return runs_ && replica_->core().reign().has_value(); }
+  bool shows(TxId txid) override { return published_.newest().txid() >= txid; }
+
+ private:
+  ElectedReplica& make_replica(Seams seams) {
+    RoleEvents events;
+    events.active = [](Epoch, const std::shared_ptr<const ReignHold>&) {};
+    events.standby = [](const Error&, const RoleEvents::Stopped& stopped) { stopped(); };
+    return core_->make_replica(
+        [this, seams] { return kind_of(journal_).open(seams, journal_, options, "/rm/images"); },
+        leader_config(options, journal_), std::move(events), {machine().name(), roles.listen});
+  }
+  void pump() override { core_->pump(); }
+
+  const JournalUrl journal_;
+  PublishedView published_;
+  ElectedReplica* replica_ = nullptr;
+  bool runs_ = false;
+  kj::Own<ServingReplica> core_;
+};
+
+}  // namespace varve

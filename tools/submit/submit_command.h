@@ -1,0 +1,10 @@
+// `varve submit`: transactions from the command line or from standard input.
+#pragma once
+
+#include "tools/console/commands.h"
+
+namespace varve {
+
+void add_submit_command(CLI::App& app, Command& chosen);
+
+}  // namespace varve
