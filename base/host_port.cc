@@ -36,7 +36,8 @@ bool HostPort::is_loopback() const {
   if (is_ipv4(host)) return host.starts_with("127.");
   in6_addr address{};
   if (::inet_pton(AF_INET6, host.c_str(), &address) == 1) return IN6_IS_ADDR_LOOPBACK(&address);
-  return plain_host_name(host) == "localhost";
+  const std::string name = plain_host_name(host);
+  return name == "localhost" || name.ends_with(".localhost");
 }
 
 bool HostPort::is_ip_address() const {

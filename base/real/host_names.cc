@@ -38,6 +38,12 @@ struct Answer {
 };
 
 void look_up(Answer& answer, const std::string& host) {
+  // RFC 6761 reserves these names for loopback, but glibc asks the name server for them.
+  if (plain_host_name(host).ends_with(".localhost")) {
+    const std::lock_guard lock(answer.mutex);
+    answer.found.emplace_back("127.0.0.1");
+    return;
+  }
   addrinfo wanted{};
   wanted.ai_socktype = SOCK_STREAM;
   wanted.ai_flags = AI_V4MAPPED | AI_ADDRCONFIG;
@@ -122,7 +128,7 @@ class Addresses final : public kj::NetworkAddress {
         fmt::format("{}:{}", asked.substr(0, asked.rfind(':')), receiver->getPort());
     log_(LogLevel::kInfo, fmt::format("listening at {}, the address of {}", bound, name_));
     const std::optional<HostPort> parsed = parse_host_port(bound);
-    if (parsed && parsed->is_loopback() && plain_host_name(name_) != "localhost")
+    if (parsed && parsed->is_loopback() && !HostPort{name_}.is_loopback())
       log_(LogLevel::kWarning,
            fmt::format("the name {} gave the loopback address {}, which no other machine reaches: "
                        "listen at 0.0.0.0:{}, or correct /etc/hosts",

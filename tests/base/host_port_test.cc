@@ -24,10 +24,11 @@ TEST(HostPort, refuses_all_else) {
 }
 
 TEST(HostPort, knows_what_other_machines_cannot_reach) {
-  for (const char* text : {"localhost:1", "127.0.0.1:1", "127.8.9.10:1", "[::1]:1"})
+  for (const char* text :
+       {"localhost:1", "a.localhost:1", "127.0.0.1:1", "127.8.9.10:1", "[::1]:1"})
     EXPECT_TRUE(parse_host_port(text)->is_loopback()) << text;
   for (const char* text : {"*:1", "0.0.0.0:1", "10.0.0.1:1", "[::]:1", "127.example.com:1",
-                           "localhost.example.com:1"}) {
+                           "localhost.example.com:1", "notlocalhost:1"}) {
     EXPECT_FALSE(parse_host_port(text)->is_loopback()) << text;
   }
 }
