@@ -28,6 +28,8 @@ install(DIRECTORY varve/ DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/varve
 # The pages link only to each other and to their pictures; tests/sources/links_exist checks that.
 install(DIRECTORY docs/ DESTINATION ${CMAKE_INSTALL_DOCDIR}
         FILES_MATCHING PATTERN "*.md" PATTERN "*.png")
+install(DIRECTORY examples/ DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples
+        REGEX "/examples/(CMakeLists.txt|Findvarve.cmake)$" EXCLUDE)
 if(VARVE_BUILD_TOOLS)
   # The back ends of stores lie beside the library.
   file(RELATIVE_PATH lib_from_bin ${CMAKE_INSTALL_FULL_BINDIR} ${CMAKE_INSTALL_FULL_LIBDIR})
@@ -39,8 +41,12 @@ if(VARVE_BUILD_TOOLS)
     get_filename_component(prefix \"\${CMAKE_INSTALL_PREFIX}/\" ABSOLUTE)
     get_filename_component(CMAKE_INSTALL_FULL_BINDIR [[${CMAKE_INSTALL_BINDIR}]]
                            ABSOLUTE BASE_DIR \"\${prefix}\")
+    get_filename_component(CMAKE_INSTALL_FULL_DOCDIR [[${CMAKE_INSTALL_DOCDIR}]]
+                           ABSOLUTE BASE_DIR \"\${prefix}\")
     configure_file([[${PROJECT_SOURCE_DIR}/packaging/journalnode.service.in]]
                    [[${PROJECT_BINARY_DIR}/journalnode.service]] @ONLY)")
   install(FILES ${PROJECT_BINARY_DIR}/journalnode.service DESTINATION lib/systemd/system)
-  install(FILES packaging/journalnode.toml DESTINATION ${CMAKE_INSTALL_DOCDIR})
+  # The sample configuration, and the alert rules.
+  install(DIRECTORY packaging/ DESTINATION ${CMAKE_INSTALL_DOCDIR}
+          FILES_MATCHING PATTERN "*.toml" PATTERN "*.yml" PATTERN debian EXCLUDE)
 endif()
