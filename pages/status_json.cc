@@ -31,6 +31,7 @@ class StatusWriter {
     json_.field("open_files", process.open_files);
     json_.field("connections", status.connections);
     json_.field("refused_connections", status.refused_connections);
+    json_.field("certificate_end_s", status.certificate_end_s);
     flag("draining", status.draining);
     json_.field("age_us", status.age_us);
     json_.field("silent_us", status.silent_us);

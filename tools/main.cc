@@ -13,8 +13,10 @@
 #include "tools/console/manual_commands.h"
 #include "tools/console/program_main.h"
 #include "tools/console/separate_commands.h"
+#include "tools/doctor/doctor_command.h"
 #include "tools/history/history_commands.h"
 #include "tools/repair/repair_commands.h"
+#include "tools/setup/setup_commands.h"
 #include "tools/submit/submit_command.h"
 
 namespace {
@@ -40,7 +42,10 @@ Examples:
   varve log verify /tmp/d              check every byte of the log
   varve image stat /tmp/d              print what the images hold
   varve journal status quorum://h1:8485,h2:8485,h3:8485/rm1
-  varve ha status --journal quorum://h1:8485,h2:8485,h3:8485/rm1)";
+  varve cluster init h1 h2 h3          write certificates, configurations and a profile
+  varve ha status --profile cluster/profile.toml
+Environment, for what the command line does not name:
+  VARVE_JOURNAL, VARVE_TLS_CERTIFICATE, VARVE_TLS_KEY, VARVE_TLS_AUTHORITIES, VARVE_PROFILE)";
 
 }  // namespace
 
@@ -54,6 +59,8 @@ int main(int argc, char** argv) {
   varve::add_journal_commands(app, chosen);
   varve::add_ha_commands(app, chosen);
   varve::add_submit_command(app, chosen);
+  varve::add_cluster_commands(app, chosen);
+  varve::add_doctor_command(app, chosen);
   varve::add_repair_commands(app, chosen);
   varve::add_rm_commands(app, chosen);
   for (const varve::SeparateCommand& command : varve::kSeparateCommands)

@@ -181,7 +181,8 @@ void add_image_delimited(CLI::App& group, Command& chosen) {
       ->delimiter(',')
       ->allow_extra_args(false)
       ->type_name("FIELDS");
-  parser.add_option("--delimiter", options->delimiter, "between the columns; default: a tab");
+  parser.add_option("--delimiter", options->delimiter, "between the columns; default: \\t, a tab")
+      ->transform([](const std::string& text) { return text == "\\t" ? "\t" : text; });
   parser.add_flag("--raw", options->raw,
                   "print texts as they are, also control characters and formulas");
   parser.add_flag("--no-header", options->no_header, "do not print the names of the columns");
@@ -201,10 +202,13 @@ void add_image_distribution(CLI::App& group, Command& chosen) {
   command.places(1).filter().output();
   parser.add_option("--by", options->field, "a field at any depth; default: the record's size")
       ->type_name("FIELD");
-  parser.add_option(
-      "--step", histogram.step,
-      "the width of a range of numbers; default: each is twice as wide as the one before");
-  parser.add_option("--max", histogram.max, "numbers from this one on share one range");
+  parser
+      .add_option(
+          "--step", histogram.step,
+          "the width of a range of numbers; default: each is twice as wide as the one before")
+      ->type_name("SIZE");
+  parser.add_option("--max", histogram.max, "numbers from this one on share one range")
+      ->type_name("SIZE");
   parser.add_option("--top", histogram.top, "show this many of the most frequent texts")
       ->capture_default_str();
   parser.add_flag("--human", histogram.human, "print the numbers as KiB, MiB, GiB");

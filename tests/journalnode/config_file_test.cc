@@ -93,6 +93,21 @@ TEST(ConfigFile, refuses_each_key_with_a_wrong_value_and_says_what_was_expected)
   }
 }
 
+TEST(ConfigFile, takes_sizes_and_times_with_units) {
+  const auto config = configured(
+      "[log]\nsegment_bytes = \"32MiB\"\nmark_delay_ms = \"1.5s\"\n"
+      "[scrub]\nbytes_per_second = \"1 GiB\"\ninterval_h = \"7d\"\n");
+  ASSERT_TRUE(config) << config.error().text();
+  EXPECT_EQ(config->segment_bytes, 32u << 20);
+  EXPECT_EQ(config->mark_delay_ms, 1500u);
+  EXPECT_EQ(config->scrub_bytes_per_second, 1u << 30);
+  EXPECT_EQ(config->scrub_interval_h, 168u);
+  EXPECT_THAT(refused("[log]\nsegment_bytes = \"1KiB\""), HasSubstr("which is 1024 bytes"));
+  EXPECT_THAT(refused("[log]\nsegment_bytes = \"1s\""), HasSubstr("a unit of size"));
+  EXPECT_THAT(refused("[log]\nprepared_segments = \"1B\""), HasSubstr("found '1B'"));
+  EXPECT_THAT(refused("[scrub]\ninterval_h = \"90m\""), HasSubstr("whole number of hours"));
+}
+
 TEST(ConfigFile, takes_each_count_at_its_bounds) {
   for (const ConfigKey& key : config_keys()) {
     if (!takes_count(key)) continue;

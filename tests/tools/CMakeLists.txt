@@ -30,7 +30,9 @@ varve_test(tools
     bench/bench_process_test.cc
     cluster/trace_test.cc
     console/json_writer_test.cc
+    console/units_test.cc
     demo/reign_judge_test.cc
+    doctor/findings_test.cc
     exchange_test.cc
     image/image_view_test.cc
     log/log_diff_test.cc
@@ -46,6 +48,16 @@ varve_test(tools
     view/places_test.cc
     view/record_printer_test.cc
     viewer_commands_test.cc
-  LINKS varve_tools_test_support varve_admin_tools varve_demo varve_journalnode varve_test_support)
+  LINKS varve_tools_test_support varve_admin_tools varve_demo varve_doctor varve_journalnode
+        varve_test_support)
 add_dependencies(tools_test varve varve-demo varve-bench journalnode)
 target_compile_definitions(tools_test PRIVATE VARVE_CAPNP="${CAPNP_EXECUTABLE}")
+
+set(bin $<TARGET_FILE_DIR:varve>)
+add_test(NAME tools.all_commands_are_of_one_piece
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/console/one_piece ${bin} ${PROJECT_SOURCE_DIR}/tests/golden)
+add_test(NAME tools.a_cluster_is_set_up_and_checked
+  COMMAND ${PROJECT_SOURCE_DIR}/tests/manual/own_ports
+          ${CMAKE_CURRENT_SOURCE_DIR}/setup/cluster_life ${bin})
+set_tests_properties(tools.a_cluster_is_set_up_and_checked PROPERTIES
+  RESOURCE_LOCK usual_ports SKIP_RETURN_CODE 77 TIMEOUT 600)

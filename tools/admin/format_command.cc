@@ -16,6 +16,18 @@ namespace {
 
 constexpr std::chrono::nanoseconds kPatience = std::chrono::seconds(10);
 
+// Tries again while a node does not listen, until --timeout has passed.
+Task<Result<Configuration>> format_when_up(JournalConsole& console, JournalUrl url,
+                                           FormatPlan plan) {
+  Clock& clock = console.seams().clock;
+  const auto until = clock.now() + std::chrono::seconds(console.asked().timeout_s);
+  for (;;) {
+    auto made = co_await format_quorum(console.seams(), url, plan, kPatience, &console);
+    if (made || made.error().code() != ErrorCode::kClosed || clock.now() >= until) co_return made;
+    co_await clock.after(std::chrono::milliseconds(100));
+  }
+}
+
 Task<Result<void>> make_new(JournalConsole& console) {
   CO_ASSIGN_OR_RETURN(JournalUrl url, typed_journal(console.asked().journal));
   const KindTraits traits = kind_of(url).traits();
@@ -27,9 +39,7 @@ Task<Result<void>> make_new(JournalConsole& console) {
                                traits.has_files ? "a journal in a directory" : "this journal"));
   FormatPlan plan;
   plan.lease = console.asked().lease;
-  CO_ASSIGN_OR_RETURN(
-      const Configuration made,
-      co_await format_quorum(console.seams(), std::move(url), plan, kPatience, &console));
+  CO_ASSIGN_OR_RETURN(const Configuration made, co_await format_when_up(console, url, plan));
   console.step(fmt::format("the journal is ready; members are {}", members_text(made)));
   co_return ok();
 }

@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include <cstdint>
-#include <map>
 #include <memory>
 #include <string>
 #include <utility>
@@ -58,16 +57,16 @@ CLI::App* add_ha_command(CLI::App& group, const std::string& name, const std::st
   CLI::App* command = group.add_subcommand(name, description);
   const auto take = [options](const CLI::results_t& words) {
     auto url = journal_with_replicas(words.back());
-    if (!url) throw CLI::ValidationError("--journal", url.error().text());
+    if (!url) throw CLI::ValidationError("JOURNAL", url.error().text());
     options->journal = std::move(*url);
     return true;
   };
   command
-      ->add_option("--journal", take,
+      ->add_option("JOURNAL", take,
                    "the journal's address: quorum://HOST:PORT,.../NAME, that of a store, or "
                    "shared:///DIR?elect=yes")
       ->required()
-      ->type_name("JOURNAL");
+      ->type_name("");
   add_tls_options(*command, options->common);
   command->final_callback([options, work, &chosen] {
     chosen = [options, work] {
@@ -99,14 +98,13 @@ void add_ha_transfer(CLI::App& group, Command& chosen) {
   command->add_option("--to", options->replica, "name of the replica that shall lead")
       ->required()
       ->type_name("NAME");
+  command->add_flag("--json", options->common.view.json, "print one JSON object");
 }
 
 // Up to a day.
 void add_time(CLI::App& command, const char* name, HaOptions& options, const char* description) {
-  const std::map<std::string, std::uint64_t> units = {{"s", 1}, {"m", 60}, {"h", 3600}};
   command.add_option(name, options.time_s, description)
-      ->type_name("TIME")
-      ->transform(CLI::AsNumberWithUnit(units).description(""))
+      ->type_name("SECONDS")
       ->check(CLI::Range(std::uint64_t{1}, std::uint64_t{86400}).description(""));
 }
 
@@ -167,6 +165,7 @@ void add_ha_wait_active(CLI::App& group, Command& chosen) {
   add_time(*command, "--timeout", *options, "wait at most this long: 30s, 5m or 1h; default: 30s");
   command->add_option("--not", options->replica, "wait until another replica than this one leads")
       ->type_name("NAME");
+  command->add_flag("--json", options->common.view.json, "print one JSON object");
 }
 
 void add_ha_safe_to_stop(CLI::App& group, Command& chosen) {

@@ -1,6 +1,5 @@
 #include "tools/admin/journal_command.h"
 
-#include <charconv>
 #include <memory>
 
 #include "journal/admin/member_change.h"
@@ -14,6 +13,8 @@
 #include "tools/admin/member_commands.h"
 #include "tools/admin/status_command.h"
 #include "tools/view/journal_run.h"
+#include "tools/view/time_range.h"
+#include "tools/view/view_command.h"
 
 namespace varve {
 
@@ -39,17 +40,9 @@ int run_journal(const JournalOptions& options, JournalWork work) {
   if (!options.source.empty())
     if (const auto source = typed_journal(options.source); !source)
       return complain_of_usage(source.error().text());
-  if (options.from && *options.from > options.view.to)
+  if (is_reversed(options.view))
     return complain_of_usage("--from is above --to; name the lower txid first");
   return run_on_console(options, work);
-}
-
-// The whole text must be one decimal number.
-TxId parse_txid(const std::string& name, const std::string& text) {
-  TxId txid;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), txid.value);
-  if (error == std::errc() && end == text.data() + text.size()) return txid;
-  throw CLI::ValidationError(name, "\"" + text + "\" is not a txid, a decimal number");
 }
 
 CLI::App* add_command(CLI::App& group, const std::string& name, const std::string& description,
@@ -101,16 +94,22 @@ void add_format(CLI::App& group, Command& chosen) {
       "Make a new journal on nodes that hold none of this name; after a failure run it again",
       options, journal_format, chosen);
   command
-      ->add_option("--from", options->source,
+      ->add_option("--move-from,--from", options->source,
                    "move this journal, with its newest image, to the address JOURNAL: to another "
                    "kind of journal, or to another store")
       ->type_name("JOURNAL");
   command
       ->add_option("--images", options->images,
-                   "with --from: the directory of the journal's images, if they are not in the "
-                   "journal or in \"images\" beside it")
+                   "with --move-from: the directory of the journal's images, if they are not in "
+                   "the journal or in \"images\" beside it")
       ->type_name("DIR");
   add_lease_option(*command, options->lease)->excludes("--from");
+  command
+      ->add_option("--timeout", options->timeout_s,
+                   "wait this long for nodes that are still starting; default: do not wait")
+      ->type_name("SECONDS")
+      ->check(CLI::Range(std::uint64_t{1}, std::uint64_t{86400}).description(""))
+      ->excludes("--from");
 }
 
 SharedOptions options_for(JournalsMeant meant) {
@@ -124,17 +123,12 @@ void add_follow(CLI::App& group, Command& chosen) {
   CLI::App* command =
       add_command(group, "follow", "Print transactions as they are committed, like log cat",
                   options, journal_follow, chosen);
-  const auto from = [options](const CLI::results_t& words) {
-    options->from = parse_txid("--from", words.back());
-    return true;
-  };
-  const auto to = [options](const CLI::results_t& words) {
-    options->view.to = parse_txid("--to", words.back());
-    return true;
-  };
-  command->add_option("--from", from, "begin with this txid; default: the next transaction")
-      ->type_name("TXID");
-  command->add_option("--to", to, "end with this txid")->type_name("TXID");
+  add_range_options(*command, options->view);
+  CLI::Option* from = command->get_option("--from");
+  from->description("begin with this txid, or at this time; default: the next transaction");
+  command->parse_complete_callback([options, from] {
+    if (*from && !options->view.from_wall_us) options->from = options->view.from;
+  });
   command->add_flag_callback(
       "--secrets", [options] { options->view.secrets = Secrets::kShow; },
       "print keys, passwords and tokens too");

@@ -1,28 +1,16 @@
 #include "tools/admin/lease_option.h"
 
-#include <fmt/format.h>
-
-#include <charconv>
-#include <cstdint>
 #include <string>
-#include <string_view>
 
 #include "base/result.h"
 #include "journal/lease_setting.h"
+#include "tools/console/units.h"
 
 namespace varve {
 namespace {
 
 Result<std::chrono::milliseconds> parse_lease(const std::string& text) {
-  std::uint32_t number = 0;
-  const char* end = text.data() + text.size();
-  const auto [behind, error] = std::from_chars(text.data(), end, number);
-  const std::string_view unit(behind, end);
-  const std::int64_t unit_ms = unit == "ms" ? 1 : unit == "s" ? 1000 : unit == "m" ? 60'000 : 0;
-  if (error != std::errc() || unit_ms == 0)
-    return fail(ErrorCode::kInvalidArgument,
-                fmt::format("\"{}\" is no whole number with a unit, like 1500ms, 10s or 2m", text));
-  const std::chrono::milliseconds lease(number * unit_ms);
+  ASSIGN_OR_RETURN(const std::chrono::milliseconds lease, parse_duration(text));
   TRY(check_lease(lease));
   return lease;
 }

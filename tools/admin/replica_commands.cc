@@ -4,6 +4,7 @@
 
 #include <utility>
 
+#include "base/text/json_writer.h"
 #include "base/text/utf8.h"
 #include "editlog/format/log_level.h"
 #include "journal/admin/reign_transfer.h"
@@ -13,6 +14,19 @@
 #include "tools/admin/replica_printer.h"
 
 namespace varve {
+namespace {
+
+void print_who_leads(Viewer& console, const wire::ReplicaInfo& leader, const std::string& line) {
+  if (!console.options().json) return console.out().write(line);
+  JsonWriter json(console.out());
+  json.begin_object();
+  json.field("leader", leader.name);
+  json.field("address", leader.address);
+  json.end_object();
+  json.end_line();
+}
+
+}  // namespace
 
 Task<void> ha_status(Viewer& console, JournalUrl journal) {
   kj::Own<ReplicaSurvey> watch = survey_replicas(console.seams(), std::move(journal));
@@ -40,7 +54,7 @@ Task<void> ha_transfer(Viewer& console, JournalUrl journal, std::string to) {
     co_return;
   }
   if (leader != nullptr && leader->info.name == to) {
-    console.out().write(fmt::format("{} leads already\n", to));
+    print_who_leads(console, leader->info, fmt::format("{} leads already\n", to));
     co_return;
   }
   Clock& clock = console.seams().clock;
@@ -49,7 +63,9 @@ Task<void> ha_transfer(Viewer& console, JournalUrl journal, std::string to) {
   const std::chrono::duration<double, std::milli> took = clock.now() - began;
   if (done) {
     const std::string before = leader == nullptr ? "" : " instead of " + escaped(leader->info.name);
-    console.out().write(fmt::format("{} leads{}, after {:.0f} ms\n", to, before, took.count()));
+    const FoundReplica* named = findings.find(to);
+    print_who_leads(console, named != nullptr ? named->info : wire::ReplicaInfo{.name = to},
+                    fmt::format("{} leads{}, after {:.0f} ms\n", to, before, took.count()));
     co_return;
   }
   console.problem(done.error());
@@ -159,7 +175,8 @@ Task<void> ha_wait_active(Viewer& console, JournalUrl journal, std::chrono::seco
     const FoundReplica* leader = findings.leader();
     if (leader != nullptr && leader->info.name != other_than) {
       const std::string address = escaped(leader->info.address);
-      console.out().write(
+      print_who_leads(
+          console, leader->info,
           fmt::format("{}{}{}\n", escaped(leader->info.name), address.empty() ? "" : " ", address));
       co_return;
     }

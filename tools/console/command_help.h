@@ -14,6 +14,9 @@ struct OptionHelp {
   std::string description;
   bool required = false;
   bool repeats = false;
+  // encode_help() leaves these two out.
+  std::size_t words_min = 1;
+  bool hidden = false;
 };
 
 struct CommandHelp {
@@ -24,6 +27,7 @@ struct CommandHelp {
   std::vector<OptionHelp> arguments;
   std::vector<OptionHelp> options;
   std::vector<CommandHelp> commands;
+  bool hidden = false;
 
   // This command, and then all below it.
   std::vector<const CommandHelp*> all() const {

@@ -1,5 +1,5 @@
-// Reads the help out of a command-line parser. Hidden commands and options are left out. The code
-// is in a header because its users compile CLI11 anyway, which is slow.
+// Reads the help out of a command-line parser. The code is in a header because its users compile
+// CLI11 anyway, which is slow.
 #pragma once
 
 #include <CLI/CLI.hpp>
@@ -13,7 +13,9 @@ namespace varve {
 inline OptionHelp help_of(const CLI::Option& option) {
   OptionHelp help{.description = option.get_description(),
                   .required = option.get_required(),
-                  .repeats = option.get_expected_max() > 1};
+                  .repeats = option.get_expected_max() > 1,
+                  .words_min = static_cast<std::size_t>(option.get_items_expected_min()),
+                  .hidden = option.get_group().empty()};
   for (const std::string& name : option.get_snames()) help.names.push_back("-" + name);
   for (const std::string& name : option.get_lnames()) help.names.push_back("--" + name);
   if (help.names.empty()) help.names.push_back(option.get_name(true));
@@ -32,14 +34,17 @@ inline OptionHelp help_of(const CLI::Option& option) {
   return help;
 }
 
-inline CommandHelp help_of(const CLI::App& app, const std::string& before = "") {
+inline CommandHelp help_of(const CLI::App& app, const std::string& before = "",
+                           bool with_hidden = false) {
   CommandHelp help{app.get_name(), before + app.get_name(), app.get_description(),
                    app.get_footer()};
+  help.hidden = app.get_group().empty();
   for (const CLI::Option* option : app.get_options())
-    if (!option->get_group().empty())
+    if (with_hidden || !option->get_group().empty())
       (option->nonpositional() ? help.options : help.arguments).push_back(help_of(*option));
   for (const CLI::App* command : app.get_subcommands({}))
-    if (!command->get_group().empty()) help.commands.push_back(help_of(*command, help.path + " "));
+    if (with_hidden || !command->get_group().empty())
+      help.commands.push_back(help_of(*command, help.path + " ", with_hidden));
   return help;
 }
 

@@ -6,15 +6,20 @@
 #include <unistd.h>
 
 #include <CLI/CLI.hpp>
+#include <algorithm>
 #include <csignal>
 #include <iostream>
+#include <string>
 #include <string_view>
 #include <vector>
 
+#include "tools/console/command_words.h"
 #include "tools/console/commands.h"
 #include "tools/console/exit_status.h"
+#include "tools/console/json_lines.h"
 #include "tools/console/parser_help.h"
 #include "tools/console/programs.h"
+#include "tools/console/shared_options.h"
 #include "varve/version.h"
 
 namespace varve {
@@ -34,17 +39,34 @@ inline void begin_program(CLI::App& app) {
   app.require_subcommand(1);
 }
 
+// CLI11 names the largest double as the upper bound of a positive number: 309 digits.
+inline std::string complaint_of(const CLI::ParseError& wrong) {
+  const std::string text = wrong.what();
+  const std::size_t bounds = text.find(" not in range 0.000000 to 1797");
+  return bounds == std::string::npos ? text : text.substr(0, bounds) + " is no positive number";
+}
+
 // Returns the exit status. The parser sets `chosen`.
 inline int parse_and_run(CLI::App& app, const Command& chosen, int argc, const char* const* argv) {
+  bool json_lines = false;
+  add_shared_options(app, json_lines);
+  auto words = complete_words(help_of(app, "", true), {argv + std::min(argc, 1), argv + argc});
+  if (!words) {
+    std::cerr << app.get_name() << ": " << words.error().text() << "\n";
+    return kExitUsage;
+  }
   try {
-    app.parse(argc, argv);
+    app.parse(std::vector<std::string>(words->rbegin(), words->rend()));
   } catch (const CLI::Success& help) {
     return app.exit(help);
   } catch (const CLI::ParseError& wrong) {
-    std::cerr << "varve: " << wrong.what() << " (see varve --help)\n";
+    std::string path = app.get_name();
+    for (const CLI::App* at = &app; !at->get_subcommands().empty(); path += " " + at->get_name())
+      at = at->get_subcommands().front();
+    std::cerr << app.get_name() << ": " << complaint_of(wrong) << " (see " << path << " --help)\n";
     return kExitUsage;
   }
-  return chosen();
+  return json_lines ? run_with_json_lines(chosen) : chosen();
 }
 
 // main() of varve-NAME. `varve` starts it under the name "varve", with the whole command line.
@@ -57,6 +79,8 @@ inline int separate_main(const SeparateCommand& command, void (*add_commands)(CL
   add_commands(app, chosen);
   const std::string_view only_argument = argc == 2 ? argv[1] : "";
   if (only_argument == kDescribeArgument) {
+    bool json_lines = false;
+    add_shared_options(app, json_lines);
     std::cout << encode_help(help_of(*app.get_subcommand(command.name), "varve ")) << std::flush;
     return std::cout ? kExitFine : kExitFailed;
   }

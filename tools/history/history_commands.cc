@@ -1,9 +1,9 @@
 #include "tools/history/history_commands.h"
 
 #include <csignal>
-#include <iostream>
 
 #include "base/result.h"
+#include "tools/console/program_main.h"
 #include "tools/history/browser_pages.h"
 #include "tools/history/journal_report.h"
 #include "tools/history/replay.h"
@@ -173,19 +173,11 @@ void add_history_commands(CLI::App& app, Command& chosen) {
 
 int history_main(int argc, char** argv, StateMachine& state, RecordFinder find) {
   std::signal(SIGPIPE, SIG_IGN);  // a closed pipe shows as an error of the write
-  CLI::App app("Looks into the past of a journal.");
+  CLI::App app("Looks into the past of a journal.", argc > 0 ? argv[0] : "history");
   app.require_subcommand(1);
   Command chosen;
   HistoryCommands(app, chosen, {state, std::move(find)}).add_all("the key of a record");
-  try {
-    app.parse(argc, argv);
-  } catch (const CLI::Success& help) {
-    return app.exit(help);
-  } catch (const CLI::ParseError& wrong) {
-    std::cerr << app.get_name() << ": " << wrong.what() << " (see --help)\n";
-    return kExitUsage;
-  }
-  return chosen();
+  return parse_and_run(app, chosen, argc, argv);
 }
 
 }  // namespace varve

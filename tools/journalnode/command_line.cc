@@ -22,6 +22,7 @@ namespace {
 constexpr char kFooter[] = R"(
 Each flag with a unit in brackets is also a key of the configuration file:
 --log-mark-delay-ms 500 is mark_delay_ms = 500 in [log]. A flag overrides the file.
+Sizes and times may have a unit of their own: 64MiB, 2s, 7d.
 Exit status: 0 success, 1 a failure, 2 wrong usage.
 Example:
   journalnode --dir /var/lib/varve --listen 127.0.0.1:8485)";

@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "base/result.h"
+#include "tools/console/units.h"
 #include "tools/journalnode/printable.h"
 
 namespace varve {
@@ -63,13 +64,32 @@ class Assign {
   const ConfigValue& value_;
 };
 
+// A size or a duration in the unit of its key. nullopt: the value or the key has no such unit.
+std::optional<Result<std::uint64_t>> count_with_unit(const Setting& setting) {
+  const auto* text = std::get_if<std::string>(&setting.value);
+  if (text == nullptr || !ends_with_unit(*text)) return std::nullopt;
+  const std::string_view unit = setting.key->unit;
+  if (unit.starts_with("bytes")) return parse_size(*text);
+  if (unit == "ms") return parse_duration_in(*text, std::chrono::milliseconds(1));
+  if (unit == "hours") return parse_duration_in(*text, std::chrono::hours(1));
+  return std::nullopt;
+}
+
 }  // namespace
 
 Result<void> assign(NodeConfig& config, const Setting& setting) {
+  std::string why;
+  if (const auto count = count_with_unit(setting); count && *count) {
+    const ConfigValue number = static_cast<std::int64_t>(**count);
+    if (std::visit(Assign(config, *setting.key, number), setting.key->field)) return ok();
+    why = fmt::format(", which is {} {}", **count, setting.key->unit);
+  } else if (count) {
+    why = "; " + printable(count->error().text());
+  }
   if (std::visit(Assign(config, *setting.key, setting.value), setting.key->field)) return ok();
   return fail(ErrorCode::kInvalidArgument,
-              fmt::format("{}: expected {}, found {}", setting.where, expected_of(*setting.key),
-                          std::visit(Shown(), setting.value)));
+              fmt::format("{}: expected {}, found {}{}", setting.where, expected_of(*setting.key),
+                          std::visit(Shown(), setting.value), why));
 }
 
 }  // namespace varve

@@ -26,6 +26,7 @@ ViewOptions range_to_follow(Viewer& viewer, std::optional<TxId> from, const Jour
 bool print_followed(Viewer& viewer, FramePrinter& printer, const std::vector<FrameView>& frames) {
   for (const FrameView& frame : frames) {
     if (frame.header->first() > viewer.options().to) return true;
+    if (frame.header->wall_us > viewer.options().to_wall_us.value_or(UINT64_MAX)) return true;
     if (frame.header->frame_kind() == FrameKind::kSegmentStart) {
       const auto begun = printer.begin_segment(frame);
       if (!begun) viewer.note(begun.error().text());

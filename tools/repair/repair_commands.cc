@@ -63,6 +63,7 @@ RepairLine<Options>& run_when_chosen(CLI::App& command, Command& chosen,
     });
     return wrong_usage ? kExitUsage : status;
   };
+  command.add_flag("--json", line->console.view.json, "print JSON, one object on each line");
   command.final_callback([run, &chosen] { chosen = run; });
   return *line;
 }
@@ -94,7 +95,7 @@ void add_recover(CLI::App& app, Command& chosen) {
       ->required()
       ->type_name("");
   command
-      .add_option("--from", options.from,
+      .add_option("--copy-from,--from", options.from,
                   "take what is missing from this copy: a backup, another node's directory, or a "
                   "quorum; may be repeated")
       ->allow_extra_args(false)
@@ -163,7 +164,7 @@ void add_backup(CLI::App& app, Command& chosen) {
       .add_option_function<unsigned>(
           "--interval",
           [&options](unsigned seconds) { options.interval = std::chrono::seconds(seconds); },
-          "the time between two rounds of --follow; default: 60")
+          "the time between two rounds of --follow; default: 1m")
       ->check(CLI::Range(1, 86'400))
       ->needs(follow)
       ->type_name("SECONDS");

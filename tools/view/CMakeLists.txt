@@ -30,6 +30,7 @@ varve_library(view
     segment_output.cc
     struct_plans.cc
     text_decoder.cc
+    time_range.cc
     view_command.cc
     view_run.cc
     viewer.cc

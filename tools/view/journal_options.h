@@ -27,6 +27,7 @@ struct JournalOptions {
   std::optional<TxId> from;        // follow
   bool force = false;              // remove
   // Add, replace: how long the command waits for the new member. 0: while it makes progress.
+  // Format: how long it waits for the nodes to start.
   std::uint64_t timeout_s = 0;
   JournalsMeant meant = JournalsMeant::kAll;
   // PEM files; all or none.

@@ -2,6 +2,8 @@
 
 #include <charconv>
 
+#include "base/text/wall_time.h"
+
 namespace varve {
 
 namespace {
@@ -13,13 +15,17 @@ bool parse_txid(const std::string& text, TxId& txid) {
   return error == std::errc() && end == text.data() + text.size();
 }
 
-void add_txid(CLI::App& command, const std::string& name, const std::string& description,
-              TxId& txid) {
-  const auto parse = [name, &txid](const CLI::results_t& words) {
-    if (parse_txid(words.back(), txid)) return true;
-    throw CLI::ValidationError(name, "\"" + words.back() + "\" is not a txid, a decimal number");
+void add_bound(CLI::App& command, const std::string& name, const std::string& description,
+               TxId& txid, std::optional<std::uint64_t>& wall_us) {
+  const auto parse = [name, &txid, &wall_us](const CLI::results_t& words) {
+    if (const auto time = parse_wall_time(words.back()); time && *time >= 0)
+      wall_us = static_cast<std::uint64_t>(*time);
+    if (wall_us || parse_txid(words.back(), txid)) return true;
+    throw CLI::ValidationError(name, "\"" + words.back() +
+                                         "\" is not a txid, a decimal number, nor a time such as "
+                                         "2026-03-01T08:00:30 (UTC)");
   };
-  command.add_option(name, parse, description)->type_name("TXID");
+  command.add_option(name, parse, description)->type_name("TXID|TIME");
 }
 
 }  // namespace
@@ -30,8 +36,7 @@ ViewCommand::ViewCommand(CLI::App& group, const std::string& name, const std::st
   command_->add_flag("--json", options().json,
                      "print JSON, one object on each line; integers beyond +-2^53 are strings, "
                      "bytes are hexadecimal digits");
-  add_txid(*command_, "--from", "begin with this txid", options().from);
-  add_txid(*command_, "--to", "end with this txid", options().to);
+  add_range_options(*command_, options());
   add_tls_options(*command_, run_->tls.certificate, run_->tls.key, run_->tls.authorities);
   command_->final_callback([run = run_, view = std::move(view), &chosen] {
     chosen = [run, view] { return run_view(*run, view); };
@@ -91,6 +96,12 @@ ViewCommand& ViewCommand::rules() {
 CLI::App* add_view_command(CLI::App& group, const std::string& name, const std::string& description,
                            View view, Command& chosen) {
   return &ViewCommand(group, name, description, std::move(view), chosen).places().filter().parser();
+}
+
+void add_range_options(CLI::App& command, ViewOptions& options) {
+  add_bound(command, "--from", "begin with this txid, or at a time such as 2026-03-01T08:00 (UTC)",
+            options.from, options.from_wall_us);
+  add_bound(command, "--to", "end with this txid, or at this time", options.to, options.to_wall_us);
 }
 
 void add_filter_options(CLI::App& command, ViewOptions& options) {

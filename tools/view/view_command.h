@@ -36,6 +36,9 @@ class ViewCommand {
 CLI::App* add_view_command(CLI::App& group, const std::string& name, const std::string& description,
                            View view, Command& chosen);
 
+// --from and --to. `options` outlives the parser.
+void add_range_options(CLI::App& command, ViewOptions& options);
+
 // --where and --secrets. `options` outlives the parser.
 void add_filter_options(CLI::App& command, ViewOptions& options);
 

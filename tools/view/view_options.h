@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <functional>
 #include <limits>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -19,6 +20,9 @@ struct ViewOptions {
   Secrets secrets = Secrets::kHide;
   TxId from;  // `from` and `to` are included
   TxId to{std::numeric_limits<std::uint64_t>::max()};
+  // The same as times. The run of a viewer turns them into txids: see time_range.h.
+  std::optional<std::uint64_t> from_wall_us;
+  std::optional<std::uint64_t> to_wall_us;
 
   Filter where;
   // Chooses transactions by their printed text; empty: all.

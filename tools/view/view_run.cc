@@ -17,6 +17,7 @@
 #include "editlog/format/segment_names.h"
 #include "fsimage/image_names.h"
 #include "journal/shared/shared_epochs.h"
+#include "tools/view/time_range.h"
 #include "tools/view/xml_sink.h"
 
 namespace varve {
@@ -32,9 +33,14 @@ int view_into(int descriptor, const ViewRun& run, const View& view, LoopMailbox&
   StandardOutput out(descriptor);
   StandardOutput problems(STDERR_FILENO);
   XmlSink xml(out);
-  Viewer viewer(seams, run.options, out, problems);
+  ViewOptions options = run.options;
+  Viewer viewer(seams, options, out, problems);
   if (run.xml) viewer.print_through(xml);
-  loop.run_until(kj::Promise<void>(view(viewer)));
+  const auto range = loop.run_until(kj::Promise<Result<void>>(times_to_txids(seams, options)));
+  if (range)
+    loop.run_until(kj::Promise<void>(view(viewer)));
+  else
+    viewer.problem(range.error());
   viewer.progress("");
   if (run.xml) xml.finish();
   const auto printed = out.finish();
@@ -84,7 +90,7 @@ int view_with(const ViewRun& run, const View& view, LoopMailbox& loop, Seams sea
 }  // namespace
 
 int run_view(const ViewRun& run, const View& view) {
-  if (run.options.from > run.options.to) {
+  if (is_reversed(run.options)) {
     say_line("--from is above --to; name the lower txid first");
     return kExitUsage;
   }

@@ -1,0 +1,158 @@
+#include "tools/setup/authority.h"
+
+#include <fmt/format.h>
+#include <openssl/err.h>
+#include <openssl/evp.h>
+#include <openssl/pem.h>
+#include <openssl/x509v3.h>
+
+#include <algorithm>
+#include <ctime>
+#include <memory>
+#include <utility>
+#include <vector>
+
+#include "base/result.h"
+
+namespace varve {
+namespace {
+
+constexpr std::int64_t kAuthorityLifeS = std::int64_t{20} * 365 * 86'400;
+constexpr std::int64_t kBackdatedS = 3600;
+constexpr std::size_t kCommonNameBytesMax = 64;
+
+struct FreeSsl {
+  void operator()(BIO* bio) const { ::BIO_free(bio); }
+  void operator()(BIGNUM* number) const { ::BN_free(number); }
+  void operator()(EVP_PKEY* key) const { ::EVP_PKEY_free(key); }
+  void operator()(X509* certificate) const { ::X509_free(certificate); }
+  void operator()(X509_EXTENSION* extension) const { ::X509_EXTENSION_free(extension); }
+};
+template <typename T>
+using Ssl = std::unique_ptr<T, FreeSsl>;
+
+Error ssl_error(std::string_view doing) {
+  const char* reason = ::ERR_reason_error_string(::ERR_peek_last_error());
+  ::ERR_clear_error();
+  return {ErrorCode::kInvalidArgument,
+          fmt::format("{}: {}", doing, reason == nullptr ? "OpenSSL failed" : reason)};
+}
+
+template <typename T>
+Result<Ssl<T>> from_pem(const std::string& text, T* (*read)(BIO*, T**, pem_password_cb*, void*),
+                        std::string_view what) {
+  const Ssl<BIO> bio(::BIO_new_mem_buf(text.data(), static_cast<int>(text.size())));
+  const auto ask_nobody = [](char*, int, int, void*) { return 0; };
+  Ssl<T> object(bio == nullptr ? nullptr : read(bio.get(), nullptr, ask_nobody, nullptr));
+  if (object == nullptr) return fail(ssl_error(fmt::format("reading {}", what)));
+  return object;
+}
+
+template <typename Write>
+Result<std::string> to_pem(Write write) {
+  const Ssl<BIO> bio(::BIO_new(::BIO_s_mem()));
+  if (bio == nullptr || write(bio.get()) != 1) return fail(ssl_error("writing PEM"));
+  char* bytes = nullptr;
+  const auto size = BIO_get_mem_data(bio.get(), &bytes);
+  return std::string(bytes, static_cast<std::size_t>(size));
+}
+
+struct CertificatePlan {
+  std::string common_name;
+  EVP_PKEY* key;
+  std::int64_t begin_s;
+  std::int64_t end_s;
+  std::vector<std::pair<int, std::string>> extensions;
+};
+
+bool fill_certificate(X509* certificate, const CertificatePlan& plan) {
+  const Ssl<BIGNUM> serial(::BN_new());
+  const std::string name = plan.common_name.substr(0, kCommonNameBytesMax);
+  return serial != nullptr &&
+         ::BN_rand(serial.get(), 127, BN_RAND_TOP_ONE, BN_RAND_BOTTOM_ANY) == 1 &&
+         ::BN_to_ASN1_INTEGER(serial.get(), ::X509_get_serialNumber(certificate)) != nullptr &&
+         ::X509_set_version(certificate, X509_VERSION_3) == 1 &&
+         ::ASN1_TIME_set(::X509_getm_notBefore(certificate), plan.begin_s) != nullptr &&
+         ::ASN1_TIME_set(::X509_getm_notAfter(certificate), plan.end_s) != nullptr &&
+         ::X509_set_pubkey(certificate, plan.key) == 1 &&
+         ::X509_NAME_add_entry_by_txt(::X509_get_subject_name(certificate), "CN", MBSTRING_ASC,
+                                      reinterpret_cast<const unsigned char*>(name.c_str()), -1, -1,
+                                      0) == 1;
+}
+
+// Without an issuer the certificate signs itself.
+Result<std::string> signed_certificate(CertificatePlan plan, X509* issuer, EVP_PKEY* issuer_key) {
+  const Ssl<X509> made(::X509_new());
+  if (issuer == nullptr) issuer = made.get();
+  bool good = made != nullptr && fill_certificate(made.get(), plan) &&
+              ::X509_set_issuer_name(made.get(), ::X509_get_subject_name(issuer)) == 1;
+  plan.extensions.emplace_back(NID_subject_key_identifier, "hash");
+  plan.extensions.emplace_back(NID_authority_key_identifier, "keyid:always");
+  for (const auto& [id, value] : plan.extensions) {
+    if (!good) break;
+    X509V3_CTX context{};
+    ::X509V3_set_ctx(&context, issuer, made.get(), nullptr, nullptr, 0);
+    const Ssl<X509_EXTENSION> extension(
+        ::X509V3_EXT_nconf_nid(nullptr, &context, id, value.c_str()));
+    good = extension != nullptr && ::X509_add_ext(made.get(), extension.get(), -1) == 1;
+  }
+  if (!good || ::X509_sign(made.get(), issuer_key, ::EVP_sha256()) <= 0)
+    return fail(ssl_error("making the certificate of " + plan.common_name));
+  return to_pem([&](BIO* bio) { return ::PEM_write_bio_X509(bio, made.get()); });
+}
+
+}  // namespace
+
+Result<std::string> make_private_key() {
+  const Ssl<EVP_PKEY> key(::EVP_PKEY_Q_keygen(nullptr, nullptr, "EC", "P-256"));
+  if (key == nullptr) return fail(ssl_error("making a key"));
+  return to_pem([&](BIO* bio) {
+    return ::PEM_write_bio_PrivateKey(bio, key.get(), nullptr, nullptr, 0, nullptr, nullptr);
+  });
+}
+
+Result<Authority> make_authority(std::int64_t now_s) {
+  Authority authority;
+  ASSIGN_OR_RETURN(authority.key, make_private_key());
+  ASSIGN_OR_RETURN(const auto key, from_pem(authority.key, ::PEM_read_bio_PrivateKey, "a new key"));
+  const CertificatePlan plan{fmt::format("Varve authority {}", now_s),
+                             key.get(),
+                             now_s - kBackdatedS,
+                             now_s + kAuthorityLifeS,
+                             {{NID_basic_constraints, "critical,CA:TRUE,pathlen:0"},
+                              {NID_key_usage, "critical,keyCertSign,cRLSign"}}};
+  ASSIGN_OR_RETURN(authority.certificate, signed_certificate(plan, nullptr, key.get()));
+  return authority;
+}
+
+Result<IssuedCertificate> issue_certificate(const Authority& authority,
+                                            const CertificateOrder& order, std::int64_t now_s) {
+  ASSIGN_OR_RETURN(const auto issuer, from_pem(authority.certificate, ::PEM_read_bio_X509,
+                                               "the authority's certificate"));
+  ASSIGN_OR_RETURN(const auto issuer_key,
+                   from_pem(authority.key, ::PEM_read_bio_PrivateKey, "the authority's key"));
+  ASSIGN_OR_RETURN(const auto key,
+                   from_pem(order.key, ::PEM_read_bio_PrivateKey, "the key of " + order.name));
+  if (::X509_check_private_key(issuer.get(), issuer_key.get()) != 1)
+    return fail(ssl_error("the authority's key does not belong to its certificate"));
+  std::tm end{};
+  ::ASN1_TIME_to_tm(::X509_get0_notAfter(issuer.get()), &end);
+  IssuedCertificate issued;
+  issued.end_s = std::min<std::int64_t>(now_s + order.valid_for.count(), ::timegm(&end));
+  if (issued.end_s <= now_s)
+    return fail(ErrorCode::kInvalidArgument,
+                "the authority has expired; tls.md says how to change to a new one");
+  const CertificatePlan plan{
+      order.name,
+      key.get(),
+      now_s - kBackdatedS,
+      issued.end_s,
+      {{NID_basic_constraints, "critical,CA:FALSE"},
+       {NID_key_usage, "critical,digitalSignature"},
+       {NID_ext_key_usage, order.serves ? "serverAuth,clientAuth" : "clientAuth"},
+       {NID_subject_alt_name, "DNS:" + order.name}}};
+  ASSIGN_OR_RETURN(issued.text, signed_certificate(plan, issuer.get(), issuer_key.get()));
+  return issued;
+}
+
+}  // namespace varve
