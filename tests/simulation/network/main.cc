@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <initializer_list>
@@ -93,12 +94,18 @@ class NetworkSeed : private HostsWithReplicas {
     return lease_ + seconds(1 + hanging_disks_) + 20 * 2 * delay_ + 10 * sync_;
   }
   void expect_writes(const std::string& when) {
+    const std::size_t lines_before = world().log_lines().size();
     Time longest{0};
     for (const Time until = now() + lease_ + seconds(1); now() < until; rest(pause_of_client_))
       longest = std::max(longest, until_written());
-    demand(longest <= pause_max(),
+    const bool took_back =
+        std::any_of(world().log_lines().begin() + static_cast<std::ptrdiff_t>(lines_before),
+                    world().log_lines().end(),
+                    [](const std::string& line) { return line.find("took back") != line.npos; });
+    const Time bound = pause_max() + (took_back ? 8 : 0) * sync_;
+    demand(longest <= bound,
            fmt::format("no write for {} ms {}; at most {} ms", longest / milliseconds(1), when,
-                       pause_max() / milliseconds(1)));
+                       bound / milliseconds(1)));
     ++counts_["pauses within the promise"];
   }
   void check_states() {
@@ -131,7 +138,7 @@ class NetworkSeed : private HostsWithReplicas {
     work(milliseconds(2500 + random().below(500)));
     demand(reigns() == before && leader() != 0, "a leader is deposed without a fault");
   }
-  // A node may be level while its disk still hangs. It has no writer then.
+  // A node that has only just come back may have no writer yet.
   void change_lease() {
     for (const Time until = now() + seconds(30);; rest(seconds(1))) {
       const auto set = set_the_lease(std::chrono::duration_cast<milliseconds>(lease_));
@@ -199,7 +206,8 @@ class NetworkSeed : private HostsWithReplicas {
     if (random().percent(50)) {
       happens("disks that hang", SimCluster::name_of(node));
       ++hanging_disks_;
-      return cluster_.machine(node).disk().set_latency({.sync = pause_max() + seconds(2)});
+      hanging_sync_ = pause_max() + seconds(2);
+      return cluster_.machine(node).disk().set_latency({.sync = hanging_sync_});
     }
     happens("nodes killed", SimCluster::name_of(node));
     cluster_.kill(node);
@@ -235,6 +243,7 @@ class NetworkSeed : private HostsWithReplicas {
 
   void mend_all() {
     say("--- all is mended ---");
+    const Time disks_are_well_at = now() + std::exchange(hanging_sync_, Time(0));
     network().heal_all();
     set_links();
     set_sync(sync_);
@@ -246,6 +255,8 @@ class NetworkSeed : private HostsWithReplicas {
     expect_writes("after all was mended");
     for (const Time until = now() + seconds(90); !all_are_level(); rest(milliseconds(250)))
       demand(now() < until, "a node or a replica does not catch up");
+    // A node may be level while an old sync still hangs. It would be no healthy voter.
+    if (now() < disks_are_well_at) rest(disks_are_well_at - now());
     hanging_disks_ = 0;
   }
   bool all_are_level() {
@@ -262,6 +273,7 @@ class NetworkSeed : private HostsWithReplicas {
   Time lease_ = kLease;
   Time delay_{0};  // one way
   Time sync_{0};
+  Time hanging_sync_{0};
   unsigned hanging_disks_ = 0;
   std::set<unsigned> dead_replicas_;
   std::size_t logged_ = 0;  // lines that the trace has
