@@ -44,7 +44,7 @@ class Arbiter {
 
   const wire::ArbiterView& view() const { return view_; }
   // The last one that ask_for() has got.
-  const Verdict& verdict() const { return verdict_; }
+  const BallotVerdict& verdict() const { return verdict_; }
   // Resolves when view() or verdict() has changed, or a request may be made again.
   kj::Promise<void> when_news() { return news_.wait(); }
 
@@ -91,7 +91,7 @@ class Arbiter {
   std::string obstacle_;
   wire::ArbiterView view_;
   bool has_said_ = false;  // view_ is what a call has found
-  Verdict verdict_;
+  BallotVerdict verdict_;
   Signal hurry_;
   Signal news_;
   Tasks tasks_;  // destroyed first

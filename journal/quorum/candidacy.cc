@@ -461,7 +461,7 @@ class Attempt {
   std::set<std::string> scouted_;    // addresses
   std::set<std::string> failed_;     // addresses whose last connection or promise has failed
   std::optional<Error> superseded_;  // by a higher lineage
-  Verdict verdict_;
+  BallotVerdict verdict_;
   Signal news_;  // a member has answered
   Tasks tasks_;  // destroyed first
 };

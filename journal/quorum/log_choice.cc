@@ -19,7 +19,7 @@ bool is_better(const LogPosition& a, const LogPosition& b) {
 }  // namespace
 
 Result<std::optional<LogChoice>> choose_log(const std::vector<PromiseAnswer>& answers,
-                                            const Verdict& verdict) {
+                                            const BallotVerdict& verdict) {
   // A member with an unknown tail fences older writers too, but says nothing about the log.
   const auto certain = [](const PromiseAnswer& answer) {
     return answer.state.tail_certain && !answer.left_out;

@@ -29,6 +29,6 @@ struct LogChoice {
 // configuration names; nullopt: wait for more. The winner of a verdict is such a majority (R55).
 // kDamaged: the chosen log ends below what an answer knows to be committed.
 Result<std::optional<LogChoice>> choose_log(const std::vector<PromiseAnswer>& answers,
-                                            const Verdict& verdict = {});
+                                            const BallotVerdict& verdict = {});
 
 }  // namespace varve

@@ -38,11 +38,11 @@ const Member& partner_of(const Configuration& pair, Uuid disk) {
   return *partner;
 }
 
-bool settles(const Verdict& verdict, const Configuration& configuration) {
+bool settles(const BallotVerdict& verdict, const Configuration& configuration) {
   return verdict.ballot == configuration.ballot && may_win(configuration, verdict.winner);
 }
 
-Configuration counted(Configuration configuration, const Verdict& verdict) {
+Configuration counted(Configuration configuration, const BallotVerdict& verdict) {
   if (!settles(verdict, configuration)) return configuration;
   for (Member& member : configuration.members)
     if (member.disk != verdict.winner) member.role = MemberRole::kLearner;
@@ -61,7 +61,7 @@ bool looks_hopeless(const wire::ArbiterView& view, const Configuration& configur
          (view.state == wire::ArbiterState::kDecided && view.winner != disk);
 }
 
-bool may_follow(const Configuration& from, const Configuration& to, const Verdict& verdict) {
+bool may_follow(const Configuration& from, const Configuration& to, const BallotVerdict& verdict) {
   const std::vector<Uuid> before = voting_disks(from);
   const std::vector<Uuid> after = voting_disks(to);
   if (has_ballot(from) && to.ballot.is_nil())

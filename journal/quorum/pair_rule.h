@@ -11,7 +11,7 @@
 namespace varve {
 
 // What the arbiter has confirmed. It stays true for ever.
-struct Verdict {
+struct BallotVerdict {
   Uuid ballot;  // nil: there is no verdict
   Uuid winner;  // a disk
 };
@@ -25,9 +25,9 @@ bool may_win(const Configuration& configuration, Uuid disk);
 const Member& partner_of(const Configuration& pair, Uuid disk);
 
 // The verdict makes its winner a majority of this configuration.
-bool settles(const Verdict& verdict, const Configuration& configuration);
+bool settles(const BallotVerdict& verdict, const Configuration& configuration);
 // The configuration by which majorities are counted: the loser is a learner there. Never encoded.
-Configuration counted(Configuration configuration, const Verdict& verdict);
+Configuration counted(Configuration configuration, const BallotVerdict& verdict);
 
 // By what a replica has seen at its arbiter, that disk has won or could win. Only a hint.
 bool looks_winnable(const wire::ArbiterView& view, const Configuration& configuration, Uuid disk);
@@ -35,6 +35,6 @@ bool looks_winnable(const wire::ArbiterView& view, const Configuration& configur
 bool looks_hopeless(const wire::ArbiterView& view, const Configuration& configuration, Uuid disk);
 
 // Each majority of `from` meets each majority of `to`, as far as ballots are concerned.
-bool may_follow(const Configuration& from, const Configuration& to, const Verdict& verdict);
+bool may_follow(const Configuration& from, const Configuration& to, const BallotVerdict& verdict);
 
 }  // namespace varve

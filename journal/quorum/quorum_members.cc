@@ -34,7 +34,7 @@ void QuorumMembers::adopt(Configuration next) {
   }
 }
 
-void QuorumMembers::set_verdict(const Verdict& verdict) {
+void QuorumMembers::set_verdict(const BallotVerdict& verdict) {
   CHECK(settles(verdict, configuration_), configuration_.txid.value);
   verdict_ = verdict;
   counted_ = counted(configuration_, verdict_);

@@ -47,8 +47,8 @@ class QuorumMembers {
   // The same in canonical form (control.capnp).
   const std::string& encoded_configuration() const { return encoded_configuration_; }
   // From now on its winner is a majority, while the configuration names its ballot (R55).
-  void set_verdict(const Verdict& verdict);
-  const Verdict& verdict() const { return verdict_; }
+  void set_verdict(const BallotVerdict& verdict);
+  const BallotVerdict& verdict() const { return verdict_; }
   bool has_verdict() const { return settles(verdict_, configuration_); }
   // Ends all replication. Safe to call from within a member's own message.
   void stop();
@@ -102,7 +102,7 @@ class QuorumMembers {
   const ReplicationOptions options_;
   Configuration configuration_;
   std::string encoded_configuration_;
-  Verdict verdict_;
+  BallotVerdict verdict_;
   Configuration counted_;  // configuration_ under verdict_
   std::vector<kj::Own<MemberReplication>> members_;
   bool stopped_ = false;

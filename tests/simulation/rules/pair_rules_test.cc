@@ -173,7 +173,7 @@ TEST(PairRule, R56_a_verdict_does_not_make_an_unknown_tail_certain) {
   answer.address = "n1:8485";
   answer.state.disk = kFirstDisk;
   answer.state.configuration.bytes = encode(pair_with_ballot());
-  const Verdict verdict{kFirstBallot, kFirstDisk};
+  const BallotVerdict verdict{kFirstBallot, kFirstDisk};
   EXPECT_FALSE(choose_log({answer}).value());
   EXPECT_TRUE(choose_log({answer}, verdict).value());
   answer.state.tail_certain = false;
