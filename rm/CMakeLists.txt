@@ -19,6 +19,7 @@ varve_library(rm
   SOURCES
     canonical_copier.cc
     completed_applications.cc
+    documents.cc
     encoder.cc
     image_loader.cc
     image_sections.cc

@@ -71,6 +71,9 @@ void ImageLoader::declare(ImageSource& source) {
       case kReservationsSection:
         take(reservations_, key_in<schema::rm::Reservation, ReservationKey>);
         break;
+      case kDocumentsSection:
+        take(documents_, key_in<schema::rm::Document, DocumentKey>);
+        break;
       default:
         break;  // the source refuses it when it is required
     }
@@ -105,7 +108,8 @@ Result<void> ImageLoader::finish(RmTables& tables) {
   TRY(attempts_.finish(tables.attempts));
   TRY(tokens_.finish(tables.tokens));
   TRY(master_keys_.finish(tables.master_keys));
-  return reservations_.finish(tables.reservations);
+  TRY(reservations_.finish(tables.reservations));
+  return documents_.finish(tables.documents);
 }
 
 }  // namespace varve

@@ -29,6 +29,7 @@ class ImageLoader {
   MapLoader<TokenKey> tokens_;
   MapLoader<MasterKeyKey> master_keys_;
   MapLoader<ReservationKey> reservations_;
+  MapLoader<DocumentKey> documents_;
 };
 
 }  // namespace varve

@@ -62,6 +62,9 @@ void save_sections(std::shared_ptr<const RmView> view, ImageSink& sink) {
                                       view->master_keys);
   save_section<schema::rm::Reservation>(sink, kReservationsSection, "reservations",
                                         view->reservations);
+  // Without this section older versions load the image, and get the same digest of the state.
+  if (view->documents.size() > 0)
+    save_section<schema::rm::Document>(sink, kDocumentsSection, "documents", view->documents);
 }
 
 }  // namespace varve

@@ -35,6 +35,7 @@ struct AttemptKey {
 
 using TokenKey = std::uint32_t;      // sequence number
 using MasterKeyKey = std::uint32_t;  // key id
+using DocumentKey = std::string;     // name
 
 struct ReservationKey {
   std::string plan;

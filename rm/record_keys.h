@@ -34,5 +34,9 @@ inline MasterKeyKey key_of(schema::rm::MasterKey::Reader reader) {
 inline ReservationKey key_of(schema::rm::Reservation::Reader reader) {
   return reservation_key(reader);
 }
+inline DocumentKey key_of(schema::rm::Document::Reader reader) {
+  const auto name = reader.getName();
+  return {name.begin(), name.size()};
+}
 
 }  // namespace varve

@@ -34,6 +34,7 @@ struct Operation @0xc9e4a1b7d2f35862 {
     incrementEpoch @15 :EpochIncrement;
     storeVersion @16 :Version;
     deleteStore @17 :Void;
+    storeDocument @18 :Document;             # replaces the one of that name
   }
 }
 
@@ -251,6 +252,13 @@ struct Reservation @0xe6f8cca7b5d69a7a {
 struct ProxyCa @0xf7a9ddb8c6e7ab7b {
   certificate @0 :Data;
   privateKey @1 :Data $Varve.secret;
+}
+
+struct Document @0x99cbffdae8a9cd7d {
+  # A part of the state that is always stored whole, such as YARN's node labels.
+  name @0 :Text;
+  summary @1 :Text;                          # for people
+  original @2 :Data $Varve.secret;
 }
 
 struct Meta @0x88baeec9d7f8bc7c {

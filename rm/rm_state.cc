@@ -101,6 +101,8 @@ void RmState::apply(const PreparedOperation& operation, Reply& reply) {
       return;
     case Operation::DELETE_STORE:
       return replace_tables(std::make_unique<RmTables>());
+    case Operation::STORE_DOCUMENT:
+      return tables.documents.put(operation.document, operation.record);
   }
   CHECK(false, static_cast<unsigned>(operation.kind));
 }

@@ -31,6 +31,7 @@ struct RmTables {
   PersistentMap<TokenKey, Bytes> tokens;
   PersistentMap<MasterKeyKey, Bytes> master_keys;
   PersistentMap<ReservationKey, Bytes> reservations;
+  PersistentMap<DocumentKey, Bytes> documents;
   RmMeta meta;
 
   // Calls visit(map) for each of the maps.
@@ -41,6 +42,7 @@ struct RmTables {
     visit(tokens);
     visit(master_keys);
     visit(reservations);
+    visit(documents);
   }
 };
 
@@ -53,6 +55,7 @@ struct RmView : StateView {
         tokens(tables.tokens.freeze()),
         master_keys(tables.master_keys.freeze()),
         reservations(tables.reservations.freeze()),
+        documents(tables.documents.freeze()),
         meta(tables.meta) {}
 
   const FrozenMap<ApplicationKey, Bytes> applications;
@@ -60,6 +63,7 @@ struct RmView : StateView {
   const FrozenMap<TokenKey, Bytes> tokens;
   const FrozenMap<MasterKeyKey, Bytes> master_keys;
   const FrozenMap<ReservationKey, Bytes> reservations;
+  const FrozenMap<DocumentKey, Bytes> documents;
   const RmMeta meta;
 };
 

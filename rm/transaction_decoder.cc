@@ -119,6 +119,9 @@ bool TransactionDecoder::prepare(Operation::Reader operation, CanonicalCopier& c
       return operation.hasStoreVersion();
     case Operation::DELETE_STORE:
       return true;
+    case Operation::STORE_DOCUMENT:
+      prepared.document = key_of(operation.getStoreDocument());
+      return store(operation.hasStoreDocument(), operation.getStoreDocument());
   }
   return false;
 }

@@ -23,6 +23,7 @@ struct PreparedOperation {
   ReservationKey reservation;
   rm::IncrementEpoch epoch;
   rm::Version version;
+  DocumentKey document;
 };
 
 class TransactionDecoder {

@@ -5,6 +5,8 @@
 #include <random>
 #include <thread>
 
+#include "base/bytes.h"
+#include "rm/documents.h"
 #include "rm/encoder.h"
 #include "rm/image_sections.h"
 #include "rm/rm_state.h"
@@ -48,6 +50,22 @@ TEST(RmImage, of_an_empty_state_has_the_record_of_meta) {
   submit(loaded, everything());
   ASSERT_TRUE(load(loaded, image));
   EXPECT_EQ(snapshot_of(*loaded.view()).value(), Snapshot{});
+}
+
+TEST(RmImage, has_the_last_document_of_each_name_until_the_store_is_deleted) {
+  RmState state;
+  for (const auto& [name, original] : {std::pair("a", "old"), {"b", "other"}, {"a", "new"}}) {
+    const std::string transaction = document_transaction(name, "", original);
+    const std::vector<std::byte> words(as_bytes(transaction).begin(), as_bytes(transaction).end());
+    ASSERT_FALSE(RmState::refused(state.apply(TxId{1}, words)));
+  }
+  RmState loaded;
+  ASSERT_TRUE(load(loaded, save(state)));
+  EXPECT_EQ(original_of_document(*loaded.view(), "a"), "new");
+  EXPECT_EQ(original_of_document(*loaded.view(), "b"), "other");
+  EXPECT_EQ(original_of_document(*loaded.view(), "c"), "");
+  submit(loaded, {DeleteStore{}});
+  EXPECT_FALSE(save(loaded).contains(kDocumentsSection));
 }
 
 TEST(RmImage, is_divided_by_the_number_of_records_alone) {

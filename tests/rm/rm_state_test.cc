@@ -238,8 +238,8 @@ TEST_F(RmStateTest, refuses_operations_of_an_unknown_kind) {
   list[0].setDeleteStore();
   auto data = capnp::toAny(list[0]).getDataSection();
   for (kj::byte& byte : data)
-    if (byte == std::variant_size_v<Operation> - 1) byte++;
-  ASSERT_EQ(static_cast<unsigned>(list[0].which()), std::variant_size_v<Operation>);
+    if (byte == std::variant_size_v<Operation> - 1) byte += 2;
+  ASSERT_EQ(static_cast<unsigned>(list[0].which()), schema::rm::Operation::STORE_DOCUMENT + 1u);
   apply(StoreApplication{sample_application(1)});
   const auto segment = message.getSegmentsForOutput()[0];
   EXPECT_TRUE(RmState::refused(

@@ -48,7 +48,8 @@ TEST_F(CompiledSchemaTest, describes_the_transaction) {
 TEST_F(CompiledSchemaTest, names_the_operations_in_the_order_of_the_variant) {
   const auto operations =
       loader_->get(capnp::typeId<schema::rm::Operation>()).asStruct().getUnionFields();
-  ASSERT_EQ(operations.size(), std::variant_size_v<rm::Operation>);
+  ASSERT_EQ(operations.size(), std::variant_size_v<rm::Operation> + 1);
+  EXPECT_STREQ(operations[operations.size() - 1].getProto().getName().cStr(), "storeDocument");
 }
 
 TEST_F(CompiledSchemaTest, marks_key_material_as_secret) {
