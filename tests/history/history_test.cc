@@ -71,6 +71,14 @@ TEST_F(PastTest, explain_names_writer_operation_and_changed_fields) {
   EXPECT_EQ(printed.lines().back(), "  appattempt_7_0001_000002 is removed by removeApplication");
 }
 
+TEST_F(PastTest, explain_takes_the_ids_of_jobs_and_containers) {
+  rm_.write(rm::StoreApplication{{.id = {7, 1}}});
+  rm_.write(rm::StoreAttempt{{.id = {{7, 1}, 2}}});
+  EXPECT_THAT(rm_.explain({"job_7_0001"}).out, HasSubstr("by storeApplication"));
+  for (const char* container : {"container_7_0001_02_000009", "container_e03_7_0001_02_000001"})
+    EXPECT_THAT(rm_.explain({container}).out, HasSubstr("by storeAttempt")) << container;
+}
+
 TEST_F(PastTest, explain_tells_that_a_secret_has_changed_and_hides_it) {
   for (const std::byte fill : {std::byte{0xab}, std::byte{0xcd}})
     rm_.write(rm::StoreMasterKey{{.id = 1, .key = rm::Data(2, fill)}});

@@ -2,22 +2,14 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
-
 #include "rm/rm.capnp.h"
 #include "tools/history/state_sections.h"
+#include "tools/view/yarn_name.h"
 #include "varve/detail/key_text.h"
 
 namespace varve {
 
 namespace {
-
-std::string without_yarn_name(std::string key) {
-  const bool is_application = key.starts_with("application_");
-  if (!is_application && !key.starts_with("appattempt_")) return key;
-  std::ranges::replace(key, '_', '/');
-  return (is_application ? "applications" : "attempts") + key.substr(key.find('/'));
-}
 
 template <typename... Parts>
 bool is_key_of(std::string_view section, std::string_view key, Parts&... parts) {
@@ -43,7 +35,7 @@ RecordLookup lookup_meta(RmState& state) {
 }  // namespace
 
 Result<RecordLookup> find_rm_record(RmState& state, std::string_view key) {
-  const std::string path = without_yarn_name(std::string(key));
+  const std::string path = key_of_yarn_name(std::string(key));
   if (ApplicationKey k; is_key_of("applications", path, k.cluster_timestamp, k.id))
     return lookup_in<schema::rm::Application>(state, &RmView::applications, k);
   if (AttemptKey k; is_key_of("attempts", path, k.cluster_timestamp, k.application_id, k.number))
@@ -54,6 +46,8 @@ Result<RecordLookup> find_rm_record(RmState& state, std::string_view key) {
     return lookup_in<schema::rm::MasterKey>(state, &RmView::master_keys, k);
   if (ReservationKey k; is_key_of("reservations", path, k.plan, k.cluster_timestamp, k.id))
     return lookup_in<schema::rm::Reservation>(state, &RmView::reservations, k);
+  if (DocumentKey k; is_key_of("documents", path, k))
+    return lookup_in<schema::rm::Document>(state, &RmView::documents, k);
   if (path == "meta") return lookup_meta(state);
   return fail(ErrorCode::kInvalidArgument,
               fmt::format("\"{}\" is no key; expected {}", key, kRmKeyForms));

@@ -10,7 +10,7 @@ namespace varve {
 
 inline constexpr char kRmKeyForms[] =
     "application_TIME_ID, appattempt_TIME_ID_NUMBER, delegation_tokens/NUMBER, delegation_keys/ID, "
-    "reservations/PLAN/TIME/ID or meta";
+    "reservations/PLAN/TIME/ID, documents/NAME, the id of a job or a container, or meta";
 
 // The keys are YARN's names, or SECTION/KEY:
 //

@@ -5,8 +5,8 @@
 #include "base/result.h"
 #include "base/text/utf8.h"
 #include "tools/image/image_section.h"
-#include "tools/image/rm_rules.h"
 #include "tools/view/filter_check.h"
+#include "tools/view/yarn_name.h"
 
 namespace varve {
 

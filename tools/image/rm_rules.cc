@@ -1,9 +1,5 @@
 #include "tools/image/rm_rules.h"
 
-#include <sstream>
-
-#include "tools/view/element.h"
-
 namespace varve {
 
 std::vector<std::string> rm_rules(std::uint64_t type_id) {
@@ -24,22 +20,11 @@ std::vector<std::string> rm_rules(std::uint64_t type_id) {
       return {"key id"};
     case 0xe6f8cca7b5d69a7a:  // Reservation
       return {"key plan clusterTimestamp id"};
+    case 0x99cbffdae8a9cd7d:  // Document
+      return {"key name"};
     default:
       return {};
   }
-}
-
-std::string key_of_yarn_name(const std::string& name) {
-  const bool is_application = name.starts_with("application_");
-  if (!is_application && !name.starts_with("appattempt_")) return name;
-  std::string key = is_application ? "applications" : "attempts";
-  std::istringstream parts(name.substr(name.find('_') + 1));
-  for (std::string part; std::getline(parts, part, '_');) {
-    const auto number = number_from_text<std::uint64_t>(part);
-    if (!number) return name;
-    key.append("/").append(std::to_string(*number));
-  }
-  return key;
 }
 
 }  // namespace varve

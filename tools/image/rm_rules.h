@@ -11,8 +11,4 @@ namespace varve {
 // Empty for a type of another schema.
 std::vector<std::string> rm_rules(std::uint64_t type_id);
 
-// "applications/1700000000000/7" for YARN's name "application_1700000000000_0007", and the same for
-// attempts. Any other text stays as it is.
-std::string key_of_yarn_name(const std::string& name);
-
 }  // namespace varve
