@@ -14,6 +14,14 @@ using BackEndOpener = Result<std::shared_ptr<Store>> (*)(const StoreAddress&);
 // The only name that a module exports.
 extern "C" [[gnu::visibility("default")]] const BackEndOpener varve_store_opener;
 
+// A server of ZooKeeper keeps its last 500 requests in memory, and drops the connection at one
+// above 1 MB.
+inline constexpr StoreTraits kZooKeeperTraits{.object_bytes_max = std::size_t{128} << 10,
+                                              .lease = std::chrono::seconds(2),
+                                              .poll_interval = std::chrono::milliseconds(100),
+                                              .budget_bytes = std::uint64_t{256} << 20};
+inline constexpr StoreTraits kHdfsTraits{.poll_interval = std::chrono::milliseconds(100)};
+
 // An empty variable counts as a missing one.
 inline std::string environment_or(const char* name, const std::string& otherwise = "") {
   const char* value = std::getenv(name);

@@ -7,6 +7,7 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "base/bytes.h"
 
@@ -42,6 +43,11 @@ class FieldReader {
     return field.empty() ? 0 : load_as<std::uint64_t>(as_bytes(field));
   }
   std::string_view bytes() { return take(number()); }
+  std::vector<std::string> texts() {
+    std::vector<std::string> all;
+    for (auto count = number(); count > 0 && !cut_; count--) all.emplace_back(bytes());
+    return all;
+  }
 
   bool is_cut() const { return cut_; }
   // All bytes were read, and none was missing.

@@ -129,6 +129,26 @@ NATIVE(jbyteArray, events, jlong handle) {
       env, [&] { return varve::Result<std::string>(journal(handle).events().take()); });
 }
 
+NATIVE(jbyteArray, storeCalls, jlong handle) {
+  return answer<jbyteArray>(
+      env, [&] { return varve::Result<std::string>(journal(handle).store_calls().take()); });
+}
+
+NATIVE(void, storeAnswer, jlong handle, jlong number, jbyteArray bytes) {
+  answer(env, [&] {
+    journal(handle).store_calls().answer(static_cast<std::uint64_t>(number), from_java(env, bytes));
+    return varve::Result<void>();
+  });
+}
+
+NATIVE(jbyteArray, document, jlong handle, jbyteArray name) {
+  return answer<jbyteArray>(env, [&] { return journal(handle).document(from_java(env, name)); });
+}
+
+NATIVE(void, keepLease, jlong handle) {
+  answer(env, [&] { return journal(handle).keep_lease(); });
+}
+
 NATIVE(jobjectArray, changes, jlong handle) {
   return answer<jobjectArray>(env, [&] { return journal(handle).changes(); });
 }

@@ -5,6 +5,8 @@
 #include <type_traits>
 
 #include "hadoop/native/fields.h"
+#include "rm/documents.h"
+#include "rm/encoder.h"
 
 namespace varve::hadoop {
 namespace {
@@ -94,22 +96,35 @@ class OperationReader {
   FieldReader& fields_;
 };
 
+tl::unexpected<Error> malformed_operation(std::uint64_t kind, std::size_t bytes) {
+  return fail(ErrorCode::kInvalidArgument,
+              fmt::format("an operation of kind {} in {} bytes is malformed: use the native "
+                          "library that came with this jar",
+                          kind, bytes));
+}
+
 }  // namespace
 
-Result<rm::Transaction> read_operations(std::string_view bytes) {
+Result<void> with_transaction(std::string_view bytes, const std::function<void(Bytes)>& use) {
+  constexpr std::uint64_t kDocument = std::variant_size_v<rm::Operation>;
+  if (FieldReader document(bytes); document.number() == kDocument) {
+    const std::string_view name = document.bytes();
+    const std::string_view summary = document.bytes();
+    const std::string_view original = document.bytes();
+    if (!document.is_complete()) return malformed_operation(kDocument, bytes.size());
+    use(as_bytes(std::string_view(document_transaction(name, summary, original))));
+    return {};
+  }
   FieldReader fields(bytes);
   rm::Transaction operations;
   do {
     const std::uint64_t kind = fields.number();
     auto operation = OperationReader(fields).operation(kind);
-    if (!operation || fields.is_cut())
-      return fail(ErrorCode::kInvalidArgument,
-                  fmt::format("an operation of kind {} in {} bytes is malformed: use the native "
-                              "library that came with this jar",
-                              kind, bytes.size()));
+    if (!operation || fields.is_cut()) return malformed_operation(kind, bytes.size());
     operations.push_back(*std::move(operation));
   } while (!fields.is_complete());
-  return operations;
+  use(EncodedTransaction(operations).bytes());
+  return {};
 }
 
 }  // namespace varve::hadoop

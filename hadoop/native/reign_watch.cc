@@ -2,13 +2,14 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <thread>
 
 namespace varve::hadoop {
 namespace {
 constexpr std::chrono::milliseconds kLookInterval(100);
-// The nodes let another replica lead after the same time.
-constexpr std::chrono::milliseconds kWithoutHoldMax(2000);
+// The others let another replica lead after a lease. The time without a hold is at least this.
+constexpr std::chrono::milliseconds kWithoutHoldMin(2000);
 }  // namespace
 
 void ReignWatch::on_active(Reign reign) {
@@ -27,24 +28,24 @@ void ReignWatch::on_standby(const Error& why) {
 void ReignWatch::run(Replica& replica, const std::stop_token& stop) {
   while (!stop.stop_requested()) {
     std::this_thread::sleep_for(kLookInterval);
-    const std::optional<Error> why = reason_to_end();
+    const std::optional<Error> why = reason_to_end(replica.status().lease);
     if (!why) continue;
     on_standby(*why);
     if (auto left = replica.step_down(); !left) events_.log(LogLevel::kInfo, left.error().text());
   }
 }
 
-std::optional<Error> ReignWatch::reason_to_end() {
+std::optional<Error> ReignWatch::reason_to_end(std::chrono::milliseconds lease) {
   const std::lock_guard lock(mutex_);
   if (!reign_) return std::nullopt;
   if (events_.unattended_for() > pause_max_)
     return Error(ErrorCode::kNotActive,
                  fmt::format("the JVM stood still for more than {} ms", pause_max_.count()));
   looks_without_hold_ = reign_->holds() ? 0 : looks_without_hold_ + 1;
-  if (looks_without_hold_ * kLookInterval > kWithoutHoldMax)
+  const std::chrono::milliseconds allowed = std::max(lease, kWithoutHoldMin);
+  if (looks_without_hold_ * kLookInterval > allowed)
     return Error(ErrorCode::kNotActive,
-                 fmt::format("no majority of the journal nodes has answered for {} ms",
-                             kWithoutHoldMax.count()));
+                 fmt::format("the journal has not confirmed this reign for {} ms", allowed.count()));
   return std::nullopt;
 }
 

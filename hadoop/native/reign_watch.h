@@ -27,7 +27,7 @@ class ReignWatch {
   void run(Replica& replica, const std::stop_token& stop);
 
  private:
-  std::optional<Error> reason_to_end();
+  std::optional<Error> reason_to_end(std::chrono::milliseconds lease);
 
   EventQueue& events_;
   const std::chrono::milliseconds pause_max_;

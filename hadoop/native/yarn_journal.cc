@@ -5,7 +5,8 @@
 #include "hadoop/native/operation_reader.h"
 #include "hadoop/native/state_changes.h"
 #include "journal/admin/quorum_format.h"
-#include "rm/encoder.h"
+#include "journal/kinds/journal_kind.h"
+#include "rm/documents.h"
 
 namespace varve::hadoop {
 
@@ -13,6 +14,9 @@ YarnJournal::YarnJournal(YarnSettings settings)
     : settings_(std::move(settings)), watch_(events_, settings_.pause_max) {
   settings_.options.log = [this](LogLevel level, std::string_view line) {
     events_.log(level, line);
+  };
+  settings_.options.stores = [calls = store_calls_](const StoreAddress& address) {
+    return open_java_store(calls, address);
   };
   settings_.node.log = settings_.options.log;
   settings_.roles.active = [this](Reign reign) { watch_.on_active(std::move(reign)); };
@@ -35,7 +39,8 @@ Result<void> YarnJournal::format() {
                                       .seams = {.disk_threads = 1, .worker_threads = 1},
                                       .tls = settings_.options.tls}));
   TRY(loop->ask<Configuration>([&]() -> kj::Promise<Result<Configuration>> {
-    return format_quorum(loop->seams(), url, {}, settings_.options.quorum_patience);
+    return format_quorum(loop->seams(), url, {.lease = settings_.lease},
+                         settings_.options.quorum_patience);
   }));
   return ok();
 }
@@ -43,6 +48,10 @@ Result<void> YarnJournal::format() {
 Result<void> YarnJournal::follow() {
   if (following_) return ok();
   state_.reset();
+  ASSIGN_OR_RETURN(const JournalUrl url, parse_journal_url(settings_.options.journal));
+  if (!quorum_ && kind_of(url).traits().has_nodes) {
+    ASSIGN_OR_RETURN(quorum_, QuorumWatch::start(url, settings_.options.tls));
+  }
   ASSIGN_OR_RETURN(auto replica, Replica::start(settings_.options, settings_.roles, state_));
   const std::lock_guard lock(mutex_);
   if (closed_) return fail(ErrorCode::kClosed, "the journal is closed");
@@ -78,16 +87,26 @@ Result<void> YarnJournal::resign(Epoch reign) {
 
 Result<void> YarnJournal::submit(Epoch reign, std::uint64_t number, std::string_view operations) {
   TRY(check_following());
-  ASSIGN_OR_RETURN(const rm::Transaction typed, read_operations(operations));
-  EncodedTransaction transaction(typed);
-  gate_->submit(reign, number, transaction.bytes());
-  return ok();
+  return with_transaction(operations, [&](Bytes bytes) { gate_->submit(reign, number, bytes); });
+}
+
+Result<View> YarnJournal::all_applied() {
+  TRY(check_following());
+  return replica_->view(AtLeast{replica_->status().applied, settings_.options.quorum_patience});
+}
+
+Result<std::string> YarnJournal::document(const std::string& name) {
+  ASSIGN_OR_RETURN(const View now, all_applied());
+  return original_of_document(now.as<RmView>(), name);
+}
+
+Result<void> YarnJournal::keep_lease() {
+  TRY(check_following());
+  return quorum_ && settings_.lease.count() > 0 ? quorum_->keep_lease(settings_.lease) : ok();
 }
 
 Result<std::vector<std::string>> YarnJournal::changes() {
-  TRY(check_following());
-  const AtLeast all_applied{replica_->status().applied, settings_.options.quorum_patience};
-  ASSIGN_OR_RETURN(View now, replica_->view(all_applied));
+  ASSIGN_OR_RETURN(View now, all_applied());
   if (now.state() == shown_.state()) return std::vector<std::string>();
   auto pieces = state_changes(shown_.state() ? &shown_.as<RmView>() : nullptr, now.as<RmView>());
   shown_ = std::move(now);
@@ -104,6 +123,12 @@ Result<std::string> YarnJournal::gauges() {
       .number(status.behind.transactions);
   out.number(view.as<RmView>().applications.size()).number(view.as<RmView>().tokens.size());
   out.number(status.checkpoint.transactions_since).number(status.checkpoint.failed);
+  out.number(status.backup.age.count()).number(status.backup.failed);
+  if (quorum_) {
+    ASSIGN_OR_RETURN(const QuorumGauges copies, quorum_->gauges(settings_.node.name));
+    out.number(node_ && copies.node_votes).number(copies.voters).number(copies.sound_voters);
+    out.number(copies.survivable_failures).number(status.copies.arbiter_ready);
+  }
   return out.take();
 }
 

@@ -13,8 +13,10 @@
 #include <vector>
 
 #include "hadoop/native/event_queue.h"
+#include "hadoop/native/quorum_watch.h"
 #include "hadoop/native/reign_gate.h"
 #include "hadoop/native/reign_watch.h"
+#include "hadoop/native/store_calls.h"
 #include "hadoop/native/yarn_settings.h"
 #include "rm/rm_state.h"
 
@@ -37,11 +39,19 @@ class YarnJournal {
   // Without an error here, the answer comes as an event with that number.
   Result<void> submit(Epoch reign, std::uint64_t number, std::string_view operations);
   EventQueue& events() { return events_; }
+  // Java must answer these from before follow() until after close().
+  StoreCalls& store_calls() { return *store_calls_; }
 
   // Returns what was applied since the last call: see state_changes().
   Result<std::vector<std::string>> changes();
   // The next changes() returns the whole state.
   void forget() { shown_ = {}; }
+
+  // As of all that is applied here. Empty: there is no such document.
+  Result<std::string> document(const std::string& name);
+
+  // Gives a quorum the lease of the settings, if they have one. Errors: see QuorumWatch.
+  Result<void> keep_lease();
 
   // The numbers that VarveMetrics.java shows.
   Result<std::string> gauges();
@@ -53,9 +63,11 @@ class YarnJournal {
  private:
   explicit YarnJournal(YarnSettings settings);
   Result<void> check_following() const;
+  Result<View> all_applied();
 
   YarnSettings settings_;
   EventQueue events_;
+  const std::shared_ptr<StoreCalls> store_calls_ = std::make_shared<StoreCalls>();
   ReignWatch watch_;
   RmState state_;
   std::unique_ptr<EmbeddedNode> node_;
@@ -65,6 +77,7 @@ class YarnJournal {
   std::atomic<bool> following_ = false;  // the members below are there
   std::unique_ptr<Replica> replica_;
   std::unique_ptr<ReignGate> gate_;
+  std::unique_ptr<QuorumWatch> quorum_;  // null: the journal has no nodes
   View shown_;
   std::jthread watching_;
 };

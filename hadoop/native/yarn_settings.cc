@@ -6,21 +6,12 @@
 #include "journal/journal_url.h"
 
 namespace varve::hadoop {
-namespace {
-
-std::vector<std::string> read_names(FieldReader& in) {
-  std::vector<std::string> names;
-  for (auto count = in.number(); count > 0 && !in.is_cut(); count--) names.emplace_back(in.bytes());
-  return names;
-}
-
-}  // namespace
 
 Result<YarnSettings> YarnSettings::read(std::string_view bytes) {
   using Elector = ReplicaOptions::Elector;
   FieldReader in(bytes);
   YarnSettings settings;
-  auto& [options, roles, node, pause] = settings;
+  auto& [options, roles, node, pause, lease] = settings;
   options.journal = in.bytes();
   options.image_directory = in.bytes();
   options.writer_name = node.name = in.bytes();
@@ -41,7 +32,11 @@ Result<YarnSettings> YarnSettings::read(std::string_view bytes) {
   node.http = in.bytes();
   node.allow_insecure = in.number() != 0;
   node.tls = options.tls;
-  node.writers = node.readers = node.admins = read_names(in);
+  node.writers = node.readers = node.admins = in.texts();
+  options.arbiter = in.bytes();
+  options.store_lease = lease = std::chrono::milliseconds(in.number());
+  options.backup = in.bytes();
+  options.backup_interval = std::chrono::milliseconds(in.number());
   if (!in.is_complete())
     return fail(ErrorCode::kInvalidArgument,
                 "the native library does not belong to this jar");

@@ -17,6 +17,7 @@ struct YarnSettings {
   ReplicaOptions roles;
   EmbeddedNodeOptions node;  // without `listen` there is no node
   std::chrono::milliseconds pause_max{0};
+  std::chrono::milliseconds lease{0};  // 0: the journal keeps the one that it has
 };
 
 }  // namespace varve::hadoop

@@ -209,7 +209,7 @@ class HdfsStore final : public Store {
       nodes_.push_back(std::make_unique<NameNodeClient>(http_, host, address_.tls));
   }
 
-  StoreTraits traits() const override { return {.poll_interval = 100ms}; }
+  StoreTraits traits() const override { return kHdfsTraits; }
 
   Result<void> create(const std::string& name, Bytes bytes) override {
     return call<void>("creating", name,

@@ -16,8 +16,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-// A server keeps its last 500 requests in memory, and drops the connection at one above 1 MB.
-constexpr std::size_t kNodeBytesMax = std::size_t{128} << 10;
+constexpr std::size_t kNodeBytesMax = kZooKeeperTraits.object_bytes_max;
 // The client leaves a silent server after two thirds of this time.
 constexpr auto kSessionTime = 4s;
 
@@ -57,12 +56,7 @@ class ZkStore final : public Store {
       servers_ += (servers_.empty() ? "" : ",") + with_default_port(host, 2181);
   }
 
-  StoreTraits traits() const override {
-    return {.object_bytes_max = kNodeBytesMax,
-            .lease = 2s,
-            .poll_interval = 100ms,
-            .budget_bytes = std::uint64_t{256} << 20};
-  }
+  StoreTraits traits() const override { return kZooKeeperTraits; }
 
   Result<void> create(const std::string& name, Bytes bytes) override {
     TRY(in_store(address_, "creating", name, may_write(bytes)));

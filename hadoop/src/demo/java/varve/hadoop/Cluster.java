@@ -1,6 +1,7 @@
 package varve.hadoop;
 
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.io.OutputStream;
 import java.net.InetSocketAddress;
 import java.net.Socket;
@@ -12,43 +13,59 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import org.apache.hadoop.conf.Configuration;
 import org.apache.hadoop.fs.CommonConfigurationKeys;
 import org.apache.hadoop.util.StringUtils;
 import org.apache.hadoop.yarn.conf.YarnConfiguration;
 import org.apache.hadoop.yarn.server.resourcemanager.ResourceManager;
 import org.apache.hadoop.yarn.server.resourcemanager.recovery.RMStateStore;
+import org.apache.zookeeper.server.ZooKeeperServerMain;
 
-/** The processes of three ResourceManagers, and of ZooKeeper if the site uses it. */
+/** The processes of the ResourceManagers, of ZooKeeper if the site uses it, and of others. */
 final class Cluster implements AutoCloseable {
   interface StoreUser<T> {
     T use(RMStateStore store) throws Exception;
   }
 
   final Configuration site;
+  final SetUp setUp;
   final boolean usesVarve;
+  final List<String> ids;
+  final List<String> zooKeeperOptions = new ArrayList<>();
+  final List<String> zooKeeperSettings = new ArrayList<>();
   final List<String> jvmOptions = new ArrayList<>();
   Class<?> program = ResourceManager.class;
-  private final Path directory;
+  final Path directory;
   private final Map<String, Process> processes = new ConcurrentHashMap<>();
 
-  Cluster(Path parent, boolean usesVarve, int completedMax) throws Exception {
+  /** Without Varve only the number of ResourceManagers follows the set-up. */
+  Cluster(Path parent, SetUp setUp, boolean usesVarve, int completedMax) throws Exception {
+    this.setUp = setUp;
     this.usesVarve = usesVarve;
-    directory = Files.createDirectory(parent.resolve(usesVarve ? "varve" : "zookeeper"));
-    site = usesVarve ? Site.withVarve(directory) : Site.withZooKeeper();
+    directory = Files.createDirectory(parent.resolve(usesVarve ? "" + setUp : "ZKRMStateStore"));
+    site =
+        usesVarve
+            ? Site.withVarve(setUp, directory, Site.freeAddress())
+            : Site.withZooKeeper(setUp, Site.freeAddress());
+    ids = Site.ids(site);
+    if (hasNodes()) {
+      Site.secure(site, directory.resolve("certificates"));
+    }
     site.setInt(YarnConfiguration.RM_MAX_COMPLETED_APPLICATIONS, completedMax);
     jvmOptions.add("--add-opens=java.base/java.lang=ALL-UNNAMED");
     jvmOptions.addAll(StringUtils.getStringCollection(System.getenv("RM_OPTIONS"), " "));
     Runtime.getRuntime().addShutdownHook(new Thread(this::close));
-    if (!usesVarve) {
-      startZooKeeper();
-    }
+  }
+
+  boolean hasNodes() {
+    return usesVarve && setUp != SetUp.ZK;
   }
 
   /** Opens the store in this process, before the ResourceManagers run. */
   <T> T withStore(StoreUser<T> user) throws Exception {
-    List<String> nodes = usesVarve ? Site.IDS : Collections.emptyList();
-    writeSite();
+    List<String> nodes = hasNodes() ? ids : Collections.emptyList();
+    prepare();
     for (String id : nodes) {
       launch(id, Tool.class.getName(), "-D" + YarnConfiguration.RM_HA_ID + "=" + id, "node");
     }
@@ -65,11 +82,11 @@ final class Cluster implements AutoCloseable {
   }
 
   void startAll() throws Exception {
-    writeSite();
-    for (String id : Site.IDS) {
+    prepare();
+    for (String id : ids) {
       start(id);
     }
-    for (String id : Site.IDS) {
+    for (String id : ids) {
       awaitStart(id);
     }
   }
@@ -85,10 +102,27 @@ final class Cluster implements AutoCloseable {
     awaitPort(id, YarnConfiguration.RM_ADMIN_ADDRESS + "." + id);
   }
 
+  /** As an administrator does before each step of an upgrade. */
+  void awaitSafeToStop(String id) throws Exception {
+    if (usesVarve) {
+      ToolRun.of(Site.of(site, id), "ha", "safe-to-stop", "--timeout", "2m", id).check();
+    }
+  }
+
   /** Sends SIGKILL. */
   void kill(String name) {
     checkAlive(name);
     processes.get(name).destroyForcibly();
+  }
+
+  /** Sends SIGTERM, and waits for the end. */
+  void stop(String name) throws IOException {
+    try {
+      processes.get(name).destroy();
+      processes.get(name).waitFor(30, TimeUnit.SECONDS);
+    } catch (InterruptedException e) {
+      throw new InterruptedIOException("while " + name + " ends");
+    }
   }
 
   void signal(String name, String signal) throws Exception {
@@ -124,27 +158,39 @@ final class Cluster implements AutoCloseable {
     processes.values().forEach(Process::destroyForcibly);
   }
 
-  private void writeSite() throws IOException {
-    try (OutputStream out = Files.newOutputStream(directory.resolve("yarn-site.xml"))) {
-      site.writeXml(out);
+  /** The class path of all processes. It has the site. */
+  String classPath() {
+    return System.getProperty("java.class.path") + ":" + directory;
+  }
+
+  private void prepare() throws Exception {
+    // Hadoop reads the keys of its security before those of YARN.
+    for (String file : Arrays.asList("yarn-site.xml", "core-site.xml")) {
+      try (OutputStream out = Files.newOutputStream(directory.resolve(file))) {
+        site.writeXml(out);
+      }
+    }
+    boolean hasZooKeeper = site.get(CommonConfigurationKeys.ZK_ADDRESS) != null;
+    if (hasZooKeeper && !processes.containsKey("zookeeper")) {
+      startZooKeeper();
     }
   }
 
   private void startZooKeeper() throws Exception {
-    Path file =
-        Files.write(
-            directory.resolve("zoo.cfg"),
-            Arrays.asList(
-                "tickTime=2000",
-                "admin.enableServer=false",
-                "dataDir=" + directory.resolve("data"),
-                "clientPortAddress=127.0.0.1",
-                "clientPort=" + address(CommonConfigurationKeys.ZK_ADDRESS).getPort()));
-    launch("zookeeper", "org.apache.zookeeper.server.ZooKeeperServerMain", file.toString());
+    Collections.addAll(
+        zooKeeperSettings,
+        "tickTime=2000",
+        "admin.enableServer=false",
+        "dataDir=" + directory.resolve("data"),
+        "clientPortAddress=127.0.0.1",
+        "clientPort=" + address(CommonConfigurationKeys.ZK_ADDRESS).getPort());
+    Path file = Files.write(directory.resolve("zoo.cfg"), zooKeeperSettings);
+    Collections.addAll(zooKeeperOptions, ZooKeeperServerMain.class.getName(), file.toString());
+    launch("zookeeper", zooKeeperOptions.toArray(new String[0]));
     awaitPort("zookeeper", CommonConfigurationKeys.ZK_ADDRESS);
   }
 
-  private void awaitPort(String name, String key) throws Exception {
+  void awaitPort(String name, String key) throws Exception {
     Wait.until(
         name + " listens",
         50,
@@ -154,14 +200,15 @@ final class Cluster implements AutoCloseable {
         });
   }
 
-  private void launch(String name, String... arguments) throws IOException {
+  void launch(String name, String... arguments) throws IOException {
     List<String> command = new ArrayList<>();
     command.add(System.getProperty("java.home") + "/bin/java");
     command.addAll(jvmOptions);
     command.add("-Djava.io.tmpdir=" + directory);
     command.addAll(Arrays.asList(arguments));
     ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);
-    builder.environment().put("CLASSPATH", System.getProperty("java.class.path") + ":" + directory);
+    builder.environment().put("CLASSPATH", classPath());
+    builder.environment().put("JAVA_HOME", System.getProperty("java.home"));
     builder.redirectOutput(ProcessBuilder.Redirect.appendTo(log(name).toFile()));
     processes.put(name, builder.start());
   }

@@ -4,11 +4,18 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.Paths;
+import java.util.Arrays;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.Random;
+import java.util.stream.Collectors;
 import org.apache.hadoop.fs.FileUtil;
 
 /** The program behind hadoop/demo, which passes its options as properties. */
 public final class Demo {
+  private static final int COMPLETED = Integer.getInteger("demo.applications", 10);
+
   private Demo() {}
 
   public static void main(String[] arguments) throws IOException {
@@ -42,20 +49,66 @@ public final class Demo {
     } else if (Boolean.getBoolean("demo.rate")) {
       Rate.run(directory);
     } else if (Boolean.getBoolean("demo.compare")) {
-      long varve = kills(directory, true);
-      long zooKeeper = kills(directory, false);
-      System.out.printf(
-          "Varve %,d ms, ZooKeeper %,d ms: %.1f times sooner%n",
-          varve, zooKeeper, (double) zooKeeper / varve);
+      compare(directory);
+    } else if (Boolean.getBoolean("demo.zookeeper")) {
+      measure(directory, setUps().get(0), false);
     } else {
-      kills(directory, !Boolean.getBoolean("demo.zookeeper"));
+      for (SetUp setUp : setUps()) {
+        if (Boolean.getBoolean("demo.no-job")) {
+          measure(directory, setUp, true);
+        } else {
+          runJob(directory, setUp);
+        }
+      }
     }
   }
 
-  private static long kills(Path directory, boolean usesVarve) throws Exception {
-    int completed = Integer.getInteger("demo.applications", 10);
-    try (Cluster cluster = new Cluster(directory, usesVarve, Math.max(1000, completed))) {
-      return new Kills(cluster).run(completed, Integer.getInteger("demo.kills", 5));
+  private static List<SetUp> setUps() {
+    return Arrays.stream(System.getProperty("demo.set-up", "three").split(","))
+        .map(SetUp::named)
+        .distinct()
+        .collect(Collectors.toList());
+  }
+
+  private static void compare(Path directory) throws Exception {
+    Map<SetUp, Long> medians = new LinkedHashMap<>();
+    for (SetUp setUp : setUps()) {
+      medians.put(setUp, measure(directory, setUp, true));
+    }
+    long zooKeeper = measure(directory, setUps().get(0), false);
+    medians.forEach(
+        (setUp, varve) ->
+            System.out.printf(
+                "%-5s Varve %,d ms, ZooKeeper %,d ms: %.1f times sooner%n",
+                setUp, varve, zooKeeper, (double) zooKeeper / varve));
+  }
+
+  private static long measure(Path directory, SetUp setUp, boolean usesVarve) throws Exception {
+    try (Cluster cluster = new Cluster(directory, setUp, usesVarve, Math.max(1000, COMPLETED))) {
+      Kills kills = new Kills(cluster);
+      kills.start(COMPLETED, false);
+      return kills.run(Integer.getInteger("demo.kills", 5));
+    }
+  }
+
+  private static void runJob(Path directory, SetUp setUp) throws Exception {
+    try (Cluster cluster = new Cluster(directory, setUp, true, Math.max(1000, COMPLETED));
+        Kerberos kerberos = Boolean.getBoolean("demo.kerberos") ? new Kerberos(cluster) : null;
+        RunningJob job = new RunningJob(cluster)) {
+      Kills kills = new Kills(cluster);
+      kills.start(COMPLETED, true);
+      job.start();
+      if (kerberos != null) {
+        kerberos.takeTokens();
+      }
+      kills.run(Integer.getInteger("demo.kills", 2));
+      if (Boolean.getBoolean("demo.freeze")) {
+        Freeze.run(cluster, kills.nextVictim());
+      }
+      if (kerberos != null) {
+        kerberos.checkTokens();
+      }
+      job.finish();
     }
   }
 }

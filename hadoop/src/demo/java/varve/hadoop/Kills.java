@@ -29,30 +29,45 @@ final class Kills {
   private final Set<ApplicationId> accepted = new HashSet<>();
   private final List<Long> times = new ArrayList<>();
   private final List<Long> shares = new ArrayList<>();
+  private Set<ApplicationId> old;
 
   Kills(Cluster cluster) {
     this.cluster = cluster;
     client = new Submitter(cluster, 10, 60_000);
   }
 
-  /** Returns the median in milliseconds. */
-  long run(int completed, int kills) throws Exception {
+  /** Fills the store, and starts the ResourceManagers. */
+  void start(int completed, boolean besideNodeManager) throws Exception {
     System.out.printf(
-        "== Three ResourceManagers of Hadoop %s on %s, %,d completed applications%n",
-        VersionInfo.getVersion(), cluster.usesVarve ? "Varve" : "ZooKeeper", completed);
-    Set<ApplicationId> old = cluster.withStore(store -> fill(store, completed));
+        "== %d ResourceManagers of Hadoop %s on %s, %,d completed applications%n",
+        cluster.ids.size(),
+        VersionInfo.getVersion(),
+        cluster.usesVarve ? cluster.setUp.description : "ZKRMStateStore",
+        completed);
+    client.unmanaged = besideNodeManager;
+    old = cluster.withStore(store -> fill(store, completed));
     cluster.startAll();
     accepted.add(client.submit());
     System.out.println(client.active() + " is active");
+  }
+
+  /** Returns the active ResourceManager, as soon as the journal would go on without it. */
+  String nextVictim() throws Exception {
+    client.applications(YarnApplicationState.NEW); // finds the one that is active now
+    cluster.awaitSafeToStop(client.active());
+    return client.active();
+  }
+
+  /** Returns the median in milliseconds. */
+  long run(int kills) throws Exception {
     for (int i = 1; i <= kills; i++) {
-      Thread.sleep(1500 + completed / 10); // The JVM that was started last comes to rest.
       killActive(i);
     }
     if (!client.applications(YarnApplicationState.ACCEPTED).containsAll(accepted)
         || !client.applications(YarnApplicationState.FINISHED).equals(old)) {
       throw new IllegalStateException("the applications are not those that were accepted");
     }
-    System.out.printf("all %,d applications are there%n", accepted.size() + completed);
+    System.out.printf("all %,d applications are there%n", accepted.size() + old.size());
     if (cluster.usesVarve) {
       summarize("Varve's share", shares);
     }
@@ -74,8 +89,8 @@ final class Kills {
   }
 
   private void killActive(int number) throws Exception {
-    client.applications(YarnApplicationState.NEW); // finds the one that is active now
-    String victim = client.active();
+    String victim = nextVictim();
+    Thread.sleep(1500 + old.size() / 10); // The JVM that was started last comes to rest.
     Instant killedAt = Instant.now();
     cluster.kill(victim);
     accepted.add(client.submit());

@@ -43,7 +43,7 @@ final class Rate {
 
   private static Map<String, Double> measure(Path directory, boolean usesVarve) throws Exception {
     Map<String, Double> rates = new LinkedHashMap<>();
-    try (Cluster cluster = new Cluster(directory, usesVarve, 1000)) {
+    try (Cluster cluster = new Cluster(directory, SetUp.THREE, usesVarve, 1000)) {
       rates.put("updateApplicationState of the store", cluster.withStore(Rate::ofStore));
       cluster.site.setInt("yarn.scheduler.capacity.maximum-applications", 1_000_000);
       cluster.startAll();

@@ -4,41 +4,81 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
-import java.util.StringJoiner;
 import org.apache.hadoop.conf.Configuration;
+import org.apache.hadoop.fs.CommonConfigurationKeys;
 import org.apache.hadoop.yarn.conf.YarnConfiguration;
 
-/** The yarn-site.xml of three ResourceManagers on this machine. */
+/** The guide's yarn-site.xml for one machine: only hosts, ports and directories differ. */
 final class Site {
-  static final List<String> IDS = Arrays.asList("rm1", "rm2", "rm3");
+  private static final String VARVE = Settings.PREFIX;
+  private static final List<String> TLS_KEYS =
+      Arrays.asList("tls.certificate", "tls.key", "tls.authorities");
   // Below the ports of outgoing connections, so a port is still free when its process is back.
   private static int nextPort = 10_000 + new Random().nextInt(20_000);
 
   private Site() {}
 
-  static Configuration withVarve(Path directory) {
-    Configuration site = common();
-    site.set(YarnConfiguration.RM_STORE, VarveRMStateStore.class.getName());
-    site.set("yarn.resourcemanager.ha.automatic-failover.embedded", "false");
-    site.set("yarn.resourcemanager.ha.curator-leader-elector.enabled", "true");
-    site.set(Settings.PREFIX + "elector", "lease");
-    StringJoiner journal = new StringJoiner(",", "quorum://", "/yarn");
-    for (String id : IDS) {
-      String address = freeAddress();
-      journal.add(address);
-      site.set(Settings.PREFIX + "node.listen." + id, address);
-      site.set(Settings.PREFIX + "node.directory." + id, directory + "/" + id + "-node");
-      site.set(Settings.PREFIX + "image-directory." + id, directory + "/" + id + "-images");
+  /** Without TLS, until secure(). `zooKeeper` counts only in a set-up that has one. */
+  static Configuration withVarve(SetUp setUp, Path directory, String zooKeeper) {
+    Configuration site = onLoopback(setUp.keys());
+    if (site.get(CommonConfigurationKeys.ZK_ADDRESS) != null) {
+      site.set(CommonConfigurationKeys.ZK_ADDRESS, zooKeeper);
     }
-    site.set(Settings.PREFIX + "journal", journal.toString());
+    boolean hasNodes = site.get(VARVE + "node.listen") != null;
+    for (String id : ids(site)) {
+      site.set(VARVE + "image-directory." + id, directory + "/" + id + "-images");
+      if (hasNodes) {
+        String address = freeAddress();
+        site.set(VARVE + "node.listen." + id, address);
+        site.set(VARVE + "node.directory." + id, directory + "/" + id + "-node");
+        replace(site, VARVE + "journal", id + ".example.com:8485", address);
+      }
+    }
+    for (String key : Arrays.asList("image-directory", "node.listen", "node.directory")) {
+      site.unset(VARVE + key);
+    }
+    site.unset(VARVE + "node.clients");
+    TLS_KEYS.forEach(key -> site.unset(VARVE + key));
     return site;
   }
 
-  static Configuration withZooKeeper() {
-    return Tool.hadoopStore(common(), "zookeeper", freeAddress());
+  /** Gives the nodes the guide's keys for TLS, and certificates that the jar's tool makes. */
+  static void secure(Configuration site, Path directory) throws Exception {
+    Configuration guide = Guide.keys("Embedded nodes");
+    List<String> init = new ArrayList<>(Arrays.asList("cluster", "init", "--dir", "" + directory));
+    for (String id : ids(site)) {
+      String host = id + ".localhost";
+      init.add(host);
+      String listen = site.get(VARVE + "node.listen." + id);
+      replace(site, VARVE + "journal", listen, listen.replace("127.0.0.1", host));
+      for (String key : TLS_KEYS) {
+        String file = guide.get(VARVE + key).replace("/etc/varve", directory + "/" + host);
+        site.set(VARVE + key + "." + id, file);
+      }
+    }
+    String clients = VARVE + "node.clients";
+    site.set(clients, guide.get(clients).replace(".example.com", ".localhost"));
+    ToolRun.of(new Configuration(false), init.toArray(new String[0])).check();
+  }
+
+  /** The same ResourceManagers with ZKRMStateStore and YARN's own elector. */
+  static Configuration withZooKeeper(SetUp setUp, String zooKeeper) {
+    Configuration site = new Configuration(false);
+    for (Map.Entry<String, String> entry : onLoopback(setUp.keys())) {
+      if (!entry.getKey().matches(".*(varve|automatic-failover|curator|\\.zk\\.).*")) {
+        site.set(entry.getKey(), entry.getValue());
+      }
+    }
+    return Tool.hadoopStore(site, "zookeeper", zooKeeper);
+  }
+
+  static List<String> ids(Configuration site) {
+    return Arrays.asList(site.getTrimmedStrings(YarnConfiguration.RM_HA_IDS));
   }
 
   /** The site with Hadoop's defaults, as one ResourceManager sees it. */
@@ -59,19 +99,19 @@ final class Site {
     }
   }
 
-  private static Configuration common() {
-    Configuration site = new Configuration(false);
-    site.set(YarnConfiguration.RECOVERY_ENABLED, "true");
-    site.set(YarnConfiguration.RM_HA_ENABLED, "true");
-    site.set(YarnConfiguration.RM_CLUSTER_ID, "demo");
-    site.set(YarnConfiguration.RM_HA_IDS, String.join(",", IDS));
+  private static Configuration onLoopback(Configuration site) {
     site.set("yarn.scheduler.capacity.root.queues", "default");
     site.set("yarn.scheduler.capacity.root.default.capacity", "100");
-    for (String id : IDS) {
+    for (String id : ids(site)) {
+      site.set(YarnConfiguration.RM_HOSTNAME + "." + id, "127.0.0.1");
       for (String key : YarnConfiguration.getServiceAddressConfKeys(site)) {
         site.set(key + "." + id, freeAddress());
       }
     }
     return site;
+  }
+
+  private static void replace(Configuration site, String key, String old, String fresh) {
+    site.set(key, site.getRaw(key).replace(old, fresh));
   }
 }

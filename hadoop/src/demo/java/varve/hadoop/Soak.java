@@ -83,7 +83,7 @@ final class Soak {
 
   static void run(Path directory, int rounds, int killPercent, int seed) throws Exception {
     System.out.println("seed " + seed);
-    try (Cluster cluster = new Cluster(directory, true, 20)) {
+    try (Cluster cluster = new Cluster(directory, SetUp.THREE, true, 20)) {
       cluster.program = WithoutPages.class;
       Collections.addAll(
           cluster.jvmOptions, "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Dlevel=WARN");
@@ -153,12 +153,11 @@ final class Soak {
         restart(Collections.singletonList(active));
         break;
       case KILL_TWO:
-        restart(
-            Arrays.asList(
-                active, Site.IDS.get((Site.IDS.indexOf(active) + 1 + random.nextInt(2)) % 3)));
+        int other = (cluster.ids.indexOf(active) + 1 + random.nextInt(2)) % 3;
+        restart(Arrays.asList(active, cluster.ids.get(other)));
         break;
       case KILL_ALL:
-        restart(Site.IDS);
+        restart(cluster.ids);
         break;
       case FREEZE_ACTIVE:
         cluster.signal(active, "STOP");
@@ -209,7 +208,7 @@ final class Soak {
   }
 
   private void check(int round) throws Exception {
-    Site.IDS.forEach(cluster::checkAlive);
+    cluster.ids.forEach(cluster::checkAlive);
     Set<ApplicationId> reported = client.applications(YarnApplicationState.ACCEPTED);
     Map<ApplicationId, ApplicationStateData> stored = new HashMap<>();
     Wait.until(

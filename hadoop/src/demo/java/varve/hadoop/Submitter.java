@@ -17,6 +17,7 @@ import org.apache.hadoop.yarn.api.protocolrecords.KillApplicationRequest;
 import org.apache.hadoop.yarn.api.protocolrecords.SubmitApplicationRequest;
 import org.apache.hadoop.yarn.api.records.ApplicationId;
 import org.apache.hadoop.yarn.api.records.ApplicationReport;
+import org.apache.hadoop.yarn.api.records.ApplicationSubmissionContext;
 import org.apache.hadoop.yarn.api.records.YarnApplicationState;
 import org.apache.hadoop.yarn.conf.YarnConfiguration;
 import org.apache.hadoop.yarn.exceptions.YarnException;
@@ -33,13 +34,16 @@ final class Submitter {
   private final Map<String, ApplicationClientProtocol> proxies = new HashMap<>();
   private volatile String active = "rm1";
 
+  /** No NodeManager starts an unmanaged application, so it stays ACCEPTED. */
+  boolean unmanaged;
+
   Submitter(Cluster cluster, int pauseMs, int patienceMs) {
     this.pauseMs = pauseMs;
     this.cluster = cluster;
-    Configuration conf = new YarnConfiguration();
+    Configuration conf = Site.of(cluster.site, "rm1");
     conf.setInt("ipc.client.connect.max.retries", 0);
     conf.setInt("ipc.client.rpc-timeout.ms", patienceMs);
-    for (String id : Site.IDS) {
+    for (String id : cluster.ids) {
       Object proxy =
           YarnRPC.create(conf)
               .getProxy(ApplicationClientProtocol.class, cluster.address(keyOf(id)), conf);
@@ -54,7 +58,7 @@ final class Submitter {
 
   /** Returns a new application that a ResourceManager has reported as ACCEPTED. */
   ApplicationId submit() throws Exception {
-    return call(Submitter::submitAt);
+    return call(this::submitAt);
   }
 
   void kill(ApplicationId id) throws Exception {
@@ -69,10 +73,12 @@ final class Submitter {
         .collect(Collectors.toSet());
   }
 
-  private static ApplicationId submitAt(ApplicationClientProtocol rm) throws Exception {
+  private ApplicationId submitAt(ApplicationClientProtocol rm) throws Exception {
     ApplicationId id =
         rm.getNewApplication(GetNewApplicationRequest.newInstance()).getApplicationId();
-    rm.submitApplication(SubmitApplicationRequest.newInstance(Samples.context(id)));
+    ApplicationSubmissionContext context = Samples.context(id);
+    context.setUnmanagedAM(unmanaged);
+    rm.submitApplication(SubmitApplicationRequest.newInstance(context));
     GetApplicationReportRequest request = GetApplicationReportRequest.newInstance(id);
     Wait.until(
         id + " is accepted",
@@ -89,7 +95,7 @@ final class Submitter {
           "a ResourceManager answers",
           pauseMs,
           () -> {
-            for (String id : Site.IDS) {
+            for (String id : cluster.ids) {
               if (cluster.listens(keyOf(id)) && tryAt(id, call, answer)) {
                 return true;
               }

@@ -38,4 +38,12 @@ final class FieldReader {
   String text() {
     return new String(bytes(), UTF_8);
   }
+
+  String[] texts() {
+    String[] texts = new String[integer()];
+    for (int i = 0; i < texts.length; i++) {
+      texts[i] = text();
+    }
+    return texts;
+  }
 }

@@ -15,6 +15,7 @@ final class Follower {
   private final boolean formats;
   private final VarveMetrics metrics;
   private StateMirror mirror;
+  private Reign leaseKeptIn;
   private volatile String problem = "";
 
   Follower(NativeJournal journal, boolean formats, VarveMetrics metrics) {
@@ -44,10 +45,13 @@ final class Follower {
     }
   }
 
-  void look(boolean isStandby) {
+  /** `reign` is null in a standby. */
+  void look(Reign reign) {
     try {
-      if (isStandby) {
+      if (reign == null) {
         refresh();
+      } else if (reign != leaseKeptIn) {
+        keepLease(reign);
       }
       metrics.setGauges(new FieldReader(journal.ask(NativeJournal::gauges)));
       problem = "";
@@ -77,6 +81,18 @@ final class Follower {
     return state;
   }
 
+  private void keepLease(Reign reign) {
+    try {
+      journal.run(NativeJournal::keepLease);
+    } catch (VarveException e) {
+      if (e.is("busy")) {
+        return;
+      }
+      Journal.LOG.warn("{}lease-ms has no effect yet: {}", Settings.PREFIX, e.getMessage());
+    }
+    leaseKeptIn = reign;
+  }
+
   private void formatIfEmpty() {
     try {
       journal.run(NativeJournal::format);
@@ -88,7 +104,7 @@ final class Follower {
 
   private void note(String newProblem) {
     if (!newProblem.equals(problem) && !Thread.currentThread().isInterrupted()) {
-      Journal.LOG.warn("{}; trying again", newProblem);
+      Journal.LOG.warn("{}; trying again", newProblem.replaceAll(";$", ""));
     }
     problem = newProblem;
     metrics.setUnhealthy();

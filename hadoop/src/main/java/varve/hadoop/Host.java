@@ -3,11 +3,13 @@ package varve.hadoop;
 import java.io.IOException;
 import java.util.IdentityHashMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import org.apache.hadoop.conf.Configuration;
+import org.apache.hadoop.ha.HAServiceProtocol.HAServiceState;
 import org.apache.hadoop.ha.HAServiceProtocol.RequestSource;
 import org.apache.hadoop.ha.HAServiceProtocol.StateChangeRequestInfo;
 import org.apache.hadoop.service.AbstractService;
@@ -30,6 +32,7 @@ final class Host {
   private static final Map<ResourceManager, Host> HOSTS = new IdentityHashMap<>();
 
   final Journal journal;
+  final QueueFiles queues;
   private final ResourceManager rm;
   private final StateChangeRequestInfo request;
   // An Error in a change of role reaches YARN's handler of uncaught exceptions, as it does with
@@ -41,16 +44,20 @@ final class Host {
           0,
           TimeUnit.SECONDS,
           new LinkedBlockingQueue<>(),
-          Journal.daemons("varve-failover"),
+          this::newFailoverThread,
           new ThreadPoolExecutor.DiscardPolicy());
+  private final TakeOverWatch takeOver;
 
   static Host of(ResourceManager rm, Configuration conf) throws IOException {
     synchronized (HOSTS) {
       if (!HOSTS.containsKey(rm)) {
-        Host host = new Host(rm, conf, new Journal(new Settings(conf)));
+        Settings settings = new Settings(conf);
+        long takeOverMaxMs = settings.takeOverMaxMs();
+        Host host = new Host(rm, conf, new Journal(settings), takeOverMaxMs);
         HOSTS.put(rm, host);
         if (HAUtil.isHAEnabled(conf)) {
           WarmUp.run(conf).forEach(failure -> LOG.debug("A step of the warm-up failed", failure));
+          LocalStores.warnings(conf).forEach(LOG::warn);
         }
         host.attach();
       }
@@ -58,9 +65,28 @@ final class Host {
     }
   }
 
-  private Host(ResourceManager rm, Configuration conf, Journal journal) {
+  /** For the other stores of a ResourceManager, which get only its keys. `key` has named them. */
+  static Host find(Configuration conf, String key) throws IOException {
+    String id = new Settings(conf).rmId;
+    String address = conf.getTrimmed(Settings.PREFIX + "journal");
+    synchronized (HOSTS) {
+      for (Host host : HOSTS.values()) {
+        Settings own = host.journal.settings;
+        if (own.rmId.equals(id)
+            && Objects.equals(own.conf.getTrimmed(Settings.PREFIX + "journal"), address)) {
+          return host;
+        }
+      }
+    }
+    throw new IOException(key + " names Varve, which needs a ResourceManager on VarveRMStateStore");
+  }
+
+  private Host(ResourceManager rm, Configuration conf, Journal journal, long takeOverMaxMs) {
     this.rm = rm;
     this.journal = journal;
+    queues = new QueueFiles(journal, this::isActive);
+    takeOver = new TakeOverWatch(journal, takeOverMaxMs);
+    journal.metrics.yarnIsActive = this::isActive;
     request =
         new StateChangeRequestInfo(
             HAUtil.isAutomaticFailoverEnabled(conf)
@@ -96,11 +122,26 @@ final class Host {
         });
   }
 
+  /** The reign that the store may start in; null: there is none. */
+  Reign electedReign() {
+    return takeOver.reign().orElseGet(journal::reign);
+  }
+
+  /** Precondition: the state store has started. */
+  Reign reignOfStore() {
+    return store().reign();
+  }
+
   private void attach() {
     rm.registerServiceListener(service -> onStateChange());
     if (journal.settings.electsByLease()) {
       rm.getRMContext().setLeaderElectorService(new LeaseElector());
-      journal.whenElected(reign -> roles.execute(() -> activate(reign)));
+      journal.whenElected(
+          reign -> {
+            reign.activating = true;
+            roles.execute(() -> activate(reign));
+            takeOver.elected(reign);
+          });
     } else {
       journal.follow();
     }
@@ -114,6 +155,7 @@ final class Host {
         HOSTS.remove(rm);
       }
       roles.shutdown();
+      takeOver.close();
       try {
         journal.close();
       } catch (IOException e) {
@@ -126,24 +168,39 @@ final class Host {
     if (reign.isOver() || !isRunning()) {
       return;
     }
-    reign.activating = true;
+    takeOver.begin(reign);
     try {
       admin().transitionToActive(request);
       reign.activating = false;
-      if (!((VarveRMStateStore) rm.getRMContext().getStateStore()).writes()) {
+      if (!store().writes()) {
         journal.stepDown(reign, "the ResourceManager does not use this reign");
       }
     } catch (IOException | RuntimeException e) {
       LOG.error("The ResourceManager was elected, but could not become active", e);
     } finally {
+      takeOver.end();
       if (reign.activating) {
         journal.stepDown(reign, "the ResourceManager could not become active");
       }
     }
   }
 
+  private Thread newFailoverThread(Runnable work) {
+    Thread thread = Journal.daemons("varve-failover").newThread(work);
+    takeOver.watch(thread);
+    return thread;
+  }
+
   private boolean isRunning() {
     return rm.isInState(Service.STATE.STARTED);
+  }
+
+  private boolean isActive() {
+    return rm.getRMContext().getHAServiceState() == HAServiceState.ACTIVE;
+  }
+
+  private VarveRMStateStore store() {
+    return (VarveRMStateStore) rm.getRMContext().getStateStore();
   }
 
   private AdminService admin() {

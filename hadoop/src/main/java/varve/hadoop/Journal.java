@@ -42,7 +42,7 @@ final class Journal implements Closeable {
   }
 
   final Settings settings;
-  final VarveMetrics metrics = new VarveMetrics(() -> reign() != null);
+  final VarveMetrics metrics;
   private final long timeoutMs;
   private final NativeJournal journal;
   private final Follower follower;
@@ -55,11 +55,14 @@ final class Journal implements Closeable {
   /** Starts the journal node. The replica starts with follow(). */
   Journal(Settings settings) throws IOException {
     this.settings = settings;
+    metrics = new VarveMetrics(() -> reign() != null, settings.isQuorum());
     timeoutMs = settings.timeoutMs();
     boolean formats = settings.formats();
     journal = new NativeJournal(settings);
     follower = new Follower(journal, formats, metrics);
     daemons("varve-events").newThread(this::takeEvents).start();
+    StoreService stores = new StoreService(settings.conf);
+    daemons("varve-stores").newThread(() -> stores.serve(journal)).start();
   }
 
   static ThreadFactory daemons(String name) {
@@ -74,7 +77,7 @@ final class Journal implements Closeable {
   void follow() {
     worker.execute(follower::open);
     worker.scheduleWithFixedDelay(
-        () -> follower.look(reign() == null), 0, LOOK_INTERVAL_MS, MILLISECONDS);
+        () -> follower.look(reign()), 0, LOOK_INTERVAL_MS, MILLISECONDS);
   }
 
   void whenElected(Consumer<Reign> action) {
@@ -109,6 +112,15 @@ final class Journal implements Closeable {
   /** Returns all that is applied here. The caller may change it. */
   RMState takeState() throws IOException {
     return await("reading the state", worker.submit(follower::take));
+  }
+
+  /** As of all that is applied here. Returns null when there is no such document. */
+  byte[] document(String name) throws IOException {
+    byte[] original =
+        await(
+            "reading " + name,
+            worker.submit(() -> journal.ask(h -> NativeJournal.document(h, name.getBytes(UTF_8)))));
+    return original.length == 0 ? null : original;
   }
 
   /** The name of the replica that leads, as far as this one has heard. */

@@ -34,6 +34,33 @@ final class NativeJournal implements Closeable {
     }
   }
 
+  /** Also during close(), which needs the answers of the stores. */
+  <T> T askUntilFreed(Question<T> question) throws VarveException {
+    synchronized (this) {
+      if (users == 0) {
+        throw new VarveException("closed", "the journal is closed");
+      }
+      users++;
+    }
+    try {
+      return question.ask(handle);
+    } finally {
+      leave();
+    }
+  }
+
+  void answerStoreCall(long number, byte[] answer) {
+    try {
+      askUntilFreed(
+          journal -> {
+            storeAnswer(journal, number, answer);
+            return null;
+          });
+    } catch (VarveException e) {
+      Journal.LOG.debug("Nobody takes the answer of a store: {}", e.getMessage());
+    }
+  }
+
   void run(Order order) throws VarveException {
     enter();
     try {
@@ -89,6 +116,12 @@ final class NativeJournal implements Closeable {
 
   static native byte[] events(long handle) throws VarveException;
 
+  static native byte[] storeCalls(long handle) throws VarveException;
+
+  static native byte[] document(long handle, byte[] name) throws VarveException;
+
+  static native void keepLease(long handle) throws VarveException;
+
   static native byte[][] changes(long handle) throws VarveException;
 
   static native void forget(long handle);
@@ -98,6 +131,9 @@ final class NativeJournal implements Closeable {
   static native byte[] active(long handle) throws VarveException;
 
   private static native long open(byte[] settings) throws VarveException;
+
+  private static native void storeAnswer(long handle, long number, byte[] answer)
+      throws VarveException;
 
   private static native void close(long handle) throws VarveException;
 

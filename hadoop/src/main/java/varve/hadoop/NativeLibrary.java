@@ -12,6 +12,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.Collectors;
+import org.apache.hadoop.fs.FileUtil;
 
 /** Unpacks the native libraries from the jar, loads them, and deletes the files again. */
 final class NativeLibrary {
@@ -24,17 +25,8 @@ final class NativeLibrary {
     if (loaded) {
       return;
     }
-    List<String> names;
-    try (BufferedReader index = new BufferedReader(new InputStreamReader(open("index"), UTF_8))) {
-      names = index.lines().collect(Collectors.toList());
-    }
-    Path directory = Files.createTempDirectory(parent.toAbsolutePath(), "varve-native");
+    Path directory = unpack(parent, "index");
     try {
-      for (String name : names) {
-        try (InputStream library = open(name)) {
-          Files.copy(library, directory.resolve(name));
-        }
-      }
       link(directory);
       loaded = true;
     } catch (UnsatisfiedLinkError e) {
@@ -45,10 +37,27 @@ final class NativeLibrary {
               e.getMessage(), parent, Settings.PREFIX),
           e);
     } finally {
+      FileUtil.fullyDelete(directory.toFile());
+    }
+  }
+
+  /** Returns a new directory below `parent`, with the files that `index` lists. */
+  static Path unpack(Path parent, String index) throws IOException {
+    List<String> names;
+    try (BufferedReader lines = new BufferedReader(new InputStreamReader(open(index), UTF_8))) {
+      names = lines.lines().collect(Collectors.toList());
+    }
+    Path directory = Files.createTempDirectory(parent.toAbsolutePath(), "varve-native");
+    try {
       for (String name : names) {
-        Files.deleteIfExists(directory.resolve(name));
+        try (InputStream library = open(name)) {
+          Files.copy(library, directory.resolve(name));
+        }
       }
-      Files.delete(directory);
+      return directory;
+    } catch (IOException e) {
+      FileUtil.fullyDelete(directory.toFile());
+      throw e;
     }
   }
 

@@ -26,7 +26,7 @@ import org.apache.hadoop.yarn.server.resourcemanager.recovery.records.RMDelegati
  * for Varve's tools, and YARN's own bytes. Only those bytes come back to YARN.
  */
 final class Operation {
-  /** In the order of rm::Operation. */
+  /** In the order of the operations in rm/rm.capnp. */
   enum Kind {
     STORE_APPLICATION,
     UPDATE_APPLICATION,
@@ -45,7 +45,8 @@ final class Operation {
     STORE_PROXY_CA,
     INCREMENT_EPOCH,
     STORE_VERSION,
-    DELETE_STORE
+    DELETE_STORE,
+    STORE_DOCUMENT
   }
 
   // In the order of the enums in rm/rm.capnp. A state that is not listed is shown as "none".
@@ -86,6 +87,11 @@ final class Operation {
 
   Operation(Kind kind) {
     out.number(kind.ordinal());
+  }
+
+  /** A part of the state that is always stored whole. `original` is not empty. */
+  static Operation document(String name, String summary, byte[] original) {
+    return new Operation(Kind.STORE_DOCUMENT).text(name).text(summary).bytes(original);
   }
 
   /** Begins another operation, which takes effect together with this one or not at all. */

@@ -8,6 +8,7 @@ import org.apache.hadoop.conf.Configuration;
 import org.apache.hadoop.util.StringUtils;
 import org.apache.hadoop.yarn.conf.HAUtil;
 import org.apache.hadoop.yarn.conf.YarnConfiguration;
+import org.apache.hadoop.yarn.exceptions.YarnRuntimeException;
 
 /** The store's keys in yarn-site.xml. docs/hadoop.md explains them. */
 final class Settings {
@@ -16,8 +17,8 @@ final class Settings {
   /** A transaction may have 64 MiB. So every later update of an accepted application fits. */
   private static final long APPLICATION_BYTES_MAX = 16 << 20;
 
-  private final Configuration conf;
-  private final String rmId;
+  final Configuration conf;
+  final String rmId;
   private final Map<String, String> fixed = new HashMap<>();
 
   Settings(Configuration conf) {
@@ -29,14 +30,34 @@ final class Settings {
    * A command may run beside a ResourceManager. It must not use that one's node, name or images.
    */
   static Settings ofCommand(Configuration conf, Path scratch) {
-    Settings settings = new Settings(conf);
+    Settings settings = new Settings(ofThisMachine(conf));
     settings.fixed.put("name", scratch.getFileName().toString());
     settings.fixed.put("elector", "yarn");
     settings.fixed.put("node.listen", "");
-    if (settings.isQuorum()) {
+    settings.fixed.put("backup", "");
+    if (!settings.isLocal()) {
       settings.fixed.put("image-directory", scratch.toString());
     }
     return settings;
+  }
+
+  /**
+   * Finds this machine's id among the ResourceManagers, as a ResourceManager does at its start.
+   * YARN's own commands for the store do not. On another machine only the keys without an id count.
+   */
+  static Configuration ofThisMachine(Configuration site) {
+    if (!HAUtil.isHAEnabled(site) || site.get(YarnConfiguration.RM_HA_ID) != null) {
+      return site;
+    }
+    Configuration conf = new Configuration(site);
+    try {
+      HAUtil.verifyAndSetConfiguration(conf);
+      return conf;
+    } catch (YarnRuntimeException | IllegalArgumentException e) {
+      Journal.LOG.warn(
+          "Keys that end with the id of a ResourceManager are ignored: {}", e.getMessage());
+      return site;
+    }
   }
 
   String journal() {
@@ -45,6 +66,10 @@ final class Settings {
 
   boolean isQuorum() {
     return journal().startsWith("quorum:");
+  }
+
+  boolean isLocal() {
+    return journal().startsWith("file:");
   }
 
   boolean hasNode() {
@@ -68,6 +93,10 @@ final class Settings {
     return number("timeout-ms", 60_000, 100, 3_600_000);
   }
 
+  long takeOverMaxMs() {
+    return number("take-over-max-ms", 120_000, 100, Integer.MAX_VALUE);
+  }
+
   long applicationBytesMax() {
     return number("application-bytes-max", APPLICATION_BYTES_MAX, 1, APPLICATION_BYTES_MAX);
   }
@@ -85,8 +114,7 @@ final class Settings {
     }
     FieldWriter out = new FieldWriter();
     out.text(journal());
-    out.text(
-        journal().startsWith("file:") ? text("image-directory", "") : required("image-directory"));
+    out.text(isLocal() ? text("image-directory", "") : required("image-directory"));
     out.text(text("name", rmId));
     out.text(text("tls.certificate", ""))
         .text(text("tls.key", ""))
@@ -105,13 +133,28 @@ final class Settings {
     out.text(text("node.http", ""));
     out.flag(choice("node.allow-insecure", "false", "true").equals("true"));
     out.list(StringUtils.getTrimmedStringCollection(text("node.clients", "")), out::text);
+    out.text(text("arbiter", ""));
+    out.number(text("lease-ms", "").isEmpty() ? 0 : number("lease-ms", 0, 300, 300_000));
+    out.text(text("backup", ""));
+    out.number(number("backup-interval-ms", 60_000, 100, 86_400_000));
     return out.toBytes();
+  }
+
+  /** The variables from which the tool `varve` takes the journal and the certificates. */
+  Map<String, String> toEnvironment() {
+    Map<String, String> variables = new HashMap<>();
+    variables.put("VARVE_PROFILE", "");
+    variables.put("VARVE_JOURNAL", text("journal", ""));
+    variables.put("VARVE_TLS_CERTIFICATE", text("tls.certificate", ""));
+    variables.put("VARVE_TLS_KEY", text("tls.key", ""));
+    variables.put("VARVE_TLS_AUTHORITIES", text("tls.authorities", ""));
+    return variables;
   }
 
   @SuppressWarnings("deprecation") // YARN has no other way to switch its own elector off.
   private void checkLease() {
-    if (!isQuorum()) {
-      throw wrong("elector", "is lease, which needs a quorum:// journal");
+    if (!isQuorum() && !journal().startsWith("zk:") && !journal().startsWith("hdfs:")) {
+      throw wrong("elector", "is lease, which needs a quorum://, zk:// or hdfs:// journal");
     }
     if (!HAUtil.isHAEnabled(conf)
         || !HAUtil.isAutomaticFailoverEnabled(conf)

@@ -12,7 +12,6 @@ import org.apache.hadoop.conf.Configuration;
 import org.apache.hadoop.fs.CommonConfigurationKeys;
 import org.apache.hadoop.io.IOUtils;
 import org.apache.hadoop.util.GenericOptionsParser;
-import org.apache.hadoop.yarn.conf.HAUtil;
 import org.apache.hadoop.yarn.conf.YarnConfiguration;
 import org.apache.hadoop.yarn.server.resourcemanager.recovery.FileSystemRMStateStore;
 import org.apache.hadoop.yarn.server.resourcemanager.recovery.LeveldbRMStateStore;
@@ -27,7 +26,11 @@ public final class Tool {
           "  import --from-zookeeper HOSTS | --from-leveldb DIRECTORY | --from-fs URI [--replace]",
           "  export --to-zookeeper HOSTS | --to-leveldb DIRECTORY | --to-fs URI [--replace]",
           "  node     runs this machine's embedded journal node without its ResourceManager",
-          "The journal and all other settings are those of yarn-site.xml.");
+          "  any command of the tool varve, such as: journal status, ha transfer --to rm2,",
+          "           ha safe-to-stop rm1, explain job_1700000000000_0007; --help lists them",
+          "The journal, the certificates and all other settings are those of yarn-site.xml.");
+
+  private static final List<String> OWN_COMMANDS = Arrays.asList("import", "export", "node");
 
   /** A new replica has heard from the nodes after this time. */
   private static final long HEARING_MS = 500;
@@ -39,18 +42,21 @@ public final class Tool {
   }
 
   /** Returns the exit status: 0 success, 1 a failure, 2 wrong usage. */
-  static int run(Configuration conf, String... arguments) {
+  static int run(Configuration site, String... arguments) {
     try {
       List<String> words =
           new ArrayList<>(
-              Arrays.asList(new GenericOptionsParser(conf, arguments).getRemainingArgs()));
-      if (HAUtil.isHAEnabled(conf)) {
-        HAUtil.verifyAndSetConfiguration(conf);
+              Arrays.asList(new GenericOptionsParser(site, arguments).getRemainingArgs()));
+      Configuration conf = Settings.ofThisMachine(site);
+      if (!words.isEmpty() && words.get(0).equals("rm")) {
+        words.remove(0); // as in `varve rm import`
       }
       if (words.equals(Collections.singletonList("node"))) {
         runNode(conf);
-      } else {
+      } else if (words.isEmpty() || OWN_COMMANDS.contains(words.get(0))) {
         migrate(conf, words);
+      } else {
+        return NativeTool.run(new Settings(conf), words, ProcessBuilder.Redirect.INHERIT);
       }
       return 0;
     } catch (IllegalArgumentException e) {
@@ -97,7 +103,7 @@ public final class Tool {
   }
 
   private static void checkNobodyLeads(Configuration conf) throws Exception {
-    if (!new Settings(conf).isQuorum()) {
+    if (new Settings(conf).isLocal()) {
       return;
     }
     try (CommandJournal command = new CommandJournal(conf)) {

@@ -22,6 +22,10 @@ public final class VarveException extends IOException {
     this(new FieldReader(fields));
   }
 
+  String code() {
+    return code;
+  }
+
   public boolean is(String wantedCode) {
     return code.equals(wantedCode);
   }

@@ -2,7 +2,9 @@ package varve.hadoop;
 
 import static java.util.concurrent.TimeUnit.NANOSECONDS;
 
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import org.apache.hadoop.metrics2.MetricsCollector;
@@ -23,9 +25,10 @@ final class VarveMetrics implements MetricsSource {
   final MutableGaugeLong loadMillis = gauge("LoadMillis", "The store's part of the last take-over");
   final MutableCounterLong reigns = counter("Reigns", "Times that this process became the writer");
   final MutableCounterLong refused = counter("RefusedApplications", "Too large, or without space");
+  final MutableCounterLong hung = counter("HungTakeOvers", "Elected, and not active in time");
   private final MutableCounterLong failed = counter("FailedOperations", "Operations that failed");
   private final MutableStat saves = registry.newStat("Save", "Saved operations", "Ops", "Micros");
-  private final MutableGaugeLong active = gauge("Active", "1 while this process is the writer");
+  private final MutableGaugeLong active = gauge("Active", "1 while YARN is active here");
   private final MutableGaugeLong healthy = gauge("Healthy", "1 while the replica follows or leads");
 
   /** In the order of YarnJournal::gauges(). */
@@ -37,12 +40,27 @@ final class VarveMetrics implements MetricsSource {
           gauge("Applications", "Applications in the store"),
           gauge("DelegationTokens", "Delegation tokens in the store"),
           gauge("TransactionsSinceImage", "Transactions behind the newest image"),
-          gauge("FailedCheckpoints", "Images that could not be written in this reign"));
+          gauge("FailedCheckpoints", "Images that could not be written in this reign"),
+          gauge("BackupAgeMillis", "The backup has all that was committed this long ago"),
+          gauge("FailedBackups", "Attempts to bring the backup up to date that failed"));
 
-  private final BooleanSupplier isActive;
+  /** The same, but only a quorum has them. */
+  private final List<MutableGaugeLong> quorumGauges = new ArrayList<>();
 
-  VarveMetrics(BooleanSupplier isActive) {
-    this.isActive = isActive;
+  private final BooleanSupplier writes;
+  volatile BooleanSupplier yarnIsActive = () -> true;
+
+  VarveMetrics(BooleanSupplier writes, boolean isQuorum) {
+    this.writes = writes;
+    if (isQuorum) {
+      Collections.addAll(
+          quorumGauges,
+          gauge("NodeVotes", "1 while the embedded node counts for a majority"),
+          gauge("Voters", "The nodes that should vote"),
+          gauge("Copies", "The voters that answer, and are certain of their logs"),
+          gauge("SurvivableFailures", "The nodes that may still fail; -1: too many have failed"),
+          gauge("ArbiterReady", "1 while the arbiter would let either of two nodes go on alone"));
+    }
   }
 
   /** The ResourceManager clears its metrics system at each step down. So each store calls this. */
@@ -63,6 +81,7 @@ final class VarveMetrics implements MetricsSource {
 
   void setGauges(FieldReader values) {
     nativeGauges.forEach(gauge -> gauge.set(values.number()));
+    quorumGauges.forEach(gauge -> gauge.set(values.number()));
   }
 
   void setUnhealthy() {
@@ -71,7 +90,7 @@ final class VarveMetrics implements MetricsSource {
 
   @Override
   public void getMetrics(MetricsCollector collector, boolean all) {
-    active.set(isActive.getAsBoolean() ? 1 : 0);
+    active.set(writes.getAsBoolean() && yarnIsActive.getAsBoolean() ? 1 : 0);
     registry.snapshot(collector.addRecord(registry.info()), all);
   }
 

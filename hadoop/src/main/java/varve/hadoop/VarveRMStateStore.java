@@ -58,8 +58,8 @@ public class VarveRMStateStore extends PipelinedStore {
   @Override
   protected void startInternal() throws IOException {
     startedNanos = System.nanoTime();
-    reign = journal.settings.electsByLease() ? journal.reign() : journal.lead();
-    if (reign == null) {
+    reign = journal.settings.electsByLease() ? host.electedReign() : journal.lead();
+    if (reign == null || reign.isOver()) {
       throw new VarveException(
           "not_active", "this ResourceManager is not elected: `varve ha transfer` lets it lead");
     }
@@ -94,6 +94,10 @@ public class VarveRMStateStore extends PipelinedStore {
     } else {
       tellYarn.run();
     }
+  }
+
+  Journal journal() {
+    return journal;
   }
 
   boolean writes() {

@@ -1,8 +1,14 @@
 package varve.hadoop;
 
+import java.io.File;
+import java.net.URL;
 import java.security.KeyStore;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
+import java.util.Locale;
+import java.util.jar.JarEntry;
+import java.util.jar.JarFile;
 import javax.net.ssl.TrustManagerFactory;
 import org.apache.commons.lang3.time.FastDateFormat;
 import org.apache.hadoop.conf.Configuration;
@@ -46,6 +52,7 @@ final class WarmUp {
   /** Returns what failed. Another Hadoop may lack a class, and that only costs time later. */
   static List<Throwable> run(Configuration conf) {
     List<Step> steps = new ArrayList<>();
+    steps.add(WarmUp::loadOwnClasses);
     for (String name : CLASSES) {
       // Asking for the methods loads the classes of their parameters.
       steps.add(() -> Class.forName("org.apache.hadoop." + name).getDeclaredMethods());
@@ -69,5 +76,19 @@ final class WarmUp {
       }
     }
     return failures;
+  }
+
+  /** `cp` overwrites a jar in place. A class that is loaded later would then be missing. */
+  private static void loadOwnClasses() throws Exception {
+    URL place = WarmUp.class.getProtectionDomain().getCodeSource().getLocation();
+    try (JarFile jar = new JarFile(new File(place.toURI()))) {
+      for (JarEntry entry : Collections.list(jar.entries())) {
+        String name = entry.getName();
+        if (name.endsWith(".class") && name.toLowerCase(Locale.ROOT).contains("varve")) {
+          String binary = name.substring(0, name.lastIndexOf('.')).replace('/', '.');
+          Class.forName(binary, false, WarmUp.class.getClassLoader());
+        }
+      }
+    }
   }
 }

@@ -10,11 +10,16 @@ import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
 import org.apache.hadoop.conf.Configuration;
 import org.apache.hadoop.ha.HAServiceProtocol.HAServiceState;
 import org.apache.hadoop.ha.HAServiceProtocol.RequestSource;
 import org.apache.hadoop.ha.HAServiceProtocol.StateChangeRequestInfo;
+import org.apache.hadoop.metrics2.AbstractMetric;
+import org.apache.hadoop.metrics2.MetricsRecord;
+import org.apache.hadoop.metrics2.impl.MetricsCollectorImpl;
 import org.apache.hadoop.metrics2.lib.DefaultMetricsSystem;
+import org.apache.hadoop.test.GenericTestUtils.LogCapturer;
 import org.apache.hadoop.test.MetricsAsserts;
 import org.apache.hadoop.util.ExitUtil;
 import org.apache.hadoop.yarn.api.protocolrecords.SubmitApplicationRequest;
@@ -61,8 +66,8 @@ public class ResourceManagerTest {
     Configuration site = world.startNodes(world.site());
     site.set(Settings.PREFIX + "elector", "yarn");
     site.setBoolean(YarnConfiguration.AUTO_FAILOVER_ENABLED, false);
-    ResourceManager first = start(site, "rm1");
-    ResourceManager second = start(site, "rm2");
+    ResourceManager first = world.start(site, "rm1");
+    ResourceManager second = world.start(site, "rm2");
     activate(first);
     submit(first, 1);
     activate(second);
@@ -76,7 +81,7 @@ public class ResourceManagerTest {
   public void leasesElectOnEmbeddedNodesAndAMinorityStepsDown() throws Exception {
     Configuration site = world.site();
     List<ResourceManager> all =
-        Arrays.asList(start(site, "rm2"), start(site, "rm3"), start(site, "rm1"));
+        Arrays.asList(world.start(site, "rm2"), world.start(site, "rm3"), world.start(site, "rm1"));
     AdminService second = failOver(all).getRMContext().getRMAdminService();
     second.transitionToStandby(new StateChangeRequestInfo(RequestSource.REQUEST_BY_USER_FORCED));
     ResourceManager last = awaitActive(all);
@@ -92,10 +97,40 @@ public class ResourceManagerTest {
           Thread.sleep(700);
           throw new IOException("this ResourceManager is broken");
         };
-    start(recovering(failSlowly), site, "rm2");
-    ResourceManager healthy = start(site, "rm3");
-    start(recovering(failSlowly), site, "rm1");
+    world.start(recovering(failSlowly), site, "rm2");
+    ResourceManager healthy = world.start(site, "rm3");
+    world.start(recovering(failSlowly), site, "rm1");
     Wait.until("the healthy one is active", () -> isActive(healthy));
+  }
+
+  @Test
+  public void oneThatHangsOnItsWayToActiveResignsAndSaysWhere() throws Exception {
+    Configuration site = world.startNodes(world.site());
+    site.setInt(Settings.PREFIX + "take-over-max-ms.rm1", 2000);
+    CountDownLatch hangs = new CountDownLatch(1);
+    CountDownLatch goesOn = new CountDownLatch(1);
+    Callable<Void> waitForAServer =
+        () -> {
+          hangs.countDown();
+          goesOn.await();
+          return null;
+        };
+    LogCapturer log = LogCapturer.captureLogs(Journal.LOG);
+    world.<Closeable>own(log::stopCapturing);
+    ResourceManager hanging = world.start(recovering(waitForAServer), site, "rm1");
+    world.<Closeable>own(goesOn::countDown);
+    Wait.until("it hangs", () -> hangs.getCount() == 0);
+    assertEquals(0, metric(hanging, "Active"));
+
+    ResourceManager healthy = world.start(site, "rm2");
+    Wait.until("the other one is active", () -> metric(healthy, "Active") == 1);
+    assertTrue(metric(hanging, "HungTakeOvers") > 0);
+    assertTrue(log.getOutput().contains("CountDownLatch.await"));
+    goesOn.countDown();
+    submit(healthy, 1);
+    healthy.stop();
+    Wait.until("the first one leads after all", () -> metric(hanging, "Active") == 1);
+    assertEquals(1, hanging.getRMContext().getRMApps().size());
   }
 
   @Test
@@ -105,7 +140,7 @@ public class ResourceManagerTest {
     Thread.UncaughtExceptionHandler before = Thread.getDefaultUncaughtExceptionHandler();
     world.<Closeable>own(() -> Thread.setDefaultUncaughtExceptionHandler(before));
     Thread.setDefaultUncaughtExceptionHandler((thread, thrown) -> uncaught.complete(thrown));
-    start(
+    world.start(
         recovering(
             () -> {
               throw error;
@@ -122,7 +157,7 @@ public class ResourceManagerTest {
     site.unset("yarn.resourcemanager.ha.automatic-failover.embedded");
     site.unset("yarn.resourcemanager.ha.curator-leader-elector.enabled");
     site.set(YarnConfiguration.RM_ZK_ADDRESS, world.zooKeeper());
-    failOver(Arrays.asList(start(site, "rm1"), start(site, "rm2")));
+    failOver(Arrays.asList(world.start(site, "rm1"), world.start(site, "rm2")));
   }
 
   /** After TestZKRMStateStore.testZKNodeLimit. */
@@ -130,7 +165,7 @@ public class ResourceManagerTest {
   public void anOversizedApplicationFailsAlone() throws Exception {
     Configuration conf = world.file();
     conf.setInt(Settings.PREFIX + "application-bytes-max", 10_000);
-    ResourceManager rm = start(conf, "");
+    ResourceManager rm = world.start(conf, "");
     ApplicationSubmissionContext large = Samples.context(Samples.id(1));
     large.getAMContainerSpec().setCommands(Collections.nCopies(10_000, "word"));
     RMApp refused = submit(rm, large, RMAppState.FAILED);
@@ -179,7 +214,7 @@ public class ResourceManagerTest {
     assertEquals(1, after.getRMContext().getEpoch());
   }
 
-  private static ResourceManager failOver(List<ResourceManager> all) throws Exception {
+  static ResourceManager failOver(List<ResourceManager> all) throws Exception {
     ResourceManager first = awaitActive(all);
     submit(first, 1);
     first.stop();
@@ -187,6 +222,18 @@ public class ResourceManagerTest {
     submit(second, 2);
     assertEquals(2, second.getRMContext().getRMApps().size());
     return second;
+  }
+
+  static long metric(ResourceManager rm, String name) {
+    MetricsCollectorImpl collector = new MetricsCollectorImpl();
+    ((VarveRMStateStore) rm.getRMContext().getStateStore()).metrics().getMetrics(collector, true);
+    MetricsRecord record = collector.getRecords().get(0);
+    for (AbstractMetric metric : record.metrics()) {
+      if (metric.name().equals(name)) {
+        return metric.value().longValue();
+      }
+    }
+    throw new AssertionError("there is no metric " + name);
   }
 
   private static ResourceManager recovering(Callable<Void> recovery) {
@@ -198,33 +245,22 @@ public class ResourceManagerTest {
     };
   }
 
-  private ResourceManager start(Configuration site, String id) {
-    return start(new Soak.WithoutPages(), site, id);
-  }
-
-  private ResourceManager start(ResourceManager rm, Configuration site, String id) {
-    world.own(rm);
-    rm.init(id.isEmpty() ? site : Site.of(site, id));
-    rm.start();
-    return rm;
-  }
-
   private static void activate(ResourceManager rm) throws IOException {
     rm.getRMContext()
         .getRMAdminService()
         .transitionToActive(new StateChangeRequestInfo(RequestSource.REQUEST_BY_USER));
   }
 
-  private static boolean isActive(ResourceManager rm) {
+  static boolean isActive(ResourceManager rm) {
     return rm.getRMContext().getHAServiceState() == HAServiceState.ACTIVE;
   }
 
-  private static ResourceManager awaitActive(List<ResourceManager> all) throws Exception {
+  static ResourceManager awaitActive(List<ResourceManager> all) throws Exception {
     Wait.until("one is active", () -> all.stream().anyMatch(ResourceManagerTest::isActive));
     return all.stream().filter(ResourceManagerTest::isActive).findAny().get();
   }
 
-  private static void submit(ResourceManager rm, int number) throws Exception {
+  static void submit(ResourceManager rm, int number) throws Exception {
     submit(rm, Samples.context(Samples.id(number)), RMAppState.ACCEPTED);
   }
 

@@ -7,9 +7,11 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import java.util.stream.Collectors;
 import org.apache.hadoop.conf.Configuration;
 import org.apache.hadoop.io.IOUtils;
 import org.apache.hadoop.yarn.conf.YarnConfiguration;
+import org.apache.hadoop.yarn.server.resourcemanager.ResourceManager;
 import org.apache.zookeeper.server.ServerCnxnFactory;
 import org.apache.zookeeper.server.ZooKeeperServer;
 import org.junit.rules.TemporaryFolder;
@@ -29,6 +31,31 @@ public final class World extends TemporaryFolder {
     return journal(startNodes(site()).get(Settings.PREFIX + "journal"));
   }
 
+  /** A journal on two nodes in this process, with a ZooKeeper as their arbiter. */
+  public Configuration pair() throws Exception {
+    return withoutHa(startNodes(site(SetUp.PAIR)));
+  }
+
+  /** A journal in a ZooKeeper. */
+  public Configuration zk() throws Exception {
+    return withoutHa(site(SetUp.ZK));
+  }
+
+  ResourceManager start(Configuration site, String id) {
+    return start(new Soak.WithoutPages(), site, id);
+  }
+
+  ResourceManager start(ResourceManager rm, Configuration site, String id) {
+    own(rm);
+    rm.init(id.isEmpty() ? site : Site.of(site, id));
+    rm.start();
+    return rm;
+  }
+
+  List<ResourceManager> startAll(Configuration site) {
+    return Site.ids(site).stream().map(id -> start(site, id)).collect(Collectors.toList());
+  }
+
   VarveRMStateStore standby(Configuration conf) {
     VarveRMStateStore store = own(new VarveRMStateStore());
     store.init(conf);
@@ -43,12 +70,16 @@ public final class World extends TemporaryFolder {
   }
 
   Configuration site() throws IOException {
-    return small(Site.withVarve(newFolder().toPath()));
+    return small(Site.withVarve(SetUp.THREE, newFolder().toPath(), ""));
+  }
+
+  Configuration site(SetUp setUp) throws Exception {
+    return small(Site.withVarve(setUp, newFolder().toPath(), zooKeeper()));
   }
 
   /** Starts the nodes of a site apart from its ResourceManagers. */
   Configuration startNodes(Configuration site) throws IOException {
-    for (String id : Site.IDS) {
+    for (String id : Site.ids(site)) {
       nodes.add(own(new Journal(new Settings(Site.of(site, id)))));
       site.unset(Settings.PREFIX + "node.listen." + id);
     }
@@ -84,6 +115,13 @@ public final class World extends TemporaryFolder {
   protected void after() {
     opened.forEach(IOUtils::closeStream);
     super.after();
+  }
+
+  private static Configuration withoutHa(Configuration site) {
+    Configuration conf = journal(site.get(Settings.PREFIX + "journal"));
+    conf.set(Settings.PREFIX + "arbiter", site.get(Settings.PREFIX + "arbiter", ""));
+    site.getValByRegex("^hadoop\\.zk\\.").forEach(conf::set);
+    return conf;
   }
 
   private static Configuration small(Configuration conf) {

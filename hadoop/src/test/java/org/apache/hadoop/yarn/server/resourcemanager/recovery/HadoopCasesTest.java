@@ -35,12 +35,18 @@ public class HadoopCasesTest extends RMStateStoreTestBase
   /** With "replica" each store has followed the one before it, and takes over with its memory. */
   @Parameterized.Parameters(name = "{0}")
   public static List<String> places() {
-    return Arrays.asList("file", "quorum", "replica");
+    return Arrays.asList("file", "quorum", "replica", "pair", "zk");
   }
 
   @Before
-  public void makeJournal() throws IOException {
-    conf = place.equals("file") ? world.file() : world.quorum();
+  public void makeJournal() throws Exception {
+    if (place.equals("pair")) {
+      conf = world.pair();
+    } else if (place.equals("zk")) {
+      conf = world.zk();
+    } else {
+      conf = place.equals("file") ? world.file() : world.quorum();
+    }
     conf.setLong(YarnConfiguration.RM_EPOCH, epoch);
     conf.setLong(YarnConfiguration.RM_EPOCH_RANGE, getEpochRange());
     if (place.equals("replica")) {

@@ -1,0 +1,162 @@
+package varve.hadoop;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.io.Closeable;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.SynchronousQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.apache.hadoop.conf.Configuration;
+import org.apache.hadoop.io.IOUtils;
+
+/**
+ * Answers the requests of hadoop/native/java_store.h with Hadoop's clients for ZooKeeper and HDFS.
+ * It owns one client for each address, and makes it at the first request. Any thread may call it.
+ */
+final class StoreService implements Closeable {
+  /** Requests that hang keep their threads. Above this number a new request fails at once. */
+  private static final int THREADS_MAX = 128;
+
+  /** As in hadoop/native/java_store.cc. */
+  private enum Call {
+    CREATE,
+    OVERWRITE,
+    GET,
+    LIST,
+    REMOVE,
+    WATCH
+  }
+
+  private final Configuration conf;
+  private final Map<String, PassiveStore> stores = new HashMap<>();
+  private final ExecutorService threads =
+      new ThreadPoolExecutor(
+          0,
+          THREADS_MAX,
+          1,
+          TimeUnit.MINUTES,
+          new SynchronousQueue<>(),
+          Journal.daemons("varve-store"));
+
+  StoreService(Configuration conf) {
+    this.conf = conf;
+  }
+
+  /** Answers the requests of a journal until that is closed and freed. Then closes this service. */
+  void serve(NativeJournal journal) {
+    while (true) {
+      try {
+        FieldReader in = new FieldReader(journal.askUntilFreed(NativeJournal::storeCalls));
+        while (in.hasMore()) {
+          long number = in.number();
+          start(in.bytes(), answer -> journal.answerStoreCall(number, answer));
+        }
+      } catch (VarveException | RuntimeException | Error e) {
+        if (e instanceof VarveException && ((VarveException) e).is("closed")) {
+          close();
+          return;
+        }
+        // The lost requests run into their time limit. This thread must go on.
+        Journal.LOG.error("Taking the requests for a store failed", e);
+      }
+    }
+  }
+
+  /** Does not wait. */
+  void start(byte[] request, Consumer<byte[]> answer) {
+    try {
+      threads.execute(() -> run(request, answer));
+    } catch (RejectedExecutionException e) {
+      answer.accept(failure("io", THREADS_MAX + " earlier requests have no answer yet"));
+    }
+  }
+
+  @Override
+  public synchronized void close() {
+    threads.shutdownNow();
+    stores.values().forEach(IOUtils::closeStream);
+    stores.clear();
+  }
+
+  private void run(byte[] request, Consumer<byte[]> answer) {
+    FieldReader in = new FieldReader(request);
+    Call call = Call.values()[in.integer()];
+    try {
+      PassiveStore store = storeAt(in.text(), String.join(",", in.texts()), in.text(), in.flag());
+      if (call == Call.WATCH) {
+        store.watch(in.text(), () -> answer.accept(success(new byte[0])));
+      } else {
+        byte[] result =
+            resultOf(store, call, in.text(), in.bytes(), PassiveStore.Read.values()[in.integer()]);
+        answer.accept(success(result));
+      }
+    } catch (VarveException e) {
+      answer.accept(failure(e.code(), e.getMessage()));
+    } catch (Exception e) {
+      answer.accept(failure("io", e.toString()));
+    }
+  }
+
+  private static byte[] resultOf(
+      PassiveStore store, Call call, String name, byte[] bytes, PassiveStore.Read read)
+      throws Exception {
+    switch (call) {
+      case CREATE:
+        store.create(name, bytes);
+        return new byte[0];
+      case OVERWRITE:
+        store.overwrite(name, bytes);
+        return new byte[0];
+      case GET:
+        return store.get(name, read);
+      case LIST:
+        return namesAbove(new String(bytes, UTF_8), store.list(name));
+      case REMOVE:
+        store.remove(name);
+        return new byte[0];
+      default:
+        throw new IllegalArgumentException(call + " has no result");
+    }
+  }
+
+  private static byte[] namesAbove(String after, List<String> all) {
+    List<String> names = new ArrayList<>(all);
+    names.removeIf(name -> name.compareTo(after) <= 0);
+    names.sort(null);
+    FieldWriter out = new FieldWriter();
+    return out.list(names, out::text).toBytes();
+  }
+
+  private synchronized PassiveStore storeAt(String scheme, String hosts, String path, boolean open)
+      throws IOException {
+    if (threads.isShutdown()) {
+      throw new IOException("the journal is closed");
+    }
+    String key = String.join(" ", scheme, hosts, path, Boolean.toString(open));
+    if (!stores.containsKey(key)) {
+      stores.put(
+          key,
+          scheme.equals("zk")
+              ? new ZooKeeperStore(conf, hosts, path, open)
+              : new HdfsStore(conf, hosts, path));
+    }
+    return stores.get(key);
+  }
+
+  private static byte[] success(byte[] result) {
+    return new FieldWriter().text("").bytes(result).toBytes();
+  }
+
+  /** Hadoop's exceptions may have the server's stack trace behind their first line. */
+  private static byte[] failure(String code, String text) {
+    return new FieldWriter().text(code).text(text.split("\n", 2)[0]).toBytes();
+  }
+}

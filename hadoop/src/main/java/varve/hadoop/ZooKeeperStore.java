@@ -1,0 +1,184 @@
+package varve.hadoop;
+
+import java.io.IOException;
+import java.util.Collections;
+import java.util.List;
+import org.apache.hadoop.conf.Configuration;
+import org.apache.hadoop.fs.CommonConfigurationKeys;
+import org.apache.hadoop.util.curator.ZKCuratorManager;
+import org.apache.hadoop.yarn.conf.YarnConfiguration;
+import org.apache.hadoop.yarn.server.resourcemanager.ResourceManager;
+import org.apache.zookeeper.CreateMode;
+import org.apache.zookeeper.KeeperException;
+import org.apache.zookeeper.Op;
+import org.apache.zookeeper.ZooDefs;
+import org.apache.zookeeper.ZooKeeper;
+import org.apache.zookeeper.data.ACL;
+
+/**
+ * zk:// with the same nodes as store/zk/zk_store.cc. The keys hadoop.zk.* give the login, the ACL,
+ * Kerberos and TLS. Curator only keeps a session open: its calls would try again, and a store must
+ * not.
+ */
+final class ZooKeeperStore implements PassiveStore {
+  /** The client leaves a silent server after two thirds of this time. */
+  private static final int SESSION_MS = 4000;
+
+  private interface Work<T> {
+    T in(ZooKeeper session) throws KeeperException, InterruptedException;
+  }
+
+  private final String root;
+  private final List<ACL> acl;
+  private final boolean mayWrite;
+  private final ZKCuratorManager client;
+
+  ZooKeeperStore(Configuration site, String hosts, String root, boolean open) throws IOException {
+    this.root = root;
+    Configuration conf = new Configuration(site);
+    conf.set(CommonConfigurationKeys.ZK_ADDRESS, hosts);
+    conf.setInt(CommonConfigurationKeys.ZK_TIMEOUT_MS, SESSION_MS);
+    // With HA, YARN would add a random login for the fencing of its own store.
+    conf.setBoolean(YarnConfiguration.RM_HA_ENABLED, false);
+    acl = ZKCuratorManager.getZKAcls(conf);
+    mayWrite = open || acl.stream().noneMatch(ZooKeeperStore::isForAll);
+    client = new ResourceManager().createAndStartZKManager(conf);
+  }
+
+  @Override
+  public void create(String name, byte[] bytes) throws Exception {
+    checkMayWrite();
+    call(session -> makeNode(session, pathOf(name), bytes));
+  }
+
+  @Override
+  public void overwrite(String name, byte[] bytes) throws Exception {
+    checkMayWrite();
+    call(
+        session -> {
+          try {
+            return session.setData(pathOf(name), bytes, -1);
+          } catch (KeeperException.NoNodeException missing) {
+            return makeUnlessThere(session, pathOf(name), bytes);
+          }
+        });
+  }
+
+  @Override
+  public byte[] get(String name, Read read) throws Exception {
+    return call(
+        session -> {
+          if (read == Read.FRESH) {
+            catchUp(session);
+          }
+          byte[] bytes = session.getData(pathOf(name), false, null);
+          return bytes == null ? new byte[0] : bytes;
+        });
+  }
+
+  @Override
+  public List<String> list(String folder) throws Exception {
+    return call(
+        session -> {
+          catchUp(session);
+          try {
+            return session.getChildren(pathOf(folder), false);
+          } catch (KeeperException.NoNodeException missing) {
+            return Collections.emptyList();
+          }
+        });
+  }
+
+  @Override
+  public void remove(String name) throws Exception {
+    call(
+        session -> {
+          try {
+            session.delete(pathOf(name), -1);
+          } catch (KeeperException.NoNodeException gone) {
+            Journal.LOG.trace("{} is gone already", name);
+          }
+          return null;
+        });
+  }
+
+  @Override
+  public void watch(String name, Runnable wake) throws Exception {
+    if (call(session -> session.exists(pathOf(name), event -> wake.run())) != null) {
+      wake.run();
+    }
+  }
+
+  @Override
+  public void close() {
+    client.close();
+  }
+
+  private String pathOf(String name) {
+    return root + "/" + name;
+  }
+
+  private static boolean isForAll(ACL rights) {
+    return rights.getId().equals(ZooDefs.Ids.ANYONE_ID_UNSAFE);
+  }
+
+  private void checkMayWrite() throws VarveException {
+    if (!mayWrite) {
+      throw new VarveException(
+          "permission",
+          "hadoop.zk.acl gives rights to everybody; name a user there, or add open=yes to the"
+              + " address");
+    }
+  }
+
+  private String makeNode(ZooKeeper session, String path, byte[] bytes)
+      throws KeeperException, InterruptedException {
+    try {
+      return session.create(path, bytes, acl, CreateMode.PERSISTENT);
+    } catch (KeeperException.NoNodeException noParent) {
+      makeUnlessThere(session, path.substring(0, path.lastIndexOf('/')), null);
+      return session.create(path, bytes, acl, CreateMode.PERSISTENT);
+    }
+  }
+
+  private String makeUnlessThere(ZooKeeper session, String path, byte[] bytes)
+      throws KeeperException, InterruptedException {
+    try {
+      return makeNode(session, path, bytes);
+    } catch (KeeperException.NodeExistsException anotherWasFaster) {
+      return path;
+    }
+  }
+
+  /** A multi needs a majority. A sync does not: a leader without a majority still answers it. */
+  private void catchUp(ZooKeeper session) throws KeeperException, InterruptedException {
+    try {
+      session.multi(Collections.singletonList(Op.check(root, -1)));
+    } catch (KeeperException.NoNodeException noRoot) {
+      session.multi(Collections.singletonList(Op.check("/", -1)));
+    }
+  }
+
+  /** All requests of `work` use one session, which never sees an older state than it has seen. */
+  private <T> T call(Work<T> work) throws Exception {
+    try {
+      return work.in(client.getCurator().getZookeeperClient().getZooKeeper());
+    } catch (KeeperException e) {
+      // By name, because older clients lack the code for quotas.
+      switch (e.code().name()) {
+        case "NONODE":
+          throw new VarveException("not_found", e.getMessage());
+        case "NODEEXISTS":
+          throw new VarveException("exists", e.getMessage());
+        case "QUOTAEXCEEDED":
+          throw new VarveException("no_space", e.getMessage());
+        case "NOAUTH":
+        case "INVALIDACL":
+          throw new VarveException(
+              "permission", e.getMessage() + "; check hadoop.zk.auth, hadoop.zk.acl and Kerberos");
+        default:
+          throw new VarveException("io", e.getMessage());
+      }
+    }
+  }
+}
