@@ -51,6 +51,7 @@ Task<void> ReplicaSearch::ask_journal() {
     const ReplicaFindings findings = survey->findings();
     problem_ = findings.leader() == nullptr ? findings.why_nobody_leads().text() : "";
     std::vector<wire::ReplicaInfo> replicas;
+    replicas.reserve(findings.replicas.size());
     for (const FoundReplica& found : findings.replicas) replicas.push_back(found.info);
     lines_.set_listed(replicas);
   } while (!survey->has_heard_all() || is_needed());
