@@ -33,3 +33,12 @@ add_test(NAME consumer.builds_against_an_installed_tree
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/build_and_run ${CMAKE_COMMAND} ${PROJECT_BINARY_DIR}
           ${CMAKE_CURRENT_SOURCE_DIR} "${VARVE_SANITIZE}")
 set_tests_properties(consumer.builds_against_an_installed_tree PROPERTIES LABELS long TIMEOUT 900)
+
+if(TARGET kv AND TARGET varve AND NOT VARVE_SANITIZE)
+  add_test(NAME consumer.packages_work_in_a_fresh_debian
+    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/from_packages ${PROJECT_BINARY_DIR})
+  add_test(NAME consumer.builds_by_fetch_content
+    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/fetch_content ${CMAKE_COMMAND} ${PROJECT_SOURCE_DIR})
+  set_tests_properties(consumer.packages_work_in_a_fresh_debian consumer.builds_by_fetch_content
+    PROPERTIES LABELS long RESOURCE_LOCK usual_ports SKIP_RETURN_CODE 77 TIMEOUT 1800)
+endif()

@@ -13,3 +13,10 @@ foreach(shell bash zsh fish)
 endforeach()
 set_tests_properties(manual.zsh_completes manual.fish_completes PROPERTIES
   LABELS long SKIP_RETURN_CODE 77)
+if(TARGET kv)
+  add_test(NAME manual.the_quickstart_works_as_it_is_written
+           COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/own_ports ${CMAKE_CURRENT_SOURCE_DIR}/quickstart
+                   $<TARGET_FILE_DIR:varve> ${PROJECT_SOURCE_DIR}/docs/quickstart.md)
+  set_tests_properties(manual.the_quickstart_works_as_it_is_written PROPERTIES
+    RESOURCE_LOCK usual_ports SKIP_RETURN_CODE 77 TIMEOUT 600)
+endif()
