@@ -103,9 +103,8 @@ class NetworkSeed : private HostsWithReplicas {
                     world().log_lines().end(),
                     [](const std::string& line) { return line.find("took back") != line.npos; });
     const Time bound = pause_max() + (took_back ? 8 : 0) * sync_;
-    demand(longest <= bound,
-           fmt::format("no write for {} ms {}; at most {} ms", longest / milliseconds(1), when,
-                       bound / milliseconds(1)));
+    demand(longest <= bound, fmt::format("no write for {} ms {}; at most {} ms",
+                                         longest / milliseconds(1), when, bound / milliseconds(1)));
     ++counts_["pauses within the promise"];
   }
   void check_states() {
