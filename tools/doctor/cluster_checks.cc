@@ -97,7 +97,8 @@ class ClusterCheck {
     std::vector<std::string> voters;
     for (const Member& member : quorum.configuration.members)
       if (member.role != MemberRole::kLearner) voters.push_back(member.address);
-    if (!voters.empty()) diagnosis_.voters(subject(), voters);
+    if (!voters.empty())
+      diagnosis_.voters(subject(), voters, !quorum.configuration.ballot.is_nil());
     const std::optional<Error> objection = objection_to_writing(quorum);
     if (!objection)
       diagnosis_.fine("majority", subject(), "the nodes can serve a writer");

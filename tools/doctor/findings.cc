@@ -145,7 +145,8 @@ void Diagnosis::name(const std::string& host, const std::vector<std::string>& ad
     fine("name", host, text);
 }
 
-void Diagnosis::voters(const std::string& subject, const std::vector<std::string>& addresses) {
+void Diagnosis::voters(const std::string& subject, const std::vector<std::string>& addresses,
+                       bool has_ballot) {
   std::set<std::string> machines;
   for (const std::string& address : addresses) {
     const HostPort node = parse_host_port(address).value_or(HostPort{address});
@@ -153,12 +154,14 @@ void Diagnosis::voters(const std::string& subject, const std::vector<std::string
   }
   const std::size_t count = addresses.size();
   const std::string text = count_text(count, "voter");
-  if (count < 3)
+  if (count < 3 && !has_ballot)
     warning("members", subject, text + ", so none may fail",
-            "go to three with `varve journal add`");
+            "go to three with `varve journal add`; two may have an arbiter: two-machines.md");
   else if (machines.size() < count)
     warning("members", subject, text + " on " + count_text(machines.size(), "machine"),
             "for real use, give each node a machine of its own");
+  else if (has_ballot)
+    fine("members", subject, text + " and an arbiter, so 1 may fail");
   else if (count % 2 == 0)
     warning("members", subject, fmt::format("{} survive no more failures than {}", text, count - 1),
             "add one with `varve journal add`, or remove one");

@@ -45,7 +45,8 @@ class Diagnosis {
   // `alone`: no host of the journal has an address beyond loopback.
   void name(const std::string& host, const std::vector<std::string>& addresses, Duration took,
             bool alone);
-  void voters(const std::string& subject, const std::vector<std::string>& addresses);
+  void voters(const std::string& subject, const std::vector<std::string>& addresses,
+              bool has_ballot);
   void versions(const std::string& subject, const std::vector<NodeVersion>& all);
 
   const std::vector<DoctorFinding>& findings() const { return findings_; }

@@ -208,6 +208,7 @@ class ClusterWork {
   Result<ClusterFiles> init() {
     TRY(add_typed_hosts(order_.hosts, all_));
     std::vector<std::string> nodes;
+    nodes.reserve(all_.size());
     for (const HostPort& host : all_) nodes.push_back(fmt::format("{}:{}", host.host, host.port));
     done_.journal = fmt::format("quorum://{}/{}", fmt::join(nodes, ","), order_.journal_name);
     TRY(parse_journal_url(done_.journal));
@@ -218,7 +219,10 @@ class ClusterWork {
     TRY(write_key_and_certificate(kOperatorName));
     for (const HostPort& host : all_) TRY(write_host(host));
     TRY(drafts_.file(home_ / "profile.toml", profile_text(done_.journal)));
-    if (all_.size() % 2 == 0)
+    if (all_.size() == 2)
+      done_.warnings.emplace_back(
+          "2 nodes survive a failure only with an arbiter: two-machines.md");
+    else if (all_.size() % 2 == 0)
       done_.warnings.push_back(
           fmt::format("{} nodes survive no more failures than {}", all_.size(), all_.size() - 1));
     done_.written = drafts_.keep();

@@ -79,10 +79,15 @@ TEST_F(DoctorFindings, a_loopback_address_is_wrong_beside_other_machines) {
 }
 
 TEST_F(DoctorFindings, voters_are_an_odd_number_on_machines_of_their_own) {
-  EXPECT_EQ(of(&Diagnosis::voters, Texts{"a:1", "b:1", "c:1"}), Severity::kFine);
-  EXPECT_EQ(of(&Diagnosis::voters, Texts{"a:1"}), Severity::kWarning);
-  EXPECT_EQ(of(&Diagnosis::voters, Texts{"a:1", "A:2", "c:1"}), Severity::kWarning);
-  EXPECT_EQ(of(&Diagnosis::voters, Texts{"a:1", "b:1", "c:1", "d:1"}), Severity::kWarning);
+  EXPECT_EQ(of(&Diagnosis::voters, Texts{"a:1", "b:1", "c:1"}, false), Severity::kFine);
+  EXPECT_EQ(of(&Diagnosis::voters, Texts{"a:1"}, false), Severity::kWarning);
+  EXPECT_EQ(of(&Diagnosis::voters, Texts{"a:1", "A:2", "c:1"}, false), Severity::kWarning);
+  EXPECT_EQ(of(&Diagnosis::voters, Texts{"a:1", "b:1", "c:1", "d:1"}, false), Severity::kWarning);
+}
+
+TEST_F(DoctorFindings, two_voters_need_an_arbiter) {
+  EXPECT_EQ(of(&Diagnosis::voters, Texts{"a:1", "b:1"}, false), Severity::kWarning);
+  EXPECT_EQ(of(&Diagnosis::voters, Texts{"a:1", "b:1"}, true), Severity::kFine);
 }
 
 TEST_F(DoctorFindings, different_versions_are_named_with_their_owners) {
