@@ -101,7 +101,7 @@ final class Kerberos implements AutoCloseable {
         "kerberos.removeRealmFromPrincipal=true");
     cluster.site.unset("hadoop.zk.auth");
     cluster.site.set("hadoop.zk.acl", "sasl:yarn:rwcda");
-    cluster.site.set("hadoop.zk.server.principal", principal("zookeeper"));
+    cluster.site.set("hadoop.zk.server.principal", "zookeeper");
     cluster.site.set("hadoop.zk.kerberos.principal", principal("yarn"));
     cluster.site.set("hadoop.zk.kerberos.keytab", keytab.toString());
   }

@@ -6,6 +6,7 @@ import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -51,9 +52,11 @@ final class Site {
   static void secure(Configuration site, Path directory) throws Exception {
     Configuration guide = Guide.keys("Embedded nodes");
     List<String> init = new ArrayList<>(Arrays.asList("cluster", "init", "--dir", "" + directory));
+    String hosts = guide.get(VARVE + "node.clients").replace(".example.com", ".localhost");
+    site.set(VARVE + "node.clients", hosts);
+    Collections.addAll(init, hosts.split(","));
     for (String id : ids(site)) {
       String host = id + ".localhost";
-      init.add(host);
       String listen = site.get(VARVE + "node.listen." + id);
       replace(site, VARVE + "journal", listen, listen.replace("127.0.0.1", host));
       for (String key : TLS_KEYS) {
@@ -61,8 +64,6 @@ final class Site {
         site.set(VARVE + key + "." + id, file);
       }
     }
-    String clients = VARVE + "node.clients";
-    site.set(clients, guide.get(clients).replace(".example.com", ".localhost"));
     ToolRun.of(new Configuration(false), init.toArray(new String[0])).check();
   }
 

@@ -176,6 +176,10 @@ final class ZooKeeperStore implements PassiveStore {
         case "INVALIDACL":
           throw new VarveException(
               "permission", e.getMessage() + "; check hadoop.zk.auth, hadoop.zk.acl and Kerberos");
+        case "AUTHFAILED":
+          // Such a client never connects again, although the KDC may only have been away.
+          client.getCurator().getZookeeperClient().reset();
+          throw new VarveException("io", e.getMessage() + "; check Kerberos and hadoop.zk.*");
         default:
           throw new VarveException("io", e.getMessage());
       }
