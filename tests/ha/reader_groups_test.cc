@@ -48,6 +48,7 @@ TEST_F(ReaderGroupsTest, R75_each_thread_sees_what_was_there_before_its_call) {
     return view;
   };
   std::vector<std::jthread> threads;
+  threads.reserve(kThreads);
   for (unsigned i = 0; i < kThreads; ++i)
     threads.emplace_back([&] {
       for (unsigned j = 0; j < kReads; ++j) {

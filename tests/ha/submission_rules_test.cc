@@ -106,6 +106,7 @@ class SubmissionRules : public ::testing::Test {
   }
   static std::vector<std::string> outcomes(const SimSubmitter& submitter) {
     std::vector<std::string> told;
+    told.reserve(submitter.results.size());
     for (const Result<Committed>& result : submitter.results)
       told.push_back(result ? std::to_string(result->reply.code)
                             : std::string(to_string(result.error().code())));

@@ -23,7 +23,7 @@ using ::testing::HasSubstr;
 using ::testing::StartsWith;
 
 // The journal and the writer of a resource manager.
-struct Reign {
+struct HeldReign {
   kj::Own<QuorumJournal> journal;
   kj::Own<JournalWriter> writer;
 };
@@ -70,15 +70,15 @@ class HangingDiskTest : public ::testing::Test {
     if (!formatted) return fail(formatted.error());
     return ok();
   }
-  Result<Reign> reign(const std::string& journal) {
-    Reign reign;
+  Result<HeldReign> reign(const std::string& journal) {
+    HeldReign reign;
     ASSIGN_OR_RETURN(reign.journal,
                      wait(QuorumJournal::open(seams_, url(journal), QuorumOptions())));
     ASSIGN_OR_RETURN(reign.writer,
                      wait(reign.journal->become_writer({"rm", "host", SchemaInfo()})));
     return reign;
   }
-  static kj::Promise<Result<FramePtr>> append(Reign& reign) {
+  static kj::Promise<Result<FramePtr>> append(HeldReign& reign) {
     FrameBuilder builder(transaction_space(3));
     builder.add(as_bytes("one"));
     return reign.writer->append(kj::mv(builder), RunOn::kDiskThread);

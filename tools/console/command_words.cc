@@ -58,7 +58,7 @@ std::optional<std::string> name_meant(const std::string& word, const Words& name
   if (names.empty()) return {};
   for (const std::string& name : names)
     if (word.size() > 2 && name.starts_with(word)) return name;
-  const std::string near = nearest_word(word, names);
+  std::string near = nearest_word(word, names);
   const auto letters = [](std::string text) {
     std::erase(text, '-');
     std::ranges::sort(text);

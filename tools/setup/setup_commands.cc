@@ -26,7 +26,7 @@ namespace {
 using NextSteps = std::vector<std::string>;
 
 std::string shell_word(const std::filesystem::path& path) {
-  const std::string text = path.lexically_normal();
+  std::string text = path.lexically_normal();
   const auto is_plain = [](unsigned char c) {
     return std::isalnum(c) != 0 || c == '/' || c == '.' || c == '-' || c == '_';
   };
