@@ -55,6 +55,7 @@ inline int parse_and_run(CLI::App& app, const Command& chosen, int argc, const c
     std::cerr << app.get_name() << ": " << words.error().text() << "\n";
     return kExitUsage;
   }
+  std::ranges::for_each(*words, shield_from_parser);
   try {
     app.parse(std::vector<std::string>(words->rbegin(), words->rend()));
   } catch (const CLI::Success& help) {

@@ -51,6 +51,20 @@ inline void add_units(CLI::Option& option) {
   }
 }
 
+// CLI11 would split "[a,b]" into a list, and take "{}" for an empty one. A zero byte at the end
+// prevents that. No argument of a program can have one.
+inline void shield_from_parser(std::string& word) {
+  if (word == "{}" || (word.starts_with('[') && word.ends_with(']'))) word.push_back('\0');
+}
+
+inline void remove_shield(CLI::Option& option) {
+  const auto remove = [](std::string& word) {
+    if (word.ends_with('\0')) word.pop_back();
+    return std::string();
+  };
+  option.transform(CLI::Validator(remove, ""));
+}
+
 // complete_words() reads --journal and --profile. The parser sets `json_lines` for --json of a
 // command that has no JSON of its own.
 inline void add_shared_options(CLI::App& command, bool& json_lines) {
@@ -59,7 +73,10 @@ inline void add_shared_options(CLI::App& command, bool& json_lines) {
     if (!one->get_group().empty()) add_shared_options(*one, json_lines);
   if (!below.empty()) return;
 
-  for (CLI::Option* option : command.get_options()) add_units(*option);
+  for (CLI::Option* option : command.get_options()) {
+    add_units(*option);
+    remove_shield(*option);
+  }
   const CommandHelp help = help_of(command);
   if (const OptionHelp* address = address_argument(help)) {
     command.add_option("--journal")

@@ -130,7 +130,8 @@ void add_demo_commands(CLI::App& app, Command& chosen) {
       ->check(CLI::IsMember({"zk", "directory"}));
   command
       ->add_option("--chaos", options->chaos_s,
-                   "of two machines: disturb them and ZooKeeper at random for so many seconds")
+                   "of two machines: disturb them and ZooKeeper at random for so long")
+      ->type_name("SECONDS")
       ->check(CLI::Range(1, 3600));
   command->add_option("--rate", options->rate, "transactions per second, where replicas run")
       ->capture_default_str()
