@@ -4,6 +4,7 @@
 
 #include "base/result.h"
 #include "base/tasks.h"
+#include "editlog/format/log_level.h"
 #include "journal/journal_url.h"
 #include "journal/quorum/election_links.h"
 
@@ -27,6 +28,7 @@ class WriterWatch::Listening final : private ElectionVoice {
     wire::ReplicaInfo self;
     self.id = id_;
     self.name = "varve-bench";
+    self.level = newest_level();  // or a pair would make no ballot
     self.role = wire::ReplicaRole::kUnfit;
     self.problem = "it only measures";
     return self;
