@@ -224,9 +224,9 @@ public class ResourceManagerTest {
     return second;
   }
 
-  static long metric(ResourceManager rm, String name) {
+  static long metric(ResourceManager rm, String name) throws IOException {
     MetricsCollectorImpl collector = new MetricsCollectorImpl();
-    ((VarveRMStateStore) rm.getRMContext().getStateStore()).metrics().getMetrics(collector, true);
+    Host.find(rm.getConfig(), "the test").journal.metrics.getMetrics(collector, true);
     MetricsRecord record = collector.getRecords().get(0);
     for (AbstractMetric metric : record.metrics()) {
       if (metric.name().equals(name)) {

@@ -10,11 +10,13 @@ import java.util.List;
 import java.util.stream.Collectors;
 import org.apache.hadoop.conf.Configuration;
 import org.apache.hadoop.io.IOUtils;
+import org.apache.hadoop.test.GenericTestUtils;
 import org.apache.hadoop.yarn.conf.YarnConfiguration;
 import org.apache.hadoop.yarn.server.resourcemanager.ResourceManager;
 import org.apache.zookeeper.server.ServerCnxnFactory;
 import org.apache.zookeeper.server.ZooKeeperServer;
 import org.junit.rules.TemporaryFolder;
+import org.slf4j.event.Level;
 
 /** Journals and stores for one test, in a temporary directory. It closes them afterwards. */
 public final class World extends TemporaryFolder {
@@ -114,6 +116,7 @@ public final class World extends TemporaryFolder {
   @Override
   protected void after() {
     opened.forEach(IOUtils::closeStream);
+    GenericTestUtils.setRootLogLevel(Level.INFO); // MockRM leaves it at DEBUG, which is slow
     super.after();
   }
 
