@@ -11,6 +11,8 @@ import java.util.stream.Collectors;
 /**
  * Resigns for a ResourceManager that was elected and does not become active in time. Its thread may
  * wait for another server for ever, while Varve's threads keep the lease. Any thread may call it.
+ *
+ * <p>The time doubles after each late take-over. So one that is only slow still leads in the end.
  */
 final class TakeOverWatch {
   private final Journal journal;
@@ -18,6 +20,7 @@ final class TakeOverWatch {
   private final ScheduledThreadPoolExecutor timer =
       new ScheduledThreadPoolExecutor(
           1, Journal.daemons("varve-take-over"), new ThreadPoolExecutor.DiscardPolicy());
+  private volatile long patienceMs;
   private volatile Thread thread;
   private volatile Reign underWay;
   private volatile Reign late;
@@ -25,6 +28,7 @@ final class TakeOverWatch {
   TakeOverWatch(Journal journal, long limitMs) {
     this.journal = journal;
     this.limitMs = limitMs;
+    patienceMs = limitMs;
   }
 
   /** That thread makes all changes of role. */
@@ -34,8 +38,11 @@ final class TakeOverWatch {
 
   /** While an earlier take-over still hangs, a new one gets no time. */
   void elected(Reign reign) {
-    boolean hangs = late != null && late == underWay;
-    timer.schedule(() -> check(reign), hangs ? 0 : limitMs, MILLISECONDS);
+    if (late != null && late == underWay) {
+      timer.execute(() -> journal.stepDown(reign, "an earlier take-over still hangs"));
+    } else {
+      timer.schedule(() -> check(reign), patienceMs, MILLISECONDS);
+    }
   }
 
   void begin(Reign reign) {
@@ -43,6 +50,9 @@ final class TakeOverWatch {
   }
 
   void end() {
+    if (underWay != late) {
+      patienceMs = limitMs;
+    }
     underWay = null;
   }
 
@@ -65,11 +75,12 @@ final class TakeOverWatch {
         String.format(
             "the ResourceManager is not active after %d ms (%stake-over-max-ms), and resigns. It"
                 + " hangs%s",
-            limitMs,
+            patienceMs,
             Settings.PREFIX,
             Arrays.stream(thread.getStackTrace())
                 .map(frame -> "\n\tat " + frame)
                 .collect(Collectors.joining()));
+    patienceMs *= 2;
     Journal.LOG.error(why);
     journal.stepDown(reign, why);
   }

@@ -130,7 +130,8 @@ public class ResourceManagerTest {
     submit(healthy, 1);
     healthy.stop();
     Wait.until("the first one leads after all", () -> metric(hanging, "Active") == 1);
-    assertEquals(1, hanging.getRMContext().getRMApps().size());
+    assertEquals(
+        1, hanging.getRMContext().getStateStore().loadState().getApplicationState().size());
   }
 
   @Test
