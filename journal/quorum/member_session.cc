@@ -326,7 +326,7 @@ Result<void> MemberSession::take_refusal(const StreamHead& head, const wire::Ref
     const bool unreachable = refusal.code == ErrorCode::kIo || refusal.code == ErrorCode::kClosed;
     if (pulls_ && unreachable && !holed_ && member_.role != MemberRole::kLearner)
       progress_.relays = true;  // on a new connection, as in hurry()
-    else if (purged || !holed_)
+    else if (purged || (!holed_ && !progress_.relays))  // a relay needs to know where it stands
       return ok();
   }
   return fail(error(refusal.code, refusal.text));

@@ -27,16 +27,22 @@ Task<void> HandNode::serve(kj::Own<kj::AsyncIoStream> stream) {
   if (!first) co_return;
   const auto open = wire::decode_open(first->control());
   if (!open) co_return;
+  if (std::holds_alternative<wire::OpenRead>(open->kind)) {
+    const wire::Opened purged = wire::Refusal::of(Error(ErrorCode::kNotFound, "purged"));
+    channel.send(control_head(StreamKind::kOpened), wire::encode(purged));
+    co_return;
+  }
   if (std::holds_alternative<wire::OpenSigns>(open->kind)) {
     signs_come_ = &channel;
     signs_.clear();
-  } else {
+  } else if (const auto* append = std::get_if<wire::OpenAppend>(&open->kind)) {
     writer_ = &channel;
+    epoch_ = append->epoch;
     appends_.clear();
     settle_.reset();
     pull_.reset();
+    restart_.reset();
   }
-  if (const auto* append = std::get_if<wire::OpenAppend>(&open->kind)) epoch_ = append->epoch;
   channel.send(control_head(StreamKind::kOpened), wire::encode(wire::Opened(state_)));
   while (true) {
     auto message = co_await channel.receive();
@@ -53,6 +59,7 @@ void HandNode::take(const StreamMessage& message) {
   if (message.head.stream_kind() == StreamKind::kOrder) {
     const auto order = wire::decode_order(message.control());
     if (order && std::holds_alternative<wire::PullOrder>(*order)) pull_ = message.head.number;
+    if (order && std::holds_alternative<wire::RestartOrder>(*order)) restart_ = message.head.number;
     if (const auto* settle = order ? std::get_if<wire::SettleOrder>(&*order) : nullptr) {
       settle_ = message.head.number;
       settle_upto_ = settle->upto;
@@ -97,6 +104,18 @@ void HandNode::go_on_with_unknown_tail(const LogPosition& end) {
   proven_ = end;
   state_.tail_certain = false;
   go_on_as(state_.boot);
+}
+
+void HandNode::begin_anew(const LogPosition& start) {
+  state_.start.position = start;
+  state_.committed = start;
+  state_.branches = {start};
+}
+
+void HandNode::refuse(std::uint64_t number, ErrorCode code) {
+  if (restart_ == number) restart_.reset();
+  writer_->send(control_head(StreamKind::kRefused, number),
+                wire::encode(wire::Refusal::of(Error(code, "refused by the test"))));
 }
 
 void HandNode::say_stored(std::uint64_t number, const LogPosition& position, Epoch epoch) {

@@ -16,7 +16,7 @@ namespace varve {
 
 class HandNode {
  public:
-  // Shows `state` to each writer that connects.
+  // Shows `state` to each writer that connects. It tells each reader that its frames are purged.
   HandNode(SimWorld& world, SimMachine& machine, std::string address, wire::CopyState state);
   ~HandNode() noexcept {}
 
@@ -38,6 +38,8 @@ class HandNode {
   TxId settle_upto() const { return settle_upto_; }
   // The last order to pull.
   std::optional<std::uint64_t> pull() const { return pull_; }
+  // The last order to begin anew, until it is refused.
+  std::optional<std::uint64_t> restart() const { return restart_; }
 
   // Answers that all appends which end at or below `upto` are stored, in their order. Each append
   // is answered once.
@@ -47,8 +49,11 @@ class HandNode {
   void go_on_as(Uuid boot);
   // It is started anew, and has lost the frames behind `end`. So its tail is unknown.
   void go_on_with_unknown_tail(const LogPosition& end);
-  // Answers a message by its number.
+  // Its log is empty, and begins behind `start`. Its connections stay.
+  void begin_anew(const LogPosition& start);
+  // These two answer a message by its number.
   void say_stored(std::uint64_t number, const LogPosition& position, Epoch epoch);
+  void refuse(std::uint64_t number, ErrorCode code);
 
  private:
   Task<void> accept_all();
@@ -68,6 +73,7 @@ class HandNode {
   std::optional<std::uint64_t> settle_;
   TxId settle_upto_;
   std::optional<std::uint64_t> pull_;
+  std::optional<std::uint64_t> restart_;
   LogPosition proven_;
   Tasks tasks_;  // destroyed first
 };

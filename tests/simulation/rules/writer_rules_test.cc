@@ -112,6 +112,27 @@ TEST_F(WriterRules, a_learner_that_died_keeps_no_other_one_from_its_vote) {
   EXPECT_EQ(writer_->configuration().members[3].role, MemberRole::kVoter);
 }
 
+// An order of an older connection moves node 3 on after it has said where it stands. The others
+// have purged what follows the place that it named.
+TEST_F(ThreeVoters, R73_a_member_that_moved_on_by_itself_is_asked_where_it_stands) {
+  node(1).begin_anew(reign_.base);
+  node(2).begin_anew(reign_.base);
+  node(3).begin_anew({TxId{2}, Epoch{1}, Digest{3, 4}});
+  begin();
+  prove({1, 2});
+  pass(std::chrono::seconds(1));
+  ASSERT_TRUE(node(3).pull());
+  node(3).refuse(*node(3).pull(), ErrorCode::kIo);
+  prove({1, 2});
+  ASSERT_TRUE(node(3).restart()) << "the relay has found the frames purged";
+  node(3).begin_anew(reign_.base);
+  for (int round = 0; round < 10; ++round) {
+    if (node(3).restart()) node(3).refuse(*node(3).restart(), ErrorCode::kRefused);
+    prove({1, 2, 3});
+  }
+  EXPECT_EQ(writer_->members()[2].acknowledged, writer_->end()) << writer_->members()[2].problem;
+}
+
 // One address leads to two machines, and one disk is a copy of the other. A frame that one of them
 // has acknowledged may be missing on the other.
 TEST_F(ThreeVoters, two_live_nodes_with_one_disk_do_not_count) {
