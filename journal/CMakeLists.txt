@@ -73,6 +73,7 @@ varve_library(journal
     node/upkeep/image_keeper.cc
     node/upkeep/scrub_record.cc
     outcome.cc
+    quorum/absence_judge.cc
     quorum/arbiter.cc
     quorum/ballot_box.cc
     quorum/ballot_keeper.cc

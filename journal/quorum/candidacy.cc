@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <map>
 #include <optional>
-#include <set>
 #include <utility>
 
 #include "base/check.h"
@@ -15,6 +14,7 @@
 #include "base/signal.h"
 #include "base/tasks.h"
 #include "journal/directory_member.h"
+#include "journal/quorum/absence_judge.h"
 #include "journal/quorum/arbiter.h"
 #include "journal/quorum/commit_rule.h"
 #include "journal/quorum/election_aids.h"
@@ -29,9 +29,7 @@ namespace {
 constexpr std::uint64_t kEpochsApart = 1024;
 constexpr std::chrono::nanoseconds kForQuickVoters = std::chrono::milliseconds(300);
 constexpr std::chrono::nanoseconds kAvoidAtMost = std::chrono::seconds(1);
-// With an arbiter: how long to wait for the other node of two, unless it is known to be silent.
-constexpr std::chrono::nanoseconds kForThePartner = std::chrono::seconds(1);
-constexpr std::chrono::nanoseconds kForASilentLearner = std::chrono::milliseconds(100);
+// With an arbiter: how often to judge whether the other node of two is away.
 constexpr std::chrono::nanoseconds kPartnerStep = std::chrono::milliseconds(20);
 
 // One attempt: an epoch above every one that was seen, and the talks with all members about it.
@@ -42,7 +40,8 @@ class Attempt {
         candidate_(candidate),
         options_(options),
         above_(above),
-        writer_(seams.random.uuid()) {}
+        writer_(seams.random.uuid()),
+        absence_(seams.clock, candidate.claim.aids) {}
 
   // kFenced: a promise above this attempt's epoch made a majority impossible; highest_promised()
   // says how high.
@@ -103,11 +102,11 @@ class Attempt {
   Task<void> scout(std::string address) {
     const Result<wire::CopyState> copy =
         co_await look_at_any_lineage(seams_, address, candidate_.journal, options_.node_patience);
-    scouted_.insert(address);
-    if (!copy || copy->lineage != candidate_.journal.lineage) failed_.insert(address);
+    absence_.note_look(address);
+    if (!copy || copy->lineage != candidate_.journal.lineage) absence_.note_failure(address);
     if (!copy && !seen_.contains(address)) problems_[address] = copy.error().text();
     if (copy && !superseded_) superseded_ = superseded_by(candidate_.journal, *copy, address);
-    if (copy && !failed_.contains(address))
+    if (copy && !absence_.has_failed(address))
       highest_promised_ = std::max(highest_promised_, copy->promised);
     news_.raise();
   }
@@ -125,8 +124,7 @@ class Attempt {
       auto said = co_await ask(address);
       if (said) co_return;
       problems_[address] = said.error().text();
-      if (said.error().code() != ErrorCode::kBusy && scouted_.contains(address))
-        failed_.insert(address);
+      if (said.error().code() != ErrorCode::kBusy) absence_.note_failure(address);
       news_.raise();
       co_await seams_.clock.after(options_.retry);
     }
@@ -156,7 +154,7 @@ class Attempt {
   Task<Result<void>> ask(std::string address) {
     CO_ASSIGN_OR_RETURN(Greeting node, co_await greet(address));
     note(address, node.state);
-    failed_.erase(address);
+    absence_.note_answer(address);
     // The lease may end here a moment later than at the other voters.
     if (!node.state.writer_alive.empty() && !candidate_.claim.force && !epoch_)
       co_return fail(ErrorCode::kBusy, fmt::format("{} is alive", node.state.writer_alive));
@@ -195,7 +193,7 @@ class Attempt {
       PromiseAnswer promised;
       promised.address = address;
       promised.state = *granted;
-      if (promised_.empty()) first_promise_at_ = seams_.clock.now();
+      absence_.note_promise();
       promised_.push_back(std::move(promised));
       connections_[address] = kj::mv(node.connection);
     }
@@ -226,29 +224,18 @@ class Attempt {
 
   // --- One voter of two: protocol R56 to R58 ---
 
-  static bool is_sound(const wire::CopyState& state) { return state.tail_certain && !state.holed; }
-
   bool hears_writer(const wire::CopyState& state) const {
     return !state.writer_alive.empty() && state.promised_to != writer_;
   }
 
-  bool is_silent(const std::string& address) const {
-    return candidate_.claim.aids != nullptr && candidate_.claim.aids->is_silent(address);
-  }
-
-  // This attempt cannot count on that voter.
   bool is_away(const Member& voter) const {
-    const auto seen = seen_.find(voter.address);
-    if (seen == seen_.end())
-      return failed_.contains(voter.address) || is_silent(voter.address) ||
-             seams_.clock.now() - began_ >= kForThePartner;
-    const wire::CopyState& state = seen->second.state;
-    if (state.disk != voter.disk || !is_sound(state)) return true;
+    AbsenceJudge::Said said;
+    if (const auto seen = seen_.find(voter.address); seen != seen_.end())
+      said.state = &seen->second.state;
     const auto promise = std::ranges::find(promised_, voter.address, &PromiseAnswer::address);
-    if (promise != promised_.end()) return promise->left_out;
-    if (std::ranges::count(refused_, voter.disk) > 0) return false;  // for another candidate
-    return failed_.contains(voter.address) ||
-           (!promised_.empty() && seams_.clock.now() - first_promise_at_ >= kForThePartner);
+    if (promise != promised_.end()) said.promise = &*promise;
+    said.is_promised_to_another = std::ranges::count(refused_, voter.disk) > 0;
+    return absence_.is_away(voter, said);
   }
 
   // It asks before any promise if it can: the loser's promise would end the winner's reign.
@@ -266,16 +253,6 @@ class Attempt {
     }
   }
 
-  // The learner of a sole voter may have a higher promise or lineage (R65).
-  bool awaits_learner(const Configuration& configuration) const {
-    if (candidate_.arbiter == nullptr || configuration.alone_since.value == 0) return false;
-    return std::ranges::any_of(configuration.members, [this](const Member& member) {
-      const auto patience = is_silent(member.address) ? kForASilentLearner : kForThePartner;
-      return member.role == MemberRole::kLearner && !is_directory(member) &&
-             !scouted_.contains(member.address) && seams_.clock.now() - began_ < patience;
-    });
-  }
-
   // Asks for no promise before a majority has answered: a candidate that reaches fewer members must
   // not disturb the writer.
   void choose_epoch() {
@@ -290,7 +267,9 @@ class Attempt {
       best = &seen;
       end = other;
     }
-    if (best == nullptr || (!epoch_ && awaits_learner(best->configuration))) return;
+    if (best == nullptr) return;
+    if (!epoch_ && candidate_.arbiter != nullptr && absence_.awaits_learner(best->configuration))
+      return;
     const Configuration counting = counted(best->configuration, verdict_);
     std::size_t answered = 0;
     std::size_t hear_a_writer = 0;
@@ -456,10 +435,7 @@ class Attempt {
   std::size_t majority_ = 0;
   std::size_t being_promised_ = 0;            // voters that were asked, and have not answered
   std::chrono::nanoseconds promises_due_{0};  // 0: it does not wait for them beyond its patience
-  const std::chrono::nanoseconds began_ = seams_.clock.now();
-  std::chrono::nanoseconds first_promise_at_{0};
-  std::set<std::string> scouted_;    // addresses
-  std::set<std::string> failed_;     // addresses whose last connection or promise has failed
+  AbsenceJudge absence_;
   std::optional<Error> superseded_;  // by a higher lineage
   BallotVerdict verdict_;
   Signal news_;  // a member has answered
