@@ -175,13 +175,25 @@ function(varve_quick_to_compile)
   endforeach()
 endfunction()
 
+# varve_long_under_sanitizers(TEST...): with a sanitizer only `scripts/test --long` runs them.
+function(varve_long_under_sanitizers)
+  if(VARVE_SANITIZE)
+    set_property(TEST ${ARGN} APPEND PROPERTY LABELS long)
+  endif()
+endfunction()
+
 # varve_test(editlog SOURCES a_test.cc LINKS varve_editlog [LABELS thread] [LONG Suite.*...]
-#            [OPTIMIZED]): the executable editlog_test. Each of its cases is a test of ctest.
+#            [LONG_UNDER_SANITIZERS Suite.*...] [OPTIMIZED]): the executable editlog_test. Each of
+# its cases is a test of ctest.
 #   LABELS     the target tests_<label> builds all tests with that label
 #   LONG       only `scripts/test --long` runs these cases: they are slow, or need root or a browser
+#   LONG_UNDER_SANITIZERS  the same for cases that only a sanitizer makes slow
 #   OPTIMIZED  for a test with a long loop of its own
 function(varve_test name)
-  cmake_parse_arguments(arg "OPTIMIZED" "" "SOURCES;LINKS;LABELS;LONG" ${ARGN})
+  cmake_parse_arguments(arg "OPTIMIZED" "" "SOURCES;LINKS;LABELS;LONG;LONG_UNDER_SANITIZERS" ${ARGN})
+  if(VARVE_SANITIZE)
+    list(APPEND arg_LONG ${arg_LONG_UNDER_SANITIZERS})
+  endif()
   add_executable(${name}_test ${arg_SOURCES})
   set_target_properties(${name}_test PROPERTIES VARVE_READS_NO_BYTES ON)
   target_link_libraries(${name}_test PRIVATE

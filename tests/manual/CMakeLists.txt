@@ -7,6 +7,8 @@ add_test(NAME manual.pages_have_all_that_help_has
          COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/pages_match_help $<TARGET_FILE_DIR:varve> ${share})
 add_test(NAME manual.demo_and_bench_are_programs_of_their_own
          COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/separate_programs $<TARGET_FILE_DIR:varve>)
+varve_long_under_sanitizers(manual.pages_have_all_that_help_has
+                            manual.demo_and_bench_are_programs_of_their_own)
 foreach(shell bash zsh fish)
   add_test(NAME manual.${shell}_completes
            COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/shell_completes ${shell} ${share})

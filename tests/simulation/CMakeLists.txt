@@ -110,13 +110,16 @@ function(varve_thousand_seeds program)
 endfunction()
 
 if(VARVE_SANITIZE)  # few seeds, because they are there to be read by the sanitizers
-  set(few 15)
+  set(few 4)
+  set(few_of_pairs 4)
+  set(few_that_forward 4)
   set(many 60)
-  set(long_cases *.meets_every_kind_of_fault)
   varve_seeds(long rotating_seeds cluster_simulation --rotate ${many})
   varve_seeds(long rotating_seeds replica_simulation --rotate ${many})
 else()
   set(few 60)
+  set(few_of_pairs 15)
+  set(few_that_forward 12)
   set(many 200)
   varve_thousand_seeds(cluster_simulation --require-counts)
   varve_thousand_seeds(replica_simulation)
@@ -126,9 +129,9 @@ foreach(program simulation shared_simulation network_simulation store_simulation
   varve_seeds(quick few_seeds ${program} --seeds 1..${few})
   varve_seeds(long seeds ${program} --seeds 1..${many})
 endforeach()
-varve_seeds(quick few_seeds pair_simulation --seeds 1..15)
+varve_seeds(quick few_seeds pair_simulation --seeds 1..${few_of_pairs})
 varve_seeds(long rotating_seeds pair_simulation --rotate ${many})
-varve_seeds(quick few_seeds forwarding_simulation --rotate 12)
+varve_seeds(quick few_seeds forwarding_simulation --rotate ${few_that_forward})
 varve_seeds(long seeds forwarding_simulation --rotate ${many})
 foreach(program cluster_simulation replica_simulation)
   varve_seeds(quick few_rotating_seeds ${program} --rotate ${few})
@@ -137,6 +140,7 @@ add_test(NAME cluster_simulation.same_traces_in_every_build
   COMMAND cluster_simulation --check-hashes ${CMAKE_CURRENT_SOURCE_DIR}/cluster/trace_hashes.txt)
 set_tests_properties(cluster_simulation.same_traces_in_every_build PROPERTIES
   LABELS simulation TIMEOUT 1800)
+varve_long_under_sanitizers(cluster_simulation.same_traces_in_every_build)
 
 varve_test(simulation
   SOURCES
@@ -148,7 +152,8 @@ varve_test(simulation
     ${many_seeds_test}
   LINKS varve_simulation
   LABELS simulation
-  LONG ManySeeds.* ${long_cases})
+  LONG ManySeeds.*
+  LONG_UNDER_SANITIZERS *.meets_every_kind_of_fault *.one_seed_gives_one_history)
 
 # The rules of the protocol by name, each in the shortest story that it decides.
 varve_test(cluster_rules

@@ -49,13 +49,15 @@ varve_test(tools
     view/record_printer_test.cc
     viewer_commands_test.cc
   LINKS varve_tools_test_support varve_admin_tools varve_demo varve_doctor varve_journalnode
-        varve_test_support)
+        varve_test_support
+  LONG_UNDER_SANITIZERS JournalProcessTest.every_command_wants_an_address_that_is_one)
 add_dependencies(tools_test varve varve-demo varve-bench journalnode)
 target_compile_definitions(tools_test PRIVATE VARVE_CAPNP="${CAPNP_EXECUTABLE}")
 
 set(bin $<TARGET_FILE_DIR:varve>)
 add_test(NAME tools.all_commands_are_of_one_piece
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/console/one_piece ${bin} ${PROJECT_SOURCE_DIR}/tests/golden)
+varve_long_under_sanitizers(tools.all_commands_are_of_one_piece)
 add_test(NAME tools.a_cluster_is_set_up_and_checked
   COMMAND ${PROJECT_SOURCE_DIR}/tests/manual/own_ports
           ${CMAKE_CURRENT_SOURCE_DIR}/setup/cluster_life ${bin})
