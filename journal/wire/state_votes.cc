@@ -5,6 +5,12 @@
 #include <utility>
 
 namespace varve {
+namespace {
+
+// More than a node keeps images, because a mark may bring none.
+constexpr std::ptrdiff_t kEarlierVotesMax = 4;
+
+}  // namespace
 
 bool all_have_voted(TxId txid, const std::vector<wire::ReplicaInfo>& all) {
   return std::ranges::all_of(all, [txid](const wire::ReplicaInfo& replica) {
@@ -49,10 +55,32 @@ bool is_outvoted(const wire::CheckedState& own, bool leads,
   return !leads;
 }
 
-bool is_disputed(const wire::HeldImage& image, const std::vector<wire::ReplicaInfo>& replicas) {
-  if (image.state == Digest{} || !all_have_voted(image.position.txid, replicas)) return false;
+std::vector<wire::ReplicaInfo> with_earlier_votes(std::vector<wire::ReplicaInfo> now,
+                                                  const std::vector<wire::ReplicaInfo>& before) {
+  for (const wire::ReplicaInfo& said : before) {
+    const auto newest = std::ranges::find(now, said.id, &wire::ReplicaInfo::id);
+    if (newest == now.end() || newest->role == wire::ReplicaRole::kUnfit) continue;
+    const TxId mark = said.checked.txid;
+    const bool is_replaced = mark.value > 0 && mark < newest->checked.txid;
+    if (!is_replaced || std::ranges::count(now, said.id, &wire::ReplicaInfo::id) > kEarlierVotesMax)
+      continue;
+    wire::ReplicaInfo vote;
+    vote.id = said.id;
+    vote.role = wire::ReplicaRole::kUnfit;  // so nobody waits for a later vote of this entry
+    vote.checked = {.txid = mark, .state = said.checked.state};
+    now.push_back(std::move(vote));
+  }
+  return now;
+}
+
+bool is_contested(const wire::HeldImage& image, const std::vector<wire::ReplicaInfo>& replicas) {
+  if (image.state == Digest{}) return false;
   const StateVotes votes = count_votes(image.position.txid, image.state, replicas);
   return votes.other > 0 && votes.other >= votes.same;
+}
+
+bool is_disputed(const wire::HeldImage& image, const std::vector<wire::ReplicaInfo>& replicas) {
+  return is_contested(image, replicas) && all_have_voted(image.position.txid, replicas);
 }
 
 }  // namespace varve

@@ -24,8 +24,14 @@ StateVotes count_votes(TxId txid, const Digest& state, const std::vector<wire::R
 bool is_outvoted(const wire::CheckedState& own, bool leads,
                  const std::vector<wire::ReplicaInfo>& others);
 
-// Whether an image counts for nothing: all have said what state they had there, and not more of
-// them agree with the image than with another state.
+// A replica tells only its newest vote. This is `now`, and behind it one more entry for each vote
+// in `before` that a fit replica has replaced since, at most four for each replica.
+std::vector<wire::ReplicaInfo> with_earlier_votes(std::vector<wire::ReplicaInfo> now,
+                                                  const std::vector<wire::ReplicaInfo>& before);
+
+// By the votes so far, not more replicas agree with the image than with another state.
+bool is_contested(const wire::HeldImage& image, const std::vector<wire::ReplicaInfo>& replicas);
+// Whether an image counts for nothing: it is contested, and no vote is missing.
 bool is_disputed(const wire::HeldImage& image, const std::vector<wire::ReplicaInfo>& replicas);
 
 }  // namespace varve

@@ -126,6 +126,29 @@ TEST_F(StateChecksTest, history_9_nothing_is_purged_for_the_image_of_a_damaged_m
     EXPECT_THAT(images_on_node(node), Contains(image(good))) << node;
 }
 
+// The third vote is still missing when the next image comes, which is wrong too.
+TEST_F(StateChecksTest, R42_a_contested_image_makes_way_for_the_next_one) {
+  checkpoint();
+  const TxId good = checkpoint();
+  commit(leader(), 100);
+  SimMachine& late = machine_of(other_standby());
+  late.suspend();
+  maker().ledger().damage_memory();
+  const auto first = world().wait(leader().core().checkpoint());
+  pass(std::chrono::milliseconds(200));  // the nodes hear two votes
+  commit(leader(), 1);
+  const auto second = world().wait(leader().core().checkpoint());
+  ASSERT_TRUE(first && second);
+  late.resume();
+  pass(seconds(3));
+  for (unsigned node = 1; node <= 3; ++node) {
+    EXPECT_THAT(images_on_node(node), Not(Contains(image(*first)))) << node;
+    EXPECT_THAT(images_on_node(node), Contains(image(good))) << node;
+    EXPECT_LE(log_start(node), good) << node;
+  }
+  expect_equal_states();
+}
+
 TEST_F(StateChecksTest, an_active_replica_with_a_damaged_memory_gives_up) {
   SimReplica& damaged = leader();
   commit(damaged, 100);
@@ -246,6 +269,35 @@ TEST(StateVotesTest, an_image_needs_more_replicas_than_its_dispute) {
   late.checked.pending = TxId{0};
   EXPECT_TRUE(is_disputed(image, {saying(2), late})) << "it will never say anything of it";
   EXPECT_FALSE(is_disputed({{TxId{5}, {}, {}}, 100, {}}, {saying(2)})) << "of an older version";
+}
+
+// Replica number `who` has this digest at that mark.
+wire::ReplicaInfo voting(std::uint64_t who, TxId mark, std::uint64_t digest) {
+  wire::ReplicaInfo replica;
+  replica.id = {who, 0};
+  replica.applied = mark;
+  replica.checked = {mark, Digest{digest, 0}};
+  return replica;
+}
+
+TEST(StateVotesTest, R42_a_vote_counts_after_its_replica_has_gone_on) {
+  const wire::HeldImage image{{TxId{5}, {}, {}}, 100, Digest{1, 0}};
+  const std::vector all{voting(1, TxId{5}, 1), voting(2, TxId{5}, 1), voting(3, TxId{5}, 2)};
+  const std::vector later{voting(1, TxId{9}, 7), all[1], all[2]};
+  EXPECT_FALSE(is_disputed(image, with_earlier_votes(later, all)));
+  const std::vector two{all[0], all[2]};
+  EXPECT_TRUE(is_disputed(image, with_earlier_votes({all[0], voting(3, TxId{9}, 7)}, two)));
+  EXPECT_FALSE(is_disputed(image, with_earlier_votes({all[0]}, two))) << "it has left";
+}
+
+TEST(StateVotesTest, only_the_last_votes_of_a_replica_are_kept) {
+  std::vector<wire::ReplicaInfo> heard;
+  for (std::uint64_t mark = 1; mark <= 20; ++mark)
+    for (int told = 0; told < 3; ++told)
+      heard = with_earlier_votes({voting(1, TxId{mark}, 1)}, heard);
+  std::vector<std::uint64_t> marks;
+  for (const wire::ReplicaInfo& vote : heard) marks.push_back(vote.checked.txid.value);
+  EXPECT_THAT(marks, ::testing::ElementsAre(20, 19, 18, 17, 16));
 }
 
 }  // namespace

@@ -95,7 +95,7 @@ Task<Result<void>> ImageKeeper::take_newer_from(std::string address) {
   CO_ASSIGN_OR_RETURN(const std::vector<wire::HeldImage> images,
                       co_await ask_for_images(seams_, address, journal(), mine, options_.patience));
   if (images.empty() || images.front().position.txid <= mine) co_return ok();
-  if (is_disputed(images.front(), replicas_)) co_return ok();
+  if (is_contested(images.front(), replicas_)) co_return ok();
   // Before it travels.
   CO_TRY(co_await check_place_of_image(copy_.log(), images.front().position));
   co_return co_await fetch(std::move(address), images.front());
@@ -121,6 +121,12 @@ Task<Result<void>> ImageKeeper::fetch(std::string address, wire::HeldImage image
 }
 
 Task<Result<void>> ImageKeeper::store(wire::HeldImage image, ImagePieces pieces) {
+  // It pushes out the oldest image, which may be the last right one. So a contest ends now, also
+  // while a vote is missing.
+  const std::vector<wire::HeldImage> held = copy_.images().all();
+  for (const wire::HeldImage& older : held)
+    if (older.position.txid < image.position.txid && is_contested(older, replicas_))
+      co_await copy_.images().dispute(older.position.txid);
   Pace pace = beside_log(seams_.clock, [this] { return copy_.counts().batches; });
   std::function<TxId()> log_start = [this] { return copy_.log()->start().position.txid; };
   co_return co_await copy_.images().take_in(image, std::move(pieces), std::move(pace),
@@ -146,7 +152,7 @@ Task<Result<void>> ImageKeeper::take_in(wire::HeldImage image, ImagePieces piece
 // --- Disputed images ---
 
 void ImageKeeper::hear_of_states(std::vector<wire::ReplicaInfo> replicas) {
-  replicas_ = std::move(replicas);
+  replicas_ = with_earlier_votes(std::move(replicas), replicas_);
   const auto disputed = [this](const wire::HeldImage& i) { return is_disputed(i, replicas_); };
   if (std::ranges::any_of(copy_.images().all(), disputed)) tasks_.add(look_for_disputes());
 }
