@@ -126,27 +126,41 @@ TEST_F(StateChecksTest, history_9_nothing_is_purged_for_the_image_of_a_damaged_m
     EXPECT_THAT(images_on_node(node), Contains(image(good))) << node;
 }
 
-// The third vote is still missing when the next image comes, which is wrong too.
-TEST_F(StateChecksTest, R42_a_contested_image_makes_way_for_the_next_one) {
-  checkpoint();
-  const TxId good = checkpoint();
-  commit(leader(), 100);
-  SimMachine& late = machine_of(other_standby());
-  late.suspend();
-  maker().ledger().damage_memory();
-  const auto first = world().wait(leader().core().checkpoint());
-  pass(std::chrono::milliseconds(200));  // the nodes hear two votes
-  commit(leader(), 1);
-  const auto second = world().wait(leader().core().checkpoint());
-  ASSERT_TRUE(first && second);
-  late.resume();
-  pass(seconds(3));
-  for (unsigned node = 1; node <= 3; ++node) {
-    EXPECT_THAT(images_on_node(node), Not(Contains(image(*first)))) << node;
-    EXPECT_THAT(images_on_node(node), Contains(image(good))) << node;
-    EXPECT_LE(log_start(node), good) << node;
+// A damaged standby makes two images, and the third replica votes only after both.
+class ContestedImage : public StateChecksTest {
+ protected:
+  // `sync`: how long the standby's disk needs while it makes the second image.
+  void expect_that_the_right_image_stays(std::chrono::nanoseconds sync) {
+    checkpoint();
+    const TxId good = checkpoint();
+    commit(leader(), 100);
+    SimMachine& late = machine_of(other_standby());
+    late.suspend();
+    maker().ledger().damage_memory();
+    const auto first = world().wait(leader().core().checkpoint());
+    pass(std::chrono::milliseconds(200));  // the nodes hear two votes
+    maker().disk().set_latency({.sync = sync});
+    commit(leader(), 1);
+    const auto second = world().wait(leader().core().checkpoint());
+    ASSERT_TRUE(first && second);
+    late.resume();
+    pass(seconds(3));
+    for (unsigned node = 1; node <= 3; ++node) {
+      EXPECT_THAT(images_on_node(node), Not(Contains(image(*first)))) << node;
+      EXPECT_THAT(images_on_node(node), Contains(image(good))) << node;
+      EXPECT_LE(log_start(node), good) << node;
+    }
+    expect_equal_states();
   }
-  expect_equal_states();
+};
+
+TEST_F(ContestedImage, R42_makes_way_for_the_next_one) {
+  expect_that_the_right_image_stays(std::chrono::nanoseconds(0));
+}
+
+// The nodes hear the active replica's next digest before the next image comes.
+TEST_F(ContestedImage, R42_makes_way_for_a_slow_next_one) {
+  expect_that_the_right_image_stays(std::chrono::milliseconds(100));
 }
 
 TEST_F(StateChecksTest, an_active_replica_with_a_damaged_memory_gives_up) {
