@@ -24,7 +24,7 @@ target_link_libraries(varve_fuzz PUBLIC
 
 varve_test(fuzz SOURCES entry_points_test.cc LINKS varve_fuzz)
 
-# Different mutants every day. With the address sanitizer the long test runs for a minute.
+# With the address sanitizer the long test runs for a minute.
 add_executable(mutant_fuzzer mutant_fuzzer.cc)
 target_link_libraries(mutant_fuzzer PRIVATE varve_fuzz CLI11::CLI11)
 if(NOT VARVE_BUILD_FUZZ)

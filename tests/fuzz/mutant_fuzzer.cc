@@ -1,4 +1,4 @@
-// For CI: gives mutants to every entry point for some time, different ones every day. It needs
+// For CI: gives mutants to every entry point for some time, as VARVE_FIRST_SEED says. It needs
 // no clang, but does not measure coverage as the fuzzers do. When an input ends the process,
 // the program prints the command that makes the same input again.
 #include <fmt/format.h>
@@ -10,12 +10,12 @@
 #include <chrono>
 #include <cstdio>
 #include <cstring>
-#include <ctime>
 
 #include "base/bytes.h"
 #include "tests/fuzz/entry_points.h"
 #include "tests/fuzz/inputs.h"
 #include "tests/fuzz/seeds.h"
+#include "tests/support/first_seed.h"
 
 #if defined(__SANITIZE_ADDRESS__)
 extern "C" void __sanitizer_set_death_callback(void (*callback)());
@@ -24,7 +24,7 @@ extern "C" void __sanitizer_set_death_callback(void (*callback)());
 namespace varve::fuzz {
 namespace {
 
-constexpr std::uint64_t kMutantsOfOneDay = 1'000'000'000;
+constexpr std::uint64_t kMutantsOfOneSeed = 1'000'000'000;
 constexpr unsigned kSecondsMax = 20;  // for one input
 constexpr int kMutationsMax = 4;
 
@@ -77,13 +77,12 @@ std::string input_of(const Target& target, std::uint64_t number) {
 int run(int argc, char** argv) {
   CLI::App command("Gives mutants of valid inputs to the parsers and to journal nodes");
   double seconds = 60;
-  std::uint64_t first =
-      static_cast<std::uint64_t>(std::time(nullptr)) / (24 * 60 * 60) * kMutantsOfOneDay;
+  std::uint64_t first = first_seed() * kMutantsOfOneSeed;
   std::uint64_t count = 0;
   std::vector<std::string> names;
   command.add_option("--seconds", seconds, "Seconds for all entry points together")
       ->capture_default_str();
-  command.add_option("--first", first, "Number of the first mutant; default: different every day");
+  command.add_option("--first", first, "Number of the first mutant; default: by VARVE_FIRST_SEED");
   command.add_option("--count", count,
                      "Number of mutants for each entry point; 0: as many as the time allows");
   command.add_option("names", names, "Entry points; default: all")

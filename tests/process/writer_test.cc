@@ -4,12 +4,13 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "tests/support/first_seed.h"
 #include "tests/support/test_paths.h"
 
 namespace varve {
 
 WriterTest::WriterTest()
-    : home_(scratch_.path() + "/home"), seed_(std::random_device{}()), random_(seed_) {
+    : home_(scratch_.path() + "/home"), seed_(static_cast<unsigned>(first_seed())), random_(seed_) {
   mkdir(home_.c_str(), 0700);
   auto record = OutsideRecord::open(record_path());
   if (!record) throw std::runtime_error(record.error().text());

@@ -96,7 +96,7 @@ function(varve_seeds tier name program)
   set_tests_properties(${program}.${name} PROPERTIES LABELS "simulation;${tier}" TIMEOUT 1800)
 endfunction()
 
-# A thousand seeds, other ones every day, in ten tests. One more test judges the sum of their counts.
+# A thousand seeds from VARVE_FIRST_SEED on, in ten tests. One more test judges the sum of their counts.
 function(varve_thousand_seeds program)
   foreach(part RANGE 1 10)
     set(file ${CMAKE_CURRENT_BINARY_DIR}/${program}.${part}.counts)

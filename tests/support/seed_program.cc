@@ -9,10 +9,11 @@
 #include <cstdio>
 #include <cstdlib>
 #include <cstring>
-#include <ctime>
 #include <fstream>
 #include <optional>
 #include <utility>
+
+#include "tests/support/first_seed.h"
 
 namespace varve {
 namespace {
@@ -56,14 +57,6 @@ std::optional<std::pair<std::uint64_t, std::uint64_t>> range_of(const std::strin
   return range;
 }
 
-// Each of ten thousand days has seeds of its own.
-std::uint64_t first_of_today(std::uint64_t count) {
-  if (const char* first = std::getenv("VARVE_FIRST_SEED"); first != nullptr && *first != '\0')
-    return std::strtoull(first, nullptr, 10);
-  const auto day = static_cast<std::uint64_t>(std::time(nullptr)) / (24 * 60 * 60);
-  return 1 + day % 10'000 * count;
-}
-
 }  // namespace
 
 SeedProgram::SeedProgram(std::string what, unsigned steps)
@@ -82,7 +75,7 @@ SeedProgram::SeedProgram(std::string what, unsigned steps)
       ->excludes(one);
   command_->add_option_function<std::uint64_t>(
       "--rotate", [this](const std::uint64_t& count) { rotate(count); },
-      "Number of seeds, other ones every day; VARVE_FIRST_SEED sets the first");
+      "Number of seeds, from VARVE_FIRST_SEED on, or from 1");
   command_->add_option("--part", part_, "K N: only part K of N equal parts of the seeds")
       ->expected(2)
       ->check(CLI::PositiveNumber);
@@ -129,7 +122,7 @@ void SeedProgram::set_seeds(std::uint64_t first, std::uint64_t last) {
 }
 
 void SeedProgram::rotate(std::uint64_t count) {
-  const std::uint64_t first = first_of_today(count);
+  const std::uint64_t first = first_seed();
   set_seeds(first, first + count - 1);
   fmt::print("seeds {} to {}; again: VARVE_FIRST_SEED={}\n", first_, last_, first_);
 }
