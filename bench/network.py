@@ -1,6 +1,6 @@
 """Measures commits and fail-overs with delay, linearizable reads beside etcd's, and TLS.
 
-docs/performance.md explains the method.
+docs/reference/performance.md explains the method.
 """
 import base64
 import contextlib

@@ -1,4 +1,4 @@
-// The fixed parts of an image file. See docs/formats.md.
+// The fixed parts of an image file. See docs/internals/formats.md.
 //
 //   0        ImageHeader                one page
 //   4096     chunks                     whole sectors: a ChunkHeader, a payload, zeros

@@ -1,5 +1,5 @@
 // A replica with what it needs for submissions between processes: it listens for them, and it may
-// forward its own (docs/submissions.md). Until begin() it adds nothing to the replica.
+// forward its own (docs/programming/clients.md). Until begin() it adds nothing to the replica.
 //
 // Owns:    the replica, its service and its submitter. When it forwards, the user's queue feeds the
 //          submitter, and the replica gets another queue.

@@ -138,7 +138,7 @@
       <testResource><directory>${project.basedir}/src/test/resources</directory></testResource>
       <!-- The tests and the demo take their keys from the guide. -->
       <testResource>
-        <directory>${project.basedir}/../docs</directory>
+        <directory>${project.basedir}/../docs/operating</directory>
         <includes><include>hadoop.md</include></includes>
       </testResource>
     </testResources>

@@ -1,6 +1,6 @@
 # Alert rules for Prometheus. Name this file under rule_files, and scrape /metrics of every journal
-# node. docs/monitoring.md explains the metrics. Journals of one name on different clusters need
-# different values of the label job.
+# node. docs/reference/metrics.md explains the metrics. Journals of one name on different clusters
+# need different values of the label job.
 groups:
   - name: varve-journals
     rules:
@@ -88,7 +88,8 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The copy of {{ $labels.journal }} on {{ $labels.instance }} stays damaged"
-          description: The node could not mend it from other members. See docs/repair.md.
+          description: >-
+            The node could not mend it from other members. See docs/operating/failures.md.
       - alert: VarveDiskNearlyFull
         expr: >-
           varve_journal_node_disk_free_bytes < 2 * varve_journal_node_disk_reserve_bytes
@@ -105,4 +106,4 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The certificate of the journal node {{ $labels.instance }} ends within 14 days"
-          description: See docs/tls.md.
+          description: See docs/operating/tls.md.

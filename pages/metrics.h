@@ -1,5 +1,5 @@
-// A node's status as metrics for Prometheus: what /metrics serves. docs/monitoring.md lists the
-// families.
+// A node's status as metrics for Prometheus: what /metrics serves. docs/reference/metrics.md lists
+// the families.
 #pragma once
 
 #include <string>

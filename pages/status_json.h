@@ -1,5 +1,5 @@
-// A node's status as JSON, for /status and the status page. docs/monitoring.md describes the
-// fields.
+// A node's status as JSON, for /status and the status page. docs/operating/monitoring.md describes
+// the fields.
 #pragma once
 
 #include <string>

@@ -7,7 +7,8 @@
 //
 // It asks the journal for the replicas, which listen for submissions (ReplicaOptions::listen), and
 // sends to the one that leads. As soon as another one leads, it sends all that has no answer to
-// that one. Each transaction takes effect once, in the order of submission: docs/submissions.md.
+// that one. Each transaction takes effect once, in the order of submission:
+// docs/programming/clients.md.
 #pragma once
 
 #include <chrono>

@@ -45,8 +45,8 @@ struct EmbeddedNodeOptions {
   bool direct_io = true;
   std::uint32_t prepared_segments = 3;  // 1 .. 4; as in varve/engine.h
 
-  // host:port of the status pages, as the daemon has them (docs/monitoring.md): /status, /metrics,
-  // /active. Port 0: any; empty: none.
+  // host:port of the status pages, as the daemon has them (docs/operating/monitoring.md): /status,
+  // /metrics, /active. Port 0: any; empty: none.
   std::string http;
   // Names under which the pages may be requested, beside IP addresses, localhost and the host's.
   std::vector<std::string> http_hosts;

@@ -28,10 +28,11 @@ namespace varve {
 struct Options {
   // Where the log lives: "file:///var/lib/rm/journal" (a local directory; created when its parent
   // exists), "shared:///mnt/rm/journal" (a directory that several machines share; see
-  // docs/shared-directory.md), or "quorum://h1:8485,h2:8485,h3:8485/rm1" (journal nodes that were
-  // formatted for it; any member that answers names the others). "memory:NAME" is for your tests:
-  // it is gone with the process, and until then the same name is the same journal.
-  // "zk://", "s3://" and "hdfs://" keep the log and the images in a store: see docs/stores.md.
+  // docs/operating/shared-directory.md), or "quorum://h1:8485,h2:8485,h3:8485/rm1" (journal nodes
+  // that were formatted for it; any member that answers names the others). "memory:NAME" is for
+  // your tests: it is gone with the process, and until then the same name is the same journal.
+  // "zk://", "s3://" and "hdfs://" keep the log and the images in a store: see
+  // docs/operating/stores.md.
   std::string journal;
   // Where the images live, an absolute path; empty: the directory "images" beside a file: journal.
   // A quorum's must be named.
@@ -193,7 +194,7 @@ class Engine {
   // Recovers the state into `machine` (newest good image, then the log), becomes the writer and
   // returns when transactions can be submitted. A missing local journal is created. `machine` must
   // outlive the engine and belongs to its thread until close(). When it fails, nothing is lost, and
-  // nothing on disk has changed but what recovery itself does (docs/recovery.md).
+  // nothing on disk has changed but what recovery itself does (docs/internals/recovery.md).
   static Result<std::unique_ptr<Engine>> open(Options options, StateMachine& machine);
 
   // Calls close() if you have not. Any thread but "varve-loop".

@@ -6,7 +6,7 @@
 //     return varve::history_main(argc, argv, state);
 //   }
 //
-// Link with varve::history (-lvarve_history). docs/history.md describes the commands.
+// Link with varve::history (-lvarve_history). docs/reference/history.md describes the commands.
 #pragma once
 
 #include "varve/record_finder.h"

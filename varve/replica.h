@@ -44,7 +44,8 @@ class Reign {
   // replica. It begins to be true up to a third of a second after active() is called, and it is
   // false when this process has stood still, or has lost the majority of the journal nodes. The
   // answer is of the past when you read it: so let other machines check the epoch too. Without
-  // journal nodes it begins later: see docs/elections.md. Any thread; takes some nanoseconds.
+  // journal nodes it begins later: see docs/operating/failover.md. Any thread; takes some
+  // nanoseconds.
   bool holds() const;
   // Waits until holds() is true. kNotActive: the reign is over.
   Result<void> wait_until_it_holds() const;
@@ -82,7 +83,7 @@ struct ReplicaOptions {
   // the replica does not lead again before this function has returned, or has called lead().
   std::function<void(const Error& why)> standby;
 
-  // --- Submissions from other processes: docs/submissions.md ---
+  // --- Submissions from other processes: docs/programming/clients.md ---
 
   // host:port, where Client, `varve submit` and the other replicas hand in transactions; port 0:
   // any; empty: nowhere. With Options::tls both ends show a certificate, as at a journal node.

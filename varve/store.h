@@ -1,5 +1,5 @@
 // A passive store of named objects, on which Varve keeps a journal or a backup. Varve has stores
-// for zk://, s3:// and hdfs://. A program can bring its own: see docs/stores.md.
+// for zk://, s3:// and hdfs://. A program can bring its own: see docs/operating/stores.md.
 #pragma once
 
 #include <chrono>

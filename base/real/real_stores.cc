@@ -211,8 +211,8 @@ Result<std::shared_ptr<Store>> open_builtin_store(const StoreAddress& address) {
   void* entry = module == nullptr ? nullptr : ::dlsym(module, "varve_store_opener");
   if (entry == nullptr) {
     return fail(ErrorCode::kInvalidArgument,
-                fmt::format("this Varve has no back end for {}:// ({}); docs/stores.md says how to "
-                            "build it",
+                fmt::format("this Varve has no back end for {}:// ({}); "
+                            "docs/operating/stores.md says how to build it",
                             address.scheme, ::dlerror()));
   }
   Result<std::shared_ptr<Store>> store = (*static_cast<const BackEndOpener*>(entry))(address);

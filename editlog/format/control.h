@@ -33,7 +33,7 @@ struct Configuration {
   std::uint32_t level = 0;  // of the log, see log_level.h
   // A node takes a writer for dead after this silence; 0: it was never set. Needs level 2.
   std::uint32_t lease_ms = 0;
-  // The rest needs level 3 (docs/protocol.md, R53 to R66).
+  // The rest needs level 3 (docs/internals/protocol.md, R53 to R66).
   Uuid ballot{};  // at the arbiter, which decides between two voters; nil: none
   Uuid only{};    // the only disk that may win the ballot; nil: both may
   // The record with which the winner of a ballot became the sole voter. 0: no copy is alone.
@@ -60,14 +60,14 @@ struct EpochStart {
   bool operator==(const EpochStart&) const = default;
 };
 
-// Says that no replica applies a transaction (docs/protocol.md, R49).
+// Says that no replica applies a transaction (docs/internals/protocol.md, R49).
 struct Skip {
   TxId txid;
   std::string reason;  // what the state machine threw, for people
   bool operator==(const Skip&) const = default;
 };
 
-// Every replica takes the digest of its state as of this record (docs/protocol.md, R42).
+// Every replica takes the digest of its state as of this record (docs/internals/protocol.md, R42).
 struct CheckpointMark {
   std::string maker;  // the replica of this name makes an image of it
   bool operator==(const CheckpointMark&) const = default;

@@ -1,4 +1,4 @@
-// Frames: the unit of group commit, of replication and of reading. See docs/formats.md.
+// Frames: the unit of group commit, of replication and of reading. See docs/internals/formats.md.
 //
 // A frame is a header of 128 bytes, a body, and zeros up to a whole sector; the same bytes stand in
 // the writer's memory, in every file and on the wire. The header holds the digest of the body and

@@ -1,6 +1,6 @@
 // The level of a log says which kinds of records, flags and sections of images may stand in it. A
 // version that brings new ones raises newest_level(), and writes them only into a log of that level
-// (docs/protocol.md, R46). Until then the version before can go on with the log.
+// (docs/internals/protocol.md, R46). Until then the version before can go on with the log.
 #pragma once
 
 #include <cstdint>
@@ -13,7 +13,7 @@
 
 namespace varve {
 
-// A log that has named a ballot has at least this level (docs/protocol.md, R66).
+// A log that has named a ballot has at least this level (docs/internals/protocol.md, R66).
 inline constexpr std::uint32_t kBallotLevel = 3;
 
 // The highest that this version reads.

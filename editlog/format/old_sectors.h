@@ -1,6 +1,6 @@
 // The table of a reused file. Such a file is not filled with the unwritten pattern. It keeps the
 // sectors of a purged segment, and the table has a fingerprint of each. A sector that matches its
-// fingerprint was not written since. See docs/formats.md.
+// fingerprint was not written since. See docs/internals/formats.md.
 //
 // A wrong or missing entry can only make a sector look written. So the table needs no digest.
 //

@@ -1,4 +1,4 @@
-// The fixed parts of a segment file. See docs/formats.md.
+// The fixed parts of a segment file. See docs/internals/formats.md.
 //
 //   0      SegmentHeader         512 bytes, written once; the same on every node
 //   512    PreallocationRecord   512 bytes while in progress; zeros once finalized

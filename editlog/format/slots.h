@@ -45,7 +45,7 @@ inline constexpr std::uint64_t kSlotsFileBytes = 8192;
 Digest digest_of_new_start(Uuid namespace_id, std::uint64_t lineage,
                            const std::string& configuration);
 
-// The layout of a slot is in docs/formats.md.
+// The layout of a slot is in docs/internals/formats.md.
 inline constexpr std::size_t kSlotBytes = 4096;
 std::string encode_slot(const SlotState& state, std::uint64_t sequence);
 struct DecodedSlot {

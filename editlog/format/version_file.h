@@ -1,4 +1,5 @@
-// VERSION: the small text file that marks a directory as a log, and whose. See docs/formats.md.
+// VERSION: the small text file that marks a directory as a log, and whose. See
+// docs/internals/formats.md.
 //
 //   varve journal
 //   layout 1

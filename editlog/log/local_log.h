@@ -58,7 +58,8 @@ class LocalLog {
   // True when `directory` holds a finished format.
   static Task<Result<bool>> is_formatted(Directory& directory);
 
-  // Locks and recovers the directory (docs/recovery.md). The log then takes frames behind end().
+  // Locks and recovers the directory (docs/internals/recovery.md). The log then takes frames behind
+  // end().
   // Changes nothing on disk when it fails with kDamaged, kForeign, kNewerLayout or kLocked.
   static Task<Result<kj::Own<LocalLog>>> open(
       Seams seams, kj::Own<Directory> directory, LocalLogOptions options,

@@ -10,8 +10,8 @@
 
 namespace varve {
 
-// Errors: kIo, and the refusals of docs/recovery.md; with DamagePolicy::kServe only those that no
-//         other copy mends.
+// Errors: kIo, and the refusals of docs/internals/recovery.md; with DamagePolicy::kServe only those
+//         that no other copy mends.
 Task<Result<RecoveryPlan>> inspect_log(Directory& directory, DirectorySurvey found, SlotState slots,
                                        const LocalLogOptions& options);
 

@@ -1,5 +1,5 @@
 // What a crash or damage can leave of a log's directory, and what recovery does about it: the table
-// of docs/recovery.md as code.
+// of docs/internals/recovery.md as code.
 //
 // It does no I/O: facts in, one labelled row out. Every combination of facts meets exactly one row.
 // log_inspection.h gathers the facts, and recovery.h carries out the decisions.
@@ -76,7 +76,7 @@ inline constexpr int kRecoveryRows = static_cast<int>(RecoveryRow::kTailNewerLay
 
 struct RecoveryRowText {
   RecoveryRow row;
-  std::string_view label;  // as in docs/recovery.md: "tail.torn_body"
+  std::string_view label;  // as in docs/internals/recovery.md: "tail.torn_body"
   RecoveryDecision decision;
   std::string_view found;   // what it is, for error texts and log lines
   std::string_view advice;  // what the operator can do; empty when nothing is to be done

@@ -6,7 +6,7 @@
 // Threads:   the event loop's; views and their memory: any thread.
 // Errors:    a Result is an error of the disk, and final. Anything wrong with the bytes ends the
 //            reading with a SegmentStop: recovery decides whether it is the end, a torn tail or
-//            damage (docs/recovery.md).
+//            damage (docs/internals/recovery.md).
 // Lifetime:  the file outlives the reader.
 #pragma once
 

@@ -1,5 +1,5 @@
 // The audit record of one recovery or restore: the file recovery_<number> in the journal's
-// directory. Varve never removes it. See docs/repair.md.
+// directory. Varve never removes it. See docs/operating/repair.md.
 #pragma once
 
 #include <optional>

@@ -1,6 +1,7 @@
 // A replicated key-value server.   kv JOURNAL DIRECTORY HOST[:PORT] [TLS_DIRECTORY]
 // Run it three times, each with one HOST:PORT of the journal's address. Without a PORT it has no
-// journal node of its own. Any copy takes writes, and so does `varve submit`: see docs/guide.md.
+// journal node of its own. Any copy takes writes, and so does `varve submit`: see
+// docs/programming/guide.md.
 #include <chrono>
 #include <cstdlib>
 #include <filesystem>

@@ -29,7 +29,7 @@ Error error_of(const ApplyFailure& failure, const StateMachine& machine) {
                            "meets it again: print it with `varve log cat --from {} --to {} DIR` "
                            "(of a quorum: `varve journal follow`), "
                            "then mend apply(), or start once with Options::skip_transaction = {} "
-                           "(docs/operations.md)",
+                           "(docs/operating/failures.md)",
                            machine.schema().name, txid, failure.thrown, txid, txid, txid));
 }
 

@@ -1,4 +1,4 @@
-// One connection of a submitter, at a replica: docs/submissions.md.
+// One connection of a submitter, at a replica: docs/internals/submission-protocol.md.
 //
 // Owns:    the connection, and the answers that are not sent yet.
 // Threads: the event loop's.

@@ -1,5 +1,5 @@
-// The messages between a submitter and a replica: docs/submissions.md. Each one is the control part
-// of a message of a StreamChannel. Pure.
+// The messages between a submitter and a replica: docs/internals/submission-protocol.md. Each one
+// is the control part of a message of a StreamChannel. Pure.
 //
 // Errors: the bytes are not trusted. kForeign: they are of another protocol; kNewerLayout: of a
 //         newer version of this one; kDamaged: malformed.

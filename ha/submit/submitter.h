@@ -1,5 +1,5 @@
 // Takes the transactions of a queue, numbers them, and sends them to the replica that leads. It
-// sends them again until they have an answer: docs/submissions.md.
+// sends them again until they have an answer: docs/internals/submission-protocol.md.
 //
 // Owns:      the transactions that it has taken, and their completions.
 // Threads:   the event loop's.

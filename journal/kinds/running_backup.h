@@ -1,5 +1,6 @@
 // Keeps a backup of a journal of any kind in a store, round after round. It reads the journal as a
-// viewer does, so no commit waits for it. Its rules, B1 to B7, are in docs/repair.md.
+// viewer does, so no commit waits for it. Its rules, B1 to B7, are in
+// docs/internals/backup-protocol.md.
 //
 // Threads: the event loop's. One round at a time, which may be dropped at any step. Several
 //          processes may work on one backup.

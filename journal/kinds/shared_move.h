@@ -2,8 +2,8 @@
 //
 // The move is the source's writer while it copies, so no other process commits there. Then a last
 // record in the source's own log names the disks of the new home: a process that takes an epoch
-// after that finds the record and writes nothing (docs/shared-directory.md). In the copy the same
-// record makes these disks the voters.
+// after that finds the record and writes nothing (docs/internals/shared-protocol.md). In the copy
+// the same record makes these disks the voters.
 #pragma once
 
 #include <string>

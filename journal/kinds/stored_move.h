@@ -1,4 +1,4 @@
-// A store at either end of a move (rule S20 of docs/store-protocol.md).
+// A store at either end of a move (rule S20 of docs/internals/store-protocol.md).
 //
 // Threads:   the event loop's.
 // Invariant: replicas write to a store only while its newest configuration names the store, and no

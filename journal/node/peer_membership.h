@@ -2,7 +2,7 @@
 // the host that the peer's certificate names.
 //
 // A node shows the same certificate to those that connect to it and when it connects to others. So
-// members may read each other's copies without being listed as readers (docs/tls.md).
+// members may read each other's copies without being listed as readers (docs/operating/tls.md).
 #pragma once
 
 #include <string>

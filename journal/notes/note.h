@@ -1,4 +1,5 @@
-// The small objects in the folder "replicas" of a store (docs/formats.md). Pure functions.
+// The small objects in the folder "replicas" of a store (docs/internals/formats.md). Pure
+// functions.
 //
 // Errors: decoding gives nullopt for an object that is torn, damaged, or of another layout.
 #pragma once

@@ -2,7 +2,8 @@
 //
 // A ballot has a token for each voter, and later a verdict, which can be created only once. The
 // verdict breaks the tie. The tokens keep a verdict from being given twice when somebody deletes
-// it: a winner removes the other token, and then must find its own. docs/formats.md has the names.
+// it: a winner removes the other token, and then must find its own. docs/internals/formats.md has
+// the names.
 //
 // Threads: the event loop's. The store outlives each task.
 // Errors:  the store's. Each function may be called again, except create_ballot().

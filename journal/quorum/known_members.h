@@ -1,8 +1,8 @@
 // The members of a quorum as a client knew them last, noted on its own disk. With this file a start
 // finds the journal although all nodes that its address names have been replaced.
 //
-// File:   `members` in a directory of the client's (docs/formats.md). It is a hint only: each node
-//         is asked which journal it has.
+// File:   `members` in a directory of the client's (docs/internals/formats.md). It is a hint only:
+//         each node is asked which journal it has.
 // Errors: none keeps a client from starting: it passes over a file that it cannot read.
 #pragma once
 

@@ -1,5 +1,5 @@
 // What the file of one epoch in a shared directory says. Only that epoch's writer writes it. See
-// docs/shared-directory.md.
+// docs/internals/shared-protocol.md.
 //
 // The file holds two slots of kEpochSlotBytes. A change counts when both are written and synced,
 // one after the other. So one valid slot is always enough, and the higher sequence wins.

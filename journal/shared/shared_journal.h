@@ -1,8 +1,9 @@
 // The journal in a directory that several machines share: one POSIX file system, one writer at a
 // time, no journal nodes.
 //
-// docs/shared-directory.md says why only one writer's transactions are ever acknowledged, what the
-// file system must do, and what a reader may take for committed.
+// docs/internals/shared-protocol.md says why only one writer's transactions are ever acknowledged,
+// and what a reader may take for committed. docs/operating/shared-directory.md says what the file
+// system must do.
 //
 // Owns:    the handles on the directory, and our own reign when there is one.
 // Threads: the event loop's.

@@ -11,7 +11,7 @@ namespace varve {
 
 // Reads VERSION, and writes it first when there is none. The process that writes it takes an epoch
 // for that, so that later ones continue its decision as a new writer continues the log
-// (docs/shared-directory.md).
+// (docs/internals/shared-protocol.md).
 // Errors: kForeign, kDamaged, kNewerLayout: nothing was changed. kBusy: other processes are
 // formatting the directory all the time.
 Task<Result<VersionFile>> shared_namespace(Seams seams, Directory& home, SharedEpochs& epochs);

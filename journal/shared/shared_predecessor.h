@@ -32,8 +32,8 @@ struct SharedPredecessor {
 // The highest epoch below `below` that has begun: at least one of its own frames is proven.
 // nullopt: there is none. Its writer may still be at work, and we may or may not see what it
 // appends.
-// Errors: those of recovery (docs/recovery.md). kDamaged also when frames are missing that were
-//         announced as committed.
+// Errors: those of recovery (docs/internals/recovery.md). kDamaged also when frames are missing
+//         that were announced as committed.
 Task<Result<std::optional<SharedPredecessor>>> find_predecessor(SharedDirectory& shared,
                                                                 Epoch below);
 

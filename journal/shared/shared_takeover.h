@@ -3,7 +3,7 @@
 //
 // The new log begins where the finalized segments of the older one end, and copies the proven
 // frames of its unfinished ones. What the older writer still adds to its files is never read again.
-// See docs/shared-directory.md.
+// See docs/internals/shared-protocol.md.
 #pragma once
 
 #include <kj/memory.h>

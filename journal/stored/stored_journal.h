@@ -1,4 +1,5 @@
-// A journal in a passive store: ZooKeeper, HDFS, S3, or a program's own (docs/store-protocol.md).
+// A journal in a passive store: ZooKeeper, HDFS, S3, or a program's own
+// (docs/internals/store-protocol.md).
 //
 // Owns:    the log. It outlives its writer and its readers, and has one writer at a time.
 // Threads: the event loop's.

@@ -1,4 +1,4 @@
-// Names and small records of a journal in a store (docs/formats.md). Pure functions.
+// Names and small records of a journal in a store (docs/internals/formats.md). Pure functions.
 #pragma once
 
 #include <chrono>

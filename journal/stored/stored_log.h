@@ -1,5 +1,5 @@
 // What one process knows of a log in a store: its segments, and the objects of its tail. Readers,
-// the writer and the keeper share it. The rules are in docs/store-protocol.md.
+// the writer and the keeper share it. The rules are in docs/internals/store-protocol.md.
 //
 // Owns:      the store, and the frames of the newest 12 MiB of the tail.
 // Threads:   the event loop's. Tasks may run side by side, and may be dropped.

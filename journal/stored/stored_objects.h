@@ -1,5 +1,5 @@
 // A store and its archive, with retries and with objects of any size (rules S7, S8 and S16 of
-// docs/store-protocol.md).
+// docs/internals/store-protocol.md).
 //
 // Threads: the event loop's. No task or reader may outlive this.
 // Memory:  a transfer has at most 8 MiB under way, and the store has a copy of them.

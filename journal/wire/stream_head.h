@@ -1,4 +1,5 @@
-// The fixed part of every message between journal nodes and their clients. See docs/formats.md.
+// The fixed part of every message between journal nodes and their clients. See
+// docs/internals/formats.md.
 //
 // A message is a head of one sector, then a payload of whole sectors: frames exactly as they stand
 // in every file, or one control message (wire.capnp) filled up with zeros. Everything is a multiple

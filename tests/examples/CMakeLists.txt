@@ -1,5 +1,6 @@
 add_test(NAME examples.the_guide_quotes_them
-  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/guide_quotes_the_examples docs/guide.md examples/counter.cc
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/guide_quotes_the_examples docs/programming/guide.md
+          examples/counter.cc
           examples/scheduler/CMakeLists.txt examples/scheduler/scheduler.capnp
           examples/scheduler/scheduler.h examples/scheduler/replicas.cc
           examples/kv/kv.cc

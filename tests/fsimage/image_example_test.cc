@@ -1,5 +1,5 @@
-// Compares docs/formats.md with the code: the tables of an image, and the example. The example
-// can be loaded, and saving its contents gives the same bytes.
+// Compares docs/internals/formats.md with the code: the tables of an image, and the example. The
+// example can be loaded, and saving its contents gives the same bytes.
 #include <cctype>
 #include <sstream>
 

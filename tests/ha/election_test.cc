@@ -1,5 +1,5 @@
 // Replicas that elect by themselves. The numbers are those of the nasty histories in
-// docs/protocol.md.
+// docs/internals/protocol.md.
 #include "ha/election.h"
 
 #include <algorithm>

@@ -1,4 +1,5 @@
-// The rules of docs/submissions.md by name, each in the shortest story that it decides.
+// The rules of docs/internals/submission-protocol.md by name, each in the shortest story that it
+// decides.
 #include <fmt/format.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -460,7 +461,7 @@ TEST(SubmitWire, the_bytes_of_version_1_stay) {
             "5653554201000500000000000000000000000000000000000300000007000000676f206177617900");
 }
 
-// docs/api.md promises them.
+// docs/reference/api.md promises them.
 TEST(ErrorCodes, keep_their_numbers) {
   const std::vector<std::string> names = {
       "io",      "no_space",    "read_only", "permission",      "not_found", "exists",

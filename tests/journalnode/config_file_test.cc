@@ -188,7 +188,7 @@ TEST(ConfigFile, that_cannot_be_read_is_named) {
 }
 
 std::string configuration_document() {
-  const std::ifstream file(source_path("docs/configuration.md"));
+  const std::ifstream file(source_path("docs/reference/configuration.md"));
   std::ostringstream document;
   document << file.rdbuf();
   return std::move(document).str();
@@ -196,7 +196,7 @@ std::string configuration_document() {
 
 TEST(ConfigurationDocument, has_the_table_of_the_keys) {
   EXPECT_THAT(configuration_document(), HasSubstr(config_table()))
-      << "docs/configuration.md lacks this table:\n"
+      << "docs/reference/configuration.md lacks this table:\n"
       << config_table();
 }
 

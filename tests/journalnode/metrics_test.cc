@@ -154,9 +154,9 @@ TEST(Metrics, escape_odd_names) {
   EXPECT_THAT(metrics(node), HasSubstr(R"(varve_journal_end_txid{journal="a\"b\\c\nd?"} 1234567)"));
 }
 
-// docs/monitoring.md has a row for each family: | `name` | type | help |.
+// docs/reference/metrics.md has a row for each family: | `name` | type | help |.
 TEST(Metrics, stand_in_the_document) {
-  const std::ifstream file(source_path("docs/monitoring.md"));
+  const std::ifstream file(source_path("docs/reference/metrics.md"));
   std::ostringstream document;
   document << file.rdbuf();
   std::string name;

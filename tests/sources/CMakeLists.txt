@@ -29,7 +29,7 @@ add_test(NAME sources.a_question_for_the_kind_is_found
   COMMAND ${here}/finds_kind_question ${here}/kind_questions)
 
 add_test(NAME sources.rules_of_the_protocol_that_they_name_exist
-  COMMAND ${here}/rules_exist docs/protocol.md ${product} tests
+  COMMAND ${here}/rules_exist docs/internals/protocol.md ${product} tests
   WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
 
 add_test(NAME sources.links_of_the_documents_exist

@@ -1,4 +1,4 @@
-// Reads docs/formats.md for tests.
+// Reads docs/internals/formats.md for tests.
 #pragma once
 
 #include <gtest/gtest.h>
@@ -16,7 +16,7 @@
 namespace varve::formats {
 
 inline std::string document() {
-  const std::ifstream file(source_path("docs/formats.md"));
+  const std::ifstream file(source_path("docs/internals/formats.md"));
   std::ostringstream text;
   text << file.rdbuf();
   return std::move(text).str();

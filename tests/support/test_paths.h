@@ -7,7 +7,7 @@
 
 namespace varve {
 
-// source_path("docs/formats.md")
+// source_path("docs/internals/formats.md")
 std::string source_path(std::string_view below_the_top);
 // built_path("bin/varve")
 std::string built_path(std::string_view below_the_top);

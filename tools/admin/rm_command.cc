@@ -82,7 +82,8 @@ void add_rm_commands(CLI::App& app, Command& chosen) {
   CLI::App& group =
       *app.add_subcommand("rm", "Move the state of YARN's ResourceManager in and out");
   group.require_subcommand(1);
-  group.footer("First stop all ResourceManagers. Hadoop needs varve-hadoop.jar: see hadoop.md.");
+  group.footer(
+      "First stop all ResourceManagers. Hadoop needs varve-hadoop.jar: see operating/hadoop.md.");
   add_jar_options(
       *group.add_subcommand("import", "Copy the state from a store of Hadoop, and read it back"),
       "from", chosen);

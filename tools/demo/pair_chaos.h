@@ -1,6 +1,6 @@
 // Disturbs two resource managers and their ZooKeeper at random. After each fault it checks that
-// transactions go on, or that they do not, as docs/two-machines.md promises. The demo's judge looks
-// for lost transactions and for holds that overlap.
+// transactions go on, or that they do not, as docs/operating/two-machines.md promises. The demo's
+// judge looks for lost transactions and for holds that overlap.
 //
 // Threads: the one that has started the replicas and the server.
 #pragma once

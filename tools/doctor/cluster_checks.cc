@@ -107,7 +107,8 @@ class ClusterCheck {
                          "make it with `varve journal format`, or correct its name");
     else
       diagnosis_.problem("majority", subject(), objection->text(),
-                         "bring the nodes back; repair.md helps when they are lost for good");
+                         "bring the nodes back; operating/repair.md helps when they are lost "
+                         "for good");
     co_return !objection;
   }
 
@@ -150,7 +151,8 @@ class ClusterCheck {
   }
 
   static const char* advice_for(const NodeFinding& node) {
-    if (node.has_none) return "give it its disk back, or see \"Replace a disk\" in operations.md";
+    if (node.has_none)
+      return "give it its disk back, or see \"Replace a disk\" in operating/failures.md";
     if (node.state) return "`varve journal status` and the node's log tell more";
     if (node.answers) return "see the node's log, and whether tls.readers has your name";
     return "start journalnode there and open its port; if it runs, both ends need certificates "

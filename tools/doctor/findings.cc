@@ -156,7 +156,8 @@ void Diagnosis::voters(const std::string& subject, const std::vector<std::string
   const std::string text = count_text(count, "voter");
   if (count < 3 && !has_ballot)
     warning("members", subject, text + ", so none may fail",
-            "go to three with `varve journal add`; two may have an arbiter: two-machines.md");
+            "go to three with `varve journal add`; two may have an arbiter: "
+            "operating/two-machines.md");
   else if (machines.size() < count)
     warning("members", subject, text + " on " + count_text(machines.size(), "machine"),
             "for real use, give each node a machine of its own");
@@ -178,7 +179,7 @@ void Diagnosis::versions(const std::string& subject, const std::vector<NodeVersi
   for (const auto& [version, names] : owners)
     parts.push_back(fmt::format("{}: {}", version, fmt::join(names, ", ")));
   warning("version", subject, fmt::format("{}", fmt::join(parts, "; ")),
-          "update the older ones, one machine after the other, as upgrade.md says");
+          "update the older ones, one machine after the other, as operating/upgrade.md says");
 }
 
 }  // namespace varve

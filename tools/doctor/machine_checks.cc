@@ -123,7 +123,8 @@ void check_tls_files(const TlsFiles& files, const std::string& host, std::int64_
     diagnosis.certificate(files.certificate, found.end_s, now_s);
   for (const std::string& doubt : found.doubts)
     diagnosis.warning("certificate", files.certificate, doubt,
-                      "take the files that `varve cluster` wrote for this host, or see tls.md");
+                      "take the files that `varve cluster` wrote for this host, or see "
+                      "operating/tls.md");
 }
 
 void check_node_config(const std::string& path, Diagnosis::Duration lease, std::int64_t now_s,

@@ -1,4 +1,5 @@
-// Prints the changes that `explain` finds: for people, or as JSON Lines (docs/history.md).
+// Prints the changes that `explain` finds: for people, or as JSON Lines
+// (docs/reference/history.md).
 #pragma once
 
 #include <optional>

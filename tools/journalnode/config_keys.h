@@ -1,5 +1,5 @@
 // The table of all configuration keys. The parser of the file, the flags and --help are made from
-// it. A test compares docs/configuration.md with it.
+// it. A test compares docs/reference/configuration.md with it.
 #pragma once
 
 #include <cstdint>
@@ -44,7 +44,7 @@ std::string flag_of(const ConfigKey& key);
 std::string expected_of(const ConfigKey& key);
 std::string default_of(const ConfigKey& key);
 
-// The table of docs/configuration.md.
+// The table of docs/reference/configuration.md.
 std::string config_table();
 
 }  // namespace varve

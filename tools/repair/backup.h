@@ -1,5 +1,5 @@
 // `varve backup`: copies the committed frames and the newest image of a journal, while its writer
-// goes on. A later run adds only what is new. See docs/repair.md.
+// goes on. A later run adds only what is new. See docs/operating/backup.md.
 //
 // Durable: the backup, when the task resolves. After a crash it restores at least the state of the
 //          run before.

@@ -1,5 +1,5 @@
 // `varve recover`: prints a plan for a journal that does not start, asks, and carries it out. See
-// docs/repair.md.
+// docs/operating/repair.md.
 #pragma once
 
 #include <functional>

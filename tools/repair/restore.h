@@ -1,5 +1,5 @@
 // `varve restore`: makes a journal of a new namespace from a backup, and does not change the
-// backup. After an interruption the same call finishes the work. See docs/repair.md.
+// backup. After an interruption the same call finishes the work. See docs/operating/backup.md.
 #pragma once
 
 #include <functional>

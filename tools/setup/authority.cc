@@ -141,7 +141,7 @@ Result<IssuedCertificate> issue_certificate(const Authority& authority,
   issued.end_s = std::min<std::int64_t>(now_s + order.valid_for.count(), ::timegm(&end));
   if (issued.end_s <= now_s)
     return fail(ErrorCode::kInvalidArgument,
-                "the authority has expired; tls.md says how to change to a new one");
+                "the authority has expired; operating/tls.md says how to change to a new one");
   const CertificatePlan plan{
       order.name,
       key.get(),

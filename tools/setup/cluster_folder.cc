@@ -159,7 +159,7 @@ std::string config_of(const HostPort& host, const std::vector<HostPort>& all, co
                      (host.port - kNodePort) % kPortsOfHost == 0;
   const unsigned pages = (local ? host.port : kNodePort) - kPagesBelow;
   const bool has_pages = local ? usual && !has_port(all, pages) : host.port != pages;
-  return fmt::format(R"(# The journal node of {host}. configuration.md has every key.
+  return fmt::format(R"(# The journal node of {host}. reference/configuration.md has every key.
 name = "{name}"
 dir = {dir}
 listen = "{listen}:{port}"
@@ -221,7 +221,7 @@ class ClusterWork {
     TRY(drafts_.file(home_ / "profile.toml", profile_text(done_.journal)));
     if (all_.size() == 2)
       done_.warnings.emplace_back(
-          "2 nodes survive a failure only with an arbiter: two-machines.md");
+          "2 nodes survive a failure only with an arbiter: operating/two-machines.md");
     else if (all_.size() % 2 == 0)
       done_.warnings.push_back(
           fmt::format("{} nodes survive no more failures than {}", all_.size(), all_.size() - 1));

@@ -11,7 +11,7 @@
 
 namespace varve {
 
-// Of the form of exports, which docs/tools.md describes.
+// Of the form of exports, which docs/reference/viewers.md describes.
 inline constexpr std::uint64_t kExportVersion = 1;
 
 class EntryFields {

@@ -29,7 +29,7 @@ struct ViewOptions {
   std::function<bool(const std::string&)> matches;
   bool recover = false;  // a log is read on behind damage
 
-  std::vector<std::string> rules;           // about the sections of an image, see docs/tools.md
+  std::vector<std::string> rules;           // about an image's sections, see viewers.md
   std::uint64_t key_bytes_max = 32u << 20;  // memory for the keys of an image's records
 
   bool wants(TxId txid) const { return from <= txid && txid <= to; }

@@ -1,8 +1,8 @@
 // How far a copy has come with its scrub, the slow pass that reads the whole log to find damage.
 // The record is on disk, so that a node which is started again every day finishes its passes too.
 //
-// File:   `scrub` in the copy's directory (docs/formats.md). It is a hint: when it is lost, the
-//         time until the next pass begins anew.
+// File:   `scrub` in the copy's directory (docs/internals/formats.md). It is a hint: when it is
+//         lost, the time until the next pass begins anew.
 // Errors: a copy is served whatever is wrong with this file.
 #pragma once
 

@@ -1,5 +1,5 @@
-// docs/formats.md against the code: the tables' offsets and sizes, and the worked examples to the
-// byte.
+// docs/internals/formats.md against the code: the tables' offsets and sizes, and the worked
+// examples to the byte.
 #include <fmt/format.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -136,20 +136,21 @@ class FormatsExample : public SegmentFixture {
 
 TEST_F(FormatsExample, segment_is_the_one_in_the_document) {
   EXPECT_EQ(code_block(std::string("hexdump ") + kName), hexdump(segment_))
-      << "docs/formats.md should show:\n"
+      << "docs/internals/formats.md should show:\n"
       << hexdump(segment_);
 }
 
 TEST_F(FormatsExample, slot_is_the_one_in_the_document) {
   const std::string slot = encode_slot(slot_state(source_.end()), 7);
-  EXPECT_EQ(code_block("hexdump slot"), hexdump(slot)) << "docs/formats.md should show:\n"
+  EXPECT_EQ(code_block("hexdump slot"), hexdump(slot)) << "docs/internals/formats.md should show:\n"
                                                        << hexdump(slot);
 }
 
 TEST_F(FormatsExample, version_is_the_one_in_the_document) {
   const std::string version =
       encode_version({.namespace_id = kTestNamespace, .disk_id = {0xd15c, 0xd15c}, .lineage = 3});
-  EXPECT_EQ(code_block("text VERSION"), version) << "docs/formats.md should show:\n" << version;
+  EXPECT_EQ(code_block("text VERSION"), version) << "docs/internals/formats.md should show:\n"
+                                                 << version;
 }
 
 // What stands in the document is read like any file, without the code that wrote it.

@@ -1,5 +1,5 @@
-// One state of the disk for each row of docs/recovery.md that a test can make with verbs; the crash
-// walk makes the others by itself.
+// One state of the disk for each row of docs/internals/recovery.md that a test can make with verbs;
+// the crash walk makes the others by itself.
 #include "editlog/segment/slots_file.h"
 #include "tests/editlog/log_fixture.h"
 

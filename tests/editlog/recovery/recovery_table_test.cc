@@ -1,5 +1,5 @@
-// The rows of docs/recovery.md: each combination of facts meets exactly one, each is met, and the
-// page says what the code does.
+// The rows of docs/internals/recovery.md: each combination of facts meets exactly one, each is met,
+// and the page says what the code does.
 #include "editlog/recovery/recovery_table.h"
 
 #include <gmock/gmock.h>
@@ -218,8 +218,8 @@ TEST(RecoveryTable, tail_facts_meet_exactly_one_row) {
 }
 
 TEST(RecoveryTable, the_page_has_each_row_with_its_decision) {
-  std::ifstream file(source_path("docs/recovery.md"));
-  ASSERT_TRUE(file) << "docs/recovery.md";
+  std::ifstream file(source_path("docs/internals/recovery.md"));
+  ASSERT_TRUE(file) << "docs/internals/recovery.md";
   std::set<std::string> rows_on_page;
   for (std::string line; std::getline(file, line);) {
     if (!line.starts_with("| `") || line.find('.') == std::string::npos) continue;

@@ -12,7 +12,8 @@ const ScrubRecord kUnderWay{std::chrono::minutes(70), TxId{42}};
 
 TEST(ScrubRecordTest, is_the_text_that_the_document_shows) {
   const std::string text = encode_scrub_record(kUnderWay);
-  EXPECT_EQ(formats::code_block("text scrub"), text) << "docs/formats.md should show:\n" << text;
+  EXPECT_EQ(formats::code_block("text scrub"), text) << "docs/internals/formats.md should show:\n"
+                                                     << text;
   const auto decoded = decode_scrub_record(text, "scrub");
   ASSERT_TRUE(decoded);
   EXPECT_EQ(*decoded, kUnderWay);

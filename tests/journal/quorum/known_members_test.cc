@@ -13,7 +13,8 @@ const KnownMembers kThree{
 
 TEST(KnownMembersTest, are_the_text_that_the_document_shows) {
   const std::string text = encode_known_members(kThree);
-  EXPECT_EQ(formats::code_block("text members"), text) << "docs/formats.md should show:\n" << text;
+  EXPECT_EQ(formats::code_block("text members"), text) << "docs/internals/formats.md should show:\n"
+                                                       << text;
   const auto decoded = decode_known_members(text, "members");
   ASSERT_TRUE(decoded);
   EXPECT_EQ(*decoded, kThree);

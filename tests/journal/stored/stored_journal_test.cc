@@ -1,4 +1,4 @@
-// A journal in a store, and the shortest story for each rule of docs/store-protocol.md.
+// A journal in a store, and the shortest story for each rule of docs/internals/store-protocol.md.
 #include "tests/journal/stored/stored_fixture.h"
 
 namespace varve {

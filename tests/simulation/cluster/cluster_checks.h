@@ -1,5 +1,5 @@
-// The rules that hold in a simulated cluster at every moment; docs/protocol.md has the invariants
-// by number.
+// The rules that hold in a simulated cluster at every moment; docs/internals/protocol.md has the
+// invariants by number.
 //
 // Errors: a broken rule is thrown as a Violation.
 #pragma once

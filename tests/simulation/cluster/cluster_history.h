@@ -1,8 +1,8 @@
 // The one history that all of a cluster must agree on: what was committed, who appended in which
 // epoch, what users were told.
 //
-// Errors: a contradiction to what was noted before is thrown as a Violation. docs/protocol.md has
-//         the invariants 1 to 9.
+// Errors: a contradiction to what was noted before is thrown as a Violation.
+//         docs/internals/protocol.md has the invariants 1 to 9.
 #pragma once
 
 #include <array>

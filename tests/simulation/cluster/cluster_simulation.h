@@ -3,7 +3,8 @@
 // processes, disks, networks and clocks fail, and when members change. Then the faults end, and
 // writing must go on by itself.
 //
-// Checked all the time: the invariants 1 to 4 and 7 of docs/protocol.md. At the end: 5 and 8 too.
+// Checked all the time: the invariants 1 to 4 and 7 of docs/internals/protocol.md. At the end: 5
+// and 8 too.
 #pragma once
 
 #include <chrono>

@@ -1,6 +1,6 @@
 // Runs seeds of three replicas that forward and two clients, on a quorum or in a store. All five
 // submit while processes die, machines sleep or lose their power, the network breaks, and reigns
-// are handed over. It checks the promises of docs/submissions.md.
+// are handed over. It checks the promises of docs/programming/clients.md.
 #include <fmt/format.h>
 
 #include <algorithm>

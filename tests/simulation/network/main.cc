@@ -89,7 +89,7 @@ class NetworkSeed : private HostsWithReplicas {
     say(what + ": " + where);
   }
 
-  // --- The promise, as docs/protocol.md has it ---
+  // --- The promise, as docs/internals/protocol.md has it ---
   Time pause_max() const {
     return lease_ + seconds(1 + hanging_disks_) + 20 * 2 * delay_ + 10 * sync_;
   }

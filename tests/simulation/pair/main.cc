@@ -1,5 +1,5 @@
 // Runs seeds of two hosts and an arbiter. Besides the checks of PairOfHosts it demands that writes
-// go on in time whenever docs/protocol.md promises it.
+// go on in time whenever docs/internals/protocol.md promises it.
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 

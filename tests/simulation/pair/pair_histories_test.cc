@@ -1,4 +1,4 @@
-// Two machines and an arbiter: what users see, and the ten histories of docs/protocol.md.
+// Two machines and an arbiter: what users see, and the ten histories of docs/internals/protocol.md.
 #include <gmock/gmock.h>
 
 #include <chrono>

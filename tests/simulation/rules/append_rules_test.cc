@@ -1,5 +1,5 @@
 // What a node stores, answers, serves and cuts: rules R2 to R4, R13, R16, R17, R19 to R22, R24, R25
-// and R30 of docs/protocol.md.
+// and R30 of docs/internals/protocol.md.
 #include "tests/simulation/rules/rule_cluster.h"
 
 namespace varve {

@@ -1,5 +1,5 @@
 // Which answers count when a candidate chooses a log, and how an unknown tail becomes certain:
-// rules R5, R6, R11, R26 and R27 of docs/protocol.md.
+// rules R5, R6, R11, R26 and R27 of docs/internals/protocol.md.
 #include "tests/simulation/rules/rule_cluster.h"
 
 namespace varve {

@@ -1,5 +1,5 @@
 // The bytes of a transaction must not change how a node recovers its log: rules R6 and R16 of
-// docs/protocol.md.
+// docs/internals/protocol.md.
 #include "editlog/format/frame_mask.h"
 #include "tests/simulation/rules/rule_cluster.h"
 #include "tests/support/forged_frames.h"

@@ -1,5 +1,5 @@
 // The common append, which a node stores by plain calls: rules R2, R10, R17 and R21 of
-// docs/protocol.md.
+// docs/internals/protocol.md.
 #include "tests/simulation/rules/rule_cluster.h"
 
 namespace varve {

@@ -1,4 +1,4 @@
-// Promises: rules R1, R7, R9, R10 and R15 of docs/protocol.md.
+// Promises: rules R1, R7, R9, R10 and R15 of docs/internals/protocol.md.
 #include "tests/simulation/rules/rule_cluster.h"
 
 namespace varve {

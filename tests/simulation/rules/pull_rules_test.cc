@@ -1,4 +1,4 @@
-// Whole segments in a pull: rule R24 of docs/protocol.md.
+// Whole segments in a pull: rule R24 of docs/internals/protocol.md.
 #include <gmock/gmock.h>
 
 #include "tests/simulation/rules/rule_cluster.h"

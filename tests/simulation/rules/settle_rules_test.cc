@@ -1,5 +1,5 @@
 // What a writer sends to a member with an unknown tail, and when it orders that member to settle:
-// rules R26 and R27 of docs/protocol.md. The test chooses each answer of the nodes.
+// rules R26 and R27 of docs/internals/protocol.md. The test chooses each answer of the nodes.
 #include "tests/simulation/rules/writer_rules.h"
 
 namespace varve {

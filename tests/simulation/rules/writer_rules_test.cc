@@ -1,5 +1,5 @@
 // Which answers a writer counts, and when it changes its members: rules R17, R18, R30 and R31 of
-// docs/protocol.md. The test chooses each answer of the nodes.
+// docs/internals/protocol.md. The test chooses each answer of the nodes.
 #include "tests/simulation/rules/writer_rules.h"
 
 namespace varve {

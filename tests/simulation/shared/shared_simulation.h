@@ -2,9 +2,9 @@
 // killed with writes under way, others stand still, the file server loses its power, and disks fail
 // or are full. Then the faults end. One process must become the writer, and nothing may be missing.
 //
-// Checked all the time: the invariants 1 to 4 of docs/protocol.md, and 5 for the log. Two writers
-// never hold at once, and no end of the log is stale. Each fourth seed goes on with whole replicas,
-// which elect by themselves and share their images (tests/ha/note_replicas.h).
+// Checked all the time: the invariants 1 to 4 of docs/internals/protocol.md, and 5 for the log. Two
+// writers never hold at once, and no end of the log is stale. Each fourth seed goes on with whole
+// replicas, which elect by themselves and share their images (tests/ha/note_replicas.h).
 #pragma once
 
 #include <cstdint>

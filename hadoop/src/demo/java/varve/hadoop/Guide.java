@@ -9,7 +9,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.apache.hadoop.conf.Configuration;
 
-/** The XML of docs/hadoop.md. The tests and the demo run what an administrator would copy. */
+/**
+ * The XML of docs/operating/hadoop.md. The tests and the demo run what an administrator would copy.
+ */
 final class Guide {
   private Guide() {}
 

@@ -3,7 +3,7 @@ package varve.hadoop;
 import java.util.Locale;
 import org.apache.hadoop.conf.Configuration;
 
-/** The set-ups of docs/hadoop.md, each with the headings of its keys. */
+/** The set-ups of docs/operating/hadoop.md, each with the headings of its keys. */
 enum SetUp {
   THREE("three embedded nodes", "Three ResourceManagers", "Embedded nodes"),
   PAIR(

@@ -10,7 +10,7 @@ import org.apache.hadoop.yarn.conf.HAUtil;
 import org.apache.hadoop.yarn.conf.YarnConfiguration;
 import org.apache.hadoop.yarn.exceptions.YarnRuntimeException;
 
-/** The store's keys in yarn-site.xml. docs/hadoop.md explains them. */
+/** The store's keys in yarn-site.xml. docs/operating/hadoop.md explains them. */
 final class Settings {
   static final String PREFIX = "yarn.resourcemanager.varve.";
 

@@ -7,7 +7,9 @@ import org.apache.hadoop.yarn.nodelabels.NodeAttributeStore;
 import org.apache.hadoop.yarn.nodelabels.NodeAttributesManager;
 import org.apache.hadoop.yarn.server.api.protocolrecords.NodeToAttributes;
 
-/** Keeps YARN's node attributes in the journal of VarveRMStateStore; see docs/hadoop.md. */
+/**
+ * Keeps YARN's node attributes in the journal of VarveRMStateStore; see docs/operating/hadoop.md.
+ */
 public final class VarveNodeAttributeStore extends NodeStore<NodeAttributesManager>
     implements NodeAttributeStore {
   public VarveNodeAttributeStore() {

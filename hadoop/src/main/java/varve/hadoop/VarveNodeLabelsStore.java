@@ -11,7 +11,7 @@ import org.apache.hadoop.yarn.api.records.NodeLabel;
 import org.apache.hadoop.yarn.nodelabels.CommonNodeLabelsManager;
 import org.apache.hadoop.yarn.nodelabels.NodeLabelsStore;
 
-/** Keeps YARN's node labels in the journal of VarveRMStateStore; see docs/hadoop.md. */
+/** Keeps YARN's node labels in the journal of VarveRMStateStore; see docs/operating/hadoop.md. */
 public final class VarveNodeLabelsStore extends NodeStore<CommonNodeLabelsManager>
     implements NodeLabelsStore {
   public VarveNodeLabelsStore() {

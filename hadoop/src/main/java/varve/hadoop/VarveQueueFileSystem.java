@@ -16,8 +16,9 @@ import org.apache.hadoop.util.Progressable;
 import org.apache.hadoop.yarn.conf.YarnConfiguration;
 
 /**
- * varve:///queues, one directory for the scheduler's store "fs"; see docs/hadoop.md. YARN takes no
- * other class for its mutable queues, but it takes any file system. QueueFiles has the files.
+ * varve:///queues, one directory for the scheduler's store "fs"; see docs/operating/hadoop.md.
+ * YARN takes no other class for its mutable queues, but it takes any file system. QueueFiles has
+ * the files.
  */
 public final class VarveQueueFileSystem extends FileSystem {
   private static final Path DIRECTORY = new Path("varve:///queues");

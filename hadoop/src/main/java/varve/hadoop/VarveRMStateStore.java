@@ -26,7 +26,7 @@ import org.apache.hadoop.yarn.server.resourcemanager.recovery.records.Applicatio
 import varve.hadoop.Operation.Kind;
 
 /**
- * Keeps the state of YARN's ResourceManager in a Varve journal; see docs/hadoop.md.
+ * Keeps the state of YARN's ResourceManager in a Varve journal; see docs/operating/hadoop.md.
  *
  * <p>A store follows the journal after init(), and writes after start(). It writes in one reign
  * only. When that reign ends, the store is fenced and the ResourceManager steps down.

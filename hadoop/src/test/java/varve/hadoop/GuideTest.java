@@ -18,7 +18,7 @@ import org.junit.BeforeClass;
 import org.junit.Rule;
 import org.junit.Test;
 
-/** What the keys of docs/hadoop.md do to YARN's clients and to the master of a job. */
+/** What the keys of docs/operating/hadoop.md do to YARN's clients and to the master of a job. */
 public class GuideTest {
   @Rule public final World world = new World();
 
