@@ -243,7 +243,7 @@ class SharedFollower final : public JournalFollower {
     for (const SegmentInfo& segment : view.segments)
       if (segment.name.first <= from_.txid.value_or(status.last.next()))
         after.txid = std::max(after.txid, segment.name.first.previous());
-    if (from_.after) after = {from_.after->txid, from_.after->digest};
+    if (from_.after) after = {from_.after->txid, from_.after->digest, from_.after->epoch};
     reader_ =
         kj::heap<PollingReader>(seams_.clock, kj::heap<SharedReader>(*shared_, nullptr, after));
     co_return status;

@@ -4,6 +4,7 @@
 
 #include "base/result.h"
 #include "editlog/segment/segment_file.h"
+#include "journal/shared/shared_predecessor.h"
 
 namespace varve {
 namespace {
@@ -27,27 +28,34 @@ Task<Result<SegmentName>> newest_listed_segment(Directory& log) {
 // A writer announces its epoch before it acknowledges a transaction, and before it removes a file
 // of an older epoch. So the log of the newest announced epoch has all that was acknowledged.
 Task<Result<LogPosition>> SharedEnd::find() {
-  CO_ASSIGN_OR_RETURN(const LogPosition before, co_await announced());
+  CO_ASSIGN_OR_RETURN(const Announced at_first, co_await announced());
+  // Readers may have seen an announcement that a power loss has undone. Its frames were durable.
+  for (const Epoch epoch : at_first.later) {
+    CO_ASSIGN_OR_RETURN(const auto begun, co_await find_begun_log(shared_, epoch));
+    if (begun) co_return begun->plan.end;
+  }
+  const LogPosition before = at_first.committed;
   if (before.epoch.value == 0) co_return before;
   CO_ASSIGN_OR_RETURN(const LogPosition end, co_await end_of(before.epoch));
-  CO_ASSIGN_OR_RETURN(const LogPosition after, co_await announced());
-  if (after.epoch != before.epoch || end.txid < before.txid) co_return end_has_moved();
+  CO_ASSIGN_OR_RETURN(const Announced after, co_await announced());
+  if (after.committed.epoch != before.epoch || end.txid < before.txid) co_return end_has_moved();
   co_return end;
 }
 
 // An NFS client may keep an old listing. So here and below, the next file is also asked for by
 // name.
-Task<Result<LogPosition>> SharedEnd::announced() {
+Task<Result<SharedEnd::Announced>> SharedEnd::announced() {
   CO_ASSIGN_OR_RETURN(const std::vector<Epoch> epochs, co_await shared_.epochs().list());
-  LogPosition committed = shared_.origin();
+  Announced found{shared_.origin(), {}};
   if (epochs.empty()) co_return end_has_moved();
   for (const Epoch epoch : epochs) {
     CO_ASSIGN_OR_RETURN(const auto record, co_await shared_.epochs().read(epoch));
-    if (record && record->active()) committed = record->committed;
+    found.later.insert(found.later.begin(), epoch);
+    if (record && record->active()) found = {record->committed, {}};
   }
   CO_ASSIGN_OR_RETURN(const auto newer, co_await shared_.epochs().newer_than(epochs.back()));
   if (newer.has_value()) co_return end_has_moved();
-  co_return committed;
+  co_return found;
 }
 
 Task<Result<LogPosition>> SharedEnd::end_of(Epoch epoch) {

@@ -7,6 +7,7 @@
 
 #include <memory>
 #include <optional>
+#include <vector>
 
 #include "editlog/format/directory_survey.h"
 #include "editlog/segment/segment_reader.h"
@@ -18,7 +19,8 @@ class SharedEnd {
  public:
   explicit SharedEnd(SharedDirectory& shared) : shared_(shared) {}
 
-  // At or above each frame that was acknowledged before the call. It need not be committed.
+  // At or above each frame that was acknowledged, or given to a reader, before the call. It need
+  // not be committed.
   Task<Result<LogPosition>> find();
 
  private:
@@ -28,7 +30,12 @@ class SharedEnd {
     LogPosition end;
   };
 
-  Task<Result<LogPosition>> announced();
+  struct Announced {
+    LogPosition committed;     // by the newest epoch that has announced something
+    std::vector<Epoch> later;  // that have not, the newest first
+  };
+
+  Task<Result<Announced>> announced();
   Task<Result<LogPosition>> end_of(Epoch epoch);
   Task<Result<LogPosition>> read_on(File& segment, Epoch epoch);
 

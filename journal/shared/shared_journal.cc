@@ -133,6 +133,7 @@ Task<Result<kj::Own<FrameReader>>> SharedJournal::do_read_after(LogPosition afte
   SharedReader::After behind;
   behind.txid = after.txid;
   behind.digest = after.digest;
+  behind.epoch = after.epoch;
   co_return kj::Own<FrameReader>(kj::heap<SharedReader>(*shared_, reign_, behind));
 }
 

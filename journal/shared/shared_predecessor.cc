@@ -90,6 +90,10 @@ LogPosition SharedPredecessor::finalized_end() const {
   return end;
 }
 
+Task<Result<FoundLog>> find_begun_log(SharedDirectory& shared, Epoch epoch) {
+  return look_at(shared, epoch);
+}
+
 Task<Result<std::optional<SharedPredecessor>>> find_predecessor(SharedDirectory& shared,
                                                                 Epoch below) {
   for (int attempt = 1;; ++attempt) {

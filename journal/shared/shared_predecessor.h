@@ -36,5 +36,7 @@ struct SharedPredecessor {
 //         that were announced as committed.
 Task<Result<std::optional<SharedPredecessor>>> find_predecessor(SharedDirectory& shared,
                                                                 Epoch below);
+// The same for this one epoch, and without a second look after an error.
+Task<Result<std::optional<SharedPredecessor>>> find_begun_log(SharedDirectory& shared, Epoch epoch);
 
 }  // namespace varve

@@ -31,7 +31,11 @@ SegmentRange range_from(const SegmentHeader& header, IndexEntry entry, std::uint
 }  // namespace
 
 SharedReader::SharedReader(SharedDirectory& shared, std::shared_ptr<SharedReign> reign, After after)
-    : shared_(shared), reign_(std::move(reign)), tail_(after), given_(after.txid) {}
+    : shared_(shared),
+      reign_(std::move(reign)),
+      tail_(after),
+      given_(after.txid),
+      epoch_(after.epoch) {}
 
 Task<Result<std::vector<FrameView>>> SharedReader::do_next() {
   for (int attempt = 1;; ++attempt) {
@@ -78,7 +82,9 @@ std::vector<FrameView> SharedReader::take_committed() {
     frames.push_back(std::move(held_.front()));
     held_.pop_front();
   }
-  if (!frames.empty()) given_ = frames.back().header->last();
+  if (frames.empty()) return frames;
+  given_ = frames.back().header->last();
+  epoch_ = Epoch{frames.back().header->epoch};
   return frames;
 }
 
@@ -142,6 +148,9 @@ Task<Result<bool>> SharedReader::refresh() {
     tip->committed = reign_->log().committed();
   }
   if (!tip) co_return false;
+  // A power loss may undo the announcement of a reign. The log of the one before is no way back.
+  const auto is_ours = [this](const SharedEpochRecord& record) { return record.epoch == epoch_; };
+  if (tip->epoch < epoch_ && std::ranges::any_of(records, is_ours)) co_return false;
   if (tip_ && tip_->epoch != tip->epoch) forget();
   tip_ = tip;
   committed_ = std::max(committed_, tip->committed.txid);

@@ -32,6 +32,7 @@ class SharedReader final : public FrameReader {
   struct After {
     TxId txid;
     std::optional<Digest> digest;
+    Epoch epoch{};  // of that frame, if it is known
   };
   SharedReader(SharedDirectory& shared, std::shared_ptr<SharedReign> reign, After after);
 
@@ -71,6 +72,7 @@ class SharedReader final : public FrameReader {
   const std::shared_ptr<SharedReign> reign_;
   After tail_;                                       // the last frame read
   TxId given_;                                       // the last one given out
+  Epoch epoch_;                                      // of that one
   TxId committed_;                                   // the highest txid that is known to be
   std::deque<FrameView> held_;                       // read, and not known to be committed
   std::optional<SharedEpochRecord> tip_;             // the newest epoch that announced something

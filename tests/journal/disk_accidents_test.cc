@@ -154,6 +154,52 @@ TEST_F(DiskAccidents, the_newest_end_is_never_that_of_an_old_listing) {
   }
 }
 
+// A reader sees the announcement of a reign before it is durable, and a power loss undoes it.
+class LostAnnouncement : public DiskAccidents {
+ protected:
+  void announce_without_a_sync() {
+    open(1);
+    world_.disk().inject({.op = SimOp::kSync, .path_part = epoch_path(3), .skip = 2});
+    ASSERT_FALSE(try_lead(1));
+  }
+  LogPosition read_and_lose_power() {
+    open(2);
+    LogPosition shown;
+    auto all = reader(2, at(2).journal->start());
+    for (auto frames = world_.wait(all->next()); !frames->empty();
+         frames = world_.wait(all->next()))
+      shown = frames->back().header->position();
+    EXPECT_EQ(shown.epoch.value, 3U);
+    all = nullptr;
+    for (const int process : {0, 1, 2}) kill(process);
+    world_.disk().crash(CrashOutcome{{world_.disk().unsynced().size(), UnitFate::lost()}});
+    open(2);
+    return shown;
+  }
+};
+
+TEST_F(LostAnnouncement, takes_nothing_from_the_newest_end_that_a_reader_has_shown) {
+  lead_and_append();
+  world_.disk().inject({.op = SimOp::kSync, .path_part = log_path(2) + "/edits"});
+  EXPECT_FALSE(world_.wait(append_later(0, {"only the next reign makes it durable"})));
+  announce_without_a_sync();
+  const LogPosition shown = read_and_lose_power();
+  EXPECT_EQ(world_.wait(at(2).journal->newest_end()).value(), shown);
+}
+
+TEST_F(LostAnnouncement, does_not_lead_a_reader_back_to_the_frames_of_the_deposed_writer) {
+  lead_and_append();
+  announce_without_a_sync();
+  EXPECT_FALSE(world_.wait(append_later(0, {"too", "late"})));
+  const LogPosition shown = read_and_lose_power();
+  auto behind = reader(2, shown);
+  EXPECT_THAT(read(*behind), testing::IsEmpty());
+  lead(1);
+  append(1, {"b"});
+  world_.run_for(std::chrono::seconds(1));
+  EXPECT_THAT(read(*behind), testing::Contains("b"));
+}
+
 TEST_F(DiskAccidents, a_new_reign_waits_for_the_slow_purge_of_the_last_one) {
   two_reigns();
   world_.disk().inject({.op = SimOp::kRemove,
