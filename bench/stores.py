@@ -1,4 +1,4 @@
-"""The table of `bench/run --only stores`. docs/reference/performance.md explains its rows."""
+"""The table of `bench/run --only stores`. bench/README.md explains its rows."""
 from typing import Any
 
 MIB = 1 << 20

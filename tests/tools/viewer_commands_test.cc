@@ -1,4 +1,4 @@
-// `varve log` and `varve image` as a shell runs them. docs/reference/viewers.md names these tests.
+// `varve log` and `varve image` as a shell runs them. tests/tools/README.md names these tests.
 #include <gmock/gmock.h>
 
 #include <fstream>
@@ -541,7 +541,7 @@ TEST_F(ViewerCommands, the_tests_that_the_document_names_exist) {
   EXPECT_EQ(shell("cd '" + source_path("") +
                   "'"
                   R"sh(
-    names=$(sed -n '/^## For users of HDFS/,$p' docs/reference/viewers.md |
+    names=$(sed -n '/^## For users of HDFS/,$p' tests/tools/README.md |
       cut -sd'|' -f4 | grep -oE '\w+_\w+')
     for name in $names; do grep -rqF " $name)" tests || echo $name; done)sh"),
             "");
