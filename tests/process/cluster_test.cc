@@ -1,5 +1,7 @@
 #include "tests/process/cluster_test.h"
 
+#include <unistd.h>
+
 #include <signal.h>
 
 #include "tests/process/log_directories.h"
@@ -8,7 +10,8 @@
 namespace varve {
 
 ClusterTest::ClusterTest()
-    : network_("127." + std::to_string(1 + below(250)) + "." + std::to_string(below(250)) + ".") {}
+    : network_("127." + std::to_string(1 + ::getpid() % 250) + "." +
+               std::to_string(::getpid() / 250 % 250) + ".") {}
 
 std::string ClusterTest::directory_of(std::size_t index) const {
   return home() + "/n" + std::to_string(index + 1);
