@@ -14,9 +14,7 @@
 #include "ha/api/options.h"
 #include "ha/api/reader_groups.h"
 #include "ha/api/replica_start.h"
-#include "ha/api/validation.h"
 #include "ha/elected_replica.h"
-#include "ha/serving_replica.h"
 #include "ha/state/published_view.h"
 #include "journal/kinds/journal_kind.h"
 
@@ -76,30 +74,6 @@ class LoopReplica final : public LoopEngine<Replica> {
  private:
   Task<Result<kj::Own<EngineCore>>> open_replica(Seams seams, std::string image_path,
                                                  JournalUrl url) {
-    CO_TRY(check_schema(machine().schema()));
-    address_ = roles_.address;
-    kj::Own<Listener> listener;
-    if (!roles_.listen.empty()) {
-      CO_ASSIGN_OR_RETURN(listener, co_await listen_for_submissions(seams.network, roles_.listen));
-      port_ = listener->port();
-      if (address_.empty()) address_ = address_of_listener(roles_.listen, port_);
-    }
-    StartAttempts attempts(seams, url, options(), roles_, image_path);
-    while (true) {
-      CO_TRY(co_await attempts.prepare());
-      auto core = co_await start_core(seams, image_path, url, listener);
-      if (core) co_return kj::mv(core);
-      CO_TRY(co_await attempts.pause_after(core.error()));
-    }
-  }
-
-  // It takes the listener when it succeeds.
-  Task<Result<kj::Own<EngineCore>>> start_core(Seams seams, std::string image_path, JournalUrl url,
-                                               kj::Own<Listener>& listener) {
-    JournalOpener opener = [this, seams, url, image_path] {
-      return kind_of(url).open(seams, url, options(), image_path);
-    };
-    LeaderConfig config = leader_config(options(), url);
     RoleEvents events;
     events.active = [this](Epoch epoch, std::shared_ptr<const ReignHold> hold) {
       reign_ = Reign(epoch, std::move(hold));
@@ -108,16 +82,14 @@ class LoopReplica final : public LoopEngine<Replica> {
     events.standby = [this](const Error& why, RoleEvents::Stopped stopped) {
       callbacks_.post([this, why, stopped = std::move(stopped)] { call_standby(why, stopped); });
     };
-    name_ = roles_.name.empty() ? config.writer_name : roles_.name;
-    ElectionOptions election{name_, address_, roles_.priority,
-                             roles_.elector == ReplicaOptions::Elector::kLeases};
-    auto core = kj::heap<ServingReplica>(seams, serving_options(options(), roles_), queue(),
-                                         published_, machine());
-    replica_ = &core->make_replica(std::move(opener), std::move(config), std::move(events),
-                                   std::move(election));
-    CO_TRY(co_await replica_->start());
-    if (listener.get() != nullptr) core->begin(kj::mv(listener));
-    co_return kj::Own<EngineCore>(kj::mv(core));
+    const ReplicaParts parts{options(), roles_,     std::move(url), std::move(image_path),
+                             queue(),   published_, machine(),      std::move(events)};
+    CO_ASSIGN_OR_RETURN(StartedReplica started, co_await start_standby(seams, parts));
+    name_ = std::move(started.name);
+    address_ = std::move(started.address);
+    port_ = started.port;
+    replica_ = started.replica;
+    co_return kj::mv(started.core);
   }
 
   // On the callbacks' thread, so active() has returned.

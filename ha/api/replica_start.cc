@@ -51,6 +51,27 @@ Result<void> check_listen(const Options& options, const ReplicaOptions& roles) {
   return ok();
 }
 
+// One attempt. It takes the listener when it succeeds.
+Task<Result<void>> start_core(Seams seams, const ReplicaParts& parts, kj::Own<Listener>& listener,
+                              StartedReplica& started) {
+  JournalOpener opener = [seams, &options = parts.options, url = parts.url, images = parts.images] {
+    return kind_of(url).open(seams, url, options, images);
+  };
+  const ReplicaOptions& roles = parts.roles;
+  LeaderConfig config = leader_config(parts.options, parts.url);
+  started.name = roles.name.empty() ? config.writer_name : roles.name;
+  ElectionOptions election{started.name, started.address, roles.priority,
+                           roles.elector == ReplicaOptions::Elector::kLeases};
+  auto core = kj::heap<ServingReplica>(seams, serving_options(parts.options, roles), parts.queue,
+                                       parts.published, parts.machine);
+  started.replica =
+      &core->make_replica(std::move(opener), std::move(config), parts.events, std::move(election));
+  CO_TRY(co_await started.replica->start());
+  if (listener.get() != nullptr) core->begin(kj::mv(listener));
+  started.core = kj::mv(core);
+  co_return ok();
+}
+
 }  // namespace
 
 Result<void> check_patience(const char* option, std::chrono::milliseconds patience) {
@@ -170,6 +191,26 @@ Task<Result<void>> StartAttempts::pause(Error why) {
     seams_.log(LogLevel::kWarning, fmt::format("waiting for the journal: {}", why.text()));
   co_await seams_.clock.after(kStartPause);
   co_return ok();
+}
+
+Task<Result<StartedReplica>> start_standby(Seams seams, const ReplicaParts& parts) {
+  CO_TRY(check_schema(parts.machine.schema()));
+  const ReplicaOptions& roles = parts.roles;
+  StartedReplica started;
+  started.address = roles.address;
+  kj::Own<Listener> listener;
+  if (!roles.listen.empty()) {
+    CO_ASSIGN_OR_RETURN(listener, co_await listen_for_submissions(seams.network, roles.listen));
+    started.port = listener->port();
+    if (started.address.empty()) started.address = address_of_listener(roles.listen, started.port);
+  }
+  StartAttempts attempts(seams, parts.url, parts.options, roles, parts.images);
+  while (true) {
+    CO_TRY(co_await attempts.prepare());
+    const Result<void> attempt = co_await start_core(seams, parts, listener, started);
+    if (attempt) co_return kj::mv(started);
+    CO_TRY(co_await attempts.pause_after(attempt.error()));
+  }
 }
 
 }  // namespace varve

@@ -1,5 +1,5 @@
-// What Replica::start() does before the replica loads its state: it checks the options, binds the
-// listener, formats an empty quorum, and waits for the journal.
+// What Replica::start() does without its threads: it checks the options, binds the listener,
+// formats an empty quorum, waits for the journal, and loads the state. Simulations call it too.
 //
 // Threads: the checks: any; all else: the event loop's.
 #pragma once
@@ -51,5 +51,28 @@ class StartAttempts {
   const std::chrono::nanoseconds began_;
   std::string said_;
 };
+
+// All references outlive the replica.
+struct ReplicaParts {
+  const Options& options;
+  const ReplicaOptions& roles;
+  JournalUrl url;
+  std::string images;
+  SubmitQueue& queue;
+  PublishedView& published;
+  StateMachine& machine;
+  RoleEvents events;
+};
+
+struct StartedReplica {
+  kj::Own<EngineCore> core;
+  ElectedReplica* replica = nullptr;  // a part of the core
+  std::string name;                   // in the elections
+  std::string address;
+  unsigned port = 0;  // 0: it does not listen
+};
+
+// Resolves with a standby that follows. The parts outlive the task.
+Task<Result<StartedReplica>> start_standby(Seams seams, const ReplicaParts& parts);
 
 }  // namespace varve

@@ -11,10 +11,11 @@
 #include <vector>
 
 #include "base/check.h"
+#include "base/result.h"
 #include "base/sim/sim_world.h"
 #include "base/tasks.h"
 #include "ha/api/options.h"
-#include "ha/elected_replica.h"
+#include "ha/api/replica_start.h"
 #include "tests/ha/ledger_machine.h"
 
 namespace varve {
@@ -54,8 +55,9 @@ class SimReplica {
     published_.emplace();
     machine_.emplace();
     machine_->poison = poison;
-    JournalOpener opener = [this] { return kind_of(url_).open(seams(), url_, options, images_); };
-    LeaderConfig config = leader_config(options, url_);
+    ReplicaOptions own{.name = election.name, .address = election.address};
+    own.priority = election.priority;
+    if (!election.stands) own.elector = ReplicaOptions::Elector::kCaller;
     RoleEvents events;
     events.active = [this](Epoch epoch, std::shared_ptr<const ReignHold> its_hold) {
       hold = std::move(its_hold);
@@ -67,15 +69,17 @@ class SimReplica {
       stopped_ = std::move(stopped);
       if (!standby_blocks) return_from_standby();
     };
-    replica_ = kj::heap<ElectedReplica>(seams(), std::move(opener), std::move(config), *machine_,
-                                        *queue_, *published_, std::move(events), election);
-    auto started = world_.wait(replica_->start());
-    if (!started) replica_ = nullptr;
-    return started;
+    const ReplicaParts parts{options, own,         url_,      images_,
+                             *queue_, *published_, *machine_, std::move(events)};
+    ASSIGN_OR_RETURN(StartedReplica started, world_.wait(start_standby(seams(), parts)));
+    core_ = kj::mv(started.core);
+    replica_ = started.replica;
+    return ok();
   }
   // The process is gone; what it wrote is still with the operating system.
   void kill() {
     replica_ = nullptr;
+    core_ = nullptr;
     stopped_ = nullptr;
     wakes_.clear();
     queue_.reset();
@@ -97,7 +101,7 @@ class SimReplica {
     if (is_in_standby()) std::exchange(stopped_, nullptr)();
   }
   Election& elections() { return *replica_->election(); }
-  bool leads() { return replica_.get() != nullptr && replica_->core().reign().has_value(); }
+  bool leads() { return replica_ != nullptr && replica_->core().reign().has_value(); }
 
   void submit(std::string transaction) {
     ++under_way_;
@@ -151,7 +155,7 @@ class SimReplica {
     return {own.clock, *mounted, own.network, own.random, own.workers, own.log, own.stores};
   }
   void pump() {
-    if (replica_.get() != nullptr) replica_->pump();
+    if (replica_ != nullptr) replica_->pump();
   }
 
   SimWorld& world_;
@@ -165,7 +169,8 @@ class SimReplica {
   Tasks wakes_;
   std::size_t under_way_ = 0;
   std::uint64_t number_ = 0;
-  kj::Own<ElectedReplica> replica_;
+  ElectedReplica* replica_ = nullptr;
+  kj::Own<EngineCore> core_;
 };
 
 }  // namespace varve

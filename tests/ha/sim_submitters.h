@@ -12,11 +12,8 @@
 #include "base/result.h"
 #include "base/sim/sim_world.h"
 #include "base/tasks.h"
-#include "ha/api/options.h"
 #include "ha/api/replica_start.h"
-#include "ha/serving_replica.h"
 #include "ha/submit/replica_search.h"
-#include "journal/kinds/journal_kind.h"
 #include "tests/ha/ledger_machine.h"
 
 namespace varve {
@@ -57,10 +54,11 @@ class SimClient final : public SimSubmitter {
   // Without a journal the test names the replicas.
   SimClient(SimMachine& machine, const std::optional<JournalUrl>& journal,
             std::chrono::nanoseconds patience = std::chrono::minutes(1))
-      : SimSubmitter(machine),
-        lines_(machine.seams(), Uuid{}),
-        submitter_(machine.seams(), queue(), lines_, patience) {
-    if (journal) search_ = kj::heap<ReplicaSearch>(machine.seams(), *journal, lines_, submitter_);
+      : SimClient(machine, machine.seams(), journal, patience) {}
+  SimClient(SimMachine& machine, Seams seams, const std::optional<JournalUrl>& journal,
+            std::chrono::nanoseconds patience)
+      : SimSubmitter(machine), lines_(seams, Uuid{}), submitter_(seams, queue(), lines_, patience) {
+    if (journal) search_ = kj::heap<ReplicaSearch>(seams, *journal, lines_, submitter_);
   }
   ~SimClient() noexcept override {}
 
@@ -98,38 +96,25 @@ class SimServer final : public SimSubmitter {
   LedgerMachine ledger;
 
   Task<Result<void>> start() {
-    const Seams seams = machine().seams();
-    CO_ASSIGN_OR_RETURN(kj::Own<Listener> listener,
-                        co_await listen_for_submissions(seams.network, roles.listen));
-    core_ = kj::heap<ServingReplica>(seams, serving_options(options, roles), queue(), published_,
-                                     ledger);
-    replica_ = &make_replica(seams);
-    CO_TRY(co_await replica_->start());
-    core_->begin(kj::mv(listener));
-    runs_ = true;
-    co_return ok();
-  }
-  bool runs() const { return runs_; }
-  ElectedReplica& replica() { return *replica_; }
-  bool leads() { return runs_ && replica_->core().reign().has_value(); }
-  bool shows(TxId txid) override { return published_.newest().txid() >= txid; }
-
- private:
-  ElectedReplica& make_replica(Seams seams) {
     RoleEvents events;
     events.active = [](Epoch, const std::shared_ptr<const ReignHold>&) {};
     events.standby = [](const Error&, const RoleEvents::Stopped& stopped) { stopped(); };
-    return core_->make_replica(
-        [this, seams] { return kind_of(journal_).open(seams, journal_, options, "/rm/images"); },
-        leader_config(options, journal_), std::move(events), {machine().name(), roles.listen});
+    const ReplicaParts parts{options, roles,      journal_, "/rm/images",
+                             queue(), published_, ledger,   std::move(events)};
+    CO_ASSIGN_OR_RETURN(started_, co_await start_standby(machine().seams(), parts));
+    co_return ok();
   }
-  void pump() override { core_->pump(); }
+  bool runs() const { return started_.replica != nullptr; }
+  ElectedReplica& replica() { return *started_.replica; }
+  bool leads() { return runs() && replica().core().reign().has_value(); }
+  bool shows(TxId txid) override { return published_.newest().txid() >= txid; }
+
+ private:
+  void pump() override { started_.core->pump(); }
 
   const JournalUrl journal_;
   PublishedView published_;
-  ElectedReplica* replica_ = nullptr;
-  bool runs_ = false;
-  kj::Own<ServingReplica> core_;
+  StartedReplica started_;
 };
 
 }  // namespace varve
