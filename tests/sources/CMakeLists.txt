@@ -40,5 +40,18 @@ add_test(NAME sources.the_manual_links_only_to_itself
 add_test(NAME sources.a_broken_link_is_found
   COMMAND ${here}/finds_broken_links ${here}/links_exist)
 
+add_test(NAME sources.pages_that_any_file_names_exist
+  COMMAND ${here}/pages_exist ${PROJECT_SOURCE_DIR})
+add_test(NAME sources.a_dead_page_is_found
+  COMMAND ${here}/finds_dead_pages ${here}/pages_exist)
+add_test(NAME sources.the_index_of_the_manual_has_each_page
+  COMMAND ${here}/index_is_whole ${PROJECT_SOURCE_DIR}/docs)
+
+set(api ${PROJECT_SOURCE_DIR}/varve ${PROJECT_SOURCE_DIR}/docs/reference/api.md)
+add_test(NAME sources.the_manual_lists_the_headers_options_and_errors
+  COMMAND ${here}/api_is_listed ${api})
+add_test(NAME sources.a_wrong_list_of_the_api_is_found
+  COMMAND ${here}/finds_wrong_api_lists ${here}/api_is_listed ${api})
+
 add_test(NAME sources.each_mutant_is_listed_and_applies
   COMMAND ${PROJECT_SOURCE_DIR}/scripts/mutants --check)
