@@ -33,6 +33,11 @@ SimNames& SimDirectory::names() {
   return *names;
 }
 
+std::string SimDirectory::path_of(const std::string& name) const {
+  CHECK(!name.empty() && name.find('/') == std::string::npos && name != "." && name != "..", name);
+  return path_ + "/" + name;
+}
+
 Error SimDirectory::error(const SimDisk::Verdict& verdict, const SimOperation& operation) const {
   return os_error(verdict.error, operation.describe());
 }
@@ -82,6 +87,8 @@ kj::Promise<Result<void>> SimDirectory::move(const std::string& from, const std:
   if (verdict.never) return kj::NEVER_DONE;
   if (verdict.error == 0 && names().find(from) == 0) verdict.error = ENOENT;
   if (verdict.error == 0 && !replace && names().find(to) != 0) verdict.error = EEXIST;
+  if (verdict.error == 0 && disk_.state_.has_directory(operation.to))
+    verdict.error = replace ? EISDIR : EEXIST;
   if (verdict.error != 0) return disk_.complete<void>(verdict, fail(error(verdict, operation)));
   names().rename(from, to, disk_.state_.next_unit());
   open_names_->renamed(from, to);
@@ -92,6 +99,7 @@ kj::Promise<Result<void>> SimDirectory::remove(std::string name) {
   SimOperation operation{.op = SimOp::kRemove, .path = path_of(name)};
   SimDisk::Verdict verdict = disk_.begin(operation, generation_);
   if (verdict.never) return kj::NEVER_DONE;
+  if (verdict.error == 0 && disk_.state_.has_directory(operation.path)) verdict.error = EISDIR;
   if (verdict.error == 0 && names().find(name) == 0) verdict.error = ENOENT;
   if (verdict.error != 0) return disk_.complete<void>(verdict, fail(error(verdict, operation)));
   names().remove(name, disk_.state_.next_unit());

@@ -26,7 +26,7 @@ class SimDirectory final : public Directory {
  private:
   kj::Promise<Result<void>> move(const std::string& from, const std::string& to, bool replace);
   SimNames& names();
-  std::string path_of(const std::string& name) const { return path_ + "/" + name; }
+  std::string path_of(const std::string& name) const;
   Error error(const SimDisk::Verdict& verdict, const SimOperation& operation) const;
   kj::Promise<Result<kj::Own<File>>> opened(const SimDisk::Verdict& verdict,
                                             const std::string& name, OpenMode mode);

@@ -1,6 +1,8 @@
 #include "base/sim/sim_disk.h"
 
 #include <algorithm>
+#include <climits>
+#include <limits>
 
 #include "base/check.h"
 #include "base/os_error.h"
@@ -22,6 +24,17 @@ std::string name_in(std::string_view path) {
 std::string without_trailing_slash(std::string path) {
   while (path.size() > 1 && path.ends_with('/')) path.pop_back();
   return path;
+}
+
+// The error that Linux gives for the arguments alone, or 0.
+int error_of_arguments(const SimOperation& operation) {
+  constexpr std::uint64_t kOffsetMax = std::numeric_limits<std::int64_t>::max();
+  if (operation.path.empty()) return ENOENT;
+  for (const std::string* path : {&operation.path, &operation.to})
+    if (path->size() - (path->rfind('/') + 1) > NAME_MAX) return ENAMETOOLONG;
+  const bool fits =
+      operation.offset <= kOffsetMax && operation.bytes <= kOffsetMax - operation.offset;
+  return fits ? 0 : EINVAL;
 }
 
 }  // namespace
@@ -64,6 +77,7 @@ SimDisk::Verdict SimDisk::begin(const SimOperation& operation, std::uint64_t gen
     verdict.bytes_done = fault.bytes_done;
     verdict.delay += fault.delay;
   }
+  if (verdict.error == 0) verdict.error = error_of_arguments(operation);
   if (verdict.error == 0 && read_only_ && operation.changes_disk() &&
       operation.op != SimOp::kSync && operation.op != SimOp::kSyncDirectory)
     verdict.error = EROFS;
@@ -130,7 +144,7 @@ kj::Promise<Result<kj::Own<Directory>>> SimDisk::create_directory(std::string pa
   if (exists && verdict.error == EROFS) verdict.error = 0;
   if (verdict.error == 0 && !parent.empty() && !state_.has_directory(parent))
     verdict.error = ENOENT;
-  if (verdict.error == 0 && state_.find(operation.path) != nullptr) verdict.error = EEXIST;
+  if (verdict.error == 0 && state_.find(operation.path) != nullptr) verdict.error = ENOTDIR;
   if (verdict.error != 0)
     return complete<kj::Own<Directory>>(verdict,
                                         fail(os_error(verdict.error, operation.describe())));

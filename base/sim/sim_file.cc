@@ -72,6 +72,7 @@ kj::Promise<Result<std::size_t>> SimFile::read(std::uint64_t offset, MutableByte
 
 void SimFile::put(SimDisk::Verdict& verdict, std::uint64_t offset,
                   const std::vector<Bytes>& pieces) {
+  if (verdict.error == EROFS || verdict.error == EINVAL) return;
   std::uint64_t bytes = total_bytes(pieces);
   std::uint64_t fitting = verdict.error == 0 ? bytes : std::min(bytes, verdict.bytes_done);
   std::uint64_t space_end = inode().reserved_bytes() + round_down(disk_.free_bytes(), kPageBytes);
@@ -88,7 +89,7 @@ kj::Promise<Result<void>> SimFile::write(std::uint64_t offset, std::vector<Bytes
       .op = SimOp::kWrite, .path = path_, .offset = offset, .bytes = total_bytes(pieces)};
   SimDisk::Verdict verdict = disk_.begin(operation, generation_);
   if (verdict.never) return kj::NEVER_DONE;
-  if (verdict.error != EROFS) put(verdict, offset, pieces);
+  put(verdict, offset, pieces);
   if (verdict.error != 0) return disk_.complete<void>(verdict, fail(error(verdict, operation)));
   return disk_.complete<void>(verdict, ok());
 }
@@ -117,7 +118,7 @@ std::optional<Result<void>> SimFile::write_durably_now(std::uint64_t offset,
       .op = SimOp::kWrite, .path = path_, .offset = offset, .bytes = total_bytes(pieces)};
   SimDisk::Verdict verdict = disk_.begin(write, generation_);
   if (verdict.never) return std::nullopt;
-  if (verdict.error != EROFS) put(verdict, offset, pieces);
+  put(verdict, offset, pieces);
   if (verdict.error != 0) return Result<void>(fail(error(verdict, write)));
   const std::uint64_t upto = disk_.state_.next_unit();
   const SimOperation sync{.op = SimOp::kSync, .path = path_};

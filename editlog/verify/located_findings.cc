@@ -51,6 +51,7 @@ Task<void> add_damage_of_epochs(Disk& disk, std::string path, LogFindings& findi
 }  // namespace
 
 std::string LocatedFinding::line(const std::string& path) const {
+  if (file.empty()) return what;
   return fmt::format("{} at offset {}{}: {}", path, offset,
                      txid ? fmt::format(", txid {}", txid->value) : "", what);
 }
@@ -64,7 +65,7 @@ Task<std::vector<LocatedFinding>> locate_findings(Disk& disk, std::string path,
   for (const LogFinding& finding : findings.all()) {
     if (recovery_number_in(finding.file)) continue;
     located.push_back({finding, std::nullopt});
-    if (!located.back().is_damage()) continue;
+    if (!located.back().is_damage() || finding.file.empty()) continue;
     const std::string file = path + "/" + finding.file;
     const std::string name = file.substr(file.rfind('/') + 1);
     auto directory = co_await disk.open_directory(file.substr(0, file.rfind('/')));

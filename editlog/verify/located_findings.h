@@ -17,7 +17,7 @@ struct LocatedFinding : LogFinding {
   std::optional<TxId> txid;
 
   bool is_damage() const { return kind == Kind::kDamage; }
-  // "<path> at offset 4608, txid 17: <what>"
+  // "<path> at offset 4608, txid 17: <what>", or only <what> when it names no file.
   std::string line(const std::string& path) const;
 };
 

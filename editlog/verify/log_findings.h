@@ -13,7 +13,7 @@ struct LogFinding {
     kDamage,  // bytes have changed, or files are missing
   };
   Kind kind = Kind::kDamage;
-  std::string file;  // its name in the directory
+  std::string file;  // its name in the directory; empty: the finding is about the whole log
   std::uint64_t offset = 0;
   std::string what;  // one line
 };

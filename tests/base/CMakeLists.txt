@@ -37,6 +37,7 @@ varve_test(base
     known_addresses_test.cc
     host_process_test.cc
     lost_path_test.cc
+    disk_contract_test.cc
   LINKS varve_test_support varve_base_sim varve_base_real varve_base_tls varve_tests_base_schema
         CapnProto::capnp-rpc
   LABELS thread)

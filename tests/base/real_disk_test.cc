@@ -186,27 +186,6 @@ TEST_P(RealDirectoryTest, makes_files_and_directories_for_the_owner_only) {
   EXPECT_THAT(must(directory_->list()), ElementsAre("d", "f"));
 }
 
-TEST_P(RealDirectoryTest, renames_replaces_and_removes) {
-  must(create("a")->write(0, one(as_bytes("A"))));
-  must(create("b")->write(0, one(as_bytes("B"))));
-  must(directory_->rename("a", "b"));
-  must(directory_->sync());
-  EXPECT_THAT(must(directory_->list()), ElementsAre("b"));
-  EXPECT_EQ(contents("b"), "A");
-  must(directory_->remove("b"));
-  EXPECT_THAT(must(directory_->list()), ElementsAre());
-}
-
-TEST_P(RealDirectoryTest, truncates_and_preallocates) {
-  auto file = create("f");
-  must(file->write(0, one(as_bytes("abcdef"))));
-  must(file->truncate(3));
-  must(file->preallocate(10));
-  EXPECT_EQ(contents("f"), std::string("abc\0\0\0\0\0\0\0", 10));
-  must(file->preallocate(5));
-  EXPECT_EQ(must(file->size()), 10u);
-}
-
 // A test cannot be sure that the kernel drops a page from its cache. So this test gets its short
 // read in another way: the kernel may not write into the second page of the buffer.
 TEST_P(RealDirectoryTest, a_short_read_from_the_page_cache_counts_only_at_the_end_of_the_file) {
@@ -241,17 +220,9 @@ TEST_P(RealDirectoryTest, says_where_a_file_lies_on_the_device) {
 }
 
 TEST_P(RealDirectoryTest, says_what_failed_at_which_path) {
-  create("f");
-  EXPECT_EQ(error_of(directory_->create("f", {.write = true})).code(), ErrorCode::kExists);
   Error missing = error_of(directory_->open("g", {}));
   EXPECT_EQ(missing.code(), ErrorCode::kNotFound);
   EXPECT_EQ(missing.text(), "opening " + temp_.path("g") + ": No such file or directory");
-  EXPECT_EQ(error_of(directory_->rename("g", "h")).code(), ErrorCode::kNotFound);
-  EXPECT_EQ(error_of(directory_->remove("g")).code(), ErrorCode::kNotFound);
-  EXPECT_EQ(error_of(disk_.open_directory(temp_.path("g"))).code(), ErrorCode::kNotFound);
-  EXPECT_EQ(error_of(disk_.open_directory(temp_.path("f"))).code(), ErrorCode::kNotFound);
-  EXPECT_EQ(error_of(disk_.create_directory(temp_.path("g/h"))).code(), ErrorCode::kNotFound);
-  EXPECT_EQ(error_of(disk_.create_directory(temp_.path("f"))).code(), ErrorCode::kNotFound);
 }
 
 TEST_P(RealDirectoryTest, refuses_what_is_not_a_regular_file_without_hanging) {
@@ -277,10 +248,6 @@ TEST_P(RealDirectoryTest, follows_its_directory_when_that_is_renamed) {
   ASSERT_EQ(::rename(temp_.path("old").c_str(), temp_.path("new").c_str()), 0);
   must(directory->create("f"));
   EXPECT_THAT(must(must(disk_.open_directory(temp_.path("new")))->list()), ElementsAre("f"));
-}
-
-TEST_P(RealDirectoryTest, knows_the_free_space) {
-  EXPECT_GT(must(directory_->free_bytes()), 0u);
 }
 
 TEST_P(RealDirectoryTest, waits_for_an_operation_whose_promise_is_dropped) {

@@ -44,8 +44,7 @@ class PlanText {
 
   void add_damage() {
     std::vector<std::string> texts;
-    for (const LocatedFinding& finding : all_.damage)
-      texts.push_back(finding.file.empty() ? finding.what : finding.line(finding.file));
+    for (const LocatedFinding& finding : all_.damage) texts.push_back(finding.line(finding.file));
     for (const FoundImage& image : all_.images)
       if (image.own && !image.defect.empty()) texts.push_back(image.defect);
     add_some("damaged", texts);
