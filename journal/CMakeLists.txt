@@ -150,7 +150,9 @@ varve_library(journal
     kinds/stored_kind.cc
     quorum/election_aids.cc
     quorum/node_probe.cc
+    kinds/history_copy.cc
     kinds/image_search.cc
+    kinds/kind_status.cc
     kinds/running_backup.cc
     kinds/shared_target.cc
     kinds/stored_intake.cc

@@ -8,6 +8,7 @@
 #include "journal/kinds/image_check.h"
 #include "journal/kinds/journal_folders.h"
 #include "journal/kinds/journal_kind.h"
+#include "journal/kinds/kind_status.h"
 #include "journal/kinds/shared_move.h"
 #include "journal/kinds/store_images.h"
 #include "journal/kinds/stored_view.h"
@@ -77,6 +78,18 @@ class DirectoryKind : public JournalKind {
     if (inside || inside.error().code() != ErrorCode::kNotFound) co_return kj::mv(inside);
     const std::string parent = std::filesystem::path(images_beside(url.path)).parent_path();
     co_return co_await find_image_files(seams.disk, parent);
+  }
+
+  Task<Result<VerifiedJournal>> verify(Seams seams, JournalUrl url,
+                                       VerifyProgress progress) const override {
+    const VerifyProgress of_file = [&](const std::string& file, std::uint64_t bytes) {
+      if (progress) progress(url.path + "/" + file, bytes);
+    };
+    VerifiedJournal verified;
+    VerifiedCopy& copy = verified.copies.emplace_back();
+    copy.place = url.path;
+    CO_ASSIGN_OR_RETURN(copy.log, co_await verify_files(seams, url, of_file));
+    co_return verified;
   }
 
  protected:
@@ -151,6 +164,12 @@ class FileKind final : public DirectoryKind {
     co_return fail(ErrorCode::kInvalidArgument,
                    "a journal in a directory is not fenced: it belongs to the process that holds "
                    "the directory's lock");
+  }
+
+  Task<KindStatus> status(Seams, JournalUrl url) const override {
+    const Error error(ErrorCode::kInvalidArgument,
+                      "a journal in a directory belongs to one process: use `varve log stat`");
+    co_return KindStatus{url.path, error};
   }
 
   Task<Result<kj::Own<JournalSource>>> describe(Seams seams, JournalUrl url,
@@ -390,9 +409,8 @@ class SharedKind final : public DirectoryKind {
     co_return co_await DirectoryKind::find_images(seams, url);
   }
 
-  Task<std::vector<OfferedImage>> offer_images(Seams seams, JournalUrl url,
-                                               JournalIdentity journal) const override {
-    return offer_images_among(shared_objects(seams, url.path, journal.lineage));
+  Task<KindStatus> status(Seams seams, JournalUrl url) const override {
+    return status_of_shared(seams, std::move(url.path));
   }
 
   Task<Result<kj::Own<JournalTarget>>> open_target(Seams seams, JournalUrl url,

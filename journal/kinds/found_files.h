@@ -16,6 +16,8 @@ struct FoundFiles {
   kj::Own<Directory> directory;
   std::vector<std::string> names;  // by txid
   bool whole_directory = false;    // the path named a directory, not one file
+  // Of each file, at most. Each open() of one name begins with the next copy.
+  std::size_t copies = 1;
 };
 
 // The path names a segment, a journal directory, or the directory that contains it as "journal". Of

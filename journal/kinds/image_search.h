@@ -1,10 +1,10 @@
 // Finds the image that a backup or a move takes along.
 #pragma once
 
-#include <functional>
 #include <string>
 
 #include "journal/admin/image_transfer.h"
+#include "journal/admin/journal_source.h"
 #include "journal/journal_url.h"
 
 namespace varve {
@@ -12,15 +12,17 @@ namespace varve {
 struct ImageSearch {
   JournalUrl url;      // its own images count
   std::string folder;  // and those in here, which are preferred; may be empty
-  JournalIdentity journal;
   TxId least;
-  TxId most{UINT64_MAX};
-  // Refuses an image of this position. May be empty.
-  std::function<kj::Promise<Result<void>>(LogPosition)> check;
+  // For a move, which fences the journal only after the search: an image counts too when the log
+  // has its txid, and does not know yet that this is committed.
+  bool before_fence = false;
 };
 
-// The newest image of that journal and range whose bytes are all good.
+// The newest image whose bytes are all good, and whose frame is in the log of `source`.
 // Errors: kNotFound: there is none. Else why the newest one cannot be used, when none can.
-Task<Result<SourceImage>> newest_good_image(Seams seams, ImageSearch search);
+Task<Result<SourceImage>> newest_good_image(Seams seams, JournalSource& source, ImageSearch search);
+
+// For the error of a search that a backup cannot do without.
+Error needs_image(const Error& why, TxId start);
 
 }  // namespace varve

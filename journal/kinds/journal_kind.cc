@@ -17,6 +17,23 @@ constexpr std::array kKindRows = {
     KindRow{"store", JournalUrl::Kind::kStored, stored_kind},  // also zk, s3 and hdfs
 };
 
+Task<Result<void>> read_sole_copy(const RemoteLog& place, LogVerification& log,
+                                  const VerifyProgress& progress) {
+  kj::Own<FrameReader> reader = place.read(place, TxId());
+  while (true) {
+    CO_ASSIGN_OR_RETURN(const auto frames, co_await reader->next());
+    if (frames.empty()) co_return ok();
+    for (const FrameView& frame : frames) {
+      if (frame.header->rolls()) ++log.segments;
+      ++log.frames;
+      log.transactions += frame.header->transactions;
+      log.bytes += frame.header->frame_bytes();
+      log.last = frame.header->last();
+    }
+    if (progress) progress(place.copies.front().node, log.bytes);
+  }
+}
+
 }  // namespace
 
 std::span<const KindRow> journal_kinds() {
@@ -29,9 +46,20 @@ const JournalKind& kind_of(const JournalUrl& url) {
   return row->kind();
 }
 
-Task<std::vector<OfferedImage>> JournalKind::offer_images(Seams, JournalUrl,
-                                                          JournalIdentity) const {
-  co_return std::vector<OfferedImage>();
+Task<Result<VerifiedJournal>> JournalKind::verify(Seams seams, JournalUrl url,
+                                                  VerifyProgress progress) const {
+  CO_ASSIGN_OR_RETURN(const FoundLog log, co_await find_log(seams, url));
+  CHECK(log.remote.has_value());
+  RemoteLog place = *log.remote;
+  VerifiedJournal verified{.missing = place.missing};
+  for (const RemoteLog::Copy& copy : log.remote->copies) {
+    place.copies.assign(1, copy);
+    VerifiedCopy& one = verified.copies.emplace_back();
+    one.place = copy.node;
+    const Result<void> read = co_await read_sole_copy(place, one.log, progress);
+    if (!read) one.unreadable = read.error();
+  }
+  co_return verified;
 }
 
 Task<Result<LogVerification>> JournalKind::verify_files(Seams, JournalUrl, VerifyProgress) const {

@@ -9,7 +9,7 @@
 // Errors:  kInvalidArgument for what a kind cannot do.
 #pragma once
 
-#include <functional>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -42,18 +42,19 @@ struct Fenced {
   std::string_view effect;  // why the older writers stop, for people
 };
 
-// Where a copied image goes.
-struct ImageIntake {
-  ImageDirectory& directory;
-  // Refuses an image of this position before it is copied.
-  std::function<kj::Promise<Result<void>>(LogPosition)> check;
+// What a check of every byte has found in one copy of a log.
+struct VerifiedCopy {
+  std::string place;  // a directory, a node or a store
+  LogVerification log;
+  std::optional<Error> unreadable;  // why the frames of a copy without files end early
 };
 
-struct OfferedImage {
-  TxId txid;
-  std::string holder;  // a node or a folder, for people
-  std::function<Task<Result<SavedImage>>(const ImageIntake&)> copy;
+struct VerifiedJournal {
+  std::vector<VerifiedCopy> copies;
+  std::vector<std::string> missing;  // a line for each node that gave no copy
 };
+
+struct KindStatus;  // see kind_status.h
 
 class JournalKind {
  public:
@@ -76,10 +77,11 @@ class JournalKind {
   // For the viewers: the segments, whatever is committed, and the images.
   virtual Task<Result<FoundLog>> find_log(Seams seams, JournalUrl url) const = 0;
   virtual Task<Result<FoundFiles>> find_images(Seams seams, JournalUrl url) const = 0;
-  // The images that the journal itself keeps. One may come from several holders.
-  virtual Task<std::vector<OfferedImage>> offer_images(Seams seams, JournalUrl url,
-                                                       JournalIdentity journal) const;
-  // Checks every byte of the files of a kind that has files.
+  virtual Task<KindStatus> status(Seams seams, JournalUrl url) const = 0;
+  // Checks every byte of each copy of the log. `progress` hears of whole paths and addresses.
+  virtual Task<Result<VerifiedJournal>> verify(Seams seams, JournalUrl url,
+                                               VerifyProgress progress) const;
+  // The same for a kind that has files, and so only one copy.
   virtual Task<Result<LogVerification>> verify_files(Seams seams, JournalUrl url,
                                                      VerifyProgress progress) const;
 

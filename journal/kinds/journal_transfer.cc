@@ -4,7 +4,6 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <cstring>
 
 #include "base/result.h"
 #include "editlog/format/control.h"
@@ -12,6 +11,7 @@
 #include "journal/admin/journal_target.h"
 #include "journal/admin/rights_check.h"
 #include "journal/directory_member.h"
+#include "journal/kinds/history_copy.h"
 #include "journal/kinds/image_search.h"
 #include "journal/kinds/journal_folders.h"
 #include "journal/kinds/journal_kind.h"
@@ -22,34 +22,15 @@
 namespace varve {
 namespace {
 
-// Copies the frame only when it is not aligned as the disk wants it. Most readers give aligned
-// ones.
-FramePtr own(const FrameView& view) {
-  const Bytes bytes = view.bytes();
-  if (reinterpret_cast<std::uintptr_t>(bytes.data()) % kSectorBytes == 0)
-    return std::make_shared<Frame>(view.keep, bytes.data());
-  auto buffer = std::make_shared<AlignedBuffer>(bytes.size());
-  std::memcpy(buffer->data(), bytes.data(), bytes.size());
-  return std::make_shared<Frame>(buffer, buffer->data());
-}
-
-FrameSink sink_of(JournalTarget& target) {
-  return std::bind_front(&JournalTarget::append, &target);
-}
-
-// The schema of the transactions at the end of the log. It stands in the newest SegmentStart that
-// names one: a reign that only fenced or moved the journal did not know it.
+// The schema of the transactions at the end of the log.
 Task<Result<SegmentStart>> newest_schema(LocalLog& log) {
   const std::vector<SegmentInfo> segments = log.segments();
   for (auto segment = segments.rbegin(); segment != segments.rend(); ++segment) {
     if (segment->last < segment->name.first) continue;
     CO_ASSIGN_OR_RETURN(kj::Own<FrameReader> reader, co_await log.read(segment->name.first));
     CO_ASSIGN_OR_RETURN(const std::vector<FrameView> frames, co_await reader->next());
-    if (frames.empty() || frames.front().header->frame_kind() != FrameKind::kSegmentStart) continue;
-    TransactionCursor transactions = frames.front().transactions();
-    if (!transactions.next()) continue;
-    CO_ASSIGN_OR_RETURN(SegmentStart start, decode_segment_start(transactions.bytes()));
-    if (!start.schema.empty() || !start.schema_name.empty()) co_return start;
+    CO_ASSIGN_OR_RETURN(const std::optional<SegmentStart> start, schema_in(frames));
+    if (start) co_return *start;
   }
   co_return SegmentStart();
 }
@@ -98,19 +79,6 @@ Task<Result<void>> close_home(LocalLog& log, MoveReign reign, std::vector<FrameP
   CO_TRY(co_await log.append(std::move(frames)));
   log.set_committed(log.end());
   co_return ok();
-}
-
-// The last frames of a move that closed this directory, and was then interrupted.
-Task<Result<std::vector<FramePtr>>> last_frames(JournalSource& source, LogPosition before) {
-  CO_ASSIGN_OR_RETURN(kj::Own<FrameReader> reader, co_await source.read_after(before));
-  std::vector<FramePtr> frames;
-  while (frames.empty() || frames.back()->header().last() < source.end().txid) {
-    CO_ASSIGN_OR_RETURN(const std::vector<FrameView> views, co_await reader->next());
-    if (views.empty())
-      co_return fail(ErrorCode::kDamaged, "the source's last frames cannot be read");
-    for (const FrameView& view : views) frames.push_back(own(view));
-  }
-  co_return frames;
 }
 
 Task<Result<void>> change_home(Seams seams, JournalSource& source, JournalTarget& target,
@@ -177,15 +145,14 @@ Task<Result<Transferred>> fill_and_change_home(Seams seams, JournalSource& sourc
   CO_ASSIGN_OR_RETURN(const LogPosition from,
                       co_await target.begin(reign.epoch, reign.writer, end));
   watcher.step(fmt::format("copying txids {} to {}", from.txid.value + 1, end.txid.value));
-  CO_TRY(
-      co_await copy_frames(source, sink_of(target), from, end.txid, options.batch_bytes, watcher));
+  CO_TRY(co_await fill_target(source, target, from, end.txid, options, watcher));
   if (closed_at) {
-    CO_ASSIGN_OR_RETURN(std::vector<FramePtr> last, co_await last_frames(source, end));
+    CO_ASSIGN_OR_RETURN(std::vector<FramePtr> last,
+                        co_await frames_between(source, end, source.end().txid));
     CO_TRY(co_await target.finish(std::move(last)));
   } else {
     CO_TRY(co_await source.leave_for(options.quorum.candidacy.moves_to));
-    CO_TRY(co_await copy_frames(source, sink_of(target), end, source.end().txid,
-                                options.batch_bytes, watcher));
+    CO_TRY(co_await fill_target(source, target, end, source.end().txid, options, watcher));
     CO_TRY(co_await change_home(seams, source, target, reign, options));
   }
   CO_TRY(co_await target.close());
@@ -232,9 +199,8 @@ Task<Result<Transferred>> move_from_directory(Seams seams, JournalUrl from, Jour
                    fmt::format("the journal has left this directory: it lives {}",
                                home_text(log.configuration().bytes)));
   if (!at_home && !lives_at(log, member_addresses_at(to))) co_return fail(left);
-  const CopiedHistory history = history_of(*source);
   CO_ASSIGN_OR_RETURN(kj::Own<JournalTarget> target,
-                      co_await open_new_home(seams, from, to, history, options, watcher));
+                      co_await open_new_home(seams, *source, from, to, options, watcher));
   // Shared directories have no addresses, so only the disk tells one from another.
   if (!at_home && kind_of(to).traits().has_files && !names_all(log, target->members()))
     co_return fail(left);
@@ -255,9 +221,8 @@ Task<Result<Transferred>> move_from_afar(Seams seams, JournalUrl from, JournalUr
   options.quorum.candidacy.moves_to = moves_to;
   CO_ASSIGN_OR_RETURN(kj::Own<JournalSource> seen,
                       co_await kind_of(from).open_source(seams, from, options, watcher));
-  const CopiedHistory history = history_of(*seen);
   CO_ASSIGN_OR_RETURN(kj::Own<JournalTarget> target,
-                      co_await open_new_home(seams, from, to, history, options, watcher));
+                      co_await open_new_home(seams, *seen, from, to, options, watcher));
   const LogPosition last{TxId{seen->highest_txid().value + kMoveFrames}, seen->end().epoch, {}};
   if (has_arrived(*target, to, last)) co_return result_of_earlier_run(*seen);
   ReignFor reign;
@@ -280,8 +245,8 @@ CopiedHistory history_of(const JournalSource& source) {
   return history;
 }
 
-Task<Result<kj::Own<JournalTarget>>> open_new_home(Seams seams, JournalUrl from, JournalUrl to,
-                                                   CopiedHistory history,
+Task<Result<kj::Own<JournalTarget>>> open_new_home(Seams seams, JournalSource& source,
+                                                   JournalUrl from, JournalUrl to,
                                                    const TransferOptions& options,
                                                    WorkWatcher& watcher) {
   const KindTraits traits = kind_of(to).traits();
@@ -289,9 +254,9 @@ Task<Result<kj::Own<JournalTarget>>> open_new_home(Seams seams, JournalUrl from,
   const bool beside = options.images.empty() && kind_of(from).traits().has_files;
   const ImageSearch search{.url = from,
                            .folder = beside ? images_beside(from.path) : options.images,
-                           .journal = {from.name, history.namespace_id, history.lineage},
-                           .least = history.start.position.txid};
-  history.image = std::bind_front(newest_good_image, seams, search);
+                           .before_fence = true};
+  CopiedHistory history = history_of(source);
+  history.image = std::bind_front(newest_good_image, seams, std::ref(source), search);
   CO_ASSIGN_OR_RETURN(kj::Own<JournalTarget> target,
                       co_await kind_of(to).open_target(seams, to, history, options, watcher));
   if (!traits.own_directory) co_return kj::mv(target);
@@ -304,30 +269,20 @@ Task<Result<kj::Own<JournalTarget>>> open_new_home(Seams seams, JournalUrl from,
   co_return kj::mv(target);
 }
 
-Task<Result<void>> copy_frames(JournalSource& source, FrameSink append, LogPosition at, TxId end,
-                               std::uint64_t batch_bytes, WorkWatcher& watcher) {
-  if (at.txid >= end) co_return ok();
-  CO_ASSIGN_OR_RETURN(kj::Own<FrameReader> reader, co_await source.read_after(at));
-  TxId reached = at.txid;
-  while (reached < end) {
-    std::vector<FramePtr> batch;
-    std::uint64_t bytes = 0;
-    while (reached < end && bytes < batch_bytes) {
-      CO_ASSIGN_OR_RETURN(const std::vector<FrameView> views, co_await reader->next());
-      if (views.empty())
-        co_return fail(ErrorCode::kDamaged,
-                       fmt::format("the source's frames end at txid {}, its log at txid {}",
-                                   reached.value, end.value));
-      for (const FrameView& view : views) {
-        batch.push_back(own(view));
-        bytes += view.bytes().size();
-        reached = view.header->last();
-      }
-    }
-    CO_TRY(co_await append(std::move(batch)));
-    watcher.reached(reached, end);
-  }
-  co_return ok();
+Task<Result<void>> fill_target(JournalSource& source, JournalTarget& target, LogPosition at,
+                               TxId end, const TransferOptions& options, WorkWatcher& watcher) {
+  const CopiedLog copy{"the destination", at, std::bind_front(&JournalTarget::append, &target)};
+  return copy_frames(source, copy, end, watcher, options.batch_bytes);
+}
+
+Result<std::optional<SegmentStart>> schema_in(const std::vector<FrameView>& frames) {
+  if (frames.empty() || frames.front().header->frame_kind() != FrameKind::kSegmentStart)
+    return std::nullopt;
+  TransactionCursor transactions = frames.front().transactions();
+  if (!transactions.next()) return std::nullopt;
+  ASSIGN_OR_RETURN(SegmentStart start, decode_segment_start(transactions.bytes()));
+  if (start.schema.empty() && start.schema_name.empty()) return std::nullopt;
+  return start;
 }
 
 Task<Result<Transferred>> fetch_journal(Seams seams, JournalUrl from, std::string directory,
@@ -344,11 +299,11 @@ Task<Result<Transferred>> fetch_journal(Seams seams, JournalUrl from, std::strin
         fmt::format(
             "{} is, or was, a journal of its own, not a copy of one; name another directory",
             directory));
-  const LogPosition held = log.end();
-  CO_TRY(co_await copy_frames(*source, sink_of(*target), held, source->end().txid,
-                              options.batch_bytes, watcher));
+  const CopiedLog copy = as_copied_log(log, directory);
+  CO_TRY(co_await check_copy(*source, copy));
+  CO_TRY(co_await copy_frames(*source, copy, source->end().txid, watcher, options.batch_bytes));
   CO_TRY(co_await target->close());
-  co_return result_of(*source, held);
+  co_return result_of(*source, copy.end);
 }
 
 Task<Result<Transferred>> move_journal(Seams seams, JournalUrl from, JournalUrl to,

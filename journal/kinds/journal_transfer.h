@@ -11,7 +11,7 @@
 #pragma once
 
 #include <chrono>
-#include <functional>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -59,13 +59,15 @@ Task<Result<Transferred>> move_journal(Seams seams, JournalUrl from, JournalUrl 
 // --- The parts of a copy ---
 CopiedHistory history_of(const JournalSource& source);
 // Opens the new home of the journal at `from`, and gives it the newest image.
-Task<Result<kj::Own<JournalTarget>>> open_new_home(Seams seams, JournalUrl from, JournalUrl to,
-                                                   CopiedHistory history,
+Task<Result<kj::Own<JournalTarget>>> open_new_home(Seams seams, JournalSource& source,
+                                                   JournalUrl from, JournalUrl to,
                                                    const TransferOptions& options,
                                                    WorkWatcher& watcher);
-// Gives the frames behind `at` to `append`, in batches, at least up to `end`.
-using FrameSink = std::function<kj::Promise<Result<void>>(std::vector<FramePtr>)>;
-Task<Result<void>> copy_frames(JournalSource& source, FrameSink append, LogPosition at, TxId end,
-                               std::uint64_t batch_bytes, WorkWatcher& watcher);
+// Gives a target that ends at `at` the frames up to `end`.
+Task<Result<void>> fill_target(JournalSource& source, JournalTarget& target, LogPosition at,
+                               TxId end, const TransferOptions& options, WorkWatcher& watcher);
+// The first record of these frames, if it is a SegmentStart that names a schema. A reign that only
+// fenced or moved the journal did not know it.
+Result<std::optional<SegmentStart>> schema_in(const std::vector<FrameView>& frames);
 
 }  // namespace varve

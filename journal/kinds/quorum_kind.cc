@@ -6,30 +6,21 @@
 #include "journal/admin/quorum_survey.h"
 #include "journal/kinds/image_check.h"
 #include "journal/kinds/journal_kind.h"
+#include "journal/kinds/kind_status.h"
 #include "journal/kinds/member_images.h"
 #include "journal/kinds/quorum_view.h"
 #include "journal/quorum/arbiter.h"
 #include "journal/quorum/election_links.h"
 #include "journal/quorum/quorum_follower.h"
-#include "journal/wire/image_client.h"
 
 namespace varve {
 namespace {
 
-constexpr std::chrono::seconds kImagePatience{10};
+constexpr std::chrono::seconds kStatusPatience{5};
 
 Task<Result<kj::Own<FrameReader>>> follow_open_quorum(QuorumJournal& journal, LogPosition after,
                                                       MembersAhead ahead) {
   co_return kj::Own<FrameReader>(kj::heap<QuorumFollower>(journal, after, std::move(ahead)));
-}
-
-Task<Result<SavedImage>> fetch_from_node(Seams seams, std::string node, JournalIdentity journal,
-                                         TxId txid, const ImageIntake& intake) {
-  CO_ASSIGN_OR_RETURN(auto download,
-                      co_await ImageDownload::open(seams, node, journal, txid, kImagePatience));
-  const LogPosition position = download->image().position;
-  CO_TRY(co_await intake.check(position));
-  co_return co_await intake.directory.receive(position, download->pieces(), nullptr);
 }
 
 class QuorumKind final : public JournalKind {
@@ -118,25 +109,14 @@ class QuorumKind final : public JournalKind {
     kj::Own<Directory>& directory = log.parts.front().files.directory;
     CO_ASSIGN_OR_RETURN(std::vector<std::string> names, co_await directory->list());
     if (names.empty()) co_return fail(ErrorCode::kNotFound, directory->path() + " holds no images");
-    co_return FoundFiles{kj::mv(directory), std::move(names), true};
+    co_return FoundFiles{kj::mv(directory), std::move(names), true, log.remote->copies.size()};
   }
 
-  Task<std::vector<OfferedImage>> offer_images(Seams seams, JournalUrl url,
-                                               JournalIdentity journal) const override {
-    const QuorumFindings findings = co_await survey_quorum(seams, url, kImagePatience);
-    std::vector<OfferedImage> offers;
-    for (const NodeFinding& node : findings.nodes) {
-      if (!node.state) continue;
-      const auto held =
-          co_await ask_for_images(seams, node.address, journal, TxId(), kImagePatience);
-      if (!held) continue;
-      for (const wire::HeldImage& image : *held) {
-        const TxId txid = image.position.txid;
-        offers.push_back({txid, node.address,
-                          std::bind_front(fetch_from_node, seams, node.address, journal, txid)});
-      }
-    }
-    co_return offers;
+  Task<KindStatus> status(Seams seams, JournalUrl url) const override {
+    KindStatus status{url.name, QuorumFindings()};
+    status.found =
+        co_await survey_quorum(seams, url, kStatusPatience, SurveyOf::kCopiesAndReplicas);
+    co_return status;
   }
 
   Task<Result<kj::Own<JournalSource>>> open_source(Seams seams, JournalUrl url,

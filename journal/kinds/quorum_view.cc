@@ -4,6 +4,7 @@
 #include <fmt/ranges.h>
 
 #include <cstdlib>
+#include <map>
 #include <set>
 
 #include "base/result.h"
@@ -76,7 +77,9 @@ class QuorumDirectory final : public ReadOnlyDirectory {
     if (!txid)
       co_return fail(ErrorCode::kNotFound, whole_name + ": nodes send no files but images");
     std::string refusals;
-    for (const RemoteLog::Copy& copy : place_.copies) {
+    const std::size_t first = opened_[name]++;
+    for (std::size_t i = 0; i < place_.copies.size(); ++i) {
+      const RemoteLog::Copy& copy = place_.copies[(first + i) % place_.copies.size()];
       CO_ASSIGN_OR_RETURN(auto file, co_await nameless_file(seams_));
       const Result<void> fetched = co_await download(copy.node, *txid, *file);
       if (fetched) co_return kj::Own<File>(kj::heap<FetchedFile>(kj::mv(file), whole_name));
@@ -100,6 +103,7 @@ class QuorumDirectory final : public ReadOnlyDirectory {
 
   Seams seams_;
   const RemoteLog place_;
+  std::map<std::string, std::size_t> opened_;  // how often, by name
 };
 
 // QuorumReader needs a majority to open, and waits for nodes that are away. This one asks the given

@@ -7,7 +7,6 @@
 
 #include "base/result.h"
 #include "editlog/format/sealed_text.h"
-#include "journal/history_reader.h"
 #include "journal/kinds/image_search.h"
 #include "journal/kinds/journal_folders.h"
 #include "journal/kinds/journal_kind.h"
@@ -17,16 +16,9 @@ namespace varve {
 namespace {
 
 constexpr const char* kBackupNoteObject = "BACKUP";
-constexpr std::uint64_t kBackupBatchBytes = std::uint64_t{4} << 20;
 // The journal may purge, and another process may add to the backup, between two of our steps.
 constexpr int kRoundAttempts = 3;
 constexpr std::chrono::nanoseconds kBackupPauseMin = std::chrono::seconds(1);
-
-class UnheardWork final : public WorkWatcher {
- public:
-  void step(const std::string& /*text*/) override {}
-  void reached(TxId /*txid*/, TxId /*end*/) override {}
-};
 
 template <typename T>
 bool ended_with(const Result<T>& result, ErrorCode code) {
@@ -148,7 +140,8 @@ Task<Result<void>> RunningBackup::copy_and_tidy() {
   const std::uint64_t began_us = seams_.clock.wall_us();
   CO_TRY(co_await open_source());
   CO_TRY(co_await open_target());
-  CO_TRY(co_await check_history());
+  const CopiedLog copy = target_->as_copied_log();
+  CO_TRY(co_await check_copy(*source_, copy));  // B1
   Result<void> copied = co_await copy_log(began_us);
   if (copied) {
     state_.status.txid = target_->log().end().txid;
@@ -204,36 +197,6 @@ Task<Result<void>> RunningBackup::check_directory() {
                              path, *other));
 }
 
-// B1. A journal that is longer than the backup is checked by its next frame.
-Task<Result<void>> RunningBackup::check_history() {
-  const LogPosition start = source_->start().position;
-  const LogPosition end = source_->end();
-  if (start.txid == target_->log().tip().txid) CO_TRY(co_await target_->check_holds(start));
-  if (end.digest != Digest()) co_return co_await target_->check_holds(end);
-  // A busy directory does not know the digest of its end. Another process may have been quicker
-  // than this one, or the journal has gone back.
-  if (end.txid < target_->log().tip().txid)
-    co_return fail(ErrorCode::kBusy,
-                   fmt::format("{} goes on behind the journal's txid {}; if the journal has gone "
-                               "back, name another place",
-                               target_->log().address(), end.txid.value));
-  co_return ok();
-}
-
-// B3
-Task<Result<void>> RunningBackup::check_in_source(LogPosition position) {
-  Digest found = source_->end().digest;
-  if (position.txid < source_->end().txid) {
-    CO_ASSIGN_OR_RETURN(kj::Own<FrameReader> reader, co_await source_->read_after(position));
-    CO_ASSIGN_OR_RETURN(const std::vector<FrameView> frames, co_await reader->next());
-    found = frames.empty() ? Digest() : frames.front().header->previous;
-  }
-  if (found == Digest())
-    co_return fail(ErrorCode::kNotFound, "the log does not confirm the image yet");
-  if (found != position.digest) co_return fail(other_history(position, found));
-  co_return ok();
-}
-
 // B2: the log of the backup begins at txid 1, or at or below one of its images.
 Task<Result<void>> RunningBackup::secure_start() {
   StoredLog& log = target_->log();
@@ -244,11 +207,9 @@ Task<Result<void>> RunningBackup::secure_start() {
   if (needed == TxId()) co_return ok();
   CO_ASSIGN_OR_RETURN(const std::vector<TxId> newest, co_await log.images().counted(1));
   if (newest.empty() || newest.front() < needed) {
+    if (!gap) CO_TRY(co_await check_in_source(*source_, log.tip()));
     const Result<void> copied = co_await copy_image(needed);
-    if (!copied)
-      co_return fail(copied.error().within(fmt::format(
-          "the log begins behind txid {}, so the backup needs an image from there or later",
-          needed.value)));
+    if (!copied) co_return fail(needs_image(copied.error(), needed));
   }
   if (!gap) co_return ok();
   CO_TRY(co_await target_->keeper().restart(start));
@@ -259,15 +220,11 @@ Task<Result<void>> RunningBackup::secure_start() {
   co_return ok();
 }
 
+// B3
 Task<Result<void>> RunningBackup::copy_image(TxId least) {
-  const ImageSearch search{
-      .url = plan_.journal,
-      .folder = plan_.images,
-      .journal = {plan_.journal.name, source_->namespace_id(), source_->lineage()},
-      .least = std::max(least, source_->start().position.txid),
-      .most = source_->end().txid,
-      .check = [this](LogPosition position) { return check_in_source(position); }};
-  CO_ASSIGN_OR_RETURN(const SourceImage image, co_await newest_good_image(seams_, search));
+  const ImageSearch search{plan_.journal, plan_.images, least};
+  CO_ASSIGN_OR_RETURN(const SourceImage image,
+                      co_await newest_good_image(seams_, *source_, search));
   co_return co_await target_->put_image(image);
 }
 
@@ -282,9 +239,8 @@ Task<Result<void>> RunningBackup::copy_log(std::uint64_t began_us) {
   CO_TRY(co_await secure_start());
   StoredLog& log = target_->log();
   UnheardWork watcher;
-  const FrameSink append = std::bind_front(&StoredIntake::append, target_.get());
-  CO_TRY(co_await copy_frames(*source_, append, log.tip(), source_->end().txid, kBackupBatchBytes,
-                              watcher));
+  const CopiedLog copy = target_->as_copied_log();
+  CO_TRY(co_await copy_frames(*source_, copy, source_->end().txid, watcher));
   // B7. A note that is lost or old only says less, so the round goes on without it.
   const std::string note = encode_backup_note({log.end().txid, began_us});
   const Result<void> noted =

@@ -64,8 +64,6 @@ class RunningBackup {
   Task<Result<void>> open_source();
   Task<Result<void>> open_target();
   Task<Result<void>> check_directory();
-  Task<Result<void>> check_history();
-  Task<Result<void>> check_in_source(LogPosition position);
   Task<Result<void>> secure_start();
   Task<Result<void>> copy_image(TxId least);
   Task<Result<void>> add_new_image();

@@ -8,6 +8,7 @@
 
 #include "base/result.h"
 #include "editlog/format/control.h"
+#include "journal/kinds/history_copy.h"
 #include "journal/kinds/journal_kind.h"
 #include "journal/local/local_writer.h"
 #include "journal/log_membership.h"
@@ -18,16 +19,23 @@
 namespace varve {
 namespace {
 
-class SharedMove {
+// It is its own source: what the directory says until it reigns, and then what its writer says.
+class SharedMove final : private JournalSource {
  public:
   SharedMove(Seams seams, TransferOptions options, WorkWatcher& watcher)
       : seams_(seams), options_(std::move(options)), watcher_(watcher) {}
+  ~SharedMove() noexcept(false) override = default;
 
   Task<Result<Transferred>> run(std::string path, JournalUrl to) {
     CO_ASSIGN_OR_RETURN(shared_, co_await SharedDirectory::open_existing(seams_, std::move(path)));
     CO_ASSIGN_OR_RETURN(view_, co_await view_shared(*shared_));
     const bool to_nodes = kind_of(to).traits().has_nodes;
-    CO_TRY(co_await open_target(std::move(to)));
+    CO_ASSIGN_OR_RETURN(announced_, co_await known_committed(*shared_));
+    if (announced_.txid < view_.start.txid) announced_ = view_.start;
+    start_ = {view_.start, shared_->configuration()};
+    const JournalUrl from{.kind = JournalUrl::Kind::kShared, .path = shared_->path()};
+    CO_ASSIGN_OR_RETURN(target_,
+                        co_await open_new_home(seams_, *this, from, to, options_, watcher_));
     result_.namespace_id = shared_->namespace_id();
     result_.first = view_.start.txid.next();
     result_.from = result_.end = view_.end;
@@ -49,19 +57,20 @@ class SharedMove {
   }
 
  private:
-  Task<Result<void>> open_target(JournalUrl to) {
-    CopiedHistory history;
-    history.namespace_id = shared_->namespace_id();
-    history.lineage = shared_->lineage();
-    history.start.position = view_.start;
-    history.start.configuration = shared_->configuration();
-    JournalUrl from;
-    from.kind = JournalUrl::Kind::kShared;
-    from.path = shared_->path();
-    CO_ASSIGN_OR_RETURN(target_,
-                        co_await open_new_home(seams_, from, to, history, options_, watcher_));
-    co_return ok();
+  Uuid namespace_id() const override { return shared_->namespace_id(); }
+  std::uint64_t lineage() const override { return shared_->lineage(); }
+  const LogStart& start() const override { return start_; }
+  LogPosition end() const override {
+    return writer_.get() != nullptr ? writer_->end() : announced_;
   }
+  TxId highest_txid() const override { return std::max(view_.end.txid, end().txid); }
+  Epoch highest_epoch() const override { return reign_ ? reign_->epoch() : view_.epoch; }
+  kj::Promise<Result<kj::Own<FrameReader>>> read_after(LogPosition after) override {
+    const SharedReader::After behind{after.txid, after.digest};
+    return Result<kj::Own<FrameReader>>(kj::heap<SharedReader>(*shared_, reign_, behind));
+  }
+  std::optional<Error> lost() const override { return std::nullopt; }
+  LocalLog* log() override { return nullptr; }
 
   // The record of an earlier run names the disks that it filled.
   Result<void> check_destination() const {
@@ -101,20 +110,20 @@ class SharedMove {
     co_return ok();
   }
 
-  // The schema of the transactions at the end of the log, from the newest SegmentStart that names
-  // one.
+  // Needs no digest.
+  Task<Result<std::vector<FrameView>>> frames_from(TxId first) {
+    SharedReader::After after;
+    after.txid = first.previous();
+    SharedReader reader(*shared_, reign_, after);
+    co_return co_await reader.next();
+  }
+
+  // The schema of the transactions at the end of the log.
   Task<Result<SegmentStart>> newest_schema() {
     for (auto segment = view_.segments.rbegin(); segment != view_.segments.rend(); ++segment) {
-      SharedReader::After after;
-      after.txid = segment->name.first.previous();
-      SharedReader reader(*shared_, reign_, after);
-      CO_ASSIGN_OR_RETURN(const std::vector<FrameView> frames, co_await reader.next());
-      if (frames.empty() || frames.front().header->frame_kind() != FrameKind::kSegmentStart)
-        continue;
-      TransactionCursor transactions = frames.front().transactions();
-      if (!transactions.next()) continue;
-      CO_ASSIGN_OR_RETURN(SegmentStart start, decode_segment_start(transactions.bytes()));
-      if (!start.schema.empty() || !start.schema_name.empty()) co_return start;
+      CO_ASSIGN_OR_RETURN(const auto frames, co_await frames_from(segment->name.first));
+      CO_ASSIGN_OR_RETURN(const std::optional<SegmentStart> start, schema_in(frames));
+      if (start) co_return *start;
     }
     co_return SegmentStart();
   }
@@ -122,7 +131,7 @@ class SharedMove {
   // The record, and the frames behind it, are on all copies before any copy takes them for
   // committed.
   Task<Result<void>> fill() {
-    const Epoch epoch{std::max(reign_->epoch(), target_->highest_epoch()).value + 1};
+    const Epoch epoch{std::max(highest_epoch(), target_->highest_epoch()).value + 1};
     const Uuid writer = seams_.random.uuid();
     LogPosition before_record = writer_->end();
     if (left_) {
@@ -131,11 +140,12 @@ class SharedMove {
     CO_ASSIGN_OR_RETURN(result_.from, co_await target_->begin(epoch, writer, before_record));
     watcher_.step(fmt::format("copying txids {} to {}", result_.from.txid.value + 1,
                               before_record.txid.value));
-    CO_TRY(co_await copy(result_.from, before_record.txid));
+    CO_TRY(co_await fill_target(*this, *target_, result_.from, before_record.txid, options_,
+                                watcher_));
     if (!left_) CO_TRY(co_await leave());
     result_.end = writer_->end();
     CO_ASSIGN_OR_RETURN(std::vector<FramePtr> last,
-                        co_await frames_between(before_record, result_.end.txid));
+                        co_await frames_between(*this, before_record, result_.end.txid));
     co_return co_await target_->finish(std::move(last));
   }
 
@@ -155,62 +165,11 @@ class SharedMove {
   }
 
   Task<Result<LogPosition>> before(TxId txid) {
-    SharedReader::After after;
-    after.txid = txid.previous();
-    SharedReader reader(*shared_, reign_, after);
-    CO_ASSIGN_OR_RETURN(const std::vector<FrameView> frames, co_await reader.next());
-    if (frames.empty()) co_return fail(ended_early(after.txid, txid));
-    LogPosition position;
-    position.txid = frames.front().header->first().previous();
-    position.digest = frames.front().header->previous;
-    co_return position;
-  }
-
-  Task<Result<void>> copy(LogPosition at, TxId end) {
-    SharedReader reader = reader_behind(at);
-    while (at.txid < end) {
-      CO_ASSIGN_OR_RETURN(std::vector<FramePtr> frames, co_await next_frames(reader, end));
-      if (frames.empty()) co_return fail(ended_early(at.txid, end));
-      at = frames.back()->header().position();
-      CO_TRY(co_await target_->append(std::move(frames)));
-      watcher_.reached(at.txid, end);
-    }
-    co_return ok();
-  }
-
-  Task<Result<std::vector<FramePtr>>> frames_between(LogPosition at, TxId end) {
-    SharedReader reader = reader_behind(at);
-    std::vector<FramePtr> all;
-    while (at.txid < end) {
-      CO_ASSIGN_OR_RETURN(const std::vector<FramePtr> frames, co_await next_frames(reader, end));
-      if (frames.empty()) co_return fail(ended_early(at.txid, end));
-      at = frames.back()->header().position();
-      all.insert(all.end(), frames.begin(), frames.end());
-    }
-    co_return all;
-  }
-
-  SharedReader reader_behind(LogPosition at) {
-    SharedReader::After after;
-    after.txid = at.txid;
-    after.digest = at.digest;
-    return SharedReader(*shared_, reign_, after);
-  }
-
-  static Task<Result<std::vector<FramePtr>>> next_frames(SharedReader& reader, TxId end) {
-    CO_ASSIGN_OR_RETURN(const std::vector<FrameView> views, co_await reader.next());
-    std::vector<FramePtr> frames;
-    for (const FrameView& view : views)
-      if (view.header->last() <= end)
-        frames.push_back(std::make_shared<const Frame>(
-            view.keep, reinterpret_cast<const std::byte*>(view.header)));
-    co_return frames;
-  }
-
-  static Error ended_early(TxId at, TxId end) {
-    return {
-        ErrorCode::kDamaged,
-        fmt::format("the source's frames end at txid {}, its log at txid {}", at.value, end.value)};
+    CO_ASSIGN_OR_RETURN(const auto frames, co_await frames_from(txid));
+    if (frames.empty())
+      co_return fail(ErrorCode::kDamaged, fmt::format("the source has no txid {}", txid.value));
+    const FrameHeader& next = *frames.front().header;
+    co_return LogPosition{next.first().previous(), {}, next.previous};
   }
 
   Seams seams_;
@@ -218,6 +177,8 @@ class SharedMove {
   WorkWatcher& watcher_;
   kj::Own<SharedDirectory> shared_;
   SharedView view_;
+  LogStart start_;
+  LogPosition announced_;  // as committed, before this move
   kj::Own<JournalTarget> target_;
   bool left_ = false;  // the journal has left the directory before this run
   Transferred result_;

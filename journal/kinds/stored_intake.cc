@@ -48,18 +48,17 @@ Result<void> StoredIntake::check_identity(const CopiedHistory& history) {
                           to_hex(history.namespace_id), history.lineage));
 }
 
-Task<Result<void>> StoredIntake::check_holds(LogPosition position) {
-  Digest held = log_->tip().digest;
-  if (position.txid != log_->tip().txid) {
-    if (position.txid <= log_->start().position.txid || position.txid > log_->end().txid)
-      co_return ok();
-    kj::Own<FrameReader> reader = read_stored(*log_, position.txid.previous(), position.txid);
-    CO_ASSIGN_OR_RETURN(const std::vector<FrameView> frames, co_await reader->next());
-    CHECK(!frames.empty(), position.txid.value);
-    held = frames.front().header->self;
-  }
-  if (held != position.digest) co_return fail(other_history_at(position.txid));
-  co_return ok();
+CopiedLog StoredIntake::as_copied_log() {
+  return {log_->address(), log_->tip(), std::bind_front(&StoredIntake::append, this),
+          log_->start().position.txid, std::bind_front(&StoredIntake::digest_at, this)};
+}
+
+Task<Result<Digest>> StoredIntake::digest_at(TxId txid) {
+  if (txid == log_->start().position.txid) co_return log_->start().position.digest;
+  kj::Own<FrameReader> reader = read_stored(*log_, txid.previous(), txid);
+  CO_ASSIGN_OR_RETURN(const std::vector<FrameView> frames, co_await reader->next());
+  CHECK(!frames.empty(), txid.value);
+  co_return frames.front().header->last() == txid ? frames.front().header->self : Digest();
 }
 
 Task<Result<void>> StoredIntake::append(std::vector<FramePtr> frames) {
@@ -83,7 +82,8 @@ Task<Result<void>> StoredIntake::commit(std::vector<FramePtr> frames, std::uint6
   const FrameHeader first = frames.front()->header();
   const Error overtaken(ErrorCode::kBusy, "another process copies to " + log_->address());
   if (first.first() <= log_->tip().txid) co_return fail(overtaken);
-  if (first.previous != log_->tip().digest) co_return fail(other_history_at(log_->tip().txid));
+  if (first.previous != log_->tip().digest)
+    co_return fail(different_histories(log_->address(), log_->tip().txid));
   const std::uint64_t budget = log_->objects().store().traits().budget_bytes;
   if (budget > 0 && keeper_.bytes_used() + bytes > budget)
     co_return fail(ErrorCode::kNoSpace,
@@ -106,12 +106,6 @@ Task<Result<void>> StoredIntake::pack() {
   CO_TRY(co_await keeper_.pack());
   if (keeper_.has_untrimmed()) CO_TRY(co_await keeper_.trim());
   co_return ok();
-}
-
-Error StoredIntake::other_history_at(TxId txid) {
-  return {ErrorCode::kExists, fmt::format("{} has another txid {} than the journal: they are of "
-                                          "different histories; name another place",
-                                          log_->address(), txid.value)};
 }
 
 }  // namespace varve

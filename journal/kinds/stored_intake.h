@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "journal/admin/journal_target.h"
+#include "journal/kinds/history_copy.h"
 #include "journal/stored/stored_keeper.h"
 
 namespace varve {
@@ -30,8 +31,8 @@ class StoredIntake {
 
   // kExists: the copy is of another namespace or lineage.
   Result<void> check_identity(const CopiedHistory& history);
-  // kExists: the log has another frame there. A position outside the log passes.
-  Task<Result<void>> check_holds(LogPosition position);
+  // As it stands now. This object outlives the result.
+  CopiedLog as_copied_log();
   // kExists: the frames do not continue log().tip().
   Task<Result<void>> append(std::vector<FramePtr> frames);
   Task<Result<void>> put_image(const SourceImage& image);
@@ -40,7 +41,7 @@ class StoredIntake {
 
  private:
   Task<Result<void>> commit(std::vector<FramePtr> frames, std::uint64_t bytes);
-  Error other_history_at(TxId txid);
+  Task<Result<Digest>> digest_at(TxId txid);
 
   kj::Own<StoredLog> log_;
   StoredKeeper keeper_;

@@ -6,6 +6,7 @@
 #include "base/result.h"
 #include "journal/kinds/image_check.h"
 #include "journal/kinds/journal_kind.h"
+#include "journal/kinds/kind_status.h"
 #include "journal/kinds/store_images.h"
 #include "journal/kinds/stored_move.h"
 #include "journal/kinds/stored_view.h"
@@ -102,9 +103,8 @@ class StoredKind final : public JournalKind {
   Task<Result<FoundFiles>> find_images(Seams seams, JournalUrl url) const override {
     return find_stored_images(seams, std::move(url));
   }
-  Task<std::vector<OfferedImage>> offer_images(Seams seams, JournalUrl url,
-                                               JournalIdentity /*journal*/) const override {
-    return offer_stored_images(seams, std::move(url));
+  Task<KindStatus> status(Seams seams, JournalUrl url) const override {
+    return status_of_stored(seams, std::move(url));
   }
   Task<Result<kj::Own<JournalSource>>> open_source(Seams seams, JournalUrl url,
                                                    const TransferOptions& options,

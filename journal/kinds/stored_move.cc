@@ -75,7 +75,7 @@ class StoredTarget final : public JournalTarget {
   }
   kj::Promise<Result<LogPosition>> begin(Epoch /*epoch*/, Uuid /*writer*/,
                                          LogPosition source_end) override {
-    return check_copy(source_end);
+    return end_of_copy(source_end);
   }
   kj::Promise<Result<void>> append(std::vector<FramePtr> frames) override {
     return intake_->append(std::move(frames));
@@ -92,15 +92,16 @@ class StoredTarget final : public JournalTarget {
   }
   bool is_home() const { return names_store(newest(), intake_->log()) && !gone_to(newest()); }
 
-  Task<Result<LogPosition>> check_copy(LogPosition source_end) {
+  Result<LogPosition> end_of_copy(LogPosition source_end) {
     StoredLog& log = intake_->log();
     if (is_home() || log.tip().txid > source_end.txid)
-      co_return fail(ErrorCode::kExists,
-                     fmt::format("{} is a journal up to txid {}, the source ends at txid {}: it is "
-                                 "not a copy",
-                                 log.address(), log.tip().txid.value, source_end.txid.value));
-    CO_TRY(co_await intake_->check_holds(source_end));
-    co_return log.tip();
+      return fail(ErrorCode::kExists,
+                  fmt::format("{} is a journal up to txid {}, the source ends at txid {}: it is "
+                              "not a copy",
+                              log.address(), log.tip().txid.value, source_end.txid.value));
+    if (log.tip().txid == source_end.txid && log.tip().digest != source_end.digest)
+      return fail(different_histories(log.address(), source_end.txid));
+    return log.tip();
   }
 
   // No object can be taken back. So the frames up to the record are one object, which ends the

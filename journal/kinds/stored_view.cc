@@ -84,13 +84,6 @@ std::shared_ptr<StoredObjects> objects_of(const std::shared_ptr<StoredLog>& log)
   return {log, &log->objects()};
 }
 
-Task<Result<SavedImage>> fetch_from_store(std::shared_ptr<StoredObjects> objects,
-                                          LogPosition position, const ImageIntake& intake) {
-  CO_TRY(co_await intake.check(position));
-  StoredImages images(*objects);
-  co_return co_await images.fetch(position.txid, intake.directory);
-}
-
 }  // namespace
 
 kj::Promise<Result<kj::Own<FrameReader>>> StoredSource::read_after(LogPosition after) {
@@ -146,23 +139,6 @@ Task<Result<FoundFiles>> find_stored_images(Seams seams, JournalUrl url) {
   if (found.names.empty())
     co_return fail(ErrorCode::kNotFound, log->address() + " holds no images");
   co_return kj::mv(found);
-}
-
-Task<std::vector<OfferedImage>> offer_images_among(std::shared_ptr<StoredObjects> objects) {
-  std::vector<OfferedImage> offers;
-  StoredImages images(*objects);
-  const auto listed = co_await images.list();
-  if (!listed) co_return offers;
-  for (const StoredImage& image : *listed)
-    offers.push_back({image.position.txid, objects->store().address(),
-                      std::bind_front(fetch_from_store, objects, image.position)});
-  co_return offers;
-}
-
-Task<std::vector<OfferedImage>> offer_stored_images(Seams seams, JournalUrl url) {
-  const auto log = co_await open_for_its_images(seams, url);
-  if (!log) co_return std::vector<OfferedImage>();
-  co_return co_await offer_images_among(objects_of(*log));
 }
 
 }  // namespace varve

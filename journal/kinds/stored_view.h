@@ -42,11 +42,9 @@ Task<Result<std::shared_ptr<StoredLog>>> open_to_view(Seams seams, StoredPlace p
 
 // The images among these objects, as files. The list may be empty.
 Task<Result<FoundFiles>> stored_image_files(std::shared_ptr<StoredObjects> objects);
-Task<std::vector<OfferedImage>> offer_images_among(std::shared_ptr<StoredObjects> objects);
 
 // See JournalKind.
 Task<Result<FoundLog>> find_stored_log(Seams seams, JournalUrl url);
 Task<Result<FoundFiles>> find_stored_images(Seams seams, JournalUrl url);
-Task<std::vector<OfferedImage>> offer_stored_images(Seams seams, JournalUrl url);
 
 }  // namespace varve

@@ -268,16 +268,18 @@ TEST_P(EveryKind, shows_the_viewers_its_segments) {
   const bool has_files = kind().traits().has_files;
   const FoundLog log = must(wait(find_log(seams(), address_)));
   ASSERT_EQ(log.remote.has_value(), !has_files);
-  const auto verified = wait(kind().verify_files(seams(), url_, nullptr));
-  ASSERT_EQ(verified.has_value(), has_files);
+  const VerifiedJournal verified = must(wait(kind().verify(seams(), url_, nullptr)));
+  ASSERT_FALSE(verified.copies.empty());
+  for (const VerifiedCopy& copy : verified.copies) {
+    EXPECT_FALSE(copy.log.damaged() || copy.unreadable) << copy.place;
+    EXPECT_EQ(copy.log.last, end.txid) << copy.place;
+  }
   if (log.remote) {
     EXPECT_EQ(log.remote->committed(), end);
     read_to_the_end(log.remote->read(*log.remote, TxId()));
     EXPECT_THAT(read_, ElementsAre("a", "b"));
     return;
   }
-  EXPECT_FALSE(verified->damaged());
-  EXPECT_EQ(verified->last, end.txid);
   EXPECT_EQ(log.parts.back().files.names.size(), opened_.journal->segments().size());
   for (const char* path : {"/rm/journal/", "/rm"})
     EXPECT_EQ(&kind_of(must(wait(locate_place(seams().disk, path)))), &kind()) << path;
@@ -293,15 +295,6 @@ TEST_P(EveryKind, leads_to_the_images_that_its_engine_saved) {
   rest();
   EXPECT_THAT(must(wait(find_images(seams(), address_))).names,
               ElementsAre(image_name(point.position.txid)));
-
-  const JournalIdentity journal{url_.name, point.namespace_id, point.lineage};
-  const auto offers = wait(kind().offer_images(seams(), url_, journal));
-  ASSERT_EQ(offers.empty(), kind().traits().own_directory);
-  if (offers.empty()) return;
-  auto copies = must(wait(open_own_images(seams(), local("/copies"), point.namespace_id)));
-  const ImageIntake intake{*copies, [](LogPosition) { return kj::Promise<Result<void>>(ok()); }};
-  must(wait(offers.front().copy(intake)));
-  EXPECT_EQ(must(wait(copies->peek(point.position.txid))).position, point.position);
 }
 
 TEST_P(EveryKind, is_fetched_into_a_directory) {

@@ -175,6 +175,15 @@ TEST(Backup, fails_without_the_image_that_a_purged_log_needs) {
   EXPECT_THAT(site.recover(), FailsWith("no state can be made"));
 }
 
+TEST(Backup, takes_the_image_from_another_node_when_one_has_rotted) {
+  RepairSite site(Home::kNode);
+  site.options.extra_transactions_kept = 0;
+  site.options.images_kept = 1;
+  site.live_and_stop();
+  site.disk().flip_bits(site.files(site.images).rbegin()->first, 4096 + 90);
+  EXPECT_THAT(site.back_up().out, ::testing::HasSubstr("copied the image"));
+}
+
 TEST(Backup, gets_to_new_nodes_by_way_of_a_directory) {
   RepairSite site(Home::kNode);
   site.live_and_stop();

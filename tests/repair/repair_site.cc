@@ -1,6 +1,7 @@
 #include "tests/repair/repair_site.h"
 
 #include <fmt/format.h>
+#include <cstdlib>
 #include <functional>
 
 #include "base/result.h"
@@ -103,9 +104,12 @@ RepairSite::RepairSite(Home where, std::uint64_t seed)
   options.segment_transactions_max = 12;
   options.disk_reserve_bytes = 0;
   options.journal = name_of(kind) + "://" + home;
+  ::unsetenv("TMPDIR");
+  world.disk().add_directory("/tmp");
   if (kind != Home::kNode) return;
   options.journal = "quorum://n1:8485,n2:8485,n3:8485/rm";
   for (const char* name : {"n1", "n2", "n3", "n4"}) world.add_machine(name);
+  disk().add_directory("/tmp");
   for (int number : {1, 2, 3}) start_node(number);
   must(world.wait(format_quorum(seams(), must(parse_journal_url(options.journal)), {}, 5s)));
 }

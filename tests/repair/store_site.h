@@ -3,8 +3,6 @@
 
 #include <fmt/format.h>
 
-#include <cstdlib>
-
 #include "journal/admin/quorum_format.h"
 #include "journal/kinds/journal_folders.h"
 #include "tests/repair/repair_site.h"
@@ -18,8 +16,6 @@ class StoreSite : public RepairSite {
   // `first_kind`: as for address_of().
   explicit StoreSite(const std::string& first_kind = "file", std::uint64_t seed = 1)
       : RepairSite(Home::kFile, seed) {
-    ::unsetenv("TMPDIR");
-    disk().add_directory("/tmp");
     for (const char* address : {kVault, "store://store/rm", "store://archived/rm"})
       stores.at(address).traits.object_bytes_max = 4096;
     options.extra_transactions_kept = 0;

@@ -4,7 +4,7 @@
 #include "tests/journal/noting_watcher.h"
 #include "tests/repair/store_site.h"
 #include "tests/support/exhaustive_stride.h"
-#include "tools/admin/stored_status.h"
+#include "tools/admin/status_command.h"
 #include "tools/image/image_verify.h"
 #include "tools/log/log_cat.h"
 #include "tools/log/log_verify.h"
@@ -56,9 +56,7 @@ struct MoveSite : StoreSite {
     return decode_configuration(as_bytes(newest)).value();
   }
   Printed status(const std::string& address) {
-    return run([&](JournalConsole& console) {
-      return stored_status(console, parse_journal_url(address).value());
-    });
+    return run([&](JournalConsole& console) { return show_status(console, address); });
   }
 
   NotingWatcher watcher;

@@ -1,14 +1,11 @@
 // `varve journal status` of a journal in a shared directory.
 #pragma once
 
-#include <string>
-
-#include "base/task.h"
+#include "journal/kinds/kind_status.h"
 #include "tools/view/journal_console.h"
 
 namespace varve {
 
-// Errors: the reason why no writer could take over the journal now.
-Task<Result<void>> shared_status(JournalConsole& console, std::string path);
+void print_shared_status(JournalConsole& console, const SharedStatus& status);
 
 }  // namespace varve

@@ -1,7 +1,7 @@
 #include "tools/admin/status_command.h"
 
 #include "base/result.h"
-#include "journal/admin/quorum_survey.h"
+#include "base/text/json_writer.h"
 #include "journal/kinds/journal_kind.h"
 #include "tools/admin/shared_status.h"
 #include "tools/admin/status_printer.h"
@@ -11,33 +11,62 @@ namespace varve {
 
 namespace {
 
-constexpr std::chrono::nanoseconds kStatusPatience = std::chrono::seconds(5);
+// Each one prints what a kind has found, and says why the journal could not serve a writer now.
+struct StatusOutput {
+  JournalConsole& console;
+  const std::string& journal;
 
-Task<Result<void>> status(JournalConsole& console) {
-  CO_ASSIGN_OR_RETURN(JournalUrl url, typed_journal_of_many(console.asked().journal));
-  const KindTraits traits = kind_of(url).traits();
-  if (traits.has_files) co_return co_await shared_status(console, std::move(url.path));
-  if (!traits.has_nodes) co_return co_await stored_status(console, std::move(url));
-  QuorumFindings findings = co_await survey_quorum(console.seams(), std::move(url), kStatusPatience,
-                                                   SurveyOf::kCopiesAndReplicas);
-  std::vector<NodeDetails> details;
-  for (NodeFinding& node : findings.nodes) {
-    details.push_back(parse_node_details(node.details, findings.journal));
-    if (node.problem.empty()) node.problem = details.back().failure;
+  std::optional<Error> operator()(const Error& reason) const {
+    if (!console.json()) return reason;
+    JsonWriter json(console.out());
+    json.begin_object();
+    json.field("journal", journal);
+    json.key("can_serve_writer");
+    json.boolean(false);
+    json.field("reason", reason.text());
+    json.end_object();
+    json.end_line();
+    return reason;
   }
-  const auto objection = objection_to_writing(findings);
-  if (console.json())
-    print_status_json(console.out(), findings, details, objection);
-  else
-    print_status(console.out(), findings, details);
+
+  std::optional<Error> operator()(const SharedStatus& status) const {
+    print_shared_status(console, status);
+    return std::nullopt;
+  }
+
+  std::optional<Error> operator()(const StoredStatus& status) const {
+    print_stored_status(console, journal, status);
+    return status.version.backup ? std::nullopt : status.objection;
+  }
+
+  std::optional<Error> operator()(QuorumFindings findings) const {
+    std::vector<NodeDetails> details;
+    for (NodeFinding& node : findings.nodes) {
+      details.push_back(parse_node_details(node.details, findings.journal));
+      if (node.problem.empty()) node.problem = details.back().failure;
+    }
+    auto objection = objection_to_writing(findings);
+    if (console.json())
+      print_status_json(console.out(), findings, details, objection);
+    else
+      print_status(console.out(), findings, details);
+    return objection;
+  }
+};
+
+}  // namespace
+
+Task<Result<void>> show_status(JournalConsole& console, std::string address) {
+  CO_ASSIGN_OR_RETURN(const JournalUrl url, typed_journal_of_many(address));
+  const KindStatus status = co_await kind_of(url).status(console.seams(), url);
+  const std::optional<Error> objection =
+      std::visit(StatusOutput{console, status.journal}, status.found);
   if (objection) co_return fail(objection->within("the journal could not serve a writer now"));
   co_return ok();
 }
 
-}  // namespace
-
 Task<void> journal_status(JournalConsole& console) {
-  const Result<void> done = co_await status(console);
+  const Result<void> done = co_await show_status(console, console.asked().journal);
   if (!done) console.problem(done.error());
 }
 

@@ -2,46 +2,16 @@
 
 #include <fmt/format.h>
 
-#include "base/result.h"
 #include "base/text/json_writer.h"
 #include "base/text/utf8.h"
 #include "base/text/wall_time.h"
 #include "base/uuid.h"
-#include "journal/kinds/running_backup.h"
-#include "journal/kinds/stored_view.h"
-#include "journal/stored/stored_writer.h"
 
 namespace varve {
 namespace {
 
 // Each reign leaves a claim and a fence for good, and each open lists them.
 constexpr std::size_t kManyReigns = 10'000;
-
-struct StoredStatus {
-  StoredVersion version;
-  JournalStatus log;
-  Epoch epoch;
-  std::size_t reigns = 0;
-  std::vector<StoredImage> images;
-  std::optional<BackupNote> note;
-  std::optional<Error> objection;
-};
-
-Task<Result<StoredStatus>> survey_store(Seams seams, JournalUrl url) {
-  CO_ASSIGN_OR_RETURN(const auto log, co_await open_to_view(seams, place_to_view(url)));
-  CO_TRY(co_await log->measure());
-  StoredStatus status{.version = log->version(), .log = log->status(), .epoch = log->tip().epoch};
-  CO_ASSIGN_OR_RETURN(const StoreNames claims, co_await log->objects().list(kEpochsFolder));
-  status.reigns = claims.size();
-  CO_ASSIGN_OR_RETURN(status.images, co_await log->images().list());
-  if (status.version.backup) {
-    CO_ASSIGN_OR_RETURN(status.note, co_await read_backup_note(log->objects()));
-    status.objection = Error(ErrorCode::kRefused, "it is a backup");
-  } else if (const Result<void> home = check_stored_home(*log); !home) {
-    status.objection = home.error();
-  }
-  co_return status;
-}
 
 void print_stored_text(TextSink& out, const std::string& address, const StoredStatus& status) {
   const StoredVersion& version = status.version;
@@ -85,29 +55,26 @@ void write_stored_fields(JsonWriter& json, const StoredStatus& status) {
 
 }  // namespace
 
-Task<Result<void>> stored_status(JournalConsole& console, JournalUrl url) {
-  const Result<StoredStatus> status = co_await survey_store(console.seams(), url);
-  const std::optional<Error> objection = status ? status->objection : status.error();
+void print_stored_status(JournalConsole& console, const std::string& address,
+                         const StoredStatus& status) {
   if (console.json()) {
     JsonWriter json(console.out());
     json.begin_object();
-    json.field("journal", to_string(url.store));
+    json.field("journal", address);
     json.key("can_serve_writer");
-    json.boolean(!objection);
-    json.field("reason", objection ? objection->text() : "");
-    if (status) write_stored_fields(json, *status);
+    json.boolean(!status.objection);
+    json.field("reason", status.objection ? status.objection->text() : "");
+    write_stored_fields(json, status);
     json.end_object();
     json.end_line();
-  } else if (status) {
-    print_stored_text(console.out(), to_string(url.store), *status);
+  } else {
+    print_stored_text(console.out(), address, status);
   }
-  if (status && status->reigns >= kManyReigns)
+  if (status.reigns >= kManyReigns)
     console.note(
         fmt::format("{} reigns have left objects that slow each start: move the journal to a new "
                     "place with `varve journal format --from`",
-                    status->reigns));
-  if (!objection || (status && status->version.backup)) co_return ok();
-  co_return fail(objection->within("the journal could not serve a writer now"));
+                    status.reigns));
 }
 
 }  // namespace varve

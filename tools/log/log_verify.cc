@@ -11,7 +11,6 @@
 #include "journal/kinds/journal_kind.h"
 #include "journal/kinds/place.h"
 #include "tools/console/count_text.h"
-#include "tools/view/progress.h"
 #include "tools/view/segment_view.h"
 
 namespace varve {
@@ -56,25 +55,25 @@ Task<void> report(Viewer& viewer, const std::string& directory, const LogFinding
   }
 }
 
-VerifyProgress progress_of(Viewer& viewer, const std::string& directory) {
-  return [&viewer, directory](const std::string& file, std::uint64_t bytes) {
-    viewer.progress(fmt::format("{}/{}: verifying {} MiB", directory, file, bytes >> 20));
+Task<Result<void>> verify_journal(Viewer& viewer, JournalUrl url, LogSummary& summary) {
+  const VerifyProgress progress = [&viewer](const std::string& place, std::uint64_t bytes) {
+    viewer.progress(fmt::format("{}: verifying {} MiB", place, bytes >> 20));
   };
-}
-
-Task<void> report(Viewer& viewer, const std::string& directory, const LogVerification& log,
-                  LogSummary& summary) {
-  co_await report(viewer, directory, log.findings, summary);
-  summary.segments += log.segments;
-  summary.frames += log.frames;
-  summary.transactions += log.transactions;
-}
-
-Task<Result<void>> verify_directory(Viewer& viewer, JournalUrl url, LogSummary& summary) {
-  VerifyProgress progress = progress_of(viewer, url.path);
-  CO_ASSIGN_OR_RETURN(const LogVerification log,
-                      co_await kind_of(url).verify_files(viewer.seams(), url, std::move(progress)));
-  co_await report(viewer, url.path, log, summary);
+  CO_ASSIGN_OR_RETURN(const VerifiedJournal verified,
+                      co_await kind_of(url).verify(viewer.seams(), url, progress));
+  viewer.progress("");
+  for (const std::string& line : verified.missing) viewer.problem("not verified: " + line);
+  for (const VerifiedCopy& copy : verified.copies) {
+    co_await report(viewer, copy.place, copy.log.findings, summary);
+    summary.segments += copy.log.segments;
+    summary.frames += copy.log.frames;
+    summary.transactions += copy.log.transactions;
+    if (!copy.unreadable) continue;
+    ++summary.damage;
+    viewer.problem(*copy.unreadable);
+    if (viewer.options().json)
+      print_json(viewer, "damage", copy.place, std::nullopt, copy.unreadable->text());
+  }
   co_return ok();
 }
 
@@ -108,47 +107,13 @@ Task<Result<void>> verify_file(Viewer& viewer, Directory& directory, std::string
   co_return ok();
 }
 
-// Reads the committed frames of the place's only copy.
-Task<Result<void>> verify_copy(Viewer& viewer, const RemoteLog& place, LogSummary& summary) {
-  kj::Own<FrameReader> reader = place.read(place, TxId());
-  Progress progress(viewer, place.copies.front().node, 0);
-  for (std::uint64_t bytes = 0;; progress.reached(bytes)) {
-    CO_ASSIGN_OR_RETURN(const auto frames, co_await reader->next());
-    if (frames.empty()) co_return ok();
-    for (const FrameView& frame : frames) {
-      if (frame.header->rolls()) ++summary.segments;
-      ++summary.frames;
-      summary.transactions += frame.header->transactions;
-      bytes += frame.header->frame_bytes();
-    }
-  }
-}
-
-Task<Result<void>> verify_copies(Viewer& viewer, JournalUrl url, LogSummary& summary) {
-  CO_ASSIGN_OR_RETURN(const FoundLog log, co_await kind_of(url).find_log(viewer.seams(), url));
-  RemoteLog place = log.remote.value();
-  for (const std::string& line : place.missing) viewer.problem("not verified: " + line);
-  const std::vector<RemoteLog::Copy> copies = place.copies;
-  for (const RemoteLog::Copy& copy : copies) {
-    place.copies.assign(1, copy);
-    const Result<void> good = co_await verify_copy(viewer, place, summary);
-    if (good) continue;
-    ++summary.damage;
-    viewer.problem(good.error());
-    if (viewer.options().json)
-      print_json(viewer, "damage", copy.node, std::nullopt, good.error().text());
-  }
-  co_return ok();
-}
-
 Task<Result<void>> verify_path(Viewer& viewer, std::string path, LogSummary& summary) {
   CO_ASSIGN_OR_RETURN(JournalUrl url, co_await locate_place(viewer.seams().disk, path));
-  const KindTraits traits = kind_of(url).traits();
-  if (!traits.has_files) co_return co_await verify_copies(viewer, url, summary);
-  if (!traits.own_directory) co_return co_await verify_directory(viewer, url, summary);
+  // Only the path of such a journal may also name one segment.
+  if (!kind_of(url).traits().own_directory) co_return co_await verify_journal(viewer, url, summary);
   CO_ASSIGN_OR_RETURN(FoundFiles found, co_await find_segments(viewer.seams().disk, url.path));
   url.path = found.directory->path();
-  if (found.whole_directory) co_return co_await verify_directory(viewer, url, summary);
+  if (found.whole_directory) co_return co_await verify_journal(viewer, url, summary);
   co_return co_await verify_file(viewer, *found.directory, found.names.front(), summary);
 }
 

@@ -1,7 +1,6 @@
 varve_library(repair_tools
   SOURCES
     backup.cc
-    backup_images.cc
     chain_search.cc
     dropped_frames.cc
     file_swap.cc

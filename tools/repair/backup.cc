@@ -4,10 +4,12 @@
 #include <algorithm>
 
 #include "base/result.h"
+#include "journal/history_reader.h"
+#include "journal/kinds/history_copy.h"
+#include "journal/kinds/image_search.h"
+#include "journal/kinds/journal_folders.h"
 #include "journal/kinds/journal_kind.h"
 #include "journal/log_membership.h"
-#include "tools/repair/backup_images.h"
-#include "tools/repair/frame_run.h"
 #include "tools/repair/stored_backup.h"
 
 namespace varve {
@@ -34,9 +36,11 @@ class Backup {
       done = co_await add_what_is_new();
       if (done || done.error().code() != ErrorCode::kNotFound) break;
     }
+    if (!has_copied_) co_return done;
+    const TxId end = log_->end().txid;
+    const Result<void> closed = co_await log_->close();
     CO_TRY(done);
-    const TxId end = std::max(log_->end().txid, newest_image_);
-    CO_TRY(co_await log_->close());
+    CO_TRY(closed);
     console_.step(fmt::format("{} has the state of txid {}; {} transactions are new", path_,
                               end.value, copied_));
     co_return ok();
@@ -49,16 +53,27 @@ class Backup {
     CO_TRY(check_log());
     log_->set_committed(log_->end());
     CO_TRY(co_await check_history());
-    CO_TRY(co_await copy_image());
+    CO_ASSIGN_OR_RETURN(auto images,
+                        co_await open_own_images(seams_, path_ + "/images", log_->namespace_id()));
+    CO_ASSIGN_OR_RETURN(const TxId newest, co_await newest_own_image(*images));
+    const Result<void> brought = co_await copy_image(*images, newest.next());
     const LogStart& start = source_->start();
-    if (log_->end().txid < start.position.txid) {
+    const bool gap = log_->end().txid < start.position.txid;
+    const TxId needed = gap ? start.position.txid : log_->start().position.txid;
+    if (!brought && newest < needed) co_return fail(needs_image(brought.error(), needed));
+    if (gap) {
       console_.note(
           fmt::format("txids {} to {} were purged before a backup took them: the log of {} begins "
                       "anew behind them",
                       log_->end().txid.next().value, start.position.txid.value, path_));
       CO_TRY(co_await log_->restart(start));
     }
-    co_return co_await copy_frames();
+    const CopiedLog copy = as_copied_log(*log_, path_);
+    const Result<void> copied = co_await copy_frames(*source_, copy, source_->end().txid, console_);
+    copied_ += log_->end().txid.value - copy.end.txid.value;
+    CO_TRY(copied);
+    has_copied_ = true;
+    co_return !brought && brought.error().code() == ErrorCode::kNotFound ? ok() : brought;
   }
 
   Task<Result<kj::Own<JournalSource>>> open_source() {
@@ -105,76 +120,52 @@ class Backup {
   // Before anything is copied: a restore would take an image of another history for the newest
   // state.
   Task<Result<void>> check_history() {
-    const LogPosition end = source_->end();
-    if (log_->end().txid >= end.txid) co_return co_await check_position(end);
-    if (log_->end().txid < source_->start().position.txid) co_return ok();  // no frame in common
-    CO_ASSIGN_OR_RETURN(auto reader, co_await source_->read_after(log_->end()));
-    CO_ASSIGN_OR_RETURN(const auto views, co_await reader->next());
-    CO_TRY(continuing(views));
+    const CopiedLog copy = as_copied_log(*log_, path_);
+    CO_TRY(co_await check_copy(*source_, copy));
+    if (copy.end.txid < source_->start().position.txid || copy.end.txid >= source_->end().txid)
+      co_return ok();
+    const Result<void> held = co_await check_in_source(*source_, copy.end);
+    if (!held) co_return fail(held.error().within("adding to " + path_));
     co_return ok();
   }
 
-  Task<Result<void>> check_position(LogPosition theirs) {
-    const bool in_log =
-        log_->start().position.txid <= theirs.txid && theirs.txid <= log_->end().txid;
-    if (!in_log || theirs.digest == Digest()) co_return ok();
-    CO_ASSIGN_OR_RETURN(const auto held, co_await log_->find(theirs.txid));
-    if (!held || !same_frame(*held, theirs)) co_return other_history(theirs.txid);
-    co_return ok();
-  }
-
-  Task<Result<void>> copy_image() {
-    CO_ASSIGN_OR_RETURN(auto directory, co_await seams_.disk.create_directory(path_ + "/images"));
-    CO_ASSIGN_OR_RETURN(auto images, co_await ImageDirectory::open(seams_, kj::mv(directory),
-                                                                   log_->namespace_id()));
-    const JournalIdentity journal{url_.name, log_->namespace_id(), log_->lineage()};
-    const ImageIntake backup{*images, [this](LogPosition at) { return check_position(at); }};
-    CO_TRY(co_await back_up_image(console_, url_, image_folder_, journal, backup));
-    if (!images->images().empty()) newest_image_ = images->images().front().txid;
-    const TxId purged = source_->start().position.txid;
-    const TxId needed = log_->end().txid < purged ? purged : log_->start().position.txid;
-    if (newest_image_ >= needed) co_return ok();
-    co_return fail(
-        ErrorCode::kNotFound,
-        fmt::format("the log begins behind txid {}, so the backup needs an image from there or "
-                    "later: name the folder with the journal's images with --images",
-                    needed.value));
-  }
-
-  Task<Result<void>> copy_frames() {
-    const LogPosition end = source_->end();
-    if (log_->end().txid >= end.txid) co_return ok();
-    CO_ASSIGN_OR_RETURN(auto reader, co_await source_->read_after(log_->end()));
-    while (log_->end().txid < end.txid) {
-      CO_ASSIGN_OR_RETURN(const auto views, co_await reader->next());
-      CO_ASSIGN_OR_RETURN(auto frames, continuing(views));
-      copied_ += frames.back()->header().last().value - log_->end().txid.value;
-      CO_TRY(co_await log_->append(std::move(frames)));
-      log_->set_committed(log_->end());
-      console_.reached(log_->end().txid, end.txid);
+  // An image that has rotted, or is of another history, must not pass for the one that the backup
+  // needs. 0: it has none.
+  Task<Result<TxId>> newest_own_image(ImageDirectory& images) {
+    while (!images.images().empty()) {
+      const TxId newest = images.images().front().txid;
+      console_.progress(fmt::format("verifying the backup's image of txid {}", newest.value));
+      Result<void> good = co_await images.verify(newest, nullptr);
+      if (good && newest > std::max(log_->end().txid, source_->highest_txid()))
+        co_return refusal(fmt::format("has an image of txid {}, and the journal ends at txid {}",
+                                      newest.value, source_->end().txid.value));
+      if (good && log_->start().position.txid <= newest && newest <= log_->end().txid) {
+        CO_ASSIGN_OR_RETURN(const ImagePoint point, co_await images.peek(newest));
+        CO_ASSIGN_OR_RETURN(const std::optional<LogPosition> held, co_await log_->find(newest));
+        const Digest found = held.value_or(LogPosition()).digest;
+        if (found != point.position.digest) good = fail(other_history(point.position, found));
+      }
+      if (good) co_return newest;
+      if (good.error().code() != ErrorCode::kDamaged) co_return fail(good.error());
+      console_.note(good.error().within("setting an image of the backup aside").text());
+      CO_TRY(co_await images.set_aside(newest));
     }
+    co_return TxId();
+  }
+
+  Task<Result<void>> copy_image(ImageDirectory& images, TxId least) {
+    const ImageSearch search{url_, image_folder_, least};
+    CO_ASSIGN_OR_RETURN(const SourceImage image,
+                        co_await newest_good_image(seams_, *source_, search));
+    const std::string what = fmt::format("the image of txid {} from {}",
+                                         image.position().txid.value, image.file->path());
+    console_.progress("copying " + what);
+    const auto saved = co_await images.receive(image.position(), image.pieces(), nullptr);
+    if (!saved) co_return fail(saved.error().within("copying " + what));
+    console_.step("copied " + what);
     co_return ok();
   }
 
-  Result<std::vector<FramePtr>> continuing(const std::vector<FrameView>& views) const {
-    LogPosition at = log_->end();
-    if (views.empty())
-      return fail(ErrorCode::kNotFound,
-                  fmt::format("the journal does not give txid {}; run the command again",
-                              at.txid.next().value));
-    std::vector<FramePtr> frames;
-    for (const FrameView& view : views) {
-      if (view.header->previous != at.digest) return other_history(at.txid);
-      frames.push_back(aligned_frame(view));
-      at = view.header->position();
-    }
-    return frames;
-  }
-
-  tl::unexpected<Error> other_history(TxId txid) const {
-    return refusal(fmt::format(
-        "has another txid {} than the journal: they are of different histories", txid.value));
-  }
   tl::unexpected<Error> refusal(const std::string& why) const {
     return fail(ErrorCode::kExists, fmt::format("{} {}; name another directory", path_, why));
   }
@@ -186,8 +177,8 @@ class Backup {
   std::string path_;
   kj::Own<JournalSource> source_;
   kj::Own<LocalLog> log_;
-  TxId newest_image_;
   std::uint64_t copied_ = 0;
+  bool has_copied_ = false;  // all frames; what follows may still fail
 };
 
 }  // namespace

@@ -4,7 +4,7 @@
 #include <algorithm>
 
 #include "base/result.h"
-#include "journal/admin/journal_source.h"
+#include "journal/kinds/history_copy.h"
 
 namespace varve {
 
@@ -58,15 +58,6 @@ void add_to_runs(std::vector<FrameRun>& runs, const FrameRun& like, std::uint64_
 std::string control_record(const Frame& frame) {
   TransactionCursor record = frame.transactions();
   return record.next() ? std::string(as_text(record.bytes())) : std::string();
-}
-
-FramePtr aligned_frame(const FrameView& view) {
-  const Bytes bytes = view.bytes();
-  if (reinterpret_cast<std::uintptr_t>(bytes.data()) % kSectorBytes == 0)
-    return std::make_shared<Frame>(view.keep, bytes.data());
-  const auto buffer = std::make_shared<AlignedBuffer>(bytes.size());
-  std::ranges::copy(bytes, buffer->data());
-  return std::make_shared<Frame>(buffer, buffer->data());
 }
 
 Task<Result<std::vector<FramePtr>>> RunReader::next() {

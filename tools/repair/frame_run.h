@@ -60,8 +60,6 @@ void add_to_runs(std::vector<FrameRun>& runs, const FrameRun& like, std::uint64_
 
 // The record of a control frame.
 std::string control_record(const Frame& frame);
-// Copies the frame only when it is not aligned as a disk wants it.
-FramePtr aligned_frame(const FrameView& view);
 
 // Reads the frames of a run up to `last`. Errors: kDamaged: they are not what they were.
 class RunReader {
