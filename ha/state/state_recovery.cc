@@ -197,8 +197,13 @@ Task<Result<void>> StateRecovery::finish(JournalWriter& writer) {
 }
 
 Task<Result<void>> StateRecovery::load() {
-  CO_ASSIGN_OR_RETURN(state_, co_await load_newest_image(seams_, images_, journal_, live_, skipped_,
-                                                         newest_image_));
+  constexpr TxId kAnyImage{UINT64_MAX};
+  Result<RecoveredState> loaded =
+      co_await load_newest_image(seams_, images_, journal_, live_, skipped_, newest_image_);
+  // Later checkpoints may have removed all older images. The next one compares this state again.
+  if (!loaded && loaded.error().code() == ErrorCode::kDamaged && newest_image_ != kAnyImage)
+    loaded = co_await load_newest_image(seams_, images_, journal_, live_, skipped_, kAnyImage);
+  CO_ASSIGN_OR_RETURN(state_, std::move(loaded));
   TxId newest;
   for (const auto& [txid, record] : skipped_) newest = std::max(newest, record);
   live_.set_known_skip(newest);

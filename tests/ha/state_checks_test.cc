@@ -186,6 +186,27 @@ TEST_F(StateChecksTest, a_replica_that_differs_does_not_lead_before_its_state_is
   expect_equal_states();
 }
 
+TEST_F(StateChecksTest, a_replica_that_differs_takes_a_newer_image_when_the_older_ones_are_gone) {
+  const auto purge = [this] {
+    for (int round = 0; round < 3; ++round) {
+      commit(leader(), 1500);
+      checkpoint();
+    }
+  };
+  purge();
+  SimReplica& damaged = other_standby();
+  damaged.ledger().damage_memory();
+  damaged.disk().inject({.path_part = "/rm/images", .times = SimFault::kForever});
+  const TxId disputed = checkpoint();
+  purge();
+  ASSERT_GT(log_start(1), disputed);
+  ASSERT_TRUE(damaged.core().unfit());
+  damaged.disk().clear_faults();
+  pass(seconds(1));
+  EXPECT_FALSE(damaged.core().unfit()) << damaged.core().status().failure;
+  expect_equal_states();
+}
+
 // The active one is to make an image of its own state, while a standby lags behind the mark.
 class ConfirmedState : public ::testing::Test {
  protected:
