@@ -2,9 +2,12 @@
 varve_library(records
   SOURCES
     cell.cc
+    check_message.cc
     check_record.cc
     generations.cc
     map_tree.cc
+    message_shape.cc
     record_maps.cc
     schema_of.cc
+    shape_table.cc
   LINKS varve_base)

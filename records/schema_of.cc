@@ -3,6 +3,8 @@
 #include <capnp/schema.h>
 #include <capnp/serialize.h>
 
+#include <algorithm>
+#include <deque>
 #include <map>
 #include <string_view>
 
@@ -15,20 +17,31 @@ namespace {
 // By type id, so that equal schemas have equal bytes.
 using Nodes = std::map<std::uint64_t, capnp::Schema>;
 
-void collect(const capnp::Schema& node, Nodes& nodes);
+// A generic struct may name itself with ever new arguments.
+constexpr std::size_t kBrandsMax = 64;
 
-void collect(capnp::Type type, Nodes& nodes) {
-  while (type.isList()) type = type.asList().getElementType();
-  if (type.isStruct()) collect(type.asStruct(), nodes);
-  if (type.isEnum()) collect(type.asEnum(), nodes);
-  if (type.isInterface()) collect(type.asInterface(), nodes);
-}
-
-void collect(const capnp::Schema& node, Nodes& nodes) {
-  const auto proto = node.getProto();
-  if (!nodes.emplace(proto.getId(), node).second || !proto.isStruct()) return;
-  for (const capnp::StructSchema::Field field : node.asStruct().getFields())
-    collect(field.getType(), nodes);
+// A generic struct is visited once for each set of arguments, because these bring other types.
+Nodes collect(const std::vector<capnp::StructSchema>& roots) {
+  Nodes nodes;
+  std::map<std::uint64_t, std::vector<capnp::Schema>> brands;
+  std::deque<capnp::Type> waiting(roots.begin(), roots.end());
+  for (; !waiting.empty(); waiting.pop_front()) {
+    capnp::Type type = waiting.front();
+    while (type.isList()) type = type.asList().getElementType();
+    if (type.isEnum()) nodes.emplace(type.asEnum().getProto().getId(), type.asEnum());
+    if (type.isInterface())
+      nodes.emplace(type.asInterface().getProto().getId(), type.asInterface());
+    if (!type.isStruct()) continue;
+    const capnp::StructSchema node = type.asStruct();
+    std::vector<capnp::Schema>& seen = brands[node.getProto().getId()];
+    if (seen.size() == kBrandsMax || std::find(seen.begin(), seen.end(), node) != seen.end())
+      continue;
+    seen.push_back(node);
+    nodes.emplace(node.getProto().getId(), node);
+    for (const capnp::StructSchema::Field field : node.getFields())
+      waiting.push_back(field.getType());
+  }
+  return nodes;
 }
 
 // As `capnp compile -o-` writes it: a message of one segment behind its segment table.
@@ -57,9 +70,7 @@ std::string file_of(const capnp::Schema& type) {
 
 SchemaInfo schema_of(const std::vector<capnp::StructSchema>& types) {
   CHECK(!types.empty());
-  Nodes nodes;
-  for (const capnp::StructSchema& type : types) collect(type, nodes);
-  return {.compiled = compile(nodes),
+  return {.compiled = compile(collect(types)),
           .transaction_type = types.front().getProto().getId(),
           .name = file_of(types.front())};
 }

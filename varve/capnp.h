@@ -26,6 +26,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <cstring>
+#include <memory>
 #include <string>
 #include <utility>
 #include <vector>
@@ -102,40 +103,35 @@ class MessageView {
   capnp::SegmentArrayMessageReader message_;
 };
 
+// See StateMachine::keeps_unknown_fields().
+enum class UnknownFields : std::uint8_t { kRefused, kKept };
+
+class MessageShape;
+namespace detail {
+class MessageCheck {
+ public:
+  explicit MessageCheck(capnp::StructSchema type);
+  Result<void> operator()(Bytes bytes, UnknownFields unknown) const;
+
+ private:
+  const capnp::StructSchema type_;
+  const std::shared_ptr<const MessageShape> shape_;
+};
+}  // namespace detail
+
 // For StateMachine::validate(): refuses bytes that are no T as MessageBytes gives it. Then apply()
 // can read all of the message, and the viewers print it. The bytes may have any alignment.
-// A message of a newer schema, whose root has more fields than this program's T, is refused too.
+// It refuses a field, a member of a union or an enumerant that this program's T does not have, and
+// a pointer of another type, at any depth. The error names the place.
 // A segment table before the message is found only when the message is larger than the fields of T.
 template <typename T>
+Result<void> check_message(Bytes bytes, UnknownFields unknown) {
+  static const detail::MessageCheck check(capnp::Schema::from<T>());
+  return check(bytes, unknown);
+}
+template <typename T>
 Result<void> check_message(Bytes bytes) {
-  const auto type = capnp::Schema::from<T>();
-  const auto refuse = [&](const std::string& why) {
-    return fail(ErrorCode::kInvalidArgument,
-                "a message of " + std::to_string(bytes.size()) + " bytes is no " +
-                    type.getShortDisplayName().cStr() + " as varve::MessageBytes gives it: " + why);
-  };
-  if (bytes.empty() || bytes.size() % sizeof(capnp::word) != 0)
-    return refuse("not a whole number of 8-byte words");
-  kj::Array<capnp::word> aligned;
-  if (reinterpret_cast<std::uintptr_t>(bytes.data()) % alignof(capnp::word) != 0) {
-    aligned = kj::heapArray<capnp::word>(bytes.size() / sizeof(capnp::word));
-    std::memcpy(aligned.begin(), bytes.data(), bytes.size());
-    bytes = {reinterpret_cast<const std::byte*>(aligned.begin()), bytes.size()};
-  }
-  try {
-    MessageView message(bytes);
-    const auto root = message.root<capnp::AnyStruct>();
-    const auto known = type.getProto().getStruct();
-    if (root.getDataSection().size() > known.getDataWordCount() * sizeof(capnp::word) ||
-        root.getPointerSection().size() > known.getPointerCount())
-      return refuse(
-          "its root is larger than that struct; is there a segment table before it, or is it of a "
-          "newer schema?");
-    if (!message.is_canonical()) return refuse("not in canonical form");
-  } catch (const kj::Exception& error) {
-    return refuse(error.getDescription().cStr());
-  }
-  return {};
+  return check_message<T>(bytes, UnknownFields::kRefused);
 }
 
 // What StateMachine::schema() returns: the types, and all that they are made of, as the code that

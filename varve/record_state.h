@@ -77,7 +77,8 @@ class RecordState : public RecordMaps {
   // Refuses what is no Transaction before it is durable. Look at the maps in apply(), not here:
   // this runs on the threads that submit.
   Result<void> validate(Bytes transaction) const override {
-    return check_message<Transaction>(transaction);
+    return check_message<Transaction>(
+        transaction, keeps_unknown_fields() ? UnknownFields::kKept : UnknownFields::kRefused);
   }
 
 #pragma GCC diagnostic push

@@ -80,6 +80,11 @@ class StateMachine {
 
   // Forgets everything: the state before transaction 1.
   virtual void reset() = 0;
+
+  // Varve refuses a transaction with a field that your schema does not have, and stops before one
+  // that is in the log. True: your program stores such fields without reading them, so they pass.
+  // Unknown members of unions and unknown enumerants never pass. Any thread.
+  virtual bool keeps_unknown_fields() const { return false; }
 };
 
 }  // namespace varve
