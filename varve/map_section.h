@@ -13,6 +13,7 @@
 #include <utility>
 #include <vector>
 
+#include "varve/detail/owned_key.h"
 #include "varve/error.h"
 #include "varve/image.h"
 #include "varve/persistent_map.h"
@@ -47,6 +48,9 @@ std::vector<RecordProducer> parts_of(const FrozenMap<Key, Bytes>& map) {
 //          between them.
 template <typename Key>
 class MapLoader {
+  static_assert(!detail::AnyView<Key>,
+                "the key points into a chunk of the image, which it outlives: take a std::string");
+
  public:
   // The key of a record, or why the record cannot be read: "is malformed: ...".
   using KeyOf = std::function<Result<Key>(Bytes record)>;

@@ -28,6 +28,7 @@
 
 #include "varve/capnp.h"
 #include "varve/detail/key_text.h"
+#include "varve/detail/owned_key.h"
 #include "varve/error.h"
 #include "varve/image.h"
 #include "varve/map_section.h"
@@ -38,30 +39,26 @@
 namespace varve {
 
 namespace detail {
-// Cap'n Proto's own conversion of these to a std::string ends at the first zero byte.
 template <typename Text, typename Key>
 concept TextFor = std::same_as<Key, std::string> &&
-    (std::derived_from<Text, kj::StringPtr> || std::same_as<Text, capnp::Text::Builder>);
-
-template <typename Text>
-std::string whole_text(const Text& text) {
-  return {text.cStr(), text.size()};
-}
+    (TextView<Text> || std::same_as<Text, capnp::Text::Builder>);
 }  // namespace detail
 
 // What can be read of a map of records. A Reader is valid until the map's next change, or as long
 // as the frozen state is there.
 //
 // key_of gives a record's key: a member function of its Reader, or a function of your own that
-// takes the Reader. Keys are ordered by <. Text is a std::string as a key, with all its bytes:
-// a zero byte does not end it.
+// takes the Reader. Keys are ordered by <. Text is a std::string as a key, also in a pair or a
+// tuple, with all its bytes: a zero byte does not end it.
 template <typename Record, auto key_of>
 class Records {
  public:
   using Reader = typename Record::Reader;
   using KeyGiven = std::decay_t<std::invoke_result_t<decltype(key_of), Reader>>;
-  using Key =
-      std::conditional_t<std::is_same_v<KeyGiven, capnp::Text::Reader>, std::string, KeyGiven>;
+  using Key = detail::OwnedKey<KeyGiven>;
+  static_assert(detail::owns_its_bytes<Key>(),
+                "the key points into its record, which it outlives: give it a std::string for each "
+                "text, and no pointer, span or Reader");
 
   class Iterator {
    public:
@@ -107,13 +104,7 @@ class Records {
   explicit Records(const MapView<Key, Bytes>& map) : map_(map) {}
   Records(const Records&) = delete;
 
-  static Key key(Reader record) {
-    if constexpr (std::is_same_v<KeyGiven, capnp::Text::Reader>) {
-      return detail::whole_text(std::invoke(key_of, record));
-    } else {
-      return std::invoke(key_of, record);
-    }
-  }
+  static Key key(Reader record) { return detail::owned(std::invoke(key_of, record)); }
   // Precondition: a record that is in a map was checked, or made here.
   static Reader read(Bytes record) {
     return capnp::readMessageUnchecked<Record>(reinterpret_cast<const capnp::word*>(record.data()));
