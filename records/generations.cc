@@ -7,6 +7,7 @@
 namespace varve::detail {
 
 Generations::~Generations() {
+  for (const OldValue& old : old_values_) old.destroy(old.value);
   for (const Retired& retired : retired_) retired.destroy(retired.object);
 }
 

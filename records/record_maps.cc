@@ -79,6 +79,7 @@ Result<void> RecordMaps::finish_load() {
 
 void RecordMaps::reset() {
   for (RecordSection* map : maps_) map->clear();
+  reclaim();
 }
 
 Result<RecordLookup> RecordMaps::find_record(std::string_view key) const {

@@ -126,6 +126,13 @@ class PersistentMap : public MapView<Key, Value> {
     return ascending;
   }
 
+  // From now on a value that is replaced or erased stays readable until drop_old_values().
+  void keep_old_values() { tree_->generations().keep_old_values(); }
+  void drop_old_values() {
+    tree_->generations().drop_old_values();
+    old_trees_.clear();
+  }
+
   // Frees at most `objects_max` of the nodes and values that no frozen map sees any more.
   void reclaim(std::size_t objects_max = SIZE_MAX) { tree_->generations().reclaim(objects_max); }
   // Of nodes, since the last clear() or adopt(), because a frozen map saw the original.
@@ -142,11 +149,16 @@ class PersistentMap : public MapView<Key, Value> {
   static constexpr std::size_t kReclaimedByChange = 16;
 
   void replace(std::shared_ptr<Tree> tree) {
+    if (tree_->generations().keeps_old_values()) {
+      tree->generations().keep_old_values();
+      old_trees_.push_back(tree_);
+    }
     tree_ = std::move(tree);
     this->root_ = tree_->root();
   }
 
   std::shared_ptr<Tree> tree_;
+  std::vector<std::shared_ptr<Tree>> old_trees_;
 };
 
 template <typename Key, typename Value>

@@ -17,6 +17,7 @@
 #include <kj/exception.h>
 
 #include <concepts>
+#include <cstdint>
 #include <functional>
 #include <iterator>
 #include <memory>
@@ -44,8 +45,9 @@ concept TextFor = std::same_as<Key, std::string> &&
     (TextView<Text> || std::same_as<Text, capnp::Text::Builder>);
 }  // namespace detail
 
-// What can be read of a map of records. A Reader is valid until the map's next change, or as long
-// as the frozen state is there.
+// What can be read of a map of records. A Reader is valid until apply() returns, or as long as the
+// frozen state is there. It shows the record as it was found, also after a change of the map. A
+// loop may change the map: it goes on with the next higher key.
 //
 // key_of gives a record's key: a member function of its Reader, or a function of your own that
 // takes the Reader. Keys are ordered by <. Text is a std::string as a key, also in a pair or a
@@ -62,13 +64,35 @@ class Records {
 
   class Iterator {
    public:
-    explicit Iterator(typename MapView<Key, Bytes>::Iterator at) : at_(std::move(at)) {}
-    Reader operator*() const { return read(at_.value()); }
-    Iterator& operator++() { return ++at_, *this; }
+    // `changes`: counts those of `map`; null: it has none.
+    explicit Iterator(typename MapView<Key, Bytes>::Iterator at,
+                      const MapView<Key, Bytes>* map = nullptr,
+                      const std::uint64_t* changes = nullptr)
+        : at_(std::move(at)), map_(map), changes_(changes) {
+      arrive();
+    }
+    Reader operator*() const { return read(record_); }
+    Iterator& operator++() {
+      if (changes_ == nullptr || *changes_ == changes_seen_) return ++at_, arrive();
+      const Key last = key(read(record_));
+      at_ = map_->lower_bound(last);
+      if (!at_.at_end() && !(last < at_.key())) ++at_;
+      return arrive();
+    }
     bool operator==(std::default_sentinel_t) const { return at_.at_end(); }
 
    private:
+    Iterator& arrive() {
+      if (!at_.at_end()) record_ = at_.value();
+      if (changes_ != nullptr) changes_seen_ = *changes_;
+      return *this;
+    }
+
     typename MapView<Key, Bytes>::Iterator at_;
+    const MapView<Key, Bytes>* map_;
+    const std::uint64_t* changes_;
+    std::uint64_t changes_seen_ = 0;
+    Bytes record_;
   };
   struct Range {
     Iterator first;
@@ -85,11 +109,11 @@ class Records {
   }
 
   // In the order of the keys.
-  Iterator begin() const { return Iterator(map_.begin()); }
+  Iterator begin() const { return Iterator(map_.begin(), &map_, changes_); }
   std::default_sentinel_t end() const { return {}; }
   // for (const Attempt::Reader attempt : attempts.from({job, 0})): begins at the first key that is
   // not smaller.
-  Range from(const Key& key) const { return {Iterator(map_.lower_bound(key))}; }
+  Range from(const Key& key) const { return {Iterator(map_.lower_bound(key), &map_, changes_)}; }
 
   // The same for a text of a record or a transaction.
   bool contains(const detail::TextFor<Key> auto& key) const {
@@ -101,7 +125,8 @@ class Records {
   Range from(const detail::TextFor<Key> auto& key) const { return from(detail::whole_text(key)); }
 
  protected:
-  explicit Records(const MapView<Key, Bytes>& map) : map_(map) {}
+  explicit Records(const MapView<Key, Bytes>& map, const std::uint64_t* changes = nullptr)
+      : map_(map), changes_(changes) {}
   Records(const Records&) = delete;
 
   static Key key(Reader record) { return detail::owned(std::invoke(key_of, record)); }
@@ -112,6 +137,7 @@ class Records {
 
  private:
   const MapView<Key, Bytes>& map_;
+  const std::uint64_t* const changes_;
 };
 
 template <typename Record, auto key_of>
@@ -125,11 +151,16 @@ class RecordMap final : public Records<Record, key_of>, private RecordSection {
   // to 64 bytes of [a-z0-9_]. An image is loaded by the names of its maps, so a name stays as it
   // is. A new map is empty after the load of an older image.
   RecordMap(RecordMaps& state, std::string name)
-      : Records<Record, key_of>(map_),
-        RecordSection(state, std::move(name), capnp::Schema::from<Record>()) {}
+      : Records<Record, key_of>(map_, &changes_),
+        RecordSection(state, std::move(name), capnp::Schema::from<Record>()) {
+    map_.keep_old_values();
+  }
 
   // Inserts a copy of the record, or replaces the one with the same key.
-  void put(Reader record) { map_.put(this->key(record), MessageBytes(record).bytes()); }
+  void put(Reader record) {
+    ++changes_;
+    map_.put(this->key(record), MessageBytes(record).bytes());
+  }
   // The same, but the copy is changed before it is put into the map: change(Record::Builder).
   template <std::invocable<Builder> Change>
   void put(Reader record, Change&& change) {
@@ -147,7 +178,7 @@ class RecordMap final : public Records<Record, key_of>, private RecordSection {
     put(*record, [&](Builder copy) {
       change(copy);
       const Key changed = this->key(copy.asReader());
-      if (key < changed || changed < key) map_.erase(key);
+      if (key < changed || changed < key) erase(key);
     });
     return true;
   }
@@ -157,9 +188,13 @@ class RecordMap final : public Records<Record, key_of>, private RecordSection {
   }
 
   // False when there is none.
-  bool erase(const Key& key) { return map_.erase(key); }
+  bool erase(const Key& key) {
+    ++changes_;
+    return map_.erase(key);
+  }
   bool erase(const detail::TextFor<Key> auto& key) { return erase(detail::whole_text(key)); }
   void clear() override {
+    ++changes_;
     map_.clear();
     loader_ = {};
   }
@@ -193,7 +228,10 @@ class RecordMap final : public Records<Record, key_of>, private RecordSection {
     });
   }
   Result<void> finish_load() override { return loader_.finish(map_); }
-  void reclaim(std::size_t objects_max) override { map_.reclaim(objects_max); }
+  void reclaim(std::size_t objects_max) override {
+    map_.drop_old_values();
+    map_.reclaim(objects_max);
+  }
   std::optional<RecordLookup> lookup(std::string_view text) const override {
     Key wanted{};
     if (!detail::read_key(text, wanted)) return std::nullopt;
@@ -202,6 +240,7 @@ class RecordMap final : public Records<Record, key_of>, private RecordSection {
 
   PersistentMap<Key, Bytes> map_;
   MapLoader<Key> loader_;
+  std::uint64_t changes_ = 0;
 };
 
 }  // namespace varve

@@ -37,6 +37,18 @@ class Generations {
   // Takes over an object that has left the map: freed at once, or when no view sees it.
   void retire(const void* object, std::size_t bytes, Generation born, Destroy destroy);
 
+  // From now on a value that leaves the map stays as it is, until drop_old_values().
+  void keep_old_values() { keeps_old_values_ = true; }
+  bool keeps_old_values() const { return keeps_old_values_; }
+  void retire_value(const void* value, std::size_t bytes, Generation born, Destroy destroy) {
+    if (!keeps_old_values_) return retire(value, bytes, born, destroy);
+    old_values_.push_back({value, destroy, bytes, born});
+  }
+  void drop_old_values() {
+    for (const OldValue& old : old_values_) retire(old.value, old.bytes, old.born, old.destroy);
+    old_values_.clear();
+  }
+
   // Notices released views, and frees at most `objects_max` of what no view sees any more.
   void reclaim(std::size_t objects_max) {
     if (!views_.empty() || !retired_.empty()) reclaim_seen(objects_max);
@@ -58,6 +70,12 @@ class Generations {
     std::size_t bytes;
     Generation died;
   };
+  struct OldValue {
+    const void* value;
+    Destroy destroy;
+    std::size_t bytes;
+    Generation born;
+  };
 
   void reclaim_seen(std::size_t objects_max);
   void forget_released_views();
@@ -68,6 +86,8 @@ class Generations {
   std::deque<Retired> retired_;  // in the order of `died`
   std::uint64_t copied_bytes_ = 0;
   std::uint64_t held_bytes_ = 0;
+  bool keeps_old_values_ = false;
+  std::vector<OldValue> old_values_;
 };
 
 }  // namespace varve::detail

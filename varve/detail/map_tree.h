@@ -79,7 +79,7 @@ class MapTree {
     generations_.retire(node, node_bytes<Key, Value>(node), node->born, destroy_node<Key, Value>);
   }
   void retire(const Cell* cell) {
-    generations_.retire(cell, cell->memory_bytes(), cell->born(), Cell::destroy);
+    generations_.retire_value(cell, cell->memory_bytes(), cell->born(), Cell::destroy);
   }
   std::uint32_t check_node(const Node* node, const Key*& previous) const;
 
@@ -127,7 +127,8 @@ void MapTree<Key, Value>::put(const Key& key, Value value) {
 
 template <typename Key, typename Value>
 void MapTree<Key, Value>::replace(Cell*& slot, Value value) {
-  if (!generations_.seen(slot->born()) && slot->overwrite(value)) return;
+  const bool is_unseen = !generations_.keeps_old_values() && !generations_.seen(slot->born());
+  if (is_unseen && slot->overwrite(value)) return;
   const Cell* old = std::exchange(slot, Cell::make(std::move(value), generations_.current()));
   retire(old);  // behind the new one, which may be made of its bytes
 }
