@@ -50,11 +50,18 @@ struct SaveOptions {
   Pace pace;
 };
 
+// Of a section's name and records, and not of its id.
+struct SectionDigest {
+  std::string name;
+  std::uint64_t digest = 0;
+};
+
 struct SavedImage {
   TxId txid;
   std::uint64_t bytes = 0;
   Digest digest;  // of the whole: the same state at the same position gives the same
   Digest state;   // see ImagePoint
+  std::vector<SectionDigest> sections{};  // of save(): those with records
 };
 
 struct LoadedImage {

@@ -118,7 +118,9 @@ Task<Result<SavedImage>> ImagePublisher::write(std::string name, const ImagePoin
   CO_TRY(co_await writer.write_header());
   ImageSaver saver(seams_, plan, writer, std::move(options));
   CO_TRY(co_await saver.run());
-  co_return co_await writer.finish(saver.state());
+  CO_ASSIGN_OR_RETURN(SavedImage saved, co_await writer.finish(saver.state().finish()));
+  saved.sections = saver.state().sections();
+  co_return saved;
 }
 
 Task<Result<void>> ImagePublisher::write_pieces(std::string name, ImagePieces pieces,

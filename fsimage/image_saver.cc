@@ -132,7 +132,7 @@ void ImageSaver::take(std::size_t index, Bench& bench) {
     if (!failure_) failure_ = *std::exchange(bench.error, std::nullopt);
     return;
   }
-  state_.add(plan_.sections()[part.section].id, bench.sum);
+  state_.add(plan_.sections()[part.section], bench.sum);
   if (bench.chunk) {
     part.bytes += bench.chunk->buffer.capacity();
     under_way_bytes_ += bench.chunk->buffer.capacity();

@@ -46,7 +46,7 @@ class ImageSaver final : private kj::TaskSet::ErrorHandler {
   // Writes the chunks of all sections.
   Task<Result<void>> run();
   // Of all that run() has written.
-  Digest state() const { return state_.finish(); }
+  const StateDigest& state() const { return state_; }
 
  private:
   struct Part {

@@ -27,7 +27,8 @@ Task<Result<LoadedImage>> SectionLoader::run(Workers& workers) {
 
 Result<void> SectionLoader::check_required() const {
   for (const Section& section : sections_) {
-    if (!section.info.required || consumers_.contains(section.info.id)) continue;
+    if (!section.info.required || section.records == 0 || consumers_.contains(section.info.id))
+      continue;
     const Error unknown(ErrorCode::kRefused,
                         fmt::format("section {} \"{}\" ({} records) is required, but this program "
                                     "does not know it; use the program that "

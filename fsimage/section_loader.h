@@ -1,7 +1,7 @@
 // Loads the sections of an image into the consumers that a state machine declares.
 //
 // Threads: the event loop's; consumers run on the workers.
-// Errors:  kRefused when a required section has no consumer.
+// Errors:  kRefused when a required section has records and no consumer.
 #pragma once
 
 #include <functional>

@@ -1,5 +1,6 @@
 #include "fsimage/state_digest.h"
 
+#include <mutex>
 #include <utility>
 #include <vector>
 
@@ -7,6 +8,7 @@
 #include "base/result.h"
 #include "fsimage/image_saver.h"
 #include "fsimage/image_writer.h"
+#include "fsimage/own_sections.h"
 #include "fsimage/section_plan.h"
 
 namespace varve {
@@ -34,24 +36,29 @@ class NoFile final : public File {
   const std::string path_ = "the digest of a state";
 };
 
+void add_record(StateDigest::Sum& sum, Bytes record) {
+  const Digest digest = digest_of(record);
+  ++sum.records;
+  sum.low += digest.low;
+  sum.high += digest.high;
+}
+
 }  // namespace
 
 StateDigest::Sum StateDigest::sum_of(Bytes records) {
   Sum sum;
   while (!records.empty()) {
     const std::uint64_t length = load_as<std::uint64_t>(records);
-    const Digest record = digest_of(records.subspan(8, length));
-    ++sum.records;
-    sum.low += record.low;
-    sum.high += record.high;
+    add_record(sum, records.subspan(8, length));
     records = records.subspan(record_space(length));
   }
   return sum;
 }
 
-void StateDigest::add(std::uint32_t section, const Sum& chunk) {
-  if (chunk.records == 0) return;
-  Sum& sum = sections_[section];
+void StateDigest::add(const SectionInfo& section, const Sum& chunk) {
+  if (chunk.records == 0 || is_own_section(section.name)) return;
+  names_.try_emplace(section.id, section.name);
+  Sum& sum = sections_[section.id];
   sum.records += chunk.records;
   sum.low += chunk.low;
   sum.high += chunk.high;
@@ -67,7 +74,17 @@ Digest StateDigest::finish() const {
   return all.finish();
 }
 
-Task<Result<Digest>> digest_state(Seams seams, std::function<void(ImageSink&)> declare, Pace pace) {
+std::vector<SectionDigest> StateDigest::sections() const {
+  std::vector<SectionDigest> all;
+  for (const auto& [id, sum] : sections_) {
+    const std::string& name = names_.at(id);
+    all.push_back({name, keyed_digest_of(bytes_of(sum), digest_of(as_bytes(name)).low)});
+  }
+  return all;
+}
+
+Task<Result<StateDigest>> digest_state(Seams seams, std::function<void(ImageSink&)> declare,
+                                       Pace pace) {
   SectionPlan plan;
   declare(plan);
   CO_TRY(plan.check());
@@ -78,6 +95,26 @@ Task<Result<Digest>> digest_state(Seams seams, std::function<void(ImageSink&)> d
   ImageSaver saver(seams, plan, writer, options);
   CO_TRY(co_await saver.run());
   co_return saver.state();
+}
+
+Task<Result<StateDigest>> digest_image(ImageDirectory& images, TxId txid) {
+  StateDigest state;
+  std::mutex mutex;
+  const std::function<Result<void>(ImageSource&)> declare = [&](ImageSource& source) {
+    for (const ImageSource::Section& section : source.sections())
+      source.consume(section.info.id,
+                     [&, info = section.info](std::uint32_t, const RecordView& records) {
+                       StateDigest::Sum sum;
+                       for (std::size_t i = 0; i < records.count(); ++i)
+                         add_record(sum, records.record(i));
+                       const std::lock_guard lock(mutex);
+                       state.add(info, sum);
+                       return ok();
+                     });
+    return ok();
+  };
+  CO_TRY(co_await images.load(txid, declare));
+  co_return state;
 }
 
 }  // namespace varve

@@ -7,6 +7,8 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <string>
+#include <vector>
 
 #include "base/seams.h"
 #include "base/task.h"
@@ -25,14 +27,20 @@ class StateDigest {
   // Of the records of one chunk, as they stand in it before compression. They must be well formed.
   static Sum sum_of(Bytes records);
 
-  void add(std::uint32_t section, const Sum& chunk);
+  void add(const SectionInfo& section, const Sum& chunk);
   Digest finish() const;
+  // Equal also for two programs that give their sections other ids.
+  std::vector<SectionDigest> sections() const;
 
  private:
   std::map<std::uint32_t, Sum> sections_;  // that have records
+  std::map<std::uint32_t, std::string> names_;
 };
 
 // Of the state that `declare` gives. It costs what an image costs, without compression and disk.
-Task<Result<Digest>> digest_state(Seams seams, std::function<void(ImageSink&)> declare, Pace pace);
+Task<Result<StateDigest>> digest_state(Seams seams, std::function<void(ImageSink&)> declare,
+                                       Pace pace);
+// Of the state in an image. It reads the whole image.
+Task<Result<StateDigest>> digest_image(ImageDirectory& images, TxId txid);
 
 }  // namespace varve

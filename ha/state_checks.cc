@@ -1,7 +1,9 @@
 #include "ha/state_checks.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "base/check.h"
@@ -32,9 +34,7 @@ Task<void> StateChecks::check(bool makes_image, FrozenState frozen, ImageDirecto
   const TxId txid = frozen.point.position.txid;
   // Not before: begin() may run within the loop that applies.
   co_await seams_.clock.after(std::chrono::nanoseconds(0));
-  auto making = makes_image ? save(std::move(frozen), images)
-                            : digest_state(seams_, std::move(frozen.declare),
-                                           beside_log(seams_.clock, progress_));
+  auto making = makes_image ? save(std::move(frozen), images) : digest(std::move(frozen));
   const auto state = co_await kj::mv(making);
   own_.pending = TxId{0};
   if (!state) {
@@ -43,11 +43,21 @@ Task<void> StateChecks::check(bool makes_image, FrozenState frozen, ImageDirecto
     co_return;
   }
   own_.txid = txid;
-  own_.state = *state;
+  own_.state = state->state;
+  own_.sections = sections_to_tell(state->sections);
+  sections_ = state->sections;
   checked_at_ = seams_.clock.now();
 }
 
-Task<Result<Digest>> StateChecks::save(FrozenState frozen, ImageDirectory& images) {
+// What save() would return, without an image.
+Task<Result<SavedImage>> StateChecks::digest(FrozenState frozen) {
+  Pace pace = beside_log(seams_.clock, progress_);
+  CO_ASSIGN_OR_RETURN(const StateDigest state,
+                      co_await digest_state(seams_, std::move(frozen.declare), std::move(pace)));
+  co_return SavedImage{.state = state.finish(), .sections = state.sections()};
+}
+
+Task<Result<SavedImage>> StateChecks::save(FrozenState frozen, ImageDirectory& images) {
   SaveOptions options{.chunk_bytes = options_.chunk_bytes,
                       .pace = beside_log(seams_.clock, progress_)};
   CO_ASSIGN_OR_RETURN(
@@ -55,12 +65,12 @@ Task<Result<Digest>> StateChecks::save(FrozenState frozen, ImageDirectory& image
       co_await images.save(std::move(frozen.point), std::move(frozen.declare), std::move(options)));
   const auto kept = co_await images.retain(options_.images_kept);
   if (!kept) seams_.log(LogLevel::kWarning, kept.error().within("removing old images").text());
-  co_return saved.state;
+  co_return saved;
 }
 
 bool StateChecks::compare(const std::vector<wire::ReplicaInfo>& others, bool leads) {
   if (own_.txid.value == 0 || doubt_) return false;
-  const StateVotes votes = count_votes(own_.txid, own_.state, others);
+  const StateVotes votes = count_votes(own_.txid, own_.state, others, own_.sections);
   disputed_ = votes.other > votes.same;
   const bool is_open =
       !all_have_voted(own_.txid, others) && seams_.clock.now() - checked_at_ < kVotingTime;
@@ -76,12 +86,13 @@ bool StateChecks::compare(const std::vector<wire::ReplicaInfo>& others, bool lea
   if (votes.other == 0) return false;
   const bool wrong = is_outvoted(own_, leads, others);
   Error difference(ErrorCode::kDamaged,
-                   fmt::format("at transaction {} this replica's state is not that of {} other{}",
-                               own_.txid.value, votes.other, votes.other == 1 ? "" : "s"));
+                   fmt::format("at transaction {} this replica's state is not that of {} other{}{}",
+                               own_.txid.value, votes.other, votes.other == 1 ? "" : "s",
+                               differing_sections(others)));
   if (std::exchange(said_, own_.txid) != own_.txid)
     seams_.log(LogLevel::kError,
                fmt::format("{}: the memory of a machine is damaged, or apply() depends on more "
-                           "than the transactions",
+                           "than the transactions, or it has changed without a new version",
                            difference.text()));
   if (!wrong) return false;
   if (remakes_ == kRemakesMax) {
@@ -90,6 +101,20 @@ bool StateChecks::compare(const std::vector<wire::ReplicaInfo>& others, bool lea
   }
   doubt_ = std::move(difference);
   return true;
+}
+
+// " (in accounts, loans)"; empty: nobody says which.
+std::string StateChecks::differing_sections(const std::vector<wire::ReplicaInfo>& others) const {
+  std::vector<std::string_view> names;
+  for (const SectionDigest& section : sections_) {
+    const auto lacks_it = [&](const wire::ReplicaInfo& other) {
+      const wire::CheckedState& said = other.checked;
+      return said.txid == own_.txid && !said.sections.empty() &&
+             std::ranges::count(said.sections, section.digest) == 0;
+    };
+    if (std::ranges::any_of(others, lacks_it)) names.push_back(section.name);
+  }
+  return names.empty() ? "" : fmt::format(" (in {})", fmt::join(names, ", "));
 }
 
 Task<Result<void>> StateChecks::confirm() {

@@ -64,12 +64,15 @@ class StateChecks {
 
  private:
   Task<void> check(bool makes_image, FrozenState frozen, ImageDirectory& images);
-  Task<Result<Digest>> save(FrozenState frozen, ImageDirectory& images);
+  Task<Result<SavedImage>> digest(FrozenState frozen);
+  Task<Result<SavedImage>> save(FrozenState frozen, ImageDirectory& images);
+  std::string differing_sections(const std::vector<wire::ReplicaInfo>& others) const;
 
   Seams seams_;
   const StateChecksOptions options_;
   const std::function<std::uint64_t()> progress_;
   wire::CheckedState own_;
+  std::vector<SectionDigest> sections_;  // of that
   std::optional<Error> doubt_;
   std::optional<Error> contradiction_;
   TxId agreed_;

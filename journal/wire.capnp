@@ -73,6 +73,7 @@ struct Replica @0x9082e991caacc623 {
   toldUs @19 :UInt64;           # when it said this, by a monotonic clock of its own
   votersReached @20 :UInt64;    # the voters that answer its large messages now: a bit for each, in the order of the configuration
   arbiter @21 :ArbiterView;     # absent: it has no arbiter
+  checkedSections @22 :List(UInt64);  # beside checkedState: a digest for each section with records, ascending
 }
 
 # What one replica has found at its arbiter.

@@ -45,10 +45,13 @@ std::shared_ptr<const StateView> RecordMaps::freeze() {
 void RecordMaps::save(std::shared_ptr<const StateView> view, ImageSink& sink) const {
   const auto& frozen = dynamic_cast<const FrozenMaps&>(*view);
   for (std::size_t i = 0; i < maps_.size(); i++) {
-    sink.add_section({.id = static_cast<std::uint32_t>(i + 1),
-                      .name = maps_[i]->name(),
-                      .record_type = maps_[i]->type().getProto().getId()},
-                     frozen.sections.at(i)->parts());
+    std::vector<RecordProducer> parts = frozen.sections.at(i)->parts();
+    // A program with Varve 0.2.0 refuses a required section that it lacks, also an empty one.
+    SectionInfo info{.id = static_cast<std::uint32_t>(i + 1),
+                     .name = maps_[i]->name(),
+                     .record_type = maps_[i]->type().getProto().getId(),
+                     .required = !parts.empty()};
+    sink.add_section(std::move(info), std::move(parts));
   }
 }
 

@@ -73,8 +73,8 @@ class ImageSource {
   virtual ~ImageSource() = default;
   virtual TxId txid() const = 0;
   virtual const std::vector<Section>& sections() const = 0;
-  // Declares the consumer of a section's chunks. Without a consumer, a required section makes the
-  // load fail, and another one is skipped.
+  // Declares the consumer of a section's chunks. Without a consumer, a required section with
+  // records makes the load fail, and another one is skipped.
   virtual void consume(std::uint32_t section_id, ChunkConsumer consumer) = 0;
 };
 

@@ -6,6 +6,7 @@
 
 #include "base/result.h"
 #include "fsimage/image_pace.h"
+#include "fsimage/state_digest.h"
 #include "journal/kinds/cached_images.h"
 #include "journal/wire/state_votes.h"
 
@@ -56,7 +57,7 @@ class StoreAsHolder final : public ImageHolders {
     if (!stored.empty() && stored.front().position.txid >= txid) co_return ok();
     if (point.lineage != journal_.lineage())
       co_return fail(ErrorCode::kForeign, "it is of another lineage");
-    CO_TRY(co_await hear_votes(txid, point.state));
+    CO_TRY(co_await hear_votes(from, txid, point.state));
     // A crash may have left a surplus, which takes the space of the new image.
     if (has_surplus_) CO_TRY(co_await images_.retain(options_.images_kept));
     const Pace pace = beside_log(seams_.clock, [this] { return journal_.status().last.value; });
@@ -68,7 +69,7 @@ class StoreAsHolder final : public ImageHolders {
   }
 
   // A store cannot set a disputed image aside, as a node does. So a standby keeps it back (R42).
-  Task<Result<void>> hear_votes(TxId txid, Digest state) {
+  Task<Result<void>> hear_votes(ImageDirectory& from, TxId txid, Digest state) {
     if (!others_) co_return ok();
     const auto leads = [](const wire::ReplicaInfo& replica) {
       return replica.role == wire::ReplicaRole::kActive;
@@ -83,7 +84,12 @@ class StoreAsHolder final : public ImageHolders {
       co_await seams_.clock.after(kVotesLookInterval);
       others = others_();
     }
-    const StateVotes votes = count_votes(txid, state, others);
+    std::vector<std::uint64_t> sections;
+    if (count_votes(txid, state, others).other > 0) {  // perhaps only their ids differ
+      CO_ASSIGN_OR_RETURN(const StateDigest own, co_await digest_image(from, txid));
+      sections = sections_to_tell(own.sections());
+    }
+    const StateVotes votes = count_votes(txid, state, others, std::move(sections));
     if (votes.other > votes.same) disputed_ = txid;
     if (disputed_ == txid) co_return fail(ErrorCode::kBusy, "another replica has another state");
     co_return ok();

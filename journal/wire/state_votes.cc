@@ -1,7 +1,7 @@
 #include "journal/wire/state_votes.h"
 
 #include <algorithm>
-#include <map>
+#include <tuple>
 #include <utility>
 
 namespace varve {
@@ -9,6 +9,10 @@ namespace {
 
 // More than a node keeps images, because a mark may bring none.
 constexpr std::ptrdiff_t kEarlierVotesMax = 4;
+
+bool is_same_state(const wire::CheckedState& a, const wire::CheckedState& b) {
+  return a.state == b.state || (!a.sections.empty() && a.sections == b.sections);
+}
 
 }  // namespace
 
@@ -20,33 +24,39 @@ bool all_have_voted(TxId txid, const std::vector<wire::ReplicaInfo>& all) {
   });
 }
 
-StateVotes count_votes(TxId txid, const Digest& state, const std::vector<wire::ReplicaInfo>& all) {
-  StateVotes votes;
-  std::map<std::pair<std::uint64_t, std::uint64_t>, StateVotes> others;
+StateVotes count_votes(TxId txid, const Digest& state, const std::vector<wire::ReplicaInfo>& all,
+                       std::vector<std::uint64_t> sections) {
+  std::vector<const wire::CheckedState*> said;
   for (const wire::ReplicaInfo& replica : all) {
-    const wire::CheckedState& said = replica.checked;
-    if (said.txid != txid) continue;
-    if (said.state == state) {
-      ++votes.same;
-      continue;
-    }
-    StateVotes& group = others[{said.state.high, said.state.low}];
-    ++group.other;
-    group.other_made_anew |= said.made_anew;
+    if (replica.checked.txid != txid) continue;
+    said.push_back(&replica.checked);
+    if (sections.empty() && replica.checked.state == state) sections = replica.checked.sections;
   }
-  for (const auto& [digest, group] : others)
-    if (std::pair(group.other, group.other_made_anew) >
-        std::pair(votes.other, votes.other_made_anew)) {
-      votes.other = group.other;
-      votes.other_made_anew = group.other_made_anew;
-    }
+  const wire::CheckedState own{.txid = txid, .state = state, .sections = std::move(sections)};
+  StateVotes votes;
+  votes.same = std::erase_if(said, [&](const auto* one) { return is_same_state(*one, own); });
+  for (const wire::CheckedState* one : said) {
+    std::pair<std::size_t, bool> group{0, false};
+    for (const wire::CheckedState* other : said)
+      if (is_same_state(*one, *other)) group = {group.first + 1, group.second || other->made_anew};
+    if (group > std::pair(votes.other, votes.other_made_anew))
+      std::tie(votes.other, votes.other_made_anew) = group;
+  }
   return votes;
+}
+
+std::vector<std::uint64_t> sections_to_tell(const std::vector<SectionDigest>& sections) {
+  std::vector<std::uint64_t> digests;
+  if (sections.size() > wire::kCheckedSectionsMax) return digests;
+  for (const SectionDigest& section : sections) digests.push_back(section.digest);
+  std::ranges::sort(digests);
+  return digests;
 }
 
 bool is_outvoted(const wire::CheckedState& own, bool leads,
                  const std::vector<wire::ReplicaInfo>& others) {
   if (own.txid.value == 0) return false;
-  const StateVotes votes = count_votes(own.txid, own.state, others);
+  const StateVotes votes = count_votes(own.txid, own.state, others, own.sections);
   const std::size_t same = votes.same + 1;
   if (votes.other != same) return votes.other > same;
   // Two that contradict each other: the state that was made anew is right. Else the standby makes
@@ -67,7 +77,7 @@ std::vector<wire::ReplicaInfo> with_earlier_votes(std::vector<wire::ReplicaInfo>
     wire::ReplicaInfo vote;
     vote.id = said.id;
     vote.role = wire::ReplicaRole::kUnfit;  // so nobody waits for a later vote of this entry
-    vote.checked = {.txid = mark, .state = said.checked.state};
+    vote.checked = {.txid = mark, .state = said.checked.state, .sections = said.checked.sections};
     now.push_back(std::move(vote));
   }
   return now;

@@ -6,6 +6,7 @@
 #include <cstddef>
 #include <vector>
 
+#include "fsimage/image_directory.h"
 #include "journal/wire/wire.h"
 
 namespace varve {
@@ -18,7 +19,12 @@ struct StateVotes {
 };
 // No replica that could still say something of the state at that transaction is missing.
 bool all_have_voted(TxId txid, const std::vector<wire::ReplicaInfo>& all);
-StateVotes count_votes(TxId txid, const Digest& state, const std::vector<wire::ReplicaInfo>& all);
+// Two programs with the same maps in another order have other digests, and the same `sections`.
+// Without these, those of a replica with that digest count.
+StateVotes count_votes(TxId txid, const Digest& state, const std::vector<wire::ReplicaInfo>& all,
+                       std::vector<std::uint64_t> sections = {});
+// For wire::CheckedState::sections.
+std::vector<std::uint64_t> sections_to_tell(const std::vector<SectionDigest>& sections);
 
 // Whether a replica that says `own` must make its state anew. `others` are without it.
 bool is_outvoted(const wire::CheckedState& own, bool leads,

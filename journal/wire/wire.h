@@ -26,6 +26,7 @@ inline constexpr std::size_t kPositionsMax = 1024;
 inline constexpr std::size_t kSegmentsMax = 16384;  // of a longer list the newest are sent
 inline constexpr std::size_t kImagesMax = 16;       // the same
 inline constexpr std::size_t kReplicasMax = 256;
+inline constexpr std::size_t kCheckedSectionsMax = 256;
 // Of the texts of a replica; what is longer is cut.
 inline constexpr std::size_t kReplicaTextMax = 255;
 inline constexpr std::size_t kReplicaProblemMax = 1000;
@@ -95,6 +96,8 @@ struct CheckedState {
   // It differed from that of others, and was then made anew from the log.
   bool made_anew = false;
   TxId pending;  // the mark at which it is busy with the digest or the image; 0: at none
+  // The same state by SectionDigest, ascending. Empty: it does not say.
+  std::vector<std::uint64_t> sections{};
 
   bool operator==(const CheckedState&) const = default;
 };

@@ -228,6 +228,8 @@ void put(schema::Replica::Builder out, const ReplicaInfo& replica) {
   out.setRoundTripMaxUs(static_cast<std::uint32_t>(replica.reach.worst.count()));
   out.setVotersReached(replica.reach.voters);
   out.setToldUs(replica.told_us);
+  if (const std::vector<std::uint64_t>& sections = replica.checked.sections; !sections.empty())
+    out.setCheckedSections(kj::arrayPtr(sections.data(), sections.size()));
   if (replica.arbiter.state != ArbiterState::kNone) put_arbiter(out.initArbiter(), replica.arbiter);
 }
 ReplicaInfo get(schema::Replica::Reader in) {
@@ -249,6 +251,9 @@ ReplicaInfo get(schema::Replica::Reader in) {
   replica.released = in.getReleased();
   replica.checked = {TxId{in.getChecked()}, get_digest(in.getCheckedState()), in.getMadeAnew(),
                      TxId{in.getBeingChecked()}};
+  if (in.getCheckedSections().size() <= kCheckedSectionsMax)
+    for (const std::uint64_t section : in.getCheckedSections())
+      replica.checked.sections.push_back(section);
   replica.level = in.getLevel();
   replica.reach = {std::chrono::microseconds(in.getRoundTripUs()),
                    std::chrono::microseconds(in.getRoundTripMaxUs()), in.getVotersReached()};

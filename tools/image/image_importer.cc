@@ -113,7 +113,7 @@ class ImageImporter final : public Importer {
   Task<Result<void>> write_chunk() {
     if (!chunk_) co_return ok();
     const SectionInfo& section = sections_[*section_];
-    state_.add(section.id, StateDigest::sum_of(chunk_->raw()));
+    state_.add(section, StateDigest::sum_of(chunk_->raw()));
     std::vector<ImageWriter::Placed> placed;
     placed.push_back({*section_, encoder_.encode(*chunk_, section.compress)});
     chunk_.reset();
