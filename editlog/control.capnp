@@ -27,6 +27,11 @@ struct CheckpointMark @0xc40a7be91f62d385 {
   maker @0 :Text;                # the replica that makes an image of its state as of this record; every replica tells its digest
 }
 
+struct ProgramVersion @0xe9b2745d03c6f1a8 {  # level 4
+  version @0 :UInt32;            # of the user's program: its rules hold for the transactions after this record
+  before @1 :UInt32;             # the version until here; 0: the log has no transaction yet
+}
+
 struct Configuration @0xf7b8d2e3a4c51933 {
   txid @0 :UInt64;               # of the record; 0: made at format
   members @1 :List(Member);

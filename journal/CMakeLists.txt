@@ -151,6 +151,7 @@ varve_library(journal
     quorum/election_aids.cc
     quorum/node_probe.cc
     kinds/history_copy.cc
+    quorum/level_raise.cc
     kinds/image_search.cc
     kinds/kind_status.cc
     kinds/running_backup.cc

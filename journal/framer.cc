@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "editlog/format/control.h"
 
 namespace varve {
 
@@ -17,10 +18,19 @@ Framer::Framer(const Clock& clock, Reign reign, RollPolicy roll, std::uint64_t s
 void Framer::continue_behind(const LogPosition& end, std::optional<Segment> segment) {
   end_ = end;
   segment_ = segment;
+  if (end.txid < schema_since_) schema_is_new_ = true;  // that frame was taken back
+}
+
+void Framer::set_schema(const SchemaInfo& schema) {
+  const Result<SegmentStart> start = decode_segment_start(as_bytes(segment_start_));
+  CHECK(start, end_.txid.value);
+  segment_start_ = encode(
+      SegmentStart{schema.compiled, schema.transaction_type, schema.name, start->configuration});
+  schema_is_new_ = true;
 }
 
 bool Framer::must_roll(std::uint64_t frame_bytes) const {
-  if (!segment_) return true;
+  if (!segment_ || schema_is_new_) return true;
   // It holds nothing but its SegmentStart: rolling would leave an empty segment. A frame that does
   // not fit makes the log put this segment into a larger file.
   if (segment_->transactions <= 1) return false;
@@ -33,6 +43,7 @@ bool Framer::must_roll(std::uint64_t frame_bytes) const {
 FramePtr Framer::open_segment_for(std::uint64_t body_bytes, TxId committed) {
   if (!must_roll(round_up(sizeof(FrameHeader) + body_bytes, kSectorBytes))) return nullptr;
   roll_asked_ = false;
+  if (std::exchange(schema_is_new_, false)) schema_since_ = end_.txid.next();
   segment_ = Segment{segment_space_, 0};
   segment_opened_ = clock_.now();
   FrameBuilder start(transaction_space(segment_start_.size()));

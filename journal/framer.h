@@ -13,6 +13,7 @@
 #include "base/clock.h"
 #include "editlog/format/frame.h"
 #include "journal/roll_policy.h"
+#include "varve/state_machine.h"
 #include "varve/types.h"
 
 namespace varve {
@@ -38,6 +39,8 @@ class Framer {
   void continue_behind(const LogPosition& end, std::optional<Segment> segment);
   // The body of each SegmentStart from now on (control.capnp).
   void set_segment_start(std::string body) { segment_start_ = std::move(body); }
+  // Puts another schema into that body. No frame goes into a segment with the old one any more.
+  void set_schema(const SchemaInfo& schema);
   // The next frame opens a new segment.
   void roll() { roll_asked_ = true; }
 
@@ -61,6 +64,8 @@ class Framer {
   std::optional<Segment> segment_;
   std::chrono::nanoseconds segment_opened_;
   bool roll_asked_ = false;
+  bool schema_is_new_ = false;
+  TxId schema_since_;  // the SegmentStart that brought the last new one
 };
 
 }  // namespace varve

@@ -122,6 +122,13 @@ Result<CheckpointMark> value_of(schema::CheckpointMark::Reader reader) {
   return CheckpointMark{text_of(reader.getMaker())};
 }
 
+Result<ProgramVersion> value_of(schema::ProgramVersion::Reader reader) {
+  if (reader.getVersion() <= reader.getBefore())
+    return fail(ErrorCode::kDamaged, fmt::format("version {} is not above version {}",
+                                                 reader.getVersion(), reader.getBefore()));
+  return ProgramVersion{reader.getVersion(), reader.getBefore()};
+}
+
 // One message of type Schema in canonical form: a single segment, no segment table, nothing behind
 // it.
 template <typename Schema, typename Value>
@@ -214,6 +221,14 @@ std::string encode(const CheckpointMark& mark) {
   return canonical(builder.asReader());
 }
 
+std::string encode(const ProgramVersion& version) {
+  capnp::MallocMessageBuilder message;
+  auto builder = message.initRoot<schema::ProgramVersion>();
+  builder.setVersion(version.version);
+  builder.setBefore(version.before);
+  return canonical(builder.asReader());
+}
+
 Result<Configuration> decode_configuration(Bytes bytes) {
   return decode<schema::Configuration, Configuration>(bytes, "configuration");
 }
@@ -228,6 +243,9 @@ Result<Skip> decode_skip(Bytes bytes) {
 }
 Result<CheckpointMark> decode_checkpoint_mark(Bytes bytes) {
   return decode<schema::CheckpointMark, CheckpointMark>(bytes, "checkpoint mark");
+}
+Result<ProgramVersion> decode_program_version(Bytes bytes) {
+  return decode<schema::ProgramVersion, ProgramVersion>(bytes, "program version");
 }
 
 }  // namespace varve

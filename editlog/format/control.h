@@ -73,12 +73,20 @@ struct CheckpointMark {
   bool operator==(const CheckpointMark&) const = default;
 };
 
+// The transactions after this record are applied by the rules of this version (R84). Needs level 4.
+struct ProgramVersion {
+  std::uint32_t version = 1;
+  std::uint32_t before = 0;  // 0: the log has no transaction yet
+  bool operator==(const ProgramVersion&) const = default;
+};
+
 // The same value gives the same bytes, a multiple of 8 of them.
 std::string encode(const Configuration& configuration);
 std::string encode(const SegmentStart& start);
 std::string encode(const EpochStart& start);
 std::string encode(const Skip& skip);
 std::string encode(const CheckpointMark& mark);
+std::string encode(const ProgramVersion& version);
 
 // kDamaged when the bytes are not one canonical message, or have an unknown role. Fields of a later
 // version are ignored. `bytes` need not be aligned.
@@ -87,5 +95,6 @@ Result<SegmentStart> decode_segment_start(Bytes bytes);
 Result<EpochStart> decode_epoch_start(Bytes bytes);
 Result<Skip> decode_skip(Bytes bytes);
 Result<CheckpointMark> decode_checkpoint_mark(Bytes bytes);
+Result<ProgramVersion> decode_program_version(Bytes bytes);
 
 }  // namespace varve

@@ -33,6 +33,7 @@ enum class FrameKind : std::uint8_t {
   kConfiguration = 4,   // a new configuration (control.capnp)
   kSkip = 5,            // a transaction that no replica applies (control.capnp)
   kCheckpointMark = 6,  // where all replicas compare their states (control.capnp)
+  kProgramVersion = 7,  // level 4: the user's program changes its rules (control.capnp)
 };
 
 inline constexpr std::uint8_t kFrameFlagRoll = 1;         // opens a new segment

@@ -15,6 +15,8 @@ namespace varve {
 
 // A log that has named a ballot has at least this level (docs/internals/protocol.md, R66).
 inline constexpr std::uint32_t kBallotLevel = 3;
+// The same for a quorum's log with a version of the user's program (R85).
+inline constexpr std::uint32_t kProgramLevel = 4;
 
 // The highest that this version reads.
 std::uint32_t newest_level();

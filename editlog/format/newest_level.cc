@@ -4,7 +4,7 @@
 namespace varve {
 
 std::uint32_t newest_level() {
-  return 3;
+  return 4;
 }
 
 }  // namespace varve

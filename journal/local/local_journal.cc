@@ -90,11 +90,11 @@ Task<Result<kj::Own<JournalWriter>>> LocalJournal::do_become_writer(WriterClaim 
 
   auto configuration = decode_configuration(as_bytes(configuration_));
   if (!configuration) co_return fail(configuration.error());
-  const SegmentStart segment_start{std::move(claim.schema.compiled), claim.schema.transaction_type,
-                                   std::move(claim.schema.name), *configuration};
+  const SegmentStart segment_start{claim.schema.compiled, claim.schema.transaction_type,
+                                   claim.schema.name, *configuration};
   auto writer = kj::heap<LocalWriter>(seams_, *log_, roll_, epoch, encode(segment_start));
   CO_ASSIGN_OR_RETURN(const bool other_schema, co_await has_other_schema(*log_, segment_start));
-  if (other_schema) writer->roll();
+  if (other_schema) writer->set_schema(claim.schema);
   std::string epoch_start =
       encode(EpochStart{writer_id, std::move(claim.name), std::move(claim.host)});
   auto started = co_await writer->append_control(FrameKind::kEpochStart, std::move(epoch_start));

@@ -51,6 +51,7 @@ class LocalWriter final : public JournalWriter {
   // Only one process has the directory. In a shared one nobody can tell.
   std::shared_ptr<const ReignHold> hold() const override { return hold_; }
   void roll() override { framer_.roll(); }
+  void set_schema(const SchemaInfo& schema) override { framer_.set_schema(schema); }
   kj::Promise<Result<void>> close() override;
 
  private:

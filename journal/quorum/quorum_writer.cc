@@ -15,6 +15,7 @@
 #include "journal/outcome.h"
 #include "journal/quorum/commit_rule.h"
 #include "journal/quorum/election_aids.h"
+#include "journal/quorum/level_raise.h"
 
 namespace varve {
 namespace {
@@ -154,6 +155,10 @@ void QuorumWriter::adopt(Configuration next) {
   introduction_.configuration = encode(next);
   members_.adopt(std::move(next));
   on_heard();  // by the voters of this configuration, before any of them knows it
+}
+
+kj::Promise<Result<void>> QuorumWriter::need_level(std::uint32_t level, bool force) {
+  return raise_level_for_record(seams_.clock, members_, changes_, level, force);
 }
 
 // --- Committing ---

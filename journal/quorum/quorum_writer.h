@@ -75,6 +75,11 @@ class QuorumWriter final : public JournalWriter, private ReplicatedLog, private 
   kj::Promise<Error> when_over() override { return over_promise_.addBranch(); }
   std::shared_ptr<const ReignHold> hold() const override { return hold_; }
   void roll() override { framer_.roll(); }
+  void set_schema(const SchemaInfo& schema) override {
+    schema_ = schema;
+    framer_.set_schema(schema);
+  }
+  kj::Promise<Result<void>> need_level(std::uint32_t level, bool force) override;
   kj::Promise<Result<void>> close() override { return do_close(); }
 
   // See ConfigurationChanges.
@@ -146,7 +151,7 @@ class QuorumWriter final : public JournalWriter, private ReplicatedLog, private 
   Seams seams_;
   const JournalIdentity journal_;
   wire::OpenAppend introduction_;
-  const SchemaInfo schema_;
+  SchemaInfo schema_;
   const QuorumWriterOptions options_;
   const TxId first_own_;  // the first txid of this epoch
   Framer framer_;

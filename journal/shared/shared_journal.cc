@@ -82,13 +82,13 @@ Task<Result<kj::Own<JournalWriter>>> SharedJournal::do_become_writer(WriterClaim
   // A move or a restore may have brought a level and a lease along.
   auto configuration = decode_configuration(as_bytes(owner->log().configuration().bytes));
   if (!configuration) co_return fail(configuration.error());
-  const SegmentStart segment_start{std::move(claim.schema.compiled), claim.schema.transaction_type,
-                                   std::move(claim.schema.name), *configuration};
+  const SegmentStart segment_start{claim.schema.compiled, claim.schema.transaction_type,
+                                   claim.schema.name, *configuration};
   auto writer = kj::heap<SharedWriter>(seams_, owner, roll_, encode(segment_start));
   // The end of the epoch before may have been copied into a segment that is still in progress.
   CO_ASSIGN_OR_RETURN(const bool other_schema,
                       co_await has_other_schema(owner->log(), segment_start));
-  if (other_schema) writer->roll();
+  if (other_schema) writer->set_schema(claim.schema);
   std::string epoch_start =
       encode(EpochStart{writer_id, std::move(claim.name), std::move(claim.host)});
   auto begun = co_await writer->begin(std::move(epoch_start));

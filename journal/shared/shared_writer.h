@@ -32,6 +32,7 @@ class SharedWriter final : public JournalWriter {
   kj::Promise<Error> when_over() override { return reign_->when_over(); }
   std::shared_ptr<const ReignHold> hold() const override { return reign_->hold(); }
   void roll() override { writer_.roll(); }
+  void set_schema(const SchemaInfo& schema) override { writer_.set_schema(schema); }
   kj::Promise<Result<void>> close() override;
 
   // Appends the EpochStart. When it resolves the reign has begun, and readers can know it.

@@ -46,6 +46,10 @@ class StoredWriter final : public JournalWriter {
   kj::Promise<Error> when_over() override;
   std::shared_ptr<const ReignHold> hold() const override { return hold_.hold(); }
   void roll() override { framer_.roll(); }
+  void set_schema(const SchemaInfo& schema) override {
+    segment_start_ = {schema.compiled, schema.transaction_type, schema.name, {}};
+    framer_.set_schema(schema);
+  }
   kj::Promise<Result<void>> close() override { return finish(); }
 
  private:

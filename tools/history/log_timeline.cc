@@ -105,6 +105,9 @@ void LogTimeline::add_control(const FrameHeader& header, Bytes record) {
   } else if (kind == FrameKind::kCheckpointMark) {
     if (const auto mark = decode_checkpoint_mark(record))
       event(fmt::format("The replicas compare their states, and {} makes an image.", mark->maker));
+  } else if (kind == FrameKind::kProgramVersion) {
+    if (const auto version = decode_program_version(record))
+      event(fmt::format("The rules of version {} of the program hold.", version->version));
   }
 }
 

@@ -21,7 +21,8 @@ Task<Result<bool>> is_undamaged(File& file, SegmentPlace place) {
 
 void note_damaged_frame(const FrameHeader& header, SegmentRemains& found) {
   found.traces.push_back(header.position());
-  if (header.frame_kind() != FrameKind::kData && header.frame_kind() != FrameKind::kSkip)
+  const FrameKind kind = header.frame_kind();
+  if (kind != FrameKind::kData && kind != FrameKind::kSkip && kind != FrameKind::kProgramVersion)
     found.idle.push_back(header.first());
 }
 

@@ -66,6 +66,13 @@ void print(const CheckpointMark& mark, JsonWriter& json) {
   json.end_object();
 }
 
+void print(const ProgramVersion& version, JsonWriter& json) {
+  json.begin_object();
+  json.field("version", version.version);
+  json.field("before", version.before);
+  json.end_object();
+}
+
 template <typename T>
 void print_or_bytes(const Result<T>& decoded, Bytes transaction, JsonWriter& json) {
   if (decoded) {
@@ -91,6 +98,8 @@ std::string_view kind_name(FrameKind kind) {
       return "skip";
     case FrameKind::kCheckpointMark:
       return "checkpoint_mark";
+    case FrameKind::kProgramVersion:
+      return "program_version";
   }
   return "unknown";
 }
@@ -107,6 +116,8 @@ void print_control(FrameKind kind, Bytes transaction, JsonWriter& json) {
       return print_or_bytes(decode_skip(transaction), transaction, json);
     case FrameKind::kCheckpointMark:
       return print_or_bytes(decode_checkpoint_mark(transaction), transaction, json);
+    case FrameKind::kProgramVersion:
+      return print_or_bytes(decode_program_version(transaction), transaction, json);
     case FrameKind::kData:
       break;
   }

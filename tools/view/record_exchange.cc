@@ -68,6 +68,8 @@ capnp::StructSchema control_type(FrameKind kind) {
       return capnp::Schema::from<schema::Skip>();
     case FrameKind::kCheckpointMark:
       return capnp::Schema::from<schema::CheckpointMark>();
+    case FrameKind::kProgramVersion:
+      return capnp::Schema::from<schema::ProgramVersion>();
     case FrameKind::kData:
       break;
   }

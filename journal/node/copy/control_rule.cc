@@ -64,6 +64,8 @@ std::optional<std::string> control_defect(const Frame& frame) {
     }
     case FrameKind::kCheckpointMark:
       return error_of(decode_checkpoint_mark(transactions.bytes()));
+    case FrameKind::kProgramVersion:
+      return error_of(decode_program_version(transactions.bytes()));
   }
   return "a frame of an unknown kind";
 }
