@@ -69,7 +69,8 @@ class NoteSurvey final : public ReplicaSurvey {
         replica.problem = "this name is used twice: give each replica its own name";
       found.replicas.push_back({std::move(replica), ""});
     }
-    add_those_away(found);
+    for (wire::ReplicaInfo& replica : board_.away())
+      if (found.find(replica.name) == nullptr) found.gone.push_back(std::move(replica));
     if (const HeardNote* writer = board_.writer())
       found.configuration.lease_ms = static_cast<std::uint32_t>(writer->note.lease.count());
     found.no_leader = why_no_leader(found);
@@ -130,18 +131,6 @@ class NoteSurvey final : public ReplicaSurvey {
     std::chrono::milliseconds lease{0};
     for (const auto& [process, heard] : board_.notes()) lease = std::max(lease, heard.note.lease);
     return lease;
-  }
-
-  void add_those_away(ReplicaFindings& found) const {
-    std::map<std::string, wire::ReplicaInfo> away;
-    for (const auto& [process, heard] : board_.notes()) {
-      wire::ReplicaInfo replica = heard.note.replica;
-      if (board_.is_there(heard) || replica.name.empty() || found.find(replica.name) != nullptr)
-        continue;
-      replica.since_wall_us = std::max(heard.note.wall_us, away[replica.name].since_wall_us);
-      away[replica.name] = replica;
-    }
-    for (auto& [name, replica] : away) found.gone.push_back(std::move(replica));
   }
 
   Error no_notes() const {

@@ -164,4 +164,18 @@ std::vector<const HeardNote*> NoteBoard::replicas() const {
   return there;
 }
 
+std::vector<wire::ReplicaInfo> NoteBoard::away() const {
+  std::map<std::string, wire::ReplicaInfo> by_name;
+  for (const auto& [process, heard] : notes_) {
+    if (is_there(heard) || heard.note.replica.name.empty()) continue;
+    wire::ReplicaInfo& last = by_name[heard.note.replica.name];
+    if (heard.note.wall_us < last.since_wall_us) continue;
+    last = heard.note.replica;
+    last.since_wall_us = heard.note.wall_us;
+  }
+  std::vector<wire::ReplicaInfo> all;
+  for (auto& [name, replica] : by_name) all.push_back(std::move(replica));
+  return all;
+}
+
 }  // namespace varve

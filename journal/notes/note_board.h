@@ -59,6 +59,9 @@ class NoteBoard {
   const HeardNote* writer() const;
   // The replicas that are there, by name. Of two with one name, the one heard last comes first.
   std::vector<const HeardNote*> replicas() const;
+  // For each name the last note of a replica that is not there. `since_wall_us`: when it was
+  // written.
+  std::vector<wire::ReplicaInfo> away() const;
 
  private:
   kj::Promise<Result<void>> in_time(kj::Promise<Result<void>> call);

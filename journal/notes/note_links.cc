@@ -60,6 +60,13 @@ class NoteLinks final : public ReplicaLinks {
       if (heard->note.replica.id != all.front().id) all.push_back(heard->note.replica);
     return all;
   }
+  std::optional<std::vector<wire::ReplicaInfo>> away() const override {
+    if (!read_at_) return std::nullopt;
+    std::vector<wire::ReplicaInfo> away = board_.away();
+    for (const wire::ReplicaInfo& there : replicas())
+      std::erase_if(away, [&](const wire::ReplicaInfo& one) { return one.name == there.name; });
+    return away;
+  }
   ElectionPause pause() const override { return board_.pause(); }
 
   std::shared_ptr<const void> stand(WriterClaim& claim) override {

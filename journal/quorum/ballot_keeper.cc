@@ -154,9 +154,12 @@ std::string BallotKeeper::obstacle_to_ballot(const Configuration& pair) const {
   std::vector<std::string> older;
   for (const auto& member : members_.all())
     if (member->level_read() < kBallotLevel) older.push_back(member->member().address);
-  if (aids_ != nullptr)
-    for (const wire::ReplicaInfo& replica : aids_->replicas())
+  if (aids_ != nullptr) {
+    const auto replicas = aids_->replicas_of_last_day();
+    if (!replicas) return "the arbiter is not used yet: no node has said which replicas there are";
+    for (const wire::ReplicaInfo& replica : *replicas)
       if (replica.level < kBallotLevel) older.push_back(replica.name);
+  }
   if (older.empty()) return "";
   return fmt::format(
       "the arbiter is not used yet: it needs level {} of the log; start or upgrade {}",

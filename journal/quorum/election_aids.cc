@@ -70,8 +70,11 @@ std::vector<ElectionAids::Voter> ElectionAids::voters() const {
   return voters;
 }
 
-std::vector<wire::ReplicaInfo> ElectionAids::replicas() const {
-  return links_.replicas();
+std::optional<std::vector<wire::ReplicaInfo>> ElectionAids::replicas_of_last_day() const {
+  std::optional<std::vector<wire::ReplicaInfo>> all = links_.away();
+  if (all)
+    for (wire::ReplicaInfo& replica : links_.replicas()) all->push_back(std::move(replica));
+  return all;
 }
 
 const std::shared_ptr<Arbiter>& ElectionAids::arbiter() const {

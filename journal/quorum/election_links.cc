@@ -178,4 +178,23 @@ std::vector<wire::ReplicaInfo> ElectionLinks::replicas() const {
   return all;
 }
 
+std::optional<std::vector<wire::ReplicaInfo>> ElectionLinks::away() const {
+  std::map<std::string, wire::ReplicaInfo> gone;
+  std::size_t heard = 0;
+  for (const auto& link : links_) {
+    const wire::RollCall* said = link->heard_within(kEver);
+    if (said == nullptr || said->replicas.empty()) continue;  // a roll call names this replica
+    ++heard;
+    for (const wire::ReplicaInfo& replica : said->gone)
+      if (wire::ReplicaInfo& last = gone[replica.name]; replica.since_wall_us >= last.since_wall_us)
+        last = replica;
+  }
+  // One voter of a pair may go on without the other.
+  if (heard == 0 || 2 * heard < voters_of(members_)) return std::nullopt;
+  for (const wire::ReplicaInfo& replica : replicas()) gone.erase(replica.name);
+  std::vector<wire::ReplicaInfo> all;
+  for (auto& [name, replica] : gone) all.push_back(std::move(replica));
+  return all;
+}
+
 }  // namespace varve

@@ -48,6 +48,7 @@ class ElectionLinks final : public ReplicaLinks {
   const Configuration& configuration() const { return members_; }
   // All replicas that are connected to a member, with what they said last.
   std::vector<wire::ReplicaInfo> replicas() const override;
+  std::optional<std::vector<wire::ReplicaInfo>> away() const override;
   ElectionPause pause() const override {
     return {members_.paused_at.value, members_.pause_seconds};
   }

@@ -9,6 +9,7 @@
 #include <chrono>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -52,6 +53,9 @@ class ReplicaLinks {
   virtual bool nobody_writes() const = 0;
   // All replicas that are there, also this one, with what they said last.
   virtual std::vector<wire::ReplicaInfo> replicas() const = 0;
+  // Those that were there within the last day, and whose names no replica has now. nullopt: too
+  // little was heard to say who is there and who is not.
+  virtual std::optional<std::vector<wire::ReplicaInfo>> away() const = 0;
   virtual ElectionPause pause() const = 0;
   // The addresses of the members that have said just now that more than `txid` is committed.
   virtual std::vector<std::string> members_ahead_of(TxId /*txid*/) const { return {}; }
