@@ -152,6 +152,7 @@ varve_library(journal
     quorum/node_probe.cc
     kinds/history_copy.cc
     quorum/level_raise.cc
+    wire/program_rules.cc
     kinds/image_search.cc
     kinds/kind_status.cc
     kinds/running_backup.cc

@@ -74,6 +74,16 @@ struct Replica @0x9082e991caacc623 {
   votersReached @20 :UInt64;    # the voters that answer its large messages now: a bit for each, in the order of the configuration
   arbiter @21 :ArbiterView;     # absent: it has no arbiter
   checkedSections @22 :List(UInt64);  # beside checkedState: a digest for each section with records, ascending
+  program @23 :Program;         # absent: the replica, or a node between, is older than level 4
+}
+
+# The user's program in one replica.
+struct Program @0xc51e83a7f04b92d6 {
+  oldest @0 :UInt32;            # the versions that it runs
+  newest @1 :UInt32;
+  version @2 :UInt32;           # of the log, as far as it has applied that
+  schema @3 :UInt64;            # digest of the shape of its transactions; 0: it has no schema
+  schemaInForce @4 :UInt64;     # the same of the log
 }
 
 # What one replica has found at its arbiter.
@@ -208,6 +218,8 @@ struct Request @0xc7a15e8d3b92f604 {
     images @18 :UInt64;         # those of the copy; with the txid of the newest that the asker has
     replicas @19 :Void;         # answered by a RollCall
     transfer @20 :Text;         # to the replica of this name; handed on to the active one
+    checkpoint @22 :Void;       # this and the next are handed on too, and answered by a text for people
+    finalize @23 :Bool;         # the upgrade of the program; true: also over replicas and nodes that are away
   }
   padding @21 :Data;            # only makes the message large
 }

@@ -12,20 +12,39 @@ namespace {
 // The active replica first commits all that was submitted to it.
 constexpr std::chrono::nanoseconds kOrderPatience = std::chrono::seconds(30);
 
-Task<Result<void>> order(Seams seams, std::string journal, std::string node,
-                         wire::Request request) {
+Task<Result<wire::Answer>> answer_through(Seams seams, std::string journal, std::string node,
+                                          wire::Request request,
+                                          std::chrono::nanoseconds patience) {
   wire::Open open;
   open.journal = std::move(journal);
   CO_ASSIGN_OR_RETURN(
       kj::Own<NodeConnection> connection,
-      co_await NodeConnection::open(seams, std::move(node), std::move(open), kOrderPatience));
+      co_await NodeConnection::open(seams, std::move(node), std::move(open), patience));
   CO_ASSIGN_OR_RETURN(const wire::Answer answer,
                       co_await connection->ask_for_answer(std::move(request)));
   if (const auto* refused = std::get_if<wire::Refusal>(&answer)) co_return fail(refused->error());
+  co_return answer;
+}
+
+Task<Result<void>> order(Seams seams, std::string journal, std::string node,
+                         wire::Request request) {
+  CO_TRY(co_await answer_through(seams, std::move(journal), std::move(node), std::move(request),
+                                 kOrderPatience));
   co_return ok();
 }
 
 }  // namespace
+
+Task<Result<std::string>> order_replica(Seams seams, std::string journal, std::string node,
+                                        wire::ReplicaOrder order,
+                                        std::chrono::nanoseconds patience) {
+  wire::Request request = order;
+  CO_ASSIGN_OR_RETURN(const wire::Answer answer,
+                      co_await answer_through(seams, std::move(journal), std::move(node),
+                                              std::move(request), patience));
+  const auto* text = std::get_if<std::string>(&answer);
+  co_return text == nullptr ? std::string() : *text;
+}
 
 Task<Result<void>> transfer_reign(Seams seams, std::string journal, std::string node,
                                   std::string to) {

@@ -7,6 +7,7 @@
 
 #include "base/seams.h"
 #include "base/task.h"
+#include "journal/wire/wire.h"
 #include "varve/error.h"
 
 namespace varve {
@@ -32,5 +33,10 @@ Task<Result<void>> raise_level(Seams seams, std::string journal, std::string nod
 // kInvalidArgument: see check_lease().
 Task<Result<void>> set_lease(Seams seams, std::string journal, std::string node,
                              std::chrono::milliseconds lease);
+
+// Returns the active replica's answer, for people. It goes on with the work after `patience`.
+Task<Result<std::string>> order_replica(Seams seams, std::string journal, std::string node,
+                                        wire::ReplicaOrder order,
+                                        std::chrono::nanoseconds patience);
 
 }  // namespace varve

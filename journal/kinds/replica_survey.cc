@@ -26,6 +26,10 @@ class NodeSurvey final : public ReplicaSurvey {
   Task<Result<void>> transfer(FoundReplica asked, std::string to) override {
     return transfer_reign(seams_, name_, asked.node, std::move(to));
   }
+  Task<Result<std::string>> order(FoundReplica asked, wire::ReplicaOrder order,
+                                  std::chrono::nanoseconds patience) override {
+    return order_replica(seams_, name_, asked.node, order, patience);
+  }
 
   Task<Result<void>> pause(std::uint32_t seconds) override {
     while (findings().leader() == nullptr && !has_heard_all()) co_await when_news();
@@ -79,15 +83,14 @@ class NoteSurvey final : public ReplicaSurvey {
   }
 
   Task<Result<void>> transfer(FoundReplica asked, std::string to) override {
-    if (!board_.notes().contains(asked.info.id))
-      co_return fail(ErrorCode::kClosed, fmt::format("{} is gone", asked.info.name));
-    const Note note = board_.notes().at(asked.info.id).note;
-    const TransferWish wish{seams_.random.next() | 1, asked.info.id, note.counter, std::move(to)};
-    CO_TRY(co_await board_.write(kWishObject, encode(wish)));
-    const Result<void> answer = co_await answer_to(wish, note);
-    // A wish that stays does no harm: a replica grants it once, and only while it is new.
-    [[maybe_unused]] const Result<void> removed = co_await board_.remove(kWishObject);
-    co_return answer;
+    TransferWish wish;
+    wish.to = std::move(to);
+    CO_TRY(co_await ask(std::move(asked), std::move(wish), kAnswerPatienceMin));
+    co_return ok();
+  }
+  Task<Result<std::string>> order(FoundReplica asked, wire::ReplicaOrder order,
+                                  std::chrono::nanoseconds patience) override {
+    return ask(std::move(asked), TransferWish{.order = order}, patience);
   }
 
   Task<Result<void>> pause(std::uint32_t seconds) override {
@@ -152,18 +155,35 @@ class NoteSurvey final : public ReplicaSurvey {
     return found.replicas.empty() ? no_notes() : found.why_none_stands();
   }
 
-  Task<Result<void>> answer_to(TransferWish wish, Note asked) {
-    const auto until = seams_.clock.now() + kAnswerPatienceMin + 6 * asked.lease;
+  Task<Result<std::string>> ask(FoundReplica asked, TransferWish wish,
+                                std::chrono::nanoseconds patience) {
+    if (!board_.notes().contains(asked.info.id))
+      co_return fail(ErrorCode::kClosed, fmt::format("{} is gone", asked.info.name));
+    const Note note = board_.notes().at(asked.info.id).note;
+    wish.id = seams_.random.next() | 1;
+    wish.asked = asked.info.id;
+    wish.counter = note.counter;
+    CO_TRY(co_await board_.write(kWishObject, encode(wish)));
+    Result<std::string> answer = co_await answer_to(wish, note, patience);
+    // A wish that stays does no harm: a replica grants it once, and only while it is new.
+    [[maybe_unused]] const Result<void> removed = co_await board_.remove(kWishObject);
+    co_return answer;
+  }
+
+  Task<Result<std::string>> answer_to(TransferWish wish, Note asked,
+                                      std::chrono::nanoseconds patience) {
+    const auto until = seams_.clock.now() + patience + 6 * asked.lease;
     while (seams_.clock.now() < until) {
       co_await when_news();
       const auto heard = board_.notes().find(wish.asked);
       if (heard == board_.notes().end()) break;
       const Note& note = heard->second.note;
       if (note.wish == wish.id && note.refusal) co_return fail(note.refusal->error());
-      if (note.wish == wish.id) co_return ok();
+      if (note.wish == wish.id) co_return note.answer;
       if (!board_.is_there(heard->second)) break;
     }
-    co_return fail(ErrorCode::kIo, fmt::format("transfer: {} does not answer", asked.replica.name));
+    co_return fail(ErrorCode::kIo, fmt::format("{}{} does not answer",
+                                               wish.order ? "" : "transfer: ", asked.replica.name));
   }
 
   Seams seams_;

@@ -24,9 +24,12 @@ class ReplicaSurvey {
   virtual bool has_heard_all() const = 0;
   virtual ReplicaFindings findings() const = 0;
 
-  // Errors of both: as those of journal/admin/reign_transfer.h.
+  // Errors of these: as those of journal/admin/reign_transfer.h.
   // `asked` is the leader, or the replica of the name `to` when nobody leads.
   virtual Task<Result<void>> transfer(FoundReplica asked, std::string to) = 0;
+  // `asked` is the leader. Returns its answer, for people.
+  virtual Task<Result<std::string>> order(FoundReplica asked, wire::ReplicaOrder order,
+                                          std::chrono::nanoseconds patience) = 0;
   // 0 ends a pause.
   virtual Task<Result<void>> pause(std::uint32_t seconds) = 0;
 };

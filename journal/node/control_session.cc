@@ -154,6 +154,9 @@ Task<wire::Answer> ControlSession::answer(wire::Request request) {
                             "no active replica is connected to this node, nor the one that shall "
                             "lead");
   }
+  if (std::holds_alternative<wire::ReplicaOrder>(request))
+    co_return co_await pass(journal->replicas().active(), std::move(request),
+                            "no active replica is connected to this node");
   co_return wire::Answer(tell_state(*journal));
 }
 

@@ -33,6 +33,9 @@ struct NeedOf {
   Need operator()(const wire::TransferRequest&) const {
     return {&PeerRights::admin, "name another active replica"};
   }
+  Need operator()(const wire::ReplicaOrder&) const {
+    return {&PeerRights::admin, "give orders to the active replica"};
+  }
   Need operator()(const wire::PromiseRequest&) const { return {&PeerRights::write, "write"}; }
   Need operator()(const wire::PurgeRequest&) const { return {&PeerRights::write, "write"}; }
   Need operator()(const wire::FormatRequest&) const { return {&PeerRights::admin, "format"}; }

@@ -15,6 +15,10 @@ std::string note_hex(const std::string& bytes) {
   return kj::encodeHex(kj::arrayPtr(bytes.data(), bytes.size()).asBytes()).cStr();
 }
 
+std::string line_if_any(std::string_view key, const std::string& bytes) {
+  return bytes.empty() ? "" : fmt::format("{}{}\n", key, note_hex(bytes));
+}
+
 // Takes the lines of a sealed text in order. Lines that a later version adds at the end stay
 // unread.
 class NoteLines {
@@ -34,6 +38,9 @@ class NoteLines {
     if (decoded.hadErrors) good_ = false;
     return {decoded.begin(), decoded.end()};
   }
+
+  // Of a line at the end, which is left out when it would be empty.
+  std::string more_bytes(std::string_view key) { return rest_.starts_with(key) ? bytes(key) : ""; }
 
   template <typename Maybe>
   typename Maybe::value_type checked(Maybe value) {
@@ -62,10 +69,11 @@ std::string note_object(Uuid process) {
 std::string encode(const Note& note) {
   return seal_lines(fmt::format(
       "varve note 1\nnamespace {}\nlineage {}\ncounter {}\nwall_us {}\nlease_ms {}\nclaims {}\n"
-      "released {}\nleft {:d}\nreplica {}\nwish {}\nrefusal {}\n",
+      "released {}\nleft {:d}\nreplica {}\nwish {}\nrefusal {}\n{}",
       to_hex(note.namespace_id), note.lineage, note.counter, note.wall_us, note.lease.count(),
       note.claims.value, note.released.value, note.left, note_hex(wire::encode(note.replica)),
-      note.wish, note.refusal ? note_hex(wire::encode(*note.refusal)) : ""));
+      note.wish, note.refusal ? note_hex(wire::encode(*note.refusal)) : "",
+      line_if_any("answer ", note.answer)));
 }
 
 std::optional<Note> decode_note(Bytes bytes) {
@@ -83,19 +91,28 @@ std::optional<Note> decode_note(Bytes bytes) {
   note.wish = lines.number("wish ");
   if (const std::string refusal = lines.bytes("refusal "); !refusal.empty())
     note.refusal = lines.checked(wire::decode_refusal(as_bytes(refusal)));
+  note.answer = lines.more_bytes("answer ");
   if (note.lease > kLeaseMax) return std::nullopt;
   return lines.if_good(std::move(note));
 }
 
 std::string encode(const TransferWish& wish) {
-  return seal_lines(fmt::format("varve transfer 1\nid {}\nasked {}\ncounter {}\nto {}\n", wish.id,
-                                to_hex(wish.asked), wish.counter, note_hex(wish.to)));
+  const std::string order = wish.order ? wire::encode(wire::Request(*wish.order)) : "";
+  return seal_lines(fmt::format("varve transfer 1\nid {}\nasked {}\ncounter {}\nto {}\n{}", wish.id,
+                                to_hex(wish.asked), wish.counter, note_hex(wish.to),
+                                line_if_any("order ", order)));
 }
 
 std::optional<TransferWish> decode_wish(Bytes bytes) {
   NoteLines lines(bytes, "varve transfer ");
-  return lines.if_good(TransferWish{lines.number("id "), lines.uuid("asked "),
-                                    lines.number("counter "), lines.bytes("to ")});
+  TransferWish wish{lines.number("id "), lines.uuid("asked "), lines.number("counter "),
+                    lines.bytes("to ")};
+  if (const std::string order = lines.more_bytes("order "); !order.empty()) {
+    const Result<wire::Request> request = wire::decode_request(as_bytes(order));
+    if (!request || !std::holds_alternative<wire::ReplicaOrder>(*request)) return std::nullopt;
+    wish.order = std::get<wire::ReplicaOrder>(*request);
+  }
+  return lines.if_good(std::move(wish));
 }
 
 std::string encode(const ElectionPause& pause) {

@@ -30,16 +30,18 @@ struct Note {
   wire::ReplicaInfo replica;  // an Engine has no name
   std::uint64_t wish = 0;     // the last one that it has answered
   std::optional<wire::Refusal> refusal;  // that answer; nullopt: it is done
+  std::string answer{};                  // of an order that is done
 
   bool is_active() const { return replica.role == wire::ReplicaRole::kActive; }
 };
 
-// An operator wants another replica to lead.
+// An operator wants another replica to lead, or has an order for the active one.
 struct TransferWish {
   std::uint64_t id = 0;
   Uuid asked;                 // the process that shall see to it
   std::uint64_t counter = 0;  // of its note, as the operator has read it
   std::string to;
+  std::optional<wire::ReplicaOrder> order{};  // then `to` is empty
 };
 
 std::string note_object(Uuid process);

@@ -239,8 +239,11 @@ class NoteLinks final : public ReplicaLinks {
   }
 
   Task<void> grant(TransferWish wish) {
-    const wire::Answer answer = co_await voice_.transfer(wish.to);
+    Task<wire::Answer> work = wish.order ? voice_.obey(*wish.order) : voice_.transfer(wish.to);
+    const wire::Answer answer = co_await kj::mv(work);
     const auto* refusal = std::get_if<wire::Refusal>(&answer);
+    const auto* text = std::get_if<std::string>(&answer);
+    own_.answer = text == nullptr ? "" : *text;
     own_.wish = wish.id;
     own_.refusal = refusal == nullptr ? std::nullopt : std::optional(*refusal);
     answered_at_ = own_.counter;

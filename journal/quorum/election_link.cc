@@ -95,7 +95,11 @@ Result<void> ElectionLink::take(StreamChannel& channel, const StreamMessage& mes
   if (message.head.stream_kind() == StreamKind::kRequest) {
     ASSIGN_OR_RETURN(wire::Request request, wire::decode_request(message.control()));
     if (auto* transfer = std::get_if<wire::TransferRequest>(&request)) {
-      answers_.add(answer(channel, message.head.number, std::move(transfer->to)));
+      answers_.add(answer(channel, message.head.number, voice_.transfer(std::move(transfer->to))));
+      return ok();
+    }
+    if (const auto* order = std::get_if<wire::ReplicaOrder>(&request)) {
+      answers_.add(answer(channel, message.head.number, voice_.obey(*order)));
       return ok();
     }
   }
@@ -103,8 +107,9 @@ Result<void> ElectionLink::take(StreamChannel& channel, const StreamMessage& mes
               fmt::format("{} sent a replica a message of kind {}", address_, message.head.kind));
 }
 
-Task<void> ElectionLink::answer(StreamChannel& channel, std::uint64_t number, std::string to) {
-  wire::Answer answer = co_await voice_.transfer(std::move(to));
+Task<void> ElectionLink::answer(StreamChannel& channel, std::uint64_t number,
+                                kj::Promise<wire::Answer> work) {
+  wire::Answer answer = co_await kj::mv(work);
   channel.send(control_head(StreamKind::kAnswer, number), wire::encode(answer));
 }
 

@@ -46,7 +46,7 @@ class ElectionLink {
   Task<Error> tell_all(StreamChannel& channel);
   Task<Error> when_silent();
   Result<void> take(StreamChannel& channel, const StreamMessage& message);
-  Task<void> answer(StreamChannel& channel, std::uint64_t number, std::string to);
+  Task<void> answer(StreamChannel& channel, std::uint64_t number, kj::Promise<wire::Answer> work);
   void hear(wire::RollCall call);
   void note_end(const Error& error);
 

@@ -170,7 +170,12 @@ std::vector<wire::ReplicaInfo> ElectionLinks::replicas() const {
     if (said == nullptr) continue;
     for (const wire::ReplicaInfo& replica : said->replicas) {
       const auto [known, is_new] = newest.try_emplace(replica.id, replica);
-      if (!is_new && age_of(replica) > age_of(known->second)) known->second = replica;
+      if (is_new) continue;
+      // An older node leaves the program out.
+      const wire::ProgramInfo before = known->second.program;
+      if (age_of(replica) > age_of(known->second)) known->second = replica;
+      if (!known->second.program.is_told())
+        known->second.program = before.is_told() ? before : replica.program;
     }
   }
   std::vector<wire::ReplicaInfo> all;

@@ -103,7 +103,10 @@ std::vector<FoundReplica> merged_replicas(const RollCalls& calls) {
   for (const NodeRollCall* node : calls) {
     for (const wire::ReplicaInfo& replica : node->said->replicas) {
       FoundReplica& known = newest[replica.id];
-      if (known.node.empty() || was_said_later(replica, known.info))
+      // An older node leaves the program out, and passes no order on.
+      const bool says_more = replica.program.is_told() && !known.info.program.is_told();
+      const bool says_less = known.info.program.is_told() && !replica.program.is_told();
+      if (known.node.empty() || says_more || (!says_less && was_said_later(replica, known.info)))
         known = {replica, node->address};
     }
   }

@@ -30,6 +30,9 @@ class ElectionVoice {
   virtual wire::ReplicaInfo self() const = 0;
   // An operator wants the replica of this name to lead instead.
   virtual Task<wire::Answer> transfer(std::string to) = 0;
+  virtual Task<wire::Answer> obey(wire::ReplicaOrder /*order*/) {
+    co_return wire::Refusal::of(Error(ErrorCode::kRefused, "this writer takes no orders"));
+  }
 };
 
 // An operator has paused the elections (protocol R51).

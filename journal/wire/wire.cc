@@ -231,7 +231,11 @@ std::string encode(const Request& request) {
                    },
                    [&](const ImagesRequest& images) { out.setImages(images.newest.value); },
                    [&](const ReplicasRequest&) { out.setReplicas(); },
-                   [&](const TransferRequest& transfer) { out.setTransfer(text_of(transfer.to)); }},
+                   [&](const TransferRequest& transfer) { out.setTransfer(text_of(transfer.to)); },
+                   [&](const ReplicaOrder& order) {
+                     if (order.kind == ReplicaOrder::Kind::kCheckpoint) return out.setCheckpoint();
+                     out.setFinalize(order.force);
+                   }},
         request);
   });
 }
@@ -279,6 +283,10 @@ Result<Request> decode_request(Bytes bytes) {
             return Request(ReplicasRequest{});
           case schema::Request::TRANSFER:
             return Request(TransferRequest{get(in.getTransfer())});
+          case schema::Request::CHECKPOINT:
+            return Request(ReplicaOrder{ReplicaOrder::Kind::kCheckpoint});
+          case schema::Request::FINALIZE:
+            return Request(ReplicaOrder{ReplicaOrder::Kind::kFinalizeUpgrade, in.getFinalize()});
         }
         return unknown("a request");
       });

@@ -129,6 +129,18 @@ struct ArbiterView {
 
   bool operator==(const ArbiterView&) const = default;
 };
+// The user's program in one replica.
+struct ProgramInfo {
+  std::uint32_t oldest = 0;  // the versions that it runs
+  std::uint32_t newest = 0;
+  std::uint32_t version = 0;          // of the log, as far as it has applied that
+  std::uint64_t schema = 0;           // MessageShape::digest() of its transactions; 0: it has none
+  std::uint64_t schema_in_force = 0;  // the same of the log
+
+  // False: the replica, or a node that has passed its words on, is older than level 4.
+  bool is_told() const { return newest > 0; }
+  bool operator==(const ProgramInfo&) const = default;
+};
 // One replica of a state machine, as it speaks of itself.
 struct ReplicaInfo {
   Uuid id;  // drawn at each start
@@ -149,6 +161,7 @@ struct ReplicaInfo {
   Reach reach;              // to a majority of the voters
   std::uint64_t told_us = 0;  // when it said this, by a monotonic clock of its own
   ArbiterView arbiter;
+  ProgramInfo program{};
 
   bool operator==(const ReplicaInfo&) const = default;
 };
@@ -253,9 +266,15 @@ struct ReplicasRequest {};
 struct TransferRequest {
   std::string to;  // the replica of this name shall lead
 };
+// For the active replica, which answers with a text for people.
+struct ReplicaOrder {
+  enum class Kind : std::uint8_t { kCheckpoint, kFinalizeUpgrade };
+  Kind kind = Kind::kCheckpoint;
+  bool force = false;  // finalize: also over replicas and nodes that are away
+};
 using Request = std::variant<StateRequest, PromiseRequest, FormatRequest, PurgeRequest,
                              SegmentsRequest, StatusRequest, ChangeRequest, OutcomeRequest,
-                             ImagesRequest, ReplicasRequest, TransferRequest>;
+                             ImagesRequest, ReplicasRequest, TransferRequest, ReplicaOrder>;
 
 struct Done {};
 // The newest segment of a copy, when it is in progress.

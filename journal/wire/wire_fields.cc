@@ -231,6 +231,13 @@ void put(schema::Replica::Builder out, const ReplicaInfo& replica) {
   if (const std::vector<std::uint64_t>& sections = replica.checked.sections; !sections.empty())
     out.setCheckedSections(kj::arrayPtr(sections.data(), sections.size()));
   if (replica.arbiter.state != ArbiterState::kNone) put_arbiter(out.initArbiter(), replica.arbiter);
+  if (!replica.program.is_told()) return;
+  auto program = out.initProgram();
+  program.setOldest(replica.program.oldest);
+  program.setNewest(replica.program.newest);
+  program.setVersion(replica.program.version);
+  program.setSchema(replica.program.schema);
+  program.setSchemaInForce(replica.program.schema_in_force);
 }
 ReplicaInfo get(schema::Replica::Reader in) {
   ReplicaInfo replica;
@@ -259,6 +266,9 @@ ReplicaInfo get(schema::Replica::Reader in) {
                    std::chrono::microseconds(in.getRoundTripMaxUs()), in.getVotersReached()};
   replica.told_us = in.getToldUs();
   if (in.hasArbiter()) replica.arbiter = get_arbiter(in.getArbiter());
+  if (const auto program = in.getProgram(); program.getNewest() > 0)
+    replica.program = {program.getOldest(), program.getNewest(), program.getVersion(),
+                       program.getSchema(), program.getSchemaInForce()};
   return replica;
 }
 

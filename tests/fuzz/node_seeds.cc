@@ -212,6 +212,7 @@ std::vector<std::string> node_seeds() {
       open_as(seed_replica(wire::ReplicaRole::kStandby)) +
           replica(seed_replica(wire::ReplicaRole::kActive)) +
           replica(seed_replica(wire::ReplicaRole::kUnfit)),
+      control + request(1, wire::ReplicaOrder{}),
       control + request(1, wire::ReplicasRequest{}) + request(2, wire::TransferRequest{"rm2"}),
   };
 }

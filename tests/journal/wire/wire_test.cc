@@ -34,7 +34,8 @@ ReplicaInfo some_replica() {
   replica.problem = "no such job";
   replica.successor = {7, 8};
   replica.released = true;
-  replica.checked = {TxId{9}, Digest{10, 11}, true, TxId{12}};
+  replica.checked = {TxId{9}, Digest{10, 11}, true, TxId{12}, {13, 14}};
+  replica.program = {1, 3, 2, 15, 16};
   replica.level = 2;
   replica.reach = {std::chrono::microseconds(300), wire::Reach::kNever, 5};
   replica.told_us = 77;
@@ -105,6 +106,8 @@ std::vector<Sample> samples() {
       decoder(decode_roll_call));
   add("request replicas", encode(Request(ReplicasRequest{})), decoder(decode_request));
   add("request transfer", encode(Request(TransferRequest{"rm2"})), decoder(decode_request));
+  add("request order", encode(Request(ReplicaOrder{ReplicaOrder::Kind::kFinalizeUpgrade, true})),
+      decoder(decode_request));
   add("answer roll call", encode(Answer(RollCall{some_state(), {some_replica()}})),
       decoder(decode_answer));
   add("opened refused", encode(Opened(Refusal{ErrorCode::kIo, "", Epoch{0}})),
@@ -178,6 +181,13 @@ TEST(Wire, every_field_of_a_state_is_carried) {
   EXPECT_EQ(state->removed, sent.removed);
   EXPECT_EQ(state->holed, sent.holed);
   EXPECT_EQ(state->node_name, sent.node_name);
+}
+
+TEST(Wire, every_field_of_a_replica_is_carried) {
+  const Result<RollCall> back =
+      decode_roll_call(as_bytes(encode(RollCall{some_state(), {some_replica()}})));
+  ASSERT_TRUE(back);
+  EXPECT_EQ(back->replicas, std::vector{some_replica()});
 }
 
 TEST(Wire, values_of_any_content_come_back) {

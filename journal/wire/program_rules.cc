@@ -1,0 +1,44 @@
+#include "journal/wire/program_rules.h"
+
+#include <fmt/format.h>
+
+#include "editlog/format/log_level.h"
+
+namespace varve {
+namespace {
+
+// Empty: it could follow.
+std::string why_left_behind(const wire::ProgramInfo& active, const wire::ReplicaInfo& replica) {
+  const wire::ProgramInfo& program = replica.program;
+  const bool raises = active.newest > active.version;
+  if (replica.level < kProgramLevel) return "has an older version of Varve";
+  // Older nodes do not pass a schema on. The replica stops by itself where it must (R82).
+  if (!program.is_told()) return raises ? "is connected only to older journal nodes" : "";
+  if (raises && (active.newest < program.oldest || active.newest > program.newest))
+    return fmt::format("cannot run version {}", active.newest);
+  if (active.schema != active.schema_in_force && program.schema != active.schema)
+    return "has another schema";
+  return "";
+}
+
+}  // namespace
+
+bool awaits_upgrade(const wire::ProgramInfo& program) {
+  return program.newest > program.version || program.schema != program.schema_in_force;
+}
+
+std::vector<std::string> who_cannot_follow(const wire::ProgramInfo& active,
+                                           const std::vector<wire::ReplicaInfo>& there,
+                                           const std::vector<wire::ReplicaInfo>& away) {
+  std::vector<std::string> lines;
+  if (!awaits_upgrade(active)) return lines;
+  for (const wire::ReplicaInfo& replica : there)
+    if (const std::string why = why_left_behind(active, replica); !why.empty())
+      lines.push_back(fmt::format("{} {}", replica.name, why));
+  for (const wire::ReplicaInfo& replica : away)
+    if (const std::string why = why_left_behind(active, replica); !why.empty())
+      lines.push_back(fmt::format("{}, which is away, {}", replica.name, why));
+  return lines;
+}
+
+}  // namespace varve
