@@ -42,4 +42,8 @@ varve_library(ha
     submit/submit_session.cc
     submit/submit_wire.cc
     submit/submitter.cc
+    program_upgrade.cc
+    state/image_gate.cc
+    state/program_state.cc
+    state/submission_gate.cc
   LINKS varve_checkpointer varve_pages varve_records varve_base_real varve_base_tls)

@@ -34,6 +34,12 @@ LeaderConfig ElectedReplica::with_others(LeaderConfig config, const std::string&
     if (!elects_) return {};
     return election_.others();
   };
+  config.replicas_of_last_day = [this]() -> std::optional<KnownReplicas> {
+    if (!elects_) return KnownReplicas();
+    std::optional<std::vector<wire::ReplicaInfo>> away = election_.links().away();
+    if (!away) return std::nullopt;
+    return KnownReplicas{election_.others(), *std::move(away)};
+  };
   config.on_claim = [this](WriterClaim& claim) {
     return elects_ ? election_.links().stand(claim) : nullptr;
   };

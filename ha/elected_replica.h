@@ -30,6 +30,9 @@ class ElectedReplica final : public EngineCore {
   void pump() override { core_.pump(); }
   kj::Promise<Result<TxId>> checkpoint() override { return core_.checkpoint(); }
   kj::Promise<Result<Outcome>> outcome(Ticket ticket) override { return core_.outcome(ticket); }
+  kj::Promise<Result<std::string>> finalize_upgrade(bool force) override {
+    return core_.finalize_upgrade(force);
+  }
   Status status() const override;
   kj::Promise<void> inspect(std::function<void()> read) override {
     return core_.inspect(std::move(read));

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/check.h"
 #include "base/result.h"
 #include "editlog/format/log_level.h"
 #include "journal/quorum/election_aids.h"
@@ -81,6 +82,7 @@ wire::ReplicaInfo Election::self() const {
   self.released = released_;
   self.checked = core_.checked();
   self.level = newest_level();
+  self.program = core_.program();
   std::optional<Error> problem = core_.unfit();
   if (!problem) problem = core_.teller().stopping_for(kSlowStop);
   if (core_.reign()) {
@@ -246,6 +248,7 @@ Task<void> Election::run() {
 }
 
 Task<void> Election::stand() {
+  CHECK(!core_.reign() && !core_.unfit() && !core_.teller().is_stopping(), options_.name);
   auto reign = co_await core_.lead(false);
   if (reign) co_return;
   if (is_failed_commit(reign.error().code())) could_not_commit_ = true;
@@ -300,6 +303,7 @@ Task<Result<void>> Election::transfer_to(std::string name, Caller caller) {
   successor_ = next.id;  // the others hear it before they hear that the writer has gone
   links_->tell();
   CO_TRY(co_await core_.step_down());
+  CHECK(core_.reign() != epoch, epoch->value);
   reign_ = *epoch;
   released_ = true;  // only now, since the hold is over (protocol R45)
   links_->tell();
@@ -332,6 +336,24 @@ Task<void> Election::transfer_and_tell(std::string to,
   auto transferred = co_await transfer_to(std::move(to));
   done->fulfill(transferred ? wire::Answer(wire::Done{})
                             : wire::Answer(wire::Refusal::of(transferred.error())));
+}
+
+// --- Other orders ---
+
+// Once begun it goes on too.
+Task<wire::Answer> Election::obey(wire::ReplicaOrder order) {
+  co_return co_await tasks_.see_through<wire::Answer>(carry_out(order));
+}
+
+Task<wire::Answer> Election::carry_out(wire::ReplicaOrder order) {
+  if (order.kind == wire::ReplicaOrder::Kind::kFinalizeUpgrade) {
+    const Result<std::string> done = co_await core_.finalize_upgrade(order.force);
+    links_->tell();
+    co_return done ? wire::Answer(*done) : wire::Answer(wire::Refusal::of(done.error()));
+  }
+  const Result<TxId> image = co_await core_.checkpoint_now();
+  if (!image) co_return wire::Refusal::of(image.error());
+  co_return fmt::format("the image of txid {} is written", image->value);
 }
 
 }  // namespace varve

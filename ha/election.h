@@ -65,8 +65,10 @@ class Election final : private ElectionVoice {
   // ElectionVoice
   wire::ReplicaInfo self() const override;
   Task<wire::Answer> transfer(std::string to) override;
+  Task<wire::Answer> obey(wire::ReplicaOrder order) override;
 
   Task<void> transfer_and_tell(std::string to, kj::Own<kj::PromiseFulfiller<wire::Answer>> done);
+  Task<wire::Answer> carry_out(wire::ReplicaOrder order);
   Task<void> run();
   Task<void> stand();
   std::chrono::nanoseconds for_the_successor() const;

@@ -6,6 +6,7 @@
 #include <kj/async.h>
 
 #include <functional>
+#include <string>
 
 #include "base/task.h"
 #include "varve/engine.h"
@@ -20,6 +21,8 @@ class EngineCore {
   virtual void pump() = 0;
   virtual kj::Promise<Result<TxId>> checkpoint() = 0;
   virtual kj::Promise<Result<Outcome>> outcome(Ticket ticket) = 0;
+  // See ProgramUpgrade::finalize().
+  virtual kj::Promise<Result<std::string>> finalize_upgrade(bool force) = 0;
   virtual Status status() const = 0;
   // Calls `read` when the state machine may be looked at: at once, unless an image is being loaded.
   virtual kj::Promise<void> inspect(std::function<void()> read) {

@@ -33,9 +33,12 @@ Leader::Leader(Seams seams, kj::Own<Journal> journal, kj::Own<ImageDirectory> im
       journal_(kj::mv(journal)),
       images_(kj::mv(images)),
       standby_images_(seams, *images_, config_.others,
-                      [this](const CheckpointMark& next) { return mark(next); }),
+                      [this](const CheckpointMark& next) {
+                        return append_record(FrameKind::kCheckpointMark, encode(next));
+                      }),
       apply_(seams, state, *journal_, *this, config_.apply),
-      pacer_(seams.clock) {}
+      pacer_(seams.clock),
+      upgrade_(seams, state.program(), queue, *this, config_.replicas_of_last_day) {}
 
 Leader::~Leader() noexcept(false) {}
 
@@ -59,7 +62,7 @@ Task<Result<void>> Leader::recover() {
   // What is known to be committed first: a damaged log is found before anything is written to it.
   const bool hot = state_.is_good();
   if (!hot) CO_TRY(co_await recovery.begin());
-  WriterClaim claim{config_.writer_name, config_.host, state_.machine().schema(), config_.force};
+  WriterClaim claim{config_.writer_name, config_.host, upgrade_.schema_to_claim(), config_.force};
   const auto candidacy = config_.on_claim ? config_.on_claim(claim) : nullptr;
   auto writer = co_await journal_->become_writer(std::move(claim));
   if (!writer) co_return fail(writer.error().within("becoming the writer"));
@@ -81,7 +84,7 @@ Task<Result<void>> Leader::recover() {
   counters_.recovery.skipped = state.skipped;
   begin_checkpoints(state, hot);
   appends_.add(follow_own_records());
-  co_return ok();
+  co_return co_await upgrade_.begin();
 }
 
 void Leader::begin_checkpoints(const RecoveredState& state, bool hot) {
@@ -169,10 +172,10 @@ kj::Promise<Result<FrozenState>> Leader::freeze() {
 }
 
 // In the order of the log, like the frames of transactions.
-kj::Promise<Result<TxId>> Leader::mark(const CheckpointMark& mark) {
+kj::Promise<Result<TxId>> Leader::append_record(FrameKind kind, std::string body) {
   auto paf = kj::newPromiseAndFulfiller<Result<TxId>>();
   ++in_flight_;
-  appends_.add(writer_->append_control(FrameKind::kCheckpointMark, encode(mark))
+  appends_.add(writer_->append_control(kind, std::move(body))
                    .then([this, done = kj::mv(paf.fulfiller)](Result<FramePtr>&& frame) mutable {
                      if (frame)
                        done->fulfill((*frame)->header().last());
@@ -182,9 +185,19 @@ kj::Promise<Result<TxId>> Leader::mark(const CheckpointMark& mark) {
                          !frame && frame.error().code() == ErrorCode::kNoSpace;
                      if (!nothing_framed) return on_appended(std::move(frame), {}, 0);
                      --in_flight_;
-                     pump();  // transactions may have waited for the mark
+                     pump();  // transactions may have waited for the record
                    }));
   return kj::mv(paf.promise);
+}
+
+Task<Result<TxId>> Leader::apply_record(FrameKind kind, std::string body) {
+  if (failure_) co_return fail(*failure_);
+  if (closing_) co_return fail(ErrorCode::kClosed, "the engine is closing");
+  CO_ASSIGN_OR_RETURN(const TxId txid, co_await append_record(kind, std::move(body)));
+  while (state_.is_good() && state_.position().txid < txid)
+    co_await seams_.clock.after(std::chrono::milliseconds(1));
+  if (apply_.broken()) co_return fail(*apply_.broken());
+  co_return txid;
 }
 
 void Leader::on_appended(Result<FramePtr>&& frame, std::vector<UserCompletion>&& completions,
@@ -214,7 +227,7 @@ void Leader::on_appended(Result<FramePtr>&& frame, std::vector<UserCompletion>&&
 
 void Leader::give_back(std::vector<UserCompletion>&& completions, std::uint64_t bytes,
                        const Error& error) {
-  if (completions.empty()) return;  // it was a mark
+  if (completions.empty()) return;  // it was a record
   std::vector<Error> refused(completions.size(), error);
   if (const std::optional<Ticket> last = error.ticket())
     for (std::size_t i = 0; i < refused.size(); ++i)
@@ -275,6 +288,29 @@ kj::Promise<Result<TxId>> Leader::checkpoint() {
   return asked_.wrap(checkpointer_->run()).catch_([](kj::Exception&&) -> Result<TxId> {
     return fail(ErrorCode::kClosed, "checkpoint: given up, since the reign is over");
   });
+}
+
+kj::Promise<Result<TxId>> Leader::checkpoint_now() {
+  return asked_.wrap(kj::Promise<Result<TxId>>(checkpoint_with(state_.applied())))
+      .catch_([](kj::Exception&&) -> Result<TxId> {
+        return fail(ErrorCode::kClosed, "checkpoint: given up, since the reign is over");
+      });
+}
+
+Task<Result<TxId>> Leader::checkpoint_with(TxId txid) {
+  while (true) {
+    CO_ASSIGN_OR_RETURN(const TxId image, co_await checkpoint());
+    if (image >= txid) co_return image;
+    co_await seams_.clock.after(std::chrono::milliseconds(1));  // until the one before is over
+  }
+}
+
+kj::Promise<Result<std::string>> Leader::finalize_upgrade(bool force) {
+  return asked_.wrap(kj::Promise<Result<std::string>>(upgrade_.finalize(force)))
+      .catch_([](kj::Exception&&) -> Result<std::string> {
+        return fail(ErrorCode::kClosed,
+                    "finalizing the upgrade: the reign is over; ask the next active replica");
+      });
 }
 
 kj::Promise<Result<Outcome>> Leader::outcome(Ticket ticket) {
@@ -338,6 +374,7 @@ Status Leader::status() const {
   status.segments = journal.segments;
   status.log_bytes = journal.bytes;
   status.queue_bytes = queue_.held_bytes();
+  status.program = status_of(state_.program());
   journal_->report(status);
   if (checkpointer_.get() == nullptr) return status;
   const CheckpointerStatus checkpoint = checkpointer_->status();

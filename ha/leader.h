@@ -30,6 +30,7 @@
 #include "fsimage/image_directory.h"
 #include "ha/checkpoint_pacer.h"
 #include "ha/engine_core.h"
+#include "ha/program_upgrade.h"
 #include "ha/standby_images.h"
 #include "ha/state/apply_queue.h"
 #include "ha/state/live_state.h"
@@ -63,9 +64,10 @@ struct LeaderConfig {
   // See ReplicaLinks::stand() and leave(). Both may be empty.
   std::function<std::shared_ptr<const void>(WriterClaim&)> on_claim;
   std::function<kj::Promise<void>()> on_closed;
+  ReplicasOfLastDay replicas_of_last_day;  // empty: there are none
 };
 
-class Leader final : public EngineCore, private ApplyQueue::Listener {
+class Leader final : public EngineCore, private ApplyQueue::Listener, private ProgramUpgrade::Log {
  public:
   // Recovers the state and becomes the writer. A state that is good already, since a standby has
   // kept it up to date, is only brought to the end of the log.
@@ -91,6 +93,9 @@ class Leader final : public EngineCore, private ApplyQueue::Listener {
 
   void pump() override { take_frames(true); }
   kj::Promise<Result<TxId>> checkpoint() override;
+  // As checkpoint(), but the image has all that is applied now, also when another one is under way.
+  kj::Promise<Result<TxId>> checkpoint_now() override;
+  kj::Promise<Result<std::string>> finalize_upgrade(bool force) override;
   kj::Promise<Result<Outcome>> outcome(Ticket ticket) override;
   // As Journal's. kBusy also when the reign is over.
   kj::Promise<Result<LogPosition>> newest_end();
@@ -103,7 +108,8 @@ class Leader final : public EngineCore, private ApplyQueue::Listener {
   Task<Result<void>> recover();
   void begin_checkpoints(const RecoveredState& state, bool hot);
   kj::Promise<Result<FrozenState>> freeze();
-  kj::Promise<Result<TxId>> mark(const CheckpointMark& mark);
+  kj::Promise<Result<TxId>> append_record(FrameKind kind, std::string body);
+  Task<Result<TxId>> checkpoint_with(TxId txid);
   Task<void> tell_all();
   Task<Result<void>> seal();
   void append(SubmitQueue::Batch batch);
@@ -120,6 +126,10 @@ class Leader final : public EngineCore, private ApplyQueue::Listener {
   // All that was taken from the queue is told, or given back.
   bool idle() const { return in_flight_ == 0 && apply_.idle(); }
   void tell_refused();
+
+  // ProgramUpgrade::Log
+  JournalWriter& writer() override { return *writer_; }
+  Task<Result<TxId>> apply_record(FrameKind kind, std::string body) override;
 
   // ApplyQueue::Listener
   void on_slice() override;
@@ -139,6 +149,7 @@ class Leader final : public EngineCore, private ApplyQueue::Listener {
 
   ApplyQueue apply_;
   CheckpointPacer pacer_;
+  ProgramUpgrade upgrade_;
   std::uint64_t in_flight_ = 0;  // frames handed to the writer
   std::uint64_t in_flight_bytes_ = 0;
   std::chrono::nanoseconds framed_at_{0};  // the newest of these

@@ -201,11 +201,14 @@ void ReplicaCore::name_active(std::string who) {
 std::optional<Error> ReplicaCore::unfit() const {
   if (closed_) return Error(ErrorCode::kClosed, "the replica is closed");
   if (state_.unlogged()) return state_.unlogged()->why;
-  if (state_.failure() && state_.failure()->txid != config_.skip)
+  if (state_.failure() && !state_.failure()->may_be_skipped_as(config_.skip))
     return error_of(*state_.failure(), state_.machine());
   if (checks_.doubt()) return checks_.doubt();
   if (checks_.contradiction()) return checks_.contradiction();
   if (problem_ && problem_->code() == ErrorCode::kNewerLayout) return problem_;
+  // It is outdated for the image that it needs.
+  if (problem_ && problem_->code() == ErrorCode::kRefused && !state_.is_good() && !state_.failure())
+    return problem_;
   return std::nullopt;
 }
 
@@ -321,6 +324,17 @@ kj::Promise<Result<TxId>> ReplicaCore::checkpoint() {
       fail(ErrorCode::kNotActive, "checkpoint: this replica is a standby; ask the active one"));
 }
 
+kj::Promise<Result<TxId>> ReplicaCore::checkpoint_now() {
+  return leader_.get() != nullptr ? leader_->checkpoint_now() : checkpoint();
+}
+
+kj::Promise<Result<std::string>> ReplicaCore::finalize_upgrade(bool force) {
+  if (leader_.get() != nullptr) return leader_->finalize_upgrade(force);
+  return Result<std::string>(
+      fail(ErrorCode::kNotActive,
+           "finalizing the upgrade: this replica is a standby; ask the active one"));
+}
+
 kj::Promise<Result<Outcome>> ReplicaCore::outcome(Ticket ticket) {
   if (leader_.get() != nullptr) return leader_->outcome(ticket);
   if (opened_.journal.get() == nullptr)
@@ -365,6 +379,7 @@ Status ReplicaCore::status() const {
     status.failure = state_.unlogged()->why.text();
   else if (problem_)
     status.failure = problem_->text();
+  status.program = status_of(state_.program());
   status.applied = state_.applied();
   status.committed = state_.applied();
   if (follower_.get() != nullptr) {

@@ -71,6 +71,7 @@ class ReplicaCore final : public EngineCore {
   // Of the journal, since load().
   Uuid namespace_id() const { return namespace_id_; }
   const ClientTable& clients() const { return state_.clients(); }
+  wire::ProgramInfo program() const { return info_of(state_.program()); }
   // Precondition: load() has succeeded, and nothing came after it.
   OpenedJournal& opened() { return opened_; }
   // What a standby tells those who submit to it: which replica leads, and where. May be empty.
@@ -88,6 +89,9 @@ class ReplicaCore final : public EngineCore {
 
   void pump() override;
   kj::Promise<Result<TxId>> checkpoint() override;
+  // See Leader's.
+  kj::Promise<Result<TxId>> checkpoint_now();
+  kj::Promise<Result<std::string>> finalize_upgrade(bool force) override;
   kj::Promise<Result<Outcome>> outcome(Ticket ticket) override;
   Status status() const override;
   kj::Promise<void> inspect(std::function<void()> read) override;

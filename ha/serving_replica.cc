@@ -18,8 +18,11 @@ ServingReplica::ServingReplica(Seams seams, ServingOptions options, SubmitQueue&
                        ? queue
                        : own_queue_.emplace(options_.queue, [this] { wake_replica(); }),
           .standing = [this] { return standing(); },
-          .objection = [this](const SubmissionId& id,
-                              Bytes bytes) { return options_.objection(machine_, id, bytes); },
+          .objection =
+              [this](const SubmissionId& id, Bytes bytes) {
+                const std::optional<Error> own = options_.objection(machine_, id, bytes);
+                return own ? own : ground_.queue.refusal_at_gate(bytes);
+              },
           .remembered =
               [this](const SubmissionId& id) { return replica_->core().clients().answer(id); }} {}
 

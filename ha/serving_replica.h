@@ -48,6 +48,9 @@ class ServingReplica final : public EngineCore {
   void pump() override;
   kj::Promise<Result<TxId>> checkpoint() override { return replica_->checkpoint(); }
   kj::Promise<Result<Outcome>> outcome(Ticket ticket) override { return replica_->outcome(ticket); }
+  kj::Promise<Result<std::string>> finalize_upgrade(bool force) override {
+    return replica_->finalize_upgrade(force);
+  }
   Status status() const override;
   kj::Promise<void> inspect(std::function<void()> read) override {
     return replica_->inspect(std::move(read));

@@ -185,6 +185,14 @@ struct Status {
 
   // After this silence the active replica is taken for dead. 0: there is no lease, or it is unknown.
   std::chrono::milliseconds lease{0};
+
+  // See StateMachine::versions().
+  struct Program {
+    std::uint32_t version = 1;  // of the log, as far as it is applied here
+    std::uint32_t newest = 1;   // that this program runs
+    // False: the log has the schema of another program, which each transaction must fit too.
+    bool schema_in_force = true;
+  } program;
 };
 
 class Engine {
@@ -263,6 +271,14 @@ class Engine {
   // Refuses new transactions, waits for the submitted ones, marks the log's end as durable, and
   // releases the directory. Every call waits for the end and returns the same result.
   virtual Result<void> close() = 0;
+
+  // Raises the log to the newest of StateMachine::versions(), and puts this program's schema in
+  // force. There is no way back but a restore. It makes an image before and after, and waits for
+  // both. It does nothing when all is in force. kRefused: a replica of the last day, or a journal
+  // node, could not follow; kNotActive: this is a standby.
+  virtual Result<void> finalize_upgrade() {
+    return fail(ErrorCode::kInvalidArgument, "this engine cannot finalize an upgrade");
+  }
 };
 
 }  // namespace varve

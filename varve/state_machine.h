@@ -3,6 +3,7 @@
 // (varve/persistent_map.h) is a map with the freeze() that is needed here.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <memory>
 #include <string>
@@ -33,6 +34,12 @@ struct SchemaInfo {
   std::string compiled;
   std::uint64_t transaction_type = 0;  // type id of the struct at each transaction's root
   std::string name;                    // for people: "resource-manager"
+};
+
+// The versions of your rules that a program can run. See StateMachine::versions().
+struct Versions {
+  std::uint32_t oldest = 1;
+  std::uint32_t newest = 1;
 };
 
 // Threads: one thread, named "varve-loop", calls everything but validate(). The producers that
@@ -85,6 +92,24 @@ class StateMachine {
   // that is in the log. True: your program stores such fields without reading them, so they pass.
   // Unknown members of unions and unknown enumerants never pass. Any thread.
   virtual bool keeps_unknown_fields() const { return false; }
+
+  // When apply() shall do something else with the same transaction, raise `newest`, keep the old
+  // rules, and ask version() which ones hold. A new log begins with the newest version. An old one
+  // keeps its version until Engine::finalize_upgrade() or `varve ha finalize-upgrade`. A program
+  // stops at a part of the log whose version it cannot run.
+  virtual Versions versions() const { return {}; }
+  // Changes the state for version `to`, once for each step, at the same place of the log on every
+  // replica. It has the duties of apply(). A new log needs no step.
+  virtual void upgrade(std::uint32_t /*to*/) {}
+  // The version in force at this place of the log, also in a replay and in load(). Any thread. If
+  // save() needs it, let freeze() put it into the view.
+  std::uint32_t version() const {
+    return std::atomic_ref(version_in_force_).load(std::memory_order_relaxed);
+  }
+
+ private:
+  friend class ProgramState;
+  mutable std::uint32_t version_in_force_ = 1;
 };
 
 }  // namespace varve

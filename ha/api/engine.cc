@@ -30,7 +30,7 @@ class LeadingEngine final : public LoopEngine<Engine> {
  private:
   Task<Result<kj::Own<EngineCore>>> open_leader(Seams seams, std::string image_path,
                                                 JournalUrl url) {
-    CO_TRY(check_schema(machine().schema()));
+    CO_TRY(check_program(machine()));
     CO_ASSIGN_OR_RETURN(OpenedJournal opened,
                         co_await kind_of(url).open(seams, url, options(), image_path));
     LeaderConfig config = leader_config(options(), url);

@@ -199,6 +199,12 @@ Result<TxId> LoopEngine<Interface>::checkpoint() {
 }
 
 template <typename Interface>
+Result<void> LoopEngine<Interface>::finalize_upgrade() {
+  TRY(ask<std::string>("finalize_upgrade", [this] { return core_->finalize_upgrade(false); }));
+  return ok();
+}
+
+template <typename Interface>
 Status LoopEngine<Interface>::status() const {
   if (loop_->is_current()) return status_here();
   return loop_

@@ -46,6 +46,7 @@ class LoopEngine : public Interface {
   Result<ClientId> new_client() const override;
   Result<void> reload_certificates() override;
   Result<void> close() override;
+  Result<void> finalize_upgrade() override;
 
  protected:
   using CoreOpener = std::function<Task<Result<kj::Own<EngineCore>>>(Seams)>;

@@ -194,7 +194,7 @@ Task<Result<void>> StartAttempts::pause(Error why) {
 }
 
 Task<Result<StartedReplica>> start_standby(Seams seams, const ReplicaParts& parts) {
-  CO_TRY(check_schema(parts.machine.schema()));
+  CO_TRY(check_program(parts.machine));
   const ReplicaOptions& roles = parts.roles;
   StartedReplica started;
   started.address = roles.address;

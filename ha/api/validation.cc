@@ -85,6 +85,16 @@ Result<void> check_schema(const SchemaInfo& schema) {
       schema, fmt::format("does not have the transaction_type {:#018x}", schema.transaction_type));
 }
 
+Result<void> check_program(const StateMachine& machine) {
+  const Versions versions = machine.versions();
+  if (versions.oldest == 0 || versions.oldest > versions.newest)
+    return fail(ErrorCode::kInvalidArgument,
+                fmt::format("the state machine runs the versions {} to {}; the oldest must be at "
+                            "least 1, and at most the newest",
+                            versions.oldest, versions.newest));
+  return check_schema(machine.schema());
+}
+
 std::optional<Error> refusal_of(const SubmissionId& id) {
   if (id.number > 0 && !id.client.id.is_nil()) return std::nullopt;
   return Error(ErrorCode::kInvalidArgument,

@@ -19,5 +19,7 @@ std::optional<Error> refusal_of(const SubmissionId& id);
 // kInvalidArgument: the viewers could not print transactions by it, and it would go into every
 // segment and image.
 Result<void> check_schema(const SchemaInfo& schema);
+// The same for the machine's schema. Also: its versions are no range.
+Result<void> check_program(const StateMachine& machine);
 
 }  // namespace varve

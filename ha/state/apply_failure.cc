@@ -23,6 +23,10 @@ ApplyFailure failure_of_apply(TxId txid) {
 
 Error error_of(const ApplyFailure& failure, const StateMachine& machine) {
   const std::uint64_t txid = failure.txid.value;
+  if (failure.cause == ApplyFailure::Cause::kOutdated)
+    return Error(ErrorCode::kRefused,
+                 fmt::format("the program \"{}\" is outdated, and stops before transaction {}: {}",
+                             machine.schema().name, txid, failure.thrown));
   return Error(ErrorCode::kRefused,
                fmt::format("the state machine \"{}\" threw while it applied transaction {}: {}; "
                            "the transaction is durable, so every start "

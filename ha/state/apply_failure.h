@@ -1,6 +1,7 @@
 // Calls apply(), which must not throw, and says what to do when it does.
 #pragma once
 
+#include <cstdint>
 #include <optional>
 #include <string>
 
@@ -10,8 +11,17 @@
 namespace varve {
 
 struct ApplyFailure {
+  enum class Cause : std::uint8_t {
+    kThrew,
+    kOutdated,  // this program does not understand the transaction (protocol R82, R84)
+  };
+
+  // Others may have applied what an outdated program cannot.
+  bool may_be_skipped_as(TxId named) const { return txid == named && cause == Cause::kThrew; }
+
   TxId txid;
-  std::string thrown;  // what the exception says
+  std::string thrown;  // what the exception says, or else the reason
+  Cause cause = Cause::kThrew;
 };
 
 // Precondition: an exception is being handled.

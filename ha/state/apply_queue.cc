@@ -52,6 +52,9 @@ Task<void> ApplyQueue::run() {
     TransactionCursor cursor = frame.frame.transactions();
     const std::size_t all = to_apply(*frame.frame.header);
     std::size_t index = 0;
+    const FrameKind kind = frame.frame.header->frame_kind();
+    if (!broken_ && kind != FrameKind::kData && cursor.next() && !state_.apply_record(kind, cursor))
+      note_failure();
     while (!broken_) {
       apply_slice(frame, cursor, index);
       if (broken_ || index == all) break;
@@ -77,10 +80,7 @@ void ApplyQueue::apply_slice(const Waiting& frame, TransactionCursor& cursor, st
   for (; index < end; ++index) {
     CHECK(cursor.next());
     auto done = state_.apply(cursor);
-    if (!done) {
-      broken_.emplace(ErrorCode::kClosed, error_of(*state_.failure(), state_.machine()).text());
-      return;
-    }
+    if (!done) return note_failure();
     if (frame.completions.empty()) continue;
     if (*done)
       frame.completions[index](std::move(**done));
@@ -89,6 +89,10 @@ void ApplyQueue::apply_slice(const Waiting& frame, TransactionCursor& cursor, st
   }
   const auto took = static_cast<double>((seams_.clock.now() - began).count());
   cost_ += (took / static_cast<double>(end - begin) - cost_) / 8;
+}
+
+void ApplyQueue::note_failure() {
+  broken_.emplace(ErrorCode::kClosed, error_of(*state_.failure(), state_.machine()).text());
 }
 
 // What is committed and will never be applied to this state: a later one applies it, or skips it.

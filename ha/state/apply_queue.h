@@ -88,6 +88,7 @@ class ApplyQueue {
   bool soon_applied() const;
   Task<void> run();
   void apply_slice(const Waiting& frame, TransactionCursor& cursor, std::size_t& index);
+  void note_failure();
   void leave(const Waiting& frame, std::size_t index);
   void finish(const Waiting& frame);
 

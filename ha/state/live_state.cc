@@ -19,19 +19,28 @@ void LiveState::begin_at(LogPosition position) {
   on_change_();
 }
 
-Result<void> LiveState::load(ImageSource& source) {
+Result<void> LiveState::load(ImageSource& source, const SchemaInfo& written) {
   clients_.load(source);
-  return machine_.load(source);
+  TRY(program_.load(source, written));
+  return machine_.load(image_.emplace(source, written, machine_));
 }
 
 Result<void> LiveState::finish_load() {
   TRY(clients_.finish_load());
-  return machine_.finish_load();
+  TRY(program_.finish_load());
+  Result<void> finished = machine_.finish_load();
+  image_.reset();
+  return finished;
 }
 
 void LiveState::reset() {
   clients_.reset();
+  program_.reset();
   machine_.reset();
+}
+
+void LiveState::stop_as_outdated(TxId txid, std::string why) {
+  failure_ = ApplyFailure{txid, std::move(why), ApplyFailure::Cause::kOutdated};
 }
 
 std::optional<Result<Committed>> LiveState::apply(const TransactionCursor& transaction) {
@@ -44,12 +53,37 @@ std::optional<Result<Committed>> LiveState::apply(const TransactionCursor& trans
       return answer;
     }
   }
+  if (std::optional<std::string> why = program_.objection_to(transaction.bytes())) {
+    stop_as_outdated(txid, *std::move(why));
+    return std::nullopt;
+  }
   Committed done{txid, {}};
   failure_ = try_apply(machine_, txid, transaction.bytes(), done.reply);
   if (failure_) return std::nullopt;
   if (id) clients_.note(*id, txid, done.reply);
   applied_ = txid;
   return done;
+}
+
+bool LiveState::apply_record(FrameKind kind, const TransactionCursor& record) {
+  const TxId txid = record.txid();
+  CHECK(is_good() && kind != FrameKind::kData, txid.value);
+  if (kind == FrameKind::kSegmentStart)
+    program_.take(decode_segment_start(record.bytes()).value_or(SegmentStart()));
+  if (kind != FrameKind::kProgramVersion) return true;
+  const Result<ProgramVersion> version = decode_program_version(record.bytes());
+  std::optional<std::string> why =
+      version ? program_.objection_to(*version) : version.error().text();
+  if (why) {
+    stop_as_outdated(txid, *std::move(why));
+    return false;
+  }
+  try {
+    program_.take(*version);
+  } catch (...) {
+    failure_ = failure_of_apply(txid);
+  }
+  return is_good();
 }
 
 void LiveState::skip(const TransactionCursor& transaction) {
@@ -65,10 +99,13 @@ void LiveState::end_frame(LogPosition position) {
 }
 
 std::function<void(ImageSink&)> LiveState::freeze() {
-  return [&machine = machine_, view = machine_.freeze(),
-          clients = clients_.freeze()](ImageSink& sink) {
+  return [&machine = machine_, view = machine_.freeze(), clients = clients_.freeze(),
+          program = program_.freeze()](ImageSink& image) {
+    FreeSectionIds sink(image);
     machine.save(view, sink);
+    sink.begin_own_sections();
     ClientTable::save(clients, sink);
+    program(sink);
   };
 }
 

@@ -3,7 +3,8 @@
 //
 // Threads:   the event loop's.
 // Errors:    when apply() throws nobody knows what the exception left of the state. failure() says
-//            where; nothing may be applied or frozen any more until another state is loaded.
+//            where; nothing may be applied or frozen any more until another state is loaded. The
+//            same holds when the program is outdated.
 // Invariant: position().txid <= applied(); the two differ only while a frame is being applied.
 #pragma once
 
@@ -17,6 +18,8 @@
 #include "fsimage/image_directory.h"
 #include "ha/state/apply_failure.h"
 #include "ha/state/client_table.h"
+#include "ha/state/image_gate.h"
+#include "ha/state/program_state.h"
 #include "varve/state_machine.h"
 #include "varve/types.h"
 
@@ -32,7 +35,7 @@ class LiveState {
  public:
   // `on_change` is called whenever position() has changed.
   explicit LiveState(StateMachine& machine, std::function<void()> on_change = nothing)
-      : machine_(machine), on_change_(std::move(on_change)) {}
+      : machine_(machine), program_(machine), on_change_(std::move(on_change)) {}
   KJ_DISALLOW_COPY(LiveState);
 
   StateMachine& machine() const { return machine_; }
@@ -55,18 +58,22 @@ class LiveState {
 
   // The machine may hold anything from now on, until begin_at().
   void forget();
-  // Between the two, as StateMachine's.
-  Result<void> load(ImageSource& source);
+  // Between the two, as StateMachine's. `written`: the image's schema.
+  Result<void> load(ImageSource& source, const SchemaInfo& written);
   Result<void> finish_load();
   void reset();
   // Machine and clients were given the state at `position`.
   void begin_at(LogPosition position);
 
   const ClientTable& clients() const { return clients_; }
+  ProgramState& program() { return program_; }
+  const ProgramState& program() const { return program_; }
 
-  // What the submitter hears; nullopt: apply() threw. Precondition: is_good(), and the transaction,
+  // What the submitter hears; nullopt: see failure(). Precondition: is_good(), and the transaction,
   // at which the cursor stands, follows applied().
   std::optional<Result<Committed>> apply(const TransactionCursor& transaction);
+  // The same for the record of a control frame. False: see failure().
+  bool apply_record(FrameKind kind, const TransactionCursor& record);
   // A record in the log says that no replica applies it.
   void skip(const TransactionCursor& transaction);
   // All of the frame that ends at `position` was applied, or it has nothing to apply.
@@ -77,9 +84,12 @@ class LiveState {
 
  private:
   static void nothing() {}
+  void stop_as_outdated(TxId txid, std::string why);
 
   StateMachine& machine_;
   ClientTable clients_;
+  ProgramState program_;
+  std::optional<ImageGate> image_;  // between load() and finish_load()
   const std::function<void()> on_change_;
   bool loaded_ = false;
   std::optional<ApplyFailure> failure_;

@@ -52,8 +52,9 @@ Task<Result<RecoveredState>> load_from(Seams seams, ImageDirectory& images, Jour
   const LogPosition start = journal.start();
   std::optional<Error> newest_error;
   const std::vector<ImageInfo> candidates = images.images();
-  const std::function<Result<void>(ImageSource&)> declare = [&live](ImageSource& source) {
-    return live.load(source);
+  SchemaInfo written;
+  const std::function<Result<void>(ImageSource&)> declare = [&](ImageSource& source) {
+    return live.load(source, written);
   };
   for (const ImageInfo& image : candidates) {
     if (image.txid < start.txid) break;  // the log behind it is purged
@@ -77,6 +78,7 @@ Task<Result<RecoveredState>> load_from(Seams seams, ImageDirectory& images, Jour
                                  "journal's files, or start a new journal from the image",
                                  image.txid.value, journal.status().last.value));
     if (good) {
+      written = point->schema;
       auto loaded = co_await images.load(image.txid, declare);
       if (loaded)
         good = live.finish_load();
@@ -148,8 +150,14 @@ Task<Result<RecoveredState>> load_newest_image(Seams seams, ImageDirectory& imag
     if (!brought && start.value > 0) co_return fail(brought.error());
   }
   auto loaded = co_await load_from(seams, images, journal, live, skipped, newest);
-  if (loaded || !begins_here || loaded.error().code() != ErrorCode::kDamaged) co_return loaded;
-  const Result<bool> fetched = co_await fetch_image(seams, images, journal, newest);
+  if (loaded || !begins_here) co_return loaded;
+  Result<bool> fetched = false;
+  if (loaded.error().code() == ErrorCode::kDamaged)
+    fetched = co_await fetch_image(seams, images, journal, newest);
+  // The image here may be of a version whose rules the program has dropped.
+  if (loaded.error().code() == ErrorCode::kRefused && !images.images().empty())
+    fetched = co_await images.fetch(images.images().front().txid.next(),
+                                    std::min(newest, journal.status().last));
   if (!fetched.value_or(false)) co_return loaded;
   co_return co_await load_from(seams, images, journal, live, skipped, newest);
 }
@@ -172,7 +180,7 @@ Task<Result<void>> StateRecovery::begin() {
   }
   CO_TRY(advanced);
   // Before anything is written: who cannot go on deposes nobody.
-  if (live_.failure() && live_.failure()->txid != asked_) co_return fail(refusal());
+  if (live_.failure() && !live_.failure()->may_be_skipped_as(asked_)) co_return fail(refusal());
   co_return ok();
 }
 
@@ -188,7 +196,7 @@ Task<Result<void>> StateRecovery::finish(JournalWriter& writer) {
   if (live_.is_good() && live_.position() == writer.committed()) co_return check_asked();
   CO_TRY(co_await advance());
   while (live_.failure()) {
-    if (live_.failure()->txid != asked_) co_return fail(refusal());
+    if (!live_.failure()->may_be_skipped_as(asked_)) co_return fail(refusal());
     CO_TRY(co_await record_skip(writer));
     CO_TRY(co_await load());
     CO_TRY(co_await advance());
@@ -271,13 +279,12 @@ Result<bool> StateRecovery::take(const FrameView& frame) {
     ASSIGN_OR_RETURN(const Skip skip, decode_skip(transactions.bytes()));
     return skipped_.contains(skip.txid);
   }
-  if (frame.header->frame_kind() != FrameKind::kData) return true;
   for (TransactionCursor c = frame.transactions(); c.next();)
-    if (!apply(c)) return false;
+    if (!apply(frame.header->frame_kind(), c)) return false;
   return true;
 }
 
-bool StateRecovery::apply(const TransactionCursor& transaction) {
+bool StateRecovery::apply(FrameKind kind, const TransactionCursor& transaction) {
   const TxId txid = transaction.txid();
   if (const auto skipped = skipped_.find(txid); skipped != skipped_.end()) {
     live_.skip(transaction);
@@ -288,7 +295,8 @@ bool StateRecovery::apply(const TransactionCursor& transaction) {
                    txid.value, skipped->second.value));
     return true;
   }
-  return live_.apply(transaction).has_value();
+  return kind == FrameKind::kData ? live_.apply(transaction).has_value()
+                                  : live_.apply_record(kind, transaction);
 }
 
 // Reads on without applying anything. True: there are records that were not known.
@@ -331,6 +339,8 @@ Task<Result<void>> StateRecovery::record_skip(JournalWriter& writer) {
 Error StateRecovery::refusal() const {
   const Error error = error_of(*live_.failure(), live_.machine());
   if (asked_.value == 0 || recorded_) return error;
+  if (asked_ == live_.failure()->txid)
+    return error.within("skip_transaction names a transaction that is sound: nothing was skipped");
   return error.within(fmt::format(
       "skip_transaction names transaction {}, which is not the one that fails: nothing was skipped",
       asked_.value));

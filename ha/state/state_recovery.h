@@ -72,7 +72,7 @@ class StateRecovery {
   Task<Result<bool>> replay();
   void count(const FrameView& frame);
   Result<bool> take(const FrameView& frame);
-  bool apply(const TransactionCursor& transaction);
+  bool apply(FrameKind kind, const TransactionCursor& transaction);
   Task<Result<bool>> look_ahead();
   Task<Result<void>> record_skip(JournalWriter& writer);
   Error refusal() const;

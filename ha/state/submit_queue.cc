@@ -72,6 +72,8 @@ bool SubmitQueue::submit(Bytes transaction, Engine::Completion& done, Full full,
   const std::uint64_t space = transaction_space(bytes);
   bool wake = false;
   bool pauses = false;
+  const SubmissionGate* const gate = gate_;
+  if (!unfit && gate != nullptr) unfit = gate->refusal_of(transaction);
   {
     std::unique_lock lock(mutex_);
     const std::uint64_t breaks = breaks_;
@@ -87,6 +89,7 @@ bool SubmitQueue::submit(Bytes transaction, Engine::Completion& done, Full full,
         refused = objection(bytes, breaks);
       }
     }
+    if (!refused && gate_ != gate) refused = refusal_at_gate(transaction);
     if (refused) {
       const auto may_add = [&] { return untold_ < kUntoldMax; };
       if (full == Full::kRefuse && !may_add()) return false;
@@ -101,6 +104,16 @@ bool SubmitQueue::submit(Bytes transaction, Engine::Completion& done, Full full,
   if (wake) wake_();
   if (pauses) wait_for_whole_line();
   return true;
+}
+
+void SubmitQueue::set_gate(std::shared_ptr<const SubmissionGate> gate) {
+  const std::lock_guard lock(mutex_);
+  if (gate_.exchange(gate.get()) != gate.get()) gates_.push_back(std::move(gate));
+}
+
+std::optional<Error> SubmitQueue::refusal_at_gate(Bytes transaction) const {
+  const SubmissionGate* const gate = gate_;
+  return gate == nullptr ? std::nullopt : gate->refusal_of(transaction);
 }
 
 // The wait has a limit, because a completion may need a lock that the submitter holds.

@@ -19,16 +19,19 @@
 //            submitters that may block wait for a moment, so that the last refusal can be told.
 #pragma once
 
+#include <atomic>
 #include <condition_variable>
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <memory>
 #include <mutex>
 #include <optional>
 #include <thread>
 #include <vector>
 
 #include "editlog/format/frame.h"
+#include "ha/state/submission_gate.h"
 #include "ha/state/user_completion.h"
 #include "varve/engine.h"
 
@@ -62,6 +65,11 @@ class SubmitQueue {
   // itself. `id`: of a numbered one.
   bool submit(Bytes transaction, Engine::Completion& done, Full full,
               std::optional<Error> unfit = std::nullopt, const SubmissionId* id = nullptr);
+
+  // Later submissions must pass this gate; null: none.
+  void set_gate(std::shared_ptr<const SubmissionGate> gate);
+  // What submit() would hear of that gate. Any thread.
+  std::optional<Error> refusal_at_gate(Bytes transaction) const;
 
   // The oldest batch to be appended, or nothing: the queue is empty, and wake() is called for the
   // next transaction, or a refused one stands before the rest and waits for tell_refused().
@@ -122,6 +130,9 @@ class SubmitQueue {
   std::size_t last_taken_transactions_ = 0;
   bool wake_wanted_ = true;
   std::optional<Error> closed_;
+  // A submitter passes the gate without the lock, so each gate stays. They change with the schema.
+  std::atomic<const SubmissionGate*> gate_ = nullptr;
+  std::vector<std::shared_ptr<const SubmissionGate>> gates_;
   std::size_t given_back_ = 0;  // batches at the head of the queue
   std::size_t untold_ = 0;      // refused transactions
 

@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/check.h"
 #include "editlog/format/log_level.h"
 #include "journal/directory_member.h"
 #include "journal/lease_setting.h"
@@ -76,7 +77,9 @@ void BallotKeeper::look_at_voters(std::chrono::nanoseconds step) {
   const Configuration& pair = members_.configuration();
   if (std::exchange(watched_, pair.ballot) != pair.ballot) lags_ = {};
   const std::vector<Uuid> disks = voting_disks(pair);
+  CHECK(disks.size() == 2, disks.size());
   const std::array voters{members_.find(disks[0]), members_.find(disks[1])};
+  CHECK(voters[0] != nullptr && voters[1] != nullptr, pair.txid.value);
   std::array<bool, 2> away{};
   for (std::size_t i = 0; i < 2; ++i) {
     const MemberReplication& own = *voters[i];
@@ -122,7 +125,10 @@ Task<bool> BallotKeeper::frame_next_record() {
   const Configuration now = members_.configuration();
   // The log of a journal that moves must end with the record of the move.
   if (gone_to(now)) co_return false;
-  if (members_.has_verdict()) co_return co_await changes_.go_alone();
+  if (members_.has_verdict()) {
+    CHECK(members_.verdict().ballot == now.ballot, now.txid.value);
+    co_return co_await changes_.go_alone();
+  }
   if (arbiter_ == nullptr) co_return co_await changes_.drop_ballot();
   if (has_ballot(now) && !now.only.is_nil()) co_return co_await changes_.let_both_win();
   // While one copy is alone, its verdict tells the other copy for whom it waits.

@@ -46,7 +46,7 @@ Task<Result<void>> PastState::load_image(std::string name) {
   CO_ASSIGN_OR_RETURN(kj::Own<ImageReader> image, co_await history_.image(name));
   history_.viewer().progress("loading " + image->path());
   SectionLoader loader(*image);
-  CO_TRY(live_.load(loader));
+  CO_TRY(live_.load(loader, image->toc().schema));
   CO_TRY(co_await loader.run(history_.viewer().seams().workers));
   CO_TRY(live_.finish_load());
   history_.viewer().progress("");
@@ -88,17 +88,21 @@ Result<void> PastState::apply(const FrameHeader& header, const TransactionCursor
     point_.configuration = encode(start.configuration);
   } else if (header.frame_kind() == FrameKind::kConfiguration) {
     point_.configuration = as_text(transaction.bytes());
-  } else if (history_.index().is_skipped(transaction.txid())) {
-    live_.skip(transaction);
-  } else if (header.frame_kind() == FrameKind::kData) {
-    if (!live_.apply(transaction).has_value())
-      return fail(ErrorCode::kRefused,
-                  fmt::format("apply() throws at transaction {}: {}; --to {} gives the state "
-                              "before it",
-                              transaction.txid().value, live_.failure()->thrown,
-                              transaction.txid().previous().value));
-    if (applied) applied(header, transaction);
   }
+  if (history_.index().is_skipped(transaction.txid())) {
+    live_.skip(transaction);
+    return ok();
+  }
+  const bool is_data = header.frame_kind() == FrameKind::kData;
+  if (is_data ? !live_.apply(transaction) : !live_.apply_record(header.frame_kind(), transaction)) {
+    const bool threw = live_.failure()->cause == ApplyFailure::Cause::kThrew;
+    return fail(
+        ErrorCode::kRefused,
+        fmt::format("{} at transaction {}: {}; --to {} gives the state before it",
+                    threw ? "apply() throws" : "this program is outdated", transaction.txid().value,
+                    live_.failure()->thrown, transaction.txid().previous().value));
+  }
+  if (is_data && applied) applied(header, transaction);
   return ok();
 }
 

@@ -1,0 +1,126 @@
+#include "ha/program_upgrade.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <chrono>
+#include <utility>
+
+#include "base/check.h"
+#include "base/result.h"
+#include "editlog/format/log_level.h"
+#include "journal/wire/program_rules.h"
+
+namespace varve {
+namespace {
+
+constexpr std::chrono::milliseconds kUpgradeLookInterval{100};
+// A replica that is told to lead at its start has not heard of the others yet.
+constexpr std::chrono::seconds kFirstNewsPatience{5};
+
+}  // namespace
+
+wire::ProgramInfo info_of(const ProgramState& program) {
+  return {program.versions().oldest, program.versions().newest, program.version(),
+          program.own().digest(), program.in_force().digest()};
+}
+
+Status::Program status_of(const ProgramState& program) {
+  return {program.version(), program.versions().newest, program.own_is_in_force()};
+}
+
+SchemaInfo ProgramUpgrade::schema_to_claim() const {
+  return may_put_schema_in_force() ? program_.own().info : program_.in_force().info;
+}
+
+Task<Result<void>> ProgramUpgrade::begin() {
+  queue_.set_gate(program_.gate());
+  if (!program_.has_transactions() && program_.version() < program_.versions().newest)
+    CO_TRY(co_await begin_new_log());
+  CHECK(program_.version() >= program_.versions().oldest, program_.version());
+  if (!program_.own_is_in_force()) tasks_.add(await_the_others());
+  co_return ok();
+}
+
+// A log without transactions has no past, so it gets the newest version at once.
+Task<Result<void>> ProgramUpgrade::begin_new_log() {
+  const std::chrono::nanoseconds until = seams_.clock.now() + kFirstNewsPatience;
+  while (replicas_ && !replicas_() && seams_.clock.now() < until)
+    co_await seams_.clock.after(kUpgradeLookInterval / 10);
+  const Result<TxId> raised = co_await raise_version(true);
+  if (raised) co_return ok();
+  const Error why = raised.error().within(
+      fmt::format("giving the new log version {} of the program", program_.versions().newest));
+  if (why.code() != ErrorCode::kRefused || program_.version() < program_.versions().oldest)
+    co_return fail(why);
+  seams_.log(LogLevel::kWarning,
+             fmt::format("{}; it begins with version {}", why.text(), program_.version()));
+  co_return ok();
+}
+
+Task<void> ProgramUpgrade::await_the_others() {
+  while (!program_.own_is_in_force()) {
+    if (may_put_schema_in_force()) co_return put_schema_in_force();
+    co_await seams_.clock.after(kUpgradeLookInterval);
+  }
+}
+
+// While a newer version waits, so does its schema: a rollback is then sure to work.
+bool ProgramUpgrade::may_put_schema_in_force() const {
+  return program_.version() == program_.versions().newest && check_all_can_follow(false);
+}
+
+Result<void> ProgramUpgrade::check_all_can_follow(bool force) const {
+  const wire::ProgramInfo own = info_of(program_);
+  if (!replicas_ || !awaits_upgrade(own)) return ok();
+  std::optional<KnownReplicas> known = replicas_();
+  if (!known) return fail(ErrorCode::kBusy, "it is not known yet which replicas there are");
+  if (force) known->away.clear();
+  const std::vector<std::string> behind = who_cannot_follow(own, known->there, known->away);
+  if (behind.empty()) return ok();
+  return fail(ErrorCode::kRefused,
+              fmt::format("not all replicas could follow: {}", fmt::join(behind, "; ")));
+}
+
+// The writer comes first, so all that passes the new gate goes into the new segment.
+void ProgramUpgrade::put_schema_in_force() {
+  log_.writer().set_schema(program_.own().info);
+  program_.put_own_schema_in_force();
+  queue_.set_gate(program_.gate());
+  seams_.log(LogLevel::kInfo, "the schema of this program is in force");
+}
+
+Task<Result<TxId>> ProgramUpgrade::raise_version(bool force) {
+  CO_TRY(check_all_can_follow(force));
+  CO_TRY(co_await log_.writer().need_level(kProgramLevel, force));
+  const ProgramVersion record{program_.versions().newest,
+                              program_.has_transactions() ? program_.version() : 0};
+  co_return co_await log_.apply_record(FrameKind::kProgramVersion, encode(record));
+}
+
+Task<Result<std::string>> ProgramUpgrade::finalize(bool force) {
+  const Turns::Turn turn = co_await turns_.take();
+  CO_TRY(check_all_can_follow(force));
+  const std::uint32_t before = program_.version();
+  if (before == program_.versions().newest) {
+    if (program_.own_is_in_force()) co_return std::string();
+    put_schema_in_force();
+    co_return std::string("the program's new schema is in force");
+  }
+  // A restore can go back to this image, and a program without the old rules begins at the next.
+  const Result<TxId> last = co_await log_.checkpoint_now();
+  if (!last)
+    co_return fail(last.error().within(fmt::format("making a last image of version {}", before)));
+  CO_ASSIGN_OR_RETURN(const TxId record, co_await raise_version(force));
+  CHECK(program_.version() == program_.versions().newest, program_.version());
+  if (!program_.own_is_in_force()) put_schema_in_force();
+  const std::string done = fmt::format(
+      "the log has program version {} from txid {} on; the last image of version {} is {}",
+      program_.version(), record.value, before, last->value);
+  seams_.log(LogLevel::kInfo, done);
+  const Result<TxId> first = co_await log_.checkpoint_now();
+  if (!first) co_return fail(first.error().within(done + "; but the new version has no image yet"));
+  co_return done;
+}
+
+}  // namespace varve

@@ -1,0 +1,69 @@
+#include "ha/state/image_gate.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "base/result.h"
+#include "fsimage/own_sections.h"
+#include "fsimage/section_plan.h"
+#include "fsimage/table_of_contents.h"
+
+namespace varve {
+namespace {
+
+// A struct that is renamed gets another id, so the section's name says which one the program means.
+std::uint64_t own_type_of(const SectionInfo& written, const std::vector<SectionInfo>& own) {
+  const auto same = std::ranges::find(own, written.name, &SectionInfo::name);
+  return same != own.end() && same->record_type != 0 ? same->record_type : written.record_type;
+}
+
+}  // namespace
+
+ImageGate::ImageGate(ImageSource& source, const SchemaInfo& written, StateMachine& machine)
+    : source_(source), sections_(source.sections()) {
+  std::erase_if(sections_, [](const Section& one) { return is_own_section(one.info.name); });
+  const SchemaInfo own = machine.schema();
+  if (own.compiled.empty() || written.compiled.empty() || own.compiled == written.compiled) return;
+  SectionPlan declared;
+  machine.reset();
+  machine.save(machine.freeze(), declared);
+  for (const Section& section : sections_) {
+    if (section.records == 0 || section.info.record_type == 0) continue;
+    ShapeGap gap{MessageShape::of(own.compiled, own_type_of(section.info, declared.sections())),
+                 MessageShape::of(written.compiled, section.info.record_type),
+                 machine.keeps_unknown_fields()};
+    if (gap.own != nullptr && gap.writers != nullptr && gap.own->digest() != gap.writers->digest())
+      checks_.emplace(section.info.id, Check{section.info.name, std::move(gap)});
+  }
+}
+
+void ImageGate::consume(std::uint32_t section_id, ChunkConsumer consumer) {
+  const auto check = checks_.find(section_id);
+  if (check == checks_.end()) return source_.consume(section_id, std::move(consumer));
+  source_.consume(
+      section_id,
+      [check = check->second, image = txid(), take = std::move(consumer)](
+          std::uint32_t chunk, const RecordView& records) -> Result<void> {
+        for (std::size_t i = 0; i < records.count(); ++i)
+          if (check.gap.hides_part_of(records.record(i)))
+            return fail(ErrorCode::kRefused,
+                        fmt::format("this program is outdated for the image of txid {}: in section "
+                                    "{}, {}; use the program that wrote the image, or a newer one",
+                                    image.value, check.section,
+                                    check.gap.own->misfit_of(records.record(i))));
+        return take(chunk, records);
+      });
+}
+
+void FreeSectionIds::add_section(SectionInfo info, std::vector<RecordProducer> parts) {
+  if (gives_ids_ && info.id == 0) {
+    info.id = kSectionIdMax - 1;
+    while (taken_.contains(info.id) && info.id > 0) --info.id;
+  }
+  taken_.insert(info.id);
+  sink_.add_section(std::move(info), std::move(parts));
+}
+
+}  // namespace varve

@@ -1,0 +1,39 @@
+#include "ha/state/submission_gate.h"
+
+#include <fmt/format.h>
+
+#include "base/bytes.h"
+
+namespace varve {
+namespace {
+
+// As capnp::messageToFlatArray() writes it for one segment.
+bool could_be_segment_table(Bytes bytes) {
+  return load_as<std::uint64_t>(bytes) == (bytes.size() / 8 - 1) << 32;
+}
+
+}  // namespace
+
+std::optional<Error> SubmissionGate::refusal_of(Bytes transaction) const {
+  const bool begins_with_struct =
+      transaction.size() >= 8 && (load_as<std::uint64_t>(transaction) & 3) == 0;
+  if (!begins_with_struct) return std::nullopt;
+  const Fit fit = own_->fit_of(transaction);
+  if (fit == Fit::kMalformed) return std::nullopt;
+  if (fit > allowed_) {
+    if (could_be_segment_table(transaction) && own_->fit_of(transaction.subspan(8)) <= allowed_)
+      return std::nullopt;
+    return Error(
+        ErrorCode::kRefused,
+        fmt::format("submitting a transaction of {} bytes: {}; is it of a newer schema, or "
+                    "of another program?",
+                    transaction.size(), own_->misfit_of(transaction)));
+  }
+  if (in_force_ == nullptr || in_force_->fit_of(transaction) <= fit) return std::nullopt;
+  return Error(ErrorCode::kRefused,
+               fmt::format("submitting a transaction of {} bytes: by the schema in force, {}; the "
+                           "program's upgrade is not finished: see `varve ha status`",
+                           transaction.size(), in_force_->misfit_of(transaction)));
+}
+
+}  // namespace varve
