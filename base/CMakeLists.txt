@@ -62,9 +62,11 @@ varve_library(base_sim
 varve_library(base_real
   SOURCES
     real/address_race.cc
+    real/build_id.cc
     real/host_name.cc
     real/host_names.cc
     real/loop_mailbox.cc
+    real/mapped_file.cc
     real/posix_directory.cc
     real/posix_file.cc
     real/real_clock.cc

@@ -128,6 +128,13 @@ class Directory {
   virtual kj::Promise<Result<std::uint64_t>> free_bytes() = 0;
 };
 
+// A file as memory. What is stored there outlives the process, and perhaps not the power.
+class MappedFile {
+ public:
+  virtual ~MappedFile() noexcept(false) {}
+  virtual MutableBytes bytes() = 0;  // aligned to a page
+};
+
 class Disk {
  public:
   virtual ~Disk() noexcept(false) {}
@@ -135,6 +142,11 @@ class Disk {
   // Creates the last component with mode 0700 and makes its name durable; succeeds when the
   // directory exists already.
   virtual kj::Promise<Result<kj::Own<Directory>>> create_directory(std::string path) = 0;
+  // Maps the first bytes of a small file, which is created or made longer with zeros. It blocks the
+  // loop. kLocked: it is mapped already, also by another process. Null: this disk maps no files.
+  virtual Result<kj::Own<MappedFile>> map(const std::string& /*path*/, std::size_t /*bytes*/) {
+    return kj::Own<MappedFile>();
+  }
 };
 
 }  // namespace varve

@@ -46,4 +46,5 @@ varve_library(ha
     state/image_gate.cc
     state/program_state.cc
     state/submission_gate.cc
+    state/apply_notes.cc
   LINKS varve_checkpointer varve_pages varve_records varve_base_real varve_base_tls)

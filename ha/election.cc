@@ -90,6 +90,9 @@ wire::ReplicaInfo Election::self() const {
   } else if (problem) {
     self.role = wire::ReplicaRole::kUnfit;
     self.problem = problem->text();
+  } else if (const TxId suspect = core_.suspect(); suspect.value != 0) {
+    self.problem =
+        fmt::format("its last process ended while it applied transaction {}", suspect.value);
   }
   if (links_.get() != nullptr) links_->describe(self);
   return self;

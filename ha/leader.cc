@@ -58,6 +58,7 @@ Task<Result<kj::Own<Leader>>> Leader::open(Seams seams, kj::Own<Journal> journal
 
 Task<Result<void>> Leader::recover() {
   const auto began = seams_.clock.now();
+  state_.notes().open(seams_, config_.notes, journal_->namespace_id(), journal_->lineage());
   StateRecovery recovery(seams_, *images_, *journal_, state_, config_.skip);
   // What is known to be committed first: a damaged log is found before anything is written to it.
   const bool hot = state_.is_good();
@@ -100,6 +101,8 @@ void Leader::begin_checkpoints(const RecoveredState& state, bool hot) {
     checkpointer_->start_from(last, state_.applied().value - last.value, 0);
   else
     checkpointer_->start_from(state.image, state.replayed, state.replayed_bytes);
+  // Then no later start meets the skipped transaction.
+  if (state_.known_skip() > last) appends_.add(checkpointer_->run().ignoreResult());
 }
 
 Task<void> Leader::follow_own_records() {

@@ -65,6 +65,7 @@ struct LeaderConfig {
   std::function<std::shared_ptr<const void>(WriterClaim&)> on_claim;
   std::function<kj::Promise<void>()> on_closed;
   ReplicasOfLastDay replicas_of_last_day;  // empty: there are none
+  ApplyNotesOptions notes;
 };
 
 class Leader final : public EngineCore, private ApplyQueue::Listener, private ProgramUpgrade::Log {

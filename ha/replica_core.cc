@@ -116,9 +116,15 @@ Task<Result<void>> ReplicaCore::prepare() {
     state_.forget();
   }
   if (state_.failure() || (is_open && state_.is_good())) co_return ok();
+  state_.notes().open(seams_, config_.notes, opened_.journal->namespace_id(),
+                      opened_.journal->lineage());
   StateRecovery recovery(seams_, *opened_.images, *opened_.journal, state_, config_.skip);
   if (checks_.doubt()) recovery.use_images_up_to(checks_.own().txid.previous());
-  CO_TRY(co_await recovery.begin());
+  const Result<void> begun = co_await recovery.begin();
+  // It stays, so the operator's tools hear of the transaction, and it obeys `varve ha skip` (R87).
+  const bool has_died = state_.failure() && state_.failure()->cause == ApplyFailure::Cause::kDied;
+  if (!begun && !has_died) co_return begun;
+  if (!begun) seams_.log(LogLevel::kError, begun.error().within("this replica is unfit").text());
   checks_.note_made_anew(recovery.state().image);
   co_return ok();
 }

@@ -71,6 +71,7 @@ class ReplicaCore final : public EngineCore {
   // Of the journal, since load().
   Uuid namespace_id() const { return namespace_id_; }
   const ClientTable& clients() const { return state_.clients(); }
+  TxId suspect() const { return state_.suspect(); }
   wire::ProgramInfo program() const { return info_of(state_.program()); }
   // Precondition: load() has succeeded, and nothing came after it.
   OpenedJournal& opened() { return opened_; }

@@ -1,6 +1,7 @@
 #include <capnp/message.h>
 #include <kj/exception.h>
 
+#include "base/digest.h"
 #include "base/kj_error.h"
 #include "base/result.h"
 #include "varve/record_section.h"
@@ -29,6 +30,10 @@ Result<void> check_record(Bytes record) {
     return fail(ErrorCode::kDamaged, "is malformed: " + cause_of(error));
   }
   return fail(ErrorCode::kDamaged, "is not in canonical form");
+}
+
+std::uint64_t record_checksum(Bytes record) {
+  return keyed_digest_of(record, 0);
 }
 
 }  // namespace varve

@@ -85,6 +85,10 @@ void RecordMaps::reset() {
   reclaim();
 }
 
+void RecordMaps::add_checksums(std::vector<PartChecksum>& parts) const {
+  for (const RecordSection* map : maps_) parts.push_back({map->name(), map->checksum()});
+}
+
 Result<RecordLookup> RecordMaps::find_record(std::string_view key) const {
   std::vector<std::string> names;
   for (const RecordSection* map : maps_) {

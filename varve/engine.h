@@ -107,6 +107,14 @@ struct Options {
   // store of `stores`. It must outlive the loss of either machine, and all replicas must name the
   // same one. No commit waits for it. Empty: each commit needs both nodes.
   std::string arbiter;
+
+  // A start fails when a new build replays the log to another state than the last process had: its
+  // apply() has changed, and StateMachine::versions() does not say so. True: it goes on with the
+  // new state, which rewrites the past. Remove the option after the start.
+  bool accept_changed_replay = false;
+  // For that check, and to name a transaction that kills the process, a page in the image directory
+  // is mapped into memory. When its file system fails, the process may end with SIGBUS.
+  bool apply_notes = true;
 };
 
 // A transaction that is durable and applied.

@@ -16,6 +16,7 @@
 #include <capnp/schema.h>
 #include <kj/exception.h>
 
+#include <atomic>
 #include <concepts>
 #include <cstdint>
 #include <functional>
@@ -158,8 +159,11 @@ class RecordMap final : public Records<Record, key_of>, private RecordSection {
 
   // Inserts a copy of the record, or replaces the one with the same key.
   void put(Reader record) {
-    ++changes_;
-    map_.put(this->key(record), MessageBytes(record).bytes());
+    const Key key = this->key(record);
+    const MessageBytes message(record);
+    take_out_of_checksum(key);
+    checksum_ += record_checksum(message.bytes());
+    map_.put(key, message.bytes());
   }
   // The same, but the copy is changed before it is put into the map: change(Record::Builder).
   template <std::invocable<Builder> Change>
@@ -189,12 +193,13 @@ class RecordMap final : public Records<Record, key_of>, private RecordSection {
 
   // False when there is none.
   bool erase(const Key& key) {
-    ++changes_;
+    take_out_of_checksum(key);
     return map_.erase(key);
   }
   bool erase(const detail::TextFor<Key> auto& key) { return erase(detail::whole_text(key)); }
   void clear() override {
     ++changes_;
+    checksum_ = 0;
     map_.clear();
     loader_ = {};
   }
@@ -213,12 +218,20 @@ class RecordMap final : public Records<Record, key_of>, private RecordSection {
     const FrozenMap<Key, Bytes> map;
   };
 
+  // Before each change of one record.
+  void take_out_of_checksum(const Key& key) {
+    ++changes_;
+    if (const std::optional<Bytes> old = map_.find(key)) checksum_ -= record_checksum(*old);
+  }
+  std::uint64_t checksum() const override { return checksum_; }
+
   std::unique_ptr<const FrozenSection> freeze() override {
     return std::make_unique<Frozen>(map_.freeze());
   }
   void load(ImageSource& source, const ImageSource::Section& section) override {
-    loader_.consume(source, section, [](Bytes record) -> Result<Key> {
+    loader_.consume(source, section, [this](Bytes record) -> Result<Key> {
       if (auto sound = check_record(record); !sound) return fail(sound.error());
+      std::atomic_ref(checksum_).fetch_add(record_checksum(record), std::memory_order_relaxed);
       try {
         return Records<Record, key_of>::key(Records<Record, key_of>::read(record));
       } catch (const kj::Exception& error) {
@@ -241,6 +254,7 @@ class RecordMap final : public Records<Record, key_of>, private RecordSection {
   PersistentMap<Key, Bytes> map_;
   MapLoader<Key> loader_;
   std::uint64_t changes_ = 0;
+  std::uint64_t checksum_ = 0;
 };
 
 }  // namespace varve

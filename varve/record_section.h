@@ -5,6 +5,7 @@
 #include <capnp/schema.h>
 
 #include <cstddef>
+#include <cstdint>
 #include <memory>
 #include <string>
 #include <vector>
@@ -40,6 +41,8 @@ class RecordSection {
   virtual Result<void> finish_load() = 0;
   virtual void clear() = 0;
   virtual void reclaim(std::size_t objects_max) = 0;
+  // The sum of record_checksum() over its records.
+  virtual std::uint64_t checksum() const = 0;
   // nullopt: the text is no key of this map.
   virtual std::optional<RecordLookup> lookup(std::string_view key) const = 0;
 
@@ -55,5 +58,6 @@ class RecordSection {
 
 // Refuses a record of an image that its readers could not trust.
 Result<void> check_record(Bytes record);
+std::uint64_t record_checksum(Bytes record);
 
 }  // namespace varve

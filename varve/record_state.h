@@ -45,6 +45,7 @@ class RecordMaps : public StateMachine {
   Result<void> load(ImageSource& source) override;
   Result<void> finish_load() override;
   void reset() override;
+  void add_checksums(std::vector<PartChecksum>& parts) const override;
 
   // For `explain` (varve/history.h). A key is MAP/KEY, such as "jobs/7". It reads keys that are
   // integers or texts, and pairs or tuples of them: "attempts/7/2".

@@ -7,6 +7,8 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <string_view>
+#include <vector>
 
 #include "varve/error.h"
 #include "varve/image.h"
@@ -42,6 +44,12 @@ struct Versions {
   std::uint32_t newest = 1;
 };
 
+// See StateMachine::add_checksums().
+struct PartChecksum {
+  std::string_view name;  // lives as long as the state machine
+  std::uint64_t value = 0;
+};
+
 // Threads: one thread, named "varve-loop", calls everything but validate(). The producers that
 // save() gives away run on worker threads while apply() goes on, so they may read nothing but the
 // view. The consumers that load() gives away run on worker threads between load() and
@@ -53,7 +61,8 @@ struct Versions {
 //          is kFailed, and Status::failure names the transaction. Transactions under way end with
 //          kOutcomeUnknown, later ones with kClosed. Do not serve the state any more: it is as the
 //          exception left it. Every start fails at the same transaction, until apply() is mended or
-//          Options::skip_transaction names it. It is better to refuse such transactions in
+//          `varve ha skip` or Options::skip_transaction names it. The same holds when one build
+//          has crashed twice at a transaction. It is better to refuse such transactions in
 //          validate().
 class StateMachine {
  public:
@@ -106,6 +115,11 @@ class StateMachine {
   std::uint32_t version() const {
     return std::atomic_ref(version_in_force_).load(std::memory_order_relaxed);
   }
+
+  // Adds a checksum for each part of the state. Equal parts must give equal ones. It is called
+  // after each frame, so keep them up to date in apply(). With them a start notices that a new
+  // build replays the log in another way (Options::accept_changed_replay). A RecordState has them.
+  virtual void add_checksums(std::vector<PartChecksum>& /*parts*/) const {}
 
  private:
   friend class ProgramState;

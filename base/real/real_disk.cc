@@ -1,5 +1,6 @@
 #include "base/real/real_disk.h"
 
+#include "base/real/mapped_file.h"
 #include "base/real/real_directory.h"
 #include "base/result.h"
 
@@ -28,6 +29,10 @@ kj::Promise<Result<kj::Own<Directory>>> RealDisk::create_directory(std::string p
   return wrap(executor_, executor_.run(RunOn::kDiskThread, [path = std::move(path)] {
     return PosixDirectory::create(path);
   }));
+}
+
+Result<kj::Own<MappedFile>> RealDisk::map(const std::string& path, std::size_t bytes) {
+  return map_file(path, bytes);
 }
 
 }  // namespace varve

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "base/real/build_id.h"
 #include "base/real/host_name.h"
 #include "base/result.h"
 #include "ha/leader.h"
@@ -114,6 +115,8 @@ LeaderConfig leader_config(const Options& o, const JournalUrl& url) {
   config.image_chunk_bytes = o.image_chunk_bytes;
   config.skip = o.skip_transaction;
   if (const auto images = image_path(o)) config.unlogged_directory = *images + "/unlogged";
+  if (const auto images = image_path(o); images && o.apply_notes)
+    config.notes = {*images + "/" + kApplyNotesName, build_id(), o.accept_changed_replay};
   if (kind_of(url).traits().far_away) {
     // While one frame is under way, its bytes and syncs cost less than the round trip of a second
     // small one.

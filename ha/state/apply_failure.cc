@@ -23,18 +23,29 @@ ApplyFailure failure_of_apply(TxId txid) {
 
 Error error_of(const ApplyFailure& failure, const StateMachine& machine) {
   const std::uint64_t txid = failure.txid.value;
+  const std::string name = machine.schema().name;
   if (failure.cause == ApplyFailure::Cause::kOutdated)
     return Error(ErrorCode::kRefused,
                  fmt::format("the program \"{}\" is outdated, and stops before transaction {}: {}",
-                             machine.schema().name, txid, failure.thrown));
-  return Error(ErrorCode::kRefused,
-               fmt::format("the state machine \"{}\" threw while it applied transaction {}: {}; "
-                           "the transaction is durable, so every start "
-                           "meets it again: print it with `varve log cat --from {} --to {} DIR` "
-                           "(of a quorum: `varve journal follow`), "
-                           "then mend apply(), or start once with Options::skip_transaction = {} "
-                           "(docs/operating/failures.md)",
-                           machine.schema().name, txid, failure.thrown, txid, txid, txid));
+                             name, txid, failure.thrown));
+  if (failure.cause == ApplyFailure::Cause::kChanged)
+    return Error(
+        ErrorCode::kRefused,
+        fmt::format(
+            "this build of \"{}\" replays the log up to transaction {} to another state than "
+            "the last one had, in {}: apply() has changed; keep its old rules for the old "
+            "version (StateMachine::versions()), or make an image with the old build first "
+            "(`varve ha checkpoint`), or start once with Options::accept_changed_replay",
+            name, txid, failure.thrown));
+  return Error(
+      ErrorCode::kRefused,
+      fmt::format("the state machine \"{0}\" {1} while it applied transaction {2}: {3}; the "
+                  "transaction is durable, so every start meets it again: print it with `varve log "
+                  "cat --from {2} --to {2} DIR` (of a quorum: `varve journal follow`), then mend "
+                  "apply(), or run `varve ha skip {2}`, or start once with "
+                  "Options::skip_transaction = {2} (docs/operating/failures.md)",
+                  name, failure.cause == ApplyFailure::Cause::kDied ? "died" : "threw", txid,
+                  failure.thrown));
 }
 
 }  // namespace varve

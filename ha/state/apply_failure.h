@@ -14,10 +14,14 @@ struct ApplyFailure {
   enum class Cause : std::uint8_t {
     kThrew,
     kOutdated,  // this program does not understand the transaction (protocol R82, R84)
+    kDied,      // this build has ended there twice (R87)
+    kChanged,   // the state after it is not the one that the last build had (R86)
   };
 
-  // Others may have applied what an outdated program cannot.
-  bool may_be_skipped_as(TxId named) const { return txid == named && cause == Cause::kThrew; }
+  // In the other cases the transaction is sound, and the program is the wrong one.
+  bool may_be_skipped_as(TxId named) const {
+    return txid == named && (cause == Cause::kThrew || cause == Cause::kDied);
+  }
 
   TxId txid;
   std::string thrown;  // what the exception says, or else the reason

@@ -62,6 +62,8 @@ Task<void> ApplyQueue::run() {
       // The loop sees what the disk has done meanwhile.
       co_await seams_.clock.after(std::chrono::nanoseconds(0));
     }
+    if (!broken_) state_.end_frame(frame.frame.header->position());
+    if (!broken_ && state_.failure()) note_failure();
     if (broken_)
       leave(frame, index);
     else
@@ -112,7 +114,6 @@ void ApplyQueue::leave(const Waiting& frame, std::size_t index) {
 }
 
 void ApplyQueue::finish(const Waiting& frame) {
-  state_.end_frame(frame.frame.header->position());
   for (auto& waiting : freezing_) waiting->fulfill(freeze_now());
   freezing_.clear();
   listener_.on_applied(*frame.frame.header, frame.bytes);

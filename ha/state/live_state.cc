@@ -1,5 +1,7 @@
 #include "ha/state/live_state.h"
 
+#include <fmt/format.h>
+
 #include "base/check.h"
 #include "base/result.h"
 
@@ -43,6 +45,20 @@ void LiveState::stop_as_outdated(TxId txid, std::string why) {
   failure_ = ApplyFailure{txid, std::move(why), ApplyFailure::Cause::kOutdated};
 }
 
+// Before the user's code gets a transaction. False: it must not.
+bool LiveState::enter(TxId txid) {
+  if (notes_.kills(txid)) [[unlikely]] {
+    failure_ = ApplyFailure{txid,
+                            fmt::format("the process has ended there twice (to let this build try "
+                                        "again, remove {})",
+                                        notes_.path()),
+                            ApplyFailure::Cause::kDied};
+    return false;
+  }
+  notes_.enter(txid);
+  return true;
+}
+
 std::optional<Result<Committed>> LiveState::apply(const TransactionCursor& transaction) {
   const TxId txid = transaction.txid();
   CHECK(is_good() && !unlogged_, txid.value);
@@ -57,8 +73,10 @@ std::optional<Result<Committed>> LiveState::apply(const TransactionCursor& trans
     stop_as_outdated(txid, *std::move(why));
     return std::nullopt;
   }
+  if (!enter(txid)) return std::nullopt;
   Committed done{txid, {}};
   failure_ = try_apply(machine_, txid, transaction.bytes(), done.reply);
+  notes_.leave();
   if (failure_) return std::nullopt;
   if (id) clients_.note(*id, txid, done.reply);
   applied_ = txid;
@@ -78,11 +96,13 @@ bool LiveState::apply_record(FrameKind kind, const TransactionCursor& record) {
     stop_as_outdated(txid, *std::move(why));
     return false;
   }
+  if (!enter(txid)) return false;
   try {
     program_.take(*version);
   } catch (...) {
     failure_ = failure_of_apply(txid);
   }
+  notes_.leave();
   return is_good();
 }
 
@@ -95,6 +115,9 @@ void LiveState::end_frame(LogPosition position) {
   CHECK(is_good() && applied_ <= position.txid, applied_.value, position.txid.value);
   position_ = position;
   applied_ = position.txid;
+  if (std::optional<std::string> parts =
+          notes_.pass(position, machine_, position.txid >= known_skip_))
+    failure_ = ApplyFailure{position.txid, *std::move(parts), ApplyFailure::Cause::kChanged};
   on_change_();
 }
 

@@ -17,6 +17,7 @@
 #include "editlog/format/frame.h"
 #include "fsimage/image_directory.h"
 #include "ha/state/apply_failure.h"
+#include "ha/state/apply_notes.h"
 #include "ha/state/client_table.h"
 #include "ha/state/image_gate.h"
 #include "ha/state/program_state.h"
@@ -68,6 +69,10 @@ class LiveState {
   const ClientTable& clients() const { return clients_; }
   ProgramState& program() { return program_; }
   const ProgramState& program() const { return program_; }
+  ApplyNotes& notes() { return notes_; }
+  // The transaction that is still to be applied, and in which an earlier process has ended; 0:
+  // none.
+  TxId suspect() const { return notes_.died_at() > applied_ ? notes_.died_at() : TxId{0}; }
 
   // What the submitter hears; nullopt: see failure(). Precondition: is_good(), and the transaction,
   // at which the cursor stands, follows applied().
@@ -76,7 +81,8 @@ class LiveState {
   bool apply_record(FrameKind kind, const TransactionCursor& record);
   // A record in the log says that no replica applies it.
   void skip(const TransactionCursor& transaction);
-  // All of the frame that ends at `position` was applied, or it has nothing to apply.
+  // All of the frame that ends at `position` was applied, or it has nothing to apply. It may
+  // find a failure().
   void end_frame(LogPosition position);
 
   // Declares the sections of an image of the state as it is now, when it is called.
@@ -85,10 +91,12 @@ class LiveState {
  private:
   static void nothing() {}
   void stop_as_outdated(TxId txid, std::string why);
+  bool enter(TxId txid);
 
   StateMachine& machine_;
   ClientTable clients_;
   ProgramState program_;
+  ApplyNotes notes_;
   std::optional<ImageGate> image_;  // between load() and finish_load()
   const std::function<void()> on_change_;
   bool loaded_ = false;

@@ -231,8 +231,11 @@ Task<Result<void>> StateRecovery::advance() {
       if (*at_end) co_return ok();
     }
     CO_ASSIGN_OR_RETURN(const bool found, co_await look_ahead());
-    if (!found) co_return ok();
-    CO_TRY(co_await load());
+    const bool is_first_look = !std::exchange(has_looked_ahead_, true);
+    if (found)
+      CO_TRY(co_await load());
+    else if (live_.failure() || !is_first_look)
+      co_return ok();
   }
 }
 
@@ -242,6 +245,7 @@ Result<void> StateRecovery::take_remembered(const JournalWriter& writer) {
     const std::vector<FramePtr> frames = writer.remembered_behind(live_.position());
     if (frames.empty()) break;
     for (const FramePtr& frame : frames) {
+      if (!live_.is_good() || is_suspect(frame->header())) return ok();
       const FrameView view{&frame->header(), frame->body(), frame};
       ASSIGN_OR_RETURN(const bool taken, take(view));
       if (!taken) return ok();
@@ -251,18 +255,25 @@ Result<void> StateRecovery::take_remembered(const JournalWriter& writer) {
   return ok();
 }
 
-// False: apply() threw, or there is a record that was not known.
+// False: apply() threw or is in doubt, or there is a record that was not known.
 Task<Result<bool>> StateRecovery::replay() {
   CO_ASSIGN_OR_RETURN(kj::Own<FrameReader> reader, co_await journal_.read_after(live_.position()));
   while (true) {
     CO_ASSIGN_OR_RETURN(const std::vector<FrameView> frames, co_await reader->next());
     if (frames.empty()) co_return true;
     for (const FrameView& frame : frames) {
+      if (is_suspect(*frame.header)) co_return false;
       CO_ASSIGN_OR_RETURN(const bool taken, take(frame));
       if (!taken) co_return false;
       count(frame);
+      if (!live_.is_good()) co_return false;
     }
   }
+}
+
+// A transaction that kills the process leaves no chance to look for its record afterwards (R87).
+bool StateRecovery::is_suspect(const FrameHeader& frame) const {
+  return !has_looked_ahead_ && frame.first() <= live_.suspect() && live_.suspect() <= frame.last();
 }
 
 void StateRecovery::count(const FrameView& frame) {

@@ -70,6 +70,7 @@ class StateRecovery {
   Task<Result<void>> advance();
   Result<void> take_remembered(const JournalWriter& writer);
   Task<Result<bool>> replay();
+  bool is_suspect(const FrameHeader& frame) const;
   void count(const FrameView& frame);
   Result<bool> take(const FrameView& frame);
   bool apply(FrameKind kind, const TransactionCursor& transaction);
@@ -86,6 +87,7 @@ class StateRecovery {
   TxId newest_image_{UINT64_MAX};
   RecoveredState state_;
   SkippedTransactions skipped_;
+  bool has_looked_ahead_ = false;
   bool recorded_ = false;  // asked_ is skipped from now on
 };
 
