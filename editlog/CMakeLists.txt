@@ -15,6 +15,7 @@ varve_library(editlog
     format/sealed_text.cc
     format/segment_format.cc
     format/segment_names.cc
+    format/repeat_finder.cc
     format/slots.cc
     format/unwritten_space.cc
     format/version_file.cc

@@ -47,4 +47,6 @@ varve_library(ha
     state/program_state.cc
     state/submission_gate.cc
     state/apply_notes.cc
+    state/large_replies.cc
+    state/repeat_filter.cc
   LINKS varve_checkpointer varve_pages varve_records varve_base_real varve_base_tls)

@@ -152,6 +152,8 @@ bool Leader::partial_frame_may_go() {
 }
 
 void Leader::append(SubmitQueue::Batch batch) {
+  if (!repeats_.filter(batch))
+    return queue_.put_back(std::move(batch), Error(ErrorCode::kExists, "not appended: a repeat"));
   const std::uint64_t bytes = batch.bytes;
   const bool alone = in_flight_ == 0 && !apply_.has_waiting();
   const RunOn where = alone && bytes <= kInlineBytesMax ? RunOn::kInline : RunOn::kDiskThread;
@@ -219,6 +221,7 @@ void Leader::on_appended(Result<FramePtr>&& frame, std::vector<UserCompletion>&&
     pump();
     return;
   }
+  repeats_.forget_framed();
   const Error& error = frame.error();
   give_back(std::move(completions), bytes, error);
   if (error.code() == ErrorCode::kNoSpace)

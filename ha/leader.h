@@ -34,6 +34,7 @@
 #include "ha/standby_images.h"
 #include "ha/state/apply_queue.h"
 #include "ha/state/live_state.h"
+#include "ha/state/repeat_filter.h"
 #include "ha/state/state_recovery.h"
 #include "ha/state/submit_queue.h"
 #include "journal/journal.h"
@@ -151,6 +152,7 @@ class Leader final : public EngineCore, private ApplyQueue::Listener, private Pr
   ApplyQueue apply_;
   CheckpointPacer pacer_;
   ProgramUpgrade upgrade_;
+  RepeatFilter repeats_{state_.clients()};
   std::uint64_t in_flight_ = 0;  // frames handed to the writer
   std::uint64_t in_flight_bytes_ = 0;
   std::chrono::nanoseconds framed_at_{0};  // the newest of these

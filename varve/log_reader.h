@@ -14,6 +14,10 @@
 // log is purged behind images: a reader that stays away for too long misses transactions, and is
 // told.
 //
+// It gives each transaction that the replicas have applied, once. That includes those which apply()
+// has answered with "no": the log does not have the replies. It leaves out a transaction that an
+// operator had skipped before the reader was opened. skipped() tells of a later skip.
+//
 // In a file:// journal the last transactions before a pause come about a second late: only then
 // does the writer note on the disk that they are committed.
 #pragma once
@@ -21,12 +25,14 @@
 #include <chrono>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "varve/error.h"
 #include "varve/log_sink.h"
 #include "varve/store.h"
+#include "varve/submission.h"
 #include "varve/tls_files.h"
 #include "varve/types.h"
 
@@ -46,6 +52,7 @@ struct LogEntry {
   Epoch epoch;                // of its writer
   std::uint64_t wall_us = 0;  // the writer's clock, microseconds since 1970
   Bytes transaction;          // as it was submitted, 8-byte aligned
+  std::optional<SubmissionId> id{};  // of a numbered one
 };
 
 class LogReader {
@@ -66,6 +73,11 @@ class LogReader {
 
   // The place behind all that next() gave, as a short text for LogReaderOptions::token.
   virtual std::string token() const = 0;
+
+  // The transactions that the last next() has found to be skipped, and that were given out before:
+  // by this reader, or before its token. No replica has their effects any more. next() returns for
+  // them also without an entry.
+  virtual std::vector<TxId> skipped() const { return {}; }
 };
 
 }  // namespace varve

@@ -33,8 +33,9 @@ struct ClientId {
 // the log, also if the state machine said no. So there is never a gap in what takes effect:
 //
 //   the next number          takes effect
-//   one of the last 64       the first answer again, with the first txid. Reply::data is missing if
-//                            it had more than 1 KiB.
+//   one of the last 64       the first answer again, with the first txid. Or kExpired, when its
+//                            Reply::data had more than 1 KiB and is not kept any more: a replica
+//                            has the newest 64 MiB of these, and none from before its image.
 //   an older one             kExpired: it took effect, and nobody knows the answer any more
 //   a later one              kOutOfOrder: one before it did not get into the log. Submit again from
 //                            that one on.

@@ -7,6 +7,7 @@
 #include <array>
 #include <charconv>
 #include <optional>
+#include <set>
 #include <utility>
 
 #include "base/digest.h"
@@ -16,6 +17,7 @@
 #include "base/tasks.h"
 #include "base/uuid.h"
 #include "editlog/format/log_level.h"
+#include "editlog/format/repeat_finder.h"
 #include "ha/api/options.h"
 #include "journal/kinds/journal_kind.h"
 
@@ -57,20 +59,32 @@ std::optional<ReadPlace> parse_token(std::string_view token) {
   return ReadPlace{*namespace_id, {TxId{*txid}, Epoch{*epoch}, Digest{digest->low, digest->high}}};
 }
 
+// 0: the frame skips nothing.
+TxId skipped_by(const FrameView& frame) {
+  if (frame.header->frame_kind() != FrameKind::kSkip) return TxId{0};
+  TransactionCursor record = frame.transactions();
+  return record.next() ? decode_skip(record.bytes()).value_or(Skip()).txid : TxId{0};
+}
+
 // Reads one batch of frames ahead. A read is never given up when the patience of its caller ends.
 //
 // Threads: the event loop's.
 class ReadAhead {
  public:
-  ReadAhead(Seams seams, kj::Own<JournalFollower> follower)
-      : clock_(seams.clock), follower_(kj::mv(follower)) {}
+  // `scout` reads the same frames as `follower`.
+  ReadAhead(Seams seams, kj::Own<JournalFollower> follower, kj::Own<JournalFollower> scout)
+      : clock_(seams.clock), follower_(kj::mv(follower)), scout_(kj::mv(scout)) {}
   ~ReadAhead() noexcept(false) {}
 
-  Task<Result<void>> begin() {
-    CO_TRY(co_await follower_->begin());
-    tasks_.add(read());
+  // `after`: the frames begin after this txid.
+  Task<Result<void>> begin(TxId after) {
+    CO_ASSIGN_OR_RETURN(const JournalStatus status, co_await follower_->begin());
+    tasks_.add(read_first(after, status.last));
     co_return ok();
   }
+  // What the log had skipped when the reader was opened. Complete when take() has given a frame,
+  // and it never changes then.
+  const std::set<TxId>& known_skips() const { return known_skips_; }
   // No frames when none come until then.
   Task<Result<std::vector<FrameView>>> take(nanoseconds until) {
     while (!got_) {
@@ -85,6 +99,22 @@ class ReadAhead {
   }
 
  private:
+  // A record stands after the transaction that it skips. When the scout fails, the user is told of
+  // such a record as of a later one.
+  Task<void> read_first(TxId reached, TxId end) {
+    bool goes_on = reached < end;
+    if (goes_on) goes_on = (co_await scout_->begin()).has_value();
+    while (goes_on && reached < end) {
+      const Result<std::vector<FrameView>> frames = co_await scout_->next();
+      goes_on = frames && !frames->empty();
+      if (!goes_on) break;
+      for (const FrameView& frame : *frames)
+        if (const TxId txid = skipped_by(frame); txid.value != 0) known_skips_.insert(txid);
+      reached = frames->back().header->last();
+    }
+    scout_ = nullptr;
+    co_await read();
+  }
   Task<void> read() {
     got_ = co_await follower_->next();
     arrived_.raise();
@@ -92,6 +122,8 @@ class ReadAhead {
 
   Clock& clock_;
   kj::Own<JournalFollower> follower_;
+  kj::Own<JournalFollower> scout_;
+  std::set<TxId> known_skips_;
   std::optional<Result<std::vector<FrameView>>> got_;
   Signal arrived_;
   Tasks tasks_;  // destroyed first
@@ -100,7 +132,10 @@ class ReadAhead {
 class LoopLogReader final : public LogReader {
  public:
   LoopLogReader(LogReaderOptions options, JournalUrl journal, std::optional<ReadPlace> after)
-      : options_(std::move(options)), journal_(std::move(journal)), place_(after) {}
+      : options_(std::move(options)),
+        journal_(std::move(journal)),
+        began_after_(after ? after->position.txid : TxId{0}),
+        place_(after) {}
   ~LoopLogReader() noexcept override {
     if (loop_ == nullptr) return;
     (void)loop_->ask<void>([this]() -> kj::Promise<Result<void>> {
@@ -119,29 +154,36 @@ class LoopLogReader final : public LogReader {
       const Seams seams = loop_->seams();
       FollowFrom from;
       if (place_) from = {place_->namespace_id, place_->position};
-      ahead_ = kj::heap<ReadAhead>(seams, kind_of(journal_).follow(seams, journal_, from));
-      return ahead_->begin();
+      ahead_ = kj::heap<ReadAhead>(seams, kind_of(journal_).follow(seams, journal_, from),
+                                   kind_of(journal_).follow(seams, journal_, from));
+      return ahead_->begin(began_after_);
     });
   }
 
   Result<std::vector<LogEntry>> next(std::chrono::milliseconds patience) override;
   std::string token() const override { return place_ ? to_token(*place_) : std::string(); }
+  std::vector<TxId> skipped() const override { return skipped_; }
 
  private:
   std::vector<LogEntry> entries_of(const std::vector<FrameView>& frames);
+  void note_skip(TxId txid, std::vector<LogEntry>& entries);
 
   const LogReaderOptions options_;
   const JournalUrl journal_;
+  const TxId began_after_;
   std::optional<ReadPlace> place_;  // behind the last frame that was given out
   Result<void> level_;  // an error: nothing behind that place can be read (protocol R46)
   // These keep what the caller has: a cursor may own the bytes of its frame.
   std::vector<FrameView> frames_;
   std::vector<TransactionCursor> cursors_;
+  RepeatFinder repeats_;
+  std::vector<TxId> skipped_;
   std::unique_ptr<LoopThread> loop_;
   kj::Own<ReadAhead> ahead_;  // the loop's
 };
 
 Result<std::vector<LogEntry>> LoopLogReader::next(std::chrono::milliseconds patience) {
+  skipped_.clear();
   TRY(level_);
   const nanoseconds until = loop_->seams().clock.now() + patience;
   while (true) {
@@ -150,7 +192,7 @@ Result<std::vector<LogEntry>> LoopLogReader::next(std::chrono::milliseconds pati
     }));
     for (const FrameView& frame : frames_) TRY(level_ = check_level(*frame.header, frame.body));
     std::vector<LogEntry> entries = entries_of(frames_);
-    if (!entries.empty() || frames_.empty()) return entries;
+    if (!entries.empty() || !skipped_.empty() || frames_.empty()) return entries;
   }
 }
 
@@ -160,15 +202,28 @@ std::vector<LogEntry> LoopLogReader::entries_of(const std::vector<FrameView>& fr
   for (const FrameView& frame : frames) {
     const FrameHeader& header = *frame.header;
     place_ = {header.namespace_id, header.position()};
+    repeats_.begin_frame(header);
+    if (const TxId txid = skipped_by(frame); txid.value != 0) note_skip(txid, entries);
     if (header.frame_kind() != FrameKind::kData) continue;
-    TransactionCursor transactions = frame.transactions();
-    while (transactions.next())
-      if (transactions.txid() >= options_.from)
-        entries.push_back(
-            {transactions.txid(), Epoch{header.epoch}, header.wall_us, transactions.bytes()});
-    cursors_.push_back(transactions);
+    TransactionCursor one = frame.transactions();
+    while (one.next()) {
+      if (one.id() && !repeats_.had_effect(*one.id())) continue;
+      if (one.txid() >= options_.from && !ahead_->known_skips().contains(one.txid()))
+        entries.push_back({one.txid(), Epoch{header.epoch}, header.wall_us, one.bytes(), one.id()});
+    }
+    cursors_.push_back(one);
   }
   return entries;
+}
+
+void LoopLogReader::note_skip(TxId txid, std::vector<LogEntry>& entries) {
+  const bool was_left_out =
+      txid < options_.from || (txid > began_after_ && ahead_->known_skips().contains(txid));
+  if (was_left_out || std::erase_if(entries, [&](const LogEntry& e) { return e.txid == txid; }) > 0)
+    return;
+  skipped_.push_back(txid);
+  options_.log(LogLevel::kWarning,
+               fmt::format("transaction {} was read before, and is skipped now", txid.value));
 }
 
 }  // namespace

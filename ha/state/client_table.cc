@@ -55,6 +55,18 @@ Result<Committed> answer_in(Bytes record) {
 
 }  // namespace
 
+Error out_of_order(const SubmissionId& id, std::uint64_t next) {
+  return {ErrorCode::kOutOfOrder,
+          fmt::format("not applied: it is number {} of its client, and number {} is missing; "
+                      "submit again from that one on",
+                      id.number, next)};
+}
+
+std::uint64_t ClientTable::last_number(Uuid client) const {
+  const auto known = clients_.find(client);
+  return known == clients_.end() ? 0 : known->second.last;
+}
+
 std::optional<Result<Committed>> ClientTable::answer(const SubmissionId& id) const {
   const auto client = clients_.find(id.client.id);
   const bool is_known = client != clients_.end();
@@ -64,12 +76,11 @@ std::optional<Result<Committed>> ClientTable::answer(const SubmissionId& id) con
                 "not applied: its client has not submitted for so long that nobody knows whether "
                 "this transaction took effect; get a new identity");
   if (id.number == next) return std::nullopt;
-  if (id.number > next)
-    return fail(ErrorCode::kOutOfOrder,
-                fmt::format("not applied: it is number {} of its client, and number {} is missing; "
-                            "submit again from that one on",
-                            id.number, next));
-  if (const auto record = answers_.find({id.client.id, id.number})) return answer_in(*record);
+  if (id.number > next) return fail(out_of_order(id, next));
+  if (const auto record = answers_.find({id.client.id, id.number})) {
+    ASSIGN_OR_RETURN(Committed first, answer_in(*record));
+    return large_.complete(std::move(first));
+  }
   return fail(ErrorCode::kExpired,
               fmt::format("it took effect before: it is number {} of its client, which has come to "
                           "number {}; only the last {} answers are kept",
@@ -78,6 +89,7 @@ std::optional<Result<Committed>> ClientTable::answer(const SubmissionId& id) con
 
 void ClientTable::note(const SubmissionId& id, TxId txid, const Reply& reply) {
   const bool fits = reply.data.size() <= kRepeatedDataBytesMax;
+  if (!fits) large_.put(txid, reply.data);
   put(id, txid, 0, fits ? reply : Reply{reply.code, {}});
 }
 
@@ -101,7 +113,9 @@ void ClientTable::put(const SubmissionId& id, TxId txid, std::uint32_t flags, co
 }
 
 void ClientTable::erase(const AnswerKey& key) {
-  bytes_ -= answers_.find(key)->size();
+  const Bytes record = *answers_.find(key);
+  large_.erase(TxId{load_as<AnswerHead>(record).txid});
+  bytes_ -= record.size();
   answers_.erase(key);
 }
 
@@ -130,9 +144,11 @@ void ClientTable::load(ImageSource& source) {
   reset();
   for (const ImageSource::Section& section : source.sections())
     if (section.info.id == kSectionId) loader_.consume(source, section, key_of);
+  large_.load(source);
 }
 
 Result<void> ClientTable::finish_load() {
+  TRY(large_.finish_load());
   TRY(loader_.finish(answers_));
   for (const auto& [key, record] : answers_) {
     const TxId txid{load_as<AnswerHead>(record).txid};
@@ -152,6 +168,7 @@ Result<void> ClientTable::finish_load() {
 void ClientTable::reset() {
   answers_.clear();
   loader_ = {};
+  large_.reset();
   clients_.clear();
   by_age_.clear();
   bytes_ = 0;

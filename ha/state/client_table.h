@@ -10,6 +10,7 @@
 #include <map>
 #include <optional>
 
+#include "ha/state/large_replies.h"
 #include "varve/engine.h"
 #include "varve/image.h"
 #include "varve/map_section.h"
@@ -21,7 +22,7 @@ namespace varve {
 inline constexpr std::size_t kClientsMax = 65'536;
 inline constexpr std::uint64_t kAnswersOfAClientMax = 64;
 inline constexpr std::uint64_t kAnswerBytesMax = 64u << 20;  // of all clients
-inline constexpr std::size_t kRepeatedDataBytesMax = 1024;   // of a reply
+inline constexpr std::size_t kRepeatedDataBytesMax = 1024;   // of a reply; see LargeReplies
 
 // In the order of a client's transactions.
 struct AnswerKey {
@@ -29,6 +30,9 @@ struct AnswerKey {
   std::uint64_t number = 0;
   auto operator<=>(const AnswerKey&) const = default;
 };
+
+// kOutOfOrder for a transaction whose number is above its client's `next` one.
+Error out_of_order(const SubmissionId& id, std::uint64_t next);
 
 class ClientTable {
  public:
@@ -44,6 +48,8 @@ class ClientTable {
   // An operator has taken it out of the log: the number is used up all the same.
   void note_skipped(const SubmissionId& id, TxId txid);
 
+  // Of the client's last transaction that took effect; 0: the client is not known.
+  std::uint64_t last_number(Uuid client) const;
   std::size_t clients() const { return clients_.size(); }
   // Of a client that is younger nothing is forgotten.
   TxId floor() const { return floor_; }
@@ -51,6 +57,7 @@ class ClientTable {
   Frozen freeze() { return answers_.freeze(); }
   // As a section of an image; none when there is nothing to save.
   static void save(const Frozen& frozen, ImageSink& sink);
+  LargeReplies& large_replies() { return large_; }
 
   // As StateMachine's.
   void load(ImageSource& source);
@@ -70,6 +77,7 @@ class ClientTable {
 
   PersistentMap<AnswerKey, Bytes> answers_;  // and the floor, first
   MapLoader<AnswerKey> loader_;              // between load() and finish_load()
+  LargeReplies large_;
   // These follow from answers_.
   std::map<Uuid, Client> clients_;
   std::map<TxId, Uuid> by_age_;

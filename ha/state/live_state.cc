@@ -122,14 +122,16 @@ void LiveState::end_frame(LogPosition position) {
 }
 
 std::function<void(ImageSink&)> LiveState::freeze() {
-  return [&machine = machine_, view = machine_.freeze(), clients = clients_.freeze(),
-          program = program_.freeze()](ImageSink& image) {
-    FreeSectionIds sink(image);
-    machine.save(view, sink);
-    sink.begin_own_sections();
-    ClientTable::save(clients, sink);
-    program(sink);
-  };
+  return
+      [&machine = machine_, view = machine_.freeze(), clients = clients_.freeze(),
+       large = clients_.large_replies().freeze(), program = program_.freeze()](ImageSink& image) {
+        FreeSectionIds sink(image);
+        machine.save(view, sink);
+        sink.begin_own_sections();
+        ClientTable::save(clients, sink);
+        LargeReplies::save(large, sink);
+        program(sink);
+      };
 }
 
 }  // namespace varve

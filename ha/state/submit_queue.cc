@@ -128,6 +128,7 @@ void SubmitQueue::add(Bytes transaction, const SubmissionId* id, Engine::Complet
   const std::uint64_t space = transaction_space(bytes);
   Batch& batch = last_batch_for(bytes);
   batch.builder.add(transaction, id);
+  if (id != nullptr) batch.numbered.emplace_back(batch.completions.size(), *id);
   batch.completions.emplace_back(std::move(done));
   batch.bytes += space;
   waiting_bytes_ += space;
@@ -231,6 +232,14 @@ void SubmitQueue::give_back(std::vector<UserCompletion> completions, std::vector
   untold_ += batch.completions.size();
   batches_.insert(batches_.begin() + static_cast<std::ptrdiff_t>(given_back_), std::move(batch));
   ++given_back_;
+}
+
+void SubmitQueue::put_back(Batch batch, const Error& why) {
+  batch.refused.assign(batch.completions.size(), why);
+  std::lock_guard lock(mutex_);
+  CHECK(given_back_ == 0, given_back_);  // or it could not have been taken
+  untold_ += batch.completions.size();
+  batches_.push_front(std::move(batch));
 }
 
 void SubmitQueue::break_line(const Error& why) {

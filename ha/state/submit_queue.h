@@ -28,6 +28,7 @@
 #include <mutex>
 #include <optional>
 #include <thread>
+#include <utility>
 #include <vector>
 
 #include "editlog/format/frame.h"
@@ -53,6 +54,8 @@ class SubmitQueue {
     std::uint64_t bytes = 0;                  // counted against the bound until released
     std::vector<Error> refused;               // why, one for each completion; empty: to be appended
     bool breaks_line = false;                 // some were refused by break_line()
+    // The transactions that have an id, by their index.
+    std::vector<std::pair<std::size_t, SubmissionId>> numbered{};
   };
   enum class Full : std::uint8_t { kBlock, kRefuse, kPass };
 
@@ -94,6 +97,9 @@ class SubmitQueue {
   // back in the order in which they were taken.
   void give_back(std::vector<UserCompletion> completions, std::vector<Error> refused,
                  std::uint64_t bytes);
+  // The batch that was taken last is not appended. tell_refused() calls its completions, with
+  // `why`. It breaks no line.
+  void put_back(Batch batch, const Error& why);
   // Refuses with `why` all that is in the queue, the submitters that block, and what is submitted
   // until all of these have been told.
   void break_line(const Error& why);

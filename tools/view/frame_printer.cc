@@ -5,6 +5,7 @@
 #include "base/bytes.h"
 #include "base/result.h"
 #include "base/text/wall_time.h"
+#include "base/uuid.h"
 #include "editlog/format/control.h"
 #include "tools/view/control_printer.h"
 #include "tools/view/record_field.h"
@@ -51,15 +52,17 @@ Result<void> FramePrinter::begin_segment(const FrameView& first) {
 
 void FramePrinter::print(const FrameView& frame) {
   const std::string time = to_utc(frame.header->wall_us);
+  repeats_.begin_frame(*frame.header);
   for (TransactionCursor transactions = frame.transactions(); transactions.next();) {
+    const bool had_effect = !transactions.id() || repeats_.had_effect(*transactions.id());
     if (!options_.wants(transactions.txid())) continue;
     if (!fits(*frame.header, transactions.txid(), transactions.bytes())) continue;
     fill_body(frame.header->frame_kind(), transactions.bytes());
     if (options_.matches && !options_.matches(body_.text())) continue;
     if (options_.json) {
-      print_json(*frame.header, transactions.txid(), time);
+      print_json(*frame.header, transactions, had_effect, time);
     } else {
-      print_text(*frame.header, transactions.txid(), time);
+      print_text(*frame.header, transactions.txid(), had_effect, time);
     }
   }
 }
@@ -68,26 +71,31 @@ bool FramePrinter::fits(const FrameHeader& header, TxId txid, Bytes transaction)
   return transaction_fits(options_.where, records(), header, txid, transaction);
 }
 
-void FramePrinter::print_json(const FrameHeader& header, TxId txid, std::string_view time) {
+void FramePrinter::print_json(const FrameHeader& header, const TransactionCursor& one,
+                              bool had_effect, std::string_view time) {
   JsonWriter json(out_);
   json.begin_object();
-  json.field("txid", txid.value);
+  json.field("txid", one.txid().value);
   json.field("epoch", header.epoch);
   json.field("time", time);
   json.field("kind", kind_name(header.frame_kind()));
   json.key("transaction");
   out_.write(body_.text());
+  if (one.id()) json.field("client", to_hex(one.id()->client.id));
+  if (one.id()) json.field("number", one.id()->number);
+  if (!had_effect) json.key("repeat"), json.boolean(true);
   json.end_object();
   json.end_line();
 }
 
-void FramePrinter::print_text(const FrameHeader& header, TxId txid, std::string_view time) {
+void FramePrinter::print_text(const FrameHeader& header, TxId txid, bool had_effect,
+                              std::string_view time) {
   if (!titled_)
     out_.write(fmt::format("{:>12} {:>6}  {:<27}  {:<13}  TRANSACTION\n", "TXID", "EPOCH",
                            "WRITTEN", "KIND"));
   titled_ = true;
   out_.write(fmt::format("{:>12} {:>6}  {}  {:<13}  ", txid.value, header.epoch, time,
-                         kind_name(header.frame_kind())));
+                         had_effect ? kind_name(header.frame_kind()) : "repeat"));
   out_.write(body_.text());
   out_.write("\n");
 }

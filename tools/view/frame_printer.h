@@ -3,6 +3,7 @@
 //   {"txid":2,"epoch":1,"time":"2024-02-29T23:59:59.000000Z","kind":"data","transaction":{...}}
 //
 // The kind of a control frame is segment_start, epoch_start, configuration or skip.
+// A numbered transaction also has "client" and "number", and "repeat" when it had no effect.
 #pragma once
 
 #include <cstdint>
@@ -10,6 +11,7 @@
 #include <optional>
 
 #include "base/text/json_writer.h"
+#include "editlog/format/repeat_finder.h"
 #include "editlog/segment/frame_reader.h"
 #include "tools/view/compiled_schema.h"
 #include "tools/view/record_printer.h"
@@ -41,8 +43,9 @@ class FramePrinter {
 
  private:
   void fill_body(FrameKind kind, Bytes transaction);
-  void print_json(const FrameHeader& header, TxId txid, std::string_view time);
-  void print_text(const FrameHeader& header, TxId txid, std::string_view time);
+  void print_json(const FrameHeader& header, const TransactionCursor& one, bool had_effect,
+                  std::string_view time);
+  void print_text(const FrameHeader& header, TxId txid, bool had_effect, std::string_view time);
 
   const ViewOptions& options_;
   TextSink& out_;
@@ -50,6 +53,7 @@ class FramePrinter {
   std::unique_ptr<CompiledSchema> schema_;
   std::optional<RecordPrinter> records_;
   StringSink body_;  // the transaction that is being printed
+  RepeatFinder repeats_;
   bool titled_ = false;
   std::uint64_t undecoded_ = 0;
 };

@@ -1,0 +1,109 @@
+#include "ha/state/repeat_filter.h"
+
+#include <utility>
+#include <vector>
+
+#include "base/check.h"
+
+namespace varve {
+namespace {
+
+constexpr std::size_t kFramedClientsKept = 1024;
+
+void complete_with(const UserCompletion& done, Result<Committed> result) {
+  if (result)
+    done(std::move(*result));
+  else
+    done(fail(std::move(result.error())));
+}
+
+}  // namespace
+
+// A transaction that is not framed.
+struct RepeatFilter::Left {
+  std::size_t index = 0;  // in its batch
+  SubmissionId id;
+  std::optional<Result<Committed>> answer;  // nullopt: its first copy is still under way
+  std::weak_ptr<const Table> table;
+  std::optional<UserCompletion> done{};
+
+  void tell() {
+    if (const auto there = table.lock(); there != nullptr && !answer)
+      answer = there->clients.answer(id);
+    if (answer) return complete_with(*done, *std::move(answer));
+    (*done)(fail(ErrorCode::kOutcomeUnknown,
+                 "it was submitted before, and that copy is not applied; submit it again"));
+  }
+  // A ticket would be that of the neighbour.
+  void tell_beside(const Result<Committed>& neighbour) {
+    if (neighbour) return tell();
+    (*done)(fail(neighbour.error().code(), neighbour.error().text()));
+  }
+};
+
+bool RepeatFilter::leaves_out(const SubmissionId& id, std::optional<Result<Committed>>& answer) {
+  const auto framed = framed_.find(id.client.id);
+  if (framed == framed_.end()) {
+    answer = table_->clients.answer(id);
+    if (!answer) framed_.emplace(id.client.id, id.number);
+    return answer.has_value();
+  }
+  const std::uint64_t next = framed->second + 1;
+  if (id.number > next) answer = fail(out_of_order(id, next));
+  if (id.number == next) framed->second = next;
+  return id.number != next;
+}
+
+void RepeatFilter::forget_applied() {
+  std::erase_if(framed_, [this](const auto& client) {
+    return table_->clients.last_number(client.first) >= client.second;
+  });
+}
+
+bool RepeatFilter::filter(SubmitQueue::Batch& batch) {
+  if (batch.numbered.empty()) return true;
+  if (framed_.size() > kFramedClientsKept) forget_applied();
+  const auto left = std::make_shared<std::vector<Left>>();
+  for (const auto& [index, id] : batch.numbered)
+    if (std::optional<Result<Committed>> answer; leaves_out(id, answer))
+      left->push_back({index, id, std::move(answer), table_});
+  if (left->empty()) return true;
+
+  batch.numbered.clear();
+  std::vector<UserCompletion> all = std::exchange(batch.completions, {});
+  for (Left& one : *left) one.done = std::move(all[one.index]);
+  if (left->size() == all.size()) {
+    for (std::size_t i = 0; i < all.size(); ++i)
+      batch.completions.emplace_back([left, i](const Result<Committed>&) { (*left)[i].tell(); });
+    return false;
+  }
+
+  // Only a frame can be read, so the batch is sealed.
+  FrameBuilder kept(batch.builder.body_bytes());
+  const FramePtr frame = std::move(batch.builder).seal({.epoch = Epoch{1}, .first = TxId{1}});
+  TransactionCursor cursor = frame->transactions();
+  std::size_t told = 0;  // of those left out, by the completions so far
+  std::size_t met = 0;
+  for (std::size_t index = 0; cursor.next(); ++index) {
+    if (met < left->size() && (*left)[met].index == index) {
+      ++met;
+      continue;
+    }
+    kept.add(cursor.bytes(), cursor.id() ? &*cursor.id() : nullptr);
+    // Each tells those that stand before it, and the last one also those after it.
+    const bool is_last = kept.transactions() + left->size() == all.size();
+    const std::size_t end = is_last ? left->size() : met;
+    batch.completions.emplace_back(
+        [left, told, met, end, own = std::move(all[index])](const Result<Committed>& result) {
+          for (std::size_t i = told; i < met; ++i) (*left)[i].tell_beside(result);
+          complete_with(own, result);
+          for (std::size_t i = met; i < end; ++i) (*left)[i].tell_beside(result);
+        });
+    told = end;
+  }
+  CHECK(told == left->size() && kept.transactions() == batch.completions.size(), told);
+  batch.builder = std::move(kept);
+  return true;
+}
+
+}  // namespace varve
