@@ -13,6 +13,7 @@
 #include "base/uuid.h"
 #include "journal/directory_member.h"
 #include "journal/quorum/commit_rule.h"
+#include "journal/wire/program_rules.h"
 
 namespace varve {
 namespace {
@@ -240,6 +241,13 @@ std::vector<std::string> ReplicaFindings::who_cannot_read(std::uint32_t level) c
                                                     reader.name, reader.level, level));
   }
   return lines;
+}
+
+std::vector<std::string> ReplicaFindings::who_holds_up_the_upgrade() const {
+  if (leader() == nullptr) return {};
+  std::vector<wire::ReplicaInfo> there;
+  for (const FoundReplica& replica : replicas) there.push_back(replica.info);
+  return who_cannot_follow(leader()->info.program, there, gone);
 }
 
 ReplicaFindings find_replicas(std::string journal, const std::deque<NodeRollCall>& nodes) {

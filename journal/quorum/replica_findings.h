@@ -68,6 +68,8 @@ struct ReplicaFindings {
   Redundancy redundancy() const;
   // Those that could not go on with a log of that level; one line each.
   std::vector<std::string> who_cannot_read(std::uint32_t level) const;
+  // The same for the program of the leader; none when there is no leader.
+  std::vector<std::string> who_holds_up_the_upgrade() const;
 };
 
 ReplicaFindings find_replicas(std::string journal, const std::deque<NodeRollCall>& nodes);

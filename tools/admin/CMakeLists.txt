@@ -12,6 +12,7 @@ varve_library(admin_tools
     replica_printer.cc
     safe_to_stop.cc
     shared_status.cc
+    skip_command.cc
     status_command.cc
     status_printer.cc
     stored_status.cc

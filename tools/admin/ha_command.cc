@@ -3,17 +3,22 @@
 #include <fmt/format.h>
 
 #include <cstdint>
+#include <cstdlib>
+#include <filesystem>
+#include <iostream>
 #include <memory>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "base/result.h"
+#include "journal/kinds/journal_folders.h"
 #include "journal/kinds/journal_kind.h"
 #include "journal/kinds/replica_survey.h"
 #include "tools/admin/lease_option.h"
 #include "tools/admin/replica_commands.h"
 #include "tools/admin/safe_to_stop.h"
+#include "tools/admin/skip_command.h"
 #include "tools/view/journal_run.h"
 
 namespace varve {
@@ -31,6 +36,10 @@ struct HaOptions {
   std::uint64_t time_s = 30;  // wait-active: at most; pause: for so long
   std::chrono::milliseconds lease{0};  // set
   std::vector<std::string> names;      // safe-to-stop
+  bool force = false;                  // finalize-upgrade, skip
+  std::vector<std::uint64_t> txids;    // skip
+  std::string images;
+  bool yes = false;
 };
 
 using SharedHaOptions = std::shared_ptr<HaOptions>;
@@ -52,22 +61,24 @@ Result<JournalUrl> journal_with_replicas(const std::string& text) {
   return url;
 }
 
-CLI::App* add_ha_command(CLI::App& group, const std::string& name, const std::string& description,
-                         const SharedHaOptions& options, HaWork work, Command& chosen) {
-  CLI::App* command = group.add_subcommand(name, description);
-  const auto take = [options](const CLI::results_t& words) {
-    auto url = journal_with_replicas(words.back());
+void add_journal(CLI::App& command, const SharedHaOptions& options,
+                 Result<JournalUrl> (*parse)(const std::string&), const std::string& description) {
+  const auto take = [options, parse](const CLI::results_t& words) {
+    auto url = parse(words.back());
     if (!url) throw CLI::ValidationError("JOURNAL", url.error().text());
     options->journal = std::move(*url);
     return true;
   };
-  command
-      ->add_option("JOURNAL", take,
-                   "the journal's address: quorum://HOST:PORT,.../NAME, that of a store, or "
-                   "shared:///DIR?elect=yes")
-      ->required()
-      ->type_name("");
-  add_tls_options(*command, options->common);
+  command.add_option("JOURNAL", take, description)->required()->type_name("");
+  add_tls_options(command, options->common);
+}
+
+CLI::App* add_ha_command(CLI::App& group, const std::string& name, const std::string& description,
+                         const SharedHaOptions& options, HaWork work, Command& chosen) {
+  CLI::App* command = group.add_subcommand(name, description);
+  add_journal(*command, options, journal_with_replicas,
+              "the journal's address: quorum://HOST:PORT,.../NAME, that of a store, or "
+              "shared:///DIR?elect=yes");
   command->final_callback([options, work, &chosen] {
     chosen = [options, work] {
       return run_on_console(options->common,
@@ -144,13 +155,76 @@ void add_ha_set(CLI::App& group, Command& chosen) {
 
 void add_ha_finalize_upgrade(CLI::App& group, Command& chosen) {
   const auto options = std::make_shared<HaOptions>();
-  add_ha_command(
+  CLI::App* command = add_ha_command(
       group, "finalize-upgrade",
       "After all programs were updated: let the log use what the new version brings", options,
       [](Viewer& console, const HaOptions& asked) {
-        return ha_finalize_upgrade(console, asked.journal);
+        return ha_finalize_upgrade(console, asked.journal, asked.force);
       },
       chosen);
+  command->add_flag("--force", options->force,
+                    "finalize your program also when replicas or nodes are away; an old one cannot "
+                    "come back");
+}
+
+void add_ha_checkpoint(CLI::App& group, Command& chosen) {
+  add_ha_command(
+      group, "checkpoint", "Make an image of the state now, and wait for it",
+      std::make_shared<HaOptions>(),
+      [](Viewer& console, const HaOptions& asked) { return ha_checkpoint(console, asked.journal); },
+      chosen);
+}
+
+Task<void> skip_as_asked(JournalConsole& console, const HaOptions& asked) {
+  SkipOptions options{.images = asked.images, .force = asked.force};
+  for (const std::uint64_t txid : asked.txids) options.txids.insert(TxId{txid});
+  if (!asked.yes)
+    options.typed = [] {
+      std::string typed;
+      std::getline(std::cin, typed);
+      return typed;
+    };
+  std::error_code failed;
+  std::string scratch;
+  if (!options.images.empty()) {
+    options.images = std::filesystem::absolute(options.images, failed);
+  } else if (kind_of(asked.journal).traits().own_directory) {
+    options.images = images_beside(asked.journal.path);
+  } else {
+    scratch = std::filesystem::temp_directory_path(failed) / "varve-skip-XXXXXX";
+    if (failed || ::mkdtemp(scratch.data()) == nullptr)
+      co_return console.problem("cannot make a temporary directory: set TMPDIR to another place");
+    options.images = scratch;
+  }
+  const Result<void> done = co_await ha_skip(console, asked.journal, std::move(options));
+  if (!done) console.problem(done.error());
+  if (!scratch.empty()) std::filesystem::remove_all(scratch, failed);
+}
+
+// It needs no replicas, so it takes each kind of journal.
+void add_ha_skip(CLI::App& group, Command& chosen) {
+  const auto options = std::make_shared<HaOptions>();
+  CLI::App* command = group.add_subcommand(
+      "skip", "Let all replicas pass over transactions at which apply() fails");
+  add_journal(*command, options, typed_journal, "the journal's address, of any kind");
+  command->add_option("TXID", options->txids, "the transactions; their effects are lost")
+      ->required()
+      ->type_name("")
+      ->check(CLI::Range(std::uint64_t{1}, std::uint64_t{INT64_MAX}).description(""));
+  command->add_flag("--yes", options->yes, "skip them without a question");
+  command->add_flag("--force", options->force, "also when a replica that is away has applied one");
+  command
+      ->add_option("--images", options->images,
+                   "the images of a file:// journal, if they are not in \"images\" beside it")
+      ->type_name("DIR");
+  command->footer("Exit status: 0 they are skipped; 1 nothing was skipped; 2 wrong usage.");
+  command->final_callback([options, &chosen] {
+    chosen = [options] {
+      return run_on_console(options->common, [&](JournalConsole& console) {
+        return skip_as_asked(console, *options);
+      });
+    };
+  });
 }
 
 void add_ha_wait_active(CLI::App& group, Command& chosen) {
@@ -201,6 +275,8 @@ void add_ha_commands(CLI::App& app, Command& chosen) {
   add_ha_wait_active(*group, chosen);
   add_ha_safe_to_stop(*group, chosen);
   add_ha_finalize_upgrade(*group, chosen);
+  add_ha_checkpoint(*group, chosen);
+  add_ha_skip(*group, chosen);
 }
 
 }  // namespace varve

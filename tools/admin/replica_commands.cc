@@ -11,6 +11,7 @@
 #include "journal/kinds/journal_kind.h"
 #include "journal/kinds/replica_survey.h"
 #include "journal/lease_setting.h"
+#include "journal/wire/program_rules.h"
 #include "tools/admin/replica_printer.h"
 
 namespace varve {
@@ -24,6 +25,20 @@ void print_who_leads(Viewer& console, const wire::ReplicaInfo& leader, const std
   json.field("address", leader.address);
   json.end_object();
   json.end_line();
+}
+
+// The image of a large state takes long. The command ends at once when the replica does.
+constexpr std::chrono::hours kImagePatience{2};
+
+// Prints the active replica's answer. False: it is a problem.
+Task<bool> give_order(Viewer& console, ReplicaSurvey& watch, FoundReplica leader,
+                      wire::ReplicaOrder order) {
+  const Result<std::string> answer = co_await watch.order(std::move(leader), order, kImagePatience);
+  if (!answer)
+    console.problem(answer.error());
+  else if (!answer->empty())
+    console.out().write(escaped(*answer) + "\n");
+  co_return answer.has_value();
 }
 
 }  // namespace
@@ -129,11 +144,24 @@ Task<void> ha_set_lease(Viewer& console, JournalUrl journal, std::chrono::millis
         kLeaseLevel));
 }
 
-Task<void> ha_finalize_upgrade(Viewer& console, JournalUrl journal) {
-  if (!kind_of(journal).traits().has_nodes) {
-    console.problem("there is nothing to finalize: only a quorum uses a higher level of the log");
-    co_return;
-  }
+Task<void> ha_checkpoint(Viewer& console, JournalUrl journal) {
+  kj::Own<ReplicaSurvey> watch = survey_replicas(console.seams(), std::move(journal));
+  while (!watch->has_heard_all()) co_await watch->when_news();
+  const ReplicaFindings findings = watch->findings();
+  const FoundReplica* leader = findings.leader();
+  if (leader == nullptr)
+    console.problem(findings.why_nobody_leads().within("nobody leads"));
+  else if (!leader->info.program.is_told())
+    console.problem(
+        fmt::format("{} or the journal nodes have a version of Varve before 0.3.0, "
+                    "which does not take this order",
+                    leader->info.name));
+  else
+    co_await give_order(console, *watch, *leader, wire::ReplicaOrder());
+}
+
+Task<void> ha_finalize_upgrade(Viewer& console, JournalUrl journal, bool force) {
+  const bool has_level = kind_of(journal).traits().has_nodes;
   const std::string name = journal.name;
   kj::Own<ReplicaSurvey> watch = survey_replicas(console.seams(), std::move(journal));
   while (!watch->has_heard_all()) co_await watch->when_news();
@@ -143,6 +171,19 @@ Task<void> ha_finalize_upgrade(Viewer& console, JournalUrl journal) {
     console.problem(findings.why_nobody_leads().within("nobody leads"));
     co_return;
   }
+  const wire::ProgramInfo& program = leader->info.program;
+  if (awaits_upgrade(program)) {
+    const wire::ReplicaOrder order{wire::ReplicaOrder::Kind::kFinalizeUpgrade, force};
+    const bool done = co_await give_order(console, *watch, *leader, order);
+    // The active replica raises the level for a new version.
+    if (!done || (program.newest > program.version && leader->info.level == kProgramLevel))
+      co_return;
+  } else if (!has_level) {
+    console.out().write(
+        fmt::format("there is nothing to finalize: the log has all that {} brings\n",
+                    escaped(leader->info.name)));
+  }
+  if (!has_level) co_return;
   const std::uint32_t level = leader->info.level;
   if (level <= level_of(findings.configuration)) {
     console.out().write(fmt::format("the log has level {}, the newest that version {} knows\n",

@@ -23,8 +23,12 @@ Task<void> ha_pause(Viewer& console, JournalUrl journal, std::chrono::seconds ti
 // Changes nothing when the log would need a level that somebody cannot read.
 Task<void> ha_set_lease(Viewer& console, JournalUrl journal, std::chrono::milliseconds lease);
 
-// Raises the log's level to the newest that the active replica knows, when all can read it.
-Task<void> ha_finalize_upgrade(Viewer& console, JournalUrl journal);
+// Lets the active replica put its program in force. On a quorum it then raises the log's level to
+// the newest that this replica knows, when all can read it. `force`: see wire::ReplicaOrder.
+Task<void> ha_finalize_upgrade(Viewer& console, JournalUrl journal, bool force = false);
+
+// Lets the active replica make an image, and waits for it.
+Task<void> ha_checkpoint(Viewer& console, JournalUrl journal);
 
 // Waits until a replica leads that is not `other_than`, and prints its name and address. Reports a
 // problem after `timeout`.

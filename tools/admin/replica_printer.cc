@@ -10,6 +10,7 @@
 #include "base/text/utf8.h"
 #include "base/text/wall_time.h"
 #include "journal/lease_setting.h"
+#include "journal/wire/program_rules.h"
 #include "tools/admin/redundancy_printer.h"
 
 namespace varve {
@@ -49,6 +50,24 @@ void print_leader(TextSink& out, const ReplicaFindings& findings, const wire::Re
                         since_text(leader), ready.empty() ? "nobody" : ready));
 }
 
+void print_program(TextSink& out, const ReplicaFindings& findings,
+                   const wire::ReplicaInfo& leader) {
+  const wire::ProgramInfo& program = leader.program;
+  if (!awaits_upgrade(program)) {
+    if (program.version > 1)
+      out.write(fmt::format("the log has program version {}\n", program.version));
+    return;
+  }
+  const std::string brings = program.newest > program.version
+                                 ? fmt::format("version {}", program.newest)
+                                 : std::string("another schema");
+  out.write(fmt::format("the log has program version {}; {} brings {}, which is not in force\n",
+                        program.version, escaped(leader.name), brings));
+  const std::vector<std::string> behind = findings.who_holds_up_the_upgrade();
+  for (const std::string& line : behind) out.write("  " + escaped(line) + "\n");
+  if (behind.empty()) out.write("  all replicas can follow: run `varve ha finalize-upgrade`\n");
+}
+
 void print_table(TextSink& out, const ReplicaFindings& findings) {
   std::size_t name = 4;
   std::size_t address = 7;
@@ -86,6 +105,13 @@ void print_json(JsonWriter& json, const ReplicaFindings& findings, const wire::R
   json.field("arbiter", replica.arbiter.address);
   json.field("ballot", std::string_view(word_for(replica.arbiter.state)));
   json.field("arbiter_problem", replica.arbiter.problem);
+  if (replica.program.is_told()) {
+    json.field("program_oldest", replica.program.oldest);
+    json.field("program_newest", replica.program.newest);
+    json.field("program_version", replica.program.version);
+    json.key("schema_in_force");
+    json.boolean(replica.program.schema == replica.program.schema_in_force);
+  }
   json.end_object();
 }
 
@@ -94,6 +120,7 @@ void print_json(JsonWriter& json, const ReplicaFindings& findings, const wire::R
 void print_replicas(TextSink& out, const ReplicaFindings& findings) {
   const FoundReplica* leader = findings.leader();
   if (leader != nullptr) print_leader(out, findings, leader->info);
+  if (leader != nullptr) print_program(out, findings, leader->info);
   print_redundancy(out, findings.redundancy());
   if (const std::uint32_t seconds = findings.configuration.pause_seconds; seconds > 0)
     out.write(
@@ -108,7 +135,8 @@ void print_replicas(TextSink& out, const ReplicaFindings& findings) {
     if (const wire::ArbiterView& view = replica.info.arbiter; !view.problem.empty())
       out.write(escaped(fmt::format("{}: arbiter: {}", replica.info.name, view.problem)) + "\n");
   for (const wire::ReplicaInfo& gone : findings.gone)
-    out.write(fmt::format("{} has been away since {}\n", escaped(gone.name), since_text(gone)));
+    out.write(fmt::format("{} has been away since {}{}{}\n", escaped(gone.name), since_text(gone),
+                          gone.problem.empty() ? "" : "; it said: ", escaped(gone.problem)));
   for (const std::string& problem : findings.problems) out.write(escaped(problem) + "\n");
 }
 

@@ -18,6 +18,7 @@
 #include "journal/kinds/replica_survey.h"
 #include "journal/lease_setting.h"
 #include "journal/wire/node_connection.h"
+#include "journal/wire/program_rules.h"
 #include "tools/doctor/findings.h"
 #include "varve/version.h"
 
@@ -198,21 +199,43 @@ class ClusterCheck {
                            "the node mends that from the others; replace its disk if it recurs");
   }
 
+  static std::string last_words_of(const std::vector<wire::ReplicaInfo>& gone) {
+    std::string words;
+    for (const wire::ReplicaInfo& replica : gone)
+      if (!replica.problem.empty()) words += fmt::format("; {}: {}", replica.name, replica.problem);
+    return words;
+  }
+
+  void check_upgrade(const ReplicaFindings& found) {
+    if (found.leader() == nullptr || !awaits_upgrade(found.leader()->info.program)) return;
+    std::string text = "the upgrade of the program is not finished";
+    for (const std::string& line : found.who_holds_up_the_upgrade()) text += "; " + line;
+    diagnosis_.warning("upgrade", subject(), text,
+                       "upgrade all replicas and run `varve ha finalize-upgrade`, or roll back");
+  }
+
   Task<void> check_replicas() {
     kj::Own<ReplicaSurvey> survey = survey_replicas(seams_, journal_);
     while (!survey->has_heard_all()) co_await survey->when_news();
     const ReplicaFindings found = survey->findings();
     for (const FoundReplica& replica : found.replicas) {
       versions_.push_back({"replica " + replica.info.name, replica.info.version});
-      if (!replica.info.problem.empty())
+      if (replica.info.role == wire::ReplicaRole::kUnfit && !replica.info.problem.empty())
+        diagnosis_.problem("replica", replica.info.name, replica.info.problem,
+                           "it cannot take over; `varve ha status` and its log tell more");
+      else if (!replica.info.problem.empty())
         diagnosis_.warning("replica", replica.info.name, replica.info.problem,
                            "`varve ha status` and its log tell more");
     }
+    check_upgrade(found);
     const bool has_nodes = kind_of(journal_).traits().has_nodes;
     if (const FoundReplica* leader = found.leader())
       diagnosis_.fine("leader", subject(), leader->info.name + " leads");
     else if (found.replicas.empty() && found.hearing > 0)
       diagnosis_.fine("leader", subject(), found.writer + " writes, without elections");
+    else if (found.replicas.empty() && !found.gone.empty() && has_nodes)
+      diagnosis_.problem("leader", subject(), "all replicas have gone" + last_words_of(found.gone),
+                         "start them; if they crash again, a start names the transaction");
     else if (found.replicas.empty() && has_nodes)
       diagnosis_.warning("leader", subject(), "no replica is connected",
                          "start your program with the journal's address");
