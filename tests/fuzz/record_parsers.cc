@@ -1,8 +1,10 @@
 // Entry points for compiled schemas, for the records that they print, and for the resource
 // manager's transactions.
+#include <array>
 #include <nlohmann/json.hpp>
 
 #include "base/check.h"
+#include "records/message_shape.h"
 #include "rm/rm.capnp.h"
 #include "rm/rm_schema.h"
 #include "rm/transaction_decoder.h"
@@ -36,6 +38,12 @@ bool print(const CompiledSchema& schema, std::uint64_t type_id, Bytes record) {
   return printed;
 }
 
+// Checks that the shape has words for exactly the records that do not fit.
+void judge(const std::shared_ptr<const MessageShape>& shape, Bytes record) {
+  if (shape != nullptr)
+    CHECK((shape->fit_of(record) == Fit::kFits) == shape->misfit_of(record).empty());
+}
+
 constexpr std::uint64_t kRmTransaction = capnp::typeId<schema::rm::Transaction>();
 
 }  // namespace
@@ -43,6 +51,8 @@ constexpr std::uint64_t kRmTransaction = capnp::typeId<schema::rm::Transaction>(
 bool run_schema(Bytes input) {
   static const testing::RecordBytes night = testing::make_full_night();
   const ExactBytes bytes(input);
+  for (const std::uint64_t type : {testing::kNightType, kRmTransaction})
+    judge(MessageShape::of(as_text(bytes.bytes()), type), night.bytes());
   const auto schema = CompiledSchema::load(bytes.bytes());
   if (!schema) return false;
   const bool nights = print(**schema, testing::kNightType, night.bytes());
@@ -53,7 +63,11 @@ bool run_schema(Bytes input) {
 bool run_record(Bytes input) {
   static const CompiledSchema& observatory = sound_schema(testing::observatory_schema());
   static const CompiledSchema& resource_manager = sound_schema(rm_schema());
+  static const std::array shapes{
+      MessageShape::of(testing::observatory_schema(), testing::kNightType),
+      MessageShape::of(rm_schema(), kRmTransaction)};
   const ExactBytes bytes(input);
+  for (const auto& shape : shapes) judge(shape, bytes.bytes());
   const bool night = print(observatory, testing::kNightType, bytes.bytes());
   const bool transaction = print(resource_manager, kRmTransaction, bytes.bytes());
   return night || transaction;

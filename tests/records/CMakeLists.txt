@@ -1,9 +1,13 @@
 set(CAPNPC_IMPORT_DIRS ${PROJECT_SOURCE_DIR})
 varve_schema(tests_records warehouse.capnp)
+pkg_check_modules(capnpc REQUIRED IMPORTED_TARGET capnpc)
 varve_test(records
   SOURCES
+    message_shape_test.cc
     persistent_map_test.cc
+    random_schema_test.cc
+    record_lifetime_test.cc
     record_state_test.cc
     schema_of_test.cc
-  LINKS varve_records varve_tests_records_schema
+  LINKS varve_records varve_tests_records_schema PkgConfig::capnpc
   LABELS thread)
