@@ -243,6 +243,18 @@ TEST_P(RealDirectoryTest, excludes_a_second_holder_of_a_lock) {
   must(second->lock());
 }
 
+TEST_P(RealDirectoryTest, a_mapped_file_has_one_holder_and_outlives_it) {
+  const std::string path = temp_.path("page");
+  kj::Own<MappedFile> page = disk_.map(path, 4096).value();
+  EXPECT_EQ(contents("page"), std::string(4096, '\0'));
+  EXPECT_EQ(mode_of(path), 0600u);
+  page->bytes().back() = std::byte{7};
+  EXPECT_EQ(disk_.map(path, 4096).error().code(), ErrorCode::kLocked);
+  page = nullptr;
+  EXPECT_EQ(disk_.map(path, 4096).value()->bytes().back(), std::byte{7});
+  EXPECT_FALSE(disk_.map(temp_.path("no/page"), 4096));
+}
+
 TEST_P(RealDirectoryTest, follows_its_directory_when_that_is_renamed) {
   auto directory = must(disk_.create_directory(temp_.path("old")));
   ASSERT_EQ(::rename(temp_.path("old").c_str(), temp_.path("new").c_str()), 0);

@@ -6,6 +6,7 @@ varve_test(editlog
     format/frame_parser_test.cc
     format/frame_test.cc
     format/log_level_test.cc
+    format/repeat_finder_test.cc
     format/sealed_text_test.cc
     format/segment_format_test.cc
     format/segment_names_test.cc

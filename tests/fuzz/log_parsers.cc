@@ -150,7 +150,8 @@ bool run_control(Bytes input) {
   const bool segment_start = parse_control(decode_segment_start, bytes.bytes());
   const bool epoch_start = parse_control(decode_epoch_start, bytes.bytes());
   const bool skip = parse_control(decode_skip, bytes.bytes());
-  return configuration || segment_start || epoch_start || skip;
+  const bool version = parse_control(decode_program_version, bytes.bytes());
+  return configuration || segment_start || epoch_start || skip || version;
 }
 
 }  // namespace varve::fuzz

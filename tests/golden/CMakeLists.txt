@@ -7,4 +7,6 @@ add_executable(write_golden write_golden.cc golden_rm.cc)
 target_link_libraries(write_golden PRIVATE varve_flags varve_rm varve_tools_test_support)
 varve_quick_to_compile(write_golden)
 
-varve_test(golden SOURCES golden_rm.cc golden_test.cc LINKS varve_rm varve_tools_test_support)
+varve_test(golden
+  SOURCES golden_program_test.cc golden_rm.cc golden_test.cc
+  LINKS varve_rm varve_tools_test_support varve_tests_ha_schema)

@@ -36,6 +36,9 @@ varve_test(ha
   LINKS varve_ha varve_base_sim
   LABELS thread)
 
+set(CAPNPC_IMPORT_DIRS ${PROJECT_SOURCE_DIR})
+varve_schema(tests_ha books1.capnp books2.capnp)
+
 # Hosts in the simulation, with one thread.
 varve_test(hosts
   SOURCES
@@ -43,7 +46,8 @@ varve_test(hosts
     golden_lease_test.cc
     bad_network_test.cc
     note_election_test.cc
+    program_upgrade_test.cc
     submission_rules_test.cc
-  LINKS varve_ha varve_base_sim
+  LINKS varve_ha varve_base_sim varve_tests_ha_schema
   LABELS simulation
   LONG ReplicasInAWeakStore.many_seeds)

@@ -66,13 +66,13 @@ TEST_F(ClientTableTest, there_is_no_gap_in_what_takes_effect) {
   ASSERT_TRUE(take(call(1, 3)));
 }
 
-TEST_F(ClientTableTest, the_last_64_answers_are_kept_and_large_data_is_not) {
+TEST_F(ClientTableTest, the_last_64_answers_are_kept_whole) {
   const std::string large(kRepeatedDataBytesMax + 1, 'x');
   for (std::uint64_t number = 1; number <= 100; ++number)
     ASSERT_TRUE(take(call(1, number), number == 99 ? large : "small"));
   EXPECT_EQ(refusal(call(1, 36)), ErrorCode::kExpired);
   EXPECT_EQ(take(call(1, 37))->reply.data, "small");
-  EXPECT_EQ(take(call(1, 99))->reply.data, "");
+  EXPECT_EQ(take(call(1, 99))->reply.data, large);
   EXPECT_EQ(take(call(1, 99))->txid, TxId{99});
 }
 

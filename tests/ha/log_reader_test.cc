@@ -112,6 +112,39 @@ TEST_P(LogReaderTest, leaves_out_what_is_not_wanted) {
   EXPECT_EQ(read_, std::vector<std::string>{written_.back()});
 }
 
+TEST_P(LogReaderTest, R89_gives_a_repeat_once_and_tells_of_a_skip) {
+  LedgerMachine state;
+  state.poison = "poison";
+  Options options;
+  options.journal = journal_;
+  options.image_directory = directory_.path("images");
+  auto engine = Engine::open(options, state).value();
+  const SubmissionId id{{Uuid{1, 2}, TxId{}}, 1};
+  for (int copy = 0; copy < 2; ++copy) ASSERT_TRUE(engine->submit(id, as_bytes("once")).get());
+  options.skip_transaction = engine->submit(as_bytes("poison")).get().error().ticket()->txid;
+  engine.reset();
+  const auto early = open();
+  ASSERT_NE(early, nullptr);
+
+  if (GetParam() != "file") read(*early, 2);  // in file:// it is not known to be committed yet
+  engine = Engine::open(options, state).value();
+  ASSERT_TRUE(engine->submit(as_bytes("after")).get());
+  ASSERT_TRUE(engine->close());
+  if (GetParam() != "file") {
+    EXPECT_THAT(read_, ::testing::ElementsAre("once", "poison"));
+    ASSERT_TRUE(early->next(seconds(10)));
+    EXPECT_EQ(early->skipped(), std::vector{options.skip_transaction});
+  }
+
+  read_.clear();
+  last_ = TxId{};
+  const auto late = open();
+  ASSERT_NE(late, nullptr);
+  read(*late, 2);
+  EXPECT_THAT(read_, ::testing::ElementsAre("once", "after"));
+  EXPECT_THAT(late->skipped(), ::testing::IsEmpty());
+}
+
 TEST_P(LogReaderTest, notices_that_a_token_is_of_another_history) {
   write(20);
   const auto reader = open();

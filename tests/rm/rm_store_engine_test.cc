@@ -101,6 +101,17 @@ TEST_F(RmStoreEngineTest, a_future_waited_for_in_a_completion_ends_the_process_w
   EXPECT_DEATH(wait_there(), "future of RmStore::submit\\(\\) .* varve-loop");
 }
 
+TEST_F(RmStoreEngineTest, R81_an_operation_of_a_later_schema_is_refused) {
+  ASSERT_TRUE(open());
+  // A transaction with a list of one operation, whose union has the member 999.
+  const std::array<std::uint64_t, 5> words{0x0001000000000000, 0x0000001700000001,
+                                           0x0001000100000004, 999, 0};
+  const Result<Committed> done = store_->engine().submit(std::as_bytes(std::span(words))).get();
+  ASSERT_FALSE(done);
+  EXPECT_THAT(done.error().text(), HasSubstr("unknown"));
+  EXPECT_TRUE(store_->store_application(sample_application(1)).get());
+}
+
 // The state that it left half done is made anew, by this start and by one that could apply the
 // transaction.
 TEST_F(RmStoreEngineTest, goes_on_without_a_transaction_that_is_skipped) {
@@ -118,7 +129,8 @@ TEST_F(RmStoreEngineTest, goes_on_without_a_transaction_that_is_skipped) {
     ASSERT_TRUE(opened) << opened.error().text();
     EXPECT_THAT(store_->load_state().value().applications,
                 UnorderedElementsAre(Key(application_id(1)), Key(application_id(3))));
-    EXPECT_EQ(store_->engine().status().recovery.skipped, 1u);
+    const auto recovery = store_->engine().status().recovery;
+    EXPECT_EQ(recovery.skipped, recovery.image_txid.value == 0 ? 1u : 0u);  // a skip makes an image
     options_.skip_transaction = poison_ = TxId{};
   }
 }

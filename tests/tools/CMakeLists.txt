@@ -24,6 +24,7 @@ varve_test(tools
     admin/journal_command_test.cc
     admin/journal_process_test.cc
     admin/pair_commands_test.cc
+    admin/program_commands_test.cc
     admin/replica_commands_test.cc
     admin/shared_journal_test.cc
     bad_input_test.cc
@@ -49,7 +50,7 @@ varve_test(tools
     view/record_printer_test.cc
     viewer_commands_test.cc
   LINKS varve_tools_test_support varve_admin_tools varve_demo varve_doctor varve_journalnode
-        varve_test_support
+        varve_test_support varve_tests_ha_schema
   LONG_UNDER_SANITIZERS JournalProcessTest.every_command_wants_an_address_that_is_one)
 add_dependencies(tools_test varve varve-demo varve-bench journalnode)
 target_compile_definitions(tools_test PRIVATE VARVE_CAPNP="${CAPNP_EXECUTABLE}")

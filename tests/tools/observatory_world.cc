@@ -71,6 +71,7 @@ void ObservatoryWorld::pump() {
 }
 
 void ObservatoryWorld::record_nights(unsigned count, const RecordBytes& night) {
+  queue_->set_gate(nullptr);  // a log of release 0.2.0 may have any bytes
   for (unsigned i = 0; i < count; ++i) {
     bool done = false;
     Engine::Completion completion = [&done](const Result<Committed>& result) {

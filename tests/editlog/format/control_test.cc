@@ -45,6 +45,12 @@ TEST(Control, skips_are_read_back) {
   EXPECT_EQ(take(decode_skip(as_bytes(encode(Skip{})))), Skip{});
 }
 
+TEST(Control, a_program_version_is_read_back_if_it_rises) {
+  EXPECT_EQ(take(decode_program_version(as_bytes(encode(ProgramVersion{3, 1})))),
+            (ProgramVersion{3, 1}));
+  EXPECT_FALSE(decode_program_version(as_bytes(encode(ProgramVersion{2, 2}))));
+}
+
 TEST(Control, checkpoint_marks_are_read_back) {
   EXPECT_EQ(take(decode_checkpoint_mark(as_bytes(encode(CheckpointMark{"rm2"})))),
             CheckpointMark{"rm2"});

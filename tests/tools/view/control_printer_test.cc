@@ -26,5 +26,11 @@ TEST(ControlPrinter, a_checkpoint_mark_names_who_makes_the_image) {
             R"({"maker":"rm2"})");
 }
 
+TEST(ControlPrinter, a_program_version_names_the_one_before) {
+  EXPECT_EQ(kind_name(FrameKind::kProgramVersion), "program_version");
+  EXPECT_EQ(printed(FrameKind::kProgramVersion, as_bytes(encode(ProgramVersion{3, 2}))),
+            R"({"version":3,"before":2})");
+}
+
 }  // namespace
 }  // namespace varve

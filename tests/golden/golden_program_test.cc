@@ -1,0 +1,102 @@
+// Files of a user's program with versions, numbered transactions and notes of apply().
+#include <gmock/gmock.h>
+
+#include <filesystem>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "base/bytes.h"
+#include "tests/ha/books.h"
+#include "tests/support/temp_directory.h"
+#include "tests/support/test_paths.h"
+#include "tests/tools/observatory_world.h"
+#include "tools/log/log_cat.h"
+#include "varve/engine.h"
+#include "varve/log_reader.h"
+
+namespace varve {
+namespace {
+
+using ::testing::HasSubstr;
+
+class GoldenProgram : public ::testing::Test {
+ protected:
+  void copy(const std::string& files) {
+    namespace fs = std::filesystem;
+    fs::copy(source_path("tests/golden/" + files), data_, fs::copy_options::recursive);
+    for (const auto& entry : fs::recursive_directory_iterator(data_))
+      fs::permissions(entry.path(), fs::perms::owner_all);
+    options_.journal = "file://" + data_ + "/journal";
+    options_.image_directory = data_ + "/images";
+    options_.segment_bytes_max = options_.disk_reserve_bytes = 64U << 10;
+  }
+  // Empty: it has opened.
+  std::string open(const BooksBuild& build) {
+    engine_.reset();
+    books_ = make_books(build);
+    auto opened = Engine::open(options_, books_->machine());
+    if (!opened) return opened.error().text();
+    engine_ = std::move(*opened);
+    return "";
+  }
+
+  TempDirectory scratch_;
+  const std::string data_ = scratch_.path("data");
+  Options options_;
+  std::unique_ptr<Books> books_;
+  std::unique_ptr<Engine> engine_;
+};
+
+TEST_F(GoldenProgram, level_4_opens_whole_and_goes_on) {
+  copy("level4");
+  ASSERT_EQ(open({.new_schema = true, .versions = {2, 2}}), "");
+  EXPECT_EQ(books_->balance(), 1851);
+  EXPECT_EQ(engine_->status().program.version, 2U);
+  const SubmissionId first{{Uuid{1, 1}, TxId{}}, 1};
+  EXPECT_EQ(engine_->submit(first, as_bytes(books::statement(2000))).get().error().code(),
+            ErrorCode::kExpired);
+  EXPECT_TRUE(engine_->submit(as_bytes(books::bonus(1))).get());
+}
+
+TEST_F(GoldenProgram, level_4_is_replayed_by_the_rules_of_each_version) {
+  copy("level4");
+  options_.image_directory = data_ + "/no_images";
+  ASSERT_EQ(open({.new_schema = true, .versions = {1, 2}}), "");
+  EXPECT_EQ(books_->balance(), 1851);
+}
+
+TEST_F(GoldenProgram, its_notes_tell_a_changed_rule) {
+  copy("level4");
+  EXPECT_THAT(open({.new_schema = true, .versions = {2, 2}, .stamps = true}),
+              HasSubstr("another state than the last one had, in \"accounts\""));
+}
+
+TEST_F(GoldenProgram, the_repeats_in_a_log_of_0_2_0_count_once_for_all_readers) {
+  copy("5b8f2dd/repeats");
+  varve::testing::ObservatoryWorld viewers;
+  viewers.disk().add_directory("/golden");
+  for (const auto& file : std::filesystem::directory_iterator(data_ + "/journal"))
+    viewers.disk().write_all("/golden/" + file.path().filename().string(),
+                             as_bytes(varve::testing::read_file(file.path())));
+  std::vector<bool> marks;
+  for (const std::string& line :
+       viewers.view(log_cat, {.paths = {"/golden"}, .json = true}).lines())
+    if (line.find("\"number\":") != std::string::npos)
+      marks.push_back(line.ends_with("\"repeat\":true}"));
+  EXPECT_THAT(marks, ::testing::ElementsAre(false, true, true, false));
+
+  const auto reader = LogReader::open({.journal = options_.journal}).value();
+  std::vector<std::uint64_t> numbers;
+  while (numbers.size() < 2) {
+    const std::vector<LogEntry> entries = reader->next(std::chrono::seconds(10)).value();
+    ASSERT_FALSE(entries.empty());
+    for (const LogEntry& entry : entries) numbers.push_back(entry.id.value().number);
+  }
+  EXPECT_THAT(numbers, ::testing::ElementsAre(1, 2));
+  ASSERT_EQ(open({}), "");
+  EXPECT_EQ(books_->balance(), 101);
+}
+
+}  // namespace
+}  // namespace varve

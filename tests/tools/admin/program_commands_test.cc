@@ -1,0 +1,158 @@
+// The commands of `varve ha` for a user's program, on each kind of journal in the simulation.
+#include "tests/ha/books_replicas.h"
+#include "tests/tools/printed.h"
+#include "tools/admin/replica_commands.h"
+#include "tools/admin/skip_command.h"
+
+namespace varve {
+namespace {
+
+using ::testing::AllOf;
+using ::testing::HasSubstr;
+using ::testing::Not;
+using varve::testing::Printed;
+
+class ProgramCommands : public BooksReplicas {
+ protected:
+  ~ProgramCommands() noexcept override {}
+
+  Printed run(const std::function<Task<void>(JournalConsole&)>& command) {
+    stores_.attach(world().machine("rm4"));
+    const Seams own = cluster_.client(4);
+    const Seams seams{own.clock,   world().disk(), own.network, own.random,
+                      own.workers, own.log,        own.stores};
+    return varve::testing::run_with_console<JournalConsole>(
+        command, seams, JournalOptions(), [this](Task<void> work) { world().wait(kj::mv(work)); });
+  }
+  Printed status() {
+    return run([this](JournalConsole& console) { return ha_status(console, url()); });
+  }
+  Printed finalize() {
+    return run([this](JournalConsole& console) { return ha_finalize_upgrade(console, url()); });
+  }
+  Printed skip(TxId txid, const std::string& typed = "skip", bool force = false) {
+    const SkipOptions options{
+        {txid}, GetParam() == "file" ? "/rm/rm1" : "/rm/scratch", force, [typed] { return typed; }};
+    return run([&](JournalConsole& console) { return skip_and_tell(console, url(), options); });
+  }
+  // The balance is 100, and `a` has failed at the transaction.
+  TxId submit_poison() {
+    commit(a(), books::deposit(100));
+    const TxId txid = a().submit(books::poison()).error().ticket()->txid;
+    rest();
+    return txid;
+  }
+
+ private:
+  static Task<void> skip_and_tell(JournalConsole& console, JournalUrl url, SkipOptions options) {
+    const Result<void> done = co_await ha_skip(console, std::move(url), std::move(options));
+    if (!done) console.problem(done.error());
+  }
+};
+INSTANTIATE_TEST_SUITE_P(Kinds, ProgramCommands, ::testing::Values("quorum", "store", "shared"),
+                         name_of_kind);
+
+TEST_P(ProgramCommands, status_and_finalize_name_who_holds_up_the_upgrade) {
+  const BooksBuild next{.new_schema = true, .versions = {1, 2}};
+  start_all({});
+  commit(a(), books::deposit(900));
+  EXPECT_THAT(status().out, Not(HasSubstr("program version")));
+  for (BooksReplica* one : {&a(), &b()}) start(*one, next);
+  lead(a());
+  EXPECT_THAT(status().out,
+              HasSubstr("the log has program version 1; rm1 brings version 2, which is "
+                        "not in force\n  rm3 cannot run version 2\n"));
+  const Printed refused = finalize();
+  EXPECT_EQ(refused.exit_status, kExitFailed);
+  EXPECT_THAT(refused.problems, HasSubstr("rm3 cannot run version 2"));
+  start(c(), next);
+  EXPECT_THAT(status().out, HasSubstr("all replicas can follow"));
+  const Printed done = finalize();
+  EXPECT_EQ(done.problems, "");
+  EXPECT_THAT(done.out, HasSubstr("the log has program version 2 from txid"));
+  expect_balances(901);
+  EXPECT_THAT(status().out, HasSubstr("the log has program version 2\n"));
+  EXPECT_EQ(finalize().exit_status, kExitFine);
+}
+
+TEST_P(ProgramCommands, checkpoint_makes_an_image_of_all_that_is_applied) {
+  start_all({});
+  const TxId txid = a().submit(books::deposit(1))->txid;
+  const Printed made =
+      run([this](JournalConsole& console) { return ha_checkpoint(console, url()); });
+  const TxId image = a().core().status().checkpoint.last_txid;
+  EXPECT_GE(image, txid);
+  EXPECT_EQ(made.out, fmt::format("the image of txid {} is written\n", image.value));
+}
+
+TEST_P(ProgramCommands, R87_skip_brings_unfit_replicas_back_without_a_restart) {
+  start_all({});
+  const TxId poison = submit_poison();
+  EXPECT_FALSE(b().lead());
+  rest();
+  EXPECT_THAT(status().out, HasSubstr(fmt::format("varve ha skip {}", poison.value)));
+  EXPECT_THAT(skip(poison, "no").problems, HasSubstr("nothing was skipped"));
+  const Printed skipped = skip(poison);
+  EXPECT_EQ(skipped.problems, "");
+  EXPECT_THAT(skipped.out, AllOf(HasSubstr("{\"poison\":null}"), HasSubstr("is the record")));
+  expect_balances(100);
+  lead(c());
+  EXPECT_THAT(skip(poison).out, HasSubstr("is skipped already"));
+  commit(c(), books::deposit(1));
+  expect_balances(101);
+}
+
+TEST_P(ProgramCommands, R87_skip_refuses_what_a_replica_has_applied) {
+  start_all({});
+  start(c(), {.is_mended = true});
+  const TxId poison = submit_poison();
+  lead(c());
+  EXPECT_THAT(skip(poison).problems, HasSubstr("rm3 has applied transaction"));
+  EXPECT_TRUE(c().core().reign());
+  c().kill();
+  rest();
+  EXPECT_THAT(skip(poison).problems, HasSubstr("rm3, which is away, has applied"));
+  EXPECT_EQ(skip(poison, "skip", true).problems, "");
+  start(c(), {.is_mended = true});
+  expect_balances(100);
+}
+
+class SkipCommand : public ProgramCommands {
+ protected:
+  ~SkipCommand() noexcept override {}
+};
+INSTANTIATE_TEST_SUITE_P(Kinds, SkipCommand, ::testing::Values("quorum", "store", "shared", "file"),
+                         name_of_kind);
+
+TEST_P(SkipCommand, R87_needs_no_replica_and_the_next_start_does_not_die_again) {
+  a().dies_of_poison = true;
+  start(a(), {});
+  lead(a());
+  const TxId poison = submit_poison();
+  ASSERT_FALSE(a().is_running());
+  EXPECT_THAT(skip(TxId{poison.value + 100}).problems,
+              HasSubstr("the log has the transactions 1 to"));
+  ASSERT_EQ(skip(poison).problems, "");
+  ASSERT_EQ(text_of_error(a().start({}, builds_)), "");
+  lead(a());
+  expect_balances(100);
+}
+
+TEST_P(SkipCommand, R87_refuses_what_is_in_an_image_and_a_journal_that_is_not_there) {
+  if (GetParam() != "quorum") {
+    EXPECT_EQ(skip(TxId{3}).exit_status, kExitFailed);
+  }
+  EXPECT_FALSE(world().disk().exists("/rm/journal"));
+  start(a(), {});
+  lead(a());
+  const TxId txid = a().submit(books::deposit(1))->txid;
+  ASSERT_TRUE(a().checkpoint());
+  rest();
+  a().kill();
+  rest();
+  EXPECT_THAT(skip(txid, "skip", true).problems, HasSubstr("is in the image of txid"));
+  EXPECT_THAT(skip(TxId{1}, "skip", true).problems, HasSubstr("a record of Varve's own"));
+}
+
+}  // namespace
+}  // namespace varve
