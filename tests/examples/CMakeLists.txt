@@ -5,6 +5,11 @@ add_test(NAME examples.the_guide_quotes_them
           examples/scheduler/scheduler.h examples/scheduler/replicas.cc
           examples/kv/kv.cc
   WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
+add_test(NAME examples.the_page_on_changes_quotes_them
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/guide_quotes_the_examples
+          docs/programming/change-your-program.md examples/ledger/v1/ledger.capnp
+          examples/ledger/v1/ledger.h examples/ledger/v2/ledger.capnp examples/ledger/v2/ledger.h
+  WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
 
 if(TARGET counter)
   add_test(NAME examples.counter_remembers
@@ -18,6 +23,10 @@ if(TARGET counter)
     add_test(NAME examples.kv_takes_writes
       COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/kv_takes_writes $<TARGET_FILE:kv> $<TARGET_FILE:varve>)
     set_tests_properties(examples.kv_takes_writes PROPERTIES TIMEOUT 300)
+    add_test(NAME examples.ledger_changes
+      COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/ledger_changes $<TARGET_FILE_DIR:varve>
+              $<TARGET_FILE:ledger-v1> $<TARGET_FILE:ledger-v2>)
+    set_tests_properties(examples.ledger_changes PROPERTIES TIMEOUT 300)
     add_test(NAME examples.scheduler_explains
       COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/scheduler_explains $<TARGET_FILE:scheduler>
               $<TARGET_FILE:scheduler-history> $<TARGET_FILE:varve>)

@@ -1,0 +1,32 @@
+// One replica of the ledger, in either version.   ledger JOURNAL DIRECTORY NAME
+// It takes transactions from `varve submit` on this machine.
+#include <unistd.h>
+
+#include <chrono>
+#include <filesystem>
+#include <iostream>
+#include <string>
+
+#include "varve/replica.h"
+
+#include LEDGER_HEADER
+
+int main(int argc, char** argv) {  // NOLINT(bugprone-exception-escape): it ends the program
+  if (argc != 4) return std::cerr << "usage: ledger JOURNAL DIRECTORY NAME\n", 2;
+  varve::Options options;
+  options.journal = argv[1];
+  options.image_directory = std::filesystem::absolute(argv[2]);
+  options.log = [](varve::LogLevel level, std::string_view line) {
+    if (level >= varve::LogLevel::kWarning) std::cerr << "ledger: " + std::string(line) + "\n";
+  };
+  varve::ReplicaOptions roles;
+  roles.name = argv[3];
+  roles.listen = "127.0.0.1:0";
+  roles.start_patience = std::chrono::seconds(30);
+
+  Ledger ledger;
+  const auto replica = varve::Replica::start(options, roles, ledger);
+  if (!replica) return std::cerr << "ledger: " << replica.error().text() << "\n", 1;
+  std::cout << "started" << std::endl;
+  while (true) ::pause();
+}
