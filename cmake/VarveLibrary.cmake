@@ -19,6 +19,7 @@ add_library(varve::varve ALIAS varve_shared)
 add_library(varve::static ALIAS varve_static)
 foreach(library varve_shared varve_static)
   target_compile_features(${library} INTERFACE cxx_std_20)
+  target_compile_options(${library} INTERFACE -fno-strict-aliasing)  # see varve_flags
   target_include_directories(${library} INTERFACE
     $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}> $<INSTALL_INTERFACE:${CMAKE_INSTALL_INCLUDEDIR}>)
   # The public headers show these two.

@@ -52,8 +52,8 @@ target_compile_options(varve_flags INTERFACE
   $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>)
 # Nobody replaces our functions when a program is loaded. So g++ may inline them in spite of -fPIC.
 target_compile_options(varve_flags INTERFACE $<$<CXX_COMPILER_ID:GNU>:-fno-semantic-interposition>)
-# With strict aliasing, g++ 14.2 at -O2 can free the text of an Error twice when a Result moves into a
-# std::optional. The cause may lie in the compiler or in tl::expected, so all compilers get this flag.
+# With strict aliasing g++ 14.2 can free the text of an Error twice; see
+# tests/consumer/moved_result.cc. Users' programs get the flag too.
 target_compile_options(varve_flags INTERFACE -fno-strict-aliasing)
 # No object file holds the path of the clone, so the compiler's cache serves every clone.
 target_compile_options(varve_flags INTERFACE -ffile-prefix-map=${PROJECT_SOURCE_DIR}/=)
