@@ -7,10 +7,11 @@
 //   roles.standby = [&](const varve::Error& why) { dispatcher.stop(); };
 //   auto replica = varve::Replica::start(options, roles, state);  // returns as a standby
 //
-// On a quorum the replicas elect by themselves: when the active one dies, another one leads some
-// milliseconds later. In a store, and on shared:///DIR?elect=yes, that takes a lease. Or the
-// election is yours (ZooKeeper's, etcd's, an operator's): then call lead(). Two replicas that both
-// lead harm nothing, for lead() fences the one before.
+// On a quorum the replicas elect by themselves: another one leads some milliseconds after the
+// active one's process dies, and a lease after its machine dies. In a store, and on
+// shared:///DIR?elect=yes, both take a lease. Or the election is yours (ZooKeeper's, etcd's, an
+// operator's): then call lead(). Two replicas that both lead harm nothing, for lead() fences the
+// one before.
 //
 // Any number of replicas may follow. Only a file: journal belongs to one process at a time: its
 // replica starts as a standby and may lead, and a second one is refused with kLocked.
