@@ -29,6 +29,7 @@ varve_library(ha
     state/unlogged_state.cc
     state/user_completion.cc
     state/view_publisher.cc
+    state/state_rescue.cc
     state_checks.cc
     state_follower.cc
     api/reader_groups.cc

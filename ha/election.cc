@@ -84,6 +84,7 @@ wire::ReplicaInfo Election::self() const {
   self.level = newest_level();
   self.program = core_.program();
   std::optional<Error> problem = core_.unfit();
+  if (!problem) problem = core_.trouble();
   if (!problem) problem = core_.teller().stopping_for(kSlowStop);
   if (core_.reign()) {
     self.role = wire::ReplicaRole::kActive;

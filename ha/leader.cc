@@ -21,6 +21,7 @@ constexpr std::uint64_t kAheadBytesMax = 8u << 20;
 // A frame that is not full follows fewer frames than these. So many are under way only when the
 // disks are slow, or the nodes are away.
 constexpr std::uint64_t kFramesUnderWayMax = 64;
+constexpr std::chrono::milliseconds kRescuePoll{10};
 
 }  // namespace
 
@@ -69,7 +70,10 @@ Task<Result<void>> Leader::recover() {
   if (!writer) co_return fail(writer.error().within("becoming the writer"));
   writer_ = kj::mv(*writer);
   over_ = writer_->when_over()
-              .then([this](Error&& error) { fail_reign(error); })
+              .then([this](Error&& error) {
+                if (error.code() == ErrorCode::kFenced) audits_.clear();
+                fail_reign(error);
+              })
               .eagerlyEvaluate(nullptr);
   // With its EpochStart committed everything below it is: the rest, and the EpochStart itself.
   CO_TRY(co_await recovery.finish(*writer_));
@@ -85,6 +89,9 @@ Task<Result<void>> Leader::recover() {
   counters_.recovery.skipped = state.skipped;
   begin_checkpoints(state, hot);
   appends_.add(follow_own_records());
+  if (config_.rescue) config_.rescue->note(*journal_);
+  if (config_.until_lost)
+    audits_.add(config_.until_lost(true).then([this](Error&& lost) { fail_reign(lost); }));
   co_return co_await upgrade_.begin();
 }
 
@@ -242,7 +249,16 @@ void Leader::give_back(std::vector<UserCompletion>&& completions, std::uint64_t 
   queue_.give_back(std::move(completions), std::move(refused), bytes);
 }
 
+// All that is acknowledged must be in the image.
+Task<void> Leader::rescue_state() {
+  do co_await seams_.clock.after(kRescuePoll);
+  while (!idle());
+  if (!closing_) config_.rescue->note(*journal_);
+  co_await config_.rescue->save();
+}
+
 void Leader::fail_reign(const Error& error) {
+  if (config_.rescue && config_.rescue->hear(error)) appends_.add(rescue_state());
   if (failure_) return;
   failure_ = error;
   const std::string over = fmt::format("the reign of epoch {} is over", writer_->epoch().value);
@@ -356,10 +372,13 @@ Task<void> Leader::tell_all() {
 }
 
 Task<Result<void>> Leader::seal() {
+  audits_.clear();
+  if (config_.rescue) config_.rescue->note(*journal_);
   auto written = co_await writer_->close();
   auto closed = co_await journal_->close();
   closed_ = true;
   if (config_.on_closed) co_await config_.on_closed();
+  if (config_.rescue && config_.rescue->loss()) co_await config_.rescue->save();
   if (failure_) co_return fail(*failure_);
   if (!written) co_return fail(written.error());
   co_return kj::mv(closed);

@@ -36,6 +36,7 @@
 #include "ha/state/live_state.h"
 #include "ha/state/repeat_filter.h"
 #include "ha/state/state_recovery.h"
+#include "ha/state/state_rescue.h"
 #include "ha/state/submit_queue.h"
 #include "journal/journal.h"
 #include "varve/engine.h"
@@ -67,6 +68,9 @@ struct LeaderConfig {
   std::function<kj::Promise<void>()> on_closed;
   ReplicasOfLastDay replicas_of_last_day;  // empty: there are none
   ApplyNotesOptions notes;
+  // See OpenedJournal. May be empty.
+  std::function<kj::Promise<Error>(bool leads)> until_lost;
+  std::shared_ptr<StateRescue> rescue;  // null: the state is not saved when the journal is lost
 };
 
 class Leader final : public EngineCore, private ApplyQueue::Listener, private ProgramUpgrade::Log {
@@ -120,6 +124,7 @@ class Leader final : public EngineCore, private ApplyQueue::Listener, private Pr
   void give_back(std::vector<UserCompletion>&& completions, std::uint64_t bytes,
                  const Error& error);
   void fail_reign(const Error& error);
+  Task<void> rescue_state();
   void take_frames(bool partial);
   bool partial_frame_may_go();
   Task<void> follow_own_records();
@@ -163,6 +168,7 @@ class Leader final : public EngineCore, private ApplyQueue::Listener, private Pr
   bool closed_ = false;
   Status counters_;  // frames, recovery
   Tasks appends_;
+  Tasks audits_;
   kj::Promise<void> over_ = nullptr;  // waits for the end of the reign
   kj::Own<kj::PromiseFulfiller<Error>> ending_;
   kj::Canceler asked_;  // of the journal and the checkpointer; destroyed first

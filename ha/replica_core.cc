@@ -35,6 +35,7 @@ ReplicaCore::ReplicaCore(Seams seams, JournalOpener opener, LeaderConfig config,
                applied_.raise();
              }),
       unlogged_(seams, state_, config_.unlogged_directory),
+      rescue_(std::make_shared<StateRescue>(seams, state_, config_.unlogged_directory)),
       checks_(seams,
               {config_.replica_name, config_.image_chunk_bytes, config_.checkpoint.images_kept},
               [this] { return state_.applied().value; }),
@@ -74,7 +75,9 @@ Task<void> ReplicaCore::keep_following() {
       co_await compare_with_log(*opened_.journal, state_, followed.error());
     forget_journal();
     if (state_.unlogged()) break;
+    rescue_->hear(followed.error());
     note(followed.error());
+    if (rescue_->loss()) co_await rescue_->save_when_due();
     co_await seams_.clock.after(kOpenAgain);
   }
   co_await unlogged_.try_until_kept();
@@ -86,13 +89,22 @@ Task<Result<void>> ReplicaCore::follow_once() {
     CO_TRY(co_await prepare());
   }
   problem_.reset();
+  rescue_->clear();
   CO_ASSIGN_OR_RETURN(kj::Own<FrameReader> reader,
                       co_await opened_.follow(state_.position(), ahead_));
   follower_ = kj::heap<StateFollower>(seams_, *opened_.journal, kj::mv(reader), state_,
                                       [this](const CheckpointMark& mark, FrozenState frozen) {
                                         checks_.begin(mark, std::move(frozen), *opened_.images);
                                       });
-  co_return co_await follower_->run();
+  kj::Promise<Result<void>> following = follower_->run();
+  if (opened_.until_lost) following = following.exclusiveJoin(stop_at_loss());
+  co_return co_await kj::mv(following);
+}
+
+Task<Result<void>> ReplicaCore::stop_at_loss() {
+  const Error lost = co_await opened_.until_lost(false);
+  co_await follower_->stop();
+  co_return fail(lost);
 }
 
 // The journal is open, and the state is that of what is known to be committed; or apply() threw,
@@ -101,7 +113,11 @@ Task<Result<void>> ReplicaCore::prepare() {
   if (state_.unlogged()) co_return fail(state_.unlogged()->why);
   const bool is_open = opened_.journal.get() != nullptr;
   if (!is_open) {
-    CO_ASSIGN_OR_RETURN(opened_, co_await open_());
+    Result<OpenedJournal> opened = co_await open_();
+    if (!opened) rescue_->hear_of_open(opened.error());
+    CO_ASSIGN_OR_RETURN(opened_, kj::mv(opened));
+    if (rescue_->loss() && opened_.audit) CO_TRY(co_await opened_.audit());
+    if (!rescue_->loss()) rescue_->note(*opened_.journal);
     if (opened_.heed) opened_.heed(config_.others);
   }
   if (checks_.doubt()) CO_TRY(co_await forget_doubted_state());
@@ -207,6 +223,7 @@ void ReplicaCore::name_active(std::string who) {
 std::optional<Error> ReplicaCore::unfit() const {
   if (closed_) return Error(ErrorCode::kClosed, "the replica is closed");
   if (state_.unlogged()) return state_.unlogged()->why;
+  if (rescue_->loss()) return rescue_->loss();
   if (state_.failure() && !state_.failure()->may_be_skipped_as(config_.skip))
     return error_of(*state_.failure(), state_.machine());
   if (checks_.doubt()) return checks_.doubt();
@@ -247,6 +264,7 @@ Task<Result<Epoch>> ReplicaCore::begin_reign(bool force) {
   if (!stood) {
     // Before the caller hears of it: the caller may end the process.
     if (state_.unlogged()) co_await unlogged_.try_once();
+    if (rescue_->hear(stood.error())) co_await rescue_->save();
     follow();
     co_return fail(stood.error().within("becoming the active replica"));
   }
@@ -264,6 +282,8 @@ Task<Result<void>> ReplicaCore::stand(bool force) {
   kj::Own<ImageDirectory> images = kj::mv(opened_.images);
   LeaderConfig config = config_;
   config.force = force;
+  config.until_lost = opened_.until_lost;
+  config.rescue = rescue_;
   config.last_mark = checks_.own().txid;
   config.confirm_state = [this] { return kj::Promise<Result<void>>(checks_.confirm()); };
   config.on_mark = [this](FrozenState frozen, ImageDirectory& its_images) {
@@ -383,6 +403,8 @@ Status ReplicaCore::status() const {
     status.failure = error_of(*state_.failure(), state_.machine()).text();
   else if (state_.unlogged())
     status.failure = state_.unlogged()->why.text();
+  else if (rescue_->loss())
+    status.failure = rescue_->loss()->text();
   else if (problem_)
     status.failure = problem_->text();
   status.program = status_of(state_.program());
@@ -425,6 +447,7 @@ Task<Result<void>> ReplicaCore::close() {
     closed = kj::mv(ended);
   }
   co_await stop_following();
+  if (rescue_->loss()) co_await rescue_->save();
   if (opened_.journal.get() != nullptr) {
     auto sealed = co_await opened_.journal->close();
     if (closed) closed = kj::mv(sealed);

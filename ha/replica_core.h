@@ -65,6 +65,8 @@ class ReplicaCore final : public EngineCore {
   RoleTeller& teller() { return teller_; }
   // Why it cannot lead.
   std::optional<Error> unfit() const;
+  // Why it does not follow the journal now. It may still try to lead.
+  const std::optional<Error>& trouble() const { return problem_; }
   TxId applied() const { return state_.applied(); }
   // Resolves when a frame was applied, or another state was loaded.
   kj::Promise<void> when_applied() { return applied_.wait(); }
@@ -104,6 +106,7 @@ class ReplicaCore final : public EngineCore {
   void follow();
   Task<void> keep_following();
   Task<Result<void>> follow_once();
+  Task<Result<void>> stop_at_loss();
   Task<void> stop_following();
   Task<void> follow_anew();
   Task<Result<void>> forget_doubted_state();
@@ -122,6 +125,7 @@ class ReplicaCore final : public EngineCore {
   Signal applied_;
   LiveState state_;
   UnloggedKeeper unlogged_;
+  const std::shared_ptr<StateRescue> rescue_;
   StateChecks checks_;
   ViewPublisher views_;
   LatestReads latest_reads_;

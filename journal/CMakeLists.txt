@@ -147,6 +147,9 @@ varve_library(journal
     stored/stored_keeper.cc
     stored/stored_writer.cc
     stored/stored_journal.cc
+    stored/stored_audit.cc
+    lost_journal.cc
+    kinds/file_audit.cc
     kinds/stored_kind.cc
     quorum/election_aids.cc
     quorum/node_probe.cc

@@ -33,6 +33,7 @@ class AsyncStore {
   virtual kj::Promise<Result<void>> remove(std::string name) = 0;
   // Resolves when it is worth asking again for a missing object, after poll_interval at the latest.
   virtual kj::Promise<void> changed(std::string name) = 0;
+  virtual std::uint64_t reconnects() const { return 0; }
 };
 
 class Stores {

@@ -74,6 +74,9 @@ class Store {
   virtual void watch(const std::string& /*name*/, const std::function<void()>& /*wake*/) {}
   // Optional: Varve needs this store no longer, and calls under way should end soon.
   virtual void cancel() {}
+  // Optional: a number that rises when a connection has broken, also if no call has failed. Varve
+  // then checks the journal before it acknowledges a commit. It must not block.
+  virtual std::uint64_t reconnects() const { return 0; }
 };
 
 // Gives the program's own store for an address, or null to leave the address to Varve. Varve may

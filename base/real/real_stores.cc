@@ -83,6 +83,10 @@ class ThreadedStore final : public AsyncStore {
 
   const std::string& address() const override { return address_; }
   StoreTraits traits() const override { return traits_; }
+  std::uint64_t reconnects() const override {
+    const auto count = [this] { return Result<std::uint64_t>(store_->reconnects()); };
+    return exception_as_error(address_, count).value_or(0);
+  }
 
   kj::Promise<Result<void>> create(std::string name, Bytes bytes) override {
     return run([this, name, copy = StoreBytes(bytes.begin(), bytes.end())] {

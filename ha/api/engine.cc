@@ -34,6 +34,8 @@ class LeadingEngine final : public LoopEngine<Engine> {
     CO_ASSIGN_OR_RETURN(OpenedJournal opened,
                         co_await kind_of(url).open(seams, url, options(), image_path));
     LeaderConfig config = leader_config(options(), url);
+    config.until_lost = opened.until_lost;
+    config.rescue = std::make_shared<StateRescue>(seams, state_, config.unlogged_directory);
     std::shared_ptr<EngineNote> note;  // journal nodes hear the writer by themselves
     if (opened.meet && !kind_of(url).traits().has_nodes)
       note = EngineNote::begin(seams, opened, config);

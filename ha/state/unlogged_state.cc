@@ -50,7 +50,8 @@ Task<void> UnloggedKeeper::try_once() {
     seams_.log(LogLevel::kError, "this replica is unfit: " + live_.unlogged()->why.text());
   if (!live_.is_good()) kept_ = true;  // apply() threw, and left nothing to keep
   if (kept_) co_return;
-  const Result<void> saved = co_await save();
+  const Result<void> saved =
+      co_await save_unlogged(seams_, live_, live_.unlogged()->point, directory_);
   kept_ = saved.has_value();
   if (!saved)
     seams_.log(LogLevel::kError,
@@ -65,17 +66,23 @@ Task<void> UnloggedKeeper::try_until_kept() {
   }
 }
 
-Task<Result<void>> UnloggedKeeper::save() {
-  ImagePoint point = live_.unlogged()->point;
-  CO_ASSIGN_OR_RETURN(kj::Own<Directory> opened, co_await seams_.disk.create_directory(directory_));
+Task<Result<void>> save_unlogged(Seams seams, LiveState& live, ImagePoint point,
+                                 std::string directory) {
+  std::function<void(ImageSink&)> frozen = live.freeze();
+  // The image directory may have been deleted with the journal.
+  if (const std::size_t slash = directory.rfind('/'); slash != std::string::npos && slash > 0)
+    CO_TRY(co_await seams.disk.create_directory(directory.substr(0, slash)));
+  CO_ASSIGN_OR_RETURN(kj::Own<Directory> opened, co_await seams.disk.create_directory(directory));
+  // It may still hold the state of an earlier journal.
   CO_ASSIGN_OR_RETURN(kj::Own<ImageDirectory> images,
-                      co_await ImageDirectory::open(seams_, kj::mv(opened), point.namespace_id));
+                      co_await ImageDirectory::open(seams, kj::mv(opened), Uuid()));
   SaveOptions options;
-  CO_ASSIGN_OR_RETURN(const SavedImage saved,
-                      co_await images->save(std::move(point), live_.freeze(), std::move(options)));
-  seams_.log(LogLevel::kError, fmt::format("the state that is not in the log is kept in {}, as the "
-                                           "image of txid {}; look at it with `varve image`",
-                                           directory_, saved.txid.value));
+  CO_ASSIGN_OR_RETURN(
+      const SavedImage saved,
+      co_await images->save(std::move(point), std::move(frozen), std::move(options)));
+  seams.log(LogLevel::kError, fmt::format("the state that is not in the log is kept in {}, as the "
+                                          "image of txid {}; look at it with `varve image`",
+                                          directory, saved.txid.value));
   co_return ok();
 }
 

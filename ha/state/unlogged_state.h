@@ -21,6 +21,10 @@ void mark_unlogged(const Journal& journal, LiveState& live);
 // `trouble` is why the log could not be read behind the state. Most troubles need no question.
 Task<void> compare_with_log(Journal& journal, LiveState& live, Error trouble);
 
+// Saves the state as it is now, as the image of `point`, and logs where it is.
+Task<Result<void>> save_unlogged(Seams seams, LiveState& live, ImagePoint point,
+                                 std::string directory);
+
 // Only this process has the transactions that the log has lost. So it saves an unlogged state as an
 // image, in a directory from which no replica loads.
 //
@@ -37,8 +41,6 @@ class UnloggedKeeper {
   Task<void> try_until_kept();
 
  private:
-  Task<Result<void>> save();
-
   Seams seams_;
   LiveState& live_;
   const std::string directory_;

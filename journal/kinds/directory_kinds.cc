@@ -5,6 +5,7 @@
 
 #include "base/result.h"
 #include "editlog/format/directory_survey.h"
+#include "journal/kinds/file_audit.h"
 #include "journal/kinds/image_check.h"
 #include "journal/kinds/journal_folders.h"
 #include "journal/kinds/journal_kind.h"
@@ -68,6 +69,9 @@ class DirectoryKind : public JournalKind {
                         co_await open_own_images(seams, images, journal.namespace_id()));
     opened.follow = [&clock = seams.clock, &journal](LogPosition after, const MembersAhead&) {
       return poll_behind(clock, journal, after);
+    };
+    opened.until_lost = [seams, url, &journal, images](bool leads) -> kj::Promise<Error> {
+      return until_files_are_lost(seams, url, journal, images, leads);
     };
     co_return kj::mv(opened);
   }

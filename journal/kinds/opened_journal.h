@@ -31,6 +31,11 @@ struct OpenedJournal {
   std::function<kj::Own<ReplicaLinks>(ElectionVoice&)> meet;
   // Tells the images whose states theirs are compared with. Empty: they need not know.
   std::function<void(OtherReplicas)> heed;
+  // Resolves when the journal has lost something that the next start needs: see lost_journal.h.
+  // Empty: journal nodes watch their own files.
+  std::function<kj::Promise<Error>(bool leads)> until_lost;
+  // Looks once for such a loss. Empty: the open has found each one.
+  std::function<Task<Result<void>>()> audit;
 };
 
 // Errors: kIo: try again.

@@ -55,7 +55,13 @@ class StoredKind final : public JournalKind {
     writer.segment_bytes = std::min(writer.segment_bytes, options.segment_bytes_max);
     writer.commit_interval = options.commit_interval;
     OpenedJournal opened;
-    CO_ASSIGN_OR_RETURN(opened.journal, co_await StoredJournal::open(kj::mv(owned), writer));
+    CO_ASSIGN_OR_RETURN(auto journal, co_await StoredJournal::open(kj::mv(owned), writer));
+    StoredAudit& audit = journal->audit();
+    opened.journal = kj::mv(journal);
+    opened.until_lost = [&audit](bool leads) -> kj::Promise<Error> {
+      return audit.until_lost(leads);
+    };
+    opened.audit = [&audit] { return audit.audit_all(); };
     CO_ASSIGN_OR_RETURN(opened.images,
                         co_await open_own_images(seams, images, log.version().namespace_id));
     const StoredVersion& version = log.version();

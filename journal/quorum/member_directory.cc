@@ -10,6 +10,7 @@
 #include "base/patience.h"
 #include "base/result.h"
 #include "journal/directory_member.h"
+#include "journal/lost_journal.h"
 #include "journal/quorum/commit_rule.h"
 #include "journal/wire/address_file.h"
 
@@ -261,6 +262,11 @@ Error MemberDirectory::nobody_answers() const {
         " {} belongs to the journal of namespace {}: correct the addresses; or, if the journal was "
         "formatted anew, use a new image directory",
         directory, to_hex(journal_.namespace_id));
+  const auto has_none = [](const auto& asked) { return asked.second.starts_with("no journal "); };
+  if (is_known() && !directory.empty() && std::ranges::all_of(problems_, has_none))
+    text += fmt::format(" {} belongs to the journal of namespace {}: if the address is right, {}",
+                        directory, to_hex(journal_.namespace_id),
+                        journal_lost("no node has it").text());
   return Error(all_foreign() ? ErrorCode::kForeign : ErrorCode::kIo, std::move(text));
 }
 

@@ -11,6 +11,7 @@
 #include "base/deadline.h"
 #include "base/task.h"
 #include "journal/lease_times.h"
+#include "journal/lost_journal.h"
 #include "journal/reign_hold.h"
 
 namespace varve {
@@ -30,6 +31,11 @@ class LookingHold {
   LookingHold(const LookingHold&) = delete;
   ~LookingHold() { end(); }
 
+  // The reign is over.
+  static bool is_final(const Error& error) {
+    return error.code() == ErrorCode::kFenced || is_journal_lost(error);
+  }
+
   std::shared_ptr<const ReignHold> hold() const { return hold_; }
   void end() { hold_->end(); }
 
@@ -37,16 +43,16 @@ class LookingHold {
     const std::chrono::nanoseconds sent = clock_.since_boot();
     Result<void> passed = co_await look_();
     if (passed) hold_->set_until(sent + lease_ / 4);
-    if (!passed && passed.error().code() == ErrorCode::kFenced) end();
+    if (!passed && is_final(passed.error())) end();
     co_return passed;
   }
 
-  // Looks 16 times in a lease, until it finds a successor.
+  // Looks 16 times in a lease, until it finds a successor or a loss.
   Task<Error> keep_looking() {
     while (true) {
       kj::Promise<void> due = clock_.after(lease_ / 16);
       const Result<void> passed = co_await within<void>(clock_, lease_, look(), "looking");
-      if (!passed && passed.error().code() == ErrorCode::kFenced) co_return passed.error();
+      if (!passed && is_final(passed.error())) co_return passed.error();
       co_await kj::mv(due);
     }
   }

@@ -26,13 +26,17 @@ Task<Result<kj::Own<StoredJournal>>> StoredJournal::open(kj::Own<StoredLog> log,
 Task<Result<kj::Own<JournalWriter>>> StoredJournal::take_over(WriterClaim claim) {
   CHECK(writer_ == nullptr);
   CO_TRY(check_stored_home(*log_));
+  CO_TRY(co_await audit_.audit_log());  // S24
   const Uuid id = log_->seams().random.uuid();
   if (claim.force) claim.silent.reset();
-  CO_ASSIGN_OR_RETURN(const Epoch epoch,
-                      co_await claim_epoch(encode_claim(id, claim.name), claim.silent));
+  if (claim.silent && *claim.silent < log_->tip().epoch)
+    CO_TRY(co_await replace_lost_claim(log_->tip().epoch));
+  const std::string record = encode_claim(id, claim.name);
+  CO_ASSIGN_OR_RETURN(const Epoch epoch, co_await claim_epoch(record, claim.silent));
+  log_->note_claim(epoch, record);
   const auto keeper = std::make_shared<StoredKeeper>(*log_, epoch);
   const bool holds_at_once = epoch.value == claim.released.value + 1;
-  auto writer = kj::heap<StoredWriter>(*log_, keeper, options_, epoch, holds_at_once);
+  auto writer = kj::heap<StoredWriter>(*log_, audit_, keeper, options_, epoch, holds_at_once);
   CO_TRY(co_await writer->begin(std::move(claim), id));
   keeper_ = keeper;
   writer_ = writer.get();
@@ -52,10 +56,23 @@ Task<Result<Epoch>> StoredJournal::claim_epoch(std::string record, std::optional
   }
 }
 
+// Elections go by the claims. Without that of the log's epoch, each candidate would give way.
+Task<Result<void>> StoredJournal::replace_lost_claim(Epoch epoch) {
+  const std::string record = encode_claim(log_->version().store_id, "a claim that was lost");
+  Result<void> created = co_await log_->objects().create(claim_object(epoch), as_bytes(record));
+  co_return !created && created.error().code() == ErrorCode::kExists ? ok() : created;
+}
+
 // The log may have heard of a successor's frames, which are not for this writer's state.
-kj::Promise<Result<kj::Own<FrameReader>>> StoredJournal::read_after(LogPosition after) {
+Task<Result<kj::Own<FrameReader>>> StoredJournal::read_behind_state(LogPosition after) {
   const LogPosition end = writer_ != nullptr ? writer_->committed() : log_->end();
-  return read_stored_after(*log_, after, end.txid);
+  auto reader = co_await read_stored_after(*log_, after, end.txid);
+  // S24: a state has only committed frames, and the reader has looked for all of those (S19).
+  if (!reader && reader.error().code() == ErrorCode::kNotFound && after.txid > log_->end().txid)
+    co_return fail(
+        journal_lost(fmt::format("{} ends at txid {}, and this replica has txid {}",
+                                 log_->address(), log_->end().txid.value, after.txid.value)));
+  co_return kj::mv(reader);
 }
 
 kj::Promise<Result<void>> StoredJournal::purge(TxId upto) {
@@ -68,6 +85,7 @@ Task<Result<Outcome>> StoredJournal::find_outcome(Ticket ticket) {
   if (ticket.txid.value == 0)
     co_return fail(ErrorCode::kInvalidArgument,
                    "asking for the outcome of txid 0: transactions are numbered from 1");
+  if (const std::optional<Error>& lost = log_->lost()) co_return fail(*lost);
   if (ticket.txid > log_->end().txid) CO_TRY(co_await log_->catch_up());
   if (ticket.txid > log_->end().txid)
     co_return log_->end().epoch > ticket.epoch ? Outcome::kNever : Outcome::kUnknownYet;

@@ -8,6 +8,7 @@
 #include <memory>
 
 #include "journal/journal.h"
+#include "journal/stored/stored_audit.h"
 #include "journal/stored/stored_keeper.h"
 #include "journal/stored/stored_log.h"
 #include "journal/stored/stored_writer.h"
@@ -20,9 +21,10 @@ class StoredJournal final : public Journal {
   static Task<Result<kj::Own<StoredJournal>>> open(kj::Own<StoredLog> log,
                                                    StoredWriterOptions options);
   StoredJournal(kj::Own<StoredLog> log, StoredWriterOptions options)
-      : log_(kj::mv(log)), options_(options) {}
+      : log_(kj::mv(log)), audit_(*log_), options_(options) {}
 
   StoredLog& log() { return *log_; }
+  StoredAudit& audit() { return audit_; }
   const StoredWriter* writer() const { return writer_; }  // null: it has none now
 
   Uuid namespace_id() const override { return log_->version().namespace_id; }
@@ -37,7 +39,9 @@ class StoredJournal final : public Journal {
   kj::Promise<Result<kj::Own<JournalWriter>>> become_writer(WriterClaim claim) override {
     return take_over(std::move(claim));
   }
-  kj::Promise<Result<kj::Own<FrameReader>>> read_after(LogPosition after) override;
+  kj::Promise<Result<kj::Own<FrameReader>>> read_after(LogPosition after) override {
+    return read_behind_state(after);
+  }
   kj::Promise<Result<void>> purge(TxId upto) override;
   kj::Promise<Result<Outcome>> outcome(Ticket ticket) override { return find_outcome(ticket); }
   kj::Promise<Result<LogPosition>> newest_end() override { return find_newest_end(); }
@@ -46,11 +50,14 @@ class StoredJournal final : public Journal {
  private:
   Task<Result<kj::Own<JournalWriter>>> take_over(WriterClaim claim);
   Task<Result<Epoch>> claim_epoch(std::string record, std::optional<Epoch> silent);
+  Task<Result<void>> replace_lost_claim(Epoch epoch);
+  Task<Result<kj::Own<FrameReader>>> read_behind_state(LogPosition after);
   Task<Result<Outcome>> find_outcome(Ticket ticket);
   Task<Result<void>> confirm_own_end();
   Task<Result<LogPosition>> find_newest_end();
 
   kj::Own<StoredLog> log_;
+  StoredAudit audit_;
   const StoredWriterOptions options_;
   std::uint64_t checkpoint_bytes_max_ = 0;
   std::shared_ptr<StoredKeeper> keeper_;  // of the last writer

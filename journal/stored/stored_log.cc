@@ -11,6 +11,7 @@
 #include "editlog/format/frame_chain.h"
 #include "editlog/format/frame_parser.h"
 #include "journal/lease_setting.h"
+#include "journal/lost_journal.h"
 #include "store/store_address.h"
 
 namespace varve {
@@ -195,6 +196,15 @@ std::string StoredLog::tip_configuration() const {
   return point.configuration;
 }
 
+std::vector<ObjectRange> StoredLog::unpacked_objects() const {
+  std::vector<ObjectRange> all;
+  for (auto at = tail_.upper_bound(packed_.position.txid); at != tail_.end(); ++at)
+    all.push_back({at->first, at->second.last});
+  for (const TailObject& fence : fences_)
+    all.push_back({fence.frames.front()->header().first(), fence.last});
+  return all;
+}
+
 std::vector<SegmentInfo> StoredLog::segments() const {
   std::vector<SegmentInfo> all;
   all.reserve(segments_.size() + 1);
@@ -314,7 +324,9 @@ Task<Result<TailObject>> StoredLog::decode_object(TxId first, StoreBytes bytes) 
       parse_frames(block->span(0, size), block, version_.namespace_id, version_.lineage, where));
   if (const TxId found = frames.front()->header().first(); found != first)
     co_return fail(ErrorCode::kDamaged, fmt::format("{} begins at txid {}", where, found.value));
-  co_return tail_object_of(std::move(frames), version_.backup);
+  TailObject object = tail_object_of(std::move(frames), version_.backup);
+  object.head = std::move(head);
+  co_return object;
 }
 
 // Rule S9.
@@ -367,6 +379,7 @@ Task<Result<void>> StoredLog::commit(std::vector<FramePtr> frames) {
     head.last.position = object.last;
     record = encode(head);
     bytes = as_bytes(record);
+    object.head = std::move(head);
   }
   CO_TRY(co_await objects_.create(tail_object(first), bytes));
   co_return take(std::move(object));
@@ -512,12 +525,26 @@ Task<Result<Epoch>> StoredLog::highest_epoch() {
 }
 
 Task<Result<void>> StoredLog::look(Epoch own) {
+  const LossSearch search = [this, own] { return search_claims(own); };
+  Result<void> passed = co_await confirm_loss(seams().clock, version_.lease / 16, search);
+  if (!passed && is_journal_lost(passed.error())) note_lost(passed.error());
+  if (passed && lost_) co_return fail(*lost_);
+  co_return passed;
+}
+
+// Rule S21. The own claim is read last: it shows that the first answer came from this journal.
+Task<Result<std::string>> StoredLog::search_claims(Epoch own) {
   const Epoch next{own.value + 1};
   CO_ASSIGN_OR_RETURN(const auto claim,
                       co_await objects_.get(claim_object(next), StoreRead::kFresh));
-  if (!claim) co_return ok();
-  co_return fail(ErrorCode::kFenced,
-                 fmt::format("{}: another writer has claimed epoch {}", address(), next.value));
+  if (claim)
+    co_return fail(ErrorCode::kFenced,
+                   fmt::format("{}: another writer has claimed epoch {}", address(), next.value));
+  if (claim_.second.empty()) co_return std::string();  // the keeper of a copy claims nothing
+  CO_ASSIGN_OR_RETURN(const auto found, co_await objects_.get(claim_object(own)));
+  if (found && (claim_.first != own || as_text(*found) == claim_.second)) co_return std::string();
+  co_return objects_.where(claim_object(own)) +
+      (found ? " is of another writer now" : " is missing");
 }
 
 }  // namespace varve

@@ -11,6 +11,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "base/signal.h"
@@ -37,7 +38,13 @@ struct TailObject {
   std::uint64_t bytes = 0;
   bool rolls = false;
   bool fence = false;
-  std::vector<FramePtr> frames;  // empty: no longer in memory
+  std::vector<FramePtr> frames;    // empty: no longer in memory
+  std::optional<ObjectHead> head;  // if it is in parts
+};
+
+struct ObjectRange {
+  TxId first;
+  LogPosition last;
 };
 
 struct StoredSegment {
@@ -73,10 +80,15 @@ class StoredLog {
   // Both by their first txids. The tail has all objects behind packed(), and some before.
   const std::map<TxId, StoredSegment>& packed_segments() const { return segments_; }
   const std::map<TxId, TailObject>& tail() const { return tail_; }
+  // The objects from packed() to tip().
+  std::vector<ObjectRange> unpacked_objects() const;
   std::uint64_t unpacked_bytes() const { return unpacked_bytes_; }
   // With those in the tail. A packed one has 0 bytes until its head is read.
   std::vector<SegmentInfo> segments() const;
   JournalStatus status() const;
+  // The store has lost something of this log. That is final: to learn more, open the log again.
+  const std::optional<Error>& lost() const { return lost_; }
+  void note_lost(const Error& why) { lost_ = lost_.value_or(why); }
 
   // --- Reading ---
   // Afterwards end() is at or above all that was committed before the call (S19).
@@ -91,9 +103,12 @@ class StoredLog {
   Task<Result<void>> measure();
   // Verifies the frames, but not what they continue. kNotFound: it is missing.
   Task<Result<TailObject>> read_object(TxId first, StoreRead read = StoreRead::kFresh);
+  Task<Result<TailObject>> decode_object(TxId first, StoreBytes bytes);
   // The highest epoch of which the store lists a claim, or else that of tip().
   Task<Result<Epoch>> highest_epoch();
-  // kFenced: the next epoch is claimed.
+  // This process has created the claim of `epoch` with these bytes.
+  void note_claim(Epoch epoch, std::string record) { claim_ = {epoch, std::move(record)}; }
+  // kFenced: the next epoch is claimed. journal_lost(): the own claim is gone (S21).
   Task<Result<void>> look(Epoch own);
 
   // --- Writing ---
@@ -106,7 +121,7 @@ class StoredLog {
   Task<Result<void>> make(StoredPlace place, StoredVersion version);
   Task<Result<void>> find_end();
   Task<Result<void>> read_listed(std::vector<TxId> listed, LogPosition& stopped_at);
-  Task<Result<TailObject>> decode_object(TxId first, StoreBytes bytes);
+  Task<Result<std::string>> search_claims(Epoch own);
   Result<void> take(TailObject object);
   void confirm(TailObject object);
   Task<Result<bool>> adopt_restart(TxId mark);
@@ -127,6 +142,8 @@ class StoredLog {
   std::uint64_t cached_bytes_ = 0;
   TxId cached_from_;  // older objects have no frames in memory
   bool bears_damage_ = false;
+  std::pair<Epoch, std::string> claim_;  // the last one of this process
+  std::optional<Error> lost_;
   Turns listing_;
   Signal grown_;
 };

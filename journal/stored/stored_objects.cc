@@ -52,18 +52,6 @@ class StoreRetries {
   std::chrono::nanoseconds pause_ = kFirstPause;
 };
 
-template <typename T>
-Task<Result<T>> until_answered(Seams seams, std::chrono::nanoseconds patience,
-                               std::function<kj::Promise<Result<T>>()> request) {
-  StoreRetries retries(seams, patience);
-  while (true) {
-    Result<T> answer = co_await request();
-    if (answer || answer.error().code() != ErrorCode::kIo || retries.is_over())
-      co_return std::move(answer);
-    co_await retries.pause();
-  }
-}
-
 // Waits for the oldest requests until at most `left` are under way.
 Task<Result<void>> await_requests(std::deque<Task<Result<void>>>& requests, std::size_t left) {
   while (requests.size() > left) {
@@ -105,6 +93,27 @@ std::size_t StoredObjects::whole_bytes_max() const {
   return part_bytes_in(*store_);
 }
 
+std::chrono::milliseconds StoredObjects::archive_lease() const {
+  return has_archive() ? archive_->traits().lease : std::chrono::milliseconds(0);
+}
+
+void StoredObjects::note_failure(const AsyncStore& store, const Error& error) {
+  if (&store == store_.get() && error.code() == ErrorCode::kIo) ++unanswered_;
+}
+
+template <typename T>
+Task<Result<T>> StoredObjects::until_answered(AsyncStore& store,
+                                              std::function<kj::Promise<Result<T>>()> request) {
+  StoreRetries retries(seams_, patience_);
+  while (true) {
+    Result<T> answer = co_await request();
+    if (!answer) note_failure(store, answer.error());
+    if (answer || answer.error().code() != ErrorCode::kIo || retries.is_over())
+      co_return std::move(answer);
+    co_await retries.pause();
+  }
+}
+
 // --- Small objects ---
 
 Task<Result<void>> StoredObjects::create(std::string name, Bytes bytes) {
@@ -117,6 +126,7 @@ Task<Result<void>> StoredObjects::create_in(AsyncStore& store, std::string name,
   while (true) {
     const Result<void> created = co_await store.create(name, bytes);
     if (created) co_return ok();
+    note_failure(store, created.error());
     Error error = created.error();
     const bool taken = error.code() == ErrorCode::kExists;
     // S7: a refusal says nothing about an earlier request, which may still arrive.
@@ -142,7 +152,7 @@ Task<Result<std::optional<StoreBytes>>> StoredObjects::get(std::string name, Sto
 Task<Result<std::optional<StoreBytes>>> StoredObjects::get_in(AsyncStore& store, std::string name,
                                                               StoreRead read) {
   const auto request = [&] { return store.get(name, read); };
-  Result<StoreBytes> bytes = co_await until_answered<StoreBytes>(seams_, patience_, request);
+  Result<StoreBytes> bytes = co_await until_answered<StoreBytes>(store, request);
   if (bytes) co_return std::optional(std::move(*bytes));
   if (bytes.error().code() == ErrorCode::kNotFound) co_return std::optional<StoreBytes>();
   if (bytes.error().code() == ErrorCode::kPermission && weak_reads_ && read != StoreRead::kAny)
@@ -153,7 +163,7 @@ Task<Result<std::optional<StoreBytes>>> StoredObjects::get_in(AsyncStore& store,
 Task<Result<StoreNames>> StoredObjects::list(std::string folder, std::string after,
                                              std::optional<std::chrono::nanoseconds> time_max) {
   return until_answered<StoreNames>(
-      seams_, patience_, [this, folder = std::move(folder), after = std::move(after), time_max] {
+      *store_, [this, folder = std::move(folder), after = std::move(after), time_max] {
         return list_in_time(seams_.clock, *store_, folder, after, time_max);
       });
 }
@@ -165,16 +175,14 @@ Task<Result<void>> StoredObjects::remove(StoreNames names) {
 Task<Result<void>> StoredObjects::remove_in(AsyncStore& store, StoreNames names) {
   std::deque<Task<Result<void>>> requests;
   for (const std::string& name : names) {
-    requests.push_back(
-        until_answered<void>(seams_, patience_, [&store, &name] { return store.remove(name); }));
+    requests.push_back(until_answered<void>(store, [&store, &name] { return store.remove(name); }));
     CO_TRY(co_await await_requests(requests, kRequestsUnderWay - 1));
   }
   co_return co_await await_requests(requests, 0);
 }
 
 Task<Result<void>> StoredObjects::probe() {
-  return until_answered<void>(seams_, patience_,
-                              [this] { return probe_store(*store_, seams_.random); });
+  return until_answered<void>(*store_, [this] { return probe_store(*store_, seams_.random); });
 }
 
 // --- Objects in parts ---
@@ -273,11 +281,29 @@ Task<Result<void>> StoredObjects::verify(ObjectHead head) {
   co_return ok();
 }
 
+Task<Result<std::string>> StoredObjects::find_missing_part(std::vector<ObjectHead> heads) {
+  if (heads.empty()) co_return std::string();
+  const PartsPlace lowest = place_of(std::ranges::min(heads, {}, &ObjectHead::parts).parts);
+  AsyncStore& store = lowest.store;
+  const auto request = [&] { return store.list(kPartsFolder, lowest.prefix); };
+  CO_ASSIGN_OR_RETURN(const StoreNames listed, co_await until_answered<StoreNames>(store, request));
+  for (const ObjectHead& head : heads) {
+    const std::string prefix = place_of(head.parts).prefix;
+    for (std::uint64_t number = 0; number < head.part_count(); ++number) {
+      if (std::ranges::binary_search(listed, prefix + std::to_string(number))) continue;
+      const Result<StoreBytes> part = co_await get_part(head, number);
+      if (!part && is_lost_object(part.error())) co_return part.error().text();
+      CO_TRY(part);
+    }
+  }
+  co_return std::string();
+}
+
 Task<Result<void>> StoredObjects::remove_parts(std::string folder, TxId upto) {
   const PartsPlace place = place_of(folder);
   const auto request = [&] { return place.store.list(kPartsFolder, place.prefix); };
   CO_ASSIGN_OR_RETURN(const StoreNames listed,
-                      co_await until_answered<StoreNames>(seams_, patience_, request));
+                      co_await until_answered<StoreNames>(place.store, request));
   const std::string end = place.prefix + stored_number(upto.next().value);
   StoreNames names;
   for (const std::string& name : listed)

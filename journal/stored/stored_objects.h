@@ -43,6 +43,11 @@ class StoredObjects {
   Seams seams() const { return seams_; }
   AsyncStore& store() { return *store_; }
   bool has_archive() const { return archive_.get() != nullptr; }
+  // The usual lease of the archive's kind of store, which tells how costly its requests are.
+  std::chrono::milliseconds archive_lease() const;
+  // Rises when a request gets no answer from the store, or the store's client connects again. The
+  // store may have been emptied or put back meanwhile. The archive does not count.
+  std::uint64_t breaks() const { return unanswered_ + store_->reconnects(); }
   // The address of an object, for people.
   std::string where(std::string_view name) const;
   // A larger object needs parts.
@@ -72,6 +77,9 @@ class StoredObjects {
   Task<Result<ObjectHead>> get_head(std::string name);
   Task<Result<StoreBytes>> get_part(ObjectHead head, std::uint64_t number);
   Task<Result<void>> verify(ObjectHead head);
+  // Says which part of these objects is missing. Empty: none is. Precondition: all are commits, or
+  // none is.
+  Task<Result<std::string>> find_missing_part(std::vector<ObjectHead> heads);
   // Removes the parts of all objects of `folder` up to a txid, with or without a head.
   Task<Result<void>> remove_parts(std::string folder, TxId upto);
 
@@ -81,6 +89,10 @@ class StoredObjects {
     std::string prefix;
   };
   PartsPlace place_of(const std::string& parts);
+  template <typename T>
+  Task<Result<T>> until_answered(AsyncStore& store,
+                                 std::function<kj::Promise<Result<T>>()> request);
+  void note_failure(const AsyncStore& store, const Error& error);
   Task<Result<void>> create_in(AsyncStore& store, std::string name, Bytes bytes);
   Task<Result<std::optional<StoreBytes>>> get_in(AsyncStore& store, std::string name,
                                                  StoreRead read);
@@ -93,6 +105,7 @@ class StoredObjects {
   Uuid owner_;
   std::chrono::nanoseconds patience_;
   bool weak_reads_ = false;
+  std::uint64_t unanswered_ = 0;
   std::uint64_t salt_ = 0;  // changes the names of new parts after one was found damaged
 };
 

@@ -35,9 +35,10 @@ Result<void> check_stored_home(StoredLog& log) {
                   "it here with `varve journal format --from`");
 }
 
-StoredWriter::StoredWriter(StoredLog& log, std::shared_ptr<StoredKeeper> keeper,
+StoredWriter::StoredWriter(StoredLog& log, StoredAudit& audit, std::shared_ptr<StoredKeeper> keeper,
                            StoredWriterOptions options, Epoch epoch, bool holds_at_once)
     : log_(log),
+      audit_(audit),
       clock_(log.seams().clock),
       keeper_(std::move(keeper)),
       options_(options),
@@ -155,7 +156,9 @@ Task<void> StoredWriter::commit_pending() {
   idle_.raise();
 }
 
+// The first audit keeps an object out of a store that has lost those before it.
 Task<Result<void>> StoredWriter::commit_next() {
+  if (!audit_.is_recent()) CO_TRY(co_await audit_now());
   const std::vector<FramePtr> frames = next_object();
   const FrameHeader& first = frames.front()->header();
   CHECK(first.first() == committed_.txid.next() && first.previous == committed_.digest,
@@ -164,6 +167,10 @@ Task<Result<void>> StoredWriter::commit_next() {
   if (!created && created.error().code() == ErrorCode::kExists)
     co_return fail(ErrorCode::kFenced, "another writer has taken over: " + created.error().text());
   CO_TRY(created);
+  if (!audit_.is_recent()) CO_TRY(co_await audit_now());  // S23
+  // An audit excuses what is packed. Only another writer packs this far, maybe another history.
+  if (log_.packed().position.txid >= committed_.txid)
+    co_return fail(ErrorCode::kFenced, "another writer has packed the log of " + log_.address());
   committed_ = frames.back()->header().position();
   if (first.rolls()) {
     segment_first_ = first.first();
@@ -176,6 +183,13 @@ Task<Result<void>> StoredWriter::commit_next() {
     pending_.pop_front();
   }
   co_return ok();
+}
+
+// Never kNoSpace, which would say that the commit is not in the log.
+Task<Result<void>> StoredWriter::audit_now() {
+  Result<void> whole = co_await audit_.audit_log();
+  if (whole || whole.error().code() != ErrorCode::kNoSpace) co_return whole;
+  co_return fail(ErrorCode::kIo, whole.error().text());
 }
 
 std::vector<FramePtr> StoredWriter::next_object() const {
@@ -268,7 +282,7 @@ Task<void> StoredWriter::make_room() {
 }
 
 Task<void> StoredWriter::pause_after(Error error) {
-  if (error.code() == ErrorCode::kFenced) end_reign(error);
+  if (LookingHold::is_final(error)) end_reign(error);
   if (!over_ && std::exchange(said_, error.text()) != error.text())
     log_.seams().log(LogLevel::kWarning, error.text() + "; trying again");
   co_await clock_.after(log_.version().lease);

@@ -1,4 +1,4 @@
-// One reign on a store: its fence, its commits and its hold (rules S3 to S8, and S18).
+// One reign on a store: its fence, its commits and its hold (rules S3 to S8, S18 and S23).
 //
 // Owns:      the frames that are not committed yet; the looks, packs and trims in the background.
 // Threads:   the event loop's.
@@ -17,6 +17,7 @@
 #include "journal/framer.h"
 #include "journal/journal.h"
 #include "journal/stored/looking_hold.h"
+#include "journal/stored/stored_audit.h"
 #include "journal/stored/stored_keeper.h"
 
 namespace varve {
@@ -31,8 +32,8 @@ struct StoredWriterOptions {
 class StoredWriter final : public JournalWriter {
  public:
   // Precondition: this process has claimed `epoch`. `holds_at_once`: see LookingHold.
-  StoredWriter(StoredLog& log, std::shared_ptr<StoredKeeper> keeper, StoredWriterOptions options,
-               Epoch epoch, bool holds_at_once);
+  StoredWriter(StoredLog& log, StoredAudit& audit, std::shared_ptr<StoredKeeper> keeper,
+               StoredWriterOptions options, Epoch epoch, bool holds_at_once);
 
   // To be called first. kFenced: a later candidate has come.
   Task<Result<void>> begin(WriterClaim claim, Uuid writer);
@@ -64,6 +65,7 @@ class StoredWriter final : public JournalWriter {
   std::vector<FramePtr> next_object() const;
   Task<void> commit_pending();
   Task<Result<void>> commit_next();
+  Task<Result<void>> audit_now();
   Task<Result<FramePtr>> refuse_in_turn(Error error);
   void refuse_pending(const Error& error);
   void end_reign(const Error& why);
@@ -75,6 +77,7 @@ class StoredWriter final : public JournalWriter {
   Task<Result<void>> finish();
 
   StoredLog& log_;
+  StoredAudit& audit_;
   Clock& clock_;
   const std::shared_ptr<StoredKeeper> keeper_;
   const StoredWriterOptions options_;

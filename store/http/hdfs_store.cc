@@ -242,6 +242,8 @@ class HdfsStore final : public Store {
     return call<void>("removing", name, [&](NameNodeClient& node) { return erase(node, name); });
   }
   void cancel() override { http_.cancel(); }
+  // Connections to DataNodes come and go, so only a NameNode that fails counts.
+  std::uint64_t reconnects() const override { return reconnects_; }
 
  private:
   std::string path_of(const std::string& name) const { return address_.path + "/" + name; }
@@ -261,6 +263,7 @@ class HdfsStore final : public Store {
         return in_store(address_, doing, name, std::move(result));
       }
       active_ = (number + 1) % nodes_.size();
+      ++reconnects_;
       reasons += (reasons.empty() ? "" : "; ") + result.error().text();
       if (!passed_over) break;
     }
@@ -378,7 +381,8 @@ class HdfsStore final : public Store {
   CurlClient http_;
   std::vector<std::unique_ptr<NameNodeClient>> nodes_;
   std::atomic<std::size_t> active_{0};  // the NameNode to ask first
-  std::atomic<bool> has_root_{false};   // the journal's directory was seen
+  std::atomic<std::uint64_t> reconnects_{0};
+  std::atomic<bool> has_root_{false};  // the journal's directory was seen
   std::atomic<Steady::time_point> next_sweep_{Steady::time_point::min()};
   std::mutex mutex_;
   std::set<std::string> made_;  // under mutex_; directories

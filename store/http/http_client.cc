@@ -84,17 +84,17 @@ const BackEndOpener varve_store_opener = open_http_store;
 CurlClient::CurlClient(const std::string& authorities)
     : authorities_(authorities.empty() ? environment_or("SSL_CERT_FILE") : authorities) {}
 
-CurlClient::Handle CurlClient::take_handle() {
+CurlClient::Idle CurlClient::take_handle() {
   const std::lock_guard lock(mutex_);
-  if (idle_.empty()) return {curl_easy_init(), curl_easy_cleanup};
-  Handle handle = std::move(idle_.back());
+  if (idle_.empty()) return {Handle(curl_easy_init(), curl_easy_cleanup)};
+  Idle idle = std::move(idle_.back());
   idle_.pop_back();
-  return handle;
+  return idle;
 }
 
 Result<HttpAnswer> CurlClient::send(const HttpRequest& request) {
-  Handle handle = take_handle();
-  CURL* curl = handle.get();
+  Idle used = take_handle();
+  CURL* curl = used.handle.get();
   const std::unique_ptr<curl_slist, void (*)(curl_slist*)> headers(
       curl_slist_append(nullptr, "Expect:"), curl_slist_free_all);
   bool whole = curl != nullptr && headers != nullptr;
@@ -118,15 +118,21 @@ Result<HttpAnswer> CurlClient::send(const HttpRequest& request) {
   curl_easy_setopt(curl, CURLOPT_NOPROGRESS, 0L);
   const CURLcode code = curl_easy_perform(curl);
   curl_easy_setopt(curl, CURLOPT_ERRORBUFFER, nullptr);
+  long new_connections = 0;
+  curl_easy_getinfo(curl, CURLINFO_NUM_CONNECTS, &new_connections);
+  if (code != CURLE_OK || (used.is_connected && new_connections > 0)) ++broken_;
   if (code != CURLE_OK) return fail(error_of_curl(curl, code, details.data()));
 
   char* location = nullptr;
   curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &answer.status);
   curl_easy_getinfo(curl, CURLINFO_REDIRECT_URL, &location);
   if (location != nullptr) answer.location = location;
+  curl_socket_t socket = CURL_SOCKET_BAD;
+  curl_easy_getinfo(curl, CURLINFO_ACTIVESOCKET, &socket);
+  used.is_connected = socket != CURL_SOCKET_BAD;
   curl_easy_reset(curl);  // keeps the connections
   const std::lock_guard lock(mutex_);
-  idle_.push_back(std::move(handle));
+  idle_.push_back(std::move(used));
   return answer;
 }
 

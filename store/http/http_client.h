@@ -44,15 +44,22 @@ class CurlClient {
   Result<HttpAnswer> send(const HttpRequest& request);
   // Ends all requests within a second, also later ones.
   void cancel() { cancelled_ = true; }
+  // Rises when a request fails, or finds that the server has dropped an idle connection.
+  std::uint64_t broken_connections() const { return broken_; }
 
  private:
   using Handle = std::unique_ptr<void, void (*)(void*)>;
-  Handle take_handle();
+  struct Idle {
+    Handle handle;
+    bool is_connected = false;  // at the end of its last request
+  };
+  Idle take_handle();
 
   const std::string authorities_;
   std::atomic<bool> cancelled_{false};
+  std::atomic<std::uint64_t> broken_{0};
   std::mutex mutex_;
-  std::vector<Handle> idle_;  // under mutex_
+  std::vector<Idle> idle_;  // under mutex_
 };
 
 // Escapes all but letters, digits, "-_.~" and `kept`.

@@ -138,6 +138,7 @@ class S3Store final : public Store {
     return in_store<void>(address_, "removing", name, fail(removed.error()));
   }
   void cancel() override { http_.cancel(); }
+  std::uint64_t reconnects() const override { return http_.broken_connections(); }
 
  private:
   std::string path_of(const std::string& name) const {

@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <atomic>
 #include <condition_variable>
 #include <fstream>
 #include <map>
@@ -112,6 +113,8 @@ class ZkStore final : public Store {
     changed_.notify_all();
   }
 
+  std::uint64_t reconnects() const override { return reconnects_; }
+
  private:
   std::string path_of(const std::string& name) const { return address_.path + "/" + name; }
 
@@ -141,6 +144,7 @@ class ZkStore final : public Store {
     std::map<std::string, std::function<void()>> watches;
     {
       const std::lock_guard lock(mutex_);
+      if (session_ && !session_->connected()) ++reconnects_;
       watches.swap(watches_);
       changed_.notify_all();
     }
@@ -159,6 +163,7 @@ class ZkStore final : public Store {
                      ZooKeeperSession::open(
                          servers_, kSessionTime, login_, [this] { on_event(); }, certificates_));
     const std::lock_guard lock(mutex_);
+    ++reconnects_;
     session_.swap(other);
     return session_;
   }
@@ -195,6 +200,7 @@ class ZkStore final : public Store {
   const std::string certificates_;
   std::string servers_;
 
+  std::atomic<std::uint64_t> reconnects_{0};
   std::mutex opening_;
   std::mutex mutex_;  // for all below
   std::condition_variable changed_;

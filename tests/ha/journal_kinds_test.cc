@@ -10,11 +10,15 @@
 #include <utility>
 #include <vector>
 
+#include "base/deadline.h"
 #include "base/real/real_seams.h"
 #include "base/tasks.h"
 #include "fsimage/image_names.h"
 #include "journal/kinds/journal_kind.h"
 #include "journal/kinds/place.h"
+#include "journal/lost_journal.h"
+#include "tests/ha/accidents.h"
+#include "tests/ha/sim_replica.h"
 #include "tests/journal/noting_watcher.h"
 #include "tests/journal/sim_cluster.h"
 #include "tests/store/real_store.h"
@@ -36,6 +40,7 @@ std::optional<KindFixture> fixture_of_kind(const std::string& scheme) {
   if (scheme == "file") return KindFixture{"file:///rm/journal"};
   if (scheme == "shared") return KindFixture{"shared:///rm/journal"};
   if (scheme == "store") return KindFixture{"store://a/rm"};
+  if (scheme == "archived") return KindFixture{"store://a/rm?archive=store://b/rm"};
   if (scheme == "real_store") return KindFixture{new_real_store_address()};
   if (scheme == "quorum")
     return KindFixture{"quorum://n1:8485,n2:8485,n3:8485/rm", [](SimCluster& cluster) {
@@ -45,9 +50,14 @@ std::optional<KindFixture> fixture_of_kind(const std::string& scheme) {
   return std::nullopt;
 }
 
-std::vector<std::string> schemes_of_kinds() {
-  std::vector<std::string> schemes;
+std::vector<std::string> simulated_schemes() {
+  std::vector<std::string> schemes = {"archived"};
   for (const KindRow& row : journal_kinds()) schemes.emplace_back(row.scheme);
+  return schemes;
+}
+
+std::vector<std::string> schemes_of_kinds() {
+  std::vector<std::string> schemes = simulated_schemes();
   if (!new_real_store_address().empty()) schemes.emplace_back("real_store");
   return schemes;
 }
@@ -63,12 +73,13 @@ class EveryKind : public ::testing::TestWithParam<std::string> {
     url_ = must(parse_journal_url(address_));
     options_.segment_bytes_max = 64u << 10;
     options_.disk_reserve_bytes = 0;
+    options_.journal = address_;
     if (GetParam() == "real_store") {
       directory_ = std::make_unique<TempDirectory>();
       real_ = std::make_unique<RealSeams>();
       return;
     }
-    ASSERT_TRUE(address_.starts_with(GetParam() + "://"));
+    ASSERT_TRUE(url_.archive || address_.starts_with(GetParam() + "://"));
     cluster_ = std::make_unique<SimCluster>();
     stores_ = std::make_unique<SimStores>(cluster_->world());
     disk().add_directory("/rm");
@@ -101,11 +112,44 @@ class EveryKind : public ::testing::TestWithParam<std::string> {
       wait(clock.after(std::chrono::milliseconds(5)));
   }
 
-  void reign() {
+  Accidents& accidents() {
+    if (accidents_) return *accidents_;
+    if (kind().traits().has_nodes) {
+      accidents_ = std::make_unique<NodeAccidents>(*cluster_);
+    } else if (kind().traits().has_files) {
+      accidents_ = std::make_unique<DirectoryAccidents>(disk(), url_.path);
+    } else {
+      std::vector<kj::Own<AsyncStore>> stores;
+      stores.push_back(must(wait(open_store(seams(), url_.store))));
+      if (url_.archive) stores.push_back(must(wait(open_store(seams(), *url_.archive))));
+      accidents_ = std::make_unique<StoreAccidents>(
+          std::move(stores), [this](kj::Promise<void> done) { wait(kj::mv(done)); });
+    }
+    return *accidents_;
+  }
+  void prepare() {
     if (prepare_ != nullptr) std::exchange(prepare_, nullptr)(*cluster_);
+  }
+  void die() {
     writer_ = nullptr;
     opened_.images = nullptr;
     opened_.journal = nullptr;
+  }
+  // The writer has been told of the loss, or it finds no majority.
+  void expect_it_to_stop() {
+    if (opened_.until_lost) {
+      auto lost =
+          opened_.until_lost(true).then([](Error&& why) { return Result<void>(fail(why)); });
+      const auto heard =
+          wait(within(seams().clock, std::chrono::seconds(30), kj::mv(lost), "idle"));
+      EXPECT_TRUE(is_journal_lost(heard.error())) << heard.error().text();
+    }
+    EXPECT_FALSE(append("later"));
+  }
+
+  void reign() {
+    prepare();
+    die();
     opened_ = must(wait(kind().open(seams(), url_, options_, local("/rm/images"))));
     writer_ = must(wait(opened_.journal->become_writer({"writer", "host", {}})));
   }
@@ -162,6 +206,7 @@ class EveryKind : public ::testing::TestWithParam<std::string> {
   std::unique_ptr<TempDirectory> directory_;
   std::unique_ptr<RealSeams> real_;
 
+  std::unique_ptr<Accidents> accidents_;
   void (*prepare_)(SimCluster&) = nullptr;
   std::string address_;
   JournalUrl url_;
@@ -300,9 +345,7 @@ TEST_P(EveryKind, leads_to_the_images_that_its_engine_saved) {
 TEST_P(EveryKind, is_fetched_into_a_directory) {
   reign();
   const LogPosition end = commit({"a", "b"});
-  writer_ = nullptr;
-  opened_.images = nullptr;
-  opened_.journal = nullptr;
+  die();
   const std::string copy = local("/copy");
   TransferOptions options;
   options.log = log_options(options_);
@@ -322,6 +365,155 @@ TEST_P(EveryKind, is_not_made_by_a_look) {
   if (real_) return;
   EXPECT_THAT(stores_->at("store://a/rm").names(""), ElementsAre());
   EXPECT_THAT(disk().list("/rm"), ElementsAre());
+}
+
+// --- Accidents ---
+
+TEST_P(EveryKind, acknowledges_nothing_when_it_is_emptied) {
+  reign();
+  commit({"a", "b"});
+  accidents().put_back({});
+  expect_it_to_stop();
+}
+
+TEST_P(EveryKind, acknowledges_nothing_when_it_is_put_back) {
+  reign();
+  commit({"a"});
+  const Accidents::Contents older = accidents().contents();
+  commit({"b", "c"});
+  accidents().put_back(older);
+  expect_it_to_stop();
+}
+
+// A replica on each kind. It has no checkpoint, so the next start needs the whole log.
+class ReplicaOfEveryKind : public EveryKind {
+ protected:
+  void SetUp() override {
+    EveryKind::SetUp();
+    prepare();
+    replica_ = make_replica("/rm/images");
+    ASSERT_TRUE(replica_->start());
+    must(replica_->lead());
+    add(6);
+  }
+  std::unique_ptr<SimReplica> make_replica(const std::string& images) {
+    auto replica = std::make_unique<SimReplica>(world(), url_, "rm2", images);
+    replica->mounted = &disk();
+    replica->options.journal = address_;
+    replica->options.image_directory = images;
+    replica->options.segment_transactions_max = 3;
+    replica->options.store_lease = std::chrono::seconds(2);
+    replica->election.name = images;
+    replica->election.stands = true;
+    return replica;
+  }
+  SimWorld& world() { return cluster_->world(); }
+  void add(int count) {
+    for (int i = 0; i < count; ++i) {
+      replica_->submit(fmt::format("entry {}.", replica_->state().size() + 1));
+      replica_->settle();
+    }
+    rest();
+  }
+  void restart_as_standby() {
+    ASSERT_TRUE(replica_->close());
+    replica_->election.stands = false;
+    ASSERT_TRUE(replica_->start());
+    rest();
+  }
+  wire::ReplicaRole role_told() { return replica_->elections().links().replicas().front().role; }
+  // The last file or object that has this entry.
+  std::string holder_of(int entry) {
+    std::string holder;
+    for (const auto& [name, bytes] : accidents().contents())
+      if (as_text(bytes).find(fmt::format("entry {}.", entry)) != std::string::npos) holder = name;
+    return holder;
+  }
+  void expect_rescued(SimReplica& replica, std::size_t entries) {
+    const bool has_nodes = kind().traits().has_nodes;
+    if (has_nodes) replica.submit("an idle writer waits for its nodes");
+    world().run_for(std::chrono::seconds(has_nodes ? 45 : 5));
+    replica.errors.clear();
+    EXPECT_FALSE(replica.leads());
+    EXPECT_TRUE(replica.core().unfit());
+    EXPECT_THAT(replica.core().status().failure, ::testing::ContainsRegex("has lost|deleted"));
+    EXPECT_EQ(replica.state().size(), entries);
+    EXPECT_THAT(disk().list(replica.options.image_directory + "/unlogged"),
+                ElementsAre(image_name(replica.core().applied())));
+    replica.submit("later");
+    replica.settle();
+    EXPECT_EQ(replica.errors.size(), 1U);
+  }
+  // Nodes mend their copies from each other, so the replica has nothing to notice.
+  void expect_rescued_unless_mended(std::size_t entries) {
+    if (!kind().traits().has_nodes) return expect_rescued(*replica_, entries);
+    add(1);
+    const auto newcomer = make_replica("/rm/new");
+    ASSERT_TRUE(newcomer->start());
+    rest();
+    EXPECT_EQ(newcomer->state().size(), entries + 1);
+  }
+
+  std::unique_ptr<SimReplica> replica_;
+};
+INSTANTIATE_TEST_SUITE_P(Kinds, ReplicaOfEveryKind, ::testing::ValuesIn(simulated_schemes()),
+                         [](const auto& scheme) { return scheme.param; });
+
+TEST_P(ReplicaOfEveryKind, saves_its_state_when_the_journal_is_emptied) {
+  accidents().put_back({});
+  expect_rescued(*replica_, 6);
+  EXPECT_FALSE(wait(kind().describe(seams(), url_, watcher_)));
+}
+
+TEST_P(ReplicaOfEveryKind, saves_its_state_when_the_journal_is_put_back) {
+  const Accidents::Contents older = accidents().contents();
+  add(6);
+  accidents().put_back(older);
+  expect_rescued(*replica_, 12);
+}
+
+TEST_P(ReplicaOfEveryKind, saves_its_state_when_the_newest_commit_is_removed) {
+  accidents().remove(holder_of(6));
+  expect_rescued_unless_mended(6);
+}
+
+TEST_P(ReplicaOfEveryKind, saves_its_state_when_an_old_segment_is_removed) {
+  accidents().remove(holder_of(3));
+  expect_rescued_unless_mended(6);
+}
+
+TEST_P(ReplicaOfEveryKind, leads_again_when_all_is_back) {
+  const Accidents::Contents whole = accidents().contents();
+  accidents().put_back({});
+  expect_rescued(*replica_, 6);
+  accidents().put_back(whole);
+  world().run_for(std::chrono::seconds(15));
+  ASSERT_TRUE(replica_->lead());
+  add(1);
+  EXPECT_EQ(replica_->state().size(), 7U);
+}
+
+TEST_P(ReplicaOfEveryKind, is_unfit_as_a_standby_of_an_emptied_journal) {
+  restart_as_standby();
+  accidents().put_back({});
+  expect_rescued(*replica_, 6);
+  if (!kind().traits().elects || kind().traits().has_nodes) return;  // nobody would hear it
+  EXPECT_EQ(role_told(), wire::ReplicaRole::kUnfit);
+}
+
+using ReplicaOnAStore = ReplicaOfEveryKind;
+INSTANTIATE_TEST_SUITE_P(Kinds, ReplicaOnAStore, ::testing::Values("store"),
+                         [](const auto& scheme) { return scheme.param; });
+
+TEST_P(ReplicaOnAStore, tells_the_others_that_it_is_unfit_while_it_cannot_follow) {
+  restart_as_standby();
+  stores_->at(address_).faults.denied = true;
+  rest();
+  EXPECT_EQ(role_told(), wire::ReplicaRole::kUnfit);
+  stores_->at(address_).faults.denied = false;
+  rest();
+  EXPECT_EQ(role_told(), wire::ReplicaRole::kStandby);
+  EXPECT_THAT(disk().list("/rm/images"), ::testing::Not(::testing::Contains("unlogged")));
 }
 
 }  // namespace

@@ -270,7 +270,9 @@ TEST_F(NotesInStore, S17_an_old_or_torn_note_is_no_sign_of_life) {
 
 TEST_F(NotesInStore, S17_a_slow_candidate_is_left_alone) {
   ASSERT_TRUE(all_.start(2));
-  fail_calls([&](const auto& call) { return is_from(1, call) && call.name.starts_with("tail/"); });
+  fail_calls([&](const auto& call) {
+    return is_from(1, call) && call.verb == SimStoreCall::kCreate && call.name.starts_with("tail/");
+  });
   all_.kill(0);
   all_.rest(4 * kNoteLease);
   all_.store().before = nullptr;

@@ -76,6 +76,7 @@ class SimStore {
   SimStoreFaults faults;
   std::chrono::nanoseconds latency = std::chrono::milliseconds(1);  // of each way, at most
   std::map<std::string, StoreBytes> objects;                        // the durable ones
+  std::uint64_t reconnects = 0;                                     // as each client tells them
   std::map<std::string, std::uint64_t> counts;                      // of the faults
   Hook before;  // a request arrives; a listing has begun
   Hook after;   // it has taken effect
@@ -90,6 +91,7 @@ class SimStore {
 
     const std::string& address() const override { return store_.address_; }
     StoreTraits traits() const override { return store_.traits; }
+    std::uint64_t reconnects() const override { return store_.reconnects; }
     kj::Promise<Result<void>> create(std::string name, Bytes bytes) override {
       return call<void>(SimStoreCall::kCreate, name, &SimStore::create, copy(bytes));
     }

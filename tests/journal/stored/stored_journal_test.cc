@@ -518,9 +518,9 @@ TEST_F(InStore, a_successor_holds_only_after_the_old_hold) {
 
 TEST_F(InStore, a_hold_counts_from_when_the_look_was_sent) {
   Process& old = lead();
-  Gate& answer = hold_answers(old, Call::kGet, "epochs/");
+  Gate& answer = hold_answers(old, Call::kGet, claim_object(Epoch{2}));
   reach(answer);
-  blind(old);
+  hold_requests(old, Call::kGet, claim_object(Epoch{2}));
   Process& next = lead();
   world_.run_for(kStoreLease / 2);
   answer.open();
