@@ -1,4 +1,5 @@
-// The log on a store: the rules S1 to S13 of docs/internals/store-protocol.md. See README.md.
+// The log on a store: the rules S1 to S13 and S21 to S24 of docs/internals/store-protocol.md. See
+// README.md.
 //
 // Each step is one request to the store, so any process may pause between any two requests for any
 // time. A request that loses its answer takes effect at once, at any later time, or never. An
@@ -41,6 +42,10 @@ enum Mutant {
   kPurgesWithoutCheck,      // S13
   kPurgesWithoutImage,      // S13
   kPurgesTheNewestSegment,  // S13
+  kAuditListsNothing,       // S22
+  kAcknowledgesAfterBreak,  // S23
+  kAuditComparesOnlyNames,  // S23
+  kAuditExcusesPacked,      // S23
   kMutants
 };
 constexpr std::string_view kMutantNames[] = {"none",
@@ -62,11 +67,16 @@ constexpr std::string_view kMutantNames[] = {"none",
                                              "trims_fences",
                                              "purges_without_check",
                                              "purges_without_image",
-                                             "purges_the_newest_segment"};
+                                             "purges_the_newest_segment",
+                                             "audit_lists_nothing",
+                                             "acknowledges_after_break",
+                                             "audit_compares_only_names",
+                                             "audit_excuses_packed"};
 static_assert(std::size(kMutantNames) == kMutants);
 
 int mutant = kNone;
 int names = 4, attempts = 2, losses = 0, with_reader = 0, writers = 2, million_states_max = 40;
+int accidents = 0;
 
 // --- The state ---
 
@@ -104,6 +114,7 @@ struct Writer {
   u8 lost;       // the answer to its current request was lost
   u8 misled;     // it has read an object that is not of the log
   u8 steady;     // the segments that were there all through its listing
+  u8 broke;      // its connection has broken, and no audit has passed since
   // From here on the janitor's, which packs, trims and purges. It outlives the term.
   u8 leads, packed, may_trim, may_purge, checked_early;
 };
@@ -124,7 +135,7 @@ struct State {
   u8 never_name;  // of a commit that was reported as never stored
   Object never_object;
   Harm harm;
-  u8 attempts_used, answers_lost;
+  u8 attempts_used, answers_lost, went_back;
   // The reader: how far it has read, and how far it has given out.
   u8 read, read_last, given, read_misled;
   Writer writer[kWritersMax];  // last, because the search leaves out those that are not used
@@ -139,6 +150,7 @@ using Emit = std::function<void(const State&, const Step&)>;
 
 struct Reached {
   bool commit_after_trim = false, stale_fence = false, reader_meets_stale_fence = false;
+  bool commit_after_audit = false;
 } met;
 
 // --- The store ---
@@ -147,15 +159,62 @@ struct Reached {
 bool create(State& s, int name, Object o) {
   if (s.tail[name] != 0 && mutant != kCreateOverwrites) return false;
   s.tail[name] = o;
-  if (s.log[name] == 0) s.log[name] = o;
+  if (s.log[name] == 0 && !s.went_back) s.log[name] = o;
+  // An object whose predecessor was lost is not of the log, unless that one is sent again.
+  for (int k = name; s.went_back && s.log[k] == 0 && s.tail[k] != 0; ++k) {
+    if (previous_of(s.tail[k]) != attempt_of(s.log[k - 1])) break;
+    s.log[k] = s.tail[k];
+  }
   return true;
 }
 
+// S5, S21
 bool fencing_check_passes(const State& s, const Writer& w) {
+  if (s.went_back && s.claims[w.epoch] != w.attempt) return false;
   return s.claims[w.epoch + 1] == 0 || mutant == kCheckIsStale;
 }
 
+// S22, S23. `w.end` is the object before the one that is to be acknowledged, or else the fence.
+bool audit_passes(const State& s, const Writer& w) {
+  const int packed = newest(s.segments);
+  if (w.end <= packed) return mutant == kAuditExcusesPacked;
+  for (int k = packed + 1; k <= w.end; ++k)
+    if (s.tail[k] == 0 && mutant != kAuditListsNothing) return false;
+  if (mutant == kAuditComparesOnlyNames || s.tail[w.end] == 0) return true;
+  if (w.leads || w.end - 1 <= packed) return attempt_of(s.tail[w.end]) == w.last;
+  return attempt_of(s.tail[w.end]) == w.last &&
+         attempt_of(s.tail[w.end - 1]) == previous_of(s.tail[w.end]);
+}
+
+// The store goes back to a copy from before tail/k, which has the claims up to `epoch`. With k = 1
+// and no claim it is emptied. Each connection breaks, and what it had under way ends.
+void go_back(const State& s, int k, int epoch, const Emit& emit) {
+  State t = s;
+  t.went_back = 1;
+  for (int j = 1; j <= names; ++j) t.tail[j] = t.log[j] = j < k ? s.log[j] : 0;
+  for (int e = epoch + 1; e <= kAttemptsMax; ++e) t.claims[e] = 0;
+  t.segments = (2 << std::min(k - 1, newest(s.segments))) - 2;  // before any trim or purge
+  if (t.image >= k) t.image = 0;
+  t.late_name = t.late_object = t.never_name = t.never_object = 0;
+  for (Writer& w : t.writer) {
+    w.broke = w.attempt != 0 ? 1 : 0;
+    w.steady &= t.segments;
+    w.may_trim = w.may_purge = 0;
+  }
+  emit(t, {"store", "goes back to before tail/#", k});
+}
+
+void accident_steps(const State& s, const Emit& emit) {
+  if (s.went_back >= accidents) return;
+  for (int k = 1; k <= names && (k == 1 || s.log[k - 1] != 0); ++k) {
+    const int least = s.epoch_of[attempt_of(s.log[k - 1])];
+    for (int epoch = least; epoch == least || s.claims[epoch] != 0; ++epoch)
+      go_back(s, k, epoch, emit);
+  }
+}
+
 void store_steps(const State& s, const Emit& emit) {
+  accident_steps(s, emit);
   if (s.late_name == 0) return;
   State t = s;
   create(t, s.late_name, s.late_object);
@@ -274,7 +333,9 @@ class WriterSteps : Process {
   void walk() {
     if (next() > names) return;
     const Object o = s.tail[next()];
-    if (s.epoch_of[w.last] > w.epoch && mutant != kFencesAfterHigherEpoch) {
+    // Only a store that went back lets two attempts claim one epoch.
+    const bool has_twin = s.went_back && s.epoch_of[w.last] == w.epoch;
+    if ((s.epoch_of[w.last] > w.epoch || has_twin) && mutant != kFencesAfterHigherEpoch) {
       quit();
       go("has read a higher epoch, and gives up");
     } else if (o == 0) {
@@ -298,6 +359,7 @@ class WriterSteps : Process {
       quit();
       return go("finds a higher epoch, and gives up");
     }
+    if (!audit(s)) return;
     if (attempt_of(s.log[w.end]) != w.attempt) v.misled = 1;
     v.leads = 1;
     v.phase = kAppend;
@@ -347,7 +409,21 @@ class WriterSteps : Process {
     }
   }
 
+  // S23, S24. False: the step is over.
+  bool audit(const State& store) {
+    if (!w.broke || mutant == kAcknowledgesAfterBreak) return true;
+    if (audit_passes(store, w)) {
+      v.broke = 0;
+      return true;
+    }
+    quit();
+    go("finds by its audit that the log is not its own, and stops");
+    return false;
+  }
+
   void count_as_stored(const char* what) {
+    if (w.leads && !audit(t)) return;
+    if (w.leads && w.broke) met.commit_after_audit = true;
     v.end = next();
     v.last = w.attempt;
     v.lost = 0;
@@ -387,7 +463,7 @@ class JanitorSteps : Process {
       : Process(state, index, kWho[index], emit) {}
 
   void run() {
-    if (!w.leads) return;
+    if (!w.leads || w.broke) return;
     pack();
     store_image();
     check();
@@ -406,7 +482,8 @@ class JanitorSteps : Process {
 
   // S10
   void pack() {
-    if (w.packed >= w.end) return;
+    // The other rules hold even if it does not wait for the next segment. S23 relies on that wait.
+    if (w.packed + accidents >= w.end) return;
     const int k = ++v.packed;
     const bool purged = k <= s.image && k <= newest(s.segments);
     if (has(s.segments, k) || purged) return go("knows of segment #", k);
@@ -521,7 +598,7 @@ struct StoreModel {
       WriterSteps(s, i, emit).run();
       JanitorSteps(s, i, emit).run();
     }
-    if (!with_reader || s.read >= names) return;
+    if (!with_reader || s.went_back || s.read >= names) return;
     read_tail(s, emit);
     read_segment(s, emit);
   }
@@ -538,7 +615,8 @@ struct StoreModel {
   static std::string reached() {
     return std::string(met.commit_after_trim ? " commit-after-trim" : "") +
            (met.stale_fence ? " stale-fence" : "") +
-           (met.reader_meets_stale_fence ? " reader-meets-stale-fence" : "");
+           (met.reader_meets_stale_fence ? " reader-meets-stale-fence" : "") +
+           (met.commit_after_audit ? " commit-after-audit" : "");
   }
 };
 
@@ -550,6 +628,7 @@ int main(int argc, char** argv) {
                               {"attempts", {&attempts, 1, kAttemptsMax}},
                               {"losses", {&losses, 0, 9}},
                               {"reader", {&with_reader, 0, 1}},
+                              {"accidents", {&accidents, 0, 1}},
                               {"writers", {&writers, 2, kWritersMax}},
                               {"millions", {&million_states_max, 1, 2000}}},
                              kMutantNames, mutant))
