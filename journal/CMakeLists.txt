@@ -150,6 +150,8 @@ varve_library(journal
     stored/stored_audit.cc
     lost_journal.cc
     kinds/file_audit.cc
+    kinds/used_journal.cc
+    kinds/journal_opening.cc
     kinds/stored_kind.cc
     quorum/election_aids.cc
     quorum/node_probe.cc

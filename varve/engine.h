@@ -115,6 +115,10 @@ struct Options {
   // For that check, and to name a transaction that kills the process, a page in the image directory
   // is mapped into memory. When its file system fails, the process may end with SIGBUS.
   bool apply_notes = true;
+
+  // A start makes the journal when there is none at the address, and image_directory has never been
+  // used with one. False: it fails with kNotFound, and `varve journal format` makes the journal.
+  bool create_if_missing = true;
 };
 
 // A transaction that is durable and applied.
@@ -208,7 +212,7 @@ class Engine {
   using Completion = std::function<void(Result<Committed>)>;
 
   // Recovers the state into `machine` (newest good image, then the log), becomes the writer and
-  // returns when transactions can be submitted. A missing local journal is created. `machine` must
+  // returns when transactions can be submitted. See Options::create_if_missing. `machine` must
   // outlive the engine and belongs to its thread until close(). When it fails, nothing is lost, and
   // nothing on disk has changed but what recovery itself does (docs/internals/recovery.md).
   static Result<std::unique_ptr<Engine>> open(Options options, StateMachine& machine);

@@ -113,8 +113,8 @@ struct ReplicaOptions {
   // 0: one attempt, which takes up to Options::quorum_patience. milliseconds::max(): for ever.
   std::chrono::milliseconds start_patience{0};
   // start() formats a quorum when no node has a journal of that name that was used, and this
-  // replica has no image. All nodes must answer then, and name this program in `admins`. Several
-  // replicas may do so at once. If all nodes have lost their disks, the state begins empty.
+  // replica has never used a journal. All nodes must answer then, and name this program in
+  // `admins`. Several replicas may do so at once. Options::create_if_missing can forbid it.
   bool format_if_empty = false;
 };
 

@@ -8,12 +8,15 @@
 #include <cerrno>
 #include <cstdlib>
 #include <filesystem>
+#include <fstream>
+#include <sstream>
 #include <string>
 #include <string_view>
 #include <system_error>
 
 #include "base/result.h"
 #include "journal/journal_url.h"
+#include "journal/kinds/used_journal.h"
 
 namespace varve {
 namespace {
@@ -66,6 +69,17 @@ class MemoryDirectory {
   std::error_code ignored_;
 };
 
+// A journal in memory ends with its process, so an image directory need not keep to it.
+void forget_journal_in_memory(const std::string& images) {
+  const std::string path = fmt::format("{}/{}", images, kUsedJournalFile);
+  std::ostringstream text;
+  text << std::ifstream(path).rdbuf();
+  const Result<UsedJournal> used = decode_used_journal(text.str(), path);
+  std::error_code ignored;
+  if (used && used->address.starts_with(fmt::format("file://{}/{}", kMemory, kPrefix)))
+    std::filesystem::remove(path, ignored);
+}
+
 }  // namespace
 
 Result<void> place_in_memory(Options& options) {
@@ -80,9 +94,11 @@ Result<void> place_in_memory(Options& options) {
   ASSIGN_OR_RETURN(const std::string path, directory.make(name));
   options.journal = "file://" + path + "/journal";
   if (options.image_directory.empty()) options.image_directory = path + "/images";
+  forget_journal_in_memory(options.image_directory);
   options.segment_bytes_max = std::min(options.segment_bytes_max, kSegmentBytesMax);
   options.disk_reserve_bytes = 0;
   options.direct_io = false;
+  options.create_if_missing = true;  // no command can make it
   return ok();
 }
 

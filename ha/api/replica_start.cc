@@ -14,7 +14,6 @@
 #include "ha/api/validation.h"
 #include "journal/admin/quorum_format.h"
 #include "journal/admin/quorum_survey.h"
-#include "journal/kinds/image_check.h"
 #include "journal/kinds/journal_kind.h"
 #include "journal/kinds/replica_survey.h"
 
@@ -54,9 +53,7 @@ Result<void> check_listen(const Options& options, const ReplicaOptions& roles) {
 // One attempt. It takes the listener when it succeeds.
 Task<Result<void>> start_core(Seams seams, const ReplicaParts& parts, kj::Own<Listener>& listener,
                               StartedReplica& started) {
-  JournalOpener opener = [seams, &options = parts.options, url = parts.url, images = parts.images] {
-    return kind_of(url).open(seams, url, options, images);
-  };
+  JournalOpener opener = journal_opener(seams, parts.url, parts.options, parts.images);
   const ReplicaOptions& roles = parts.roles;
   LeaderConfig config = leader_config(parts.options, parts.url);
   started.name = roles.name.empty() ? config.writer_name : roles.name;
@@ -143,7 +140,8 @@ StartAttempts::StartAttempts(Seams seams, JournalUrl url, const Options& options
       url_(std::move(url)),
       images_(std::move(images)),
       quorum_patience_(options.quorum_patience),
-      formats_(roles.format_if_empty && kind_of(url_).traits().has_nodes),
+      formats_(roles.format_if_empty && options.create_if_missing &&
+               kind_of(url_).traits().has_nodes),
       patience_(formats_ ? std::max(roles.start_patience, quorum_patience_) : roles.start_patience),
       began_(seams.clock.now()) {}
 
@@ -160,8 +158,8 @@ Task<Result<void>> StartAttempts::prepare() {
 
 // No replica opens the journal while a node lacks its copy. A reign would end the format for good.
 Task<Result<void>> StartAttempts::format_if_empty() {
-  const auto known = co_await journal_of_images(seams_.disk, images_);
-  if (known) co_return ok();
+  const auto used = co_await recall_used_journal(seams_.disk, images_);
+  if (!used || *used) co_return ok();
   const QuorumFindings found = co_await survey_quorum(seams_, url_, kEmptyQuestionPatience);
   const auto was_used = [](const NodeFinding& node) {
     return node.state &&

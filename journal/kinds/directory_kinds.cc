@@ -56,12 +56,40 @@ Task<Result<kj::Own<FrameReader>>> poll_behind(Clock& clock, Journal& journal, L
   co_return kj::Own<FrameReader>(kj::heap<PollingReader>(clock, kj::mv(reader)));
 }
 
+// A damaged journal counts. A shared one without VERSION has its namespace in its epochs.
+Task<Result<bool>> holds_a_journal(Disk& disk, std::string path) {
+  auto directory = co_await disk.open_directory(path);
+  if (!directory && directory.error().code() == ErrorCode::kNotFound) co_return false;
+  if (!directory) co_return fail(directory.error());
+  CO_ASSIGN_OR_RETURN(const bool formatted, co_await LocalLog::is_formatted(**directory));
+  if (formatted) co_return true;
+  CO_ASSIGN_OR_RETURN(const auto epochs, co_await names_in_folder(disk, path + "/epochs"));
+  co_return !epochs.empty();
+}
+
 class DirectoryKind : public JournalKind {
  public:
-  // Images of another journal keep a new one from being made.
-  Task<Result<OpenedJournal>> open(Seams seams, JournalUrl url, const Options& options,
-                                   std::string images) const override {
+  Task<Result<void>> format(Seams seams, JournalUrl url,
+                            std::chrono::milliseconds lease) const override {
+    if (lease.count() != 0)
+      co_return fail(ErrorCode::kInvalidArgument,
+                     "a journal in a directory keeps no lease: its replicas have store_lease");
+    CO_ASSIGN_OR_RETURN(const bool exists, co_await holds_a_journal(seams.disk, url.path));
+    if (exists) co_return fail(ErrorCode::kExists, url.path + " holds a journal already");
+    Options small;  // the first writer prepares files of its own sizes
+    small.segment_bytes_max = std::uint64_t{64} << 10;
+    small.disk_reserve_bytes = 0;
+    CO_ASSIGN_OR_RETURN(auto journal, co_await open_journal(seams, url.path, small));
+    co_return co_await journal->close();
+  }
+
+  Task<Result<OpenedJournal>> open_any(Seams seams, JournalUrl url, const Options& options,
+                                       std::string images) const override {
     CO_TRY(co_await check_images(seams.disk, url.path, images));
+    if (!options.create_if_missing) {
+      CO_ASSIGN_OR_RETURN(const bool exists, co_await holds_a_journal(seams.disk, url.path));
+      if (!exists) co_return fail(ErrorCode::kNotFound, url.path + " holds no journal");
+    }
     OpenedJournal opened;
     CO_ASSIGN_OR_RETURN(opened.journal, co_await open_journal(seams, url.path, options));
     Journal& journal = *opened.journal;
@@ -308,11 +336,11 @@ class SharedKind final : public DirectoryKind {
  public:
   KindTraits traits() const override { return {.has_files = true}; }
 
-  Task<Result<OpenedJournal>> open(Seams seams, JournalUrl url, const Options& options,
-                                   std::string images) const override {
+  Task<Result<OpenedJournal>> open_any(Seams seams, JournalUrl url, const Options& options,
+                                       std::string images) const override {
     if (options.store_lease.count() != 0) CO_TRY(check_lease(options.store_lease));
     CO_ASSIGN_OR_RETURN(OpenedJournal opened,
-                        co_await DirectoryKind::open(seams, url, options, images));
+                        co_await DirectoryKind::open_any(seams, url, options, images));
     auto& journal = kj::downcast<SharedJournal>(*opened.journal);
     const auto lease = options.store_lease.count() > 0 ? options.store_lease : kSharedLease;
     const auto shared = std::make_shared<SharedImages>(seams, url.path, journal.lineage());

@@ -46,6 +46,10 @@ const JournalKind& kind_of(const JournalUrl& url) {
   return row->kind();
 }
 
+Task<Result<void>> JournalKind::format(Seams, JournalUrl, std::chrono::milliseconds) const {
+  co_return fail(ErrorCode::kInvalidArgument, "this kind of journal is formatted on its nodes");
+}
+
 Task<Result<VerifiedJournal>> JournalKind::verify(Seams seams, JournalUrl url,
                                                   VerifyProgress progress) const {
   CO_ASSIGN_OR_RETURN(const FoundLog log, co_await find_log(seams, url));

@@ -9,6 +9,7 @@
 // Errors:  kInvalidArgument for what a kind cannot do.
 #pragma once
 
+#include <chrono>
 #include <optional>
 #include <span>
 #include <string>
@@ -22,6 +23,7 @@
 #include "journal/kinds/found_log.h"
 #include "journal/kinds/journal_transfer.h"
 #include "journal/kinds/opened_journal.h"
+#include "journal/kinds/used_journal.h"
 #include "journal/roll_policy.h"
 #include "varve/engine.h"
 
@@ -61,9 +63,14 @@ class JournalKind {
   virtual KindTraits traits() const = 0;
 
   // For an engine, whose own images are in the folder `images`. The options outlive the task. A
-  // journal without nodes is made when it does not exist.
-  virtual Task<Result<OpenedJournal>> open(Seams seams, JournalUrl url, const Options& options,
-                                           std::string images) const = 0;
+  // journal without nodes is made when it does not exist, unless the options forbid that. kForeign:
+  // the engine has used another journal, as `before` or else that folder says.
+  Task<Result<OpenedJournal>> open(Seams seams, JournalUrl url, const Options& options,
+                                   std::string images,
+                                   std::optional<UsedJournal> before = std::nullopt) const;
+  // Makes a journal without nodes. A lease of 0 is the usual one. kExists: there is a journal.
+  virtual Task<Result<void>> format(Seams seams, JournalUrl url,
+                                    std::chrono::milliseconds lease) const;
   // Ends the reign of the writer, and begins none. `name` and `host` say who does it.
   virtual Task<Result<Fenced>> fence(Seams seams, JournalUrl url, std::string name,
                                      std::string host) const = 0;
@@ -97,6 +104,11 @@ class JournalKind {
 
  protected:
   ~JournalKind() = default;
+
+ private:
+  // Opens the journal that is there. kNotFound: none is, and Options::create_if_missing is off.
+  virtual Task<Result<OpenedJournal>> open_any(Seams seams, JournalUrl url, const Options& options,
+                                               std::string images) const = 0;
 };
 
 struct KindRow {
@@ -106,6 +118,10 @@ struct KindRow {
 };
 std::span<const KindRow> journal_kinds();
 const JournalKind& kind_of(const JournalUrl& url);
+// For a replica, which opens its journal anew for each role. It keeps to the first journal, also
+// when the folder `images` is deleted. The options outlive it.
+JournalOpener journal_opener(Seams seams, JournalUrl url, const Options& options,
+                             std::string images);
 
 // What the options of an engine mean for its journal.
 LocalLogOptions log_options(const Options& options);

@@ -30,8 +30,8 @@ class QuorumKind final : public JournalKind {
   }
 
   // When the images name the journal, their directory is synced while the nodes answer.
-  Task<Result<OpenedJournal>> open(Seams seams, JournalUrl url, const Options& options,
-                                   std::string images) const override {
+  Task<Result<OpenedJournal>> open_any(Seams seams, JournalUrl url, const Options& options,
+                                       std::string images) const override {
     QuorumOptions quorum = quorum_options(options);
     quorum.members_directory = images;
     if (!options.arbiter.empty()) {
@@ -44,6 +44,11 @@ class QuorumKind final : public JournalKind {
       quorum.lineage = named->lineage;
       quorum.newest_image = named->txid;
       opening = open_own_images(seams, images, named->namespace_id);
+    } else {  // the journal may have moved here, and `members` must not name another one
+      const UsedJournal used =
+          (co_await read_used_journal(seams.disk, images)).value_or(UsedJournal());
+      quorum.namespace_id = used.namespace_id;
+      quorum.lineage = used.lineage;
     }
     CO_ASSIGN_OR_RETURN(auto owned, co_await QuorumJournal::open(seams, url, std::move(quorum)));
     QuorumJournal& journal = *owned;

@@ -4,7 +4,6 @@
 #include <algorithm>
 
 #include "base/result.h"
-#include "journal/kinds/image_check.h"
 #include "journal/kinds/journal_kind.h"
 #include "journal/kinds/kind_status.h"
 #include "journal/kinds/store_images.h"
@@ -21,32 +20,22 @@ namespace {
 // An open journal waits this many leases for its store, which may be electing a leader itself.
 constexpr int kLeasesOfPatience = 6;
 
-// Images of another journal keep a new one from being made.
-Task<Result<kj::Own<StoredLog>>> open_or_make_log(Seams seams, JournalUrl url,
-                                                  const Options& options, std::string images) {
-  const auto named = co_await journal_of_images(seams.disk, images);
-  std::optional<StoredVersion> fresh;
-  if (!named) {
-    fresh = new_stored_version(seams.random);
-    fresh->lease = options.store_lease;
-  }
-  const StoredPlace place{url.store, url.archive, options.quorum_patience};
-  auto log = co_await StoredLog::open_to_write(seams, place, fresh);
-  if (!log && named && log.error().code() == ErrorCode::kNotFound)
-    co_return fail(ErrorCode::kForeign,
-                   fmt::format("{}, but {} has images of one: correct the address, or restore the "
-                               "journal from a backup",
-                               log.error().text(), images));
-  co_return kj::mv(log);
+StoredVersion version_with_lease(Random& random, std::chrono::milliseconds lease) {
+  StoredVersion version = new_stored_version(random);
+  version.lease = lease;
+  return version;
 }
 
 class StoredKind final : public JournalKind {
  public:
   KindTraits traits() const override { return {.elects = true, .far_away = true}; }
 
-  Task<Result<OpenedJournal>> open(Seams seams, JournalUrl url, const Options& options,
-                                   std::string images) const override {
-    CO_ASSIGN_OR_RETURN(auto owned, co_await open_or_make_log(seams, url, options, images));
+  Task<Result<OpenedJournal>> open_any(Seams seams, JournalUrl url, const Options& options,
+                                       std::string images) const override {
+    std::optional<StoredVersion> fresh;
+    if (options.create_if_missing) fresh = version_with_lease(seams.random, options.store_lease);
+    const StoredPlace stored{url.store, url.archive, options.quorum_patience};
+    CO_ASSIGN_OR_RETURN(auto owned, co_await StoredLog::open_to_write(seams, stored, fresh));
     StoredLog& log = *owned;
     log.objects().set_patience(
         std::max(options.quorum_patience, kLeasesOfPatience * log.version().lease));
@@ -74,6 +63,16 @@ class StoredKind final : public JournalKind {
       return read_stored_after(log, after, std::nullopt);
     };
     co_return kj::mv(opened);
+  }
+
+  Task<Result<void>> format(Seams seams, JournalUrl url,
+                            std::chrono::milliseconds lease) const override {
+    const StoredPlace place{url.store, url.archive};
+    const StoredVersion fresh = version_with_lease(seams.random, lease);
+    CO_ASSIGN_OR_RETURN(auto log, co_await StoredLog::open_to_write(seams, place, fresh));
+    if (log->version().store_id == fresh.store_id) co_return ok();
+    co_return fail(ErrorCode::kExists, fmt::format("{} holds a {} already", log->address(),
+                                                   log->version().backup ? "backup" : "journal"));
   }
 
   // A claim alone stops no commit, so this is a whole reign without transactions.

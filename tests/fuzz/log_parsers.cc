@@ -10,6 +10,7 @@
 #include "editlog/format/sealed_text.h"
 #include "editlog/format/slots.h"
 #include "editlog/format/version_file.h"
+#include "journal/kinds/used_journal.h"
 #include "journal/node/upkeep/scrub_record.h"
 #include "journal/notes/note.h"
 #include "journal/quorum/known_members.h"
@@ -141,7 +142,8 @@ bool run_stored(Bytes input) {
 bool run_members(Bytes input) {
   const bool members = run_sealed(input, decode_known_members, encode_known_members);
   const bool scrub = run_sealed(input, decode_scrub_record, encode_scrub_record);
-  return members || scrub;
+  const bool used = run_sealed(input, decode_used_journal, encode_used_journal);
+  return members || scrub || used;
 }
 
 bool run_control(Bytes input) {

@@ -33,6 +33,7 @@ varve_test(ha
     replaced_members_test.cc
     replicas_without_nodes_test.cc
     submit_anywhere_test.cc
+    used_journal_test.cc
   LINKS varve_ha varve_base_sim
   LABELS thread)
 

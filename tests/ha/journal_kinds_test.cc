@@ -385,6 +385,66 @@ TEST_P(EveryKind, acknowledges_nothing_when_it_is_put_back) {
   expect_it_to_stop();
 }
 
+// --- No other journal by accident ---
+
+TEST_P(EveryKind, is_not_made_again_for_a_replica_that_has_used_it) {
+  reign();
+  commit({"a"});
+  die();
+  accidents().put_back({});
+  const auto opened = wait(kind().open(seams(), url_, options_, local("/rm/images")));
+  ASSERT_FALSE(opened);
+  EXPECT_THAT(opened.error().text(), ::testing::HasSubstr("belongs to the journal of namespace"));
+  EXPECT_TRUE(accidents().contents().empty());
+}
+
+TEST_P(EveryKind, is_not_joined_by_a_replica_that_has_used_another_one) {
+  reign();
+  commit({"a"});
+  const Accidents::Contents own = accidents().contents();
+  die();
+  accidents().put_back({});
+  if (kind().traits().has_nodes) cluster_->format();
+  ASSERT_TRUE(wait(kind().open(seams(), url_, options_, local("/rm/empty"))));
+  for (int start = 0; start < 2; ++start) {
+    const auto opened = wait(kind().open(seams(), url_, options_, local("/rm/images")));
+    ASSERT_FALSE(opened);
+    EXPECT_THAT(opened.error().text(), ::testing::HasSubstr("belongs to the journal of namespace"));
+  }
+  accidents().put_back({});
+  accidents().put_back(own);
+  reign();
+}
+
+TEST_P(EveryKind, is_not_made_or_joined_by_a_replica_of_another_kind) {
+  const JournalUrl other = must(parse_journal_url("file://" + local("/rm/other")));
+  ASSERT_TRUE(wait(kind_of(other).open(seams(), other, options_, local("/rm/first"))));
+  reign();
+  EXPECT_FALSE(wait(kind().open(seams(), url_, options_, local("/rm/first"))));
+  EXPECT_TRUE(wait(kind_of(other).open(seams(), other, options_, local("/rm/first"))));
+
+  const JournalUrl mistyped = must(parse_journal_url("file://" + local("/rm/mistyped")));
+  const auto opened = wait(kind_of(other).open(seams(), mistyped, options_, local("/rm/images")));
+  ASSERT_FALSE(opened);
+  EXPECT_EQ(opened.error().code(), ErrorCode::kForeign);
+  EXPECT_FALSE(wait(seams().disk.open_directory(mistyped.path)));
+}
+
+TEST_P(EveryKind, is_made_by_a_format_when_no_start_may_make_it) {
+  options_.create_if_missing = false;
+  if (!kind().traits().has_nodes) {
+    const auto opened = wait(kind().open(seams(), url_, options_, local("/rm/images")));
+    ASSERT_FALSE(opened);
+    EXPECT_EQ(opened.error().code(), ErrorCode::kNotFound);
+    EXPECT_THAT(opened.error().text(), ::testing::HasSubstr("varve journal format"));
+    ASSERT_TRUE(wait(kind().format(seams(), url_, {})));
+  }
+  reign();
+  commit({"a"});
+  EXPECT_FALSE(wait(kind().format(seams(), url_, {})));
+  EXPECT_TRUE(append("b"));
+}
+
 // A replica on each kind. It has no checkpoint, so the next start needs the whole log.
 class ReplicaOfEveryKind : public EveryKind {
  protected:
@@ -462,6 +522,14 @@ INSTANTIATE_TEST_SUITE_P(Kinds, ReplicaOfEveryKind, ::testing::ValuesIn(simulate
 TEST_P(ReplicaOfEveryKind, saves_its_state_when_the_journal_is_emptied) {
   accidents().put_back({});
   expect_rescued(*replica_, 6);
+  EXPECT_FALSE(wait(kind().describe(seams(), url_, watcher_)));
+}
+
+TEST_P(ReplicaOfEveryKind, makes_no_journal_when_its_images_are_deleted_too) {
+  DirectoryAccidents(disk(), "/rm/images").put_back({});
+  accidents().put_back({});
+  // Without the file `members`, empty nodes look like nodes that are still to be formatted.
+  if (!kind().traits().has_nodes) expect_rescued(*replica_, 6);
   EXPECT_FALSE(wait(kind().describe(seams(), url_, watcher_)));
 }
 

@@ -30,13 +30,11 @@ Task<Result<Configuration>> format_when_up(JournalConsole& console, JournalUrl u
 
 Task<Result<void>> make_new(JournalConsole& console) {
   CO_ASSIGN_OR_RETURN(JournalUrl url, typed_journal(console.asked().journal));
-  const KindTraits traits = kind_of(url).traits();
-  if (!traits.has_nodes)
-    co_return fail(ErrorCode::kInvalidArgument,
-                   fmt::format("{}: {} needs no format; the first resource manager "
-                               "that is started with this address makes the journal",
-                               console.asked().journal,
-                               traits.has_files ? "a journal in a directory" : "this journal"));
+  if (!kind_of(url).traits().has_nodes) {
+    CO_TRY(co_await kind_of(url).format(console.seams(), url, console.asked().lease));
+    console.step("the journal is ready");
+    co_return ok();
+  }
   FormatPlan plan;
   plan.lease = console.asked().lease;
   CO_ASSIGN_OR_RETURN(const Configuration made, co_await format_when_up(console, url, plan));

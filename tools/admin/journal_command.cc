@@ -89,10 +89,10 @@ void add_word(CLI::App& command, const SharedOptions& options, const std::string
 
 void add_format(CLI::App& group, Command& chosen) {
   const auto options = std::make_shared<JournalOptions>();
-  CLI::App* command = add_command(
-      group, "format",
-      "Make a new journal on nodes that hold none of this name; after a failure run it again",
-      options, journal_format, chosen);
+  CLI::App* command =
+      add_command(group, "format",
+                  "Make a new journal at an address that holds none; after a failure run it again",
+                  options, journal_format, chosen);
   command
       ->add_option("--move-from,--from", options->source,
                    "move this journal, with its newest image, to the address JOURNAL: to another "
