@@ -80,6 +80,7 @@ varve_library(base_real
     real/thread_pool.cc
     real/posix_place.cc
     real/real_stores.cc
+    ../store/real/builtin_stores.cc
   LINKS varve_base varve_store ${CMAKE_DL_LIBS})
 
 # Beside them, so that who needs no TLS does not load OpenSSL.

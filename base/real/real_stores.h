@@ -5,10 +5,28 @@
 // Threads: the event loop's. The destructor cancels the calls under way, and waits for them.
 #pragma once
 
+#include <fmt/format.h>
+
+#include <exception>
+#include <string>
+
+#include "base/async_store.h"
+#include "base/clock.h"
 #include "base/real/loop_mailbox.h"
-#include "store/store.h"
 
 namespace varve {
+
+// Calls the code of a store, which may be the program's own.
+template <typename Call>
+auto exception_as_error(const std::string& address, const Call& call) -> decltype(call()) {
+  try {
+    return call();
+  } catch (const std::exception& error) {
+    return fail(ErrorCode::kIo, fmt::format("the store {} threw: {}", address, error.what()));
+  } catch (...) {
+    return fail(ErrorCode::kIo, fmt::format("the store {} threw an exception", address));
+  }
+}
 
 // `own` may be empty.
 kj::Own<Stores> real_stores(LoopMailbox& mailbox, Clock& clock, StoreOpener own);

@@ -1,0 +1,44 @@
+// Seam to passive stores: the contract of varve/store.h, as promises.
+//
+// Threads: the event loop's. Calls that are under way together take effect in any order.
+// Memory:  a call copies its bytes before it returns. No promise may outlive its store.
+// Errors:  a store never tries again. After kIo, or when its promise is dropped, a call may take
+//          effect now, later or never.
+#pragma once
+
+#include <kj/async.h>
+#include <kj/memory.h>
+
+#include <string>
+#include <vector>
+
+#include "varve/store.h"
+
+namespace varve {
+
+using StoreNames = std::vector<std::string>;
+
+class AsyncStore {
+ public:
+  virtual ~AsyncStore() noexcept(false) = default;
+
+  virtual const std::string& address() const = 0;  // for error texts
+  virtual StoreTraits traits() const = 0;
+
+  virtual kj::Promise<Result<void>> create(std::string name, Bytes bytes) = 0;
+  virtual kj::Promise<Result<void>> overwrite(std::string name, Bytes bytes) = 0;
+  virtual kj::Promise<Result<StoreBytes>> get(std::string name, StoreRead read) = 0;
+  virtual kj::Promise<Result<StoreNames>> list(std::string folder, std::string after) = 0;
+  virtual kj::Promise<Result<void>> remove(std::string name) = 0;
+  // Resolves when it is worth asking again for a missing object, after poll_interval at the latest.
+  virtual kj::Promise<void> changed(std::string name) = 0;
+  virtual std::uint64_t reconnects() const { return 0; }
+};
+
+class Stores {
+ public:
+  virtual ~Stores() noexcept(false) = default;
+  virtual kj::Promise<Result<kj::Own<AsyncStore>>> open(StoreAddress address) = 0;
+};
+
+}  // namespace varve
