@@ -10,6 +10,7 @@
 #include <kj/memory.h>
 
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "varve/store.h"
@@ -17,6 +18,11 @@
 namespace varve {
 
 using StoreNames = std::vector<std::string>;
+
+// kInvalidArgument for a name that some store cannot have, or that would lead out of its place.
+// Damaged bytes may give such a name. Each AsyncStore refuses it without a request.
+Result<void> check_object_name(std::string_view name);
+Result<void> check_folder_name(std::string_view folder);
 
 class AsyncStore {
  public:

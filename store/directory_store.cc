@@ -101,6 +101,11 @@ class DirectoryStore final : public AsyncStore {
   }
 
   Task<Result<void>> put(std::string name, StoreBytes bytes, Put how) {
+    CO_TRY(check_object_name(name));
+    if (bytes.size() > traits().object_bytes_max)
+      co_return fail(ErrorCode::kTooLarge,
+                     fmt::format("{}/{} would have {} bytes; an object has at most {}", path_, name,
+                                 bytes.size(), traits().object_bytes_max));
     CO_ASSIGN_OR_RETURN(kj::Own<Directory> directory, co_await open_to_write(folder_part(name)));
     const std::string draft =
         fmt::format("{}{}-{:016x}", kDraftPrefix, seams_.clock.wall_us(), seams_.random.next());
@@ -122,6 +127,7 @@ class DirectoryStore final : public AsyncStore {
   }
 
   Task<Result<StoreBytes>> read_file(std::string name, StoreRead read) {
+    CO_TRY(check_object_name(name));
     CO_ASSIGN_OR_RETURN(kj::Own<Directory> directory,
                         co_await seams_.disk.open_directory(path_of(folder_part(name))));
     const OpenMode mode;
@@ -143,6 +149,7 @@ class DirectoryStore final : public AsyncStore {
   }
 
   Task<Result<StoreNames>> list_files(std::string folder, std::string after) {
+    CO_TRY(check_folder_name(folder));
     auto directory = co_await seams_.disk.open_directory(path_of(folder));
     if (names_no_file(directory)) co_return StoreNames();
     if (!directory) co_return fail(directory.error());
@@ -153,6 +160,7 @@ class DirectoryStore final : public AsyncStore {
   }
 
   Task<Result<void>> remove_file(std::string name) {
+    CO_TRY(check_object_name(name));
     auto directory = co_await seams_.disk.open_directory(path_of(folder_part(name)));
     if (names_no_file(directory)) co_return ok();
     if (!directory) co_return fail(directory.error());

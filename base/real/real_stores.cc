@@ -70,22 +70,29 @@ class ThreadedStore final : public AsyncStore {
   }
 
   kj::Promise<Result<void>> create(std::string name, Bytes bytes) override {
+    if (Result<void> fit = check_object_name(name); !fit) return fit;
     return run([this, name, copy = StoreBytes(bytes.begin(), bytes.end())] {
       return store_->create(name, copy);
     });
   }
   kj::Promise<Result<void>> overwrite(std::string name, Bytes bytes) override {
+    if (Result<void> fit = check_object_name(name); !fit) return fit;
     return run([this, name, copy = StoreBytes(bytes.begin(), bytes.end())] {
       return store_->overwrite(name, copy);
     });
   }
   kj::Promise<Result<StoreBytes>> get(std::string name, StoreRead read) override {
+    if (const auto fit = check_object_name(name); !fit)
+      return Result<StoreBytes>(fail(fit.error()));
     return run([this, name, read] { return store_->get(name, read); });
   }
   kj::Promise<Result<StoreNames>> list(std::string folder, std::string after) override {
+    if (const auto fit = check_folder_name(folder); !fit)
+      return Result<StoreNames>(fail(fit.error()));
     return run([this, folder, after] { return store_->list(folder, after); });
   }
   kj::Promise<Result<void>> remove(std::string name) override {
+    if (Result<void> fit = check_object_name(name); !fit) return fit;
     return run([this, name] { return store_->remove(name); });
   }
   kj::Promise<void> changed(std::string name) override {

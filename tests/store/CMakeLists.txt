@@ -1,4 +1,5 @@
-varve_test(store SOURCES store_test.cc LINKS varve_base_real varve_test_support LABELS thread)
+varve_test(store SOURCES store_test.cc every_store_test.cc
+  LINKS varve_base_real varve_test_support LABELS thread)
 if(VARVE_SANITIZE)
   return()
 endif()

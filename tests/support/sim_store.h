@@ -118,6 +118,8 @@ class SimStore {
     template <typename T, typename Work, typename... Arguments>
     kj::Promise<Result<T>> call(SimStoreCall::Verb verb, const std::string& name, Work work,
                                 Arguments... arguments) {
+      const auto check = verb == SimStoreCall::kList ? check_folder_name : check_object_name;
+      if (const Result<void> fit = check(name); !fit) return Result<T>(fail(fit.error()));
       return store_.send<T>(clock_, {&clock_, verb, name},
                             std::bind_front(work, &store_, name, std::move(arguments)...));
     }
@@ -189,7 +191,16 @@ class SimStore {
                       old == objects.end() ? std::nullopt : std::optional(old->second)};
   }
 
+  // A file system has no object with the name of a folder.
+  bool meets_a_folder(const std::string& name) const {
+    const std::size_t slash = name.find('/');
+    if (slash != std::string::npos) return objects.contains(name.substr(0, slash));
+    const auto inside = objects.lower_bound(name + "/");
+    return inside != objects.end() && inside->first.starts_with(name + "/");
+  }
+
   Task<Result<void>> create(std::string name, StoreBytes bytes) {
+    if (meets_a_folder(name)) co_return refusal(ErrorCode::kInvalidArgument, name);
     if (bytes.size() > traits.object_bytes_max) co_return refusal(ErrorCode::kTooLarge, name);
     if (faults.full) co_return refusal(ErrorCode::kNoSpace, name);
     if (!faults.ignores_condition && (objects.contains(name) || unsure_.contains(name)))
@@ -207,6 +218,7 @@ class SimStore {
   }
 
   Result<void> overwrite(const std::string& name, StoreBytes bytes) {
+    if (meets_a_folder(name)) return refusal(ErrorCode::kInvalidArgument, name);
     if (bytes.size() > traits.object_bytes_max) return refusal(ErrorCode::kTooLarge, name);
     if (faults.full) return refusal(ErrorCode::kNoSpace, name);
     if (happens(faults.torn_note, "torn notes")) bytes.resize(bytes.size() / 2);
