@@ -5,6 +5,7 @@
 #include <tuple>
 
 #include "base/bytes.h"
+#include "base/check.h"
 #include "base/deadline.h"
 #include "base/result.h"
 #include "base/uuid.h"
@@ -42,11 +43,13 @@ Task<Result<void>> NoteBoard::connect() {
 }
 
 Task<Result<void>> NoteBoard::write(std::string name, std::string text) {
+  CHECK(name.starts_with(kNotesFolder), name);  // no object of the log is ever replaced
   CO_TRY(co_await connect());
   co_return co_await in_time(store_->overwrite(std::move(name), as_bytes(text)));
 }
 
 Task<Result<void>> NoteBoard::remove(std::string name) {
+  CHECK(name.starts_with(kNotesFolder), name);  // a claim stays for good (S12)
   CO_TRY(co_await connect());
   co_return co_await in_time(store_->remove(std::move(name)));
 }
@@ -59,6 +62,7 @@ Task<Result<void>> NoteBoard::read_all() {
 }
 
 Task<Result<void>> NoteBoard::read_again(Uuid process) {
+  CHECK(store_.get() != nullptr);
   co_return co_await in_time(read_object(note_object(process)));
 }
 

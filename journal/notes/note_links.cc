@@ -7,6 +7,7 @@
 #include <tuple>
 #include <utility>
 
+#include "base/check.h"
 #include "base/signal.h"
 #include "base/tasks.h"
 #include "journal/journal.h"
@@ -136,15 +137,18 @@ class NoteLinks final : public ReplicaLinks {
   }
 
   Task<Result<void>> write_note() {
+    // Two writes under way could arrive in the wrong order, and no note follows the last one.
+    CHECK(writing_.taken() && !has_written_last_, own_.counter);
+    has_written_last_ = own_.left;
     ++own_.counter;
     own_.wall_us = seams_.clock.wall_us();
     return board_.write(note_object(own_.replica.id), encode(own_));
   }
 
   Task<void> write_last_note() {
-    if (own_.left) co_return;
     // A write that is under way could arrive behind the last one.
     const Turns::Turn turn = co_await writing_.take();
+    if (own_.left) co_return;
     tasks_.clear();
     own_.left = true;
     compose();
@@ -202,6 +206,7 @@ class NoteLinks final : public ReplicaLinks {
     const Result<void> read = co_await board_.read_all();
     report(read, read_fails_);
     if (!read) co_return;
+    CHECK(!read_at_ || *read_at_ <= began);  // one read at a time
     // The writer may have had the same trouble with the store, so the count begins again.
     if (!reaches_the_store() || board_.claimed() != claimed) sign_at_ = now();
     read_at_ = began;
@@ -239,6 +244,7 @@ class NoteLinks final : public ReplicaLinks {
   }
 
   Task<void> grant(TransferWish wish) {
+    CHECK(granting_ && wish.asked == own_.replica.id, wish.id);
     Task<wire::Answer> work = wish.order ? voice_.obey(*wish.order) : voice_.transfer(wish.to);
     const wire::Answer answer = co_await kj::mv(work);
     const auto* refusal = std::get_if<wire::Refusal>(&answer);
@@ -287,6 +293,7 @@ class NoteLinks final : public ReplicaLinks {
   std::weak_ptr<const void> candidacy_;
   std::uint64_t answered_at_ = 0;  // the counter of the own note at the last answer to a wish
   bool granting_ = false;
+  bool has_written_last_ = false;
 
   // When the last call that succeeded was sent, and how long it took.
   std::optional<nanoseconds> written_at_;

@@ -97,6 +97,7 @@ Task<Result<void>> StoredKeeper::put_segment(FrameReader& frames, Digest id) {
                       co_await log_.objects().put_parts(kSegmentsFolder, first, id, pieces));
   head.before = before;
   head.last = segment.last();
+  CHECK(head.last.position.txid >= first, first.value, head.last.position.txid.value);
   const std::string name = segment_object(first, head.last.position.txid);
   CO_TRY(co_await log_.objects().put_head(name, head));
   is_whole_[first] = true;
@@ -119,6 +120,8 @@ Task<Result<void>> StoredKeeper::trim() {
   CO_TRY(co_await log_.look(epoch_));  // S11
   CO_TRY(co_await log_.objects().remove(std::move(names)));
   CO_TRY(co_await log_.objects().remove_parts(kTailFolder, whole_upto(upto)));
+  // S11: only what is packed is trimmed, and the tail never gets it back.
+  CHECK(trimmed_ < upto && upto <= log_.packed().position.txid, trimmed_.value, upto.value);
   trimmed_ = upto;
   commits_.erase(commits_.begin(), commits_.upper_bound(upto));
   std::erase_if(is_whole_, [&](const auto& segment) {
@@ -147,6 +150,8 @@ Task<Result<StoreNames>> StoredKeeper::packed_objects(TxId upto) {
       if (!object && !is_lost_object(object.error())) co_return fail(object.error());
       if (!object || object->fence) continue;  // S12
     }
+    if (const auto known = log_.tail().find(first); known != log_.tail().end())
+      CHECK(!known->second.fence || !commits_.contains(first), first.value);  // S12
     CO_ASSIGN_OR_RETURN(const bool safe, co_await is_safely_packed(first));
     if (safe) names.push_back(tail_object(first));
   }
@@ -182,6 +187,7 @@ Task<Result<void>> StoredKeeper::purge(TxId upto) {
   upto = std::min(upto, images.empty() ? TxId{0} : images.front());
   const TxId last = purgeable(upto, trimmed_);
   if (last.value == 0) co_return ok();
+  CHECK(!images.empty() && last <= images.front(), last.value);
   CO_TRY(co_await log_.look(epoch_));  // S13
   co_return co_await remove_segments(last);
 }
@@ -196,6 +202,8 @@ TxId StoredKeeper::purgeable(TxId upto, TxId trimmed) const {
 
 // The mark comes first, so a head that a late request creates again is no part of the log.
 Task<Result<void>> StoredKeeper::remove_segments(TxId upto) {
+  // S13: the newest segment stays, and the tail has nothing of those that go.
+  CHECK(upto < trimmed_ && trimmed_ <= log_.packed().position.txid, upto.value, trimmed_.value);
   StoredObjects& objects = log_.objects();
   const Result<void> marked =
       co_await objects.create(purge_mark_object(upto), as_bytes("purged\n"));
