@@ -6,6 +6,7 @@
 #include <array>
 #include <cerrno>
 #include <cstring>
+#include <future>
 #include <span>
 #include <string_view>
 #include <utility>
@@ -18,7 +19,10 @@ namespace varve {
 namespace {
 
 constexpr int kPathBytesMax = 1024;
-constexpr int kQuotaExceeded = -125;  // the C client has no name for it
+// Not each version of the C client has names for these.
+constexpr int kSaslRequired = -124;
+constexpr int kQuotaExceeded = -125;
+constexpr int kThrottled = -127;
 
 const char* chars_of(Bytes data) {
   return data.empty() ? "" : reinterpret_cast<const char*>(data.data());
@@ -27,6 +31,12 @@ const char* chars_of(Bytes data) {
 Error error_of(int code, const std::string& doing) {
   if (code == kQuotaExceeded)
     return Error(ErrorCode::kNoSpace, "ZooKeeper: " + doing + ": the quota is used up");
+  if (code == kSaslRequired)
+    return Error(ErrorCode::kPermission,
+                 "ZooKeeper: " + doing + ": the server demands SASL, which this client lacks");
+  if (code == kThrottled)
+    return Error(ErrorCode::kIo,
+                 "ZooKeeper: " + doing + ": the server is overloaded, and has dropped the request");
   ErrorCode known = ErrorCode::kIo;
   if (code == ZCONNECTIONLOSS || code == ZOPERATIONTIMEOUT || code == ZSESSIONMOVED)
     known = ErrorCode::kBusy;
@@ -192,7 +202,16 @@ Result<void> ZooKeeperSession::catch_up(const std::string& path) {
   zoo_op_t check{};
   zoo_op_result_t result{};
   zoo_check_op_init(&check, path.c_str(), -1);
-  const int code = zoo_multi(handle_, 1, &check, &result);
+  // zoo_multi() ends the process when the server refuses the whole request.
+  using Answer = std::shared_ptr<std::promise<int>>;
+  const void_completion_t tell = [](int code, const void* given) {
+    const Answer own = *static_cast<const Answer*>(given);  // the caller may return at once
+    own->set_value(code);
+  };
+  const Answer answer = std::make_shared<std::promise<int>>();
+  std::future<int> answered = answer->get_future();
+  int code = zoo_amulti(handle_, 1, &check, &result, tell, &answer);
+  if (code == ZOK) code = answered.get();
   if (code == ZNONODE && path != "/") return catch_up("/");
   return result_of(code, "checking " + path);
 }
