@@ -96,12 +96,12 @@ function(varve_seeds tier name program)
   set_tests_properties(${program}.${name} PROPERTIES LABELS "simulation;${tier}" TIMEOUT 1800)
 endfunction()
 
-# A thousand seeds from VARVE_FIRST_SEED on, in ten tests. One more test judges the sum of their counts.
-function(varve_thousand_seeds program)
+# Seeds from VARVE_FIRST_SEED on, in ten tests. One more test judges the sum of their counts.
+function(varve_rotating_seeds program seeds)
   foreach(part RANGE 1 10)
     set(file ${CMAKE_CURRENT_BINARY_DIR}/${program}.${part}.counts)
     varve_seeds(long rotating_seeds_${part} ${program}
-                --rotate 1000 --part ${part} 10 --write-counts ${file})
+                --rotate ${seeds} --part ${part} 10 --write-counts ${file})
     set_tests_properties(${program}.rotating_seeds_${part} PROPERTIES FIXTURES_SETUP ${program})
     list(APPEND files ${file})
   endforeach()
@@ -121,8 +121,8 @@ else()
   set(few_of_pairs 15)
   set(few_that_forward 12)
   set(many 200)
-  varve_thousand_seeds(cluster_simulation --require-counts)
-  varve_thousand_seeds(replica_simulation)
+  varve_rotating_seeds(cluster_simulation 1000 --require-counts)
+  varve_rotating_seeds(replica_simulation 1000)
   set(many_seeds_test cluster/many_seeds_test.cc)
 endif()
 foreach(program simulation shared_simulation network_simulation store_simulation)
@@ -136,6 +136,43 @@ varve_seeds(long seeds forwarding_simulation --rotate ${many})
 foreach(program cluster_simulation replica_simulation)
   varve_seeds(quick few_rotating_seeds ${program} --rotate ${few})
 endforeach()
+
+# All kinds of journal, features, faults and the operator's actions together.
+if(TARGET varve)
+  add_executable(simulate
+    lost_files.cc
+    shared/late_disk.cc
+    simulate/actions.cc
+    simulate/checkers.cc
+    simulate/coverage.cc
+    simulate/faults.cc
+    simulate/features.cc
+    simulate/history.cc
+    simulate/host.cc
+    simulate/main.cc
+    simulate/plan.cc
+    simulate/process.cc
+    simulate/site.cc
+    simulate/stage.cc
+    simulate/tally.cc
+    simulate/tool.cc
+    simulate/trials.cc)
+  target_link_libraries(simulate
+    PRIVATE varve_admin_tools varve_repair_tools varve_ha varve_base_sim varve_seed_program)
+  varve_quick_to_compile(simulate)
+  varve_seeds(quick few_seeds simulate --seeds 1..${few})
+  if(VARVE_SANITIZE)
+    varve_seeds(long rotating_seeds simulate --rotate ${many})
+  else()
+    varve_rotating_seeds(simulate 2000 --pairs)
+    varve_seeds(quick one_seed_gives_one_history simulate --seeds 1..6 --twice)
+    varve_seeds(quick finds_the_loss_without_syncs simulate --seeds 1..3 --sync-is-noop
+                --set journal=file --set faults=off --set actions=off --set trials=off)
+    set_tests_properties(simulate.finds_the_loss_without_syncs PROPERTIES
+      PASS_REGULAR_EXPRESSION "3 seeds, 3 failed")
+  endif()
+endif()
+
 add_test(NAME cluster_simulation.same_traces_in_every_build
   COMMAND cluster_simulation --check-hashes ${CMAKE_CURRENT_SOURCE_DIR}/cluster/trace_hashes.txt)
 set_tests_properties(cluster_simulation.same_traces_in_every_build PROPERTIES

@@ -23,7 +23,7 @@ namespace {
 constexpr unsigned kProcessorSecondsMax = 60;
 constexpr unsigned kSecondsMax = 600;
 
-char replay[256];  // for the signals: the command for the seed that runs
+char replay[1024];  // for the signals: the command for the seed that runs
 
 void say(const char* text) {
   [[maybe_unused]] auto a = write(STDERR_FILENO, text, std::strlen(text));
@@ -101,6 +101,11 @@ void SeedProgram::add_file(const std::string& name, std::string& path, const std
   command_->add_option(name, path, help)->check(CLI::ExistingFile);
 }
 
+void SeedProgram::add_settings(const std::string& name, const std::string& help) {
+  settings_option_ = name;
+  command_->add_option(name, settings_, help)->allow_extra_args(false);
+}
+
 void SeedProgram::parse(int argc, char** argv) {
   program_ = argv[0];
   try {
@@ -160,8 +165,10 @@ void SeedProgram::count(const Counts& counts) {
 
 void SeedProgram::note_begin(std::uint64_t seed) {
   seed_ = seed;
-  const std::string command = fmt::format("{} --seed {} --steps {}{} --trace", program_, seed,
-                                          steps_, sync_is_noop_ ? " --sync-is-noop" : "");
+  std::string command = fmt::format("{} --seed {} --steps {}", program_, seed, steps_);
+  for (const std::string& setting : settings_)
+    command += fmt::format(" {} {}", settings_option_, setting);
+  command += sync_is_noop_ ? " --sync-is-noop --trace" : " --trace";
   std::snprintf(replay, sizeof(replay), "%s", command.c_str());
   const itimerval longest{.it_interval = {},
                           .it_value = {.tv_sec = kProcessorSecondsMax, .tv_usec = 0}};

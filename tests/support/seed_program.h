@@ -29,6 +29,9 @@ class SeedProgram {
   // For options that only this program has.
   void add_flag(const std::string& name, bool& value, const std::string& help);
   void add_file(const std::string& name, std::string& path, const std::string& help);
+  // It may be repeated, and is a part of the command that replays a seed.
+  void add_settings(const std::string& name, const std::string& help);
+  const std::vector<std::string>& settings() const { return settings_; }
   // Ends the process when the command line is wrong (exit status 2) or asks for help.
   void parse(int argc, char** argv);
 
@@ -69,6 +72,8 @@ class SeedProgram {
 
   std::unique_ptr<CLI::App> command_;  // only one source compiles the parser, which is slow
   std::string program_;
+  std::string settings_option_;
+  std::vector<std::string> settings_;
   std::vector<std::uint64_t> part_;  // which one, of how many
   std::string counts_file_;
   std::vector<std::string> counts_of_parts_;

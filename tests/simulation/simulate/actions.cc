@@ -1,0 +1,396 @@
+// What an operator does. Each action calls the function behind a command, amid the faults. The
+// command is often killed half way, and is then run again as the manual says.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+#include "base/result.h"
+#include "fsimage/image_names.h"
+#include "ha/replica_core.h"
+#include "journal/admin/member_change.h"
+#include "journal/kinds/journal_kind.h"
+#include "journal/kinds/journal_transfer.h"
+#include "tests/simulation/simulate/tool.h"
+#include "tests/support/wiped_directory.h"
+#include "tools/admin/replica_commands.h"
+#include "tools/repair/backup.h"
+#include "tools/repair/restore.h"
+
+namespace varve::sim {
+
+using namespace std::chrono_literals;
+
+namespace {
+
+// --- Members ---
+
+// Adds a node, removes one, or both. An empty address stands for none.
+Task<Result<void>> change_members(JournalConsole& console, JournalUrl url, std::string removed,
+                                  std::string added) {
+  const MemberChangeOptions options;
+  MemberChange change(console.seams(), url, options, console);
+  Task<Result<void>> changing = removed.empty() ? change.add(added)
+                                : added.empty() ? change.remove(removed, false)
+                                                : change.replace(removed, added);
+  const Result<void> changed = co_await kj::mv(changing);
+  // An earlier run was killed after its last step.
+  const std::string done =
+      removed.empty() ? added + " is a member already" : removed + " is no member;";
+  co_return !changed && changed.error().text().starts_with(done) ? ok() : changed;
+}
+
+// What the command has reported must be true in the log.
+void await_members(Stage& stage) {
+  std::set<std::string> wanted;
+  for (const Node* node : stage.site->members) wanted.insert(node->address());
+  stage.heal();
+  stage.await("the members are not those that the command has made", [&] {
+    return std::ranges::all_of(stage.site->members, [&](const Node* node) {
+      if (node->copy() == nullptr) return false;
+      std::set<std::string> voters;
+      for (const Member& member : node->configuration().members)
+        voters.insert(member.role == MemberRole::kLearner ? "a learner" : member.address);
+      return voters == wanted && node->has_committed(node->configuration().txid);
+    });
+  });
+}
+
+// The added node takes the place of the removed one, or else the last place.
+void change_members(Stage& stage, Node* removed, Node* added) {
+  const std::string name = removed == nullptr ? "add" : added == nullptr ? "remove" : "replace";
+  const std::string going = removed == nullptr ? "" : removed->address();
+  const std::string coming = added == nullptr ? "" : added->address();
+  const JournalUrl url = stage.site->url();
+  const Command command = [&](JournalConsole& c) { return change_members(c, url, going, coming); };
+  const std::string line = fmt::format("journal {} {} {}", name, going, coming);
+  insist(stage, line, command);
+  std::vector<Node*>& members = stage.site->members;
+  if (removed == nullptr) members.push_back(added);
+  if (added == nullptr) std::erase(members, removed);
+  std::ranges::replace(members, removed, added);
+  stage.start_programs();
+  await_members(stage);
+}
+
+bool add_a_member(Stage& stage) {
+  if (stage.site->members.size() == 5) return false;
+  change_members(stage, nullptr, &stage.new_node());
+  return true;
+}
+
+// Programs that were started with the old list learn of the others within a second.
+void retire_after_a_while(Stage& stage, Node& node) {
+  stage.settle();
+  stage.pass(1500ms + stage.busy_time());
+  stage.retire(node);
+  // A running backup knows only the nodes of its address. So the programs get the new one.
+  if (!stage.has("running-backup")) return;
+  stage.stop_programs();
+  stage.start_programs();
+}
+
+bool remove_a_member(Stage& stage) {
+  Node& node = *stage.one_of(stage.site->members);
+  change_members(stage, &node, nullptr);
+  retire_after_a_while(stage, node);
+  return true;
+}
+
+bool replace_a_member(Stage& stage) {
+  Node& node = *stage.one_of(stage.site->members);
+  change_members(stage, &node, &stage.new_node());
+  retire_after_a_while(stage, node);
+  return true;
+}
+
+// The other nodes have all that was committed, so the disk takes no only copy with it.
+bool replace_a_disk(Stage& stage) {
+  if (!stage.site->has(kThreeNodes)) return false;
+  stage.settle();
+  Node& node = *stage.one_of(stage.site->members);
+  stage.say(node.name() + " gets a new disk");
+  node.kill();
+  node.disk().settle();
+  wipe_directory(node.disk(), Node::kDirectory);
+  change_members(stage, &node, nullptr);
+  change_members(stage, nullptr, &node);
+  return true;
+}
+
+// --- Replicas ---
+
+// One of `varve ha`.
+void order(Stage& stage, const std::string& name,
+           const std::function<Task<void>(Viewer&, JournalUrl)>& command) {
+  insist(stage, "ha " + name, [&](JournalConsole& console) {
+    return by_exit_status(console, command(console, stage.site->url()));
+  });
+}
+
+bool transfer_the_reign(Stage& stage) {
+  const std::string to = stage.one_of(stage.hosts())->name();
+  order(stage, "transfer " + to,
+        [&](Viewer& console, const JournalUrl& url) { return ha_transfer(console, url, to); });
+  return true;
+}
+
+bool pause_the_elections(Stage& stage) {
+  const std::chrono::seconds time(1 + stage.random().below(3));
+  order(stage, "pause",
+        [&](Viewer& console, const JournalUrl& url) { return ha_pause(console, url, time); });
+  // Each replica counts from when it hears of the pause. So the operator ends it.
+  stage.pass(stage.up_to(time));
+  order(stage, "resume",
+        [](Viewer& console, const JournalUrl& url) { return ha_pause(console, url, 0s); });
+  return true;
+}
+
+bool change_the_lease(Stage& stage) {
+  const auto least = std::chrono::ceil<std::chrono::milliseconds>(10 * stage.delay);
+  const auto lease = std::max(least, stage.one_of<std::chrono::milliseconds>({300ms, 1s, 2s, 3s}));
+  order(stage, fmt::format("set-lease {}ms", lease.count()),
+        [&](Viewer& console, const JournalUrl& url) { return ha_set_lease(console, url, lease); });
+  stage.lease = lease;
+  return true;
+}
+
+bool finalize_an_upgrade(Stage& stage) {
+  order(stage, "finalize-upgrade",
+        [](Viewer& console, const JournalUrl& url) { return ha_finalize_upgrade(console, url); });
+  return true;
+}
+
+Task<Result<void>> fence_journal(JournalConsole& console, JournalUrl url, TxId acknowledged,
+                                 Judge& judge) {
+  CO_ASSIGN_OR_RETURN(const Fenced fenced,
+                      co_await kind_of(url).fence(console.seams(), url, "the operator", "op"));
+  if (fenced.end.txid < acknowledged)
+    judge.broken(fmt::format("fence says that the log ends at txid {}, below the acknowledged {}",
+                             fenced.end.txid.value, acknowledged.value));
+  co_return ok();
+}
+
+bool fence_the_writer(Stage& stage) {
+  if (stage.history.reigns() == 0) return false;
+  insist(stage, "journal fence", [&stage](JournalConsole& console) {
+    return fence_journal(console, stage.site->url(), stage.history.visible(), stage.judge);
+  });
+  return true;
+}
+
+bool make_a_checkpoint(Stage& stage) {
+  Host* active = stage.leader();
+  if (active == nullptr) return false;
+  active->call(active->core().checkpoint());
+  stage.pass(stage.up_to(stage.busy_time()));
+  stage.strike();
+  return true;
+}
+
+bool restart_a_replica(Stage& stage) {
+  Host* active = stage.leader();
+  Host& host =
+      active != nullptr && stage.random().percent(70) ? *active : *stage.one_of(stage.hosts());
+  if (!host.is_awake()) return false;
+  stage.say(host.name() + " closes");
+  host.close();
+  if (stage.random().percent(50)) stage.strike();
+  stage.until([&host] { return !host.runs() || host.is_closed(); }, 1s + stage.busy_time());
+  host.kill();
+  return true;
+}
+
+// --- Backups, restores and moves ---
+
+// Without elections only a replica may have the image that the log needs.
+std::string folder_of_newest_image(Stage& stage) {
+  if (!stage.site->has(kFileServer)) return "";
+  std::pair<TxId, std::string> newest;
+  for (const Host* host : stage.hosts()) {
+    host->disk().add_directory(host->images());
+    for (const std::string& name : host->disk().list(host->images()))
+      if (const auto txid = parse_image_name(name))
+        newest = std::max(newest, std::pair(*txid, host->images()));
+  }
+  return newest.second;
+}
+
+// A later run adds to the backup of an earlier one.
+std::string back_up_once(Stage& stage) {
+  std::vector<std::string> places;
+  for (const auto& [address, promised] : stage.backups)
+    if (address != stage.vault) places.push_back(address);
+  if (places.empty())
+    places.push_back(stage.random().percent(50) ? "/op/" + stage.new_name("backup")
+                                                : stage.new_store("backup"));
+  const std::string place = places.front();
+  // A reader learns what is committed from a writer that lives on.
+  TxId due;
+  if (stage.history.reigns() == 0 || stage.random().percent(50)) {
+    stage.settle();
+    const std::uint64_t reigns = stage.history.reigns();
+    due = stage.history.visible();
+    stage.pass(1200ms + stage.busy_time());
+    if (reigns != stage.history.reigns()) due = TxId();
+  }
+  insist(stage, "backup " + place, [&](JournalConsole& console) {
+    return back_up_journal(console, {stage.site->address(), folder_of_newest_image(stage), place});
+  });
+  stage.backups[place] = std::max(stage.backups[place], due);
+  return place;
+}
+
+bool back_up(Stage& stage) {
+  back_up_once(stage);
+  return true;
+}
+
+const Kind& draw_target(Stage& stage, const std::function<bool(const Kind&)>& fits) {
+  if (stage.plan.target() != nullptr && fits(*stage.plan.target())) return *stage.plan.target();
+  std::vector<const Kind*> fitting;
+  for (const Kind& kind : kinds())
+    if (fits(kind)) fitting.push_back(&kind);
+  return by_weight(fitting, stage.random().next());
+}
+
+void give_up(Stage& stage, const Site& site) {
+  for (Node* node : site.members) stage.retire(*node);
+  for (const std::string& address : {site.store(), site.archive(), site.arbiter()})
+    std::erase(stage.stores_in_use, address);
+}
+
+Task<Result<void>> move_once(JournalConsole& console, JournalUrl from, JournalUrl to,
+                             std::string images) {
+  TransferOptions options;
+  options.log = {.segment_bytes = 64U << 10, .disk_reserve_bytes = 0};
+  options.batch_bytes = 32U << 10;
+  options.images = std::move(images);
+  options.host = "op";
+  CO_TRY(co_await move_journal(console.seams(), from, to, options, console));
+  co_return ok();
+}
+
+// When the scratch directory is whole, the restore has printed the command that goes on from there.
+Task<Result<void>> restore_or_go_on(JournalConsole& console, RestoreOptions options,
+                                    std::string scratch) {
+  options.scratch = [scratch] { return scratch; };
+  const Result<void> restored = co_await restore_journal(console, options);
+  const JournalUrl to = parse_journal_url(options.place).value();
+  if (restored || restored.error().code() != ErrorCode::kExists) co_return restored;
+  if (kind_of(to).traits().has_files) co_return ok();  // an earlier run was killed after its end
+  const JournalUrl from = parse_journal_url("file://" + scratch + "/journal").value();
+  co_return co_await move_once(console, from, to, "");
+}
+
+bool restore(Stage& stage) {
+  std::vector<std::string> places;
+  for (const auto& [address, promised] : stage.backups)
+    if (address != stage.vault || promised > TxId()) places.push_back(address);
+  const std::string backup = places.empty() ? back_up_once(stage) : stage.one_of(places);
+  restore_backup(stage, backup, draw_target(stage, [](const Kind&) { return true; }), true);
+  return true;
+}
+
+void check_that_nobody_leads_at_the_old_place(Stage& stage) {
+  Host& late = stage.host(0);
+  late.start();
+  stage.await("a start neither fails nor succeeds", [&] { return late.is_down() || late.runs(); });
+  if (late.runs()) late.lead();
+  stage.await("a lead neither fails nor succeeds",
+              [&] { return !late.runs() || !late.is_asked_to_lead(); });
+  demand(!late.leads(), "a replica leads at the place that the journal has left");
+  late.kill();
+}
+
+bool move(Stage& stage) {
+  if (stage.history.reigns() == 0) return false;
+  const std::string_view scheme = stage.site->kind().scheme;
+  const Kind& kind = draw_target(
+      stage, [scheme](const Kind& other) { return other.scheme != scheme || scheme == "store"; });
+  auto target = std::make_unique<Site>(stage, kind);
+  const Command command = [&](JournalConsole& console) {
+    return move_once(console, stage.site->url(), target->url(), folder_of_newest_image(stage));
+  };
+  const auto line = [&] {
+    return fmt::format("journal format --from {} {}", stage.site->address(), target->address());
+  };
+  // The move fences the programs that the operator has forgotten.
+  if (stage.site->is_file() || stage.random().percent(60))
+    stage.stop_programs();
+  else
+    stage.count("moves beside running programs");
+  run_disturbed(stage, line(), command);
+  stage.stop_programs();
+  // Also after a success: a second run must do no harm.
+  Result<void> moved = run_calmly(stage, line(), command);
+  if (!moved && moved.error().code() == ErrorCode::kExists) {
+    // The source has purged what the half-made copy lacks, and the command asks for another place.
+    stage.count("moves that need another place");
+    give_up(stage, *target);
+    target = std::make_unique<Site>(stage, kind);
+    moved = run_calmly(stage, line(), command);
+  }
+  if (!moved) throw Violation{"without faults, a move fails: " + moved.error().text()};
+  check_that_nobody_leads_at_the_old_place(stage);
+  give_up(stage, *stage.site);
+  stage.site = std::move(target);
+  stage.start_programs();
+  return true;
+}
+
+constexpr auto kActions = std::to_array<Event>({
+    {"add", 4, kNodes, add_a_member},
+    {"remove", 4, kThreeNodes, remove_a_member},
+    {"replace", 4, kNodes, replace_a_member},
+    {"new-disk", 3, kThreeNodes, replace_a_disk},
+    {"transfer", 5, kElections, transfer_the_reign},
+    {"pause", 2, kElections, pause_the_elections},
+    {"set-lease", 3, kNodes, change_the_lease},
+    {"finalize-upgrade", 2, kNodes, finalize_an_upgrade},
+    {"fence", 3, kStandbys, fence_the_writer},
+    {"checkpoint", 5, 0, make_a_checkpoint},
+    {"restart", 4, 0, restart_a_replica},
+    {"backup", 4, 0, back_up},
+    {"restore", 4, 0, restore},
+    {"move", 8, 0, move},
+});
+
+}  // namespace
+
+std::span<const Event> actions() {
+  return kActions;
+}
+
+void restore_backup(Stage& stage, const std::string& backup, const Kind& kind, bool disturbed) {
+  stage.stop_programs();
+  // A backup that grows between two runs would make the second one another restore.
+  stage.heal();
+  stage.until([&stage] { return stage.is_calm_since(stage.now() - 100ms); }, 1min);
+  give_up(stage, *stage.site);
+  stage.site = std::make_unique<Site>(stage, kind);
+  const std::string scratch = "/op/" + stage.new_name("scratch");
+  stage.workstation().disk().add_directory(scratch);
+  stage.image_folder = stage.new_name("images");
+  RestoreOptions options{.backup = backup, .place = stage.site->address(), .by = "the operator"};
+  if (stage.site->has(kFileServer)) options.images = stage.host(0).images();
+  const Command command = [&](JournalConsole& c) { return restore_or_go_on(c, options, scratch); };
+  const std::string line = fmt::format("restore {} {}", backup, options.place);
+  if (disturbed) {
+    insist(stage, line, command);
+  } else if (const Result<void> restored = run_calmly(stage, line, command); !restored) {
+    throw Violation{"without faults, a restore fails: " + restored.error().text()};
+  }
+  stage.history.may_lose_behind(stage.backups.at(backup));
+  stage.begin_new_history();
+  stage.heal();
+  // In a shared directory only one replica has the image, until it has run for a lease.
+  const bool others_wait = stage.site->has(kFileServer);
+  if (others_wait) stage.judge.excuse(Rule::kNoFalseAlarm);
+  stage.start_programs();
+  stage.settle();
+  if (others_wait) stage.judge.end_excuse(Rule::kNoFalseAlarm);
+}
+
+}  // namespace varve::sim

@@ -1,0 +1,282 @@
+#include "tests/simulation/simulate/host.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "base/result.h"
+#include "ha/api/options.h"
+#include "ha/api/replica_start.h"
+#include "ha/api/validation.h"
+#include "journal/kinds/running_backup.h"
+#include "tests/ha/sim_submitters.h"
+#include "tests/simulation/simulate/stage.h"
+
+namespace varve::sim {
+
+using namespace std::chrono_literals;
+
+namespace {
+
+constexpr std::chrono::milliseconds kForEver = 1h;
+
+Launch launch_of(Stage& stage, const Host& host) {
+  Launch launch;
+  launch.host = host.name();
+  launch.state = std::make_unique<Tally>(stage.history, host.name());
+  launch.roles.name = host.name();
+  Options& options = launch.options;
+  options.journal = stage.site->address();
+  options.arbiter = stage.site->arbiter();
+  options.image_directory = host.images();
+  options.writer_name = host.name();
+  options.store_lease = stage.lease;
+  // A note in a shared directory takes several syncs.
+  if (stage.site->has(kFileServer))
+    options.store_lease =
+        std::max(stage.lease, std::chrono::ceil<std::chrono::milliseconds>(20 * stage.sync));
+  options.quorum_patience =
+      std::chrono::ceil<std::chrono::milliseconds>(3s + 2 * stage.busy_time());
+  options.segment_bytes_max = stage.segment_bytes();
+  options.prepared_segments = 1 + static_cast<std::uint32_t>(stage.random().below(2));
+  options.disk_reserve_bytes = 0;
+  options.image_chunk_bytes = 4096;
+  for (const Feature& feature : features())
+    if (feature.configure != nullptr && stage.has(feature.name)) feature.configure(stage, launch);
+  return launch;
+}
+
+}  // namespace
+
+std::chrono::milliseconds draw_patience(Stage& stage) {
+  if (!stage.random().percent(25)) return kForEver;
+  return std::chrono::ceil<std::chrono::milliseconds>(20ms + stage.busy_time() + stage.up_to(3s));
+}
+
+std::string listen_address(const std::string& host) {
+  return host + ":7000";
+}
+
+std::vector<std::string> replicas_to_name(Stage& stage) {
+  std::vector<std::string> addresses;
+  if (!stage.site->has(kElections))
+    for (const Host* host : stage.hosts()) addresses.push_back(listen_address(host->name()));
+  return addresses;
+}
+
+// --- Sender ---
+
+void Sender::begin_life(bool patient) {
+  submitter_ = stage().history.new_submitter();
+  patient_ = patient;
+}
+
+void Sender::submit(Fitness fitness, std::size_t padding,
+                    const std::function<void()>& when_acknowledged) {
+  const History::Submitted submitted = stage().history.submit(submitter_, fitness, padding);
+  if (stage().traces()) stage().say(fmt::format("{} submits #{}", name(), submitted.id));
+  enqueue(submitted.text,
+          [this, id = submitted.id, fitness, when_acknowledged](const Result<Committed>& result) {
+            hear(id, fitness, result);
+            if (result && when_acknowledged) when_acknowledged();
+          });
+}
+
+void Sender::hear(History::Id id, Fitness fitness, const Result<Committed>& result) {
+  if (stage().traces())
+    stage().say(
+        fmt::format("{} hears of #{}: {}", name(), id,
+                    result ? fmt::format("txid {}", result->txid.value) : result.error().text()));
+  stage().history.told(id, result);
+  if (result) return check_acknowledged(result->txid);
+  const ErrorCode code = result.error().code();
+  stage().count(fmt::format("transactions that failed: {}", to_string(code)));
+  const bool is_its_own_fault = code == ErrorCode::kRefused || code == ErrorCode::kTooLarge;
+  if (patient_ && !(is_its_own_fault && fitness != Fitness::kFit))
+    stage().judge.broken(
+        fmt::format("transaction #{} has failed for no reason: {}", id, result.error().text()));
+}
+
+bool Sender::has_heard_all() const {
+  return stage().history.has_told_all(submitter_);
+}
+
+// --- Host ---
+
+struct Host::Life {
+  explicit Life(Launch its_launch)
+      : launch(std::move(its_launch)), queue(queue_options(launch.options), [this] {
+          wakes.add(kj::evalLater([this] { started.core->pump(); }));
+        }) {}
+  ~Life() noexcept {}  // NOLINT(modernize-use-equals-default): its members may throw
+
+  Launch launch;
+  Tasks wakes;
+  SubmitQueue queue;
+  PublishedView published;
+  std::shared_ptr<const ReignHold> hold;  // of its last reign
+  RoleEvents::Stopped stopped;            // while its standby() blocks
+  bool asked_to_lead = false;
+  bool closing = false;
+  bool closed = false;
+  StartedReplica started;
+  std::unique_ptr<RunningBackup> backup;
+};
+
+Host::Host(Stage& stage, const std::string& name) : Sender(stage, name) {}
+
+Host::~Host() noexcept {}  // NOLINT(modernize-use-equals-default): its members may throw
+
+std::string Host::images() const {
+  if (stage().site->is_file()) return stage().site->folder() + "/images";
+  return fmt::format("/{}/{}", name(), stage().image_folder);
+}
+
+Task<Result<void>> Host::open() {
+  life_ = std::make_unique<Life>(launch_of(stage(), *this));
+  Launch& launch = life_->launch;
+  begin_life(launch.roles.forward && launch.roles.forward_patience == kForEver);
+  RoleEvents events;
+  events.active = [this](Epoch epoch, std::shared_ptr<const ReignHold> hold) {
+    stage().say(fmt::format("{} leads in epoch {}", name(), epoch.value));
+    stage().history.began_reign(name(), epoch, state().mark());
+    // Protocol R52.
+    if (life_->stopped) stage().judge.broken(name() + " leads, and its standby() has not returned");
+    life_->hold = std::move(hold);
+  };
+  events.standby = [this](const Error& why, RoleEvents::Stopped stopped) {
+    stage().say(fmt::format("{} leads no more: {}", name(), why.text()));
+    life_->stopped = std::move(stopped);
+    let_standby_block(standby_blocks_);
+  };
+  const ReplicaParts parts{launch.options, launch.roles,     stage().site->url(), images(),
+                           life_->queue,   life_->published, *launch.state,       events};
+  CO_ASSIGN_OR_RETURN(life_->started, co_await start_standby(seams(), parts));
+  if (!launch.options.backup.empty()) begin_backup();
+  for (const auto& task : launch.tasks) call(task(seams()));
+  co_return ok();
+}
+
+// In a real replica it has a thread of its own.
+void Host::begin_backup() {
+  const Options& options = life_->launch.options;
+  const BackupPlan plan{stage().site->url(), images(), parse_backup_address(options.backup).value(),
+                        options.backup_interval, options.backup_images_kept};
+  life_->backup = std::make_unique<RunningBackup>(
+      seams(), plan, [this, address = options.backup](const BackupState& backup) {
+        TxId& promised = stage().backups[address];
+        promised = std::max(promised, backup.status.txid);
+      });
+  call(life_->backup->keep([this] { return leads(); }));
+}
+
+void Host::drop() {
+  life_ = nullptr;
+}
+
+ReplicaCore& Host::core() const {
+  return life_->started.replica->core();
+}
+
+Status Host::status() const {
+  Status status = life_->started.core->status();
+  if (life_->backup) status.backup = life_->backup->status();
+  return status;
+}
+
+Tally& Host::state() const {
+  return *life_->launch.state;
+}
+
+std::optional<Epoch> Host::reign() const {
+  return runs() ? core().reign() : std::nullopt;
+}
+
+bool Host::holds() const {
+  return runs() && life_->hold != nullptr && life_->hold->holds(machine().clock().since_boot());
+}
+
+bool Host::may_submit() const {
+  return is_awake() && !life_->closing && (life_->launch.roles.forward || leads());
+}
+
+void Host::enqueue(const std::string& transaction, Engine::Completion done) {
+  life_->queue.submit(as_bytes(transaction), done, SubmitQueue::Full::kPass,
+                      refusal_of(state(), as_bytes(transaction)));
+}
+
+void Host::submit_numbered(const SubmissionId& id, const std::string& transaction,
+                           Engine::Completion done) {
+  life_->queue.submit(as_bytes(transaction), done, SubmitQueue::Full::kPass, std::nullopt, &id);
+}
+
+// Rule U9.
+void Host::check_acknowledged(TxId txid) {
+  if (life_->launch.roles.forward && !life_->closing && life_->published.newest().txid() < txid)
+    stage().judge.broken(fmt::format("the view of {} lacks its own txid {}", name(), txid.value));
+}
+
+void Host::let_standby_block(bool blocks) {
+  standby_blocks_ = blocks;
+  if (!blocks && life_ && life_->stopped) std::exchange(life_->stopped, nullptr)();
+}
+
+void Host::lead() {
+  if (!life_->closing && !std::exchange(life_->asked_to_lead, true)) call(stand());
+}
+
+bool Host::is_asked_to_lead() const {
+  return life_->asked_to_lead;
+}
+
+Task<void> Host::stand() {
+  stage().say(name() + " is told to lead");
+  const Result<Epoch> reign = co_await core().lead();
+  life_->asked_to_lead = false;
+  if (reign) co_return;
+  stage().say(fmt::format("{} does not lead: {}", name(), reign.error().text()));
+  met(reign.error());
+}
+
+void Host::close() {
+  if (!std::exchange(life_->closing, true)) call(end());
+}
+
+bool Host::is_closed() const {
+  return life_->closed;
+}
+
+Task<void> Host::end() {
+  lose_patience();
+  life_->queue.close(Error(ErrorCode::kClosed, "not submitted: the engine is closing"));
+  const Result<void> closed = co_await life_->started.core->close();
+  if (!closed) met(closed.error());
+  life_->closed = true;
+}
+
+// --- Client ---
+
+Client::Client(Stage& stage, const std::string& name) : Sender(stage, name) {}
+
+Client::~Client() noexcept {}  // NOLINT(modernize-use-equals-default): its members may throw
+
+Task<Result<void>> Client::open() {
+  const std::chrono::milliseconds patience = draw_patience(stage());
+  begin_life(patience == kForEver);
+  std::optional<JournalUrl> journal;
+  if (stage().site->has(kElections)) journal = stage().site->url();
+  client_ = std::make_unique<SimClient>(machine(), seams(), journal, patience);
+  for (const std::string& address : replicas_to_name(stage())) client_->lines().add(address);
+  co_return ok();
+}
+
+void Client::drop() {
+  client_ = nullptr;
+}
+
+void Client::enqueue(const std::string& transaction, Engine::Completion done) {
+  client_->submit(transaction, std::move(done));
+}
+
+}  // namespace varve::sim

@@ -1,0 +1,120 @@
+// The processes of the user's program: replicas, which start as Replica::start() does, and clients.
+// They report all that they submit and hear to the history.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "tests/simulation/simulate/process.h"
+#include "tests/simulation/simulate/tally.h"
+#include "varve/replica.h"
+
+namespace varve {
+class ElectedReplica;
+class ReplicaCore;
+class SimClient;
+}  // namespace varve
+
+namespace varve::sim {
+
+// What one start of a replica gets. Features change it, and may do so differently for each start.
+struct Launch {
+  std::string host;
+  Options options;
+  ReplicaOptions roles;
+  std::unique_ptr<Tally> state;
+  // Each begins when the replica runs, and ends with it.
+  std::vector<std::function<Task<void>(Seams)>> tasks;
+};
+
+class Sender : public Process {
+ public:
+  using Process::Process;
+
+  // It is awake, and its transactions have a way into the log.
+  virtual bool may_submit() const = 0;
+  // Precondition of both: it runs.
+  void submit(Fitness fitness = Fitness::kFit, std::size_t padding = 0,
+              const std::function<void()>& when_acknowledged = nullptr);
+  bool has_heard_all() const;
+
+ protected:
+  // `patient`: it sends each transaction again until it has an answer.
+  void begin_life(bool patient);
+  void lose_patience() { patient_ = false; }
+  virtual void enqueue(const std::string& transaction, Engine::Completion done) = 0;
+  virtual void check_acknowledged(TxId /*txid*/) {}
+
+ private:
+  void hear(History::Id id, Fitness fitness, const Result<Committed>& result);
+
+  std::size_t submitter_ = 0;
+  bool patient_ = false;
+};
+
+class Host final : public Sender {
+ public:
+  Host(Stage& stage, const std::string& name);
+  ~Host() noexcept override;
+
+  std::string images() const;
+  std::optional<Epoch> reign() const;
+  bool leads() const { return reign().has_value(); }
+  bool holds() const;
+  bool may_submit() const override;
+
+  // --- Precondition of these: it runs. ---
+  ReplicaCore& core() const;
+  Status status() const;
+  Tally& state() const;
+  // Asks it to lead, unless it has not answered the last such call.
+  void lead();
+  bool is_asked_to_lead() const;
+  void submit_numbered(const SubmissionId& id, const std::string& transaction,
+                       Engine::Completion done);
+  // Begins to close as a program does that is told to end.
+  void close();
+  bool is_closed() const;
+
+  void let_standby_block(bool blocks);
+
+ private:
+  struct Life;
+
+  Task<Result<void>> open() override;
+  void drop() override;
+  void enqueue(const std::string& transaction, Engine::Completion done) override;
+  void check_acknowledged(TxId txid) override;
+  void begin_backup();
+  Task<void> stand();
+  Task<void> end();
+
+  bool standby_blocks_ = false;
+  std::unique_ptr<Life> life_;
+};
+
+class Client final : public Sender {
+ public:
+  Client(Stage& stage, const std::string& name);
+  ~Client() noexcept override;
+
+  bool may_submit() const override { return is_awake(); }
+
+ private:
+  Task<Result<void>> open() override;
+  void drop() override;
+  void enqueue(const std::string& transaction, Engine::Completion done) override;
+
+  std::unique_ptr<SimClient> client_;
+};
+
+// How long a submitter waits for an answer: mostly for ever.
+std::chrono::milliseconds draw_patience(Stage& stage);
+// Where the replicas listen, if the journal does not know it.
+std::vector<std::string> replicas_to_name(Stage& stage);
+std::string listen_address(const std::string& host);
+
+}  // namespace varve::sim

@@ -1,0 +1,72 @@
+// The parts of which a seed is made. Each sort has one table, and a new part is a new row there.
+#pragma once
+
+#include <cstdint>
+#include <span>
+#include <string_view>
+
+namespace varve::sim {
+
+class Stage;
+struct Launch;
+
+// What a kind of journal has. A part names those that it needs.
+enum Trait : std::uint16_t {
+  kNodes = 1U << 0,
+  kThreeNodes = 1U << 1,  // or more
+  kTwoNodes = 1U << 2,
+  kArbiter = 1U << 3,
+  kStore = 1U << 4,
+  kFileServer = 1U << 5,
+  kStandbys = 1U << 6,
+  kThreeReplicas = 1U << 7,  // or more
+  kElections = 1U << 8,      // such a journal also keeps all images that its log needs
+};
+using Traits = unsigned;
+
+struct Kind {
+  std::string_view name;
+  unsigned weight = 0;
+  std::string_view scheme;
+  unsigned nodes = 0;
+  unsigned replicas = 0;
+  Traits traits = 0;
+};
+
+// Something that is on or off for a whole seed.
+struct Feature {
+  std::string_view name;
+  unsigned percent = 0;  // of the seeds
+  Traits needs = 0;
+  void (*configure)(Stage&, Launch&) = nullptr;  // before each start of a replica
+  void (*work)(Stage&) = nullptr;                // in each step
+};
+
+// A fault, an operator's action or a trial.
+struct Event {
+  std::string_view name;
+  unsigned weight = 0;  // among the rows of its table
+  Traits needs = 0;
+  bool (*happen)(Stage&) = nullptr;  // false: it has not happened, or not yet
+};
+
+// Two parts that never come together.
+struct Exclusion {
+  std::string_view one;
+  std::string_view other;
+  std::string_view reason;
+};
+
+std::span<const Kind> kinds();  // site.cc
+std::span<const Feature> features();
+std::span<const Event> faults();
+std::span<const Event> actions();
+std::span<const Event> trials();
+std::span<const Exclusion> exclusions();  // coverage.cc
+
+// checkers.cc
+void check_each_tick(Stage& stage);
+void check_each_step(Stage& stage);
+void audit(Stage& stage);
+
+}  // namespace varve::sim

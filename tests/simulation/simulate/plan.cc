@@ -1,0 +1,91 @@
+#include "tests/simulation/simulate/plan.h"
+
+#include <fmt/format.h>
+
+#include <map>
+
+#include "base/result.h"
+#include "base/sim/sim_random.h"
+
+namespace varve::sim {
+namespace {
+
+// With half of them off, the rare orders of the others come up more often.
+constexpr unsigned kEventsOnPercent = 50;
+
+std::uint64_t number_for(std::uint64_t seed, std::string_view name) {
+  for (const char letter : name) seed = SimRandom(seed).next() + static_cast<std::uint8_t>(letter);
+  return SimRandom(seed).next();
+}
+
+std::map<std::string_view, std::vector<std::string_view>> names_by_table() {
+  std::map<std::string_view, std::vector<std::string_view>> names;
+  for (const Feature& row : features()) names["features"].push_back(row.name);
+  for (const Event& row : faults()) names["faults"].push_back(row.name);
+  for (const Event& row : actions()) names["actions"].push_back(row.name);
+  for (const Event& row : trials()) names["trials"].push_back(row.name);
+  return names;
+}
+
+}  // namespace
+
+const Kind* find_kind(std::string_view name) {
+  for (const Kind& kind : kinds())
+    if (kind.name == name) return &kind;
+  return nullptr;
+}
+
+Result<Plan> Plan::draw(std::uint64_t seed, const std::vector<std::string>& settings) {
+  Plan plan;
+  std::vector<const Kind*> all;
+  for (const Kind& kind : kinds()) all.push_back(&kind);
+  plan.journal_ = &by_weight(all, number_for(seed, "journal"));
+  const auto draw_part = [&](std::string_view name, unsigned percent) {
+    if (number_for(seed, name) % 100 < percent) plan.on_.insert(name);
+  };
+  for (const Feature& feature : features()) draw_part(feature.name, feature.percent);
+  for (const auto& table : {faults(), actions(), trials()})
+    for (const Event& event : table) draw_part(event.name, kEventsOnPercent);
+  for (const std::string& setting : settings) TRY(plan.set(setting));
+  return plan;
+}
+
+Result<void> Plan::set(std::string_view setting) {
+  const std::size_t equals = setting.find('=');
+  const std::string_view key = setting.substr(0, equals);
+  const std::string_view value = equals == setting.npos ? "" : setting.substr(equals + 1);
+  const auto refusal = [setting](std::string_view expected) {
+    return fail(ErrorCode::kInvalidArgument,
+                fmt::format("--set {}: expected {}; see --list", setting, expected));
+  };
+  if (key == "journal" || key == "target") {
+    const Kind* kind = find_kind(value);
+    if (kind == nullptr) return refusal("a kind of journal as the value");
+    (key == "journal" ? journal_ : target_) = kind;
+    return ok();
+  }
+  bool known = false;
+  for (const auto& [table, names] : names_by_table()) {
+    for (const std::string_view name : names) {
+      if (key != name && key != table) continue;
+      known = true;
+      on_.erase(name);
+      if (value == "on") on_.insert(name);
+    }
+  }
+  if (!known) return refusal("journal, target, a part or a table as the key");
+  if (value != "on" && value != "off") return refusal("on or off as the value");
+  return ok();
+}
+
+std::string Plan::text() const {
+  std::string text = fmt::format("journal: {}", journal_->name);
+  for (const auto& [table, names] : names_by_table()) {
+    text += fmt::format("\n{}:", table);
+    for (const std::string_view name : names)
+      if (is_on(name)) text += fmt::format(" {}", name);
+  }
+  return text;
+}
+
+}  // namespace varve::sim

@@ -1,0 +1,112 @@
+#include "tests/simulation/simulate/site.h"
+
+#include <fmt/format.h>
+
+#include <array>
+
+#include "base/result.h"
+#include "journal/node/journal_node.h"
+#include "tests/simulation/simulate/stage.h"
+
+namespace varve::sim {
+namespace {
+
+constexpr Traits kElected = kStandbys | kElections;
+constexpr Traits kQuorum = kElected | kNodes | kThreeNodes | kThreeReplicas;
+constexpr Traits kPair = kElected | kNodes | kTwoNodes;
+
+constexpr auto kKinds = std::to_array<Kind>({
+    {"file", 2, "file", 0, 1, 0},
+    {"shared", 2, "shared", 0, 3, kFileServer | kStandbys | kThreeReplicas},
+    {"shared-elect", 2, "shared", 0, 3, kFileServer | kElected | kThreeReplicas},
+    {"quorum-3", 6, "quorum", 3, 3, kQuorum},
+    {"quorum-5", 2, "quorum", 5, 5, kQuorum},
+    {"pair", 2, "quorum", 2, 2, kPair},
+    {"pair-arbiter", 4, "quorum", 2, 2, kPair | kArbiter},
+    {"store", 2, "store", 0, 3, kStore | kElected | kThreeReplicas},
+    {"store-archive", 2, "store", 0, 3, kStore | kElected | kThreeReplicas},
+});
+
+}  // namespace
+
+std::span<const Kind> kinds() {
+  return kKinds;
+}
+
+// --- Node ---
+
+Node::Node(Stage& stage, const std::string& name) : Process(stage, name) {}
+
+Node::~Node() noexcept {}  // NOLINT(modernize-use-equals-default): its members may throw
+
+Task<Result<void>> Node::open() {
+  NodeOptions options;
+  options.name = name();
+  options.directory = kDirectory;
+  options.listen = address();
+  options.log.segment_bytes = stage().segment_bytes();
+  options.log.disk_reserve_bytes = 0;
+  CO_ASSIGN_OR_RETURN(node_, co_await JournalNode::start(seams(), options));
+  co_return ok();
+}
+
+void Node::drop() {
+  node_ = nullptr;
+}
+
+JournalCopy* Node::copy() const {
+  return runs() ? const_cast<JournalNode&>(*node_).copy(kJournal) : nullptr;
+}
+
+Configuration Node::configuration() const {
+  return decode_configuration(as_bytes(copy()->log()->configuration().bytes)).value();
+}
+
+Uuid Node::disk_id() const {
+  return copy()->log()->disk_id();
+}
+
+bool Node::has_committed(TxId txid) const {
+  if (copy() == nullptr) return false;
+  const wire::CopyState state = copy()->state();
+  return state.committed.txid >= txid && state.tail_certain && !state.holed;
+}
+
+// --- Site ---
+
+Site::Site(Stage& stage, const Kind& kind) : first_kind_(&kind) {
+  const std::string name = stage.new_name("site");
+  for (unsigned i = 0; i < kind.nodes; ++i) members.push_back(&stage.new_node());
+  if (has(kStore)) store_ = stage.new_store("main");
+  if (kind.name == "store-archive") archive_ = stage.new_store("archive");
+  if ((kind.traits & kArbiter) != 0) arbiter_ = stage.new_store("arbiter");
+  if (has(kStore) && stage.plan.is_on("tight-store"))
+    stage.stores.at(store_).traits.budget_bytes = archive_.empty() ? 4'000'000 : 1'000'000;
+  if (has(kStore) || has(kNodes)) return;
+  const Process& keeper = is_file() ? stage.host(0) : static_cast<Process&>(stage.file_server());
+  folder_ = fmt::format("/{}/{}", keeper.name(), name);
+  keeper.disk().add_directory(folder_);
+}
+
+const Kind& Site::kind() const {
+  if (members.empty()) return *first_kind_;
+  if (members.size() > 2) return *find_kind(members.size() == 3 ? "quorum-3" : "quorum-5");
+  return *find_kind(arbiter_.empty() ? "pair" : "pair-arbiter");
+}
+
+bool Site::has(Traits needs) const {
+  const Traits own = kind().traits | (arbiter_.empty() ? 0U : Traits{kArbiter});
+  return (own & needs) == needs;
+}
+
+std::string Site::address() const {
+  if (has(kStore)) return archive_.empty() ? store_ : store_ + "?archive=" + archive_;
+  if (!has(kNodes))
+    return fmt::format("{}://{}/journal{}", first_kind_->scheme, folder_,
+                       has(kElections) ? "?elect=yes" : "");
+  std::string hosts;
+  for (const Node* node : members) hosts += (hosts.empty() ? "" : ",") + node->address();
+  return fmt::format("quorum://{}/{}", hosts, Node::kJournal);
+}
+
+}  // namespace varve::sim

@@ -1,0 +1,67 @@
+#include "tests/simulation/simulate/tally.h"
+
+#include <algorithm>
+#include <cstring>
+#include <vector>
+
+#include "base/bytes.h"
+#include "base/result.h"
+
+namespace varve::sim {
+namespace {
+
+// An image repeats the state in up to 40 records, so that it has several chunks and parts.
+constexpr std::uint64_t kTallyRecordsMax = 40;
+constexpr std::size_t kTallyRecordBytes = 256;
+
+}  // namespace
+
+Result<void> Tally::validate(Bytes transaction) const {
+  const auto fitness = static_cast<Fitness>(as_text(transaction).front());
+  if (fitness == Fitness::kUnfit || (fitness == Fitness::kDoubtful && picky))
+    return fail(ErrorCode::kRefused, "it is unfit");
+  return ok();
+}
+
+Reply Tally::apply(TxId txid, Bytes transaction) {
+  history_.applied(host_, state_.mark, txid, as_text(transaction));
+  state_.mark = state_.mark.after(txid, as_text(transaction));
+  return {.code = state_.mark.transactions};
+}
+
+std::shared_ptr<const StateView> Tally::freeze() {
+  auto frozen = std::make_shared<Frozen>();
+  frozen->state = state_;
+  return frozen;
+}
+
+void Tally::save(std::shared_ptr<const StateView> view, ImageSink& sink) const {
+  const State state = static_cast<const Frozen&>(*view).state;
+  std::vector<RecordProducer> parts;
+  parts.emplace_back(
+      [state, left = 1 + (state.mark.transactions % kTallyRecordsMax)](RecordBuffer& out) mutable {
+        if (left == 0) return false;
+        --left;
+        const std::span<std::byte> record = out.add(kTallyRecordBytes);
+        std::ranges::fill(record, std::byte{0});
+        std::memcpy(record.data(), &state, sizeof(state));
+        return true;
+      });
+  sink.add_section({.id = 1, .name = "tally"}, std::move(parts));
+}
+
+Result<void> Tally::load(ImageSource& source) {
+  reset();
+  source.consume(1, [this](std::uint32_t chunk, const RecordView& records) {
+    if (chunk == 0) std::memcpy(&state_, records.record(0).data(), sizeof(state_));
+    return ok();
+  });
+  return ok();
+}
+
+Result<void> Tally::finish_load() {
+  history_.loaded(host_, {state_.mark.transactions, state_.mark.hash ^ state_.flaw});
+  return ok();
+}
+
+}  // namespace varve::sim

@@ -1,0 +1,48 @@
+// The state machine of the simulated replicas. Its state is a count and a hash of all transactions,
+// and it reports each change to the history. Another version of the program derives from it.
+#pragma once
+
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "tests/simulation/simulate/history.h"
+#include "varve/state_machine.h"
+
+namespace varve::sim {
+
+class Tally : public StateMachine {
+ public:
+  Tally(History& history, std::string host) : history_(history), host_(std::move(host)) {}
+
+  StateMark mark() const { return state_.mark; }
+  // As if a bit of the memory had flipped. It lasts until the state is made anew.
+  void damage() { state_.flaw = 1; }
+  bool is_damaged() const { return state_.flaw != 0; }
+
+  bool picky = false;  // it refuses the doubtful transactions too
+
+  SchemaInfo schema() const override { return {.name = "tally"}; }
+  Result<void> validate(Bytes transaction) const override;
+  Reply apply(TxId txid, Bytes transaction) override;
+  std::shared_ptr<const StateView> freeze() override;
+  void save(std::shared_ptr<const StateView> view, ImageSink& sink) const override;
+  Result<void> load(ImageSource& source) override;
+  Result<void> finish_load() override;
+  void reset() override { state_ = {}; }
+
+ private:
+  struct State {
+    StateMark mark;
+    std::uint64_t flaw = 0;
+  };
+  struct Frozen final : StateView {
+    State state;
+  };
+
+  History& history_;
+  const std::string host_;
+  State state_;
+};
+
+}  // namespace varve::sim
