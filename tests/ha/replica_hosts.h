@@ -181,7 +181,6 @@ class HostsWithReplicas {
 
   SimCluster cluster_;
   Time unheld_{0};  // in which no replica held
-  std::function<void()> on_tick_;
   Time pause_of_client_ = std::chrono::milliseconds(20);
   std::size_t transaction_bytes_ = 2048;
   std::vector<std::string> written_;  // the acknowledged transactions
@@ -195,7 +194,6 @@ class HostsWithReplicas {
   }
   void tick() {
     world().run_for(std::chrono::milliseconds(1));
-    if (on_tick_) on_tick_();
     int holding = 0;
     for (unsigned host = 1; host <= hosts(); ++host) {
       const auto& hold = replica(host).hold;

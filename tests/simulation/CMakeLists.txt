@@ -35,20 +35,13 @@ add_library(varve_simulation STATIC
   embedded/submission_record.cc
   fault_kinds.cc
   planned_faults.cc
-  replicas/replica_checks.cc
-  replicas/replica_simulation.cc
   rotten_sector.cc
   shared/late_disk.cc
   shared/shared_oracle.cc
   shared/shared_process.cc
   shared/shared_simulation.cc
   shared/shared_world.cc
-  lost_files.cc
-  replicas/lost_history.cc
-  replicas/lost_node_files.cc
-  replicas/name_faults.cc
-  replicas/replica_accidents.cc
-  replicas/replica_stage.cc)
+  lost_files.cc)
 target_link_libraries(varve_simulation PUBLIC varve_flags varve_ha varve_base_sim GTest::gmock)
 set_target_properties(varve_simulation PROPERTIES VARVE_READS_NO_BYTES ON)
 
@@ -61,10 +54,6 @@ endfunction()
 varve_simulation(simulation embedded)          # a resource manager with the embedded journal
 varve_simulation(cluster_simulation cluster)   # a cluster of journal nodes
 varve_simulation(shared_simulation shared)     # processes on one shared directory
-varve_simulation(replica_simulation replicas)  # replicas that elect by themselves
-add_executable(network_simulation network/main.cc)  # hosts on a bad network
-target_link_libraries(network_simulation PRIVATE varve_flags varve_simulation varve_seed_program)
-set_target_properties(network_simulation PROPERTIES VARVE_READS_NO_BYTES ON)
 
 # Two hosts and an arbiter.
 add_library(varve_pair_of_hosts STATIC pair/pair_of_hosts.cc)
@@ -76,18 +65,6 @@ varve_test(pair
   SOURCES pair/pair_histories_test.cc
   LINKS varve_pair_of_hosts
   LABELS simulation)
-
-# A journal in a store.
-add_executable(store_simulation cluster/hold_watch.cc
-  store/log_life.cc store/main.cc store/replicas_life.cc store/store_stage.cc)
-target_link_libraries(store_simulation PRIVATE varve_flags varve_ha varve_base_sim varve_seed_program)
-varve_quick_to_compile(store_simulation)
-
-# Replicas that forward, and clients.
-add_executable(forwarding_simulation forwarding/main.cc)
-target_link_libraries(forwarding_simulation
-  PRIVATE varve_flags varve_ha varve_base_sim varve_seed_program GTest::gmock)
-varve_quick_to_compile(forwarding_simulation)
 
 # varve_seeds(TIER NAME PROGRAM ARGUMENT...): a test of the tier `quick` or `long`. The program itself
 # limits the processor time of each seed, which does not depend on how busy the machine is.
@@ -112,30 +89,22 @@ endfunction()
 if(VARVE_SANITIZE)  # few seeds, because they are there to be read by the sanitizers
   set(few 4)
   set(few_of_pairs 4)
-  set(few_that_forward 4)
   set(many 60)
   varve_seeds(long rotating_seeds cluster_simulation --rotate ${many})
-  varve_seeds(long rotating_seeds replica_simulation --rotate ${many})
 else()
   set(few 60)
   set(few_of_pairs 15)
-  set(few_that_forward 12)
   set(many 200)
   varve_rotating_seeds(cluster_simulation 1000 --require-counts)
-  varve_rotating_seeds(replica_simulation 1000)
   set(many_seeds_test cluster/many_seeds_test.cc)
 endif()
-foreach(program simulation shared_simulation network_simulation store_simulation)
+foreach(program simulation shared_simulation)
   varve_seeds(quick few_seeds ${program} --seeds 1..${few})
   varve_seeds(long seeds ${program} --seeds 1..${many})
 endforeach()
 varve_seeds(quick few_seeds pair_simulation --seeds 1..${few_of_pairs})
 varve_seeds(long rotating_seeds pair_simulation --rotate ${many})
-varve_seeds(quick few_seeds forwarding_simulation --rotate ${few_that_forward})
-varve_seeds(long seeds forwarding_simulation --rotate ${many})
-foreach(program cluster_simulation replica_simulation)
-  varve_seeds(quick few_rotating_seeds ${program} --rotate ${few})
-endforeach()
+varve_seeds(quick few_rotating_seeds cluster_simulation --rotate ${few})
 
 # All kinds of journal, features, faults and the operator's actions together.
 if(TARGET varve)
