@@ -19,6 +19,7 @@ constexpr std::string_view kOnlyWithLeases = "its time is promised only where th
 constexpr std::string_view kBallotAnew =
     "a request that comes again after its object was deleted makes a ballot anew (R54)";
 constexpr std::string_view kFarQuicker = "a leader gives way only to a far quicker standby (R70)";
+constexpr std::string_view kNoOwnFiles = "only a node and a file journal have files of their own";
 
 constexpr auto kExclusions = std::to_array<Exclusion>({
     {"caller-elects", "take-over-in-time", kOnlyWithLeases},
@@ -33,6 +34,12 @@ constexpr auto kExclusions = std::to_array<Exclusion>({
     {"doubled-verdicts", "replace", kBallotAnew},
     {"doubled-verdicts", "new-disk", kBallotAnew},
     {"forward", "disks-go-back", "a replica that forwards counts on what the log has lost"},
+    {"shared", "files-vanish", kNoOwnFiles},
+    {"shared-elect", "files-vanish", kNoOwnFiles},
+    {"store", "files-vanish", kNoOwnFiles},
+    {"store-archive", "files-vanish", kNoOwnFiles},
+    {"tight-store", "files-vanish", kNoOwnFiles},
+    {"quorum-5", "no-name-server", "its story is made for exactly three nodes"},
     {"far", "leader-loses-many-packets", kFarQuicker},
     {"slow-syncs", "leader-loses-many-packets", kFarQuicker},
 });
@@ -85,6 +92,7 @@ std::string why_impossible(const Part& one, const Part& other) {
 }
 
 std::string why_impossible(const Kind& kind, const Part& part) {
+  if (const Exclusion* row = exclusion_of(kind.name, part.name)) return std::string(row->reason);
   const Traits lacking = part.needs & ~kind.traits;
   return lacking == 0 ? "" : "only a journal with " + text_of(lacking) + " has that";
 }
