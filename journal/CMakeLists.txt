@@ -79,6 +79,7 @@ varve_library(journal
     quorum/ballot_keeper.cc
     quorum/boot_history.cc
     quorum/candidacy.cc
+    quorum/chosen_tail.cc
     quorum/commit_notice.cc
     quorum/commit_rule.cc
     quorum/configuration_changes.cc
@@ -105,6 +106,7 @@ varve_library(journal
     quorum/redundancy.cc
     quorum/replica_findings.cc
     quorum/replica_watch.cc
+    quorum/seen_copies.cc
     quorum/send_window.cc
     segment_schema.cc
     shared/shared_claim.cc

@@ -7,6 +7,7 @@
 #include <variant>
 
 #include "base/bytes.h"
+#include "base/check.h"
 #include "base/deadline.h"
 #include "base/result.h"
 #include "journal/wire/stall_guard.h"
@@ -159,6 +160,7 @@ Task<void> SubmitSession::wait_for_room() {
 
 // False: the queue is full.
 bool SubmitSession::submit(const submit_wire::Batch& batch, const submit_wire::Entry& entry) {
+  CHECK(batch.round >= rounds_->lowest && batch.round > ended_round_, batch.round);  // U4
   std::optional<Error> unfit = entry.size > bytes_max_ ? too_large(entry.size, bytes_max_)
                                                        : ground_.objection(entry.id, entry.bytes);
   const bool is_unfit = unfit.has_value();
@@ -177,6 +179,7 @@ bool SubmitSession::submit(const submit_wire::Batch& batch, const submit_wire::E
                             &entry.id))
     return false;
   ++unanswered_;
+  CHECK(unanswered_ <= submit_wire::kWindow, unanswered_);  // U2
   // Its number stays free, so those behind it would only fill the log.
   if (is_unfit) rounds_->lowest = batch.round + 1;
   return true;
@@ -184,6 +187,7 @@ bool SubmitSession::submit(const submit_wire::Batch& batch, const submit_wire::E
 
 void SubmitSession::on_done(std::uint64_t round, Result<Committed> done) {
   using Rest = submit_wire::Answers::Rest;
+  CHECK(unanswered_ > 0, round);
   --unanswered_;
   answered_.raise();
   if (round <= ended_round_) return;
@@ -200,6 +204,7 @@ void SubmitSession::on_done(std::uint64_t round, Result<Committed> done) {
 void SubmitSession::on_unfit(Epoch reign, std::uint64_t round, const SubmissionId& id,
                              const Error& why) {
   using Rest = submit_wire::Answers::Rest;
+  CHECK(unanswered_ > 0, round);
   --unanswered_;
   answered_.raise();
   if (round <= ended_round_) return;
@@ -216,6 +221,7 @@ void SubmitSession::on_unfit(Epoch reign, std::uint64_t round, const SubmissionI
 
 void SubmitSession::end_round(std::uint64_t round, submit_wire::Answers::Rest rest,
                               std::string why) {
+  CHECK(round > ended_round_, round, ended_round_);  // U4
   submit_wire::Answers& answers = answers_of(round);
   answers.rest = rest;
   answers.why = std::move(why);

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "base/check.h"
 #include "base/result.h"
 #include "editlog/format/control.h"
 #include "journal/admin/journal_source.h"
@@ -74,6 +75,8 @@ struct MoveReign {
 // the same frames as the target will. When the move fails after this, the next run finds these
 // frames here and finishes with them.
 Task<Result<void>> close_home(LocalLog& log, MoveReign reign, std::vector<FramePtr> frames) {
+  CHECK(frames.front()->header().previous == log.end().digest, log.end().txid.value);
+  CHECK(reign.epoch > log.promised(), reign.epoch.value, log.promised().value);
   CO_TRY(co_await log.note_removed(true));
   CO_TRY(co_await log.promise(reign.epoch, reign.writer));
   CO_TRY(co_await log.append(std::move(frames)));
@@ -105,6 +108,9 @@ Task<Result<void>> change_home(Seams seams, JournalSource& source, JournalTarget
   if (const auto lost = source.lost())
     co_return fail(lost->within("another process may have written to the source"));
   std::vector<FramePtr> last = frames.take();
+  CHECK(last.size() == kMoveFrames, last.size());
+  // R47: the old home is closed before the new one opens.
+  CHECK(source.log() != nullptr || !options.quorum.candidacy.moves_to.empty());
   if (source.log() != nullptr) CO_TRY(co_await close_home(*log, reign, last));
   co_return co_await target.finish(std::move(last));
 }
@@ -139,6 +145,7 @@ Task<Result<Transferred>> fill_and_change_home(Seams seams, JournalSource& sourc
   CO_ASSIGN_OR_RETURN(const std::optional<LogPosition> closed_at,
                       co_await end_before_move(source, target));
   const LogPosition end = closed_at.value_or(source.end());
+  CHECK(!closed_at || end.txid.value + kMoveFrames == source.end().txid.value, end.txid.value);
   MoveReign reign;
   reign.epoch = Epoch{std::max(source.highest_epoch(), target.highest_epoch()).value + 1};
   reign.writer = seams.random.uuid();
@@ -152,6 +159,7 @@ Task<Result<Transferred>> fill_and_change_home(Seams seams, JournalSource& sourc
     CO_TRY(co_await target.finish(std::move(last)));
   } else {
     CO_TRY(co_await source.leave_for(options.quorum.candidacy.moves_to));
+    CHECK(source.end().txid >= end.txid, source.end().txid.value, end.txid.value);
     CO_TRY(co_await fill_target(source, target, end, source.end().txid, options, watcher));
     CO_TRY(co_await change_home(seams, source, target, reign, options));
   }

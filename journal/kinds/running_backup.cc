@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <array>
 
+#include "base/check.h"
 #include "base/result.h"
 #include "editlog/format/sealed_text.h"
 #include "journal/kinds/image_search.h"
@@ -144,6 +145,7 @@ Task<Result<void>> RunningBackup::copy_and_tidy() {
   CO_TRY(co_await check_copy(*source_, copy));  // B1
   Result<void> copied = co_await copy_log(began_us);
   if (copied) {
+    CHECK(target_->log().end().txid >= source_->end().txid, source_->end().txid.value);
     state_.status.txid = target_->log().end().txid;
     state_.complete_at = began;
     tell();
@@ -212,6 +214,7 @@ Task<Result<void>> RunningBackup::secure_start() {
     if (!copied) co_return fail(needs_image(copied.error(), needed));
   }
   if (!gap) co_return ok();
+  CHECK(log.version().backup, log.address());  // only a backup may skip txids
   CO_TRY(co_await target_->keeper().restart(start));
   seams_.log(LogLevel::kWarning,
              fmt::format("txids {} to {} were purged before a backup took them: the log of {} "

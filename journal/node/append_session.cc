@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "base/check.h"
 #include "base/result.h"
 #include "editlog/format/frame_mask.h"
 #include "editlog/format/frame_parser.h"
@@ -72,6 +73,7 @@ Task<Error> AppendSession::receive_all() {
       co_await give_way();
     else
       queue_arrived();
+    CHECK(arrived_.empty(), arrived_.size());  // each append is answered or queued
     if (!served) co_return served.error();
   }
 }
@@ -98,6 +100,8 @@ bool AppendSession::store_arrived_now() {
   const std::optional<StoreAnswer> done = copy_.append_now(all);
   if (!done) return false;
   const bool stored = std::holds_alternative<Stored>(*done);
+  CHECK(!stored || copy_.log()->end().txid == all.end().txid, all.end().txid.value);  // R2
+  CHECK(!stored || copy_.log()->promised() == writer_.epoch, writer_.epoch.value);
   channel_->send_at_once([&] {
     for (const Arrived& one : arrived_)
       answer(one.number, stored ? StoreAnswer(Stored{one.request.end()}) : *done);
@@ -111,6 +115,7 @@ void AppendSession::queue_arrived() {
     ++queued_;
     tasks_.add(
         copy_.append(std::move(one.request)).then([this, number = one.number](StoreAnswer&& done) {
+          CHECK(queued_ > 0, number);
           --queued_;
           answer(number, done);
         }));
@@ -202,6 +207,8 @@ void AppendSession::answer(std::uint64_t number, const StoreAnswer& answer) {
 }
 
 Task<void> AppendSession::carry_out(std::uint64_t number, wire::Order order) {
+  CHECK(arrived_.empty(), number);  // the appends before an order go first
+  CHECK(orders_ > 0 && orders_ <= limits_.orders_max, orders_);
   StoreAnswer done = Mismatch{};
   const kj::Promise<void> alive = kj::Promise<void>(say_alive()).eagerlyEvaluate(nullptr);
   if (auto* pull = std::get_if<wire::PullOrder>(&order)) {

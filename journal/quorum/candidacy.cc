@@ -8,20 +8,20 @@
 #include <utility>
 
 #include "base/check.h"
-#include "base/digest.h"
 #include "base/patience.h"
 #include "base/result.h"
 #include "base/signal.h"
 #include "base/tasks.h"
+#include "editlog/format/txid_limit.h"
 #include "journal/directory_member.h"
 #include "journal/quorum/absence_judge.h"
 #include "journal/quorum/arbiter.h"
+#include "journal/quorum/chosen_tail.h"
 #include "journal/quorum/commit_rule.h"
 #include "journal/quorum/election_aids.h"
 #include "journal/quorum/log_choice.h"
 #include "journal/quorum/newer_lineage.h"
-#include "journal/segment_schema.h"
-#include "journal/wire/frame_stream.h"
+#include "journal/quorum/seen_copies.h"
 
 namespace varve {
 namespace {
@@ -54,8 +54,7 @@ class Attempt {
       if (!writer_alive_.empty() && !candidate_.claim.force)
         co_return fail(ErrorCode::kBusy, fmt::format("{} writes and is alive", writer_alive_));
       if (epoch_) {
-        CO_ASSIGN_OR_RETURN(const std::optional<LogChoice> choice,
-                            choose_log(promised_, verdict_));
+        CO_ASSIGN_OR_RETURN(const std::optional<LogChoice> choice, choose_log(promised_, verdict_));
         if (choice && !is_outbid()) {
           CO_TRY(check_home(choice->configuration));
           auto reign = co_await take_over(*choice);
@@ -64,7 +63,7 @@ class Attempt {
           problems_[promised_[choice->best].address] = reign.error().text();
           continue;
         }
-        if (fenced_out() || is_outbid())
+        if (refusals_leave_no_majority(seen_, refused_) || is_outbid())
           co_return fail(
               ErrorCode::kFenced,
               fmt::format("epoch {} is promised to another candidate", highest_promised_.value));
@@ -80,12 +79,6 @@ class Attempt {
   Epoch highest_promised() const { return highest_promised_; }
 
  private:
-  // What a member said.
-  struct Seen {
-    wire::CopyState state;
-    Configuration configuration;  // of its log; empty when it cannot be read
-  };
-
   struct Greeting {
     wire::CopyState state;
     kj::Own<NodeConnection> connection;
@@ -160,8 +153,9 @@ class Attempt {
       co_return fail(ErrorCode::kBusy, fmt::format("{} is alive", node.state.writer_alive));
     // A node without a vote is not asked for a promise. The promise would not count, and if this
     // attempt fails the node would refuse the writer.
-    while (!epoch_ || !votes(address)) {
-      problems_[address] = votes(address) ? "no promise yet" : "it answers, and has no vote";
+    while (!epoch_ || !may_vote(seen_, address)) {
+      problems_[address] =
+          may_vote(seen_, address) ? "no promise yet" : "it answers, and has no vote";
       co_await changed(options_.node_patience);
     }
     // If this attempt fails, a late promise would end the winner's reign (protocol R72).
@@ -169,6 +163,8 @@ class Attempt {
     const auto until = seams_.clock.now() + kForQuickVoters;
     while (aids != nullptr && aids->is_slow(address) && seams_.clock.now() < until)
       co_await seams_.clock.after(options_.retry);
+    CHECK(majority_ > 0 && answered_ >= majority_, answered_, majority_);  // R8
+    CHECK(!connections_.contains(address), address);  // each member promises once
     wire::PromiseRequest request;
     request.epoch = *epoch_;
     request.writer = writer_;
@@ -204,7 +200,7 @@ class Attempt {
   void note(const std::string& address, const wire::CopyState& state) {
     highest_promised_ = std::max({highest_promised_, state.promised, state.end().epoch});
     auto configuration = decode_configuration(as_bytes(state.configuration.bytes));
-    Seen& seen = seen_[address];
+    SeenCopy& seen = seen_[address];
     seen.state = state;
     seen.configuration = std::move(configuration).value_or(Configuration());
     for (const Member& member : seen.configuration.members)
@@ -212,21 +208,7 @@ class Attempt {
     news_.raise();
   }
 
-  // True when any configuration that was seen names a voter there. Which of them counts is not
-  // known yet.
-  bool votes(const std::string& address) const {
-    return std::ranges::any_of(seen_, [&](const auto& seen) {
-      return std::ranges::any_of(seen.second.configuration.members, [&](const Member& member) {
-        return member.address == address && member.role != MemberRole::kLearner;
-      });
-    });
-  }
-
   // --- One voter of two: protocol R56 to R58 ---
-
-  bool hears_writer(const wire::CopyState& state) const {
-    return !state.writer_alive.empty() && state.promised_to != writer_;
-  }
 
   bool is_away(const Member& voter) const {
     AbsenceJudge::Said said;
@@ -248,7 +230,7 @@ class Attempt {
       const Member& other = partner_of(pair, seen.state.disk);
       const Member& own = partner_of(pair, other.disk);
       if (own.address != address || is_away(own) || !is_away(other)) continue;
-      if (candidate_.claim.force || !hears_writer(seen.state))
+      if (candidate_.claim.force || !hears_writer(seen.state, writer_))
         candidate_.arbiter->ask_for(pair, own.disk);
     }
   }
@@ -256,46 +238,27 @@ class Attempt {
   // Asks for no promise before a majority has answered: a candidate that reaches fewer members must
   // not disturb the writer.
   void choose_epoch() {
-    const Seen* best = nullptr;
-    LogPosition end;
-    for (const auto& [address, seen] : seen_) {
-      if (candidate_.arbiter != nullptr && !is_sound(seen.state)) continue;
-      const LogPosition other = seen.state.end();
-      if (best != nullptr &&
-          (other.epoch < end.epoch || (other.epoch == end.epoch && other.txid <= end.txid)))
-        continue;
-      best = &seen;
-      end = other;
-    }
+    const SeenCopy* best = best_seen(seen_, /*only_sound=*/candidate_.arbiter != nullptr);
     if (best == nullptr) return;
     if (!epoch_ && candidate_.arbiter != nullptr && absence_.awaits_learner(best->configuration))
       return;
     const Configuration counting = counted(best->configuration, verdict_);
-    std::size_t answered = 0;
-    std::size_t hear_a_writer = 0;
-    std::string writer_alive;
-    for (const Member& member : counting.members) {
-      const auto seen = seen_.find(member.address);
-      if (member.role == MemberRole::kLearner || seen == seen_.end() ||
-          seen->second.state.disk != member.disk)
-        continue;
-      ++answered;
-      const wire::CopyState& state = seen->second.state;
-      if (!hears_writer(state)) continue;
-      ++hear_a_writer;
-      writer_alive = state.writer_alive;
-    }
+    const VoterCount count = count_voters(seen_, counting, writer_);
     // Without force no majority is asked that hears a writer (protocol R33).
     const std::size_t majority = majority_of(counting);
-    if (voters_of(counting) - hear_a_writer < majority) writer_alive_ = writer_alive;
-    if (!candidate_.claim.force) answered -= hear_a_writer;
+    if (voters_of(counting) - count.hear_a_writer < majority) writer_alive_ = count.writer_alive;
+    const std::size_t answered =
+        count.answered - (candidate_.claim.force ? 0 : count.hear_a_writer);
     if (epoch_ || answered < majority) return;
+    CHECK(promised_.empty() && refused_.empty() && being_promised_ == 0, promised_.size());
     majority_ = majority;
+    answered_ = answered;
     if (!candidate_.claim.force) promises_due_ = seams_.clock.now() + options_.node_patience;
     // Two candidates at the same time must not choose the same epoch: a node that promised it to
     // the loser would refuse the winner for its whole reign.
-    epoch_ =
-        Epoch{std::max(highest_promised_, above_).value + 1 + seams_.random.below(kEpochsApart)};
+    const Epoch highest = std::max(highest_promised_, above_);
+    epoch_ = Epoch{highest.value + 1 + seams_.random.below(kEpochsApart)};
+    CHECK(*epoch_ > highest || highest.value > kTxidMax, epoch_->value, highest.value);
     news_.raise();
   }
 
@@ -312,7 +275,7 @@ class Attempt {
   // attempt would have to wait for the lease of this one.
   bool is_outbid() const {
     return candidate_.claim.force && std::ranges::any_of(seen_, [this](const auto& seen) {
-             return seen.second.state.promised > *epoch_ && votes(seen.first);
+             return seen.second.state.promised > *epoch_ && may_vote(seen_, seen.first);
            });
   }
 
@@ -323,22 +286,10 @@ class Attempt {
            promised_.size() + being_promised_ >= majority_;
   }
 
-  bool fenced_out() const {
-    if (refused_.empty()) return false;
-    // The voters that did not refuse must still be a majority, as far as voters are known.
-    std::size_t voters = 0;
-    std::size_t refused = 0;
-    for (const auto& [address, seen] : seen_) {
-      if (!votes(address)) continue;
-      ++voters;
-      if (std::ranges::find(refused_, seen.state.disk) != refused_.end()) ++refused;
-    }
-    return voters - refused < voters / 2 + 1;
-  }
-
-  Task<Result<WonReign>> take_over(LogChoice choice) {
-    const PromiseAnswer best = promised_[choice.best];
-    const LogPosition end = best.state.end();
+  Task<Result<WonReign>> take_over(const LogChoice& choice) {
+    CHECK(choice.best < promised_.size() && promised_.size() == connections_.size(), choice.best,
+          promised_.size(), connections_.size());
+    const PromiseAnswer& best = promised_[choice.best];
     WonReign reign;
     reign.journal = candidate_.journal;
     reign.journal.namespace_id = best.state.namespace_id;
@@ -351,41 +302,8 @@ class Attempt {
     reign.older_holds_until = older_holds_until_;
     reign.configuration = choice.configuration;
     reign.base = choice.highest_committed;
-    // The log stands still since that member has promised.
-    Task<Result<wire::Segments>> listing = connections_.at(best.address)->list_segments();
-    if (reign.base.txid < end.txid) {
-      const Seams seams = seams_.over(
-          candidate_.network_for_tail ? candidate_.network_for_tail(best.address) : seams_.network);
-      std::vector<LogPosition> after{reign.base};
-      CO_ASSIGN_OR_RETURN(
-          kj::Own<FrameStream> stream,
-          co_await FrameStream::open(seams, best.address, reign.journal, std::move(after), end,
-                                     options_.node_patience));
-      while (stream->position().txid < end.txid) {
-        CO_ASSIGN_OR_RETURN(const std::vector<FramePtr> frames, co_await stream->next());
-        reign.tail.insert(reign.tail.end(), frames.begin(), frames.end());
-      }
-    }
-    const Digest found = reign.tail.empty() ? reign.base.digest : reign.tail.back()->header().self;
-    if (found != end.digest)
-      co_return fail(ErrorCode::kDamaged,
-                     fmt::format("{} says that its log ends with {} at txid {}, found {}",
-                                 best.address, to_hex(end.digest), end.txid.value, to_hex(found)));
-    CO_ASSIGN_OR_RETURN(const wire::Segments held, co_await kj::mv(listing));
-    take_segments(held, reign);
-    co_return kj::mv(reign);
-  }
-
-  static void take_segments(const wire::Segments& held, WonReign& reign) {
-    reign.segments = held.all;
-    const TxId end = reign.end().txid;
-    if (!held.growing || held.all.empty() || held.all.back().last != end) return;
-    const SegmentStart own{reign.schema.compiled, reign.schema.transaction_type, reign.schema.name,
-                           Configuration()};
-    // Protocol R50.
-    if (held.growing->schema == schema_digest(own))
-      reign.segment =
-          Framer::Segment{held.growing->space, end.value + 1 - held.all.back().name.first.value};
+    return with_chosen_tail(seams_, candidate_, std::move(reign), best,
+                            *connections_.at(best.address), options_.node_patience);
   }
 
   std::string no_majority() const {
@@ -393,25 +311,13 @@ class Attempt {
         fmt::format("journal {}: no majority of its members {}:", candidate_.journal.name,
                     epoch_ ? fmt::format("promised epoch {}", epoch_->value) : "answered");
     for (const auto& [address, problem] : problems_)
-      text += fmt::format(" {}: {};", address, problem.empty() ? standing(address) : problem);
+      text += fmt::format(" {}: {};", address,
+                          problem.empty() && seen_.contains(address)
+                              ? standing_text(seen_.at(address).state)
+                              : problem);
     if (candidate_.arbiter != nullptr && !candidate_.arbiter->view().ballot.is_nil())
       text += " " + candidate_.arbiter->view().problem;
     return text;
-  }
-  // Where the member's log ends, and why its promise may not be enough.
-  std::string standing(const std::string& address) const {
-    const auto seen = seen_.find(address);
-    if (seen == seen_.end()) return "well";
-    const wire::CopyState& state = seen->second.state;
-    if (!state.tail_certain)
-      return fmt::format(
-          "promised, but where its log ended is not known, only that it reached txid {}",
-          state.end().txid.value);
-    if (state.holed)
-      return fmt::format("promised, but frames below its end at txid {} are damaged",
-                         state.end().txid.value);
-    return fmt::format("well, it ends at txid {} of epoch {}", state.end().txid.value,
-                       state.end().epoch.value);
   }
 
   kj::Promise<void> changed(std::chrono::nanoseconds at_most) {
@@ -427,12 +333,13 @@ class Attempt {
   std::string writer_alive_;  // as a majority says; empty: it does not, or has not answered
   Epoch highest_promised_;
   std::chrono::nanoseconds older_holds_until_{0};
-  std::map<std::string, Seen> seen_;             // by address
+  SeenCopies seen_;
   std::map<std::string, std::string> problems_;  // by address; empty: it has promised
   std::vector<PromiseAnswer> promised_;
   std::map<std::string, kj::Own<NodeConnection>> connections_;  // to these, by address
   std::vector<Uuid> refused_;
-  std::size_t majority_ = 0;
+  std::size_t majority_ = 0;                  // when the epoch was chosen
+  std::size_t answered_ = 0;                  // voters that counted then
   std::size_t being_promised_ = 0;            // voters that were asked, and have not answered
   std::chrono::nanoseconds promises_due_{0};  // 0: it does not wait for them beyond its patience
   AbsenceJudge absence_;

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "base/check.h"
+
 namespace varve {
 namespace {
 
@@ -39,8 +41,15 @@ TxId acknowledged_by_majority(const Configuration& configuration,
     voters.push_back(a.txid);
     if (a.role == MemberRole::kVoter) data.push_back(a.txid);
   }
-  return std::min(reached_by(std::move(voters), majority_of(configuration)),
-                  reached_by(std::move(data), copies_needed(configuration)));
+  CHECK(voters.size() <= voters_of(configuration), voters.size());  // none counts twice
+  const TxId held = std::min(reached_by(std::move(voters), majority_of(configuration)),
+                             reached_by(std::move(data), copies_needed(configuration)));
+  const auto holders = std::ranges::count_if(acknowledgements, [held](const Acknowledgement& a) {
+    return a.role != MemberRole::kLearner && a.txid >= held;
+  });
+  CHECK(held == TxId() || 2 * static_cast<std::size_t>(holders) > voters_of(configuration),
+        held.value, holders);  // R18
+  return held;
 }
 
 }  // namespace varve

@@ -3,8 +3,10 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
+#include "base/check.h"
 #include "base/digest.h"
 #include "base/result.h"
 #include "editlog/format/log_level.h"
@@ -45,7 +47,29 @@ Configuration with_ballot(Configuration configuration, Uuid ballot, Uuid only = 
   return configuration;
 }
 
+// How many disks vote in `from`, and not in `to`.
+std::size_t voters_lost(const Configuration& from, const Configuration& to) {
+  const std::vector<Uuid> before = voting_disks(from);
+  std::set<Uuid> lost(before.begin(), before.end());
+  for (const Uuid disk : voting_disks(to)) lost.erase(disk);
+  return lost.size();
+}
+
 }  // namespace
+
+// Each record goes through here.
+Task<Result<void>> ConfigurationChanges::frame_next(Configuration next) {
+  const Configuration& last = members_.configuration();
+  const LogPosition committed = log_.committed();
+  CHECK(turns_.taken());
+  CHECK(committed.epoch == log_.epoch() && committed.txid >= last.txid, committed.epoch.value,
+        committed.txid.value, last.txid.value);                                   // R30
+  CHECK(seams_.clock.since_boot() >= log_.older_holds_until(), last.txid.value);  // R37
+  CHECK(voters_lost(last, next) + voters_lost(next, last) <= 1, members_text(last),
+        members_text(next));  // R30
+  CHECK(level_of(next) >= level_of(last), level_of(next), level_of(last));
+  return log_.frame_configuration(std::move(next));
+}
 
 Task<Result<void>> ConfigurationChanges::change(wire::ChangeRequest request) {
   const Turns::Turn turn = co_await turns_.take();
@@ -58,7 +82,7 @@ Task<Result<void>> ConfigurationChanges::change(wire::ChangeRequest request) {
     CO_ASSIGN_OR_RETURN(next, apply(request));
   }
   if (auto refused = objection(next, request.force)) co_return fail(*std::move(refused));
-  co_return co_await log_.frame_configuration(std::move(next));
+  co_return co_await frame_next(std::move(next));
 }
 
 Result<Configuration> ConfigurationChanges::apply(const wire::ChangeRequest& request) const {
@@ -169,7 +193,7 @@ Task<void> ConfigurationChanges::promote(Uuid disk) {
     // If only the partner stores this record, the sole voter is still a majority by its own log.
     if (!ballot.is_nil()) next = with_ballot(*next, ballot, partner_of(*next, disk).disk);
     promoted_at_ = seams_.clock.now();
-    auto promoted = co_await log_.frame_configuration(*std::move(next));
+    auto promoted = co_await frame_next(*std::move(next));
     if (promoted)
       seams_.log(LogLevel::kInfo,
                  fmt::format("journal {}: a learner has caught up and votes", log_.journal().name));
@@ -180,7 +204,7 @@ Task<void> ConfigurationChanges::promote(Uuid disk) {
 // --- The records of a pair ---
 
 Task<bool> ConfigurationChanges::frame(Configuration next) {
-  const Result<void> framed = co_await log_.frame_configuration(std::move(next));
+  const Result<void> framed = co_await frame_next(std::move(next));
   co_return framed.has_value();
 }
 
@@ -243,12 +267,12 @@ Task<Result<void>> ConfigurationChanges::drop_ballot_in_turn() {
   const auto both_keep_up = [this] {
     return !members_.has_verdict() && members_.live_voters(members_.configuration()) == 2;
   };
-  if (both_keep_up()) CO_TRY(co_await log_.frame_configuration(members_.configuration()));
+  if (both_keep_up()) CO_TRY(co_await frame_next(members_.configuration()));
   if (!both_keep_up())
     co_return fail(ErrorCode::kBusy,
                    "one of the two voters does not keep up, and only the arbiter can let the other "
                    "go on alone, also with force: wait for that, or bring the node back");
-  co_return co_await log_.frame_configuration(with_ballot(members_.configuration(), Uuid()));
+  co_return co_await frame_next(with_ballot(members_.configuration(), Uuid()));
 }
 
 }  // namespace varve

@@ -73,6 +73,7 @@ class ConfigurationChanges {
     std::chrono::nanoseconds began{0};
   };
 
+  Task<Result<void>> frame_next(Configuration next);
   bool older_writers_hold() const;
   bool last_change_is_committed() const;
   std::optional<Error> objection(const Configuration& next, bool force) const;

@@ -3,20 +3,19 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <utility>
 
 #include "base/bytes.h"
+#include "base/check.h"
 #include "base/result.h"
 #include "editlog/format/log_level.h"
 #include "journal/quorum/commit_rule.h"
 
 namespace varve {
-namespace {
 
-bool is_better(const LogPosition& a, const LogPosition& b) {
+bool is_better_log(const LogPosition& a, const LogPosition& b) {
   return a.epoch != b.epoch ? a.epoch > b.epoch : a.txid > b.txid;
 }
-
-}  // namespace
 
 Result<std::optional<LogChoice>> choose_log(const std::vector<PromiseAnswer>& answers,
                                             const BallotVerdict& verdict) {
@@ -33,7 +32,7 @@ Result<std::optional<LogChoice>> choose_log(const std::vector<PromiseAnswer>& an
     // The end of a copy with a hole counts. But its frames cannot be read, and so its newest
     // configuration is not known.
     if (!certain(answers[i]) || answers[i].state.holed) continue;
-    if (!best || is_better(answers[i].state.end(), answers[*best].state.end())) best = i;
+    if (!best || is_better_log(answers[i].state.end(), answers[*best].state.end())) best = i;
   }
   if (!best) return std::optional<LogChoice>();
   choice.best = *best;
@@ -43,7 +42,7 @@ Result<std::optional<LogChoice>> choose_log(const std::vector<PromiseAnswer>& an
 
   // A copy that ends above the best log that can be read does not count.
   const auto counts = [&](const PromiseAnswer& answer) {
-    return certain(answer) && !is_better(answer.state.end(), state.end());
+    return certain(answer) && !is_better_log(answer.state.end(), state.end());
   };
   std::size_t voters = 0;
   const Configuration counting = counted(choice.configuration, verdict);
@@ -61,6 +60,13 @@ Result<std::optional<LogChoice>> choose_log(const std::vector<PromiseAnswer>& an
                             "back the members that do not answer",
                             state.end().txid.value, answers[*best].address,
                             choice.highest_committed.txid.value));
+  for (const PromiseAnswer& answer : answers) {
+    const LogPosition end = answer.state.end();
+    CHECK(answer.state.committed.txid <= state.end().txid, answer.address);  // R12
+    if (answer.state.tail_certain && !answer.state.holed && !answer.left_out)
+      CHECK(std::pair(end.epoch, end.txid) <= std::pair(state.end().epoch, state.end().txid),
+            answer.address);  // R11
+  }
   return std::optional<LogChoice>(std::move(choice));
 }
 

@@ -25,6 +25,9 @@ struct LogChoice {
   LogPosition highest_committed;  // among all answers
 };
 
+// Of the ends of two logs: by the epoch, then by the txid.
+bool is_better_log(const LogPosition& a, const LogPosition& b);
+
 // The choice, when the certain answers make a majority of the voters that the best log's
 // configuration names; nullopt: wait for more. The winner of a verdict is such a majority (R55).
 // kDamaged: the chosen log ends below what an answer knows to be committed.
