@@ -157,6 +157,7 @@ varve_library(journal
     kinds/stored_kind.cc
     quorum/election_aids.cc
     quorum/node_probe.cc
+    kinds/backup_note.cc
     kinds/history_copy.cc
     quorum/level_raise.cc
     wire/program_rules.cc
@@ -166,6 +167,7 @@ varve_library(journal
     kinds/shared_target.cc
     kinds/stored_intake.cc
     kinds/stored_move.cc
+    kinds/stored_remains.cc
     kinds/stored_view.cc
     kinds/cached_images.cc
     kinds/replica_survey.cc

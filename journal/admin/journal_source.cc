@@ -80,6 +80,9 @@ class QuorumSource final : public JournalSource {
     return journal_->read_after(after);
   }
   Configuration configuration() const override { return found_; }
+  std::optional<Error> departure() const override {
+    return objection_to_home(journal_->members().journal().name, found_);
+  }
   std::optional<Error> lost() const override { return lost_; }
   kj::Promise<Result<void>> leave_for(std::string address) override {
     return do_leave_for(std::move(address));

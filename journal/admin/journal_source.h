@@ -32,6 +32,8 @@ class JournalSource {
   virtual kj::Promise<Result<bool>> refresh() { return Result<bool>(false); }
   // The newest one. Only the sources that leave_for() changes know it.
   virtual Configuration configuration() const { return {}; }
+  // Says that the journal has moved away, and where to. nullopt: it has not, or it cannot tell.
+  virtual std::optional<Error> departure() const { return std::nullopt; }
   // Why another process may write to it by now; nullopt: none can.
   virtual std::optional<Error> lost() const = 0;
   // A quorum or a store notes where its journal goes, in a record behind end(). From then on

@@ -1,4 +1,6 @@
 // file:// and shared://: the two kinds of journal whose files are in a directory on this machine.
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <chrono>
 #include <filesystem>
@@ -16,6 +18,7 @@
 #include "journal/lease_setting.h"
 #include "journal/local/directory_follower.h"
 #include "journal/local/local_journal.h"
+#include "journal/log_membership.h"
 #include "journal/notes/note_links.h"
 #include "journal/shared/shared_claim.h"
 #include "journal/shared/shared_journal.h"
@@ -142,6 +145,7 @@ class DescribedJournal final : public JournalSource {
     TxId highest_txid;
     Epoch highest_epoch;
     std::function<kj::Own<FrameReader>(LogPosition)> read_after;
+    std::optional<Error> departure;
   };
   explicit DescribedJournal(Facts facts) : facts_(std::move(facts)) {}
 
@@ -154,6 +158,7 @@ class DescribedJournal final : public JournalSource {
   kj::Promise<Result<kj::Own<FrameReader>>> read_after(LogPosition after) override {
     return Result<kj::Own<FrameReader>>(facts_.read_after(after));
   }
+  std::optional<Error> departure() const override { return facts_.departure; }
   std::optional<Error> lost() const override { return std::nullopt; }
   LocalLog* log() override { return nullptr; }
 
@@ -223,6 +228,10 @@ class FileKind final : public DirectoryKind {
     facts.committed = end == slots.mark.txid ? slots.mark : LogPosition{end, {}, {}};
     facts.highest_txid = end;
     facts.highest_epoch = slots.promised;
+    if (slots.removed && !names_disk(follower.configuration(), slots.disk_id))
+      facts.departure =
+          Error(ErrorCode::kRefused, fmt::format("the journal has left {}: it lives {}", url.path,
+                                                 home_text(follower.configuration())));
     facts.read_after = [seams, path = url.path, id = slots.namespace_id, end](LogPosition after) {
       return kj::heap<FramesUpTo>(seams, path, id, after.txid, end);
     };
@@ -388,6 +397,8 @@ class SharedKind final : public DirectoryKind {
     facts.start = {view.start, shared->configuration()};
     facts.highest_txid = view.end.txid;
     facts.highest_epoch = view.epoch;
+    if (const Result<void> home = check_home(*shared, view.configuration.bytes); !home)
+      facts.departure = home.error();
     facts.read_after = [&directory = *shared](LogPosition after) {
       return kj::heap<SharedReader>(directory, nullptr,
                                     SharedReader::After{after.txid, after.digest});

@@ -5,6 +5,7 @@
 
 #include "base/result.h"
 #include "editlog/format/directory_survey.h"
+#include "journal/kinds/backup_note.h"
 #include "journal/shared/shared_epochs.h"
 #include "journal/stored/stored_layout.h"
 
@@ -20,7 +21,10 @@ JournalUrl JournalFolders::url() const {
 
 bool is_store_directory(const std::vector<std::string>& names) {
   const auto has = [&names](const char* name) { return std::ranges::count(names, name) > 0; };
-  return has(kVersionObject) && (has(kTailFolder) || has(kSegmentsFolder));
+  const bool has_log = has(kTailFolder) || has(kSegmentsFolder);
+  if (has(kVersionObject)) return has_log;
+  // It has lost its VERSION, or it is an archive.
+  return (has(kPartsFolder) && (has_log || has("journals"))) || (has_log && has(kBackupNoteObject));
 }
 
 std::string images_beside(std::string journal) {

@@ -82,6 +82,10 @@ Task<Result<kj::Own<JournalTarget>>> JournalKind::open_target(Seams, JournalUrl,
   co_return fail(ErrorCode::kInvalidArgument, "no journal can move into this kind of journal");
 }
 
+Task<Result<Vacancy>> JournalKind::look_at_target(Seams, JournalUrl) const {
+  co_return Vacancy();
+}
+
 LocalLogOptions log_options(const Options& o) {
   return {.segment_bytes = round_up(o.segment_bytes_max, kPageBytes),
           .disk_reserve_bytes = o.disk_reserve_bytes,

@@ -56,6 +56,12 @@ struct VerifiedJournal {
   std::vector<std::string> missing;  // a line for each node that gave no copy
 };
 
+// A place that a restore can fill.
+struct Vacancy {
+  std::uint64_t budget_bytes = 0;           // for log and images; 0: there is no limit
+  std::optional<CopiedHistory> unfinished;  // of an interrupted move or restore
+};
+
 struct KindStatus;  // see kind_status.h
 
 class JournalKind {
@@ -101,6 +107,8 @@ class JournalKind {
                                                            CopiedHistory history,
                                                            const TransferOptions& options,
                                                            WorkWatcher& watcher) const;
+  // Changes nothing. kExists: a journal or a backup is there. Directories are not looked at.
+  virtual Task<Result<Vacancy>> look_at_target(Seams seams, JournalUrl url) const;
 
  protected:
   ~JournalKind() = default;

@@ -9,7 +9,7 @@
 
 #include "editlog/format/control.h"
 #include "journal/admin/quorum_survey.h"
-#include "journal/kinds/running_backup.h"
+#include "journal/kinds/backup_note.h"
 #include "journal/shared/shared_view.h"
 #include "journal/stored/stored_images.h"
 

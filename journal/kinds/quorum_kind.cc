@@ -1,9 +1,13 @@
 // quorum://: the journal on journal nodes, which keep its images too.
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <chrono>
 
 #include "base/result.h"
+#include "base/uuid.h"
 #include "journal/admin/quorum_survey.h"
+#include "journal/directory_member.h"
 #include "journal/kinds/image_check.h"
 #include "journal/kinds/journal_kind.h"
 #include "journal/kinds/kind_status.h"
@@ -136,6 +140,22 @@ class QuorumKind final : public JournalKind {
                                                    WorkWatcher& watcher) const override {
     return open_quorum_target(seams, std::move(url), std::move(history), options.node_patience,
                               watcher);
+  }
+
+  Task<Result<Vacancy>> look_at_target(Seams seams, JournalUrl url) const override {
+    const QuorumFindings findings = co_await survey_quorum(seams, url, kStatusPatience);
+    Vacancy vacancy;
+    if (const NodeFinding* best = findings.best()) {
+      const wire::CopyState& copy = *best->state;
+      if (!std::ranges::all_of(findings.configuration.members, is_directory))
+        co_return fail(ErrorCode::kExists,
+                       fmt::format("{} holds a journal {} of namespace {}; choose another name",
+                                   best->address, url.name, to_hex(copy.namespace_id)));
+      vacancy.unfinished = CopiedHistory{copy.namespace_id, copy.lineage, copy.start};
+    }
+    for (const NodeFinding& node : findings.nodes)
+      if (!node.answers) co_return fail(ErrorCode::kIo, "every node must answer: " + node.problem);
+    co_return vacancy;
   }
 };
 

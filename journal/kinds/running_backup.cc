@@ -7,7 +7,6 @@
 
 #include "base/check.h"
 #include "base/result.h"
-#include "editlog/format/sealed_text.h"
 #include "journal/kinds/image_search.h"
 #include "journal/kinds/journal_folders.h"
 #include "journal/kinds/journal_kind.h"
@@ -16,7 +15,6 @@
 namespace varve {
 namespace {
 
-constexpr const char* kBackupNoteObject = "BACKUP";
 // The journal may purge, and another process may add to the backup, between two of our steps.
 constexpr int kRoundAttempts = 3;
 constexpr std::chrono::nanoseconds kBackupPauseMin = std::chrono::seconds(1);
@@ -24,20 +22,6 @@ constexpr std::chrono::nanoseconds kBackupPauseMin = std::chrono::seconds(1);
 template <typename T>
 bool ended_with(const Result<T>& result, ErrorCode code) {
   return !result && result.error().code() == code;
-}
-
-std::string encode_backup_note(const BackupNote& note) {
-  return seal_lines(
-      fmt::format("varve backup 1\ntxid {}\ntime_us {}\n", note.txid.value, note.wall_us));
-}
-
-std::optional<BackupNote> decode_backup_note(std::string_view text) {
-  std::string_view lines = sealed_lines(text).value_or("");
-  if (take_line(lines, "varve backup ") != "1") return std::nullopt;
-  const auto txid = parse_decimal<std::uint64_t>(take_line(lines, "txid ").value_or(""));
-  const auto time = parse_decimal<std::uint64_t>(take_line(lines, "time_us ").value_or(""));
-  if (!txid || !time) return std::nullopt;
-  return BackupNote{TxId{*txid}, *time};
 }
 
 bool belongs_to_backup(std::string_view name) {
@@ -55,11 +39,6 @@ Result<JournalUrl> parse_backup_address(std::string_view text) {
   url.kind = JournalUrl::Kind::kStored;
   ASSIGN_OR_RETURN(url.store, parse_store_address(text));
   return url;
-}
-
-Task<Result<std::optional<BackupNote>>> read_backup_note(StoredObjects& objects) {
-  CO_ASSIGN_OR_RETURN(const auto bytes, co_await objects.get(kBackupNoteObject));
-  co_return bytes ? decode_backup_note(as_text(*bytes)) : std::nullopt;
 }
 
 Status::Backup BackupState::at(std::chrono::nanoseconds since_boot) const {
@@ -244,11 +223,8 @@ Task<Result<void>> RunningBackup::copy_log(std::uint64_t began_us) {
   UnheardWork watcher;
   const CopiedLog copy = target_->as_copied_log();
   CO_TRY(co_await copy_frames(*source_, copy, source_->end().txid, watcher));
-  // B7. A note that is lost or old only says less, so the round goes on without it.
-  const std::string note = encode_backup_note({log.end().txid, began_us});
-  const Result<void> noted =
-      co_await log.objects().store().overwrite(kBackupNoteObject, as_bytes(note));
-  co_return ended_with(noted, ErrorCode::kIo) ? ok() : noted;
+  const BackupNote note{log.end().txid, began_us};
+  co_return co_await write_backup_note(log.objects(), note);  // B7
 }
 
 // B4

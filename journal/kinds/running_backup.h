@@ -13,6 +13,7 @@
 #include <string>
 
 #include "journal/admin/journal_source.h"
+#include "journal/kinds/backup_note.h"
 #include "journal/kinds/stored_intake.h"
 
 namespace varve {
@@ -27,14 +28,6 @@ struct BackupPlan {
 
 // Takes the address of a store, an absolute path, or file:///PATH. Errors: kInvalidArgument.
 Result<JournalUrl> parse_backup_address(std::string_view text);
-
-// What the last round has left in the backup: at this time the journal had no more than `txid`.
-struct BackupNote {
-  TxId txid;
-  std::uint64_t wall_us = 0;
-};
-// nullopt: there is none, or it is torn.
-Task<Result<std::optional<BackupNote>>> read_backup_note(StoredObjects& objects);
 
 struct BackupState {
   Status::Backup status;                 // without its age

@@ -39,6 +39,7 @@ class StoredKind final : public JournalKind {
     StoredLog& log = *owned;
     log.objects().set_patience(
         std::max(options.quorum_patience, kLeasesOfPatience * log.version().lease));
+    if (is_unfinished_copy(log)) CO_TRY(check_stored_home(log));  // it has an old state
     StoredWriterOptions writer;
     writer.roll = roll_policy(options);
     writer.segment_bytes = std::min(writer.segment_bytes, options.segment_bytes_max);
@@ -121,6 +122,9 @@ class StoredKind final : public JournalKind {
                                                    const TransferOptions& /*options*/,
                                                    WorkWatcher& watcher) const override {
     return open_stored_target(seams, std::move(url), std::move(history), watcher);
+  }
+  Task<Result<Vacancy>> look_at_target(Seams seams, JournalUrl url) const override {
+    return look_at_stored_target(seams, std::move(url));
   }
 };
 

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "base/result.h"
+#include "base/uuid.h"
 #include "journal/directory_member.h"
 #include "journal/kinds/stored_intake.h"
 #include "journal/kinds/stored_view.h"
@@ -167,6 +168,27 @@ Task<Result<kj::Own<JournalTarget>>> open_stored_target(Seams seams, JournalUrl 
   auto target = kj::heap<StoredTarget>(kj::mv(intake), url.store);
   CO_TRY(co_await target->prepare(history, watcher));
   co_return kj::Own<JournalTarget>(kj::mv(target));
+}
+
+Task<Result<Vacancy>> look_at_stored_target(Seams seams, JournalUrl url) {
+  CO_ASSIGN_OR_RETURN(const kj::Own<AsyncStore> store, co_await open_store(seams, url.store));
+  Vacancy vacancy{.budget_bytes = url.archive ? 0 : store->traits().budget_bytes};
+  const auto log = co_await open_to_view(seams, place_to_view(url));
+  if (!log && log.error().code() == ErrorCode::kNotFound) co_return vacancy;
+  if (!log) co_return fail(log.error());
+  const StoredVersion& held = (*log)->version();
+  if (!is_unfinished_copy(**log))
+    co_return fail(ErrorCode::kExists,
+                   fmt::format("the {} {} is of namespace {}; name another place",
+                               held.backup ? "backup" : "journal", store->address(),
+                               to_hex(held.namespace_id)));
+  vacancy.unfinished = CopiedHistory{held.namespace_id, held.lineage, held.start};
+  co_return vacancy;
+}
+
+bool is_unfinished_copy(const StoredLog& log) {
+  const Result<Configuration> newest = decode_configuration(as_bytes(log.tip_configuration()));
+  return !log.version().backup && newest && !names_store(*newest, log);
 }
 
 }  // namespace varve

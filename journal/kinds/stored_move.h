@@ -6,6 +6,7 @@
 #pragma once
 
 #include "journal/kinds/journal_kind.h"
+#include "journal/stored/stored_log.h"
 
 namespace varve {
 
@@ -19,5 +20,8 @@ Task<Result<kj::Own<JournalSource>>> take_stored_source(Seams seams, JournalUrl 
 Task<Result<kj::Own<JournalTarget>>> open_stored_target(Seams seams, JournalUrl url,
                                                         CopiedHistory history,
                                                         WorkWatcher& watcher);
+Task<Result<Vacancy>> look_at_stored_target(Seams seams, JournalUrl url);
+// A move or a restore has begun to fill the store, and has not made it the journal's home.
+bool is_unfinished_copy(const StoredLog& log);
 
 }  // namespace varve

@@ -6,7 +6,9 @@
 #include "base/result.h"
 #include "fsimage/image_names.h"
 #include "journal/kinds/read_only_files.h"
+#include "journal/kinds/stored_remains.h"
 #include "journal/stored/stored_reader.h"
+#include "journal/stored/stored_writer.h"
 
 namespace varve {
 namespace {
@@ -99,6 +101,12 @@ Configuration StoredSource::configuration() const {
   return decode_configuration(as_bytes(log_->configuration())).value_or(Configuration());
 }
 
+std::optional<Error> StoredSource::departure() const {
+  if (log_->version().backup) return std::nullopt;
+  const Result<void> home = check_stored_home(*log_);
+  return home ? std::nullopt : std::optional(home.error());
+}
+
 StoredPlace place_to_view(const JournalUrl& url) {
   return {.store = url.store, .archive = url.archive, .viewer = true};
 }
@@ -134,10 +142,18 @@ Task<Result<FoundLog>> find_stored_log(Seams seams, JournalUrl url) {
 }
 
 Task<Result<FoundFiles>> find_stored_images(Seams seams, JournalUrl url) {
-  CO_ASSIGN_OR_RETURN(const auto log, co_await open_for_its_images(seams, url));
-  CO_ASSIGN_OR_RETURN(FoundFiles found, co_await stored_image_files(objects_of(log)));
+  const auto log = co_await open_for_its_images(seams, url);
+  FoundFiles found;
+  if (log) {
+    CO_ASSIGN_OR_RETURN(found, co_await stored_image_files(objects_of(*log)));
+  } else if (log.error().code() == ErrorCode::kNotFound) {  // it may be an archive
+    CO_ASSIGN_OR_RETURN(const auto remains, co_await StoredRemains::open(seams, url, ""));
+    found = remains->images(0);
+  } else {
+    co_return fail(log.error());
+  }
   if (found.names.empty())
-    co_return fail(ErrorCode::kNotFound, log->address() + " holds no images");
+    co_return fail(ErrorCode::kNotFound, found.directory->path() + " holds no images");
   co_return kj::mv(found);
 }
 

@@ -24,6 +24,7 @@ class StoredSource : public JournalSource {
   kj::Promise<Result<kj::Own<FrameReader>>> read_after(LogPosition after) final;
   kj::Promise<Result<bool>> refresh() final;
   Configuration configuration() const final;
+  std::optional<Error> departure() const final;
   std::optional<Error> lost() const final { return std::nullopt; }
   LocalLog* log() final { return nullptr; }
 

@@ -176,6 +176,7 @@ void DirectoryFollower::note_proofs(const FrameHeader& header, Bytes body) {
   const auto record = configuration_in(header, body);
   if (!record || header.first() < configured_at_) return;
   configured_at_ = header.first();
+  configuration_ = record->bytes;
   is_only_member_ = names_only(record->bytes, slots_.disk_id);
 }
 

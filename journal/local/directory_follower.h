@@ -47,6 +47,8 @@ class DirectoryFollower final : public JournalFollower {
 
   // As of the last look. The namespace is nil before the first.
   const SlotState& slots() const { return slots_; }
+  // The newest one in the frames that were read. Empty: they had none.
+  const std::string& configuration() const { return configuration_; }
 
  private:
   // The end of a frame, in the log and in its file.
@@ -81,6 +83,7 @@ class DirectoryFollower final : public JournalFollower {
   bool has_digest_ = true;       // false: of given_ only the txid is known
   TxId proven_;                  // as committed, by headers and by finalized segments
   TxId configured_at_;           // the newest frame with a configuration that was read
+  std::string configuration_;    // of that frame
   bool is_only_member_ = false;  // by that configuration
 
   // One pass over the files, from given_ to the end of the log.

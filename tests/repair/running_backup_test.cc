@@ -4,7 +4,7 @@
 #include <filesystem>
 #include <fstream>
 
-#include "tests/repair/store_site.h"
+#include "tests/repair/backup_site.h"
 #include "tests/support/exhaustive_stride.h"
 #include "tests/support/test_paths.h"
 
@@ -13,56 +13,6 @@ namespace {
 
 using namespace std::chrono_literals;
 using ::testing::HasSubstr;
-
-MATCHER(Works, "") {
-  if (!arg) *result_listener << arg.error().text();
-  return arg.has_value();
-}
-MATCHER_P(EndsWith, text, "") {
-  if (!arg) *result_listener << arg.error().text();
-  return !arg && arg.error().text().find(text) != std::string::npos;
-}
-
-struct BackupSite : StoreSite {
-  explicit BackupSite(const std::string& first_kind = "file", std::uint64_t seed = 1)
-      : StoreSite(first_kind, seed) {
-    start();
-    backup = new_process();
-  }
-
-  std::unique_ptr<RunningBackup> new_process(std::uint32_t images_kept = 2,
-                                             const std::string& target = kVault) {
-    const BackupPlan plan{url(), "", parse_backup_address(target).value(), 2s, images_kept};
-    return std::make_unique<RunningBackup>(seams(), plan, nullptr);
-  }
-  Result<void> round() { return world.wait(backup->round()); }
-  // The backup has the log before the journal purges it. Returns the txid of the image.
-  TxId add_image() {
-    add(30);
-    EXPECT_THAT(round(), Works());
-    checkpoint();
-    EXPECT_THAT(round(), Works());
-    return backup->status().txid;
-  }
-  Numbers restored_after_stop() {
-    stop();
-    return restored();
-  }
-  void refuse_creates_of(const std::string& prefix, ErrorCode code) {
-    vault().before = [=](const SimStoreCall& call) -> Result<void> {
-      if (call.verb != SimStoreCall::kCreate || !call.name.starts_with(prefix)) return ok();
-      return fail(code, "refused by the test");
-    };
-  }
-  // The journal is put back to an earlier copy of its directory, and goes on in another way.
-  void go_back_to(const SimDiskState& earlier) {
-    stop();
-    disk().restore(earlier);
-    start();
-  }
-
-  std::unique_ptr<RunningBackup> backup;
-};
 
 struct BackupByItself : ::testing::Test, BackupSite {};
 
@@ -218,7 +168,7 @@ TEST_F(BackupByItself, restores_all_or_says_how_far_it_can_after_the_loss_of_any
       const Printed printed = restore_from(kVault);
       if (printed.exit_status == 0) {
         EXPECT_EQ(state_at(restored_to), numbers(1, 81));
-      } else if (name != kVersionObject) {
+      } else {
         ASSERT_THAT(printed, FailsWith("--to "));
         const TxId to{std::stoull(printed.problems.substr(printed.problems.rfind(' ')))};
         const Numbers part = restored(kVault, {.to = to});

@@ -1,6 +1,8 @@
 varve_library(repair_tools
   SOURCES
     backup.cc
+    backup_reading.cc
+    backup_verify.cc
     chain_search.cc
     dropped_frames.cc
     file_swap.cc

@@ -10,6 +10,7 @@
 #include "journal/kinds/journal_folders.h"
 #include "journal/kinds/journal_kind.h"
 #include "journal/log_membership.h"
+#include "tools/repair/backup_verify.h"
 #include "tools/repair/stored_backup.h"
 
 namespace varve {
@@ -184,6 +185,8 @@ class Backup {
 }  // namespace
 
 Task<Result<void>> back_up_journal(JournalConsole& console, BackupOptions options) {
+  if (options.verify && options.directory.empty()) std::swap(options.place, options.directory);
+  if (options.verify) co_return co_await verify_backup(console, options.directory, options.place);
   Disk& disk = console.seams().disk;
   CO_ASSIGN_OR_RETURN(const JournalUrl url, co_await typed_copy(disk, options.place));
   CO_ASSIGN_OR_RETURN(const JournalUrl to, co_await typed_copy(disk, options.directory));

@@ -25,6 +25,8 @@ struct BackupOptions {
   std::chrono::milliseconds interval = Options().backup_interval;
   std::optional<std::uint32_t> images_kept;
   std::function<Result<void>(const std::string&)> metrics;  // publishes them; may be empty
+  // See backup_verify.h. Without `directory`, `place` names the backup.
+  bool verify = false;
 };
 
 Task<Result<void>> back_up_journal(JournalConsole& console, BackupOptions options);

@@ -24,7 +24,7 @@ class ChainSearch {
     for (const LogPosition& trace : all.traces)
       if (holder_of(trace) != nullptr) ends_.push_back(trace);
     if (all.small.start) ends_.push_back(*all.small.start);
-    std::ranges::stable_sort(ends_, is_later);
+    std::ranges::stable_sort(ends_, std::bind_front(&Inventory::is_later, &all));
   }
 
   std::optional<LogChain> run() {

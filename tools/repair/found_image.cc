@@ -57,6 +57,8 @@ Task<Result<FoundImage>> examine_image(Seams seams, FilePath path, LineageId id,
   found.file = path;
   found.remote = remote;
   CO_ASSIGN_OR_RETURN(auto file, co_await open_found(seams.disk, found));
+  const Result<std::uint64_t> bytes = co_await file->size();
+  found.bytes = bytes.value_or(0);
   const auto point = co_await verified_point(kj::mv(file), seams.workers);
   if (!point && !blames_the_file(point.error())) co_return fail(point.error());
   if (!point) {

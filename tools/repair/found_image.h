@@ -13,6 +13,7 @@ namespace varve {
 struct FoundImage {
   FilePath file;
   Directory* remote = nullptr;  // has the file, if that is on no disk here
+  std::uint64_t bytes = 0;
   bool own = false;
   bool other_namespace = false;
   std::optional<ImagePoint> point;  // nullopt: it is damaged, or of another journal

@@ -39,6 +39,7 @@ void add_to_runs(std::vector<FrameRun>& runs, const FrameRun& like, std::uint64_
   run.end_offset = offset + header.frame_bytes();
   run.last = header.position();
   run.wall_us_max = std::max(run.wall_us_max, header.wall_us);
+  run.has_transactions |= header.frame_kind() == FrameKind::kData;
   run.committed = std::max(run.committed, TxId{header.committed});
 
   if (header.frame_kind() == FrameKind::kConfiguration)
@@ -62,9 +63,9 @@ std::string control_record(const Frame& frame) {
 
 Task<Result<std::vector<FramePtr>>> RunReader::next() {
   std::vector<FramePtr> frames;
-  if (run_.quorum != nullptr) {
+  if (run_.remote) {
     if (remote_.get() == nullptr) {
-      CO_ASSIGN_OR_RETURN(remote_, co_await run_.quorum->read_after(at_));
+      CO_ASSIGN_OR_RETURN(remote_, co_await run_.remote(at_));
     }
     CO_ASSIGN_OR_RETURN(const auto views, co_await remote_->next());
     for (const FrameView& view : views) frames.push_back(aligned_frame(view));

@@ -2,6 +2,7 @@
 // recovery keeps runs in memory, and reads their frames again when it needs them.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
@@ -15,8 +16,6 @@
 
 namespace varve {
 
-class JournalSource;
-
 inline bool same_frame(const LogPosition& a, const LogPosition& b) {
   return a.txid == b.txid && a.digest == b.digest;
 }
@@ -26,10 +25,11 @@ inline bool is_later(const LogPosition& a, const LogPosition& b) {
 }
 
 struct FrameRun {
-  FilePath file;                    // with `quorum`: only the folder is set, to its address
-  JournalSource* quorum = nullptr;  // outlives the run
-  bool own = false;                 // of the copy that is recovered
-  bool whole_file = false;          // the file has no damage
+  FilePath file;  // with `remote`: only the folder is set, to its address
+  // Reads the frames behind a position, when they are in no file here.
+  std::function<kj::Promise<Result<kj::Own<FrameReader>>>(LogPosition)> remote;
+  bool own = false;         // of the copy that is recovered
+  bool whole_file = false;  // the file has no damage
   std::uint64_t offset = 0;
   std::uint64_t end_offset = 0;
 
@@ -37,6 +37,7 @@ struct FrameRun {
   LogPosition last;
   Epoch first_epoch;
   std::uint64_t wall_us_max = 0;
+  bool has_transactions = false;         // of the program
   TxId committed;                        // the highest that a header says
   std::optional<Configuration> opening;  // of its first frame, if that opens a segment
   std::vector<LogPosition> stops;        // inner frames that an image or another run refers to

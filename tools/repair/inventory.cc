@@ -170,7 +170,7 @@ class Stocktaking {
     CO_TRY(admit(address, {source.namespace_id(), source.lineage()}));
     FrameRun like;
     like.file.folder = address;
-    like.quorum = &source;
+    like.remote = std::bind_front(&JournalSource::read_after, &source);
     like.before = source.start().position;
     SegmentRemains found;
     std::uint64_t offset = 0;

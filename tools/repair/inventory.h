@@ -32,6 +32,13 @@ struct Inventory {
   TxId named;
   std::set<TxId> idle;
   bool open_end = false;
+  bool end_is_named = false;  // `named` tells where the log ended, in the place of a mark
+  // All frames are committed. So the txid alone says which of two is the later one.
+  bool committed_only = false;
+
+  bool is_later(const LogPosition& a, const LogPosition& b) const {
+    return committed_only ? a.txid > b.txid : varve::is_later(a, b);
+  }
 
   // nullptr: they are lost, or the journal is a shared one.
   const SlotState* slots() const {

@@ -148,12 +148,13 @@ void add_backup(CLI::App& app, Command& chosen) {
                   "a journal's directory, or the address of a journal of any kind")
       ->required()
       ->type_name("");
-  command
-      .add_option("DIR", line.options.directory,
-                  "a new or empty directory, a place in a store (zk://, s3://, hdfs://), or an "
-                  "earlier backup")
-      ->required()
-      ->type_name("");
+  CLI::Option* directory =
+      command
+          .add_option("DIR", line.options.directory,
+                      "a new or empty directory, a place in a store (zk://, s3://, hdfs://), or an "
+                      "earlier backup")
+          ->required()
+          ->type_name("");
   add_image_folder(command, line.options.images,
                    "the journal's images, if they are not on its nodes or in \"images\" beside it");
   BackupOptions& options = line.options;
@@ -168,13 +169,14 @@ void add_backup(CLI::App& app, Command& chosen) {
       ->check(CLI::Range(1, 86'400))
       ->needs(follow)
       ->type_name("SECONDS");
-  command
-      .add_option_function<unsigned>(
-          "--images-kept", [&options](unsigned count) { options.images_kept = count; },
-          "keep this many images, and the log behind the oldest; with --follow or a store the "
-          "default is 24")
-      ->check(CLI::Range(1, 10'000))
-      ->type_name("N");
+  CLI::Option* images_kept =
+      command
+          .add_option_function<unsigned>(
+              "--images-kept", [&options](unsigned count) { options.images_kept = count; },
+              "keep this many images, and the log behind the oldest; with --follow or a store the "
+              "default is 24")
+          ->check(CLI::Range(1, 10'000))
+          ->type_name("N");
   command
       .add_option_function<std::string>(
           "--metrics",
@@ -184,10 +186,18 @@ void add_backup(CLI::App& app, Command& chosen) {
           "keep the backup's age in this file, in the text format of Prometheus")
       ->needs(follow)
       ->type_name("FILE");
+  const auto verify = [&options, directory] {
+    options.verify = true;
+    directory->required(false);
+  };
+  command
+      .add_flag_callback("--verify", verify,
+                         "copy nothing: rehearse a restore of DIR, and print the spans of time "
+                         "that it can reach; PLACE may be left out")
+      ->excludes(follow, images_kept);
   add_tls_options(command, line.console);
 }
 
-// After a failed move the directory stays, because the move goes on from there.
 Task<Result<void>> restore_with_scratch(JournalConsole& console, RestoreOptions options) {
   std::string scratch;
   std::error_code failed;
@@ -198,8 +208,7 @@ Task<Result<void>> restore_with_scratch(JournalConsole& console, RestoreOptions 
     return scratch = path;
   };
   const Result<void> done = co_await restore_journal(console, options);
-  if (!scratch.empty() && (done || !std::filesystem::exists(scratch + "/journal/VERSION", failed)))
-    std::filesystem::remove_all(scratch, failed);
+  if (!scratch.empty()) std::filesystem::remove_all(scratch, failed);
   co_return done;
 }
 
@@ -208,7 +217,9 @@ void add_restore(CLI::App& app, Command& chosen) {
       *app.add_subcommand("restore", "Make a journal of a new namespace from a backup");
   auto& line = run_when_chosen(command, chosen, restore_with_scratch);
   RestoreOptions& options = line.options;
-  command.add_option("DIR", options.backup, "the backup: a directory, or a place in a store")
+  command
+      .add_option("DIR", options.backup,
+                  "the backup: a directory, or a place in a store; or the archive of a journal")
       ->required()
       ->type_name("");
   command
@@ -230,6 +241,8 @@ void add_restore(CLI::App& app, Command& chosen) {
                   "end with the last frame that has no txid above this one, or with the state at a "
                   "time such as 2026-03-01T08:00:30 (UTC)")
       ->type_name("TXID|TIME");
+  command.add_option("--archived", options.archived, "which journal, if the archive has several")
+      ->type_name("ID");
   add_tls_options(command, line.console);
 }
 

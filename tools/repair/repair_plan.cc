@@ -2,8 +2,10 @@
 
 #include <fmt/format.h>
 #include <algorithm>
+#include <array>
 #include <set>
 
+#include "base/digest.h"
 #include "base/result.h"
 #include "editlog/format/segment_names.h"
 #include "editlog/verify/recovery_record.h"
@@ -29,15 +31,16 @@ std::optional<TxId> loss_behind(const Inventory& all, const LogPosition& end, bo
   std::optional<TxId> upto;
   const auto note = [&](TxId txid) { upto = std::max(upto.value_or(end.txid.next()), txid); };
   for (const LogPosition& trace : all.traces)
-    if (is_later(trace, end)) note(trace.txid);
+    if (all.is_later(trace, end)) note(trace.txid);
   for (const FrameRun& run : all.runs)
-    if ((run.own || !own_only) && is_later(run.last, end)) note(run.last.txid);
+    if ((run.own || !own_only) && all.is_later(run.last, end)) note(run.last.txid);
   if (all.named > end.txid) note(all.named);
   return upto;
 }
 
 // Without a mark and without the segment in progress, nothing tells where the log ended.
 bool end_is_unknown(const Inventory& all) {
+  if (all.end_is_named) return false;
   if (all.slots() != nullptr) return all.slots()->tail_unknown;
   return all.small.marks.empty() && std::ranges::none_of(all.runs, [](const FrameRun& run) {
            return run.own && !is_finalized(run);
@@ -84,24 +87,25 @@ Result<RepairPlan> plan_chain(const Inventory& all, const ChainRules& rules) {
   return plan;
 }
 
-void take_epoch(RepairPlan& plan, Random& random) {
+void take_epoch(RepairPlan& plan, Uuid writer) {
   plan.takes_epoch = true;
   do {
     ++plan.slots.promised.value;
   } while (std::ranges::count(plan.target.logs, plan.target.log_of(plan.slots.promised)) > 0);
-  plan.slots.promised_to = random.uuid();
+  plan.slots.promised_to = writer;
 }
 
-void found_anew(RepairPlan& plan, LineageId id, std::string address, Random& random) {
+// `disk` names the first writer too.
+void found_anew(RepairPlan& plan, LineageId id, std::string address, Uuid disk) {
   SlotState& slots = plan.slots;
   slots.namespace_id = id.namespace_id;
   slots.lineage = id.lineage;
-  slots.disk_id = plan.target.shared ? id.namespace_id : random.uuid();
+  slots.disk_id = plan.target.shared ? id.namespace_id : disk;
   plan.founder = Member{slots.disk_id, std::move(address), MemberRole::kVoter};
   slots.start.configuration = plan.adapted(slots.start.configuration);
   slots.start.position.digest =
       digest_of_new_start(id.namespace_id, id.lineage, slots.start.configuration);
-  take_epoch(plan, random);
+  take_epoch(plan, disk);
 }
 
 // A node keeps its promise. When it may have lost a frame that it acknowledged, its answers do not
@@ -193,6 +197,54 @@ void choose_files(const Inventory& all, RepairPlan& plan) {
   }
 }
 
+// With the header and the footer of each segment, also of the two that a restore and a move add.
+std::uint64_t bytes_of_log(const LogChain& chain) {
+  std::uint64_t bytes = (chain.pieces.size() + 2) * 2 * kPageBytes;
+  for (const ChainPiece& piece : chain.pieces) bytes += piece.run->end_offset - piece.run->offset;
+  return bytes;
+}
+
+// False: the state needs the oldest segment, or there is none.
+bool drop_oldest_segment(LogChain& chain, TxId image) {
+  if (chain.pieces.empty()) return false;
+  const auto next = std::find_if(chain.pieces.begin() + 1, chain.pieces.end(),
+                                 [](const ChainPiece& piece) { return piece.run->opening; });
+  if (std::prev(next)->last.txid > image) return false;
+  chain.start = std::prev(next)->last;
+  chain.pieces.erase(chain.pieces.begin(), next);
+  return true;
+}
+
+// Log that the state does not need may take a quarter of a budget. The journal needs the rest.
+Result<void> fit_into(const Vacancy& place, const Inventory& all, RepairPlan& plan) {
+  const FoundImage* image = newest_image_on(all, plan.chain);
+  const std::uint64_t budget = place.budget_bytes > 0 ? place.budget_bytes : UINT64_MAX;
+  const std::uint64_t for_images = image == nullptr ? 0 : 2 * image->bytes;
+  const TxId begun = place.unfinished ? place.unfinished->start.position.txid : TxId();
+  const auto is_too_long = [&] {
+    const std::uint64_t bytes = bytes_of_log(plan.chain);
+    return bytes + for_images > budget || (!place.unfinished && bytes > budget / 4);
+  };
+  while (image != nullptr && (plan.chain.start.txid < begun || is_too_long()))
+    if (!drop_oldest_segment(plan.chain, image->point->position.txid)) break;
+  plan.slots.start = {plan.chain.start, configuration_at_start(all, plan.chain)};
+  const std::uint64_t needed = bytes_of_log(plan.chain) + for_images;
+  if (needed <= budget) return ok();
+  return fail(ErrorCode::kNoSpace,
+              fmt::format("the state of txid {} needs {} bytes, and the store takes {}: name a "
+                          "place with archive=, or an earlier state with --to",
+                          plan.chain.end.txid.value, needed, budget));
+}
+
+// By this disk a later run knows what the same restore has left.
+Uuid disk_of_restore(Uuid namespace_id, LineageId from, std::optional<TxId> to) {
+  const std::array<std::uint64_t, 6> key = {
+      namespace_id.low,       namespace_id.high, from.namespace_id.low,
+      from.namespace_id.high, from.lineage,      to.value_or(TxId{UINT64_MAX}).value};
+  const Digest digest = digest_of(bytes_of(key));
+  return {digest.low, digest.high};
+}
+
 }  // namespace
 
 Configuration RepairPlan::adapted(Configuration configuration) const {
@@ -244,17 +296,17 @@ Result<RepairPlan> plan_recovery(const Inventory& all, const RecoveryChoices& ch
     ASSIGN_OR_RETURN(std::string address,
                      home ? Result<std::string>() : address_of_survivor(all, choices));
     if (!home) plan->target.images = all.folders.home + "/images";
-    found_anew(*plan, {all.id.namespace_id, all.id.lineage + 1}, std::move(address), random);
+    found_anew(*plan, {all.id.namespace_id, all.id.lineage + 1}, std::move(address), random.uuid());
   } else {
     plan->slots.disk_id = all.facts.newest.members.front().disk;
-    if (all.folders.shared) take_epoch(*plan, random);
+    if (all.folders.shared) take_epoch(*plan, random.uuid());
   }
   choose_files(all, *plan);
   return plan;
 }
 
-Result<RepairPlan> plan_restore(const Inventory& all, JournalFolders target, std::optional<TxId> to,
-                                Random& random) {
+Result<RepairPlan> plan_restore(const Inventory& all, const RestoreTarget& target,
+                                std::optional<TxId> to, Random& random) {
   ASSIGN_OR_RETURN(RepairPlan plan, plan_chain(all, {.end_max = to.value_or(TxId{UINT64_MAX})}));
   const TxId end = plan.chain.end.txid;
   // With `to` the log may end earlier only because a frame is restored whole or not at all.
@@ -272,8 +324,16 @@ Result<RepairPlan> plan_restore(const Inventory& all, JournalFolders target, std
                             "it: restore that state with --to {1}",
                             all.folders.home, end.value));
   plan.lost_upto.reset();
-  plan.target = std::move(target);
-  found_anew(plan, {random.uuid(), 0}, "", random);
+  plan.target = target.folders;
+  plan.repeatable = target.beyond.has_value();
+  const Vacancy place = target.beyond.value_or(Vacancy());
+  if (target.beyond) TRY(fit_into(place, all, plan));
+  const Uuid namespace_id = place.unfinished ? place.unfinished->namespace_id : random.uuid();
+  found_anew(plan, {namespace_id, 0}, "", disk_of_restore(namespace_id, all.id, to));
+  if (place.unfinished && !same_frame(place.unfinished->start.position, plan.slots.start.position))
+    return fail(ErrorCode::kExists,
+                "the new place holds a part of another move or restore: finish that one, empty "
+                "the place, or name another one");
   if (const FoundImage* image = newest_image_on(all, plan.chain)) plan.images.push_back(image);
   return plan;
 }

@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "journal/kinds/journal_kind.h"
 #include "tools/repair/chain_search.h"
 
 namespace varve {
@@ -23,6 +24,8 @@ struct RepairPlan {
   // The log ends with an EpochStart of slots.promised.
   bool takes_epoch = false;
   bool one_of_several = false;
+  // Another run writes the same frames, so it can finish a move that this run has begun.
+  bool repeatable = false;
   TxId committed;  // segments up to here are finalized
 
   std::set<const FrameRun*> kept;         // their files stay as they are
@@ -47,8 +50,13 @@ struct RecoveryChoices {
 Result<RepairPlan> plan_recovery(const Inventory& all, const RecoveryChoices& choices,
                                  Random& random);
 
+struct RestoreTarget {
+  JournalFolders folders;
+  std::optional<Vacancy> beyond;  // the journal moves on from the folders, to nodes or a store
+};
+
 // Without `to` it refuses a backup that has lost transactions, or may have.
-Result<RepairPlan> plan_restore(const Inventory& all, JournalFolders target, std::optional<TxId> to,
-                                Random& random);
+Result<RepairPlan> plan_restore(const Inventory& all, const RestoreTarget& target,
+                                std::optional<TxId> to, Random& random);
 
 }  // namespace varve

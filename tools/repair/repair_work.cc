@@ -18,6 +18,12 @@
 namespace varve {
 namespace {
 
+// Of the frames that begin the new epoch.
+std::uint64_t time_of_new_epoch(const RepairPlan& plan, Clock& clock) {
+  if (!plan.repeatable) return clock.wall_us();
+  return plan.chain.pieces.empty() ? 0 : plan.chain.pieces.back().run->wall_us_max;
+}
+
 class RepairWork {
  public:
   RepairWork(JournalConsole& console, const Inventory& all, const RepairPlan& plan)
@@ -28,11 +34,12 @@ class RepairWork {
         log_folder_(plan.target.shared ? plan.target.log_of(plan.slots.promised)
                                        : plan.target.home),
         swap_(seams_.disk, plan.target, plan.number),
-        rewrite_(all.facts, plan, seams_.clock.wall_us()) {}
+        rewrite_(all.facts, plan, time_of_new_epoch(plan, seams_.clock)) {}
 
   Task<Result<void>> run(const RecoveryRecord& record) {
     for (const ChainPiece& piece : plan_.chain.pieces) CO_TRY(co_await write_piece(piece));
-    if (plan_.takes_epoch) CO_TRY(co_await write_frames(rewrite_.begin_epoch(record.by)));
+    const std::string host = plan_.repeatable ? "" : record.by;
+    if (plan_.takes_epoch) CO_TRY(co_await write_frames(rewrite_.begin_epoch(host)));
     CO_TRY(co_await close_segment(Newest::kYes));
     for (const FoundImage* image : plan_.images) CO_TRY(co_await write_image(*image));
     if (plan_.lost_upto) CO_TRY(co_await write_dropped());

@@ -4,13 +4,12 @@
 #include <algorithm>
 
 #include "base/result.h"
-#include "base/text/wall_time.h"
 #include "editlog/format/sealed_text.h"
 #include "editlog/verify/recovery_record.h"
 #include "journal/kinds/journal_kind.h"
+#include "tools/repair/backup_reading.h"
 #include "tools/repair/file_swap.h"
 #include "tools/repair/repair_work.h"
-#include "tools/repair/stored_backup.h"
 
 namespace varve {
 namespace {
@@ -52,70 +51,17 @@ Task<Result<void>> finish_interrupted(Disk& disk, std::string home,
                              home));
 }
 
-// The last transaction before the first frame that was written later. nullopt: none was.
-Task<Result<std::optional<TxId>>> txid_at_time(Disk& disk, const Inventory& all,
-                                               std::uint64_t wall_us) {
-  const FrameRun* later = nullptr;
-  for (const FrameRun& run : all.runs) {
-    if (run.wall_us_max > wall_us && (later == nullptr || run.before.txid < later->before.txid))
-      later = &run;
-  }
-  if (later == nullptr) co_return std::optional<TxId>();
-  for (RunReader reader(disk, *later, later->last);;) {
-    CO_ASSIGN_OR_RETURN(const auto frames, co_await reader.next());
-    for (const FramePtr& frame : frames) {
-      const FrameHeader& header = frame->header();
-      if (header.wall_us <= wall_us) continue;
-      const TxId before = header.first().previous();
-      const auto has_it = [before](const FrameRun& run) {
-        return run.before.txid < before && before <= run.last.txid;
-      };
-      if (std::ranges::any_of(all.runs, has_it)) co_return std::optional(before);
-      co_return fail(ErrorCode::kNotFound,
-                     fmt::format("{} has no log of {}; the next transaction is txid {} of {}",
-                                 all.folders.home, to_utc(wall_us), header.first_txid,
-                                 to_utc(header.wall_us)));
-    }
-  }
-}
-
-// Also turns options.to_wall_us into options.to.
-Task<Result<Inventory>> read_backup(JournalConsole& console, JournalUrl url,
-                                    RestoreOptions& options) {
+Task<Result<void>> restore_into(JournalConsole& console, const RestoreOptions& options,
+                                JournalUrl from, const RestoreTarget& place) {
   Disk& disk = console.seams().disk;
-  const bool has_files = kind_of(url).traits().has_files;
-  Inventory all;
-  if (has_files) {
-    CO_ASSIGN_OR_RETURN(const auto folders, co_await find_folders(disk, url, ""));
-    const std::vector<std::string> no_others;
-    CO_ASSIGN_OR_RETURN(all, co_await take_inventory(console, folders, no_others));
-  } else {
-    CO_TRY(co_await add_stored_log(console, url, all));
-  }
-  if (options.to_wall_us) {
-    CO_ASSIGN_OR_RETURN(options.to, co_await txid_at_time(disk, all, *options.to_wall_us));
-    if (!options.to) console.note("the backup has no transaction after that time");
-  }
-  if (!has_files)
-    CO_TRY(co_await add_stored_image(console, url, options.to.value_or(TxId{UINT64_MAX}), all));
-  if (!has_files || options.to)
-    CO_TRY(co_await find_stops(console, all, options.to.value_or(TxId())));
-  co_return std::move(all);
-}
-
-Task<Result<void>> restore_into(JournalConsole& console, RestoreOptions options, JournalUrl from,
-                                const JournalFolders& target) {
-  Disk& disk = console.seams().disk;
+  const JournalFolders& target = place.folders;
   CO_ASSIGN_OR_RETURN(const auto steps, co_await unfinished_swap(disk, target));
   if (steps.empty()) CO_TRY(co_await check_unused(disk, target));
-  CO_ASSIGN_OR_RETURN(const Inventory all, co_await read_backup(console, from, options));
+  BackupReading wanted{options.to, options.to_wall_us, options.archived};
+  CO_ASSIGN_OR_RETURN(const Inventory all, co_await read_backup(console, from, wanted));
   const JournalFolders& backup = all.folders;
-  for (const LocatedFinding& finding : all.damage)
-    console.note(finding.line(backup.home + "/" + finding.file));
-  for (const FoundImage& image : all.images)
-    if (!image.defect.empty()) console.note(image.defect);
   CO_ASSIGN_OR_RETURN(const RepairPlan plan,
-                      plan_restore(all, target, options.to, console.seams().random));
+                      plan_restore(all, place, wanted.to, console.seams().random));
   const std::vector<std::string> lines(
       1, fmt::format("restored the state of txid {} from {} (namespace {}, lineage {})",
                      plan.chain.end.txid.value, backup.home, to_hex(all.id.namespace_id),
@@ -127,18 +73,25 @@ Task<Result<void>> restore_into(JournalConsole& console, RestoreOptions options,
   }
   CO_TRY(co_await carry_out(console, all, plan, options.by, lines));
   console.step(lines.front());
-  console.step(fmt::format("{} is a new journal of namespace {}, with its images in {}",
-                           target.home, to_hex(plan.slots.namespace_id), target.images));
+  if (place.beyond)
+    console.step(fmt::format("moving its log behind txid {} to {}, as namespace {}",
+                             plan.chain.start.txid.value, options.place,
+                             to_hex(plan.slots.namespace_id)));
+  else
+    console.step(fmt::format("{} is a new journal of namespace {}, with its images in {}",
+                             target.home, to_hex(plan.slots.namespace_id), target.images));
   co_return ok();
 }
 
 Task<Result<void>> restore_into_directory(JournalConsole& console, const RestoreOptions& options,
-                                          JournalUrl from, JournalUrl to) {
+                                          JournalUrl from, JournalUrl to,
+                                          std::optional<Vacancy> beyond) {
   Disk& disk = console.seams().disk;
   if (kind_of(from).traits().has_files) CO_TRY(co_await find_folders(disk, from, ""));
   CO_ASSIGN_OR_RETURN(auto home, co_await disk.create_directory(to.path));
   CO_ASSIGN_OR_RETURN(const auto lock, co_await home->lock());
-  CO_ASSIGN_OR_RETURN(const auto target, co_await find_folders(disk, to, options.images));
+  RestoreTarget target{.beyond = std::move(beyond)};
+  CO_ASSIGN_OR_RETURN(target.folders, co_await find_folders(disk, to, options.images));
   co_return co_await restore_into(console, options, from, target);
 }
 
@@ -151,19 +104,21 @@ Task<Result<void>> restore_journal(JournalConsole& console, RestoreOptions optio
     co_return fail(ErrorCode::kInvalidArgument,
                    options.backup + " is not a directory, nor a store");
   if (kind_of(to).traits().has_files)
-    co_return co_await restore_into_directory(console, options, from, to);
+    co_return co_await restore_into_directory(console, options, from, to, std::nullopt);
 
+  CO_ASSIGN_OR_RETURN(const Vacancy vacancy,
+                      co_await kind_of(to).look_at_target(console.seams(), to));
   CO_ASSIGN_OR_RETURN(const std::string scratch, options.scratch());
   CO_ASSIGN_OR_RETURN(const JournalUrl between, typed_journal(scratch + "/journal"));
-  CO_TRY(co_await restore_into_directory(console, options, from, between));
-  console.step(
-      fmt::format("moving it; after a failure go on with: varve journal format --from {} '{}'",
-                  between.path, options.place));
+  CO_TRY(co_await restore_into_directory(console, options, from, between, vacancy));
   TransferOptions transfer;
   transfer.log = {.segment_bytes = 256u << 10, .disk_reserve_bytes = 0};
   transfer.images = options.images;
   transfer.writer_name = "varve restore";
-  CO_TRY(co_await move_journal(console.seams(), between, to, transfer, console));
+  const auto moved = co_await move_journal(console.seams(), between, to, transfer, console);
+  if (!moved)
+    co_return fail(
+        moved.error().within("the restore is not finished, and the same command goes on with it"));
   console.step(options.place + " is the new journal");
   co_return ok();
 }

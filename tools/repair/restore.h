@@ -20,6 +20,7 @@ struct RestoreOptions {
   std::optional<std::uint64_t> to_wall_us;  // instead of `to`
   // Gives an empty directory, through which a journal goes to nodes or to a store.
   std::function<Result<std::string>()> scratch;
+  std::string archived;  // which of the journals of an archive, by the id of its store
 };
 
 Task<Result<void>> restore_journal(JournalConsole& console, RestoreOptions options);

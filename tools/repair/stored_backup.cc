@@ -6,10 +6,9 @@
 #include <utility>
 
 #include "base/result.h"
-#include "fsimage/image_names.h"
+#include "journal/kinds/journal_folders.h"
+#include "journal/kinds/journal_kind.h"
 #include "journal/kinds/running_backup.h"
-#include "journal/kinds/stored_view.h"
-#include "journal/stored/stored_reader.h"
 #include "pages/prometheus_writer.h"
 
 namespace varve {
@@ -60,24 +59,6 @@ Task<Result<void>> make_rounds(RunningBackup& backup, bool follow) {
   co_return ok();
 }
 
-// A store that does not answer has lost nothing.
-bool is_loss(const Error& error) {
-  return blames_the_file(error) && error.code() != ErrorCode::kIo;
-}
-
-Task<Result<void>> add_stored_segment(StoredLog& log, SegmentInfo segment, const FrameRun& like,
-                                      Inventory& all) {
-  kj::Own<FrameReader> reader = read_stored(log, segment.name.first.previous(), segment.last);
-  for (std::uint64_t offset = 0;;) {
-    CO_ASSIGN_OR_RETURN(const std::vector<FrameView> views, co_await reader->next());
-    if (views.empty()) co_return ok();
-    for (const FrameView& view : views) {
-      add_to_runs(all.runs, like, offset, *aligned_frame(view), all.facts);
-      offset += view.bytes().size();
-    }
-  }
-}
-
 }  // namespace
 
 Task<Result<void>> back_up_to_store(JournalConsole& console, JournalUrl journal, JournalUrl to,
@@ -100,63 +81,6 @@ Task<Result<void>> back_up_to_store(JournalConsole& console, JournalUrl journal,
   kj::Promise<Result<void>> work = make_rounds(backup, options.follow);
   if (options.metrics) work = work.exclusiveJoin(keep_metrics(console, backup, options));
   co_return co_await kj::mv(work);
-}
-
-Task<Result<void>> add_stored_log(JournalConsole& console, JournalUrl url, Inventory& all) {
-  StoredPlace place = place_to_view(url);
-  // The note comes first, because the backup may grow meanwhile.
-  place.reading = StoredPlace::Reading::kNoLog;
-  CO_ASSIGN_OR_RETURN(auto log, co_await open_to_view(console.seams(), place));
-  CO_ASSIGN_OR_RETURN(const auto note, co_await read_backup_note(log->objects()));
-  CO_ASSIGN_OR_RETURN(const StoreNames tail, co_await log->objects().list(kTailFolder));
-  place.reading = StoredPlace::Reading::kUpToDamage;
-  CO_ASSIGN_OR_RETURN(log, co_await open_to_view(console.seams(), place));
-  const auto source = shared_from(kj::heap<StoredSource>(log));
-  all.connections.push_back(source);
-  all.folders.home = log->address();
-  all.folders.images = log->objects().where(kStoredImagesFolder);
-  all.id = lineage_of(log->version());
-  all.small.start = log->start().position;
-  all.small.marks.push_back(log->end());
-  all.facts.note(source->configuration());
-  // B7
-  all.named = std::max(log->end().txid, note ? note->txid : TxId());
-  for (const std::string& name : tail) {
-    const TxId first{parse_stored_number(name).value_or(0)};
-    if (first > log->tip().txid) all.named = std::max(all.named, first);
-  }
-
-  FrameRun like;
-  like.file.folder = log->address();
-  like.quorum = source.get();
-  const std::vector<SegmentInfo> segments = log->segments();
-  for (const SegmentInfo& segment : segments) {
-    const Result<void> read = co_await add_stored_segment(*log, segment, like, all);
-    if (!read && !is_loss(read.error())) co_return read;
-    if (!read) console.note(read.error().text());
-    console.reached(segment.last, log->end().txid);
-  }
-  co_return ok();
-}
-
-Task<Result<void>> add_stored_image(JournalConsole& console, JournalUrl url, TxId most,
-                                    Inventory& all) {
-  Result<FoundFiles> found = co_await kind_of(url).find_images(console.seams(), url);
-  if (!found && found.error().code() == ErrorCode::kNotFound) co_return ok();
-  if (!found) co_return fail(found.error());
-  const std::shared_ptr<Directory> folder = shared_from(kj::mv(found->directory));
-  all.connections.push_back(folder);
-  std::ranges::reverse(found->names);
-  for (const std::string& name : found->names) {
-    if (parse_image_name(name) > most) continue;
-    const FilePath path{all.folders.images, name};
-    console.progress("reading " + path.text());
-    const auto image = co_await examine_image(console.seams(), path, all.id, folder.get());
-    if (!image && !is_loss(image.error())) co_return fail(image.error());
-    all.images.push_back(image ? *image : FoundImage{.defect = image.error().text()});
-    if (all.images.back().defect.empty()) break;
-  }
-  co_return ok();
 }
 
 }  // namespace varve
