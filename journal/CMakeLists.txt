@@ -157,7 +157,10 @@ varve_library(journal
     kinds/stored_kind.cc
     quorum/election_aids.cc
     quorum/node_probe.cc
+    kinds/backup_audit.cc
+    kinds/backup_mend.cc
     kinds/backup_note.cc
+    kinds/backup_retention.cc
     kinds/history_copy.cc
     quorum/level_raise.cc
     wire/program_rules.cc

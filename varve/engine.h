@@ -13,6 +13,7 @@
 #include <functional>
 #include <future>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "varve/error.h"
@@ -99,7 +100,8 @@ struct Options {
   // The lease of a journal that this process makes on a store. 0: the usual one of that store.
   std::chrono::milliseconds store_lease{0};
   StoreOpener stores;  // the program's own stores; may be empty
-  // The backup keeps this many images, and the log behind the oldest of them.
+  // The backup keeps at least this many images, and the log behind the oldest of them. The backup
+  // stores its rule, and only another value than 24 changes that.
   std::uint32_t backup_images_kept = 24;  // 1 .. 10,000
 
   // For a quorum of two nodes: the store that decides which copy goes on when the other is away.
@@ -119,6 +121,10 @@ struct Options {
   // A start makes the journal when there is none at the address, and image_directory has never been
   // used with one. False: it fails with kNotFound, and `varve journal format` makes the journal.
   bool create_if_missing = true;
+
+  // The backup keeps all that a restore of any moment of this time needs. Not set: as the backup
+  // has stored it; a new backup has seven days, or none when backup_images_kept is changed.
+  std::optional<std::chrono::seconds> backup_history;  // 0 .. 100 years
 };
 
 // A transaction that is durable and applied.
@@ -195,7 +201,8 @@ struct Status {
     std::string arbiter_problem;  // empty without an arbiter, and while it has no problem
   } copies;
 
-  // After this silence the active replica is taken for dead. 0: there is no lease, or it is unknown.
+  // After this silence the active replica is taken for dead. 0: there is no lease, or it is
+  // unknown.
   std::chrono::milliseconds lease{0};
 
   // See StateMachine::versions().

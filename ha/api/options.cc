@@ -9,6 +9,7 @@
 #include "base/result.h"
 #include "ha/leader.h"
 #include "journal/journal_url.h"
+#include "journal/kinds/backup_note.h"
 #include "journal/kinds/journal_folders.h"
 #include "journal/lease_setting.h"
 #include "journal/quorum/arbiter.h"
@@ -80,6 +81,9 @@ Result<void> check_options(const Options& o) {
                static_cast<std::uint64_t>(std::max<std::int64_t>(0, o.quorum_patience.count())),
                100, 3'600'000));
   TRY(in_range("backup_images_kept", o.backup_images_kept, 1, 10'000));
+  if (const std::optional<std::chrono::seconds> history = o.backup_history)
+    TRY(in_range("backup_history", static_cast<std::uint64_t>(history->count()), 0,
+                 kBackupHistoryMax.count()));
   TRY(not_negative("backup_interval", o.backup_interval));
   TRY(in_range("backup_interval", static_cast<std::uint64_t>(o.backup_interval.count()), 10,
                86'400'000));

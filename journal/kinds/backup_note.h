@@ -1,19 +1,35 @@
-// The object BACKUP of a backup in a store (docs/repair.md).
+// The object BACKUP of a backup in a store (docs/internals/backup-protocol.md).
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <optional>
+#include <string>
+#include <string_view>
 
 #include "journal/stored/stored_objects.h"
 
 namespace varve {
 
 inline constexpr const char* kBackupNoteObject = "BACKUP";
+inline constexpr const char* kRetentionFolder = "retention";
+inline constexpr std::chrono::seconds kBackupHistoryMax = std::chrono::days(36'500);
+
+// A backup keeps at least this many images, and all that a restore of any moment of `history`
+// needs.
+struct BackupRule {
+  std::uint32_t images_kept = 1;
+  std::chrono::seconds history{0};
+  bool operator==(const BackupRule&) const = default;
+};
+std::string rule_lines(const BackupRule& rule);
+std::optional<BackupRule> take_rule_lines(std::string_view& lines);
 
 // What the last round has left in the backup: at this time the journal had no more than `txid`.
 struct BackupNote {
   TxId txid;
   std::uint64_t wall_us = 0;
+  std::optional<BackupRule> rule;  // a copy, for when the stored rule is lost
 };
 
 // nullopt: there is none, or it is torn.

@@ -1,6 +1,7 @@
 #include "journal/kinds/kind_status.h"
 
 #include "base/result.h"
+#include "journal/kinds/backup_retention.h"
 #include "journal/kinds/stored_view.h"
 #include "journal/shared/shared_reader.h"
 #include "journal/stored/stored_writer.h"
@@ -75,6 +76,7 @@ Task<Result<StoredStatus>> survey_store(Seams seams, JournalUrl url) {
   CO_ASSIGN_OR_RETURN(status.images, co_await log->images().list());
   if (status.version.backup) {
     CO_ASSIGN_OR_RETURN(status.note, co_await read_backup_note(log->objects()));
+    CO_ASSIGN_OR_RETURN(status.rule, co_await read_backup_rule(log->objects()));
     status.objection = Error(ErrorCode::kRefused, "it is a backup");
   } else if (const Result<void> home = check_stored_home(*log); !home) {
     status.objection = home.error();

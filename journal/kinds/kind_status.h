@@ -40,6 +40,7 @@ struct StoredStatus {
   std::size_t reigns = 0;
   std::vector<StoredImage> images;
   std::optional<BackupNote> note;
+  std::optional<BackupRule> rule;
   std::optional<Error> objection;
 };
 

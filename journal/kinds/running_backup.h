@@ -1,5 +1,5 @@
 // Keeps a backup of a journal of any kind in a store, round after round. It reads the journal as a
-// viewer does, so no commit waits for it. Its rules, B1 to B7, are in
+// viewer does, so no commit waits for it. Its rules, B1 to B11, are in
 // docs/internals/backup-protocol.md.
 //
 // Threads: the event loop's. One round at a time, which may be dropped at any step. Several
@@ -13,7 +13,8 @@
 #include <string>
 
 #include "journal/admin/journal_source.h"
-#include "journal/kinds/backup_note.h"
+#include "journal/kinds/backup_audit.h"
+#include "journal/kinds/backup_retention.h"
 #include "journal/kinds/stored_intake.h"
 
 namespace varve {
@@ -23,7 +24,10 @@ struct BackupPlan {
   std::string images;  // a folder with images beside those that the journal keeps; may be empty
   JournalUrl target;   // from parse_backup_address()
   std::chrono::nanoseconds interval{0};
+  // These change the rule that the backup has stored. 0 and nullopt leave it as it is.
   std::uint32_t images_kept = 1;
+  std::optional<std::chrono::seconds> history;
+  WorkWatcher* watcher = nullptr;  // hears how far a copy has come
 };
 
 // Takes the address of a store, an absolute path, or file:///PATH. Errors: kInvalidArgument.
@@ -42,8 +46,8 @@ class RunningBackup {
   RunningBackup(Seams seams, BackupPlan plan, std::function<void(const BackupState&)> changed);
   ~RunningBackup() noexcept {}  // NOLINT(modernize-use-equals-default): its members may throw
 
-  // Adds what is new, and removes what is too old. kExists: the target is no backup of this
-  // journal.
+  // Adds what is new, mends what is lost, and removes what is too old. kExists: the target is no
+  // backup of this journal; kRefused: the journal has moved; kDamaged: the newest state is lost.
   Task<Result<void>> round();
   // A round that copies only what a restore needs, and removes nothing.
   Task<Result<void>> last_round();
@@ -55,13 +59,15 @@ class RunningBackup {
  private:
   Task<Result<void>> copy_and_tidy();
   Task<Result<void>> open_source();
+  Task<bool> recall_members(bool from_backup);
   Task<Result<void>> open_target();
+  Task<Result<bool>> keep_version();
   Task<Result<void>> check_directory();
   Task<Result<void>> secure_start();
   Task<Result<void>> copy_image(TxId least);
   Task<Result<void>> add_new_image();
-  Task<Result<void>> copy_log(std::uint64_t began_us);
-  Task<Result<void>> remove_old();
+  Task<Result<void>> copy_log();
+  Task<Result<void>> audit();
   void set_running(bool running);
   void tell() const;
 
@@ -70,6 +76,13 @@ class RunningBackup {
   const std::function<void(const BackupState&)> changed_;
   BackupState state_;
   bool ending_ = false;
+  bool lasts_ = false;    // keep() runs
+  bool damaged_ = false;  // since a finding, no audit has passed
+  bool reopens_ = false;  // the open target remembers damage that is mended
+  JournalUrl journal_;    // with the members that were seen last
+  Uuid backup_id_;        // of the target that was opened last
+  BackupAudit audit_;
+  BackupRetention retention_;
   kj::Own<JournalSource> source_;  // null: to be opened
   kj::Own<StoredIntake> target_;   // null: to be opened
 };

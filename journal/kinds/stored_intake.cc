@@ -7,6 +7,7 @@
 
 #include "base/result.h"
 #include "base/uuid.h"
+#include "editlog/format/segment_names.h"
 #include "journal/stored/stored_reader.h"
 
 namespace varve {
@@ -24,10 +25,14 @@ Task<Result<kj::Own<StoredIntake>>> StoredIntake::open(Seams seams, JournalUrl u
   fresh.namespace_id = history.namespace_id;
   fresh.lineage = history.lineage;
   fresh.store_id = seams.random.uuid();
-  fresh.backup = purpose == Purpose::kBackup;
+  fresh.backup = purpose != Purpose::kMove;
   fresh.start = history.start;
-  const StoredPlace place{.store = url.store, .archive = url.archive};
-  CO_ASSIGN_OR_RETURN(auto log, co_await StoredLog::open_to_write(seams, place, fresh));
+  StoredPlace place{.store = url.store, .archive = url.archive};
+  if (purpose == Purpose::kMend) place.reading = StoredPlace::Reading::kUpToDamage;
+  Task<Result<kj::Own<StoredLog>>> opening = purpose == Purpose::kMend
+                                                 ? StoredLog::open(seams, place)
+                                                 : StoredLog::open_to_write(seams, place, fresh);
+  CO_ASSIGN_OR_RETURN(auto log, co_await std::move(opening));
   if (log->version().backup != fresh.backup)
     co_return fail(ErrorCode::kExists,
                    fmt::format("{} is {}; name another place", log->address(),
@@ -85,6 +90,10 @@ Task<Result<void>> StoredIntake::commit(std::vector<FramePtr> frames, std::uint6
   if (first.previous != log_->tip().digest)
     co_return fail(different_histories(log_->address(), log_->tip().txid));
   const std::uint64_t budget = log_->objects().store().traits().budget_bytes;
+  if (budget > 0 && log_->version().backup) {
+    CO_ASSIGN_OR_RETURN(const std::uint64_t earlier, co_await bytes_of_earlier_logs());
+    bytes += earlier;
+  }
   if (budget > 0 && keeper_.bytes_used() + bytes > budget)
     co_return fail(ErrorCode::kNoSpace,
                    fmt::format("{} takes at most {} bytes, and txid {} does not fit: keep less "
@@ -97,9 +106,36 @@ Task<Result<void>> StoredIntake::commit(std::vector<FramePtr> frames, std::uint6
   co_return ok();
 }
 
-Task<Result<void>> StoredIntake::put_image(const SourceImage& image) {
+// Of what a backup keeps before a gap.
+Task<Result<std::uint64_t>> StoredIntake::bytes_of_earlier_logs() {
+  StoredObjects& objects = log_->objects();
+  const TxId start = log_->start().position.txid;
+  CO_ASSIGN_OR_RETURN(const StoreNames tail, co_await objects.list(kTailFolder));
+  CO_ASSIGN_OR_RETURN(const StoreNames segments, co_await objects.list(kSegmentsFolder));
+  StoreNames earlier;
+  for (const std::string& name : tail)
+    if (name <= stored_number(start.value)) earlier.push_back(object_in(kTailFolder, name));
+  for (const std::string& name : segments)
+    if (const auto segment = parse_segment_name(name); segment && segment->first <= start)
+      if (!objects.has_archive()) earlier.push_back(object_in(kSegmentsFolder, name));
+  std::map<std::string, std::uint64_t> sizes;
+  std::uint64_t sum = 0;
+  for (const std::string& name : earlier) {
+    if (!earlier_sizes_.contains(name)) {
+      CO_ASSIGN_OR_RETURN(const std::optional<StoreBytes> found, co_await objects.get(name));
+      const Bytes bytes = found ? Bytes(*found) : Bytes();
+      const Result<ObjectHead> head = decode_object_head(bytes, name);
+      earlier_sizes_[name] = head ? head->bytes : bytes.size();
+    }
+    sum += sizes[name] = earlier_sizes_[name];
+  }
+  earlier_sizes_ = std::move(sizes);
+  co_return sum;
+}
+
+Task<Result<void>> StoredIntake::put_image(const SourceImage& image, std::optional<Digest> id) {
   const StoredImage facts{image.position(), image.reader->file_bytes()};
-  return log_->images().put(facts, image.reader->trailer().self, image.pieces());
+  return log_->images().put(facts, id.value_or(image.reader->trailer().self), image.pieces());
 }
 
 Task<Result<void>> StoredIntake::pack() {

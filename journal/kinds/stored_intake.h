@@ -6,6 +6,9 @@
 // Errors:  kBusy: another process has added to the copy; kNoSpace: also above the store's budget.
 #pragma once
 
+#include <map>
+#include <optional>
+#include <string>
 #include <vector>
 
 #include "journal/admin/journal_target.h"
@@ -16,7 +19,8 @@ namespace varve {
 
 class StoredIntake {
  public:
-  enum class Purpose : std::uint8_t { kBackup, kMove };
+  // kMend makes no copy, and reads the log of a backup only up to its first damage.
+  enum class Purpose : std::uint8_t { kBackup, kMove, kMend };
 
   // Makes the copy, or goes on with it. kExists: the store holds something else.
   static Task<Result<kj::Own<StoredIntake>>> open(Seams seams, JournalUrl url,
@@ -35,17 +39,20 @@ class StoredIntake {
   CopiedLog as_copied_log();
   // kExists: the frames do not continue log().tip().
   Task<Result<void>> append(std::vector<FramePtr> frames);
-  Task<Result<void>> put_image(const SourceImage& image);
+  // `id`: as for StoredObjects::put_parts(), in the place of the image's digest.
+  Task<Result<void>> put_image(const SourceImage& image, std::optional<Digest> id = std::nullopt);
   // Turns the finished segments of the tail into objects of their own.
   Task<Result<void>> pack();
 
  private:
   Task<Result<void>> commit(std::vector<FramePtr> frames, std::uint64_t bytes);
   Task<Result<Digest>> digest_at(TxId txid);
+  Task<Result<std::uint64_t>> bytes_of_earlier_logs();
 
   kj::Own<StoredLog> log_;
   StoredKeeper keeper_;
   const Epoch highest_epoch_;
+  std::map<std::string, std::uint64_t> earlier_sizes_;  // by the names of objects
 };
 
 }  // namespace varve

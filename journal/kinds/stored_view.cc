@@ -86,6 +86,14 @@ std::shared_ptr<StoredObjects> objects_of(const std::shared_ptr<StoredLog>& log)
   return {log, &log->objects()};
 }
 
+// A store that was emptied or put back shows no new object, as an idle journal does.
+Task<Result<bool>> catch_up_if_unchanged(StoredLog& log) {
+  const LogPosition known = log.tip();
+  CO_TRY(co_await log.catch_up());
+  if (log.tip() != known) co_return true;
+  co_return co_await has_its_end(log);
+}
+
 }  // namespace
 
 kj::Promise<Result<kj::Own<FrameReader>>> StoredSource::read_after(LogPosition after) {
@@ -93,8 +101,7 @@ kj::Promise<Result<kj::Own<FrameReader>>> StoredSource::read_after(LogPosition a
 }
 
 kj::Promise<Result<bool>> StoredSource::refresh() {
-  kj::Promise<Result<void>> reading = log_->catch_up();
-  return reading.then([](const Result<void>& read) { return read.map([] { return true; }); });
+  return catch_up_if_unchanged(*log_);
 }
 
 Configuration StoredSource::configuration() const {
@@ -114,6 +121,14 @@ StoredPlace place_to_view(const JournalUrl& url) {
 Task<Result<std::shared_ptr<StoredLog>>> open_to_view(Seams seams, StoredPlace place) {
   CO_ASSIGN_OR_RETURN(kj::Own<StoredLog> log, co_await StoredLog::open(seams, place));
   co_return shared_from(kj::mv(log));
+}
+
+Task<Result<bool>> has_its_end(StoredLog& log) {
+  if (log.tail().empty()) co_return false;
+  const LogPosition end = log.tail().rbegin()->second.last;
+  const Result<TailObject> newest = co_await log.read_object(log.tail().rbegin()->first);
+  if (!newest && !is_lost_object(newest.error())) co_return fail(newest.error());
+  co_return newest && newest->last == end;
 }
 
 Task<Result<FoundFiles>> stored_image_files(std::shared_ptr<StoredObjects> objects) {

@@ -41,6 +41,9 @@ std::shared_ptr<T> shared_from(kj::Own<T> own) {
 StoredPlace place_to_view(const JournalUrl& url);
 Task<Result<std::shared_ptr<StoredLog>>> open_to_view(Seams seams, StoredPlace place);
 
+// The newest commit that the log knows is still in the store. False also when it knows none.
+Task<Result<bool>> has_its_end(StoredLog& log);
+
 // The images among these objects, as files. The list may be empty.
 Task<Result<FoundFiles>> stored_image_files(std::shared_ptr<StoredObjects> objects);
 

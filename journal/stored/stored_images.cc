@@ -139,26 +139,32 @@ Task<Result<std::vector<TxId>>> StoredImages::counted(std::size_t wanted) {
   const std::map<TxId, ObjectHead> heads = heads_;
   std::vector<TxId> good;
   for (auto image = heads.rbegin(); image != heads.rend() && good.size() < wanted; ++image) {
-    const TxId txid = image->first;
-    if (!counted_.contains(txid)) {
-      const Result<void> whole = co_await objects_.verify(image->second);  // S14
-      if (!whole && !is_lost_object(whole.error())) co_return fail(whole.error());
-      if (!whole) {
-        note_damage(txid, whole.error());
-        continue;
-      }
-      counted_.insert(txid);
-    }
-    good.push_back(txid);
+    CO_ASSIGN_OR_RETURN(const bool whole, co_await counts(image->first));
+    if (whole) good.push_back(image->first);
   }
   co_return good;
+}
+
+Task<Result<bool>> StoredImages::counts(TxId txid) {
+  if (!heads_.contains(txid)) co_return false;
+  if (counted_.contains(txid)) co_return true;
+  const Result<void> whole = co_await objects_.verify(heads_.at(txid));  // S14
+  if (!whole && !is_lost_object(whole.error())) co_return fail(whole.error());
+  if (whole)
+    counted_.insert(txid);
+  else
+    note_damage(txid, whole.error());
+  co_return whole.has_value();
 }
 
 Task<Result<void>> StoredImages::retain(std::size_t keep) {
   CHECK(keep >= 1);
   CO_ASSIGN_OR_RETURN(const std::vector<TxId> kept, co_await counted(keep));
   if (kept.size() < keep) co_return ok();  // S15
-  const TxId oldest = kept.back();
+  co_return co_await remove_below(kept.back());
+}
+
+Task<Result<void>> StoredImages::remove_below(TxId oldest) {
   StoreNames names;
   for (const auto& [txid, head] : heads_)
     if (txid < oldest) names.push_back(image_object(txid));

@@ -36,6 +36,10 @@ class StoredImages {
   Task<Result<void>> retain(std::size_t keep);
   // The newest images that count, at most `wanted`, newest first.
   Task<Result<std::vector<TxId>>> counted(std::size_t wanted);
+  // These go by the last list(). remove_below() needs an image that counts.
+  Task<Result<bool>> counts(TxId txid);
+  bool knows_one_below(TxId txid) const { return !heads_.empty() && heads_.begin()->first < txid; }
+  Task<Result<void>> remove_below(TxId oldest);
 
   // The space for the images of the last list(), and for one more.
   std::uint64_t bytes_needed() const;

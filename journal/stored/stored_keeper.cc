@@ -88,8 +88,8 @@ Task<Result<void>> StoredKeeper::pack() {
   }
 }
 
-Task<Result<void>> StoredKeeper::put_segment(FrameReader& frames, Digest id) {
-  const LogStart before = log_.packed();
+Task<Result<ObjectHead>> StoredKeeper::store_segment(LogStart before, FrameReader& frames,
+                                                     Digest id) {
   const TxId first = before.position.txid.next();
   SegmentPieces segment(log_.version(), before, frames);
   const ObjectPieces pieces = [&segment] { return segment.next(); };
@@ -99,7 +99,13 @@ Task<Result<void>> StoredKeeper::put_segment(FrameReader& frames, Digest id) {
   head.last = segment.last();
   CHECK(head.last.position.txid >= first, first.value, head.last.position.txid.value);
   const std::string name = segment_object(first, head.last.position.txid);
-  CO_TRY(co_await log_.objects().put_head(name, head));
+  co_return co_await log_.objects().put_head(name, head);
+}
+
+Task<Result<void>> StoredKeeper::put_segment(FrameReader& frames, Digest id) {
+  const TxId first = log_.packed().position.txid.next();
+  CO_ASSIGN_OR_RETURN(const ObjectHead head, co_await store_segment(log_.packed(), frames, id));
+  const std::string name = segment_object(first, head.last.position.txid);
   is_whole_[first] = true;
   CO_TRY(co_await log_.list_segments());
   if (log_.packed().position.txid >= head.last.position.txid) co_return ok();
@@ -119,7 +125,8 @@ Task<Result<void>> StoredKeeper::trim() {
   CO_ASSIGN_OR_RETURN(StoreNames names, co_await packed_objects(upto));
   CO_TRY(co_await log_.look(epoch_));  // S11
   CO_TRY(co_await log_.objects().remove(std::move(names)));
-  CO_TRY(co_await log_.objects().remove_parts(kTailFolder, whole_upto(upto)));
+  const TxId earlier = log_.version().backup ? log_.start().position.txid : TxId();
+  CO_TRY(co_await log_.objects().remove_parts(kTailFolder, whole_upto(upto), earlier));
   // S11: only what is packed is trimmed, and the tail never gets it back.
   CHECK(trimmed_ < upto && upto <= log_.packed().position.txid, trimmed_.value, upto.value);
   trimmed_ = upto;
@@ -223,7 +230,17 @@ Task<Result<void>> StoredKeeper::restart(LogStart start) {
   CO_TRY(marked);
   // As before a trim: each listing that could miss the mark is over afterwards.
   co_await log_.seams().clock.after(longest(log_.listing_time_max()));
+  if (log_.version().backup) co_return co_await log_.list_segments();
   co_return co_await remove_purged(start.position.txid, true);
+}
+
+Task<Result<void>> StoredKeeper::remove_earlier_logs(TxId upto) {
+  CO_ASSIGN_OR_RETURN(const StoreNames names, co_await log_.objects().list(kSegmentsFolder));
+  TxId end;
+  for (const std::string& name : names)
+    if (const auto mark = parse_purge_mark(name); mark && *mark <= upto) end = std::max(end, *mark);
+  if (end == TxId()) co_return ok();
+  co_return co_await remove_purged(end, true);
 }
 
 Task<Result<void>> StoredKeeper::remove_purged(TxId upto, bool marked) {

@@ -23,13 +23,18 @@ class StoredKeeper {
   // Stores all that `frames` gives as the segment behind log.packed(). `id`: as for
   // StoredObjects::put_parts(). The frame behind them must begin a segment.
   Task<Result<void>> put_segment(FrameReader& frames, Digest id);
+  // The same behind any point, for a segment that was lost. The log does not learn of it.
+  Task<Result<ObjectHead>> store_segment(LogStart before, FrameReader& frames, Digest id);
   // Removes the packed objects from the tail. It first gives readers log.listing_time_max().
   Task<Result<void>> trim();
   // Packs and trims. Then it removes the segments at or below both `upto` and an image.
   Task<Result<void>> purge(TxId upto);
   // For a copy whose journal has purged what it lacks: the log begins anew behind `start`.
   // Precondition: the store has an image at or above it. kBusy: another process has been quicker.
+  // A backup keeps its earlier log, which only a restore reads.
   Task<Result<void>> restart(LogStart start);
+  // Removes those that end at or below `upto`. Precondition: the image of `upto` counts.
+  Task<Result<void>> remove_earlier_logs(TxId upto);
 
   bool has_untrimmed() const { return trimmed_ < log_.packed().position.txid; }
   // What counts against the store's budget.

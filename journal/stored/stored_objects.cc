@@ -299,16 +299,16 @@ Task<Result<std::string>> StoredObjects::find_missing_part(std::vector<ObjectHea
   co_return std::string();
 }
 
-Task<Result<void>> StoredObjects::remove_parts(std::string folder, TxId upto) {
+Task<Result<void>> StoredObjects::remove_parts(std::string folder, TxId upto, TxId kept) {
   const PartsPlace place = place_of(folder);
   const auto request = [&] { return place.store.list(kPartsFolder, place.prefix); };
   CO_ASSIGN_OR_RETURN(const StoreNames listed,
                       co_await until_answered<StoreNames>(place.store, request));
   const std::string end = place.prefix + stored_number(upto.next().value);
+  const std::string begin = place.prefix + stored_number(kept == TxId() ? 0 : kept.next().value);
   StoreNames names;
   for (const std::string& name : listed)
-    if (name.starts_with(place.prefix) && name < end)
-      names.push_back(object_in(kPartsFolder, name));
+    if (begin <= name && name < end) names.push_back(object_in(kPartsFolder, name));
   co_return co_await remove_in(place.store, std::move(names));
 }
 

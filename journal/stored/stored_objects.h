@@ -80,8 +80,9 @@ class StoredObjects {
   // Says which part of these objects is missing. Empty: none is. Precondition: all are commits, or
   // none is.
   Task<Result<std::string>> find_missing_part(std::vector<ObjectHead> heads);
-  // Removes the parts of all objects of `folder` up to a txid, with or without a head.
-  Task<Result<void>> remove_parts(std::string folder, TxId upto);
+  // Removes the parts of all objects of `folder` up to a txid and above `kept`, with or without a
+  // head.
+  Task<Result<void>> remove_parts(std::string folder, TxId upto, TxId kept = TxId());
 
  private:
   struct PartsPlace {

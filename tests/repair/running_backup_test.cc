@@ -102,6 +102,7 @@ TEST_F(BackupByItself, is_made_again_when_it_was_deleted) {
   vault().objects.clear();
   add(3);
   ASSERT_THAT(round(), Works());
+  EXPECT_TRUE(world.log_contains("has vanished"));
   EXPECT_EQ(restored_after_stop(), numbers(1, 6));
 }
 

@@ -26,6 +26,11 @@ void print_stored_text(TextSink& out, const std::string& address, const StoredSt
   for (const StoredImage& image : status.images)
     out.write(fmt::format("image of txid {}, {} bytes\n", image.position.txid.value, image.bytes));
   if (status.note) out.write("complete as of " + to_utc(status.note->wall_us) + "\n");
+  if (status.rule)
+    out.write(
+        fmt::format("it keeps at least {} images and {} s of history; `varve backup --verify` "
+                    "shows how far back a restore reaches\n",
+                    status.rule->images_kept, status.rule->history.count()));
 }
 
 void write_stored_fields(JsonWriter& json, const StoredStatus& status) {
@@ -51,6 +56,9 @@ void write_stored_fields(JsonWriter& json, const StoredStatus& status) {
     json.end_object();
   }
   json.end_array();
+  if (!status.rule) return;
+  json.field("images_kept", std::uint64_t{status.rule->images_kept});
+  json.field("history_s", static_cast<std::uint64_t>(status.rule->history.count()));
 }
 
 }  // namespace

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <algorithm>
 
+#include "base/check.h"
 #include "base/result.h"
 #include "journal/history_reader.h"
 #include "journal/kinds/history_copy.h"
@@ -63,6 +64,7 @@ class Backup {
     const TxId needed = gap ? start.position.txid : log_->start().position.txid;
     if (!brought && newest < needed) co_return fail(needs_image(brought.error(), needed));
     if (gap) {
+      CO_TRY(co_await keep_earlier_log());
       console_.note(
           fmt::format("txids {} to {} were purged before a backup took them: the log of {} begins "
                       "anew behind them",
@@ -74,6 +76,10 @@ class Backup {
     copied_ += log_->end().txid.value - copy.end.txid.value;
     CO_TRY(copied);
     has_copied_ = true;
+    const TxId image = images->images().empty() ? TxId() : images->images().front().txid;
+    CO_TRY(co_await read_back(image));
+    if (const std::optional<Error> gone = source_->departure())
+      co_return fail(gone->within("the backup needs the new address"));
     co_return !brought && brought.error().code() == ErrorCode::kNotFound ? ok() : brought;
   }
 
@@ -154,6 +160,36 @@ class Backup {
     co_return TxId();
   }
 
+  // A log has no holes, so the frames before a gap get a log of their own.
+  Task<Result<void>> keep_earlier_log() {
+    const TxId end = log_->end().txid;
+    if (end == log_->start().position.txid) co_return ok();
+    CO_TRY(co_await log_->write_mark());
+    CO_ASSIGN_OR_RETURN(const JournalUrl own, typed_journal(path_ + "/journal"));
+    CO_ASSIGN_OR_RETURN(auto earlier, co_await kind_of(own).describe(seams_, own, console_));
+    const std::string path = fmt::format("{}/{}{}", path_, kEarlierLogPrefix, end.value);
+    CO_ASSIGN_OR_RETURN(
+        auto kept, co_await open_directory_target(seams_, path, history_of(*earlier), kBackupLog));
+    const CopiedLog copy = as_copied_log(*kept->log(), path);
+    const Result<void> copied = co_await copy_frames(*earlier, copy, earlier->end().txid, console_);
+    if (!copied) co_return fail(copied.error().within("keeping the log before a gap in " + path));
+    CHECK(kept->log()->end().txid == end, kept->log()->end().txid.value, end.value);
+    co_return co_await kept->close();
+  }
+
+  // Of the log, all that the newest state needs.
+  Task<Result<void>> read_back(TxId image) {
+    if (image >= log_->end().txid) co_return ok();
+    CO_ASSIGN_OR_RETURN(kj::Own<FrameReader> reader, co_await log_->read(image.next()));
+    while (true) {
+      const Result<std::vector<FrameView>> frames = co_await reader->next();
+      if (!frames)
+        co_return fail(frames.error().within(fmt::format(
+            "the newest state cannot be restored; mend {} with `varve recover --from`", path_)));
+      if (frames->empty()) co_return ok();
+    }
+  }
+
   Task<Result<void>> copy_image(ImageDirectory& images, TxId least) {
     const ImageSearch search{url_, image_folder_, least};
     CO_ASSIGN_OR_RETURN(const SourceImage image,
@@ -194,7 +230,7 @@ Task<Result<void>> back_up_journal(JournalConsole& console, BackupOptions option
   if (traits.has_nodes || traits.has_files != traits.own_directory)
     co_return fail(ErrorCode::kInvalidArgument,
                    options.directory + " is not a directory, nor a store");
-  if (!traits.has_files || options.follow || options.images_kept)
+  if (!traits.has_files || options.follow || options.images_kept || options.history)
     co_return co_await back_up_to_store(console, url, to, options);
   Backup backup(console, url, options.images, to.path);
   co_return co_await backup.run();

@@ -9,12 +9,16 @@
 #include <functional>
 #include <optional>
 #include <string>
+#include <string_view>
 
 #include "base/task.h"
 #include "tools/view/journal_console.h"
 #include "varve/engine.h"
 
 namespace varve {
+
+// With a txid: the folder in which a backup in a directory keeps its log before a gap.
+inline constexpr std::string_view kEarlierLogPrefix = "journal_until_";
 
 struct BackupOptions {
   std::string place;
@@ -27,6 +31,7 @@ struct BackupOptions {
   std::function<Result<void>(const std::string&)> metrics;  // publishes them; may be empty
   // See backup_verify.h. Without `directory`, `place` names the backup.
   bool verify = false;
+  std::optional<std::chrono::seconds> history;  // like images_kept
 };
 
 Task<Result<void>> back_up_journal(JournalConsole& console, BackupOptions options);

@@ -7,11 +7,13 @@
 
 #include "base/result.h"
 #include "base/text/wall_time.h"
+#include "editlog/format/directory_survey.h"
 #include "fsimage/image_names.h"
 #include "journal/kinds/history_copy.h"
 #include "journal/kinds/journal_kind.h"
 #include "journal/kinds/stored_remains.h"
 #include "journal/kinds/stored_view.h"
+#include "tools/repair/backup.h"
 
 namespace varve {
 namespace {
@@ -41,6 +43,20 @@ Task<Result<std::optional<TxId>>> txid_at_time(Disk& disk, const Inventory& all,
                                  to_utc(header.wall_us)));
     }
   }
+}
+
+// Those that a backup in a directory keeps beside its log.
+Task<Result<std::vector<std::string>>> earlier_logs(Disk& disk, std::string home) {
+  std::vector<std::string> logs;
+  if (!home.ends_with("/journal")) co_return logs;
+  const std::string backup = home.substr(0, home.rfind('/') + 1);
+  CO_ASSIGN_OR_RETURN(const auto names, co_await names_in_folder(disk, backup));
+  for (const std::string& name : names) {
+    if (!name.starts_with(kEarlierLogPrefix)) continue;
+    CO_ASSIGN_OR_RETURN(const auto files, co_await names_in_folder(disk, backup + name));
+    if (!survey(files).segments.empty()) logs.push_back(backup + name);
+  }
+  co_return logs;
 }
 
 // Returns the txid behind which the frames end.
@@ -136,8 +152,12 @@ Task<Result<Inventory>> read_backup(JournalConsole& console, JournalUrl url,
   std::shared_ptr<StoredRemains> remains;
   if (traits.has_files) {
     CO_ASSIGN_OR_RETURN(const auto folders, co_await find_folders(seams.disk, url, ""));
-    const std::vector<std::string> earlier;
+    std::vector<std::string> earlier;
+    if (wanted.to || wanted.to_wall_us || wanted.all_states) {
+      CO_ASSIGN_OR_RETURN(earlier, co_await earlier_logs(seams.disk, folders.home));
+    }
     CO_ASSIGN_OR_RETURN(all, co_await take_inventory(console, folders, earlier));
+    all.committed_only = !earlier.empty();
   } else {
     CO_ASSIGN_OR_RETURN(remains, co_await StoredRemains::open(seams, url, wanted.archived));
     CO_TRY(co_await add_stored_log(console, remains, all));

@@ -7,6 +7,7 @@
 #include "base/result.h"
 #include "base/text/json_writer.h"
 #include "base/text/wall_time.h"
+#include "journal/kinds/backup_retention.h"
 #include "journal/kinds/history_copy.h"
 #include "journal/kinds/journal_kind.h"
 #include "tools/repair/backup_reading.h"
@@ -77,6 +78,18 @@ Task<Result<void>> print_spans(JournalConsole& console, const Inventory& all) {
   }
 }
 
+Task<Result<void>> print_rule(JournalConsole& console, JournalUrl url) {
+  if (kind_of(url).traits().has_files) co_return ok();  // nothing is ever removed there
+  CO_ASSIGN_OR_RETURN(kj::Own<AsyncStore> store, co_await open_store(console.seams(), url.store));
+  StoredObjects objects(console.seams(), kj::mv(store), StoredPlace().patience);
+  objects.allow_weak_reads();
+  CO_ASSIGN_OR_RETURN(const std::optional<BackupRule> rule, co_await read_backup_rule(objects));
+  if (rule)
+    console.step(fmt::format("it keeps at least {} images and {} s of history", rule->images_kept,
+                             rule->history.count()));
+  co_return ok();
+}
+
 Task<Result<void>> compare_with_journal(JournalConsole& console, const Inventory& all,
                                         LogPosition end, std::string address) {
   Disk& disk = console.seams().disk;
@@ -106,6 +119,7 @@ Task<Result<void>> verify_backup(JournalConsole& console, std::string backup, st
   CO_ASSIGN_OR_RETURN(const RepairPlan plan,
                       plan_restore(all, nowhere, std::nullopt, console.seams().random));
   console.step(fmt::format("{} restores the state of txid {}", backup, plan.chain.end.txid.value));
+  CO_TRY(co_await print_rule(console, url));
   if (journal.empty()) co_return ok();
   const Result<void> compared =
       co_await compare_with_journal(console, all, plan.chain.end, journal);

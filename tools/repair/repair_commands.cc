@@ -13,6 +13,7 @@
 #include "base/result.h"
 #include "base/text/wall_time.h"
 #include "editlog/format/sealed_text.h"
+#include "journal/kinds/backup_note.h"
 #include "tools/repair/backup.h"
 #include "tools/repair/recover.h"
 #include "tools/repair/restore.h"
@@ -173,10 +174,21 @@ void add_backup(CLI::App& app, Command& chosen) {
       command
           .add_option_function<unsigned>(
               "--images-kept", [&options](unsigned count) { options.images_kept = count; },
-              "keep this many images, and the log behind the oldest; with --follow or a store the "
-              "default is 24")
+              "keep at least this many images, and the log behind the oldest; the backup stores "
+              "this rule, and a new one with --follow or in a store has 24")
           ->check(CLI::Range(1, 10'000))
           ->type_name("N");
+  CLI::Option* history =
+      command
+          .add_option_function<std::uint32_t>(
+              "--history",
+              [&options](std::uint32_t seconds) {
+                options.history = std::chrono::seconds(seconds);
+              },
+              "keep all that a restore of any moment of this time needs; the backup stores this "
+              "rule, and a new one without --images-kept has 7d")
+          ->check(CLI::Range(std::int64_t{0}, kBackupHistoryMax.count()))
+          ->type_name("SECONDS");
   command
       .add_option_function<std::string>(
           "--metrics",
@@ -194,7 +206,7 @@ void add_backup(CLI::App& app, Command& chosen) {
       .add_flag_callback("--verify", verify,
                          "copy nothing: rehearse a restore of DIR, and print the spans of time "
                          "that it can reach; PLACE may be left out")
-      ->excludes(follow, images_kept);
+      ->excludes(follow, images_kept, history);
   add_tls_options(command, line.console);
 }
 

@@ -63,8 +63,9 @@ Task<Result<void>> make_rounds(RunningBackup& backup, bool follow) {
 
 Task<Result<void>> back_up_to_store(JournalConsole& console, JournalUrl journal, JournalUrl to,
                                     BackupOptions options) {
-  BackupPlan plan{journal, options.images, to, options.interval,
-                  options.images_kept.value_or(Options().backup_images_kept)};
+  BackupPlan plan{
+      journal,         options.images, to, options.interval, options.images_kept.value_or(0),
+      options.history, &console};
   if (kind_of(to).traits().has_files) {
     CO_ASSIGN_OR_RETURN(plan.target, parse_backup_address(to.path));
   }
@@ -75,7 +76,7 @@ Task<Result<void>> back_up_to_store(JournalConsole& console, JournalUrl journal,
   }
   TxId said;
   RunningBackup backup(console.seams(), plan, [&](const BackupState& state) {
-    if (std::exchange(said, state.status.txid) != state.status.txid)
+    if (std::exchange(said, state.status.txid) != state.status.txid && said != TxId())
       console.step(fmt::format("{} has the state of txid {}", options.directory, said.value));
   });
   kj::Promise<Result<void>> work = make_rounds(backup, options.follow);

@@ -28,7 +28,9 @@ int run_on_console(const JournalOptions& options,
   StandardOutput problems(STDERR_FILENO);
   RealSeamsOptions seams;
   seams.log = [&problems](LogLevel level, std::string_view line) {
-    if (level >= LogLevel::kWarning) problems.write(fmt::format("varve: {}\n", escaped(line)));
+    if (level < LogLevel::kWarning) return;
+    problems.write(fmt::format("varve: {}\n", escaped(line)));
+    problems.flush();
   };
   const auto made = open_seams(seams);
   if (!made) {
