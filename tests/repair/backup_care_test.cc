@@ -340,7 +340,7 @@ TEST_F(HistoryOfABackup, before_a_gap_stays_until_its_rule_removes_it) {
     ASSERT_THAT(round(), Works());
   }
   stop();
-  EXPECT_THAT(restore_from(kVault, {.to = TxId{18}}), FailsWith("no state can be made"));
+  EXPECT_THAT(restore_from(kVault, {.to = TxId{18}}), FailsWith("has no good txid 1:"));
   EXPECT_THAT(vault().names("segments/purged"), SizeIs(2));
 }
 
