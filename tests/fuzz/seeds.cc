@@ -12,6 +12,7 @@
 #include "journal/kinds/used_journal.h"
 #include "journal/node/upkeep/scrub_record.h"
 #include "journal/quorum/known_members.h"
+#include "rm/rm.capnp.h"
 #include "tests/fuzz/node_seeds.h"
 #include "tests/support/test_paths.h"
 #include "tests/tools/observatory.h"
@@ -23,7 +24,7 @@ namespace {
 namespace fs = std::filesystem;
 using Seeds = std::map<std::string, std::vector<std::string>, std::less<>>;
 
-// `has_schema`: of the segment so far. Transactions without a schema are no records.
+// `has_schema`: the segment so far has the resource manager's. The entry points know no other.
 void add_transactions(const FrameHeader& header, Bytes body, bool& has_schema, Seeds& seeds) {
   for (TransactionCursor cursor(header, body); cursor.next();) {
     const std::string bytes(as_text(cursor.bytes()));
@@ -36,7 +37,7 @@ void add_transactions(const FrameHeader& header, Bytes body, bool& has_schema, S
     seeds["control"].push_back(bytes);
     const auto start = decode_segment_start(cursor.bytes());
     if (!start || header.frame_kind() != FrameKind::kSegmentStart) continue;
-    has_schema = !start->schema.empty();
+    has_schema = start->transaction_type == capnp::typeId<schema::rm::Transaction>();
     if (has_schema) seeds["schema"].push_back(start->schema);
   }
 }

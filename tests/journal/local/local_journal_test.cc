@@ -158,7 +158,7 @@ TEST_F(LocalJournalTest, a_segment_that_holds_its_SegmentStart_only_takes_the_ne
   *log = nullptr;
   open();
   const std::string long_name(2 * kPageBytes, 'n');
-  auto writer = world_.wait(journal_->become_writer({long_name, "host", SchemaInfo()}));
+  auto writer = world_.wait(journal_->become_writer({long_name, "host", SchemaInfo{schema}}));
   ASSERT_TRUE(writer) << writer.error().text();
   EXPECT_THAT(frames(start), ElementsAre("S 1..1", "E 2..2"));
   EXPECT_EQ(journal_->segments().size(), 1u);

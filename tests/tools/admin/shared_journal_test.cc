@@ -206,11 +206,8 @@ TEST_F(SharedToolsTest, nothing_is_made_by_looking) {
     EXPECT_NE(shown.problems, "");
   }
   EXPECT_FALSE(world_.disk().exists(kPath));
-  const Printed format = run(journal_format, {});
-  EXPECT_EQ(format.exit_status, kExitFailed);
-  EXPECT_THAT(
-      format.problems,
-      HasSubstr("the first resource manager that is started with this address makes the journal"));
+  EXPECT_EQ(run(journal_format, {}).exit_status, kExitFine);
+  EXPECT_TRUE(world_.disk().exists(std::string(kPath) + "/VERSION"));
 }
 
 }  // namespace
