@@ -25,6 +25,7 @@ Options engine_options(const DemoLifeOptions& life) {
   options.checkpoint_transactions = std::max<std::uint64_t>(life.transactions / 5, 1000);
   options.extra_transactions_kept = 0;
   options.log = [](LogLevel level, std::string_view line) {
+    if (line.starts_with("the last process ended")) return;  // the demo has killed it
     if (level >= LogLevel::kWarning) fmt::print(stderr, "{}\n", line);
   };
   return options;
