@@ -72,7 +72,7 @@ std::optional<std::string> ApplyNotes::pass(const LogPosition& position,
     return std::nullopt;
   parts_.clear();
   if (is_comparable) machine.add_checksums(parts_);
-  const std::string differing = awaits_noted_state_ && position == noted ? differing_parts() : "";
+  std::string differing = awaits_noted_state_ && position == noted ? differing_parts() : "";
   if (!differing.empty()) {
     const bool is_same_build = page_->state.build == options_.build;
     if (!is_same_build && !options_.accepts_changed_replay) return differing;

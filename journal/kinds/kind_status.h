@@ -7,8 +7,8 @@
 #include <variant>
 #include <vector>
 
-#include "editlog/format/control.h"
 #include "journal/admin/quorum_survey.h"
+#include "journal/journal.h"
 #include "journal/kinds/backup_note.h"
 #include "journal/shared/shared_view.h"
 #include "journal/stored/stored_images.h"

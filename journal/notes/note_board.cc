@@ -178,6 +178,7 @@ std::vector<wire::ReplicaInfo> NoteBoard::away() const {
     last.since_wall_us = heard.note.wall_us;
   }
   std::vector<wire::ReplicaInfo> all;
+  all.reserve(by_name.size());
   for (auto& [name, replica] : by_name) all.push_back(std::move(replica));
   return all;
 }
