@@ -23,6 +23,18 @@ constexpr std::uint64_t kAheadBytesMax = 8u << 20;
 constexpr std::uint64_t kFramesUnderWayMax = 64;
 constexpr std::chrono::milliseconds kRescuePoll{10};
 
+// While the result is true, the batch's completions say that the leader may be deposed.
+std::shared_ptr<bool> doubt_of(SubmitQueue::Batch& batch) {
+  const auto doubt = std::make_shared<bool>(true);
+  for (UserCompletion& done : std::exchange(batch.completions, {}))
+    batch.completions.emplace_back([doubt, done = std::move(done)](const Result<Committed>& why) {
+      done(fail(*doubt ? Error(ErrorCode::kBusy,
+                               "not appended: another replica may lead by now; submit it again")
+                       : why.error()));
+    });
+  return doubt;
+}
+
 }  // namespace
 
 Leader::Leader(Seams seams, kj::Own<Journal> journal, kj::Own<ImageDirectory> images,
@@ -159,8 +171,20 @@ bool Leader::partial_frame_may_go() {
 }
 
 void Leader::append(SubmitQueue::Batch batch) {
-  if (!repeats_.filter(batch))
+  if (!repeats_.filter(batch)) {
+    // A successor may have the missing numbers (R89). Meanwhile the batch holds up the queue.
+    if (!batch.numbered.empty()) {
+      ++in_flight_;
+      appends_.add(newest_end().then([this, doubt = doubt_of(batch)](Result<LogPosition>&& end) {
+        *doubt =
+            end ? end->epoch > writer_->epoch() : end.error().code() != ErrorCode::kInvalidArgument;
+        --in_flight_;
+        pass_own_records();
+        pump();
+      }));
+    }
     return queue_.put_back(std::move(batch), Error(ErrorCode::kExists, "not appended: a repeat"));
+  }
   const std::uint64_t bytes = batch.bytes;
   const bool alone = in_flight_ == 0 && !apply_.has_waiting();
   const RunOn where = alone && bytes <= kInlineBytesMax ? RunOn::kInline : RunOn::kDiskThread;

@@ -27,6 +27,9 @@ struct RepeatFilter::Left {
   std::weak_ptr<const Table> table;
   std::optional<UserCompletion> done{};
 
+  bool is_after_gap() const {
+    return answer && !*answer && answer->error().code() == ErrorCode::kOutOfOrder;
+  }
   void tell() {
     if (const auto there = table.lock(); there != nullptr && !answer)
       answer = there->clients.answer(id);
@@ -73,8 +76,13 @@ bool RepeatFilter::filter(SubmitQueue::Batch& batch) {
   std::vector<UserCompletion> all = std::exchange(batch.completions, {});
   for (Left& one : *left) one.done = std::move(all[one.index]);
   if (left->size() == all.size()) {
-    for (std::size_t i = 0; i < all.size(); ++i)
-      batch.completions.emplace_back([left, i](const Result<Committed>&) { (*left)[i].tell(); });
+    for (std::size_t i = 0; i < all.size(); ++i) {
+      if ((*left)[i].is_after_gap()) batch.numbered.emplace_back(i, (*left)[i].id);
+      batch.completions.emplace_back([left, i](const Result<Committed>& result) {
+        if (result.error().code() == ErrorCode::kExists) return (*left)[i].tell();
+        (*left)[i].tell_beside(result);
+      });
+    }
     return false;
   }
 

@@ -20,8 +20,8 @@ class RepeatFilter {
   // The table outlives it, and has all that earlier writers have framed.
   explicit RepeatFilter(const ClientTable& table) : table_(std::make_shared<Table>(Table{table})) {}
 
-  // The next batch, before it is framed. False: none of its transactions is left. Then its
-  // completions must be called, with any error, when all frames before it are applied or refused.
+  // The next batch, before it is framed. False: none is left, and `numbered` has those after a gap.
+  // Call its completions after those of all earlier frames: with kExists they give their answers.
   bool filter(SubmitQueue::Batch& batch);
   // The frames under way were refused.
   void forget_framed() { framed_.clear(); }

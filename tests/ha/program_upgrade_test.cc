@@ -366,6 +366,17 @@ TEST_P(NextBuild, R88_a_large_reply_comes_whole_or_as_an_error) {
   EXPECT_TRUE(a().submit(books::statement(0), call_number(2)));
 }
 
+TEST_P(OnAQuorum, R89_a_deposed_leader_reports_no_gap) {
+  start_all(kFirstBuild);
+  ASSERT_TRUE(a().submit(books::deposit(1), call_number(1)));
+  for (const char* node : {"n1", "n2", "n3"}) world().network().block(node, "rm1");
+  ASSERT_TRUE(b().lead());
+  ASSERT_TRUE(b().submit(books::deposit(1), call_number(2)));
+  ASSERT_TRUE(a().core().reign());
+  EXPECT_NE(a().submit(books::deposit(1), call_number(3)).error().code(), ErrorCode::kOutOfOrder);
+  EXPECT_TRUE(b().submit(books::deposit(1), call_number(3)));
+}
+
 TEST_P(NextBuild, R89_only_what_takes_effect_is_framed) {
   restart(kFirstBuild);
   const std::string one = books::deposit(1);
