@@ -106,6 +106,7 @@ class NoteSurvey final : public ReplicaSurvey {
   }
 
  private:
+  static constexpr std::uint64_t kOrderRenewedAfterNotes = 8;
   static constexpr std::chrono::seconds kFailingMax{2};
   static constexpr std::chrono::seconds kAnswerPatienceMin{5};
 
@@ -181,6 +182,10 @@ class NoteSurvey final : public ReplicaSurvey {
       if (note.wish == wish.id && note.refusal) co_return fail(note.refusal->error());
       if (note.wish == wish.id) co_return note.answer;
       if (!board_.is_there(heard->second)) break;
+      // An order waits for long, and the replica passes over one that came while it had another.
+      if (!wish.order || note.counter < wish.counter + kOrderRenewedAfterNotes) continue;
+      wish.counter = note.counter;
+      [[maybe_unused]] const Result<void> again = co_await board_.write(kWishObject, encode(wish));
     }
     co_return fail(ErrorCode::kIo, fmt::format("{}{} does not answer",
                                                wish.order ? "" : "transfer: ", asked.replica.name));

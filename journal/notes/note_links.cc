@@ -236,6 +236,7 @@ class NoteLinks final : public ReplicaLinks {
   // --- Operators ---
 
   void take_wish() {
+    if (board_.wish() && board_.wish()->order && board_.wish()->id == own_.wish) return;
     const std::optional<TransferWish>& wish = board_.wish();
     if (!wish || wish->asked != own_.replica.id || granting_) return;
     if (wish->counter <= answered_at_ || wish->counter + kWishAgeNotesMax < own_.counter) return;

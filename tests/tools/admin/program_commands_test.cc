@@ -43,6 +43,11 @@ class ProgramCommands : public BooksReplicas {
     return txid;
   }
 
+  static Task<void> checkpoint_for(JournalConsole& console, JournalUrl url, int milliseconds) {
+    kj::Promise<void> end = console.seams().clock.after(std::chrono::milliseconds(milliseconds));
+    co_await end.exclusiveJoin(ha_checkpoint(console, std::move(url)));
+  }
+
  private:
   static Task<void> skip_and_tell(JournalConsole& console, JournalUrl url, SkipOptions options) {
     const Result<void> done = co_await ha_skip(console, std::move(url), std::move(options));
@@ -83,6 +88,18 @@ TEST_P(ProgramCommands, checkpoint_makes_an_image_of_all_that_is_applied) {
   const TxId image = a().core().status().checkpoint.last_txid;
   EXPECT_GE(image, txid);
   EXPECT_EQ(made.out, fmt::format("the image of txid {} is written\n", image.value));
+}
+
+TEST_P(ProgramCommands, an_order_that_comes_while_another_is_carried_out_gets_its_answer) {
+  start_all({});
+  commit(a(), books::deposit(1));
+  world().disk().set_latency({.sync = std::chrono::milliseconds(100)});
+  stores_.at("store://a/rm").latency = std::chrono::milliseconds(50);
+  for (int given_up_ms = 500; given_up_ms <= 1500; given_up_ms += 250) {
+    run([&](JournalConsole& console) { return checkpoint_for(console, url(), given_up_ms); });
+    commit(a(), books::deposit(1));
+    EXPECT_EQ(run([&](JournalConsole& c) { return ha_checkpoint(c, url()); }).problems, "");
+  }
 }
 
 TEST_P(ProgramCommands, R87_skip_brings_unfit_replicas_back_without_a_restart) {
