@@ -133,13 +133,20 @@ Task<Result<std::uint64_t>> StoredIntake::bytes_of_earlier_logs() {
   co_return sum;
 }
 
+// A part that the store has spoiled keeps its name, and only this process knows the next one (S14).
+// So both of these try once more: a later run would meet the same part.
 Task<Result<void>> StoredIntake::put_image(const SourceImage& image, std::optional<Digest> id) {
   const StoredImage facts{image.position(), image.reader->file_bytes()};
-  return log_->images().put(facts, id.value_or(image.reader->trailer().self), image.pieces());
+  const Digest name = id.value_or(image.reader->trailer().self);
+  Result<void> put = co_await log_->images().put(facts, name, image.pieces());
+  if (put || put.error().code() != ErrorCode::kDamaged) co_return put;
+  co_return co_await log_->images().put(facts, name, image.pieces());
 }
 
 Task<Result<void>> StoredIntake::pack() {
-  CO_TRY(co_await keeper_.pack());
+  Result<void> packed = co_await keeper_.pack();
+  if (!packed && packed.error().code() == ErrorCode::kDamaged) packed = co_await keeper_.pack();
+  CO_TRY(packed);
   if (keeper_.has_untrimmed()) CO_TRY(co_await keeper_.trim());
   co_return ok();
 }

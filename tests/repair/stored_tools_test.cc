@@ -96,6 +96,25 @@ TEST_P(MoveFrom, brings_log_and_image_and_closes_the_old_home) {
   EXPECT_EQ(site.state_at(to), numbers(1, 67));
 }
 
+TEST(MovedJournal, gets_past_a_part_that_the_store_has_spoiled) {
+  for (const std::string folder : {"parts/images", "parts/segments"}) {
+    MoveSite site("file");
+    SimStore& store = site.stores.at("store://store/rm");
+    bool spoiled = false;
+    store.after = [&](const SimStoreCall& call) {
+      const bool is_part = call.verb == SimStoreCall::kCreate && call.name.starts_with(folder);
+      if (is_part && !std::exchange(spoiled, true)) store.objects.at(call.name)[0] ^= std::byte{1};
+      return kj::Promise<Result<void>>(ok());
+    };
+    site.start();
+    site.add(700);  // some segments
+    site.stop();
+    EXPECT_EQ(site.move(site.options.journal, "store://store/rm"), "moved");
+    EXPECT_TRUE(spoiled) << folder;
+    EXPECT_EQ(site.state_at("store://store/rm"), numbers(1, 733));
+  }
+}
+
 // The command is killed at a request to a store, or else at an operation of the disk.
 void interrupt_moves(const KindPair& kinds, std::uint64_t stride) {
   for (std::uint64_t step = 1; !::testing::Test::HasFailure(); step += stride) {
