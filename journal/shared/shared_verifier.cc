@@ -122,10 +122,16 @@ class SharedVerifier {
     co_return ok();
   }
 
+  // A power loss during the first write of the second slot may leave any bytes after the first one.
+  static bool has_only_grown(Bytes bytes) {
+    const auto first = decode_epoch_slot(bytes.first(kEpochSlotBytes));
+    return first && first->sequence == 1;
+  }
+
   // A short file: its writer died before it had written both slots, and so before its reign began.
   void judge_epoch(Epoch epoch, Bytes bytes) {
     const std::string name = "epochs/" + epoch_name(epoch);
-    if (bytes.size() < kEpochFileBytes) {
+    if (bytes.size() < kEpochFileBytes || has_only_grown(bytes)) {
       findings().note(name, bytes.size(), "the epoch was taken, and its writer went no further");
       return;
     }

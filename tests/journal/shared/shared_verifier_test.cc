@@ -86,6 +86,20 @@ TEST_F(SharedVerifierTest, what_a_deposed_writer_left_behind_the_take_over_point
   EXPECT_FALSE(log.damaged()) << text_of(log);
 }
 
+TEST_F(SharedVerifierTest, what_a_power_loss_leaves_after_a_first_slot_is_no_damage) {
+  three_reigns();
+  const auto newest = world_.disk().read_all(epoch_path(4));
+  SharedEpochRecord record = decode_epoch_slot(Bytes(newest).first(kEpochSlotBytes))->record;
+  record.epoch = Epoch{5};
+  record.committed = {};
+  std::string file = encode_epoch_slot(record, 1);
+  file.resize(kEpochSlotDistance + kEpochSlotBytes, 'x');
+  world_.disk().write_all(epoch_path(5), as_bytes(file));
+  const LogVerification log = verify();
+  EXPECT_FALSE(log.damaged()) << text_of(log);
+  EXPECT_THAT(text_of(log), HasSubstr("went no further"));
+}
+
 TEST_F(SharedVerifierTest, another_directory_holds_no_shared_journal) {
   world_.disk().add_directory("/mnt/other");
   const auto verified = world_.wait(verify_shared(world_.seams(), "/mnt/other"));
