@@ -48,6 +48,11 @@ TEST_F(RestoreOfABackup, needs_only_an_image_and_the_log_behind_it) {
   EXPECT_EQ(restored(), numbers(1, 75));
 }
 
+TEST_F(RestoreOfABackup, goes_to_nodes_when_its_log_begins_before_the_image) {
+  expire_log_up_to(TxId{image.value - 14});
+  EXPECT_EQ(restored(kVault, {.place = address_of("quorum")}), numbers(1, 75));
+}
+
 TEST_F(RestoreOfABackup, goes_on_behind_a_hole_below_the_image_and_reaches_the_states_before_it) {
   vault().objects.erase(vault().names("parts/segments.0000000000000000013").at(1));
   const Printed printed = restore_from(kVault);
