@@ -121,13 +121,16 @@ if(TARGET varve)
     simulate/main.cc
     simulate/plan.cc
     simulate/process.cc
+    simulate/program.cc
+    simulate/program_changes.cc
     simulate/site.cc
     simulate/stage.cc
     simulate/tally.cc
     simulate/tool.cc
     simulate/trials.cc)
   target_link_libraries(simulate
-    PRIVATE varve_admin_tools varve_repair_tools varve_ha varve_base_sim varve_seed_program)
+    PRIVATE varve_admin_tools varve_repair_tools varve_ha varve_base_sim varve_seed_program
+            varve_records varve_tests_ha_schema)
   varve_quick_to_compile(simulate)
   varve_seeds(quick few_seeds simulate --seeds 1..${few})
   if(VARVE_SANITIZE)

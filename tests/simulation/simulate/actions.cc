@@ -85,10 +85,6 @@ void retire_after_a_while(Stage& stage, Node& node) {
   stage.settle();
   stage.pass(1500ms + stage.busy_time());
   stage.retire(node);
-  // A running backup knows only the nodes of its address. So the programs get the new one.
-  if (!stage.has("running-backup")) return;
-  stage.stop_programs();
-  stage.start_programs();
 }
 
 bool remove_a_member(Stage& stage) {
@@ -157,8 +153,18 @@ bool change_the_lease(Stage& stage) {
 }
 
 bool finalize_an_upgrade(Stage& stage) {
-  order(stage, "finalize-upgrade",
-        [](Viewer& console, const JournalUrl& url) { return ha_finalize_upgrade(console, url); });
+  if (stage.site->has(kElections)) {
+    const bool force = stage.programs.usual != Build::kFirst;  // a removed host has the old one
+    order(stage, "finalize-upgrade", [force](Viewer& console, const JournalUrl& url) {
+      return ha_finalize_upgrade(console, url, force);
+    });
+    return true;
+  }
+  Host* active = stage.leader();
+  if (active == nullptr) return false;
+  active->call(active->core().finalize_upgrade(false));
+  stage.pass(stage.up_to(stage.busy_time()));
+  stage.strike();
   return true;
 }
 
@@ -272,16 +278,13 @@ Task<Result<void>> move_once(JournalConsole& console, JournalUrl from, JournalUr
   co_return ok();
 }
 
-// When the scratch directory is whole, the restore has printed the command that goes on from there.
-Task<Result<void>> restore_or_go_on(JournalConsole& console, RestoreOptions options,
-                                    std::string scratch) {
-  options.scratch = [scratch] { return scratch; };
-  const Result<void> restored = co_await restore_journal(console, options);
-  const JournalUrl to = parse_journal_url(options.place).value();
-  if (restored || restored.error().code() != ErrorCode::kExists) co_return restored;
-  if (kind_of(to).traits().has_files) co_return ok();  // an earlier run was killed after its end
-  const JournalUrl from = parse_journal_url("file://" + scratch + "/journal").value();
-  co_return co_await move_once(console, from, to, "");
+Task<Result<void>> restore_once(JournalConsole& console, RestoreOptions options) {
+  const Result<void> restored = co_await restore_journal(console, std::move(options));
+  // An earlier run may have been killed after its end.
+  if (!restored && restored.error().code() == ErrorCode::kExists &&
+      !restored.error().text().starts_with("the restore is not finished"))
+    co_return ok();
+  co_return restored;
 }
 
 bool restore(Stage& stage) {
@@ -348,7 +351,9 @@ constexpr auto kActions = std::to_array<Event>({
     {"transfer", 5, kElections, transfer_the_reign},
     {"pause", 2, kElections, pause_the_elections},
     {"set-lease", 3, kNodes, change_the_lease},
-    {"finalize-upgrade", 2, kNodes, finalize_an_upgrade},
+    {"upgrade", 14, 0, upgrade_the_program},
+    {"finalize-upgrade", 10, 0, finalize_an_upgrade},
+    {"poison", 5, 0, get_past_poison},
     {"fence", 3, kStandbys, fence_the_writer},
     {"checkpoint", 5, 0, make_a_checkpoint},
     {"restart", 4, 0, restart_a_replica},
@@ -370,12 +375,15 @@ void restore_backup(Stage& stage, const std::string& backup, const Kind& kind, b
   stage.until([&stage] { return stage.is_calm_since(stage.now() - 100ms); }, 1min);
   give_up(stage, *stage.site);
   stage.site = std::make_unique<Site>(stage, kind);
-  const std::string scratch = "/op/" + stage.new_name("scratch");
-  stage.workstation().disk().add_directory(scratch);
   stage.image_folder = stage.new_name("images");
   RestoreOptions options{.backup = backup, .place = stage.site->address(), .by = "the operator"};
   if (stage.site->has(kFileServer)) options.images = stage.host(0).images();
-  const Command command = [&](JournalConsole& c) { return restore_or_go_on(c, options, scratch); };
+  options.scratch = [&stage] {
+    std::string scratch = "/op/" + stage.new_name("scratch");
+    stage.workstation().disk().add_directory(scratch);
+    return scratch;
+  };
+  const Command command = [&](JournalConsole& c) { return restore_once(c, options); };
   const std::string line = fmt::format("restore {} {}", backup, options.place);
   if (disturbed) {
     insist(stage, line, command);

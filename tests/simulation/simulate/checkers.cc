@@ -115,7 +115,9 @@ Task<Result<LogVerification>> verify_copy(Seams seams, std::string path) {
 
 void demand_no_damage(const std::string& where, const Result<LogVerification>& verified) {
   if (!verified) throw Violation{fmt::format("verifying {}: {}", where, verified.error().text())};
-  demand(!verified->damaged(), "verify finds damage in " + where);
+  for (const LogFinding& found : verified->findings.all())
+    demand(found.kind != LogFinding::Kind::kDamage,
+           fmt::format("verify finds damage in {}/{}: {}", where, found.file, found.what));
 }
 
 Task<Result<void>> verify_directory(JournalConsole& console, JournalUrl url,
@@ -209,6 +211,7 @@ constexpr auto kAtTheEnd = std::to_array<Checker>({
     check_each_step,
     verify_finds_no_damage,
     the_disks_alone_have_all,
+    replays_gave_the_same_states,
     damage_in_a_store_misleads_nobody,
     a_backup_has_what_it_promised,
 });

@@ -84,7 +84,8 @@ Task<void> read_latest_at(Stage& stage, Host& host) {
     co_return;
   }
   stage.count("latest views");
-  if (!stage.history.has(host.state().mark()))
+  // A poison transaction may have followed. Then no view is taken of the state.
+  if (!host.core().unfit() && !stage.history.has(host.state().mark()))
     stage.judge.broken(host.name() + " gives a latest view of another history");
   stage.history.gave_latest(host.name(), due, *latest);
 }
@@ -122,7 +123,7 @@ Task<Result<void>> follow_the_log(Stage& stage, Seams seams, JournalUrl url, TxI
       const bool is_data = frame.header->frame_kind() == FrameKind::kData;
       for (TransactionCursor cursor = frame.transactions(); cursor.next();)
         stage.history.read("a reader of the log", cursor.txid(),
-                           is_data ? as_text(cursor.bytes()) : "");
+                           is_data ? text_in_history(cursor.bytes()) : "");
       next = frame.header->last().next();
     }
     stage.count("frames that readers got", frames.size());
@@ -190,6 +191,7 @@ constexpr auto kFeatures = std::to_array<Feature>({
     {"numbered", 50, 0, nullptr, call_with_numbers},
     {"unfit-transactions", 40, 0, be_picky_or_not, submit_unfit},
     {"large-transactions", 20, 0, nullptr, submit_large},
+    {"new-operations", 50, 0, nullptr, submit_new_operations},
     {"latest", 60, 0, read_latest},
     {"log-reader", 40, 0, read_the_log},
     {"running-backup", 40, 0, back_up_by_itself},

@@ -32,7 +32,7 @@ struct StateMark {
 };
 
 // The first letter of a transaction. A replica may refuse all but the fit ones.
-enum class Fitness : char { kFit = '=', kUnfit = '!', kDoubtful = '?' };
+enum class Fitness : char { kFit = '=', kUnfit = '!', kDoubtful = '?', kNew = '+' };
 
 class History {
  public:

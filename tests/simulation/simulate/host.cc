@@ -21,10 +21,10 @@ namespace {
 
 constexpr std::chrono::milliseconds kForEver = 1h;
 
-Launch launch_of(Stage& stage, const Host& host) {
+Launch launch_of(Stage& stage, Host& host) {
   Launch launch;
   launch.host = host.name();
-  launch.state = std::make_unique<Tally>(stage.history, host.name());
+  launch.state = std::make_unique<Program>(stage, host);
   launch.roles.name = host.name();
   Options& options = launch.options;
   options.journal = stage.site->address();
@@ -76,7 +76,7 @@ void Sender::submit(Fitness fitness, std::size_t padding,
                     const std::function<void()>& when_acknowledged) {
   const History::Submitted submitted = stage().history.submit(submitter_, fitness, padding);
   if (stage().traces()) stage().say(fmt::format("{} submits #{}", name(), submitted.id));
-  enqueue(submitted.text,
+  enqueue(bytes_in_log(submitted.text),
           [this, id = submitted.id, fitness, when_acknowledged](const Result<Committed>& result) {
             hear(id, fitness, result);
             if (result && when_acknowledged) when_acknowledged();

@@ -38,6 +38,7 @@ void Process::power_on() {
   for (Process* other : stage_.processes())
     if (other->mounted_.contains(name())) other->kill();
   machine_.power_on(stage_.random());
+  if (stage_.random().percent(50)) pages_.lose_all();
 }
 
 Task<void> Process::begin() {

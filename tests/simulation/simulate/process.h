@@ -20,6 +20,7 @@
 #include "base/task.h"
 #include "base/tasks.h"
 #include "tests/simulation/shared/late_disk.h"
+#include "tests/support/sim_pages.h"
 
 namespace varve::sim {
 
@@ -36,6 +37,7 @@ class Process : private Disk {
   const std::string& name() const { return machine_.name(); }
   SimMachine& machine() const { return machine_; }
   SimDisk& disk() const { return machine_.disk(); }
+  DiskWithPages& pages() { return pages_; }
   bool is_down() const { return state_ == State::kDown; }
   bool runs() const { return state_ == State::kRuns && !machine_.is_off(); }
   bool is_awake() const { return runs() && !machine_.clock().is_suspended(); }
@@ -86,9 +88,13 @@ class Process : private Disk {
   Disk& disk_of(const std::string& path);
   kj::Promise<Result<kj::Own<Directory>>> open_directory(std::string path) override;
   kj::Promise<Result<kj::Own<Directory>>> create_directory(std::string path) override;
+  Result<kj::Own<MappedFile>> map(const std::string& path, std::size_t bytes) override {
+    return pages_.map(path, bytes);
+  }
 
   Stage& stage_;
   SimMachine& machine_;
+  DiskWithPages pages_{machine_.disk()};
   State state_ = State::kDown;
   std::string problem_;
   Time start_at_{0};

@@ -264,6 +264,7 @@ void Stage::begin_new_history() {
   std::erase(stores_in_use, vault);
   backups.clear();
   memory.clear();
+  programs.poisons.clear();  // the log may end before the record that skips one
   if (plan.is_on("running-backup")) vault = new_store("vault");
 }
 
@@ -330,6 +331,7 @@ void Stage::pass(Time time) {
 
 void Stage::tick() {
   judge.throw_if_broken();
+  tend_the_programs(*this);
   for (Process* process : processes_) process->tend();
   check_each_tick(*this);
   if (!site->has(kElections) || has("caller-elects")) elect();

@@ -22,6 +22,7 @@
 #include "tests/simulation/simulate/history.h"
 #include "tests/simulation/simulate/host.h"
 #include "tests/simulation/simulate/plan.h"
+#include "tests/simulation/simulate/program.h"
 #include "tests/simulation/simulate/site.h"
 #include "tests/support/sim_store.h"
 
@@ -125,6 +126,7 @@ class Stage {
   SimStores stores{world};
   Judge judge;
   History history{judge};
+  Programs programs;
   std::unique_ptr<Site> site;
 
   std::chrono::milliseconds lease{0};

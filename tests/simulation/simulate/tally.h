@@ -1,5 +1,5 @@
 // The state machine of the simulated replicas. Its state is a count and a hash of all transactions,
-// and it reports each change to the history. Another version of the program derives from it.
+// and it reports each change to the history. The builds of program.h derive from it.
 #pragma once
 
 #include <memory>
@@ -20,6 +20,8 @@ class Tally : public StateMachine {
   void damage() { state_.flaw = 1; }
   bool is_damaged() const { return state_.flaw != 0; }
 
+  std::uint64_t steps() const { return state_.steps; }  // of upgrade()
+
   bool picky = false;  // it refuses the doubtful transactions too
 
   SchemaInfo schema() const override { return {.name = "tally"}; }
@@ -30,11 +32,16 @@ class Tally : public StateMachine {
   Result<void> load(ImageSource& source) override;
   Result<void> finish_load() override;
   void reset() override { state_ = {}; }
+  void upgrade(std::uint32_t /*to*/) override { ++state_.steps; }
+
+ protected:
+  void leave_half_done() { ++state_.mark.hash; }
 
  private:
   struct State {
     StateMark mark;
     std::uint64_t flaw = 0;
+    std::uint64_t steps = 0;
   };
   struct Frozen final : StateView {
     State state;

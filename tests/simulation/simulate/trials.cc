@@ -121,6 +121,7 @@ bool damage_a_memory(Stage& stage) {
   Host& victim = *stage.one_of(stage.hosts());
   stage.say("a bit flips in the memory of " + victim.name());
   victim.state().damage();
+  stage.judge.excuse(Rule::kNoFalseAlarm);  // it says so when it is told to lead
   const auto checkpoint = [&stage] {
     if (Host* active = stage.leader()) active->call(active->core().checkpoint());
   };
@@ -129,6 +130,7 @@ bool damage_a_memory(Stage& stage) {
       "a damaged state stays", [&] { return victim.runs() && !victim.state().is_damaged(); },
       checkpoint);
   stage.settle();
+  stage.judge.end_excuse(Rule::kNoFalseAlarm);
   checkpoint();
   stage.pass(1s + 2 * stage.busy_time());
   return true;

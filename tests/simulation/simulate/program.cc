@@ -1,0 +1,81 @@
+#include "tests/simulation/simulate/program.h"
+
+#include <fmt/format.h>
+
+#include <stdexcept>
+
+#include "base/bytes.h"
+#include "tests/ha/books.h"
+#include "tests/simulation/simulate/stage.h"
+
+namespace varve::sim {
+
+std::string bytes_in_log(const std::string& text) {
+  if (static_cast<Fitness>(text.front()) != Fitness::kNew) return text;
+  return books::bonus(std::stoll(text.substr(1)));
+}
+
+std::string text_in_history(Bytes transaction) {
+  if (transaction.empty() || transaction.front() != std::byte{0})
+    return std::string(as_text(transaction));
+  MessageView message(transaction);
+  return fmt::format("{}{}#", static_cast<char>(Fitness::kNew),
+                     message.root<books2::Operation>().getBonus().getAmount());
+}
+
+Build Programs::build_of(const std::string& host) const {
+  const auto found = unusual.find(host);
+  return found == unusual.end() ? usual : found->second;
+}
+
+Program::Program(Stage& stage, Host& host)
+    : Tally(stage.history, host.name()),
+      stage_(stage),
+      host_(host),
+      build_(stage.programs.build_of(host.name())) {}
+
+SchemaInfo Program::schema() const {
+  static const SchemaInfo first = schema_of<books1::Operation>();
+  static const SchemaInfo second = schema_of<books2::Operation>();
+  return build_ == Build::kFirst ? first : second;
+}
+
+Reply Program::apply(TxId txid, Bytes transaction) {
+  const std::string text = text_in_history(transaction);
+  if (text.starts_with("poison")) {
+    meet_poison(txid, text);
+    return {};
+  }
+  if (build_ == Build::kFirst && static_cast<Fitness>(text.front()) == Fitness::kNew)
+    stage_.judge.broken(
+        fmt::format("{} applies txid {}, whose operation it lacks", host_.name(), txid.value));
+  Reply reply = Tally::apply(txid, as_bytes(text));
+  const std::pair rules(version(), steps());
+  if (version() > versions().newest ||
+      stage_.programs.rules.emplace(mark().hash, rules).first->second != rules)
+    stage_.judge.broken(fmt::format("{} applies txid {} by other rules: version {} after {} steps",
+                                    host_.name(), txid.value, version(), steps()));
+  if (static_cast<Fitness>(text.front()) == Fitness::kNew) stage_.count("new operations applied");
+  if (version() > 1) stage_.count("applied by version 2");
+  return reply;
+}
+
+void Program::meet_poison(TxId txid, const std::string& text) {
+  Programs& programs = stage_.programs;
+  const auto poison = programs.poisons.find(text);
+  if (poison == programs.poisons.end()) return;
+  if (std::next(poison) == programs.poisons.end()) programs.poisoned_at = txid;
+  programs.poisoned.insert(host_.name());
+  if (poison->second) {
+    host_.pages().end_process();
+    programs.dead.insert(host_.name());
+  }
+  leave_half_done();
+  throw std::domain_error(text);
+}
+
+void Program::add_checksums(std::vector<PartChecksum>& parts) const {
+  parts.push_back({"tally", mark().hash + steps()});
+}
+
+}  // namespace varve::sim

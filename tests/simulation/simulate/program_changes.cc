@@ -1,0 +1,158 @@
+// What an operator does with the user's program: upgrades, rollbacks, and poison transactions.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "ha/replica_core.h"
+#include "tests/simulation/simulate/program.h"
+#include "tests/simulation/simulate/tool.h"
+#include "tools/admin/skip_command.h"
+
+namespace varve::sim {
+
+using namespace std::chrono_literals;
+
+namespace {
+
+void install(Stage& stage, Host& host, Build build) {
+  Programs& programs = stage.programs;
+  if (programs.build_of(host.name()) == build) return;
+  stage.say(fmt::format("{} gets build {}", host.name(), static_cast<int>(build)));
+  programs.unusual[host.name()] = build;
+  programs.newest = std::max(programs.newest, build);
+  host.kill();
+}
+
+// One host after the other, amid work and faults.
+void roll(Stage& stage, std::vector<Host*> hosts, Build build) {
+  while (!hosts.empty()) {
+    Host* host = stage.one_of(hosts);
+    std::erase(hosts, host);
+    install(stage, *host, build);
+    if (stage.random().percent(40)) stage.strike();
+    if (stage.random().percent(50)) stage.settle();
+    stage.work();
+    stage.pass(stage.up_to(stage.busy_time() + 300ms));
+  }
+}
+
+bool is_outdated(const Host& host) {
+  std::string problem = host.problem();
+  if (host.runs()) problem = host.core().unfit().value_or(Error(ErrorCode::kIo, "")).text();
+  return problem.find("outdated") != problem.npos || problem.find("a newer") != problem.npos;
+}
+
+void mend_apply(Stage& stage, const std::string& poison) {
+  stage.programs.poisons.erase(poison);
+  for (Process* process : stage.processes()) {
+    if (!stage.programs.poisoned.contains(process->name())) continue;
+    process->kill();
+    process->pages().lose_all();  // all simulated builds have one id
+  }
+}
+
+void skip_poison(Stage& stage, TxId txid) {
+  SkipOptions options{.txids = {txid}, .images = stage.host(0).images()};
+  if (stage.site->is_file())
+    stage.stop_programs();
+  else
+    options.images = "/op/" + stage.new_name("skip");
+  insist(stage, fmt::format("ha skip {}", txid.value),
+         [&](JournalConsole& console) { return ha_skip(console, stage.site->url(), options); });
+  stage.start_programs();
+}
+
+}  // namespace
+
+void submit_new_operations(Stage& stage) {
+  for (Sender* sender : stage.senders())
+    if (sender->may_submit()) sender->submit(Fitness::kNew);
+}
+
+bool upgrade_the_program(Stage& stage) {
+  Programs& programs = stage.programs;
+  const Build old = programs.usual;
+  if (old == Build::kTwoVersions) return false;
+  stage.settle();  // a log without transactions would get the new version at once
+  const bool only_schema = old == Build::kFirst && stage.random().percent(50);
+  Build build = only_schema ? Build::kNewSchema : Build::kTwoVersions;
+  const std::uint64_t outdated = programs.outdated;
+  std::vector<Host*> first = stage.hosts();
+  const bool rolls_back = stage.random().percent(40);
+  if (rolls_back) first.resize(1 + stage.random().below(first.size()));
+  roll(stage, first, build);
+  if (rolls_back) {
+    stage.count("rollbacks");
+    roll(stage, first, old);
+    stage.settle();
+    if (programs.outdated == outdated)
+      build = old;
+    else
+      roll(stage, stage.hosts(), build);
+  }
+  demand(programs.outdated == outdated || (only_schema && stage.has("new-operations")),
+         "a program is outdated, and nothing new was used");
+  programs.usual = programs.newest = build;
+  programs.unusual.clear();
+  return true;
+}
+
+// As when a machine comes back from an old installation.
+bool start_an_old_program(Stage& stage) {
+  Programs& programs = stage.programs;
+  if (programs.usual == Build::kFirst || !programs.unusual.empty()) return false;
+  Host& host = *stage.one_of(stage.hosts());
+  install(stage, host, Build::kFirst);
+  stage.until_healed([&stage, &host] {
+    install(stage, host, stage.programs.usual);
+    stage.programs.unusual.erase(host.name());
+  });
+  return true;
+}
+
+bool get_past_poison(Stage& stage) {
+  Host* active = stage.leader();
+  if (active == nullptr || !active->may_submit()) return false;
+  Programs& programs = stage.programs;
+  const std::string poison = fmt::format("poison{:020}", stage.now().count());
+  programs.poisons[poison] = stage.random().percent(50);
+  programs.poisoned_at.reset();
+  programs.poisoned.clear();
+  const SubmissionId id{{stage.random().uuid(), active->core().applied()}, 1};
+  active->submit_numbered(id, poison, [](const Result<Committed>&) {});
+  stage.work();
+  stage.pass(stage.up_to(stage.busy_time()));
+  stage.strike();
+  stage.pass(stage.up_to(stage.lease + 1s));
+  if (programs.poisoned_at && stage.random().percent(70)) {
+    stage.count("poison that is skipped");
+    skip_poison(stage, programs.poisoned_at.value_or(TxId()));
+  } else {
+    stage.count("poison that is mended");
+    mend_apply(stage, poison);
+  }
+  stage.settle();
+  return true;
+}
+
+// The dead end. An outdated program is replaced after a while.
+void tend_the_programs(Stage& stage) {
+  Programs& programs = stage.programs;
+  for (Host* host : stage.hosts()) {
+    if (programs.dead.erase(host->name()) > 0) host->kill();
+    if (programs.build_of(host->name()) == programs.newest || !is_outdated(*host)) continue;
+    if (!stage.random().percent(2)) continue;
+    stage.count("outdated programs");
+    ++programs.outdated;
+    install(stage, *host, programs.newest);
+  }
+}
+
+// Protocol R86 must raise no false alarm.
+void replays_gave_the_same_states(Stage& stage) {
+  demand(!stage.world.log_contains("gives another state than the last process"),
+         "a replay has given another state than the last process had");
+}
+
+}  // namespace varve::sim
