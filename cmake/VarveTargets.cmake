@@ -51,7 +51,9 @@ target_compile_options(varve_flags INTERFACE
   # g++ 12 does not see that kj::Maybe guards the value in it.
   $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>)
 # Nobody replaces our functions when a program is loaded. So g++ may inline them in spite of -fPIC.
-target_compile_options(varve_flags INTERFACE $<$<CXX_COMPILER_ID:GNU>:-fno-semantic-interposition>)
+# scripts/mutants does replace them, in a debug build.
+target_compile_options(varve_flags INTERFACE
+  $<$<AND:$<CXX_COMPILER_ID:GNU>,$<NOT:$<CONFIG:Debug>>>:-fno-semantic-interposition>)
 # With strict aliasing g++ 14.2 can free the text of an Error twice; see
 # tests/consumer/moved_result.cc. Users' programs get the flag too.
 target_compile_options(varve_flags INTERFACE -fno-strict-aliasing)
