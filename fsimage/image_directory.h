@@ -113,6 +113,9 @@ class ImageDirectory {
   // The images that fetch() could bring, newest first. A place that does not answer has none.
   virtual kj::Promise<std::vector<ImageInfo>> held_elsewhere() { return std::vector<ImageInfo>(); }
 
+  // Why the newest image has not reached the nodes or the store; empty: no attempt has failed.
+  virtual std::string unsent() const { return {}; }
+
   // Reads only the header and the table of contents: what the image is of.
   virtual kj::Promise<Result<ImagePoint>> peek(TxId txid) = 0;
 

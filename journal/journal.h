@@ -120,6 +120,8 @@ class Journal {
   virtual std::uint64_t checkpoint_bytes_max() const { return 0; }
   // Adds what only this kind of journal knows, for the user of its writer.
   virtual void report(Status& /*status*/) const {}
+  // The work that only this kind of journal does in the background; nullopt: it has none.
+  virtual std::optional<BackgroundWork> background() const { return std::nullopt; }
 
   // Protocol R8 to R13: promise, choose the log, EpochStart. When it resolves, everything below the
   // writer's end is committed. kBusy: another writer lives, and the claim has no force.

@@ -75,6 +75,14 @@ struct Replica @0x9082e991caacc623 {
   arbiter @21 :ArbiterView;     # absent: it has no arbiter
   checkedSections @22 :List(UInt64);  # beside checkedState: a digest for each section with records, ascending
   program @23 :Program;         # absent: the replica, or a node between, is older than level 4
+  background @24 :List(BackgroundWork);  # absent: the replica, or a node between, is too old
+}
+
+# One kind of work that no commit waits for, as one replica does it.
+struct BackgroundWork @0xd83b5e1c92a7f640 {
+  kind @0 :UInt8;               # BackgroundWork::Kind; a reader skips one that it does not know
+  state @1 :UInt8;              # BackgroundWork::State; the same
+  problem @2 :Text;             # why it is failing
 }
 
 # The user's program in one replica.

@@ -15,6 +15,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "varve/error.h"
 #include "varve/log_sink.h"
@@ -135,6 +136,25 @@ struct Committed {
 
 enum class Outcome : std::uint8_t { kCommitted, kNever, kUnknownYet };
 
+// One kind of work that no commit waits for, as one process does it.
+struct BackgroundWork {
+  // kArchive and kPacking: a journal in a store packs its commits into segments, which go to its
+  // archive or stay in the store.
+  enum class Kind : std::uint8_t { kCheckpoint, kBackup, kArchive, kPacking };
+  enum class State : std::uint8_t {
+    kOff,      // the options of this process do not ask for it
+    kReady,    // it is a standby, or no attempt has ended yet
+    kOk,       // the last attempt has succeeded
+    kFailing,  // the last attempt has failed, or it is long overdue
+  };
+
+  Kind kind = Kind::kCheckpoint;
+  State state = State::kOff;
+  std::string problem;  // why it is failing
+
+  bool operator==(const BackgroundWork&) const = default;
+};
+
 struct Status {
   enum class Role : std::uint8_t { kActive, kFailed, kClosed, kStandby };
   Role role = Role::kActive;
@@ -212,6 +232,9 @@ struct Status {
     // False: the log has the schema of another program, which each transaction must fit too.
     bool schema_in_force = true;
   } program;
+
+  // One entry for each kind that this journal has. A replica tells the same to `varve ha status`.
+  std::vector<BackgroundWork> background;
 };
 
 class Engine {

@@ -16,11 +16,22 @@ struct ArbiterUser {
   wire::ArbiterView view;
 };
 
+// A copy whose own log names it as the voter that goes on alone.
+struct LoneCopy {
+  Member member;
+  TxId since;
+  TxId committed;
+};
+
+// nullopt: its log does not say so.
+std::optional<LoneCopy> as_lone_copy(const wire::CopyState& copy);
+
 struct Redundancy {
   Configuration configuration;
   std::vector<Uuid> sound;  // the disks of members that answer, and are certain of their logs
   // Without any, a ballot in the configuration counts as open: only replicas tell of the arbiter.
   std::vector<ArbiterUser> replicas;
+  std::vector<LoneCopy> alone{};  // of the members that answer
 
   // Leaves out a replica that cannot lead.
   void add(const wire::ReplicaInfo& replica);
@@ -38,6 +49,9 @@ struct Redundancy {
   // Of two copies only one answers, and it must not go on: for whom it waits, and what the operator
   // can do. nullopt: that is not the case.
   std::optional<std::string> why_a_copy_waits() const;
+  // Both copies went on alone, so they have two histories: which ones, and what the operator can
+  // do. nullopt: that is not the case.
+  std::optional<std::string> split_brain() const;
 };
 
 // "none", "away", "idle", "open", "missing" or "decided".

@@ -10,6 +10,7 @@
 #include "editlog/format/control.h"
 #include "journal/quorum/redundancy.h"
 #include "journal/wire/wire.h"
+#include "journal/wire/work_findings.h"
 
 namespace varve {
 
@@ -32,6 +33,7 @@ struct FoundNode {
   bool is_sound = false;  // it is certain of its log
   bool hears_writer = false;
   TxId end{};
+  std::optional<LoneCopy> alone{};
 };
 
 // A member, or a replica that was there within the last day.
@@ -53,6 +55,7 @@ struct ReplicaFindings {
   std::optional<Error> no_leader;  // of a journal without nodes: why nobody leads
   std::vector<FoundNode> nodes;    // the members
   TxId committed;                  // the highest that a member knows of
+  std::optional<wire::ReplicaInfo> engine{};  // a writer that leaves notes, and is no replica
 
   // The active replica of the newest reign, when a majority of the voters hears it. nullptr: none
   // leads.
@@ -66,6 +69,7 @@ struct ReplicaFindings {
   // How many transactions the furthest replica is ahead of this one.
   std::uint64_t behind(const wire::ReplicaInfo& replica) const;
   Redundancy redundancy() const;
+  std::vector<WorkFinding> background() const;
   // Those that could not go on with a log of that level; one line each.
   std::vector<std::string> who_cannot_read(std::uint32_t level) const;
   // The same for the program of the leader; none when there is no leader.

@@ -15,6 +15,7 @@
 #include "editlog/format/slots.h"
 #include "editlog/log/local_log.h"
 #include "journal/journal_identity.h"
+#include "varve/engine.h"
 #include "varve/error.h"
 #include "varve/types.h"
 
@@ -162,6 +163,8 @@ struct ReplicaInfo {
   std::uint64_t told_us = 0;  // when it said this, by a monotonic clock of its own
   ArbiterView arbiter;
   ProgramInfo program{};
+  // Empty: the replica, or a node that has passed its words on, is too old to tell.
+  std::vector<BackgroundWork> background{};
 
   bool operator==(const ReplicaInfo&) const = default;
 };

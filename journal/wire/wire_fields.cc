@@ -204,6 +204,28 @@ ArbiterView get_arbiter(schema::ArbiterView::Reader in) {
   return view;
 }
 
+void put_background(schema::Replica::Builder replica, const std::vector<BackgroundWork>& all) {
+  auto out = replica.initBackground(static_cast<unsigned>(all.size()));
+  for (unsigned i = 0; i < out.size(); ++i) {
+    out[i].setKind(static_cast<std::uint8_t>(all[i].kind));
+    out[i].setState(static_cast<std::uint8_t>(all[i].state));
+    if (!all[i].problem.empty())
+      out[i].setProblem(text_of(all[i].problem.substr(0, kReplicaProblemMax)));
+  }
+}
+// At most one entry of each kind. What this version does not know counts as not told.
+std::vector<BackgroundWork> get_background(capnp::List<schema::BackgroundWork>::Reader in) {
+  std::vector<BackgroundWork> all;
+  for (const auto work : in) {
+    const auto kind = static_cast<BackgroundWork::Kind>(work.getKind());
+    const auto state = static_cast<BackgroundWork::State>(work.getState());
+    if (kind > BackgroundWork::Kind::kPacking || state > BackgroundWork::State::kFailing) continue;
+    if (std::ranges::count(all, kind, &BackgroundWork::kind) == 0)
+      all.push_back({kind, state, get(work.getProblem()).substr(0, kReplicaProblemMax)});
+  }
+  return all;
+}
+
 }  // namespace
 
 void put(schema::Replica::Builder out, const ReplicaInfo& replica) {
@@ -231,6 +253,7 @@ void put(schema::Replica::Builder out, const ReplicaInfo& replica) {
   if (const std::vector<std::uint64_t>& sections = replica.checked.sections; !sections.empty())
     out.setCheckedSections(kj::arrayPtr(sections.data(), sections.size()));
   if (replica.arbiter.state != ArbiterState::kNone) put_arbiter(out.initArbiter(), replica.arbiter);
+  if (!replica.background.empty()) put_background(out, replica.background);
   if (!replica.program.is_told()) return;
   auto program = out.initProgram();
   program.setOldest(replica.program.oldest);
@@ -266,6 +289,7 @@ ReplicaInfo get(schema::Replica::Reader in) {
                    std::chrono::microseconds(in.getRoundTripMaxUs()), in.getVotersReached()};
   replica.told_us = in.getToldUs();
   if (in.hasArbiter()) replica.arbiter = get_arbiter(in.getArbiter());
+  replica.background = get_background(in.getBackground());
   if (const auto program = in.getProgram(); program.getNewest() > 0)
     replica.program = {program.getOldest(), program.getNewest(), program.getVersion(),
                        program.getSchema(), program.getSchemaInForce()};

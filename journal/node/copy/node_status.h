@@ -11,6 +11,7 @@
 
 #include "editlog/format/control.h"
 #include "journal/wire/wire.h"
+#include "journal/wire/work_findings.h"
 #include "varve/types.h"
 
 namespace varve {
@@ -67,6 +68,7 @@ struct ReplicaStatus {
   Epoch epoch{};                    // of its reign, or of the last one that it gave up
   TxId applied{};
   wire::ArbiterView arbiter{};
+  std::vector<BackgroundWork> background{};  // empty: it does not tell
 };
 
 struct ReignStatus {
@@ -125,6 +127,7 @@ struct JournalCopyStatus {
   std::uint64_t last_append_wall_us = 0;  // microseconds since 1970; 0: none yet
   // Why appends are refused although the log has not failed; empty: they are not.
   std::string refusal;
+  std::vector<WorkFinding> background;  // by the replicas that this node knows
 };
 
 // Another node that holds members, as this node reached it last.
