@@ -1,5 +1,6 @@
 #include "hadoop/native/java_store.h"
 
+#include <atomic>
 #include <cstdint>
 #include <map>
 #include <mutex>
@@ -60,6 +61,8 @@ class JavaStore final : public Store {
                 [watches = watches_, name] { watches->fire(name); });
   }
   void cancel() override { cancelled_.request_stop(); }
+  // Each answer brings the number. So a commit's own answer tells of a break before it (S23).
+  std::uint64_t reconnects() const override { return reconnects_; }
 
  private:
   class Watches {
@@ -104,7 +107,11 @@ class JavaStore final : public Store {
     FieldReader in(answer);
     const std::string_view code = in.bytes();
     std::string result(in.bytes());
+    const std::uint64_t breaks = in.number();
     if (!in.is_complete()) return fail(ErrorCode::kIo, "the answer of Java is cut");
+    // Answers may overtake each other.
+    std::uint64_t known = reconnects_;
+    while (known < breaks && !reconnects_.compare_exchange_weak(known, breaks)) continue;
     if (!code.empty()) return fail(store_error_named(code), std::move(result));
     return result;
   }
@@ -113,6 +120,7 @@ class JavaStore final : public Store {
   const StoreAddress address_;
   const std::shared_ptr<Watches> watches_ = std::make_shared<Watches>();
   std::stop_source cancelled_;
+  std::atomic<std::uint64_t> reconnects_{0};
 };
 
 }  // namespace

@@ -2,7 +2,8 @@
 // cluster's Kerberos, TLS and name services.
 //
 // A request has the call, the store's address, a name, bytes and a number. An answer has the name
-// of an error code, which is empty after a success, and then the error's text or the result.
+// of an error code, which is empty after a success, then the error's text or the result, and then
+// the number of the client's broken connections.
 #pragma once
 
 #include <chrono>

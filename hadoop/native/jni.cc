@@ -2,6 +2,7 @@
 // exception reaches the JVM.
 #include <jni.h>
 
+#include <chrono>
 #include <exception>
 #include <type_traits>
 
@@ -53,6 +54,10 @@ jobjectArray to_java(JNIEnv* env, const std::vector<std::string>& pieces) {
 
 jlong to_java(JNIEnv*, Epoch epoch) {
   return static_cast<jlong>(epoch.value);
+}
+
+jlong to_java(JNIEnv*, std::chrono::milliseconds time) {
+  return time.count();
 }
 
 jlong to_java(JNIEnv*, std::unique_ptr<YarnJournal>& opened) {
@@ -163,6 +168,10 @@ NATIVE(jbyteArray, gauges, jlong handle) {
 
 NATIVE(jbyteArray, active, jlong handle) {
   return answer<jbyteArray>(env, [&] { return journal(handle).active(); });
+}
+
+NATIVE(jlong, leaseMs, jlong handle) {
+  return answer<jlong>(env, [&] { return journal(handle).lease(); });
 }
 
 NATIVE(void, close, jlong handle) {

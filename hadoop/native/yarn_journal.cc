@@ -138,6 +138,11 @@ Result<std::string> YarnJournal::active() {
   return leader.name;
 }
 
+Result<std::chrono::milliseconds> YarnJournal::lease() {
+  TRY(check_following());
+  return replica_->status().lease;
+}
+
 Result<void> YarnJournal::close() {
   const std::lock_guard lock(mutex_);
   if (std::exchange(closed_, true)) return ok();

@@ -6,6 +6,7 @@
 #pragma once
 
 #include <atomic>
+#include <chrono>
 #include <memory>
 #include <mutex>
 #include <string>
@@ -57,6 +58,8 @@ class YarnJournal {
   Result<std::string> gauges();
   // The name of the replica that leads. kNotFound: none does.
   Result<std::string> active();
+  // A leader that has died counts as active for this long.
+  Result<std::chrono::milliseconds> lease();
 
   Result<void> close();
 

@@ -37,6 +37,7 @@ Result<YarnSettings> YarnSettings::read(std::string_view bytes) {
   options.store_lease = lease = std::chrono::milliseconds(in.number());
   options.backup = in.bytes();
   options.backup_interval = std::chrono::milliseconds(in.number());
+  options.create_if_missing = in.number() != 0;
   if (!in.is_complete())
     return fail(ErrorCode::kInvalidArgument,
                 "the native library does not belong to this jar");

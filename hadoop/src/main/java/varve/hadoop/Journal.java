@@ -80,6 +80,11 @@ final class Journal implements Closeable {
         () -> follower.look(reign()), 0, LOOK_INTERVAL_MS, MILLISECONDS);
   }
 
+  /** Says why the state cannot be read now. Empty: it can. */
+  String problem() {
+    return follower.problem();
+  }
+
   void whenElected(Consumer<Reign> action) {
     onElected = action;
   }

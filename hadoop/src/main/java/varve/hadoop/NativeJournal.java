@@ -130,6 +130,8 @@ final class NativeJournal implements Closeable {
 
   static native byte[] active(long handle) throws VarveException;
 
+  static native long leaseMs(long handle) throws VarveException;
+
   private static native long open(byte[] settings) throws VarveException;
 
   private static native void storeAnswer(long handle, long number, byte[] answer)

@@ -30,4 +30,9 @@ interface PassiveStore extends Closeable {
 
   /** Only a hint: runs `wake` when the object may exist, perhaps more than once. */
   default void watch(String name, Runnable wake) throws Exception {}
+
+  /** Rises when a connection has broken, and before a create() on the next one returns. */
+  default long reconnects() {
+    return 0;
+  }
 }

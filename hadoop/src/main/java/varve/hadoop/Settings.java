@@ -1,7 +1,9 @@
 package varve.hadoop;
 
+import java.io.File;
 import java.nio.file.Path;
 import java.nio.file.Paths;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Map;
 import org.apache.hadoop.conf.Configuration;
@@ -80,12 +82,26 @@ final class Settings {
     return choice("elector", "yarn", "lease").equals("lease");
   }
 
+  /** Whether a start may make the journal. The second key is the older name of the first. */
+  boolean creates() {
+    return choice("create-if-missing", "true", "false").equals("true")
+        && choice("format-if-empty", "true", "false").equals("true");
+  }
+
+  /** Whether the image directory shows that this machine has opened a journal before. */
+  boolean hasUsedAJournal() {
+    String[] names = new File(text("image-directory", "")).list();
+    return names != null
+        && Arrays.stream(names).anyMatch(name -> name.matches("members|used_journal|fsimage_.*"));
+  }
+
   /** Only the first ResourceManager formats, because two at once would make different journals. */
   boolean formats() {
     String[] ids = conf.getTrimmedStrings(YarnConfiguration.RM_HA_IDS);
     boolean isCommand = !fixed.isEmpty();
     return isQuorum()
-        && choice("format-if-empty", "true", "false").equals("true")
+        && creates()
+        && !hasUsedAJournal()
         && (isCommand || !HAUtil.isHAEnabled(conf) || ids[0].equals(rmId));
   }
 
@@ -137,6 +153,7 @@ final class Settings {
     out.number(text("lease-ms", "").isEmpty() ? 0 : number("lease-ms", 0, 300, 300_000));
     out.text(text("backup", ""));
     out.number(number("backup-interval-ms", 60_000, 100, 86_400_000));
+    out.flag(creates());
     return out.toBytes();
   }
 

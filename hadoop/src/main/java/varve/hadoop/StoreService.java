@@ -75,7 +75,7 @@ final class StoreService implements Closeable {
     try {
       threads.execute(() -> run(request, answer));
     } catch (RejectedExecutionException e) {
-      answer.accept(failure("io", THREADS_MAX + " earlier requests have no answer yet"));
+      answer.accept(failure("io", THREADS_MAX + " earlier requests have no answer yet", 0));
     }
   }
 
@@ -89,19 +89,20 @@ final class StoreService implements Closeable {
   private void run(byte[] request, Consumer<byte[]> answer) {
     FieldReader in = new FieldReader(request);
     Call call = Call.values()[in.integer()];
+    PassiveStore store = null;
     try {
-      PassiveStore store = storeAt(in.text(), String.join(",", in.texts()), in.text(), in.flag());
+      store = storeAt(in.text(), String.join(",", in.texts()), in.text(), in.flag());
       if (call == Call.WATCH) {
-        store.watch(in.text(), () -> answer.accept(success(new byte[0])));
+        store.watch(in.text(), () -> answer.accept(success(new byte[0], 0)));
       } else {
         byte[] result =
             resultOf(store, call, in.text(), in.bytes(), PassiveStore.Read.values()[in.integer()]);
-        answer.accept(success(result));
+        answer.accept(success(result, store.reconnects()));
       }
     } catch (VarveException e) {
-      answer.accept(failure(e.code(), e.getMessage()));
+      answer.accept(failure(e.code(), e.getMessage(), store == null ? 0 : store.reconnects()));
     } catch (Exception e) {
-      answer.accept(failure("io", e.toString()));
+      answer.accept(failure("io", e.toString(), 0));
     }
   }
 
@@ -151,12 +152,12 @@ final class StoreService implements Closeable {
     return stores.get(key);
   }
 
-  private static byte[] success(byte[] result) {
-    return new FieldWriter().text("").bytes(result).toBytes();
+  private static byte[] success(byte[] result, long reconnects) {
+    return new FieldWriter().text("").bytes(result).number(reconnects).toBytes();
   }
 
   /** Hadoop's exceptions may have the server's stack trace behind their first line. */
-  private static byte[] failure(String code, String text) {
-    return new FieldWriter().text(code).text(text.split("\n", 2)[0]).toBytes();
+  private static byte[] failure(String code, String text, long reconnects) {
+    return new FieldWriter().text(code).text(text.split("\n", 2)[0]).number(reconnects).toBytes();
   }
 }

@@ -3,6 +3,9 @@ package varve.hadoop;
 import java.io.IOException;
 import java.util.Collections;
 import java.util.List;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.atomic.AtomicLong;
 import org.apache.hadoop.conf.Configuration;
 import org.apache.hadoop.fs.CommonConfigurationKeys;
 import org.apache.hadoop.util.curator.ZKCuratorManager;
@@ -11,6 +14,8 @@ import org.apache.hadoop.yarn.server.resourcemanager.ResourceManager;
 import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.KeeperException;
 import org.apache.zookeeper.Op;
+import org.apache.zookeeper.WatchedEvent;
+import org.apache.zookeeper.Watcher.Event.KeeperState;
 import org.apache.zookeeper.ZooDefs;
 import org.apache.zookeeper.ZooKeeper;
 import org.apache.zookeeper.data.ACL;
@@ -32,6 +37,8 @@ final class ZooKeeperStore implements PassiveStore {
   private final List<ACL> acl;
   private final boolean mayWrite;
   private final ZKCuratorManager client;
+  private final AtomicLong reconnects = new AtomicLong();
+  private ZooKeeper lastSession;
 
   ZooKeeperStore(Configuration site, String hosts, String root, boolean open) throws IOException {
     this.root = root;
@@ -43,6 +50,11 @@ final class ZooKeeperStore implements PassiveStore {
     acl = ZKCuratorManager.getZKAcls(conf);
     mayWrite = open || acl.stream().noneMatch(ZooKeeperStore::isForAll);
     client = new ResourceManager().createAndStartZKManager(conf);
+    // This listener runs on the session's thread of events. Those for Curator's states run later.
+    client
+        .getCurator()
+        .getCuratorListenable()
+        .addListener((curator, event) -> countBreak(event.getWatchedEvent()));
   }
 
   @Override
@@ -110,8 +122,30 @@ final class ZooKeeperStore implements PassiveStore {
   }
 
   @Override
+  public long reconnects() {
+    return reconnects.get();
+  }
+
+  @Override
   public void close() {
     client.close();
+  }
+
+  private void countBreak(WatchedEvent event) {
+    if (event != null && event.getState() == KeeperState.Disconnected) {
+      reconnects.incrementAndGet();
+    }
+  }
+
+  private ZooKeeper session() throws Exception {
+    ZooKeeper session = client.getCurator().getZookeeperClient().getZooKeeper();
+    synchronized (this) {
+      if (lastSession != null && lastSession != session) {
+        reconnects.incrementAndGet();
+      }
+      lastSession = session;
+    }
+    return session;
   }
 
   private String pathOf(String name) {
@@ -134,11 +168,24 @@ final class ZooKeeperStore implements PassiveStore {
   private String makeNode(ZooKeeper session, String path, byte[] bytes)
       throws KeeperException, InterruptedException {
     try {
-      return session.create(path, bytes, acl, CreateMode.PERSISTENT);
+      return createNode(session, path, bytes);
     } catch (KeeperException.NoNodeException noParent) {
       makeUnlessThere(session, path.substring(0, path.lastIndexOf('/')), null);
-      return session.create(path, bytes, acl, CreateMode.PERSISTENT);
+      return createNode(session, path, bytes);
     }
+  }
+
+  /** The answer takes the thread of events, and so comes after the news of an earlier break. */
+  private String createNode(ZooKeeper session, String path, byte[] bytes)
+      throws KeeperException, InterruptedException {
+    BlockingQueue<Integer> answer = new ArrayBlockingQueue<>(1);
+    session.create(
+        path, bytes, acl, CreateMode.PERSISTENT, (code, at, own, made) -> answer.add(code), null);
+    KeeperException.Code code = KeeperException.Code.get(answer.take());
+    if (code != KeeperException.Code.OK) {
+      throw KeeperException.create(code == null ? KeeperException.Code.SYSTEMERROR : code, path);
+    }
+    return path;
   }
 
   private String makeUnlessThere(ZooKeeper session, String path, byte[] bytes)
@@ -162,7 +209,7 @@ final class ZooKeeperStore implements PassiveStore {
   /** All requests of `work` use one session, which never sees an older state than it has seen. */
   private <T> T call(Work<T> work) throws Exception {
     try {
-      return work.in(client.getCurator().getZookeeperClient().getZooKeeper());
+      return work.in(session());
     } catch (KeeperException e) {
       // By name, because older clients lack the code for quotas.
       switch (e.code().name()) {

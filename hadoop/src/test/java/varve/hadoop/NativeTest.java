@@ -1,12 +1,18 @@
 package varve.hadoop;
 
+import static java.nio.ByteOrder.LITTLE_ENDIAN;
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.Assert.assertEquals;
 import static org.junit.Assert.assertFalse;
 import static org.junit.Assert.assertThrows;
 import static org.junit.Assert.assertTrue;
 
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.Arrays;
+import java.util.concurrent.Callable;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.atomic.AtomicLong;
 import org.apache.hadoop.conf.Configuration;
 import org.junit.Rule;
 import org.junit.Test;
@@ -59,6 +65,54 @@ public class NativeTest {
     Journal other = world.own(new Journal(new Settings(Site.of(site, "rm2"))));
     other.follow();
     Wait.until("the other one leads", () -> other.reign() != null);
+  }
+
+  /** With this lease the writer's own next audit is far away. */
+  @Test
+  public void afterABreakThatNoCallHasNoticedAWriterAuditsBeforeItAcknowledges() throws Exception {
+    Configuration conf = world.zk();
+    conf.setInt(Settings.PREFIX + "lease-ms", 300_000);
+    StoreService stores = world.own(new StoreService(conf));
+    NativeJournal journal =
+        world.own(new NativeJournal(Settings.ofCommand(conf, world.newFolder().toPath())));
+    AtomicLong breaks = new AtomicLong();
+    AtomicLong audits = new AtomicLong();
+    Callable<Void> serve =
+        () -> {
+          while (true) {
+            FieldReader in = new FieldReader(journal.askUntilFreed(NativeJournal::storeCalls));
+            while (in.hasMore()) {
+              long number = in.number();
+              byte[] request = in.bytes();
+              audits.addAndGet(new String(request, UTF_8).contains("VERSION") ? 1 : 0);
+              stores.start(request, done -> journal.answerStoreCall(number, with(breaks, done)));
+            }
+          }
+        };
+    Journal.daemons("stores").newThread(new FutureTask<>(serve)).start();
+    journal.run(NativeJournal::follow);
+    long reign = journal.ask(NativeJournal::lead);
+    save(journal, reign);
+    audits.set(0);
+    save(journal, reign);
+    assertEquals(0, audits.get());
+    breaks.incrementAndGet();
+    save(journal, reign);
+    assertTrue(audits.get() > 0);
+  }
+
+  private static byte[] with(AtomicLong breaks, byte[] answer) {
+    ByteBuffer.wrap(answer).order(LITTLE_ENDIAN).putLong(answer.length - Long.BYTES, breaks.get());
+    return answer;
+  }
+
+  private static void save(NativeJournal journal, long reign) throws Exception {
+    long number = 0x6465766173L; // its bytes read "saved"
+    byte[] operation = new Operation(Kind.DELETE_STORE).toBytes();
+    journal.run(handle -> NativeJournal.submit(handle, reign, number, operation));
+    Wait.until(
+        "it is answered",
+        () -> new String(journal.ask(NativeJournal::events), UTF_8).contains("saved\0"));
   }
 
   private NativeJournal follow(Configuration conf) throws IOException {

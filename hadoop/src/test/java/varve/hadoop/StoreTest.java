@@ -44,6 +44,8 @@ import org.apache.hadoop.yarn.server.resourcemanager.recovery.records.impl.pb.Ap
 import org.apache.hadoop.yarn.server.resourcemanager.rmapp.RMApp;
 import org.apache.hadoop.yarn.server.resourcemanager.rmapp.RMAppEvent;
 import org.apache.hadoop.yarn.server.resourcemanager.rmapp.RMAppEventType;
+import org.apache.zookeeper.server.ServerCnxn;
+import org.apache.zookeeper.server.ServerCnxnFactory;
 import org.junit.Rule;
 import org.junit.Test;
 
@@ -189,6 +191,36 @@ public class StoreTest {
   }
 
   @Test
+  public void aKeyForbidsToMakeTheJournal() throws Exception {
+    for (Configuration conf : Arrays.asList(world.file(), world.zk())) {
+      for (String key : Arrays.asList("create-if-missing", "format-if-empty")) {
+        Configuration strict = new Configuration(conf);
+        strict.setBoolean(Settings.PREFIX + key, false);
+        Journal journal = world.own(new Journal(Settings.ofCommand(strict, scratch())));
+        journal.follow();
+        Wait.until("it says why", () -> journal.problem().contains("journal format"));
+      }
+      conf.setBoolean(Settings.PREFIX + "create-if-missing", false);
+      ToolRun.of(conf, "journal", "format").check();
+      assertEquals(0, world.active(conf).getAndIncrementEpoch());
+    }
+  }
+
+  @Test
+  public void aConnectionThatBreaksBetweenTwoCallsIsCounted() throws Exception {
+    Configuration conf = world.zk();
+    String hosts = conf.get("hadoop.zk.address");
+    PassiveStore store = world.own(new ZooKeeperStore(conf, hosts, "/counted", false));
+    store.create("before", new byte[1]);
+    assertEquals(0, store.reconnects());
+    ServerCnxnFactory server = world.zooKeepers.get(0);
+    server.closeAll(ServerCnxn.DisconnectReason.CLOSE_ALL_CONNECTIONS_FORCED);
+    Wait.until("it is back", () -> server.getNumAliveConnections() == 1);
+    store.create("after", new byte[1]);
+    assertTrue(store.reconnects() > 0);
+  }
+
+  @Test
   public void aWrongSettingIsNamed() throws Exception {
     for (String setting :
         Arrays.asList("journal=", "elector=lease", "elector=raft", "timeout-ms=5s")) {
@@ -200,6 +232,10 @@ public class StoreTest {
               .getMessage();
       assertTrue(text, text.startsWith(Settings.PREFIX + parts[0]));
     }
+  }
+
+  private Path scratch() throws IOException {
+    return world.newFolder().toPath();
   }
 
   private Configuration nodesWithTls(String clients) throws IOException {

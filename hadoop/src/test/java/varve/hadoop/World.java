@@ -21,6 +21,7 @@ import org.slf4j.event.Level;
 /** Journals and stores for one test, in a temporary directory. It closes them afterwards. */
 public final class World extends TemporaryFolder {
   final List<Journal> nodes = new ArrayList<>();
+  final List<ServerCnxnFactory> zooKeepers = new ArrayList<>();
   private final Deque<Closeable> opened = new ArrayDeque<>();
 
   /** A journal in a directory. */
@@ -94,6 +95,7 @@ public final class World extends TemporaryFolder {
     ServerCnxnFactory server = ServerCnxnFactory.createFactory(anyPort, 100);
     server.startup(new ZooKeeperServer(newFolder(), newFolder(), 2000));
     opened.push(server::shutdown);
+    zooKeepers.add(server);
     return "127.0.0.1:" + server.getLocalPort();
   }
 
