@@ -7,12 +7,15 @@
 
 #include "base/check.h"
 #include "base/result.h"
+#include "journal/background_work.h"
 
 namespace varve {
 namespace {
 
 // How often the time since the last checkpoint, and the end of a back-off, are looked at.
 constexpr std::chrono::nanoseconds kWatchPeriod = std::chrono::seconds(1);
+// One that takes longer counts as failing. A standby alone may take half of this.
+constexpr std::chrono::hours kCheckpointOverdue{2};
 
 double seconds(std::chrono::nanoseconds time) {
   return std::chrono::duration<double>(time).count();
@@ -27,6 +30,11 @@ CheckpointPolicy policy_for(const Journal& journal, CheckpointPolicy policy) {
 }
 
 }  // namespace
+
+bool checkpoints_by_itself(const CheckpointPolicy& policy, const Journal* journal) {
+  return policy.transactions != 0 || policy.log_bytes != 0 || policy.interval.count() != 0 ||
+         (journal != nullptr && journal->checkpoint_bytes_max() != 0);
+}
 
 Checkpointer::Checkpointer(Seams seams, ImageDirectory& images, Journal& journal,
                            CheckpointPolicy policy, std::size_t chunk_bytes,
@@ -93,7 +101,7 @@ kj::Promise<Result<TxId>> Checkpointer::run() {
 }
 
 Task<Result<TxId>> Checkpointer::checkpoint() {
-  const auto began = seams_.clock.now();
+  const auto began = began_ = seams_.clock.now();
   auto result = co_await save_and_purge();
   record(result, began);
   co_return result;
@@ -104,10 +112,11 @@ Task<Result<SavedImage>> Checkpointer::make_image() {
     frozen_at_ = status_.since;
     auto made = co_await elsewhere_();
     if (made) {
+      delegating_.clear();
       co_await note_images_elsewhere();
       co_return kj::mv(made);
     }
-    if (made.error().code() != ErrorCode::kNotFound)
+    if (made.error().code() != ErrorCode::kNotFound && delegating_.note(made.error()))
       seams_.log(LogLevel::kWarning,
                  fmt::format("checkpoint: {}; it is made here", made.error().text()));
   }
@@ -137,20 +146,24 @@ Task<Result<TxId>> Checkpointer::save_and_purge() {
   status_.last_bytes = saved.bytes;
   status_.last_txid = txid;
 
-  auto kept = co_await images_.retain(policy_.images_kept);
-  if (!kept) {
-    seams_.log(LogLevel::kWarning, kept.error().within("removing old images").text());
-    co_return txid;
-  }
-  const TxId oldest = oldest_kept(*kept);
-  if (oldest.value == 0) co_return txid;
-  const TxId limit = purge_limit(policy_, oldest, journal_.segments());
-  if (limit.value == 0) co_return txid;
-  auto purged = co_await journal_.purge(limit);
-  if (!purged)
-    seams_.log(LogLevel::kWarning,
-               purged.error().within("purging the log behind the images").text());
+  const Result<void> purged = co_await purge();
+  if (purged)
+    purging_.clear();
+  else if (purging_.note(purged.error()))
+    seams_.log(LogLevel::kWarning, purged.error().text());
   co_return txid;
+}
+
+Task<Result<void>> Checkpointer::purge() {
+  auto kept = co_await images_.retain(policy_.images_kept);
+  if (!kept) co_return fail(kept.error().within("removing old images"));
+  const TxId oldest = oldest_kept(*kept);
+  if (oldest.value == 0) co_return ok();
+  const TxId limit = purge_limit(policy_, oldest, journal_.segments());
+  if (limit.value == 0) co_return ok();
+  auto purged = co_await journal_.purge(limit);
+  if (!purged) co_return fail(purged.error().within("purging the log behind the images"));
+  co_return ok();
 }
 
 // A node lists only its two newest images. The older ones still count, because their makers keep as
@@ -178,17 +191,15 @@ void Checkpointer::record(const Result<TxId>& result, std::chrono::nanoseconds b
     ++status_.failed;
     ++failures_in_a_row_;
     status_.last_error = result.error().text();
-    const auto delay = retry_delay(policy_, failures_in_a_row_);
-    not_before_ = now + delay;
-    seams_.log(
-        LogLevel::kError,
-        fmt::format("{}; failed {} times in a row, next attempt in {:.0f} s; the log goes on",
-                    result.error().text(), failures_in_a_row_, seconds(delay)));
+    not_before_ = now + retry_delay(policy_, failures_in_a_row_);
+    if (saving_.note(result.error()))
+      seams_.log(LogLevel::kError, saving_.text() + "; trying again, and the log goes on");
     return;
   }
   ++status_.succeeded;
   failures_in_a_row_ = 0;
   status_.last_error.clear();
+  saving_.clear();
   status_.last_duration = now - began;
   last_success_ = began;
   status_.since.transactions -= std::min(status_.since.transactions, frozen_at_.transactions);
@@ -203,6 +214,14 @@ kj::Promise<void> Checkpointer::stop() {
   watch_ = nullptr;
   if (running_ == nullptr) return kj::READY_NOW;
   return KJ_ASSERT_NONNULL(running_).addBranch().ignoreResult();
+}
+
+BackgroundWork Checkpointer::background() const {
+  const bool is_overdue = status_.running && seams_.clock.now() - began_ > kCheckpointOverdue;
+  return work_of(BackgroundWork::Kind::kCheckpoint, checkpoints_by_itself(policy_, &journal_),
+                 status_.succeeded > 0,
+                 {saving_.text(), images_.unsent(), purging_.text(),
+                  is_overdue ? "a checkpoint has been running for more than two hours" : ""});
 }
 
 CheckpointerStatus Checkpointer::status() const {

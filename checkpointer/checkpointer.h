@@ -22,6 +22,7 @@
 #include <string>
 #include <vector>
 
+#include "base/recurring_failure.h"
 #include "base/seams.h"
 #include "base/task.h"
 #include "checkpointer/checkpoint_policy.h"
@@ -48,6 +49,9 @@ struct CheckpointerStatus {
   SinceCheckpoint since;
 };
 
+// The policy, or the journal's own need, begins checkpoints that nobody has called for.
+bool checkpoints_by_itself(const CheckpointPolicy& policy, const Journal* journal);
+
 class Checkpointer {
  public:
   // `freeze` gives the state at the end of a frame, at once or when the one being applied is done,
@@ -72,10 +76,13 @@ class Checkpointer {
   kj::Promise<void> stop();
 
   CheckpointerStatus status() const;
+  // It also fails while the image has not reached the journal, and while nothing can be purged.
+  BackgroundWork background() const;
 
  private:
   Task<Result<TxId>> checkpoint();
   Task<Result<TxId>> save_and_purge();
+  Task<Result<void>> purge();
   Task<Result<SavedImage>> make_image();
   Task<Result<SavedImage>> save();
   Task<void> note_images_elsewhere();
@@ -99,6 +106,10 @@ class Checkpointer {
   std::chrono::nanoseconds last_success_;
   std::chrono::nanoseconds not_before_{0};  // back-off after a failure
   std::uint64_t failures_in_a_row_ = 0;
+  std::chrono::nanoseconds began_{0};  // the running one
+  RecurringFailure saving_;
+  RecurringFailure delegating_;
+  RecurringFailure purging_;
   bool stopped_ = false;
   kj::Maybe<kj::ForkedPromise<std::shared_ptr<Result<TxId>>>> running_;
   kj::Promise<void> cleared_ = nullptr;

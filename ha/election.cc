@@ -83,6 +83,7 @@ wire::ReplicaInfo Election::self() const {
   self.checked = core_.checked();
   self.level = newest_level();
   self.program = core_.program();
+  self.background = core_.background();
   std::optional<Error> problem = core_.unfit();
   if (!problem) problem = core_.trouble();
   if (!problem) problem = core_.teller().stopping_for(kSlowStop);

@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "base/result.h"
 #include "ha/state/state_recovery.h"
+#include "journal/background_work.h"
 
 namespace varve {
 namespace {
@@ -408,6 +409,25 @@ Task<Result<void>> Leader::seal() {
   co_return kj::mv(closed);
 }
 
+std::vector<BackgroundWork> all_work(BackgroundWork checkpoints, const LeaderConfig& config,
+                                     const Journal* journal) {
+  std::vector<BackgroundWork> all;
+  all.push_back(std::move(checkpoints));
+  all.push_back(config.backup ? config.backup()
+                              : BackgroundWork{.kind = BackgroundWork::Kind::kBackup});
+  if (auto own = journal == nullptr ? std::nullopt : journal->background())
+    all.push_back(*std::move(own));
+  return all;
+}
+
+std::vector<BackgroundWork> Leader::background() const {
+  if (checkpointer_.get() != nullptr)
+    return all_work(checkpointer_->background(), config_, journal_.get());
+  const bool is_on = checkpoints_by_itself(config_.checkpoint, journal_.get());
+  return all_work(work_of(BackgroundWork::Kind::kCheckpoint, is_on, false, {}), config_,
+                  journal_.get());
+}
+
 Status Leader::status() const {
   Status status = counters_;
   const JournalStatus journal = journal_->status();
@@ -424,6 +444,7 @@ Status Leader::status() const {
   status.log_bytes = journal.bytes;
   status.queue_bytes = queue_.held_bytes();
   status.program = status_of(state_.program());
+  status.background = background();
   journal_->report(status);
   if (checkpointer_.get() == nullptr) return status;
   const CheckpointerStatus checkpoint = checkpointer_->status();

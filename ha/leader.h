@@ -71,7 +71,12 @@ struct LeaderConfig {
   // See OpenedJournal. May be empty.
   std::function<kj::Promise<Error>(bool leads)> until_lost;
   std::shared_ptr<StateRescue> rescue;  // null: the state is not saved when the journal is lost
+  std::function<BackgroundWork()> backup;  // how it is; empty: there is none
 };
+
+// The entries of Status::background. `journal` may be null.
+std::vector<BackgroundWork> all_work(BackgroundWork checkpoints, const LeaderConfig& config,
+                                     const Journal* journal);
 
 class Leader final : public EngineCore, private ApplyQueue::Listener, private ProgramUpgrade::Log {
  public:
@@ -106,6 +111,7 @@ class Leader final : public EngineCore, private ApplyQueue::Listener, private Pr
   // As Journal's. kBusy also when the reign is over.
   kj::Promise<Result<LogPosition>> newest_end();
   Status status() const override;
+  std::vector<BackgroundWork> background() const;
   Task<Result<void>> close() override;
   // As close(), but an image that is being written is given up: nobody waits for it.
   Task<Result<void>> leave();

@@ -9,6 +9,7 @@
 #include "base/check.h"
 #include "base/result.h"
 #include "ha/state/state_recovery.h"
+#include "journal/background_work.h"
 
 namespace varve {
 namespace {
@@ -51,6 +52,7 @@ Task<Result<void>> ReplicaCore::load() {
     const Turns::Turn turn = co_await roles_.take();
     CO_TRY(co_await prepare());
     namespace_id_ = opened_.journal->namespace_id();
+    makes_checkpoints_ = checkpoints_by_itself(config_.checkpoint, opened_.journal.get());
   }
   views_.publish();  // also of an empty log
   co_return ok();
@@ -393,6 +395,14 @@ kj::Promise<Result<TxId>> ReplicaCore::latest(std::chrono::nanoseconds within,
   }));
 }
 
+std::vector<BackgroundWork> ReplicaCore::background() const {
+  if (reign()) return leader_->background();
+  const std::string unsent = opened_.images.get() == nullptr ? "" : opened_.images->unsent();
+  return all_work(work_of(BackgroundWork::Kind::kCheckpoint, makes_checkpoints_, false,
+                          {checks_.problem(), unsent}),
+                  config_, opened_.journal.get());
+}
+
 Status ReplicaCore::status() const {
   if (leader_.get() != nullptr && !leader_->failure()) return leader_->status();
   Status status;
@@ -408,6 +418,7 @@ Status ReplicaCore::status() const {
   else if (problem_)
     status.failure = problem_->text();
   status.program = status_of(state_.program());
+  status.background = background();
   status.applied = state_.applied();
   status.committed = state_.applied();
   if (follower_.get() != nullptr) {

@@ -16,6 +16,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "base/seams.h"
 #include "base/signal.h"
@@ -75,6 +76,7 @@ class ReplicaCore final : public EngineCore {
   const ClientTable& clients() const { return state_.clients(); }
   TxId suspect() const { return state_.suspect(); }
   wire::ProgramInfo program() const { return info_of(state_.program()); }
+  std::vector<BackgroundWork> background() const;
   // Precondition: load() has succeeded, and nothing came after it.
   OpenedJournal& opened() { return opened_; }
   // What a standby tells those who submit to it: which replica leads, and where. May be empty.
@@ -141,6 +143,7 @@ class ReplicaCore final : public EngineCore {
   std::optional<Error> problem_;  // why the journal cannot be followed now
   std::string said_;              // of that, last
   std::string active_;            // who leads, as far as is known
+  bool makes_checkpoints_ = false;  // when it leads; since load()
   bool closed_ = false;
   kj::Canceler asked_;                     // of a standby's journal
   kj::Promise<void> reign_ = nullptr;      // waits for its end

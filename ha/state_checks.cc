@@ -36,12 +36,16 @@ Task<void> StateChecks::check(bool makes_image, FrozenState frozen, ImageDirecto
   co_await seams_.clock.after(std::chrono::nanoseconds(0));
   auto making = makes_image ? save(std::move(frozen), images) : digest(std::move(frozen));
   const auto state = co_await kj::mv(making);
-  own_.pending = TxId{0};
-  if (!state) {
-    seams_.log(LogLevel::kWarning,
-               state.error().within(fmt::format("the state at txid {}", txid.value)).text());
-    co_return;
+  std::optional<Error> problem;
+  if (!state) problem = state.error().within(fmt::format("the state at txid {}", txid.value));
+  if (state && makes_image) {
+    const auto kept = co_await images.retain(options_.images_kept);
+    if (!kept) problem = kept.error().within("removing old images");
   }
+  own_.pending = TxId{0};
+  if (!problem) failure_.clear();
+  if (problem && failure_.note(*problem)) seams_.log(LogLevel::kWarning, problem->text());
+  if (!state) co_return;
   own_.txid = txid;
   own_.state = state->state;
   own_.sections = sections_to_tell(state->sections);
@@ -60,12 +64,8 @@ Task<Result<SavedImage>> StateChecks::digest(FrozenState frozen) {
 Task<Result<SavedImage>> StateChecks::save(FrozenState frozen, ImageDirectory& images) {
   SaveOptions options{.chunk_bytes = options_.chunk_bytes,
                       .pace = beside_log(seams_.clock, progress_)};
-  CO_ASSIGN_OR_RETURN(
-      const SavedImage saved,
-      co_await images.save(std::move(frozen.point), std::move(frozen.declare), std::move(options)));
-  const auto kept = co_await images.retain(options_.images_kept);
-  if (!kept) seams_.log(LogLevel::kWarning, kept.error().within("removing old images").text());
-  co_return saved;
+  co_return co_await images.save(std::move(frozen.point), std::move(frozen.declare),
+                                 std::move(options));
 }
 
 bool StateChecks::compare(const std::vector<wire::ReplicaInfo>& others, bool leads) {

@@ -14,6 +14,7 @@
 #include <string>
 #include <vector>
 
+#include "base/recurring_failure.h"
 #include "base/seams.h"
 #include "base/task.h"
 #include "checkpointer/checkpointer.h"
@@ -47,6 +48,8 @@ class StateChecks {
 
   // What this replica says of its state.
   const wire::CheckedState& own() const { return own_; }
+  // Why it has not done its part at the last mark; empty: it has.
+  const std::string& problem() const { return failure_.text(); }
 
   // What the others say of theirs. True: the own one is found to be wrong by that, see doubt().
   bool compare(const std::vector<wire::ReplicaInfo>& others, bool leads);
@@ -75,6 +78,7 @@ class StateChecks {
   std::vector<SectionDigest> sections_;  // of that
   std::optional<Error> doubt_;
   std::optional<Error> contradiction_;
+  RecurringFailure failure_;
   TxId agreed_;
   bool votes_are_missing_ = false;  // at the newest mark
   bool disputed_ = false;           // by the votes so far

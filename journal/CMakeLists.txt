@@ -179,4 +179,5 @@ varve_library(journal
     notes/note_board.cc
     notes/note_links.cc
     shared/shared_end.cc
+    wire/work_findings.cc
   LINKS varve_editlog varve_fsimage varve_journal_schema varve_store)

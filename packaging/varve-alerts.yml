@@ -66,6 +66,46 @@ groups:
           summary: "The writer of journal {{ $labels.journal }} changes again and again"
           description: The status page of a node has the last switches, with their reasons.
 
+  # For a journal without nodes, `varve ha status --metrics` prints these metrics.
+  - name: varve-background
+    rules:
+      - alert: VarveBackgroundWorkFails
+        expr: max by (job, journal, work) (varve_journal_background{state="failing"})
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "The {{ $labels.work }} of journal {{ $labels.journal }} fails"
+          description: "`varve ha status` says why."
+      - alert: VarveBackgroundWorkUnattended
+        expr: max by (job, journal, work) (varve_journal_background{state="unattended"})
+        for: 15m
+        labels: {severity: critical}
+        annotations:
+          summary: "Nobody makes the {{ $labels.work }} of journal {{ $labels.journal }}"
+          description: The active replica lacks an option that another replica has.
+      - alert: VarveBackgroundWorkAtRisk
+        expr: max by (job, journal, work) (varve_journal_background{state="at_risk"})
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "A failover would end the {{ $labels.work }} of journal {{ $labels.journal }}"
+          description: A standby lacks the option, or fails. `varve ha status` names it.
+      # These two read the file of `varve backup --follow --metrics`.
+      - alert: VarveBackupOld
+        expr: time() - varve_backup_complete_timestamp_seconds > 600
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "The backup on {{ $labels.instance }} is more than ten minutes old"
+          description: "`varve backup --follow` fails or has died. Its standard error says why."
+      - alert: VarveBackupRoundsFail
+        expr: increase(varve_backup_failures_total[10m]) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "Rounds of the backup on {{ $labels.instance }} fail again and again"
+          description: The standard error of `varve backup --follow` says why.
+
   - name: varve-nodes
     rules:
       - alert: VarveNodeNotReady
@@ -90,6 +130,13 @@ groups:
           summary: "The copy of {{ $labels.journal }} on {{ $labels.instance }} stays damaged"
           description: >-
             The node could not mend it from other members. See docs/operating/failures.md.
+      - alert: VarveImageNotFetched
+        expr: varve_journal_image_fetch_failing == 1
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} cannot fetch the newest image of {{ $labels.journal }}"
+          description: It keeps its log meanwhile. Its status page says why.
       - alert: VarveDiskNearlyFull
         expr: >-
           varve_journal_node_disk_free_bytes < 2 * varve_journal_node_disk_reserve_bytes

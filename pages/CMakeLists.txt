@@ -24,5 +24,6 @@ varve_library(pages
     prometheus_writer.cc
     status_json.cc
     status_mirror.cc
+    work_output.cc
     ${page}
   LINKS varve_journal varve_base_real varve_base_tls PkgConfig::varve_kj_http)

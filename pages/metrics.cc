@@ -9,6 +9,7 @@
 #include "pages/journal_redundancy.h"
 #include "pages/lag.h"
 #include "pages/prometheus_writer.h"
+#include "pages/work_output.h"
 
 namespace varve {
 
@@ -155,6 +156,9 @@ constexpr JournalFamily kJournalFamilies[] = {
      [](const Journal& j) { return j.counts.reads_from_disk; }},
     {"varve_journal_removed", "gauge", "1 when this copy was removed from the members.",
      [](const Journal& j) -> std::uint64_t { return j.removed ? 1 : 0; }},
+    {"varve_journal_image_fetch_failing", "gauge",
+     "1 while this copy cannot fetch the newest image from another member.",
+     [](const Journal& j) -> std::uint64_t { return j.image_problem.empty() ? 0 : 1; }},
 };
 
 // A metric of all copies of a journal, as this node knows them.
@@ -217,6 +221,16 @@ void write_copies_and_replicas(PrometheusWriter& out, const NodeStatus& status) 
   }
 }
 
+void write_background(PrometheusWriter& out, const NodeStatus& status) {
+  std::vector<WorkOfJournal> all;
+  for (const JournalCopyStatus& journal : status.journals) {
+    all.push_back({journal.name, journal.background, {}});
+    for (const ReplicaStatus& replica : journal.replicas)
+      all.back().replicas.emplace(replica.name, replica.background);
+  }
+  write_work(out, all);
+}
+
 void write_node(PrometheusWriter& out, const NodeStatus& status, const ProcessFacts& process) {
   out.family("varve_journal_node_info", "gauge", "Always 1; the labels describe the node.");
   out.sample({{"name", status.name},
@@ -274,6 +288,7 @@ std::string metrics_text(const NodeStatus& status, const ProcessFacts& process) 
     out.sample({{"journal", journal.name}}, seconds(journal.last_append_wall_us));
   write_sync(out, status.journals);
   write_copies_and_replicas(out, status);
+  write_background(out, status);
   return out.text();
 }
 

@@ -6,6 +6,7 @@
 #include "journal/quorum/commit_rule.h"
 #include "pages/journal_redundancy.h"
 #include "pages/lag.h"
+#include "pages/work_output.h"
 
 namespace varve {
 
@@ -71,6 +72,7 @@ class StatusWriter {
     write_sync(journal.sync);
     write_replicas(journal);
     write(redundancy_of(journal, node));
+    write_work(json_, journal.background);
     json_.end_object();
   }
 
@@ -99,6 +101,7 @@ class StatusWriter {
       json_.field("applied_txid", replica.applied.value);
       json_.field("behind", behind_of(replica, journal));
       json_.field("ballot", std::string_view(word_for(replica.arbiter.state)));
+      write_work(json_, replica.background);
       json_.end_object();
     }
     json_.end_array();

@@ -33,7 +33,7 @@ class LeadingEngine final : public LoopEngine<Engine> {
     CO_TRY(check_program(machine()));
     CO_ASSIGN_OR_RETURN(OpenedJournal opened,
                         co_await kind_of(url).open(seams, url, options(), image_path));
-    LeaderConfig config = leader_config(options(), url);
+    LeaderConfig config = leader_config(options(), url, [this] { return backup_status(); });
     config.until_lost = opened.until_lost;
     config.rescue = std::make_shared<StateRescue>(seams, state_, config.unlogged_directory);
     std::shared_ptr<EngineNote> note;  // journal nodes hear the writer by themselves

@@ -38,7 +38,9 @@ class EngineNote final : public ElectionVoice {
     self.role = wire::ReplicaRole::kUnfit;
     if (leader_ == nullptr) return self;
     self.epoch = leader_->epoch();
-    if (!closed_ && !leader_->failure()) self.role = wire::ReplicaRole::kActive;
+    if (closed_ || leader_->failure()) return self;
+    self.role = wire::ReplicaRole::kActive;
+    self.background = leader_->background();
     return self;
   }
 

@@ -81,8 +81,13 @@ Result<void> LoopEngine<Interface>::start(bool far_away, CoreOpener open) {
 template <typename Interface>
 Status LoopEngine<Interface>::status_here() const {
   Status status = core_.get() == nullptr ? last_status_ : core_->status();
-  if (backup_) status.backup = backup_->status(loop_->seams().clock);
+  status.backup = backup_status();
   return status;
+}
+
+template <typename Interface>
+Status::Backup LoopEngine<Interface>::backup_status() const {
+  return backup_ ? backup_->status(loop_->seams().clock) : Status::Backup();
 }
 
 template <typename Interface>

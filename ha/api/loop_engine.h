@@ -71,6 +71,8 @@ class LoopEngine : public Interface {
 
   // The loop's: the core is there from the end of start() to that of close().
   bool has_core() const { return core_.get() != nullptr; }
+  // The loop's.
+  Status::Backup backup_status() const;
 
   const Options& options() const { return options_; }
   StateMachine& machine() const { return machine_; }

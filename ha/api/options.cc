@@ -8,6 +8,7 @@
 #include "base/real/host_name.h"
 #include "base/result.h"
 #include "ha/leader.h"
+#include "journal/background_work.h"
 #include "journal/journal_url.h"
 #include "journal/kinds/backup_note.h"
 #include "journal/kinds/journal_folders.h"
@@ -40,6 +41,16 @@ Result<void> check_writer_name(const std::string& name) {
   return fail(ErrorCode::kInvalidArgument,
               fmt::format("option writer_name has {} bytes; it may have {}", name.size(),
                           kWriterNameBytesMax));
+}
+
+// A round that hangs reports no error.
+BackgroundWork backup_work(const Status::Backup& backup, std::chrono::milliseconds interval) {
+  std::string overdue;
+  if (backup.age > 2 * interval + std::chrono::minutes(5))
+    overdue = fmt::format("no round has been completed for {} minutes",
+                          backup.age / std::chrono::minutes(1));
+  return work_of(BackgroundWork::Kind::kBackup, true, backup.running && backup.txid != TxId(),
+                 {backup.last_error, overdue});
 }
 
 Result<void> check_arbiter(const Options& options) {
@@ -111,13 +122,17 @@ Result<std::string> image_path(const Options& options) {
   return images_beside(url.path);
 }
 
-LeaderConfig leader_config(const Options& o, const JournalUrl& url) {
+LeaderConfig leader_config(const Options& o, const JournalUrl& url, BackupStatus backup) {
   LeaderConfig config;
   config.host = host_name();
   config.writer_name = o.writer_name.empty() ? config.host : o.writer_name;
   config.checkpoint = checkpoint_policy(o);
   config.image_chunk_bytes = o.image_chunk_bytes;
   config.skip = o.skip_transaction;
+  if (!o.backup.empty())
+    config.backup = [backup = std::move(backup), interval = o.backup_interval] {
+      return backup_work(backup ? backup() : Status::Backup(), interval);
+    };
   if (const auto images = image_path(o)) config.unlogged_directory = *images + "/unlogged";
   if (const auto images = image_path(o); images && o.apply_notes)
     config.notes = {*images + "/" + kApplyNotesName, build_id(), o.accept_changed_replay};

@@ -1,6 +1,7 @@
 // Options of the public library, checked and handed to those whom they concern.
 #pragma once
 
+#include <functional>
 #include <string>
 
 #include "checkpointer/checkpoint_policy.h"
@@ -22,7 +23,10 @@ Result<void> check_tls(const char* option, const TlsFiles& files);
 // journal.
 Result<std::string> image_path(const Options& options);
 
-LeaderConfig leader_config(const Options& options, const JournalUrl& url);
+// Tells how the backup of Options::backup is. Empty: it has not begun.
+using BackupStatus = std::function<Status::Backup()>;
+
+LeaderConfig leader_config(const Options& options, const JournalUrl& url, BackupStatus backup = {});
 CheckpointPolicy checkpoint_policy(const Options& options);
 SubmitQueueOptions queue_options(const Options& options);
 

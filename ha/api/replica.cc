@@ -82,8 +82,15 @@ class LoopReplica final : public LoopEngine<Replica> {
     events.standby = [this](const Error& why, RoleEvents::Stopped stopped) {
       callbacks_.post([this, why, stopped = std::move(stopped)] { call_standby(why, stopped); });
     };
-    const ReplicaParts parts{options(), roles_,     std::move(url), std::move(image_path),
-                             queue(),   published_, machine(),      std::move(events)};
+    const ReplicaParts parts{options(),
+                             roles_,
+                             std::move(url),
+                             std::move(image_path),
+                             queue(),
+                             published_,
+                             machine(),
+                             std::move(events),
+                             [this] { return backup_status(); }};
     CO_ASSIGN_OR_RETURN(StartedReplica started, co_await start_standby(seams, parts));
     name_ = std::move(started.name);
     address_ = std::move(started.address);

@@ -10,6 +10,7 @@
 
 #include "base/seams.h"
 #include "base/task.h"
+#include "ha/api/options.h"
 #include "ha/serving_replica.h"
 #include "journal/journal_url.h"
 #include "varve/replica.h"
@@ -62,6 +63,7 @@ struct ReplicaParts {
   PublishedView& published;
   StateMachine& machine;
   RoleEvents events;
+  BackupStatus backup{};
 };
 
 struct StartedReplica {

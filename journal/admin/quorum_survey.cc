@@ -205,6 +205,9 @@ Redundancy QuorumFindings::redundancy() const {
   for (const NodeFinding& node : nodes) {
     if (!node.member || !node.state) continue;
     if (node.problem.empty()) found.sound.push_back(node.member->disk);
+    if (const auto alone = as_lone_copy(*node.state);
+        alone && alone->member.disk == node.member->disk)
+      found.alone.push_back(*alone);
     for (const wire::ReplicaInfo& replica : node.replicas) {
       const wire::ReplicaInfo*& known = replicas[replica.name];
       if (known == nullptr || replica.told_us > known->told_us) known = &replica;

@@ -54,18 +54,16 @@ kj::Promise<void> CachedImages::when_due() {
 
 Task<void> CachedImages::send_again_and_again() {
   std::chrono::nanoseconds retry = options_.retry;
-  std::string said;
   while (true) {
     co_await when_due();
     due_ = false;
     const Result<void> sent = co_await send_newest();
     if (sent) {
       retry = options_.retry;
-      said.clear();
+      unsent_.clear();
       continue;
     }
-    if (said != sent.error().text()) seams_.log(LogLevel::kWarning, sent.error().text());
-    said = sent.error().text();
+    if (unsent_.note(sent.error())) seams_.log(LogLevel::kWarning, sent.error().text());
     co_await seams_.clock.after(retry);
     retry = std::min<std::chrono::nanoseconds>(2 * retry, std::chrono::minutes(1));
     due_ = true;

@@ -15,6 +15,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/recurring_failure.h"
 #include "base/seams.h"
 #include "base/tasks.h"
 #include "base/turns.h"
@@ -67,6 +68,7 @@ class CachedImages : public ImageDirectory {
   kj::Promise<Result<kj::Own<File>>> open_file(TxId txid) override { return own_->open_file(txid); }
   kj::Promise<Result<bool>> fetch(TxId least, TxId most) override { return do_fetch(least, most); }
   kj::Promise<std::vector<ImageInfo>> held_elsewhere() override { return do_held_elsewhere(); }
+  std::string unsent() const override { return unsent_.text(); }
   kj::Promise<Result<ImagePoint>> peek(TxId txid) override { return own_->peek(txid); }
   kj::Promise<Result<LoadedImage>> load(
       TxId txid, std::function<Result<void>(ImageSource&)> declare) override {
@@ -98,6 +100,7 @@ class CachedImages : public ImageDirectory {
   kj::Own<ImageHolders> holders_;
   const CachedImagesOptions options_;
   Turns sending_;
+  RecurringFailure unsent_;
   bool due_ = false;
   kj::Own<kj::PromiseFulfiller<void>> waiting_;
   Tasks tasks_;  // destroyed first

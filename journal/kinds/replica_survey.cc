@@ -75,8 +75,12 @@ class NoteSurvey final : public ReplicaSurvey {
     }
     for (wire::ReplicaInfo& replica : board_.away())
       if (found.find(replica.name) == nullptr) found.gone.push_back(std::move(replica));
-    if (const HeardNote* writer = board_.writer())
-      found.configuration.lease_ms = static_cast<std::uint32_t>(writer->note.lease.count());
+    if (const HeardNote* writer = board_.writer()) {
+      const Note& note = writer->note;
+      found.configuration.lease_ms = static_cast<std::uint32_t>(note.lease.count());
+      if (note.is_active() && note.replica.name.empty() && lives(*writer))
+        found.engine = note.replica;
+    }
     found.no_leader = why_no_leader(found);
     found.hearing = found.no_leader ? 0 : 1;  // the store is the only voter
     return found;

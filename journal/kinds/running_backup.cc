@@ -4,10 +4,10 @@
 
 #include <algorithm>
 #include <array>
-#include <cctype>
 #include <utility>
 
 #include "base/check.h"
+#include "base/recurring_failure.h"
 #include "base/result.h"
 #include "journal/kinds/backup_mend.h"
 #include "journal/kinds/image_search.h"
@@ -35,12 +35,6 @@ bool belongs_to_backup(std::string_view name) {
       kVersionObject, kBackupNoteObject, kTailFolder,  kSegmentsFolder,  kStoredImagesFolder,
       kPartsFolder,   "probe",           "lost+found", kRetentionFolder, "damaged"};
   return name.starts_with('.') || std::ranges::count(kNames, name) > 0;
-}
-
-// The text of one cause differs from round to round in its txids, times and random names.
-std::string without_numbers(std::string text) {
-  std::erase_if(text, [](unsigned char c) { return std::isxdigit(c) != 0; });
-  return text;
 }
 
 // True: one of them is new.
@@ -81,7 +75,7 @@ Task<void> RunningBackup::keep(std::function<bool()> wanted) {
   const std::chrono::nanoseconds shortest = std::min(plan_.interval, kBackupPauseMin);
   std::chrono::nanoseconds pause = shortest;  // after the next failure
   std::chrono::nanoseconds due = seams_.clock.now();
-  std::string said;
+  RecurringFailure failure;
   lasts_ = true;
   while (true) {
     set_running(wanted());
@@ -92,10 +86,9 @@ Task<void> RunningBackup::keep(std::function<bool()> wanted) {
       continue;
     }
     const Result<void> done = co_await round();
-    if (!done && without_numbers(state_.status.last_error) != said)
+    if (!done && failure.note(done.error()))
       seams_.log(LogLevel::kWarning, "backup: " + state_.status.last_error);
-    if (done && !said.empty()) seams_.log(LogLevel::kInfo, "backup: it is up to date again");
-    said = without_numbers(state_.status.last_error);
+    if (done && failure.clear()) seams_.log(LogLevel::kInfo, "backup: it is up to date again");
     due = done ? now + plan_.interval : seams_.clock.now() + pause;
     pause = done ? shortest : std::min(plan_.interval, 2 * pause);
   }

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cstddef>
 
+#include "base/bytes.h"
 #include "journal/quorum/commit_rule.h"
 
 namespace varve {
@@ -58,6 +59,15 @@ std::optional<std::string> why_no_verdict(const ArbiterUser& replica, const Memb
 
 }  // namespace
 
+std::optional<LoneCopy> as_lone_copy(const wire::CopyState& copy) {
+  const auto configuration = decode_configuration(as_bytes(copy.configuration.bytes));
+  if (!configuration || copy.holed) return std::nullopt;
+  const Redundancy own{*configuration, {}, {}};
+  const Member* alone = own.lone_copy();
+  if (alone == nullptr || alone->disk != copy.disk) return std::nullopt;
+  return LoneCopy{*alone, configuration->alone_since, copy.committed.txid};
+}
+
 void Redundancy::add(const wire::ReplicaInfo& replica) {
   if (replica.role != wire::ReplicaRole::kUnfit)
     replicas.push_back({replica.name, replica.arbiter});
@@ -101,6 +111,7 @@ std::optional<std::string> Redundancy::why_it_stops() const {
 }
 
 std::optional<std::string> Redundancy::why_no_voter_may_fail() const {
+  if (split_brain()) return "both copies went on alone";
   const std::vector<Member> voters = voters_that_are(*this, true);
   if (voters.empty()) return "no voter answers";
   for (const Member& voter : voters) {
@@ -128,6 +139,21 @@ std::optional<std::string> Redundancy::why_a_copy_waits() const {
   if (!why) return std::nullopt;
   return fmt::format("{} is away and may have gone on alone ({}): {}", other.address, *why,
                      kStartTheOtherCopy);
+}
+
+// A copy stores the record that ends its time alone before the other one can win a ballot (R60). So
+// two such logs have parted, unless a disk was put back.
+std::optional<std::string> Redundancy::split_brain() const {
+  if (alone.size() < 2) return std::nullopt;
+  const auto history = [](const LoneCopy& copy) {
+    return fmt::format("{} from txid {} to {}", copy.member.address, copy.since.value,
+                       copy.committed.value);
+  };
+  return fmt::format(
+      "both copies went on alone, {} and {}, and neither can catch up: stop the replicas, save "
+      "both "
+      "directories, and keep one as \"Both went on alone\" in operating/two-machines.md says",
+      history(alone[0]), history(alone[1]));
 }
 
 const char* word_for(wire::ArbiterState state) {

@@ -28,6 +28,11 @@ bool was_said_later(const wire::ReplicaInfo& a, const wire::ReplicaInfo& b) {
          std::tie(b.epoch, b.since_wall_us, b.applied);
 }
 
+// An older node leaves some out. One that leaves the program out passes no order on.
+int parts_told(const wire::ReplicaInfo& replica) {
+  return (replica.program.is_told() ? 1 : 0) + (replica.background.empty() ? 0 : 1);
+}
+
 // The answers about one journal only: that of the first node that answers.
 RollCalls calls_of_one_journal(const std::deque<NodeRollCall>& nodes,
                                std::vector<std::string>& problems) {
@@ -88,6 +93,7 @@ void note_members(ReplicaFindings& findings, const RollCalls& calls) {
     found.answers = true;
     found.name = copy.node_name;
     found.is_sound = copy.tail_certain && !copy.holed;
+    found.alone = as_lone_copy(copy);
     found.hears_writer = !copy.writer_alive.empty();
     if (!copy.branches.empty()) found.end = copy.end().txid;
     findings.committed = std::max(findings.committed, copy.committed.txid);
@@ -104,9 +110,8 @@ std::vector<FoundReplica> merged_replicas(const RollCalls& calls) {
   for (const NodeRollCall* node : calls) {
     for (const wire::ReplicaInfo& replica : node->said->replicas) {
       FoundReplica& known = newest[replica.id];
-      // An older node leaves the program out, and passes no order on.
-      const bool says_more = replica.program.is_told() && !known.info.program.is_told();
-      const bool says_less = known.info.program.is_told() && !replica.program.is_told();
+      const bool says_more = parts_told(replica) > parts_told(known.info);
+      const bool says_less = parts_told(replica) < parts_told(known.info);
       if (known.node.empty() || says_more || (!says_less && was_said_later(replica, known.info)))
         known = {replica, node->address};
     }
@@ -123,7 +128,8 @@ std::vector<wire::ReplicaInfo> gone_replicas(const std::vector<FoundReplica>& he
   std::map<std::string, wire::ReplicaInfo> gone;
   for (const NodeRollCall* node : calls)
     for (const wire::ReplicaInfo& replica : node->said->gone)
-      if (std::ranges::none_of(here, [&](const auto& r) { return r.info.name == replica.name; }))
+      if (std::ranges::none_of(here, [&](const auto& r) { return r.info.name == replica.name; }) &&
+          parts_told(replica) >= parts_told(gone[replica.name]))
         gone[replica.name] = replica;
   std::vector<wire::ReplicaInfo> all;
   for (auto& [name, replica] : gone) all.push_back(std::move(replica));
@@ -226,10 +232,22 @@ std::uint64_t ReplicaFindings::behind(const wire::ReplicaInfo& replica) const {
 
 Redundancy ReplicaFindings::redundancy() const {
   Redundancy found{configuration, {}, {}};
-  for (const FoundNode& node : nodes)
+  for (const FoundNode& node : nodes) {
     if (node.is_sound) found.sound.push_back(node.member.disk);
+    if (node.alone) found.alone.push_back(*node.alone);
+  }
   for (const FoundReplica& replica : replicas) found.add(replica.info);
   return found;
+}
+
+// A replica that only believes that it leads does not say how the work is.
+std::vector<WorkFinding> ReplicaFindings::background() const {
+  std::vector<wire::ReplicaInfo> there;
+  for (const FoundReplica& replica : replicas)
+    if (leader() != nullptr || replica.info.role != wire::ReplicaRole::kActive)
+      there.push_back(replica.info);
+  if (engine) there.push_back(*engine);
+  return judge_work(there, gone);
 }
 
 std::vector<std::string> ReplicaFindings::who_cannot_read(std::uint32_t level) const {

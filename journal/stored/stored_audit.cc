@@ -149,7 +149,10 @@ Task<Result<TxId>> StoredAudit::replaced_object(std::vector<ObjectRange> known) 
 // --- Segments and images ---
 
 Task<Result<void>> StoredAudit::audit_parts() {
-  return judge([this] { return search_parts(); });
+  const LossSearch search = [this] { return search_parts(); };
+  Result<void> whole = co_await judge(search);
+  parts_problem_ = whole ? "" : whole.error().within("looking for images and segments").text();
+  co_return whole;
 }
 
 // One whole image will do, if the log behind it is whole.

@@ -31,6 +31,8 @@ class StoredAudit {
   // An audit of the log has passed that began within a lease, and after the last break of the
   // connection.
   bool is_recent() const;
+  // Why the last audit of the parts has not passed; empty: it has.
+  const std::string& parts_problem() const { return parts_problem_; }
 
  private:
   struct Passed {
@@ -51,6 +53,7 @@ class StoredAudit {
   StoredLog& log_;
   Clock& clock_;
   std::optional<Passed> passed_;
+  std::string parts_problem_;
   std::optional<ObjectHead> image_;  // the head that was read last
 };
 

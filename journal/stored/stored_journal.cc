@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/result.h"
+#include "journal/background_work.h"
 #include "journal/stored/stored_reader.h"
 
 namespace varve {
@@ -21,6 +22,15 @@ Task<Result<kj::Own<StoredJournal>>> StoredJournal::open(kj::Own<StoredLog> log,
     CO_TRY(co_await journal->log_->images().list());  // they count against the budget
   }
   co_return kj::mv(journal);
+}
+
+// The audit notices an archive that is away while no segment is due, and at a standby too.
+std::optional<BackgroundWork> StoredJournal::background() const {
+  using Kind = BackgroundWork::Kind;
+  const Kind kind = log_->version().archive.empty() ? Kind::kPacking : Kind::kArchive;
+  if (writer_ == nullptr) return work_of(kind, true, false, {audit_.parts_problem()});
+  return work_of(kind, true, writer_->has_packed(),
+                 {writer_->packing().text(), writer_->trimming().text(), audit_.parts_problem()});
 }
 
 Task<Result<kj::Own<JournalWriter>>> StoredJournal::take_over(WriterClaim claim) {

@@ -34,6 +34,7 @@ class StoredJournal final : public Journal {
   LogPosition start() const override { return log_->start().position; }
   const std::string& configuration() const override { return log_->configuration(); }
   std::uint64_t checkpoint_bytes_max() const override { return checkpoint_bytes_max_; }
+  std::optional<BackgroundWork> background() const override;
 
   // Without force, kBusy: a rival has claimed the epoch above the silent one.
   kj::Promise<Result<kj::Own<JournalWriter>>> become_writer(WriterClaim claim) override {

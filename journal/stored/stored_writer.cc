@@ -249,19 +249,24 @@ Task<void> StoredWriter::keep_looking() {
 Task<void> StoredWriter::keep_packing() {
   while (!over_) {
     kj::Promise<void> rolled = rolled_.wait();
+    const TxId before = log_.packed().position.txid;
     const Result<void> packed = co_await keeper_->pack();
     packed_.raise();
-    if (packed)
-      co_await kj::mv(rolled);
-    else
-      co_await pause_after(packed.error().within("packing a segment"));
+    if (!packed) {
+      co_await pause_after(packed.error().within("packing a segment"), packing_);
+      continue;
+    }
+    has_packed_ = has_packed_ || log_.packed().position.txid > before;
+    packing_.clear();
+    co_await kj::mv(rolled);
   }
 }
 
 Task<void> StoredWriter::keep_trimming() {
   Result<void> done = co_await log_.measure();  // for the budget, and for the extra log
   while (!over_) {
-    if (!done) co_await pause_after(done.error().within("trimming the tail"));
+    if (!done) co_await pause_after(done.error().within("trimming the tail"), trimming_);
+    if (done || !keeper_->has_untrimmed()) trimming_.clear();
     if (!keeper_->has_untrimmed()) co_await packed_.wait();
     done = co_await keeper_->trim();
   }
@@ -278,12 +283,13 @@ Task<void> StoredWriter::make_room() {
   if (log_.objects().has_archive()) co_return;
   if (committing_) co_await idle_.wait();
   const Result<void> purged = co_await keeper_->purge(committed_.txid);
-  if (!purged) co_await pause_after(purged.error().within("purging the log"));
+  if (purged) purging_.clear();
+  if (!purged) co_await pause_after(purged.error().within("purging the log"), purging_);
 }
 
-Task<void> StoredWriter::pause_after(Error error) {
+Task<void> StoredWriter::pause_after(Error error, RecurringFailure& failure) {
   if (LookingHold::is_final(error)) end_reign(error);
-  if (!over_ && std::exchange(said_, error.text()) != error.text())
+  if (!over_ && failure.note(error))
     log_.seams().log(LogLevel::kWarning, error.text() + "; trying again");
   co_await clock_.after(log_.version().lease);
 }

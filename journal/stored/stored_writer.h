@@ -11,6 +11,7 @@
 #include <memory>
 #include <optional>
 
+#include "base/recurring_failure.h"
 #include "base/signal.h"
 #include "base/tasks.h"
 #include "editlog/format/control.h"
@@ -53,6 +54,10 @@ class StoredWriter final : public JournalWriter {
   }
   kj::Promise<Result<void>> close() override { return finish(); }
 
+  bool has_packed() const { return has_packed_; }  // a segment, in this reign
+  const RecurringFailure& packing() const { return packing_; }
+  const RecurringFailure& trimming() const { return trimming_; }
+
  private:
   struct Pending {
     FramePtr frame;
@@ -73,7 +78,7 @@ class StoredWriter final : public JournalWriter {
   Task<void> keep_packing();
   Task<void> keep_trimming();
   Task<void> make_room();
-  Task<void> pause_after(Error error);
+  Task<void> pause_after(Error error, RecurringFailure& failure);
   Task<Result<void>> finish();
 
   StoredLog& log_;
@@ -95,7 +100,10 @@ class StoredWriter final : public JournalWriter {
   bool committing_ = false;
   bool making_room_ = false;
   std::optional<Error> over_;
-  std::string said_;  // the last warning
+  bool has_packed_ = false;
+  RecurringFailure packing_;
+  RecurringFailure trimming_;
+  RecurringFailure purging_;
   Signal idle_;
   Signal ended_;
   Signal rolled_;

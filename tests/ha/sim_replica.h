@@ -47,6 +47,7 @@ class SimReplica {
   std::string poison;           // apply() throws at it
   bool standby_blocks = false;  // until return_from_standby()
   Disk* mounted = nullptr;      // is used instead of the disk of its machine
+  BackupStatus backup;          // of options.backup, which the test runs itself
 
   Result<void> start() {
     kill();
@@ -69,8 +70,8 @@ class SimReplica {
       stopped_ = std::move(stopped);
       if (!standby_blocks) return_from_standby();
     };
-    const ReplicaParts parts{options, own,         url_,      images_,
-                             *queue_, *published_, *machine_, std::move(events)};
+    const ReplicaParts parts{
+        options, own, url_, images_, *queue_, *published_, *machine_, std::move(events), backup};
     ASSIGN_OR_RETURN(StartedReplica started, world_.wait(start_standby(seams(), parts)));
     core_ = kj::mv(started.core);
     replica_ = started.replica;

@@ -102,6 +102,7 @@ inline NodeStatus paired_node() {
        .applied = TxId{1'234'560},
        .arbiter = view},
       {.name = "rm2", .applied = TxId{1'234'500}, .arbiter = view}};
+  journal.background = {{BackgroundWork::Kind::kBackup, WorkVerdict::kOk, "it has succeeded"}};
   return node;
 }
 

@@ -40,6 +40,7 @@ struct HaOptions {
   std::vector<std::uint64_t> txids;    // skip
   std::string images;
   bool yes = false;
+  bool metrics = false;  // status
 };
 
 using SharedHaOptions = std::shared_ptr<HaOptions>;
@@ -92,9 +93,17 @@ void add_ha_status(CLI::App& group, Command& chosen) {
   const auto options = std::make_shared<HaOptions>();
   CLI::App* command = add_ha_command(
       group, "status", "Show all replicas, who leads, and who can take over", options,
-      [](Viewer& console, const HaOptions& asked) { return ha_status(console, asked.journal); },
+      [](Viewer& console, const HaOptions& asked) {
+        return ha_status(console, asked.journal, asked.metrics);
+      },
       chosen);
-  command->add_flag("--json", options->common.view.json, "print one JSON object");
+  CLI::Option* json =
+      command->add_flag("--json", options->common.view.json, "print one JSON object");
+  command
+      ->add_flag("--metrics", options->metrics,
+                 "print for Prometheus whether a writer lives, and how its checkpoints, backup and "
+                 "archive are")
+      ->excludes(json);
 }
 
 void add_ha_transfer(CLI::App& group, Command& chosen) {

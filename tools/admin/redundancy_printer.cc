@@ -39,7 +39,9 @@ std::string pair_line(const Redundancy& journal) {
 }  // namespace
 
 void print_redundancy(TextSink& out, const Redundancy& journal) {
-  if (const Member* alone = journal.lone_copy())
+  if (const std::optional<std::string> split = journal.split_brain())
+    out.write(escaped("SPLIT BRAIN: " + *split) + "\n");
+  else if (const Member* alone = journal.lone_copy())
     out.write(escaped(one_copy_line(journal, *alone)) + "\n");
   else if (journal.is_pair_with_arbiter())
     out.write(escaped(pair_line(journal)) + "\n");
@@ -55,6 +57,7 @@ void write_redundancy(JsonWriter& json, const Redundancy& journal) {
   json.key("survives_failure");
   json.boolean(!why);
   json.field("survival_problem", why.value_or(""));
+  json.field("split_brain", journal.split_brain().value_or(""));
 }
 
 }  // namespace varve

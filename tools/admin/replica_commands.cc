@@ -43,10 +43,13 @@ Task<bool> give_order(Viewer& console, ReplicaSurvey& watch, FoundReplica leader
 
 }  // namespace
 
-Task<void> ha_status(Viewer& console, JournalUrl journal) {
+Task<void> ha_status(Viewer& console, JournalUrl journal, bool as_metrics) {
   kj::Own<ReplicaSurvey> watch = survey_replicas(console.seams(), std::move(journal));
   while (!watch->has_heard_all()) co_await watch->when_news();
   const ReplicaFindings findings = watch->findings();
+  if (as_metrics) co_return print_replica_metrics(console.out(), findings);
+  if (findings.redundancy().split_brain())
+    console.problem("both copies went on alone, so the journal has two histories");
   // First, so that it stands above the table.
   if (findings.leader() == nullptr)
     console.problem(findings.why_nobody_leads().within("nobody leads"));

@@ -11,8 +11,9 @@
 
 namespace varve {
 
-// Reports a problem when no replica leads.
-Task<void> ha_status(Viewer& console, JournalUrl journal);
+// Reports a problem when no replica leads, and when two copies have two histories. `as_metrics`:
+// for Prometheus, and then it reports none.
+Task<void> ha_status(Viewer& console, JournalUrl journal, bool as_metrics = false);
 
 // Lets the replica of the name `to` lead, and prints how long that took.
 Task<void> ha_transfer(Viewer& console, JournalUrl journal, std::string to);

@@ -10,7 +10,9 @@
 #include "base/text/utf8.h"
 #include "base/text/wall_time.h"
 #include "journal/lease_setting.h"
+#include "journal/quorum/commit_rule.h"
 #include "journal/wire/program_rules.h"
+#include "pages/work_output.h"
 #include "tools/admin/redundancy_printer.h"
 
 namespace varve {
@@ -88,6 +90,17 @@ void print_table(TextSink& out, const ReplicaFindings& findings) {
   }
 }
 
+// Work that goes well takes no line.
+void print_work(TextSink& out, const ReplicaFindings& findings) {
+  const bool is_written = findings.hearing > 0 || findings.engine;
+  for (const WorkFinding& work : findings.background()) {
+    const bool is_unknown = work.verdict == WorkVerdict::kUnknown && is_written;
+    if (!work.needs_care() && !is_unknown) continue;
+    out.write(fmt::format("{}: {}{}\n", word_for(work.kind), is_unknown ? "unknown: " : "",
+                          escaped(work.text)));
+  }
+}
+
 void print_json(JsonWriter& json, const ReplicaFindings& findings, const wire::ReplicaInfo& replica,
                 const FoundReplica* leader) {
   json.begin_object();
@@ -112,6 +125,7 @@ void print_json(JsonWriter& json, const ReplicaFindings& findings, const wire::R
     json.key("schema_in_force");
     json.boolean(replica.program.schema == replica.program.schema_in_force);
   }
+  write_work(json, replica.background);
   json.end_object();
 }
 
@@ -134,6 +148,7 @@ void print_replicas(TextSink& out, const ReplicaFindings& findings) {
   for (const FoundReplica& replica : findings.replicas)
     if (const wire::ArbiterView& view = replica.info.arbiter; !view.problem.empty())
       out.write(escaped(fmt::format("{}: arbiter: {}", replica.info.name, view.problem)) + "\n");
+  print_work(out, findings);
   for (const wire::ReplicaInfo& gone : findings.gone)
     out.write(fmt::format("{} has been away since {}{}{}\n", escaped(gone.name), since_text(gone),
                           gone.problem.empty() ? "" : "; it said: ", escaped(gone.problem)));
@@ -159,8 +174,23 @@ void print_replicas_json(TextSink& out, const ReplicaFindings& findings) {
   json.end_array();
   json.field("lease_ms", static_cast<std::uint64_t>(lease_of(findings.configuration).count()));
   if (!findings.nodes.empty()) write_redundancy(json, findings.redundancy());
+  write_work(json, findings.background());
   json.end_object();
   json.end_line();
+}
+
+void print_replica_metrics(TextSink& out, const ReplicaFindings& findings) {
+  PrometheusWriter metrics;
+  metrics.family("varve_journal_writer_connected", "gauge",
+                 "1 while a writer of the promised epoch is connected.");
+  const bool is_written =
+      findings.hearing >= majority_of(findings.configuration) || findings.engine;
+  metrics.sample({{"journal", findings.journal}}, std::uint64_t{is_written ? 1u : 0u});
+  WorkOfJournal work{findings.journal, findings.background(), {}};
+  for (const FoundReplica& replica : findings.replicas)
+    work.replicas.emplace(replica.info.name, replica.info.background);
+  write_work(metrics, {work});
+  out.write(metrics.text());
 }
 
 }  // namespace varve

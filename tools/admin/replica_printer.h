@@ -12,5 +12,7 @@ void print_replicas(TextSink& out, const ReplicaFindings& findings);
 
 // One object, on one line.
 void print_replicas_json(TextSink& out, const ReplicaFindings& findings);
+// Metrics that a journal node has too, so the same alerts serve a journal without nodes.
+void print_replica_metrics(TextSink& out, const ReplicaFindings& findings);
 
 }  // namespace varve

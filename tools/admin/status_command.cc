@@ -50,6 +50,8 @@ struct StatusOutput {
       print_status_json(console.out(), findings, details, objection);
     else
       print_status(console.out(), findings, details);
+    if (findings.redundancy().split_brain())
+      console.problem("both copies went on alone, so the journal has two histories");
     return objection;
   }
 };

@@ -41,11 +41,14 @@ std::string bytes_text(std::uint64_t bytes) {
   return fmt::format("{} {}", bytes, units[unit]);
 }
 
-std::string state_text(const NodeFinding& node, const NodeDetails& details) {
+std::string state_text(const QuorumFindings& findings, const NodeFinding& node,
+                       const NodeDetails& details) {
   if (!node.answers) return "AWAY";
   if (node.has_none) return "NONE";
   if (node.state && node.state->removed) return "REMOVED";
   if (!node.problem.empty()) return "WRONG";
+  if (findings.redundancy().split_brain() && node.state && as_lone_copy(*node.state))
+    return "SPLIT";
   if (!details.damage.empty()) return "DAMAGE";
   return "healthy";
 }
@@ -54,11 +57,11 @@ std::string row(const QuorumFindings& findings, const NodeFinding& node,
                 const NodeDetails& details) {
   if (!node.state)
     return fmt::format("{:<23} {:<7} {}", node.address, role_text(findings, node),
-                       state_text(node, details));
+                       state_text(findings, node, details));
   const wire::CopyState& state = *node.state;
   const std::string image = details.image_txid == 0 ? "-" : fmt::format("{}", details.image_txid);
   return fmt::format("{:<23} {:<7} {:<7} {:>5} {:>8} {:>10} {:>10} {:<8} {:>8} {:>5} {:>9} {:>9}",
-                     node.address, role_text(findings, node), state_text(node, details),
+                     node.address, role_text(findings, node), state_text(findings, node, details),
                      state.promised.value, state.start.position.txid.value + 1,
                      state.end().txid.value, state.committed.txid.value,
                      to_hex(state.committed.digest).substr(0, 8), lag_of(findings, state),
@@ -135,7 +138,7 @@ class StatusWriter {
     json_.field("role", role_text(findings_, node));
     json_.key("reachable");
     json_.boolean(node.answers);
-    json_.field("state", state_text(node, details));
+    json_.field("state", state_text(findings_, node, details));
     json_.field("problem", node.problem);
     if (node.state) write(node, *node.state, details);
     json_.end_object();

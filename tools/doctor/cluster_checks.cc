@@ -78,6 +78,9 @@ class ClusterCheck {
     bool serves = true;
     if (kind_of(journal_).traits().has_nodes) serves = co_await check_nodes();
     if (serves && replicas_meet_at(journal_)) co_await check_replicas();
+    if (!replicas_meet_at(journal_))
+      diagnosis_.unknown("background", subject(),
+                         "only status() of your program tells of its checkpoints and its backup");
     if (versions_.size() > 1) diagnosis_.versions(subject(), versions_);
     co_return lease_;
   }
@@ -95,11 +98,7 @@ class ClusterCheck {
       tell_state(quorum, node);
       if (node.state) co_await check_status(node.address);
     }
-    std::vector<std::string> voters;
-    for (const Member& member : quorum.configuration.members)
-      if (member.role != MemberRole::kLearner) voters.push_back(member.address);
-    if (!voters.empty())
-      diagnosis_.voters(subject(), voters, !quorum.configuration.ballot.is_nil());
+    check_members(quorum);
     const std::optional<Error> objection = objection_to_writing(quorum);
     if (!objection)
       diagnosis_.fine("majority", subject(), "the nodes can serve a writer");
@@ -111,6 +110,24 @@ class ClusterCheck {
                          "bring the nodes back; operating/repair.md helps when they are lost "
                          "for good");
     co_return !objection;
+  }
+
+  void check_members(const QuorumFindings& quorum) {
+    const Redundancy copies = quorum.redundancy();
+    if (const std::optional<std::string> split = copies.split_brain())
+      return diagnosis_.problem("members", subject(), *split,
+                                "each has transactions that the other lacks: change no member "
+                                "before you have saved both");
+    if (const Member* alone = copies.lone_copy())
+      return diagnosis_.warning(
+          "members", subject(),
+          fmt::format("ONE COPY: {} is alone, so none may fail", alone->address),
+          "bring the other node back; it catches up by itself");
+    std::vector<std::string> voters;
+    for (const Member& member : quorum.configuration.members)
+      if (member.role != MemberRole::kLearner) voters.push_back(member.address);
+    if (!voters.empty())
+      diagnosis_.voters(subject(), voters, !quorum.configuration.ballot.is_nil());
   }
 
   Task<void> check_names(std::vector<std::string> nodes) {
@@ -193,6 +210,9 @@ class ClusterCheck {
       if (const auto& why = field_in(copy, key); why.is_string() && why != "")
         diagnosis_.problem("log", address, why.get<std::string>(),
                            "mend or free its disk; restart the node if it does not go on then");
+    if (const auto& why = field_in(copy, "image_problem"); why.is_string() && why != "")
+      diagnosis_.warning("image", address, why.get<std::string>(),
+                         "it cannot fetch the newest image, and keeps its log: see its disk");
     for (const nlohmann::json& damage : field_in(copy, "damage"))
       if (damage.is_string())
         diagnosis_.warning("log", address, damage.get<std::string>(),
@@ -228,6 +248,8 @@ class ClusterCheck {
                            "`varve ha status` and its log tell more");
     }
     check_upgrade(found);
+    if (found.hearing > 0 || found.engine)
+      for (const WorkFinding& work : found.background()) diagnosis_.background(subject(), work);
     const bool has_nodes = kind_of(journal_).traits().has_nodes;
     if (const FoundReplica* leader = found.leader())
       diagnosis_.fine("leader", subject(), leader->info.name + " leads");

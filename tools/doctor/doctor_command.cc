@@ -33,8 +33,8 @@ struct DoctorCall {
 };
 
 void print_doctor_finding(JournalConsole& console, const DoctorFinding& finding) {
-  const char* verdict =
-      std::array{"ok", "warning", "problem"}.at(static_cast<std::size_t>(finding.verdict));
+  const char* verdict = std::array{"ok", "warning", "problem", "unknown"}.at(
+      static_cast<std::size_t>(finding.verdict));
   if (!console.json()) {
     console.out().write(escaped(fmt::format("{:<8} {:<13} {}: {}", verdict, finding.check,
                                             finding.subject, finding.text)) +

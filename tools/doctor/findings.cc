@@ -54,6 +54,11 @@ void Diagnosis::problem(std::string check, std::string subject, std::string text
                        std::move(advice)});
 }
 
+void Diagnosis::unknown(std::string check, std::string subject, std::string text) {
+  findings_.push_back(
+      {Severity::kUnknown, std::move(check), std::move(subject), std::move(text), ""});
+}
+
 std::size_t Diagnosis::count(Severity verdict) const {
   return static_cast<std::size_t>(std::ranges::count(findings_, verdict, &DoctorFinding::verdict));
 }
@@ -168,6 +173,30 @@ void Diagnosis::voters(const std::string& subject, const std::vector<std::string
             "add one with `varve journal add`, or remove one");
   else
     fine("members", subject, fmt::format("{}, so {} may fail", text, count / 2));
+}
+
+void Diagnosis::background(const std::string& subject, const WorkFinding& work) {
+  const char* check = word_for(work.kind);
+  switch (work.verdict) {
+    case WorkVerdict::kFailing:
+      return problem(check, subject, work.text,
+                     "remove that cause, and it is tried again; "
+                     "see \"Work in the background fails\" in operating/failures.md");
+    case WorkVerdict::kUnattended:
+      return warning(check, subject, work.text,
+                     "give all replicas the same options; until then `varve ha transfer` to one "
+                     "that has it");
+    case WorkVerdict::kAtRisk:
+      return warning(check, subject, work.text,
+                     "mend that standby, or give all replicas the same options");
+    case WorkVerdict::kOk:
+      return fine(check, subject, work.text);
+    case WorkVerdict::kUnknown:
+      return unknown(check, subject, work.text);
+    case WorkVerdict::kOff:
+    case WorkVerdict::kReady:
+      break;
+  }
 }
 
 void Diagnosis::versions(const std::string& subject, const std::vector<NodeVersion>& all) {

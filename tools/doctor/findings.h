@@ -6,16 +6,18 @@
 #include <string>
 #include <vector>
 
+#include "journal/wire/work_findings.h"
+
 namespace varve {
 
-enum class Severity : std::uint8_t { kFine, kWarning, kProblem };
+enum class Severity : std::uint8_t { kFine, kWarning, kProblem, kUnknown };
 
 struct DoctorFinding {
   Severity verdict = Severity::kFine;
   std::string check;    // "sync"
   std::string subject;  // a directory, a file, a node or a journal
   std::string text;
-  std::string advice;  // what to do; empty only when it is fine
+  std::string advice;  // what to do; empty only when it is fine or unknown
 };
 
 struct NodeVersion {
@@ -31,6 +33,7 @@ class Diagnosis {
   void fine(std::string check, std::string subject, std::string text);
   void warning(std::string check, std::string subject, std::string text, std::string advice);
   void problem(std::string check, std::string subject, std::string text, std::string advice);
+  void unknown(std::string check, std::string subject, std::string text);
 
   // `type` is as /proc/mounts has it. `shared`: several machines use the directory.
   void file_system(const std::string& subject, const std::string& type, bool shared);
@@ -48,6 +51,8 @@ class Diagnosis {
   void voters(const std::string& subject, const std::vector<std::string>& addresses,
               bool has_ballot);
   void versions(const std::string& subject, const std::vector<NodeVersion>& all);
+  // Work that is off, or that has not been tried yet, is no finding.
+  void background(const std::string& subject, const WorkFinding& work);
 
   const std::vector<DoctorFinding>& findings() const { return findings_; }
   std::size_t count(Severity verdict) const;

@@ -25,6 +25,7 @@
 #include "tools/admin/safe_to_stop.h"
 #include "tools/admin/status_command.h"
 #include "tools/console/exit_status.h"
+#include "tools/doctor/cluster_checks.h"
 
 namespace varve {
 namespace {
@@ -122,6 +123,13 @@ class PairCommandsTest : public ::testing::Test {
     ASSERT_EQ(done.exit_status, kExitFine) << done.problems;
     world().run_for(seconds(5));
   }
+  DoctorFinding doctor_on_members() {
+    Diagnosis diagnosis;
+    world().wait(check_cluster(cluster_.client(4), cluster_.url(2), diagnosis));
+    for (const DoctorFinding& finding : diagnosis.findings())
+      if (finding.check == "members") return finding;
+    return {};
+  }
   Configuration configuration_at(unsigned node) {
     return cluster_.copy(node).status().configuration;
   }
@@ -177,6 +185,7 @@ TEST_F(PairCommandsTest, one_copy_is_shown_with_its_time_until_the_other_is_back
   EXPECT_GE(shown["one_copy_since_us"], before_us);
   expect_unsafe({"n2"}, "only n2:8485 has all transactions");
   expect_safe({"rm1", "n1"});
+  EXPECT_THAT(doctor_on_members().text, HasSubstr("ONE COPY: n2:8485"));
   restart_machine(1);
   expect_status(kExitFine, kEitherMayFail, true);
 }
@@ -193,6 +202,48 @@ TEST_F(PairCommandsTest, a_stale_copy_says_for_whom_it_waits) {
   arbiter().objects.clear();
   start_replica(2);
   expect_status(kExitFailed, "n1:8485 is away and may have gone on alone \\(rm2 does not", false);
+}
+
+TEST_F(PairCommandsTest, two_copies_that_both_went_on_alone_are_named_and_one_can_be_kept) {
+  start_machines();
+  const auto before = arbiter().objects;
+  kill_machine(2);
+  write_at(1, "only at n1");
+  kill_machine(1);
+  arbiter().objects = before;
+  restart_machine(2);
+  write_at(2, "only at n2");
+  restart_machine(1);
+  expect_status(kExitFailed, "SPLIT BRAIN: both copies went on alone, n1:8485 from txid", false);
+  EXPECT_THAT(journal(journal_status).out,
+              AllOf(Not(HasSubstr("healthy")), Not(HasSubstr("must"))));
+  EXPECT_NE(journal_json()["split_brain"], "");
+  EXPECT_EQ(doctor_on_members().verdict, Severity::kProblem);
+  EXPECT_THAT(doctor_on_members().text, HasSubstr("both copies went on alone"));
+
+  for (unsigned number : {1u, 2u}) replica(number).kill();
+  empty_node(2);
+  start_replica(1);
+  change(journal_remove, "n2:8485");
+  change(journal_add, "n2:8485");
+  replicas_.erase(2);
+  replicas_.try_emplace(2, world(), cluster_.url(2), "rm2", "/rm/new-images");
+  start_replica(2);
+  expect_status(kExitFine, kEitherMayFail, true);
+  EXPECT_THAT(replica(2).state(), ::testing::ElementsAre("only at n1"));
+}
+
+TEST_F(PairCommandsTest, a_copy_that_was_alone_earlier_is_no_split_brain) {
+  start_machines();
+  kill_machine(2);
+  write_at(1, "n1 alone");
+  restart_machine(2);
+  kill_machine(1);
+  write_at(2, "n2 alone");
+  world().network().cut("rm2", "n1");
+  world().network().cut("n2", "n1");
+  cluster_.start(1);
+  expect_status(kExitFine, "ONE COPY: n2:8485 goes on alone .* n1:8485 must catch up", false);
 }
 
 TEST_F(PairCommandsTest, no_node_may_fail_while_the_arbiter_is_away) {

@@ -1,0 +1,110 @@
+#include "journal/wire/work_findings.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+#include <cstddef>
+#include <optional>
+
+namespace varve {
+namespace {
+
+using WorkKind = BackgroundWork::Kind;
+using WorkState = BackgroundWork::State;
+using Tellers = std::vector<wire::ReplicaInfo>;
+
+// nullopt: the replica does not tell.
+std::optional<BackgroundWork> told_work(const wire::ReplicaInfo& replica, WorkKind kind) {
+  const auto found = std::ranges::find(replica.background, kind, &BackgroundWork::kind);
+  return found == replica.background.end() ? std::nullopt : std::optional(*found);
+}
+
+std::string teller_name(const wire::ReplicaInfo& replica) {
+  return replica.name.empty() ? "the writer" : replica.name;
+}
+
+// A replica that was replaced may not know it yet.
+const wire::ReplicaInfo* active_teller(const Tellers& there) {
+  const wire::ReplicaInfo* newest = nullptr;
+  for (const wire::ReplicaInfo& replica : there)
+    if (replica.role == wire::ReplicaRole::kActive &&
+        (newest == nullptr || replica.epoch > newest->epoch))
+      newest = &replica;
+  return newest;
+}
+
+WorkFinding untold_by(const wire::ReplicaInfo& replica, WorkKind kind) {
+  return {kind, WorkVerdict::kUnknown,
+          fmt::format("{}, or a journal node, is too old to tell", teller_name(replica))};
+}
+
+// The active replica does not have this work in its options. That is an accident when another has.
+WorkFinding judge_undone(WorkKind kind, const std::string& leader, const Tellers& there,
+                         const Tellers& gone) {
+  for (const Tellers* others : {&there, &gone})
+    for (const wire::ReplicaInfo& other : *others)
+      if (const auto work = told_work(other, kind); work && work->state != WorkState::kOff)
+        return {kind, WorkVerdict::kUnattended,
+                fmt::format("nobody makes it: {} leads without it in its options, and {}{} has it",
+                            leader, teller_name(other), others == &gone ? ", which is away," : "")};
+  for (const wire::ReplicaInfo& other : there)
+    if (!told_work(other, kind)) return untold_by(other, kind);
+  return {kind, WorkVerdict::kOff, "no replica has it in its options"};
+}
+
+std::optional<std::string> why_at_risk(WorkKind kind, const Tellers& there, bool is_wanted) {
+  for (const wire::ReplicaInfo& replica : there) {
+    const std::optional<BackgroundWork> work = told_work(replica, kind);
+    if (work && work->state == WorkState::kFailing)
+      return fmt::format("it fails at the standby {}: {}", teller_name(replica), work->problem);
+    if (work && work->state == WorkState::kOff && is_wanted)
+      return fmt::format("a failover to {} would end it: its options lack it",
+                         teller_name(replica));
+  }
+  return std::nullopt;
+}
+
+WorkFinding judge_kind(WorkKind kind, const Tellers& there, const Tellers& gone) {
+  const wire::ReplicaInfo* leader = active_teller(there);
+  if (leader == nullptr) return {kind, WorkVerdict::kUnknown, "no active replica tells of it"};
+  const std::string name = teller_name(*leader);
+  const std::optional<BackgroundWork> work = told_work(*leader, kind);
+  if (work && work->state == WorkState::kFailing)
+    return {kind, WorkVerdict::kFailing, fmt::format("it fails at {}: {}", name, work->problem)};
+  if (work && work->state == WorkState::kOff) return judge_undone(kind, name, there, gone);
+  if (const auto why = why_at_risk(kind, there, work.has_value()))
+    return {kind, WorkVerdict::kAtRisk, *why};
+  if (!work) return untold_by(*leader, kind);
+  if (work->state == WorkState::kReady)
+    return {kind, WorkVerdict::kReady, fmt::format("no attempt of {} has ended yet", name)};
+  return {kind, WorkVerdict::kOk, fmt::format("the last attempt of {} has succeeded", name)};
+}
+
+}  // namespace
+
+std::vector<WorkFinding> judge_work(const Tellers& there, const Tellers& gone) {
+  std::vector<WorkFinding> findings{judge_kind(WorkKind::kCheckpoint, there, gone),
+                                    judge_kind(WorkKind::kBackup, there, gone)};
+  for (const WorkKind kind : {WorkKind::kArchive, WorkKind::kPacking}) {
+    const auto tells = [kind](const auto& replica) { return told_work(replica, kind).has_value(); };
+    if (std::ranges::any_of(there, tells)) findings.push_back(judge_kind(kind, there, gone));
+  }
+  return findings;
+}
+
+const char* word_for(BackgroundWork::Kind kind) {
+  return std::array{"checkpoint", "backup", "archive", "packing"}.at(
+      static_cast<std::size_t>(kind));
+}
+
+const char* word_for(BackgroundWork::State state) {
+  return std::array{"off", "ready", "ok", "failing"}.at(static_cast<std::size_t>(state));
+}
+
+const char* word_for(WorkVerdict verdict) {
+  return std::array{"unknown", "off", "ready", "ok", "at_risk", "unattended", "failing"}.at(
+      static_cast<std::size_t>(verdict));
+}
+
+}  // namespace varve
