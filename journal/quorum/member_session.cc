@@ -11,6 +11,13 @@
 #include "journal/wire/node_connection.h"
 
 namespace varve {
+namespace {
+
+// A copy that is behind takes five syncs or more for one write, and says nothing meanwhile. With a
+// shorter timeout each connection would end before its first answer (protocol R31).
+constexpr std::chrono::nanoseconds kSilenceWhileCatchingUp = std::chrono::seconds(10);
+
+}  // namespace
 
 // A voter that promised this very epoch to another writer would refuse this one for as long as it
 // reigns.
@@ -217,11 +224,15 @@ Task<Result<void>> MemberSession::relay_frames(std::string source, std::uint64_t
 
 Task<Error> MemberSession::keep_alive() {
   std::chrono::nanoseconds silence_max = options_.silence_max;
+  bool catches_up = !progress_.problem.empty();  // the last connection has failed
   while (true) {
     const std::chrono::nanoseconds heartbeat = interval_under(log_.lease(), options_.heartbeat);
     co_await seams_.clock.after(heartbeat);
-    if (const auto now = patience_under(log_.lease(), options_.silence_max); now != silence_max) {
-      silence_max = now;
+    catches_up = catches_up && progress_.acknowledged.txid < log_.committed().txid;
+    std::chrono::nanoseconds due = patience_under(log_.lease(), options_.silence_max);
+    if (catches_up) due = std::max(due, kSilenceWhileCatchingUp);
+    if (due != silence_max) {
+      silence_max = due;
       silence_ = Patience(seams_.clock, silence_max);
     }
     if (silence_.is_over()) {

@@ -137,6 +137,30 @@ TEST_F(MemberChangeTest, a_learner_that_takes_long_for_one_segment_is_waited_for
   EXPECT_EQ(cluster_.copy(4).counts().segments_pulled_whole, 1u);
 }
 
+// Each write of a copy that is behind takes longer than the writer waits for one that keeps up.
+TEST_F(MemberChangeTest, a_learner_with_slow_syncs_gets_its_vote_under_load) {
+  using std::chrono::milliseconds;
+  QuorumOptions options;
+  options.writer.replication.silence_max = kLease;  // as in a replica
+  ASSERT_TRUE(rm_.open(options));
+  ASSERT_TRUE(rm_.reign());
+  cluster_.machine(4).disk().set_latency({.sync = milliseconds(500)});
+  const auto adding =
+      kj::Promise<Result<void>>(change_.add(SimCluster::address_of(4))).eagerlyEvaluate(nullptr);
+  const auto votes = [this] {
+    const std::vector<Member>& all = rm_.quorum().configuration().members;
+    return all.size() == 4 && all.back().role == MemberRole::kVoter;
+  };
+  const auto commit_for = [this](int tenths) {
+    for (; tenths > 0; --tenths, cluster_.world().run_for(milliseconds(100))) rm_.append_many(1);
+  };
+  commit_for(300);
+  ASSERT_TRUE(votes());
+  const TxId committed = rm_.writer().committed().txid;
+  commit_for(100);
+  EXPECT_GE(rm_.quorum().members().back().acknowledged.txid, committed);
+}
+
 TEST_F(MemberChangeTest, the_writer_is_found_behind_whichever_node_it_is_connected_to) {
   begin();
   cluster_.world().network().cut("rm1", "n1");
