@@ -142,6 +142,28 @@ TEST(RepairCrash, restore) {
                .record = "/rm/new/recovery_1"});
 }
 
+TEST(RepairCrash, restore_into_a_shared_directory) {
+  const auto purge_and_lose_all = [](RepairSite& site) {
+    site.options.extra_transactions_kept = 0;
+    site.options.images_kept = 1;
+    site.start();
+    site.checkpoint();
+    site.stop();
+    EXPECT_THAT(site.back_up(), Succeeds());
+    site.remove_files("/rm");
+  };
+  expect_safe({.disk = disk_after(Home::kFile, purge_and_lose_all),
+               .command =
+                   [](JournalConsole& console) {
+                     return restore_journal(
+                         console,
+                         {.backup = "/backup", .place = "shared:///rm/new", .images = "/other"});
+                   },
+               .journal = "shared:///rm/new",
+               .expected = numbers(1, 20),
+               .record = "/rm/new/recovery_1"});
+}
+
 }  // namespace
 
 }  // namespace varve

@@ -178,6 +178,12 @@ TEST(SharedImage, goes_into_a_backup_without_the_folder_of_a_program) {
   EXPECT_EQ(site.restored("/backup"), numbers(1, 33));
 }
 
+TEST(SharedImage, comes_with_a_restore_for_a_replica_that_has_none) {
+  MoveSite site("file");
+  ASSERT_THAT(site.back_up(), Succeeds());
+  EXPECT_EQ(site.restored("/backup", {.place = site.address_of("shared")}), numbers(1, 33));
+}
+
 struct JournalInAStore : ::testing::Test, MoveSite {};
 
 TEST_F(JournalInAStore, stays_at_home_when_the_target_cannot_take_it) {

@@ -1,5 +1,7 @@
 #include "tools/repair/repair_work.h"
 
+#include <fmt/format.h>
+
 #include <utility>
 
 #include "base/check.h"
@@ -9,8 +11,13 @@
 #include "editlog/recovery/log_identity.h"
 #include "editlog/verify/recovery_record.h"
 #include "fsimage/image_names.h"
+#include "journal/admin/image_transfer.h"
+#include "journal/kinds/shared_move.h"
 #include "journal/shared/shared_epochs.h"
+#include "journal/stored/stored_objects.h"
+#include "store/directory_store.h"
 #include "tools/repair/dropped_frames.h"
+#include "tools/repair/file_swap.h"
 #include "tools/repair/log_rewrite.h"
 #include "tools/view/journal_console.h"
 #include "tools/view/segment_output.h"
@@ -112,7 +119,36 @@ class RepairWork {
     CO_ASSIGN_OR_RETURN(const FoundImage written,
                         co_await examine_image(seams_, staged, lineage_of(point)));
     if (!written.point) co_return fail(ErrorCode::kDamaged, written.defect);
+    if (plan_.target.shared && plan_.founder && plan_.chain.start.txid > TxId())
+      CO_TRY(co_await share_image(staged));
     co_return ok();
+  }
+
+  // No other replica has an image of the new journal, and its log needs one. The parts count for
+  // nothing until the swap puts their head in place.
+  Task<Result<void>> share_image(FilePath path) {
+    CO_ASSIGN_OR_RETURN(kj::Own<File> file, co_await open_to_read(seams_.disk, path));
+    SourceImage image{.file = file.get()};
+    CO_ASSIGN_OR_RETURN(image.reader, co_await ImageReader::open(kj::mv(file)));
+    CO_ASSIGN_OR_RETURN(auto home, co_await seams_.disk.open_directory(plan_.target.home));
+    CO_ASSIGN_OR_RETURN(const std::uint64_t room, co_await home->free_bytes());
+    if (room < 2 * image.reader->file_bytes()) {
+      console_.note(
+          fmt::format("{} has too little space for the image: copy it from {} to each "
+                      "replica",
+                      plan_.target.home, path.folder));
+      co_return ok();
+    }
+    const std::string store = shared_store_path(plan_.target.home, plan_.slots.lineage);
+    StoredObjects objects(seams_, directory_store(seams_, store), std::chrono::seconds(10));
+    const LogPosition position = image.position();
+    const ImagePieces pieces = image.pieces();
+    CO_ASSIGN_OR_RETURN(ObjectHead head,
+                        co_await objects.put_parts(kStoredImagesFolder, position.txid,
+                                                   image.reader->trailer().self, pieces));
+    head.last.position = position;
+    const FilePath shared{object_in(store, kStoredImagesFolder), image_name(position.txid)};
+    co_return co_await swap_.stage_text(shared, encode(head));
   }
 
   Task<Result<void>> write_dropped() {

@@ -7,6 +7,8 @@
 #include "editlog/format/sealed_text.h"
 #include "editlog/verify/recovery_record.h"
 #include "journal/kinds/journal_kind.h"
+#include "journal/kinds/shared_move.h"
+#include "journal/stored/stored_layout.h"
 #include "tools/repair/backup_reading.h"
 #include "tools/repair/file_swap.h"
 #include "tools/repair/repair_work.h"
@@ -20,10 +22,13 @@ Task<Result<void>> check_unused(Disk& disk, const JournalFolders& target) {
   folders.push_back(target.home);
   folders.push_back(target.epochs());
   folders.push_back(target.images);
+  const std::string store = shared_store_path(target.home, 0);
+  if (target.shared) folders.insert(folders.end(), {store, object_in(store, kStoredImagesFolder)});
   for (const std::string& folder : folders) {
     CO_ASSIGN_OR_RETURN(const auto names, co_await names_in_folder(disk, folder));
     for (const std::string& name : names)
       if (!name.ends_with(kStagedSuffix) && name != "lost+found" &&
+          (folder != store || name != kPartsFolder) &&
           std::ranges::count(folders, folder + "/" + name) == 0)
         co_return fail(
             ErrorCode::kExists,
