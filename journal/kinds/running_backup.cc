@@ -45,6 +45,22 @@ bool add_hosts(JournalUrl& url, const std::vector<std::string>& hosts) {
   return url.hosts.size() > before;
 }
 
+// The place still has the newest commit, segment or purge mark of this log. A round that is under
+// way when the place is emptied may leave nothing else.
+Task<Result<bool>> has_its_newest_objects(StoredLog& log) {
+  CO_ASSIGN_OR_RETURN(const bool has_commit, co_await has_its_end(log));
+  if (has_commit) co_return true;
+  CO_ASSIGN_OR_RETURN(const StoreNames names, co_await log.objects().list(kSegmentsFolder));
+  if (names.size() == 1 && parse_purge_mark(names.front()) == log.start().position.txid)
+    co_return true;
+  if (log.packed_segments().empty()) co_return false;
+  const LogPosition packed = log.packed().position;
+  const std::string name = segment_object(log.packed_segments().rbegin()->first, packed.txid);
+  const Result<ObjectHead> head = co_await log.objects().get_head(name);
+  if (!head && !is_lost_object(head.error())) co_return fail(head.error());
+  co_return head && head->last.position == packed;
+}
+
 }  // namespace
 
 Result<JournalUrl> parse_backup_address(std::string_view text) {
@@ -119,6 +135,10 @@ Task<Result<void>> RunningBackup::round() {
     // An open target remembers which images it has read back.
     const bool stays =
         done || ended_with(done, ErrorCode::kIo) || ended_with(done, ErrorCode::kNoSpace);
+    // B5: only the open target knows a VERSION that has vanished during the round.
+    if (!stays && target_.get() != nullptr) {
+      [[maybe_unused]] const Result<bool> is_there = co_await keep_version();
+    }
     if (std::exchange(reopens_, false) || !stays) target_ = nullptr;
     if (!ended_with(done, ErrorCode::kNotFound) && !ended_with(done, ErrorCode::kBusy) &&
         (mends || !damaged_))
@@ -242,7 +262,7 @@ Task<Result<bool>> RunningBackup::keep_version() {
   if (version && as_text(*version) == known) co_return true;
   const Result<StoredVersion> other = decode_stored_version(version.value_or(StoreBytes()), "");
   if (other || ended_with(other, ErrorCode::kNewerLayout)) co_return false;
-  CO_ASSIGN_OR_RETURN(const bool is_the_same, co_await has_its_end(log));
+  CO_ASSIGN_OR_RETURN(const bool is_the_same, co_await has_its_newest_objects(log));
   if (!is_the_same) co_return false;
   if (version) CO_TRY(co_await set_object_aside(log.objects(), kVersionObject));
   CO_TRY(co_await log.objects().create(kVersionObject, as_bytes(known)));

@@ -106,6 +106,24 @@ TEST_F(BackupByItself, is_made_again_when_it_was_deleted) {
   EXPECT_EQ(restored_after_stop(), numbers(1, 6));
 }
 
+TEST(BackupInARound, goes_on_when_it_is_emptied_at_any_request) {
+  for (int request = 1, left = 0; left <= 0; ++request) {
+    BackupSite site;
+    site.add(30);
+    ASSERT_THAT(site.round(), Works());
+    site.add(30);
+    left = request;
+    site.vault().before = [&site, &left](const SimStoreCall&) {
+      if (--left == 0) site.vault().objects.clear();
+      return ok();
+    };
+    [[maybe_unused]] const auto disturbed = site.round();
+    site.vault().before = nullptr;
+    ASSERT_THAT(site.round(), Works()) << "emptied at request " << request;
+    ASSERT_EQ(site.restored_after_stop(), numbers(1, 60)) << "emptied at request " << request;
+  }
+}
+
 TEST_F(BackupByItself, takes_nothing_of_another_history) {
   add(3);
   const SimDiskState earlier = disk().snapshot();
