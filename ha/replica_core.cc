@@ -88,7 +88,10 @@ Task<void> ReplicaCore::keep_following() {
 Task<Result<void>> ReplicaCore::follow_once() {
   {
     const Turns::Turn turn = co_await roles_.take();
-    CO_TRY(co_await prepare());
+    const Result<void> prepared = co_await prepare();
+    // S24: before a candidacy gets the turn, which would find the journal open and claim it.
+    if (!prepared) rescue_->hear(prepared.error());
+    CO_TRY(prepared);
   }
   problem_.reset();
   rescue_->clear();

@@ -37,11 +37,38 @@ TEST_P(SavedState, becomes_a_journal_that_takes_writes) {
       Succeeds());
 
   site.go_to(address);
-  if (GetParam() == "shared") site.options.image_directory = images_beside(site.url().path);
   site.start();
   site.write(10, 12);
   site.stop();
   EXPECT_EQ(site.state(), numbers(1, 12));
+}
+
+// A claim and a fence would take the names of what the operator could put back.
+TEST(StoreThatWentBack, gets_no_claim_of_a_standby_that_was_opening_it) {
+  StoreSite site("store");
+  SimReplica replica(site.world, site.url(), "", "/rm/lost");
+  replica.options.image_directory = "/rm/lost";
+  ASSERT_TRUE(replica.start());
+  ASSERT_TRUE(replica.lead());
+  SimStore& store = site.stores.at(site.options.journal);
+  const auto older = store.objects;
+  replica.submit("1001");
+  replica.settle();
+  ASSERT_TRUE(replica.step_down());
+  store.faults.away = true;
+  site.world.run_for(std::chrono::minutes(2));
+
+  Signal answers;
+  store.before = [&](const SimStoreCall&) { return answers.wait().then([] { return ok(); }); };
+  site.world.run_for(std::chrono::seconds(1));
+  store.objects = older;
+  store.faults.away = false;
+  store.before = nullptr;
+  const StoreNames claims = store.names("epochs/");
+  auto leading = replica.core().lead();
+  answers.raise();
+  EXPECT_FALSE(site.world.wait(kj::mv(leading)));
+  EXPECT_EQ(store.names("epochs/"), claims);
 }
 
 }  // namespace
