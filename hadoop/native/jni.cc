@@ -106,6 +106,10 @@ NATIVE(void, format, jlong handle) {
   answer(env, [&] { return journal(handle).format(); });
 }
 
+NATIVE(void, checkIsFormatted, jlong handle) {
+  answer(env, [&] { return journal(handle).check_is_formatted(); });
+}
+
 NATIVE(void, follow, jlong handle) {
   answer(env, [&] { return journal(handle).follow(); });
 }

@@ -1,14 +1,36 @@
 #include "hadoop/native/yarn_journal.h"
 
+#include <algorithm>
+
 #include "base/real/loop_thread.h"
 #include "base/result.h"
 #include "hadoop/native/operation_reader.h"
 #include "hadoop/native/state_changes.h"
 #include "journal/admin/quorum_format.h"
+#include "journal/admin/quorum_survey.h"
 #include "journal/kinds/journal_kind.h"
 #include "rm/documents.h"
 
 namespace varve::hadoop {
+namespace {
+
+LoopThread::Options loop_for_format(const TlsFiles& tls) {
+  return {.name = "varve-format", .seams = {.disk_threads = 1, .worker_threads = 1}, .tls = tls};
+}
+
+Task<Result<void>> find_formatted(Seams seams, JournalUrl url) {
+  const QuorumFindings found = co_await survey_quorum(seams, url, std::chrono::seconds(5));
+  const auto is_blank = [](const NodeFinding& node) {
+    if (!node.state) return node.has_none;
+    return node.state->promised.value == 0 && node.state->end() == node.state->start.position;
+  };
+  if (std::ranges::all_of(found.nodes, is_blank) &&
+      std::ranges::any_of(found.nodes, &NodeFinding::has_none))
+    co_return fail(ErrorCode::kNotFound, "the nodes have no journal " + url.name);
+  co_return ok();
+}
+
+}  // namespace
 
 YarnJournal::YarnJournal(YarnSettings settings)
     : settings_(std::move(settings)), watch_(events_, settings_.pause_max) {
@@ -34,15 +56,19 @@ Result<std::unique_ptr<YarnJournal>> YarnJournal::open(std::string_view settings
 
 Result<void> YarnJournal::format() {
   ASSIGN_OR_RETURN(const JournalUrl url, parse_journal_url(settings_.options.journal));
-  ASSIGN_OR_RETURN(const auto loop,
-                   LoopThread::start({.name = "varve-format",
-                                      .seams = {.disk_threads = 1, .worker_threads = 1},
-                                      .tls = settings_.options.tls}));
+  ASSIGN_OR_RETURN(const auto loop, LoopThread::start(loop_for_format(settings_.options.tls)));
   TRY(loop->ask<Configuration>([&]() -> kj::Promise<Result<Configuration>> {
     return format_quorum(loop->seams(), url, {.lease = settings_.lease},
                          settings_.options.quorum_patience);
   }));
   return ok();
+}
+
+Result<void> YarnJournal::check_is_formatted() {
+  ASSIGN_OR_RETURN(const JournalUrl url, parse_journal_url(settings_.options.journal));
+  ASSIGN_OR_RETURN(const auto loop, LoopThread::start(loop_for_format(settings_.options.tls)));
+  return loop->ask<void>(
+      [&]() -> kj::Promise<Result<void>> { return find_formatted(loop->seams(), url); });
 }
 
 Result<void> YarnJournal::follow() {

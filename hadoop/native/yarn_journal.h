@@ -30,6 +30,8 @@ class YarnJournal {
 
   // Makes the journal on a quorum. All nodes must answer, and none may have a used copy.
   Result<void> format();
+  // kNotFound: all nodes answer, some have no copy, and none has a used one. Changes nothing.
+  Result<void> check_is_formatted();
   // Starts the replica. After an error it may be called again.
   Result<void> follow();
 

@@ -97,7 +97,7 @@ final class Soak {
       cluster.startAll();
       Configuration conf = Site.of(cluster.site, "rm1");
       conf.setBoolean(Settings.PREFIX + "format-if-empty", false);
-      try (CommandJournal observer = new CommandJournal(conf)) {
+      try (CommandJournal observer = new CommandJournal(dir -> Settings.ofCommand(conf, dir))) {
         new Soak(cluster, observer.journal, seed).rounds(rounds, killPercent);
       }
     }

@@ -4,6 +4,9 @@ import static java.util.concurrent.TimeUnit.MILLISECONDS;
 
 import java.io.IOException;
 import java.security.GeneralSecurityException;
+import java.util.Arrays;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.apache.hadoop.thirdparty.com.google.common.util.concurrent.Uninterruptibles;
 import org.apache.hadoop.yarn.server.resourcemanager.recovery.RMStateStore.RMState;
 
@@ -11,16 +14,25 @@ import org.apache.hadoop.yarn.server.resourcemanager.recovery.RMStateStore.RMSta
 final class Follower {
   private static final long OPEN_AGAIN_MS = 200;
 
+  /** Waiting alone does not mend these. */
+  private static final List<String> LASTING_ERRORS =
+      Arrays.asList("not_found", "foreign", "invalid_argument");
+
+  /** Ends when the replica follows, or with the first error that waiting does not mend. */
+  final CompletableFuture<Void> opened = new CompletableFuture<>();
+
   private final NativeJournal journal;
   private final boolean formats;
+  private final boolean onlyLooks;
   private final VarveMetrics metrics;
   private StateMirror mirror;
   private Reign leaseKeptIn;
   private volatile String problem = "";
 
-  Follower(NativeJournal journal, boolean formats, VarveMetrics metrics) {
+  Follower(NativeJournal journal, Settings settings, VarveMetrics metrics) {
     this.journal = journal;
-    this.formats = formats;
+    formats = settings.formats();
+    onlyLooks = settings.onlyLooks();
     this.metrics = metrics;
   }
 
@@ -37,8 +49,12 @@ final class Follower {
       }
       try {
         journal.run(NativeJournal::follow);
+        opened.complete(null);
         return;
       } catch (VarveException e) {
+        if (LASTING_ERRORS.contains(e.code())) {
+          opened.completeExceptionally(e);
+        }
         note("Opening the journal: " + e.getMessage());
       }
       Uninterruptibles.sleepUninterruptibly(OPEN_AGAIN_MS, MILLISECONDS);
@@ -103,7 +119,8 @@ final class Follower {
   }
 
   private void note(String newProblem) {
-    if (!newProblem.equals(problem) && !Thread.currentThread().isInterrupted()) {
+    boolean isReported = onlyLooks && opened.isCompletedExceptionally();
+    if (!isReported && !newProblem.equals(problem) && !Thread.currentThread().isInterrupted()) {
       Journal.LOG.warn("{}; trying again", newProblem.replaceAll(";$", ""));
     }
     problem = newProblem;

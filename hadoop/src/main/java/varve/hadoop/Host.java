@@ -33,6 +33,7 @@ final class Host {
 
   final Journal journal;
   final QueueFiles queues;
+  final OtherStores otherStores;
   private final ResourceManager rm;
   private final StateChangeRequestInfo request;
   // An Error in a change of role reaches YARN's handler of uncaught exceptions, as it does with
@@ -85,6 +86,7 @@ final class Host {
     this.rm = rm;
     this.journal = journal;
     queues = new QueueFiles(journal, this::isActive);
+    otherStores = new OtherStores(conf);
     takeOver = new TakeOverWatch(journal, takeOverMaxMs);
     journal.metrics.yarnIsActive = this::isActive;
     request =

@@ -16,6 +16,7 @@ import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.apache.hadoop.thirdparty.com.google.common.util.concurrent.Uninterruptibles;
 import org.apache.hadoop.yarn.server.records.Version;
 import org.apache.hadoop.yarn.server.resourcemanager.recovery.RMStateStore.RMState;
@@ -57,9 +58,8 @@ final class Journal implements Closeable {
     this.settings = settings;
     metrics = new VarveMetrics(() -> reign() != null, settings.isQuorum());
     timeoutMs = settings.timeoutMs();
-    boolean formats = settings.formats();
     journal = new NativeJournal(settings);
-    follower = new Follower(journal, formats, metrics);
+    follower = new Follower(journal, settings, metrics);
     daemons("varve-events").newThread(this::takeEvents).start();
     StoreService stores = new StoreService(settings.conf);
     daemons("varve-stores").newThread(() -> stores.serve(journal)).start();
@@ -78,6 +78,14 @@ final class Journal implements Closeable {
     worker.execute(follower::open);
     worker.scheduleWithFixedDelay(
         () -> follower.look(reign()), 0, LOOK_INTERVAL_MS, MILLISECONDS);
+  }
+
+  /** Fails at once when waiting would not help. The replica goes on trying. */
+  void awaitOpen() throws IOException {
+    if (settings.isQuorum()) {
+      journal.run(NativeJournal::checkIsFormatted);
+    }
+    await("opening the journal", follower.opened);
   }
 
   /** Says why the state cannot be read now. Empty: it can. */
@@ -112,6 +120,16 @@ final class Journal implements Closeable {
 
   Version version() throws IOException {
     return await("reading the version", worker.submit(() -> follower.refresh().version()));
+  }
+
+  /** Answers a question about all that is applied here. It must not change or keep the state. */
+  <T> T ask(Function<RMState, T> question) throws IOException {
+    return await(
+        "reading the state", worker.submit(() -> question.apply(follower.refresh().state())));
+  }
+
+  long leaseMs() throws IOException {
+    return await("reading the lease", worker.submit(() -> journal.ask(NativeJournal::leaseMs)));
   }
 
   /** Returns all that is applied here. The caller may change it. */

@@ -34,7 +34,7 @@ final class LocalStores {
     return lines;
   }
 
-  private static boolean isLocal(Configuration conf, Path path) {
+  static boolean isLocal(Configuration conf, Path path) {
     String scheme = path.toUri().getScheme();
     return "file".equals(scheme == null ? FileSystem.getDefaultUri(conf).getScheme() : scheme);
   }

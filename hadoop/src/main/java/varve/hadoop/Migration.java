@@ -1,10 +1,9 @@
 package varve.hadoop;
 
-import static java.util.stream.Collectors.joining;
-
 import java.io.IOException;
+import java.io.PrintStream;
 import java.util.Arrays;
-import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -20,63 +19,142 @@ import org.apache.hadoop.yarn.server.resourcemanager.recovery.RMStateStore.RMDTS
 import org.apache.hadoop.yarn.server.resourcemanager.recovery.RMStateStore.RMState;
 import org.apache.hadoop.yarn.server.resourcemanager.recovery.RMStateStore;
 import org.apache.hadoop.yarn.server.resourcemanager.recovery.VarveStateAccess;
-import org.apache.hadoop.yarn.server.resourcemanager.recovery.ZKRMStateStore;
 
-/** Copies the state from one store to another, and reads it back. Hadoop's classes do its side. */
+/**
+ * Moves the state between the journal and a store of Hadoop, or undoes such a move.
+ *
+ * <p>All checks come first, and only read. Then the target is marked as unfinished, the source is
+ * closed, the state is copied and read back, and the target is opened. So from the first mark on at
+ * most one of the two is open, and the same command can go on after a crash at any point.
+ */
 final class Migration {
-  /** Keeps every ResourceManager away from an import that was interrupted. */
-  private static final Version UNFINISHED = Version.newInstance(0, 0);
+  private final MoveOrder order;
+  private final Configuration conf;
+  private final JournalSide journal;
+  private final Side source;
+  private final Side target;
+  private final PrintStream out;
 
-  private Migration() {}
+  /** `conf` is that of Hadoop's store. `journal` is one of the two sides. */
+  Migration(
+      MoveOrder order,
+      Configuration conf,
+      JournalSide journal,
+      Side source,
+      Side target,
+      PrintStream out) {
+    this.order = order;
+    this.conf = conf;
+    this.journal = journal;
+    this.source = source;
+    this.target = target;
+    this.out = out;
+  }
 
-  /** Returns a summary. In the source only the epoch changes, as at a ResourceManager's start. */
-  static String copy(Configuration from, Configuration to, boolean replace) throws Exception {
-    RMState state;
-    long epoch;
-    Map<NodeDocument<?>, byte[]> documents;
-    try (OpenStore source = new OpenStore(from)) {
-      checkVersion(source.store);
-      state = source.store.loadState();
-      if (records(state).isEmpty()) {
-        throw new IOException("the source has no state of a ResourceManager: check its address");
-      }
-      checkSizes(state, to);
-      documents = documentsOf(source.store, from, to, replace);
-      epoch = source.store.getAndIncrementEpoch();
+  static void run(MoveOrder order, Configuration site, PrintStream out) throws Exception {
+    try (JournalSide journal = new JournalSide(site);
+        HadoopSide hadoop = HadoopSide.of(site, order.kind, order.place)) {
+      Side source = order.isImport ? hadoop : journal;
+      Side target = order.isImport ? journal : hadoop;
+      new Migration(order, hadoop.conf, journal, source, target, out).run();
     }
-    // No store has a method that sets the epoch. In a range of one, an increment stores the base.
-    Configuration pinned = new Configuration(to);
-    pinned.setLong(YarnConfiguration.RM_EPOCH, epoch);
-    pinned.setLong(YarnConfiguration.RM_EPOCH_RANGE, 1);
-    clear(pinned, replace);
-    try (OpenStore target = new OpenStore(pinned)) {
-      target.store.getAndIncrementEpoch();
-      VarveStateAccess.write(state, target.store);
-      write(documents, target.store, to);
+  }
+
+  void run() throws Exception {
+    Managers.checkNoneListens(conf);
+    source.checkUnused();
+    Version from = source.version();
+    RMState state = stateOfSource(from);
+    if (order.undo) {
+      undo(state, from);
+      return;
     }
-    Map<String, Object> records = records(state);
-    try (OpenStore target = new OpenStore(pinned)) {
-      compare(records, records(target.store.loadState()));
-      checkDocuments(documents, target.store);
-      VarveStateAccess.storeVersion(target.store);
+    target.checkUnused();
+    Version to = target.version();
+    boolean goesOn =
+        Mark.of(from) == Mark.CLOSED && Mark.unfinished(from.getMinorVersion()).equals(to);
+    RMState old = stateOfTarget(to);
+    if (Mark.of(from) == Mark.CLOSED && Mark.of(to) == Mark.OPEN && areEqual(state, old)) {
+      out.println("nothing to do: " + target + " has this state, and the source is closed");
+      return;
     }
-    return String.format(
-        "copied %d applications and %d delegation tokens at epoch %d; all %d records were read"
-            + " back%s",
-        state.getApplicationState().size(),
-        state.getRMDTSecretManagerState().getTokenState().size(),
-        epoch,
-        records.size(),
-        documents.keySet().stream().map(each -> ", and the " + each.name).collect(joining()));
+    boolean isOwnRest =
+        Mark.of(to) == Mark.UNFINISHED
+            || (Mark.of(to) == Mark.CLOSED && !States.areOfTwoClusters(state, old));
+    if (!goesOn) {
+      checkMayReplace(state, Mark.of(from), old, isOwnRest);
+    }
+    checkSizes(state);
+    boolean mayReplace = order.replace || isOwnRest;
+    Belongings belongings = new Belongings(order, conf, journal, state, mayReplace).plan();
+    if (order.dryRun) {
+      describe(state, old, belongings);
+    } else {
+      move(goesOn ? from.getMinorVersion() : Mark.newMove(), mayReplace);
+    }
+  }
+
+  private RMState stateOfSource(Version version) throws Exception {
+    checkIsKnown(source, version);
+    if (Mark.of(version) == Mark.UNFINISHED) {
+      throw new IOException(
+          source + " has only a part of a state: repeat the move into it, or add --undo to that");
+    }
+    RMState state = source.state();
+    if (records(state).isEmpty()) {
+      throw new IOException(source + " has no state of a ResourceManager: check its address");
+    }
+    return state;
+  }
+
+  private RMState stateOfTarget(Version version) throws Exception {
+    checkIsKnown(target, version);
+    return Mark.of(version) == Mark.UNFINISHED ? new RMState() : target.state();
+  }
+
+  private static void checkIsKnown(Side side, Version version) throws IOException {
+    if (Mark.of(version) == Mark.FOREIGN) {
+      throw new IOException(side + " has version " + version + ", which this program cannot read");
+    }
+  }
+
+  /** `isOwnRest`: the target has only what an earlier move has left behind. */
+  private void checkMayReplace(RMState state, Mark from, RMState old, boolean isOwnRest)
+      throws IOException {
+    checkNothingIsLost(state, old);
+    if (from == Mark.CLOSED && !order.discardNewer) {
+      throw new IOException(
+          String.format(
+              "%s is closed: its state has moved already, and may have grown since. Check the"
+                  + " target's address. If the newer state is lost, add --discard-newer",
+              source));
+    }
+    if (!order.replace && !isOwnRest && !records(old).isEmpty()) {
+      throw new IOException(
+          String.format(
+              "%s has a state already, with %d applications: --replace deletes that one",
+              target, old.getApplicationState().size()));
+    }
+  }
+
+  private void checkNothingIsLost(RMState state, RMState old) throws IOException {
+    List<ApplicationId> news = States.newsOf(old, state);
+    if (!news.isEmpty() && !order.discardNewer) {
+      throw new IOException(
+          String.format(
+              "%s has a newer state than %s. It has accepted or ended %s. To keep that, start the"
+                  + " ResourceManagers on it, or %s it. --discard-newer gives it up",
+              target, source, States.some(news), order.isImport ? "export" : "import"));
+    }
   }
 
   /** ZooKeeper would refuse a larger application in the middle of the export. */
-  private static void checkSizes(RMState state, Configuration to) throws IOException {
-    if (!ZKRMStateStore.class.getName().equals(to.get(YarnConfiguration.RM_STORE))) {
+  private void checkSizes(RMState state) throws IOException {
+    if (order.isImport || !order.kind.equals("zookeeper")) {
       return;
     }
     String key = YarnConfiguration.RM_ZK_ZNODE_SIZE_LIMIT_BYTES;
-    int limit = to.getInt(key, YarnConfiguration.DEFAULT_RM_ZK_ZNODE_SIZE_LIMIT_BYTES);
+    int limit = conf.getInt(key, YarnConfiguration.DEFAULT_RM_ZK_ZNODE_SIZE_LIMIT_BYTES);
     for (ApplicationId id : state.getApplicationState().keySet()) {
       int bytes = state.getApplicationState().get(id).getProto().getSerializedSize();
       if (bytes > limit) {
@@ -89,58 +167,127 @@ final class Migration {
     }
   }
 
-  /** The labels and attributes that the keys put into the journal. Hadoop has them in files. */
-  private static Map<NodeDocument<?>, byte[]> documentsOf(
-      RMStateStore source, Configuration from, Configuration to, boolean replace)
-      throws IOException {
-    Map<NodeDocument<?>, byte[]> documents = new LinkedHashMap<>();
-    for (NodeDocument<?> document : NodeDocument.ALL) {
-      if (source instanceof VarveRMStateStore) {
-        byte[] bytes = ((VarveRMStateStore) source).journal().document(document.name);
-        if (bytes == null || !document.isInUse(to)) {
-          continue;
-        }
-        if (!replace && document.readDirectory(to) != null) {
-          throw new IOException(
-              document.directory.path(to) + " has " + document.name + ": --replace deletes them");
-        }
-        documents.put(document, bytes);
-      } else if (document.isInJournal(to)) {
-        NodeDocument.Content content = document.readDirectory(from);
-        if (content != null) {
-          documents.put(document, content.bytes);
-        }
-      }
+  private void describe(RMState state, RMState old, Belongings belongings) {
+    out.println("would close " + source);
+    if (!records(old).isEmpty()) {
+      out.printf("would delete %d applications in %s%n", old.getApplicationState().size(), target);
     }
-    return documents;
+    out.printf(
+        "would copy %d applications, %d of them live, and %d delegation tokens to %s%n",
+        state.getApplicationState().size(),
+        States.live(state).size(),
+        state.getRMDTSecretManagerState().getTokenState().size(),
+        target);
+    belongings.parts.forEach(part -> out.println("would copy " + part));
+    belongings.advice.forEach(out::println);
   }
 
-  private static void write(
-      Map<NodeDocument<?>, byte[]> documents, RMStateStore target, Configuration conf)
-      throws IOException {
-    for (NodeDocument<?> document : documents.keySet()) {
-      byte[] bytes = documents.get(document);
-      if (target instanceof VarveRMStateStore) {
-        Operation store = Operation.document(document.name, document.describe(conf, bytes), bytes);
-        ((VarveRMStateStore) target).reign().save(store.toBytes());
-      } else {
-        document.writeDirectory(conf, bytes);
-      }
+  private void move(int move, boolean mayReplace) throws Exception {
+    RMStateStore from = source.take();
+    RMStateStore to = target.take();
+    target.setVersion(Mark.unfinished(move));
+    try {
+      source.setVersion(Mark.closed(move));
+      long epoch = Math.max(from.getAndIncrementEpoch(), to.getAndIncrementEpoch());
+      copy(source.state(), epoch, mayReplace); // Only now nobody can change the source.
+    } catch (Exception e) {
+      throw new IOException(
+          String.format(
+              "%s. The move is not finished: run the same command again, or add --undo to open"
+                  + " the source",
+              Tool.textOf(e)),
+          e);
     }
   }
 
-  /** A directory was read back when it was written. */
-  private static void checkDocuments(Map<NodeDocument<?>, byte[]> documents, RMStateStore target)
-      throws IOException {
-    if (!(target instanceof VarveRMStateStore)) {
+  private void copy(RMState state, long epoch, boolean mayReplace) throws Exception {
+    Belongings belongings = new Belongings(order, conf, journal, state, mayReplace).plan();
+    target.clear();
+    VarveStateAccess.write(state, target.take());
+    belongings.write();
+    target.setEpoch(epoch);
+
+    RMStateStore again = target.take();
+    Map<String, Object> records = records(state);
+    compare(records, records(target.state()));
+    belongings.checkDocuments();
+    target.setVersion(VarveStateAccess.currentVersion(again));
+
+    out.printf(
+        "copied %d applications and %d delegation tokens at epoch %d; all %d records were read"
+            + " back%n",
+        state.getApplicationState().size(),
+        state.getRMDTSecretManagerState().getTokenState().size(),
+        epoch,
+        records.size());
+    belongings.parts.forEach(part -> out.println("copied " + part));
+    out.println("closed " + source + "; the same command with --undo opens it again");
+    belongings.advice.forEach(out::println);
+  }
+
+  /** Closes the target, and then opens the source. */
+  private void undo(RMState state, Version closed) throws Exception {
+    boolean isClosed = Mark.of(closed) == Mark.CLOSED;
+    int move = isClosed ? closed.getMinorVersion() : Mark.newMove();
+    Mark to = markOfTargetToUndo(isClosed);
+    boolean hasMovedOn =
+        to != Mark.NONE && to != Mark.OPEN && target.version().getMinorVersion() != move;
+    if (isClosed && hasMovedOn && !order.discardNewer) {
+      throw new IOException(
+          target + " has taken part in a later move: undo that one first, or add --discard-newer");
+    }
+    if (to != Mark.NONE) {
+      target.checkUnused();
+      RMState newer = stateOfTarget(target.version());
+      if (States.areOfTwoClusters(state, newer)) {
+        throw new IOException(target + " has the state of another cluster: check its address");
+      }
+      checkNothingIsLost(state, newer);
+    }
+    if (order.dryRun) {
+      out.print(to == Mark.OPEN ? "would close " + target + System.lineSeparator() : "");
+      out.println("would open " + source);
       return;
     }
-    for (NodeDocument<?> document : documents.keySet()) {
-      byte[] read = ((VarveRMStateStore) target).journal().document(document.name);
-      if (!Arrays.equals(read, documents.get(document))) {
-        throw new IOException("reading the copy back: the " + document.name + " differ");
-      }
+    RMStateStore from = source.take();
+    long epoch = from.getAndIncrementEpoch();
+    Version open = VarveStateAccess.currentVersion(from);
+    if (to == Mark.OPEN || to == Mark.CLOSED) {
+      // The ids of containers have the epoch in them, so none may be used twice.
+      epoch = Math.max(epoch, target.take().getAndIncrementEpoch());
     }
+    if (to == Mark.OPEN) {
+      target.setVersion(Mark.closed(move));
+      out.println("closed " + target);
+    }
+    source.setEpoch(epoch);
+    source.setVersion(open);
+    out.println("opened " + source);
+  }
+
+  /** The way back is needed most when the target is lost. But then nothing can close it. */
+  private Mark markOfTargetToUndo(boolean isSourceClosed) throws Exception {
+    String problem = "it has no state";
+    try {
+      Mark mark = Mark.of(target.version());
+      if (mark != Mark.NONE || !isSourceClosed) {
+        return mark;
+      }
+    } catch (IOException e) {
+      problem = e.getMessage();
+    }
+    if (!order.discardNewer) {
+      throw new IOException(
+          String.format(
+              "%s cannot be closed: %s. If the moved state is lost for good, add --discard-newer",
+              target, problem));
+    }
+    out.println(target + " is not closed (" + problem + "): start no ResourceManager on it");
+    return Mark.NONE;
+  }
+
+  private static boolean areEqual(RMState one, RMState other) {
+    return records(one).equals(records(other));
   }
 
   /** All records of a state by name, as values that can be compared. */
@@ -184,35 +331,13 @@ final class Migration {
     return all;
   }
 
-  private static void checkVersion(RMStateStore source) throws Exception {
-    Version stored = VarveStateAccess.storedVersion(source);
-    Version current = VarveStateAccess.currentVersion(source);
-    if (stored != null && !stored.isCompatibleTo(current)) {
-      throw new IOException(
-          "the source has version " + stored + ", and this program reads " + current);
-    }
-  }
-
-  static void clear(Configuration conf, boolean replace) throws Exception {
-    try (OpenStore target = new OpenStore(conf)) {
-      if (!replace && !records(target.store.loadState()).isEmpty()) {
-        throw new IOException("the target has a state already: --replace deletes that one");
-      }
-      if (target.store instanceof VarveRMStateStore) {
-        ((VarveRMStateStore) target.store).deleteAllBut(UNFINISHED);
-      } else {
-        target.store.deleteStore();
-      }
-    }
-  }
-
   private static void compare(Map<String, Object> written, Map<String, Object> read)
       throws IOException {
     Set<String> names = new TreeSet<>(written.keySet());
     names.addAll(read.keySet());
     for (String name : names) {
       if (!Objects.equals(written.get(name), read.get(name))) {
-        throw new IOException("reading the copy back: " + name + " differs; go on with the source");
+        throw new IOException("reading the copy back: " + name + " differs");
       }
     }
   }

@@ -103,6 +103,8 @@ final class NativeJournal implements Closeable {
 
   static native void format(long handle) throws VarveException;
 
+  static native void checkIsFormatted(long handle) throws VarveException;
+
   static native void follow(long handle) throws VarveException;
 
   static native long lead(long handle) throws VarveException;

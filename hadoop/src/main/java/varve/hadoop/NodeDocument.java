@@ -2,8 +2,10 @@ package varve.hadoop;
 
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
+import java.io.File;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.nio.file.Files;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
@@ -15,6 +17,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import org.apache.hadoop.conf.Configuration;
 import org.apache.hadoop.fs.FileSystem;
+import org.apache.hadoop.fs.FileUtil;
 import org.apache.hadoop.fs.LocalFileSystem;
 import org.apache.hadoop.fs.Path;
 import org.apache.hadoop.security.UserGroupInformation;
@@ -157,21 +160,34 @@ final class NodeDocument<M extends AbstractService> {
     return describe.apply(manager);
   }
 
-  /** Hadoop's own classes read it. Returns null when the directory has nothing. */
+  /**
+   * Hadoop's own classes read a copy, because they write the files anew. Returns null when the
+   * directory has nothing.
+   */
   Content readDirectory(Configuration site) throws IOException {
+    File copy = null;
+    try (FileSystem files = fileSystem(site)) {
+      for (String ending : FILES) {
+        Path file = directory.file(site, ending);
+        if (files.exists(file)) {
+          copy = copy == null ? Files.createTempDirectory("varve-" + name).toFile() : copy;
+          FileUtil.copy(files, file, new File(copy, file.getName()), false, site);
+        }
+      }
+      return copy == null ? null : readCopy(site, copy);
+    } finally {
+      if (copy != null) {
+        FileUtil.fullyDelete(copy);
+      }
+    }
+  }
+
+  private Content readCopy(Configuration site, File copy) throws IOException {
     Configuration conf = new Configuration(site);
     conf.set(directory.classKey, directory.store.getName());
-    try (FileSystem files = fileSystem(conf)) {
-      boolean isThere = false;
-      for (String ending : FILES) {
-        isThere |= files.exists(directory.file(conf, ending));
-      }
-      if (!isThere) {
-        return null;
-      }
-      // Hadoop's store closes its file system, which others in this process may share.
-      conf.setBoolean("fs." + files.getUri().getScheme() + ".impl.disable.cache", true);
-    }
+    conf.set(directory.pathKey, copy.toURI().toString());
+    // Hadoop's store closes its file system, which others in this process may share.
+    conf.setBoolean("fs.file.impl.disable.cache", true);
     M manager = managers.get();
     try {
       manager.init(conf);
@@ -195,7 +211,7 @@ final class NodeDocument<M extends AbstractService> {
     }
     Content found = readDirectory(conf);
     if (!describe(conf, bytes).equals(found == null ? "" : found.text)) {
-      throw new IOException("reading the copy back: " + name + " differ; go on with the source");
+      throw new IOException("reading the copy back: " + name + " differ");
     }
   }
 

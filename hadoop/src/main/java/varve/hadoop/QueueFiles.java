@@ -16,7 +16,7 @@ import org.apache.hadoop.yarn.conf.YarnConfiguration;
  * because YARN always writes a new configuration behind it, and both shall take effect together.
  */
 final class QueueFiles {
-  private static final String QUEUES = "queues";
+  static final String QUEUES = "queues";
   private static final String VERSION = "queues-version";
   private static final String VERSION_FILE = "ConfigVersion";
 

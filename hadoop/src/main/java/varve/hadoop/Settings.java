@@ -43,6 +43,20 @@ final class Settings {
     return settings;
   }
 
+  /** All moves have one name, because `varve ha status` remembers each name for a day. */
+  static Settings ofMove(Configuration conf, Path scratch) {
+    Settings settings = ofCommand(conf, scratch);
+    settings.fixed.put("name", "varve-move");
+    return settings;
+  }
+
+  /** The same, but it makes no journal. */
+  static Settings ofLook(Configuration conf, Path scratch) {
+    Settings settings = ofMove(conf, scratch);
+    settings.fixed.put("create-if-missing", "false");
+    return settings;
+  }
+
   /**
    * Finds this machine's id among the ResourceManagers, as a ResourceManager does at its start.
    * YARN's own commands for the store do not. On another machine only the keys without an id count.
@@ -66,6 +80,14 @@ final class Settings {
     return required("journal");
   }
 
+  boolean hasJournal() {
+    return !text("journal", "").isEmpty();
+  }
+
+  String arbiter() {
+    return text("arbiter", "");
+  }
+
   boolean isQuorum() {
     return journal().startsWith("quorum:");
   }
@@ -86,6 +108,11 @@ final class Settings {
   boolean creates() {
     return choice("create-if-missing", "true", "false").equals("true")
         && choice("format-if-empty", "true", "false").equals("true");
+  }
+
+  /** Whether these are the settings of ofLook(), whose caller expects a missing journal. */
+  boolean onlyLooks() {
+    return fixed.containsKey("create-if-missing");
   }
 
   /** Whether the image directory shows that this machine has opened a journal before. */
@@ -149,7 +176,7 @@ final class Settings {
     out.text(text("node.http", ""));
     out.flag(choice("node.allow-insecure", "false", "true").equals("true"));
     out.list(StringUtils.getTrimmedStringCollection(text("node.clients", "")), out::text);
-    out.text(text("arbiter", ""));
+    out.text(arbiter());
     out.number(text("lease-ms", "").isEmpty() ? 0 : number("lease-ms", 0, 300, 300_000));
     out.text(text("backup", ""));
     out.number(number("backup-interval-ms", 60_000, 100, 86_400_000));

@@ -5,35 +5,38 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
-import java.util.Optional;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.apache.hadoop.conf.Configuration;
-import org.apache.hadoop.fs.CommonConfigurationKeys;
 import org.apache.hadoop.io.IOUtils;
+import org.apache.hadoop.service.ServiceStateException;
 import org.apache.hadoop.util.GenericOptionsParser;
 import org.apache.hadoop.yarn.conf.YarnConfiguration;
 import org.apache.hadoop.yarn.server.resourcemanager.recovery.FileSystemRMStateStore;
 import org.apache.hadoop.yarn.server.resourcemanager.recovery.LeveldbRMStateStore;
+import org.apache.hadoop.yarn.server.resourcemanager.recovery.VarveStateAccess;
 import org.apache.hadoop.yarn.server.resourcemanager.recovery.ZKRMStateStore;
 
 /** The commands of the jar: `yarn varve.hadoop.Tool`. `varve rm` calls them too. */
 public final class Tool {
-  private static final String USAGE =
+  static final String USAGE =
       String.join(
           "\n",
           "usage: yarn varve.hadoop.Tool [-D KEY=VALUE]... COMMAND",
-          "  import --from-zookeeper HOSTS | --from-leveldb DIRECTORY | --from-fs URI [--replace]",
-          "  export --to-zookeeper HOSTS | --to-leveldb DIRECTORY | --to-fs URI [--replace]",
+          "  import --from-zookeeper HOSTS | --from-leveldb DIRECTORY | --from-fs URI [OPTION]...",
+          "  export --to-zookeeper HOSTS | --to-leveldb DIRECTORY | --to-fs URI [OPTION]...",
+          "    --dry-run        says what the command would do",
+          "    --undo           opens the source of that move again, and closes its target",
+          "    --replace        deletes the state that the target has",
+          "    --discard-newer  the same, also if that state is the newer one",
+          "    --queues STORE   Hadoop's store of mutable queues: zk, leveldb, a URI, or none",
+          "    --allow-missing  goes on although live applications would miss a queue or a label",
+          "  begin-empty  lets the ResourceManagers begin on an empty journal, without an import",
           "  node     runs this machine's embedded journal node without its ResourceManager",
           "  any command of the tool varve, such as: journal status, ha transfer --to rm2,",
           "           ha safe-to-stop rm1, explain job_1700000000000_0007; --help lists them",
           "The journal, the certificates and all other settings are those of yarn-site.xml.");
 
-  private static final List<String> OWN_COMMANDS = Arrays.asList("import", "export", "node");
-
-  /** A new replica has heard from the nodes after this time. */
-  private static final long HEARING_MS = 500;
+  private static final List<String> OWN_COMMANDS =
+      Arrays.asList("import", "export", "node", "begin-empty");
 
   private Tool() {}
 
@@ -53,8 +56,10 @@ public final class Tool {
       }
       if (words.equals(Collections.singletonList("node"))) {
         runNode(conf);
+      } else if (words.equals(Collections.singletonList("begin-empty"))) {
+        beginEmpty(conf);
       } else if (words.isEmpty() || OWN_COMMANDS.contains(words.get(0))) {
-        migrate(conf, words);
+        migrate(conf, new MoveOrder(words));
       } else {
         return NativeTool.run(new Settings(conf), words, ProcessBuilder.Redirect.INHERIT);
       }
@@ -64,34 +69,21 @@ public final class Tool {
       return 2;
     } catch (Exception e) {
       Journal.LOG.debug("The command failed", e);
-      System.err.println("varve: " + (e instanceof IOException ? e.getMessage() : e));
+      System.err.println("varve: " + textOf(e));
       return 1;
     }
   }
 
-  private static void migrate(Configuration conf, List<String> words) throws Exception {
-    boolean replace = words.remove("--replace");
-    Matcher command =
-        Pattern.compile("(import --from|export --to)-(zookeeper|leveldb|fs)")
-            .matcher(words.size() == 3 ? words.get(0) + " " + words.get(1) : "");
-    if (!command.matches()) {
-      throw new IllegalArgumentException(USAGE);
-    }
-    Configuration other = hadoopStore(conf, command.group(2), words.get(2));
-    conf.set(YarnConfiguration.RM_STORE, VarveRMStateStore.class.getName());
-    checkNobodyLeads(conf);
-    System.out.println(
-        words.get(0).equals("import")
-            ? Migration.copy(other, conf, replace)
-            : Migration.copy(conf, other, replace));
+  static String textOf(Exception e) {
+    Throwable cause = e instanceof ServiceStateException && e.getCause() != null ? e.getCause() : e;
+    return cause instanceof IOException ? cause.getMessage() : cause.toString();
   }
 
   static Configuration hadoopStore(Configuration base, String kind, String place) {
-    Configuration conf = new Configuration(base);
+    Configuration conf =
+        kind.equals("zookeeper") ? ZooKeepers.at(base, place) : new Configuration(base);
     if (kind.equals("zookeeper")) {
       conf.set(YarnConfiguration.RM_STORE, ZKRMStateStore.class.getName());
-      conf.set(YarnConfiguration.RM_ZK_ADDRESS, place);
-      conf.set(CommonConfigurationKeys.ZK_ADDRESS, place);
     } else if (kind.equals("leveldb")) {
       conf.set(YarnConfiguration.RM_STORE, LeveldbRMStateStore.class.getName());
       conf.set(YarnConfiguration.RM_LEVELDB_STORE_PATH, place);
@@ -102,17 +94,29 @@ public final class Tool {
     return conf;
   }
 
-  private static void checkNobodyLeads(Configuration conf) throws Exception {
-    if (new Settings(conf).isLocal()) {
-      return;
+  private static void migrate(Configuration conf, MoveOrder order) throws Exception {
+    if (!new Settings(conf).hasJournal()) {
+      throw new IllegalArgumentException(
+          Settings.PREFIX
+              + "journal is not set. Both directions need the yarn-site.xml with Varve's keys:"
+              + " put the old file back only after an export");
     }
-    try (CommandJournal command = new CommandJournal(conf)) {
-      command.journal.version(); // waits until the journal is open
-      Thread.sleep(HEARING_MS);
-      Optional<String> active = command.journal.active();
-      if (active.isPresent()) {
-        throw new IOException(active.get() + " is active: first stop all ResourceManagers");
+    Migration.run(order, conf, System.out);
+  }
+
+  /** A ResourceManager looks for an earlier state only while the journal has no version. */
+  private static void beginEmpty(Configuration conf) throws Exception {
+    Managers.checkNoneListens(conf);
+    try (JournalSide journal = new JournalSide(conf)) {
+      journal.checkUnused();
+      Mark mark = Mark.of(journal.version());
+      if ((mark != Mark.NONE && mark != Mark.OPEN)
+          || !Migration.records(journal.state()).isEmpty()) {
+        throw new IOException(
+            journal + " is not empty: `yarn resourcemanager -format-state-store` deletes a state");
       }
+      journal.setVersion(VarveStateAccess.currentVersion(journal.take()));
+      System.out.println("the ResourceManagers may begin on " + journal + ", which is empty");
     }
   }
 

@@ -6,6 +6,8 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
 import org.apache.hadoop.metrics2.MetricsCollector;
 import org.apache.hadoop.metrics2.MetricsSource;
@@ -31,10 +33,9 @@ final class VarveMetrics implements MetricsSource {
   private final MutableGaugeLong active = gauge("Active", "1 while YARN is active here");
   private final MutableGaugeLong healthy = gauge("Healthy", "1 while the replica follows or leads");
 
-  /** In the order of YarnJournal::gauges(). */
+  /** In the order of YarnJournal::gauges(), behind its first number. */
   private final List<MutableGaugeLong> nativeGauges =
       Arrays.asList(
-          healthy,
           gauge("AppliedTxid", "The last transaction in this replica's state"),
           gauge("TransactionsBehind", "Committed, and not yet applied here"),
           gauge("Applications", "Applications in the store"),
@@ -47,7 +48,11 @@ final class VarveMetrics implements MetricsSource {
   /** The same, but only a quorum has them. */
   private final List<MutableGaugeLong> quorumGauges = new ArrayList<>();
 
+  /** While it has a name, the store is not healthy. */
+  final Set<String> faults = ConcurrentHashMap.newKeySet();
+
   private final BooleanSupplier writes;
+  private volatile boolean follows;
   volatile BooleanSupplier yarnIsActive = () -> true;
 
   VarveMetrics(BooleanSupplier writes, boolean isQuorum) {
@@ -80,17 +85,19 @@ final class VarveMetrics implements MetricsSource {
   }
 
   void setGauges(FieldReader values) {
+    follows = values.flag();
     nativeGauges.forEach(gauge -> gauge.set(values.number()));
     quorumGauges.forEach(gauge -> gauge.set(values.number()));
   }
 
   void setUnhealthy() {
-    healthy.set(0);
+    follows = false;
   }
 
   @Override
   public void getMetrics(MetricsCollector collector, boolean all) {
     active.set(writes.getAsBoolean() && yarnIsActive.getAsBoolean() ? 1 : 0);
+    healthy.set(follows && faults.isEmpty() ? 1 : 0);
     registry.snapshot(collector.addRecord(registry.info()), all);
   }
 

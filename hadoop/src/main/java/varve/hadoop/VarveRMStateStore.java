@@ -3,10 +3,12 @@ package varve.hadoop;
 import static java.util.concurrent.TimeUnit.NANOSECONDS;
 
 import java.io.IOException;
+import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.PrivateKey;
 import java.security.cert.X509Certificate;
 import java.util.Objects;
+import java.util.function.BiFunction;
 import org.apache.hadoop.conf.Configuration;
 import org.apache.hadoop.security.token.delegation.DelegationKey;
 import org.apache.hadoop.yarn.api.records.ApplicationAttemptId;
@@ -19,6 +21,7 @@ import org.apache.hadoop.yarn.proto.YarnServerResourceManagerRecoveryProtos.Appl
 import org.apache.hadoop.yarn.security.client.RMDelegationTokenIdentifier;
 import org.apache.hadoop.yarn.server.records.Version;
 import org.apache.hadoop.yarn.server.resourcemanager.recovery.RMStateStore.RMState;
+import org.apache.hadoop.yarn.server.resourcemanager.recovery.RMStateVersionIncompatibleException;
 import org.apache.hadoop.yarn.server.resourcemanager.recovery.StoreLimitException;
 import org.apache.hadoop.yarn.server.resourcemanager.recovery.records.AMRMTokenSecretManagerState;
 import org.apache.hadoop.yarn.server.resourcemanager.recovery.records.ApplicationAttemptStateData;
@@ -33,6 +36,9 @@ import varve.hadoop.Operation.Kind;
  */
 public class VarveRMStateStore extends PipelinedStore {
   private static final Version VERSION = Version.newInstance(1, 0);
+  private static final String REFUSED = "the state is refused";
+
+  private final BiFunction<Configuration, Path, Settings> ofCommand;
 
   // A store has a host, or it belongs to a command such as -format-state-store.
   private Host host;
@@ -42,6 +48,14 @@ public class VarveRMStateStore extends PipelinedStore {
   private long startedNanos;
   private volatile Reign reign;
 
+  public VarveRMStateStore() {
+    this(Settings::ofCommand);
+  }
+
+  VarveRMStateStore(BiFunction<Configuration, Path, Settings> ofCommand) {
+    this.ofCommand = ofCommand;
+  }
+
   @Override
   protected void initInternal(Configuration conf) throws IOException {
     if (resourceManager != null && resourceManager.getRMContext() != null) {
@@ -49,7 +63,7 @@ public class VarveRMStateStore extends PipelinedStore {
       journal = host.journal;
       journal.metrics.register();
     } else {
-      command = new CommandJournal(conf);
+      command = new CommandJournal(scratch -> ofCommand.apply(conf, scratch));
       journal = command.journal;
     }
     applicationBytesMax = journal.settings.applicationBytesMax();
@@ -102,6 +116,42 @@ public class VarveRMStateStore extends PipelinedStore {
 
   boolean writes() {
     return reign != null && !reign.isOver();
+  }
+
+  /** YARN calls this before it changes or loads anything. */
+  @Override
+  public void checkVersion() throws Exception {
+    try {
+      checkNoMoveHasClosedIt();
+      if (host != null) {
+        host.otherStores.check(journal);
+      }
+    } catch (IOException | RMStateVersionIncompatibleException e) {
+      Journal.LOG.error("This ResourceManager does not become active: {}", e.getMessage());
+      metrics().faults.add(REFUSED);
+      throw e;
+    }
+    metrics().faults.remove(REFUSED);
+    super.checkVersion();
+  }
+
+  private void checkNoMoveHasClosedIt() throws IOException, RMStateVersionIncompatibleException {
+    Mark mark = Mark.of(loadVersion());
+    String problem;
+    if (mark == Mark.CLOSED) {
+      problem =
+          "is closed: its state has moved to a store of Hadoop. Use that store. Or stop all"
+              + " ResourceManagers, and run `yarn varve.hadoop.Tool import`; the export's command"
+              + " with --undo goes back to the state of before the export";
+    } else if (mark == Mark.UNFINISHED) {
+      problem =
+          "has only a part of a state. Stop all ResourceManagers, and repeat `yarn"
+              + " varve.hadoop.Tool import`";
+    } else {
+      return;
+    }
+    throw new RMStateVersionIncompatibleException(
+        "the journal " + journal.settings.journal() + " " + problem);
   }
 
   @Override
@@ -256,8 +306,9 @@ public class VarveRMStateStore extends PipelinedStore {
         new Operation(Kind.STORE_PROXY_CA).bytes(certificate.getEncoded()).bytes(key.getEncoded()));
   }
 
+  /** The version says that the journal is empty on purpose: see OtherStores. */
   @Override
   public void deleteStore() throws IOException {
-    save(new Operation(Kind.DELETE_STORE));
+    deleteAllBut(VERSION);
   }
 }

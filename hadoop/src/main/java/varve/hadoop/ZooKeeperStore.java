@@ -9,8 +9,6 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.apache.hadoop.conf.Configuration;
 import org.apache.hadoop.fs.CommonConfigurationKeys;
 import org.apache.hadoop.util.curator.ZKCuratorManager;
-import org.apache.hadoop.yarn.conf.YarnConfiguration;
-import org.apache.hadoop.yarn.server.resourcemanager.ResourceManager;
 import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.KeeperException;
 import org.apache.zookeeper.Op;
@@ -42,14 +40,11 @@ final class ZooKeeperStore implements PassiveStore {
 
   ZooKeeperStore(Configuration site, String hosts, String root, boolean open) throws IOException {
     this.root = root;
-    Configuration conf = new Configuration(site);
-    conf.set(CommonConfigurationKeys.ZK_ADDRESS, hosts);
+    Configuration conf = ZooKeepers.at(site, hosts);
     conf.setInt(CommonConfigurationKeys.ZK_TIMEOUT_MS, SESSION_MS);
-    // With HA, YARN would add a random login for the fencing of its own store.
-    conf.setBoolean(YarnConfiguration.RM_HA_ENABLED, false);
     acl = ZKCuratorManager.getZKAcls(conf);
     mayWrite = open || acl.stream().noneMatch(ZooKeeperStore::isForAll);
-    client = new ResourceManager().createAndStartZKManager(conf);
+    client = ZooKeepers.start(conf);
     // This listener runs on the session's thread of events. Those for Curator's states run later.
     client
         .getCurator()

@@ -1,6 +1,8 @@
 package varve.hadoop;
 
 import static org.junit.Assert.assertEquals;
+import static org.junit.Assert.assertNotNull;
+import static org.junit.Assert.assertNull;
 import static org.junit.Assert.assertThrows;
 import static org.junit.Assert.assertTrue;
 import static varve.hadoop.ResourceManagerTest.awaitActive;
@@ -15,6 +17,7 @@ import org.apache.hadoop.fs.FileSystem;
 import org.apache.hadoop.fs.Path;
 import org.apache.hadoop.hdfs.HdfsConfiguration;
 import org.apache.hadoop.hdfs.MiniDFSCluster;
+import org.apache.hadoop.yarn.conf.YarnConfiguration;
 import org.apache.hadoop.yarn.server.resourcemanager.ResourceManager;
 import org.junit.BeforeClass;
 import org.junit.Rule;
@@ -82,6 +85,16 @@ public class TwoManagersTest {
     conf.set(JOURNAL, conf.get(JOURNAL) + "?open=yes");
     conf.unset(Settings.PREFIX + "timeout-ms");
     assertEquals(0, world.active(conf).getAndIncrementEpoch());
+  }
+
+  /** From Hadoop 3.5 on, YARN's key and the common one are two. */
+  @Test
+  public void theJournalIsAtTheHostsOfItsAddress() throws Exception {
+    Configuration conf = world.zk();
+    conf.set(YarnConfiguration.RM_ZK_ADDRESS, world.zooKeeper());
+    world.active(conf).getAndIncrementEpoch();
+    assertNotNull(world.zooKeepers.get(0).getZooKeeperServer().getZKDatabase().getNode("/varve"));
+    assertNull(world.zooKeepers.get(1).getZooKeeperServer().getZKDatabase().getNode("/varve"));
   }
 
   private FileSystem startHdfs() throws Exception {

@@ -1,10 +1,13 @@
 package varve.hadoop;
 
+import java.io.ByteArrayOutputStream;
 import java.io.Closeable;
 import java.io.IOException;
+import java.io.PrintStream;
 import java.net.InetSocketAddress;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Deque;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -108,6 +111,17 @@ public final class World extends TemporaryFolder {
       conf.set(key, "127.0.0.1:0");
     }
     return conf;
+  }
+
+  /** Runs an import or an export, and returns what it prints. */
+  static String move(Configuration conf, String... words) throws Exception {
+    ByteArrayOutputStream said = new ByteArrayOutputStream();
+    Migration.run(new MoveOrder(Arrays.asList(words)), conf, new PrintStream(said, true));
+    return said.toString();
+  }
+
+  static PrintStream silence() {
+    return new PrintStream(new ByteArrayOutputStream());
   }
 
   public <T extends Closeable> T own(T closeable) {

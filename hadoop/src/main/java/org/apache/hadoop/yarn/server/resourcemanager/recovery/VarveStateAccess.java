@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import org.apache.hadoop.fs.FileSystem;
 import org.apache.hadoop.security.token.delegation.DelegationKey;
 import org.apache.hadoop.yarn.api.records.ApplicationAttemptId;
 import org.apache.hadoop.yarn.api.records.ApplicationId;
@@ -16,6 +17,7 @@ import org.apache.hadoop.yarn.server.resourcemanager.recovery.RMStateStore.RMDTS
 import org.apache.hadoop.yarn.server.resourcemanager.recovery.RMStateStore.RMState;
 import org.apache.hadoop.yarn.server.resourcemanager.recovery.records.AMRMTokenSecretManagerState;
 import org.apache.hadoop.yarn.server.resourcemanager.recovery.records.ApplicationStateData;
+import org.iq80.leveldb.DB;
 
 /** Reaches the fields and methods that Hadoop shows only to its own package. */
 public final class VarveStateAccess {
@@ -42,8 +44,12 @@ public final class VarveStateAccess {
     return store.getCurrentVersion();
   }
 
-  public static void storeVersion(RMStateStore store) throws Exception {
-    store.storeVersion();
+  public static void setFileSystem(FileSystemRMStateStore store, FileSystem files) {
+    store.fs = files;
+  }
+
+  public static DB database(LeveldbRMStateStore store) {
+    return store.getDatabase();
   }
 
   /** Writes all records into an empty store of any kind. */
