@@ -3,6 +3,7 @@ package varve.hadoop;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -25,10 +26,13 @@ final class Site {
   private Site() {}
 
   /** Without TLS, until secure(). `zooKeeper` counts only in a set-up that has one. */
-  static Configuration withVarve(SetUp setUp, Path directory, String zooKeeper) {
+  static Configuration withVarve(SetUp setUp, Path directory, String zooKeeper) throws IOException {
     Configuration site = onLoopback(setUp.keys());
     if (site.get(CommonConfigurationKeys.ZK_ADDRESS) != null) {
       site.set(CommonConfigurationKeys.ZK_ADDRESS, zooKeeper);
+      Path login = directory.resolve("zk-auth");
+      Files.write(login, Collections.singleton("digest:yarn:SECRET"));
+      replace(site, CommonConfigurationKeys.ZK_AUTH, "/etc/varve/zk-auth", login.toString());
     }
     boolean hasNodes = site.get(VARVE + "node.listen") != null;
     for (String id : ids(site)) {

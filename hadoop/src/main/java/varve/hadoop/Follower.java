@@ -69,7 +69,11 @@ final class Follower {
       } else if (reign != leaseKeptIn) {
         keepLease(reign);
       }
+      boolean wasReady = metrics.isArbiterReady();
       metrics.setGauges(new FieldReader(journal.ask(NativeJournal::gauges)));
+      if (!wasReady && metrics.isArbiterReady()) {
+        Journal.LOG.info("The arbiter is ready: either node may go on alone");
+      }
       problem = "";
     } catch (IOException | GeneralSecurityException | RuntimeException e) {
       note("Reading the state: " + e);

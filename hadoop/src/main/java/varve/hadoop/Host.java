@@ -54,7 +54,11 @@ final class Host {
       if (!HOSTS.containsKey(rm)) {
         Settings settings = new Settings(conf);
         long takeOverMaxMs = settings.takeOverMaxMs();
+        SetUpCheck.hidePassword(conf);
+        SetUpCheck setUp = new SetUpCheck(settings);
+        setUp.enforce();
         Host host = new Host(rm, conf, new Journal(settings), takeOverMaxMs);
+        host.journal.metrics.faults.addAll(setUp.faults);
         HOSTS.put(rm, host);
         if (HAUtil.isHAEnabled(conf)) {
           WarmUp.run(conf).forEach(failure -> LOG.debug("A step of the warm-up failed", failure));

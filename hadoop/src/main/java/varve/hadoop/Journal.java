@@ -61,7 +61,7 @@ final class Journal implements Closeable {
     journal = new NativeJournal(settings);
     follower = new Follower(journal, settings, metrics);
     daemons("varve-events").newThread(this::takeEvents).start();
-    StoreService stores = new StoreService(settings.conf);
+    StoreService stores = new StoreService(settings.conf, metrics.refusals);
     daemons("varve-stores").newThread(() -> stores.serve(journal)).start();
   }
 

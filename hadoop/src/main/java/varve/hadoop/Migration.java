@@ -52,6 +52,10 @@ final class Migration {
   }
 
   static void run(MoveOrder order, Configuration site, PrintStream out) throws Exception {
+    SetUpCheck setUp = new SetUpCheck(new Settings(site));
+    if (order.isImport && !order.undo && !setUp.faults.isEmpty()) {
+      throw setUp.refusal(); // Afterwards it would count as a cluster that has run.
+    }
     try (JournalSide journal = new JournalSide(site);
         HadoopSide hadoop = HadoopSide.of(site, order.kind, order.place)) {
       Side source = order.isImport ? hadoop : journal;

@@ -47,7 +47,17 @@ final class NativeLibrary {
     try (BufferedReader lines = new BufferedReader(new InputStreamReader(open(index), UTF_8))) {
       names = lines.lines().collect(Collectors.toList());
     }
-    Path directory = Files.createTempDirectory(parent.toAbsolutePath(), "varve-native");
+    Path directory;
+    try {
+      directory = Files.createTempDirectory(parent.toAbsolutePath(), "varve-native");
+    } catch (IOException e) {
+      throw new IOException(
+          String.format(
+              "unpacking Varve's native files: %s is no directory that this user may write to."
+                  + " Make it, or name another one in %snative-directory",
+              parent, Settings.PREFIX),
+          e);
+    }
     try {
       for (String name : names) {
         try (InputStream library = open(name)) {

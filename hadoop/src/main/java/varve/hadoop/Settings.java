@@ -88,6 +88,10 @@ final class Settings {
     return text("arbiter", "");
   }
 
+  String backup() {
+    return text("backup", "");
+  }
+
   boolean isQuorum() {
     return journal().startsWith("quorum:");
   }
@@ -178,7 +182,7 @@ final class Settings {
     out.list(StringUtils.getTrimmedStringCollection(text("node.clients", "")), out::text);
     out.text(arbiter());
     out.number(text("lease-ms", "").isEmpty() ? 0 : number("lease-ms", 0, 300, 300_000));
-    out.text(text("backup", ""));
+    out.text(backup());
     out.number(number("backup-interval-ms", 60_000, 100, 86_400_000));
     out.flag(creates());
     return out.toBytes();

@@ -36,6 +36,7 @@ final class StoreService implements Closeable {
   }
 
   private final Configuration conf;
+  private final Refusals refusals;
   private final Map<String, PassiveStore> stores = new HashMap<>();
   private final ExecutorService threads =
       new ThreadPoolExecutor(
@@ -47,7 +48,13 @@ final class StoreService implements Closeable {
           Journal.daemons("varve-store"));
 
   StoreService(Configuration conf) {
+    this(conf, null);
+  }
+
+  /** Without `refusals` the caller alone reports the errors. */
+  StoreService(Configuration conf, Refusals refusals) {
     this.conf = conf;
+    this.refusals = refusals;
   }
 
   /** Answers the requests of a journal until that is closed and freed. Then closes this service. */
@@ -89,17 +96,27 @@ final class StoreService implements Closeable {
   private void run(byte[] request, Consumer<byte[]> answer) {
     FieldReader in = new FieldReader(request);
     Call call = Call.values()[in.integer()];
+    String scheme = in.text();
+    String hosts = String.join(",", in.texts());
+    String path = in.text();
+    String what = call + " in " + scheme + "://" + hosts + path;
     PassiveStore store = null;
     try {
-      store = storeAt(in.text(), String.join(",", in.texts()), in.text(), in.flag());
+      store = storeAt(scheme, hosts, path, in.flag());
       if (call == Call.WATCH) {
         store.watch(in.text(), () -> answer.accept(success(new byte[0], 0)));
       } else {
         byte[] result =
             resultOf(store, call, in.text(), in.bytes(), PassiveStore.Read.values()[in.integer()]);
+        if (refusals != null) {
+          refusals.granted(what);
+        }
         answer.accept(success(result, store.reconnects()));
       }
     } catch (VarveException e) {
+      if (refusals != null && e.is("permission")) {
+        refusals.denied(what, e.getMessage());
+      }
       answer.accept(failure(e.code(), e.getMessage(), store == null ? 0 : store.reconnects()));
     } catch (Exception e) {
       answer.accept(failure("io", e.toString(), 0));

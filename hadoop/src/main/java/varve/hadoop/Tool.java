@@ -60,6 +60,8 @@ public final class Tool {
         beginEmpty(conf);
       } else if (words.isEmpty() || OWN_COMMANDS.contains(words.get(0))) {
         migrate(conf, new MoveOrder(words));
+      } else if (ClusterSteps.isFor(words)) {
+        return ClusterSteps.run(new Settings(conf), words, System.out);
       } else {
         return NativeTool.run(new Settings(conf), words, ProcessBuilder.Redirect.INHERIT);
       }
@@ -106,6 +108,10 @@ public final class Tool {
 
   /** A ResourceManager looks for an earlier state only while the journal has no version. */
   private static void beginEmpty(Configuration conf) throws Exception {
+    SetUpCheck setUp = new SetUpCheck(new Settings(conf));
+    if (!setUp.faults.isEmpty()) {
+      throw setUp.refusal();
+    }
     Managers.checkNoneListens(conf);
     try (JournalSide journal = new JournalSide(conf)) {
       journal.checkUnused();

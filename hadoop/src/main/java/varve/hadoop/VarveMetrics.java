@@ -51,6 +51,8 @@ final class VarveMetrics implements MetricsSource {
   /** While it has a name, the store is not healthy. */
   final Set<String> faults = ConcurrentHashMap.newKeySet();
 
+  final Refusals refusals = new Refusals();
+
   private final BooleanSupplier writes;
   private volatile boolean follows;
   volatile BooleanSupplier yarnIsActive = () -> true;
@@ -90,6 +92,10 @@ final class VarveMetrics implements MetricsSource {
     quorumGauges.forEach(gauge -> gauge.set(values.number()));
   }
 
+  boolean isArbiterReady() {
+    return !quorumGauges.isEmpty() && quorumGauges.get(quorumGauges.size() - 1).value() == 1;
+  }
+
   void setUnhealthy() {
     follows = false;
   }
@@ -97,7 +103,7 @@ final class VarveMetrics implements MetricsSource {
   @Override
   public void getMetrics(MetricsCollector collector, boolean all) {
     active.set(writes.getAsBoolean() && yarnIsActive.getAsBoolean() ? 1 : 0);
-    healthy.set(follows && faults.isEmpty() ? 1 : 0);
+    healthy.set(follows && faults.isEmpty() && refusals.isEmpty() ? 1 : 0);
     registry.snapshot(collector.addRecord(registry.info()), all);
   }
 

@@ -16,6 +16,7 @@ import org.apache.zookeeper.WatchedEvent;
 import org.apache.zookeeper.Watcher.Event.KeeperState;
 import org.apache.zookeeper.ZooDefs;
 import org.apache.zookeeper.ZooKeeper;
+import org.apache.zookeeper.common.ZKConfig;
 import org.apache.zookeeper.data.ACL;
 
 /**
@@ -26,6 +27,9 @@ import org.apache.zookeeper.data.ACL;
 final class ZooKeeperStore implements PassiveStore {
   /** The client leaves a silent server after two thirds of this time. */
   private static final int SESSION_MS = 4000;
+
+  /** The budget of a journal (store/back_end.h). A name is shorter than the object behind it. */
+  private static final int ANSWER_BYTES_MAX = 256 << 20;
 
   private interface Work<T> {
     T in(ZooKeeper session) throws KeeperException, InterruptedException;
@@ -44,6 +48,7 @@ final class ZooKeeperStore implements PassiveStore {
     conf.setInt(CommonConfigurationKeys.ZK_TIMEOUT_MS, SESSION_MS);
     acl = ZKCuratorManager.getZKAcls(conf);
     mayWrite = open || acl.stream().noneMatch(ZooKeeperStore::isForAll);
+    allowLongListings();
     client = ZooKeepers.start(conf);
     // This listener runs on the session's thread of events. Those for Curator's states run later.
     client
@@ -126,6 +131,13 @@ final class ZooKeeperStore implements PassiveStore {
     client.close();
   }
 
+  /** By default a client takes 46,000 names. Hadoop has no key for the limit of one client. */
+  private static synchronized void allowLongListings() {
+    if (Integer.getInteger(ZKConfig.JUTE_MAXBUFFER, 0) < ANSWER_BYTES_MAX) {
+      System.setProperty(ZKConfig.JUTE_MAXBUFFER, Integer.toString(ANSWER_BYTES_MAX));
+    }
+  }
+
   private void countBreak(WatchedEvent event) {
     if (event != null && event.getState() == KeeperState.Disconnected) {
       reconnects.incrementAndGet();
@@ -147,7 +159,7 @@ final class ZooKeeperStore implements PassiveStore {
     return root + "/" + name;
   }
 
-  private static boolean isForAll(ACL rights) {
+  static boolean isForAll(ACL rights) {
     return rights.getId().equals(ZooDefs.Ids.ANYONE_ID_UNSAFE);
   }
 

@@ -43,7 +43,7 @@ final class ZooKeepers {
     for (String address : new String[] {settings.journal(), settings.arbiter()}) {
       Matcher hosts = Pattern.compile("zk://([^/]+)").matcher(address);
       if (hosts.lookingAt()) {
-        all.add(hosts.group(1));
+        all.add(hosts.group(1).replace(';', ',').replaceAll("\\s", ""));
       }
     }
     all.remove("");
