@@ -54,6 +54,7 @@ final class Host {
       if (!HOSTS.containsKey(rm)) {
         Settings settings = new Settings(conf);
         long takeOverMaxMs = settings.takeOverMaxMs();
+        NodeWatch.checkKeys(settings);
         SetUpCheck.hidePassword(conf);
         SetUpCheck setUp = new SetUpCheck(settings);
         setUp.enforce();

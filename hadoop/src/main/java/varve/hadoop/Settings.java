@@ -144,6 +144,14 @@ final class Settings {
     return number("take-over-max-ms", 120_000, 100, Integer.MAX_VALUE);
   }
 
+  boolean endsWaitEarly() {
+    return choice("scheduling-wait.end-early", "true", "false").equals("true");
+  }
+
+  int capacityPercent() {
+    return (int) number("scheduling-wait.capacity-percent", 100, 1, 100);
+  }
+
   long applicationBytesMax() {
     return number("application-bytes-max", APPLICATION_BYTES_MAX, 1, APPLICATION_BYTES_MAX);
   }

@@ -8,6 +8,7 @@ import java.security.GeneralSecurityException;
 import java.security.PrivateKey;
 import java.security.cert.X509Certificate;
 import java.util.Objects;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiFunction;
 import org.apache.hadoop.conf.Configuration;
 import org.apache.hadoop.security.token.delegation.DelegationKey;
@@ -39,6 +40,7 @@ public class VarveRMStateStore extends PipelinedStore {
   private static final String REFUSED = "the state is refused";
 
   private final BiFunction<Configuration, Path, Settings> ofCommand;
+  private final AtomicBoolean watchesNodes = new AtomicBoolean();
 
   // A store has a host, or it belongs to a command such as -format-state-store.
   private Host host;
@@ -166,6 +168,9 @@ public class VarveRMStateStore extends PipelinedStore {
           reign.epoch,
           state.getApplicationState().size(),
           millis);
+      if (!watchesNodes.getAndSet(true)) {
+        NodeWatch.start(journal, reign, resourceManager.getRMContext(), state);
+      }
     }
     return state;
   }

@@ -120,6 +120,11 @@ public final class World extends TemporaryFolder {
     return said.toString();
   }
 
+  /** MockRM sets the level DEBUG, which is slow. */
+  static void logLess() {
+    GenericTestUtils.setRootLogLevel(Level.INFO);
+  }
+
   static PrintStream silence() {
     return new PrintStream(new ByteArrayOutputStream());
   }
@@ -132,7 +137,7 @@ public final class World extends TemporaryFolder {
   @Override
   protected void after() {
     opened.forEach(IOUtils::closeStream);
-    GenericTestUtils.setRootLogLevel(Level.INFO); // MockRM leaves it at DEBUG, which is slow
+    logLess();
     super.after();
   }
 
