@@ -118,6 +118,7 @@ if(TARGET varve)
     simulate/features.cc
     simulate/history.cc
     simulate/host.cc
+    simulate/losses.cc
     simulate/main.cc
     simulate/plan.cc
     simulate/process.cc
@@ -136,7 +137,7 @@ if(TARGET varve)
   if(VARVE_SANITIZE)
     varve_seeds(long rotating_seeds simulate --rotate ${many})
   else()
-    varve_rotating_seeds(simulate 2000 --pairs)
+    varve_rotating_seeds(simulate 2000 --require-pairs)
     varve_seeds(quick one_seed_gives_one_history simulate --seeds 1..6 --twice)
     varve_seeds(quick finds_the_loss_without_syncs simulate --seeds 1..3 --sync-is-noop
                 --set journal=file --set faults=off --set actions=off --set trials=off)

@@ -258,7 +258,7 @@ const Kind& draw_target(Stage& stage, const std::function<bool(const Kind&)>& fi
   std::vector<const Kind*> fitting;
   for (const Kind& kind : kinds())
     if (fits(kind)) fitting.push_back(&kind);
-  return by_weight(fitting, stage.random().next());
+  return *stage.one_of(fitting);
 }
 
 void give_up(Stage& stage, const Site& site) {
@@ -292,7 +292,7 @@ bool restore(Stage& stage) {
   for (const auto& [address, promised] : stage.backups)
     if (address != stage.vault || promised > TxId()) places.push_back(address);
   const std::string backup = places.empty() ? back_up_once(stage) : stage.one_of(places);
-  restore_backup(stage, backup, draw_target(stage, [](const Kind&) { return true; }), true);
+  restore_anywhere(stage, {backup, stage.backups.at(backup)});
   return true;
 }
 
@@ -344,7 +344,7 @@ bool move(Stage& stage) {
 }
 
 constexpr auto kActions = std::to_array<Event>({
-    {"add", 4, kNodes, add_a_member},
+    {"add", 4, kNodes, add_a_member, "remove"},
     {"remove", 4, kThreeNodes, remove_a_member},
     {"replace", 4, kNodes, replace_a_member},
     {"new-disk", 3, kThreeNodes, replace_a_disk},
@@ -368,7 +368,11 @@ std::span<const Event> actions() {
   return kActions;
 }
 
-void restore_backup(Stage& stage, const std::string& backup, const Kind& kind, bool disturbed) {
+void restore_anywhere(Stage& stage, const Restorable& backup) {
+  restore_backup(stage, backup, draw_target(stage, [](const Kind&) { return true; }), true);
+}
+
+void restore_backup(Stage& stage, const Restorable& backup, const Kind& kind, bool disturbed) {
   stage.stop_programs();
   // A backup that grows between two runs would make the second one another restore.
   stage.heal();
@@ -376,7 +380,10 @@ void restore_backup(Stage& stage, const std::string& backup, const Kind& kind, b
   give_up(stage, *stage.site);
   stage.site = std::make_unique<Site>(stage, kind);
   stage.image_folder = stage.new_name("images");
-  RestoreOptions options{.backup = backup, .place = stage.site->address(), .by = "the operator"};
+  RestoreOptions options{.backup = backup.address,
+                         .place = stage.site->address(),
+                         .to = backup.to,
+                         .by = "the operator"};
   if (stage.site->has(kFileServer)) options.images = stage.host(0).images();
   options.scratch = [&stage] {
     std::string scratch = "/op/" + stage.new_name("scratch");
@@ -384,21 +391,17 @@ void restore_backup(Stage& stage, const std::string& backup, const Kind& kind, b
     return scratch;
   };
   const Command command = [&](JournalConsole& c) { return restore_once(c, options); };
-  const std::string line = fmt::format("restore {} {}", backup, options.place);
+  const std::string line = fmt::format("restore {} {}", backup.address, options.place);
   if (disturbed) {
     insist(stage, line, command);
   } else if (const Result<void> restored = run_calmly(stage, line, command); !restored) {
     throw Violation{"without faults, a restore fails: " + restored.error().text()};
   }
-  stage.history.may_lose_behind(stage.backups.at(backup));
+  stage.history.may_lose_behind(backup.promised);
   stage.begin_new_history();
   stage.heal();
-  // In a shared directory only one replica has the image, until it has run for a lease.
-  const bool others_wait = stage.site->has(kFileServer);
-  if (others_wait) stage.judge.excuse(Rule::kNoFalseAlarm);
   stage.start_programs();
   stage.settle();
-  if (others_wait) stage.judge.end_excuse(Rule::kNoFalseAlarm);
 }
 
 }  // namespace varve::sim

@@ -94,20 +94,6 @@ void tickets_have_true_outcomes(Stage& stage) {
   stage.await("a ticket gets no answer", [&done] { return *done; });
 }
 
-void the_running_backup_catches_up(Stage& stage) {
-  if (!stage.has("running-backup")) return;
-  const TxId due = stage.history.last_txid();
-  std::string error;
-  try {
-    stage.await(
-        "the backup does not catch up", [&] { return stage.backups[stage.vault] >= due; },
-        [&] { error = stage.leader() ? stage.leader()->status().backup.last_error : ""; });
-  } catch (Violation& violation) {
-    violation.text += ": " + error;
-    throw;
-  }
-}
-
 Task<Result<LogVerification>> verify_copy(Seams seams, std::string path) {
   CO_ASSIGN_OR_RETURN(kj::Own<Directory> directory, co_await seams.disk.open_directory(path));
   co_return co_await verify_log(*directory);
@@ -190,9 +176,8 @@ void a_backup_has_what_it_promised(Stage& stage) {
   if (stage.backups.empty()) return;
   const auto some = std::next(stage.backups.begin(),
                               static_cast<long>(stage.random().below(stage.backups.size())));
-  const std::string backup = some->first;
   stage.count("restores at the end");
-  restore_backup(stage, backup, *find_kind("file"), false);
+  restore_backup(stage, {some->first, some->second}, *find_kind("file"), false);
 }
 
 constexpr auto kEachTick = std::to_array<Checker>({
@@ -217,6 +202,20 @@ constexpr auto kAtTheEnd = std::to_array<Checker>({
 });
 
 }  // namespace
+
+void the_running_backup_catches_up(Stage& stage) {
+  if (!stage.has("running-backup")) return;
+  const TxId due = stage.history.last_txid();
+  std::string error;
+  try {
+    stage.await(
+        "the backup does not catch up", [&] { return stage.backups[stage.vault] >= due; },
+        [&] { error = stage.leader() ? stage.leader()->status().backup.last_error : ""; });
+  } catch (Violation& violation) {
+    violation.text += ": " + error;
+    throw;
+  }
+}
 
 void check_each_tick(Stage& stage) {
   for (const Checker check : kEachTick) check(stage);

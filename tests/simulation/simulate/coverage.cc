@@ -54,6 +54,7 @@ constexpr auto kTraitTexts = std::to_array<std::pair<Trait, std::string_view>>({
     {kStandbys, "standbys"},
     {kThreeReplicas, "three replicas"},
     {kElections, "elections"},
+    {kArchive, "an archive"},
 });
 
 struct Part {

@@ -21,12 +21,13 @@ enum Trait : std::uint16_t {
   kStandbys = 1U << 6,
   kThreeReplicas = 1U << 7,  // or more
   kElections = 1U << 8,      // such a journal also keeps all images that its log needs
+  kArchive = 1U << 9,
 };
 using Traits = unsigned;
 
 struct Kind {
   std::string_view name;
-  unsigned weight = 0;
+  unsigned weight = 0;  // among the kinds that fit the aim of a seed
   std::string_view scheme;
   unsigned nodes = 0;
   unsigned replicas = 0;
@@ -48,6 +49,8 @@ struct Event {
   unsigned weight = 0;  // among the rows of its table
   Traits needs = 0;
   bool (*happen)(Stage&) = nullptr;  // false: it has not happened, or not yet
+  // A feature or an action without which it may never happen. A seed that aims at it has that.
+  std::string_view helper{};
 };
 
 // Two parts that never come together.
@@ -68,5 +71,6 @@ std::span<const Exclusion> exclusions();  // coverage.cc
 void check_each_tick(Stage& stage);
 void check_each_step(Stage& stage);
 void audit(Stage& stage);
+void the_running_backup_catches_up(Stage& stage);
 
 }  // namespace varve::sim

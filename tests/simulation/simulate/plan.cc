@@ -6,6 +6,7 @@
 
 #include "base/result.h"
 #include "base/sim/sim_random.h"
+#include "tests/simulation/simulate/coverage.h"
 
 namespace varve::sim {
 namespace {
@@ -27,6 +28,24 @@ std::map<std::string_view, std::vector<std::string_view>> names_by_table() {
   return names;
 }
 
+std::vector<const Kind*> kinds_for(const Aim& aim) {
+  const Traits needs = aim.action->needs | aim.fault->needs;
+  std::vector<const Kind*> fitting;
+  for (const Kind& kind : kinds())
+    if ((kind.traits & needs) == needs) fitting.push_back(&kind);
+  return fitting;
+}
+
+Aim aim_of(std::uint64_t seed) {
+  std::vector<Aim> aims;
+  for (const Event& action : actions())
+    for (const Event& fault : faults())
+      if (!exclude_each_other(action.name, fault.name) && !kinds_for({&action, &fault}).empty())
+        aims.push_back({&action, &fault});
+  constexpr std::uint64_t kStride = 7919;  // a prime: neighbours differ, and none is left out
+  return aims[seed % aims.size() * kStride % aims.size()];
+}
+
 }  // namespace
 
 const Kind* find_kind(std::string_view name) {
@@ -37,17 +56,25 @@ const Kind* find_kind(std::string_view name) {
 
 Result<Plan> Plan::draw(std::uint64_t seed, const std::vector<std::string>& settings) {
   Plan plan;
-  std::vector<const Kind*> all;
-  for (const Kind& kind : kinds()) all.push_back(&kind);
-  plan.journal_ = &by_weight(all, number_for(seed, "journal"));
+  plan.aim_ = aim_of(seed);
+  plan.journal_ = &by_weight(kinds_for(plan.aim_), number_for(seed, "journal"));
   const auto draw_part = [&](std::string_view name, unsigned percent) {
     if (number_for(seed, name) % 100 < percent) plan.on_.insert(name);
   };
   for (const Feature& feature : features()) draw_part(feature.name, feature.percent);
   for (const auto& table : {faults(), actions(), trials()})
     for (const Event& event : table) draw_part(event.name, kEventsOnPercent);
+  plan.make_room_for(*plan.aim_.action);
+  plan.make_room_for(*plan.aim_.fault);
   for (const std::string& setting : settings) TRY(plan.set(setting));
   return plan;
+}
+
+void Plan::make_room_for(const Event& aimed) {
+  on_.insert(aimed.name);
+  on_.insert(aimed.helper);
+  for (const Feature& feature : features())
+    if (exclude_each_other(feature.name, aimed.name)) on_.erase(feature.name);
 }
 
 Result<void> Plan::set(std::string_view setting) {
@@ -79,7 +106,8 @@ Result<void> Plan::set(std::string_view setting) {
 }
 
 std::string Plan::text() const {
-  std::string text = fmt::format("journal: {}", journal_->name);
+  std::string text =
+      fmt::format("journal: {}\naim: {} + {}", journal_->name, aim_.action->name, aim_.fault->name);
   for (const auto& [table, names] : names_by_table()) {
     text += fmt::format("\n{}:", table);
     for (const std::string_view name : names)

@@ -1,5 +1,6 @@
-// Which parts a seed has. Each one is drawn from the seed and its own name. So a part that is set
-// by hand, or is new, leaves the others as they are.
+// Which parts a seed has. The seed's number picks its aim, and all aims take turns. Each other part
+// is drawn from the seed and its own name. So a part that is set by hand leaves the others as they
+// are.
 #pragma once
 
 #include <cstdint>
@@ -13,6 +14,12 @@
 
 namespace varve::sim {
 
+// An action and a fault that a seed brings together. Chance alone would miss the rare pairs.
+struct Aim {
+  const Event* action = nullptr;
+  const Event* fault = nullptr;
+};
+
 class Plan {
  public:
   // A setting is "journal=KIND", "target=KIND", "PART=on" or "PART=off". The name of a table stands
@@ -22,12 +29,15 @@ class Plan {
   const Kind& journal() const { return *journal_; }
   // Of moves and restores. Null: each one draws its own.
   const Kind* target() const { return target_; }
+  const Aim& aim() const { return aim_; }
   bool is_on(std::string_view part) const { return on_.contains(part); }
   std::string text() const;
 
  private:
   Result<void> set(std::string_view setting);
+  void make_room_for(const Event& aimed);
 
+  Aim aim_;
   const Kind* journal_ = nullptr;
   const Kind* target_ = nullptr;
   std::set<std::string_view> on_;

@@ -15,16 +15,17 @@ constexpr Traits kElected = kStandbys | kElections;
 constexpr Traits kQuorum = kElected | kNodes | kThreeNodes | kThreeReplicas;
 constexpr Traits kPair = kElected | kNodes | kTwoNodes;
 
+// A kind with few traits fits few aims, so it needs more weight for the same share of the seeds.
 constexpr auto kKinds = std::to_array<Kind>({
-    {"file", 2, "file", 0, 1, 0},
-    {"shared", 2, "shared", 0, 3, kFileServer | kStandbys | kThreeReplicas},
-    {"shared-elect", 2, "shared", 0, 3, kFileServer | kElected | kThreeReplicas},
-    {"quorum-3", 6, "quorum", 3, 3, kQuorum},
-    {"quorum-5", 2, "quorum", 5, 5, kQuorum},
+    {"file", 20, "file", 0, 1, 0},
+    {"shared", 8, "shared", 0, 3, kFileServer | kStandbys | kThreeReplicas},
+    {"shared-elect", 5, "shared", 0, 3, kFileServer | kElected | kThreeReplicas},
+    {"quorum-3", 3, "quorum", 3, 3, kQuorum},
+    {"quorum-5", 1, "quorum", 5, 5, kQuorum},
     {"pair", 2, "quorum", 2, 2, kPair},
-    {"pair-arbiter", 4, "quorum", 2, 2, kPair | kArbiter},
-    {"store", 2, "store", 0, 3, kStore | kElected | kThreeReplicas},
-    {"store-archive", 2, "store", 0, 3, kStore | kElected | kThreeReplicas},
+    {"pair-arbiter", 3, "quorum", 2, 2, kPair | kArbiter},
+    {"store", 8, "store", 0, 3, kStore | kElected | kThreeReplicas},
+    {"store-archive", 8, "store", 0, 3, kStore | kArchive | kElected | kThreeReplicas},
 });
 
 }  // namespace
@@ -78,7 +79,7 @@ Site::Site(Stage& stage, const Kind& kind) : first_kind_(&kind) {
   const std::string name = stage.new_name("site");
   for (unsigned i = 0; i < kind.nodes; ++i) members.push_back(&stage.new_node());
   if (has(kStore)) store_ = stage.new_store("main");
-  if (kind.name == "store-archive") archive_ = stage.new_store("archive");
+  if (has(kArchive)) archive_ = stage.new_store("archive");
   if ((kind.traits & kArbiter) != 0) arbiter_ = stage.new_store("arbiter");
   if (has(kStore) && stage.plan.is_on("tight-store"))
     stage.stores.at(store_).traits.budget_bytes = archive_.empty() ? 4'000'000 : 1'000'000;

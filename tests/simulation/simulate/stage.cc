@@ -22,6 +22,7 @@ constexpr Time kAwaitedMax = 3min;
 constexpr Time kOrphansLate = 1s;
 constexpr unsigned kHostsMax = 5;
 constexpr unsigned kClients = 2;
+constexpr unsigned kAimAttempts = 8;
 
 }  // namespace
 
@@ -53,9 +54,7 @@ Stage::~Stage() noexcept {
 void Stage::draw_times() {
   delay = plan.is_on("far") ? one_of<Time>({10ms, 50ms, 100ms}) : one_of<Time>({200us, 1ms});
   sync = one_of<Time>({50us, 1ms});
-  // With the slowest disks, a new member never comes near enough to a busy log to get its vote.
-  const bool adds = plan.is_on("add") || plan.is_on("replace") || plan.is_on("new-disk");
-  if (plan.is_on("slow-syncs")) sync = one_of<Time>({10ms, 30ms, adds ? 100ms : 400ms});
+  if (plan.is_on("slow-syncs")) sync = one_of<Time>({10ms, 30ms, 400ms});
   lease = plan.is_on("short-lease") ? 300ms : one_of<std::chrono::milliseconds>({1s, 2s});
   lease = std::max(lease, std::chrono::ceil<std::chrono::milliseconds>(10 * delay));
   say(plan.text());
@@ -73,6 +72,7 @@ void Stage::say(const std::string& line) {
 
 void Stage::live() {
   begin();
+  pursue(plan.aim());
   for (unsigned i = 0; i < options_.steps; ++i) step();
   say("--- no more faults ---");
   audit(*this);
@@ -98,8 +98,8 @@ void Stage::step() {
   const std::uint64_t what = random().below(100);
   if (what < 60)
     strike();
-  else if (what < 72)
-    act();
+  else if (what < 70)
+    act(draw(actions()));
   else if (what < 76)
     try_out();
   pass(up_to(random().percent(15) ? lease + 1s : 200ms));
@@ -107,6 +107,42 @@ void Stage::step() {
     if (process->kept_down && random().percent(30)) process->kept_down = false;
   if (random().percent(25)) heal();
   check_each_step(*this);
+}
+
+// The fault comes first. If that keeps the action from happening, it comes in the action's course.
+void Stage::pursue(const Aim& aim) {
+  const auto is_open = [&] { return allows(*aim.action) && allows(*aim.fault); };
+  const auto has_met = [&] { return pairs_.contains({aim.action->name, aim.fault->name}); };
+  if (!is_open()) return;
+  for (unsigned attempt = 0; attempt < kAimAttempts && is_open() && !has_met(); ++attempt) {
+    if (attempt > 0) help(*aim.action);
+    help(*aim.fault);
+    settle();
+    if (!bring_about(*aim.fault) || act(aim.action)) continue;
+    settle();
+    next_fault_ = aim.fault;
+    act(aim.action);
+    next_fault_ = nullptr;
+  }
+  if (!has_met()) count(fmt::format("aim missed: {} + {}", aim.action->name, aim.fault->name));
+}
+
+void Stage::help(const Event& event) {
+  for (const Event& action : actions())
+    if (action.name == event.helper && allows(action)) act(&action);
+}
+
+// Some faults wait for their moment. A checkpoint gives work to all disks and stores.
+bool Stage::bring_about(const Event& fault) {
+  const auto is_in_force = [&] { return in_force_.contains(fault.name); };
+  for (unsigned attempt = 0; attempt < 2 * kAimAttempts && !is_in_force(); ++attempt) {
+    work();
+    pass(up_to(60ms));
+    if (strike(fault) || until(is_in_force, 100ms)) break;
+    if (Host* active = leader()) active->call(active->core().checkpoint());
+    until(is_in_force, 200ms + busy_time() / 4);
+  }
+  return is_in_force();
 }
 
 bool Stage::allows(const Event& event) const {
@@ -124,19 +160,13 @@ const Event* Stage::draw(std::span<const Event> table) {
   return allowed.empty() ? nullptr : &by_weight(allowed, random().next());
 }
 
-void Stage::act() {
-  const Event* action = draw(actions());
-  if (action == nullptr) return;
+bool Stage::act(const Event* action) {
+  if (action == nullptr) return false;
   say(fmt::format("--- action: {} ---", action->name));
-  const auto before = pairs_;
-  note_met(action->name);
-  for (const std::string_view fault : in_force_) pairs_.emplace(action->name, fault);
   action_ = action->name;
-  if (action->happen(*this))
-    count(fmt::format("action: {}", action->name));
-  else
-    pairs_ = before;
+  const bool has_happened = let_happen("action", *action);
   action_ = {};
+  return has_happened;
 }
 
 void Stage::try_out() {
@@ -145,10 +175,20 @@ void Stage::try_out() {
   say(fmt::format("--- trial: {} ---", trial->name));
   come_to_rest();
   say("--- at rest ---");
-  if (!trial->happen(*this)) return;
-  note_met(trial->name);
-  count(fmt::format("trial: {}", trial->name));
-  heal();
+  if (let_happen("trial", *trial)) heal();
+}
+
+// It meets what is there at its beginning, because it may replace the site.
+bool Stage::let_happen(std::string_view table, const Event& event) {
+  const auto before = pairs_;
+  note_met(event.name);
+  for (const std::string_view fault : in_force_) pairs_.emplace(event.name, fault);
+  const bool has_happened = event.happen(*this);
+  if (has_happened)
+    count(fmt::format("{}: {}", table, event.name));
+  else
+    pairs_ = before;
+  return has_happened;
 }
 
 void Stage::note_met(std::string_view event) {
@@ -411,11 +451,15 @@ void Stage::work() {
 // --- Faults ---
 
 bool Stage::strike() {
+  if (next_fault_ != nullptr) return bring_about(*std::exchange(next_fault_, nullptr));
   const Event* fault = draw(faults());
-  if (fault == nullptr) return false;
-  say(fmt::format("--- fault: {} ---", fault->name));
-  if (!fault->happen(*this)) return false;
-  struck(fault->name);
+  return fault != nullptr && strike(*fault);
+}
+
+bool Stage::strike(const Event& fault) {
+  say(fmt::format("--- fault: {} ---", fault.name));
+  if (!fault.happen(*this)) return false;
+  struck(fault.name);
   return true;
 }
 

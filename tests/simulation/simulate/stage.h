@@ -155,8 +155,13 @@ class Stage {
   void step();
   const Event* draw(std::span<const Event> table);
   bool allows(const Event& event) const;
-  void act();
+  void pursue(const Aim& aim);
+  void help(const Event& event);
+  bool bring_about(const Event& fault);
+  bool strike(const Event& fault);
+  bool act(const Event* action);
   void try_out();
+  bool let_happen(std::string_view table, const Event& event);
   void note_met(std::string_view event);
   void tick();
   void elect();
@@ -171,6 +176,7 @@ class Stage {
   std::set<std::pair<std::string_view, std::string_view>> pairs_;
   std::set<std::string_view> in_force_;  // faults
   std::string_view action_;              // under way
+  const Event* next_fault_ = nullptr;    // null: strike() draws one
   std::vector<std::function<void()>> undo_;
   Time lingers_{0};
   Time quiet_at_{0};

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <functional>
+#include <optional>
 #include <string>
 
 #include "base/task.h"
@@ -31,7 +32,14 @@ void format_site(Stage& stage);
 Task<Result<void>> by_exit_status(JournalConsole& console, Task<void> command);
 
 // actions.cc
+struct Restorable {
+  std::string address;
+  TxId promised;  // the restored journal must have all up to here
+  std::optional<TxId> to;
+};
 // Ends all programs, and goes on with a journal of that kind from that backup.
-void restore_backup(Stage& stage, const std::string& backup, const Kind& kind, bool disturbed);
+void restore_backup(Stage& stage, const Restorable& backup, const Kind& kind, bool disturbed);
+// The same amid faults, to any kind.
+void restore_anywhere(Stage& stage, const Restorable& backup);
 
 }  // namespace varve::sim

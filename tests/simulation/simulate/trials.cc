@@ -14,6 +14,7 @@
 #include "journal/quorum/pair_rule.h"
 #include "tests/simulation/lost_files.h"
 #include "tests/simulation/simulate/faults.h"
+#include "tests/simulation/simulate/losses.h"
 #include "tests/simulation/simulate/tool.h"
 #include "tests/support/wiped_directory.h"
 #include "tools/admin/replica_commands.h"
@@ -534,20 +535,23 @@ bool lose_the_loser_after_a_storm(Stage& stage) {
 constexpr Traits kPairWithArbiter = kTwoNodes | kArbiter;
 
 constexpr auto kTrials = std::to_array<Event>({
-    {"healthy-leader-stays", 1, kElections, keep_a_healthy_leader},
+    {"healthy-leader-stays", 4, kElections, keep_a_healthy_leader},
     {"take-over-in-time", 4, kElections, take_over_in_time},
-    {"damaged-memory", 3, kElections | kThreeReplicas, damage_a_memory},
-    {"only-a-majority-works", 12, kThreeNodes, break_all_but_a_majority},
-    {"leader-dies-in-a-ring", 3, kThreeNodes, kill_the_leader_in_a_ring},
-    {"leader-loses-large-packets", 3, kThreeNodes, lose_large_packets_of_the_leader},
-    {"leader-loses-many-packets", 2, kThreeNodes, lose_many_packets_of_the_leader},
-    {"no-name-server", 3, kThreeNodes, go_on_without_a_name_server},
-    {"files-vanish", 3, 0, lose_files_under_processes},
-    {"disks-go-back", 4, kThreeNodes, put_all_disks_back},
-    {"tail-rots", 3, kNodes, rot_a_tail},
-    {"one-of-two-fails", 12, kPairWithArbiter, lose_one_of_two},
-    {"arbiter-is-lost", 2, kPairWithArbiter, lose_the_arbiter},
-    {"loser-is-lost", 10, kPairWithArbiter, lose_the_loser_after_a_storm},
+    {"damaged-memory", 4, kElections | kThreeReplicas, damage_a_memory},
+    {"only-a-majority-works", 8, kThreeNodes, break_all_but_a_majority},
+    {"leader-dies-in-a-ring", 5, kThreeNodes, kill_the_leader_in_a_ring},
+    {"leader-loses-large-packets", 4, kThreeNodes, lose_large_packets_of_the_leader},
+    {"leader-loses-many-packets", 8, kThreeNodes, lose_many_packets_of_the_leader},
+    {"no-name-server", 6, kThreeNodes, go_on_without_a_name_server},
+    {"files-vanish", 4, 0, lose_files_under_processes},
+    {"disks-go-back", 6, kThreeNodes, put_all_disks_back},
+    {"tail-rots", 4, kNodes, rot_a_tail},
+    {"one-of-two-fails", 8, kPairWithArbiter, lose_one_of_two},
+    {"arbiter-is-lost", 6, kPairWithArbiter, lose_the_arbiter},
+    {"loser-is-lost", 8, kPairWithArbiter, lose_the_loser_after_a_storm},
+    {"store-loses-data", 10, kStore, lose_data_of_the_journal},
+    {"archive-loses-data", 10, kStore | kArchive, lose_data_of_the_archive},
+    {"backup-loses-data", 8, 0, lose_data_of_the_backup},
 });
 
 }  // namespace

@@ -1,0 +1,15 @@
+// Trials in which a store is emptied, is put back to an older copy, or loses one object.
+#pragma once
+
+namespace varve::sim {
+
+class Stage;
+
+// Rules S21 to S26 of docs/internals/store-protocol.md. Both end with a restore.
+bool lose_data_of_the_journal(Stage& stage);
+bool lose_data_of_the_archive(Stage& stage);
+
+// Rules B5 and B7 to B9 of docs/internals/backup-protocol.md.
+bool lose_data_of_the_backup(Stage& stage);
+
+}  // namespace varve::sim
