@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <chrono>
 
 #include "base/result.h"
@@ -74,10 +75,14 @@ Task<Result<VersionFile>> shared_namespace(Seams seams, Directory& home, SharedE
   for (int attempt = 0; attempt < kFormatAttempts; ++attempt) {
     auto version = co_await read_version(home);
     if (version || version.error().code() != ErrorCode::kNotFound) co_return version;
+    const std::chrono::nanoseconds began = seams.clock.now();
     CO_ASSIGN_OR_RETURN(const std::optional<VersionFile> decided,
                         co_await decide(seams, home, epochs));
     if (decided) co_return *decided;
-    const std::chrono::milliseconds pause(seams.random.below(kFormatPauseMsMax));
+    // One process needs the time of a whole attempt for itself, however slow the server is.
+    const std::uint64_t took_ms = (seams.clock.now() - began) / std::chrono::milliseconds(1);
+    const std::uint64_t pause_ms_max = std::max(kFormatPauseMsMax, 8 * took_ms);
+    const std::chrono::milliseconds pause(seams.random.below(pause_ms_max));
     co_await seams.clock.after(pause);
   }
   co_return fail(ErrorCode::kBusy, fmt::format("opening the shared journal {}: other processes are "

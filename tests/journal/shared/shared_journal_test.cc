@@ -40,6 +40,19 @@ TEST_F(SharedJournalTest, processes_that_format_at_once_agree) {
   EXPECT_EQ(namespaces.size(), 1u);
 }
 
+TEST_F(SharedJournalTest, processes_that_format_at_once_succeed_on_a_slow_server) {
+  world_.disk().set_latency({.sync = std::chrono::seconds(2)});
+  std::vector<kj::Promise<Result<kj::Own<SharedJournal>>>> opening;
+  for (int i = 0; i < 3; ++i, world_.run_for(std::chrono::seconds(1))) {
+    opening.emplace_back(SharedJournal::open(world_.seams(), kPath, options_, roll_));
+    opening.back() = opening.back().eagerlyEvaluate(nullptr);
+  }
+  for (auto& promise : opening) {
+    const auto journal = world_.wait(kj::mv(promise));
+    EXPECT_TRUE(journal) << journal.error().text();
+  }
+}
+
 TEST_F(SharedJournalTest, a_reign_starts_its_epoch_and_appends) {
   lead(0);
   append(0, {"a", "b"});
