@@ -64,6 +64,11 @@ Result<Plan> Plan::draw(std::uint64_t seed, const std::vector<std::string>& sett
   for (const Feature& feature : features()) draw_part(feature.name, feature.percent);
   for (const auto& table : {faults(), actions(), trials()})
     for (const Event& event : table) draw_part(event.name, kEventsOnPercent);
+  std::vector<const Event*> fitting;
+  for (const Event& trial : trials())
+    if ((plan.journal_->traits & trial.needs) == trial.needs) fitting.push_back(&trial);
+  plan.first_trial_ = fitting.at(number_for(seed, "trial") % fitting.size());
+  plan.on_.insert({plan.first_trial_->name, plan.first_trial_->helper});
   plan.make_room_for(*plan.aim_.action);
   plan.make_room_for(*plan.aim_.fault);
   for (const std::string& setting : settings) TRY(plan.set(setting));

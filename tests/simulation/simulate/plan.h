@@ -30,6 +30,8 @@ class Plan {
   // Of moves and restores. Null: each one draws its own.
   const Kind* target() const { return target_; }
   const Aim& aim() const { return aim_; }
+  // It follows the aim. All trials that fit the kind of journal are as likely.
+  const Event& first_trial() const { return *first_trial_; }
   bool is_on(std::string_view part) const { return on_.contains(part); }
   std::string text() const;
 
@@ -38,6 +40,7 @@ class Plan {
   void make_room_for(const Event& aimed);
 
   Aim aim_;
+  const Event* first_trial_ = nullptr;
   const Kind* journal_ = nullptr;
   const Kind* target_ = nullptr;
   std::set<std::string_view> on_;

@@ -73,6 +73,7 @@ void Stage::say(const std::string& line) {
 void Stage::live() {
   begin();
   pursue(plan.aim());
+  if (allows(plan.first_trial())) try_out(&plan.first_trial());
   for (unsigned i = 0; i < options_.steps; ++i) step();
   say("--- no more faults ---");
   audit(*this);
@@ -100,8 +101,8 @@ void Stage::step() {
     strike();
   else if (what < 70)
     act(draw(actions()));
-  else if (what < 76)
-    try_out();
+  else if (what < 74)
+    try_out(draw(trials()));
   pass(up_to(random().percent(15) ? lease + 1s : 200ms));
   for (Process* process : processes_)
     if (process->kept_down && random().percent(30)) process->kept_down = false;
@@ -169,8 +170,7 @@ bool Stage::act(const Event* action) {
   return has_happened;
 }
 
-void Stage::try_out() {
-  const Event* trial = draw(trials());
+void Stage::try_out(const Event* trial) {
   if (trial == nullptr) return;
   say(fmt::format("--- trial: {} ---", trial->name));
   come_to_rest();
@@ -391,11 +391,13 @@ void Stage::elect() {
 }
 
 void Stage::write() {
+  // A sole voter gets a partner only after a round of 500 ms (R60). Slow disks need a pause for it.
+  const Time pause = site->has(kArbiter) && sync > 100ms ? 10 * sync : kPauseOfWrites;
   for (const auto& one : hosts_) {
     if (!one->leads() || !one->may_submit() || !one->has_heard_all()) continue;
-    one->submit(Fitness::kFit, padding, [this, submitted = now()] {
+    one->submit(Fitness::kFit, padding, [this, pause, submitted = now()] {
       written_from_ = std::max(written_from_, submitted);
-      write_at_ = std::max(write_at_, submitted + kPauseOfWrites);
+      write_at_ = std::max(write_at_, submitted + pause);
     });
   }
 }

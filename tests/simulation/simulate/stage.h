@@ -160,7 +160,7 @@ class Stage {
   bool bring_about(const Event& fault);
   bool strike(const Event& fault);
   bool act(const Event* action);
-  void try_out();
+  void try_out(const Event* trial);
   bool let_happen(std::string_view table, const Event& event);
   void note_met(std::string_view event);
   void tick();

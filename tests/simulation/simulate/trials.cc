@@ -551,7 +551,7 @@ constexpr auto kTrials = std::to_array<Event>({
     {"loser-is-lost", 8, kPairWithArbiter, lose_the_loser_after_a_storm},
     {"store-loses-data", 10, kStore, lose_data_of_the_journal},
     {"archive-loses-data", 10, kStore | kArchive, lose_data_of_the_archive},
-    {"backup-loses-data", 8, 0, lose_data_of_the_backup},
+    {"backup-loses-data", 8, 0, lose_data_of_the_backup, "running-backup"},
 });
 
 }  // namespace
