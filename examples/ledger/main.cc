@@ -1,4 +1,4 @@
-// One replica of the ledger, in either version.   ledger JOURNAL DIRECTORY NAME
+// One replica of the ledger, in either version.   ledger JOURNAL DIRECTORY NAME [ARBITER]
 // It takes transactions from `varve submit` on this machine.
 #include <unistd.h>
 
@@ -12,10 +12,13 @@
 #include LEDGER_HEADER
 
 int main(int argc, char** argv) {  // NOLINT(bugprone-exception-escape): it ends the program
-  if (argc != 4) return std::cerr << "usage: ledger JOURNAL DIRECTORY NAME\n", 2;
+  if (argc != 4 && argc != 5)
+    return std::cerr << "usage: ledger JOURNAL DIRECTORY NAME [ARBITER]\n", 2;
   varve::Options options;
   options.journal = argv[1];
   options.image_directory = std::filesystem::absolute(argv[2]);
+  options.checkpoint_log_bytes = 16 << 20;  // the state is small, so an image is cheap
+  if (argc == 5) options.arbiter = argv[4];
   options.log = [](varve::LogLevel level, std::string_view line) {
     if (level >= varve::LogLevel::kWarning) std::cerr << "ledger: " + std::string(line) + "\n";
   };

@@ -24,11 +24,11 @@ start_node() {
   eventually 0 '*' grep ready: "node_$1.log"
 }
 
-# try_start NAME LEDGER: returns when the replica runs, or has ended.
+# try_start NAME LEDGER [ARBITER]: returns when the replica runs, or has ended.
 try_start() {
   stop "$1"
   : > "$1.out"
-  "$2" "$VARVE_JOURNAL" "images_$1" "$1" >> "$1.out" 2>> "$1.log" &
+  "$2" "$VARVE_JOURNAL" "images_$1" "$1" "${@:3}" >> "$1.out" 2>> "$1.log" &
   process[$1]=$!
   until [ -s "$1.out" ] || has_ended "$1"; do sleep 0.05; done
 }

@@ -1,0 +1,11 @@
+if(VARVE_SANITIZE OR NOT TARGET ledger-v1 OR NOT TARGET journalnode)
+  return()
+endif()
+# The second word names the store that has the backups.
+foreach(drill file shared three pair zk s3 hdfs "three;s3" "pair;zk" "file;hdfs")
+  string(REPLACE ";" "_with_backups_on_" name "${drill}")
+  add_test(NAME drill.${name}
+    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/restore_drill $<TARGET_FILE_DIR:varve>
+            $<TARGET_FILE:ledger-v1> $<TARGET_FILE:with_store> ${drill})
+  set_tests_properties(drill.${name} PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 900 LABELS long)
+endforeach()
