@@ -6,7 +6,6 @@
 #include "editlog/format/sealed_text.h"
 
 namespace varve {
-namespace {
 
 std::string encode_backup_note(const BackupNote& note) {
   return seal_lines(fmt::format("varve backup 1\ntxid {}\ntime_us {}\n{}", note.txid.value,
@@ -21,8 +20,6 @@ std::optional<BackupNote> decode_backup_note(std::string_view text) {
   if (!txid || !time) return std::nullopt;
   return BackupNote{TxId{*txid}, *time, take_rule_lines(lines)};
 }
-
-}  // namespace
 
 std::string rule_lines(const BackupRule& rule) {
   return fmt::format("images_kept {}\nhistory_s {}\n", rule.images_kept, rule.history.count());

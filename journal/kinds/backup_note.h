@@ -32,6 +32,9 @@ struct BackupNote {
   std::optional<BackupRule> rule;  // a copy, for when the stored rule is lost
 };
 
+std::string encode_backup_note(const BackupNote& note);
+std::optional<BackupNote> decode_backup_note(std::string_view text);
+
 // nullopt: there is none, or it is torn.
 Task<Result<std::optional<BackupNote>>> read_backup_note(StoredObjects& objects);
 // Not durable. A note that is lost or old only says less, so kIo counts as a success.

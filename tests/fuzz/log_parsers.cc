@@ -10,6 +10,7 @@
 #include "editlog/format/sealed_text.h"
 #include "editlog/format/slots.h"
 #include "editlog/format/version_file.h"
+#include "journal/kinds/backup_note.h"
 #include "journal/kinds/used_journal.h"
 #include "journal/node/upkeep/scrub_record.h"
 #include "journal/notes/note.h"
@@ -110,6 +111,14 @@ bool parse_stored(Result<T> (*decode)(Bytes, std::string_view), const std::strin
   return true;
 }
 
+bool parse_backup_note(const std::string& text) {
+  const std::optional<BackupNote> note = decode_backup_note(text);
+  if (!note) return false;
+  const std::optional<BackupNote> again = decode_backup_note(encode_backup_note(*note));
+  CHECK(again && again->txid == note->txid && again->rule == note->rule, "it can be encoded");
+  return true;
+}
+
 }  // namespace
 
 bool run_frame(Bytes input) {
@@ -132,7 +141,7 @@ bool run_stored(Bytes input) {
   const auto parse = [](const std::string& text) {
     return parse_stored(decode_stored_version, text) || parse_stored(decode_object_head, text) ||
            decode_note(as_bytes(text)) || decode_wish(as_bytes(text)) ||
-           decode_pause(as_bytes(text));
+           decode_pause(as_bytes(text)) || parse_backup_note(text);
   };
   const std::string text(as_text(input));
   parse(seal_lines(text.substr(0, text.rfind("digest "))));

@@ -275,6 +275,22 @@ TEST_F(HistoryOfABackup, begins_with_the_newest_image_that_is_older_than_its_tim
   EXPECT_EQ(restored(kVault, {.to_wall_us = early}), numbers(1, 62));
 }
 
+TEST_F(HistoryOfABackup, ten_times_as_long_costs_rounds_with_nothing_new_no_more_requests) {
+  begin_process(0);
+  const auto requests_of_rounds = [this] {
+    int requests = 0;
+    vault().before = [&](const SimStoreCall&) -> Result<void> { return ++requests, ok(); };
+    for (int count = 0; count < 11; ++count) EXPECT_THAT(round(), Works());  // one of them reads
+    vault().before = nullptr;
+    return requests;
+  };
+  add_images(5);
+  const int at_first = requests_of_rounds();
+  add_images(45);
+  ASSERT_EQ(images_held(), 50U);
+  EXPECT_LE(requests_of_rounds(), at_first + at_first / 5);
+}
+
 TEST_F(HistoryOfABackup, is_shortened_only_by_a_wish_also_when_its_rule_is_lost) {
   begin_process(1000);
   add_images(26);
