@@ -33,8 +33,9 @@ if(VARVE_STORE_HTTP)
   find_package(nlohmann_json QUIET)
   if(CURL_FOUND AND EXPAT_FOUND AND nlohmann_json_FOUND)
     # Tests link these objects too.
-    add_library(varve_http_objects OBJECT store/http/aws_keys.cc store/http/hdfs_store.cc
-                                          store/http/http_client.cc store/http/s3_store.cc)
+    add_library(varve_http_objects OBJECT
+      store/http/aws_keys.cc store/http/hadoop_conf.cc store/http/hdfs_store.cc
+      store/http/http_client.cc store/http/s3_store.cc)
     target_link_libraries(varve_http_objects PUBLIC
       varve_flags varve_store CURL::libcurl EXPAT::EXPAT nlohmann_json::nlohmann_json OpenSSL::Crypto)
     set_target_properties(varve_http_objects PROPERTIES CXX_VISIBILITY_PRESET hidden)

@@ -168,7 +168,8 @@ Result<AwsKeys> find_aws_keys() {
   if (keys.id.empty() || keys.secret.empty()) {
     return fail(ErrorCode::kPermission,
                 fmt::format("there are no keys; set both AWS_ACCESS_KEY_ID and "
-                            "AWS_SECRET_ACCESS_KEY, or the profile \"{}\" in {}",
+                            "AWS_SECRET_ACCESS_KEY, or the profile \"{}\" in {}. A role needs a "
+                            "credential_process there",
                             profile_name(), credentials_file()));
   }
   // These two become headers.
@@ -185,6 +186,10 @@ Result<std::string> find_aws_region() {
   if (region != url_escaped(region))
     return fail(ErrorCode::kInvalidArgument, "the region is not a name like us-east-1");
   return region.empty() ? "us-east-1" : region;
+}
+
+std::string find_aws_authorities() {
+  return environment_or("AWS_CA_BUNDLE", read_profile()["ca_bundle"]);
 }
 
 void sign_s3_request(S3Request& request, const AwsKeys& keys, const std::string& region,

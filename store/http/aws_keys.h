@@ -23,6 +23,8 @@ struct AwsKeys {
 Result<AwsKeys> find_aws_keys();
 // From the environment, else from the profile, else us-east-1.
 Result<std::string> find_aws_region();
+// A file of certificates, from the environment or the profile. Empty: none is named.
+std::string find_aws_authorities();
 
 struct S3Request {
   std::string method;

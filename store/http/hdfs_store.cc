@@ -15,6 +15,7 @@
 
 #include "base/bytes.h"
 #include "base/result.h"
+#include "store/http/hadoop_conf.h"
 #include "store/http/http_client.h"
 
 namespace varve {
@@ -29,6 +30,10 @@ constexpr auto kTokenLife = 1h;
 constexpr auto kDataNodeAvoided = 10min;
 // The writer of an older draft is taken for dead. If it lives, its call ends with kIo.
 constexpr std::chrono::seconds kDraftAgeMax = 15min;
+constexpr auto kRpcAddressRetry = 1min;
+constexpr std::string_view kDataNode = "DataNode ";
+constexpr std::string_view kAddressHint =
+    "; name the NameNode's HTTP port, with tls=yes for HTTPS, or set HADOOP_CONF_DIR";
 
 Json parse_answer(Bytes body) {
   return Json::parse(as_text(body), nullptr, /*allow_exceptions=*/false);
@@ -79,8 +84,7 @@ Error error_of_hdfs(const HttpAnswer& answer) {
     return error(ErrorCode::kInvalidArgument, "a part of the path is a file");
   if (names("could only be written to") || names("Failed to find datanode"))
     return error(ErrorCode::kIo, "all DataNodes are full or away");
-  if (exception.empty())
-    return error(ErrorCode::kIo, "the answer is not one of WebHDFS; name the NameNode's HTTP port");
+  if (exception.empty()) return error(ErrorCode::kIo, "the answer is not one of WebHDFS");
   return error(ErrorCode::kIo, "HDFS cannot do that now");
 }
 
@@ -107,11 +111,12 @@ std::string ip_address_of(const std::string& host) {
 // The requests to one NameNode and to its DataNodes. No URL may reach an error: it holds the token.
 class NameNodeClient {
  public:
-  NameNodeClient(CurlClient& http, const std::string& host, bool tls)
+  NameNodeClient(CurlClient& http, const NameNodeAddress& address)
       : http_(http),
-        tls_(tls),
-        base_(fmt::format("{}://{}/webhdfs/v1", tls ? "https" : "http",
-                          with_default_port(host, tls ? 9871 : 9870))) {}
+        tls_(address.tls),
+        origin_(fmt::format("{}://{}", tls_ ? "https" : "http", address.web)),
+        base_(origin_ + "/webhdfs/v1"),
+        rpc_(address.rpc) {}
 
   Result<HttpAnswer> ask(const char* method, const std::string& path, const HttpFields& query) {
     const std::string url = base_ + url_escaped(path, "/") + "?" + url_query(query) + "&";
@@ -128,17 +133,52 @@ class NameNodeClient {
     ASSIGN_OR_RETURN(HttpAnswer redirect, find_data_node(method, path, query));
     if (!redirect.location.starts_with(tls_ ? "https://" : "http"))
       return fail(ErrorCode::kIo, "the NameNode names no DataNode, or one without TLS");
-    Result<HttpAnswer> answer = send({.method = method, .url = redirect.location, .body = body});
+    const std::string url = pinned(redirect.location);
+    Result<HttpAnswer> answer = send({.method = method, .url = url, .body = body});
     if (answer && !answer->is_success()) answer = fail(error_of_hdfs(*answer));
+    if (!answer && is_untrusted_server(answer.error()))
+      return fail(answer.error().within(fmt::format("{}{}", kDataNode, url_host(url))));
     if (!has_code(answer, ErrorCode::kBusy) && !has_code(answer, ErrorCode::kIo)) return answer;
+    if (url != redirect.location) try_the_name_service();
     const std::string host = url_host(redirect.location);
     const std::string ip_address = ip_address_of(host);
     const std::lock_guard lock(mutex_);
     avoided_[ip_address] = Steady::now() + kDataNodeAvoided;
-    return fail(ErrorCode::kIo, "DataNode " + host + ": " + answer.error().text());
+    return fail(ErrorCode::kIo, fmt::format("{}{}: {}", kDataNode, host, answer.error().text()));
   }
 
  private:
+  // A DataNode that is given a name service tries its NameNodes in their order, and waits long for
+  // a silent standby. So it gets the NameNode that has just answered.
+  std::string pinned(std::string url) {
+    constexpr std::string_view kField = "namenoderpcaddress=";
+    if (url.find(kField) == std::string::npos) return url;
+    const std::size_t begin = url.find(kField) + kField.size();
+    const std::string named = url.substr(begin, url.find('&', begin) - begin);
+    if (named.find_first_of(":%") != std::string::npos || skips_a_pin_.exchange(false)) return url;
+    const std::string rpc = rpc_address();
+    return rpc.empty() ? url : url.replace(begin, named.size(), url_escaped(rpc, ":"));
+  }
+  // The DataNode may know the NameNode by another address.
+  void try_the_name_service() { skips_a_pin_ = true; }
+
+  // Empty: the NameNode does not tell it.
+  std::string rpc_address() {
+    std::unique_lock lock(mutex_);
+    if (!rpc_.empty() || Steady::now() < next_rpc_question_) return rpc_;
+    lock.unlock();
+    const Result<HttpAnswer> status =
+        send({.method = "GET",
+              .url = origin_ + "/jmx?qry=Hadoop:service=NameNode,name=NameNodeStatus",
+              .negotiate = true});
+    const std::string told =
+        status ? text_at(parse_answer(status->body), "/beans/0/HostAndPort") : "";
+    lock.lock();
+    next_rpc_question_ = Steady::now() + kRpcAddressRetry;
+    if (!told.starts_with("0.0.0.0:")) rpc_ = told;
+    return rpc_;
+  }
+
   Result<HttpAnswer> send(HttpRequest request) {
     request.headers["x-xsrf-header"] = "varve";
     ASSIGN_OR_RETURN(HttpAnswer answer, http_.send(request));
@@ -182,7 +222,8 @@ class NameNodeClient {
     } else if (!answer && !has_code(answer, ErrorCode::kExpired)) {
       return fail(answer.error());
     } else {
-      return fail(ErrorCode::kPermission,
+      // Who has had a token waits for the KDC as for a server that is down.
+      return fail(login_.starts_with("delegation=") ? ErrorCode::kIo : ErrorCode::kPermission,
                   "the NameNode wants a Kerberos ticket; run kinit, or set KRB5_CLIENT_KTNAME");
     }
     return login_;
@@ -190,7 +231,9 @@ class NameNodeClient {
 
   CurlClient& http_;
   const bool tls_;
+  const std::string origin_;
   const std::string base_;
+  std::atomic<bool> skips_a_pin_{false};
 
   std::mutex login_mutex_;
   std::string login_ = "user.name=" + url_escaped(hadoop_user());
@@ -198,15 +241,18 @@ class NameNodeClient {
 
   std::mutex mutex_;
   std::map<std::string, Steady::time_point> avoided_;  // DataNodes, and until when
+  std::string rpc_;
+  Steady::time_point next_rpc_question_ = Steady::time_point::min();
 };
 
 class HdfsStore final : public Store {
  public:
   using Names = std::vector<std::string>;
 
-  explicit HdfsStore(StoreAddress address) : address_(std::move(address)) {
-    for (const std::string& host : address_.hosts)
-      nodes_.push_back(std::make_unique<NameNodeClient>(http_, host, address_.tls));
+  HdfsStore(StoreAddress address, const std::vector<NameNodeAddress>& nodes)
+      : address_(std::move(address)) {
+    for (const NameNodeAddress& node : nodes)
+      nodes_.push_back(std::make_unique<NameNodeClient>(http_, node));
   }
 
   StoreTraits traits() const override { return kHdfsTraits; }
@@ -252,21 +298,30 @@ class HdfsStore final : public Store {
   template <typename T, typename Work>
   Result<T> call(const char* doing, const std::string& name, const Work& work) {
     std::string reasons;
+    std::size_t untrusted = 0;
     const std::size_t first = active_;
     for (std::size_t step = 0; step < nodes_.size(); ++step) {
       const std::size_t number = (first + step) % nodes_.size();
       Result<T> result = work(*nodes_[number]);
-      const bool passed_over = has_code(result, ErrorCode::kBusy);
-      if (!passed_over && !has_code(result, ErrorCode::kIo) &&
-          !has_code(result, ErrorCode::kExpired)) {
+      const bool is_untrusted = !result && is_untrusted_server(result.error());
+      const bool passed_over = has_code(result, ErrorCode::kBusy) || is_untrusted;
+      const bool failed = has_code(result, ErrorCode::kIo) || has_code(result, ErrorCode::kExpired);
+      // This NameNode has done its part when a DataNode fails.
+      if ((!passed_over && !failed) || result.error().text().starts_with(kDataNode)) {
         active_ = number;
+        if (failed) ++reconnects_;
+        has_answered_ = true;
         return in_store(address_, doing, name, std::move(result));
       }
       active_ = (number + 1) % nodes_.size();
       ++reconnects_;
+      untrusted += is_untrusted ? 1 : 0;
       reasons += (reasons.empty() ? "" : "; ") + result.error().text();
       if (!passed_over) break;
     }
+    if (untrusted == nodes_.size())
+      return in_store<T>(address_, doing, name, fail(ErrorCode::kPermission, reasons));
+    if (!has_answered_) reasons += kAddressHint;
     return in_store<T>(address_, doing, name, fail(ErrorCode::kIo, reasons));
   }
 
@@ -382,6 +437,7 @@ class HdfsStore final : public Store {
   std::vector<std::unique_ptr<NameNodeClient>> nodes_;
   std::atomic<std::size_t> active_{0};  // the NameNode to ask first
   std::atomic<std::uint64_t> reconnects_{0};
+  std::atomic<bool> has_answered_{false};
   std::atomic<bool> has_root_{false};  // the journal's directory was seen
   std::atomic<Steady::time_point> next_sweep_{Steady::time_point::min()};
   std::mutex mutex_;
@@ -391,7 +447,8 @@ class HdfsStore final : public Store {
 }  // namespace
 
 Result<std::shared_ptr<Store>> open_hdfs_store(const StoreAddress& address) {
-  return std::make_shared<HdfsStore>(address);
+  ASSIGN_OR_RETURN(const std::vector<NameNodeAddress> nodes, find_name_nodes(address));
+  return std::make_shared<HdfsStore>(address, nodes);
 }
 
 }  // namespace varve

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cctype>
 #include <random>
 
 #include "base/host_port.h"
@@ -16,6 +17,7 @@ constexpr long kConnectSeconds = 5;
 constexpr long kSilenceSeconds = 15;
 constexpr long kRequestSeconds = 600;
 constexpr std::size_t kAnswerBytesMax = std::size_t{64} << 20;
+constexpr std::string_view kAuthorityHint = "; SSL_CERT_FILE can name the server's authority";
 
 struct Download {
   CURL* curl;
@@ -62,10 +64,23 @@ void set_request(CURL* curl, const HttpRequest& request) {
   curl_easy_setopt(curl, CURLOPT_TIMEOUT, kRequestSeconds);
 }
 
+HttpFields headers_of(CURL* curl) {
+  HttpFields fields;
+  curl_header* header = nullptr;
+  while ((header = curl_easy_nextheader(curl, CURLH_HEADER, -1, header)) != nullptr) {
+    std::string name = header->name;
+    for (char& c : name) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+    fields[name] = header->value;
+  }
+  return fields;
+}
+
 Error error_of_curl(CURL* curl, CURLcode code, std::string_view details) {
   const std::string text = printable_line(details.empty() ? curl_easy_strerror(code) : details);
   if (code == CURLE_PEER_FAILED_VERIFICATION || code == CURLE_SSL_CACERT_BADFILE)
-    return {ErrorCode::kPermission, text + "; SSL_CERT_FILE can name the server's authority"};
+    return {ErrorCode::kPermission, text + std::string(kAuthorityHint)};
+  if (code == CURLE_UNSUPPORTED_PROTOCOL || code == CURLE_WEIRD_SERVER_REPLY)
+    return {ErrorCode::kIo, "the server does not speak plain HTTP on that port: " + text};
   long sent = 0;
   curl_easy_getinfo(curl, CURLINFO_REQUEST_SIZE, &sent);
   return {sent == 0 ? ErrorCode::kBusy : ErrorCode::kIo, "the server does not answer: " + text};
@@ -127,6 +142,7 @@ Result<HttpAnswer> CurlClient::send(const HttpRequest& request) {
   curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &answer.status);
   curl_easy_getinfo(curl, CURLINFO_REDIRECT_URL, &location);
   if (location != nullptr) answer.location = location;
+  answer.headers = headers_of(curl);
   curl_socket_t socket = CURL_SOCKET_BAD;
   curl_easy_getinfo(curl, CURLINFO_ACTIVESOCKET, &socket);
   used.is_connected = socket != CURL_SOCKET_BAD;
@@ -134,6 +150,10 @@ Result<HttpAnswer> CurlClient::send(const HttpRequest& request) {
   const std::lock_guard lock(mutex_);
   idle_.push_back(std::move(used));
   return answer;
+}
+
+bool is_untrusted_server(const Error& error) {
+  return error.code() == ErrorCode::kPermission && error.text().ends_with(kAuthorityHint);
 }
 
 std::string url_escaped(std::string_view text, std::string_view kept) {

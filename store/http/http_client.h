@@ -32,8 +32,12 @@ struct HttpAnswer {
   long status = 0;
   std::string location;  // of a redirect, which the client does not follow
   StoreBytes body;
+  HttpFields headers;  // the names in small letters
 
   bool is_success() const { return status / 100 == 2; }
+  std::string header(const std::string& name) const {
+    return headers.contains(name) ? headers.at(name) : "";
+  }
 };
 
 class CurlClient {
@@ -61,6 +65,9 @@ class CurlClient {
   std::mutex mutex_;
   std::vector<Idle> idle_;  // under mutex_
 };
+
+// True for the error of a server whose certificate is not trusted. It has got no request.
+bool is_untrusted_server(const Error& error);
 
 // Escapes all but letters, digits, "-_.~" and `kept`.
 std::string url_escaped(std::string_view text, std::string_view kept = "");

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <array>
+#include <chrono>
 #include <set>
 
 #include "base/bytes.h"
@@ -16,6 +17,8 @@ namespace {
 // Keys are looked for again this long before they expire.
 constexpr std::time_t kKeyMarginSeconds = 300;
 constexpr std::time_t kKeyRetrySeconds = 10;
+// A server that refuses the keys is answered by at most one search for new ones in this time.
+constexpr auto kKeySearchPause = std::chrono::seconds(1);
 // A server may reset the connection while it refuses a larger body, and then its answer is lost.
 constexpr std::size_t kSmallBodyBytes = std::size_t{64} << 10;
 
@@ -49,6 +52,7 @@ class XmlTexts {
   std::map<std::string, std::vector<std::string>> texts_;
 };
 
+// kExpired: the server refuses the keys, and others may come.
 struct S3Refusal {
   std::string_view code;
   ErrorCode meaning;
@@ -60,10 +64,12 @@ constexpr std::string_view kQuotaUsed = "the bucket's quota is used up";
 constexpr auto kS3Refusals = std::to_array<S3Refusal>({
     {"NoSuchKey", ErrorCode::kNotFound, "there is no such object"},
     {"NoSuchBucket", ErrorCode::kInvalidArgument, "the bucket does not exist; make it first"},
-    {"InvalidAccessKeyId", ErrorCode::kPermission, "the server does not know the key's id"},
-    {"SignatureDoesNotMatch", ErrorCode::kPermission, "the secret key is wrong"},
-    {"ExpiredToken", ErrorCode::kPermission, "the keys have expired"},
-    {"InvalidToken", ErrorCode::kPermission, "the session token is wrong"},
+    {"InvalidAccessKeyId", ErrorCode::kExpired, "the server does not know the key's id"},
+    {"SignatureDoesNotMatch", ErrorCode::kExpired, "the secret key is wrong"},
+    {"ExpiredToken", ErrorCode::kExpired, "the keys have expired"},
+    {"InvalidToken", ErrorCode::kExpired, "the session token is wrong"},
+    {"TokenRefreshRequired", ErrorCode::kExpired, "the keys have expired"},
+    {"OperationAborted", ErrorCode::kIo, "another request for this object is under way"},
     // A process that was stopped while it sent a request gets this too.
     {"RequestTimeTooSkewed", ErrorCode::kIo, "this machine's clock is far from the server's"},
     {"RequestTimeout", ErrorCode::kIo, "the request came too slowly"},
@@ -86,6 +92,9 @@ Error error_of_s3(const HttpAnswer& answer) {
                                       printable_line(code)));
   };
   const auto* known = std::ranges::find(kS3Refusals, code, &S3Refusal::code);
+  const std::string region = printable_line(answer.header("x-amz-bucket-region"));
+  if (known != kS3Refusals.end() && known->text == kWrongRegion && !region.empty())
+    return error(known->meaning, fmt::format("{} to {}", kWrongRegion, region));
   if (known != kS3Refusals.end()) return error(known->meaning, known->text);
   if (status == 412) return error(ErrorCode::kExists, "the object exists");
   if (status == 507) return error(ErrorCode::kNoSpace, "the store is full");
@@ -108,7 +117,7 @@ class S3Store final : public Store {
         region_(std::move(region)),
         origin_(address_.endpoint),
         bucket_path_("/" + address_.hosts.front()),
-        http_(environment_or("AWS_CA_BUNDLE")),
+        http_(find_aws_authorities()),
         is_private_(address_.open),
         keys_(std::move(keys)) {
     if (!origin_.empty()) return;
@@ -123,17 +132,19 @@ class S3Store final : public Store {
     return in_store(address_, "creating", name, put_new(name, bytes));
   }
   Result<void> overwrite(const std::string& name, Bytes bytes) override {
-    return in_store(address_, "writing", name, put(name, bytes, {}));
+    return in_store(address_, "writing", name, replace(name, bytes));
   }
   Result<StoreBytes> get(const std::string& name, StoreRead /*read*/) override {
-    return in_store(address_, "reading", name, ask({.method = "GET", .path = path_of(name)}));
+    ASSIGN_OR_RETURN(HttpAnswer answer, in_store(address_, "reading", name,
+                                                 ask({.method = "GET", .path = path_of(name)})));
+    return std::move(answer.body);
   }
   Result<std::vector<std::string>> list(const std::string& folder,
                                         const std::string& after) override {
     return in_store(address_, "listing", folder, list_pages(folder, after));
   }
   Result<void> remove(const std::string& name) override {
-    const Result<StoreBytes> removed = ask({.method = "DELETE", .path = path_of(name)});
+    const Result<HttpAnswer> removed = ask({.method = "DELETE", .path = path_of(name)});
     if (removed || removed.error().code() == ErrorCode::kNotFound) return ok();
     return in_store<void>(address_, "removing", name, fail(removed.error()));
   }
@@ -151,6 +162,8 @@ class S3Store final : public Store {
     std::unique_lock lock(mutex_);
     const bool ending = keys_.expires && now + kKeyMarginSeconds > *keys_.expires;
     if (!refused && (!ending || std::abs(now - looked_at_) < kKeyRetrySeconds)) return keys_;
+    if (refused && std::chrono::steady_clock::now() < next_search_) return keys_;
+    if (refused) next_search_ = std::chrono::steady_clock::now() + kKeySearchPause;
     looked_at_ = now;
     lock.unlock();
     const Result<AwsKeys> found = find_aws_keys();
@@ -159,7 +172,7 @@ class S3Store final : public Store {
     return keys_;
   }
 
-  Result<StoreBytes> send(const S3Request& request) {
+  Result<HttpAnswer> send(const S3Request& request) {
     std::string url = origin_ + url_escaped(request.path, "/");
     if (!request.query.empty()) url += "?" + url_query(request.query);
     Result<HttpAnswer> answer = http_.send({request.method, url, request.headers, request.body});
@@ -167,19 +180,30 @@ class S3Store final : public Store {
       return fail(ErrorCode::kIo, answer.error().text());
     if (!answer) return fail(answer.error());
     if (!answer->is_success()) return fail(error_of_s3(*answer));
-    return std::move(answer->body);
+    return answer;
   }
 
-  Result<StoreBytes> send_signed(S3Request request, const AwsKeys& keys) {
+  Result<HttpAnswer> send_signed(S3Request request, const AwsKeys& keys) {
     request.headers["host"] = origin_.substr(origin_.find("//") + 2);
     sign_s3_request(request, keys, region_, std::time(nullptr));
     return send(request);
   }
 
-  Result<StoreBytes> ask(const S3Request& request) {
+  // Keys that have worked get their successors soon, so the caller waits as for a server that is
+  // down. Keys that never have are a wrong set-up.
+  Result<HttpAnswer> ask(const S3Request& request) {
+    Result<HttpAnswer> answer = ask_with_newest_keys(request);
+    if (answer) has_logged_in_ = true;
+    if (answer || answer.error().code() != ErrorCode::kExpired) return answer;
+    return fail(has_logged_in_ ? ErrorCode::kIo : ErrorCode::kPermission, answer.error().text());
+  }
+
+  Result<HttpAnswer> ask_with_newest_keys(const S3Request& request) {
     const AwsKeys keys = current_keys(/*refused=*/false);
-    Result<StoreBytes> answer = send_signed(request, keys);
-    if (answer || answer.error().code() != ErrorCode::kPermission) return answer;
+    Result<HttpAnswer> answer = send_signed(request, keys);
+    if (answer || (answer.error().code() != ErrorCode::kPermission &&
+                   answer.error().code() != ErrorCode::kExpired))
+      return answer;
     // The refused request had no effect, and the keys may have been replaced.
     const AwsKeys newer = current_keys(/*refused=*/true);
     return newer == keys ? answer : send_signed(request, newer);
@@ -190,7 +214,7 @@ class S3Store final : public Store {
     if (is_private_) return ok();
     const std::string path = path_of("probe/" + random_object_name());
     TRY(ask({.method = "PUT", .path = path}));
-    const Result<StoreBytes> read = send({.method = "GET", .path = path});
+    const Result<HttpAnswer> read = send({.method = "GET", .path = path});
     TRY(ask({.method = "DELETE", .path = path}));
     if (read) {
       return fail(ErrorCode::kPermission,
@@ -201,23 +225,38 @@ class S3Store final : public Store {
     return ok();
   }
 
-  Result<void> put(const std::string& name, Bytes bytes, HttpFields headers) {
+  Result<HttpAnswer> put(const std::string& name, Bytes bytes, HttpFields headers) {
     TRY(refuse_a_public_bucket());
-    const Result<StoreBytes> answer = ask({"PUT", path_of(name), {}, std::move(headers), bytes});
-    if (answer) return ok();
+    Result<HttpAnswer> answer = ask({"PUT", path_of(name), {}, std::move(headers), bytes});
     // Amazon answers so when a removal overtakes a conditional write.
-    if (answer.error().code() == ErrorCode::kNotFound)
+    if (!answer && answer.error().code() == ErrorCode::kNotFound)
       return fail(ErrorCode::kIo, answer.error().text());
-    return fail(answer.error());
+    return answer;
   }
 
   Result<void> put_new(const std::string& name, Bytes bytes) {
-    Result<void> done = put(name, bytes, {{"if-none-match", "*"}});
-    if (done || done.error().code() != ErrorCode::kIo || bytes.size() <= kSmallBodyBytes)
-      return done;
-    const Result<StoreBytes> found = ask({.method = "GET", .path = path_of(name)});
-    if (found) return fail(ErrorCode::kExists, "the object exists");
-    return done;
+    const Result<HttpAnswer> done = put(name, bytes, {{"if-none-match", "*"}});
+    if (done) return ok();
+    if (done.error().code() == ErrorCode::kIo && bytes.size() > kSmallBodyBytes &&
+        ask({.method = "GET", .path = path_of(name)}))
+      return fail(ErrorCode::kExists, "the object exists");
+    return fail(done.error());
+  }
+
+  // A bucket with versioning would keep each heartbeat. So the version that this process wrote
+  // before is removed, unless the server forbids that.
+  Result<void> replace(const std::string& name, Bytes bytes) {
+    ASSIGN_OR_RETURN(const HttpAnswer written, put(name, bytes, {}));
+    const std::string version = written.header("x-amz-version-id");
+    if (version.empty() || version == "null" || !may_remove_versions_) return ok();
+    std::unique_lock lock(mutex_);
+    const std::string before = std::exchange(versions_[name], version);
+    lock.unlock();
+    if (before.empty() || before == version) return ok();
+    const Result<HttpAnswer> removed = ask({"DELETE", path_of(name), {{"versionId", before}}});
+    const ErrorCode code = removed ? ErrorCode::kNotFound : removed.error().code();
+    if (code != ErrorCode::kNotFound && code != ErrorCode::kIo) may_remove_versions_ = false;
+    return ok();
   }
 
   Result<std::vector<std::string>> list_pages(const std::string& folder, const std::string& after) {
@@ -226,8 +265,8 @@ class S3Store final : public Store {
     if (!after.empty()) query["start-after"] = prefix + after;
     std::set<std::string> names;
     while (true) {
-      ASSIGN_OR_RETURN(const StoreBytes body, ask({"GET", bucket_path_ + "/", query}));
-      XmlTexts page(body);
+      ASSIGN_OR_RETURN(const HttpAnswer answer, ask({"GET", bucket_path_ + "/", query}));
+      XmlTexts page(answer.body);
       for (const std::string& key : page.all("Key"))
         if (key.starts_with(prefix)) names.insert(key.substr(prefix.size()));
       if (page.first("IsTruncated") == "false")
@@ -244,10 +283,14 @@ class S3Store final : public Store {
   std::string bucket_path_;  // empty: the host names the bucket
   CurlClient http_;
   std::atomic<bool> is_private_;  // or the user does not care
+  std::atomic<bool> has_logged_in_{false};
+  std::atomic<bool> may_remove_versions_{true};
 
   std::mutex mutex_;  // for all below
   AwsKeys keys_;
   std::time_t looked_at_ = 0;
+  std::chrono::steady_clock::time_point next_search_;
+  std::map<std::string, std::string> versions_;  // the last one of each name that was overwritten
 };
 
 }  // namespace

@@ -10,6 +10,7 @@
 
 #include "base/bytes.h"
 #include "store/http/aws_keys.h"
+#include "store/http/hadoop_conf.h"
 #include "tests/store/store_fixtures.h"
 #include "tests/support/temp_directory.h"
 
@@ -22,8 +23,9 @@ using ::testing::EndsWith;
 using ::testing::HasSubstr;
 
 struct ScriptedAnswer {
-  int status = 200;  // 0: the connection just ends
-  std::string body;  // of a 307: the place
+  int status = 200;     // 0: the connection just ends
+  std::string body;     // of a 307: the place
+  std::string headers;  // whole lines
 };
 
 // Holds a port on loopback. From the first answer() on it listens there.
@@ -69,8 +71,9 @@ class ScriptedHttpServer {
     const ScriptedAnswer next = answers_.front();
     answers_.pop_front();
     const std::string text = fmt::format(
-        "HTTP/1.1 {} X\r\nConnection: close\r\n{}Content-Length: {}\r\n\r\n{}", next.status,
-        next.status == 307 ? "Location: " + next.body + "\r\n" : "", next.body.size(), next.body);
+        "HTTP/1.1 {} X\r\nConnection: close\r\n{}{}Content-Length: {}\r\n\r\n{}", next.status,
+        next.headers, next.status == 307 ? "Location: " + next.body + "\r\n" : "", next.body.size(),
+        next.body);
     if (next.status != 0) ::send(client, text.data(), text.size(), MSG_NOSIGNAL);
   }
 
@@ -189,6 +192,53 @@ TEST_F(ScriptedS3, goes_on_with_keys_that_were_replaced) {
   EXPECT_THAT(server_.heads(), ElementsAre(HasSubstr("=dummy1/"), HasSubstr("=dummy2/")));
 }
 
+TEST_F(ScriptedS3, takes_a_refusal_of_keys_that_have_worked_for_one_that_passes) {
+  const std::shared_ptr<Store> running = store();
+  const auto create = [&] { return outcome_text(running->create("a", {})); };
+  for (const char* code : {"ExpiredToken", "InvalidAccessKeyId"}) {
+    server_.answer({refusal(400, code)});
+    EXPECT_THAT(create(), is_store_error("permission", code));
+  }
+  server_.answer({{200},
+                  refusal(400, "ExpiredToken"),
+                  refusal(403, "InvalidAccessKeyId"),
+                  refusal(403, "AccessDenied")});
+  EXPECT_EQ(create(), "ok");
+  EXPECT_THAT(create(), is_store_error("io", "expired"));
+  EXPECT_THAT(create(), is_store_error("io", "the key's id"));
+  EXPECT_THAT(create(), is_store_error("permission", "a right is missing"));
+}
+
+TEST_F(ScriptedS3, leaves_no_pile_of_versions_and_stops_asking_where_that_is_forbidden) {
+  const std::shared_ptr<Store> running = store();
+  const auto version = [](const std::string& id) {
+    return ScriptedAnswer{200, "", "X-Amz-Version-Id: " + id + "\r\n"};
+  };
+  server_.answer({version("1"),
+                  version("9"),
+                  version("2"),
+                  {204},
+                  version("3"),
+                  refusal(403, "AccessDenied"),
+                  version("4")});
+  for (const char* name : {"a", "b", "a", "a", "a"}) EXPECT_TRUE(running->overwrite(name, {}));
+  const auto put = HasSubstr("PUT ");
+  EXPECT_THAT(server_.heads(),
+              ElementsAre(put, put, put, HasSubstr("DELETE /bucket/j/a?versionId=1 "), put,
+                          HasSubstr("DELETE /bucket/j/a?versionId=2 "), put));
+}
+
+TEST_F(ScriptedS3, names_the_region_of_the_bucket_and_takes_the_authorities_of_the_profile) {
+  ScriptedAnswer moved = refusal(301, "PermanentRedirect");
+  moved.headers = "x-amz-bucket-region: eu-west-1\r\n";
+  server_.answer({moved});
+  EXPECT_THAT(outcome_text(store()->get("a", StoreRead::kAny)),
+              is_store_error("invalid_argument", "set AWS_REGION to eu-west-1"));
+  write("config", "[default]\nca_bundle = /ours.pem\n");
+  environment_.set("AWS_CA_BUNDLE", "");
+  EXPECT_EQ(find_aws_authorities(), "/ours.pem");
+}
+
 TEST_F(ScriptedS3, finds_the_keys_of_a_profile) {
   environment_.set("AWS_PROFILE", "rm");
   EXPECT_THAT(outcome_text(find_aws_keys()), is_store_error("permission", "there are no keys"));
@@ -281,6 +331,39 @@ TEST_F(ScriptedHdfs, avoids_a_dead_data_node_unless_it_is_the_only_one) {
   EXPECT_THAT(first_.heads(), ElementsAre(choosy, ::testing::Not(choosy), HasSubstr("/data")));
 }
 
+TEST_F(ScriptedHdfs, stays_with_a_name_node_whose_data_node_is_dead) {
+  const ScriptedHttpServer dead;
+  second_.answer({});
+  first_.answer({send_to(dead), {}});
+  EXPECT_THAT(get(StoreRead::kAny), is_store_error("io", "DataNode"));
+  EXPECT_TRUE(store_->remove("a"));
+  EXPECT_THAT(second_.heads(), ElementsAre());
+}
+
+TEST_F(ScriptedHdfs, names_the_active_name_node_to_a_data_node_unless_that_has_just_failed) {
+  const ScriptedAnswer redirect{307, "http://" + first_.host() + "/data?namenoderpcaddress=ha&a=b"};
+  const ScriptedAnswer status{200, R"({"beans":[{"HostAndPort":"nn2.test:8020"}]})"};
+  first_.answer({redirect, status, {}, redirect, thrown(500, "IOException"), redirect, {}});
+  EXPECT_EQ(get(StoreRead::kAny), "ok");
+  EXPECT_THAT(get(StoreRead::kAny), is_store_error("io", "DataNode"));
+  EXPECT_EQ(get(StoreRead::kAny), "ok");
+  const auto open = HasSubstr("op=OPEN");
+  const auto pinned = HasSubstr("/data?namenoderpcaddress=nn2.test:8020&a=b");
+  EXPECT_THAT(first_.heads(), ElementsAre(open, HasSubstr("/jmx?"), pinned, open, pinned, open,
+                                          HasSubstr("/data?namenoderpcaddress=ha&a=b")));
+}
+
+TEST_F(ScriptedHdfs, waits_for_a_new_token_when_it_has_had_one) {
+  first_.answer({{401}, {200, R"({"Token":{"urlString":"dummy"}})"}, {}, {401}, {401}});
+  EXPECT_TRUE(store_->remove("a"));
+  EXPECT_THAT(outcome_text(store_->remove("a")), is_store_error("io", "kinit"));
+}
+
+TEST_F(ScriptedHdfs, says_what_to_write_while_no_name_node_has_ever_answered) {
+  first_.answer({{404, "<html>"}});
+  EXPECT_THAT(get(StoreRead::kAny), is_store_error("io", "name the NameNode's HTTP port"));
+}
+
 TEST_F(ScriptedHdfs, gets_one_token_and_shows_it_to_nobody) {
   first_.answer({{401}, {401}});
   EXPECT_THAT(get(StoreRead::kAny), is_store_error("permission", "kinit"));
@@ -302,6 +385,55 @@ TEST_F(ScriptedHdfs, takes_no_odd_answer_for_a_listing) {
     first_.answer({{}, odd});
     EXPECT_THAT(outcome_text(store_->list("t", "")), is_store_error("io", "WebHDFS")) << odd.body;
   }
+}
+
+class HadoopFiles : public ::testing::Test {
+ protected:
+  HadoopFiles() { environment_.set("HADOOP_CONF_DIR", directory_.path()); }
+  void write(const char* file, const HttpFields& properties, const char* end = "</configuration>") {
+    std::ofstream text(directory_.path(file));
+    text << "<?xml version=\"1.0\"?>\r\n<configuration><!-- <name>a</name> -->";
+    for (const auto& [name, value] : properties)
+      text << "<property><value>\n " << value << " </value><name>" << name << "</name></property>";
+    text << end;
+  }
+  static std::string nodes_of(const std::string& host, bool tls = false) {
+    const auto nodes = find_name_nodes({.scheme = "hdfs", .hosts = {host}, .tls = tls});
+    if (!nodes) return nodes.error().text();
+    std::string text;
+    for (const NameNodeAddress& node : *nodes)
+      text += fmt::format("{}{} {};", node.tls ? "tls " : "", node.web, node.rpc);
+    return text;
+  }
+
+  TempDirectory directory_;
+  ScopedEnvironment environment_;
+};
+
+TEST_F(HadoopFiles, give_the_name_nodes_of_a_name_service_or_of_an_rpc_port) {
+  HttpFields settings = {{"dfs.nameservices", "prod, half"},
+                         {"dfs.ha.namenodes.prod", "one, two"},
+                         {"dfs.namenode.rpc-address.prod.one", "${first}:8020"},
+                         {"dfs.namenode.http-address.prod.one", "web1:50070"},
+                         {"dfs.namenode.rpc-address.prod.two", "nn2:9000"},
+                         {"dfs.namenode.https-address", "0.0.0.0:443"}};
+  write("core-site.xml", {{"first", "nn1"}, {"fs.defaultFS", "hdfs://alone:9000/"}});
+  write("hdfs-site.xml", settings);
+  EXPECT_EQ(nodes_of("prod"), "web1:50070 nn1:8020;nn2:9870 nn2:9000;");
+  EXPECT_EQ(nodes_of("prod", true), "tls nn1:443 nn1:8020;tls nn2:443 nn2:9000;");
+  EXPECT_EQ(nodes_of("nn1:8020"), "web1:50070 nn1:8020;");
+  EXPECT_EQ(nodes_of("alone:9000"), "alone:9870 alone:9000;");
+  EXPECT_THAT(nodes_of("half"), HasSubstr("no dfs.namenode.rpc-address.half"));
+  settings["dfs.http.policy"] = "HTTPS_ONLY";
+  write("hdfs-site.xml", settings);
+  EXPECT_EQ(nodes_of("nn2:9000"), "tls nn2:443 nn2:9000;");
+}
+
+TEST_F(HadoopFiles, change_no_web_address_also_when_they_are_broken) {
+  write("hdfs-site.xml", {{"dfs.nameservices", "prod"}, {"a", "${a}"}}, "<cut");
+  EXPECT_EQ(nodes_of("nn1"), "nn1:9870 ;");
+  EXPECT_EQ(nodes_of("nn1:1234", true), "tls nn1:1234 ;");
+  EXPECT_THAT(nodes_of("prod"), HasSubstr("hdfs-site.xml, line "));
 }
 
 }  // namespace
