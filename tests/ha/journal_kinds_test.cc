@@ -573,6 +573,15 @@ using ReplicaOnAStore = ReplicaOfEveryKind;
 INSTANTIATE_TEST_SUITE_P(Kinds, ReplicaOnAStore, ::testing::Values("store"),
                          [](const auto& scheme) { return scheme.param; });
 
+// It could follow on, but no replica could start.
+TEST_P(ReplicaOnAStore, is_unfit_as_a_standby_of_a_journal_without_its_version) {
+  restart_as_standby();
+  rest();
+  ASSERT_EQ(stores_->at(address_).objects.erase("VERSION"), 1U);
+  rest();
+  EXPECT_EQ(role_told(), wire::ReplicaRole::kUnfit);
+}
+
 TEST_P(ReplicaOnAStore, tells_the_others_that_it_is_unfit_while_it_cannot_follow) {
   restart_as_standby();
   stores_->at(address_).faults.denied = true;

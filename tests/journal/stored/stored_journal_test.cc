@@ -42,9 +42,11 @@ class InStore : public StoredFixture {
     commit(lead(), {"c"});
     rest();
     CHECK(!store_.objects.contains(name));
+    const std::size_t objects = store_.names("tail/").size();
     fence.open();
     auto stood = wait(standing);
     CHECK(store_.objects.contains(name));
+    EXPECT_EQ(store_.names("tail/").size(), objects + 1) << "nothing may follow a stale fence";
     return stood;
   }
 };
@@ -105,9 +107,14 @@ TEST_F(InStore, a_candidate_finds_what_was_trimmed_before_its_claim) {
   Process& first = lead();
   rest();
   Process& second = open();
+  Gate& claim = hold_requests(second, Call::kCreate, "epochs/");
+  auto standing = stand(second);
+  reach(claim);
   commit(first, {"a", "b", "c"});
   rest();
-  commit(lead(second), {"d"});
+  claim.open();
+  second.writer = must(wait(standing));
+  commit(second, {"d"});
   EXPECT_THAT(history(), ElementsAre("a", "b", "c", "d"));
 }
 
