@@ -61,7 +61,7 @@ bool LiveState::enter(TxId txid) {
 
 std::optional<Result<Committed>> LiveState::apply(const TransactionCursor& transaction) {
   const TxId txid = transaction.txid();
-  CHECK(is_good() && !unlogged_, txid.value);
+  CHECK(is_good() && !unlogged_ && applied_ < txid, applied_.value, txid.value);
   const std::optional<SubmissionId>& id = transaction.id();
   if (id) {
     if (auto answer = clients_.answer(*id)) {

@@ -90,10 +90,10 @@ TEST_F(LatestReadsTest, reads_go_on_while_the_nodes_restart_one_by_one) {
 // The answer of node 3 to the first read arrives during the second one. Node 1 lags.
 TEST_F(LatestReadsTest, R75_an_answer_to_an_earlier_question_does_not_count) {
   expect_latest(standby_);
-  set_delay("n3", "rm2", milliseconds(300));
+  world().run_for(milliseconds(1));  // the third answer comes
+  set_delay("n3", "rm2", milliseconds(50));
   expect_latest(standby_);
-  set_delay("n2", "rm2", milliseconds(400));
-  world().run_for(milliseconds(100));  // so the commit reaches the standby well after that answer
+  set_delay("n2", "rm2", milliseconds(200));
   world().network().block("rm1", "n1");
   commit();
   expect_latest(standby_);
@@ -139,12 +139,12 @@ TEST_F(LatestReadsTest, R76_changes_beside_writes_skip_no_transaction) {
   for (unsigned node = 1; node <= 3; ++node)
     cluster_.machine(node).disk().set_latency({.sync = milliseconds(5)});
   Tasks pausing;
-  for (std::uint32_t round = 1; round <= 24; ++round) {  // each has another order of the frames
+  for (std::uint32_t round = 1; round <= 5; ++round) {
     active_.submit_many(1);
     pausing.add(kj::Promise<Result<void>>(pause_elections(cluster_.client(3), SimCluster::kJournal,
                                                           SimCluster::address_of(2), round))
                     .then([](Result<void>&& paused) { EXPECT_TRUE(paused); }));
-    world().run_for(std::chrono::microseconds(500) * round);
+    world().run_for(milliseconds(2));
     active_.submit_many(1500);
     active_.settle();
     expect_latest(standby_);

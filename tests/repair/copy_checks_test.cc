@@ -1,4 +1,5 @@
 // All commands that copy a journal make the same checks of its history, its images and its end.
+#include "journal/kinds/history_copy.h"
 #include "journal/kinds/journal_kind.h"
 #include "tests/repair/store_site.h"
 
@@ -81,6 +82,45 @@ TEST_P(JournalThatWentBack, is_copied_without_a_lost_image_within_its_log) {
     EXPECT_THAT(copied, FailsWith("different histories"));
   }
   EXPECT_EQ(restored(place()), after_going_back(40));
+}
+
+// Gives its log from the start, whatever the reader has.
+struct TrustingSource final : JournalSource {
+  explicit TrustingSource(JournalSource& source) : real(source) {}
+  Uuid namespace_id() const override { return real.namespace_id(); }
+  std::uint64_t lineage() const override { return real.lineage(); }
+  const LogStart& start() const override { return real.start(); }
+  LogPosition end() const override { return real.end(); }
+  TxId highest_txid() const override { return real.highest_txid(); }
+  Epoch highest_epoch() const override { return real.highest_epoch(); }
+  kj::Promise<Result<kj::Own<FrameReader>>> read_after(LogPosition /*after*/) override {
+    return real.read_after(start().position);
+  }
+  std::optional<Error> lost() const override { return std::nullopt; }
+  LocalLog* log() override { return nullptr; }
+
+  JournalSource& real;
+};
+
+TEST(CopyOfALog, compares_the_digests_itself) {
+  StoreSite site;
+  site.start();
+  site.add(3);
+  UnheardWork watcher;
+  auto real = site.world.wait(kind_of(site.url()).describe(site.seams(), site.url(), watcher));
+  TrustingSource source(*real.value());
+  CopiedLog copy{.address = "the copy", .end = source.start().position};
+  std::size_t taken = 0;
+  copy.append = [&](std::vector<FramePtr> frames) -> Task<Result<void>> {
+    taken += frames.size();
+    co_return ok();
+  };
+  ++copy.end.digest.low;
+  EXPECT_FALSE(site.world.wait(copy_frames(source, copy, source.end().txid, watcher)));
+  EXPECT_EQ(taken, 0U);
+  --copy.end.digest.low;
+  EXPECT_TRUE(site.world.wait(copy_frames(source, copy, source.end().txid, watcher)));
+  EXPECT_GT(taken, 0U);
 }
 
 struct MoveOfAJournalThatWentBack : JournalThatWentBack {};
