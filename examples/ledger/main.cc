@@ -30,6 +30,10 @@ int main(int argc, char** argv) {  // NOLINT(bugprone-exception-escape): it ends
   Ledger ledger;
   const auto replica = varve::Replica::start(options, roles, ledger);
   if (!replica) return std::cerr << "ledger: " << replica.error().text() << "\n", 1;
+  if (options.journal.starts_with("file:")) {  // it has no elections
+    const auto reign = (*replica)->lead();
+    if (!reign) return std::cerr << "ledger: " << reign.error().text() << "\n", 1;
+  }
   std::cout << "started" << std::endl;
   while (true) ::pause();
 }
