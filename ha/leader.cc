@@ -91,6 +91,10 @@ Task<Result<void>> Leader::recover() {
   // With its EpochStart committed everything below it is: the rest, and the EpochStart itself.
   CO_TRY(co_await recovery.finish(*writer_));
   const RecoveredState state = recovery.state();
+  // A reader may have brought frames of a successor. They are committed, so the state keeps them.
+  if (state_.position().epoch > writer_->epoch())
+    co_return fail(ErrorCode::kFenced, fmt::format("a writer of epoch {} has taken over",
+                                                   state_.position().epoch.value));
   // A quorum's writer may have framed control transactions of its own meanwhile; data only comes
   // from here.
   CHECK(state_.applied() <= writer_->committed().txid, state_.applied().value,

@@ -255,6 +255,31 @@ TEST_F(CutTakeOverTest, leaves_nothing_in_the_state_that_may_be_cut) {
   EXPECT_GT(failed, kSteps / 2);
 }
 
+TEST_F(CutTakeOverTest, that_reads_the_frames_of_a_successor_fails_and_follows) {
+  start(c_);
+  lead(c_);
+  SimMachine& slow = world().machine("rm2");
+  for (int step = 0; step < 30; ++step) {
+    slow.suspend();  // so it has much to read as a candidate
+    for (int frames = 0; frames < 20; ++frames) commit(c_, 20);
+    ASSERT_TRUE(c_.step_down());
+    slow.resume();
+    auto leading = kj::Promise<Result<Epoch>>(b_.core().lead()).eagerlyEvaluate(nullptr);
+    world().run_for(microseconds(200) * step);
+    slow.suspend();
+    lead(c_);
+    commit(c_, 1);
+    world().run_for(milliseconds(50));
+    slow.resume();
+    world().wait(leading.ignoreResult());
+    world().run_for(milliseconds(200));
+    ASSERT_TRUE(b_.step_down());
+    lead(c_);
+    world().run_for(milliseconds(200));
+    ASSERT_EQ(b_.state(), c_.state()) << "it slept in step " << step;
+  }
+}
+
 TEST_F(ReplicaCoreTest, a_transaction_that_cannot_be_applied_stops_this_copy_and_names_itself) {
   b_.poison = kBadTransaction;
   start(a_);
