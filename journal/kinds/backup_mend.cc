@@ -58,6 +58,7 @@ class BackupMend {
     CO_TRY(co_await open());
     CO_TRY(co_await survey_segments());
     CO_TRY(co_await check_history());
+    CO_TRY(co_await find_the_only_segment());
     for (const LostSegments& lost : lost_) CO_TRY(co_await put_back(lost));
     for (bool changed = !lost_.empty();; changed = true) {
       if (changed) CO_TRY(co_await open());
@@ -92,6 +93,7 @@ class BackupMend {
     CO_ASSIGN_OR_RETURN(const StoreNames names, co_await objects().list(kSegmentsFolder));
     TxId end = intake_->log().version().start.position.txid;
     for (const std::string& name : names) end = std::max(end, parse_purge_mark(name).value_or(end));
+    bare_mark_ = end;
     for (const std::string& name : names) {
       const SegmentName segment = parse_segment_name(name).value_or(SegmentName());
       if (segment.last.value_or(TxId()) <= end) continue;
@@ -99,6 +101,7 @@ class BackupMend {
                              object_in(kSegmentsFolder, name)};
       if (end < own.after) lost_.push_back({end, own.after, ""});
       end = own.last;
+      bare_mark_.reset();
       const Result<ObjectHead> head = co_await objects().get_head(own.head);
       Result<void> whole = head ? ok() : fail(head.error());
       if (head) {
@@ -132,6 +135,23 @@ class BackupMend {
     co_return ok();
   }
 
+  // A purge keeps the newest segment, and only that one's head tells where the log begins.
+  Task<Result<void>> find_the_only_segment() {
+    if (!bare_mark_ || points_.contains(*bare_mark_) || *bare_mark_ < purged()) co_return ok();
+    const TxId mark = *bare_mark_;
+    LogStart point = source_.start();
+    CO_ASSIGN_OR_RETURN(kj::Own<FrameReader> all, co_await source_.read_after(point.position));
+    while (point.position.txid < mark) {
+      CO_ASSIGN_OR_RETURN(const std::vector<FrameView> frames, co_await all->next());
+      if (frames.empty()) co_return ok();
+      for (const FrameView& frame : frames)
+        if (point.position.txid < mark) advance_over(point, *frame.header, frame.body);
+    }
+    note_point(point);
+    lost_.push_back({mark, mark.next(), ""});
+    co_return ok();
+  }
+
   // A damaged head goes aside also when the journal has purged its frames: it keeps the log from
   // being opened, and a restore needs only the parts.
   Task<Result<void>> put_back(LostSegments lost) {
@@ -139,9 +159,11 @@ class BackupMend {
     points_.emplace(purged(), source_.start());
     const TxId after = std::max(lost.after, purged());
     if (after >= lost.last || !points_.contains(after)) co_return ok();
-    for (LogStart before = points_.at(after); before.position.txid < lost.last;) {
+    const TxId most = std::max(lost.last, source_.end().txid);  // a segment ends before that
+    LogStart before = points_.at(after);
+    while (before.position.txid < lost.last) {
       CO_ASSIGN_OR_RETURN(kj::Own<FrameReader> all, co_await source_.read_after(before.position));
-      FramesOfOneSegment frames(*all, before.position.txid, lost.last);
+      FramesOfOneSegment frames(*all, before.position.txid, most);
       const Digest id{seams_.random.next(), seams_.random.next()};  // old parts may have rotted
       CO_ASSIGN_OR_RETURN(const ObjectHead head,
                           co_await intake_->keeper().store_segment(before, frames, id));
@@ -149,7 +171,7 @@ class BackupMend {
       before = head.last;
       note_point(before);
     }
-    say_mended(after, lost.last);
+    say_mended(after, before.position.txid);
     co_return ok();
   }
 
@@ -200,7 +222,8 @@ class BackupMend {
   kj::Own<StoredIntake> intake_;
   std::map<TxId, LogStart> points_;  // behind which a segment may begin
   std::vector<LostSegments> lost_;
-  std::optional<TxId> filled_;  // the last hole was behind it
+  std::optional<TxId> bare_mark_;  // the start of the log, if no segment follows it
+  std::optional<TxId> filled_;     // the last hole was behind it
 };
 
 }  // namespace

@@ -156,6 +156,24 @@ TEST_F(BackupThatLoses, what_the_journal_has_purged_takes_a_newer_image_and_keep
   EXPECT_EQ(restored(kVault, {.to = TxId{7}}), numbers(1, 5));
 }
 
+TEST(PurgedBackup, gets_its_only_segment_back_from_the_journal) {
+  BackupSite site;
+  site.stop();
+  site.options.extra_transactions_kept = 1000;
+  site.start();
+  site.backup = site.new_process(1);
+  site.add_image();
+  site.add_image();
+  const StoreNames heads = site.vault().names("segments/edits_");
+  ASSERT_THAT(heads, SizeIs(1));
+  site.vault().objects.erase(heads.front());
+  site.backup = site.new_process(1);
+  site.add(1);
+  ASSERT_THAT(site.round(), Works());
+  EXPECT_TRUE(site.vault().objects.contains(heads.front()));
+  EXPECT_EQ(site.restored_after_stop(), numbers(1, 61));
+}
+
 TEST_F(BackupThatLoses, what_nothing_can_replace_fails_and_promises_nothing) {
   backup = new_process(1);
   ASSERT_THAT(round(), Works());
