@@ -287,6 +287,10 @@ bool fill_a_disk(Stage& stage) {
   constexpr std::uint64_t kHuge = std::uint64_t{1} << 40;
   Process& victim = some_disk(stage);
   stage.say(fmt::format("the disk of {} is nearly full", victim.name()));
+  // Without elections the log is purged although its image does not fit into the shared directory.
+  if (stage.site->has(kFileServer) && !stage.site->has(kElections) &&
+      &victim == &stage.file_server())
+    stage.judge.excuse(Rule::kImageAtStart);
   SimDisk& disk = victim.disk();
   disk.set_capacity(kHuge);
   disk.set_capacity(kHuge - disk.free_bytes() + stage.random().below(20'000));

@@ -151,7 +151,8 @@ void History::agree_on(const std::string& who, TxId txid, std::string_view trans
 void History::gave_latest(const std::string& who, TxId due, TxId given) {
   if (given < due)
     judge_.broken(fmt::format("the latest view of {} has txid {}, and txid {} was visible before",
-                              who, given.value, due.value));
+                              who, given.value, due.value),
+                  Rule::kFreshLatest);
   const auto behind = std::ranges::upper_bound(log_, given, {}, &Entry::txid);
   if (behind != log_.begin()) visible_ = std::max(visible_, std::prev(behind)->txid);
 }

@@ -17,6 +17,8 @@ enum class Rule : std::uint8_t {
   kNoFalseAlarm,  // nobody reports damage, or another history
   kGoodImages,    // an image that is loaded has a state of the history
   kOneHold,
+  kFreshLatest,   // no Latest view is stale
+  kImageAtStart,  // a replica that starts finds the image that the log needs
 };
 
 class Judge {
@@ -24,6 +26,7 @@ class Judge {
   void broken(std::string text, Rule rule = Rule::kAlways) {
     if (first_.empty() && !excused_.contains(rule)) first_ = std::move(text);
   }
+  bool excuses(Rule rule) const { return excused_.contains(rule); }
   void excuse(Rule rule) { excused_.insert(rule); }
   // Ends one excuse.
   void end_excuse(Rule rule) { excused_.erase(excused_.find(rule)); }

@@ -100,6 +100,7 @@ bool lose_data_under_replicas(Stage& stage, const std::string& address) {
   const Host* old = stage.leader();
   demand(old != nullptr, "without faults, the leader has gone");
   stage.judge.excuse(Rule::kNoFalseAlarm);
+  stage.judge.excuse(Rule::kFreshLatest);  // a standby cannot know of commits that are gone
   // What is gone may be needed only after the next segment, image or purge.
   const auto has_changed = std::make_shared<bool>(false);
   stage.store_watchers["layout"] = [has_changed, &store](SimStore& at, const SimStoreCall& call) {
@@ -131,6 +132,7 @@ bool lose_data_under_replicas(Stage& stage, const std::string& address) {
       vault != stage.backups.end() && vault->second > TxId() && stage.random().percent(30))
     way_out = {vault->first, vault->second};
   stage.judge.end_excuse(Rule::kNoFalseAlarm);
+  stage.judge.end_excuse(Rule::kFreshLatest);
   stage.writes = true;
   restore_anywhere(stage, way_out);
   return true;

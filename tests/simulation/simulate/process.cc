@@ -51,6 +51,9 @@ Task<void> Process::begin() {
 }
 
 void Process::met(const Error& error) {
+  if (stage_.judge.excuses(Rule::kImageAtStart) &&
+      error.text().find("no image at or above it can be used (there is none)") != std::string::npos)
+    return;
   if (error.code() == ErrorCode::kDamaged || error.code() == ErrorCode::kForeign)
     stage_.judge.broken(fmt::format("a false alarm of {}: {}", name(), error.text()),
                         Rule::kNoFalseAlarm);
