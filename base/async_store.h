@@ -36,9 +36,15 @@ class AsyncStore {
   virtual kj::Promise<Result<StoreBytes>> get(std::string name, StoreRead read) = 0;
   virtual kj::Promise<Result<StoreNames>> list(std::string folder, std::string after) = 0;
   virtual kj::Promise<Result<void>> remove(std::string name) = 0;
-  // Resolves when it is worth asking again for a missing object, after poll_interval at the latest.
+  // Resolves when it is worth asking again for a missing object: at a watch, or when it is time to
+  // poll.
   virtual kj::Promise<void> changed(std::string name) = 0;
   virtual std::uint64_t reconnects() const { return 0; }
+  virtual void reroute() {}
+  virtual std::vector<std::string> problems() const { return {}; }
+  virtual kj::Promise<Result<std::vector<std::string>>> stall_risks() {
+    return Result<std::vector<std::string>>(std::vector<std::string>());
+  }
 };
 
 class Stores {

@@ -98,6 +98,12 @@ struct OpenMode {
   bool direct = false;
 };
 
+// As the kernel lists it.
+struct MountEntry {
+  std::string type;                  // such as "ext4" or "nfs4"
+  std::vector<std::string> options;  // of the mount and of its file system
+};
+
 // One directory. Names are single components.
 class Directory {
  public:
@@ -126,6 +132,9 @@ class Directory {
   virtual kj::Promise<Result<kj::Own<DirectoryLock>>> lock() = 0;
   // Bytes that an unprivileged process can still allocate on this file system.
   virtual kj::Promise<Result<std::uint64_t>> free_bytes() = 0;
+
+  // The file system that holds this directory; nullopt: the system does not tell.
+  virtual kj::Promise<std::optional<MountEntry>> mount() { return std::optional<MountEntry>(); }
 };
 
 // A file as memory. What is stored there outlives the process, and perhaps not the power.

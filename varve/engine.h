@@ -139,8 +139,8 @@ enum class Outcome : std::uint8_t { kCommitted, kNever, kUnknownYet };
 // One kind of work that no commit waits for, as one process does it.
 struct BackgroundWork {
   // kArchive and kPacking: a journal in a store packs its commits into segments, which go to its
-  // archive or stay in the store.
-  enum class Kind : std::uint8_t { kCheckpoint, kBackup, kArchive, kPacking };
+  // archive or stay in the store. kStoreCheck: whether the stores and mounts in use are fit.
+  enum class Kind : std::uint8_t { kCheckpoint, kBackup, kArchive, kPacking, kStoreCheck };
   enum class State : std::uint8_t {
     kOff,      // the options of this process do not ask for it
     kReady,    // it is a standby, or no attempt has ended yet

@@ -34,6 +34,9 @@ struct StoreTraits {
   std::chrono::milliseconds lease{10'000};              // of a new journal
   std::chrono::milliseconds poll_interval{250};         // how often a standby asks for news
   std::uint64_t budget_bytes = 0;  // one journal keeps at most this much here; 0: no bound
+  // How often a standby asks while it has a watch. Set it only if a watch also wakes when its
+  // connection ends. 0: as poll_interval.
+  std::chrono::milliseconds watched_poll_interval{0};
 };
 
 enum class StoreRead : std::uint8_t {
@@ -77,6 +80,16 @@ class Store {
   // Optional: a number that rises when a connection has broken, also if no call has failed. Varve
   // then checks the journal before it acknowledges a commit. It must not block.
   virtual std::uint64_t reconnects() const { return 0; }
+  // Optional: a call is slow, and Varve will make it again beside the first. Calls from now on
+  // should use a new connection, to another server if there is one. Calls under way go on. It must
+  // not block.
+  virtual void reroute() {}
+  // Optional: what the answers so far have announced and can lose a journal, such as a rule that
+  // removes old objects. One line each, with the remedy. It must not block.
+  virtual std::vector<std::string> problems() const { return {}; }
+  // Optional, for `varve doctor`: asks for the layouts and settings with which one silent server
+  // stalls a journal. One line each, with the remedy.
+  virtual Result<std::vector<std::string>> stall_risks() { return std::vector<std::string>(); }
 };
 
 // Gives the program's own store for an address, or null to leave the address to Varve. Varve may

@@ -68,6 +68,22 @@ class ThreadedStore final : public AsyncStore {
     const auto count = [this] { return Result<std::uint64_t>(store_->reconnects()); };
     return exception_as_error(address_, count).value_or(0);
   }
+  void reroute() override {
+    // A store that fails here gets the second call on its old connection.
+    [[maybe_unused]] const Result<void> rerouted = exception_as_error(address_, [this] {
+      store_->reroute();
+      return ok();
+    });
+  }
+  std::vector<std::string> problems() const override {
+    using Lines = std::vector<std::string>;
+    const Result<Lines> told =
+        exception_as_error(address_, [this] { return Result<Lines>(store_->problems()); });
+    return told ? *told : Lines();
+  }
+  kj::Promise<Result<std::vector<std::string>>> stall_risks() override {
+    return run([this] { return store_->stall_risks(); });
+  }
 
   kj::Promise<Result<void>> create(std::string name, Bytes bytes) override {
     if (Result<void> fit = check_object_name(name); !fit) return fit;

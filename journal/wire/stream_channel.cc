@@ -66,6 +66,7 @@ Task<Result<StreamMessage>> StreamChannel::receive() {
                      fmt::format("the connection to {} broke{}", peer_, tls_alert_in(error)));
     }
     bytes_moved_ += got;
+    bytes_received_ += got;
     buffer_.add(got);
     if (got < least)
       co_return fail(ErrorCode::kClosed,

@@ -64,6 +64,8 @@ class StreamChannel {
   bool is_in_message() const { return receiving_ && (head_ || have() > 0); }
   // Bytes received, and sent bytes that the system has taken, since the beginning.
   std::uint64_t bytes_moved() const { return bytes_moved_; }
+  // Only these show that the peer lives: the system takes bytes for a dead peer too.
+  std::uint64_t bytes_received() const { return bytes_received_; }
 
   // Queued; what is queued in one turn of the loop goes out with one system call, but a large
   // message at once. `number`, `kind`, `epoch`, the position and so on are the caller's; payload
@@ -114,6 +116,7 @@ class StreamChannel {
   bool receiving_ = false;
   std::optional<StreamHead> head_;  // of the message whose payload comes next
   std::uint64_t bytes_moved_ = 0;
+  std::uint64_t bytes_received_ = 0;
   std::vector<Outgoing> queue_;
   std::vector<Outgoing> batch_;  // being written
   std::uint64_t unsent_bytes_ = 0;

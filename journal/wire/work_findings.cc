@@ -94,7 +94,7 @@ std::vector<WorkFinding> judge_work(const Tellers& there, const Tellers& gone) {
 }
 
 const char* word_for(BackgroundWork::Kind kind) {
-  return std::array{"checkpoint", "backup", "archive", "packing"}.at(
+  return std::array{"checkpoint", "backup", "archive", "packing", "store_check"}.at(
       static_cast<std::size_t>(kind));
 }
 
