@@ -1,0 +1,18 @@
+if(VARVE_SANITIZE OR NOT TARGET scheduler OR NOT TARGET varve)
+  return()
+endif()
+# varve_ensemble_test(KIND BACK_END)
+function(varve_ensemble_test kind back_end)
+  set(name store.each_server_of_${kind}_fails)
+  if(NOT TARGET ${back_end})
+    varve_skipped_test(${name} "${back_end} is not built: scripts/setup --stores installs its needs")
+  else()
+    add_test(NAME ${name} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/each_server_fails
+                                  $<TARGET_FILE:varve> $<TARGET_FILE:scheduler> ${kind})
+  endif()
+  # Other tests beside it would lengthen the pauses, and cause elections.
+  set_tests_properties(${name} PROPERTIES
+    SKIP_RETURN_CODE 77 TIMEOUT 1800 LABELS long RUN_SERIAL ON)
+endfunction()
+
+varve_ensemble_test(zk varve_store_zk)
