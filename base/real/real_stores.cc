@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <map>
 #include <mutex>
 #include <system_error>
@@ -123,8 +124,9 @@ class ThreadedStore final : public AsyncStore {
       store_->watch(name, ring);
       return ok();
     });
-    kj::Promise<void> polled = clock_.after(traits_.poll_interval);
-    return watching ? polled.exclusiveJoin(woken_.wait()) : kj::mv(polled);
+    if (!watching) return clock_.after(traits_.poll_interval);
+    const auto interval = std::max(traits_.poll_interval, traits_.watched_poll_interval);
+    return clock_.after(interval).exclusiveJoin(woken_.wait());
   }
 
  private:

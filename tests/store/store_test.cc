@@ -238,6 +238,27 @@ TEST(RealStores, leave_a_hanging_call_behind_and_wake_for_a_watch) {
   EXPECT_EQ(as_text(own->get("a", StoreRead::kAny).value()), std::string(100, 'x'));
 }
 
+struct WatchingStore final : MapStore {
+  StoreTraits traits() const override {
+    return {.lease = 48h, .poll_interval = 1ms, .watched_poll_interval = 24h};
+  }
+  void watch(const std::string&, const std::function<void()>& given) override { wake = given; }
+
+  std::function<void()> wake;
+};
+
+TEST(RealStores, do_not_poll_a_store_whose_watches_can_be_trusted) {
+  const auto own = std::make_shared<WatchingStore>();
+  RealSeams real({.stores = opener_of(own)});
+  auto store = real.mailbox().run_until(open_store(real.seams(), {"store", {"a"}, "/b"})).value();
+  bool is_woken = false;
+  auto changed = store->changed("a").then([&] { is_woken = true; }).eagerlyEvaluate(nullptr);
+  real.mailbox().run_until(real.seams().clock.after(20ms));
+  EXPECT_FALSE(is_woken);
+  own->wake();
+  real.mailbox().run_until(kj::mv(changed));
+}
+
 // The parameter is the scheme of the server that runs.
 class OnServer : public ::testing::TestWithParam<std::string> {
  protected:
