@@ -1,6 +1,7 @@
 varve_library(store
   SOURCES
     directory_store.cc
+    resending_store.cc
     store.cc
     store_address.cc
     store_contract.cc

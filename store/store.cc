@@ -2,8 +2,11 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "base/result.h"
 #include "store/directory_store.h"
+#include "store/resending_store.h"
 #include "store/store_probe.h"
 
 namespace varve {
@@ -33,7 +36,20 @@ Task<Result<void>> probe_name(AsyncStore& store, std::string name) {
 
 }  // namespace
 
-kj::Promise<Result<kj::Own<AsyncStore>>> open_store(Seams seams, StoreAddress address) {
+kj::Promise<Result<kj::Own<AsyncStore>>> open_store(Seams seams, StoreAddress address,
+                                                    std::chrono::milliseconds lease) {
+  using Opened = Result<kj::Own<AsyncStore>>;
+  if (address.scheme == "file") return open_plain_store(seams, std::move(address));
+  return open_plain_store(seams, std::move(address))
+      .then([&clock = seams.clock, lease](Opened store) -> Opened {
+        if (!store) return store;
+        const std::chrono::milliseconds usual = (*store)->traits().lease;
+        return resending_store(clock, kj::mv(*store),
+                               lease.count() > 0 ? std::min(lease, usual) : usual);
+      });
+}
+
+kj::Promise<Result<kj::Own<AsyncStore>>> open_plain_store(Seams seams, StoreAddress address) {
   using Opened = Result<kj::Own<AsyncStore>>;
   if (address.scheme == "file") return Opened(directory_store(seams, std::move(address.path)));
   if (seams.stores != nullptr) return seams.stores->open(std::move(address));

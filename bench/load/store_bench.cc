@@ -283,7 +283,7 @@ class StoreRun {
                           {"image_up_us", &ImageTravel::up},
                           {"bare_down_us", &ImageTravel::bare_down},
                           {"image_down_us", &ImageTravel::down}};
-    CO_ASSIGN_OR_RETURN(kj::Own<AsyncStore> store, co_await open_store(seams, address));
+    CO_ASSIGN_OR_RETURN(kj::Own<AsyncStore> store, co_await open_plain_store(seams, address));
     ImageTravel travel(seams, kj::mv(store), bytes);
     for (int round = 0; round < kStoreRounds; ++round) {
       for (Way& way : ways) {

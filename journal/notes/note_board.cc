@@ -38,7 +38,7 @@ kj::Promise<Result<void>> NoteBoard::in_time(kj::Promise<Result<void>> call) {
 Task<Result<void>> NoteBoard::connect() {
   const Turns::Turn turn = co_await connecting_.take();
   if (store_.get() != nullptr) co_return ok();
-  CO_ASSIGN_OR_RETURN(store_, co_await open_store(seams_, place_.store));
+  CO_ASSIGN_OR_RETURN(store_, co_await open_store(seams_, place_.store, place_.lease));
   co_return ok();
 }
 

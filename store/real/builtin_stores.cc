@@ -41,7 +41,8 @@ Result<std::vector<StoreCheck>> check_on_a_new_loop(const std::string& text,
   for (int client = 0; client < kClients; ++client) {
     seams.stores =
         connections.emplace_back(real_stores(real->mailbox(), seams.clock, options.stores));
-    ASSIGN_OR_RETURN(opened.emplace_back(), real->mailbox().run_until(open_store(seams, address)));
+    ASSIGN_OR_RETURN(opened.emplace_back(),
+                     real->mailbox().run_until(open_plain_store(seams, address)));
     clients.push_back(opened.back());
   }
   return real->mailbox().run_until<std::vector<StoreCheck>>(

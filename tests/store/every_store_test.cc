@@ -36,8 +36,8 @@ class EveryStore : public ::testing::TestWithParam<std::string> {
       real_ = std::make_unique<RealSeams>();
       address = GetParam() == "directory" ? directory_.path("store") : new_real_store_address();
     }
-    store_ = wait(open_store(seams(), parse_store_address(address).value())).value();
-    other_ = wait(open_store(seams(), parse_store_address(address).value())).value();
+    store_ = wait(open_plain_store(seams(), parse_store_address(address).value())).value();
+    other_ = wait(open_plain_store(seams(), parse_store_address(address).value())).value();
   }
   ~EveryStore() noexcept override {}
 

@@ -8,6 +8,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -38,6 +39,9 @@ struct SimStoreFaults {
   bool full = false;
   bool denied = false;  // the key has expired
   bool ignores_condition = false;
+  bool two_pools = false;                 // it checks the condition some time before it writes
+  std::optional<unsigned> silent_server;  // one of kServers; it answers when this is over
+  std::vector<std::string> announced;     // problems
 
   static SimStoreFaults all() { return {10, 10, 10, 10, 3, 10, 300, 50, 200}; }
 };
@@ -54,9 +58,19 @@ class SimStore {
   // The call waits for the promise. An error is the answer.
   using Hook = std::function<kj::Promise<Result<void>>(const SimStoreCall&)>;
 
+  static constexpr unsigned kServers = 3;
+
   SimStore(SimWorld& world, std::string address) : world_(world), address_(std::move(address)) {}
 
   kj::Own<AsyncStore> connect(Clock& clock) { return kj::heap<Client>(*this, clock); }
+
+  // The connections that exist now never carry a byte again. New ones work.
+  void kill_connections() {
+    for (auto& [machine, route] : routes_) route.dead_below = route.connection + 1;
+  }
+  unsigned server_of(const Clock& machine) { return routes_[&machine].connection % kServers; }
+  // When a client gives a request up. As with real ones, that is far above the lease.
+  std::chrono::nanoseconds timeout() const { return 3 * traits.lease; }
 
   // With their folder.
   StoreNames names(const std::string& prefix) const {
@@ -91,7 +105,11 @@ class SimStore {
 
     const std::string& address() const override { return store_.address_; }
     StoreTraits traits() const override { return store_.traits; }
-    std::uint64_t reconnects() const override { return store_.reconnects; }
+    std::uint64_t reconnects() const override {
+      return store_.reconnects + store_.routes_[&clock_].connection;
+    }
+    void reroute() override { ++store_.routes_[&clock_].connection; }
+    std::vector<std::string> problems() const override { return store_.faults.announced; }
     kj::Promise<Result<void>> create(std::string name, Bytes bytes) override {
       return call<void>(SimStoreCall::kCreate, name, &SimStore::create, copy(bytes));
     }
@@ -109,7 +127,9 @@ class SimStore {
       return call<void>(SimStoreCall::kRemove, name, &SimStore::remove);
     }
     kj::Promise<void> changed(std::string name) override {
-      return clock_.after(store_.traits.poll_interval).exclusiveJoin(store_.watch(clock_, name));
+      const StoreTraits& traits = store_.traits;
+      return clock_.after(std::max(traits.poll_interval, traits.watched_poll_interval))
+          .exclusiveJoin(store_.watch(clock_, name));
     }
 
    private:
@@ -126,6 +146,12 @@ class SimStore {
 
     SimStore& store_;
     Clock& clock_;
+  };
+
+  // Each new connection of a machine goes to the next server.
+  struct Route {
+    std::uint64_t connection = 0;
+    std::uint64_t dead_below = 0;
   };
 
   struct Change {
@@ -158,9 +184,28 @@ class SimStore {
     co_return std::move(answer);
   }
 
+  bool is_mute(const Clock* sender, std::uint64_t connection) {
+    return connection < routes_[sender].dead_below || faults.silent_server == connection % kServers;
+  }
+  // False: the client has given the connection up.
+  Task<bool> wait_until_it_speaks(const Clock* sender, std::uint64_t connection) {
+    ++counts["requests that met silence"];
+    for (const auto end = world_.clock().now() + timeout(); world_.clock().now() < end;) {
+      co_await world_.clock().after(traits.lease / 8);
+      if (!is_mute(sender, connection)) co_return true;
+    }
+    if (routes_[sender].connection == connection) ++routes_[sender].connection;
+    co_return false;
+  }
+
   template <typename T>
   Task<Result<T>> serve(SimStoreCall call, Effect<T> effect) {
+    const std::uint64_t connection = routes_[call.sender].connection;
     co_await world_.clock().after(way());
+    if (is_mute(call.sender, connection)) {
+      const bool speaks = co_await wait_until_it_speaks(call.sender, connection);
+      if (!speaks) co_return refusal(ErrorCode::kIo, call.name);
+    }
     world_.trace().add(call.name, call.verb);
     if (before) CO_TRY(co_await before(call));
     if (faults.denied) co_return refusal(ErrorCode::kPermission, call.name);
@@ -205,6 +250,7 @@ class SimStore {
     if (faults.full) co_return refusal(ErrorCode::kNoSpace, name);
     if (!faults.ignores_condition && (objects.contains(name) || unsure_.contains(name)))
       co_return refusal(ErrorCode::kExists, name);
+    if (faults.two_pools) co_await world_.clock().after(latency);
     if (happens(faults.vanishes, "objects that vanished")) {
       unsure_[name] = std::move(bytes);
       co_await world_.clock().after(long_delay() / 4);
@@ -272,6 +318,7 @@ class SimStore {
   const std::string address_;
   std::map<std::string, StoreBytes> unsure_;
   std::map<std::string, Change> changes_;  // the last one of each name
+  std::map<const Clock*, Route> routes_;   // by machine
   Signal created_;
   Tasks tasks_;  // destroyed first
 };

@@ -63,6 +63,21 @@ void take_away(Stage& stage, const std::string& store) {
   stage.until_healed([&stage, store] { stage.stores.at(store).faults.away = false; });
 }
 
+void silence_a_store(Stage& stage, const std::string& address) {
+  SimStore& store = stage.stores.at(address);
+  if (stage.random().percent(50)) {
+    stage.say("the connections to " + address + " are dead");
+    store.kill_connections();
+  } else {
+    const Host* victim = stage.leader() != nullptr && stage.random().percent(60)
+                             ? stage.leader()
+                             : stage.one_of(stage.hosts());
+    stage.say(fmt::format("the server of {} that {} uses is silent", address, victim->name()));
+    store.faults.silent_server = store.server_of(victim->machine().clock());
+  }
+  stage.until_healed([&store] { store.faults.silent_server.reset(); }, store.timeout());
+}
+
 // A resolver waits 5 s for each server that is silent.
 void break_name_server(Stage& stage) {
   auto& server = stage.name_server;
@@ -376,6 +391,12 @@ bool take_a_store_away(Stage& stage) {
   return !store.empty();
 }
 
+bool silence_some_store(Stage& stage) {
+  const std::string store = some_store(stage);
+  if (!store.empty()) silence_a_store(stage, store);
+  return !store.empty();
+}
+
 bool let_a_store_refuse(Stage& stage) {
   const std::string store = some_store(stage);
   if (store.empty()) return false;
@@ -501,6 +522,7 @@ constexpr auto kFaults = std::to_array<Event>({
     {"partition", 6, kStandbys, partition, "clients"},
     {"name-server-down", 3, kNodes, lose_the_name_server},
     {"store-away", 6, 0, take_a_store_away, "running-backup"},
+    {"store-is-silent", 6, 0, silence_some_store, "running-backup"},
     {"store-refuses", 4, 0, let_a_store_refuse, "running-backup"},
     {"weak-stores", 14, 0, weaken_the_stores, "running-backup"},
     {"no-route-to-stores", 4, 0, cut_a_host_off_the_stores, "running-backup"},

@@ -15,6 +15,8 @@ void hang_disk(Stage& stage, Process& process, Time sync);
 // Refuses connections, loses all bytes, or loses large packets, as the seed draws.
 void break_link(Stage& stage, std::string from, std::string to);
 void take_away(Stage& stage, const std::string& store);
+// One of its servers, or all connections that exist now.
+void silence_a_store(Stage& stage, const std::string& address);
 void break_name_server(Stage& stage);
 
 }  // namespace varve::sim

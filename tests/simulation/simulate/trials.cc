@@ -137,6 +137,36 @@ bool damage_a_memory(Stage& stage) {
   return true;
 }
 
+// --- A journal in a store ---
+
+// Rule S28.
+bool leave_a_silent_server(Stage& stage) {
+  const std::string& address = stage.site->store();
+  const SimStore& store = stage.stores.at(address);
+  const Time lease = std::max<Time>(lease_in_force(stage), store.traits.lease);
+  keep_writing(stage, lease);  // slow answers of earlier faults are forgotten
+  const std::uint64_t reigns = stage.history.reigns();
+  silence_a_store(stage, address);
+  demand_within(stage, keep_writing(stage, 3 * lease),
+                lease * 3 / 4 + 40 * store.latency + stage.busy_time(),
+                "beside a silent server of the store");
+  demand(stage.history.reigns() == reigns, "a silent server of the store deposes the leader");
+  return true;
+}
+
+// The back ends give kIo for keys that have worked, and for a server that sheds load.
+bool wait_out_a_refusal(Stage& stage) {
+  const SimStore& store = stage.stores.at(stage.site->store());
+  const std::uint64_t reigns = stage.history.reigns();
+  take_away(stage, stage.site->store());
+  stage.pass(stage.up_to(3 * lease_in_force(stage)));
+  stage.heal();
+  demand_within(stage, keep_writing(stage, 1s), 2s + 40 * store.latency + stage.busy_time(),
+                "after the store has refused for a while");
+  demand(stage.history.reigns() == reigns, "a refusal that passes deposes the leader");
+  return true;
+}
+
 // --- Three nodes or more, on a bad network. docs/internals/protocol.md has the times. ---
 
 void expect_writes(Stage& stage, Time lease, const std::string& when, unsigned hanging_disks = 0) {
@@ -549,6 +579,8 @@ constexpr auto kTrials = std::to_array<Event>({
     {"one-of-two-fails", 8, kPairWithArbiter, lose_one_of_two},
     {"arbiter-is-lost", 6, kPairWithArbiter, lose_the_arbiter},
     {"loser-is-lost", 8, kPairWithArbiter, lose_the_loser_after_a_storm},
+    {"silent-server-is-left", 6, kStore, leave_a_silent_server},
+    {"refusal-passes", 4, kStore, wait_out_a_refusal},
     {"store-loses-data", 10, kStore, lose_data_of_the_journal},
     {"archive-loses-data", 10, kStore | kArchive, lose_data_of_the_archive},
     {"backup-loses-data", 8, 0, lose_data_of_the_backup, "running-backup"},
