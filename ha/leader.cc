@@ -421,6 +421,9 @@ std::vector<BackgroundWork> all_work(BackgroundWork checkpoints, const LeaderCon
                               : BackgroundWork{.kind = BackgroundWork::Kind::kBackup});
   if (auto own = journal == nullptr ? std::nullopt : journal->background())
     all.push_back(*std::move(own));
+  if (const auto problems = journal == nullptr ? std::nullopt : journal->store_problems())
+    all.push_back(work_of(BackgroundWork::Kind::kStoreCheck, true, true,
+                          {problems->empty() ? std::string() : problems->front()}));
   return all;
 }
 

@@ -5,4 +5,5 @@ varve_library(store
     store.cc
     store_address.cc
     store_contract.cc
+    store_fitness.cc
   LINKS varve_base)

@@ -1,6 +1,7 @@
 #include "store/store_contract.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <array>
@@ -90,6 +91,12 @@ class StoreContract {
   Task<Result<void>> has_one_winner() {
     for (unsigned round = 0; round < options_.races; ++round) CO_TRY(co_await race(new_name()));
     co_return ok();
+  }
+
+  Task<Result<void>> announces_no_loss() {
+    const std::vector<std::string> problems = writer_.problems();
+    if (problems.empty()) co_return ok();
+    co_return breach(fmt::format("{}", fmt::join(problems, "; ")));
   }
 
   Task<Result<void>> removes_all() {
@@ -185,6 +192,7 @@ constexpr auto kContractRules = std::to_array<ContractRule>({
     {"a listing is whole and sorted", &StoreContract::lists},
     {"a race for one name has one winner", &StoreContract::has_one_winner},
     {"removed objects are not listed", &StoreContract::removes_all},
+    {"the server announces no loss of objects", &StoreContract::announces_no_loss},
 });
 
 }  // namespace

@@ -148,6 +148,9 @@ Task<Result<void>> RunningBackup::round() {
   if (damaged_) state_.status.txid = TxId();
   state_.status.last_error = done ? "" : done.error().text();
   if (!done) ++state_.status.failed;
+  if (done && lasts_ && target_.get() != nullptr)
+    for (const std::string& problem : target_->log().store_problems())
+      state_.status.last_error = "it is up to date, but " + problem;
   tell();
   co_return done;
 }

@@ -95,8 +95,13 @@ Task<Result<void>> Arbiter::open() {
 // A replica that can read the ballot may still lack the right to decide it.
 Task<Result<void>> Arbiter::check() {
   CO_TRY(co_await open());
-  if (!is_checked_)
-    CO_TRY(co_await check_ballot_box(*store_, journal_.namespace_id, seams_.random));
+  if (is_checked_) co_return ok();
+  if (!fitness_.is_watched()) {
+    CO_ASSIGN_OR_RETURN(const bool is_in_use, co_await has_ballots(*store_, journal_.namespace_id));
+    if (!is_in_use) CO_TRY(co_await fitness_.require());
+    fitness_.watch();
+  }
+  CO_TRY(co_await check_ballot_box(*store_, journal_.namespace_id, seams_.random));
   is_checked_ = true;
   co_return ok();
 }
@@ -216,9 +221,15 @@ kj::Promise<Result<Uuid>> Arbiter::make_ballot(const Configuration& pair, Epoch 
                 "making a ballot at " + view_.address);
 }
 
+// R54: a second request for a token could arrive after a winner has removed it.
+Task<Result<void>> Arbiter::create_with_single_requests(Ballot ballot) {
+  CO_ASSIGN_OR_RETURN(kj::Own<AsyncStore> store, co_await open_plain_store(seams_, address_));
+  co_return co_await create_ballot(*store, ballot);
+}
+
 Task<Result<Uuid>> Arbiter::make(Ballot ballot) {
   Result<void> made = co_await check();
-  if (made) made = co_await create_ballot(*store_, ballot);
+  if (made) made = co_await create_with_single_requests(ballot);
   if (made) co_return ballot.id;
   note(followed(), fail(made.error()));
   look_is_due_ = true;

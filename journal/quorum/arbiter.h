@@ -15,6 +15,7 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "base/seams.h"
 #include "base/signal.h"
@@ -23,6 +24,7 @@
 #include "journal/journal_identity.h"
 #include "journal/quorum/ballot_box.h"
 #include "journal/quorum/pair_rule.h"
+#include "store/store_fitness.h"
 #include "varve/engine.h"
 
 namespace varve {
@@ -43,6 +45,7 @@ class Arbiter {
   void end_of_reign();
 
   const wire::ArbiterView& view() const { return view_; }
+  std::vector<std::string> store_problems() const { return fitness_.problems(); }
   // The last one that ask_for() has got.
   const BallotVerdict& verdict() const { return verdict_; }
   // Resolves when view() or verdict() has changed, or a request may be made again.
@@ -70,6 +73,7 @@ class Arbiter {
   Task<void> sweep(Epoch epoch);
   Task<void> ask(Ballot ballot, Uuid disk);
   Task<Result<BallotFinding>> decide(Ballot ballot, Uuid disk);
+  Task<Result<void>> create_with_single_requests(Ballot ballot);
   Task<Result<Uuid>> make(Ballot ballot);
   kj::Promise<void> note_when_late(const Ballot& ballot);
   void note(const Ballot& ballot, const Result<BallotFinding>& found);
@@ -80,6 +84,7 @@ class Arbiter {
   const StoreAddress address_;
   kj::Own<AsyncStore> store_;  // null until it is open
   bool is_checked_ = false;    // since the last error
+  StoreFitness fitness_{seams_, address_};
   Ballot of_nodes_;
   std::optional<Ballot> of_writer_;
   bool watches_ = false;

@@ -19,6 +19,7 @@ namespace {
 
 constexpr const char* kBallotFolder = "ballots";
 constexpr std::string_view kVerdictPart = "verdict";
+constexpr std::string_view kCheckPart = "check";
 constexpr std::size_t kUuidDigits = 32;
 
 std::string ballot_object(Uuid namespace_id, Uuid id, std::string_view part) {
@@ -56,7 +57,7 @@ BallotFinding won_by(Uuid disk) {
 Task<Result<void>> check_ballot_box(AsyncStore& store, Uuid namespace_id, Random& random) {
   CO_TRY(co_await probe_store(store, random));
   // Named like a ballot of epoch 0, so that a writer removes what is left of it.
-  const std::string name = ballot_object(namespace_id, Uuid{random.next(), 0}, "check");
+  const std::string name = ballot_object(namespace_id, Uuid{random.next(), 0}, kCheckPart);
   CO_TRY(co_await store.create(name, as_bytes("check")));
   CO_TRY(co_await store.remove(name));
   CO_ASSIGN_OR_RETURN(const bool is_there, co_await is_in_box(store, name));
@@ -65,6 +66,14 @@ Task<Result<void>> check_ballot_box(AsyncStore& store, Uuid namespace_id, Random
                  fmt::format("{} shows an object that it has removed, so both copies could win "
                              "there; use another store",
                              store.address()));
+}
+
+Task<Result<bool>> has_ballots(AsyncStore& store, Uuid namespace_id) {
+  const std::string prefix = to_hex(namespace_id) + ".";
+  CO_ASSIGN_OR_RETURN(const StoreNames names, co_await store.list(kBallotFolder, prefix));
+  co_return std::ranges::any_of(names, [&prefix](const std::string& name) {
+    return name.starts_with(prefix) && !name.ends_with(kCheckPart);
+  });
 }
 
 Task<Result<void>> create_ballot(AsyncStore& store, Ballot ballot) {

@@ -36,7 +36,10 @@ struct BallotFinding {
 // kRefused: this store could give two verdicts for one ballot.
 Task<Result<void>> check_ballot_box(AsyncStore& store, Uuid namespace_id, Random& random);
 
-// After an error the id must never be used.
+// False: no ballot of that namespace has left an object here.
+Task<Result<bool>> has_ballots(AsyncStore& store, Uuid namespace_id);
+
+// After an error the id must never be used. The store must send each request only once.
 Task<Result<void>> create_ballot(AsyncStore& store, Ballot ballot);
 // What it finds permits nothing.
 Task<Result<BallotFinding>> read_ballot(AsyncStore& store, Ballot ballot);

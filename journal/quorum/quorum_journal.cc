@@ -46,6 +46,10 @@ void QuorumJournal::report(Status& status) const {
   status.lease = lease_of(writer()->configuration());
 }
 
+std::optional<std::vector<std::string>> QuorumJournal::store_problems() const {
+  return arbiter_ == nullptr ? std::nullopt : std::optional(arbiter_->store_problems());
+}
+
 std::vector<SegmentInfo> QuorumJournal::segments() const {
   return writer() == nullptr ? std::vector<SegmentInfo>() : writer()->segments();
 }

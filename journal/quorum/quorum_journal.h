@@ -42,6 +42,7 @@ class QuorumJournal final : public Journal {
   LogPosition start() const override { return members_.start(); }
   const std::string& configuration() const override { return members_.configuration(); }
   void report(Status& status) const override;
+  std::optional<std::vector<std::string>> store_problems() const override;
 
   kj::Promise<Result<kj::Own<JournalWriter>>> become_writer(WriterClaim claim) override;
   kj::Promise<Result<kj::Own<FrameReader>>> read_after(LogPosition after) override;

@@ -83,6 +83,7 @@ Task<Result<std::string>> StoredAudit::search_log(bool reads_newest) {
   const Result<void> listed = co_await log_.list_segments();
   if (!listed && listed.error().code() == ErrorCode::kDamaged) co_return listed.error().text();
   CO_TRY(listed);
+  CO_TRY(log_.check_listed_segments());
   for (const TxId first : unlisted) {
     if (first <= log_.packed().position.txid) continue;
     CO_ASSIGN_OR_RETURN(const auto bytes, co_await log_.objects().get(tail_object(first)));

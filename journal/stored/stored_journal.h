@@ -35,6 +35,9 @@ class StoredJournal final : public Journal {
   const std::string& configuration() const override { return log_->configuration(); }
   std::uint64_t checkpoint_bytes_max() const override { return checkpoint_bytes_max_; }
   std::optional<BackgroundWork> background() const override;
+  std::optional<std::vector<std::string>> store_problems() const override {
+    return log_->store_problems();
+  }
 
   // Without force, kBusy: a rival has claimed the epoch above the silent one.
   kj::Promise<Result<kj::Own<JournalWriter>>> become_writer(WriterClaim claim) override {

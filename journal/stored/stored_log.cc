@@ -27,6 +27,13 @@ std::string archive_mark_object(Uuid store_id) {
   return object_in("journals", to_hex(store_id));
 }
 
+// Rule S29. A store that has lost its majority may list an object that it cannot read.
+tl::unexpected<Error> listed_but_not_found(const std::string& missing) {
+  return fail(ErrorCode::kIo, missing +
+                                  ", but the store lists it: check the health of all its "
+                                  "servers, and try again");
+}
+
 TailObject tail_object_of(std::vector<FramePtr> frames, bool is_backup) {
   TailObject object;
   object.last = frames.back()->header().position();
@@ -126,7 +133,21 @@ Task<Result<kj::Own<StoredLog>>> StoredLog::open_to_write(Seams seams, StoredPla
   CO_TRY(co_await log->objects_.probe());  // S1
   if (!found && fresh) CO_TRY(co_await log->make(place, *fresh));
   CO_TRY(co_await log->find_end());
+  log->fitness_.emplace_back(seams, place.store).watch();
+  if (log->objects_.has_archive()) {
+    if (!place.archive) {
+      CO_ASSIGN_OR_RETURN(place.archive, parse_store_address(log->version_.archive));
+    }
+    log->fitness_.emplace_back(seams, *place.archive).watch();
+  }
   co_return kj::mv(log);
+}
+
+std::vector<std::string> StoredLog::store_problems() const {
+  std::vector<std::string> all;
+  for (const StoreFitness& fitness : fitness_)
+    for (std::string& problem : fitness.problems()) all.push_back(std::move(problem));
+  return all;
 }
 
 Task<Result<void>> StoredLog::read_version(StoredPlace place) {
@@ -165,9 +186,11 @@ Task<Result<void>> StoredLog::make(StoredPlace place, StoredVersion version) {
   if (tail.empty() && segments.empty()) {
     version.archive = place.archive ? to_string(*place.archive) : "";
     const std::string record = encode(version);
+    CO_TRY(co_await objects_.require_fit(place.store));  // S27
     if (place.archive) {
       CO_ASSIGN_OR_RETURN(kj::Own<AsyncStore> store, co_await open_store(seams(), *place.archive));
       StoredObjects archive(seams(), kj::mv(store), place.patience);
+      CO_TRY(co_await archive.require_fit(*place.archive));
       CO_TRY(co_await archive.create(archive_mark_object(version.store_id), as_bytes(record)));
     }
     const Result<void> made = co_await objects_.create(kVersionObject, as_bytes(record));
@@ -242,14 +265,20 @@ Task<Result<void>> StoredLog::catch_up() {
   while (true) {
     LogPosition stopped_at;
     const Result<void> read = co_await read_listed(listed, stopped_at);
-    if (!read && read.error().code() != ErrorCode::kDamaged) co_return read;
+    if (!read && !is_lost_object(read.error())) co_return read;
     CO_TRY(co_await list_segments());  // S3, S19
+    if (tip() == stopped_at && !read) {
+      CO_TRY(check_listed_segments());
+      if (read.error().code() == ErrorCode::kNotFound)
+        co_return listed_but_not_found(read.error().text());
+    }
     if (tip() == stopped_at || (read && (listed.empty() || stopped_at.txid >= listed.back())))
       co_return read;
   }
 }
 
 // kDamaged also for what a trim leaves: a hole, a head without parts, or a stale fence.
+// kNotFound: the hole was listed.
 Task<Result<void>> StoredLog::read_listed(std::vector<TxId> listed, LogPosition& stopped_at) {
   std::map<TxId, Task<Result<std::optional<StoreBytes>>>> asked;
   std::uint64_t largest = 0;
@@ -267,11 +296,13 @@ Task<Result<void>> StoredLog::read_listed(std::vector<TxId> listed, LogPosition&
     CO_ASSIGN_OR_RETURN(auto bytes, co_await std::move(asked.at(first)));
     asked.erase(first);
     if (!bytes && first == listed.back()) break;  // it was listed before it was durable
+    if (!bytes && std::ranges::binary_search(listed, first))
+      co_return fail(ErrorCode::kNotFound, objects_.where(tail_object(first)) + " is missing");
     if (!bytes)
       co_return fail(ErrorCode::kDamaged,
                      objects_.where(tail_object(first)) +
-                         " is missing, and the log goes on behind it: put it back, or restore the "
-                         "journal from a backup");
+                         " is missing, and the log goes on behind it: if all servers of the store "
+                         "are up, put it back, or restore the journal from a backup");
     largest = std::max(largest, bytes->size());
     CO_ASSIGN_OR_RETURN(TailObject object, co_await decode_object(first, std::move(*bytes)));
     CO_TRY(take(std::move(object)));
@@ -404,7 +435,8 @@ Task<Result<void>> StoredLog::list_segments() {
     // It was not durable when this call began, or it is purged and a newer one is listed now.
     const auto is_segment = [](const auto& name) { return parse_segment_name(name).has_value(); };
     const auto newest = std::find_if(names.rbegin(), names.rend(), is_segment);
-    if (newest != names.rend() && *newest == missing) newest->clear();
+    const bool is_unread = newest != names.rend() && *newest == missing;
+    unread_segment_ = is_unread ? std::exchange(*newest, "") : "";
     ListedSegments listed = listed_segments(names, start_.position.txid);
     if (listed.has_gap && equal < kEqualListings) continue;
     if (listed.segments.empty() && segments_.empty() && !listed.has_gap) co_return ok();
@@ -414,19 +446,32 @@ Task<Result<void>> StoredLog::list_segments() {
     }
     if (bears_damage_) co_await drop_damaged_ends(listed.segments);
     const Result<void> adopted = co_await adopt(std::move(listed.segments), missing);
-    if (adopted || adopted.error().code() != ErrorCode::kNotFound) co_return adopted;
-    if (++misses >= kEqualListings) co_return fail(ErrorCode::kDamaged, adopted.error().text());
+    if (adopted || !is_lost_object(adopted.error())) co_return adopted;
+    if (++misses < kEqualListings) continue;
+    if (adopted.error().code() == ErrorCode::kNotFound)
+      co_return listed_but_not_found(adopted.error().text());
+    CO_TRY(check_listed_segments());
+    co_return adopted;
   }
 }
 
-// `missing` gets the name of the newest segment, if that has no head.
+Result<void> StoredLog::check_listed_segments() const {
+  if (unread_segment_.empty()) return ok();
+  return listed_but_not_found(objects_.where(object_in(kSegmentsFolder, unread_segment_)) +
+                              " is missing");
+}
+
+// `missing` gets the name of the newest segment, if that has no head. kNotFound: a head is missing.
 Task<Result<void>> StoredLog::adopt(std::map<TxId, StoredSegment> listed, std::string& missing) {
   if (listed.empty() || listed.rbegin()->second.last < packed_.position.txid)
-    co_return fail(ErrorCode::kNotFound,
-                   address() + " has lost its newest segment: restore the journal from a backup");
+    co_return fail(ErrorCode::kDamaged,
+                   address() +
+                       " has lost its newest segment: if all servers of the store are up, "
+                       "restore the journal from a backup");
   const auto back = listed.rbegin();
   const Result<ObjectHead> found = co_await segment_head(back->first, back->second.last);
-  if (!found) missing = finalized_name(back->first, back->second.last);
+  if (!found && found.error().code() == ErrorCode::kNotFound)
+    missing = finalized_name(back->first, back->second.last);
   CO_TRY(found);
   const ObjectHead& newest = *found;
   CO_ASSIGN_OR_RETURN(const ObjectHead oldest,

@@ -8,6 +8,7 @@
 #pragma once
 
 #include <chrono>
+#include <list>
 #include <map>
 #include <optional>
 #include <string>
@@ -20,6 +21,7 @@
 #include "journal/journal.h"
 #include "journal/stored/stored_images.h"
 #include "journal/stored/stored_objects.h"
+#include "store/store_fitness.h"
 
 namespace varve {
 
@@ -57,7 +59,8 @@ class StoredLog {
   // Reads VERSION and finds the end. It writes nothing. kNotFound: there is no journal.
   static Task<Result<kj::Own<StoredLog>>> open(Seams seams, StoredPlace place);
   // Probes the store first. When there is no journal, it makes `fresh`, if that is given. It fills
-  // in the archive, and a lease of 0. The caller checks which journal it has got.
+  // in the archive, and a lease of 0. The caller checks which journal it has got. kRefused: the
+  // store is not fit for a new one.
   static Task<Result<kj::Own<StoredLog>>> open_to_write(Seams seams, StoredPlace place,
                                                         std::optional<StoredVersion> fresh);
   StoredLog(Seams seams, kj::Own<AsyncStore> store, std::chrono::nanoseconds patience);
@@ -86,6 +89,8 @@ class StoredLog {
   // With those in the tail. A packed one has 0 bytes until its head is read.
   std::vector<SegmentInfo> segments() const;
   JournalStatus status() const;
+  // Why the store or the archive could lose this log (S27). Only open_to_write() looks for that.
+  std::vector<std::string> store_problems() const;
   // The store has lost something of this log. That is final: to learn more, open the log again.
   const std::optional<Error>& lost() const { return lost_; }
   void note_lost(const Error& why) { lost_ = lost_.value_or(why); }
@@ -98,6 +103,9 @@ class StoredLog {
   // Resolves when another step is worth its request, or another task has moved end().
   kj::Promise<void> changed();
   Task<Result<void>> list_segments();
+  // kIo: the last listing had a newest segment that could not be read, and may have what seems
+  // lost (S29).
+  Result<void> check_listed_segments() const;
   Task<Result<ObjectHead>> segment_head(TxId first, TxId last);
   // Reads the heads of all segments, for their sizes.
   Task<Result<void>> measure();
@@ -144,8 +152,10 @@ class StoredLog {
   bool bears_damage_ = false;
   std::pair<Epoch, std::string> claim_;  // the last one of this process
   std::optional<Error> lost_;
+  std::string unread_segment_;
   Turns listing_;
   Signal grown_;
+  std::list<StoreFitness> fitness_;
 };
 
 // A journal without a history, whose only member is the store.

@@ -7,6 +7,7 @@
 
 #include "base/check.h"
 #include "base/result.h"
+#include "store/store_fitness.h"
 #include "store/store_probe.h"
 
 namespace varve {
@@ -183,6 +184,12 @@ Task<Result<void>> StoredObjects::remove_in(AsyncStore& store, StoreNames names)
 
 Task<Result<void>> StoredObjects::probe() {
   return until_answered<void>(*store_, [this] { return probe_store(*store_, seams_.random); });
+}
+
+Task<Result<void>> StoredObjects::require_fit(StoreAddress address) {
+  StoreFitness fitness(seams_, std::move(address));
+  const auto request = [&fitness] { return fitness.require(); };
+  co_return co_await until_answered<void>(*store_, request);
 }
 
 // --- Objects in parts ---

@@ -2,7 +2,7 @@
 // docs/internals/store-protocol.md).
 //
 // Threads: the event loop's. No task or reader may outlive this.
-// Memory:  a transfer has at most 8 MiB under way, and the store has a copy of them.
+// Memory:  a transfer has at most 8 MiB under way, and the store has two copies of them.
 // Errors:  kIo: the store did not answer for the whole patience, and a write may still take effect.
 //          After any other error the object was not created.
 #pragma once
@@ -64,6 +64,8 @@ class StoredObjects {
   Task<Result<void>> remove(StoreNames names);
   // Rule S1.
   Task<Result<void>> probe();
+  // Rule S27, for a new use of the store. It has that address.
+  Task<Result<void>> require_fit(StoreAddress address);
 
   // --- Objects in parts ---
   // Creates the parts of the object of `txid` in `folder`. Those of segments and images are read

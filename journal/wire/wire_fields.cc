@@ -219,7 +219,8 @@ std::vector<BackgroundWork> get_background(capnp::List<schema::BackgroundWork>::
   for (const auto work : in) {
     const auto kind = static_cast<BackgroundWork::Kind>(work.getKind());
     const auto state = static_cast<BackgroundWork::State>(work.getState());
-    if (kind > BackgroundWork::Kind::kPacking || state > BackgroundWork::State::kFailing) continue;
+    if (kind > BackgroundWork::Kind::kStoreCheck || state > BackgroundWork::State::kFailing)
+      continue;
     if (std::ranges::count(all, kind, &BackgroundWork::kind) == 0)
       all.push_back({kind, state, get(work.getProblem()).substr(0, kReplicaProblemMax)});
   }

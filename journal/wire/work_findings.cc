@@ -86,7 +86,7 @@ WorkFinding judge_kind(WorkKind kind, const Tellers& there, const Tellers& gone)
 std::vector<WorkFinding> judge_work(const Tellers& there, const Tellers& gone) {
   std::vector<WorkFinding> findings{judge_kind(WorkKind::kCheckpoint, there, gone),
                                     judge_kind(WorkKind::kBackup, there, gone)};
-  for (const WorkKind kind : {WorkKind::kArchive, WorkKind::kPacking}) {
+  for (const WorkKind kind : {WorkKind::kArchive, WorkKind::kPacking, WorkKind::kStoreCheck}) {
     const auto tells = [kind](const auto& replica) { return told_work(replica, kind).has_value(); };
     if (std::ranges::any_of(there, tells)) findings.push_back(judge_kind(kind, there, gone));
   }

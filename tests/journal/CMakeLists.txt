@@ -58,6 +58,7 @@ varve_test(journal
 
 varve_test(stored
   SOURCES stored/stored_journal_test.cc stored/stored_layout_test.cc stored/lost_store_test.cc
+    stored/weak_store_test.cc
   LINKS varve_journal varve_base_sim)
 if(VARVE_BUILD_TOOLS AND NOT VARVE_SANITIZE)  # tests/store starts the servers
   target_sources(stored_test PRIVATE stored/real_store_test.cc)

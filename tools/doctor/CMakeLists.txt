@@ -1,6 +1,6 @@
 # `varve doctor`.
 varve_library(doctor
-  SOURCES cluster_checks.cc findings.cc machine_checks.cc
+  SOURCES cluster_checks.cc findings.cc machine_checks.cc store_checks.cc
   LINKS varve_view varve_journalnode)
 target_sources(varve PRIVATE doctor_command.cc)
 target_link_libraries(varve PRIVATE varve_doctor)

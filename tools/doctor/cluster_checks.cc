@@ -20,6 +20,7 @@
 #include "journal/wire/node_connection.h"
 #include "journal/wire/program_rules.h"
 #include "tools/doctor/findings.h"
+#include "tools/doctor/store_checks.h"
 #include "varve/version.h"
 
 namespace varve {
@@ -77,6 +78,9 @@ class ClusterCheck {
   Task<std::chrono::milliseconds> run() {
     bool serves = true;
     if (kind_of(journal_).traits().has_nodes) serves = co_await check_nodes();
+    if (!journal_.store.scheme.empty())
+      co_await check_passive_store(seams_, journal_.store, diagnosis_);
+    if (journal_.archive) co_await check_passive_store(seams_, *journal_.archive, diagnosis_);
     if (serves && replicas_meet_at(journal_)) co_await check_replicas();
     if (!replicas_meet_at(journal_))
       diagnosis_.unknown("background", subject(),

@@ -1,0 +1,114 @@
+#include "store/store_fitness.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <chrono>
+
+#include "base/bytes.h"
+#include "base/result.h"
+#include "store/store_address.h"
+
+namespace varve {
+namespace {
+
+// A MinIO with two pools lets two creates win in about one race of four.
+constexpr unsigned kFitnessRaces = 24;
+constexpr unsigned kRacesAtOnce = 3;
+constexpr unsigned kRacers = 4;
+constexpr std::chrono::hours kRaceInterval{1};
+
+}  // namespace
+
+Task<Result<void>> StoreFitness::open() {
+  if (store_.get() != nullptr) co_return ok();
+  CO_ASSIGN_OR_RETURN(kj::Own<AsyncStore> store, co_await open_store(seams_, address_));
+  if (store_.get() == nullptr) store_ = kj::mv(store);
+  co_return ok();
+}
+
+// How many creates of one name have succeeded. Calls at one time take different connections.
+Task<Result<unsigned>> StoreFitness::race() {
+  const std::string name = fmt::format("probe/{:016x}", seams_.random.next());
+  std::vector<Task<Result<void>>> creates;
+  creates.reserve(kRacers);
+  for (unsigned racer = 0; racer < kRacers; ++racer)
+    creates.emplace_back(store_->create(name, as_bytes(std::to_string(racer))));
+  unsigned winners = 0;
+  unsigned losers = 0;
+  Result<void> failure;
+  for (Task<Result<void>>& create : creates) {
+    const Result<void> created = co_await std::move(create);
+    if (created)
+      ++winners;
+    else if (created.error().code() == ErrorCode::kExists)
+      ++losers;
+    else
+      failure = created;
+  }
+  // What stays behind does no harm.
+  [[maybe_unused]] const Result<void> removed = co_await store_->remove(name);
+  if (winners + losers < 2) co_return fail(failure.error());
+  co_return winners;
+}
+
+Task<Result<void>> StoreFitness::examine() {
+  CO_TRY(co_await open());
+  if (address_.scheme == "file") co_return ok();  // one kernel or file server decides each name
+  unsigned failures = 0;
+  for (unsigned decided = 0; decided < kFitnessRaces && !had_two_winners_;) {
+    std::vector<Task<Result<unsigned>>> races;
+    races.reserve(kRacesAtOnce);
+    while (races.size() < kRacesAtOnce) races.push_back(race());
+    for (Task<Result<unsigned>>& one : races) {
+      const Result<unsigned> winners = co_await std::move(one);
+      if (!winners && ++failures > decided + kRacesAtOnce) co_return fail(winners.error());
+      if (winners) ++decided;
+      if (winners && *winners > 1) had_two_winners_ = true;
+    }
+  }
+  co_return ok();
+}
+
+Task<Result<void>> StoreFitness::require() {
+  if (problems().empty()) CO_TRY(co_await examine());
+  const std::vector<std::string> found = problems();
+  if (found.empty()) co_return ok();
+  co_return fail(ErrorCode::kRefused, fmt::format("{}", fmt::join(found, "; ")));
+}
+
+std::vector<std::string> StoreFitness::problems() const {
+  if (store_.get() == nullptr) return {};
+  std::vector<std::string> found = store_->problems();
+  if (had_two_winners_)
+    found.emplace_back(
+        "two creates of one name have both won a race, so two writers could both commit; "
+        "MinIO must have only one pool");
+  for (std::string& line : found) line = fmt::format("{} is not fit: {}", store_->address(), line);
+  return found;
+}
+
+void StoreFitness::watch() {
+  if (!std::exchange(watches_, true)) tasks_.add(watch_on());
+}
+
+// The first races wait, so that they delay no start and no short command.
+Task<void> StoreFitness::watch_on() {
+  const Result<void> opened = co_await open();
+  watches_ = opened.has_value();
+  if (!opened) co_return;
+  const std::chrono::nanoseconds lease = store_->traits().lease;
+  std::chrono::nanoseconds due = seams_.clock.now() + 2 * lease;
+  for (std::vector<std::string> told;; co_await seams_.clock.after(lease)) {
+    if (seams_.clock.now() >= due) {
+      const Result<void> examined = co_await examine();
+      due = seams_.clock.now() + (examined ? kRaceInterval : 30 * lease);
+    }
+    const std::vector<std::string> before = std::exchange(told, problems());
+    for (const std::string& problem : told)
+      if (std::ranges::count(before, problem) == 0) seams_.log(LogLevel::kWarning, problem);
+  }
+}
+
+}  // namespace varve

@@ -1,0 +1,48 @@
+// Finds out whether a store can lose what it has acknowledged (rule S27 of
+// docs/internals/store-protocol.md). It races creates, and reads what the server announces.
+//
+// Owns:    the races in the background, and their objects in the folder "probe".
+// Threads: the event loop's.
+// Errors:  the store's.
+#pragma once
+
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "base/task.h"
+#include "base/tasks.h"
+#include "store/store.h"
+
+namespace varve {
+
+class StoreFitness {
+ public:
+  StoreFitness(Seams seams, StoreAddress address) : seams_(seams), address_(std::move(address)) {}
+  ~StoreFitness() noexcept {}  // NOLINT(modernize-use-equals-default): its members may throw
+  KJ_DISALLOW_COPY(StoreFitness);
+
+  // Afterwards problems() has what could be found.
+  Task<Result<void>> examine();
+  // For a new journal, archive, arbiter or backup. kRefused: the store has a problem.
+  Task<Result<void>> require();
+  // For one that is in use: examines it soon and each hour, and logs each new problem.
+  void watch();
+  bool is_watched() const { return watches_; }
+  // One line each, with the address. A race with two winners stays for good.
+  std::vector<std::string> problems() const;
+
+ private:
+  Task<Result<void>> open();
+  Task<Result<unsigned>> race();
+  Task<void> watch_on();
+
+  Seams seams_;
+  const StoreAddress address_;
+  kj::Own<AsyncStore> store_;  // null until it is open
+  bool had_two_winners_ = false;
+  bool watches_ = false;
+  Tasks tasks_;  // destroyed first
+};
+
+}  // namespace varve

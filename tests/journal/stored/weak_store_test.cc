@@ -1,0 +1,180 @@
+// Stores that are unfit, silent or in doubt: rules S27 to S29.
+#include <algorithm>
+
+#include "journal/quorum/arbiter.h"
+#include "tests/journal/stored/stored_fixture.h"
+
+namespace varve {
+namespace {
+
+using ::testing::ElementsAre;
+using ::testing::HasSubstr;
+using ::testing::IsEmpty;
+using ::testing::Not;
+
+class WeakStore : public StoredFixture {
+ protected:
+  std::string why_refused() {
+    const auto log = open_log(world_.seams());
+    EXPECT_EQ(code_of(log), ErrorCode::kRefused);
+    return log ? "" : log.error().text();
+  }
+  std::ptrdiff_t warnings_of(const std::string& text) {
+    return std::ranges::count_if(world_.log_lines(), [&text](const std::string& line) {
+      return line.find(text) != std::string::npos;
+    });
+  }
+  std::chrono::nanoseconds time_to_commit(Process& process, const std::string& text) {
+    const std::chrono::nanoseconds began = world_.clock().now();
+    must(wait(append(process, text)));
+    return world_.clock().now() - began;
+  }
+  kj::Own<AsyncStore> client() { return must(wait(open_store(world_.seams(), place_.store))); }
+};
+
+TEST_F(WeakStore, with_two_pools_gets_no_new_journal) {
+  store_.faults.two_pools = true;
+  EXPECT_THAT(why_refused(), HasSubstr("two writers could both commit"));
+  EXPECT_THAT(store_.objects, IsEmpty());
+}
+
+TEST_F(WeakStore, that_announces_a_loss_becomes_no_archive) {
+  use_archive();
+  archive_.faults.announced = {"objects expire"};
+  EXPECT_EQ(why_refused(), "store://archive/rm is not fit: objects expire");
+  EXPECT_THAT(store_.objects, IsEmpty());
+}
+
+TEST_F(WeakStore, still_opens_its_journal_and_is_reported_once) {
+  Process& first = lead();
+  commit(first, {"a"});
+  first.writer = nullptr;
+  first.journal = nullptr;
+  store_.faults.two_pools = true;
+  Process& second = lead();
+  commit(second, {"b"});
+  world_.run_for(8 * kStoreLease);
+  EXPECT_THAT(*second.journal->store_problems(), ElementsAre(HasSubstr("only one pool")));
+  EXPECT_EQ(warnings_of("only one pool"), 1);
+  EXPECT_THAT(history(), ElementsAre("a", "b"));
+}
+
+TEST_F(WeakStore, is_reported_when_it_becomes_unfit_under_a_running_journal) {
+  use_archive();
+  Process& writer = lead();
+  world_.run_for(4 * kStoreLease);
+  EXPECT_THAT(*writer.journal->store_problems(), IsEmpty());
+  archive_.faults.announced = {"objects expire"};
+  rest();
+  EXPECT_EQ(warnings_of("store://archive/rm is not fit: objects expire"), 1);
+  archive_.faults.announced.clear();
+  EXPECT_THAT(*writer.journal->store_problems(), IsEmpty());
+
+  writer.writer = nullptr;
+  store_.faults.two_pools = true;
+  world_.run_for(std::chrono::minutes(61));
+  EXPECT_THAT(*writer.journal->store_problems(), ElementsAre(HasSubstr("only one pool")));
+}
+
+TEST_F(WeakStore, becomes_no_new_arbiter_but_stays_an_old_one) {
+  store_.faults.two_pools = true;
+  const JournalIdentity journal{.name = "rm", .namespace_id = world_.random().uuid()};
+  Arbiter fresh(world_.seams(), journal, place_.store);
+  fresh.follow(Configuration());
+  rest();
+  EXPECT_EQ(fresh.view().state, wire::ArbiterState::kAway);
+  EXPECT_THAT(fresh.view().problem, HasSubstr("only one pool"));
+
+  const Ballot ballot{
+      journal.namespace_id, Uuid{1, 1}, {Member{Uuid{2, 0}, "a:1"}, Member{Uuid{3, 0}, "b:1"}}};
+  must(wait(create_ballot(*client(), ballot)));
+  Arbiter old(world_.seams(), journal, place_.store);
+  old.follow(Configuration());
+  world_.run_for(4 * kStoreLease);
+  EXPECT_EQ(old.view().state, wire::ArbiterState::kIdle);
+  EXPECT_THAT(old.store_problems(), ElementsAre(HasSubstr("only one pool")));
+}
+
+TEST_F(WeakStore, with_a_silent_server_or_dead_connections_commits_well_within_the_lease) {
+  Process& writer = lead();
+  store_.faults.silent_server = store_.server_of(writer.machine.clock());
+  EXPECT_LT(time_to_commit(writer, "a"), kStoreLease / 2);
+  store_.faults.silent_server.reset();
+  store_.kill_connections();
+  EXPECT_LT(time_to_commit(writer, "b"), kStoreLease / 2);
+  rest();
+  EXPECT_THAT(history(), ElementsAre("a", "b"));
+}
+
+TEST_F(WeakStore, is_left_once_when_many_calls_are_slow_at_one_time) {
+  kj::Own<AsyncStore> one = client();
+  kj::Own<AsyncStore> other = client();
+  store_.faults.silent_server = 0;
+  auto first = one->list("tail", "");
+  auto second = one->list("tail", "");
+  auto third = other->list("tail", "");
+  for (auto* listing : {&first, &second, &third}) EXPECT_TRUE(wait(kj::mv(*listing)));
+  EXPECT_EQ(store_.server_of(world_.clock()), 1U);
+}
+
+TEST_F(WeakStore, that_is_slow_for_all_is_soon_asked_only_once_for_each_call) {
+  kj::Own<AsyncStore> store = client();
+  store_.latency = kStoreLease;
+  int requests = 0;
+  store_.before = [&requests](const Call&) {
+    ++requests;
+    return ok();
+  };
+  must(wait(store->list("tail", "")));
+  rest();
+  EXPECT_GT(std::exchange(requests, 0), 1);
+  for (int i = 0; i < 5; ++i) must(wait(store->list("tail", "")));
+  EXPECT_EQ(requests, 5);
+}
+
+TEST_F(WeakStore, counts_a_request_that_was_overtaken_as_a_break) {
+  kj::Own<AsyncStore> store = client();
+  kj::Own<AsyncStore> plain = store_.connect(world_.clock());
+  store_.faults.silent_server = 0;
+  must(wait(store->list("tail", "")));
+  EXPECT_EQ(store->reconnects(), plain->reconnects() + 1);
+}
+
+TEST_F(WeakStore, that_refuses_the_first_request_may_still_take_the_second) {
+  int requests = 0;
+  store_.before = [&](const Call&) -> kj::Promise<Result<void>> {
+    const bool is_first = requests++ == 0;
+    return world_.clock().after(kStoreLease).then([is_first]() -> Result<void> {
+      return is_first ? fail(ErrorCode::kNoSpace, "full") : ok();
+    });
+  };
+  kj::Own<AsyncStore> store = client();
+  EXPECT_EQ(code_of(wait(store->create("tail/1", as_bytes("x")))), ErrorCode::kIo);
+  rest();
+  EXPECT_THAT(store_.names("tail/"), ElementsAre("tail/1"));
+}
+
+TEST_F(WeakStore, that_lists_an_object_and_cannot_read_it_gets_no_verdict_of_corruption) {
+  Process& writer = lead();
+  commit(writer, {"a", "b", "c"});
+  rest();
+  for (const char* text : {"d", "e", "f"}) must(wait(append(writer, text)));
+  rest();
+  processes_.clear();
+  const StoreNames tail = store_.names("tail/");
+  const StoreNames segments = store_.names("segments/");
+  for (const std::string& unread : {tail.at(tail.size() - 2), segments.front(), segments.back()}) {
+    store_.before = [&unread](const Call& call) -> Result<void> {
+      if (call.verb != Call::kGet || call.name != unread) return ok();
+      return fail(ErrorCode::kNotFound, unread);
+    };
+    const Result<Texts> read = try_history();
+    ASSERT_FALSE(read) << unread;
+    EXPECT_EQ(read.error().code(), ErrorCode::kIo) << read.error().text();
+    EXPECT_THAT(read.error().text(), HasSubstr("check the health"));
+    EXPECT_THAT(read.error().text(), Not(HasSubstr("restore")));
+  }
+}
+
+}  // namespace
+}  // namespace varve

@@ -1,0 +1,44 @@
+#include "tools/doctor/store_checks.h"
+
+#include <string>
+#include <vector>
+
+#include "store/store_fitness.h"
+
+namespace varve {
+namespace {
+
+Task<Result<std::vector<std::string>>> stall_risks_of(Seams seams, StoreAddress address) {
+  Result<kj::Own<AsyncStore>> store = co_await open_store(seams, address);
+  if (!store) co_return fail(store.error());
+  co_return co_await (*store)->stall_risks();
+}
+
+}  // namespace
+
+Task<void> check_passive_store(Seams seams, StoreAddress address, Diagnosis& diagnosis) {
+  const std::string subject = to_string(address);
+  StoreFitness fitness(seams, address);
+  const Result<void> examined = co_await fitness.examine();
+  const std::vector<std::string> problems = fitness.problems();
+  for (const std::string& problem : problems)
+    diagnosis.problem("store", subject, problem,
+                      "mend the store, or move the journal: see operating/stores.md");
+  if (!examined) {
+    diagnosis.unknown("store", subject, examined.error().text());
+    co_return;
+  }
+  if (problems.empty())
+    diagnosis.fine("store", subject, "each race had one winner; no probe shows whether it syncs");
+
+  const Result<std::vector<std::string>> risks = co_await stall_risks_of(seams, address);
+  if (!risks) {
+    diagnosis.unknown("store layout", subject, risks.error().text());
+    co_return;
+  }
+  for (const std::string& risk : *risks)
+    diagnosis.warning("store layout", subject, risk,
+                      "guarantees.md says how long a silent server then stops commits");
+}
+
+}  // namespace varve
