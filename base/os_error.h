@@ -18,4 +18,11 @@ bool is_passing_want(const Error& error);
 // /var/lib/rm/slots".
 Error os_error(int error_number, std::string_view doing);
 
+// os_error() of a write or a sync. A stale handle gives path_lost(): some bytes may be written.
+Error os_error_of_write(int error_number, std::string_view doing, std::string_view path);
+
+// True for ESTALE, which is kBusy: a file server does not know a handle any more. That says nothing
+// about the disk, or about the bytes. Also when the error has got more context since.
+bool is_stale_handle(const Error& error);
+
 }  // namespace varve

@@ -5,6 +5,8 @@
 #include <charconv>
 #include <set>
 
+#include "base/os_error.h"
+#include "base/reopening_file.h"
 #include "base/result.h"
 #include "base/task.h"
 
@@ -126,7 +128,15 @@ class DirectoryStore final : public AsyncStore {
     co_return ok();
   }
 
+  // Another machine may replace the file between the question for its size and the read.
   Task<Result<StoreBytes>> read_file(std::string name, StoreRead read) {
+    for (int attempt = 1;; ++attempt) {
+      Result<StoreBytes> bytes = co_await read_file_once(name, read);
+      if (bytes || !is_stale_handle(bytes.error()) || attempt == kStaleAttempts) co_return bytes;
+    }
+  }
+
+  Task<Result<StoreBytes>> read_file_once(std::string name, StoreRead read) {
     CO_TRY(check_object_name(name));
     CO_ASSIGN_OR_RETURN(kj::Own<Directory> directory,
                         co_await seams_.disk.open_directory(path_of(folder_part(name))));

@@ -49,26 +49,34 @@ std::string holder_of_lock(int fd) {
   return "another process";
 }
 
-// A line in the kernel's list of mounts: "36 35 0:52 / /mnt rw shared:1 - nfs4 server:/export rw".
-std::optional<std::string> network_file_system_at(int fd) {
-  struct stat status {};
-  // Only a file system without a block device has the major number 0.
-  if (::fstat(fd, &status) != 0 || major(status.st_dev) != 0) return std::nullopt;
-  const std::string wanted = fmt::format("0:{}", minor(status.st_dev));
-  std::ifstream mounts("/proc/self/mountinfo");
-  for (std::string line; std::getline(mounts, line);) {
-    std::istringstream words(line);
-    std::string number, parent, device, type;
-    words >> number >> parent >> device;
-    const std::size_t dash = line.find(" - ");
-    if (device != wanted || dash == std::string::npos) continue;
-    std::istringstream(line.substr(dash + 3)) >> type;
-    return is_network_file_system(type) ? std::optional(type) : std::nullopt;
-  }
-  return std::nullopt;
+// Such as "8:1". As a rule it asks no file server. Empty: the system does not tell.
+std::string device_of(int fd) {
+  struct statx cached {};
+  if (::statx(fd, "", AT_EMPTY_PATH | AT_STATX_DONT_SYNC, STATX_TYPE, &cached) == 0)
+    return fmt::format("{}:{}", cached.stx_dev_major, cached.stx_dev_minor);
+  struct stat status {};  // a container may forbid statx()
+  if (::fstat(fd, &status) != 0) return "";
+  return fmt::format("{}:{}", major(status.st_dev), minor(status.st_dev));
 }
 
 }  // namespace
+
+// A line: "36 35 0:52 / /mnt rw,noatime shared:1 - nfs4 server:/export rw,vers=4.2,hard".
+std::optional<MountEntry> find_mount(std::istream& mountinfo, std::string_view device) {
+  for (std::string line; std::getline(mountinfo, line);) {
+    std::istringstream words(line);
+    std::string number, parent, its_device, root, place, of_mount;
+    words >> number >> parent >> its_device >> root >> place >> of_mount;
+    const std::size_t dash = line.find(" - ");
+    if (its_device != device || dash == std::string::npos) continue;
+    MountEntry mount;
+    std::istringstream(line.substr(dash + 3)) >> mount.type;
+    std::istringstream options(of_mount.append(",").append(line, line.rfind(' ') + 1));
+    for (std::string option; std::getline(options, option, ',');) mount.options.push_back(option);
+    return mount;
+  }
+  return std::nullopt;
+}
 
 bool is_network_file_system(std::string_view type) {
   if (type == "fuse.fuse-overlayfs") return false;  // the root of a container
@@ -79,6 +87,11 @@ bool is_network_file_system(std::string_view type) {
 PosixDirectory::PosixDirectory(std::string path, kj::AutoCloseFd fd)
     : path_(std::move(path)), fd_(kj::mv(fd)), place_(std::make_shared<PosixPlace>(path_)) {}
 
+std::optional<MountEntry> PosixDirectory::mount() const {
+  std::ifstream mountinfo("/proc/self/mountinfo");
+  return find_mount(mountinfo, device_);
+}
+
 std::string PosixDirectory::path_of(const std::string& name) const {
   CHECK(!name.empty() && name.find('/') == std::string::npos && name != "." && name != "..", name);
   return path_ + "/" + name;
@@ -87,7 +100,9 @@ std::string PosixDirectory::path_of(const std::string& name) const {
 Result<std::shared_ptr<PosixDirectory>> PosixDirectory::open(const std::string& path) {
   int fd = retry_eintr([&] { return ::open(path.c_str(), kDirectoryFlags); });
   if (fd < 0) return fail(os_error(errno, fmt::format("opening directory {}", path)));
-  return std::make_shared<PosixDirectory>(path, kj::AutoCloseFd(fd));
+  auto directory = std::make_shared<PosixDirectory>(path, kj::AutoCloseFd(fd));
+  directory->device_ = device_of(fd);
+  return directory;
 }
 
 Result<std::shared_ptr<PosixDirectory>> PosixDirectory::create(const std::string& path) {
@@ -102,7 +117,9 @@ Result<std::shared_ptr<PosixDirectory>> PosixDirectory::create(const std::string
                                     is_passing_want(synced.error()));
   if (in_doubt) return fail(synced.error());
   Result<std::shared_ptr<PosixDirectory>> opened = open(path);
-  if (opened) (*opened)->network_file_system_ = network_file_system_at((*opened)->fd_);
+  if (!opened || (*opened)->has_block_device()) return opened;
+  if (const auto mount = (*opened)->mount(); mount && is_network_file_system(mount->type))
+    (*opened)->network_file_system_ = mount->type;
   return opened;
 }
 
@@ -177,7 +194,8 @@ Result<std::vector<std::string>> PosixDirectory::list() const {
 Result<void> PosixDirectory::sync() const {
   struct stat status {};
   const bool synced = retry_eintr([&] { return ::fsync(fd_); }) == 0 && ::fstat(fd_, &status) == 0;
-  if (!synced) return fail(os_error(errno, fmt::format("syncing directory {}", path_)));
+  if (!synced)
+    return fail(os_error_of_write(errno, fmt::format("syncing directory {}", path_), path_));
   return place_->verify_directory(fd_);
 }
 

@@ -4,6 +4,7 @@
 
 #include <kj/io.h>
 
+#include <iosfwd>
 #include <memory>
 #include <optional>
 #include <string>
@@ -18,6 +19,9 @@ namespace varve {
 // each other's lock on a directory.
 bool is_network_file_system(std::string_view type);
 
+// The mount of a device, such as "0:52", in a text like that of /proc/self/mountinfo.
+std::optional<MountEntry> find_mount(std::istream& mountinfo, std::string_view device);
+
 class PosixDirectory {
  public:
   static Result<std::shared_ptr<PosixDirectory>> open(const std::string& path);
@@ -27,6 +31,9 @@ class PosixDirectory {
   PosixDirectory(std::string path, kj::AutoCloseFd fd);
 
   const std::string& path() const { return path_; }
+  // False on every file server, and in some local file systems.
+  bool has_block_device() const { return !device_.starts_with("0:"); }
+  std::optional<MountEntry> mount() const;
   // Only create() finds that out.
   const std::optional<std::string>& network_file_system() const { return network_file_system_; }
   Result<std::shared_ptr<PosixFile>> open_file(const std::string& name, OpenMode mode,
@@ -45,6 +52,7 @@ class PosixDirectory {
 
   std::string path_;
   kj::AutoCloseFd fd_;
+  std::string device_;
   std::shared_ptr<PosixPlace> place_;  // shared with the files that are open for writing
   std::optional<std::string> network_file_system_;
 };

@@ -192,8 +192,10 @@ int PosixFile::put(int fd, std::uint64_t offset, const std::vector<Bytes>& piece
 
 Error PosixFile::write_error(int error_number, std::uint64_t offset,
                              const std::vector<Bytes>& pieces) const {
-  return os_error(error_number, fmt::format("writing {} bytes at offset {} of {}",
-                                            total_bytes(pieces), offset, path_));
+  return os_error_of_write(
+      error_number,
+      fmt::format("writing {} bytes at offset {} of {}", total_bytes(pieces), offset, path_),
+      path_);
 }
 
 Result<void> PosixFile::write(std::uint64_t offset, const std::vector<Bytes>& pieces) {
@@ -233,14 +235,15 @@ Result<void> PosixFile::sync() {
   struct stat status {};
   const bool synced =
       retry_eintr([&] { return ::fdatasync(fd_); }) == 0 && ::fstat(fd_, &status) == 0;
-  if (!synced) return fail(os_error(errno, fmt::format("syncing {}", path_)));
+  if (!synced) return fail(os_error_of_write(errno, fmt::format("syncing {}", path_), path_));
   return verify_place();
 }
 
 Result<void> PosixFile::truncate(std::uint64_t size) {
   CHECK(mode_.write, path_);
   if (retry_eintr([&] { return ::ftruncate(fd_, static_cast<off_t>(size)); }) != 0)
-    return fail(os_error(errno, fmt::format("truncating {} to {} bytes", path_, size)));
+    return fail(
+        os_error_of_write(errno, fmt::format("truncating {} to {} bytes", path_, size), path_));
   return ok();
 }
 
@@ -254,7 +257,8 @@ Result<void> PosixFile::preallocate(std::uint64_t size) {
   if (error_number == EOPNOTSUPP)
     error_number = ::posix_fallocate(fd_, 0, static_cast<off_t>(size));
   if (error_number != 0)
-    return fail(os_error(error_number, fmt::format("preallocating {} bytes for {}", size, path_)));
+    return fail(os_error_of_write(
+        error_number, fmt::format("preallocating {} bytes for {}", size, path_), path_));
   return ok();
 }
 

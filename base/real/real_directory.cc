@@ -1,6 +1,7 @@
 #include "base/real/real_directory.h"
 
 #include "base/real/real_file.h"
+#include "base/reopening_file.h"
 #include "base/result.h"
 
 namespace varve {
@@ -15,26 +16,30 @@ class RealDirectoryLock final : public DirectoryLock {
   kj::AutoCloseFd fd_;
 };
 
-}  // namespace
-
-kj::Promise<Result<kj::Own<File>>> RealDirectory::open_file(std::string name, OpenMode mode,
-                                                            bool create) {
-  auto opening = executor_.run(RunOn::kDiskThread,
-                               [directory = directory_, name = std::move(name), mode, create] {
-                                 return directory->open_file(name, mode, create);
-                               });
+kj::Promise<Result<kj::Own<File>>> open_real_file(DiskExecutor& executor,
+                                                  std::shared_ptr<PosixDirectory> directory,
+                                                  std::string name, OpenMode mode, bool create) {
+  auto opening = executor.run(
+      RunOn::kDiskThread, [directory = std::move(directory), name = std::move(name), mode, create] {
+        return directory->open_file(name, mode, create);
+      });
   return opening.then(
-      [&executor = executor_](Result<std::shared_ptr<PosixFile>> opened) -> Result<kj::Own<File>> {
+      [&executor](Result<std::shared_ptr<PosixFile>> opened) -> Result<kj::Own<File>> {
         if (!opened) return fail(std::move(opened.error()));
         return kj::Own<File>(kj::heap<RealFile>(executor, std::move(*opened)));
       });
 }
 
+}  // namespace
+
 kj::Promise<Result<kj::Own<File>>> RealDirectory::open(std::string name, OpenMode mode) {
-  return open_file(std::move(name), mode, false);
+  if (directory_->has_block_device())
+    return open_real_file(executor_, directory_, std::move(name), mode, false);
+  return open_reopening([&executor = executor_, directory = directory_, name = std::move(name),
+                         mode] { return open_real_file(executor, directory, name, mode, false); });
 }
 kj::Promise<Result<kj::Own<File>>> RealDirectory::create(std::string name, OpenMode mode) {
-  return open_file(std::move(name), mode, true);
+  return open_real_file(executor_, directory_, std::move(name), mode, true);
 }
 
 kj::Promise<Result<void>> RealDirectory::rename(std::string from, std::string to) {
@@ -77,6 +82,13 @@ kj::Promise<Result<kj::Own<DirectoryLock>>> RealDirectory::lock() {
 kj::Promise<Result<std::uint64_t>> RealDirectory::free_bytes() {
   return executor_.run(RunOn::kDiskThread,
                        [directory = directory_] { return directory->free_bytes(); });
+}
+
+kj::Promise<std::optional<MountEntry>> RealDirectory::mount() {
+  using Found = Result<std::optional<MountEntry>>;
+  return executor_
+      .run(RunOn::kDiskThread, [directory = directory_] { return Found(directory->mount()); })
+      .then([](Found&& found) { return std::move(found).value_or(std::nullopt); });
 }
 
 }  // namespace varve

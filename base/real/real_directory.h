@@ -22,13 +22,12 @@ class RealDirectory final : public Directory, public MountedDirectory {
   kj::Promise<Result<void>> sync() override;
   kj::Promise<Result<kj::Own<DirectoryLock>>> lock() override;
   kj::Promise<Result<std::uint64_t>> free_bytes() override;
+  kj::Promise<std::optional<MountEntry>> mount() override;
   std::optional<std::string> network_file_system() const override {
     return directory_->network_file_system();
   }
 
  private:
-  kj::Promise<Result<kj::Own<File>>> open_file(std::string name, OpenMode mode, bool create);
-
   DiskExecutor& executor_;
   std::shared_ptr<PosixDirectory> directory_;  // shared with calls under way
 };

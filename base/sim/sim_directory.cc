@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "base/os_error.h"
+#include "base/reopening_file.h"
 #include "base/result.h"
 #include "base/sim/sim_file.h"
 
@@ -39,6 +40,8 @@ std::string SimDirectory::path_of(const std::string& name) const {
 }
 
 Error SimDirectory::error(const SimDisk::Verdict& verdict, const SimOperation& operation) const {
+  if (operation.op == SimOp::kSyncDirectory)
+    return os_error_of_write(verdict.error, operation.describe(), path_);
   return os_error(verdict.error, operation.describe());
 }
 
@@ -49,6 +52,12 @@ kj::Promise<Result<kj::Own<File>>> SimDirectory::opened(const SimDisk::Verdict& 
 }
 
 kj::Promise<Result<kj::Own<File>>> SimDirectory::open(std::string name, OpenMode mode) {
+  if (!disk_.is_nfs()) return open_once(name, mode);
+  return open_reopening([same = std::make_shared<SimDirectory>(*this), name = std::move(name),
+                         mode] { return same->open_once(name, mode); });
+}
+
+kj::Promise<Result<kj::Own<File>>> SimDirectory::open_once(const std::string& name, OpenMode mode) {
   SimOperation operation{.op = SimOp::kOpen, .path = path_of(name)};
   SimDisk::Verdict verdict = disk_.begin(operation, generation_);
   if (verdict.never) return kj::NEVER_DONE;

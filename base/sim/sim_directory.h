@@ -22,8 +22,10 @@ class SimDirectory final : public Directory {
   kj::Promise<Result<void>> sync() override;
   kj::Promise<Result<kj::Own<DirectoryLock>>> lock() override;
   kj::Promise<Result<std::uint64_t>> free_bytes() override;
+  kj::Promise<std::optional<MountEntry>> mount() override { return kj::cp(disk_.mount_); }
 
  private:
+  kj::Promise<Result<kj::Own<File>>> open_once(const std::string& name, OpenMode mode);
   kj::Promise<Result<void>> move(const std::string& from, const std::string& to, bool replace);
   SimNames& names();
   std::string path_of(const std::string& name) const;

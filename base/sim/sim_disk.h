@@ -80,6 +80,9 @@ class SimDisk final : public Disk {
   void set_capacity(std::optional<std::uint64_t> bytes) { capacity_ = bytes; }
   void set_read_only(bool read_only) { read_only_ = read_only; }
   std::uint64_t free_bytes() const;
+  // What Directory::mount() tells. On "nfs" and "nfs4" the handle of a file is stale (ESTALE) when
+  // somebody else has replaced or removed the file.
+  void set_mount(std::optional<MountEntry> mount) { mount_ = std::move(mount); }
 
   // --- The files themselves, for tests; not operations. Precondition but for exists(): the file
   // exists. ---
@@ -118,6 +121,7 @@ class SimDisk final : public Disk {
   };
 
   Verdict begin(const SimOperation& operation, std::uint64_t generation);
+  bool is_nfs() const { return mount_ && mount_->type.starts_with("nfs"); }
   bool takes_plain_call();
   std::chrono::nanoseconds latency_of(SimOp op);
   kj::Promise<Result<kj::Own<Directory>>> opened(const SimOperation& operation,
@@ -156,6 +160,7 @@ class SimDisk final : public Disk {
   SimLatency latency_;
   std::optional<std::uint64_t> capacity_;
   bool read_only_ = false;
+  std::optional<MountEntry> mount_;
   std::set<std::string> locks_;  // paths
 };
 

@@ -38,7 +38,22 @@ SimFile::SimFile(SimDisk& disk, const std::string& directory, const std::string&
       mode_(mode),
       generation_(disk.generation_) {}
 
+SimDisk::Verdict SimFile::begin(const SimOperation& operation) {
+  SimDisk::Verdict verdict = disk_.begin(operation, generation_);
+  if (!verdict.never && verdict.error == 0 && is_stale()) verdict.error = ESTALE;
+  return verdict;
+}
+
+// A client of NFS keeps an open file that it has removed itself.
+bool SimFile::is_stale() const {
+  if (!disk_.is_nfs() || (name_ && open_names_->name_of(name_).empty())) return false;
+  return std::ranges::none_of(disk_.state_.names(directory_)->seen(),
+                              [this](const auto& entry) { return entry.second == inode_; });
+}
+
 Error SimFile::error(const SimDisk::Verdict& verdict, const SimOperation& operation) const {
+  if (operation.changes_disk())
+    return os_error_of_write(verdict.error, operation.describe(), path_);
   return os_error(verdict.error, operation.describe());
 }
 
@@ -63,7 +78,7 @@ void SimFile::check_alignment(std::uint64_t offset, const std::vector<Bytes>& pi
 
 kj::Promise<Result<std::size_t>> SimFile::read(std::uint64_t offset, MutableBytes out) {
   SimOperation operation{.op = SimOp::kRead, .path = path_, .offset = offset, .bytes = out.size()};
-  SimDisk::Verdict verdict = disk_.begin(operation, generation_);
+  SimDisk::Verdict verdict = begin(operation);
   if (verdict.never) return kj::NEVER_DONE;
   if (verdict.error != 0)
     return disk_.complete<std::size_t>(verdict, fail(error(verdict, operation)));
@@ -87,7 +102,7 @@ kj::Promise<Result<void>> SimFile::write(std::uint64_t offset, std::vector<Bytes
   check_writable();
   SimOperation operation{
       .op = SimOp::kWrite, .path = path_, .offset = offset, .bytes = total_bytes(pieces)};
-  SimDisk::Verdict verdict = disk_.begin(operation, generation_);
+  SimDisk::Verdict verdict = begin(operation);
   if (verdict.never) return kj::NEVER_DONE;
   put(verdict, offset, pieces);
   if (verdict.error != 0) return disk_.complete<void>(verdict, fail(error(verdict, operation)));
@@ -116,13 +131,13 @@ std::optional<Result<void>> SimFile::write_durably_now(std::uint64_t offset,
   const std::uint64_t from = disk_.state_.next_unit();
   const SimOperation write{
       .op = SimOp::kWrite, .path = path_, .offset = offset, .bytes = total_bytes(pieces)};
-  SimDisk::Verdict verdict = disk_.begin(write, generation_);
+  SimDisk::Verdict verdict = begin(write);
   if (verdict.never) return std::nullopt;
   put(verdict, offset, pieces);
   if (verdict.error != 0) return Result<void>(fail(error(verdict, write)));
   const std::uint64_t upto = disk_.state_.next_unit();
   const SimOperation sync{.op = SimOp::kSync, .path = path_};
-  verdict = disk_.begin(sync, generation_);
+  verdict = begin(sync);
   if (verdict.never) return std::nullopt;
   if (verdict.error != 0) {
     inode().fail_sync(upto);
@@ -144,7 +159,7 @@ kj::Promise<Result<void>> SimFile::sync() {
 
 kj::Promise<Result<void>> SimFile::sync_range(std::uint64_t from, std::uint64_t upto) {
   SimOperation operation{.op = SimOp::kSync, .path = path_};
-  SimDisk::Verdict verdict = disk_.begin(operation, generation_);
+  SimDisk::Verdict verdict = begin(operation);
   if (verdict.never) return kj::NEVER_DONE;
   if (verdict.error != 0) {
     inode().fail_sync(upto);
@@ -165,7 +180,7 @@ kj::Promise<Result<void>> SimFile::sync_range(std::uint64_t from, std::uint64_t 
 kj::Promise<Result<void>> SimFile::truncate(std::uint64_t size) {
   check_writable();
   SimOperation operation{.op = SimOp::kTruncate, .path = path_, .bytes = size};
-  SimDisk::Verdict verdict = disk_.begin(operation, generation_);
+  SimDisk::Verdict verdict = begin(operation);
   if (verdict.never) return kj::NEVER_DONE;
   if (verdict.error != 0) return disk_.complete<void>(verdict, fail(error(verdict, operation)));
   inode().truncate(size, disk_.state_.next_unit());
@@ -175,7 +190,7 @@ kj::Promise<Result<void>> SimFile::truncate(std::uint64_t size) {
 kj::Promise<Result<void>> SimFile::preallocate(std::uint64_t size) {
   check_writable();
   SimOperation operation{.op = SimOp::kPreallocate, .path = path_, .bytes = size};
-  SimDisk::Verdict verdict = disk_.begin(operation, generation_);
+  SimDisk::Verdict verdict = begin(operation);
   if (verdict.never) return kj::NEVER_DONE;
   if (verdict.error == 0 &&
       size > inode().reserved_bytes() + round_down(disk_.free_bytes(), kPageBytes))
@@ -187,7 +202,7 @@ kj::Promise<Result<void>> SimFile::preallocate(std::uint64_t size) {
 
 kj::Promise<Result<std::uint64_t>> SimFile::size() {
   SimOperation operation{.op = SimOp::kSize, .path = path_};
-  SimDisk::Verdict verdict = disk_.begin(operation, generation_);
+  SimDisk::Verdict verdict = begin(operation);
   if (verdict.never) return kj::NEVER_DONE;
   if (verdict.error != 0)
     return disk_.complete<std::uint64_t>(verdict, fail(error(verdict, operation)));

@@ -31,6 +31,8 @@ class SimFile final : public File {
 
  private:
   SimInode& inode() { return disk_.state_.inode(inode_); }
+  SimDisk::Verdict begin(const SimOperation& operation);
+  bool is_stale() const;
   Error error(const SimDisk::Verdict& verdict, const SimOperation& operation) const;
   Result<void> verify_place();
   void check_writable() const;

@@ -6,6 +6,7 @@
 
 #include "base/bytes.h"
 #include "base/drop_guard.h"
+#include "base/os_error.h"
 #include "base/result.h"
 #include "editlog/format/segment_names.h"
 
@@ -24,6 +25,10 @@ Result<SlotsFile::Found> choose(const Result<DecodedSlot>& first, const Result<D
   for (const auto* slot : {&first, &second})
     if (!*slot && slot->error().code() == ErrorCode::kNewerLayout)
       return fail(slot->error().within(fmt::format("reading {}", path)));
+  // On a file server an open file may vanish. That says nothing about its bytes.
+  for (const auto* slot : {&first, &second})
+    if (!*slot && (slot->error().code() == ErrorCode::kNotFound || is_stale_handle(slot->error())))
+      return fail(slot->error());
   // A slot that cannot be read now may be readable later.
   for (const auto* slot : {&first, &second})
     if (!first && !second && slot->error().code() == ErrorCode::kIo) return fail(slot->error());

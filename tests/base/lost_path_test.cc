@@ -5,6 +5,7 @@
 #include <atomic>
 #include <filesystem>
 #include <fstream>
+#include <sstream>
 #include <thread>
 
 #include "base/open_names.h"
@@ -130,6 +131,19 @@ TEST(NetworkFileSystem, is_known_by_its_type) {
     EXPECT_TRUE(is_network_file_system(type)) << type;
   for (const char* type : {"ext4", "xfs", "tmpfs", "overlay", "fuseblk", "fuse.fuse-overlayfs"})
     EXPECT_FALSE(is_network_file_system(type)) << type;
+}
+
+TEST(NetworkFileSystem, has_the_options_of_its_mount_and_its_own) {
+  const std::string mountinfo =
+      "29 1 8:1 / / rw,relatime shared:1 - ext4 /dev/sda1 rw\n"
+      "35 29 0:5 / /other rw - nfs4 server:/other rw,soft\n"
+      "36 29 0:52 / /mnt/a\\040-\\040b ro,noatime shared:7 master:2 - nfs4 server:/ rw,hard\n";
+  std::istringstream lines(mountinfo);
+  const MountEntry mount = find_mount(lines, "0:52").value_or(MountEntry());
+  EXPECT_EQ(mount.type, "nfs4");
+  EXPECT_THAT(mount.options, testing::ElementsAre("ro", "noatime", "rw", "hard"));
+  std::istringstream again(mountinfo);
+  EXPECT_FALSE(find_mount(again, "0:53"));
 }
 
 }  // namespace

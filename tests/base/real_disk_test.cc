@@ -219,6 +219,16 @@ TEST_P(RealDirectoryTest, says_where_a_file_lies_on_the_device) {
   EXPECT_EQ(places.size(), 2u);
 }
 
+TEST_P(RealDirectoryTest, tells_its_mount_and_reads_files_without_a_block_device) {
+  auto proc = must(disk_.open_directory("/proc"));
+  EXPECT_EQ(real_.mailbox().run_until(proc->mount()).value_or(MountEntry()).type, "proc");
+  auto file = must(proc->open("version", {}));
+  proc = nullptr;
+  std::array<std::byte, 5> out;
+  EXPECT_EQ(must(file->read(0, out)), 5u);
+  EXPECT_EQ(as_text(out), "Linux");
+}
+
 TEST_P(RealDirectoryTest, says_what_failed_at_which_path) {
   Error missing = error_of(directory_->open("g", {}));
   EXPECT_EQ(missing.code(), ErrorCode::kNotFound);
