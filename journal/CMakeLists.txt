@@ -180,4 +180,5 @@ varve_library(journal
     notes/note_links.cc
     shared/shared_end.cc
     wire/work_findings.cc
+    shared/shared_mount.cc
   LINKS varve_editlog varve_fsimage varve_journal_schema varve_store)

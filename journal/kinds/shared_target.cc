@@ -6,6 +6,7 @@
 #include "editlog/format/sealed_text.h"
 #include "journal/kinds/shared_move.h"
 #include "journal/log_membership.h"
+#include "journal/shared/shared_mount.h"
 #include "journal/shared/shared_view.h"
 #include "journal/stored/stored_images.h"
 #include "store/directory_store.h"
@@ -25,6 +26,7 @@ class SharedTarget final : public JournalTarget {
 
   Task<Result<void>> open(std::string path) {
     CO_ASSIGN_OR_RETURN(home_, co_await seams_.disk.create_directory(path));
+    CO_TRY(co_await refuse_new_journal_on_unfit_mount(*home_));
     const auto version = co_await read_text(*home_, std::string(kVersionFile), kSectorBytes);
     if (!version && version.error().code() != ErrorCode::kNotFound) co_return fail(version.error());
     if (version && *version != kUnfinishedMove) co_return co_await look_at_journal();

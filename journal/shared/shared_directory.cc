@@ -2,12 +2,19 @@
 
 #include <fmt/format.h>
 
+#include "base/os_error.h"
 #include "base/result.h"
 #include "editlog/format/control.h"
 #include "editlog/format/slots.h"
+#include "journal/shared/shared_mount.h"
 #include "journal/shared/shared_namespace.h"
 
 namespace varve {
+
+bool deserves_another_look(const Error& error) {
+  return error.code() == ErrorCode::kDamaged || error.code() == ErrorCode::kNotFound ||
+         is_stale_handle(error);
+}
 
 SharedDirectory::SharedDirectory(Seams seams, kj::Own<Directory> home, kj::Own<SharedEpochs> epochs,
                                  VersionFile version)
@@ -20,6 +27,7 @@ SharedDirectory::SharedDirectory(Seams seams, kj::Own<Directory> home, kj::Own<S
 Task<Result<kj::Own<SharedDirectory>>> SharedDirectory::open(Seams seams, std::string path) {
   auto home = co_await seams.disk.create_directory(path);
   if (!home) co_return fail(home.error());
+  CO_TRY(co_await refuse_new_journal_on_unfit_mount(**home));
   auto directory = co_await seams.disk.create_directory(path + "/epochs");
   if (!directory) co_return fail(directory.error());
   auto epochs = kj::heap<SharedEpochs>(kj::mv(*directory));

@@ -22,9 +22,13 @@ namespace varve {
 inline constexpr int kSharedLooks = 10;
 inline constexpr std::chrono::milliseconds kSharedPause{20};
 
+// Whether such a step of another process can be the cause of an error.
+bool deserves_another_look(const Error& error);
+
 class SharedDirectory {
  public:
   // Makes the directory (its parent must exist) and decides its namespace when it is new.
+  // kRefused: it is new, and its mount is unfit.
   static Task<Result<kj::Own<SharedDirectory>>> open(Seams seams, std::string path);
   // For readers: makes nothing. kNotFound: no shared journal is there.
   static Task<Result<kj::Own<SharedDirectory>>> open_existing(Seams seams, std::string path);
@@ -32,6 +36,7 @@ class SharedDirectory {
                   VersionFile version);
 
   const std::string& path() const { return home_->path(); }
+  kj::Promise<std::optional<MountEntry>> mount() { return home_->mount(); }
   Seams seams() const { return seams_; }
   Uuid namespace_id() const { return version_.namespace_id; }
   std::uint64_t lineage() const { return version_.lineage; }

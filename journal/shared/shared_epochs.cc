@@ -89,7 +89,9 @@ Task<Result<std::optional<SharedEpochRecord>>> SharedEpochs::read(Epoch epoch) {
     if (!slot || slot->record.epoch != epoch) continue;
     if (!best || slot->sequence > best->sequence) best = *slot;
   }
-  if (!best && unreadable) co_return fail(*unreadable);
+  // kNotFound: a file server has removed the file while it was open.
+  if (!best && unreadable && unreadable->code() != ErrorCode::kNotFound)
+    co_return fail(*unreadable);
   std::optional<SharedEpochRecord> record;
   if (best) record = best->record;
   co_return record;

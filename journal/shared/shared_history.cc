@@ -150,7 +150,7 @@ Task<Result<std::vector<SharedSegment>>> find_history(SharedDirectory& shared,
   for (int attempt = 1;; ++attempt) {
     HistorySearch search(shared, record);
     auto found = co_await search.run();
-    if (found || !is_about_one_file(found.error()) || attempt == kSharedLooks)
+    if (found || !deserves_another_look(found.error()) || attempt == kSharedLooks)
       co_return kj::mv(found);
     co_await shared.seams().clock.after(kSharedPause);
   }

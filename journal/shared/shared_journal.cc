@@ -10,6 +10,7 @@
 #include "editlog/format/control.h"
 #include "journal/history_reader.h"
 #include "journal/segment_schema.h"
+#include "journal/shared/shared_mount.h"
 #include "journal/shared/shared_purge.h"
 #include "journal/shared/shared_reader.h"
 #include "journal/shared/shared_takeover.h"
@@ -25,7 +26,18 @@ Task<Result<kj::Own<SharedJournal>>> SharedJournal::open(Seams seams, std::strin
   if (!shared) co_return fail(shared.error());
   auto view = co_await view_shared(**shared);
   if (!view) co_return fail(view.error());
-  co_return kj::heap<SharedJournal>(seams, kj::mv(*shared), options, roll, std::move(*view));
+  const std::optional<MountEntry> mount = co_await (*shared)->mount();
+  auto journal = kj::heap<SharedJournal>(seams, kj::mv(*shared), options, roll, std::move(*view));
+  if (mount && is_nfs(*mount)) journal->judge_mount(*mount);
+  co_return kj::mv(journal);
+}
+
+void SharedJournal::judge_mount(const MountEntry& mount) {
+  std::vector<std::string>& problems = mount_problems_.emplace();
+  for (const MountFlaw& flaw : flaws_of(mount)) {
+    seams_.log(LogLevel::kWarning, flaw.line(shared_->path()));
+    if (flaw.is_unfit) problems.push_back(flaw.line(shared_->path()));
+  }
 }
 
 JournalStatus SharedJournal::status() const {

@@ -30,7 +30,7 @@ namespace varve {
 class SharedJournal final : public Journal {
  public:
   // Opens the journal in the directory `path`; makes it when it does not exist (its parent must).
-  // Changes no epoch's log.
+  // Changes no epoch's log. kRefused: it does not exist, and the mount is unfit.
   static Task<Result<kj::Own<SharedJournal>>> open(Seams seams, std::string path,
                                                    LocalLogOptions options, RollPolicy roll);
 
@@ -49,6 +49,10 @@ class SharedJournal final : public Journal {
   std::vector<SegmentInfo> segments() const override;
   LogPosition start() const override;
   const std::string& configuration() const override { return view_.configuration.bytes; }
+  // As of the open. nullopt: it is not on NFS, so nothing was checked.
+  std::optional<std::vector<std::string>> store_problems() const override {
+    return mount_problems_;
+  }
 
   kj::Promise<Result<kj::Own<JournalWriter>>> become_writer(WriterClaim claim) override;
   kj::Promise<Result<kj::Own<FrameReader>>> read_after(LogPosition after) override {
@@ -65,6 +69,7 @@ class SharedJournal final : public Journal {
   void limit_purges(PurgeLimit limit) { purge_limit_ = std::move(limit); }
 
  private:
+  void judge_mount(const MountEntry& mount);
   Task<Result<kj::Own<JournalWriter>>> do_become_writer(WriterClaim claim);
   Task<Result<kj::Own<FrameReader>>> do_read_after(LogPosition after);
   Task<Result<void>> do_purge(TxId upto);
@@ -79,6 +84,7 @@ class SharedJournal final : public Journal {
   const LocalLogOptions options_;
   const RollPolicy roll_;
   PurgeLimit purge_limit_;
+  std::optional<std::vector<std::string>> mount_problems_;
   SharedEnd end_{*shared_};
   SharedView view_;                     // as of the last open or take-over
   std::shared_ptr<SharedReign> reign_;  // ours, over or not

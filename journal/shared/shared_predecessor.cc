@@ -73,11 +73,6 @@ Task<Result<FoundLog>> find_once(SharedDirectory& shared, Epoch below) {
   co_return FoundLog();
 }
 
-// A writer that is at work renames and removes files while we look.
-bool may_pass(const Error& error) {
-  return error.code() == ErrorCode::kDamaged || error.code() == ErrorCode::kNotFound;
-}
-
 }  // namespace
 
 LogPosition SharedPredecessor::finalized_end() const {
@@ -98,7 +93,8 @@ Task<Result<std::optional<SharedPredecessor>>> find_predecessor(SharedDirectory&
                                                                 Epoch below) {
   for (int attempt = 1;; ++attempt) {
     auto found = co_await find_once(shared, below);
-    if (found || !may_pass(found.error()) || attempt == kSharedLooks) co_return kj::mv(found);
+    if (found || !deserves_another_look(found.error()) || attempt == kSharedLooks)
+      co_return kj::mv(found);
     co_await shared.seams().clock.after(kSharedPause);
   }
 }

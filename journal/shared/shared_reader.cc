@@ -42,8 +42,7 @@ Task<Result<std::vector<FrameView>>> SharedReader::do_next() {
     auto frames = co_await try_next();
     if (frames) co_return kj::mv(frames);
     forget();
-    const ErrorCode code = frames.error().code();
-    if ((code != ErrorCode::kNotFound && code != ErrorCode::kDamaged) || attempt == kReadAttempts)
+    if (!deserves_another_look(frames.error()) || attempt == kReadAttempts)
       co_return kj::mv(frames);
   }
 }

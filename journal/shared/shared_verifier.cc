@@ -71,6 +71,12 @@ class SharedVerifier {
     co_return ok();
   }
 
+  Result<void> note_gone(std::string file) {
+    findings().note(std::move(file), 0,
+                    "gone since the directory was looked at: purged, or renamed");
+    return ok();
+  }
+
   // When the segment was not finalized, only the part below the take-over point belongs to the log.
   Task<Result<void>> check_older(SharedSegment segment) {
     const std::string directory_name = log_name(segment.epoch);
@@ -78,11 +84,7 @@ class SharedVerifier {
     CO_ASSIGN_OR_RETURN(kj::Own<Directory> directory, co_await shared_->open_log(segment.epoch));
     auto file = co_await directory->open(name, {});
     if (!file && file.error().code() != ErrorCode::kNotFound) co_return fail(file.error());
-    if (!file) {
-      findings().note(directory_name + "/" + name, 0,
-                      "gone since the directory was looked at: purged, or renamed");
-      co_return ok();
-    }
+    if (!file) co_return note_gone(directory_name + "/" + name);
     if (progress_) progress_(directory_name + "/" + name, segment.bytes);
     SegmentPlace place;
     place.name = segment.name;
@@ -90,13 +92,14 @@ class SharedVerifier {
     place.lineage = shared_->lineage();
     if (!segment.name.last) place.next = segment.last.txid.next();
     LogFindings found;
-    CO_ASSIGN_OR_RETURN(const SegmentVerdict verdict,
-                        co_await verify_segment(**file, place, found));
+    const auto verdict = co_await verify_segment(**file, place, found);
+    if (!verdict && verdict.error().code() != ErrorCode::kNotFound) co_return fail(verdict.error());
+    if (!verdict) co_return note_gone(directory_name + "/" + name);
     for (const LogFinding& finding : found.all())
       if (segment.name.last || finding.offset < segment.frames_end) take(finding, directory_name);
     ++result_.segments;
-    result_.frames += verdict.frames;
-    result_.transactions += verdict.transactions;
+    result_.frames += verdict->frames;
+    result_.transactions += verdict->transactions;
     result_.bytes += segment.bytes;
     co_return ok();
   }
@@ -115,10 +118,11 @@ class SharedVerifier {
     if (!file && file.error().code() == ErrorCode::kNotFound) co_return ok();
     if (!file) co_return fail(file.error());
     AlignedBuffer buffer(2 * kEpochSlotDistance);
-    CO_ASSIGN_OR_RETURN(const std::size_t got,
-                        co_await (*file)->read(0, buffer.span(0, 2 * kEpochSlotDistance)));
-    result_.bytes += got;
-    judge_epoch(epoch, std::as_const(buffer).span(0, got));
+    const auto got = co_await (*file)->read(0, buffer.span(0, 2 * kEpochSlotDistance));
+    if (!got && got.error().code() == ErrorCode::kNotFound) co_return ok();
+    if (!got) co_return fail(got.error());
+    result_.bytes += *got;
+    judge_epoch(epoch, std::as_const(buffer).span(0, *got));
     co_return ok();
   }
 

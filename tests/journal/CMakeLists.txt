@@ -54,6 +54,7 @@ varve_test(journal
     admin/image_progress_test.cc
     quorum/member_tracker_test.cc
     quorum/full_member_test.cc
+    shared/shared_nfs_test.cc
   LINKS varve_journal varve_base_real varve_base_sim rapidcheck)
 
 varve_test(stored

@@ -11,6 +11,7 @@
 #include "base/host_port.h"
 #include "base/real/posix_directory.h"
 #include "base/text/wall_time.h"
+#include "journal/shared/shared_mount.h"
 #include "tools/console/count_text.h"
 #include "tools/console/units.h"
 
@@ -75,6 +76,26 @@ void Diagnosis::file_system(const std::string& subject, const std::string& type,
             "mount a volume at the directory");
   else
     fine(check, subject, type);
+}
+
+void Diagnosis::shared_mount(const std::string& subject, const MountEntry& mount) {
+  if (!is_network_file_system(mount.type)) return;
+  if (!is_nfs(mount))
+    return unknown("mount", subject,
+                   "the options of " + mount.type +
+                       " are not checked; operating/shared-directory.md says what it must do");
+  const std::vector<MountFlaw> flaws = flaws_of(mount);
+  if (flaws.empty()) fine("mount", subject, "it has the options that a shared journal needs");
+  for (const MountFlaw& flaw : flaws)
+    findings_.push_back({flaw.is_unfit ? Severity::kProblem : Severity::kWarning, "mount", subject,
+                         flaw.text, flaw.remedy});
+  unknown("file server", subject,
+          "a client cannot see whether the export has `sync`; without it a power loss of the "
+          "server loses acknowledged transactions");
+  if (mount.type == "nfs4")
+    unknown("file server", subject,
+            "a client cannot see whether delegations are off (Linux: fs.leases-enable=0); with "
+            "them a machine that vanishes can stop all writes for two minutes");
 }
 
 void Diagnosis::space(const std::string& subject, std::uint64_t free_bytes,

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "base/disk.h"
 #include "journal/wire/work_findings.h"
 
 namespace varve {
@@ -37,6 +38,8 @@ class Diagnosis {
 
   // `type` is as /proc/mounts has it. `shared`: several machines use the directory.
   void file_system(const std::string& subject, const std::string& type, bool shared);
+  // Of a directory that several machines use.
+  void shared_mount(const std::string& subject, const MountEntry& mount);
   // `needed_bytes`: what a journal takes before its first transaction, or the reserve of a node.
   void space(const std::string& subject, std::uint64_t free_bytes, std::uint64_t needed_bytes);
   // `slow`: the 99th percentile, or the slowest of a few.

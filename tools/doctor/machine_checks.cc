@@ -18,6 +18,7 @@
 #include "base/host_port.h"
 #include "base/os_error.h"
 #include "base/real/certificates.h"
+#include "base/real/posix_directory.h"
 #include "base/result.h"
 #include "tools/journalnode/command_line.h"
 #include "tools/journalnode/daemon.h"
@@ -97,6 +98,8 @@ void check_disk(const DirectoryCheck& directory, Diagnosis::Duration lease, Diag
     return diagnosis.problem("directory", subject, failed.message(),
                              "name a directory, and run this as the user of the node");
   diagnosis.file_system(subject, file_system_type(path), directory.shared);
+  if (const auto opened = PosixDirectory::open(path); opened && directory.shared)
+    diagnosis.shared_mount(subject, (*opened)->mount().value_or(MountEntry()));
   const std::uint64_t needed = directory.needed_bytes;
   diagnosis.space(subject, free_bytes, needed > 0 ? needed : bytes_for_a_log({}));
   if (const auto times = time_syncs(path))

@@ -16,7 +16,7 @@ struct DirectoryCheck {
   std::uint64_t needed_bytes = 0;  // 0: as much as a node with the default configuration needs
 };
 
-// File system, space and sync time.
+// File system, mount options, space and sync time.
 void check_disk(const DirectoryCheck& directory, Diagnosis::Duration lease, Diagnosis& diagnosis);
 
 // `host`: the name that the certificate should have; empty: any.

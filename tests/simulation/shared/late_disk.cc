@@ -149,6 +149,7 @@ class LateDirectory final : public Directory {
   kj::Promise<Result<std::uint64_t>> free_bytes() override {
     return send<std::uint64_t>(line_, [d = directory_] { return d->free_bytes(); });
   }
+  kj::Promise<std::optional<MountEntry>> mount() override { return directory_->mount(); }
 
  private:
   kj::Promise<Result<kj::Own<File>>> late(kj::Promise<Result<kj::Own<File>>> opened) {

@@ -7,6 +7,7 @@
 #include "base/result.h"
 #include "tests/simulation/trace_line.h"
 #include "tests/simulation/violation.h"
+#include "tests/support/nfs_mounts.h"
 
 namespace varve {
 namespace {
@@ -38,6 +39,7 @@ SharedWorld::SharedWorld(SimWorld& world, const SharedSimulationOptions& options
       if (operation.changes_disk()) trace(fmt::format("  {} {}", number, operation.describe()));
     });
   disk().add_directory("/mnt");
+  if (options.seed % 2 == 0) disk().set_mount(fit_nfs_mount());  // with stale handles
   log_options_ = random_log_options(random_);
   for (std::size_t i = 0; i < kProcesses; ++i) boot(i);
 }

@@ -3,6 +3,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "tests/support/nfs_mounts.h"
+
 namespace varve {
 namespace {
 
@@ -33,6 +35,20 @@ TEST_F(DoctorFindings, a_log_needs_a_local_disk_unless_it_is_shared) {
   EXPECT_EQ(of(&Diagnosis::file_system, "tmpfs", true), Severity::kProblem);
   EXPECT_EQ(of(&Diagnosis::file_system, "nfs4", false), Severity::kProblem);
   EXPECT_EQ(of(&Diagnosis::file_system, "nfs4", true), Severity::kFine);
+}
+
+TEST_F(DoctorFindings, a_shared_mount_needs_its_options_and_the_server_cannot_be_seen) {
+  diagnosis_.shared_mount("it", {"xfs", {"rw"}});
+  EXPECT_THAT(diagnosis_.findings(), testing::IsEmpty());
+  diagnosis_.shared_mount("it", fit_nfs_mount());
+  EXPECT_EQ(diagnosis_.count(Severity::kFine), 1u);
+  EXPECT_EQ(diagnosis_.count(Severity::kUnknown), 2u);
+  EXPECT_THAT(newest().text, testing::HasSubstr("fs.leases-enable=0"));
+  diagnosis_.shared_mount("it", default_nfs_mount());
+  EXPECT_EQ(diagnosis_.count(Severity::kProblem), 2u);
+  diagnosis_.shared_mount("it", {"cifs", {"rw"}});
+  EXPECT_EQ(newest().verdict, Severity::kUnknown);
+  EXPECT_EQ(diagnosis_.count(Severity::kFine), 1u);
 }
 
 TEST_F(DoctorFindings, space_must_hold_the_log_and_leave_room) {
