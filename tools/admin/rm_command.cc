@@ -20,7 +20,7 @@ struct JarCall {
   std::string journal;
   std::vector<std::string> settings;
   std::vector<std::string> other_store;  // the option and its value
-  bool replace = false;
+  std::vector<std::string> options;
 };
 
 std::string program_below(const char* home_variable, const char* name) {
@@ -40,7 +40,7 @@ int run_jar(const std::string& verb, const JarCall& call) {
   if (!call.journal.empty())
     words.push_back(fmt::format("-Dyarn.resourcemanager.varve.journal={}", call.journal));
   words.insert(words.end(), {verb, call.other_store[0], call.other_store[1]});
-  if (call.replace) words.emplace_back("--replace");
+  words.insert(words.end(), call.options.begin(), call.options.end());
 
   std::vector<char*> arguments(words.size() + 1, nullptr);
   for (std::size_t i = 0; i < words.size(); i++) arguments[i] = words[i].data();
@@ -64,7 +64,22 @@ void add_jar_options(CLI::App& command, const char* direction, Command& chosen) 
   add_store("fs", "URI", "FileSystemRMStateStore at this address");
   command.add_option("--journal", call->journal, "the journal (default: that of yarn-site.xml)")
       ->type_name("ADDRESS");
-  command.add_flag("--replace", call->replace, "delete the state that the target has already");
+  const auto pass_flag = [&](const char* flag, const char* description) {
+    command.add_flag_callback(
+        flag, [call, flag] { call->options.emplace_back(flag); }, description);
+  };
+  pass_flag("--dry-run", "make all checks, and say what the move would do");
+  pass_flag("--undo", "open the source of that move again, and close its target");
+  pass_flag("--replace", "delete the state that the target has already");
+  pass_flag("--discard-newer", "the same, also if that state is the newer one");
+  pass_flag("--allow-missing", "go on although live applications would miss a queue or a label");
+  const auto take_queues = [call](const std::string& store) {
+    call->options.insert(call->options.end(), {"--queues", store});
+  };
+  command
+      .add_option_function<std::string>(
+          "--queues", take_queues, "Hadoop's store of mutable queues: zk, leveldb, a URI, or none")
+      ->type_name("STORE");
   command.add_option("-D,--set", call->settings, "override a key of yarn-site.xml")
       ->type_name("KEY=VALUE");
   command
