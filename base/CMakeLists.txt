@@ -30,6 +30,11 @@ set_source_files_properties(digest.cc wide_digest.cc PROPERTIES
 if(CMAKE_SYSTEM_PROCESSOR MATCHES "x86_64|AMD64")
   set_property(SOURCE wide_digest.cc APPEND PROPERTY COMPILE_OPTIONS -mavx2)
 endif()
+if(VARVE_PORTABLE)
+  set(waits ${PROJECT_SOURCE_DIR}/packaging/portable/steady_waits.cc)
+  target_sources(varve_base PRIVATE ${waits})
+  set_source_files_properties(${waits} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+endif()
 
 # The seams' simulated forms: one seed, one thread, repeatable to the byte.
 varve_library(base_sim

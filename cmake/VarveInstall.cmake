@@ -48,5 +48,6 @@ if(VARVE_BUILD_TOOLS)
   install(FILES ${PROJECT_BINARY_DIR}/journalnode.service DESTINATION lib/systemd/system)
   # The sample configuration, and the alert rules.
   install(DIRECTORY packaging/ DESTINATION ${CMAKE_INSTALL_DOCDIR}
-          FILES_MATCHING PATTERN "*.toml" PATTERN "*.yml" PATTERN debian EXCLUDE)
+          FILES_MATCHING PATTERN "*.toml" PATTERN "*.yml"
+          PATTERN debian EXCLUDE PATTERN portable EXCLUDE)
 endif()
