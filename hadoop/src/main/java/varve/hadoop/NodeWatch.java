@@ -10,6 +10,7 @@ import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.ToLongFunction;
+import org.apache.hadoop.ha.HAServiceProtocol.HAServiceState;
 import org.apache.hadoop.yarn.api.records.NodeId;
 import org.apache.hadoop.yarn.api.records.NodeState;
 import org.apache.hadoop.yarn.api.records.Resource;
@@ -33,20 +34,23 @@ final class NodeWatch {
   private static final long SAVE_MS = 1000;
 
   private final Reign reign;
+  private final RMContext context;
   private final RMActiveServiceContext yarn; // YARN makes a new one for each reign
   private final long epoch;
   private final int percent;
   private final long waitNanos;
-  private final long beganNanos = System.nanoTime();
   private final Map<NodeId, Resource> expected;
   private final Set<NodeId> missing;
   private final Map<NodeId, Long> firstHeartbeats = new HashMap<>();
   private Map<NodeId, Resource> saved = Collections.emptyMap();
+  private boolean hasRecovered;
+  private long beganNanos = System.nanoTime(); // of YARN's wait, once it has recovered
   private boolean hasWarned;
 
   private NodeWatch(Journal journal, Reign reign, RMContext context, boolean yarnWaits)
       throws IOException {
     this.reign = reign;
+    this.context = context;
     yarn = ((RMContextImpl) context).getActiveServiceContext();
     epoch = context.getEpoch();
     percent = journal.settings.capacityPercent();
@@ -85,7 +89,7 @@ final class NodeWatch {
 
   private void run() {
     try {
-      boolean waits = !expected.isEmpty() && !isWaitOver();
+      boolean waits = !expected.isEmpty() && waitNanos > 0;
       for (long nextSave = System.nanoTime(); !reign.isOver(); ) {
         if (System.nanoTime() - nextSave >= 0) {
           save();
@@ -100,6 +104,7 @@ final class NodeWatch {
   }
 
   private boolean stillWaits() {
+    boolean isOver = isWaitOver();
     missing.removeIf(this::hasReported);
     if (missing.isEmpty()
         || (percent < 100
@@ -114,10 +119,10 @@ final class NodeWatch {
           NANOSECONDS.toMillis(System.nanoTime() - beganNanos));
       return false;
     }
-    if (isWaitOver()) {
+    if (isOver) {
       Journal.LOG.info("The scheduler has waited in vain for {}", States.some(missing));
     }
-    return !isWaitOver();
+    return !isOver;
   }
 
   /**
@@ -140,8 +145,13 @@ final class NodeWatch {
     return all > 0 && (all - away) * 100 >= all * percent;
   }
 
+  /** YARN's wait begins at the end of the recovery, which can take longer than the wait itself. */
   private boolean isWaitOver() {
-    return System.nanoTime() - beganNanos >= waitNanos;
+    if (!hasRecovered) {
+      hasRecovered = context.getHAServiceState() == HAServiceState.ACTIVE;
+      beganNanos = System.nanoTime();
+    }
+    return hasRecovered && System.nanoTime() - beganNanos >= waitNanos;
   }
 
   /**

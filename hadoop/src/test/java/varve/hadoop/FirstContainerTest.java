@@ -3,13 +3,16 @@ package varve.hadoop;
 import static org.junit.Assert.assertArrayEquals;
 import static org.junit.Assert.assertEquals;
 import static org.junit.Assert.assertFalse;
+import static org.junit.Assert.assertThrows;
 import static org.junit.Assert.assertTrue;
 
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Paths;
 import java.util.Arrays;
 import java.util.Map;
 import org.apache.hadoop.conf.Configuration;
+import org.apache.hadoop.service.ServiceStateException;
 import org.apache.hadoop.yarn.api.records.NodeId;
 import org.apache.hadoop.yarn.api.records.Resource;
 import org.apache.hadoop.yarn.conf.YarnConfiguration;
@@ -17,6 +20,7 @@ import org.apache.hadoop.yarn.server.resourcemanager.MockNM;
 import org.apache.hadoop.yarn.server.resourcemanager.MockRM;
 import org.apache.hadoop.yarn.server.resourcemanager.MockRMAppSubmissionData;
 import org.apache.hadoop.yarn.server.resourcemanager.MockRMAppSubmitter;
+import org.apache.hadoop.yarn.server.resourcemanager.recovery.RMStateStore.RMState;
 import org.apache.hadoop.yarn.server.resourcemanager.rmapp.RMApp;
 import org.apache.hadoop.yarn.server.resourcemanager.scheduler.capacity.CapacityScheduler;
 import org.apache.hadoop.yarn.server.resourcemanager.scheduler.fair.FairScheduler;
@@ -89,6 +93,26 @@ public class FirstContainerTest {
     restart(conf);
     register(LARGE);
     awaitListOf(1);
+  }
+
+  @Test
+  public void aRecoveryThatIsLongerThanYarnsWaitDropsNoNodeFromTheList() throws Exception {
+    Configuration conf = world.file();
+    runWithBothNodes(conf);
+    rm.stop();
+    Configuration brief = new Configuration(conf);
+    brief.setLong(YarnConfiguration.RM_WORK_PRESERVING_RECOVERY_SCHEDULING_WAIT_MS, 100);
+    rm =
+        new MockRM(brief) {
+          @Override
+          public void recover(RMState state) throws Exception {
+            Thread.sleep(1500);
+            throw new IOException("it crashes before its wait begins");
+          }
+        };
+    assertThrows(ServiceStateException.class, world.own(rm)::start);
+    restart(conf);
+    awaitContainer(register(LARGE), register(SMALL));
   }
 
   @Test
