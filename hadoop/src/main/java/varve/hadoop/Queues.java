@@ -60,7 +60,10 @@ final class Queues {
     return paths;
   }
 
-  /** False when the queue may be there: also when a parent makes it, or no queue is known. */
+  /**
+   * False when the queue may be there: also when a parent makes it, or no queue is known. YARN
+   * recovers no application in a queue that has become a parent.
+   */
   boolean lacks(String name, Configuration site) {
     Set<String> paths = paths(site);
     if (paths.isEmpty()) {
@@ -70,11 +73,16 @@ final class Queues {
     for (String path : paths) {
       boolean mayBeBelow =
           !name.startsWith("root.") || name.startsWith(path + "."); // YARN may store a short name
-      if (path.equals(name) || path.endsWith("." + name) || (mayBeBelow && makes(path, site))) {
+      boolean isNamed = path.equals(name) || path.endsWith("." + name);
+      if (isNamed ? isLeaf(path, site) : mayBeBelow && makes(path, site)) {
         return false;
       }
     }
     return true;
+  }
+
+  private boolean isLeaf(String path, Configuration site) {
+    return get(path + ".queues", site).isEmpty() && !makes(path, site);
   }
 
   private boolean makes(String path, Configuration site) {

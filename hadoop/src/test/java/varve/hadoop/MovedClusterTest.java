@@ -137,6 +137,17 @@ public class MovedClusterTest {
   }
 
   @Test
+  public void aQueueThatIsAParentAtTheTargetStopsTheImport() throws Exception {
+    String directory = world.newFolder().toString();
+    Configuration old = Tool.hadoopStore(world.file(), "leveldb", directory);
+    run(old, 1);
+    Configuration varve = onVarve(old);
+    World.move(varve, "import", "--from-leveldb", directory, "--dry-run");
+    varve.set("yarn.scheduler.capacity.root.default.queues", "a,b");
+    assertRefused("root.default", varve, "import", "--from-leveldb", directory);
+  }
+
+  @Test
   public void aLabelThatALiveApplicationWouldMissStopsTheImport() throws Exception {
     String directory = world.newFolder().toString();
     Configuration old = Tool.hadoopStore(world.file(), "leveldb", directory);
