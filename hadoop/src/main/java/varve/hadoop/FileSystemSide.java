@@ -29,13 +29,6 @@ final class FileSystemSide extends HadoopSide {
     return files().exists(root);
   }
 
-  @Override
-  RMStateStore newStore(Configuration keys) {
-    RMStateStore store = new FileSystemRMStateStore();
-    store.init(keys);
-    return store;
-  }
-
   /** When the store loads, it tidies up the files that a running ResourceManager is writing. */
   @Override
   void prepareToRead(RMStateStore fresh) throws IOException {

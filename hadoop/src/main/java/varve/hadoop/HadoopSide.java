@@ -7,8 +7,10 @@ import org.apache.hadoop.conf.Configuration;
 import org.apache.hadoop.yarn.conf.YarnConfiguration;
 import org.apache.hadoop.yarn.server.records.Version;
 import org.apache.hadoop.yarn.server.records.impl.pb.VersionPBImpl;
+import org.apache.hadoop.yarn.server.resourcemanager.ResourceManager;
 import org.apache.hadoop.yarn.server.resourcemanager.recovery.RMStateStore.RMState;
 import org.apache.hadoop.yarn.server.resourcemanager.recovery.RMStateStore;
+import org.apache.hadoop.yarn.server.resourcemanager.recovery.RMStateStoreFactory;
 import org.apache.hadoop.yarn.server.resourcemanager.recovery.VarveStateAccess;
 import org.apache.zookeeper.KeeperException;
 
@@ -47,8 +49,10 @@ abstract class HadoopSide implements Side {
 
   abstract boolean exists() throws Exception;
 
-  /** Returns a store that is initialized, and not started. */
-  abstract RMStateStore newStore(Configuration keys) throws Exception;
+  /** Returns the ResourceManager that the store needs; null: it needs none. */
+  ResourceManager owner() throws Exception {
+    return null;
+  }
 
   /** Lets a new store read, without the changes that its start would make. */
   abstract void prepareToRead(RMStateStore fresh) throws Exception;
@@ -131,6 +135,14 @@ abstract class HadoopSide implements Side {
     store = newStore(keys);
     store.start();
     return store;
+  }
+
+  /** Returns a store that is initialized, and not started. */
+  private RMStateStore newStore(Configuration keys) throws Exception {
+    RMStateStore fresh = RMStateStoreFactory.getStore(keys);
+    fresh.setResourceManager(owner());
+    fresh.init(keys);
+    return fresh;
   }
 
   private void closeStore() throws IOException {

@@ -33,13 +33,6 @@ final class LevelDbSide extends HadoopSide {
   }
 
   @Override
-  RMStateStore newStore(Configuration keys) {
-    RMStateStore store = new LeveldbRMStateStore();
-    store.init(keys);
-    return store;
-  }
-
-  @Override
   void prepareToRead(RMStateStore fresh) throws IOException {
     try {
       fresh.start();

@@ -37,12 +37,9 @@ final class ZooKeeperSide extends HadoopSide {
   }
 
   @Override
-  RMStateStore newStore(Configuration keys) throws Exception {
+  ResourceManager owner() throws IOException, InterruptedException {
     client();
-    RMStateStore store = new ZKRMStateStore();
-    store.setResourceManager(owner);
-    store.init(keys);
-    return store;
+    return owner;
   }
 
   @Override
