@@ -150,6 +150,8 @@ Result<std::string> YarnJournal::gauges() {
   out.number(view.as<RmView>().applications.size()).number(view.as<RmView>().tokens.size());
   out.number(status.checkpoint.transactions_since).number(status.checkpoint.failed);
   out.number(status.backup.age.count()).number(status.backup.failed);
+  out.number(std::ranges::count(status.background, BackgroundWork::State::kFailing,
+                                &BackgroundWork::state));
   if (quorum_) {
     ASSIGN_OR_RETURN(const QuorumGauges copies, quorum_->gauges(settings_.node.name));
     out.number(node_ && copies.node_votes).number(copies.voters).number(copies.sound_voters);

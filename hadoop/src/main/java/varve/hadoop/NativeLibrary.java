@@ -17,6 +17,7 @@ import org.apache.hadoop.fs.FileUtil;
 /** Unpacks the native libraries from the jar, loads them, and deletes the files again. */
 final class NativeLibrary {
   private static final String MAIN = "libvarve_jni.so";
+  private static final String FOLDER = "/META-INF/native/varve/";
   private static boolean loaded;
 
   private NativeLibrary() {}
@@ -32,8 +33,9 @@ final class NativeLibrary {
     } catch (UnsatisfiedLinkError e) {
       throw new IOException(
           String.format(
-              "loading Varve's native library: %s. It needs glibc 2.34 or newer. If %s is "
-                  + "mounted noexec, name another directory in %snative-directory",
+              "loading Varve's native library: %s. If this system is older than the one that"
+                  + " built the jar, build it with `hadoop/build --portable`, for glibc 2.28 and"
+                  + " newer. If %s is mounted noexec, name another directory in %snative-directory",
               e.getMessage(), parent, Settings.PREFIX),
           e);
     } finally {
@@ -43,10 +45,7 @@ final class NativeLibrary {
 
   /** Returns a new directory below `parent`, with the files that `index` lists. */
   static Path unpack(Path parent, String index) throws IOException {
-    List<String> names;
-    try (BufferedReader lines = new BufferedReader(new InputStreamReader(open(index), UTF_8))) {
-      names = lines.lines().collect(Collectors.toList());
-    }
+    List<String> names = lines(open(index));
     Path directory;
     try {
       directory = Files.createTempDirectory(parent.toAbsolutePath(), "varve-native");
@@ -71,7 +70,10 @@ final class NativeLibrary {
     }
   }
 
-  /** Most JVMs have loaded the machine's C++ runtime. The spare one is for a machine without it. */
+  /**
+   * Most JVMs have loaded the machine's C++ runtime. The spare one is for a machine without it. The
+   * portable library needs neither.
+   */
   private static void link(Path directory) {
     try {
       System.load(directory.resolve(MAIN).toString());
@@ -85,13 +87,23 @@ final class NativeLibrary {
     }
   }
 
+  private static List<String> lines(InputStream text) throws IOException {
+    try (BufferedReader reader = new BufferedReader(new InputStreamReader(text, UTF_8))) {
+      return reader.lines().collect(Collectors.toList());
+    }
+  }
+
   private static InputStream open(String name) throws IOException {
     String system = System.getProperty("os.name").toLowerCase(Locale.ROOT);
     String platform = system + "-" + System.getProperty("os.arch").replace("amd64", "x86_64");
-    InputStream stream =
-        NativeLibrary.class.getResourceAsStream("/META-INF/native/varve/" + platform + "/" + name);
+    InputStream stream = NativeLibrary.class.getResourceAsStream(FOLDER + platform + "/" + name);
     if (stream == null) {
-      throw new IOException("this jar of Varve has no native library for " + platform);
+      InputStream built = NativeLibrary.class.getResourceAsStream(FOLDER + "platform");
+      throw new IOException(
+          String.format(
+              "this jar of Varve has no native library for %s%s. Build the jar on a machine of"
+                  + " this kind, with `hadoop/build`. The portable jar is only for linux-x86_64",
+              platform, built == null ? "" : ", but for " + String.join(", ", lines(built))));
     }
     return stream;
   }

@@ -43,7 +43,8 @@ final class VarveMetrics implements MetricsSource {
           gauge("TransactionsSinceImage", "Transactions behind the newest image"),
           gauge("FailedCheckpoints", "Images that could not be written in this reign"),
           gauge("BackupAgeMillis", "The backup has all that was committed this long ago"),
-          gauge("FailedBackups", "Attempts to bring the backup up to date that failed"));
+          gauge("FailedBackups", "Attempts to bring the backup up to date that failed"),
+          gauge("FailingBackgroundWork", "Kinds of work that fail: checkpoints, backup, archive"));
 
   /** The same, but only a quorum has them. */
   private final List<MutableGaugeLong> quorumGauges = new ArrayList<>();

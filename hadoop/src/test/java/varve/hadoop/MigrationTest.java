@@ -15,8 +15,11 @@ import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.hadoop.conf.Configuration;
@@ -35,7 +38,7 @@ import org.junit.Test;
 
 /** Import and export, with Hadoop's own stores on the other side. */
 public class MigrationTest {
-  private static final String VARVE = "build/release/bin/varve";
+  private static final String VARVE = System.getProperty("test.varve", "build/release/bin/varve");
   private static RMState state;
 
   private static final class Crash extends Error {
@@ -252,17 +255,10 @@ public class MigrationTest {
     String source = world.newFolder().toString();
     fill(Tool.hadoopStore(new YarnConfiguration(), "leveldb", source));
     String journal = world.newFolder() + "/journal";
-    Shell.execCommand(
-        VARVE,
-        "rm",
-        "import",
-        "--from-leveldb",
-        source,
-        "--journal",
-        "file://" + journal,
-        "-D" + YarnConfiguration.RM_ADMIN_ADDRESS + "=127.0.0.1:0",
-        "--classpath",
-        System.getProperty("java.class.path"));
+    String said = varveImports(source, journal, "--dry-run", "--queues", "none", "--allow-missing");
+    assertTrue(said, said.contains("would close") && !new File(journal).exists());
+    varveImports(source, journal);
+    assertTrue(varveImports(source, journal, "--undo", "--discard-newer").contains("opened Level"));
     String log = Shell.execCommand(VARVE, "log", "cat", "--json", journal).replace('"', '\'');
     for (String part :
         Arrays.asList(
@@ -276,6 +272,16 @@ public class MigrationTest {
     assertFalse(
         log.contains("PASSWORD")
             || log.contains(StringUtils.byteToHexString("PASSWORD".getBytes(UTF_8))));
+  }
+
+  private static String varveImports(String source, String journal, String... options)
+      throws IOException {
+    List<String> words = new ArrayList<>(Arrays.asList(VARVE, "rm", "import"));
+    Collections.addAll(words, "--from-leveldb", source, "--journal", "file://" + journal);
+    Collections.addAll(words, "--classpath", System.getProperty("java.class.path"));
+    Collections.addAll(words, options);
+    words.add("-D" + YarnConfiguration.RM_ADMIN_ADDRESS + "=127.0.0.1:0");
+    return Shell.execCommand(words.toArray(new String[0]));
   }
 
   private void thereAndBack(Configuration varve, String kind, String place) throws Exception {

@@ -107,8 +107,10 @@ public class SetUpTest {
     Configuration site = world.site(SetUp.ZK);
     ResourceManager first = awaitActive(singletonList(world.start(site, "rm1")));
     Wait.until("it is healthy", () -> metric(first, "Healthy") == 1);
+    assertEquals(0, metric(first, "FailingBackgroundWork"));
     first.stop();
     site.set(VARVE + "backup", world.newFolder() + "/no/parent");
+    site.setInt(VARVE + "backup-interval-ms", 100);
     site.set("hadoop.zk.auth", "digest:yarn:SECRET");
     LogCapturer log = LogCapturer.captureLogs(Journal.LOG);
     world.<Closeable>own(log::stopCapturing);
@@ -117,6 +119,7 @@ public class SetUpTest {
     Wait.until("it shows its state", () -> metric(second, "Applications") == 1);
     assertEquals(0, metric(second, "Healthy"));
     assertTrue(log.getOutput().contains("not healthy: " + VARVE + "backup"));
+    Wait.until("the backup fails", () -> metric(second, "FailingBackgroundWork") == 1);
 
     StringWriter page = new StringWriter();
     Configuration.dumpConfiguration(second.getConfig(), page);
@@ -170,6 +173,18 @@ public class SetUpTest {
     conf.set(VARVE + "native-directory", world.newFolder() + "/missing");
     String text = assertThrows(IOException.class, () -> ToolRun.of(conf, "--help")).getMessage();
     assertTrue(text, text.contains(VARVE + "native-directory"));
+  }
+
+  @Test
+  public void aMachineOfAnotherKindIsToldWhatTheJarHas() {
+    String own = System.setProperty("os.arch", "riscv64");
+    try {
+      Configuration conf = new Configuration(false);
+      String text = assertThrows(IOException.class, () -> ToolRun.of(conf, "--help")).getMessage();
+      assertTrue(text, text.matches(".* for linux-riscv64, but for linux-.*hadoop/build.*"));
+    } finally {
+      System.setProperty("os.arch", own);
+    }
   }
 
   private static String cluster(String... arguments) throws Exception {
