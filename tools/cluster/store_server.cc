@@ -187,12 +187,14 @@ class LoopbackStoreServer final : public StoreServer {
     ASSIGN_OR_RETURN(const unsigned port, reserve_port());
     TRY(make_folder("data/varve"));  // the bucket
     const std::string host = fmt::format("127.0.0.1:{}", port);
+    // Without MINIO_FS_OSYNC it answers before an object is durable.
     commands_.push_back(
         {.program = minio,
          .words = {minio, "server", "--address", host, directory_ + "/data"},
          .environment = {"HOME=" + directory_, "MINIO_UPDATE=off", "MINIO_BROWSER=off",
-                         "MINIO_CALLHOME_ENABLE=off", "MINIO_CI_CD=1", "MINIO_ROOT_USER=dummy-id",
-                         "MINIO_ROOT_PASSWORD=dummy-secret", "AWS_EC2_METADATA_DISABLED=true"}});
+                         "MINIO_CALLHOME_ENABLE=off", "MINIO_CI_CD=1", "MINIO_FS_OSYNC=on",
+                         "MINIO_ROOT_USER=dummy-id", "MINIO_ROOT_PASSWORD=dummy-secret",
+                         "AWS_EC2_METADATA_DISABLED=true"}});
     root_ = "s3://varve/";
     options_ = "?endpoint=http://" + host;
     ::setenv("AWS_ACCESS_KEY_ID", "dummy-id", 1);
