@@ -101,7 +101,8 @@ class JavaStore final : public Store {
   }
 
   Result<std::string> answer_to(std::string request) {
-    const std::chrono::seconds limit(is_zookeeper() ? 10 : 60);
+    // HDFS waits more than a minute for each silent DataNode.
+    const std::chrono::seconds limit(is_zookeeper() ? 10 : 600);
     ASSIGN_OR_RETURN(const std::string answer,
                      line_->ask(std::move(request), limit, cancelled_.get_token()));
     FieldReader in(answer);
@@ -132,9 +133,8 @@ Result<std::shared_ptr<Store>> open_java_store(std::shared_ptr<StoreLine> line,
   };
   if (address.scheme != "zk" && address.scheme != "hdfs")
     return refuse("the jar has clients only for zk:// and hdfs://");
-  if (address.tls) return refuse("leave out tls=yes; in the jar Hadoop's own keys turn TLS on");
-  if (address.scheme == "hdfs" && address.hosts.size() != 1)
-    return refuse("in the jar, name the name service, or one NameNode with its RPC port");
+  if (address.scheme == "zk" && address.tls)
+    return refuse("leave out tls=yes; in the jar Hadoop's own keys turn TLS on");
   return std::make_shared<JavaStore>(std::move(line), address);
 }
 
