@@ -85,6 +85,7 @@ Task<Result<void>> StoredKeeper::pack() {
     const LogPosition last = std::prev(next)->second.last;
     kj::Own<FrameReader> frames = read_stored(log_, packed, last.txid);
     CO_TRY(co_await put_segment(*frames, last.digest));
+    packed_.raise();
   }
 }
 

@@ -7,6 +7,7 @@
 
 #include <set>
 
+#include "base/signal.h"
 #include "base/turns.h"
 #include "journal/stored/stored_log.h"
 
@@ -20,6 +21,8 @@ class StoredKeeper {
 
   // Packs each segment of the tail that another one follows.
   Task<Result<void>> pack();
+  // Resolves when pack() has finished the next segment, which may be trimmed then.
+  kj::Promise<void> when_packed() { return packed_.wait(); }
   // Stores all that `frames` gives as the segment behind log.packed(). `id`: as for
   // StoredObjects::put_parts(). The frame behind them must begin a segment.
   Task<Result<void>> put_segment(FrameReader& frames, Digest id);
@@ -54,6 +57,7 @@ class StoredKeeper {
   TxId trimmed_;
   std::map<TxId, bool> is_whole_;  // the untrimmed segments that were read back, by first txid
   std::set<TxId> commits_;         // packed objects that are known to be no fences
+  Signal packed_;
   Turns packing_;
   Turns trimming_;
 };

@@ -178,6 +178,8 @@ Task<Result<void>> StoredWriter::commit_next() {
     rolled_.raise();
   }
   if (++segment_objects_ == options_.segment_objects) framer_.roll();  // S10
+  // R76: nobody waits for this frame.
+  if (pending_[frames.size() - 1].done.get() == nullptr) own_record_.raise();
   for (const FramePtr& frame : frames) {
     if (pending_.front().done.get() != nullptr) pending_.front().done->fulfill(FramePtr(frame));
     pending_.pop_front();
@@ -267,7 +269,7 @@ Task<void> StoredWriter::keep_trimming() {
   while (!over_) {
     if (!done) co_await pause_after(done.error().within("trimming the tail"), trimming_);
     if (done || !keeper_->has_untrimmed()) trimming_.clear();
-    if (!keeper_->has_untrimmed()) co_await packed_.wait();
+    if (!keeper_->has_untrimmed()) co_await packed_.wait().exclusiveJoin(keeper_->when_packed());
     done = co_await keeper_->trim();
   }
 }

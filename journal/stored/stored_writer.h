@@ -45,6 +45,7 @@ class StoredWriter final : public JournalWriter {
   LogPosition committed() const override { return committed_; }
   kj::Promise<Result<FramePtr>> append(FrameBuilder&& transactions, RunOn where) override;
   kj::Promise<Result<FramePtr>> append_control(FrameKind kind, std::string body) override;
+  kj::Promise<void> when_own_record_commits() override { return own_record_.wait(); }
   kj::Promise<Error> when_over() override;
   std::shared_ptr<const ReignHold> hold() const override { return hold_.hold(); }
   void roll() override { framer_.roll(); }
@@ -106,6 +107,7 @@ class StoredWriter final : public JournalWriter {
   RecurringFailure purging_;
   Signal idle_;
   Signal ended_;
+  Signal own_record_;
   Signal rolled_;
   Signal packed_;
   Tasks commits_;

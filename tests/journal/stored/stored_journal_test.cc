@@ -181,6 +181,21 @@ TEST_F(InStore, a_hot_standby_takes_over_while_the_archive_is_away) {
   EXPECT_EQ(history(), texts);
 }
 
+TEST_F(InStore, S11_each_segment_of_a_backlog_is_trimmed_when_it_is_packed) {
+  use_archive();
+  Process& writer = lead();
+  rest();
+  archive_.faults.away = true;
+  commit(writer, {"a", "b", "c", "d", "e", "f", "g", "h"});
+  const std::size_t backlog = store_.names("tail/").size();
+  const std::size_t segments = store_.names("segments/").size();
+  archive_.faults.away = false;
+  archive_.latency = 300ms;
+  for (int i = 0; i < 1000 && store_.names("tail/").size() == backlog; ++i) world_.run_for(100ms);
+  EXPECT_LT(store_.names("tail/").size(), backlog);
+  EXPECT_LE(store_.names("segments/").size(), segments + 2);
+}
+
 // --- Committing ---
 
 TEST_F(InStore, frames_gather_while_a_commit_is_under_way) {
@@ -291,6 +306,21 @@ TEST_F(InStore, a_journal_stays_within_its_budget_and_goes_on_after_an_image) {
   EXPECT_FALSE(wait(append(writer, text + text)));
   rest();
   EXPECT_TRUE(wait(append(writer, text + text)));
+}
+
+TEST_F(InStore, R76_a_writer_without_room_tells_of_the_segment_that_it_begins) {
+  store_.traits.budget_bytes = 1u << 20;
+  Process& writer = lead();
+  must(wait(append(writer, "a")));
+  const LogPosition before = writer.writer->committed();
+  bool is_told = false;
+  const auto told = writer.writer->when_own_record_commits()
+                        .then([&] { is_told = true; })
+                        .eagerlyEvaluate(nullptr);
+  EXPECT_EQ(code_of(wait(append(writer, std::string(1u << 20, 'x')))), ErrorCode::kNoSpace);
+  rest();
+  EXPECT_EQ(writer.writer->committed().txid, before.txid.next());
+  EXPECT_TRUE(is_told);
 }
 
 // --- Reading ---
