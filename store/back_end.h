@@ -19,7 +19,8 @@ extern "C" [[gnu::visibility("default")]] const BackEndOpener varve_store_opener
 inline constexpr StoreTraits kZooKeeperTraits{.object_bytes_max = std::size_t{128} << 10,
                                               .lease = std::chrono::seconds(2),
                                               .poll_interval = std::chrono::milliseconds(100),
-                                              .budget_bytes = std::uint64_t{256} << 20};
+                                              .budget_bytes = std::uint64_t{256} << 20,
+                                              .watched_poll_interval = std::chrono::seconds(2)};
 inline constexpr StoreTraits kHdfsTraits{.poll_interval = std::chrono::milliseconds(100)};
 
 // An empty variable counts as a missing one.

@@ -1,5 +1,5 @@
 # varve::zookeeper: stands on the public headers and on ZooKeeper's C client alone.
-add_library(varve_zookeeper STATIC zookeeper_elector.cc zookeeper_session.cc)
+add_library(varve_zookeeper STATIC zookeeper_elector.cc zookeeper_names.cc zookeeper_session.cc)
 add_library(varve::zookeeper ALIAS varve_zookeeper)
 target_compile_definitions(varve_zookeeper PRIVATE THREADED)  # declares the synchronous calls
 target_link_libraries(varve_zookeeper PUBLIC $<INSTALL_INTERFACE:varve::varve> zookeeper_mt

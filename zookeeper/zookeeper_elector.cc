@@ -14,6 +14,7 @@
 #include <utility>
 #include <vector>
 
+#include "zookeeper/zookeeper_names.h"
 #include "zookeeper/zookeeper_session.h"
 
 namespace varve {
@@ -91,6 +92,7 @@ class QueueingElector final : public ZooKeeperElector {
 
   const ZooKeeperOptions options_;
   Replica& replica_;
+  ZooKeeperNames names_{options_.servers.substr(0, options_.servers.find('/'))};
   const std::string marker_ = random_name();  // the beginning of the names of all own nodes
   std::string own_;                           // the one that counts; empty: it does not queue
   std::string problem_;                       // the last one that was said
@@ -120,8 +122,16 @@ bool QueueingElector::wait(milliseconds time) {
 }
 
 Result<std::unique_ptr<ZooKeeperSession>> QueueingElector::open_session() {
-  return ZooKeeperSession::open(options_.servers, options_.session, options_.digest,
-                                [this] { wake(); });
+  names_.look_up();
+  std::string servers;
+  for (const std::string& address : names_.addresses())
+    servers.append(servers.empty() ? "" : ",").append(address);
+  if (servers.empty())
+    return fail(ErrorCode::kIo,
+                "ZooKeeper: no session with " + options_.servers + names_.problem());
+  if (const std::size_t chroot = options_.servers.find('/'); chroot != std::string::npos)
+    servers += options_.servers.substr(chroot);
+  return ZooKeeperSession::open(servers, options_.session, options_.digest, [this] { wake(); });
 }
 
 void QueueingElector::run() {
@@ -160,7 +170,7 @@ bool QueueingElector::needs_new_session(Outage& outage) {
   if (steady_clock::now() < outage.next_step) return false;
   outage.next_step = steady_clock::now() + options_.session;
   complain("ZooKeeper: no connection to " + options_.servers +
-           "; nobody is elected until a server answers");
+           "; nobody is elected until a server answers" + names_.problem());
   // The old session gets as much time again, because servers that are back may still know it.
   if (outage.trial != nullptr && outage.trial->connected())
     return std::exchange(outage.trial_has_connected, true);

@@ -9,6 +9,7 @@
 #include <future>
 #include <span>
 #include <string_view>
+#include <tuple>
 #include <utility>
 
 // Null where ZooKeeper's client was built without TLS, as Debian's is.
@@ -32,8 +33,10 @@ Error error_of(int code, const std::string& doing) {
   if (code == kQuotaExceeded)
     return Error(ErrorCode::kNoSpace, "ZooKeeper: " + doing + ": the quota is used up");
   if (code == kSaslRequired)
-    return Error(ErrorCode::kPermission,
-                 "ZooKeeper: " + doing + ": the server demands SASL, which this client lacks");
+    return Error(ErrorCode::kExpired,
+                 "ZooKeeper: " + doing +
+                     ": the server demands SASL, such as Kerberos, which this client lacks; only "
+                     "the jar for YARN has it");
   if (code == kThrottled)
     return Error(ErrorCode::kIo,
                  "ZooKeeper: " + doing + ": the server is overloaded, and has dropped the request");
@@ -46,8 +49,10 @@ Error error_of(int code, const std::string& doing) {
     known = ErrorCode::kNotFound;
   else if (code == ZNODEEXISTS)
     known = ErrorCode::kExists;
-  else if (code == ZNOAUTH || code == ZAUTHFAILED)
+  else if (code == ZNOAUTH)
     known = ErrorCode::kPermission;
+  else if (code == ZAUTHFAILED)
+    known = ErrorCode::kExpired;
   return Error(known, "ZooKeeper: " + doing + ": " + zerror(code));
 }
 
@@ -99,6 +104,7 @@ void ZooKeeperSession::on_event(_zhandle*, int type, int state, const char*, voi
   if (type == ZOO_SESSION_EVENT &&
       (state == ZOO_EXPIRED_SESSION_STATE || state == ZOO_AUTH_FAILED_STATE))
     self.over_ = true;
+  if (type == ZOO_SESSION_EVENT && state != ZOO_CONNECTED_STATE) self.has_broken_ = true;
   self.changed_();
 }
 
@@ -198,19 +204,34 @@ Result<std::vector<std::byte>> ZooKeeperSession::get(const std::string& path,
 }
 
 // A multi needs a majority. A sync does not: a leader that has lost its majority still answers it.
-Result<void> ZooKeeperSession::catch_up(const std::string& path) {
-  zoo_op_t check{};
-  zoo_op_result_t result{};
-  zoo_check_op_init(&check, path.c_str(), -1);
-  // zoo_multi() ends the process when the server refuses the whole request.
-  using Answer = std::shared_ptr<std::promise<int>>;
-  const void_completion_t tell = [](int code, const void* given) {
-    const Answer own = *static_cast<const Answer*>(given);  // the caller may return at once
-    own->set_value(code);
+// zoo_multi() ends the process when the server refuses the whole request.
+int ZooKeeperSession::start_check(const std::string& path, std::function<void(int)> done) {
+  struct Pending {
+    zoo_op_result_t result;
+    std::function<void(int)> done;
   };
-  const Answer answer = std::make_shared<std::promise<int>>();
+  zoo_op_t check{};
+  zoo_check_op_init(&check, path.c_str(), -1);
+  const void_completion_t tell = [](int code, const void* given) {
+    const std::unique_ptr<const Pending> own(static_cast<const Pending*>(given));
+    own->done(code);
+  };
+  auto pending = std::make_unique<Pending>(Pending{{}, std::move(done)});
+  const int code = zoo_amulti(handle_, 1, &check, &pending->result, tell, pending.get());
+  if (code == ZOK) std::ignore = pending.release();  // `tell` owns it
+  return code;
+}
+
+bool ZooKeeperSession::probe(const std::string& path, std::function<void(bool)> done) {
+  return ZOK == start_check(path, [done = std::move(done)](int code) {
+           done(code == ZOK || code == ZNONODE || code == ZNOAUTH);
+         });
+}
+
+Result<void> ZooKeeperSession::catch_up(const std::string& path) {
+  const auto answer = std::make_shared<std::promise<int>>();  // this call may return before `done`
   std::future<int> answered = answer->get_future();
-  int code = zoo_amulti(handle_, 1, &check, &result, tell, &answer);
+  int code = start_check(path, [answer](int given) { answer->set_value(given); });
   if (code == ZOK) code = answered.get();
   if (code == ZNONODE && path != "/") return catch_up("/");
   return result_of(code, "checking " + path);
@@ -218,7 +239,7 @@ Result<void> ZooKeeperSession::catch_up(const std::string& path) {
 
 void ZooKeeperSession::expect(const std::string& path) {
   const stat_completion_t answered = [](int code, const Stat*, const void* session) {
-    if (code == ZOK) static_cast<const ZooKeeperSession*>(session)->changed_();
+    if (code != ZNONODE) static_cast<const ZooKeeperSession*>(session)->changed_();
   };
   zoo_awexists(handle_, path.c_str(), on_event, this, answered, this);
 }

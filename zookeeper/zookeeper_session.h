@@ -3,7 +3,8 @@
 // Owns:    the session. Its ephemeral nodes go when the object is destroyed.
 // Threads: any, several at once; `changed` is called on a thread of ZooKeeper's client.
 // Errors:  kBusy: ZooKeeper cannot be reached now, and nobody knows whether the call was carried
-//          out; kNotFound, kExists; others as ZooKeeper names them.
+//          out; kExpired: the server refuses the login; kNotFound, kExists; others as ZooKeeper
+//          names them.
 #pragma once
 
 #include <atomic>
@@ -35,6 +36,8 @@ class ZooKeeperSession {
   bool connected() const;
   // For good: its ephemeral nodes are gone.
   bool over() const { return over_; }
+  // It has lost a connection, even if it has another one by now.
+  bool has_broken() const { return has_broken_; }
 
   // Makes the missing ones of the nodes on this path. With a digest only that user may make nodes
   // in the last one, and remove any.
@@ -57,17 +60,22 @@ class ZooKeeperSession {
   // Later reads see all that was acknowledged to anybody before this call. `path` is a node that
   // the user may read, if it exists.
   Result<void> catch_up(const std::string& path);
-  // Does not block. `changed` is called when the node exists.
+  // Does not block. Sends the request of catch_up(), and calls `done` on a thread of the client,
+  // with true if the server has answered. False: nothing is sent, and `done` is not called.
+  bool probe(const std::string& path, std::function<void(bool)> done);
+  // Does not block. `changed` is called when the node exists, and when the watch cannot be set.
   void expect(const std::string& path);
 
  private:
   ZooKeeperSession(std::function<void()> changed, bool secured)
       : changed_(std::move(changed)), secured_(secured) {}
   static void on_event(_zhandle* handle, int type, int state, const char* path, void* session);
+  int start_check(const std::string& path, std::function<void(int)> done);
 
   const std::function<void()> changed_;
   const bool secured_;
   std::atomic<bool> over_{false};
+  std::atomic<bool> has_broken_{false};
   _zhandle* handle_ = nullptr;
 };
 

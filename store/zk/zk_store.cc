@@ -3,43 +3,28 @@
 
 #include <algorithm>
 #include <atomic>
-#include <condition_variable>
-#include <fstream>
-#include <map>
+#include <cstdio>
 #include <mutex>
+#include <optional>
+#include <sstream>
+#include <utility>
 
+#include "base/bytes.h"
 #include "base/result.h"
 #include "store/back_end.h"
-#include "zookeeper/zookeeper_session.h"
+#include "store/zk/zk_login.h"
+#include "store/zk/zk_sessions.h"
 
 namespace varve {
 namespace {
 
-using namespace std::chrono_literals;
-
 constexpr std::size_t kNodeBytesMax = kZooKeeperTraits.object_bytes_max;
-// The client leaves a silent server after two thirds of this time.
-constexpr auto kSessionTime = 4s;
 
-// USER:PASSWORD; empty: none is set.
-Result<std::string> read_login() {
-  std::string login = environment_or("VARVE_ZK_AUTH");
-  std::string source = "VARVE_ZK_AUTH";
-  if (login.empty()) {
-    const std::string path = environment_or("VARVE_ZK_AUTH_FILE");
-    if (path.empty()) return "";
-    source = "the file that VARVE_ZK_AUTH_FILE names";
-    std::ifstream file(path);
-    if (!std::getline(file, login))
-      return fail(ErrorCode::kPermission, source + " is empty, or cannot be read");
-    if (login.starts_with("\xEF\xBB\xBF")) login.erase(0, 3);
-    login.erase(login.find_last_not_of(" \t\r") + 1);
-  }
-  // Hadoop's files of this kind name the scheme.
-  if (login.starts_with("digest:") && std::ranges::count(login, ':') > 1) login.erase(0, 7);
-  if (login.find(':') == std::string::npos || login.find('\0') != std::string::npos)
-    return fail(ErrorCode::kPermission, source + " does not hold USER:PASSWORD in UTF-8");
-  return login;
+std::string zk_servers_of(const StoreAddress& address) {
+  std::string servers;
+  for (const std::string& host : address.hosts)
+    servers += (servers.empty() ? "" : ",") + with_default_port(host, 2181);
+  return servers;
 }
 
 template <typename T>
@@ -49,13 +34,13 @@ bool failed_with(const Result<T>& result, ErrorCode code) {
 
 class ZkStore final : public Store {
  public:
-  ZkStore(StoreAddress address, std::string login, std::string certificates)
+  ZkStore(StoreAddress address, ZkLogin login, std::string certificates)
       : address_(std::move(address)),
         login_(std::move(login)),
-        certificates_(std::move(certificates)) {
-    for (const std::string& host : address_.hosts)
-      servers_ += (servers_.empty() ? "" : ",") + with_default_port(host, 2181);
-  }
+        sessions_({.servers = zk_servers_of(address_),
+                   .root = address_.path,
+                   .login = login_.digest,
+                   .certificates = std::move(certificates)}) {}
 
   StoreTraits traits() const override { return kZooKeeperTraits; }
 
@@ -102,24 +87,43 @@ class ZkStore final : public Store {
   }
 
   void watch(const std::string& name, const std::function<void()>& wake) override {
-    const std::lock_guard lock(mutex_);
-    const bool is_new = watches_.insert_or_assign(name, wake).second;
-    if (is_new && session_ && session_->connected()) session_->expect(path_of(name));
+    sessions_.watch(path_of(name), wake);
+  }
+  void cancel() override { sessions_.cancel(); }
+  std::uint64_t reconnects() const override { return sessions_.reconnects(); }
+  void reroute() override { sessions_.reroute(); }
+
+  std::vector<std::string> problems() const override {
+    if (login_.problem.empty()) return {};
+    return {login_.problem};
   }
 
-  void cancel() override {
-    const std::lock_guard lock(mutex_);
-    cancelled_ = true;
-    changed_.notify_all();
+  Result<std::vector<std::string>> stall_risks() override {
+    const Result<StoreBytes> config = call<StoreBytes>(
+        [](ZooKeeperSession& session) { return session.get("/zookeeper/config", kNodeBytesMax); });
+    if (failed_with(config, ErrorCode::kNotFound)) return std::vector<std::string>();
+    TRY(config);
+    int voters = 0;  // a server without an ensemble lists none
+    std::istringstream lines{std::string(as_text(*config))};
+    for (std::string line; std::getline(lines, line);)
+      if (line.starts_with("server.") && line.find(":observer") == std::string::npos) ++voters;
+    std::vector<std::string> risks;
+    if (voters < 3)
+      risks.emplace_back(
+          "ZooKeeper has fewer than three voting servers, so one silent server stops commits; run "
+          "three");
+    else if (sessions_.known_servers() == 1)
+      risks.emplace_back(
+          "the address leads to only one server of ZooKeeper, so Varve cannot leave it when it is "
+          "silent; name all servers");
+    return risks;
   }
-
-  std::uint64_t reconnects() const override { return reconnects_; }
 
  private:
   std::string path_of(const std::string& name) const { return address_.path + "/" + name; }
 
   Result<void> may_write(Bytes bytes) const {
-    if (login_.empty() && !address_.open) {
+    if (login_.digest.empty() && !address_.open) {
       return fail(ErrorCode::kPermission,
                   "without a login everybody could read it; set VARVE_ZK_AUTH or "
                   "VARVE_ZK_AUTH_FILE, or add open=yes to the address");
@@ -139,86 +143,60 @@ class ZkStore final : public Store {
     return session.create(path, bytes);
   }
 
-  // Any event ends all watches. So their owners set them again, also after each connect.
-  void on_event() {
-    std::map<std::string, std::function<void()>> watches;
-    {
-      const std::lock_guard lock(mutex_);
-      if (session_ && !session_->connected()) ++reconnects_;
-      watches.swap(watches_);
-      changed_.notify_all();
-    }
-    for (const auto& [name, wake] : watches) wake();
-  }
-
-  // Sessions begin and end outside the lock: the one looks up names, the other waits for
-  // on_event().
-  Result<std::shared_ptr<ZooKeeperSession>> current_session() {
-    const std::lock_guard one_at_a_time(opening_);
-    {
-      const std::lock_guard lock(mutex_);
-      if (session_ && !session_->over()) return session_;
-    }
-    ASSIGN_OR_RETURN(std::shared_ptr<ZooKeeperSession> other,
-                     ZooKeeperSession::open(
-                         servers_, kSessionTime, login_, [this] { on_event(); }, certificates_));
-    const std::lock_guard lock(mutex_);
-    ++reconnects_;
-    session_.swap(other);
-    return session_;
-  }
-
-  Result<std::shared_ptr<ZooKeeperSession>> connect() {
-    ASSIGN_OR_RETURN(std::shared_ptr<ZooKeeperSession> session, current_session());
-    std::unique_lock lock(mutex_);
-    changed_.wait_for(lock, kSessionTime, [&] {
-      return cancelled_ || session->connected() || session->over() || session != session_;
-    });
-    if (session->connected()) return session;
-    if (session == session_) session_.reset();  // the next one looks the names up again
-    return fail(ErrorCode::kIo, session->over() ? "the session with ZooKeeper has ended"
-                                                : "no server of ZooKeeper answers");
-  }
-
-  // All requests of `work` use one session, which never sees an older state than it has seen.
+  // All requests of `work` use one session. So a read after catch_up() is fresh, whichever sessions
+  // the calls before it have used. Other reads may be stale, as StoreRead allows.
   template <typename T, typename Work>
   Result<T> call(const Work& work) {
-    const Result<std::shared_ptr<ZooKeeperSession>> session = connect();
-    Result<T> result = session ? work(**session) : fail(session.error());
-    if (result) return result;
-    const Error error = result.error().within(to_string(address_));
+    std::optional<Result<T>> result;
+    const Result<void> done = sessions_.use([&](ZooKeeperSession& session) -> Result<void> {
+      const Result<T>& answer = result.emplace(work(session));
+      if (!answer) return fail(answer.error());
+      return ok();
+    });
+    if (done || failed_with(done, ErrorCode::kNotFound) || failed_with(done, ErrorCode::kExists))
+      has_logged_in_ = true;
+    if (done && result) return std::move(*result);
+    const Error error = done.error().within(to_string(address_));
     if (error.code() == ErrorCode::kBusy || error.code() == ErrorCode::kClosed)
       return fail(ErrorCode::kIo, error.text());
+    // A login that has worked may work at the next server, or when this one is mended.
+    if (error.code() == ErrorCode::kExpired)
+      return fail(has_logged_in_ ? ErrorCode::kIo : ErrorCode::kPermission, error.text());
     if (error.code() != ErrorCode::kPermission) return fail(error);
-    return fail(error.code(), error.text() +
-                                  "; check the login in VARVE_ZK_AUTH or "
-                                  "VARVE_ZK_AUTH_FILE, and the node's ACL");
+    return fail(error.code(), error.text() + "; " + login_.advice);
   }
 
   const StoreAddress address_;
-  const std::string login_;
-  const std::string certificates_;
-  std::string servers_;
-
-  std::atomic<std::uint64_t> reconnects_{0};
-  std::mutex opening_;
-  std::mutex mutex_;  // for all below
-  std::condition_variable changed_;
-  bool cancelled_ = false;
-  std::map<std::string, std::function<void()>> watches_;
-  std::shared_ptr<ZooKeeperSession> session_;  // last: it calls on_event() until its end
+  const ZkLogin login_;
+  std::atomic<bool> has_logged_in_{false};
+  ZkSessions sessions_;
 };
 
+// A store has no log. The library writes to stderr too, at each connection with TLS.
+void warn_of_unchecked_names() {
+  static std::once_flag once;
+  std::call_once(once, [] {
+    std::fputs(
+        "varve: warning: with tls=yes the name of ZooKeeper's server is not checked, so each "
+        "certificate of your authorities passes for it; docs/operating/stores.md has a proxy that "
+        "checks it\n",
+        stderr);
+  });
+}
+
 Result<std::shared_ptr<Store>> open_zk_store(const StoreAddress& address) {
-  ASSIGN_OR_RETURN(std::string login, read_login());
+  ASSIGN_OR_RETURN(ZkLogin login, read_zk_login());
   std::string certificates = address.tls ? environment_or("VARVE_ZK_TLS") : "";
-  if (address.tls && !ZooKeeperSession::has_tls())
+  if (address.tls && !ZooKeeperSession::has_tls()) {
     return fail(ErrorCode::kInvalidArgument,
-                "this machine's libzookeeper_mt was built without TLS");
+                "this machine's libzookeeper_mt was built without TLS; use a local TLS proxy, as "
+                "docs/operating/stores.md shows");
+  }
   if (address.tls && std::ranges::count(certificates, ',') != 3) {
     return fail(ErrorCode::kInvalidArgument,
                 "for TLS set VARVE_ZK_TLS to AUTHORITIES,CERTIFICATE,KEY,PASSWORD");
   }
+  if (address.tls) warn_of_unchecked_names();
   return std::make_shared<ZkStore>(address, std::move(login), std::move(certificates));
 }
 

@@ -314,6 +314,11 @@ TEST_P(OnZooKeeper, only_the_login_of_the_maker_has_rights) {
   expect_all_refused("check the login");
 }
 
+TEST_P(OnZooKeeper, a_single_server_is_named_as_a_risk) {
+  EXPECT_THAT(connect()->stall_risks().value(),
+              ::testing::ElementsAre(::testing::HasSubstr("fewer than three")));
+}
+
 TEST_P(OnZooKeeper, a_write_without_a_login_needs_open) {
   environment_.set("VARVE_ZK_AUTH", "");
   environment_.set("VARVE_ZK_AUTH_FILE", "");

@@ -20,6 +20,7 @@
 #include "tests/ha/embedded_quorum.h"
 #include "tests/ha/ledger_machine.h"
 #include "tests/support/temp_directory.h"
+#include "tests/zookeeper/name_service.h"
 #include "tests/zookeeper/zookeeper_server.h"
 #include "varve/zookeeper.h"
 
@@ -58,16 +59,17 @@ class Electors : public ::testing::Test {
     ASSERT_TRUE(replica) << replica.error().text();
     member.replica = std::move(*replica);
     if (way_ != Way::kZooKeeper) return;
-    auto elector = ZooKeeperElector::start({.servers = server_->address(),
-                                            .path = "/varve/test",
-                                            .session = seconds(2),
-                                            .digest = digest,
-                                            .log =
-                                                [this](LogLevel, std::string_view line) {
-                                                  const std::lock_guard lock(mutex_);
-                                                  lines_.emplace_back(line);
-                                                }},
-                                           *member.replica);
+    auto elector =
+        ZooKeeperElector::start({.servers = host_ + ":" + std::to_string(server_->port()),
+                                 .path = "/varve/test",
+                                 .session = seconds(2),
+                                 .digest = digest,
+                                 .log =
+                                     [this](LogLevel, std::string_view line) {
+                                       const std::lock_guard lock(mutex_);
+                                       lines_.emplace_back(line);
+                                     }},
+                                *member.replica);
     ASSERT_TRUE(elector) << elector.error().text();
     member.elector = std::move(*elector);
   }
@@ -139,6 +141,7 @@ class Electors : public ::testing::Test {
   }
 
   Way way_ = Way::kZooKeeper;
+  std::string host_ = "127.0.0.1";  // as the electors name the server
   TempDirectory directory_;
   EmbeddedQuorum quorum_;
   std::optional<ZooKeeperServer> server_;
@@ -264,7 +267,9 @@ TEST_F(Electors, a_prepared_path_below_a_closed_one_is_used_and_its_rights_are_t
   EXPECT_EQ(lines_with("without the password"), 1);
 }
 
-TEST_F(Electors, a_missing_server_is_told_and_an_empty_one_in_its_place_elects) {
+TEST_F(Electors, a_missing_server_is_told_and_an_empty_one_in_its_place_elects_without_names) {
+  host_ = "z1.test";
+  name_service_is_down = false;
   start_all();
   Member* active = leader();
   ASSERT_NE(active, nullptr);
@@ -272,8 +277,10 @@ TEST_F(Electors, a_missing_server_is_told_and_an_empty_one_in_its_place_elects) 
   for (int i = 0; i < 30; ++i) allow("/varve", ZOO_PERM_ALL);
   std::this_thread::sleep_for(milliseconds(1500));
   const unsigned port = server_->port();
+  name_service_is_down = true;
   server_.reset();
   EXPECT_TRUE(happens([this] { return lines_with("no connection") >= 3; }));
+  EXPECT_TRUE(happens([this] { return lines_with("the name z1.test cannot be looked up") >= 3; }));
   EXPECT_EQ(leader(), active);
   end(*active);
   server_.emplace(port);
