@@ -156,11 +156,12 @@ Task<Result<void>> ReplicaLines::hear_all(Line& line) {
 }
 
 Task<Result<void>> ReplicaLines::wait_for_silence(const Line& line) {
-  std::uint64_t moved = 0;
+  Patience patience(seams_.clock, kReplicaSilenceMax);
   do {
-    moved = line.channel->bytes_moved();
-    co_await run_out(seams_.clock, kReplicaSilenceMax);
-  } while (line.channel->bytes_moved() != moved);
+    const std::uint64_t heard = line.channel->bytes_received();
+    co_await seams_.clock.after(patience.step());
+    if (line.channel->bytes_received() != heard) patience.renew();
+  } while (!patience.is_over());
   co_return fail(ErrorCode::kIo, fmt::format("{} has been silent for {} s", line.address,
                                              kReplicaSilenceMax.count()));
 }

@@ -48,11 +48,11 @@ Task<Error> AppendSession::run() {
 
 // A writer whose machine has died does not close the connection.
 Task<Error> AppendSession::when_silent() {
-  std::uint64_t moved = 0;
+  std::uint64_t heard = 0;
   do {
-    moved = channel_->bytes_moved();
+    heard = channel_->bytes_received();
     co_await seams_.clock.after(limits_.silence_max);
-  } while (orders_ > 0 || copy_.pending_bytes() > 0 || channel_->bytes_moved() != moved);
+  } while (orders_ > 0 || copy_.pending_bytes() > 0 || channel_->bytes_received() != heard);
   co_return Error(
       ErrorCode::kIo,
       fmt::format("nothing heard for {} s",

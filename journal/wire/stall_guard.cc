@@ -9,12 +9,17 @@ namespace varve {
 Task<Error> when_stalled(Clock& clock, const StreamChannel& channel,
                          std::chrono::nanoseconds patience) {
   std::uint64_t moved = channel.bytes_moved();
+  std::uint64_t received = channel.bytes_received();
   std::chrono::nanoseconds waited{0};
   while (true) {
     co_await run_out(clock, patience);
     const bool busy = channel.is_in_message() || channel.unsent_bytes() > 0;
-    if (!busy || channel.bytes_moved() != moved) {
-      moved = channel.bytes_moved();
+    // Own heartbeats go out whether or not the rest of a message comes.
+    const bool gets_on = channel.is_in_message() ? channel.bytes_received() != received
+                                                 : channel.bytes_moved() != moved;
+    moved = channel.bytes_moved();
+    received = channel.bytes_received();
+    if (!busy || gets_on) {
       waited = std::chrono::nanoseconds(0);
       continue;
     }

@@ -9,8 +9,9 @@
 
 namespace varve {
 
-// Resolves when a message has begun to come, or something is to be sent, and for `patience` no byte
-// moves. It may take up to twice that. What is to be sent gets more time, as on a line of 1 MiB/s.
+// Resolves when for `patience` no byte arrives of a message that has begun, or no byte moves while
+// something is to be sent. It may take up to twice that. What is to be sent gets more time, as on a
+// line of 1 MiB/s.
 // The channel outlives the task.
 Task<Error> when_stalled(Clock& clock, const StreamChannel& channel,
                          std::chrono::nanoseconds patience);

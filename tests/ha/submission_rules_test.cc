@@ -249,6 +249,20 @@ TEST_F(SubmissionRules, U6_a_client_finds_a_leader_that_was_not_there_when_it_as
   EXPECT_THAT(outcomes(*client_), ElementsAre("1"));
 }
 
+TEST_F(SubmissionRules, U12_a_busy_submitter_replaces_a_connection_on_which_nothing_arrives) {
+  start();
+  const std::array<SimSubmitter*, 2> submitters{client_.get(), &server(2)};
+  for (SimSubmitter* submitter : submitters) {
+    network().stall("rm1", submitter->machine().name());
+    for (int i = 0; i < 13; ++i) {
+      submitter->submit("a");
+      world().run_for(500ms);
+    }
+    EXPECT_EQ(submitter->results.size(), 13U) << submitter->machine().name();
+  }
+  EXPECT_EQ(server(1).ledger.entries().size(), 26U);
+}
+
 TEST_F(SubmissionRules, U7_a_submitter_that_does_not_read_is_not_read_either) {
   std::size_t looked_at = 0;
   adapt_ = [&](std::size_t, SimServer& server) {

@@ -48,6 +48,17 @@ TEST_F(StallGuardTest, ends_a_connection_that_stops_in_the_middle_of_a_message) 
   EXPECT_EQ(ended_->code(), ErrorCode::kIo);
 }
 
+TEST_F(StallGuardTest, own_heartbeats_are_not_the_rest_of_a_message) {
+  peer_sends(0, 100);
+  for (int beat = 0; beat < 30; ++beat) {
+    channel_.send(head_);
+    StreamHead taken;
+    world_.wait(pipe_.ends[1]->read(&taken, sizeof(taken)));
+    world_.run_for(kPatience / 10);
+  }
+  EXPECT_TRUE(ended_after(kPatience / 10));
+}
+
 TEST_F(StallGuardTest, ends_a_connection_whose_peer_reads_nothing) {
   channel_.send(head_);
   EXPECT_TRUE(ended_after(3 * kPatience));
