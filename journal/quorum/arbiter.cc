@@ -148,10 +148,11 @@ void Arbiter::note(const Ballot& ballot, const Result<BallotFinding>& found) {
     next.problem = fmt::format("the arbiter {} cannot be used, so each commit needs both nodes: {}",
                                view_.address, found.error().text());
   }
-  if (next == view_) return;
   // Texts of errors name objects, which differ from one try to the next.
-  const bool is_new = !std::exchange(has_said_, true) || next.state != view_.state ||
-                      (found && next.problem != view_.problem);
+  const bool is_new = found ? next.state != view_.state || next.problem != view_.problem
+                            : failure_.note(found.error());
+  if (found) failure_.clear();
+  if (next == view_) return;
   if (is_new && !next.problem.empty())
     seams_.log(LogLevel::kWarning, fmt::format("journal {}: {}", journal_.name, next.problem));
   view_ = std::move(next);

@@ -4,7 +4,7 @@
 // Owns:    all calls to the store. They go on when the caller has left, so nobody waits for a store
 //          that hangs. The regular looks keep the store's client connected.
 // Threads: the event loop's.
-// Errors:  view() has the last one, and each is logged once.
+// Errors:  view() has the last one, and each cause is logged once.
 #pragma once
 
 #include <kj/memory.h>
@@ -17,6 +17,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/recurring_failure.h"
 #include "base/seams.h"
 #include "base/signal.h"
 #include "base/task.h"
@@ -95,7 +96,7 @@ class Arbiter {
   std::set<std::pair<Uuid, Uuid>> asking_;  // ballots and disks
   std::string obstacle_;
   wire::ArbiterView view_;
-  bool has_said_ = false;  // view_ is what a call has found
+  RecurringFailure failure_;  // of the calls
   BallotVerdict verdict_;
   Signal hurry_;
   Signal news_;

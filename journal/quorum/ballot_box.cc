@@ -103,8 +103,13 @@ Task<Result<BallotFinding>> read_ballot(AsyncStore& store, Ballot ballot) {
 Task<Result<BallotFinding>> decide_ballot(AsyncStore& store, Ballot ballot, Uuid disk) {
   CHECK(std::ranges::count(ballot.voters, disk, &Member::disk) == 1, to_hex(disk));
   const Uuid other = ballot.voters[ballot.voters[0].disk == disk ? 1 : 0].disk;
-  // A loser that finds the verdict deleted must leave the winner's token alone.
-  Task<Result<bool>> looking = is_in_box(store, token_name(ballot, disk));
+  // The answer shows that this process hears the arbiter, so it will learn of its verdict. And a
+  // loser that finds the verdict deleted must leave the winner's token alone.
+  CO_ASSIGN_OR_RETURN(const bool had_token, co_await is_in_box(store, token_name(ballot, disk)));
+  if (!had_token) {
+    CO_ASSIGN_OR_RETURN(const std::optional<Uuid> winner, co_await read_verdict(store, ballot));
+    co_return won_by(winner == other ? other : Uuid());
+  }
   const std::string verdict = to_hex(disk);
   const Result<void> created = co_await store.create(verdict_name(ballot), as_bytes(verdict));
   if (!created) {
@@ -113,8 +118,6 @@ Task<Result<BallotFinding>> decide_ballot(AsyncStore& store, Ballot ballot, Uuid
     if (!winner) co_return fail(ErrorCode::kIo, store.address() + ": a verdict came and went");
     if (*winner != disk) co_return won_by(*winner);
   }
-  CO_ASSIGN_OR_RETURN(const bool had_token, co_await kj::mv(looking));
-  if (!had_token) co_return won_by(Uuid());
   // Of two that both come here, at least one finds its own token removed.
   CO_TRY(co_await store.remove(token_name(ballot, other)));
   CO_ASSIGN_OR_RETURN(const bool has_token, co_await is_in_box(store, token_name(ballot, disk)));

@@ -1,6 +1,7 @@
 // Two machines and an arbiter: what users see, and the ten histories of docs/internals/protocol.md.
 #include <gmock/gmock.h>
 
+#include <algorithm>
 #include <chrono>
 #include <filesystem>
 #include <fstream>
@@ -111,6 +112,31 @@ TEST_F(TwoMachines, no_commit_waits_for_an_arbiter_that_hangs_or_is_wiped) {
   EXPECT_TRUE(is_ready());
   EXPECT_NE(configuration_at(1).ballot, ballot);
   EXPECT_EQ(reigns(), 1u);
+}
+
+TEST_F(TwoMachines, R53_a_leader_that_sends_and_does_not_receive_does_not_stop_the_other) {
+  start();
+  each_way_from(2, [this](const auto& from, const auto& to) { network().block(from, to); });
+  arbiter().after = [this](const SimStoreCall& call) -> kj::Promise<Result<void>> {
+    if (call.sender == &process_of(1).clock()) return kj::NEVER_DONE;
+    return ok();
+  };
+  EXPECT_LE(until_written(), seconds(6));
+  EXPECT_EQ(leader(), 2u);
+}
+
+TEST_F(TwoMachines, each_reason_why_the_arbiter_cannot_be_used_is_logged_once) {
+  start();
+  const auto lines_with = [this](const std::string& reason) {
+    return std::ranges::count_if(world().log_lines(), [&](const std::string& line) {
+      return line.find("cannot be used") != std::string::npos && line.ends_with(reason);
+    });
+  };
+  for (const char* reason : {"no route", "the key has expired"}) {
+    on_call = [reason](const SimStoreCall&) { return Result<void>(fail(ErrorCode::kIo, reason)); };
+    rest(seconds(13));
+    EXPECT_EQ(lines_with(reason), 2) << reason;  // one of each replica
+  }
 }
 
 TEST_F(TwoMachines, R55_without_a_verdict_one_voter_commits_nothing_and_gives_no_hold) {
