@@ -33,6 +33,8 @@ constexpr nanoseconds kTransferPatience = std::chrono::seconds(2);
 constexpr nanoseconds kNewsAgeMax = std::chrono::seconds(4);
 // When its standby() takes longer, the others must not count on this replica (protocol R52).
 constexpr milliseconds kSlowStop{100};
+// With a short lease, a standby is still not taken for stalled sooner (protocol R90).
+constexpr nanoseconds kStallMin = std::chrono::seconds(1);
 // A replica that is further behind than the others does not stand while one of them can.
 constexpr std::uint64_t kFarBehind = 10'000;
 
@@ -163,8 +165,13 @@ void Election::look() {
     given_up_at_ = seams_.clock.now();
     given_to_ = replica.successor;
   }
-  core_.compare_with(others());
+  const std::vector<wire::ReplicaInfo> all_others = others();
+  core_.compare_with(all_others);
+  core_.watch_following(all_others, std::max(links_->lease() / 2, kStallMin));
   const auto leads = active();
+  // The successor's time begins when the leader has closed its log, however long that takes.
+  if (leads && leads->epoch == given_up_ && !links_->nobody_writes())
+    given_up_at_ = seams_.clock.now();
   if (leads && leads->epoch > reign_) could_not_commit_ = false;
   if (!leads || leads->id == id_)
     core_.name_active("");
@@ -193,7 +200,8 @@ nanoseconds Election::turn() const {
     };
     return outdoes(own) || std::ranges::any_of(all, outdoes);
   };
-  const bool is_last = could_not_commit_ || !links_->could_commit(own) || is_slow(own);
+  const bool is_last =
+      could_not_commit_ || core_.trouble() || !links_->could_commit(own) || is_slow(own);
   nanoseconds wait = is_last && !all.empty() ? kBeforeTheLast : nanoseconds(0);
   for (const wire::ReplicaInfo& rival : all) {
     const bool far_behind = own.applied.value + kFarBehind < rival.applied.value;

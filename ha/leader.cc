@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/patience.h"
 #include "base/result.h"
 #include "ha/state/state_recovery.h"
 #include "journal/background_work.h"
@@ -76,7 +77,7 @@ Task<Result<void>> Leader::recover() {
   StateRecovery recovery(seams_, *images_, *journal_, state_, config_.skip);
   // What is known to be committed first: a damaged log is found before anything is written to it.
   const bool hot = state_.is_good();
-  if (!hot) CO_TRY(co_await recovery.begin());
+  if (!hot || config_.catches_up_first) CO_TRY(co_await recovery.begin());
   WriterClaim claim{config_.writer_name, config_.host, upgrade_.schema_to_claim(), config_.force};
   const auto candidacy = config_.on_claim ? config_.on_claim(claim) : nullptr;
   auto writer = co_await journal_->become_writer(std::move(claim));
@@ -89,7 +90,10 @@ Task<Result<void>> Leader::recover() {
               })
               .eagerlyEvaluate(nullptr);
   // With its EpochStart committed everything below it is: the rest, and the EpochStart itself.
-  CO_TRY(co_await recovery.finish(*writer_));
+  kj::Promise<Result<void>> finishing = recovery.finish(*writer_);
+  if (!config_.force && config_.others && config_.stall_time.count() > 0)
+    finishing = finishing.exclusiveJoin(until_stalled());
+  CO_TRY(co_await kj::mv(finishing));
   const RecoveredState state = recovery.state();
   // A reader may have brought frames of a successor. They are committed, so the state keeps them.
   if (state_.position().epoch > writer_->epoch())
@@ -110,6 +114,25 @@ Task<Result<void>> Leader::recover() {
   if (config_.until_lost)
     audits_.add(config_.until_lost(true).then([this](Error&& lost) { fail_reign(lost); }));
   co_return co_await upgrade_.begin();
+}
+
+// Only a standby that is further does not need what this candidate waits for. An image that is
+// being loaded shows no progress, and must not be dropped.
+Task<Result<void>> Leader::until_stalled() {
+  Patience patience(seams_.clock, config_.stall_time);
+  TxId applied = state_.applied();
+  while (true) {
+    co_await seams_.clock.after(patience.step());
+    if (applied != state_.applied() || !state_.is_good()) patience.renew();
+    applied = state_.applied();
+    if (!patience.is_over()) continue;
+    for (const wire::ReplicaInfo& other : config_.others())
+      if (other.role == wire::ReplicaRole::kStandby && other.applied > applied)
+        co_return fail(ErrorCode::kIo,
+                       fmt::format("the log after txid {} does not arrive, so this replica gives "
+                                   "way to {}",
+                                   applied.value, other.name));
+  }
 }
 
 void Leader::begin_checkpoints(const RecoveredState& state, bool hot) {
@@ -226,6 +249,7 @@ kj::Promise<Result<TxId>> Leader::append_record(FrameKind kind, std::string body
                          !frame && frame.error().code() == ErrorCode::kNoSpace;
                      if (!nothing_framed) return on_appended(std::move(frame), {}, 0);
                      --in_flight_;
+                     pass_own_records();
                      pump();  // transactions may have waited for the record
                    }));
   return kj::mv(paf.promise);
@@ -264,6 +288,7 @@ void Leader::on_appended(Result<FramePtr>&& frame, std::vector<UserCompletion>&&
     queue_.break_line(error.within("not appended, since one submitted before it was refused"));
   else
     fail_reign(error);
+  pass_own_records();  // the refusal may have waited for one
   pump();
 }
 

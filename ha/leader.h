@@ -55,6 +55,10 @@ struct LeaderConfig {
   ApplyOptions apply;
   TxId skip;          // Options::skip_transaction
   bool force = true;  // see WriterClaim
+  // It reads what is known to be committed before it fences anybody (protocol R90).
+  bool catches_up_first = false;
+  // Without force it gives up after this time without progress (protocol R91); 0: never.
+  std::chrono::nanoseconds stall_time{0};
   // The other replicas, one of which makes the images; empty: there are none.
   StandbyImages::Others others;
   std::string unlogged_directory;  // for the image of a state that is not in the log
@@ -70,7 +74,7 @@ struct LeaderConfig {
   ApplyNotesOptions notes;
   // See OpenedJournal. May be empty.
   std::function<kj::Promise<Error>(bool leads)> until_lost;
-  std::shared_ptr<StateRescue> rescue;  // null: the state is not saved when the journal is lost
+  std::shared_ptr<StateRescue> rescue;     // null: the state is not saved when the journal is lost
   std::function<BackgroundWork()> backup;  // how it is; empty: there is none
 };
 
@@ -118,6 +122,7 @@ class Leader final : public EngineCore, private ApplyQueue::Listener, private Pr
 
  private:
   Task<Result<void>> recover();
+  Task<Result<void>> until_stalled();
   void begin_checkpoints(const RecoveredState& state, bool hot);
   kj::Promise<Result<FrozenState>> freeze();
   kj::Promise<Result<TxId>> append_record(FrameKind kind, std::string body);

@@ -43,7 +43,8 @@ ReplicaCore::ReplicaCore(Seams seams, JournalOpener opener, LeaderConfig config,
       views_(seams.clock, state_, published),
       latest_reads_(seams.clock, state_, [this] { return newest_end(); }),
       queue_(queue),
-      teller_(seams.clock, std::move(events)) {
+      teller_(seams.clock, std::move(events)),
+      watch_(seams.clock) {
   queue_.refuse(standby_refusal());
 }
 
@@ -189,6 +190,33 @@ void ReplicaCore::note(const Error& problem) {
              fmt::format("following the journal: {}; trying again", problem.text()));
 }
 
+void ReplicaCore::watch_following(const std::vector<wire::ReplicaInfo>& others,
+                                  std::chrono::nanoseconds stall_time) {
+  stall_time_ = stall_time;
+  if (opened_.journal.get() != nullptr && opened_.committed) committed_ = opened_.committed();
+  const bool has_more = committed_ > applied() || members_are_ahead();
+  const bool was_stalled = is_stalled();
+  watch_.look(applied(), has_more, others, stall_time);
+  if (!was_stalled && is_stalled() && !problem_ && !unfit())
+    seams_.log(LogLevel::kWarning, trouble()->text());
+}
+
+bool ReplicaCore::members_are_ahead() const {
+  return ahead_ && !ahead_(applied()).empty();
+}
+
+bool ReplicaCore::is_stalled() const {
+  return leader_.get() == nullptr && !closed_ && watch_.is_stalled_at(applied());
+}
+
+std::optional<Error> ReplicaCore::trouble() const {
+  if (problem_ || !is_stalled()) return problem_;
+  return Error(ErrorCode::kIo,
+               fmt::format("following the journal: this standby does not get the committed "
+                           "transactions after txid {}",
+                           applied().value));
+}
+
 void ReplicaCore::forget_journal() {
   asked_.cancel("the journal is opened again");
   checks_.stop();
@@ -287,6 +315,9 @@ Task<Result<void>> ReplicaCore::stand(bool force) {
   kj::Own<ImageDirectory> images = kj::mv(opened_.images);
   LeaderConfig config = config_;
   config.force = force;
+  // Journal nodes give the end of the log to the winner, which may be the quicker way.
+  config.catches_up_first = is_stalled() && !members_are_ahead();
+  config.stall_time = stall_time_;
   config.until_lost = opened_.until_lost;
   config.rescue = rescue_;
   config.last_mark = checks_.own().txid;
@@ -418,8 +449,8 @@ Status ReplicaCore::status() const {
     status.failure = state_.unlogged()->why.text();
   else if (rescue_->loss())
     status.failure = rescue_->loss()->text();
-  else if (problem_)
-    status.failure = problem_->text();
+  else if (const std::optional<Error> why = trouble())
+    status.failure = why->text();
   status.program = status_of(state_.program());
   status.background = background();
   status.applied = state_.applied();

@@ -23,6 +23,7 @@
 #include "base/task.h"
 #include "base/turns.h"
 #include "ha/engine_core.h"
+#include "ha/following_watch.h"
 #include "ha/latest_reads.h"
 #include "ha/leader.h"
 #include "ha/role_teller.h"
@@ -67,7 +68,10 @@ class ReplicaCore final : public EngineCore {
   // Why it cannot lead.
   std::optional<Error> unfit() const;
   // Why it does not follow the journal now. It may still try to lead.
-  const std::optional<Error>& trouble() const { return problem_; }
+  std::optional<Error> trouble() const;
+  // Looks whether it gets on; after `stall_time` without progress it does not (protocol R90, R91).
+  void watch_following(const std::vector<wire::ReplicaInfo>& others,
+                       std::chrono::nanoseconds stall_time);
   TxId applied() const { return state_.applied(); }
   // Resolves when a frame was applied, or another state was loaded.
   kj::Promise<void> when_applied() { return applied_.wait(); }
@@ -113,6 +117,8 @@ class ReplicaCore final : public EngineCore {
   Task<void> follow_anew();
   Task<Result<void>> forget_doubted_state();
   void note(const Error& problem);
+  bool is_stalled() const;
+  bool members_are_ahead() const;
   void forget_journal();
   Task<Result<Epoch>> begin_reign(bool force);
   Task<Result<void>> stand(bool force);
@@ -133,6 +139,9 @@ class ReplicaCore final : public EngineCore {
   LatestReads latest_reads_;
   SubmitQueue& queue_;
   RoleTeller teller_;
+  FollowingWatch watch_;
+  TxId committed_;  // as the journal has shown it last
+  std::chrono::nanoseconds stall_time_{0};
   MembersAhead ahead_;
   Uuid namespace_id_;
 
@@ -140,9 +149,9 @@ class ReplicaCore final : public EngineCore {
   OpenedJournal opened_;  // of a standby; null while a leader has it, or it cannot be read
   kj::Own<StateFollower> follower_;
   kj::Own<Leader> leader_;
-  std::optional<Error> problem_;  // why the journal cannot be followed now
-  std::string said_;              // of that, last
-  std::string active_;            // who leads, as far as is known
+  std::optional<Error> problem_;    // why the journal cannot be followed now
+  std::string said_;                // of that, last
+  std::string active_;              // who leads, as far as is known
   bool makes_checkpoints_ = false;  // when it leads; since load()
   bool closed_ = false;
   kj::Canceler asked_;                     // of a standby's journal

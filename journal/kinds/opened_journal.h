@@ -36,6 +36,8 @@ struct OpenedJournal {
   std::function<kj::Promise<Error>(bool leads)> until_lost;
   // Looks once for such a loss. Empty: the open has found each one.
   std::function<Task<Result<void>>()> audit;
+  // The end of what `follow` is known to owe. Empty: this kind of journal does not tell.
+  std::function<TxId()> committed;
 };
 
 // Errors: kIo: try again.

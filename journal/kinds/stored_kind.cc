@@ -57,9 +57,14 @@ class StoredKind final : public JournalKind {
     const StoredVersion& version = log.version();
     keep_images_in_store(seams, opened, log.images(),
                          {log.address(), options.images_kept, version.lease});
-    const NotePlace place{url.store, version.namespace_id, version.lineage, version.lease,
-                          version.lease / 4};
+    const NotePlace place{.store = url.store,
+                          .namespace_id = version.namespace_id,
+                          .lineage = version.lineage,
+                          .lease = version.lease,
+                          .hold = version.lease / 4,
+                          .has_quick_claims = true};
     opened.meet = std::bind_front(note_links, seams, place);
+    opened.committed = [&log] { return log.end().txid; };
     opened.follow = [&log](LogPosition after, const MembersAhead&) {
       return read_stored_after(log, after, std::nullopt);
     };

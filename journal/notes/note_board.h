@@ -26,6 +26,8 @@ struct NotePlace {
   std::chrono::milliseconds lease{0};  // 0: each note is judged by its own lease alone
   std::chrono::nanoseconds hold{0};    // of a writer after one look
   Epoch unused;                        // no writer ever has an epoch up to this one
+  // A claim takes a few small requests, so a candidate that needs long is stalled (R91).
+  bool has_quick_claims = false;
 };
 
 struct HeardNote {

@@ -21,6 +21,9 @@ using std::chrono::nanoseconds;
 // The operator of an older wish has given up.
 constexpr std::uint64_t kWishAgeNotesMax = 16;
 constexpr nanoseconds kNoteKept = std::chrono::hours(24);
+// A take-over in a store makes about this many requests, one after the other.
+constexpr int kRequestsOfClaim = 16;
+constexpr int kClaimDoublingsMax = 6;
 
 // The others wait for a change of these fields, so it is written at once.
 auto urgent_part(const Note& note) {
@@ -77,6 +80,7 @@ class NoteLinks final : public ReplicaLinks {
     last_claim_ = Epoch{board_.claimed().value + 1};
     auto candidacy = std::make_shared<Epoch>(last_claim_);
     candidacy_ = candidacy;
+    progress_at_ = now();
     tell();
     return candidacy;
   }
@@ -127,13 +131,29 @@ class NoteLinks final : public ReplicaLinks {
 
   void compose() {
     const Epoch before = own_.replica.epoch;
+    const TxId applied = own_.replica.applied;
     own_.replica = voice_.self();
     if (own_.replica.epoch != before) reign_seen_at_ = now();
+    if (own_.replica.applied != applied) {
+      progress_at_ = now();
+      stalled_claims_ = 0;
+    }
+    drop_stalled_claim();
     own_.claims = candidacy_.expired() ? Epoch() : last_claim_;
     // After a very short reign, the writer before it may still hold (S18).
     const bool older_holds_are_over = now() - reign_seen_at_ >= longest(board_.place().hold);
     if ((own_.replica.released || own_.left) && !own_.is_active() && older_holds_are_over)
       own_.released = own_.replica.epoch;
+  }
+
+  // R91. The candidate goes on, but its note is no sign of life any more. Each time it gets twice
+  // as long, so that candidates do not depose each other for ever in a slow store.
+  void drop_stalled_claim() {
+    if (!board_.place().has_quick_claims || candidacy_.expired()) return;
+    const nanoseconds usual = lease() / 2 + kRequestsOfClaim * write_time_;
+    if (now() - progress_at_ < usual * (1 << stalled_claims_)) return;
+    candidacy_.reset();
+    stalled_claims_ = std::min(stalled_claims_ + 1, kClaimDoublingsMax);
   }
 
   Task<Result<void>> write_note() {
@@ -292,6 +312,8 @@ class NoteLinks final : public ReplicaLinks {
   nanoseconds reign_seen_at_{0};
   Epoch last_claim_;
   std::weak_ptr<const void> candidacy_;
+  nanoseconds progress_at_{0};     // of that
+  int stalled_claims_ = 0;         // since this replica last applied something
   std::uint64_t answered_at_ = 0;  // the counter of the own note at the last answer to a wish
   bool granting_ = false;
   bool has_written_last_ = false;

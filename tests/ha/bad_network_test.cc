@@ -114,6 +114,18 @@ TEST_F(BadNetwork, R68_a_standby_that_gets_no_large_packets_stands_last) {
   EXPECT_EQ(leader(), 3u);
 }
 
+TEST_F(BadNetwork, R90_a_standby_that_gets_no_frames_says_so_and_stands_last) {
+  transaction_bytes_ = 30'000;  // the probes are smaller, and pass
+  for (const char* node : {"n1", "n2", "n3"}) network().lose_large(node, "rm2", 20'000);
+  work(milliseconds(1500));
+  EXPECT_FALSE(world().wait(replica(1).elections().transfer_to("rm2")));
+  ASSERT_EQ(reigns(), 1u);
+  kill_replica(1);
+  EXPECT_LT(ms_until_written(), 50);
+  EXPECT_EQ(leader(), 3u);
+  EXPECT_EQ(candidacies(), 2u);
+}
+
 TEST_F(BadNetwork, R71_a_leader_that_gave_up_does_not_win_the_next_election) {
   transaction_bytes_ = 30'000;  // the probes are smaller, and pass
   for (const char* node : {"n2", "n3"}) network().lose_large("rm1", node, 20'000);

@@ -201,6 +201,26 @@ TEST_P(ByNotes, an_operator_transfers_the_reign_or_hears_why_not) {
   EXPECT_THAT(all_[1].roles, IsEmpty());
 }
 
+TEST_P(ByNotes, R45_the_successor_is_first_although_the_leader_closes_slowly) {
+  ASSERT_TRUE(all_.start(2));
+  all_.rest(kNoteLease);
+  world_.disk().set_latency({.sync = kNoteLease});
+  all_.store().before = [this](const SimStoreCall& call) -> kj::Promise<Result<void>> {
+    if (call.verb != call.kCreate) return Result<void>();
+    return world_.clock().after(2 * kNoteLease).then([] { return Result<void>(); });
+  };
+  all_[0].submit_many(1);
+  all_.rest(milliseconds(10));
+  Task<Result<void>> transfer = all_[0].elections().transfer_to("rm2");
+  all_.rest(kNoteLease * 3 / 2);
+  ASSERT_TRUE(all_[0].leads());
+  world_.disk().set_latency({});
+  all_.store().before = nullptr;
+  const Result<void> done = world_.wait(kj::mv(transfer));
+  EXPECT_TRUE(done) << done.error().text();
+  EXPECT_EQ(all_.leader(), 2U);
+}
+
 TEST_P(ByNotes, R51_in_a_pause_only_an_operator_elects) {
   ASSERT_TRUE(world_.wait(survey()->pause(3600)));
   all_.kill(0);
@@ -270,14 +290,139 @@ TEST_F(NotesInStore, S17_an_old_or_torn_note_is_no_sign_of_life) {
 
 TEST_F(NotesInStore, S17_a_slow_candidate_is_left_alone) {
   ASSERT_TRUE(all_.start(2));
+  all_.store().before = [this](const SimStoreCall& call) -> kj::Promise<Result<void>> {
+    const bool is_election = call.name.starts_with("replicas") || call.name == "epochs";
+    if (is_election && call.verb != call.kOverwrite) return Result<void>();
+    return world_.clock().after(kNoteLease / 5).then([] { return Result<void>(); });
+  };
+  all_.rest(kNoteLease);
+  all_.kill(0);
+  const auto one_leads = [&] { return all_.leader() != NoteReplicas::kNobody; };
+  EXPECT_GT(all_.until(one_leads), 2 * kNoteLease);
+  all_.rest(2 * kNoteLease);
+  ASSERT_TRUE(one_leads());
+  EXPECT_THAT(all_[all_.leader()].roles, ::testing::ElementsAre("active 2"));
+}
+
+TEST_F(NotesInStore, R91_a_candidate_that_cannot_write_holds_nobody_up) {
+  ASSERT_TRUE(all_.start(2));
   fail_calls([&](const auto& call) {
     return is_from(1, call) && call.verb == SimStoreCall::kCreate && call.name.starts_with("tail/");
   });
   all_.kill(0);
-  all_.rest(4 * kNoteLease);
-  all_.store().before = nullptr;
-  EXPECT_LT(until_it_leads(1), 2 * kNoteLease);
-  EXPECT_THAT(all_[2].roles, IsEmpty());
+  EXPECT_LT(until_it_leads(2), 3 * kNoteLease);
+}
+
+TEST_F(NotesInStore, R91_candidates_that_all_need_long_get_more_time) {
+  ASSERT_TRUE(all_.start(2));
+  all_.store().before = [this](const SimStoreCall& call) -> kj::Promise<Result<void>> {
+    if (call.verb != call.kCreate || !call.name.starts_with("tail/")) return Result<void>();
+    return world_.clock().after(3 * kNoteLease).then([] { return Result<void>(); });
+  };
+  all_.kill(0);
+  const auto one_holds = [&] { return all_.holds(1) || all_.holds(2); };
+  EXPECT_LT(all_.until(one_holds, 60 * kNoteLease), 60 * kNoteLease);
+}
+
+TEST_F(NotesInStore, R90_a_standby_that_cannot_read_the_tail_says_so) {
+  all_.store().before = [&](const SimStoreCall& call) -> kj::Promise<Result<void>> {
+    if (is_from(1, call) && call.name.starts_with("tail")) return kj::NEVER_DONE;
+    return Result<void>();
+  };
+  for (int round = 0; round < 4; ++round) {
+    write(0);
+    all_.rest(kNoteLease / 2);
+  }
+  EXPECT_EQ(survey()->findings().find("rm1")->info.role, wire::ReplicaRole::kUnfit);
+}
+
+// rm0 leads, and the store has a budget.
+class NotesWithArchive : public TwoByNotes {
+ protected:
+  NotesWithArchive() : TwoByNotes("store://a/rm?archive=store://archive/rm") {
+    all_.store().traits.budget_bytes = 1U << 20;
+  }
+  ~NotesWithArchive() noexcept override {}
+
+  // When rm1 wakes up, it needs segments of the archive.
+  void let_rm1_lag_and_the_archive_fall_silent() {
+    all_.machine(1).suspend();
+    for (int segment = 0; segment < 4; ++segment) write(0);
+    all_.rest(2 * kNoteLease);
+    silence_the_archive();
+    all_.machine(1).resume();
+  }
+  void silence_the_archive() {
+    archive().before = [this](const SimStoreCall&) {
+      return answers_.wait().then([] { return Result<void>(); });
+    };
+  }
+  void let_the_archive_answer() {
+    archive().before = nullptr;
+    answers_.raise();
+  }
+  SimStore& archive() { return all_.stores().at("store://archive/rm"); }
+
+  Signal answers_;
+};
+
+TEST_F(NotesWithArchive, R90_a_standby_that_cannot_follow_says_so_until_it_can) {
+  let_rm1_lag_and_the_archive_fall_silent();
+  all_.rest(2 * kNoteLease);
+  EXPECT_EQ(survey()->findings().find("rm1")->info.role, wire::ReplicaRole::kUnfit);
+  EXPECT_THAT(all_[1].core().status().failure, HasSubstr("does not get the committed"));
+  const Result<void> refused = order_transfer("rm0", "rm1");
+  ASSERT_FALSE(refused);
+  EXPECT_THAT(refused.error().text(), HasSubstr("rm1 cannot lead"));
+  EXPECT_THAT(all_[0].roles, SizeIs(1));
+  let_the_archive_answer();
+  all_.rest(kNoteLease);
+  EXPECT_TRUE(order_transfer("rm0", "rm1"));
+}
+
+TEST_F(NotesWithArchive, R90_the_hot_standby_leads_a_lease_after_the_leader_has_died) {
+  ASSERT_TRUE(all_.start(2));
+  let_rm1_lag_and_the_archive_fall_silent();
+  all_.rest(2 * kNoteLease);
+  all_.kill(0);
+  EXPECT_LE(until_it_leads(2), kNoteLease * 5 / 4);
+}
+
+TEST_F(NotesWithArchive, R90_a_standby_that_cannot_follow_fences_no_sleeping_leader) {
+  let_rm1_lag_and_the_archive_fall_silent();
+  all_.rest(2 * kNoteLease);
+  all_.machine(0).suspend();
+  all_.rest(2 * kNoteLease);
+  all_.machine(0).resume();
+  all_.rest(kNoteLease);
+  let_the_archive_answer();
+  all_.rest(kNoteLease);
+  write(0);
+  EXPECT_THAT(all_[0].roles, SizeIs(1));
+  EXPECT_THAT(all_[1].roles, IsEmpty());
+}
+
+TEST_F(NotesWithArchive, R91_a_winner_that_cannot_read_the_log_gives_way) {
+  ASSERT_TRUE(all_.start(2));
+  let_rm1_lag_and_the_archive_fall_silent();
+  all_.rest(kNoteLease / 4);  // too short to find that it is stalled
+  ASSERT_TRUE(all_[0].close());
+  EXPECT_LT(until_it_leads(2), 2 * kNoteLease);
+  EXPECT_TRUE(world_.log_contains("gives way to rm2"));
+}
+
+TEST_F(NotesWithArchive, R76_the_leader_has_a_latest_view_while_the_budget_is_full) {
+  silence_the_archive();
+  for (const std::size_t bytes : {20'000, 100}) {
+    all_[0].errors.clear();
+    while (all_[0].errors.empty()) {
+      all_[0].submit(std::string(bytes, 'x'));
+      all_[0].settle();
+    }
+    ASSERT_EQ(all_[0].errors.front().code(), ErrorCode::kNoSpace);
+    const Result<TxId> latest = world_.wait(all_[0].core().latest(kNoteLease));
+    EXPECT_TRUE(latest) << latest.error().text();
+  }
 }
 
 Task<void> write_and_purge(SimReplica& writer, Clock& clock) {

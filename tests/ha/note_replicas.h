@@ -39,6 +39,7 @@ class NoteReplicas {
   SimReplica& operator[](std::size_t i) { return *replicas_.at(i); }
   SimMachine& machine(std::size_t i) { return world_.machine(name(i)); }
   SimStore& store() { return stores_.at(kStore); }
+  SimStores& stores() { return stores_; }
   const JournalUrl& url() const { return url_; }
   std::uint64_t latest_reads() const { return latest_reads_; }
 

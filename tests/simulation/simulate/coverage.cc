@@ -29,6 +29,8 @@ constexpr auto kExclusions = std::to_array<Exclusion>({
     {"caller-elects", "leader-loses-many-packets", kOnlyWithLeases},
     {"caller-elects", "one-of-two-fails", kOnlyWithLeases},
     {"caller-elects", "loser-is-lost", kOnlyWithLeases},
+    {"caller-elects", "leader-is-deaf", kOnlyWithLeases},
+    {"caller-elects", "standby-needs-the-archive", kOnlyWithLeases},
     {"doubled-verdicts", "arbiter-wiped", kBallotAnew},
     {"doubled-verdicts", "remove", kBallotAnew},
     {"doubled-verdicts", "replace", kBallotAnew},

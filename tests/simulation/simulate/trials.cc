@@ -117,6 +117,30 @@ bool take_over_in_time(Stage& stage) {
   return true;
 }
 
+// Protocol R90. The third replica is hot, and needs no archive.
+bool take_over_beside_a_stalled_standby(Stage& stage) {
+  const Time lease = lease_in_force(stage);
+  Host& old = *stage.leader();
+  Host& lagging = stage.host(index_of(stage, &old) == 0 ? 1 : 0);
+  put_to_sleep(stage, lagging);
+  stage.padding = 20'000;
+  for (int i = 0; i < 10; ++i) stage.until_written(1min);
+  stage.padding = 0;
+  keep_writing(stage, 2 * lease);
+  if (stage.leader() != &old) return false;
+  take_away(stage, stage.site->archive());
+  lagging.machine().resume();
+  stage.pass(2 * lease + 1s);
+  if (lagging.runs() && lagging.core().trouble()) stage.count("stalled standbys");
+  kill(stage, old);
+  const auto another_leads = [&stage] { return stage.leader() != nullptr; };
+  const Time killed = stage.now();
+  stage.until(another_leads, 1min);
+  demand_within(stage, stage.now() - killed, 2 * lease + 1s + 6 * stage.busy_time(),
+                "beside a standby that needs the archive");
+  return true;
+}
+
 // The second checkpoint compares what was made anew.
 bool damage_a_memory(Stage& stage) {
   Host& victim = *stage.one_of(stage.hosts());
@@ -497,6 +521,25 @@ bool lose_one_of_two(Stage& stage) {
   return true;
 }
 
+// Protocol R53. The requests of the leader's machine arrive, and nothing arrives there.
+bool make_the_leader_deaf(Stage& stage) {
+  const Time lease = lease_in_force(stage);
+  const Host* deaf = stage.leader();
+  const std::size_t index = index_of(stage, deaf);
+  stage.say(deaf->name() + " receives nothing");
+  each_way(stage, 1 - index, index, [&](auto& a, auto& b) { stage.world.network().block(a, b); });
+  SimStore& arbiter = stage.stores.at(stage.site->arbiter());
+  const SimStore::Hook usual = arbiter.after;
+  arbiter.after = [deaf, usual](const SimStoreCall& call) -> kj::Promise<Result<void>> {
+    if (call.sender != &deaf->machine().clock()) return usual(call);
+    return Result<void>(fail(ErrorCode::kIo, "no answer"));
+  };
+  stage.until_healed([&arbiter, usual] { arbiter.after = usual; });
+  demand_within(stage, keep_writing(stage, lease + 1s),
+                2 * lease + 3s + 2 * busy_time_of_a_pair(stage), "beside a deaf leader");
+  return true;
+}
+
 bool lose_the_arbiter(Stage& stage) {
   const std::uint64_t reigns = stage.history.reigns();
   if (stage.has("doubled-verdicts") || stage.random().percent(50))
@@ -567,6 +610,7 @@ constexpr Traits kPairWithArbiter = kTwoNodes | kArbiter;
 constexpr auto kTrials = std::to_array<Event>({
     {"healthy-leader-stays", 4, kElections, keep_a_healthy_leader},
     {"take-over-in-time", 4, kElections, take_over_in_time},
+    {"standby-needs-the-archive", 8, kStore | kArchive, take_over_beside_a_stalled_standby},
     {"damaged-memory", 4, kElections | kThreeReplicas, damage_a_memory},
     {"only-a-majority-works", 8, kThreeNodes, break_all_but_a_majority},
     {"leader-dies-in-a-ring", 5, kThreeNodes, kill_the_leader_in_a_ring},
@@ -577,6 +621,7 @@ constexpr auto kTrials = std::to_array<Event>({
     {"disks-go-back", 6, kThreeNodes, put_all_disks_back},
     {"tail-rots", 4, kNodes, rot_a_tail},
     {"one-of-two-fails", 8, kPairWithArbiter, lose_one_of_two},
+    {"leader-is-deaf", 6, kPairWithArbiter, make_the_leader_deaf},
     {"arbiter-is-lost", 6, kPairWithArbiter, lose_the_arbiter},
     {"loser-is-lost", 8, kPairWithArbiter, lose_the_loser_after_a_storm},
     {"silent-server-is-left", 6, kStore, leave_a_silent_server},
