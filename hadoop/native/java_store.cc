@@ -16,7 +16,16 @@ namespace varve::hadoop {
 namespace {
 
 // As in StoreService.java.
-enum class StoreCall : std::uint8_t { kCreate, kOverwrite, kGet, kList, kRemove, kWatch };
+enum class StoreCall : std::uint8_t {
+  kCreate,
+  kOverwrite,
+  kGet,
+  kList,
+  kRemove,
+  kWatch,
+  kReroute,
+  kStallRisks
+};
 
 ErrorCode store_error_named(std::string_view name) {
   using enum ErrorCode;
@@ -30,7 +39,11 @@ class JavaStore final : public Store {
   JavaStore(std::shared_ptr<StoreLine> line, StoreAddress address)
       : line_(std::move(line)), address_(std::move(address)) {}
 
-  StoreTraits traits() const override { return is_zookeeper() ? kZooKeeperTraits : kHdfsTraits; }
+  StoreTraits traits() const override {
+    StoreTraits traits = is_zookeeper() ? kZooKeeperTraits : kHdfsTraits;
+    if (!line_->can_tell()) traits.watched_poll_interval = {};  // it sets no watch
+    return traits;
+  }
 
   Result<void> create(const std::string& name, Bytes bytes) override {
     TRY(call("creating", StoreCall::kCreate, name, as_text(bytes)));
@@ -63,6 +76,18 @@ class JavaStore final : public Store {
   void cancel() override { cancelled_.request_stop(); }
   // Each answer brings the number. So a commit's own answer tells of a break before it (S23).
   std::uint64_t reconnects() const override { return reconnects_; }
+  void reroute() override {
+    line_->tell(request(StoreCall::kReroute, "", "", StoreRead::kAny), [] {});
+  }
+  std::vector<std::string> problems() const override {
+    const std::lock_guard lock(mutex_);
+    return problems_;
+  }
+  Result<std::vector<std::string>> stall_risks() override {
+    ASSIGN_OR_RETURN(const std::string found,
+                     call("examining", StoreCall::kStallRisks, "the servers", ""));
+    return FieldReader(found).texts();
+  }
 
  private:
   class Watches {
@@ -108,12 +133,15 @@ class JavaStore final : public Store {
     FieldReader in(answer);
     const std::string_view code = in.bytes();
     std::string result(in.bytes());
+    std::vector<std::string> problems = in.texts();
     const std::uint64_t breaks = in.number();
     if (!in.is_complete()) return fail(ErrorCode::kIo, "the answer of Java is cut");
     // Answers may overtake each other.
     std::uint64_t known = reconnects_;
     while (known < breaks && !reconnects_.compare_exchange_weak(known, breaks)) continue;
     if (!code.empty()) return fail(store_error_named(code), std::move(result));
+    const std::lock_guard lock(mutex_);
+    problems_ = std::move(problems);
     return result;
   }
 
@@ -122,6 +150,8 @@ class JavaStore final : public Store {
   const std::shared_ptr<Watches> watches_ = std::make_shared<Watches>();
   std::stop_source cancelled_;
   std::atomic<std::uint64_t> reconnects_{0};
+  mutable std::mutex mutex_;
+  std::vector<std::string> problems_;  // under mutex_; as of the last success
 };
 
 }  // namespace

@@ -2,8 +2,8 @@
 // cluster's Kerberos, TLS and name services.
 //
 // A request has the call, the store's address, a name, bytes and a number. An answer has the name
-// of an error code, which is empty after a success, then the error's text or the result, and then
-// the number of the client's broken connections.
+// of an error code, which is empty after a success, then the error's text or the result, then the
+// store's problems, and the number of the client's broken connections.
 #pragma once
 
 #include <chrono>
@@ -26,6 +26,7 @@ class StoreLine {
                                   const std::stop_token& stop) = 0;
   // Does not wait. A line that cannot do that drops the request.
   virtual void tell(const std::string& /*request*/, const std::function<void()>& /*answered*/) {}
+  virtual bool can_tell() const { return false; }
 };
 
 // kInvalidArgument: Java has no client for that kind of store.

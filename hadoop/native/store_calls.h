@@ -21,6 +21,7 @@ class StoreCalls final : public StoreLine {
   Result<std::string> ask(std::string request, std::chrono::seconds limit,
                           const std::stop_token& stop) override;
   void tell(const std::string& request, const std::function<void()>& answered) override;
+  bool can_tell() const override { return true; }
 
   // Returns all new requests, each behind its number. Waits a tenth of a second at most.
   std::string take();

@@ -1,6 +1,7 @@
 package varve.hadoop;
 
 import java.io.Closeable;
+import java.util.Collections;
 import java.util.List;
 
 /**
@@ -28,11 +29,24 @@ interface PassiveStore extends Closeable {
 
   void remove(String name) throws Exception;
 
-  /** Only a hint: runs `wake` when the object may exist, perhaps more than once. */
+  /** Runs `wake` when the object may exist or the connection has ended, perhaps more than once. */
   default void watch(String name, Runnable wake) throws Exception {}
 
   /** Rises when a connection has broken, and before a create() on the next one returns. */
   default long reconnects() {
     return 0;
+  }
+
+  /** Later calls should use a new connection. Calls under way go on. It must not block. */
+  default void reroute() {}
+
+  /** What can lose a journal here: one line each, with the remedy. It must not block. */
+  default List<String> problems() {
+    return Collections.emptyList();
+  }
+
+  /** The layouts and settings with which one silent server stalls a journal, in the same form. */
+  default List<String> stallRisks() throws Exception {
+    return Collections.emptyList();
   }
 }

@@ -5,9 +5,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.HashMap;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.SynchronousQueue;
@@ -32,12 +33,35 @@ final class StoreService implements Closeable {
     GET,
     LIST,
     REMOVE,
-    WATCH
+    WATCH,
+    REROUTE,
+    STALL_RISKS
+  }
+
+  /** The beginning of each request. */
+  private static final class Head {
+    final Call call;
+    final String scheme;
+    final String hosts;
+    final String path;
+    final boolean open;
+
+    Head(FieldReader in) {
+      call = Call.values()[in.integer()];
+      scheme = in.text();
+      hosts = String.join(",", in.texts());
+      path = in.text();
+      open = in.flag();
+    }
+
+    String key() {
+      return String.join(" ", scheme, hosts, path, Boolean.toString(open));
+    }
   }
 
   private final Configuration conf;
   private final Refusals refusals;
-  private final Map<String, PassiveStore> stores = new HashMap<>();
+  private final Map<String, PassiveStore> stores = new ConcurrentHashMap<>();
   private final ExecutorService threads =
       new ThreadPoolExecutor(
           0,
@@ -79,10 +103,21 @@ final class StoreService implements Closeable {
 
   /** Does not wait. */
   void start(byte[] request, Consumer<byte[]> answer) {
+    FieldReader in = new FieldReader(request);
+    Head head = new Head(in);
+    // On another thread the next request could overtake it, and go to the silent server.
+    if (head.call == Call.REROUTE) {
+      PassiveStore store = stores.get(head.key());
+      answer.accept(success(new byte[0], null));
+      if (store != null) {
+        store.reroute();
+      }
+      return;
+    }
     try {
-      threads.execute(() -> run(request, answer));
+      threads.execute(() -> run(head, in, answer));
     } catch (RejectedExecutionException e) {
-      answer.accept(failure("io", THREADS_MAX + " earlier requests have no answer yet", 0));
+      answer.accept(failure("io", THREADS_MAX + " earlier requests have no answer yet", null));
     }
   }
 
@@ -93,33 +128,29 @@ final class StoreService implements Closeable {
     stores.clear();
   }
 
-  private void run(byte[] request, Consumer<byte[]> answer) {
-    FieldReader in = new FieldReader(request);
-    Call call = Call.values()[in.integer()];
-    String scheme = in.text();
-    String hosts = String.join(",", in.texts());
-    String path = in.text();
-    String what = call + " in " + scheme + "://" + hosts + path;
+  private void run(Head head, FieldReader in, Consumer<byte[]> answer) {
+    Call call = head.call;
+    String what = call + " in " + head.scheme + "://" + head.hosts + head.path;
     PassiveStore store = null;
     try {
-      store = storeAt(scheme, hosts, path, in.flag());
+      store = storeAt(head);
       if (call == Call.WATCH) {
-        store.watch(in.text(), () -> answer.accept(success(new byte[0], 0)));
+        store.watch(in.text(), () -> answer.accept(success(new byte[0], null)));
       } else {
         byte[] result =
             resultOf(store, call, in.text(), in.bytes(), PassiveStore.Read.values()[in.integer()]);
         if (refusals != null) {
           refusals.granted(what);
         }
-        answer.accept(success(result, store.reconnects()));
+        answer.accept(success(result, store));
       }
     } catch (VarveException e) {
       if (refusals != null && e.is("permission")) {
         refusals.denied(what, e.getMessage());
       }
-      answer.accept(failure(e.code(), e.getMessage(), store == null ? 0 : store.reconnects()));
+      answer.accept(failure(e.code(), e.getMessage(), store));
     } catch (Exception e) {
-      answer.accept(failure("io", e.toString(), 0));
+      answer.accept(failure("io", e.toString(), store));
     }
   }
 
@@ -140,6 +171,9 @@ final class StoreService implements Closeable {
       case REMOVE:
         store.remove(name);
         return new byte[0];
+      case STALL_RISKS:
+        FieldWriter out = new FieldWriter();
+        return out.list(store.stallRisks(), out::text).toBytes();
       default:
         throw new IllegalArgumentException(call + " has no result");
     }
@@ -153,28 +187,33 @@ final class StoreService implements Closeable {
     return out.list(names, out::text).toBytes();
   }
 
-  private synchronized PassiveStore storeAt(String scheme, String hosts, String path, boolean open)
-      throws IOException {
+  private synchronized PassiveStore storeAt(Head head) throws IOException {
     if (threads.isShutdown()) {
       throw new IOException("the journal is closed");
     }
-    String key = String.join(" ", scheme, hosts, path, Boolean.toString(open));
+    String key = head.key();
     if (!stores.containsKey(key)) {
       stores.put(
           key,
-          scheme.equals("zk")
-              ? new ZooKeeperStore(conf, hosts, path, open)
-              : new HdfsStore(conf, hosts, path));
+          head.scheme.equals("zk")
+              ? new ZooKeeperStore(conf, head.hosts, head.path, head.open)
+              : new HdfsStore(conf, head.hosts, head.path));
     }
     return stores.get(key);
   }
 
-  private static byte[] success(byte[] result, long reconnects) {
-    return new FieldWriter().text("").bytes(result).number(reconnects).toBytes();
+  private static byte[] success(byte[] result, PassiveStore store) {
+    return withStateOf(store, new FieldWriter().text("").bytes(result));
   }
 
   /** Hadoop's exceptions may have the server's stack trace behind their first line. */
-  private static byte[] failure(String code, String text, long reconnects) {
-    return new FieldWriter().text(code).text(text.split("\n", 2)[0]).number(reconnects).toBytes();
+  private static byte[] failure(String code, String text, PassiveStore store) {
+    return withStateOf(store, new FieldWriter().text(code).text(text.split("\n", 2)[0]));
+  }
+
+  /** So the native side knows both without a request. `store` may be null. */
+  private static byte[] withStateOf(PassiveStore store, FieldWriter out) {
+    List<String> problems = store == null ? Collections.emptyList() : store.problems();
+    return out.list(problems, out::text).number(store == null ? 0 : store.reconnects()).toBytes();
   }
 }

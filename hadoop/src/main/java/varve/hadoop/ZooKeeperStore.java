@@ -1,19 +1,20 @@
 package varve.hadoop;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import java.io.IOException;
+import java.net.InetAddress;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 import org.apache.hadoop.conf.Configuration;
-import org.apache.hadoop.fs.CommonConfigurationKeys;
 import org.apache.hadoop.util.curator.ZKCuratorManager;
 import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.KeeperException;
 import org.apache.zookeeper.Op;
-import org.apache.zookeeper.WatchedEvent;
-import org.apache.zookeeper.Watcher.Event.KeeperState;
 import org.apache.zookeeper.ZooDefs;
 import org.apache.zookeeper.ZooKeeper;
 import org.apache.zookeeper.common.ZKConfig;
@@ -21,15 +22,13 @@ import org.apache.zookeeper.data.ACL;
 
 /**
  * zk:// with the same nodes as store/zk/zk_store.cc. The keys hadoop.zk.* give the login, the ACL,
- * Kerberos and TLS. Curator only keeps a session open: its calls would try again, and a store must
- * not.
+ * Kerberos and TLS. It does not use Curator's calls: those would try again, and a store must not.
  */
 final class ZooKeeperStore implements PassiveStore {
-  /** The client leaves a silent server after two thirds of this time. */
-  private static final int SESSION_MS = 4000;
-
   /** The budget of a journal (store/back_end.h). A name is shorter than the object behind it. */
   private static final int ANSWER_BYTES_MAX = 256 << 20;
+
+  private static final String NO_LOGIN = "; the login has failed: check Kerberos and hadoop.zk.*";
 
   private interface Work<T> {
     T in(ZooKeeper session) throws KeeperException, InterruptedException;
@@ -38,23 +37,27 @@ final class ZooKeeperStore implements PassiveStore {
   private final String root;
   private final List<ACL> acl;
   private final boolean mayWrite;
-  private final ZKCuratorManager client;
-  private final AtomicLong reconnects = new AtomicLong();
-  private ZooKeeper lastSession;
+  private final ZooKeeperNames names;
+  private final ZooKeeperSessions sessions;
+  private volatile boolean hasLoggedIn;
 
   ZooKeeperStore(Configuration site, String hosts, String root, boolean open) throws IOException {
+    this(site, hosts, root, open, InetAddress::getAllByName);
+  }
+
+  ZooKeeperStore(
+      Configuration site,
+      String hosts,
+      String root,
+      boolean open,
+      ZooKeeperNames.NameService nameService)
+      throws IOException {
     this.root = root;
-    Configuration conf = ZooKeepers.at(site, hosts);
-    conf.setInt(CommonConfigurationKeys.ZK_TIMEOUT_MS, SESSION_MS);
-    acl = ZKCuratorManager.getZKAcls(conf);
+    acl = ZKCuratorManager.getZKAcls(site);
     mayWrite = open || acl.stream().noneMatch(ZooKeeperStore::isForAll);
     allowLongListings();
-    client = ZooKeepers.start(conf);
-    // This listener runs on the session's thread of events. Those for Curator's states run later.
-    client
-        .getCurator()
-        .getCuratorListenable()
-        .addListener((curator, event) -> countBreak(event.getWatchedEvent()));
+    names = new ZooKeeperNames(hosts, nameService);
+    sessions = new ZooKeeperSessions(names, new ZooKeeperSession.Login(site, hosts), root);
   }
 
   @Override
@@ -116,19 +119,47 @@ final class ZooKeeperStore implements PassiveStore {
 
   @Override
   public void watch(String name, Runnable wake) throws Exception {
-    if (call(session -> session.exists(pathOf(name), event -> wake.run())) != null) {
-      wake.run();
-    }
+    callWithSession(
+        session -> {
+          session.watch(pathOf(name), wake);
+          return null;
+        });
   }
 
   @Override
   public long reconnects() {
-    return reconnects.get();
+    return sessions.reconnects();
+  }
+
+  @Override
+  public void reroute() {
+    sessions.reroute();
+  }
+
+  @Override
+  public List<String> stallRisks() throws Exception {
+    byte[] config = call(session -> session.getConfig(false, null));
+    // A server without an ensemble lists none.
+    long voters =
+        Arrays.stream(new String(config == null ? new byte[0] : config, UTF_8).split("\n"))
+            .filter(line -> line.startsWith("server.") && !line.contains(":observer"))
+            .count();
+    if (voters < 3) {
+      return Collections.singletonList(
+          "ZooKeeper has fewer than three voting servers, so one silent server stops commits; run"
+              + " three");
+    }
+    if (names.addresses().size() == 1) {
+      return Collections.singletonList(
+          "the address leads to only one server of ZooKeeper, so Varve cannot leave it when it is"
+              + " silent; name all servers");
+    }
+    return Collections.emptyList();
   }
 
   @Override
   public void close() {
-    client.close();
+    sessions.close();
   }
 
   /** By default a client takes 46,000 names. Hadoop has no key for the limit of one client. */
@@ -136,23 +167,6 @@ final class ZooKeeperStore implements PassiveStore {
     if (Integer.getInteger(ZKConfig.JUTE_MAXBUFFER, 0) < ANSWER_BYTES_MAX) {
       System.setProperty(ZKConfig.JUTE_MAXBUFFER, Integer.toString(ANSWER_BYTES_MAX));
     }
-  }
-
-  private void countBreak(WatchedEvent event) {
-    if (event != null && event.getState() == KeeperState.Disconnected) {
-      reconnects.incrementAndGet();
-    }
-  }
-
-  private ZooKeeper session() throws Exception {
-    ZooKeeper session = client.getCurator().getZookeeperClient().getZooKeeper();
-    synchronized (this) {
-      if (lastSession != null && lastSession != session) {
-        reconnects.incrementAndGet();
-      }
-      lastSession = session;
-    }
-    return session;
   }
 
   private String pathOf(String name) {
@@ -213,30 +227,59 @@ final class ZooKeeperStore implements PassiveStore {
     }
   }
 
-  /** All requests of `work` use one session, which never sees an older state than it has seen. */
+  /**
+   * All requests of `work` use one session. So a read after catchUp() is fresh, whichever sessions
+   * the calls before it have used.
+   */
   private <T> T call(Work<T> work) throws Exception {
+    return callWithSession(session -> work.in(session.client));
+  }
+
+  private <T> T callWithSession(ZooKeeperSessions.Work<T> work) throws Exception {
+    AtomicReference<ZooKeeperSession> used = new AtomicReference<>();
     try {
-      return work.in(session());
-    } catch (KeeperException e) {
-      // By name, because older clients lack the code for quotas.
-      switch (e.code().name()) {
-        case "NONODE":
-          throw new VarveException("not_found", e.getMessage());
-        case "NODEEXISTS":
-          throw new VarveException("exists", e.getMessage());
-        case "QUOTAEXCEEDED":
-          throw new VarveException("no_space", e.getMessage());
-        case "NOAUTH":
-        case "INVALIDACL":
-          throw new VarveException(
-              "permission", e.getMessage() + "; check hadoop.zk.auth, hadoop.zk.acl and Kerberos");
-        case "AUTHFAILED":
-          // Such a client never connects again, although the KDC may only have been away.
-          client.getCurator().getZookeeperClient().reset();
-          throw new VarveException("io", e.getMessage() + "; check Kerberos and hadoop.zk.*");
-        default:
-          throw new VarveException("io", e.getMessage());
+      T result =
+          sessions.use(
+              session -> {
+                used.set(session);
+                return work.in(session);
+              });
+      if (!used.get().lacksLogin()) {
+        hasLoggedIn = true;
       }
+      return result;
+    } catch (KeeperException e) {
+      throw errorOf(e, used.get());
     }
+  }
+
+  private VarveException errorOf(KeeperException e, ZooKeeperSession session) {
+    // By name, because older clients lack the code for quotas.
+    switch (e.code().name()) {
+      case "NONODE":
+        return new VarveException("not_found", e.getMessage());
+      case "NODEEXISTS":
+        return new VarveException("exists", e.getMessage());
+      case "QUOTAEXCEEDED":
+        return new VarveException("no_space", e.getMessage());
+      case "NOAUTH":
+      case "INVALIDACL":
+        if (session.lacksLogin()) {
+          return failedLogin(hasLoggedIn ? "io" : "permission", e, session);
+        }
+        return new VarveException(
+            "permission", e.getMessage() + "; check hadoop.zk.auth, hadoop.zk.acl and Kerberos");
+      case "AUTHFAILED":
+      case "SESSIONCLOSEDREQUIRESASLAUTH":
+        return failedLogin("io", e, session);
+      default:
+        return new VarveException("io", e.getMessage() + (session.lacksLogin() ? NO_LOGIN : ""));
+    }
+  }
+
+  /** The KDC may only have been away, or a new keytab may come late. */
+  private VarveException failedLogin(String code, KeeperException e, ZooKeeperSession session) {
+    sessions.dropForItsLogin(session);
+    return new VarveException(code, e.getMessage() + NO_LOGIN);
   }
 }
