@@ -16,3 +16,11 @@ function(varve_ensemble_test kind back_end)
 endfunction()
 
 varve_ensemble_test(zk varve_store_zk)
+
+if(TARGET varve_store_zk)
+  add_test(NAME store.zk_through_a_tls_proxy
+    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/through_a_tls_proxy $<TARGET_FILE:varve>
+            $<TARGET_FILE:scheduler>)
+  set_tests_properties(store.zk_through_a_tls_proxy PROPERTIES
+    SKIP_RETURN_CODE 77 TIMEOUT 600 LABELS long)
+endif()
