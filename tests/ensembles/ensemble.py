@@ -106,6 +106,10 @@ class Ensemble(abc.ABC):
         """`fault` is "killed" or "frozen"."""
         return True
 
+    def before_round(self) -> None:
+        """Runs under load, before each server suffers one kind of fault."""
+        return
+
     def after_fault(self, server: Server) -> None:
         """Does the work of a failover controller, if the store needs one."""
         return

@@ -1,9 +1,10 @@
 """Three servers of ZooKeeper, with the timeouts of its sample configuration."""
 import re
 import socket
+import time
 from pathlib import Path
 
-from ensemble import JAVA, Ensemble, Server, need
+from ensemble import JAVA, Ensemble, Failure, Server, need, wait_until
 
 
 class ZooKeeperEnsemble(Ensemble):
@@ -32,10 +33,28 @@ class ZooKeeperEnsemble(Ensemble):
         return sorted(map(self.role, self.servers)) == ["follower", "follower", "leader"]
 
     def role(self, server: Server) -> str:
+        return self.fact(server, "Mode") or "not serving"
+
+    def fact(self, server: Server, name: str) -> str:
+        """Empty: the server does not serve."""
         with socket.create_connection(("127.0.0.1", self.ports[server.name]), 10) as link:
             link.sendall(b"srvr")
-            mode = re.search(r"^Mode: (\w+)", link.makefile().read(), re.MULTILINE)
-        return mode[1] if mode else "not serving"
+            found = re.search(rf"^{name}: (\w+)", link.makefile().read(), re.MULTILINE)
+        return found[1] if found else ""
+
+    def before_round(self) -> None:
+        """The fault of a follower shows nothing, unless the replicas use the followers."""
+        for _ in range(30):
+            time.sleep(3)  # the replicas find their servers
+            leader = next(server for server in self.servers if self.role(server) == "leader")
+            requests = int(self.fact(leader, "Received"))
+            time.sleep(1)
+            if int(self.fact(leader, "Received")) - requests < 10:  # pings of spare sessions
+                return
+            leader.kill()
+            leader.revive()
+            wait_until(self.is_whole, 120, "ZooKeeper has elected")
+        raise Failure("a replica always uses the leader of ZooKeeper")
 
     def may_cause_election(self, role: str, fault: str) -> bool:
         return role == "leader"
