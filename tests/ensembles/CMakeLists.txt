@@ -5,7 +5,7 @@ endif()
 function(varve_ensemble_test kind back_end)
   set(name store.each_server_of_${kind}_fails)
   if(NOT TARGET ${back_end})
-    varve_skipped_test(${name} "${back_end} is not built: scripts/setup --stores installs its needs")
+    varve_skipped_test(${name} "${back_end} is not built: see scripts/setup --stores")
   else()
     add_test(NAME ${name} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/each_server_fails
                                   $<TARGET_FILE:varve> $<TARGET_FILE:scheduler> ${kind})

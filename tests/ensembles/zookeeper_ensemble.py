@@ -20,7 +20,8 @@ class ZooKeeperEnsemble(Ensemble):
             (data / "myid").write_text(name[1:])
             (data / "zoo.cfg").write_text(
                 f"tickTime=2000\ninitLimit=10\nsyncLimit=5\ndataDir={data}\n"
-                f"clientPortAddress=127.0.0.1\nclientPort={port}\nadmin.enableServer=false\n{peers}")
+                f"clientPortAddress=127.0.0.1\nclientPort={port}\n"
+                f"admin.enableServer=false\n{peers}")
             self.add_server(name, [*JAVA, "-cp", str(jar),
                                    "org.apache.zookeeper.server.quorum.QuorumPeerMain",
                                    str(data / "zoo.cfg")])
