@@ -1,24 +1,27 @@
 #include "store/http/hadoop_conf.h"
 
-#include <expat.h>
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <filesystem>
 #include <fstream>
 #include <iterator>
 #include <map>
-#include <memory>
+#include <set>
 #include <sstream>
 #include <string_view>
 #include <utility>
 
+#include "base/host_port.h"
 #include "base/result.h"
 #include "store/back_end.h"
+#include "store/http/xml_texts.h"
 
 namespace varve {
 namespace {
 
 constexpr int kSubstitutionsMax = 20;
+constexpr int kIncludeDepthMax = 4;
 constexpr unsigned kRpcPort = 8020;
 
 std::string without_blanks(std::string text) {
@@ -30,10 +33,10 @@ class HadoopConf {
  public:
   explicit HadoopConf(const std::string& folder) {
     if (folder.empty()) return;
-    for (const char* file : {"/core-site.xml", "/hdfs-site.xml"}) read(folder + file);
+    for (const char* file : {"/core-site.xml", "/hdfs-site.xml"}) read(folder + file, 0);
   }
 
-  // With ${OTHER} replaced. Empty: it is not set.
+  // With ${OTHER} and ${env.VARIABLE} replaced. Empty: it is not set.
   std::string get(const std::string& name) const {
     std::string value = raw(name);
     for (int count = 0; count < kSubstitutionsMax; ++count) {
@@ -55,46 +58,43 @@ class HadoopConf {
   const std::string& fault() const { return fault_; }
 
  private:
-  static HadoopConf& of(void* self) { return *static_cast<HadoopConf*>(self); }
-
   std::string raw(const std::string& name) const {
+    constexpr std::string_view kVariable = "env.";
+    if (name.starts_with(kVariable)) return environment_or(name.c_str() + kVariable.size());
     const auto found = values_.find(name);
     return found == values_.end() ? "" : found->second;
   }
 
-  void read(const std::string& path) {
+  void read(const std::filesystem::path& path, int depth) {
     std::ifstream file(path);
-    if (!file) return;
+    if (!file || depth > kIncludeDepthMax) return;
     std::ostringstream whole;
     whole << file.rdbuf();
-    const std::string document = whole.str();
-    const std::unique_ptr<XML_ParserStruct, void (*)(XML_Parser)> parser(XML_ParserCreate(nullptr),
-                                                                         XML_ParserFree);
-    XML_SetUserData(parser.get(), this);
-    XML_SetElementHandler(
-        parser.get(), [](void* self, const char*, const char**) { of(self).text_.clear(); },
-        [](void* self, const char* element) { of(self).end_element(element); });
-    XML_SetCharacterDataHandler(parser.get(), [](void* self, const char* text, int size) {
-      of(self).text_.append(text, size);
+    std::map<std::string, std::string> fields;  // of the next property
+    const Result<void> done = read_xml(whole.str(), [&](XmlElement& element) {
+      if (element.name.ends_with(":include")) {
+        std::string other = element.attributes["href"];
+        if (other.starts_with("file:")) other.erase(0, other.find(':') + 1);
+        read(path.parent_path() / other, depth + 1);
+      } else if (element.name == "property") {
+        fields.merge(element.attributes);
+        set(std::exchange(fields, {}));
+      } else {
+        fields[element.name] = without_blanks(element.text);
+      }
     });
-    if (XML_Parse(parser.get(), document.data(), static_cast<int>(document.size()), 1) ==
-        XML_STATUS_OK)
-      return;
-    fault_ = fmt::format("{}, line {}: {}", path, XML_GetCurrentLineNumber(parser.get()),
-                         XML_ErrorString(XML_GetErrorCode(parser.get())));
+    if (!done) fault_ = fmt::format("{}, {}", path.string(), done.error().text());
   }
 
-  void end_element(std::string_view element) {
-    if (element == "name") name_ = without_blanks(text_);
-    if (element == "value") value_ = without_blanks(text_);
-    if (element == "property") values_[std::exchange(name_, "")] = std::exchange(value_, "");
+  void set(std::map<std::string, std::string> property) {
+    const std::string& name = property["name"];
+    if (!final_.contains(name)) values_[name] = property["value"];
+    if (property["final"] == "true") final_.insert(name);
   }
 
   std::map<std::string, std::string> values_;
+  std::set<std::string> final_;
   std::string fault_;
-  std::string text_;  // these three: of the element that is being read
-  std::string name_;
-  std::string value_;
 };
 
 std::string host_of(const std::string& address) {
@@ -132,6 +132,19 @@ NameNodeAddress configured_node(const HadoopConf& conf, const std::string& endin
   return node;
 }
 
+NameNodeAddress named_node(const HadoopConf& conf, const std::vector<std::string>& endings,
+                           const std::string& host, bool tls) {
+  const std::string as_rpc = with_default_port(host, kRpcPort);
+  const auto ending = std::ranges::find_if(endings, [&](const std::string& one) {
+    return is_same_address(rpc_address(conf, one), as_rpc);
+  });
+  if (ending == endings.end()) return {with_default_port(host, tls ? 9871 : 9870), tls, ""};
+  NameNodeAddress node = configured_node(conf, *ending, tls);
+  // A host without a port is that of the web address too.
+  if (as_rpc != host) node.web.replace(0, host_of(node.web).size(), host);
+  return node;
+}
+
 }  // namespace
 
 Result<std::vector<NameNodeAddress>> find_name_nodes(const StoreAddress& address) {
@@ -144,12 +157,7 @@ Result<std::vector<NameNodeAddress>> find_name_nodes(const StoreAddress& address
   std::vector<NameNodeAddress> nodes;
   for (const std::string& host : address.hosts) {
     if (std::ranges::count(services, host) == 0) {
-      const auto ending = std::ranges::find_if(
-          endings, [&](const std::string& one) { return rpc_address(conf, one) == host; });
-      nodes.push_back(ending != endings.end()
-                          ? configured_node(conf, *ending, address.tls)
-                          : NameNodeAddress{with_default_port(host, address.tls ? 9871 : 9870),
-                                            address.tls, ""});
+      nodes.push_back(named_node(conf, endings, host, address.tls));
       continue;
     }
     if (!conf.fault().empty()) return fail(ErrorCode::kInvalidArgument, conf.fault());

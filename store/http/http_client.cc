@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <array>
 #include <cctype>
+#include <cstdlib>
 #include <random>
 
 #include "base/host_port.h"
@@ -13,11 +14,15 @@
 namespace varve {
 namespace {
 
-constexpr long kConnectSeconds = 5;
-constexpr long kSilenceSeconds = 15;
+constexpr long kConnectSeconds = 20;  // as Hadoop's client
 constexpr long kRequestSeconds = 600;
+// The kernel finds a dead connection to a server that may be slow.
+constexpr long kKeepAliveIdleSeconds = 5;
+constexpr long kKeepAliveIntervalSeconds = 2;
+constexpr int kPollMs = 100;
 constexpr std::size_t kAnswerBytesMax = std::size_t{64} << 20;
-constexpr std::string_view kAuthorityHint = "; SSL_CERT_FILE can name the server's authority";
+
+using CurlList = std::unique_ptr<curl_slist, void (*)(curl_slist*)>;
 
 struct Download {
   CURL* curl;
@@ -37,8 +42,32 @@ std::size_t receive(char* data, std::size_t /*one*/, std::size_t size, void* con
   return size;
 }
 
-int is_cancelled(void* flag, curl_off_t, curl_off_t, curl_off_t, curl_off_t) {
-  return *static_cast<std::atomic<bool>*>(flag) ? 1 : 0;
+std::size_t receive_header(char* data, std::size_t /*one*/, std::size_t size, void* request) {
+  const std::string line(data, size);
+  if (!line.starts_with("HTTP/")) return size;
+  const long status = std::strtol(line.c_str() + std::min(line.find(' '), size), nullptr, 10);
+  return static_cast<const HttpRequest*>(request)->takes_status(status) ? size : 0;
+}
+
+std::string url_part(const std::string& url, CURLUPart part) {
+  const std::unique_ptr<CURLU, void (*)(CURLU*)> parsed(curl_url(), curl_url_cleanup);
+  char* found = nullptr;
+  if (curl_url_set(parsed.get(), CURLUPART_URL, url.c_str(), 0) != CURLUE_OK ||
+      curl_url_get(parsed.get(), part, &found, CURLU_DEFAULT_PORT) != CURLUE_OK)
+    return "";
+  std::string text = found;
+  curl_free(found);
+  return text;
+}
+
+// Null: libcurl looks the name up by itself.
+CurlList resolved_for_curl(const std::string& url, const std::vector<std::string>& addresses) {
+  std::string entry;
+  for (const std::string& address : addresses) {
+    entry += entry.empty() ? url_server(url) + ":" : ",";
+    entry += address.find(':') == std::string::npos ? address : fmt::format("[{}]", address);
+  }
+  return {entry.empty() ? nullptr : curl_slist_append(nullptr, entry.c_str()), curl_slist_free_all};
 }
 
 void set_request(CURL* curl, const HttpRequest& request) {
@@ -58,10 +87,21 @@ void set_request(CURL* curl, const HttpRequest& request) {
   // Plain HTTP is allowed on loopback because it stays on this machine.
   if (is_loopback_url(request.url)) curl_easy_setopt(curl, CURLOPT_PROXY, "");
   curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L);
-  curl_easy_setopt(curl, CURLOPT_CONNECTTIMEOUT, kConnectSeconds);
+  curl_easy_setopt(curl, CURLOPT_CONNECTTIMEOUT,
+                   std::min<long>(kConnectSeconds, request.silence_max.count()));
   curl_easy_setopt(curl, CURLOPT_LOW_SPEED_LIMIT, 1L);
-  curl_easy_setopt(curl, CURLOPT_LOW_SPEED_TIME, kSilenceSeconds);
+  curl_easy_setopt(curl, CURLOPT_LOW_SPEED_TIME, static_cast<long>(request.silence_max.count()));
   curl_easy_setopt(curl, CURLOPT_TIMEOUT, kRequestSeconds);
+  curl_easy_setopt(curl, CURLOPT_TCP_KEEPALIVE, 1L);
+  curl_easy_setopt(curl, CURLOPT_TCP_KEEPIDLE, kKeepAliveIdleSeconds);
+  curl_easy_setopt(curl, CURLOPT_TCP_KEEPINTVL, kKeepAliveIntervalSeconds);
+#if LIBCURL_VERSION_NUM >= 0x075700
+  curl_easy_setopt(curl, CURLOPT_QUICK_EXIT, 1L);  // cancel() waits for no name service
+#endif
+  curl_easy_setopt(curl, CURLOPT_EXPECT_100_TIMEOUT_MS, kRequestSeconds * 1000);
+  if (!request.takes_status) return;
+  curl_easy_setopt(curl, CURLOPT_HEADERFUNCTION, receive_header);
+  curl_easy_setopt(curl, CURLOPT_HEADERDATA, &request);
 }
 
 HttpFields headers_of(CURL* curl) {
@@ -78,7 +118,7 @@ HttpFields headers_of(CURL* curl) {
 Error error_of_curl(CURL* curl, CURLcode code, std::string_view details) {
   const std::string text = printable_line(details.empty() ? curl_easy_strerror(code) : details);
   if (code == CURLE_PEER_FAILED_VERIFICATION || code == CURLE_SSL_CACERT_BADFILE)
-    return {ErrorCode::kPermission, text + std::string(kAuthorityHint)};
+    return {ErrorCode::kPermission, text + "; SSL_CERT_FILE can name the server's authority"};
   if (code == CURLE_UNSUPPORTED_PROTOCOL || code == CURLE_WEIRD_SERVER_REPLY)
     return {ErrorCode::kIo, "the server does not speak plain HTTP on that port: " + text};
   long sent = 0;
@@ -96,25 +136,95 @@ Result<std::shared_ptr<Store>> open_http_store(const StoreAddress& address) {
 
 const BackEndOpener varve_store_opener = open_http_store;
 
-CurlClient::CurlClient(const std::string& authorities)
-    : authorities_(authorities.empty() ? environment_or("SSL_CERT_FILE") : authorities) {}
+struct CurlClient::Exchange {
+  std::mutex& mutex;
+  const HttpRequest& request;
+  std::string host;
+  std::string address;  // under mutex
+};
 
-CurlClient::Idle CurlClient::take_handle() {
+CurlClient::CurlClient(const std::string& authorities, NameService names)
+    : authorities_(authorities.empty() ? environment_or("SSL_CERT_FILE") : authorities),
+      hosts_(std::move(names)) {}
+
+CurlClient::Connections CurlClient::take_connections() {
   const std::lock_guard lock(mutex_);
-  if (idle_.empty()) return {Handle(curl_easy_init(), curl_easy_cleanup)};
-  Idle idle = std::move(idle_.back());
+  if (idle_.empty())
+    return {Handle(curl_multi_init(), [](void* pool) { curl_multi_cleanup(pool); }), generation_};
+  Connections connections = std::move(idle_.back());
   idle_.pop_back();
-  return idle;
+  return connections;
+}
+
+void CurlClient::keep(Connections connections) {
+  const std::lock_guard lock(mutex_);
+  if (connections.generation == generation_) idle_.push_back(std::move(connections));
+}
+
+void CurlClient::drop_connections() {
+  std::vector<Connections> dropped;  // they close outside the lock
+  const std::lock_guard lock(mutex_);
+  ++generation_;
+  dropped.swap(idle_);
+}
+
+void CurlClient::reroute() {
+  drop_connections();
+  const std::lock_guard lock(mutex_);
+  for (const Exchange* exchange : under_way_) hosts_.doubt(exchange->host, exchange->address);
+}
+
+int CurlClient::perform(void* curl, Connections& connections, Exchange& exchange) {
+  const curl_prereq_callback connected = [](void* context, char* address, char*, int, int) {
+    Exchange& own = *static_cast<Exchange*>(context);
+    const std::lock_guard lock(own.mutex);
+    own.address = address;
+    return CURL_PREREQFUNC_OK;
+  };
+  curl_easy_setopt(curl, CURLOPT_PREREQFUNCTION, connected);
+  curl_easy_setopt(curl, CURLOPT_PREREQDATA, &exchange);
+  std::unique_lock lock(mutex_);
+  const auto place = under_way_.insert(under_way_.begin(), &exchange);
+  lock.unlock();
+  CURLM* pool = connections.pool.get();
+  CURLMcode state = curl_multi_add_handle(pool, curl);
+  for (int running = 1; state == CURLM_OK;) {
+    state = curl_multi_perform(pool, &running);
+    if (running == 0 || cancelled_ || (exchange.request.gives_up && exchange.request.gives_up()))
+      break;
+    if (state == CURLM_OK) state = curl_multi_poll(pool, nullptr, 0, kPollMs, nullptr);
+  }
+  int more = 0;
+  const CURLMsg* end = curl_multi_info_read(pool, &more);
+  const CURLcode code = end == nullptr ? CURLE_OPERATION_TIMEDOUT : end->data.result;
+  curl_socket_t socket = CURL_SOCKET_BAD;
+  curl_easy_getinfo(curl, CURLINFO_ACTIVESOCKET, &socket);
+  connections.is_connected = socket != CURL_SOCKET_BAD;
+  curl_multi_remove_handle(pool, curl);
+  lock.lock();
+  under_way_.erase(place);
+  if (code != CURLE_OK) hosts_.doubt(exchange.host, exchange.address);
+  return code;
 }
 
 Result<HttpAnswer> CurlClient::send(const HttpRequest& request) {
-  Idle used = take_handle();
-  CURL* curl = used.handle.get();
-  const std::unique_ptr<curl_slist, void (*)(curl_slist*)> headers(
-      curl_slist_append(nullptr, "Expect:"), curl_slist_free_all);
-  bool whole = curl != nullptr && headers != nullptr;
+  if (cancelled_) return fail(ErrorCode::kBusy, "the store is closed");
+  Exchange exchange{mutex_, request, url_host(request.url)};
+  const HostPort host{.host = exchange.host};
+  const HostAddresses::Found known =
+      host.is_ip_address() || host.is_loopback() ? HostAddresses::Found() : hosts_.find(host.host);
+  if (!known.addresses.empty()) exchange.address = known.addresses.front();
+  const CurlList resolved = resolved_for_curl(request.url, known.addresses);
+
+  Connections used = take_connections();
+  const bool was_connected = used.is_connected;
+  const Handle handle(curl_easy_init(), curl_easy_cleanup);
+  CURL* curl = handle.get();
+  const CurlList headers(curl_slist_append(nullptr, "accept: */*"), curl_slist_free_all);
+  bool whole = used.pool != nullptr && curl != nullptr && headers != nullptr;
   HttpFields fields = request.headers;
   if (request.method == "PUT") fields.emplace("content-type", "application/octet-stream");
+  fields.emplace("expect", "");  // libcurl sends no empty header
   for (const auto& [name, value] : fields)
     whole = whole && curl_slist_append(headers.get(), fmt::format("{}: {}", name, value).c_str());
   if (!whole) return fail(ErrorCode::kBusy, "libcurl has no memory for a request");
@@ -124,36 +234,34 @@ Result<HttpAnswer> CurlClient::send(const HttpRequest& request) {
   std::array<char, CURL_ERROR_SIZE> details{};
   set_request(curl, request);
   if (!authorities_.empty()) curl_easy_setopt(curl, CURLOPT_CAINFO, authorities_.c_str());
+  curl_easy_setopt(curl, CURLOPT_RESOLVE, resolved.get());
   curl_easy_setopt(curl, CURLOPT_HTTPHEADER, headers.get());
   curl_easy_setopt(curl, CURLOPT_ERRORBUFFER, details.data());
   curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, receive);
   curl_easy_setopt(curl, CURLOPT_WRITEDATA, &download);
-  curl_easy_setopt(curl, CURLOPT_XFERINFOFUNCTION, is_cancelled);
-  curl_easy_setopt(curl, CURLOPT_XFERINFODATA, &cancelled_);
-  curl_easy_setopt(curl, CURLOPT_NOPROGRESS, 0L);
-  const CURLcode code = curl_easy_perform(curl);
+  const auto code = static_cast<CURLcode>(perform(curl, used, exchange));
   curl_easy_setopt(curl, CURLOPT_ERRORBUFFER, nullptr);
   long new_connections = 0;
   curl_easy_getinfo(curl, CURLINFO_NUM_CONNECTS, &new_connections);
-  if (code != CURLE_OK || (used.is_connected && new_connections > 0)) ++broken_;
-  if (code != CURLE_OK) return fail(error_of_curl(curl, code, details.data()));
+  if (code != CURLE_OK || (was_connected && new_connections > 0)) ++broken_;
+  if (code != CURLE_OK) {
+    const Error error = error_of_curl(curl, code, details.data());
+    // The other connections may be dead too.
+    if (error.code() == ErrorCode::kIo && was_connected) drop_connections();
+    if (known.fault.empty() || known.addresses.empty()) return fail(error);
+    return fail(
+        error.code(),
+        fmt::format("{}; the name {} cannot be looked up ({}), so its last address was used",
+                    error.text(), host.host, known.fault));
+  }
 
   char* location = nullptr;
   curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &answer.status);
   curl_easy_getinfo(curl, CURLINFO_REDIRECT_URL, &location);
   if (location != nullptr) answer.location = location;
   answer.headers = headers_of(curl);
-  curl_socket_t socket = CURL_SOCKET_BAD;
-  curl_easy_getinfo(curl, CURLINFO_ACTIVESOCKET, &socket);
-  used.is_connected = socket != CURL_SOCKET_BAD;
-  curl_easy_reset(curl);  // keeps the connections
-  const std::lock_guard lock(mutex_);
-  idle_.push_back(std::move(used));
+  keep(std::move(used));
   return answer;
-}
-
-bool is_untrusted_server(const Error& error) {
-  return error.code() == ErrorCode::kPermission && error.text().ends_with(kAuthorityHint);
 }
 
 std::string url_escaped(std::string_view text, std::string_view kept) {
@@ -177,14 +285,12 @@ std::string url_query(const HttpFields& fields) {
 }
 
 std::string url_host(const std::string& url) {
-  const std::unique_ptr<CURLU, void (*)(CURLU*)> parsed(curl_url(), curl_url_cleanup);
-  char* found = nullptr;
-  if (curl_url_set(parsed.get(), CURLUPART_URL, url.c_str(), 0) != CURLUE_OK ||
-      curl_url_get(parsed.get(), CURLUPART_HOST, &found, 0) != CURLUE_OK)
-    return "";
-  const std::string host = found;
-  curl_free(found);
+  const std::string host = url_part(url, CURLUPART_HOST);
   return host.starts_with('[') ? host.substr(1, host.size() - 2) : host;
+}
+
+std::string url_server(const std::string& url) {
+  return url_part(url, CURLUPART_HOST) + ":" + url_part(url, CURLUPART_PORT);
 }
 
 bool is_loopback_url(const std::string& url) {

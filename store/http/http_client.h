@@ -1,12 +1,15 @@
 // Blocking HTTP requests through libcurl, for S3 and WebHDFS.
 //
-// Owns:    the idle connections.
+// Owns:    the idle connections, and the addresses of the servers.
 // Threads: any, several at once.
 // Errors:  kBusy: no connection was made, so the request had no effect. kPermission: the server's
 //          certificate is not trusted. kIo: no whole answer came. No text holds a URL or a header.
 #pragma once
 
 #include <atomic>
+#include <chrono>
+#include <functional>
+#include <list>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -15,6 +18,7 @@
 #include <vector>
 
 #include "store/back_end.h"
+#include "store/http/host_addresses.h"
 
 namespace varve {
 
@@ -26,6 +30,11 @@ struct HttpRequest {
   HttpFields headers;
   Bytes body;              // of a PUT
   bool negotiate = false;  // log in with this process's Kerberos ticket
+  // The usual limit of the stores' own clients. A slow request is sent again long before that.
+  std::chrono::seconds silence_max{60};
+  // Gets each status of the server, such as a 100, when it comes. False ends the request.
+  std::function<bool(long status)> takes_status;
+  std::function<bool()> gives_up;  // asked ten times a second
 };
 
 struct HttpAnswer {
@@ -43,37 +52,52 @@ struct HttpAnswer {
 class CurlClient {
  public:
   // `authorities` is a file of certificates; empty: SSL_CERT_FILE, or the system's.
-  explicit CurlClient(const std::string& authorities = "");
+  explicit CurlClient(const std::string& authorities = "",
+                      NameService names = ask_the_system_for_addresses);
 
   Result<HttpAnswer> send(const HttpRequest& request);
-  // Ends all requests within a second, also later ones.
+  // Ends all requests within a tenth of a second, also later ones.
   void cancel() { cancelled_ = true; }
+  // Later requests get new connections. They try last the addresses at which requests wait now.
+  void reroute();
+  std::vector<std::string> addresses_of(const std::string& host) {
+    return hosts_.find(host).addresses;
+  }
   // Rises when a request fails, or finds that the server has dropped an idle connection.
   std::uint64_t broken_connections() const { return broken_; }
 
  private:
   using Handle = std::unique_ptr<void, void (*)(void*)>;
-  struct Idle {
-    Handle handle;
+  struct Connections {
+    Handle pool;  // a multi handle
+    std::uint64_t generation = 0;
     bool is_connected = false;  // at the end of its last request
   };
-  Idle take_handle();
+  struct Exchange;
+
+  Connections take_connections();
+  void keep(Connections connections);
+  void drop_connections();
+  int perform(void* curl, Connections& connections, Exchange& exchange);
 
   const std::string authorities_;
+  HostAddresses hosts_;
   std::atomic<bool> cancelled_{false};
   std::atomic<std::uint64_t> broken_{0};
-  std::mutex mutex_;
-  std::vector<Idle> idle_;  // under mutex_
-};
 
-// True for the error of a server whose certificate is not trusted. It has got no request.
-bool is_untrusted_server(const Error& error);
+  std::mutex mutex_;  // for all below
+  std::vector<Connections> idle_;
+  std::uint64_t generation_ = 0;    // connections of an older one are not used again
+  std::list<Exchange*> under_way_;  // the newest one first
+};
 
 // Escapes all but letters, digits, "-_.~" and `kept`.
 std::string url_escaped(std::string_view text, std::string_view kept = "");
 std::string url_query(const HttpFields& fields);
 // An IPv6 address comes without its brackets. Empty: the text is no URL.
 std::string url_host(const std::string& url);
+// HOST:PORT, with the usual port if the URL has none.
+std::string url_server(const std::string& url);
 bool is_loopback_url(const std::string& url);
 
 // The start of a server's text, fit for an error of one line.

@@ -1,5 +1,4 @@
 // The back end for s3://. A create is a PUT with "If-None-Match: *", and every read is fresh.
-#include <expat.h>
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -10,6 +9,8 @@
 #include "base/bytes.h"
 #include "base/result.h"
 #include "store/http/aws_keys.h"
+#include "store/http/bucket_problems.h"
+#include "store/http/xml_texts.h"
 
 namespace varve {
 namespace {
@@ -21,36 +22,6 @@ constexpr std::time_t kKeyRetrySeconds = 10;
 constexpr auto kKeySearchPause = std::chrono::seconds(1);
 // A server may reset the connection while it refuses a larger body, and then its answer is lost.
 constexpr std::size_t kSmallBodyBytes = std::size_t{64} << 10;
-
-// The texts of a document's elements by their names. A broken document has none.
-class XmlTexts {
- public:
-  explicit XmlTexts(Bytes document) {
-    const std::unique_ptr<XML_ParserStruct, void (*)(XML_Parser)> parser(XML_ParserCreate(nullptr),
-                                                                         XML_ParserFree);
-    XML_SetUserData(parser.get(), this);
-    XML_SetElementHandler(
-        parser.get(), [](void* self, const char*, const char**) { of(self).text_.clear(); },
-        [](void* self, const char* name) {
-          of(self).texts_[name].push_back(std::exchange(of(self).text_, ""));
-        });
-    XML_SetCharacterDataHandler(parser.get(), [](void* self, const char* text, int size) {
-      of(self).text_.append(text, size);
-    });
-    if (XML_Parse(parser.get(), as_text(document).data(), static_cast<int>(document.size()), 1) !=
-        XML_STATUS_OK)
-      texts_.clear();
-  }
-
-  const std::vector<std::string>& all(const std::string& name) { return texts_[name]; }
-  std::string first(const std::string& name) { return all(name).empty() ? "" : all(name).front(); }
-
- private:
-  static XmlTexts& of(void* self) { return *static_cast<XmlTexts*>(self); }
-
-  std::string text_;
-  std::map<std::string, std::vector<std::string>> texts_;
-};
 
 // kExpired: the server refuses the keys, and others may come.
 struct S3Refusal {
@@ -78,6 +49,8 @@ constexpr auto kS3Refusals = std::to_array<S3Refusal>({
     {"PermanentRedirect", ErrorCode::kInvalidArgument, kWrongRegion},
     {"AuthorizationHeaderMalformed", ErrorCode::kInvalidArgument, kWrongRegion},
     {"NotImplemented", ErrorCode::kInvalidArgument, "the store has no conditional writes"},
+    {"InvalidObjectState", ErrorCode::kPermission,
+     "the object is in a storage class for archives; restore it"},
     {"EntityTooLarge", ErrorCode::kTooLarge, "the object is too large"},
     {"QuotaExceeded", ErrorCode::kNoSpace, kQuotaUsed},
     {"XMinioAdminBucketQuotaExceeded", ErrorCode::kNoSpace, kQuotaUsed},
@@ -150,8 +123,15 @@ class S3Store final : public Store {
   }
   void cancel() override { http_.cancel(); }
   std::uint64_t reconnects() const override { return http_.broken_connections(); }
+  void reroute() override { http_.reroute(); }
+  std::vector<std::string> problems() const override { return problems_.lines(); }
+  Result<std::vector<std::string>> stall_risks() override {
+    return in_store(address_, "writing", "probe", try_to_remove_a_version());
+  }
 
  private:
+  using Versions = std::set<std::string>;
+
   std::string path_of(const std::string& name) const {
     return bucket_path_ + address_.path + "/" + name;
   }
@@ -179,6 +159,7 @@ class S3Store final : public Store {
     if (!answer && answer.error().code() == ErrorCode::kBusy)
       return fail(ErrorCode::kIo, answer.error().text());
     if (!answer) return fail(answer.error());
+    if (request.query.empty()) problems_.take(request, *answer);
     if (!answer->is_success()) return fail(error_of_s3(*answer));
     return answer;
   }
@@ -243,20 +224,54 @@ class S3Store final : public Store {
     return fail(done.error());
   }
 
-  // A bucket with versioning would keep each heartbeat. So the version that this process wrote
-  // before is removed, unless the server forbids that.
-  Result<void> replace(const std::string& name, Bytes bytes) {
-    ASSIGN_OR_RETURN(const HttpAnswer written, put(name, bytes, {}));
+  // Empty: the bucket keeps no versions.
+  static std::string version_in(const HttpAnswer& written) {
     const std::string version = written.header("x-amz-version-id");
-    if (version.empty() || version == "null" || !may_remove_versions_) return ok();
+    return version == "null" ? "" : version;
+  }
+
+  Result<void> remove_version(const std::string& name, const std::string& version) {
+    const Result<HttpAnswer> removed = ask({"DELETE", path_of(name), {{"versionId", version}}});
+    if (removed || removed.error().code() == ErrorCode::kNotFound) return ok();
+    return fail(removed.error());
+  }
+
+  // A bucket with versioning would keep each heartbeat. So the versions that this process wrote
+  // before are removed, unless the server forbids that. A write that ran beside this one may be the
+  // newer one, and stays.
+  Result<void> replace(const std::string& name, Bytes bytes) {
     std::unique_lock lock(mutex_);
-    const std::string before = std::exchange(versions_[name], version);
+    const Versions older = versions_.contains(name) ? versions_[name] : Versions();
     lock.unlock();
-    if (before.empty() || before == version) return ok();
-    const Result<HttpAnswer> removed = ask({"DELETE", path_of(name), {{"versionId", before}}});
-    const ErrorCode code = removed ? ErrorCode::kNotFound : removed.error().code();
-    if (code != ErrorCode::kNotFound && code != ErrorCode::kIo) may_remove_versions_ = false;
+    ASSIGN_OR_RETURN(const HttpAnswer written, put(name, bytes, {}));
+    const std::string version = version_in(written);
+    if (version.empty() || !may_remove_versions_) return ok();
+    lock.lock();
+    Versions& known = versions_[name];
+    Versions taken;
+    for (const std::string& one : older) taken.insert(known.extract(one));
+    known.insert(version);
+    lock.unlock();
+    taken.erase(version);
+    for (const std::string& one : taken) {
+      const Result<void> removed = remove_version(name, one);
+      if (!removed && removed.error().code() != ErrorCode::kIo) may_remove_versions_ = false;
+    }
     return ok();
+  }
+
+  Result<std::vector<std::string>> try_to_remove_a_version() {
+    const std::string name = "probe/" + random_object_name();
+    ASSIGN_OR_RETURN(const HttpAnswer written, put(name, {}, {}));
+    const std::string version = version_in(written);
+    const Result<void> removed = version.empty() ? remove(name) : remove_version(name, version);
+    if (removed) return std::vector<std::string>();
+    if (version.empty() || removed.error().code() == ErrorCode::kIo) return fail(removed.error());
+    TRY(remove(name));
+    return std::vector<std::string>{
+        "the bucket keeps versions, and this key cannot remove them: heartbeats pile up, and at a "
+        "server's limit of versions no standby takes over; grant s3:DeleteObjectVersion, or use a "
+        "bucket without versioning and object lock"};
   }
 
   Result<std::vector<std::string>> list_pages(const std::string& folder, const std::string& after) {
@@ -282,6 +297,7 @@ class S3Store final : public Store {
   std::string origin_;       // http(s)://HOST
   std::string bucket_path_;  // empty: the host names the bucket
   CurlClient http_;
+  BucketProblems problems_;
   std::atomic<bool> is_private_;  // or the user does not care
   std::atomic<bool> has_logged_in_{false};
   std::atomic<bool> may_remove_versions_{true};
@@ -290,7 +306,7 @@ class S3Store final : public Store {
   AwsKeys keys_;
   std::time_t looked_at_ = 0;
   std::chrono::steady_clock::time_point next_search_;
-  std::map<std::string, std::string> versions_;  // the last one of each name that was overwritten
+  std::map<std::string, Versions> versions_;  // of each name that was overwritten
 };
 
 }  // namespace

@@ -1,16 +1,17 @@
 // The back ends for S3 and HDFS against answers that a real server gives only on a bad day.
-#include <arpa/inet.h>
 #include <fmt/format.h>
-#include <kj/io.h>
-#include <sys/socket.h>
 
-#include <deque>
+#include <array>
 #include <fstream>
-#include <thread>
+#include <functional>
+#include <future>
+#include <optional>
 
 #include "base/bytes.h"
 #include "store/http/aws_keys.h"
+#include "store/http/data_nodes.h"
 #include "store/http/hadoop_conf.h"
+#include "tests/store/scripted_http_server.h"
 #include "tests/store/store_fixtures.h"
 #include "tests/support/temp_directory.h"
 
@@ -21,69 +22,29 @@ using ::testing::ContainsRegex;
 using ::testing::ElementsAre;
 using ::testing::EndsWith;
 using ::testing::HasSubstr;
+using ::testing::IsEmpty;
 
-struct ScriptedAnswer {
-  int status = 200;     // 0: the connection just ends
-  std::string body;     // of a 307: the place
-  std::string headers;  // whole lines
-};
-
-// Holds a port on loopback. From the first answer() on it listens there.
-class ScriptedHttpServer {
+// A call on another thread. At its end it cancels the store, so that a failed test does not hang.
+class CallBeside {
  public:
-  ScriptedHttpServer() {
-    sockaddr_in bound{.sin_family = AF_INET, .sin_addr = {htonl(INADDR_LOOPBACK)}};
-    socklen_t size = sizeof bound;
-    EXPECT_EQ(::bind(socket_, reinterpret_cast<sockaddr*>(&bound), size), 0);
-    EXPECT_EQ(::getsockname(socket_, reinterpret_cast<sockaddr*>(&bound), &size), 0);
-    host_ = "127.0.0.1:" + std::to_string(ntohs(bound.sin_port));
+  CallBeside(std::shared_ptr<Store> store, const std::function<std::string()>& call)
+      : store_(std::move(store)), outcome_(std::async(std::launch::async, call)) {}
+  ~CallBeside() {
+    if (outcome_.valid()) store_->cancel();
   }
-  ~ScriptedHttpServer() noexcept { ::shutdown(socket_, SHUT_RDWR); }
-
-  const std::string& host() const { return host_; }
-  void answer(std::deque<ScriptedAnswer> answers) {
-    const std::lock_guard lock(mutex_);
-    answers_ = std::move(answers);
-    heads_.clear();
-    if (thread_.joinable()) return;
-    EXPECT_EQ(::listen(socket_, 8), 0);
-    thread_ = std::jthread([this] {
-      for (int client = 0; (client = ::accept4(socket_, nullptr, nullptr, SOCK_CLOEXEC)) >= 0;)
-        serve(kj::AutoCloseFd(client));
-    });
-  }
-  // Of the requests since answer().
-  std::vector<std::string> heads() {
-    const std::lock_guard lock(mutex_);
-    return heads_;
+  std::string outcome() {
+    if (outcome_.wait_for(std::chrono::seconds(10)) != std::future_status::ready) return "it hangs";
+    return outcome_.get();
   }
 
  private:
-  void serve(int client) {
-    std::string head;
-    for (char c = 0; !head.ends_with("\r\n\r\n") && ::recv(client, &c, 1, 0) == 1;) head += c;
-    const std::size_t length = head.find("Content-Length: ");
-    std::string body(length == std::string::npos ? 0 : std::stoul(head.substr(length + 16)), ' ');
-    if (!body.empty()) ::recv(client, body.data(), body.size(), MSG_WAITALL);
-    const std::lock_guard lock(mutex_);
-    heads_.push_back(head);
-    ASSERT_FALSE(answers_.empty()) << head;
-    const ScriptedAnswer next = answers_.front();
-    answers_.pop_front();
-    const std::string text = fmt::format(
-        "HTTP/1.1 {} X\r\nConnection: close\r\n{}{}Content-Length: {}\r\n\r\n{}", next.status,
-        next.headers, next.status == 307 ? "Location: " + next.body + "\r\n" : "", next.body.size(),
-        next.body);
-    if (next.status != 0) ::send(client, text.data(), text.size(), MSG_NOSIGNAL);
-  }
-
-  kj::AutoCloseFd socket_{::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)};
-  std::string host_;
-  std::mutex mutex_;
-  std::deque<ScriptedAnswer> answers_;
-  std::vector<std::string> heads_;
-  std::jthread thread_;
+  std::shared_ptr<Store> store_;
+  std::future<std::string> outcome_;
 };
+
+CallBeside read_beside(const std::shared_ptr<Store>& store) {
+  return {store, [store] { return outcome_text(store->get("t/1", StoreRead::kAny)); }};
+}
 
 TEST(S3Signature, is_that_of_amazons_examples) {
   const auto signature = [](S3Request request) {
@@ -228,6 +189,99 @@ TEST_F(ScriptedS3, leaves_no_pile_of_versions_and_stops_asking_where_that_is_for
                           HasSubstr("DELETE /bucket/j/a?versionId=2 "), put));
 }
 
+TEST_F(ScriptedS3, keeps_the_version_of_a_write_that_ran_beside_a_slow_one) {
+  const std::shared_ptr<Store> running = store();
+  server_.answer({{.headers = "x-amz-version-id: 1\r\n", .is_held = true},
+                  {.headers = "x-amz-version-id: 2\r\n"}});
+  CallBeside slow(running, [&] { return outcome_text(running->overwrite("a", {})); });
+  server_.await_requests(1);
+  EXPECT_TRUE(running->overwrite("a", {}));
+  server_.release();
+  EXPECT_EQ(slow.outcome(), "ok");
+  server_.answer({{.headers = "x-amz-version-id: 3\r\n"}, {204}, {204}});
+  EXPECT_TRUE(running->overwrite("a", {}));
+  EXPECT_THAT(server_.heads(),
+              ElementsAre(HasSubstr("PUT "), HasSubstr("versionId=1 "), HasSubstr("versionId=2 ")));
+}
+
+TEST_F(ScriptedS3, names_versions_that_it_cannot_remove_as_a_risk) {
+  const ScriptedAnswer versioned{.headers = "x-amz-version-id: 1\r\n"};
+  server_.answer({{}, {204}, versioned, {204}, versioned, refusal(403, "AccessDenied"), {204}});
+  EXPECT_THAT(store()->stall_risks().value(), IsEmpty());
+  EXPECT_THAT(store()->stall_risks().value(), IsEmpty());
+  EXPECT_THAT(store()->stall_risks().value(), ElementsAre(HasSubstr("s3:DeleteObjectVersion")));
+}
+
+TEST_F(ScriptedS3, takes_no_dead_connection_after_a_reroute) {
+  const std::shared_ptr<Store> running = store();
+  const ScriptedAnswer late{.is_held = true, .keeps_alive = true};
+  server_.answer({late, late, late});
+  std::array calls = {read_beside(running), read_beside(running), read_beside(running)};
+  server_.await_requests(3);
+  server_.release();
+  for (CallBeside& call : calls) EXPECT_EQ(call.outcome(), "ok");
+
+  server_.lose_connections();
+  server_.answer({{}});
+  CallBeside lost = read_beside(running);
+  server_.await_requests(1);
+  running->reroute();
+  EXPECT_EQ(read_beside(running).outcome(), "ok");
+  running->cancel();
+  EXPECT_THAT(lost.outcome(), is_store_error("io", "does not answer"));
+}
+
+TEST_F(ScriptedS3, lets_a_slow_request_run_through_a_reroute_and_then_leaves_its_connection) {
+  const std::shared_ptr<Store> running = store();
+  server_.answer({{.is_held = true, .keeps_alive = true}, {}});
+  CallBeside slow = read_beside(running);
+  server_.await_requests(1);
+  running->reroute();
+  server_.release();
+  EXPECT_EQ(slow.outcome(), "ok");
+  server_.lose_connections();
+  EXPECT_EQ(read_beside(running).outcome(), "ok");
+}
+
+TEST_F(ScriptedS3, names_a_lifecycle_rule_for_as_long_as_the_server_announces_it) {
+  const std::shared_ptr<Store> running = store();
+  const auto problems_after = [&](const char* name, std::size_t size, const char* expiration) {
+    server_.answer({{.headers = fmt::format("x-amz-expiration: {}\r\n", expiration)}});
+    EXPECT_TRUE(running->create(name, StoreBytes(size)));
+    return running->problems();
+  };
+  const char* month = R"(expiry-date="Fri, 29 Jan 2027 00:00:00 GMT", rule-id="month")";
+  const char* none = "NotImplemented";
+  const auto named = ElementsAre(HasSubstr("lifecycle rule \"month\""));
+  EXPECT_THAT(problems_after("tail/1", 1, none), IsEmpty());
+  EXPECT_THAT(problems_after("tail/2", 1, month), named);
+  EXPECT_THAT(problems_after("parts/1", 1, month), named);
+  // The rule may spare other folders, and objects of other sizes.
+  EXPECT_THAT(problems_after("replicas/a", 1, none), named);
+  EXPECT_THAT(problems_after("tail/3", 100'000, none), named);
+  server_.answer({{204}, refusal(404, "NoSuchKey")});
+  EXPECT_TRUE(running->remove("tail/2"));
+  EXPECT_FALSE(running->get("tail/4", StoreRead::kAny));
+  EXPECT_THAT(running->problems(), named);
+  EXPECT_THAT(problems_after("tail/4", 2, none), IsEmpty());
+}
+
+TEST_F(ScriptedS3, names_an_unsafe_storage_class_until_the_object_has_left_it) {
+  const std::shared_ptr<Store> running = store();
+  const auto problems_after = [&](const char* name, const ScriptedAnswer& answer) {
+    server_.answer({answer});
+    EXPECT_EQ(running->get(name, StoreRead::kAny).has_value(), answer.status == 200);
+    return running->problems();
+  };
+  EXPECT_THAT(problems_after("a", {.headers = "x-amz-storage-class: STANDARD_IA\r\n"}), IsEmpty());
+  EXPECT_THAT(problems_after("a", refusal(403, "InvalidObjectState")),
+              ElementsAre(HasSubstr("for archives")));
+  EXPECT_THAT(problems_after("a", {.headers = "x-amz-storage-class: GLACIER\r\n"}),
+              ElementsAre(HasSubstr("GLACIER")));
+  EXPECT_THAT(problems_after("b", {}), ElementsAre(HasSubstr("GLACIER")));
+  EXPECT_THAT(problems_after("a", {}), IsEmpty());
+}
+
 TEST_F(ScriptedS3, names_the_region_of_the_bucket_and_takes_the_authorities_of_the_profile) {
   ScriptedAnswer moved = refusal(301, "PermanentRedirect");
   moved.headers = "x-amz-bucket-region: eu-west-1\r\n";
@@ -256,6 +310,59 @@ TEST_F(ScriptedS3, finds_the_keys_of_a_profile) {
   EXPECT_EQ(find_aws_keys().value(), (AwsKeys{"d", "e="}));
 }
 
+class HttpHostNames : public ::testing::Test {
+ protected:
+  using Addresses = std::vector<std::string>;
+
+  HttpHostNames() {
+    environment_.set("no_proxy", "*");
+    while (http_.addresses_of("store.test").empty()) std::this_thread::yield();
+  }
+  std::string ask(const ScriptedHttpServer& server) {
+    return outcome_text(http_.send({"GET", "http://store.test:" + server.port()}));
+  }
+
+  ScopedEnvironment environment_;
+  ScriptedHttpServer server_;
+  // The name service answers once.
+  CurlClient http_{"", [asked = false](const std::string&) mutable -> Result<Addresses> {
+                     if (std::exchange(asked, true)) return fail(ErrorCode::kIo, "SERVFAIL");
+                     return Addresses{"127.0.0.1", "127.0.0.2"};
+                   }};
+};
+
+TEST_F(HttpHostNames, keep_their_addresses_while_the_name_service_fails) {
+  const auto until = std::chrono::steady_clock::now() + std::chrono::seconds(10);
+  while (ask(server_).find("SERVFAIL") == std::string::npos &&
+         std::chrono::steady_clock::now() < until)
+    std::this_thread::sleep_for(std::chrono::milliseconds(20));
+  EXPECT_THAT(ask(server_), is_store_error("busy", "store.test cannot be looked up (SERVFAIL)"));
+  server_.answer({{}});
+  EXPECT_EQ(ask(server_), "ok");
+}
+
+TEST_F(HttpHostNames, have_the_address_of_a_slow_request_last_after_a_reroute) {
+  server_.answer({{.is_held = true}});
+  std::future<std::string> slow = std::async(std::launch::async, [&] { return ask(server_); });
+  server_.await_requests(1);
+  for (int reroutes = 0; reroutes < 2; ++reroutes) {
+    http_.reroute();
+    EXPECT_THAT(http_.addresses_of("store.test"), ElementsAre("127.0.0.2", "127.0.0.1"));
+  }
+  server_.release();
+  EXPECT_EQ(slow.get(), "ok");
+}
+
+TEST(HostAddresses, wait_for_no_silent_name_service) {
+  std::promise<void> end;
+  HostAddresses hosts([ended = end.get_future().share()](const std::string&) {
+    ended.wait();
+    return std::vector<std::string>();
+  });
+  EXPECT_EQ(hosts.find("store.test").fault, "the name service does not answer");
+  end.set_value();
+}
+
 class ScriptedHdfs : public ::testing::Test {
  protected:
   static ScriptedAnswer thrown(int status, const char* exception, const char* message = "") {
@@ -269,6 +376,20 @@ class ScriptedHdfs : public ::testing::Test {
   }
   static ScriptedAnswer send_to(const ScriptedHttpServer& node) {
     return {307, "http://" + node.host() + "/data?delegation=dummy"};
+  }
+  static ScriptedAnswer copies(int count) {
+    return {200, fmt::format(R"({{"FsServerDefaults":{{"replication":{}}}}})", count)};
+  }
+  static ScriptedAnswer data_nodes(int live, int leaving = 0) {
+    return {200,
+            fmt::format(R"({{"beans":[{{"NumLiveDataNodes":{},"NumDecomLiveDataNodes":{}}}]}})",
+                        live, leaving)};
+  }
+  ScriptedAnswer to_name_service() const {
+    return {307, "http://" + first_.host() + "/data?namenoderpcaddress=ha&a=b"};
+  }
+  static ScriptedAnswer rpc_address() {
+    return {200, R"({"beans":[{"HostAndPort":"nn2.test:8020"}]})"};
   }
   std::string create() { return outcome_text(store_->create("t/1", as_bytes("x"))); }
   std::string get(StoreRead read) { return outcome_text(store_->get("t/1", read)); }
@@ -340,17 +461,231 @@ TEST_F(ScriptedHdfs, stays_with_a_name_node_whose_data_node_is_dead) {
   EXPECT_THAT(second_.heads(), ElementsAre());
 }
 
-TEST_F(ScriptedHdfs, names_the_active_name_node_to_a_data_node_unless_that_has_just_failed) {
-  const ScriptedAnswer redirect{307, "http://" + first_.host() + "/data?namenoderpcaddress=ha&a=b"};
-  const ScriptedAnswer status{200, R"({"beans":[{"HostAndPort":"nn2.test:8020"}]})"};
-  first_.answer({redirect, status, {}, redirect, thrown(500, "IOException"), redirect, {}});
+TEST_F(ScriptedHdfs, names_the_active_name_node_to_a_data_node_also_after_an_error) {
+  const ScriptedAnswer redirect = to_name_service();
+  const ScriptedAnswer last_one = thrown(403, "IOException", "Failed to find datanode");
+  first_.answer({redirect,
+                 rpc_address(),
+                 thrown(500, "IOException"),
+                 last_one,
+                 redirect,
+                 {},
+                 redirect,
+                 thrown(403, "ConnectException"),
+                 last_one,
+                 redirect,
+                 {}});
+  for (int round = 0; round < 2; ++round) {
+    EXPECT_THAT(get(StoreRead::kAny), is_store_error("io", "DataNode"));
+    EXPECT_EQ(get(StoreRead::kAny), "ok");
+  }
+  EXPECT_THAT(
+      first_.heads(),
+      ::testing::Contains(HasSubstr("/data?namenoderpcaddress=nn2.test:8020&a=b")).Times(4));
+}
+
+TEST_F(ScriptedHdfs, names_the_name_service_to_a_data_node_that_never_reached_that_address) {
+  const ScriptedAnswer redirect = to_name_service();
+  first_.answer({redirect, rpc_address(), thrown(400, "UnknownHostException")});
+  EXPECT_THAT(get(StoreRead::kAny), is_store_error("io", "UnknownHost"));
+  first_.answer({thrown(403, "IOException"), redirect, {}, redirect, {}});
+  for (int round = 0; round < 2; ++round) EXPECT_EQ(get(StoreRead::kAny), "ok");
+  EXPECT_THAT(first_.heads(), ::testing::Contains(HasSubstr("namenoderpcaddress=ha&")).Times(2));
+}
+
+TEST_F(ScriptedHdfs, leaves_a_silent_name_node_and_its_late_failure_changes_nothing) {
+  first_.answer({{.status = 0, .is_held = true}});
+  CallBeside slow = read_beside(store_);
+  first_.await_requests(1);
+  store_->reroute();
+  second_.answer({{}, {}});
+  EXPECT_TRUE(store_->remove("a"));
+  const std::uint64_t reconnects = store_->reconnects();
+  EXPECT_GT(reconnects, 0);
+  first_.release();
+  EXPECT_THAT(slow.outcome(), is_store_error("io", "NameNode " + first_.host()));
+  EXPECT_TRUE(store_->remove("b"));
+  EXPECT_EQ(store_->reconnects(), reconnects);
+}
+
+TEST_F(ScriptedHdfs, lets_no_second_call_wait_for_a_silent_name_node_but_returns_to_it) {
+  first_.answer({{.is_held = true}, {.is_held = true}});
+  const CallBeside slow = read_beside(store_);
+  first_.await_requests(1);
+  store_->reroute();
+  second_.answer({thrown(403, "StandbyException"), thrown(403, "StandbyException")});
+  EXPECT_THAT(read_beside(store_).outcome(), is_store_error("io", first_.host() + " is silent"));
+  first_.answer({{}, {}});  // so only a connection was dead
+  EXPECT_TRUE(store_->remove("a"));
+  EXPECT_THAT(first_.heads(), ElementsAre(HasSubstr("GETFILESTATUS"), HasSubstr("op=DELETE")));
+}
+
+TEST_F(ScriptedHdfs, gets_a_token_beside_a_request_for_one_that_hangs) {
+  store_ = open_hdfs_store({"hdfs", {first_.host()}, "/j"}).value();
+  first_.answer({{401}, {.is_held = true}, {401}, {200, R"({"Token":{"urlString":"t"}})"}, {}});
+  const CallBeside slow = read_beside(store_);
+  first_.await_requests(2);
+  EXPECT_EQ(CallBeside(store_, [&] { return outcome_text(store_->remove("a")); }).outcome(), "ok");
+}
+
+TEST_F(ScriptedHdfs, avoids_a_data_node_that_is_silent_also_if_the_name_node_names_it_again) {
+  ScriptedHttpServer silent;
+  silent.answer({{.is_held = true}});
+  first_.answer({send_to(silent), send_to(silent), send_to(first_), {}});
+  const CallBeside slow = read_beside(store_);
+  silent.await_requests(1);
+  store_->reroute();
   EXPECT_EQ(get(StoreRead::kAny), "ok");
-  EXPECT_THAT(get(StoreRead::kAny), is_store_error("io", "DataNode"));
-  EXPECT_EQ(get(StoreRead::kAny), "ok");
-  const auto open = HasSubstr("op=OPEN");
-  const auto pinned = HasSubstr("/data?namenoderpcaddress=nn2.test:8020&a=b");
-  EXPECT_THAT(first_.heads(), ElementsAre(open, HasSubstr("/jmx?"), pinned, open, pinned, open,
-                                          HasSubstr("/data?namenoderpcaddress=ha&a=b")));
+  const auto choosy = HasSubstr("excludedatanodes=127.0.0.1");
+  EXPECT_THAT(first_.heads(), ElementsAre(::testing::Not(choosy), choosy, choosy, ::testing::_));
+}
+
+// A healthy DataNode has accepted a draft, and waits for dn3.
+class SlowPipeline : public ScriptedHdfs {
+ protected:
+  void begin(int status) {
+    healthy_.answer({{.status = status, .is_held = true, .is_accepted = true}});
+    first_.answer({{}, {}, {}, listing(""), send_to(healthy_)});
+    slow_.emplace(store_, [this] { return create(); });
+    healthy_.await_requests(1);
+    store_->reroute();
+    // The DataNode is avoided until the client has read its 100.
+    for (int tries = 0; tries < 1000 && avoids_a_data_node(); ++tries) continue;
+  }
+  bool avoids_a_data_node() {
+    first_.answer({thrown(404, "FileNotFoundException")});
+    EXPECT_THAT(get(StoreRead::kAny), is_store_error("not_found", ""));
+    return first_.heads().at(0).find("excludedatanodes") != std::string::npos;
+  }
+  ScriptedAnswer heartbeats(int healthy_s, int dn3_s) const {
+    return {200,
+            fmt::format(R"({{"beans":[{{"LiveNodes":"{{)"
+                        R"(\"127.0.0.1:1\":{{\"infoAddr\":\"10.0.0.1:{}\",\"lastContact\":{}}},)"
+                        R"(\"dn3:1\":{{\"infoAddr\":\"10.0.0.3:1\",\"lastContact\":{}}}}}"}}]}})",
+                        healthy_.port(), healthy_s, dn3_s)};
+  }
+
+  ScriptedHttpServer healthy_;
+  std::optional<CallBeside> slow_;
+};
+
+TEST_F(SlowPipeline, blames_and_avoids_no_healthy_data_node) {
+  begin(0);
+  healthy_.release();
+  EXPECT_THAT(slow_->outcome(), ::testing::AllOf(is_store_error("io", "has not finished"),
+                                                 ::testing::Not(HasSubstr(healthy_.host()))));
+  EXPECT_FALSE(avoids_a_data_node());
+}
+
+TEST_F(SlowPipeline, gets_no_second_draft_that_needs_the_same_silent_data_node) {
+  begin(201);
+  first_.answer({send_to(first_), {201}, {}});
+  EXPECT_TRUE(store_->create("t/1", as_bytes("other bytes")));
+  first_.answer({data_nodes(2), copies(2), heartbeats(0, 90), {}, {}});
+  CallBeside twin(store_, [this] { return create(); });
+  first_.await_requests(3);
+  healthy_.release();
+  EXPECT_EQ(slow_->outcome(), "ok");
+  EXPECT_THAT(twin.outcome(), is_store_error("exists", ""));
+  EXPECT_THAT(first_.heads(), ::testing::Not(::testing::Contains(HasSubstr("op=CREATE"))));
+  EXPECT_EQ(store_->reconnects(), 0);
+}
+
+TEST_F(SlowPipeline, is_awaited_by_a_twin_whose_data_node_is_dead) {
+  begin(201);
+  ScriptedHttpServer dead;
+  dead.answer({{0}});
+  first_.answer({{403}, send_to(dead), {}, {}});
+  CallBeside twin(store_, [this] { return create(); });
+  dead.await_requests(1);
+  std::this_thread::sleep_for(std::chrono::milliseconds(300));  // time to fail, if it would
+  healthy_.release();
+  EXPECT_THAT(twin.outcome(), is_store_error("exists", ""));
+}
+
+TEST_F(SlowPipeline, holds_up_no_request_that_gets_its_thread_of_the_data_node) {
+  begin(201);
+  ScriptedHttpServer other;
+  healthy_.answer({{.is_held = true}});
+  first_.answer({send_to(healthy_), send_to(first_), {}});
+  EXPECT_EQ(read_beside(store_).outcome(), "ok");
+  other.answer({{.is_held = true}});
+  first_.answer({send_to(other), send_to(first_), {201}, {}});
+  const auto write = [this] { return outcome_text(store_->overwrite("t/2", as_bytes("y"))); };
+  EXPECT_EQ(CallBeside(store_, write).outcome(), "ok");
+  EXPECT_THAT(other.heads(), ElementsAre(HasSubstr("expect: 100-continue")));
+}
+
+TEST_F(SlowPipeline, gets_a_second_draft_if_that_may_be_quicker) {
+  begin(0);
+  first_.answer({data_nodes(3), copies(2), send_to(first_), {201}, {}});
+  EXPECT_EQ(create(), "ok");
+  first_.answer({data_nodes(2), copies(2), heartbeats(90, 0), send_to(first_), {201}, {}});
+  EXPECT_EQ(create(), "ok");
+  first_.answer({{403}, send_to(first_), {201}, {}});
+  EXPECT_EQ(create(), "ok");
+}
+
+TEST(DataNodes, let_one_of_two_twins_begin_until_that_is_slow) {
+  DataNodes nodes;
+  DataNodes::Transfer first(nodes, "dn1:1", "a");
+  DataNodes::Transfer twin(nodes, "dn2:1", "a");
+  DataNodes::Transfer other(nodes, "dn2:1", "b");
+  EXPECT_TRUE(first.accept());
+  EXPECT_FALSE(twin.accept());
+  EXPECT_TRUE(other.accept());
+  nodes.reroute();
+  EXPECT_TRUE(twin.accept());
+}
+
+TEST_F(ScriptedHdfs, names_the_layouts_and_settings_that_stall) {
+  const auto setting = [](const char* access, const char* value) {
+    return ScriptedAnswer{200, fmt::format("<property><name>dfs.namenode.avoid.{}.stale.datanode"
+                                           "</name><value>{}</value></property>",
+                                           access, value)};
+  };
+  first_.answer({copies(3), data_nodes(4), setting("write", "true"), setting("read", " TRUE")});
+  EXPECT_THAT(store_->stall_risks().value(), IsEmpty());
+  first_.answer({copies(3), data_nodes(4, 1), setting("write", "false"), setting("read", "true")});
+  EXPECT_THAT(store_->stall_risks().value(),
+              ElementsAre(HasSubstr("no more DataNodes (3) than copies of a file (3)"),
+                          HasSubstr("avoid.write.stale.datanode is off")));
+  first_.answer({copies(3), {403}, {200, "<html/>"}, {403}});
+  const auto untold = HasSubstr("does not tell");
+  EXPECT_THAT(open_hdfs_store({"hdfs", {first_.host()}, "/j"}).value()->stall_risks().value(),
+              ElementsAre(untold, untold, untold, HasSubstr("one NameNode")));
+}
+
+TEST_F(ScriptedHdfs, reads_in_safe_mode_while_each_other_name_node_is_a_standby) {
+  const ScriptedAnswer safe = thrown(403, "SafeModeException");
+  const ScriptedAnswer standby = thrown(403, "StandbyException");
+  first_.answer({safe, send_to(first_), {}, safe, safe});
+  EXPECT_EQ(get(StoreRead::kDurable), "ok");
+  EXPECT_THAT(get(StoreRead::kFresh), is_store_error("io", "another one may be active"));
+
+  second_.answer({standby, standby, standby});
+  first_.answer({safe,
+                 {},
+                 safe,
+                 send_to(first_),
+                 {},
+                 safe,  // an object
+                 safe,
+                 {},
+                 safe,
+                 thrown(404, "FileNotFoundException"),  // none
+                 safe,
+                 {},
+                 listing(""),
+                 safe});
+  EXPECT_EQ(get(StoreRead::kFresh), "ok");
+  EXPECT_THAT(get(StoreRead::kFresh), is_store_error("not_found", "t/1"));
+  EXPECT_TRUE(store_->list("t", ""));
+  EXPECT_THAT(create(), is_store_error("io", "safe mode"));
+
+  first_.answer({safe});
+  second_.answer({{}, {}, listing(R"({"pathSuffix":"new"})")});
+  EXPECT_THAT(store_->list("t", "").value(), ElementsAre("new"));
 }
 
 TEST_F(ScriptedHdfs, waits_for_a_new_token_when_it_has_had_one) {
@@ -427,6 +762,17 @@ TEST_F(HadoopFiles, give_the_name_nodes_of_a_name_service_or_of_an_rpc_port) {
   settings["dfs.http.policy"] = "HTTPS_ONLY";
   write("hdfs-site.xml", settings);
   EXPECT_EQ(nodes_of("nn2:9000"), "tls nn2:443 nn2:9000;");
+}
+
+TEST_F(HadoopFiles, are_read_as_hadoop_reads_them) {
+  environment_.set("VARVE_TEST_PORT", "50070");
+  write("core-site.xml", {},
+        R"(<xi:include href="more.xml"/><xi:include href="core-site.xml"/></configuration>)");
+  write("more.xml", {{"dfs.namenode.http-address", "web:${env.VARVE_TEST_PORT}"}},
+        R"(<property name="fs.defaultFS" value="hdfs://nn1" final="true"/></configuration>)");
+  write("hdfs-site.xml", {{"fs.defaultFS", "hdfs://other"}});
+  EXPECT_EQ(nodes_of("NN1:8020"), "web:50070 nn1:8020;");
+  EXPECT_EQ(nodes_of("nn1"), "nn1:50070 nn1:8020;");
 }
 
 TEST_F(HadoopFiles, change_no_web_address_also_when_they_are_broken) {
