@@ -5,7 +5,6 @@ import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
-import java.net.URI;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.EnumSet;
@@ -13,7 +12,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 import java.util.UUID;
-import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
 import org.apache.hadoop.conf.Configuration;
 import org.apache.hadoop.fs.CreateFlag;
@@ -25,7 +23,9 @@ import org.apache.hadoop.fs.Options;
 import org.apache.hadoop.fs.Path;
 import org.apache.hadoop.fs.permission.FsPermission;
 import org.apache.hadoop.io.IOUtils;
+import org.apache.hadoop.ipc.RemoteException;
 import org.apache.hadoop.security.AccessControlException;
+import varve.hadoop.NameNodes.Route;
 
 /**
  * hdfs:// with the same files as store/http/hdfs_store.cc, through Hadoop's own client. An object
@@ -40,43 +40,50 @@ final class HdfsStore implements PassiveStore {
   private static final long DRAFT_AGE_MAX_S = 15 * 60;
   private static final int BUFFER_BYTES = 64 << 10;
 
-  private final FileSystem files;
+  /** All requests of one call go to one NameNode. */
+  private interface Work<T> {
+    T on(Route route) throws IOException;
+  }
+
+  private final NameNodes nameNodes;
   private final Path root;
   private final Path drafts;
   private final Set<Path> made = ConcurrentHashMap.newKeySet();
   private volatile boolean hasRoot;
+  private volatile boolean hasLoggedIn;
   private volatile long nextSweepS;
 
-  HdfsStore(Configuration conf, String service, String path) throws IOException {
-    files = FileSystem.newInstance(URI.create("hdfs://" + service), conf);
+  HdfsStore(Configuration conf, String hosts, String path) throws IOException {
+    nameNodes = new NameNodes(conf, hosts);
     root = new Path(path);
     drafts = new Path(root, "tmp");
   }
 
   @Override
   public void create(String name, byte[] bytes) throws Exception {
-    call(() -> put(new Path(root, name), bytes, Options.Rename.NONE));
+    call(route -> put(route.files, new Path(root, name), bytes, Options.Rename.NONE));
   }
 
   @Override
   public void overwrite(String name, byte[] bytes) throws Exception {
-    call(() -> put(new Path(root, name), bytes, Options.Rename.OVERWRITE));
+    call(route -> put(route.files, new Path(root, name), bytes, Options.Rename.OVERWRITE));
   }
 
   @Override
   public byte[] get(String name, Read read) throws Exception {
     Path file = new Path(root, name);
     return call(
-        () -> {
+        route -> {
           if (read == Read.FRESH) {
-            syncNameNode();
+            proveActive(route);
           }
-          if (read != Read.ANY) {
-            touch(file);
-          }
+          boolean inSafeMode = read != Read.ANY && !touch(route.files, file);
           ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-          try (InputStream in = files.open(file)) {
+          try (InputStream in = route.files.open(file)) {
             IOUtils.copyBytes(in, bytes, BUFFER_BYTES);
+          }
+          if (inSafeMode) {
+            touch(route.files, file); // it may have left safe mode before the read
           }
           return bytes.toByteArray();
         });
@@ -85,11 +92,11 @@ final class HdfsStore implements PassiveStore {
   @Override
   public List<String> list(String folder) throws Exception {
     return call(
-        () -> {
+        route -> {
           List<String> names = new ArrayList<>();
           try {
-            syncNameNode();
-            for (FileStatus file : files.listStatus(new Path(root, folder))) {
+            proveActive(route);
+            for (FileStatus file : route.files.listStatus(new Path(root, folder))) {
               names.add(file.getPath().getName());
             }
           } catch (FileNotFoundException missing) {
@@ -102,35 +109,64 @@ final class HdfsStore implements PassiveStore {
   @Override
   public void remove(String name) throws Exception {
     call(
-        () -> {
+        route -> {
           // The removal of another caller may not be durable yet.
-          if (!files.delete(new Path(root, name), false) && files.exists(root)) {
-            syncNameNode();
+          if (!route.files.delete(new Path(root, name), false) && route.files.exists(root)) {
+            proveActive(route);
           }
           return null;
         });
   }
 
   @Override
-  public void close() throws IOException {
-    files.close();
+  public long reconnects() {
+    return nameNodes.reconnects();
   }
 
-  private void touch(Path path) throws IOException {
-    files.setTimes(path, System.currentTimeMillis(), -1);
+  @Override
+  public void reroute() {
+    nameNodes.reroute();
   }
 
-  private void syncNameNode() throws IOException {
+  @Override
+  public List<String> stallRisks() throws Exception {
+    return call(nameNodes::stallRisks);
+  }
+
+  @Override
+  public void close() {
+    nameNodes.close();
+  }
+
+  /** False: the NameNode is in safe mode. It has synced its edit log when it entered that. */
+  private static boolean touch(FileSystem files, Path path) throws IOException {
+    try {
+      files.setTimes(path, System.currentTimeMillis(), -1);
+      return true;
+    } catch (RemoteException e) {
+      // It may come wrapped in another exception.
+      if ((e.getClassName() + e.getMessage()).contains("SafeModeException")) {
+        return false;
+      }
+      throw e;
+    }
+  }
+
+  private void proveActive(Route route) throws IOException {
     boolean hadRoot = hasRoot;
     try {
-      touch(root);
+      if (!touch(route.files, root)) {
+        nameNodes.proveOthersStandby(route);
+        route.files.getFileStatus(root);
+      }
       hasRoot = true;
     } catch (FileNotFoundException e) {
       throw hadRoot ? new IOException("the directory was removed, or the NameNode is stale") : e;
     }
   }
 
-  private Path put(Path file, byte[] bytes, Options.Rename mode) throws IOException {
+  private Path put(FileSystem files, Path file, byte[] bytes, Options.Rename mode)
+      throws IOException {
     // A directory that HDFS makes by itself is open to all.
     for (Path folder : Arrays.asList(root, drafts, file.getParent())) {
       if (!made.contains(folder)) {
@@ -142,8 +178,8 @@ final class HdfsStore implements PassiveStore {
     long nowS = System.currentTimeMillis() / 1000;
     Path draft = new Path(drafts, draftPrefix(nowS) + UUID.randomUUID());
     try {
-      removeOldDrafts(nowS);
-      write(draft, bytes);
+      removeOldDrafts(files, nowS);
+      write(files, draft, bytes);
       FileUtil.rename(files, draft, file, mode);
       return file;
     } catch (FileAlreadyExistsException e) {
@@ -156,7 +192,7 @@ final class HdfsStore implements PassiveStore {
   }
 
   /** Without SYNC_BLOCK a DataNode does not sync the file. */
-  private void write(Path draft, byte[] bytes) throws IOException {
+  private static void write(FileSystem files, Path draft, byte[] bytes) throws IOException {
     try (OutputStream out =
         files.createNonRecursive(
             draft,
@@ -170,7 +206,7 @@ final class HdfsStore implements PassiveStore {
     }
   }
 
-  private void removeOldDrafts(long nowS) throws IOException {
+  private void removeOldDrafts(FileSystem files, long nowS) throws IOException {
     if (nowS < nextSweepS) {
       return;
     }
@@ -187,19 +223,32 @@ final class HdfsStore implements PassiveStore {
     return String.format(Locale.ROOT, "draft-%012d-", madeS);
   }
 
-  private static <T> T call(Callable<T> work) throws Exception {
+  private <T> T call(Work<T> work) throws Exception {
+    Route route = null;
     try {
-      return work.call();
+      route = nameNodes.route();
+      hasLoggedIn = true;
+      return work.on(route);
     } catch (FileNotFoundException e) {
       throw new VarveException("not_found", e.toString());
     } catch (FileAlreadyExistsException e) {
       throw new VarveException("exists", e.toString());
     } catch (AccessControlException e) {
+      // A login that has worked gets a new ticket soon, so the caller waits as for a server that
+      // is down. Hadoop has no class of its own for that refusal.
+      if (hasLoggedIn && e.toString().matches("(?s).*authenticat(e via|ion is not enabled).*")) {
+        throw e;
+      }
       throw new VarveException("permission", e.toString());
     } catch (IOException e) {
       // These classes belong to HDFS's client, which a ResourceManager need not have.
-      boolean isFull = e.getClass().getName().endsWith("QuotaExceededException");
-      throw isFull ? new VarveException("no_space", e.toString()) : e;
+      if (e.getClass().getName().endsWith("QuotaExceededException")) {
+        throw new VarveException("no_space", e.toString());
+      }
+      if (route != null) {
+        nameNodes.leave(route);
+      }
+      throw e;
     }
   }
 }

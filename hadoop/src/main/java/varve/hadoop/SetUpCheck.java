@@ -35,6 +35,7 @@ final class SetUpCheck {
   private static final List<String> TRIED_JAVAS = Arrays.asList("1.8", "11", "17");
   private static final String AUTH = CommonConfigurationKeys.ZK_AUTH;
   private static final String ACL_KEY = CommonConfigurationKeys.ZK_ACL;
+  private static final String PROTECTION = CommonConfigurationKeys.HADOOP_RPC_PROTECTION;
   private static final int ASKING_MS = 5000;
 
   final List<String> faults = new ArrayList<>();
@@ -154,13 +155,19 @@ final class SetUpCheck {
     List<String> parts = Arrays.asList(address.split("[?&]"));
     if (address.matches("(s3|store)://.*")) {
       faults.add(name + " is in a store that the jar lacks: it has only zk:// and hdfs://");
-    } else if (parts.contains("tls=yes")) {
+    } else if (address.startsWith("zk://") && parts.contains("tls=yes")) {
       faults.add(name + " has tls=yes: leave it out, because Hadoop's own keys turn TLS on");
     } else if (address.startsWith("zk://")) {
       checkZooKeeper(name, parts.contains("open=yes"));
-    } else if (address.matches("hdfs://[^/]*[,;].*")) {
-      faults.add(name + " has several hosts: name the name service, or one NameNode");
     } else if (address.startsWith("hdfs://")) {
+      if (parts.contains("tls=yes") && !conf.get(PROTECTION, "").trim().equals("privacy")) {
+        warnings.add(
+            name
+                + " has tls=yes, which is for WebHDFS. The jar uses RPC, and that is not encrypted"
+                + " unless "
+                + PROTECTION
+                + " is privacy");
+      }
       try {
         FileSystem.getFileSystemClass("hdfs", conf);
       } catch (IOException | RuntimeException e) {

@@ -58,7 +58,8 @@ public class SetUpTest {
       {"arbiter is in a store that the jar lacks", VARVE + "arbiter=s3://bucket/a"},
       {"backup has tls=yes", VARVE + "backup=zk://z/b?tls=yes"},
       {"backup needs", VARVE + "backup=" + world.newFolder() + "/no/parent"},
-      {"archive of", VARVE + "journal=zk://z/j?archive=hdfs://a:1,b:1/j"},
+      {"archive of", VARVE + "journal=zk://z/j?archive=s3://bucket/j"},
+      {"", VARVE + "journal=zk://z/j?archive=hdfs://a:1,b:1/j?tls=yes"},
       {
         "archive of",
         "hadoop.zk.acl=world:anyone:rwcda",
