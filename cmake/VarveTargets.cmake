@@ -145,6 +145,8 @@ function(varve_less_optimized)
      AND CMAKE_SYSTEM_PROCESSOR MATCHES "x86_64|AMD64")
     # -O2 implies these, and g++ refuses precompiled headers that were made with other settings.
     list(APPEND options -munroll-only-small-loops -mvzeroupper)
+  elseif(VARVE_PORTABLE)
+    list(APPEND options -mvzeroupper)  # the same for its g++ 12.4
   endif()
   foreach(folder ${ARGN})
     get_property(targets DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/${folder} PROPERTY BUILDSYSTEM_TARGETS)
