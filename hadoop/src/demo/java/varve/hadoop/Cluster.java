@@ -17,6 +17,7 @@ import java.util.concurrent.TimeUnit;
 import org.apache.hadoop.conf.Configuration;
 import org.apache.hadoop.fs.CommonConfigurationKeys;
 import org.apache.hadoop.util.StringUtils;
+import org.apache.hadoop.util.VersionInfo;
 import org.apache.hadoop.yarn.conf.YarnConfiguration;
 import org.apache.hadoop.yarn.server.resourcemanager.ResourceManager;
 import org.apache.hadoop.yarn.server.resourcemanager.recovery.RMStateStore;
@@ -53,7 +54,9 @@ final class Cluster implements AutoCloseable {
       Site.secure(site, directory.resolve("certificates"));
     }
     site.setInt(YarnConfiguration.RM_MAX_COMPLETED_APPLICATIONS, completedMax);
-    jvmOptions.add("--add-opens=java.base/java.lang=ALL-UNNAMED");
+    if (!System.getProperty("java.specification.version").equals("1.8")) {
+      jvmOptions.add("--add-opens=java.base/java.lang=ALL-UNNAMED");
+    }
     jvmOptions.addAll(StringUtils.getStringCollection(System.getenv("RM_OPTIONS"), " "));
     Runtime.getRuntime().addShutdownHook(new Thread(this::close));
   }
@@ -62,27 +65,62 @@ final class Cluster implements AutoCloseable {
     return usesVarve && setUp != SetUp.ZK;
   }
 
+  String description() {
+    return String.format(
+        "%d ResourceManagers of Hadoop %s on %s",
+        ids.size(), VersionInfo.getVersion(), usesVarve ? setUp.description : "ZKRMStateStore");
+  }
+
   /** Opens the store in this process, before the ResourceManagers run. */
   <T> T withStore(StoreUser<T> user) throws Exception {
-    List<String> nodes = hasNodes() ? ids : Collections.emptyList();
-    prepare();
-    for (String id : nodes) {
-      launch(id, Tool.class.getName(), "-D" + YarnConfiguration.RM_HA_ID + "=" + id, "node");
-    }
-    for (String id : nodes) {
-      awaitPort(id, Settings.PREFIX + "node.listen." + id);
-    }
+    startNodes();
     Configuration conf = Site.of(site, "rm1");
     conf.setBoolean(YarnConfiguration.RM_HA_ENABLED, false);
     try (OpenStore open = new OpenStore(conf)) {
       return user.use(open.store);
     } finally {
-      nodes.forEach(this::kill);
+      nodes().forEach(this::kill);
+    }
+  }
+
+  /** Runs the embedded nodes without their ResourceManagers. */
+  void startNodes() throws Exception {
+    prepare(site);
+    for (String id : nodes()) {
+      launch(id, Tool.class.getName(), "-D" + YarnConfiguration.RM_HA_ID + "=" + id, "node");
+    }
+    for (String id : nodes()) {
+      awaitPort(id, Settings.PREFIX + "node.listen." + id);
+    }
+  }
+
+  void stopNodes() throws IOException {
+    for (String id : nodes()) {
+      stop(id);
+    }
+  }
+
+  /** Runs `yarn varve.hadoop.Tool` on the machine of rm1, and prints what it says. */
+  void runTool(String... words) throws Exception {
+    List<String> command = new ArrayList<>(Arrays.asList("-Dlevel=FATAL", Tool.class.getName()));
+    command.add("-D" + YarnConfiguration.RM_HA_ID + "=rm1");
+    Collections.addAll(command, words);
+    System.out.println("$ yarn varve.hadoop.Tool " + String.join(" ", words));
+    launch(words[0], command.toArray(new String[0]));
+    int status = processes.get(words[0]).waitFor();
+    Files.readAllLines(log(words[0])).forEach(System.out::println);
+    if (status != 0) {
+      throw new IllegalStateException("the " + words[0] + " has ended with " + status);
     }
   }
 
   void startAll() throws Exception {
-    prepare();
+    startAll(site);
+  }
+
+  /** `keys` must have the addresses of the site. */
+  void startAll(Configuration keys) throws Exception {
+    prepare(keys);
     for (String id : ids) {
       start(id);
     }
@@ -112,6 +150,10 @@ final class Cluster implements AutoCloseable {
   /** Sends SIGKILL. */
   void kill(String name) {
     checkAlive(name);
+    killIfAlive(name);
+  }
+
+  void killIfAlive(String name) {
     processes.get(name).destroyForcibly();
   }
 
@@ -163,11 +205,15 @@ final class Cluster implements AutoCloseable {
     return System.getProperty("java.class.path") + ":" + directory;
   }
 
-  private void prepare() throws Exception {
+  private List<String> nodes() {
+    return hasNodes() ? ids : Collections.emptyList();
+  }
+
+  private void prepare(Configuration keys) throws Exception {
     // Hadoop reads the keys of its security before those of YARN.
     for (String file : Arrays.asList("yarn-site.xml", "core-site.xml")) {
       try (OutputStream out = Files.newOutputStream(directory.resolve(file))) {
-        site.writeXml(out);
+        keys.writeXml(out);
       }
     }
     boolean hasZooKeeper = site.get(CommonConfigurationKeys.ZK_ADDRESS) != null;

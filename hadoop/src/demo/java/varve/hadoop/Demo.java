@@ -48,6 +48,14 @@ public final class Demo {
           seed);
     } else if (Boolean.getBoolean("demo.rate")) {
       Rate.run(directory);
+    } else if (Boolean.getBoolean("demo.move")) {
+      for (SetUp setUp : setUps()) {
+        try (Cluster cluster = new Cluster(directory, setUp, true, 1000)) {
+          MovingJob.run(cluster);
+        }
+      }
+    } else if (Boolean.getBoolean("demo.first-container")) {
+      compareFirstContainers(directory);
     } else if (Boolean.getBoolean("demo.compare")) {
       compare(directory);
     } else if (Boolean.getBoolean("demo.zookeeper")) {
@@ -76,11 +84,42 @@ public final class Demo {
       medians.put(setUp, measure(directory, setUp, true));
     }
     long zooKeeper = measure(directory, setUps().get(0), false);
-    medians.forEach(
-        (setUp, varve) ->
-            System.out.printf(
-                "%-5s Varve %,d ms, ZooKeeper %,d ms: %.1f times sooner%n",
-                setUp, varve, zooKeeper, (double) zooKeeper / varve));
+    medians.forEach((setUp, varve) -> printRatio("" + setUp, varve, zooKeeper));
+  }
+
+  private static void compareFirstContainers(Path directory) throws Exception {
+    Map<SetUp, Map<String, Long>> medians = new LinkedHashMap<>();
+    for (SetUp setUp : setUps()) {
+      medians.put(setUp, measureFirstContainers(directory, setUp, true));
+    }
+    measureFirstContainers(directory, setUps().get(0), false)
+        .forEach(
+            (signal, zooKeeper) ->
+                medians.forEach(
+                    (setUp, varve) ->
+                        printRatio("SIG" + signal + ", " + setUp, varve.get(signal), zooKeeper)));
+  }
+
+  private static void printRatio(String what, long varve, long zooKeeper) {
+    System.out.printf(
+        "%s: Varve %,d ms, ZooKeeper %,d ms: %.1f times sooner%n",
+        what, varve, zooKeeper, (double) zooKeeper / varve);
+  }
+
+  /** Returns the median for each signal. */
+  private static Map<String, Long> measureFirstContainers(
+      Path directory, SetUp setUp, boolean usesVarve) throws Exception {
+    try (Cluster cluster = new Cluster(directory, setUp, usesVarve, 1000);
+        FirstContainer bench = new FirstContainer(cluster)) {
+      bench.start();
+      int rounds = Integer.getInteger("demo.kills", 5);
+      Map<String, Long> medians = new LinkedHashMap<>();
+      medians.put("KILL", bench.run("KILL", rounds));
+      if (Boolean.getBoolean("demo.freeze")) {
+        medians.put("STOP", bench.run("STOP", rounds));
+      }
+      return medians;
+    }
   }
 
   private static long measure(Path directory, SetUp setUp, boolean usesVarve) throws Exception {
@@ -97,7 +136,7 @@ public final class Demo {
         RunningJob job = new RunningJob(cluster)) {
       Kills kills = new Kills(cluster);
       kills.start(COMPLETED, true);
-      job.start();
+      job.start("default");
       if (kerberos != null) {
         kerberos.takeTokens();
       }

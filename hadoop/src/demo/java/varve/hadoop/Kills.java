@@ -14,7 +14,6 @@ import java.util.concurrent.Semaphore;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
-import org.apache.hadoop.util.VersionInfo;
 import org.apache.hadoop.yarn.api.records.ApplicationId;
 import org.apache.hadoop.yarn.api.records.YarnApplicationState;
 import org.apache.hadoop.yarn.server.resourcemanager.recovery.RMStateStore;
@@ -38,12 +37,7 @@ final class Kills {
 
   /** Fills the store, and starts the ResourceManagers. */
   void start(int completed, boolean besideNodeManager) throws Exception {
-    System.out.printf(
-        "== %d ResourceManagers of Hadoop %s on %s, %,d completed applications%n",
-        cluster.ids.size(),
-        VersionInfo.getVersion(),
-        cluster.usesVarve ? cluster.setUp.description : "ZKRMStateStore",
-        completed);
+    System.out.printf("== %s, %,d completed applications%n", cluster.description(), completed);
     client.unmanaged = besideNodeManager;
     old = cluster.withStore(store -> fill(store, completed));
     cluster.startAll();
@@ -51,10 +45,15 @@ final class Kills {
     System.out.println(client.active() + " is active");
   }
 
-  /** Returns the active ResourceManager, as soon as the journal would go on without it. */
+  /** Returns the active ResourceManager, as soon as there is one. */
+  String active() throws Exception {
+    client.applications(YarnApplicationState.NEW);
+    return client.active();
+  }
+
+  /** The same, as soon as the journal would go on without it. */
   String nextVictim() throws Exception {
-    client.applications(YarnApplicationState.NEW); // finds the one that is active now
-    cluster.awaitSafeToStop(client.active());
+    cluster.awaitSafeToStop(active());
     return client.active();
   }
 
@@ -118,7 +117,7 @@ final class Kills {
     }
   }
 
-  private static long summarize(String what, List<Long> values) {
+  static long summarize(String what, List<Long> values) {
     Collections.sort(values);
     int count = values.size();
     long median = (values.get((count - 1) / 2) + values.get(count / 2)) / 2;

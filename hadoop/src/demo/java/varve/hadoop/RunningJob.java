@@ -1,5 +1,8 @@
 package varve.hadoop;
 
+import static org.apache.hadoop.yarn.api.records.YarnApplicationState.ACCEPTED;
+import static org.apache.hadoop.yarn.api.records.YarnApplicationState.RUNNING;
+
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -16,11 +19,14 @@ import org.apache.hadoop.mapreduce.Job;
 import org.apache.hadoop.mapreduce.JobStatus;
 import org.apache.hadoop.mapreduce.MRJobConfig;
 import org.apache.hadoop.mapreduce.Mapper;
+import org.apache.hadoop.mapreduce.TypeConverter;
 import org.apache.hadoop.mapreduce.lib.input.NLineInputFormat;
 import org.apache.hadoop.mapreduce.lib.output.NullOutputFormat;
+import org.apache.hadoop.yarn.api.records.ApplicationId;
+import org.apache.hadoop.yarn.api.records.ApplicationReport;
 import org.apache.hadoop.yarn.api.records.ContainerId;
+import org.apache.hadoop.yarn.client.api.YarnClient;
 import org.apache.hadoop.yarn.conf.YarnConfiguration;
-import org.apache.hadoop.yarn.server.nodemanager.NodeManager;
 
 /**
  * A NodeManager, and a MapReduce job of three maps. Two of them run until finish(). The third one
@@ -32,7 +38,6 @@ final class RunningJob implements AutoCloseable {
   private static final String DIRECTORY_KEY = "demo.job.directory";
   private static final int MAPS = 3;
   private static final int MAPS_AT_ONCE = 2;
-  private static final String SMALL_JVM = "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xmx320m";
 
   /** Notes its container, and waits for the file "go". */
   public static final class WaitingMap extends Mapper<LongWritable, Text, Text, Text> {
@@ -50,6 +55,7 @@ final class RunningJob implements AutoCloseable {
 
   private final Cluster cluster;
   private final Path directory;
+  private final Node node;
   private Job job;
 
   /** Adds its keys to the site. So the ResourceManagers must not run yet. */
@@ -57,25 +63,17 @@ final class RunningJob implements AutoCloseable {
     this.cluster = cluster;
     directory = cluster.directory.resolve("job");
     Files.createDirectories(directory.resolve("started"));
-    Configuration site = cluster.site;
-    site.set("hadoop.tmp.dir", directory.toString());
-    site.set(YarnConfiguration.NM_LOG_DIRS, directory + "/logs");
-    site.set(YarnConfiguration.NM_ADDRESS, Site.freeAddress());
-    site.set(YarnConfiguration.NM_LOCALIZER_ADDRESS, Site.freeAddress());
-    site.set(YarnConfiguration.NM_WEBAPP_ADDRESS, Site.freeAddress());
-    site.set(YarnConfiguration.NM_AUX_SERVICES, ShuffleHandler.MAPREDUCE_SHUFFLE_SERVICEID);
-    site.setBoolean(YarnConfiguration.NM_VMEM_CHECK_ENABLED, false);
-    site.setBoolean(YarnConfiguration.NM_CONTAINER_MONITOR_ENABLED, false);
-    site.setFloat(YarnConfiguration.NM_MAX_PER_DISK_UTILIZATION_PERCENTAGE, 100);
-    site.setFloat("yarn.scheduler.capacity.maximum-am-resource-percent", 1);
+    node = new Node(cluster);
+    cluster.site.set(YarnConfiguration.NM_AUX_SERVICES, ShuffleHandler.MAPREDUCE_SHUFFLE_SERVICEID);
   }
 
   /** Returns when the first maps run. */
-  void start() throws Exception {
-    cluster.launch("nodemanager", (SMALL_JVM + " " + NodeManager.class.getName()).split(" "));
+  void start(String queue) throws Exception {
+    node.start();
     Configuration conf = Site.of(cluster.site, "rm1");
-    String options = SMALL_JVM + " " + String.join(" ", cluster.jvmOptions);
+    String options = Node.SMALL_JVM + " " + String.join(" ", cluster.jvmOptions);
     conf.set("mapreduce.framework.name", "yarn");
+    conf.set(MRJobConfig.QUEUE_NAME, queue);
     conf.set(MRJobConfig.MR_AM_STAGING_DIR, directory + "/staging");
     conf.set(MRJobConfig.MAPREDUCE_APPLICATION_CLASSPATH, cluster.classPath());
     conf.set(MRJobConfig.MR_AM_COMMAND_OPTS, options);
@@ -95,10 +93,26 @@ final class RunningJob implements AutoCloseable {
         "the maps run",
         500,
         () -> {
-          cluster.checkAlive("nodemanager");
+          node.checkAlive();
           return started().size() >= MAPS_AT_ONCE;
         });
     System.out.printf("%s runs on a NodeManager, with %d maps%n", job.getJobID(), MAPS_AT_ONCE);
+  }
+
+  /** Returns when the job's master has reached the active ResourceManager. */
+  void checkRunsIn(String queue) throws Exception {
+    ApplicationId id = TypeConverter.toYarn(job.getJobID()).getAppId();
+    try (YarnClient client = Freeze.clientOf(cluster.site)) {
+      Wait.until(
+          "the master has registered",
+          200,
+          () -> client.getApplicationReport(id).getYarnApplicationState() != ACCEPTED);
+      ApplicationReport report = client.getApplicationReport(id);
+      if (report.getYarnApplicationState() != RUNNING || !report.getQueue().equals(queue)) {
+        throw new IllegalStateException("the job does not run in " + queue + ": " + report);
+      }
+    }
+    System.out.printf("%s still runs in %s%n", job.getJobID(), queue);
   }
 
   /** Lets the maps end, and checks that no container was started again. */
@@ -118,11 +132,10 @@ final class RunningJob implements AutoCloseable {
         "%s %s: %d maps, and no container was started twice%n", job.getJobID(), state, MAPS);
   }
 
-  /** A NodeManager that is asked to end takes its containers with it. */
   @Override
   public void close() throws IOException {
+    node.close();
     if (job != null) {
-      cluster.stop("nodemanager");
       job.close();
     }
   }

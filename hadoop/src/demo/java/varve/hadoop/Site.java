@@ -73,9 +73,17 @@ final class Site {
 
   /** The same ResourceManagers with ZKRMStateStore and YARN's own elector. */
   static Configuration withZooKeeper(SetUp setUp, String zooKeeper) {
+    Configuration site = onLoopback(setUp.keys());
+    site.unset(CommonConfigurationKeys.ZK_AUTH);
+    site.unset(CommonConfigurationKeys.ZK_ACL);
+    return onZooKeepersStore(site, zooKeeper);
+  }
+
+  /** The keys of before a move: the site with its login for ZooKeeper, and without Varve. */
+  static Configuration onZooKeepersStore(Configuration varve, String zooKeeper) {
     Configuration site = new Configuration(false);
-    for (Map.Entry<String, String> entry : onLoopback(setUp.keys())) {
-      if (!entry.getKey().matches(".*(varve|automatic-failover|curator|\\.zk\\.).*")) {
+    for (Map.Entry<String, String> entry : varve) {
+      if (!entry.getKey().matches(".*(varve|automatic-failover|curator).*")) {
         site.set(entry.getKey(), entry.getValue());
       }
     }
