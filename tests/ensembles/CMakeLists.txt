@@ -15,6 +15,7 @@ function(varve_ensemble_test kind back_end)
     SKIP_RETURN_CODE 77 TIMEOUT 1800 LABELS long RUN_SERIAL ON)
 endfunction()
 
+varve_ensemble_test(hdfs varve_store_http)
 varve_ensemble_test(zk varve_store_zk)
 
 if(TARGET varve_store_zk)

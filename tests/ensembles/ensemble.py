@@ -78,6 +78,7 @@ class Ensemble(abc.ABC):
 
     outage_s = 12.0  # a server stays away at least so long, and until commits go on without it
     pause_s_max = 60.0  # a wide bound, for a busy machine
+    submit_pause_s = 0.02
 
     def __init__(self, directory: Path):
         self.directory = directory

@@ -13,6 +13,7 @@ class Replica:
         self.name = name
         self.log = ensemble.directory / f"{name}.log"
         self.acknowledged: dict[str, int] = {}  # the txid of each job
+        self.commit_times: list[float] = []
         self._answers: queue.Queue[str] = queue.Queue()
         with self.log.open("w") as log:
             self.process = subprocess.Popen(
@@ -27,6 +28,7 @@ class Replica:
             job, _, answer = line.decode().strip().removeprefix("submit ").partition(" -> ")
             if answer.isdigit():
                 self.acknowledged[job] = int(answer)
+                self.commit_times.append(time.monotonic())
             self._answers.put(job)
 
     def commits(self, job: str) -> bool:
@@ -45,9 +47,8 @@ class Replica:
 
 
 class Load:
-    def __init__(self, replicas: list[Replica]):
-        self.replicas = replicas
-        self.commit_times: list[float] = []
+    def __init__(self, replicas: list[Replica], pause_s: float):
+        self.replicas, self.pause_s = replicas, pause_s
         self._ending = threading.Event()
         self._thread = threading.Thread(target=self._submit, daemon=True)
         self._thread.start()
@@ -55,8 +56,8 @@ class Load:
     def _submit(self) -> None:
         jobs = (f"job-{number}" for number in itertools.count())
         for replica in itertools.cycle(self.replicas):
-            while not self._ending.wait(0.02) and replica.commits(next(jobs)):
-                self.commit_times.append(time.monotonic())
+            while not self._ending.wait(self.pause_s) and replica.commits(next(jobs)):
+                pass
             if self._ending.is_set():
                 return
 
@@ -64,14 +65,17 @@ class Load:
         self._ending.set()
         self._thread.join()
 
+    def _times_since(self, moment: float) -> list[float]:
+        return sorted(at for replica in self.replicas for at in replica.commit_times if at > moment)
+
     def commits_since(self, moment: float) -> int:
         for replica in self.replicas:
             if replica.process.poll() is not None:
                 raise Failure(f"{replica.name} has ended with status {replica.process.returncode}")
-        return sum(at > moment for at in self.commit_times)
+        return len(self._times_since(moment))
 
     def longest_pause_since(self, moment: float) -> float:
-        times = [moment, *(at for at in self.commit_times if at > moment), time.monotonic()]
+        times = [moment, *self._times_since(moment), time.monotonic()]
         return max(later - earlier for earlier, later in itertools.pairwise(times))
 
     def terms(self) -> int:
