@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <map>
 
 #include "base/check.h"
 #include "base/result.h"
@@ -17,6 +18,7 @@ using StoredFrames = Result<std::vector<FramePtr>>;
 
 // A follower that finds this many objects in a row is behind, and asks for several at a time.
 constexpr int kStepsInARowMax = 32;
+constexpr std::size_t kObjectsAskedAgainMax = 8;
 
 // The frames of one packed segment, from its first.
 class PackedFrames {
@@ -148,8 +150,22 @@ class StoredReader final : public FrameReader {
     co_return fail(ErrorCode::kDamaged, frames.error().text());
   }
 
+  // A backlog has many small objects that have left the memory, so the next ones are asked for too.
+  Task<Result<TailObject>> ask_again(TxId first) {
+    asked_.erase(asked_.begin(), asked_.lower_bound(first));
+    std::uint64_t bytes = 0;
+    for (auto at = log_.tail().find(first); at != log_.tail().end() && at->second.frames.empty();
+         ++at) {
+      if (!asked_.contains(at->first)) asked_.emplace(at->first, log_.read_object(at->first));
+      bytes += at->second.bytes;
+      if (asked_.size() >= kObjectsAskedAgainMax || bytes >= kPartBytesMax) break;
+    }
+    CHECK(asked_.contains(first), first.value);
+    return std::move(asked_.extract(first).mapped());
+  }
+
   Task<StoredFrames> read_again(TxId first, LogPosition last) {
-    CO_ASSIGN_OR_RETURN(TailObject object, co_await log_.read_object(first));
+    CO_ASSIGN_OR_RETURN(TailObject object, co_await ask_again(first));
     if (object.last == last) co_return std::move(object.frames);
     co_return fail(ErrorCode::kDamaged, log_.objects().where(tail_object(first)) + " has changed");
   }
@@ -176,6 +192,7 @@ class StoredReader final : public FrameReader {
   std::optional<LogPosition> last_;  // of the last frame that was given out
   const std::optional<TxId> upto_;
   kj::Own<PackedFrames> segment_;
+  std::map<TxId, Task<Result<TailObject>>> asked_;
   std::chrono::nanoseconds listed_;
   int steps_in_a_row_ = 0;
 };
