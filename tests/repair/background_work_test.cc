@@ -278,6 +278,28 @@ TEST_F(WorkWithArchive, an_archive_that_is_away_is_shown_while_no_segment_is_due
   expect_state("archive", "failing", "looking for images and segments");
 }
 
+TEST_F(WorkWithArchive, stores_that_become_unfit_are_shown_until_they_are_mended) {
+  start(1, kWatchedVault);
+  write(25, seconds(30));
+  expect_state("store_check", "ok", "rm1");
+  for (const char* address : {kWatchedArchive, kWatchedVault})
+    store(address).faults.announced = {"objects expire"};
+  world().run_for(seconds(15));
+  expect_state("store_check", "failing", "store://archive/rm is not fit: objects expire");
+  expect_state("backup", "failing", "store://vault/rm is not fit: objects expire");
+  for (const char* address : {kWatchedArchive, kWatchedVault})
+    store(address).faults.announced.clear();
+  world().run_for(seconds(15));
+  expect_state("store_check", "ok", "rm1");
+  expect_state("backup", "ok", "rm1");
+}
+
+TEST_F(WorkWithArchive, the_doctor_races_each_store_although_no_replica_runs) {
+  store(kWatchedArchive).faults.two_pools = true;
+  EXPECT_THAT(doctor("store"), AllOf(::testing::StartsWith("ok each race had one winner"),
+                                     HasSubstr("problem store://archive/rm is not fit")));
+}
+
 TEST(WorkThatHangs, is_failing_when_it_is_long_overdue) {
   const auto of_hanging_round = [] {
     return Status::Backup{.running = true, .txid = TxId{3}, .age = std::chrono::minutes(6)};

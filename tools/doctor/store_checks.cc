@@ -1,12 +1,16 @@
 #include "tools/doctor/store_checks.h"
 
+#include <chrono>
 #include <string>
 #include <vector>
 
+#include "base/deadline.h"
 #include "store/store_fitness.h"
 
 namespace varve {
 namespace {
+
+constexpr std::chrono::seconds kStoreCheckPatience{30};
 
 Task<Result<std::vector<std::string>>> stall_risks_of(Seams seams, StoreAddress address) {
   Result<kj::Own<AsyncStore>> store = co_await open_store(seams, address);
@@ -19,7 +23,8 @@ Task<Result<std::vector<std::string>>> stall_risks_of(Seams seams, StoreAddress 
 Task<void> check_passive_store(Seams seams, StoreAddress address, Diagnosis& diagnosis) {
   const std::string subject = to_string(address);
   StoreFitness fitness(seams, address);
-  const Result<void> examined = co_await fitness.examine();
+  const Result<void> examined =
+      co_await within<void>(seams.clock, kStoreCheckPatience, fitness.examine(), "racing creates");
   const std::vector<std::string> problems = fitness.problems();
   for (const std::string& problem : problems)
     diagnosis.problem("store", subject, problem,
@@ -31,7 +36,8 @@ Task<void> check_passive_store(Seams seams, StoreAddress address, Diagnosis& dia
   if (problems.empty())
     diagnosis.fine("store", subject, "each race had one winner; no probe shows whether it syncs");
 
-  const Result<std::vector<std::string>> risks = co_await stall_risks_of(seams, address);
+  const Result<std::vector<std::string>> risks = co_await within<std::vector<std::string>>(
+      seams.clock, kStoreCheckPatience, stall_risks_of(seams, address), "asking for its servers");
   if (!risks) {
     diagnosis.unknown("store layout", subject, risks.error().text());
     co_return;
