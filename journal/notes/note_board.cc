@@ -28,6 +28,12 @@ std::chrono::nanoseconds NoteBoard::poll_interval() const {
   return std::max(interval, kNotePollMin);
 }
 
+// Where a watch tells of commits, the note is read twice as often as it is written.
+std::chrono::nanoseconds NoteBoard::quiet_time() const {
+  if (store_.get() == nullptr || store_->traits().watched_poll_interval.count() == 0) return {};
+  return std::min(kNotePollMax, place_.lease / 8);
+}
+
 // --- Calls of the store ---
 
 kj::Promise<Result<void>> NoteBoard::in_time(kj::Promise<Result<void>> call) {

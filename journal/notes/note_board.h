@@ -42,6 +42,8 @@ class NoteBoard {
 
   const NotePlace& place() const { return place_; }
   std::chrono::nanoseconds poll_interval() const;
+  // The least time between two reads of the writer's note while nothing happens.
+  std::chrono::nanoseconds quiet_time() const;
 
   Task<Result<void>> read_all();
   // Reads one note again. Precondition: it is in notes().

@@ -184,15 +184,18 @@ class NoteLinks final : public ReplicaLinks {
 
   // --- The notes of the others ---
 
-  // While nothing happens, only the writer's note is read at each poll: requests may cost money.
+  // While nothing happens, only the writer's note is read: requests may cost money.
   Task<void> read_on() {
-    while (true) {
+    for (nanoseconds writer_read_at = now();;) {
       kj::Promise<void> stirred = stirred_.wait();
       const auto before = urgent_parts();
       const HeardNote* writer = board_.writer();
       if (must_read_all()) {
+        writer_read_at = now();
         co_await read_all();
-      } else if (writer != nullptr && writer->note.is_active() && !own_.is_active()) {
+      } else if (writer != nullptr && writer->note.is_active() && !own_.is_active() &&
+                 now() - writer_read_at >= board_.quiet_time()) {
+        writer_read_at = now();
         const Result<void> read = co_await board_.read_again(writer->note.replica.id);
         report(read, read_fails_);
       }

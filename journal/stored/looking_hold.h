@@ -47,13 +47,16 @@ class LookingHold {
     co_return passed;
   }
 
-  // Looks 16 times in a lease, until it finds a successor or a loss.
+  // Looks until it finds a successor or a loss: 8 times in a lease, and 16 times while the answers
+  // are slow. So the next answer comes before the hold ends.
   Task<Error> keep_looking() {
     while (true) {
-      kj::Promise<void> due = clock_.after(lease_ / 16);
+      const std::chrono::nanoseconds sent = clock_.now();
       const Result<void> passed = co_await within<void>(clock_, lease_, look(), "looking");
       if (!passed && is_final(passed.error())) co_return passed.error();
-      co_await kj::mv(due);
+      const std::chrono::nanoseconds took = clock_.now() - sent;
+      const std::chrono::nanoseconds interval = lease_ / (passed && took < lease_ / 64 ? 8 : 16);
+      co_await clock_.after(interval - std::min(took, interval));
     }
   }
 

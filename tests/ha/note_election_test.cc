@@ -288,6 +288,23 @@ TEST_F(NotesInStore, S17_an_old_or_torn_note_is_no_sign_of_life) {
   EXPECT_EQ(all_.leader(), 1U);
 }
 
+TEST_F(NotesInStore, S17_an_idle_standby_with_a_watch_reads_little) {
+  constexpr int kLeases = 10;
+  all_.store().traits.watched_poll_interval = kNoteLease;
+  all_.rest(kNoteLease);
+  const std::string note = note_of_the_writer();
+  int note_reads = 0;
+  fail_calls([&](const auto& call) {
+    note_reads += is_from(1, call) && call.name == note ? 1 : 0;
+    return false;
+  });
+  all_.rest(kLeases * kNoteLease);
+  EXPECT_GE(note_reads, 3 * kLeases);
+  EXPECT_LE(note_reads, 8 * kLeases);
+  all_.kill(0);
+  EXPECT_LE(until_it_leads(1), kNoteLease * 5 / 4);
+}
+
 TEST_F(NotesInStore, S17_a_slow_candidate_is_left_alone) {
   ASSERT_TRUE(all_.start(2));
   all_.store().before = [this](const SimStoreCall& call) -> kj::Promise<Result<void>> {

@@ -154,6 +154,36 @@ TEST_F(WeakStore, that_refuses_the_first_request_may_still_take_the_second) {
   EXPECT_THAT(store_.names("tail/"), ElementsAre("tail/1"));
 }
 
+TEST_F(WeakStore, gets_more_fencing_checks_only_while_it_is_slow) {
+  Process& writer = lead();
+  int checks = 0;
+  store_.before = [&checks](const Call& call) {
+    checks += call.name == claim_object(Epoch{2}) ? 1 : 0;
+    return ok();
+  };
+  world_.run_for(kStoreLease);
+  EXPECT_NEAR(std::exchange(checks, 0), 8, 1);
+  store_.latency = kStoreLease / 80;
+  world_.run_for(kStoreLease);
+  EXPECT_NEAR(checks, 16, 2);
+  EXPECT_TRUE(writer.writer->hold()->holds(writer.machine.clock().since_boot()));
+}
+
+TEST_F(WeakStore, that_is_far_away_gives_a_backlog_several_objects_at_a_time) {
+  constexpr std::size_t kCommits = 3500;  // more than stay in memory
+  options_.segment_objects = 2 * kCommits;
+  Process& writer = lead();
+  for (std::size_t i = 0; i < kCommits; ++i) must(wait(append(writer, "a")));
+  const auto uncached = std::ranges::count_if(
+      writer.log().tail(), [](const auto& object) { return object.second.frames.empty(); });
+  ASSERT_GT(uncached, 100);
+  Texts texts;
+  const std::chrono::nanoseconds began = world_.clock().now();
+  must(wait(read_into(texts, read_stored(writer.log(), TxId(), writer.log().end().txid))));
+  EXPECT_EQ(texts.size(), kCommits);
+  EXPECT_LT(world_.clock().now() - began, uncached * store_.latency / 2);
+}
+
 TEST_F(WeakStore, that_lists_an_object_and_cannot_read_it_gets_no_verdict_of_corruption) {
   Process& writer = lead();
   commit(writer, {"a", "b", "c"});
