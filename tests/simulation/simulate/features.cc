@@ -78,6 +78,8 @@ void submit_large(Stage& stage) {
 
 Task<void> read_latest_at(Stage& stage, Host& host) {
   const TxId due = stage.history.visible();
+  const StateMark asked = host.state().mark();
+  const bool was_right = stage.history.has(asked);  // the disks may go back during the call
   const Result<TxId> latest = co_await host.core().latest(2s + stage.busy_time());
   if (!latest) {
     host.met(latest.error());
@@ -85,7 +87,8 @@ Task<void> read_latest_at(Stage& stage, Host& host) {
   }
   stage.count("latest views");
   // A poison transaction may have followed. Then no view is taken of the state.
-  if (!host.core().unfit() && !stage.history.has(host.state().mark()))
+  const StateMark shown = host.state().mark();
+  if (!host.core().unfit() && !stage.history.has(shown) && !(was_right && shown == asked))
     stage.judge.broken(host.name() + " gives a latest view of another history");
   stage.history.gave_latest(host.name(), due, *latest);
 }

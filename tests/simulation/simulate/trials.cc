@@ -123,8 +123,8 @@ bool take_over_beside_a_stalled_standby(Stage& stage) {
   Host& old = *stage.leader();
   Host& lagging = stage.host(index_of(stage, &old) == 0 ? 1 : 0);
   put_to_sleep(stage, lagging);
-  stage.padding = 20'000;
-  for (int i = 0; i < 10; ++i) stage.until_written(1min);
+  stage.padding = 5000;
+  for (int i = 0; i < 40; ++i) stage.until_written(1min);
   stage.padding = 0;
   keep_writing(stage, 2 * lease);
   if (stage.leader() != &old) return false;
