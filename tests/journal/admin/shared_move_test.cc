@@ -5,6 +5,7 @@
 #include "journal/local/local_journal.h"
 #include "journal/shared/shared_journal.h"
 #include "tests/journal/admin/journal_moves.h"
+#include "tests/support/nfs_mounts.h"
 
 namespace varve {
 namespace {
@@ -98,6 +99,18 @@ TEST(SharedMove, goes_to_a_directory_that_moves_on) {
   ASSERT_TRUE(
       moving.world().wait(move_journal(moving.cluster.client(), kDirectory, moving.cluster.url(),
                                        TransferOptions(), moving.watcher)));
+  EXPECT_EQ(moving.texts_in_quorum(), moving.written);
+}
+
+TEST(SharedMove, leaves_an_unfit_mount_and_goes_to_none) {
+  SharedMoves moving;
+  moving.write();
+  moving.machine().disk().set_mount(default_nfs_mount());
+  ASSERT_TRUE(moving.move(moving.cluster.url()));
+  const auto refused =
+      moving.JournalMoves::move(moving.cluster.url(), JournalMoves::shared_directory("/other"));
+  ASSERT_FALSE(refused);
+  EXPECT_THAT(refused.error().text(), HasSubstr("actimeo=0"));
   EXPECT_EQ(moving.texts_in_quorum(), moving.written);
 }
 
