@@ -39,11 +39,11 @@ TEST_F(DoctorFindings, a_log_needs_a_local_disk_unless_it_is_shared) {
 
 TEST_F(DoctorFindings, a_shared_mount_needs_its_options_and_the_server_cannot_be_seen) {
   diagnosis_.shared_mount("it", {"xfs", {"rw"}});
-  EXPECT_THAT(diagnosis_.findings(), testing::IsEmpty());
+  EXPECT_THAT(diagnosis_.findings(), ::testing::IsEmpty());
   diagnosis_.shared_mount("it", fit_nfs_mount());
   EXPECT_EQ(diagnosis_.count(Severity::kFine), 1u);
   EXPECT_EQ(diagnosis_.count(Severity::kUnknown), 2u);
-  EXPECT_THAT(newest().text, testing::HasSubstr("fs.leases-enable=0"));
+  EXPECT_THAT(newest().text, ::testing::HasSubstr("fs.leases-enable=0"));
   diagnosis_.shared_mount("it", default_nfs_mount());
   EXPECT_EQ(diagnosis_.count(Severity::kProblem), 2u);
   diagnosis_.shared_mount("it", {"cifs", {"rw"}});
