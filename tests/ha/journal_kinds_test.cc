@@ -108,8 +108,18 @@ class EveryKind : public ::testing::TestWithParam<std::string> {
     if (!real_) return cluster_->world().run_for(std::chrono::seconds(3));
     Clock& clock = seams().clock;
     const auto until = clock.now() + std::chrono::minutes(1);
-    while (follows_ && !error_ && read_upto_ < written_upto_ && clock.now() < until)
+    while (((follows_ && !error_ && read_upto_ < written_upto_) || is_packing()) &&
+           clock.now() < until)
       wait(clock.after(std::chrono::milliseconds(5)));
+  }
+  // A request to a real store goes on when its writer dies, and could arrive after an accident.
+  bool is_packing() {
+    if (writer_.get() == nullptr) return false;
+    const std::vector<SegmentInfo> segments = opened_.journal->segments();
+    if (segments.size() < 2) return false;
+    const SegmentInfo& finished = segments[segments.size() - 2];
+    kj::Own<AsyncStore> store = must(wait(open_store(seams(), url_.store)));
+    return !wait(store->get(segment_object(finished.name.first, finished.last), StoreRead::kFresh));
   }
 
   Accidents& accidents() {
