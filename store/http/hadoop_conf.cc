@@ -24,6 +24,9 @@ constexpr int kSubstitutionsMax = 20;
 constexpr int kIncludeDepthMax = 4;
 constexpr unsigned kRpcPort = 8020;
 
+// Of an xi:include. It is no address of a journal.
+constexpr std::string_view kLocalHref = "file:";
+
 std::string without_blanks(std::string text) {
   std::erase_if(text, [](char c) { return c == ' ' || c == '\t' || c == '\r' || c == '\n'; });
   return text;
@@ -74,7 +77,7 @@ class HadoopConf {
     const Result<void> done = read_xml(whole.str(), [&](XmlElement& element) {
       if (element.name.ends_with(":include")) {
         std::string other = element.attributes["href"];
-        if (other.starts_with("file:")) other.erase(0, other.find(':') + 1);
+        if (other.starts_with(kLocalHref)) other.erase(0, kLocalHref.size());
         read(path.parent_path() / other, depth + 1);
       } else if (element.name == "property") {
         fields.merge(element.attributes);
