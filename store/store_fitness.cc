@@ -17,7 +17,7 @@ namespace {
 constexpr unsigned kFitnessRaces = 24;
 constexpr unsigned kRacesAtOnce = 3;
 constexpr unsigned kRacers = 4;
-constexpr std::chrono::hours kRaceInterval{1};
+constexpr std::chrono::seconds kRaceInterval{150};
 
 }  // namespace
 
@@ -28,8 +28,9 @@ Task<Result<void>> StoreFitness::open() {
   co_return ok();
 }
 
-// How many creates of one name have succeeded. Calls at one time take different connections.
-Task<Result<unsigned>> StoreFitness::race() {
+// Fails when fewer than two creates were answered. Calls at one time take different connections.
+Task<Result<void>> StoreFitness::race() {
+  if (address_.scheme == "file") co_return ok();  // one kernel or file server decides each name
   const std::string name = fmt::format("probe/{:016x}", seams_.random.next());
   std::vector<Task<Result<void>>> creates;
   creates.reserve(kRacers);
@@ -49,23 +50,21 @@ Task<Result<unsigned>> StoreFitness::race() {
   }
   // What stays behind does no harm.
   [[maybe_unused]] const Result<void> removed = co_await store_->remove(name);
-  if (winners + losers < 2) co_return fail(failure.error());
-  co_return winners;
+  if (winners > 1) had_two_winners_ = true;
+  co_return winners + losers < 2 ? failure : ok();
 }
 
 Task<Result<void>> StoreFitness::examine() {
   CO_TRY(co_await open());
-  if (address_.scheme == "file") co_return ok();  // one kernel or file server decides each name
   unsigned failures = 0;
   for (unsigned decided = 0; decided < kFitnessRaces && !had_two_winners_;) {
-    std::vector<Task<Result<unsigned>>> races;
+    std::vector<Task<Result<void>>> races;
     races.reserve(kRacesAtOnce);
     while (races.size() < kRacesAtOnce) races.push_back(race());
-    for (Task<Result<unsigned>>& one : races) {
-      const Result<unsigned> winners = co_await std::move(one);
-      if (!winners && ++failures > decided + kRacesAtOnce) co_return fail(winners.error());
-      if (winners) ++decided;
-      if (winners && *winners > 1) had_two_winners_ = true;
+    for (Task<Result<void>>& one : races) {
+      const Result<void> raced = co_await std::move(one);
+      if (!raced && ++failures > decided + kRacesAtOnce) co_return raced;
+      if (raced) ++decided;
     }
   }
   co_return ok();
@@ -93,17 +92,18 @@ void StoreFitness::watch() {
   if (!std::exchange(watches_, true)) tasks_.add(watch_on());
 }
 
-// The first races wait, so that they delay no start and no short command.
+// One race at a time, so that they delay no start and no commit.
 Task<void> StoreFitness::watch_on() {
   const Result<void> opened = co_await open();
   watches_ = opened.has_value();
   if (!opened) co_return;
   const std::chrono::nanoseconds lease = store_->traits().lease;
   std::chrono::nanoseconds due = seams_.clock.now() + 2 * lease;
+  unsigned races = 0;
   for (std::vector<std::string> told;; co_await seams_.clock.after(lease)) {
-    if (seams_.clock.now() >= due) {
-      const Result<void> examined = co_await examine();
-      due = seams_.clock.now() + (examined ? kRaceInterval : 30 * lease);
+    if (seams_.clock.now() >= due && !had_two_winners_) {
+      [[maybe_unused]] const Result<void> raced = co_await race();  // the journal tells of errors
+      due = seams_.clock.now() + (++races < kFitnessRaces ? 2 * lease : kRaceInterval);
     }
     const std::vector<std::string> before = std::exchange(told, problems());
     for (const std::string& problem : told)

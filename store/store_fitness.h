@@ -26,7 +26,7 @@ class StoreFitness {
   Task<Result<void>> examine();
   // For a new journal, archive, arbiter or backup. kRefused: the store has a problem.
   Task<Result<void>> require();
-  // For one that is in use: examines it soon and each hour, and logs each new problem.
+  // For one that is in use: races now and then, and logs each new problem.
   void watch();
   bool is_watched() const { return watches_; }
   // One line each, with the address. A race with two winners stays for good.
@@ -34,7 +34,7 @@ class StoreFitness {
 
  private:
   Task<Result<void>> open();
-  Task<Result<unsigned>> race();
+  Task<Result<void>> race();
   Task<void> watch_on();
 
   Seams seams_;

@@ -71,8 +71,9 @@ TEST_F(WeakStore, is_reported_when_it_becomes_unfit_under_a_running_journal) {
   EXPECT_THAT(*writer.journal->store_problems(), IsEmpty());
 
   writer.writer = nullptr;
+  world_.run_for(std::chrono::minutes(10));
   store_.faults.two_pools = true;
-  world_.run_for(std::chrono::minutes(61));
+  world_.run_for(std::chrono::minutes(3));
   EXPECT_THAT(*writer.journal->store_problems(), ElementsAre(HasSubstr("only one pool")));
 }
 
