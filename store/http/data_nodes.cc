@@ -9,6 +9,7 @@ namespace {
 // A NameNode still sends clients to a DataNode for about this long after its death.
 constexpr std::chrono::seconds kDataNodeAvoided = std::chrono::minutes(10);
 constexpr std::chrono::seconds kSlowUpload{2};
+constexpr std::chrono::seconds kStalledUpload{5};
 constexpr std::chrono::milliseconds kAcceptPatience{400};
 
 }  // namespace
@@ -88,6 +89,14 @@ std::optional<DataNodes::Upload> DataNodes::accepted_upload(const std::string& o
                   transfer->is_slow_upload()};
   }
   return std::nullopt;
+}
+
+bool DataNodes::has_stalled_uploads() {
+  const Time before = std::chrono::steady_clock::now() - kStalledUpload;
+  const std::lock_guard lock(mutex_);
+  return std::ranges::any_of(transfers_, [&](const Transfer* one) {
+    return one->is_slow_upload() && one->began_ < before;
+  });
 }
 
 bool DataNodes::has_slow_uploads() {

@@ -68,6 +68,8 @@ class DataNodes {
   // The newest accepted one of that object.
   std::optional<Upload> accepted_upload(const std::string& object);
   bool has_slow_uploads();
+  // True when an upload has waited for longer than a busy HDFS needs.
+  bool has_stalled_uploads();
 
  private:
   struct Avoidance {

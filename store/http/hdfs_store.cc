@@ -262,6 +262,11 @@ class HdfsStore final : public Store {
       if (stage == Stage::kDecided) return false;
       if (waits) continue;
       if (failure) return tl::unexpected(*failure);
+      // The races of a probe would take all threads of the DataNodes for many minutes.
+      std::unique_lock probing(probing_, std::defer_lock);
+      if (object.starts_with(path_of("probe/")) && !probing.try_lock() &&
+          node.has_stalled_uploads())
+        return fail(Cause::kDataNode, ErrorCode::kIo, "writes stall now, so probes take turns");
       // Without sync_block a DataNode does not sync the file.
       const HdfsResult<HttpAnswer> written =
           node.upload(path_of(draft), {{"createflag", "create,sync_block"}, {"permission", "600"}},
@@ -333,6 +338,7 @@ class HdfsStore final : public Store {
   std::atomic<bool> has_answered_{false};
   std::atomic<bool> has_root_{false};  // the journal's directory was seen
   std::atomic<Steady::time_point> next_sweep_{Steady::time_point::min()};
+  std::mutex probing_;
   std::mutex mutex_;
   std::set<std::string> made_;  // under mutex_; directories
 };

@@ -42,6 +42,7 @@ class NameNodeClient {
   std::optional<DataNodes::Upload> accepted_upload(const std::string& object) {
     return data_nodes_.accepted_upload(object);
   }
+  bool has_stalled_uploads() { return data_nodes_.has_stalled_uploads(); }
 
  private:
   using Steady = std::chrono::steady_clock;

@@ -616,6 +616,20 @@ TEST_F(SlowPipeline, holds_up_no_request_that_gets_its_thread_of_the_data_node) 
   EXPECT_THAT(other.heads(), ElementsAre(HasSubstr("expect: 100-continue")));
 }
 
+TEST_F(SlowPipeline, takes_one_probe_at_a_time_when_it_stalls) {
+  begin(201);
+  healthy_.answer({{.status = 201, .is_held = true, .is_accepted = true}});
+  first_.answer({{}, send_to(healthy_)});
+  const auto probe = [this] { return outcome_text(store_->create("probe/1", as_bytes("1"))); };
+  const CallBeside racer(store_, probe);
+  healthy_.await_requests(1);
+  std::this_thread::sleep_for(std::chrono::seconds(5));
+  EXPECT_THAT(outcome_text(store_->create("probe/1", as_bytes("2"))),
+              is_store_error("io", "probes take turns"));
+  first_.answer({send_to(first_), {201}, {}});
+  EXPECT_TRUE(store_->create("t/2", as_bytes("2")));
+}
+
 TEST_F(SlowPipeline, gets_a_second_draft_if_that_may_be_quicker) {
   begin(0);
   first_.answer({data_nodes(3), copies(2), send_to(first_), {201}, {}});
