@@ -16,6 +16,7 @@ function(varve_ensemble_test kind back_end)
 endfunction()
 
 varve_ensemble_test(hdfs varve_store_http)
+varve_ensemble_test(s3 varve_store_http)
 varve_ensemble_test(zk varve_store_zk)
 
 if(TARGET varve_store_zk)
