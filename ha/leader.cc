@@ -148,8 +148,10 @@ void Leader::begin_checkpoints(const RecoveredState& state, bool hot) {
     checkpointer_->start_from(last, state_.applied().value - last.value, 0);
   else
     checkpointer_->start_from(state.image, state.replayed, state.replayed_bytes);
-  // Then no later start meets the skipped transaction.
-  if (state_.known_skip() > last) appends_.add(checkpointer_->run().ignoreResult());
+  if (state_.known_skip() <= last) return;
+  // Then no later start meets the skipped transaction. A promise that was kept here would let the
+  // checkpoint outlive its checkpointer.
+  auto joined = checkpointer_->run();
 }
 
 Task<void> Leader::follow_own_records() {
@@ -337,7 +339,9 @@ void Leader::on_slice() {
 
 void Leader::on_applied(const FrameHeader& frame, std::uint64_t bytes) {
   queue_.release(bytes);
-  checkpointer_->applied(frame.transactions, frame.frame_bytes());
+  // A record of this leader may still commit after leave() has ended the checkpoints.
+  if (checkpointer_.get() != nullptr)
+    checkpointer_->applied(frame.transactions, frame.frame_bytes());
   if (frame.frame_kind() == FrameKind::kCheckpointMark && config_.on_mark)
     config_.on_mark(apply_.freeze_now(), *images_);
   pump();
@@ -346,7 +350,9 @@ void Leader::on_applied(const FrameHeader& frame, std::uint64_t bytes) {
 void Leader::on_idle() {
   if (apply_.broken()) {
     fail_reign(*apply_.broken());
-    auto stopped = checkpointer_->stop();  // there is no state to be saved
+    if (checkpointer_.get() != nullptr) {
+      auto stopped = checkpointer_->stop();  // there is no state to be saved
+    }
   }
   pass_own_records();
   tell_refused();
