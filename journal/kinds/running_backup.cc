@@ -45,14 +45,21 @@ bool add_hosts(JournalUrl& url, const std::vector<std::string>& hosts) {
   return url.hosts.size() > before;
 }
 
+// A purge that finds the segments gone has made its mark, and has not moved the start of the log.
+bool is_own_purge_mark(const StoredLog& log, const std::string& name) {
+  const std::optional<TxId> mark = parse_purge_mark(name);
+  return mark == log.start().position.txid ||
+         std::ranges::any_of(log.packed_segments(),
+                             [mark](const auto& segment) { return mark == segment.second.last; });
+}
+
 // The place still has the newest commit, segment or purge mark of this log. A round that is under
 // way when the place is emptied may leave nothing else.
 Task<Result<bool>> has_its_newest_objects(StoredLog& log) {
   CO_ASSIGN_OR_RETURN(const bool has_commit, co_await has_its_end(log));
   if (has_commit) co_return true;
   CO_ASSIGN_OR_RETURN(const StoreNames names, co_await log.objects().list(kSegmentsFolder));
-  if (names.size() == 1 && parse_purge_mark(names.front()) == log.start().position.txid)
-    co_return true;
+  if (names.size() == 1 && is_own_purge_mark(log, names.front())) co_return true;
   if (log.packed_segments().empty()) co_return false;
   const LogPosition packed = log.packed().position;
   const std::string name = segment_object(log.packed_segments().rbegin()->first, packed.txid);
