@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 
 #include <list>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -35,6 +36,7 @@ class StoredFixture : public ::testing::Test {
     bool is_open = false;
     bool reached = false;
     Signal opened;
+    std::set<std::string> held;  // names
 
     void open() {
       is_open = true;
@@ -147,13 +149,16 @@ class StoredFixture : public ::testing::Test {
       world_.run_for(std::chrono::milliseconds(1));
     }
   }
-  static Task<Result<void>> pass(std::list<Gate>& gates, Call call) {
+  // A slow request is sent again. In these stories the first one is answered first.
+  Task<Result<void>> pass(std::list<Gate>& gates, Call call) {
     for (Gate& gate : gates) {
       if (gate.is_open || gate.call.sender != call.sender || gate.call.verb != call.verb ||
           !call.name.starts_with(gate.call.name))
         continue;
       gate.reached = true;
+      const bool is_resent = !gate.held.insert(call.name).second;
       co_await gate.opened.wait();
+      if (is_resent) co_await world_.clock().after(4 * store_.latency);
     }
     co_return ok();
   }

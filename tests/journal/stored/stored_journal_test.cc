@@ -187,6 +187,7 @@ TEST_F(InStore, S11_each_segment_of_a_backlog_is_trimmed_when_it_is_packed) {
   rest();
   archive_.faults.away = true;
   commit(writer, {"a", "b", "c", "d", "e", "f", "g", "h"});
+  world_.run_for(2 * place_.patience);  // then one attempt has the whole backlog
   const std::size_t backlog = store_.names("tail/").size();
   const std::size_t segments = store_.names("segments/").size();
   archive_.faults.away = false;

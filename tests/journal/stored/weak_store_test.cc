@@ -115,7 +115,7 @@ TEST_F(WeakStore, is_left_once_when_many_calls_are_slow_at_one_time) {
   auto second = one->list("tail", "");
   auto third = other->list("tail", "");
   for (auto* listing : {&first, &second, &third}) EXPECT_TRUE(wait(kj::mv(*listing)));
-  EXPECT_EQ(store_.server_of(world_.clock()), 1U);
+  EXPECT_EQ(store_.connect(world_.clock())->reconnects(), 1U);
 }
 
 TEST_F(WeakStore, that_is_slow_for_all_is_soon_asked_only_once_for_each_call) {
