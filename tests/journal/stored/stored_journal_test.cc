@@ -57,6 +57,10 @@ TEST_F(InStore, a_store_that_ignores_the_condition_is_refused) {
   store_.faults.ignores_condition = true;
   EXPECT_EQ(code_of(open_log(world_.seams())), ErrorCode::kRefused);
   EXPECT_FALSE(store_.objects.contains("VERSION"));
+  store_.faults.ignores_condition = false;
+  ASSERT_TRUE(open_log(world_.seams()));
+  store_.faults.ignores_condition = true;
+  EXPECT_EQ(code_of(open_log(world_.seams())), ErrorCode::kRefused) << "also with a journal";
 }
 
 TEST_F(InStore, a_log_without_its_version_is_not_made_anew) {
