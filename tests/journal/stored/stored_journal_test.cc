@@ -165,6 +165,9 @@ TEST_F(InStore, a_writer_that_slept_through_a_trim_and_a_purge_commits_nothing) 
   checkpoint(next);
   ASSERT_GT(next.journal->start().txid, old.writer->end().txid);
   EXPECT_EQ(code_of(wait(append(old, "zombie"))), ErrorCode::kOutcomeUnknown);
+  // An audit may have ended that term. The taken name must be enough too.
+  const std::string taken = store_.names("tail/").back();
+  EXPECT_EQ(code_of(wait(old.log().objects().create(taken, as_bytes("x")))), ErrorCode::kExists);
   EXPECT_THAT(history(), ElementsAre("c", "d"));
 }
 
