@@ -20,6 +20,7 @@
 
 #include "varve/engine.h"
 #include "varve/log_sink.h"
+#include "varve/query.h"
 #include "varve/store.h"
 #include "varve/tls_files.h"
 
@@ -27,7 +28,8 @@ namespace varve {
 
 struct ClientOptions {
   std::string journal;  // of the resource manager; not a file:// journal
-  // Its name must be among the `readers` of the journal nodes, and the `writers` of the replicas.
+  // Its name must be among the `readers` of the journal nodes. The replicas need it in `writers`
+  // for submit(), and in `readers` for query().
   TlsFiles tls;
 
   // Empty, unless transactions must travel by a transport of your own. Your server then gives them
@@ -51,6 +53,10 @@ struct ClientOptions {
   std::vector<std::string> replicas;
   // Of transactions without an answer. Above it submit() blocks.
   std::uint64_t queue_bytes_max = 8ull << 20;
+
+  // The journal and the certificates of a profile, such as `varve cluster init` writes.
+  // kInvalidArgument names the line; kIo: the file cannot be read.
+  static Result<ClientOptions> read(const std::string& profile);
 };
 
 // How long the caller waits for one transaction.
@@ -62,7 +68,10 @@ class Client {
  public:
   // Waits for no node. kInvalidArgument: an option is wrong; kIo: the certificates cannot be read.
   static Result<std::unique_ptr<Client>> open(ClientOptions options);
-  // Waits up to 5 s for answers, and calls every completion. Not in a completion.
+  // With the options of ClientOptions::read().
+  static Result<std::unique_ptr<Client>> from_profile(const std::string& profile);
+  // Waits up to 5 s for the answers to transactions, and calls every completion. Not in a
+  // completion.
   virtual ~Client() = default;
 
   // Returns when the transaction has taken effect, once. Any thread, but not in a completion.
@@ -89,6 +98,22 @@ class Client {
   virtual void submit(Bytes transaction, Within deadline, Engine::Completion done) {
     done(submit(transaction, deadline));
   }
+
+  // Lets StateMachine::query() answer at any fit replica, and returns the answer. It asks again
+  // elsewhere until the patience is over. Any thread, but not in a completion.
+  // Errors: kRefused, kTooLarge: this query has failed alone. kBusy: no replica has answered within
+  // the patience. kPermission: see `readers`. kInvalidArgument: with ClientOptions::send.
+  virtual Result<Answer> query(Bytes /*question*/, Freshness /*wanted*/ = Latest{}) {
+    return fail(ErrorCode::kInvalidArgument, "a Client with a transport of your own cannot query");
+  }
+  // The same without waiting. It copies `question`, and never blocks: when the questions without an
+  // answer fill queue_bytes_max, it fails with kBusy. Completions come in any order, on the thread
+  // "varve-client".
+  virtual void query(Bytes question, Freshness wanted, QueryCompletion done) {
+    done(query(question, wanted));
+  }
+  // StateMachine::query_schema() of a replica. The errors are those of query().
+  virtual Result<SchemaInfo> query_schema() { return SchemaInfo{}; }
 };
 
 }  // namespace varve

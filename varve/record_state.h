@@ -23,6 +23,7 @@
 #include <capnp/schema.h>
 
 #include <memory>
+#include <type_traits>
 #include <vector>
 
 #include "varve/capnp.h"
@@ -64,12 +65,40 @@ class RecordMaps : public StateMachine {
   std::vector<RecordSection*> maps_;  // members of the derived class
 };
 
+// The part of a RecordState that answers queries.
+template <typename Query>
+class RecordQueries : public RecordMaps {
+ public:
+  // Reads the maps as they are in the view: jobs.in(view). See StateMachine::query().
+  virtual Reply query(const StateView& view, typename Query::Reader question) const = 0;
+
+#pragma GCC diagnostic push
+#pragma GCC diagnostic ignored "-Woverloaded-virtual"  // the query() of your class stands beside it
+  // A question with a field that this program does not know is refused.
+  Result<Reply> query(const StateView& view, Bytes question) const final {
+    if (Result<void> known = check_message<Query>(question); !known) return fail(known.error());
+    MessageView message(question);
+    return query(view, message.root<Query>());
+  }
+#pragma GCC diagnostic pop
+
+  SchemaInfo query_schema() const override { return schema_of<Query>(); }
+
+ protected:
+  using RecordMaps::RecordMaps;
+};
+
 // Transaction: the Cap'n Proto struct that each transaction is, in the encoding of varve/capnp.h.
+// Query: the same for each question. With it your class needs query(); without it Varve refuses
+// queries.
 //
 // Threads: as StateMachine says. Values that stand beside the maps in your class are in no image:
 //          make them anew from the maps in finish_load() and reset(), after those of RecordState.
-template <typename Transaction>
-class RecordState : public RecordMaps {
+template <typename Transaction, typename Query = void>
+class RecordState
+    : public std::conditional_t<std::is_void_v<Query>, RecordMaps, RecordQueries<Query>> {
+  using Maps = std::conditional_t<std::is_void_v<Query>, RecordMaps, RecordQueries<Query>>;
+
  public:
   // Changes the maps. Must depend on nothing but them and the transaction, which was checked by
   // validate().
@@ -79,7 +108,7 @@ class RecordState : public RecordMaps {
   // this runs on the threads that submit.
   Result<void> validate(Bytes transaction) const override {
     return check_message<Transaction>(
-        transaction, keeps_unknown_fields() ? UnknownFields::kKept : UnknownFields::kRefused);
+        transaction, this->keeps_unknown_fields() ? UnknownFields::kKept : UnknownFields::kRefused);
   }
 
 #pragma GCC diagnostic push
@@ -87,13 +116,13 @@ class RecordState : public RecordMaps {
   Reply apply(TxId txid, Bytes transaction) final {
     MessageView message(transaction);
     Reply reply = apply(txid, message.root<Transaction>());
-    reclaim();
+    this->reclaim();
     return reply;
   }
 #pragma GCC diagnostic pop
 
  protected:
-  RecordState() : RecordMaps(capnp::Schema::from<Transaction>()) {}
+  RecordState() : Maps(capnp::Schema::from<Transaction>()) {}
 };
 
 }  // namespace varve

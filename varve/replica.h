@@ -26,6 +26,7 @@
 #include <vector>
 
 #include "varve/engine.h"
+#include "varve/query.h"
 
 namespace varve {
 
@@ -116,6 +117,20 @@ struct ReplicaOptions {
   // replica has never used a journal. All nodes must answer then, and name this program in
   // `admins`. Several replicas may do so at once. Options::create_if_missing can forbid it.
   bool format_if_empty = false;
+
+  // --- Queries: docs/programming/clients.md ---
+
+  // With certificates only these names may query at `listen`. A name in `writers` alone may not.
+  std::vector<std::string> readers;
+  // They run StateMachine::query(), and start with the first query. 1 .. 256
+  std::uint32_t query_threads = 4;
+  // Of queries without an answer, from all clients. One more fails with kBusy. 1 .. 1,048,576
+  std::uint32_t queries_max = 1024;
+  // Of Reply::data. A larger answer fails with kTooLarge. At most 1 GiB.
+  std::uint64_t answer_bytes_max = 4ull << 20;
+  // A query that runs for longer fails with kRefused. Nothing interrupts it: it keeps its thread,
+  // and close() waits for it.
+  std::chrono::milliseconds query_time_max{10'000};  // 1 ms .. 24 h
 };
 
 // The state as of one transaction. It never changes. Copies of a View share it. What changes later
@@ -144,18 +159,6 @@ struct ActiveReplica {
   std::string name;
   std::string address;  // ReplicaOptions::address
   Epoch epoch;          // of its reign
-};
-
-// Asks for a view that has this transaction, as a client does that wants to see its own changes.
-struct AtLeast {
-  TxId txid;
-  std::chrono::milliseconds within{1000};  // 0 .. 1 h
-};
-
-// Asks for a view that shows every transaction that was acknowledged before the call, to whomever.
-// It costs a question to the journal.
-struct Latest {
-  std::chrono::milliseconds within{1000};  // 0 .. 1 h
 };
 
 // All functions of Engine work at a standby too, but for these: checkpoint() fails with kNotActive,
@@ -206,6 +209,14 @@ class Replica : public Engine {
 
   // Of ReplicaOptions::listen; 0: it does not listen. Any thread.
   virtual unsigned port() const { return 0; }
+
+  // Lets StateMachine::query() answer here, in any role. Any thread. It copies `question`, and
+  // never blocks. `done` is called on "varve-loop", or by the destructor. Errors: kRefused,
+  // kTooLarge, kInvalidArgument: this query has failed alone. kBusy: there is no such view within
+  // the time, too many queries are under way, or this replica is not fit. kClosed.
+  virtual void query(Bytes /*question*/, Freshness /*wanted*/, QueryCompletion done) {
+    done(fail(ErrorCode::kRefused, "this replica answers no queries"));
+  }
 };
 
 }  // namespace varve

@@ -50,10 +50,10 @@ struct PartChecksum {
   std::uint64_t value = 0;
 };
 
-// Threads: one thread, named "varve-loop", calls everything but validate(). The producers that
-// save() gives away run on worker threads while apply() goes on, so they may read nothing but the
-// view. The consumers that load() gives away run on worker threads between load() and
-// finish_load().
+// Threads: one thread, named "varve-loop", calls everything but validate() and query(). The
+// producers that save() gives away run on worker threads while apply() goes on, so they may read
+// nothing but the view. The consumers that load() gives away run on worker threads between load()
+// and finish_load().
 //
 // Errors:  when the state cannot take a transaction, apply() says so in its Reply, and it must say
 //          the same on every replica. An exception out of apply() is a bug, and the transaction is
@@ -120,6 +120,20 @@ class StateMachine {
   // after each frame, so keep them up to date in apply(). With them a start notices that a new
   // build replays the log in another way (Options::accept_changed_replay). A RecordState has them.
   virtual void add_checksums(std::vector<PartChecksum>& /*parts*/) const {}
+
+  // Answers a question of Client::query() from `view`, which freeze() has made. It runs on worker
+  // threads, several at once, while apply() goes on: read nothing but the view. The bytes come
+  // from a client unchecked, 8-byte aligned. An error or an exception fails this query alone.
+  virtual Result<Reply> query(const StateView& /*view*/, Bytes /*question*/) const {
+    return fail(ErrorCode::kRefused, "this program answers no queries");
+  }
+  // By this `varve query` makes a question of JSON. SchemaInfo::transaction_type is the type of the
+  // questions. It is stored nowhere. Empty: the questions are plain bytes.
+  virtual SchemaInfo query_schema() const { return {}; }
+
+  // The view that save() gets. It is needed only for images and for comparisons of replicas, so it
+  // may cost more than that of freeze(), which readers get up to 1,000 times a second.
+  virtual std::shared_ptr<const StateView> freeze_for_image() { return freeze(); }
 
  private:
   friend class ProgramState;

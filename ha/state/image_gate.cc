@@ -28,7 +28,7 @@ ImageGate::ImageGate(ImageSource& source, const SchemaInfo& written, StateMachin
   if (own.compiled.empty() || written.compiled.empty() || own.compiled == written.compiled) return;
   SectionPlan declared;
   machine.reset();
-  machine.save(machine.freeze(), declared);
+  machine.save(machine.freeze_for_image(), declared);
   for (const Section& section : sections_) {
     if (section.records == 0 || section.info.record_type == 0) continue;
     ShapeGap gap{MessageShape::of(own.compiled, own_type_of(section.info, declared.sections())),

@@ -123,7 +123,7 @@ void LiveState::end_frame(LogPosition position) {
 
 std::function<void(ImageSink&)> LiveState::freeze() {
   return
-      [&machine = machine_, view = machine_.freeze(), clients = clients_.freeze(),
+      [&machine = machine_, view = machine_.freeze_for_image(), clients = clients_.freeze(),
        large = clients_.large_replies().freeze(), program = program_.freeze()](ImageSink& image) {
         FreeSectionIds sink(image);
         machine.save(view, sink);

@@ -13,7 +13,8 @@ namespace varve {
 class StateSections {
  public:
   // Freezes the state. `machine` outlives it, and may go on changing.
-  explicit StateSections(StateMachine& machine) : machine_(machine), view_(machine.freeze()) {}
+  explicit StateSections(StateMachine& machine)
+      : machine_(machine), view_(machine.freeze_for_image()) {}
 
   std::vector<SectionInfo> list() const;
   // Calls `use` with each record of the section, in order. A record is 8-byte aligned.

@@ -1,0 +1,46 @@
+// Reads that do not go through the log: any fit replica answers them from a view of its state.
+//
+//   varve::Result<varve::Answer> answer = client->query(question);  // linearizable
+//   answer = client->query(question, varve::AtLeast{done->txid});   // sees this write
+//
+// StateMachine::query() gives the answers: docs/programming/clients.md.
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <functional>
+#include <variant>
+
+#include "varve/error.h"
+#include "varve/state_machine.h"
+#include "varve/types.h"
+
+namespace varve {
+
+// Asks for a view that has this transaction, as a client does that wants to see its own changes.
+struct AtLeast {
+  TxId txid;
+  std::chrono::milliseconds within{1000};  // 0 .. 1 h
+};
+
+// Asks for a view that shows every transaction that was acknowledged before the call, to whomever.
+// It costs a question to the journal.
+struct Latest {
+  std::chrono::milliseconds within{1000};  // 0 .. 1 h
+};
+
+// How new the view of a query must be. `within` is how long one replica waits for that view.
+using Freshness = std::variant<Latest, AtLeast>;
+
+// A larger question fails with kTooLarge.
+inline constexpr std::size_t kQuestionBytesMax = 128U << 10;
+
+struct Answer {
+  TxId txid;  // of the view that has answered
+  Reply reply;
+};
+
+// It must neither block nor throw.
+using QueryCompletion = std::function<void(Result<Answer>)>;
+
+}  // namespace varve
