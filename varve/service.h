@@ -1,0 +1,80 @@
+// A whole replica from one file: its journal node, TLS, the log and the metrics.
+//
+//   MyState state;  // see varve/record_state.h
+//   auto service = varve::Service::start("/etc/varve/journalnode.toml", state);
+//   if (!service) { ... service.error().text() ... }
+//   varve::Result<void> ended = (*service)->run_until_signal();
+//
+// `varve cluster init` writes such a file for each host. docs/reference/configuration.md has every
+// key.
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "varve/embedded_node.h"
+#include "varve/engine.h"
+#include "varve/error.h"
+#include "varve/replica.h"
+
+namespace varve {
+
+struct ServiceOptions {
+  // Its `log` gets the lines of the whole service, unless the node has a `log` of its own. read()
+  // sets one that writes to standard error.
+  Options engine;
+  ReplicaOptions replica;
+  // Not set: the journal has no nodes, or they run in other processes. Its /metrics have those of
+  // the replica too.
+  std::optional<EmbeddedNodeOptions> node;
+
+  // host:port, where /metrics has the replica's metrics alone. Port 0: any; empty: nowhere.
+  std::string http;
+  std::vector<std::string> http_hosts;  // as EmbeddedNodeOptions::http_hosts
+
+  // The service follows the lists of names in this file. Within 5 seconds a name that is added to
+  // one of them has that right, and one that is removed has it no more, for new connections. Other
+  // keys need a restart. read() sets it; empty: no file is followed.
+  std::string file;
+
+  // Changes nothing on disk. kInvalidArgument names the line; kIo: the file cannot be read.
+  static Result<ServiceOptions> read(const std::string& file);
+};
+
+// All functions may be called on any thread but Varve's own.
+class Service {
+ public:
+  // Starts the node and then the replica, and returns when that follows the log. By default a file
+  // lets it wait for ever for the other nodes. `machine` must outlive the service. It takes over
+  // no signal. Errors: those of ServiceOptions::read(), EmbeddedNode::start() and Replica::start().
+  static Result<std::unique_ptr<Service>> start(const std::string& file, StateMachine& machine);
+  static Result<std::unique_ptr<Service>> start(ServiceOptions options, StateMachine& machine);
+
+  // Calls stop() if you have not.
+  virtual ~Service() = default;
+
+  // Both live as long as the service, also after stop(). nullptr: it has no node.
+  virtual Replica& replica() = 0;
+  virtual EmbeddedNode* node() = 0;
+  // Where /metrics is served: the port of ServiceOptions::http, or else the node's. 0: nowhere.
+  virtual unsigned http_port() const = 0;
+
+  // Reads the certificates and the lists of names again, at once. What cannot be read stays as it
+  // was, and the result says why. Without TLS it does nothing.
+  virtual Result<void> reload() = 0;
+
+  // Closes the replica, and then stops the node. Every call waits for the end and returns the same
+  // result.
+  virtual Result<void> stop() = 0;
+
+  // Waits until another thread has called stop(), and returns the result of that.
+  virtual Result<void> wait() = 0;
+
+  // For main(): the same, but SIGTERM and SIGINT call stop(), and SIGHUP calls reload(). It handles
+  // these three signals only until it returns. kBusy: another call in this process handles them.
+  virtual Result<void> run_until_signal() = 0;
+};
+
+}  // namespace varve
