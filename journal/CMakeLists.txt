@@ -181,4 +181,5 @@ varve_library(journal
     shared/shared_end.cc
     wire/work_findings.cc
     shared/shared_mount.cc
+    stored/stored_opening.cc
   LINKS varve_editlog varve_fsimage varve_journal_schema varve_store)

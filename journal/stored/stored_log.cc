@@ -10,9 +10,7 @@
 #include "editlog/format/control.h"
 #include "editlog/format/frame_chain.h"
 #include "editlog/format/frame_parser.h"
-#include "journal/lease_setting.h"
 #include "journal/lost_journal.h"
-#include "store/store_address.h"
 
 namespace varve {
 namespace {
@@ -21,11 +19,6 @@ constexpr std::uint64_t kTailCacheBytes = std::uint64_t{12} << 20;
 constexpr std::uint64_t kObjectsAheadMax = 8;
 // A gap or a missing segment is believed when this many listings in a row have shown it.
 constexpr int kEqualListings = 3;
-
-// Lies in an archive, and names a journal that uses it.
-std::string archive_mark_object(Uuid store_id) {
-  return object_in("journals", to_hex(store_id));
-}
 
 // Rule S29. A store that has lost its majority may list an object that it cannot read.
 tl::unexpected<Error> listed_but_not_found(const std::string& missing) {
@@ -84,18 +77,6 @@ ListedSegments listed_segments(const StoreNames& names, TxId start) {
 
 }  // namespace
 
-StoredVersion new_stored_version(Random& random) {
-  StoredVersion version;
-  version.namespace_id = random.uuid();
-  version.store_id = random.uuid();
-  Configuration configuration;
-  configuration.members.push_back({version.store_id, "", MemberRole::kVoter});
-  version.start.configuration = encode(configuration);
-  version.start.position.digest =
-      digest_of_new_start(version.namespace_id, version.lineage, version.start.configuration);
-  return version;
-}
-
 void advance_over(LogStart& point, const FrameHeader& frame, Bytes body) {
   point.position = frame.position();
   if (frame.frame_kind() != FrameKind::kConfiguration) return;
@@ -113,7 +94,8 @@ Task<Result<kj::Own<StoredLog>>> StoredLog::open(Seams seams, StoredPlace place)
   CO_ASSIGN_OR_RETURN(kj::Own<AsyncStore> store, co_await open_store(seams, place.store));
   auto log = kj::heap<StoredLog>(seams, kj::mv(store), place.patience);
   if (place.viewer) log->objects_.allow_weak_reads();
-  CO_TRY(co_await log->read_version(place));
+  CO_ASSIGN_OR_RETURN(log->version_, co_await read_stored_version(log->objects_, place));
+  log->start_ = log->packed_ = log->end_ = log->version_.start;
   if (place.reading == StoredPlace::Reading::kNoLog) co_return kj::mv(log);
   log->bears_damage_ = place.reading == StoredPlace::Reading::kUpToDamage;
   const Result<void> found = co_await log->find_end();
@@ -127,80 +109,12 @@ Task<Result<kj::Own<StoredLog>>> StoredLog::open_to_write(Seams seams, StoredPla
                                                           std::optional<StoredVersion> fresh) {
   CO_ASSIGN_OR_RETURN(kj::Own<AsyncStore> store, co_await open_store(seams, place.store));
   auto log = kj::heap<StoredLog>(seams, kj::mv(store), place.patience);
-  const Result<void> found = co_await log->read_version(place);
-  if (!found && (found.error().code() != ErrorCode::kNotFound || !fresh))
-    co_return fail(found.error());
-  CO_TRY(co_await log->objects_.probe());  // S1
-  if (!found && fresh) CO_TRY(co_await log->make(place, *fresh));
+  CO_ASSIGN_OR_RETURN(log->version_,
+                      co_await read_or_make_stored_version(log->objects_, place, fresh));
+  log->start_ = log->packed_ = log->end_ = log->version_.start;
   CO_TRY(co_await log->find_end());
-  log->fitness_.emplace_back(seams, place.store).watch();
-  if (log->objects_.has_archive()) {
-    if (!place.archive) {
-      CO_ASSIGN_OR_RETURN(place.archive, parse_store_address(log->version_.archive));
-    }
-    log->fitness_.emplace_back(seams, *place.archive).watch();
-  }
+  CO_TRY(log->watched_.watch(seams, place, log->version_));
   co_return kj::mv(log);
-}
-
-std::vector<std::string> StoredLog::store_problems() const {
-  std::vector<std::string> all;
-  for (const StoreFitness& fitness : fitness_)
-    for (std::string& problem : fitness.problems()) all.push_back(std::move(problem));
-  return all;
-}
-
-Task<Result<void>> StoredLog::read_version(StoredPlace place) {
-  CO_ASSIGN_OR_RETURN(const auto bytes, co_await objects_.get(kVersionObject));
-  if (!bytes) co_return fail(ErrorCode::kNotFound, address() + " holds no journal");
-  CO_ASSIGN_OR_RETURN(version_, decode_stored_version(*bytes, objects_.where(kVersionObject)));
-  start_ = packed_ = end_ = version_.start;
-  if (!place.archive && version_.archive.empty()) co_return ok();
-  const std::string named = place.archive ? to_string(*place.archive) : version_.archive;
-  CO_ASSIGN_OR_RETURN(const StoreAddress archive, parse_store_address(named));
-  if (named != version_.archive) {  // its hosts may have new names
-    CO_ASSIGN_OR_RETURN(kj::Own<AsyncStore> store, co_await open_store(seams(), archive));
-    StoredObjects other(seams(), kj::mv(store), place.patience);
-    CO_ASSIGN_OR_RETURN(const auto mark,
-                        co_await other.get(archive_mark_object(version_.store_id)));
-    if (!mark)
-      co_return fail(
-          ErrorCode::kInvalidArgument,
-          fmt::format("the journal {} has {}, and not {}: correct the address, or move "
-                      "the journal with `varve journal format --from`",
-                      address(),
-                      version_.archive.empty() ? "no archive" : "the archive " + version_.archive,
-                      named));
-  }
-  CO_ASSIGN_OR_RETURN(kj::Own<AsyncStore> store, co_await open_store(seams(), archive));
-  objects_.use_archive(kj::mv(store), version_.store_id);
-  co_return ok();
-}
-
-// Of several processes that make the journal at once, all take the VERSION that was created.
-Task<Result<void>> StoredLog::make(StoredPlace place, StoredVersion version) {
-  if (version.lease.count() == 0) version.lease = objects_.store().traits().lease;
-  CO_TRY(check_lease(version.lease));
-  CO_ASSIGN_OR_RETURN(const StoreNames tail, co_await objects_.list(kTailFolder));
-  CO_ASSIGN_OR_RETURN(const StoreNames segments, co_await objects_.list(kSegmentsFolder));
-  if (tail.empty() && segments.empty()) {
-    version.archive = place.archive ? to_string(*place.archive) : "";
-    const std::string record = encode(version);
-    CO_TRY(co_await objects_.require_fit(place.store));  // S27
-    if (place.archive) {
-      CO_ASSIGN_OR_RETURN(kj::Own<AsyncStore> store, co_await open_store(seams(), *place.archive));
-      StoredObjects archive(seams(), kj::mv(store), place.patience);
-      CO_TRY(co_await archive.require_fit(*place.archive));
-      CO_TRY(co_await archive.create(archive_mark_object(version.store_id), as_bytes(record)));
-    }
-    const Result<void> made = co_await objects_.create(kVersionObject, as_bytes(record));
-    if (!made && made.error().code() != ErrorCode::kExists) co_return made;
-    if (made) seams().log(LogLevel::kInfo, address() + ": new journal");
-  }
-  Result<void> found = co_await read_version(place);
-  if (found || found.error().code() != ErrorCode::kNotFound) co_return found;
-  co_return fail(ErrorCode::kDamaged,
-                 address() + " holds a log, but no VERSION: put it back from a copy");
 }
 
 Task<Result<void>> StoredLog::find_end() {

@@ -8,7 +8,6 @@
 #pragma once
 
 #include <chrono>
-#include <list>
 #include <map>
 #include <optional>
 #include <string>
@@ -21,18 +20,9 @@
 #include "journal/journal.h"
 #include "journal/stored/stored_images.h"
 #include "journal/stored/stored_objects.h"
-#include "store/store_fitness.h"
+#include "journal/stored/stored_opening.h"
 
 namespace varve {
-
-struct StoredPlace {
-  StoreAddress store;
-  std::optional<StoreAddress> archive;  // nullopt: the one that VERSION names, if any
-  std::chrono::nanoseconds patience = std::chrono::seconds(10);
-  bool viewer = false;  // see StoredObjects::allow_weak_reads()
-  // How much open() reads. With kUpToDamage the log may be shorter than what was committed.
-  enum class Reading : std::uint8_t { kAll, kUpToDamage, kNoLog } reading = Reading::kAll;
-};
 
 // One commit.
 struct TailObject {
@@ -58,9 +48,7 @@ class StoredLog {
  public:
   // Reads VERSION and finds the end. It writes nothing. kNotFound: there is no journal.
   static Task<Result<kj::Own<StoredLog>>> open(Seams seams, StoredPlace place);
-  // Probes the store first. When there is no journal, it makes `fresh`, if that is given. It fills
-  // in the archive, and a lease of 0. The caller checks which journal it has got. kRefused: the
-  // store is not fit for a new one.
+  // See read_or_make_stored_version(). The caller checks which journal it has got.
   static Task<Result<kj::Own<StoredLog>>> open_to_write(Seams seams, StoredPlace place,
                                                         std::optional<StoredVersion> fresh);
   StoredLog(Seams seams, kj::Own<AsyncStore> store, std::chrono::nanoseconds patience);
@@ -90,7 +78,7 @@ class StoredLog {
   std::vector<SegmentInfo> segments() const;
   JournalStatus status() const;
   // Why the store or the archive could lose this log (S27). Only open_to_write() looks for that.
-  std::vector<std::string> store_problems() const;
+  std::vector<std::string> store_problems() const { return watched_.problems(); }
   // The store has lost something of this log. That is final: to learn more, open the log again.
   const std::optional<Error>& lost() const { return lost_; }
   void note_lost(const Error& why) { lost_ = lost_.value_or(why); }
@@ -125,8 +113,6 @@ class StoredLog {
   Task<Result<void>> commit(std::vector<FramePtr> frames);
 
  private:
-  Task<Result<void>> read_version(StoredPlace place);
-  Task<Result<void>> make(StoredPlace place, StoredVersion version);
   Task<Result<void>> find_end();
   Task<Result<void>> read_listed(std::vector<TxId> listed, LogPosition& stopped_at);
   Task<Result<std::string>> search_claims(Epoch own);
@@ -155,11 +141,9 @@ class StoredLog {
   std::string unread_segment_;
   Turns listing_;
   Signal grown_;
-  std::list<StoreFitness> fitness_;
+  WatchedStores watched_;
 };
 
-// A journal without a history, whose only member is the store.
-StoredVersion new_stored_version(Random& random);
 // Moves a position, with its configuration, to the end of the next frame.
 void advance_over(LogStart& point, const FrameHeader& frame, Bytes body);
 
