@@ -1,6 +1,7 @@
 #include "ha/leader.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <utility>
@@ -453,8 +454,8 @@ std::vector<BackgroundWork> all_work(BackgroundWork checkpoints, const LeaderCon
   if (auto own = journal == nullptr ? std::nullopt : journal->background())
     all.push_back(*std::move(own));
   if (const auto problems = journal == nullptr ? std::nullopt : journal->store_problems())
-    all.push_back(work_of(BackgroundWork::Kind::kStoreCheck, true, true,
-                          {problems->empty() ? std::string() : problems->front()}));
+    all.push_back(work_of(BackgroundWork::Kind::kStoreCheck, true, journal->is_store_checked(),
+                          {fmt::format("{}", fmt::join(*problems, "; "))}));
   return all;
 }
 

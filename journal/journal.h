@@ -124,6 +124,8 @@ class Journal {
   virtual std::optional<BackgroundWork> background() const { return std::nullopt; }
   // Why its store, archive, arbiter or mount is not fit for it; nullopt: it uses none of these.
   virtual std::optional<std::vector<std::string>> store_problems() const { return std::nullopt; }
+  // False: the first check of one of these has not ended.
+  virtual bool is_store_checked() const { return true; }
 
   // Protocol R8 to R13: promise, choose the log, EpochStart. When it resolves, everything below the
   // writer's end is committed. kBusy: another writer lives, and the claim has no force.

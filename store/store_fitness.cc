@@ -51,7 +51,9 @@ Task<Result<void>> StoreFitness::race() {
   // What stays behind does no harm.
   [[maybe_unused]] const Result<void> removed = co_await store_->remove(name);
   if (winners > 1) had_two_winners_ = true;
-  co_return winners + losers < 2 ? failure : ok();
+  if (winners + losers < 2) co_return failure;
+  is_checked_ = true;
+  co_return ok();
 }
 
 Task<Result<void>> StoreFitness::examine() {

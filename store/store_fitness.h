@@ -29,6 +29,8 @@ class StoreFitness {
   // For one that is in use: races now and then, and logs each new problem.
   void watch();
   bool is_watched() const { return watches_; }
+  // A race has ended. Before that, empty problems() say nothing.
+  bool is_checked() const { return is_checked_; }
   // One line each, with the address. A race with two winners stays for good.
   std::vector<std::string> problems() const;
 
@@ -41,6 +43,7 @@ class StoreFitness {
   const StoreAddress address_;
   kj::Own<AsyncStore> store_;  // null until it is open
   bool had_two_winners_ = false;
+  bool is_checked_ = false;
   bool watches_ = false;
   Tasks tasks_;  // destroyed first
 };

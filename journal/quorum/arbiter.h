@@ -47,6 +47,7 @@ class Arbiter {
 
   const wire::ArbiterView& view() const { return view_; }
   std::vector<std::string> store_problems() const { return fitness_.problems(); }
+  bool is_store_checked() const { return fitness_.is_checked(); }
   // The last one that ask_for() has got.
   const BallotVerdict& verdict() const { return verdict_; }
   // Resolves when view() or verdict() has changed, or a request may be made again.

@@ -50,6 +50,10 @@ std::optional<std::vector<std::string>> QuorumJournal::store_problems() const {
   return arbiter_ == nullptr ? std::nullopt : std::optional(arbiter_->store_problems());
 }
 
+bool QuorumJournal::is_store_checked() const {
+  return arbiter_ == nullptr || arbiter_->is_store_checked();
+}
+
 std::vector<SegmentInfo> QuorumJournal::segments() const {
   return writer() == nullptr ? std::vector<SegmentInfo>() : writer()->segments();
 }

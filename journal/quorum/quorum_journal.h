@@ -43,6 +43,7 @@ class QuorumJournal final : public Journal {
   const std::string& configuration() const override { return members_.configuration(); }
   void report(Status& status) const override;
   std::optional<std::vector<std::string>> store_problems() const override;
+  bool is_store_checked() const override;
 
   kj::Promise<Result<kj::Own<JournalWriter>>> become_writer(WriterClaim claim) override;
   kj::Promise<Result<kj::Own<FrameReader>>> read_after(LogPosition after) override;

@@ -38,6 +38,7 @@ class StoredJournal final : public Journal {
   std::optional<std::vector<std::string>> store_problems() const override {
     return log_->store_problems();
   }
+  bool is_store_checked() const override { return log_->is_store_checked(); }
 
   // Without force, kBusy: a rival has claimed the epoch above the silent one.
   kj::Promise<Result<kj::Own<JournalWriter>>> become_writer(WriterClaim claim) override {

@@ -79,6 +79,7 @@ class StoredLog {
   JournalStatus status() const;
   // Why the store or the archive could lose this log (S27). Only open_to_write() looks for that.
   std::vector<std::string> store_problems() const { return watched_.problems(); }
+  bool is_store_checked() const { return watched_.are_checked(); }
   // The store has lost something of this log. That is final: to learn more, open the log again.
   const std::optional<Error>& lost() const { return lost_; }
   void note_lost(const Error& why) { lost_ = lost_.value_or(why); }

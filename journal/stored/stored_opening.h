@@ -4,6 +4,7 @@
 // Threads: the event loop's.
 #pragma once
 
+#include <algorithm>
 #include <chrono>
 #include <cstdint>
 #include <list>
@@ -41,6 +42,7 @@ class WatchedStores {
   Result<void> watch(Seams seams, const StoredPlace& place, const StoredVersion& version);
   // Why they could lose the log.
   std::vector<std::string> problems() const;
+  bool are_checked() const { return std::ranges::all_of(stores_, &StoreFitness::is_checked); }
 
  private:
   std::list<StoreFitness> stores_;

@@ -294,6 +294,22 @@ TEST_F(WorkWithArchive, stores_that_become_unfit_are_shown_until_they_are_mended
   expect_state("backup", "ok", "rm1");
 }
 
+TEST_F(WorkWithArchive, the_check_of_the_stores_is_ready_until_each_has_had_a_race) {
+  start(1, kWatchedVault);
+  store(kWatchedArchive).before = [](const SimStoreCall& call) -> Result<void> {
+    return call.name.starts_with("probe/") ? fail(ErrorCode::kIo, "no answer") : ok();
+  };
+  write(25, seconds(30));
+  expect_state("store_check", "ready", "rm1");
+  store(kWatchedArchive).before = nullptr;
+  world().run_for(seconds(60));
+  expect_state("store_check", "ok", "rm1");
+  store(kWatchedArchive).faults.announced = {"objects expire", "objects freeze"};
+  world().run_for(seconds(15));
+  expect_state("store_check", "failing", "objects expire");
+  expect_state("store_check", "failing", "objects freeze");
+}
+
 TEST_F(WorkWithArchive, the_doctor_races_each_store_although_no_replica_runs) {
   store(kWatchedArchive).faults.two_pools = true;
   EXPECT_THAT(doctor("store"), AllOf(::testing::StartsWith("ok each race had one winner"),
