@@ -6,4 +6,5 @@ varve_library(store
     store_address.cc
     store_contract.cc
     store_fitness.cc
+    mount_flaws.cc
   LINKS varve_base)

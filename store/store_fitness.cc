@@ -5,9 +5,12 @@
 
 #include <algorithm>
 #include <chrono>
+#include <filesystem>
+#include <optional>
 
 #include "base/bytes.h"
 #include "base/result.h"
+#include "store/mount_flaws.h"
 #include "store/store_address.h"
 
 namespace varve {
@@ -28,9 +31,26 @@ Task<Result<void>> StoreFitness::open() {
   co_return ok();
 }
 
+// A directory that is not made yet will have the mount of the nearest one above it.
+Task<Result<void>> StoreFitness::read_mount() {
+  std::filesystem::path path = address_.path;
+  Result<kj::Own<Directory>> directory = co_await seams_.disk.open_directory(path.string());
+  while (!directory && directory.error().code() == ErrorCode::kNotFound &&
+         path.has_relative_path() && path != ".") {
+    path = path.has_parent_path() ? path.parent_path() : ".";
+    directory = co_await seams_.disk.open_directory(path.string());
+  }
+  if (!directory && directory.error().code() != ErrorCode::kNotFound)
+    co_return fail(directory.error());
+  std::optional<MountEntry> mount;
+  if (directory) mount = co_await (*directory)->mount();
+  mount_ = mount.value_or(MountEntry());
+  is_checked_ = true;
+  co_return ok();
+}
+
 // Fails when fewer than two creates were answered. Calls at one time take different connections.
 Task<Result<void>> StoreFitness::race() {
-  if (address_.scheme == "file") co_return ok();  // one kernel or file server decides each name
   const std::string name = fmt::format("probe/{:016x}", seams_.random.next());
   std::vector<Task<Result<void>>> creates;
   creates.reserve(kRacers);
@@ -58,6 +78,7 @@ Task<Result<void>> StoreFitness::race() {
 
 Task<Result<void>> StoreFitness::examine() {
   CO_TRY(co_await open());
+  if (is_directory()) co_return co_await read_mount();
   unsigned failures = 0;
   for (unsigned decided = 0; decided < kFitnessRaces && !had_two_winners_;) {
     std::vector<Task<Result<void>>> races;
@@ -82,6 +103,8 @@ Task<Result<void>> StoreFitness::require() {
 std::vector<std::string> StoreFitness::problems() const {
   if (store_.get() == nullptr) return {};
   std::vector<std::string> found = store_->problems();
+  for (const MountFlaw& flaw : flaws_of(mount_))
+    if (flaw.is_unfit) found.push_back(flaw.text + "; " + flaw.remedy);
   if (had_two_winners_)
     found.emplace_back(
         "two creates of one name have both won a race, so two writers could both commit; "
@@ -103,8 +126,11 @@ Task<void> StoreFitness::watch_on() {
   std::chrono::nanoseconds due = seams_.clock.now() + 2 * lease;
   unsigned races = 0;
   for (std::vector<std::string> told;; co_await seams_.clock.after(lease)) {
-    if (seams_.clock.now() >= due && !had_two_winners_) {
-      [[maybe_unused]] const Result<void> raced = co_await race();  // the journal tells of errors
+    // The journal tells of errors.
+    if (is_directory() && !is_checked_) {
+      [[maybe_unused]] const Result<void> read = co_await read_mount();
+    } else if (!is_directory() && seams_.clock.now() >= due && !had_two_winners_) {
+      [[maybe_unused]] const Result<void> raced = co_await race();
       due = seams_.clock.now() + (++races < kFitnessRaces ? 2 * lease : kRaceInterval);
     }
     const std::vector<std::string> before = std::exchange(told, problems());

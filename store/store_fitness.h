@@ -1,5 +1,6 @@
 // Finds out whether a store can lose what it has acknowledged (rule S27 of
-// docs/internals/store-protocol.md). It races creates, and reads what the server announces.
+// docs/internals/store-protocol.md). It races creates, and reads what the server announces. Of a
+// directory it reads the options of the mount.
 //
 // Owns:    the races in the background, and their objects in the folder "probe".
 // Threads: the event loop's.
@@ -10,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/disk.h"
 #include "base/task.h"
 #include "base/tasks.h"
 #include "store/store.h"
@@ -29,19 +31,23 @@ class StoreFitness {
   // For one that is in use: races now and then, and logs each new problem.
   void watch();
   bool is_watched() const { return watches_; }
-  // A race has ended. Before that, empty problems() say nothing.
+  // A race has ended, or the mount is known. Before that, empty problems() say nothing.
   bool is_checked() const { return is_checked_; }
   // One line each, with the address. A race with two winners stays for good.
   std::vector<std::string> problems() const;
 
  private:
   Task<Result<void>> open();
+  // One kernel or file server decides each name there, so no race is needed.
+  bool is_directory() const { return address_.scheme == "file"; }
+  Task<Result<void>> read_mount();
   Task<Result<void>> race();
   Task<void> watch_on();
 
   Seams seams_;
   const StoreAddress address_;
   kj::Own<AsyncStore> store_;  // null until it is open
+  MountEntry mount_;           // of a directory
   bool had_two_winners_ = false;
   bool is_checked_ = false;
   bool watches_ = false;

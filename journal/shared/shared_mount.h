@@ -1,25 +1,11 @@
-// Whether a mount has the options that a shared journal needs. Only those of NFS are known here;
-// docs/operating/shared-directory.md gives the reasons.
+// Keeps a new shared journal off a mount that can lose transactions.
 #pragma once
-
-#include <string>
-#include <vector>
 
 #include "base/disk.h"
 #include "base/task.h"
+#include "store/mount_flaws.h"
 
 namespace varve {
-
-struct MountFlaw {
-  bool is_unfit = false;  // it can lose acknowledged transactions; else it can only end a term
-  std::string text;
-  std::string remedy;  // names the option
-
-  std::string line(const std::string& path) const { return path + ": " + text + "; " + remedy; }
-};
-
-bool is_nfs(const MountEntry& mount);
-std::vector<MountFlaw> flaws_of(const MountEntry& mount);
 
 // kRefused: `home` holds no journal yet, and its mount is unfit. It changes nothing.
 Task<Result<void>> refuse_new_journal_on_unfit_mount(Directory& home);

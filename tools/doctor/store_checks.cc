@@ -33,7 +33,9 @@ Task<void> check_passive_store(Seams seams, StoreAddress address, Diagnosis& dia
     diagnosis.unknown("store", subject, examined.error().text());
     co_return;
   }
-  if (problems.empty())
+  if (problems.empty() && address.scheme == "file")
+    diagnosis.fine("store", subject, "its mount has no option that is known to be unfit");
+  else if (problems.empty())
     diagnosis.fine("store", subject, "each race had one winner; no probe shows whether it syncs");
 
   const Result<std::vector<std::string>> risks = co_await within<std::vector<std::string>>(

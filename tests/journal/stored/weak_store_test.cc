@@ -3,6 +3,7 @@
 
 #include "journal/quorum/arbiter.h"
 #include "tests/journal/stored/stored_fixture.h"
+#include "tests/support/nfs_mounts.h"
 
 namespace varve {
 namespace {
@@ -28,6 +29,12 @@ class WeakStore : public StoredFixture {
     const std::chrono::nanoseconds began = world_.clock().now();
     must(wait(append(process, text)));
     return world_.clock().now() - began;
+  }
+  // It is not made yet.
+  StoreAddress directory_on(const MountEntry& mount) {
+    must(wait(world_.disk().create_directory("/nfs")));
+    world_.disk().set_mount(mount);
+    return directory_address("/nfs/rm");
   }
   kj::Own<AsyncStore> client() { return must(wait(open_store(world_.seams(), place_.store))); }
 };
@@ -94,6 +101,32 @@ TEST_F(WeakStore, becomes_no_new_arbiter_but_stays_an_old_one) {
   world_.run_for(4 * kStoreLease);
   EXPECT_EQ(old.view().state, wire::ArbiterState::kIdle);
   EXPECT_THAT(old.store_problems(), ElementsAre(HasSubstr("only one pool")));
+}
+
+TEST_F(WeakStore, on_an_unfit_mount_becomes_no_new_archive_but_stays_an_old_one) {
+  place_.archive = directory_on(default_nfs_mount());
+  EXPECT_THAT(why_refused(), ::testing::ContainsRegex("actimeo=0.*lookupcache=none"));
+  EXPECT_THAT(store_.objects, IsEmpty());
+
+  world_.disk().set_mount(fit_nfs_mount());
+  const kj::Own<StoredLog> fit = must(open_log(world_.seams()));
+  rest();
+  EXPECT_THAT(fit->store_problems(), IsEmpty());
+
+  world_.disk().set_mount(default_nfs_mount());
+  const kj::Own<StoredLog> unfit = must(open_log(world_.seams()));
+  rest();
+  EXPECT_THAT(unfit->store_problems(),
+              ElementsAre(HasSubstr("actimeo=0"), HasSubstr("lookupcache=none")));
+}
+
+TEST_F(WeakStore, on_an_unfit_mount_becomes_no_new_arbiter) {
+  const JournalIdentity journal{.name = "rm", .namespace_id = world_.random().uuid()};
+  Arbiter fresh(world_.seams(), journal, directory_on(default_nfs_mount()));
+  fresh.follow(Configuration());
+  rest();
+  EXPECT_EQ(fresh.view().state, wire::ArbiterState::kAway);
+  EXPECT_THAT(fresh.view().problem, HasSubstr("actimeo=0"));
 }
 
 TEST_F(WeakStore, with_a_silent_server_or_dead_connections_commits_well_within_the_lease) {
