@@ -19,13 +19,8 @@ constexpr std::uint64_t kTailCacheBytes = std::uint64_t{12} << 20;
 constexpr std::uint64_t kObjectsAheadMax = 8;
 // A gap or a missing segment is believed when this many listings in a row have shown it.
 constexpr int kEqualListings = 3;
-
-// Rule S29. A store that has lost its majority may list an object that it cannot read.
-tl::unexpected<Error> listed_but_not_found(const std::string& missing) {
-  return fail(ErrorCode::kIo, missing +
-                                  ", but the store lists it: check the health of all its "
-                                  "servers, and try again");
-}
+// The servers of a store are usually back by then.
+constexpr std::chrono::minutes kLongDoubt{10};
 
 TailObject tail_object_of(std::vector<FramePtr> frames, bool is_backup) {
   TailObject object;
@@ -369,7 +364,25 @@ Task<Result<void>> StoredLog::list_segments() {
   }
 }
 
-Result<void> StoredLog::check_listed_segments() const {
+// Rule S29. A store that has lost its majority may list an object that it cannot read.
+tl::unexpected<Error> StoredLog::listed_but_not_found(const std::string& missing) {
+  const std::chrono::nanoseconds now = seams().clock.now();
+  std::erase_if(doubts_, [now](const auto& old) { return now - old.second.last > kLongDoubt / 2; });
+  Doubt& doubt = doubts_.try_emplace(missing, Doubt{now, now}).first->second;
+  doubt.last = now;
+  const std::string advice =
+      now - doubt.first < kLongDoubt
+          ? "try again; docs/operating/stores.md says what to do if it lasts"
+          : fmt::format(
+                "if they are up, put it back or restore the journal from a backup, because "
+                "it has been so for {} minutes or more",
+                kLongDoubt.count());
+  return fail(ErrorCode::kIo,
+              fmt::format("{}, but the store lists it: check the health of all its servers, and {}",
+                          missing, advice));
+}
+
+Result<void> StoredLog::check_listed_segments() {
   if (unread_segment_.empty()) return ok();
   return listed_but_not_found(objects_.where(object_in(kSegmentsFolder, unread_segment_)) +
                               " is missing");

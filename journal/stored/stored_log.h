@@ -94,7 +94,7 @@ class StoredLog {
   Task<Result<void>> list_segments();
   // kIo: the last listing had a newest segment that could not be read, and may have what seems
   // lost (S29).
-  Result<void> check_listed_segments() const;
+  Result<void> check_listed_segments();
   Task<Result<ObjectHead>> segment_head(TxId first, TxId last);
   // Reads the heads of all segments, for their sizes.
   Task<Result<void>> measure();
@@ -114,6 +114,12 @@ class StoredLog {
   Task<Result<void>> commit(std::vector<FramePtr> frames);
 
  private:
+  // When an object was listed and could not be read.
+  struct Doubt {
+    std::chrono::nanoseconds first{0};
+    std::chrono::nanoseconds last{0};
+  };
+
   Task<Result<void>> find_end();
   Task<Result<void>> read_listed(std::vector<TxId> listed, LogPosition& stopped_at);
   Task<Result<std::string>> search_claims(Epoch own);
@@ -123,6 +129,7 @@ class StoredLog {
   Task<void> drop_damaged_ends(std::map<TxId, StoredSegment>& listed);
   Task<Result<void>> adopt(std::map<TxId, StoredSegment> listed, std::string& missing);
   void forget_packed_objects();
+  tl::unexpected<Error> listed_but_not_found(const std::string& missing);
 
   StoredObjects objects_;
   StoredImages images_;
@@ -140,6 +147,7 @@ class StoredLog {
   std::pair<Epoch, std::string> claim_;  // the last one of this process
   std::optional<Error> lost_;
   std::string unread_segment_;
+  std::map<std::string, Doubt> doubts_;  // by what is missing
   Turns listing_;
   Signal grown_;
   WatchedStores watched_;

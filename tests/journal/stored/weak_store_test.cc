@@ -240,5 +240,26 @@ TEST_F(WeakStore, that_lists_an_object_and_cannot_read_it_gets_no_verdict_of_cor
   }
 }
 
+TEST_F(WeakStore, that_cannot_read_a_listed_object_for_ten_minutes_gets_the_advice_to_restore) {
+  Process& standby = open();
+  Process& writer = lead();
+  for (const char* text : {"a", "b"}) must(wait(append(writer, text)));
+  writer.writer = nullptr;
+  const StoreNames tail = store_.names("tail/");
+  store_.before = [unread = tail.at(tail.size() - 2)](const Call& call) -> Result<void> {
+    return call.verb == Call::kGet && call.name == unread ? fail(ErrorCode::kNotFound, "") : ok();
+  };
+  const auto advice = [&] {
+    const Result<void> read = wait(standby.log().catch_up());
+    EXPECT_EQ(code_of(read), ErrorCode::kIo);
+    return read ? "" : read.error().text();
+  };
+  for (int minute = 0; minute < 10; ++minute, world_.run_for(std::chrono::minutes(1)))
+    EXPECT_THAT(advice(), Not(HasSubstr("restore"))) << minute;
+  EXPECT_THAT(advice(), HasSubstr("restore the journal from a backup"));
+  world_.run_for(std::chrono::minutes(6));  // nobody knows how the store was meanwhile
+  EXPECT_THAT(advice(), Not(HasSubstr("restore")));
+}
+
 }  // namespace
 }  // namespace varve
