@@ -77,13 +77,19 @@ class ResendingStore final : public AsyncStore {
         bytes.size());
   }
 
+  // A silent server may also slow the reads of the others down, as in MinIO. A read that has met it
+  // must not wait for twice that time.
+  nanoseconds time_for(std::optional<std::size_t> written_bytes) const {
+    const nanoseconds usual = std::max(lease_ / 4, 2 * slowest_);
+    if (!written_bytes) return std::min(usual, 2 * lease_);
+    return usual + kSendingTimeOfAByte * static_cast<std::int64_t>(*written_bytes);
+  }
+
   // `written_bytes`: nullopt for a read. The call ends with its first request at the latest.
   template <typename T>
   Task<Result<T>> call(Request<T> request, std::optional<std::size_t> written_bytes) {
     bool is_resent = false;
-    const nanoseconds slow_after =
-        std::max(lease_ / 4, 2 * slowest_) +
-        kSendingTimeOfAByte * static_cast<std::int64_t>(written_bytes.value_or(0));
+    const nanoseconds slow_after = time_for(written_bytes);
     kj::Promise<Result<T>> later = resend(request, slow_after, is_resent);
     kj::Promise<Result<T>> first = timed(request);
     Result<T> answer = co_await first.exclusiveJoin(kj::mv(later));

@@ -19,7 +19,20 @@ constexpr std::size_t kAuditedObjectsMax = 20'000;
 
 bool StoredAudit::is_recent() const {
   return !log_.lost() && passed_ && passed_->breaks == log_.objects().breaks() &&
-         clock_.since_boot() - passed_->began < log_.version().lease;
+         clock_.since_boot() - passed_->at < log_.version().lease;
+}
+
+bool StoredAudit::has_just_passed() const {
+  return !log_.lost() && slow_passed_ && slow_passed_->breaks == log_.objects().breaks() &&
+         clock_.since_boot() - slow_passed_->at < log_.version().lease / 8;
+}
+
+Task<Result<void>> StoredAudit::audit_log() {
+  const std::chrono::nanoseconds began = clock_.since_boot();
+  CO_TRY(co_await audit_tail(true));
+  const Passed now{clock_.since_boot(), log_.objects().breaks()};
+  if (now.at - began >= log_.version().lease) slow_passed_ = now;
+  co_return ok();
 }
 
 Task<Result<void>> StoredAudit::audit_all() {
@@ -52,7 +65,7 @@ Task<Result<void>> StoredAudit::audit_tail(bool reads_newest) {
   const Passed now{clock_.since_boot(), log_.objects().breaks()};
   const LossSearch search = [this, reads_newest] { return search_log(reads_newest); };
   CO_TRY(co_await judge(search));
-  if (!passed_ || passed_->began <= now.began) passed_ = now;
+  if (!passed_ || passed_->at <= now.at) passed_ = now;
   co_return ok();
 }
 

@@ -21,7 +21,7 @@ class StoredAudit {
 
   // VERSION, the tail up to log.tip(), and the heads of the segments. It needs no archive. It reads
   // the two newest objects, because another history may have taken their names.
-  Task<Result<void>> audit_log() { return audit_tail(true); }
+  Task<Result<void>> audit_log();
   // An image, and the parts of the segments behind it.
   Task<Result<void>> audit_parts();
   Task<Result<void>> audit_all();
@@ -31,12 +31,15 @@ class StoredAudit {
   // An audit of the log has passed that began within a lease, and after the last break of the
   // connection.
   bool is_recent() const;
+  // An audit_log() has just passed that took a lease or more, and no connection has broken since.
+  // Another one would not be recent either, and would know no more when it ends.
+  bool has_just_passed() const;
   // Why the last audit of the parts has not passed; empty: it has.
   const std::string& parts_problem() const { return parts_problem_; }
 
  private:
   struct Passed {
-    std::chrono::nanoseconds began{0};
+    std::chrono::nanoseconds at{0};
     std::uint64_t breaks = 0;
   };
 
@@ -52,7 +55,8 @@ class StoredAudit {
 
   StoredLog& log_;
   Clock& clock_;
-  std::optional<Passed> passed_;
+  std::optional<Passed> passed_;       // when the newest audit that has passed began
+  std::optional<Passed> slow_passed_;  // when the last slow audit_log() ended
   std::string parts_problem_;
   std::optional<ObjectHead> image_;  // the head that was read last
 };

@@ -11,6 +11,7 @@ namespace {
 class LostStore : public StoredFixture {
  protected:
   using Objects = std::map<std::string, StoreBytes>;
+  static constexpr std::chrono::milliseconds kSlowAudit = 3 * kStoreLease;
 
   static bool holds(Process& process) {
     return process.writer->hold()->holds(process.machine.clock().since_boot());
@@ -44,6 +45,14 @@ class LostStore : public StoredFixture {
     append_one(writer, "b");
     append_one(writer, "c");
     return copy;
+  }
+  // An audit reads VERSION at once, and has the answer only after kSlowAudit.
+  void slow_audits_down() {
+    store_.after = [this](const Call& call) -> kj::Promise<Result<void>> {
+      if (call.name != kVersionObject) return ok();
+      return world_.clock().after(kSlowAudit).then([] { return ok(); });
+    };
+    rest();
   }
   // Four segments, an image behind the second one, and a tail.
   Process& lead_with_a_history() {
@@ -237,6 +246,49 @@ TEST_F(LostStore, a_commit_after_a_lease_without_an_audit_waits_for_one) {
   rest();
   writer.machine.resume();
   EXPECT_TRUE(tells_of_loss(wait(append(writer, "d")), "tail/"));
+}
+
+TEST_F(LostStore, commits_in_a_row_wait_for_one_slow_audit_each) {
+  Process& writer = lead();
+  slow_audits_down();
+  append_one(writer, "a");
+  for (const char* text : {"b", "c"}) {
+    const auto began = world_.clock().now();
+    append_one(writer, text);
+    EXPECT_GE(world_.clock().now() - began, kSlowAudit);
+    EXPECT_LT(world_.clock().now() - began, kSlowAudit + kStoreLease);
+  }
+}
+
+TEST_F(LostStore, a_slow_audit_lets_no_commit_be_sent_after_a_break) {
+  Process& writer = lead();
+  const Objects older = commit_behind_a_copy(writer);
+  slow_audits_down();
+  append_one(writer, "d");
+  store_.objects = older;
+  ++store_.reconnects;
+  EXPECT_TRUE(tells_of_loss(wait(append(writer, "e")), "tail/"));
+  EXPECT_EQ(store_.names("tail/").back(), older.rbegin()->first);
+}
+
+TEST_F(LostStore, a_slow_audit_lets_no_commit_be_sent_after_a_pause) {
+  Process& writer = lead();
+  const Objects older = commit_behind_a_copy(writer);
+  slow_audits_down();
+  append_one(writer, "d");
+  store_.objects = older;
+  world_.run_for(kStoreLease / 4);
+  EXPECT_TRUE(tells_of_loss(wait(append(writer, "e")), "tail/"));
+  EXPECT_EQ(store_.names("tail/").back(), older.rbegin()->first);
+}
+
+TEST_F(LostStore, a_slow_audit_before_a_commit_does_not_acknowledge_it) {
+  Process& writer = lead();
+  const Objects older = commit_behind_a_copy(writer);
+  slow_audits_down();
+  append_one(writer, "d");
+  store_.objects = older;
+  EXPECT_TRUE(tells_of_loss(wait(append(writer, "e")), "tail/"));
 }
 
 TEST_F(LostStore, a_commit_behind_another_history_with_the_same_names_is_not_acknowledged) {

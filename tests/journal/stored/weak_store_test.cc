@@ -166,6 +166,21 @@ TEST_F(WeakStore, that_is_slow_for_all_is_soon_asked_only_once_for_each_call) {
   EXPECT_EQ(requests, 5);
 }
 
+TEST_F(WeakStore, with_slow_reads_and_a_silent_server_is_asked_again_after_two_leases) {
+  kj::Own<AsyncStore> store = client();
+  constexpr auto kRead = 5 * kStoreLease;
+  bool is_silent = false;
+  store_.before = [&](const Call&) {
+    const auto time = std::exchange(is_silent, false) ? 10 * kRead : kRead;
+    return world_.clock().after(time).then([] { return ok(); });
+  };
+  must(wait(store->list("tail", "")));
+  is_silent = true;
+  const std::chrono::nanoseconds began = world_.clock().now();
+  must(wait(store->list("tail", "")));
+  EXPECT_LT(world_.clock().now() - began, kRead + 3 * kStoreLease);
+}
+
 TEST_F(WeakStore, counts_a_request_that_was_overtaken_as_a_break) {
   kj::Own<AsyncStore> store = client();
   kj::Own<AsyncStore> plain = store_.connect(world_.clock());
