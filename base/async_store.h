@@ -11,6 +11,7 @@
 
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "varve/store.h"
@@ -35,6 +36,9 @@ class AsyncStore {
   virtual kj::Promise<Result<void>> overwrite(std::string name, Bytes bytes) = 0;
   virtual kj::Promise<Result<StoreBytes>> get(std::string name, StoreRead read) = 0;
   virtual kj::Promise<Result<StoreNames>> list(std::string folder, std::string after) = 0;
+  virtual kj::Promise<Result<StoreNames>> list_any(std::string folder) {
+    return list(std::move(folder), "");
+  }
   virtual kj::Promise<Result<void>> remove(std::string name) = 0;
   // Resolves when it is worth asking again for a missing object: at a watch, or when it is time to
   // poll.

@@ -63,6 +63,10 @@ class ResendingStore final : public AsyncStore {
                              after = std::move(after)] { return store_->list(folder, after); },
                             std::nullopt);
   }
+  kj::Promise<Result<StoreNames>> list_any(std::string folder) override {
+    return call<StoreNames>([this, folder = std::move(folder)] { return store_->list_any(folder); },
+                            std::nullopt);
+  }
 
  private:
   template <typename T>

@@ -37,6 +37,9 @@ struct StoreTraits {
   // How often a standby asks while it has a watch. Set it only if a watch also wakes when its
   // connection ends. 0: as poll_interval.
   std::chrono::milliseconds watched_poll_interval{0};
+  // While reconnects() stays the same, no read shows an older state of the store than a fresh read
+  // that has returned before it.
+  bool has_ordered_reads = false;
 };
 
 enum class StoreRead : std::uint8_t {
@@ -90,6 +93,10 @@ class Store {
   // Optional, for `varve doctor`: asks for the layouts and settings with which one silent server
   // stalls a journal. One line each, with the remedy.
   virtual Result<std::vector<std::string>> stall_risks() { return std::vector<std::string>(); }
+  // Optional: a cheaper list() of a whole folder, which may be out of date as a read with kAny.
+  virtual Result<std::vector<std::string>> list_any(const std::string& folder) {
+    return list(folder, "");
+  }
 };
 
 // Gives the program's own store for an address, or null to leave the address to Varve. Varve may

@@ -108,6 +108,11 @@ class ThreadedStore final : public AsyncStore {
       return Result<StoreNames>(fail(fit.error()));
     return run([this, folder, after] { return store_->list(folder, after); });
   }
+  kj::Promise<Result<StoreNames>> list_any(std::string folder) override {
+    if (const auto fit = check_folder_name(folder); !fit)
+      return Result<StoreNames>(fail(fit.error()));
+    return run([this, folder] { return store_->list_any(folder); });
+  }
   kj::Promise<Result<void>> remove(std::string name) override {
     if (Result<void> fit = check_object_name(name); !fit) return fit;
     return run([this, name] { return store_->remove(name); });

@@ -28,9 +28,11 @@ std::chrono::nanoseconds NoteBoard::poll_interval() const {
   return std::max(interval, kNotePollMin);
 }
 
-// Where a watch tells of commits, the note is read twice as often as it is written.
-std::chrono::nanoseconds NoteBoard::quiet_time() const {
-  if (store_.get() == nullptr || store_->traits().watched_poll_interval.count() == 0) return {};
+// Where a watch tells of commits, or none come, the note is read at least twice as often as it is
+// written.
+std::chrono::nanoseconds NoteBoard::quiet_time(bool is_idle) const {
+  if (store_.get() == nullptr || place_.store.scheme == "file") return {};
+  if (!is_idle && store_->traits().watched_poll_interval.count() == 0) return {};
   return std::min(kNotePollMax, place_.lease / 8);
 }
 
@@ -54,6 +56,13 @@ Task<Result<void>> NoteBoard::write(std::string name, std::string text) {
   co_return co_await in_time(store_->overwrite(std::move(name), as_bytes(text)));
 }
 
+Task<Result<void>> NoteBoard::write_own(Note note) {
+  CO_TRY(co_await write(note_object(note.replica.id), encode(note)));
+  own_ = note.replica.id;
+  hear(std::move(note));
+  co_return ok();
+}
+
 Task<Result<void>> NoteBoard::remove(std::string name) {
   CHECK(name.starts_with(kNotesFolder), name);  // a claim stays for good (S12)
   CO_TRY(co_await connect());
@@ -73,7 +82,7 @@ Task<Result<void>> NoteBoard::read_again(Uuid process) {
 }
 
 Task<Result<void>> NoteBoard::read_folder() {
-  CO_ASSIGN_OR_RETURN(const StoreNames listed, co_await store_->list(kNotesFolder, ""));
+  CO_ASSIGN_OR_RETURN(const StoreNames listed, co_await store_->list_any(kNotesFolder));
   StoreNames names;
   for (const std::string& name : listed) names.push_back(object_in(kNotesFolder, name));
   // A listing may miss an object that is being replaced, so a note stays while it is fresh.
@@ -82,7 +91,7 @@ Task<Result<void>> NoteBoard::read_folder() {
   });
   for (const auto& [process, heard] : notes_) {
     std::erase(names, note_object(process));
-    if (!heard.note.left) names.push_back(note_object(process));
+    if (!heard.note.left && process != own_) names.push_back(note_object(process));
   }
   if (pause_.seconds > 0 && std::ranges::count(names, kPauseObject) == 0)
     names.emplace_back(kPauseObject);

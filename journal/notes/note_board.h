@@ -42,13 +42,16 @@ class NoteBoard {
 
   const NotePlace& place() const { return place_; }
   std::chrono::nanoseconds poll_interval() const;
-  // The least time between two reads of the writer's note while nothing happens.
-  std::chrono::nanoseconds quiet_time() const;
+  // The least time between two reads of the writer's note while nothing happens. `is_idle`: the
+  // log has not grown for a lease either.
+  std::chrono::nanoseconds quiet_time(bool is_idle) const;
 
   Task<Result<void>> read_all();
   // Reads one note again. Precondition: it is in notes().
   Task<Result<void>> read_again(Uuid process);
   Task<Result<void>> write(std::string name, std::string text);
+  // The note of this process. It is known afterwards, and is not read back.
+  Task<Result<void>> write_own(Note note);
   Task<Result<void>> remove(std::string name);
 
   const std::map<Uuid, HeardNote>& notes() const { return notes_; }
@@ -81,6 +84,7 @@ class NoteBoard {
   Turns connecting_;
   kj::Own<AsyncStore> store_;
   std::map<Uuid, HeardNote> notes_;
+  Uuid own_;  // nil: this process has written no note
   Epoch claimed_;
   ElectionPause pause_;
   std::optional<TransferWish> wish_;

@@ -162,7 +162,7 @@ class NoteLinks final : public ReplicaLinks {
     has_written_last_ = own_.left;
     ++own_.counter;
     own_.wall_us = seams_.clock.wall_us();
-    return board_.write(note_object(own_.replica.id), encode(own_));
+    return board_.write_own(own_);
   }
 
   Task<void> write_last_note() {
@@ -194,7 +194,7 @@ class NoteLinks final : public ReplicaLinks {
         writer_read_at = now();
         co_await read_all();
       } else if (writer != nullptr && writer->note.is_active() && !own_.is_active() &&
-                 now() - writer_read_at >= board_.quiet_time()) {
+                 now() - writer_read_at >= board_.quiet_time(now() - progress_at_ >= lease())) {
         writer_read_at = now();
         const Result<void> read = co_await board_.read_again(writer->note.replica.id);
         report(read, read_fails_);
@@ -315,7 +315,7 @@ class NoteLinks final : public ReplicaLinks {
   nanoseconds reign_seen_at_{0};
   Epoch last_claim_;
   std::weak_ptr<const void> candidacy_;
-  nanoseconds progress_at_{0};     // of that
+  nanoseconds progress_at_{0};     // of that, or of the state
   int stalled_claims_ = 0;         // since this replica last applied something
   std::uint64_t answered_at_ = 0;  // the counter of the own note at the last answer to a wish
   bool granting_ = false;

@@ -507,14 +507,22 @@ Task<Result<void>> StoredLog::look(Epoch own) {
 // Rule S21. The own claim is read last: it shows that the first answer came from this journal.
 Task<Result<std::string>> StoredLog::search_claims(Epoch own) {
   const Epoch next{own.value + 1};
+  const std::uint64_t breaks = objects_.breaks();
   CO_ASSIGN_OR_RETURN(const auto claim,
                       co_await objects_.get(claim_object(next), StoreRead::kFresh));
   if (claim)
     co_return fail(ErrorCode::kFenced,
                    fmt::format("{}: another writer has claimed epoch {}", address(), next.value));
   if (claim_.second.empty()) co_return std::string();  // the keeper of a copy claims nothing
+  const auto is_own = [&](const std::optional<StoreBytes>& bytes) {
+    return bytes && (claim_.first != own || as_text(*bytes) == claim_.second);
+  };
+  if (objects_.store().traits().has_ordered_reads) {
+    CO_ASSIGN_OR_RETURN(const auto seen, co_await objects_.get(claim_object(own), StoreRead::kAny));
+    if (is_own(seen) && objects_.breaks() == breaks) co_return std::string();
+  }
   CO_ASSIGN_OR_RETURN(const auto found, co_await objects_.get(claim_object(own)));
-  if (found && (claim_.first != own || as_text(*found) == claim_.second)) co_return std::string();
+  if (is_own(found)) co_return std::string();
   co_return objects_.where(claim_object(own)) +
       (found ? " is of another writer now" : " is missing");
 }

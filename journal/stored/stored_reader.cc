@@ -85,7 +85,12 @@ class PackedFrames {
 class StoredReader final : public FrameReader {
  public:
   StoredReader(StoredLog& log, TxId after, std::optional<TxId> upto)
-      : log_(log), clock_(log.seams().clock), at_(after), upto_(upto), listed_(clock_.now()) {}
+      : log_(log),
+        clock_(log.seams().clock),
+        at_(after),
+        upto_(upto),
+        listed_(clock_.now()),
+        moved_(listed_) {}
 
   kj::Promise<Result<std::vector<FrameView>>> next() override { return read(); }
 
@@ -105,6 +110,7 @@ class StoredReader final : public FrameReader {
         views.push_back({&header, frame->body(), frame});
       }
     }
+    moved_ = clock_.now();
     co_return views;
   }
 
@@ -123,8 +129,22 @@ class StoredReader final : public FrameReader {
       steps_in_a_row_ = 0;
       co_return co_await log_.catch_up();
     }
-    if (!found && at_ >= log_.end().txid) co_await log_.changed();
+    if (!found && at_ >= log_.end().txid) co_await rest();
     co_return ok();
+  }
+
+  // After a lease without a commit it polls only ten times in a lease. A watch still wakes it.
+  Task<void> rest() {
+    const std::chrono::nanoseconds lease = log_.version().lease;
+    const StoreTraits traits = log_.objects().store().traits();
+    const bool is_idle = clock_.now() - moved_ >= lease;
+    const bool only_polls = traits.watched_poll_interval.count() == 0;
+    for (auto polls = is_idle && only_polls ? lease / 10 / traits.poll_interval : 1;; --polls) {
+      const std::chrono::nanoseconds began = clock_.now();
+      co_await log_.changed();
+      const bool was_woken = clock_.now() - began < traits.poll_interval / 2;
+      if (polls <= 1 || was_woken || at_ < log_.end().txid) co_return;
+    }
   }
 
   // No frames: they have moved meanwhile, from the tail to a segment or out of the log.
@@ -194,6 +214,7 @@ class StoredReader final : public FrameReader {
   kj::Own<PackedFrames> segment_;
   std::map<TxId, Task<Result<TailObject>>> asked_;
   std::chrono::nanoseconds listed_;
+  std::chrono::nanoseconds moved_;  // when frames were last given out
   int steps_in_a_row_ = 0;
 };
 

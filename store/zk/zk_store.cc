@@ -42,7 +42,11 @@ class ZkStore final : public Store {
                    .login = login_.digest,
                    .certificates = std::move(certificates)}) {}
 
-  StoreTraits traits() const override { return kZooKeeperTraits; }
+  StoreTraits traits() const override {
+    StoreTraits traits = kZooKeeperTraits;
+    traits.has_ordered_reads = true;  // a server answers the requests of a session in their order
+    return traits;
+  }
 
   Result<void> create(const std::string& name, Bytes bytes) override {
     TRY(in_store(address_, "creating", name, may_write(bytes)));
@@ -68,15 +72,10 @@ class ZkStore final : public Store {
 
   Result<std::vector<std::string>> list(const std::string& folder,
                                         const std::string& after) override {
-    using Names = std::vector<std::string>;
-    return call<Names>([&](ZooKeeperSession& session) -> Result<Names> {
-      TRY(session.catch_up(address_.path));
-      Result<Names> names = session.children(path_of(folder));
-      if (!names) return failed_with(names, ErrorCode::kNotFound) ? Names() : names;
-      std::erase_if(*names, [&](const std::string& name) { return name <= after; });
-      std::ranges::sort(*names);
-      return names;
-    });
+    return children(folder, after, StoreRead::kFresh);
+  }
+  Result<std::vector<std::string>> list_any(const std::string& folder) override {
+    return children(folder, "", StoreRead::kAny);
   }
 
   Result<void> remove(const std::string& name) override {
@@ -121,6 +120,19 @@ class ZkStore final : public Store {
 
  private:
   std::string path_of(const std::string& name) const { return address_.path + "/" + name; }
+
+  Result<std::vector<std::string>> children(const std::string& folder, const std::string& after,
+                                            StoreRead read) {
+    using Names = std::vector<std::string>;
+    return call<Names>([&](ZooKeeperSession& session) -> Result<Names> {
+      if (read == StoreRead::kFresh) TRY(session.catch_up(address_.path));
+      Result<Names> names = session.children(path_of(folder));
+      if (!names) return failed_with(names, ErrorCode::kNotFound) ? Names() : names;
+      std::erase_if(*names, [&](const std::string& name) { return name <= after; });
+      std::ranges::sort(*names);
+      return names;
+    });
+  }
 
   Result<void> may_write(Bytes bytes) const {
     if (login_.digest.empty() && !address_.open) {

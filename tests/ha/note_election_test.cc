@@ -305,6 +305,28 @@ TEST_F(NotesInStore, S17_an_idle_standby_with_a_watch_reads_little) {
   EXPECT_LE(until_it_leads(1), kNoteLease * 5 / 4);
 }
 
+TEST_F(NotesInStore, an_idle_standby_without_a_watch_reads_little_and_nobody_its_own_note) {
+  constexpr int kLeases = 10;
+  all_.store().traits.poll_interval = kNoteLease / 100;
+  all_.kill(1);
+  ASSERT_TRUE(all_.start(1));
+  all_.rest(2 * kNoteLease);
+  const std::string note = note_of_the_writer();
+  std::map<std::string, int> reads;
+  fail_calls([&](const SimStoreCall& call) {
+    if (call.verb != SimStoreCall::kGet) return false;
+    if (call.name == note) ++reads[is_from(1, call) ? "note" : "own note"];
+    if (call.name.starts_with("tail/") && is_from(1, call)) ++reads["tail"];
+    return false;
+  });
+  all_.rest(kLeases * kNoteLease);
+  EXPECT_EQ(reads["own note"], 0);
+  EXPECT_LE(reads["note"], 12 * kLeases);
+  EXPECT_NEAR(reads["tail"], 10 * kLeases, kLeases);
+  all_.kill(0);
+  EXPECT_LE(until_it_leads(1), kNoteLease * 5 / 4);
+}
+
 TEST_F(NotesInStore, S17_a_slow_candidate_is_left_alone) {
   ASSERT_TRUE(all_.start(2));
   all_.store().before = [this](const SimStoreCall& call) -> kj::Promise<Result<void>> {

@@ -51,6 +51,7 @@ struct SimStoreCall {
   const Clock* sender = nullptr;
   Verb verb = kGet;
   std::string name;
+  StoreRead read = StoreRead::kFresh;  // of a get
 };
 
 class SimStore {
@@ -140,7 +141,9 @@ class SimStore {
                                 Arguments... arguments) {
       const auto check = verb == SimStoreCall::kList ? check_folder_name : check_object_name;
       if (const Result<void> fit = check(name); !fit) return Result<T>(fail(fit.error()));
-      return store_.send<T>(clock_, {&clock_, verb, name},
+      SimStoreCall told{&clock_, verb, name};
+      if constexpr ((std::is_same_v<Arguments, StoreRead> || ...)) told.read = (arguments, ...);
+      return store_.send<T>(clock_, std::move(told),
                             std::bind_front(work, &store_, name, std::move(arguments)...));
     }
 

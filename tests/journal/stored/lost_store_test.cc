@@ -101,6 +101,26 @@ TEST_F(LostStore, a_look_fails_when_the_store_is_emptied_between_its_reads) {
   EXPECT_TRUE(tells_of_loss(wait(old.log().look(Epoch{1})), "epochs/"));
 }
 
+TEST_F(LostStore, a_look_with_ordered_reads_trusts_a_cheap_one_only_on_the_same_connection) {
+  store_.traits.has_ordered_reads = true;
+  Process& old = lead();
+  old.writer = nullptr;
+  std::vector<StoreRead> reads;
+  bool breaks = false;
+  store_.after = [&](const Call& call) {
+    if (call.name == claim_object(Epoch{1})) reads.push_back(call.read);
+    if (std::exchange(breaks, false)) ++store_.reconnects;
+    return ok();
+  };
+  EXPECT_TRUE(wait(old.log().look(Epoch{1})));
+  EXPECT_THAT(std::exchange(reads, {}), ::testing::ElementsAre(StoreRead::kAny));
+  breaks = true;
+  EXPECT_TRUE(wait(old.log().look(Epoch{1})));
+  EXPECT_THAT(reads, ::testing::ElementsAre(StoreRead::kAny, StoreRead::kFresh));
+  store_.objects.clear();
+  EXPECT_TRUE(tells_of_loss(wait(old.log().look(Epoch{1})), "epochs/"));
+}
+
 TEST_F(LostStore, one_wrong_answer_ends_no_reign) {
   Process& writer = lead();
   auto lost = audit_on(writer);
