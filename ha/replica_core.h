@@ -95,6 +95,7 @@ class ReplicaCore final : public EngineCore {
                                    std::function<void()> on_asking = {});
   // Gives readers the state as it is now.
   void publish_view() { views_.publish(); }
+  std::optional<View> view_with(TxId txid) { return views_.view_with(txid); }
 
   void pump() override;
   kj::Promise<Result<TxId>> checkpoint() override;

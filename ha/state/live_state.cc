@@ -14,6 +14,7 @@ void LiveState::forget() {
 
 void LiveState::begin_at(LogPosition position) {
   loaded_ = true;
+  ++generation_;
   failure_.reset();
   position_ = position;
   applied_ = position.txid;

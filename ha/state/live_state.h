@@ -48,6 +48,9 @@ class LiveState {
   // The last transaction that was applied.
   TxId applied() const { return applied_; }
 
+  // It changes when the state is made anew, which may then differ at the same transaction.
+  std::uint64_t generation() const { return generation_; }
+
   // The last record that skips a transaction and was known when the state was loaded. The state is
   // without the transactions that the records up to this one skip.
   TxId known_skip() const { return known_skip_; }
@@ -105,6 +108,7 @@ class LiveState {
   LogPosition position_;
   TxId applied_;
   TxId known_skip_;
+  std::uint64_t generation_ = 0;
 };
 
 }  // namespace varve

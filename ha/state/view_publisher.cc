@@ -28,12 +28,20 @@ void ViewPublisher::on_change() {
 
 // A state that is made anew may be below what readers saw already.
 bool ViewPublisher::has_news() const {
-  return state_.is_good() && (!any_ || state_.applied() > last_txid_);
+  if (!state_.is_good() || state_.applied() < last_txid_) return false;
+  return state_.applied() > last_txid_ || state_.generation() != last_generation_;
+}
+
+std::optional<View> ViewPublisher::view_with(TxId txid) {
+  if (!state_.is_good() || state_.applied() < txid) return std::nullopt;
+  if (last_txid_ < txid || last_generation_ != state_.generation()) publish();
+  if (last_generation_ != state_.generation()) return std::nullopt;
+  return published_.newest();
 }
 
 void ViewPublisher::publish() {
   if (!has_news()) return;
-  any_ = true;
+  last_generation_ = state_.generation();
   last_txid_ = state_.applied();
   last_ = clock_.now();
   if (published_.take_reads()) quiet_at_ = last_ + kQuietAfter;

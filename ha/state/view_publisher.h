@@ -7,6 +7,8 @@
 #include <kj/async.h>
 
 #include <chrono>
+#include <cstdint>
+#include <optional>
 
 #include "base/clock.h"
 #include "ha/state/live_state.h"
@@ -25,6 +27,9 @@ class ViewPublisher {
   void on_change();
   // Publishes now, unless readers have this state already.
   void publish();
+  // A view of this state with that transaction; nullopt: there is none yet. It never gives one of a
+  // state that was thrown away since.
+  std::optional<View> view_with(TxId txid);
 
  private:
   bool has_news() const;
@@ -33,10 +38,10 @@ class ViewPublisher {
   const LiveState& state_;
   PublishedView& published_;
   TxId last_txid_;
+  std::uint64_t last_generation_ = 0;
   std::chrono::nanoseconds last_{0};  // when it published last
   std::chrono::nanoseconds pause_{0};
   std::chrono::nanoseconds quiet_at_{0};  // unless somebody reads until then
-  bool any_ = false;                      // published
   bool due_ = false;                      // timer_ runs
   kj::Promise<void> timer_ = nullptr;
 };
