@@ -14,6 +14,8 @@ class PeerIdentity {
   virtual ~PeerIdentity() noexcept(false) {}
   // True when the verified certificate is for this name (a DNS name; case does not matter).
   virtual bool has_name(const std::string& name) const = 0;
+  // For a line of the log: "the certificate of j1, j1.example.com".
+  virtual std::string title() const { return "a certificate"; }
 };
 
 struct Accepted {

@@ -1,30 +1,39 @@
 #include "ha/serving_replica.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <utility>
+#include <variant>
+
+#include "base/result.h"
 
 namespace varve {
 
 ServingReplica::ServingReplica(Seams seams, ServingOptions options, SubmitQueue& queue,
-                               PublishedView& published, StateMachine& machine)
+                               PublishedView& published, StateMachine& machine,
+                               Workers& query_workers)
     : seams_(seams),
       options_(std::move(options)),
       users_queue_(queue),
       published_(published),
       machine_(machine),
-      ground_{
-          .clock = seams.clock,
-          .queue = !options_.forward
-                       ? queue
-                       : own_queue_.emplace(options_.queue, [this] { wake_replica(); }),
-          .standing = [this] { return standing(); },
-          .objection =
-              [this](const SubmissionId& id, Bytes bytes) {
-                const std::optional<Error> own = options_.objection(machine_, id, bytes);
-                return own ? own : ground_.queue.refusal_at_gate(bytes);
-              },
-          .remembered =
-              [this](const SubmissionId& id) { return replica_->core().clients().answer(id); }} {}
+      queries_(
+          seams.clock, query_workers, machine,
+          [this](Freshness wanted) { return view_for_queries(wanted); }, options_.queries),
+      ground_{.clock = seams.clock,
+              .queue = !options_.forward
+                           ? queue
+                           : own_queue_.emplace(options_.queue, [this] { wake_replica(); }),
+              .standing = [this] { return standing(); },
+              .objection =
+                  [this](const SubmissionId& id, Bytes bytes) {
+                    const std::optional<Error> own = options_.objection(machine_, id, bytes);
+                    return own ? own : ground_.queue.refusal_at_gate(bytes);
+                  },
+              .remembered =
+                  [this](const SubmissionId& id) { return replica_->core().clients().answer(id); },
+              .queries = queries_} {}
 
 ElectedReplica& ServingReplica::make_replica(JournalOpener opener, LeaderConfig config,
                                              RoleEvents events, ElectionOptions election) {
@@ -103,6 +112,30 @@ bool ServingReplica::shows(TxId txid) {
   return txid <= shown_;
 }
 
+// Q1.
+Task<Result<View>> ServingReplica::view_for_queries(Freshness wanted) {
+  ReplicaCore& core = replica_->core();
+  const std::chrono::milliseconds within = within_of(wanted);
+  const std::chrono::nanoseconds until = seams_.clock.now() + within;
+  TxId needed;
+  if (const auto* at_least = std::get_if<AtLeast>(&wanted)) {
+    needed = at_least->txid;
+  } else if (!core.unfit()) {
+    CO_ASSIGN_OR_RETURN(needed, co_await core.latest(within));
+  }
+  while (true) {
+    if (const std::optional<Error> why = core.unfit())
+      co_return fail(why->within("this replica is not fit to answer"));
+    if (std::optional<View> view = core.view_with(needed)) co_return *std::move(view);
+    if (seams_.clock.now() >= until)
+      co_return fail(ErrorCode::kBusy,
+                     fmt::format("after {} ms this replica has no view with transaction {}; it has "
+                                 "applied transaction {}",
+                                 within.count(), needed.value, core.applied().value));
+    co_await core.when_applied().exclusiveJoin(seams_.clock.after(until - seams_.clock.now()));
+  }
+}
+
 void ServingReplica::pump() {
   if (submitter_.get() != nullptr)
     submitter_->pump();
@@ -119,6 +152,7 @@ Status ServingReplica::status() const {
 Task<Result<void>> ServingReplica::close() {
   if (submitter_.get() != nullptr) co_await submitter_->close();
   tasks_.clear();
+  queries_.close();
   Result<void> closed = co_await replica_->close();
   // The last answers go out.
   if (service_.get() != nullptr) co_await seams_.clock.after(std::chrono::nanoseconds(0));

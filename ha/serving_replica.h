@@ -1,5 +1,6 @@
 // A replica with what it needs for submissions between processes: it listens for them, and it may
-// forward its own (docs/programming/clients.md). Until begin() it adds nothing to the replica.
+// forward its own (docs/programming/clients.md). It answers queries too. Until begin() it does not
+// listen.
 //
 // Owns:    the replica, its service and its submitter. When it forwards, the user's queue feeds the
 //          submitter, and the replica gets another queue.
@@ -30,20 +31,24 @@ struct ServingOptions {
   bool forward = false;
   std::chrono::nanoseconds patience{0};
   std::vector<std::string> replicas;  // beside those that the journal names
+  QueryLimits queries{};
 };
 
 class ServingReplica final : public EngineCore {
  public:
   // All references outlive it.
   ServingReplica(Seams seams, ServingOptions options, SubmitQueue& queue, PublishedView& published,
-                 StateMachine& machine);
-  ~ServingReplica() noexcept(false) override {}
+                 StateMachine& machine, Workers& query_workers);
+  // The queries wait for the replica.
+  ~ServingReplica() noexcept(false) override { queries_.close(); }
 
   // To be called first, and once. The caller starts the replica.
   ElectedReplica& make_replica(JournalOpener opener, LeaderConfig config, RoleEvents events,
                                ElectionOptions election);
   // Precondition: the replica has started just now.
   void begin(kj::Own<Listener> listener);
+
+  void query(std::vector<Query> queries) { queries_.ask(std::move(queries)); }
 
   void pump() override;
   kj::Promise<Result<TxId>> checkpoint() override { return replica_->checkpoint(); }
@@ -64,6 +69,7 @@ class ServingReplica final : public EngineCore {
   Task<void> follow_list(Election& election);
   Task<void> follow_state();
   bool shows(TxId txid);
+  Task<Result<View>> view_for_queries(Freshness wanted);
 
   Seams seams_;
   const ServingOptions options_;
@@ -72,6 +78,7 @@ class ServingReplica final : public EngineCore {
   StateMachine& machine_;
   std::optional<SubmitQueue> own_queue_;
   Tasks wakes_;  // of that queue
+  QueryRunner queries_;
   SubmitGround ground_;
   Uuid journal_;
   bool told_active_ = false;

@@ -5,11 +5,13 @@
 #include <future>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "base/check.h"
 #include "base/real/loop_thread.h"
 #include "base/result.h"
 #include "ha/api/replica_start.h"
+#include "ha/query/querier.h"
 #include "ha/submit/replica_search.h"
 #include "ha/submit/submitter.h"
 
@@ -47,29 +49,45 @@ class DeadlineCompletion {
   kj::Promise<void> timer_ = nullptr;
 };
 
+// The way of submissions, or of queries, to the replicas. Each one is made when it is first needed,
+// because a client may have the right for only one of them.
+template <typename User>
+struct WayToReplicas {
+  template <typename... Arguments>
+  WayToReplicas(Seams seams, const ClientOptions& options, const std::optional<JournalUrl>& journal,
+                ReplicaLines::Purpose purpose, Arguments&... arguments)
+      : lines(seams, Uuid{}, purpose), user(seams, arguments..., lines, options.patience) {
+    for (const std::string& address : options.replicas) lines.add(address);
+    if (journal) search = kj::heap<ReplicaSearch>(seams, *journal, lines, user);
+  }
+
+  ReplicaLines lines;
+  User user;
+  kj::Own<ReplicaSearch> search;  // null: only the options name the replicas
+};
+
 class ConnectedClient final : public Client {
  public:
-  explicit ConnectedClient(ClientOptions options)
+  ConnectedClient(ClientOptions options, std::optional<JournalUrl> journal)
       : options_(std::move(options)),
+        journal_(std::move(journal)),
         queue_({.transaction_bytes_max = kTransactionBytesLimit,
                 .queue_bytes_max = options_.queue_bytes_max},
-               [this] { loop_->post([this] { pump(); }); }) {}
+               [this] { loop_->post([this] { pump(); }); }),
+        inbox_(options_.queue_bytes_max, [this] { loop_->post([this] { pass_queries_on(); }); }) {}
   ~ConnectedClient() noexcept override {
     if (loop_ == nullptr) return;
     CHECK(!loop_->is_current(), "a Client is destroyed in a completion: do it on another thread");
     (void)loop_->ask<void>([this] { return end(); });
   }
 
-  Result<void> start(std::optional<JournalUrl> journal) {
+  Result<void> start() {
     LoopThread::Options loop{.name = "varve-client", .seams = {}, .tls = options_.tls};
     loop.seams.log = options_.log;
     loop.seams.stores = options_.stores;
     loop.seams.longest_spin = std::chrono::nanoseconds(0);
     ASSIGN_OR_RETURN(loop_, LoopThread::start(std::move(loop)));
-    return loop_->ask<void>([&]() -> kj::Promise<Result<void>> {
-      begin(journal);
-      return ok();
-    });
+    return ok();
   }
 
   void submit(Bytes transaction, Engine::Completion done) override {
@@ -78,11 +96,10 @@ class ConnectedClient final : public Client {
   }
   void submit(Bytes transaction, Within deadline, Engine::Completion done) override;
   Result<Committed> submit(Bytes transaction) override {
-    return wait_for([&](Engine::Completion done) { submit(transaction, std::move(done)); });
+    return wait_for<Committed>([&](auto done) { submit(transaction, std::move(done)); });
   }
   Result<Committed> submit(Bytes transaction, Within deadline) override {
-    return wait_for(
-        [&](Engine::Completion done) { submit(transaction, deadline, std::move(done)); });
+    return wait_for<Committed>([&](auto done) { submit(transaction, deadline, std::move(done)); });
   }
 
   Result<std::string> active_address() override {
@@ -90,50 +107,80 @@ class ConnectedClient final : public Client {
     return loop_->ask<std::string>([this] { return wait_for_leader(); });
   }
 
+  void query(Bytes question, Freshness wanted, QueryCompletion done) override {
+    inbox_.add(question, wanted, std::move(done));
+  }
+  Result<Answer> query(Bytes question, Freshness wanted) override {
+    return wait_for<Answer>([&](auto done) { inbox_.add(question, wanted, std::move(done)); });
+  }
+  Result<SchemaInfo> query_schema() override {
+    ASSIGN_OR_RETURN(Answer answer, wait_for<Answer>([this](auto done) {
+                       inbox_.add({}, std::nullopt, std::move(done));
+                     }));
+    return SchemaInfo{std::move(answer.reply.data), answer.reply.code, "queries"};
+  }
+
  private:
   Result<void> check_may_wait() const {
     if (!loop_->is_current()) return ok();
     return fail(ErrorCode::kInvalidArgument,
-                "a completion waits for its own Client: submit with another completion there");
+                "a completion waits for its own Client: pass another completion there");
   }
-  Result<Committed> wait_for(const std::function<void(Engine::Completion)>& submit) {
+  // `ask` gets a completion.
+  template <typename T, typename Ask>
+  Result<T> wait_for(const Ask& ask) {
     TRY(check_may_wait());
-    const auto promise = std::make_shared<std::promise<Result<Committed>>>();
-    submit([promise](Result<Committed> done) { promise->set_value(std::move(done)); });
+    const auto promise = std::make_shared<std::promise<Result<T>>>();
+    ask([promise](Result<T> done) { promise->set_value(std::move(done)); });
     return promise->get_future().get();
   }
 
   // --- The loop's ---
-  void begin(const std::optional<JournalUrl>& journal) {
-    lines_ = kj::heap<ReplicaLines>(loop_->seams(), Uuid{});
-    submitter_ = kj::heap<Submitter>(loop_->seams(), queue_, *lines_, options_.patience);
-    for (const std::string& address : options_.replicas) lines_->add(address);
-    if (!journal) return;
-    search_ = kj::heap<ReplicaSearch>(loop_->seams(), *journal, *lines_, *submitter_);
-    submitter_->explain = [this] { return search_->problem(); };
+  WayToReplicas<Submitter>& submissions() {
+    if (submissions_.get() == nullptr)
+      submissions_ = kj::heap<WayToReplicas<Submitter>>(loop_->seams(), options_, journal_,
+                                                        ReplicaLines::Purpose::kSubmit, queue_);
+    return *submissions_;
   }
   void pump() {
-    if (submitter_.get() != nullptr) submitter_->pump();
+    if (!ended_) submissions().user.pump();
+  }
+  void pass_queries_on() {
+    std::vector<Query> queries = inbox_.take();
+    if (queries.empty()) return;
+    if (queries_.get() == nullptr)
+      queries_ = kj::heap<WayToReplicas<Querier>>(loop_->seams(), options_, journal_,
+                                                  ReplicaLines::Purpose::kQuery);
+    queries_->user.ask(std::move(queries));
   }
   Task<Result<std::string>> wait_for_leader();
-  Task<Result<void>> end() {
-    co_await submitter_->close();
-    search_ = nullptr;
-    submitter_ = nullptr;
-    lines_ = nullptr;
-    while (queue_.tell_refused()) {
-    }
-    co_return ok();
-  }
+  Task<Result<void>> end();
 
   const ClientOptions options_;
+  const std::optional<JournalUrl> journal_;
   SubmitQueue queue_;
+  QueryInbox inbox_;
   // The loop's.
-  kj::Own<ReplicaLines> lines_;
-  kj::Own<Submitter> submitter_;
-  kj::Own<ReplicaSearch> search_;     // null: only the options name the replicas
+  kj::Own<WayToReplicas<Submitter>> submissions_;
+  kj::Own<WayToReplicas<Querier>> queries_;
+  bool ended_ = false;
   std::unique_ptr<LoopThread> loop_;  // destroyed first
 };
+
+Task<Result<void>> ConnectedClient::end() {
+  if (submissions_.get() != nullptr)
+    co_await submissions_->user.close();
+  else
+    queue_.close(Error(ErrorCode::kClosed, "not submitted: closing"));
+  inbox_.close();
+  if (queries_.get() != nullptr) queries_->user.close();
+  ended_ = true;
+  queries_ = nullptr;
+  submissions_ = nullptr;
+  while (queue_.tell_refused()) {
+  }
+  co_return ok();
+}
 
 void ConnectedClient::submit(Bytes transaction, Within deadline, Engine::Completion done) {
   if (const Result<void> valid = check_patience("Within::time", deadline.time); !valid) {
@@ -161,17 +208,18 @@ void ConnectedClient::submit(Bytes transaction, Within deadline, Engine::Complet
 Task<Result<std::string>> ConnectedClient::wait_for_leader() {
   Clock& clock = loop_->seams().clock;
   const std::chrono::nanoseconds until = clock.now() + options_.patience;
-  const bool searches = search_.get() != nullptr;
+  ReplicaLines& lines = submissions().lines;
+  ReplicaSearch* const search = submissions().search.get();
   while (true) {
-    if (const auto leader = lines_->leader()) co_return leader->address;
-    const Error why = lines_->why_no_leader();
+    if (const auto leader = lines.leader()) co_return leader->address;
+    const Error why = lines.why_no_leader();
     if (why.code() == ErrorCode::kPermission) co_return fail(why);
     if (clock.now() >= until)
-      co_return fail(searches && !search_->problem().empty() ? why.within(search_->problem())
-                                                             : why);
-    if (searches) ++search_->askers;
-    co_await lines_->when_news().exclusiveJoin(clock.after(until - clock.now()));
-    if (searches) --search_->askers;
+      co_return fail(search != nullptr && !search->problem().empty() ? why.within(search->problem())
+                                                                     : why);
+    if (search != nullptr) ++search->askers;
+    co_await lines.when_news().exclusiveJoin(clock.after(until - clock.now()));
+    if (search != nullptr) --search->askers;
   }
 }
 
@@ -179,8 +227,8 @@ Task<Result<std::string>> ConnectedClient::wait_for_leader() {
 
 Result<std::unique_ptr<Client>> open_connected_client(ClientOptions options,
                                                       std::optional<JournalUrl> journal) {
-  auto client = std::make_unique<ConnectedClient>(std::move(options));
-  TRY(client->start(std::move(journal)));
+  auto client = std::make_unique<ConnectedClient>(std::move(options), std::move(journal));
+  TRY(client->start());
   return client;
 }
 

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include <utility>
+#include <vector>
 
 #include "base/check.h"
 #include "base/result.h"
@@ -12,6 +13,7 @@
 #include "ha/api/loop_engine.h"
 #include "ha/api/memory_journal.h"
 #include "ha/api/options.h"
+#include "ha/api/query_threads.h"
 #include "ha/api/reader_groups.h"
 #include "ha/api/replica_start.h"
 #include "ha/elected_replica.h"
@@ -21,8 +23,6 @@
 namespace varve {
 namespace {
 
-constexpr std::chrono::milliseconds kWaitMax = std::chrono::hours(1);
-
 class LoopReplica final : public LoopEngine<Replica> {
  public:
   LoopReplica(Options options, ReplicaOptions roles, StateMachine& machine)
@@ -31,6 +31,7 @@ class LoopReplica final : public LoopEngine<Replica> {
     CHECK(!callbacks_.is_current(),
           "a Replica is destroyed in one of its own functions active() and standby(): do it on "
           "another thread");
+    inbox_.close();
     end();
   }
 
@@ -62,6 +63,9 @@ class LoopReplica final : public LoopEngine<Replica> {
   Result<View> view(Latest wanted) const override;
 
   unsigned port() const override { return port_; }
+  void query(Bytes question, Freshness wanted, QueryCompletion done) override {
+    inbox_.add(question, wanted, std::move(done));
+  }
 
   Result<void> close() override {
     auto closed = LoopEngine::close();
@@ -82,6 +86,7 @@ class LoopReplica final : public LoopEngine<Replica> {
     events.standby = [this](const Error& why, RoleEvents::Stopped stopped) {
       callbacks_.post([this, why, stopped = std::move(stopped)] { call_standby(why, stopped); });
     };
+    auto threads = kj::heap<QueryThreads>(loop().mailbox(), roles_.query_threads);
     const ReplicaParts parts{options(),
                              roles_,
                              std::move(url),
@@ -90,13 +95,15 @@ class LoopReplica final : public LoopEngine<Replica> {
                              published_,
                              machine(),
                              std::move(events),
-                             [this] { return backup_status(); }};
+                             [this] { return backup_status(); },
+                             threads.get()};
     CO_ASSIGN_OR_RETURN(StartedReplica started, co_await start_standby(seams, parts));
     name_ = std::move(started.name);
     address_ = std::move(started.address);
     port_ = started.port;
     replica_ = started.replica;
-    co_return kj::mv(started.core);
+    serving_ = started.serving;
+    co_return started.core.attach(kj::mv(threads));
   }
 
   // On the callbacks' thread, so active() has returned.
@@ -120,6 +127,7 @@ class LoopReplica final : public LoopEngine<Replica> {
   }
 
   // --- The loop's ---
+  void pass_queries_on();
   Task<Result<Reign>> lead_here(Caller caller) {
     CO_TRY(co_await replica_->core().lead(true, caller));
     co_return reign_;
@@ -148,18 +156,20 @@ class LoopReplica final : public LoopEngine<Replica> {
   unsigned port_ = 0;
   mutable PublishedView published_;
   mutable ReaderGroups readers_;
+  QueryInbox inbox_{options().queue_bytes_max,
+                    [this] { loop().post([this] { pass_queries_on(); }); }};
   // The loop's; to be used where LoopEngine says that there is one.
   ElectedReplica* replica_ = nullptr;
+  ServingReplica* serving_ = nullptr;
   Reign reign_{Epoch{0}};        // the loop's: the last one
   RoleEvents::Stopped stopped_;  // the callbacks' thread's; set while standby() runs
   CallbackThread callbacks_{"varve-roles"};
 };
 
-Result<void> check_within(std::chrono::milliseconds within) {
-  if (within.count() >= 0 && within <= kWaitMax) return ok();
-  return fail(ErrorCode::kInvalidArgument,
-              fmt::format("a view within {} ms is asked for; it must be in 0..{}", within.count(),
-                          kWaitMax.count()));
+void LoopReplica::pass_queries_on() {
+  std::vector<Query> queries = inbox_.take();
+  if (has_core()) return serving_->query(std::move(queries));
+  for (const Query& query : queries) query.done(fail(ErrorCode::kClosed, "the replica is closed"));
 }
 
 Result<View> LoopReplica::view(Latest wanted) const {

@@ -37,10 +37,12 @@ Result<void> check_listen(const Options& options, const ReplicaOptions& roles) {
     return bad_option(fmt::format(
         "listen is \"{}\", which other machines reach: set tls, or permit it by allow_insecure",
         roles.listen));
-  if (options.tls.any() && roles.writers.empty())
+  if (options.tls.any() && roles.writers.empty() && (roles.readers.empty() || roles.forward))
     return bad_option("writers is empty, so no certificate may submit at `listen`");
   if (!options.tls.any() && !roles.writers.empty())
     return bad_option("writers needs tls: without certificates everybody may submit");
+  if (!options.tls.any() && !roles.readers.empty())
+    return bad_option("readers needs tls: without certificates everybody may query");
   if (!roles.address.empty() && !parse_host_port(roles.address))
     return bad_option(
         fmt::format("address is \"{}\"; with listen it must be host:port", roles.address));
@@ -48,6 +50,18 @@ Result<void> check_listen(const Options& options, const ReplicaOptions& roles) {
     return bad_option(
         fmt::format("connections_max is {}; it must be in 4..65536", roles.connections_max));
   return ok();
+}
+
+Result<void> check_query_limits(const ReplicaOptions& roles) {
+  const auto in_range = [](const char* option, std::uint64_t value,
+                           std::uint64_t most) -> Result<void> {
+    if (value >= 1 && value <= most) return ok();
+    return bad_option(fmt::format("{} is {}; it must be in 1..{}", option, value, most));
+  };
+  TRY(in_range("query_threads", roles.query_threads, 256));
+  TRY(in_range("queries_max", roles.queries_max, 1U << 20));
+  TRY(in_range("answer_bytes_max", roles.answer_bytes_max, 1U << 30));
+  return check_patience("option query_time_max", roles.query_time_max);
 }
 
 // One attempt. It takes the listener when it succeeds.
@@ -59,8 +73,10 @@ Task<Result<void>> start_core(Seams seams, const ReplicaParts& parts, kj::Own<Li
   started.name = roles.name.empty() ? config.writer_name : roles.name;
   ElectionOptions election{started.name, started.address, roles.priority,
                            roles.elector == ReplicaOptions::Elector::kLeases};
-  auto core = kj::heap<ServingReplica>(seams, serving_options(parts.options, roles), parts.queue,
-                                       parts.published, parts.machine);
+  auto core = kj::heap<ServingReplica>(
+      seams, serving_options(parts.options, roles), parts.queue, parts.published, parts.machine,
+      parts.query_workers == nullptr ? seams.workers : *parts.query_workers);
+  started.serving = core.get();
   started.replica =
       &core->make_replica(std::move(opener), std::move(config), parts.events, std::move(election));
   CO_TRY(co_await started.replica->start());
@@ -90,6 +106,7 @@ Result<void> check_replica_options(const Options& options, const ReplicaOptions&
   if (roles.start_patience.count() < 0)
     return bad_option(fmt::format("start_patience is {} ms; it must not be negative",
                                   roles.start_patience.count()));
+  TRY(check_query_limits(roles));
   if (!roles.listen.empty()) TRY(check_listen(options, roles));
   if (!roles.forward) return ok();
   if (roles.listen.empty())
@@ -107,13 +124,14 @@ ServingOptions serving_options(const Options& options, const ReplicaOptions& rol
     const std::optional<Error> of_id = refusal_of(id);
     return of_id ? of_id : refusal_of(machine, bytes);
   };
-  return {.roles = {options.tls.any(), roles.writers, {}, {}},
+  return {.roles = {options.tls.any(), roles.writers, roles.readers, {}},
           .connections_max = roles.connections_max,
           .queue = queue_options(options),
           .objection = objection,
           .forward = roles.forward,
           .patience = roles.forward ? roles.forward_patience : std::chrono::milliseconds(0),
-          .replicas = roles.replicas};
+          .replicas = roles.replicas,
+          .queries = {roles.queries_max, roles.answer_bytes_max, roles.query_time_max}};
 }
 
 Task<Result<kj::Own<Listener>>> listen_for_submissions(Network& network, std::string listen) {

@@ -64,11 +64,13 @@ struct ReplicaParts {
   StateMachine& machine;
   RoleEvents events;
   BackupStatus backup{};
+  Workers* query_workers = nullptr;  // null: those of the seams
 };
 
 struct StartedReplica {
   kj::Own<EngineCore> core;
-  ElectedReplica* replica = nullptr;  // a part of the core
+  ServingReplica* serving = nullptr;  // the core
+  ElectedReplica* replica = nullptr;  // a part of it
   std::string name;                   // in the elections
   std::string address;
   unsigned port = 0;  // 0: it does not listen

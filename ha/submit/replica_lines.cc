@@ -18,6 +18,8 @@ namespace {
 
 // A replica speaks each second. No take-over waits for this time.
 constexpr std::chrono::seconds kReplicaSilenceMax{5};
+// Q6: the queries at a replica that has missed two heartbeats go to another one.
+constexpr std::chrono::milliseconds kSilenceMaxForQueries{2500};
 // Before a connection is made again. It doubles with each attempt.
 constexpr std::chrono::nanoseconds kRedialMin = std::chrono::milliseconds(5);
 constexpr std::chrono::nanoseconds kRedialMax = std::chrono::milliseconds(500);
@@ -44,8 +46,13 @@ void ReplicaLines::set_listed(const std::vector<wire::ReplicaInfo>& replicas) {
     if (parse_host_port(replica.address)) line_to(replica.address);
   for (Line& line : lines_) {
     std::vector<Uuid> listed;
-    for (const wire::ReplicaInfo& replica : replicas)
-      if (replica.address == line.address) listed.push_back(replica.id);
+    bool active = false;
+    for (const wire::ReplicaInfo& replica : replicas) {
+      if (replica.address != line.address) continue;
+      listed.push_back(replica.id);
+      active = active || replica.role == wire::ReplicaRole::kActive;
+    }
+    if (std::exchange(line.is_listed_as_active, active) != active && line.problem) news_.raise();
     if (std::exchange(line.listed, listed) == listed) continue;
     line.try_again.raise();
     learn_journal(line);
@@ -75,10 +82,24 @@ std::optional<ReplicaLines::Leading> ReplicaLines::leader() {
   return Leading{best->address, *best->channel, *best->standing, best->connection};
 }
 
+std::vector<ReplicaLines::Leading> ReplicaLines::answering() {
+  std::vector<Leading> all;
+  for (Line& line : lines_)
+    if (line.standing && line.standing->journal == journal_)
+      all.push_back({line.address, *line.channel, *line.standing, line.connection});
+  return all;
+}
+
 Error ReplicaLines::why_no_leader() const {
   if (lines_.empty())
     return {ErrorCode::kBusy, "no replica is known that listens (ReplicaOptions::listen)"};
-  std::string text = "nobody leads";
+  std::string text = purpose_ == Purpose::kSubmit ? "nobody leads" : "no replica answers";
+  for (const Line& line : lines_) {
+    if (purpose_ != Purpose::kSubmit || !line.is_listed_as_active || !line.problem) continue;
+    // A standby that would take this submitter is no hope while the leader refuses it.
+    if (line.problem->code() == ErrorCode::kPermission) return *line.problem;
+    text = fmt::format("the journal names {} as the leader, and it is not reached", line.address);
+  }
   bool denied = false;
   bool has_hope = false;
   for (const Line& line : lines_) {
@@ -125,9 +146,14 @@ Task<Result<void>> ReplicaLines::converse(Line& line) {
                       co_await within(seams_.clock, kReplicaSilenceMax, kj::mv(connecting), doing));
   line.channel = kj::heap<StreamChannel>(kj::mv(stream), line.address, submit_wire::kToSubmitter);
   line.connection = ++connections_;
-  submit_wire::send(*line.channel, submit_wire::Hello{submitter_});
+  if (purpose_ == Purpose::kSubmit)
+    submit_wire::send(*line.channel, submit_wire::Hello{submitter_});
+  else
+    submit_wire::send(*line.channel, submit_wire::QueryHello{});
   kj::Promise<Result<void>> hearing = hear_all(line);
   const Result<void> ended = co_await hearing.exclusiveJoin(wait_for_silence(line));
+  if (!line.standing && purpose_ == Purpose::kQuery && ended.error().code() == ErrorCode::kDamaged)
+    co_return fail(ErrorCode::kDamaged, ended.error().text() + "; queries need Varve 0.3.0");
   if (line.standing || ended.error().code() != ErrorCode::kClosed) co_return ended;
   co_return fail(ErrorCode::kClosed,
                  ended.error().text() +
@@ -140,8 +166,12 @@ Task<Result<void>> ReplicaLines::hear_all(Line& line) {
     CO_ASSIGN_OR_RETURN(const StreamMessage received, co_await line.channel->receive());
     Result<submit_wire::Message> message = submit_wire::decode(received.control());
     if (!message) co_return fail(message.error().within("from " + line.address));
-    if (auto* answers = std::get_if<submit_wire::Answers>(&*message)) {
+    auto* answers = std::get_if<submit_wire::Answers>(&*message);
+    auto* query_answers = std::get_if<submit_wire::QueryAnswers>(&*message);
+    if (answers != nullptr && on_answers) {
       on_answers(std::move(*answers));
+    } else if (query_answers != nullptr && on_query_answers) {
+      on_query_answers(std::move(*query_answers));
     } else if (const auto* standing = std::get_if<submit_wire::Standing>(&*message)) {
       if (!line.standing || line.standing->reign != standing->reign) news_.raise();
       line.standing = *standing;
@@ -150,20 +180,22 @@ Task<Result<void>> ReplicaLines::hear_all(Line& line) {
     } else if (const auto* refusal = std::get_if<submit_wire::Refusal>(&*message)) {
       co_return fail(refusal->why.within(line.address));
     } else {
-      co_return fail(ErrorCode::kDamaged, line.address + " has sent a submitter's message");
+      co_return fail(ErrorCode::kDamaged, line.address + " has sent a message out of place");
     }
   }
 }
 
 Task<Result<void>> ReplicaLines::wait_for_silence(const Line& line) {
-  Patience patience(seams_.clock, kReplicaSilenceMax);
+  const std::chrono::milliseconds most =
+      purpose_ == Purpose::kSubmit ? kReplicaSilenceMax : kSilenceMaxForQueries;
+  Patience patience(seams_.clock, most);
   do {
     const std::uint64_t heard = line.channel->bytes_received();
     co_await seams_.clock.after(patience.step());
     if (line.channel->bytes_received() != heard) patience.renew();
   } while (!patience.is_over());
   co_return fail(ErrorCode::kIo, fmt::format("{} has been silent for {} s", line.address,
-                                             kReplicaSilenceMax.count()));
+                                             std::chrono::duration<double>(most).count()));
 }
 
 }  // namespace varve

@@ -20,9 +20,10 @@ constexpr std::chrono::seconds kListAgeMax{5};
 }  // namespace
 
 ReplicaSearch::ReplicaSearch(Seams seams, JournalUrl journal, ReplicaLines& lines,
-                             const Submitter& submitter)
+                             LineUser& submitter)
     : seams_(seams), journal_(std::move(journal)), lines_(lines), submitter_(submitter) {
   if (kind_of(journal_).traits().has_nodes) members_ = kj::heap<MemberTracker>(seams, journal_);
+  submitter.explain = [this] { return problem_; };
   tasks_.add(run());
 }
 

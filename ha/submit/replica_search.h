@@ -13,7 +13,6 @@
 #include "base/task.h"
 #include "base/tasks.h"
 #include "ha/submit/replica_lines.h"
-#include "ha/submit/submitter.h"
 #include "journal/journal_url.h"
 #include "journal/quorum/member_tracker.h"
 
@@ -21,8 +20,9 @@ namespace varve {
 
 class ReplicaSearch {
  public:
-  // The lines and the submitter outlive it. Precondition: replicas meet at this journal.
-  ReplicaSearch(Seams seams, JournalUrl journal, ReplicaLines& lines, const Submitter& submitter);
+  // The lines and the submitter, or the reader, outlive it. It explains their errors. Precondition:
+  // replicas meet at this journal.
+  ReplicaSearch(Seams seams, JournalUrl journal, ReplicaLines& lines, LineUser& submitter);
   ~ReplicaSearch() noexcept(false) {}
   KJ_DISALLOW_COPY(ReplicaSearch);
 
@@ -40,7 +40,7 @@ class ReplicaSearch {
   Seams seams_;
   const JournalUrl journal_;
   ReplicaLines& lines_;
-  const Submitter& submitter_;
+  const LineUser& submitter_;
   kj::Own<MemberTracker> members_;  // null: the journal has no nodes
   std::string problem_;
   Tasks tasks_;  // destroyed first

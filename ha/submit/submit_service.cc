@@ -11,7 +11,7 @@ namespace varve {
 
 kj::Own<kj::AsyncIoStream> SubmitService::connect_here() {
   kj::TwoWayPipe pipe = kj::newTwoWayPipe();
-  tasks_.add(serve(kj::mv(pipe.ends[0]), "this replica", true));
+  tasks_.add(serve(kj::mv(pipe.ends[0]), "this replica", PeerRights()));
   return kj::mv(pipe.ends[1]);
 }
 
@@ -34,18 +34,22 @@ Task<void> SubmitService::accept_all(kj::Own<Listener> listener) {
 void SubmitService::admit(Accepted accepted) {
   using Standing = ConnectionLimits::Standing;
   const PeerRights rights = roles_.of(accepted.identity.get());
-  const std::string peer = rights.name.empty() ? address_of_peer(*accepted.stream) : rights.name;
-  kj::Own<kj::AsyncIoStream> stream = limits_.admit(
-      kj::mv(accepted.stream), peer, rights.write ? Standing::kNeeded : Standing::kStranger);
-  if (stream.get() != nullptr) return tasks_.add(serve(kj::mv(stream), peer, rights.write));
+  std::string peer = rights.name.empty() ? address_of_peer(*accepted.stream) : rights.name;
+  const Standing standing = rights.write  ? Standing::kNeeded
+                            : rights.read ? Standing::kReader
+                                          : Standing::kStranger;
+  kj::Own<kj::AsyncIoStream> stream = limits_.admit(kj::mv(accepted.stream), peer, standing);
+  if (rights.name.empty() && accepted.identity.get() != nullptr)
+    peer += " with " + accepted.identity->title();
+  if (stream.get() != nullptr) return tasks_.add(serve(kj::mv(stream), peer, rights));
   warn(fmt::format("the submitter {} is refused: {} connections are open (connections_max)", peer,
                    limits_.open()));
 }
 
 Task<void> SubmitService::serve(kj::Own<kj::AsyncIoStream> stream, std::string peer,
-                                bool may_submit) {
+                                PeerRights rights) {
   const auto session = std::make_shared<SubmitSession>(ground_, kj::mv(stream));
-  const Error ended = co_await session->run(may_submit);
+  const Error ended = co_await session->run(std::move(rights));
   if (ended.code() != ErrorCode::kClosed)
     warn(fmt::format("the submitter {} is refused: {}", peer, ended.text()));
 }

@@ -1,4 +1,4 @@
-// Takes the connections of submitters at a replica, and gives each one a session.
+// Takes the connections of submitters and readers at a replica, and gives each one a session.
 //
 // Owns:    the listener and the sessions.
 // Threads: the event loop's.
@@ -38,7 +38,7 @@ class SubmitService {
  private:
   Task<void> accept_all(kj::Own<Listener> listener);
   void admit(Accepted accepted);
-  Task<void> serve(kj::Own<kj::AsyncIoStream> stream, std::string peer, bool may_submit);
+  Task<void> serve(kj::Own<kj::AsyncIoStream> stream, std::string peer, PeerRights rights);
   // At most one line a second.
   void warn(const std::string& line);
 

@@ -34,31 +34,39 @@ SubmitSession::~SubmitSession() noexcept {
   if (rounds_ != nullptr && --rounds_->sessions == 0) ground_.submitters.erase(submitter_);
 }
 
-Task<Error> SubmitSession::run(bool may_submit) {
-  Result<void> ended = co_await greet(may_submit);
+Task<Error> SubmitSession::run(PeerRights rights) {
+  Result<void> ended = co_await greet(rights);
   if (ended) {
     tasks_.add(tell_standing());
     kj::Promise<Error> stalled = when_stalled(ground_.clock, channel_, kSubmitterPatience);
-    kj::Promise<Result<void>> taking = take_all();
+    kj::Promise<Result<void>> taking = queries_ ? queries_->take_all() : take_all();
     ended = co_await taking.exclusiveJoin(
         stalled.then([](Error&& why) -> Result<void> { return fail(std::move(why)); }));
   }
   large_.reset();
+  queries_ = nullptr;
   if (ended.error().code() == ErrorCode::kClosed) co_return ended.error();
   submit_wire::send(channel_, submit_wire::Refusal{ended.error()});
   co_await channel_.when_unsent_below(0).exclusiveJoin(ground_.clock.after(kStandingInterval));
   co_return ended.error();
 }
 
-Task<Result<void>> SubmitSession::greet(bool may_submit) {
+Task<Result<void>> SubmitSession::greet(const PeerRights& rights) {
   kj::Promise<Result<StreamMessage>> receiving = channel_.receive();
   CO_ASSIGN_OR_RETURN(
       const StreamMessage first,
       co_await within(ground_.clock, kSubmitterPatience, kj::mv(receiving), "a new connection"));
-  if (!may_submit)
+  CO_ASSIGN_OR_RETURN(const submit_wire::Message message, submit_wire::decode(first.control()));
+  if (std::holds_alternative<submit_wire::QueryHello>(message)) {
+    if (!rights.read)  // Q5
+      co_return fail(ErrorCode::kPermission,
+                     "no name in this certificate may query: add one to the replica's `readers`");
+    queries_ = std::make_shared<QuerySession>(ground_.queries, channel_);
+    co_return ok();
+  }
+  if (!rights.write)
     co_return fail(ErrorCode::kPermission,
                    "no name in this certificate may submit: add one to the replica's `writers`");
-  CO_ASSIGN_OR_RETURN(const submit_wire::Message message, submit_wire::decode(first.control()));
   const auto* hello = std::get_if<submit_wire::Hello>(&message);
   if (hello == nullptr) co_return fail(ErrorCode::kDamaged, "the first message is no Hello");
   submitter_ = hello->submitter;

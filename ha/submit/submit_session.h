@@ -1,4 +1,5 @@
-// One connection of a submitter, at a replica: docs/internals/submission-protocol.md.
+// One connection of a submitter, at a replica: docs/internals/submission-protocol.md. When a reader
+// greets it instead, a QuerySession takes the further messages.
 //
 // Owns:    the connection, and the answers that are not sent yet.
 // Threads: the event loop's.
@@ -22,8 +23,10 @@
 #include "base/task.h"
 #include "base/tasks.h"
 #include "base/turns.h"
+#include "ha/query/query_session.h"
 #include "ha/state/submit_queue.h"
 #include "ha/submit/submit_wire.h"
+#include "journal/node/peer_rights.h"
 
 namespace varve {
 
@@ -36,6 +39,7 @@ struct SubmitGround {
   std::function<std::optional<Error>(const SubmissionId&, Bytes)> objection;
   // As ClientTable::answer(). Precondition: the replica leads.
   std::function<std::optional<Result<Committed>>(const SubmissionId&)> remembered;
+  QueryRunner& queries;
 
   struct Rounds {
     std::uint64_t lowest = 0;  // that the replica still takes
@@ -55,7 +59,7 @@ class SubmitSession final : public std::enable_shared_from_this<SubmitSession> {
   KJ_DISALLOW_COPY(SubmitSession);
 
   // Says why the connection has ended; kClosed: the submitter has left.
-  Task<Error> run(bool may_submit);
+  Task<Error> run(PeerRights rights);
 
  private:
   struct Large {
@@ -65,7 +69,7 @@ class SubmitSession final : public std::enable_shared_from_this<SubmitSession> {
     std::string bytes;
   };
 
-  Task<Result<void>> greet(bool may_submit);
+  Task<Result<void>> greet(const PeerRights& rights);
   Task<Result<void>> take_all();
   Task<Result<void>> take(submit_wire::Piece piece);
   Task<Result<void>> take(const submit_wire::Batch& batch);
@@ -82,6 +86,7 @@ class SubmitSession final : public std::enable_shared_from_this<SubmitSession> {
 
   SubmitGround& ground_;
   StreamChannel channel_;
+  std::shared_ptr<QuerySession> queries_;  // null: it is no reader
   Uuid submitter_;
   SubmitGround::Rounds* rounds_ = nullptr;  // null before Hello
   std::uint64_t bytes_max_ = 0;             // of a transaction

@@ -7,6 +7,7 @@
 
 #include "base/bytes.h"
 #include "base/result.h"
+#include "ha/query/query_inbox.h"
 
 namespace varve::submit_wire {
 namespace {
@@ -17,7 +18,17 @@ constexpr std::size_t kWord = 8;
 constexpr std::uint32_t kNoError = UINT32_MAX;
 
 // The numbers are those of Message's alternatives.
-enum class Kind : std::uint16_t { kHello, kPiece, kBatch, kStanding, kAnswers, kRefusal };
+enum class Kind : std::uint16_t {
+  kHello,
+  kPiece,
+  kBatch,
+  kStanding,
+  kAnswers,
+  kRefusal,
+  kQueryHello,
+  kQueries,
+  kQueryAnswers,
+};
 
 struct Tag {
   std::uint32_t magic = kMagic;
@@ -51,6 +62,16 @@ struct ResultHead {
   std::uint32_t error = kNoError;
   std::uint32_t size = 0;
 };
+// The question follows.
+struct QueryHead {
+  enum class Form : std::uint64_t { kLatest, kAtLeast, kSchema };
+  std::uint64_t number = 0;
+  Form form = Form::kSchema;
+  TxId at_least;
+  std::uint32_t within_ms = 0;
+  std::uint32_t size = 0;
+};
+static_assert(sizeof(QueryHead) == 32);
 static_assert(sizeof(Tag) == 8 && sizeof(Hello) == 16 && sizeof(Standing) == 56);
 static_assert(sizeof(PieceHead) == 16 && sizeof(BatchHead) == 24 && sizeof(EntryHead) == 40);
 static_assert(sizeof(AnswersHead) == 24 && sizeof(ResultHead) == 24);
@@ -88,6 +109,32 @@ class MessageWriter {
         put_result({result->txid, result->reply.code}, result->reply.data);
       else
         put_error(result.error());
+    }
+  }
+  void operator()(const QueryHello& /*hello*/) {}
+  void operator()(const Queries& queries) {
+    put(std::uint64_t{queries.all.size()});
+    for (const Queries::One& query : queries.all) {
+      QueryHead head{.number = query.number,
+                     .size = static_cast<std::uint32_t>(query.question.size())};
+      if (query.wanted) {
+        const auto* at_least = std::get_if<AtLeast>(&*query.wanted);
+        head.form = at_least == nullptr ? QueryHead::Form::kLatest : QueryHead::Form::kAtLeast;
+        head.at_least = at_least == nullptr ? TxId{} : at_least->txid;
+        head.within_ms = static_cast<std::uint32_t>(within_of(*query.wanted).count());
+      }
+      put(head);
+      put_padded(as_text(query.question));
+    }
+  }
+  void operator()(const QueryAnswers& answers) {
+    put(std::uint64_t{answers.all.size()});
+    for (const auto& [number, answer] : answers.all) {
+      put(number);
+      if (answer)
+        put_result({answer->txid, answer->reply.code}, answer->reply.data);
+      else
+        put_error(answer.error());
     }
   }
 
@@ -152,6 +199,41 @@ class MessageReader {
     const Result<Committed> said = result();
     require(!said, "a refusal has no reason");
     return {said ? Error(ErrorCode::kDamaged, "") : said.error()};
+  }
+  Queries queries() {
+    using Form = QueryHead::Form;
+    const auto count = take<std::uint64_t>();
+    require(count <= kQueryWindow, "it has too many queries");
+    Queries queries;
+    if (is_good()) queries.all.reserve(count);
+    while (is_good() && queries.all.size() < count) {
+      const auto head = take<QueryHead>();
+      const std::chrono::milliseconds within(head.within_ms);
+      require(head.form <= Form::kSchema, "a query has an unknown form");
+      require(head.size <= kQuestionBytesMax, "a question is too large");
+      require((head.form == Form::kAtLeast || head.at_least.value == 0) &&
+                  (head.form != Form::kSchema || head.within_ms == 0),
+              "a query has bad fields");
+      std::optional<Freshness> wanted;
+      if (head.form == Form::kLatest) wanted = Latest{within};
+      if (head.form == Form::kAtLeast) wanted = AtLeast{head.at_least, within};
+      queries.all.push_back({head.number, wanted, take_padded(head.size)});
+    }
+    return queries;
+  }
+  QueryAnswers query_answers() {
+    const auto count = take<std::uint64_t>();
+    require(count <= kQueryWindow, "it has too many answers");
+    QueryAnswers answers;
+    if (is_good()) answers.all.reserve(count);
+    while (is_good() && answers.all.size() < count) {
+      const auto number = take<std::uint64_t>();
+      if (Result<Committed> said = result())
+        answers.all.push_back({number, Answer{said->txid, std::move(said->reply)}});
+      else
+        answers.all.push_back({number, fail(said.error())});
+    }
+    return answers;
   }
 
   Result<Message> finish(Message message) {
@@ -218,13 +300,20 @@ Result<Message> decode(Bytes bytes) {
       return reader.finish(reader.answers());
     case Kind::kRefusal:
       return reader.finish(reader.refusal());
+    case Kind::kQueryHello:
+      return reader.finish(QueryHello{});
+    case Kind::kQueries:
+      return reader.finish(reader.queries());
+    case Kind::kQueryAnswers:
+      return reader.finish(reader.query_answers());
   }
   return fail(ErrorCode::kDamaged,
               fmt::format("a message of the unknown kind {}", static_cast<unsigned>(tag.kind)));
 }
 
 void send(StreamChannel& channel, const Message& message) {
-  const bool asks = message.index() <= static_cast<std::size_t>(Kind::kBatch);
+  const auto kind = static_cast<Kind>(message.index());
+  const bool asks = kind <= Kind::kBatch || kind == Kind::kQueryHello || kind == Kind::kQueries;
   StreamHead head;
   head.kind = static_cast<std::uint16_t>(asks ? StreamKind::kRequest : StreamKind::kAnswer);
   channel.send_at_once([&] { channel.send(head, encode(message)); });

@@ -1,5 +1,6 @@
-// The messages between a submitter and a replica: docs/internals/submission-protocol.md. Each one
-// is the control part of a message of a StreamChannel. Pure.
+// The messages between a replica and those who submit or query there:
+// docs/internals/submission-protocol.md. Each one is the control part of a message of a
+// StreamChannel. Pure.
 //
 // Errors: the bytes are not trusted. kForeign: they are of another protocol; kNewerLayout: of a
 //         newer version of this one; kDamaged: malformed.
@@ -7,12 +8,14 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <variant>
 #include <vector>
 
 #include "journal/wire/stream_channel.h"
 #include "varve/engine.h"
+#include "varve/query.h"
 
 namespace varve::submit_wire {
 
@@ -81,10 +84,37 @@ struct Refusal {
   Error why;
 };
 
-using Message = std::variant<Hello, Piece, Batch, Standing, Answers, Refusal>;
+// --- On a connection for queries. Standing and Refusal come there too. ---
+
+// A reader has at most this many queries under way.
+inline constexpr std::size_t kQueryWindow = 256;
+
+// The first message.
+struct QueryHello {};
+
+struct Queries {
+  struct One {
+    std::uint64_t number = 0;
+    std::optional<Freshness> wanted;  // nullopt: it asks for the schema of the questions
+    Bytes question;
+  };
+  std::vector<One> all;  // at most kQueryWindow
+};
+
+// In any order.
+struct QueryAnswers {
+  struct One {
+    std::uint64_t number = 0;
+    Result<Answer> answer;
+  };
+  std::vector<One> all;  // at most kQueryWindow
+};
+
+using Message = std::variant<Hello, Piece, Batch, Standing, Answers, Refusal, QueryHello, Queries,
+                             QueryAnswers>;
 
 std::string encode(const Message& message);
-// Transactions and pieces point into `bytes`.
+// Transactions, pieces and questions point into `bytes`.
 Result<Message> decode(Bytes bytes);
 
 // Sends without waiting for the end of the loop's turn.

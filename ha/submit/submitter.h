@@ -25,7 +25,7 @@
 
 namespace varve {
 
-class Submitter {
+class Submitter final : public LineUser {
  public:
   // Whether readers see the transaction here. A completion waits for that (U9).
   using Shows = std::function<bool(TxId)>;
@@ -33,17 +33,13 @@ class Submitter {
   // The queue and the lines outlive it. `shows` may be empty.
   Submitter(Seams seams, SubmitQueue& queue, ReplicaLines& lines, std::chrono::nanoseconds patience,
             Shows shows = {});
-  ~Submitter() noexcept(false) {}
+  ~Submitter() noexcept(false) override {}
   KJ_DISALLOW_COPY(Submitter);
 
   // The queue has something, or `shows` has news.
   void pump();
-  // Since when the oldest transaction without an answer waits; nullopt: there is none.
-  std::optional<std::chrono::nanoseconds> waits_since() const;
-  // Since the beginning.
-  std::uint64_t answered() const { return answered_count_; }
-  // Adds to the text of an error why no replica may be known. May be empty.
-  std::function<std::string()> explain;
+  std::optional<std::chrono::nanoseconds> waits_since() const override;
+  std::uint64_t answered() const override { return answered_count_; }
 
   // Closes the queue, and calls every completion. It waits for answers for a few seconds.
   Task<void> close();

@@ -1,16 +1,18 @@
-// Gives the fuzzer's bytes to a replica, as a submitter's connection, and to a submitter, as a
-// replica's.
+// Gives the fuzzer's bytes to a replica, as the connection of a submitter or a reader, and to each
+// of these, as a replica's.
 #include <kj/async-io.h>
 
 #include <array>
 #include <chrono>
 #include <memory>
 #include <optional>
+#include <stdexcept>
 #include <string>
 #include <vector>
 
 #include "base/check.h"
 #include "base/digest.h"
+#include "ha/query/querier.h"
 #include "ha/submit/submit_session.h"
 #include "ha/submit/submitter.h"
 #include "tests/fuzz/entry_points.h"
@@ -18,6 +20,7 @@
 #include "tests/fuzz/reseal.h"
 #include "tests/fuzz/seeds.h"
 #include "tests/fuzz/the_world.h"
+#include "tests/ha/ledger_machine.h"
 
 namespace varve::fuzz {
 namespace {
@@ -65,6 +68,18 @@ class FuzzedPeer {
 
 void play_submitter(Bytes bytes) {
   SubmitQueue queue({}, [] {});
+  LedgerMachine state;
+  state.on_query = [](std::string_view question) {
+    CHECK(question.size() <= kQuestionBytesMax, question.size());
+    if (question == "bad") throw std::invalid_argument("it is bad");
+  };
+  const auto views = [&state](Freshness wanted) -> kj::Promise<Result<View>> {
+    if (const auto* at_least = std::get_if<AtLeast>(&wanted); at_least && at_least->txid > TxId{4})
+      return Result<View>(fail(ErrorCode::kBusy, "not yet"));
+    return Result<View>(View(TxId{4}, state.freeze()));
+  };
+  QueryRunner runner(the_world().clock(), the_world().seams().workers, state, views,
+                     {.queries_max = 4, .answer_bytes_max = 16});
   SubmitGround ground{
       .clock = the_world().clock(),
       .queue = queue,
@@ -74,11 +89,12 @@ void play_submitter(Bytes bytes) {
         if (as_text(transaction) != "bad") return std::nullopt;
         return Error(ErrorCode::kRefused, "it is bad");
       },
-      .remembered = [](const SubmissionId&) { return std::nullopt; }};
+      .remembered = [](const SubmissionId&) { return std::nullopt; },
+      .queries = runner};
   FuzzedPeer peer(bytes);
   auto session = std::make_shared<SubmitSession>(ground, peer.take_stream());
   kj::Promise<void> running =
-      kj::Promise<Error>(session->run(true)).ignoreResult().eagerlyEvaluate(nullptr);
+      kj::Promise<Error>(session->run({})).ignoreResult().eagerlyEvaluate(nullptr);
   for (bool has_answered = true; has_answered;) {
     the_world().run_for(std::chrono::milliseconds(1));
     has_answered = queue.tell_refused();
@@ -94,6 +110,14 @@ void play_submitter(Bytes bytes) {
   CHECK(ground.submitters.empty() && !ground.large.taken(), "a session leaves nothing behind");
 }
 
+ReplicaLines::Connect connect_once(FuzzedPeer& peer) {
+  return [&peer]() -> kj::Promise<kj::Own<kj::AsyncIoStream>> {
+    kj::Own<kj::AsyncIoStream> stream = peer.take_stream();
+    if (stream.get() == nullptr) return kj::NEVER_DONE;
+    return kj::mv(stream);
+  };
+}
+
 void play_replica(Bytes bytes) {
   SubmitQueue queue({}, [] {});
   FuzzedPeer peer(bytes);
@@ -105,18 +129,27 @@ void play_replica(Bytes bytes) {
     queue.submit(as_bytes("transaction"), done, SubmitQueue::Full::kPass);
   }
   submitter.pump();
-  lines.add("the fuzzer", [&peer]() -> kj::Promise<kj::Own<kj::AsyncIoStream>> {
-    kj::Own<kj::AsyncIoStream> stream = peer.take_stream();
-    if (stream.get() == nullptr) return kj::NEVER_DONE;
-    return kj::mv(stream);
-  });
+  lines.add("the fuzzer", connect_once(peer));
   the_world().run_for(std::chrono::milliseconds(200));
   CHECK(told == 3, told);
+}
+
+void play_replica_for_reader(Bytes bytes) {
+  FuzzedPeer peer(bytes);
+  ReplicaLines lines(the_world().seams(), Uuid{}, ReplicaLines::Purpose::kQuery);
+  Querier querier(the_world().seams(), lines, std::chrono::milliseconds(100));
+  std::array<int, 3> told{};
+  for (int& times : told)
+    querier.ask({{"question", Latest{}, [&times](const Result<Answer>&) { ++times; }}});
+  lines.add("the fuzzer", connect_once(peer));
+  the_world().run_for(std::chrono::milliseconds(200));
+  for (const int times : told) CHECK(times == 1, times);
 }
 
 bool play_both_ends(Bytes bytes) {
   play_submitter(bytes);
   play_replica(bytes);
+  play_replica_for_reader(bytes);
   return decodes_submissions(bytes);
 }
 
@@ -163,6 +196,15 @@ std::vector<std::string> submit_seeds() {
       connection_of({kSeedStanding, kSeedStanding, Answers{1, Answers::Rest::kWait, "", {done}},
                      Answers{1, Answers::Rest::kSendAgain, "", {fail(ErrorCode::kExpired, "who")}},
                      Answers{2, Answers::Rest::kSendLater, "full", {done}}}),
+      connection_of({QueryHello{},
+                     Queries{{{1, Latest{}, as_bytes("a")}, {2, Latest{}, as_bytes("bad")}}},
+                     Queries{{{3, AtLeast{TxId{4}}, as_bytes("one with a long answer")},
+                              {4, AtLeast{TxId{5}}, {}},
+                              {5, std::nullopt, {}}}}}),
+      connection_of({kSeedStanding, kSeedStanding,
+                     QueryAnswers{{{2, Answer{TxId{4}, {1, "reply"}}},
+                                   {1, fail(ErrorCode::kBusy, "not yet")}}},
+                     QueryAnswers{{{3, fail(ErrorCode::kRefused, "it is bad")}}}}),
       connection_of({Refusal{Error(ErrorCode::kPermission, "no")}})};
 }
 

@@ -34,6 +34,7 @@ varve_test(ha
     replicas_without_nodes_test.cc
     submit_anywhere_test.cc
     used_journal_test.cc
+    query_test.cc
   LINKS varve_ha varve_base_sim
   LABELS thread)
 
@@ -49,6 +50,7 @@ varve_test(hosts
     note_election_test.cc
     program_upgrade_test.cc
     submission_rules_test.cc
+    query_rules_test.cc
   LINKS varve_ha varve_base_sim varve_tests_ha_schema
   LABELS simulation
   LONG ReplicasInAWeakStore.many_seeds)

@@ -24,6 +24,8 @@ class LedgerMachine final : public StateMachine {
   std::string poison;
   // validate(); empty: takes everything.
   std::function<Result<void>(Bytes)> validator;
+  // query() calls it first; may be empty.
+  std::function<void(std::string_view question)> on_query;
   SchemaInfo info{.compiled = "", .transaction_type = 0, .name = "ledger"};
 
   SchemaInfo schema() const override { return info; }
@@ -41,6 +43,14 @@ class LedgerMachine final : public StateMachine {
     auto view = std::make_shared<View>();
     view->entries = entries_;
     return view;
+  }
+
+  // The code is the number of entries. The data is the question and the last entry.
+  Result<Reply> query(const StateView& view, Bytes question) const override {
+    if (on_query) on_query(as_text(question));
+    const std::vector<std::string>& entries = static_cast<const View&>(view).entries;
+    return Reply{entries.size(),
+                 std::string(as_text(question)) + (entries.empty() ? "" : entries.back())};
   }
 
   void save(std::shared_ptr<const StateView> view, ImageSink& sink) const override {

@@ -13,6 +13,7 @@
 #include "base/sim/sim_world.h"
 #include "base/tasks.h"
 #include "ha/api/replica_start.h"
+#include "ha/query/querier.h"
 #include "ha/submit/replica_search.h"
 #include "tests/ha/ledger_machine.h"
 
@@ -73,6 +74,26 @@ class SimClient final : public SimSubmitter {
   kj::Own<ReplicaSearch> search_;
 };
 
+// A client that only queries.
+class SimReader {
+ public:
+  // Without a journal the test names the replicas.
+  SimReader(Seams seams, const std::optional<JournalUrl>& journal,
+            std::chrono::nanoseconds patience = std::chrono::minutes(1))
+      : lines_(seams, Uuid{}, ReplicaLines::Purpose::kQuery), querier_(seams, lines_, patience) {
+    if (journal) search_ = kj::heap<ReplicaSearch>(seams, *journal, lines_, querier_);
+  }
+  ~SimReader() noexcept {}
+
+  ReplicaLines& lines() { return lines_; }
+  void ask(Query query) { querier_.ask({std::move(query)}); }
+
+ private:
+  ReplicaLines lines_;
+  Querier querier_;
+  kj::Own<ReplicaSearch> search_;
+};
+
 // It listens at NAME:7000, forwards, and stands in elections.
 class SimServer final : public SimSubmitter {
  public:
@@ -106,6 +127,7 @@ class SimServer final : public SimSubmitter {
   }
   bool runs() const { return started_.replica != nullptr; }
   ElectedReplica& replica() { return *started_.replica; }
+  void ask(Query query) const { started_.serving->query({std::move(query)}); }
   bool leads() { return runs() && replica().core().reign().has_value(); }
   bool shows(TxId txid) override { return published_.newest().txid() >= txid; }
 

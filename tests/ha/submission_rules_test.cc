@@ -6,13 +6,13 @@
 
 #include <array>
 #include <chrono>
-#include <deque>
 #include <memory>
 #include <optional>
 #include <string>
 #include <variant>
 #include <vector>
 
+#include "tests/ha/hand_end.h"
 #include "tests/ha/sim_submitters.h"
 #include "tests/journal/sim_cluster.h"
 
@@ -26,40 +26,6 @@ using submit_wire::Standing;
 using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 using ::testing::IsEmpty;
-
-// One end of a connection, whose messages the test chooses.
-class HandEnd {
- public:
-  HandEnd(SimWorld& world, kj::Own<kj::AsyncIoStream> stream)
-      : world_(world), channel_(kj::mv(stream), "the other end") {}
-  ~HandEnd() noexcept {}
-
-  StreamChannel& channel() { return channel_; }
-  void send(const submit_wire::Message& message) { submit_wire::send(channel_, message); }
-  // The next message of this kind; nullopt: none comes within the time.
-  template <typename Kind>
-  std::optional<Kind> next(std::chrono::nanoseconds time = 500ms) {
-    kj::Promise<std::optional<Kind>> hearing = hear<Kind>();
-    return world_.wait(hearing.exclusiveJoin(
-        world_.clock().after(time).then([] { return std::optional<Kind>(); })));
-  }
-
- private:
-  template <typename Kind>
-  Task<std::optional<Kind>> hear() {
-    while (true) {
-      const Result<StreamMessage> received = co_await channel_.receive();
-      if (!received) co_return std::nullopt;
-      const std::string& bytes = heard_.emplace_back(as_text(received->control()));
-      const submit_wire::Message message = submit_wire::decode(as_bytes(bytes)).value();
-      if (const auto* wanted = std::get_if<Kind>(&message)) co_return *wanted;
-    }
-  }
-
-  SimWorld& world_;
-  StreamChannel channel_;
-  std::deque<std::string> heard_;
-};
 
 class SubmissionRules : public ::testing::Test {
  protected:
@@ -484,6 +450,27 @@ TEST(ErrorCodes, keep_their_numbers) {
       "expired", "out_of_order"};
   for (std::size_t number = 0; number < names.size(); ++number)
     EXPECT_EQ(to_string(static_cast<ErrorCode>(number)), names[number]) << number;
+}
+
+// A standby that answers is no hope, since it does not lead.
+TEST_F(SubmissionRules, a_submitter_that_the_leader_refuses_hears_why_at_once) {
+  const std::unique_ptr<HandEnd> standby = hand_replica("rm2", Epoch{0});
+  const std::unique_ptr<HandEnd> leader = hand_replica("rm1", Epoch{0});
+  client_->lines().set_listed({{.address = "rm1:1", .role = wire::ReplicaRole::kActive}});
+  leader->send(submit_wire::Refusal{Error(ErrorCode::kPermission, "not among the writers")});
+  world().run_for(2ms);
+  client_->submit("a");
+  world().run_for(1ms);
+  ASSERT_THAT(outcomes(*client_), ElementsAre("permission"));
+  EXPECT_THAT(client_->results[0].error().text(), HasSubstr("not among the writers"));
+}
+
+TEST_F(SubmissionRules, a_leader_that_is_not_reached_is_not_called_nobody) {
+  client_ = std::make_unique<SimClient>(world().machine("rm3"), std::nullopt, 1s);
+  client_->lines().set_listed({{.address = "rm1:1", .role = wire::ReplicaRole::kActive}});
+  client_->submit("a");
+  wait_for(*client_, 1);
+  EXPECT_THAT(client_->results[0].error().text(), HasSubstr("names rm1:1 as the leader"));
 }
 
 }  // namespace

@@ -124,6 +124,7 @@ if(TARGET varve)
     simulate/process.cc
     simulate/program.cc
     simulate/program_changes.cc
+    simulate/queries.cc
     simulate/site.cc
     simulate/stage.cc
     simulate/tally.cc

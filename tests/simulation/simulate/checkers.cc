@@ -192,6 +192,7 @@ constexpr auto kEachStep = std::to_array<Checker>({
 constexpr auto kAtTheEnd = std::to_array<Checker>({
     all_submitters_get_their_answers,
     tickets_have_true_outcomes,
+    queries_are_answered,
     the_running_backup_catches_up,
     check_each_step,
     verify_finds_no_damage,

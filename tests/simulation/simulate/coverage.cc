@@ -36,6 +36,7 @@ constexpr auto kExclusions = std::to_array<Exclusion>({
     {"doubled-verdicts", "replace", kBallotAnew},
     {"doubled-verdicts", "new-disk", kBallotAnew},
     {"forward", "disks-go-back", "a replica that forwards counts on what the log has lost"},
+    {"queries", "disks-go-back", "a standby answers with what the log has lost"},
     {"shared", "files-vanish", kNoOwnFiles},
     {"shared-elect", "files-vanish", kNoOwnFiles},
     {"store", "files-vanish", kNoOwnFiles},

@@ -196,6 +196,7 @@ constexpr auto kFeatures = std::to_array<Feature>({
     {"large-transactions", 25, 0, nullptr, submit_large},
     {"new-operations", 50, 0, nullptr, submit_new_operations},
     {"latest", 60, 0, read_latest},
+    {"queries", 50, 0, nullptr, ask_queries},
     {"log-reader", 40, 0, read_the_log},
     {"running-backup", 40, 0, back_up_by_itself},
     {"caller-elects", 20, kElections, let_the_caller_elect},

@@ -83,6 +83,11 @@ bool History::has(StateMark state) const {
   return state.transactions <= log_.size() && log_[state.transactions - 1].state == state;
 }
 
+StateMark History::state_at(TxId txid) const {
+  const auto behind = std::ranges::upper_bound(log_, txid, {}, &Entry::txid);
+  return behind == log_.begin() ? StateMark() : std::prev(behind)->state;
+}
+
 void History::applied(const std::string& who, StateMark before, TxId txid,
                       std::string_view transaction) {
   if (before == end()) return append(who, txid, transaction);
@@ -160,11 +165,13 @@ void History::gave_latest(const std::string& who, TxId due, TxId given) {
 // --- Disasters ---
 
 void History::may_lose_behind(TxId kept) {
+  ++setbacks_;
   kept_ = kept;
   visible_ = TxId();
 }
 
 void History::go_back_to(StateMark state) {
+  ++setbacks_;
   for (; log_.size() > state.transactions; log_.pop_back()) {
     transactions_[log_.back().id].place = 0;
     transactions_[log_.back().id].refused = true;

@@ -75,6 +75,10 @@ class History {
   // The newest transaction that was acknowledged, or shown by a latest view.
   TxId visible() const { return visible_; }
   bool has(StateMark state) const;
+  // How often something that was visible may have been lost.
+  std::uint64_t setbacks() const { return setbacks_; }
+  // The state behind that transaction of the log.
+  StateMark state_at(TxId txid) const;
   std::uint64_t reigns() const { return reigns_; }
 
  private:
@@ -117,6 +121,7 @@ class History {
   TxId visible_;
   std::uint64_t events_ = 0;
   std::uint64_t reigns_ = 0;
+  std::uint64_t setbacks_ = 0;
 };
 
 }  // namespace varve::sim

@@ -104,6 +104,26 @@ bool Sender::has_heard_all() const {
 
 // --- Host ---
 
+namespace {
+
+// Now and then one is busy for seconds.
+class LateWorkers final : public Workers {
+ public:
+  LateWorkers(Stage& stage, Clock& clock) : stage_(stage), clock_(clock) {}
+
+  unsigned count() const override { return 2; }
+  kj::Promise<void> run(std::function<void()> work) override {
+    return clock_.after(stage_.up_to(stage_.random().percent(5) ? 2s : 1ms))
+        .then([work = std::move(work)] { work(); });
+  }
+
+ private:
+  Stage& stage_;
+  Clock& clock_;
+};
+
+}  // namespace
+
 struct Host::Life {
   explicit Life(Launch its_launch)
       : launch(std::move(its_launch)), queue(queue_options(launch.options), [this] {
@@ -120,6 +140,7 @@ struct Host::Life {
   bool asked_to_lead = false;
   bool closing = false;
   bool closed = false;
+  std::optional<LateWorkers> query_workers;
   StartedReplica started;
   std::unique_ptr<RunningBackup> backup;
 };
@@ -150,8 +171,9 @@ Task<Result<void>> Host::open() {
     life_->stopped = std::move(stopped);
     let_standby_block(standby_blocks_);
   };
-  const ReplicaParts parts{launch.options, launch.roles,     stage().site->url(), images(),
-                           life_->queue,   life_->published, *launch.state,       events};
+  ReplicaParts parts{launch.options, launch.roles,     stage().site->url(), images(),
+                     life_->queue,   life_->published, *launch.state,       events};
+  parts.query_workers = &life_->query_workers.emplace(stage(), seams().clock);
   CO_ASSIGN_OR_RETURN(life_->started, co_await start_standby(seams(), parts));
   if (!launch.options.backup.empty()) begin_backup();
   for (const auto& task : launch.tasks) call(task(seams()));
@@ -183,6 +205,10 @@ Status Host::status() const {
   Status status = life_->started.core->status();
   if (life_->backup) status.backup = life_->backup->status();
   return status;
+}
+
+void Host::ask(Query query) {
+  life_->started.serving->query({std::move(query)});
 }
 
 Tally& Host::state() const {
@@ -271,7 +297,18 @@ Task<Result<void>> Client::open() {
   co_return ok();
 }
 
+void Client::ask(Query query) {
+  if (!reader_) {
+    std::optional<JournalUrl> journal;
+    if (stage().site->has(kElections)) journal = stage().site->url();
+    reader_ = std::make_unique<SimReader>(seams(), journal, draw_patience(stage()));
+    for (const std::string& address : replicas_to_name(stage())) reader_->lines().add(address);
+  }
+  reader_->ask(std::move(query));
+}
+
 void Client::drop() {
+  reader_ = nullptr;
   client_ = nullptr;
 }
 

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "ha/query/query_inbox.h"
 #include "tests/simulation/simulate/process.h"
 #include "tests/simulation/simulate/tally.h"
 #include "varve/replica.h"
@@ -16,6 +17,7 @@ namespace varve {
 class ElectedReplica;
 class ReplicaCore;
 class SimClient;
+class SimReader;
 }  // namespace varve
 
 namespace varve::sim {
@@ -40,6 +42,8 @@ class Sender : public Process {
   void submit(Fitness fitness = Fitness::kFit, std::size_t padding = 0,
               const std::function<void()>& when_acknowledged = nullptr);
   bool has_heard_all() const;
+  // Precondition: it runs.
+  virtual void ask(Query query) = 0;
 
  protected:
   // `patient`: it sends each transaction again until it has an answer.
@@ -70,6 +74,7 @@ class Host final : public Sender {
   ReplicaCore& core() const;
   Status status() const;
   Tally& state() const;
+  void ask(Query query) override;
   // Asks it to lead, unless it has not answered the last such call.
   void lead();
   bool is_asked_to_lead() const;
@@ -102,6 +107,7 @@ class Client final : public Sender {
   ~Client() noexcept override;
 
   bool may_submit() const override { return is_awake(); }
+  void ask(Query query) override;
 
  private:
   Task<Result<void>> open() override;
@@ -109,6 +115,7 @@ class Client final : public Sender {
   void enqueue(const std::string& transaction, Engine::Completion done) override;
 
   std::unique_ptr<SimClient> client_;
+  std::unique_ptr<SimReader> reader_;  // since its first query
 };
 
 // How long a submitter waits for an answer: mostly for ever.

@@ -67,6 +67,10 @@ std::span<const Event> actions();
 std::span<const Event> trials();
 std::span<const Exclusion> exclusions();  // coverage.cc
 
+// queries.cc
+void ask_queries(Stage& stage);
+void queries_are_answered(Stage& stage);
+
 // checkers.cc
 void check_each_tick(Stage& stage);
 void check_each_step(Stage& stage);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstring>
+#include <stdexcept>
 #include <vector>
 
 #include "base/bytes.h"
@@ -33,6 +34,12 @@ std::shared_ptr<const StateView> Tally::freeze() {
   auto frozen = std::make_shared<Frozen>();
   frozen->state = state_;
   return frozen;
+}
+
+Result<Reply> Tally::query(const StateView& view, Bytes question) const {
+  if (as_text(question) == "throw") throw std::domain_error("a bad query");
+  const StateMark mark = static_cast<const Frozen&>(view).state.mark;
+  return Reply{mark.transactions, std::to_string(mark.hash)};
 }
 
 void Tally::save(std::shared_ptr<const StateView> view, ImageSink& sink) const {

@@ -28,6 +28,8 @@ class Tally : public StateMachine {
   Result<void> validate(Bytes transaction) const override;
   Reply apply(TxId txid, Bytes transaction) override;
   std::shared_ptr<const StateView> freeze() override;
+  // The question "throw" fails. The answer to any other is the mark.
+  Result<Reply> query(const StateView& view, Bytes question) const override;
   void save(std::shared_ptr<const StateView> view, ImageSink& sink) const override;
   Result<void> load(ImageSource& source) override;
   Result<void> finish_load() override;

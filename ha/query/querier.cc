@@ -1,0 +1,182 @@
+#include "ha/query/querier.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <tuple>
+#include <utility>
+#include <variant>
+
+#include "base/bytes.h"
+#include "base/check.h"
+
+namespace varve {
+namespace {
+
+// When each replica has failed a query, before they are asked again.
+constexpr std::chrono::milliseconds kQueryPause{50};
+
+bool is_the_querys_own_fault(ErrorCode code) {
+  return code == ErrorCode::kRefused || code == ErrorCode::kTooLarge;
+}
+
+}  // namespace
+
+Querier::Querier(Seams seams, ReplicaLines& lines, std::chrono::nanoseconds patience)
+    : seams_(seams), lines_(lines), patience_(patience), taste_(seams.random.uuid().low) {
+  lines_.on_query_answers = [this](submit_wire::QueryAnswers answers) {
+    on_answers(std::move(answers));
+  };
+  tasks_.add(follow_lines());
+}
+
+void Querier::ask(std::vector<Query> queries) {
+  const std::chrono::nanoseconds now = seams_.clock.now();
+  for (Query& query : queries) {
+    open_.emplace_hint(open_.end(), ++last_number_, Open{std::move(query), now});
+    unsent_.insert(unsent_.end(), last_number_);
+  }
+  send();
+  watch_patience();
+}
+
+std::optional<std::chrono::nanoseconds> Querier::waits_since() const {
+  if (open_.empty()) return std::nullopt;
+  return open_.begin()->second.since;
+}
+
+// Q6: a query has no effect, so one whose connection has ended is sent again.
+Task<void> Querier::follow_lines() {
+  while (true) {
+    co_await lines_.when_news();
+    const Replicas replicas = lines_.answering();
+    for (auto open = open_.begin(); open != open_.end(); ++open) {
+      const std::uint64_t connection = open->second.connection;
+      if (connection != 0 &&
+          std::ranges::count(replicas, connection, &ReplicaLines::Leading::connection) == 0)
+        take_back(open, "the connection has ended");
+    }
+    send();
+  }
+}
+
+// A standby that has the wanted transaction spares the leader. For all else the leader is first,
+// because it never waits for its state to catch up.
+std::optional<std::size_t> Querier::choose(const Replicas& replicas, const Open& open) const {
+  const auto* at_least = open.query.wanted ? std::get_if<AtLeast>(&*open.query.wanted) : nullptr;
+  const auto rank = [at_least](const ReplicaLines::Leading& replica) {
+    const submit_wire::Standing& standing = replica.standing;
+    const bool spares_leader =
+        at_least != nullptr && standing.reign.value == 0 && standing.applied >= at_least->txid;
+    return std::tuple(spares_leader, standing.reign);
+  };
+  std::optional<std::size_t> best;
+  for (std::size_t step = 0; step < replicas.size(); ++step) {
+    const std::size_t index = ((taste_ % replicas.size()) + step) % replicas.size();
+    if (std::ranges::count(open.tried, replicas[index].connection) > 0) continue;
+    if (!best || rank(replicas[index]) > rank(replicas[*best])) best = index;
+  }
+  return best;
+}
+
+void Querier::send() {
+  if (unsent_.empty()) return;
+  const Replicas replicas = lines_.answering();
+  if (replicas.empty()) {
+    const Error why = lines_.why_no_leader();
+    while (why.code() == ErrorCode::kPermission && !unsent_.empty())
+      finish(open_.find(*unsent_.begin()), fail(why));
+    return;
+  }
+  std::vector<submit_wire::Queries> batches(replicas.size());
+  std::vector<std::size_t> bytes(replicas.size());
+  const auto flush = [&](std::size_t index) {
+    if (!batches[index].all.empty())
+      submit_wire::send(replicas[index].channel, std::exchange(batches[index], {}));
+    bytes[index] = 0;
+  };
+  while (!unsent_.empty() &&
+         open_.size() - unsent_.size() - pausing_.size() < submit_wire::kQueryWindow) {
+    const std::uint64_t number = unsent_.extract(unsent_.begin()).value();
+    Open& open = open_.at(number);
+    const std::optional<std::size_t> index = choose(replicas, open);
+    if (!index) {
+      pause(number);
+      continue;
+    }
+    open.connection = replicas[*index].connection;
+    batches[*index].all.push_back({number, open.query.wanted, as_bytes(open.query.question)});
+    bytes[*index] += open.query.question.size();
+    if (bytes[*index] >= submit_wire::kPieceBytes) flush(*index);
+  }
+  for (std::size_t index = 0; index < replicas.size(); ++index) flush(index);
+}
+
+void Querier::pause(std::uint64_t number) {
+  open_.at(number).tried.clear();
+  pausing_.insert(number);
+  if (std::exchange(pause_runs_, true)) return;
+  tasks_.add(seams_.clock.after(kQueryPause).then([this] {
+    pause_runs_ = false;
+    unsent_.merge(pausing_);
+    send();
+  }));
+}
+
+void Querier::on_answers(submit_wire::QueryAnswers answers) {
+  for (auto& [number, answer] : answers.all) {
+    const auto open = open_.find(number);
+    if (open == open_.end() || open->second.connection == 0) continue;  // it was given up
+    if (answer || is_the_querys_own_fault(answer.error().code()))
+      finish(open, std::move(answer));
+    else
+      take_back(open, answer.error().text());
+  }
+  send();
+}
+
+void Querier::take_back(Opens::iterator open, std::string problem) {
+  CHECK(open->second.connection != 0, open->first);
+  open->second.tried.push_back(std::exchange(open->second.connection, 0));
+  open->second.problem = std::move(problem);
+  unsent_.insert(open->first);
+}
+
+void Querier::finish(Opens::iterator open, Result<Answer> answer) {
+  unsent_.erase(open->first);
+  pausing_.erase(open->first);
+  const QueryCompletion done = std::move(open->second.query.done);
+  open_.erase(open);
+  if (answer) ++answered_;
+  done(std::move(answer));
+}
+
+void Querier::watch_patience() {
+  if (timer_runs_ || open_.empty()) return;
+  timer_runs_ = true;
+  const std::chrono::nanoseconds until = open_.begin()->second.since + patience_;
+  tasks_.add(seams_.clock.after(until - seams_.clock.now()).then([this] {
+    timer_runs_ = false;
+    while (!open_.empty() && seams_.clock.now() >= open_.begin()->second.since + patience_)
+      finish(open_.begin(),
+             fail(ErrorCode::kBusy, fmt::format("no answer to a query within {} ms: {}",
+                                                patience_ / std::chrono::milliseconds(1),
+                                                what_is_wrong(open_.begin()->second))));
+    send();
+    watch_patience();
+  }));
+}
+
+std::string Querier::what_is_wrong(const Open& open) const {
+  if (!lines_.answering().empty())
+    return open.problem.empty() ? "it is slow, or waits behind slow ones" : open.problem;
+  const std::string more = explain ? explain() : "";
+  return lines_.why_no_leader().text() + (more.empty() ? "" : "; ") + more;
+}
+
+void Querier::close() {
+  while (!open_.empty())
+    finish(open_.begin(), fail(ErrorCode::kClosed, "closed before there was an answer"));
+}
+
+}  // namespace varve

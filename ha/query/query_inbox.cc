@@ -1,0 +1,87 @@
+#include "ha/query/query_inbox.h"
+
+#include <fmt/format.h>
+
+#include <chrono>
+#include <variant>
+
+#include "base/bytes.h"
+#include "base/result.h"
+
+namespace varve {
+namespace {
+
+constexpr std::chrono::milliseconds kViewWaitMax = std::chrono::hours(1);
+// What a query takes beside its question.
+constexpr std::uint64_t kQueryOverheadBytes = 256;
+
+Result<void> check_query(Bytes question, const std::optional<Freshness>& wanted) {
+  if (question.size() > kQuestionBytesMax)
+    return fail(ErrorCode::kTooLarge, fmt::format("a question of {} bytes; the limit is {}",
+                                                  question.size(), kQuestionBytesMax));
+  return wanted ? check_within(within_of(*wanted)) : ok();
+}
+
+tl::unexpected<Error> not_asked() {
+  return fail(ErrorCode::kClosed, "not asked: closing");
+}
+
+}  // namespace
+
+std::chrono::milliseconds within_of(const Freshness& wanted) {
+  return std::visit([](const auto& one) { return one.within; }, wanted);
+}
+
+Result<void> check_within(std::chrono::milliseconds within) {
+  if (within.count() >= 0 && within <= kViewWaitMax) return ok();
+  return fail(ErrorCode::kInvalidArgument,
+              fmt::format("a view within {} ms is asked for; it must be in 0..{}", within.count(),
+                          kViewWaitMax.count()));
+}
+
+void QueryInbox::add(Bytes question, std::optional<Freshness> wanted, QueryCompletion done) {
+  if (!done) done = [](const Result<Answer>&) {};
+  Result<void> fit = check_query(question, wanted);
+  const std::uint64_t bytes = question.size() + kQueryOverheadBytes;
+  std::unique_lock lock(mutex_);
+  if (closed_) {
+    lock.unlock();
+    return done(not_asked());
+  }
+  if (fit && bytes_ > 0 && bytes_ + bytes > bytes_max_)
+    fit = fail(ErrorCode::kBusy, "not asked: too many queries have no answer (queue_bytes_max)");
+  // Under the lock, so that the loop is still there.
+  if (queries_.empty() && refused_.empty()) wake_();
+  if (!fit) {
+    refused_.emplace_back(std::move(done), fit.error());
+    return;
+  }
+  bytes_ += bytes;
+  queries_.push_back({std::string(as_text(question)), wanted,
+                      [this, bytes, done = std::move(done)](Result<Answer> answer) {
+                        {
+                          const std::lock_guard counting(mutex_);
+                          bytes_ -= bytes;
+                        }
+                        done(std::move(answer));
+                      }});
+}
+
+std::vector<Query> QueryInbox::take() {
+  std::unique_lock lock(mutex_);
+  std::vector<Query> queries = std::exchange(queries_, {});
+  const auto refused = std::exchange(refused_, {});
+  lock.unlock();
+  for (const auto& [done, why] : refused) done(fail(why));
+  return queries;
+}
+
+void QueryInbox::close() {
+  {
+    const std::lock_guard lock(mutex_);
+    closed_ = true;
+  }
+  for (const Query& query : take()) query.done(not_asked());
+}
+
+}  // namespace varve

@@ -1,0 +1,229 @@
+#include "ha/query/query_runner.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <atomic>
+#include <exception>
+#include <optional>
+#include <string>
+#include <utility>
+#include <variant>
+
+#include "base/bytes.h"
+#include "base/check.h"
+#include "base/result.h"
+#include "base/signal.h"
+
+namespace varve {
+namespace {
+
+// One worker answers a whole group, because waking a thread costs more than most queries. After
+// this time the loop looks whether a slow query holds up the others. The time doubles.
+constexpr std::chrono::nanoseconds kQueryLookMin = std::chrono::milliseconds(1);
+constexpr std::chrono::nanoseconds kQueryLookMax = std::chrono::milliseconds(32);
+// A query waits for a free worker for this long.
+constexpr std::chrono::seconds kWorkerWaitMax{1};
+// Of the text of a program's error.
+constexpr std::size_t kQueryErrorBytesMax = 1024;
+
+bool is_the_same(const Freshness& one, const Freshness& other) {
+  if (one.index() != other.index() || within_of(one) != within_of(other)) return false;
+  const auto* at_least = std::get_if<AtLeast>(&one);
+  return at_least == nullptr || at_least->txid == std::get<AtLeast>(other).txid;
+}
+
+// Q2: whatever the program does here, it concerns this query alone.
+Result<Reply> reply_of(const std::function<Result<Reply>()>& program, std::uint64_t bytes_max) {
+  std::string why;
+  try {
+    Result<Reply> reply = program();
+    if (reply && reply->data.size() > bytes_max)
+      return fail(ErrorCode::kTooLarge,
+                  fmt::format("the answer has {} bytes; the limit is {} (answer_bytes_max)",
+                              reply->data.size(), bytes_max));
+    if (reply) return reply;
+    why = reply.error().text();
+  } catch (const std::exception& error) {
+    why = error.what();
+  } catch (...) {
+    why = "an exception of unknown type";
+  }
+  return fail(ErrorCode::kRefused,
+              "the state machine refuses the query: " + why.substr(0, kQueryErrorBytesMax));
+}
+
+Result<Answer> schema_as_answer(const StateMachine& machine) {
+  const auto ask = [&machine]() -> Result<Reply> {
+    SchemaInfo schema = machine.query_schema();
+    return Reply{schema.transaction_type, std::move(schema.compiled)};
+  };
+  ASSIGN_OR_RETURN(Reply reply, reply_of(ask, INT32_MAX));
+  return Answer{{}, std::move(reply)};
+}
+
+}  // namespace
+
+// What the loop shares with the workers.
+struct QueryRunner::Work {
+  struct Item {
+    std::string question;
+    Result<Reply> reply;  // the worker's, until `ended`
+    std::atomic<bool> ended{false};
+  };
+
+  Work(View its_view, std::size_t size) : view(std::move(its_view)), items(size) {}
+
+  void answer_all(const StateMachine& machine, std::uint64_t bytes_max) {
+    ++workers;
+    for (std::size_t index = next++; index < items.size(); index = next++) {
+      Item& item = items[index];
+      item.reply = reply_of([&] { return machine.query(*view.state(), as_bytes(item.question)); },
+                            bytes_max);
+      item.ended = true;
+    }
+  }
+
+  const View view;
+  std::vector<Item> items;
+  std::atomic<std::size_t> next{0};     // the first item that no worker has taken
+  std::atomic<std::size_t> workers{0};  // that have begun
+};
+
+struct QueryRunner::Group {
+  ~Group() noexcept {}  // NOLINT(modernize-use-equals-default): its members may throw
+
+  Freshness wanted;
+  std::vector<Query> queries;  // one without a completion has its answer
+  std::size_t unanswered = 0;
+  std::shared_ptr<Work> work;
+  std::size_t workers = 0;                      // that were asked
+  std::vector<std::chrono::nanoseconds> began;  // when the loop saw that a worker had each one
+  std::shared_ptr<Signal> worker_ended = std::make_shared<Signal>();
+};
+
+QueryRunner::QueryRunner(Clock& clock, Workers& workers, const StateMachine& machine, Views views,
+                         QueryLimits limits)
+    : clock_(clock),
+      workers_(workers),
+      machine_(machine),
+      views_(std::move(views)),
+      limits_(limits) {}
+
+QueryRunner::~QueryRunner() noexcept {}  // NOLINT(modernize-use-equals-default): as above
+
+void QueryRunner::ask(std::vector<Query> queries) {
+  Groups made;
+  for (Query& query : queries) {
+    if (closed_) {
+      query.done(fail(ErrorCode::kClosed, "the replica is closed"));
+    } else if (!query.wanted) {
+      query.done(schema_as_answer(machine_));
+    } else if (unanswered_ >= limits_.queries_max) {  // Q4
+      query.done(fail(ErrorCode::kBusy,
+                      fmt::format("{} queries have no answer yet (queries_max)", unanswered_)));
+    } else {
+      if (made.empty() || !is_the_same(made.back().wanted, *query.wanted))
+        made.emplace_back().wanted = *query.wanted;
+      made.back().queries.push_back(std::move(query));
+      ++made.back().unanswered;
+      ++unanswered_;
+    }
+  }
+  while (!made.empty()) {
+    groups_.splice(groups_.begin(), made, made.begin());
+    tasks_.add(serve(groups_.begin()));
+  }
+}
+
+Task<void> QueryRunner::serve(Groups::iterator group) {
+  kj::Promise<Result<View>> viewing = views_(group->wanted);
+  Result<View> view = co_await kj::mv(viewing);
+  if (view) {
+    group->work = std::make_shared<Work>(std::move(*view), group->queries.size());
+    co_await run(*group);
+  } else {
+    fail_rest(*group, Error(ErrorCode::kBusy, view.error().text()));
+  }
+  groups_.erase(group);
+}
+
+Task<void> QueryRunner::run(Group& group) {
+  Work& work = *group.work;
+  for (std::size_t index = 0; index < work.items.size(); ++index) {
+    std::string& question = work.items[index].question = std::move(group.queries[index].question);
+    CHECK(reinterpret_cast<std::uintptr_t>(question.data()) % 8 == 0);
+  }
+  const std::chrono::nanoseconds since = clock_.now();
+  for (auto pause = kQueryLookMin; group.unanswered > 0;
+       pause = std::min(2 * pause, kQueryLookMax)) {
+    // Q3: those behind a slow query get another worker.
+    if (work.next < work.items.size() && work.workers == group.workers) add_worker(group);
+    co_await group.worker_ended->wait().exclusiveJoin(clock_.after(pause));
+    look_at(group, clock_.now() - since);
+  }
+}
+
+void QueryRunner::add_worker(Group& group) {
+  // While all workers hang, the jobs of groups that have given up would pile up.
+  if (jobs_ >= limits_.queries_max + workers_.count()) return;
+  ++jobs_;
+  ++group.workers;
+  const auto answer = [work = std::weak_ptr(group.work), &machine = machine_,
+                       bytes_max = limits_.answer_bytes_max] {
+    if (const std::shared_ptr<Work> alive = work.lock()) alive->answer_all(machine, bytes_max);
+  };
+  working_.add(workers_.run(answer).then([this, ended = group.worker_ended] {
+    --jobs_;
+    ended->raise();
+  }));
+}
+
+void QueryRunner::look_at(Group& group, std::chrono::nanoseconds waited) {
+  Work& work = *group.work;
+  const std::size_t all = work.items.size();
+  const std::size_t taken = waited >= kWorkerWaitMax ? work.next.exchange(all) : work.next.load();
+  const std::chrono::nanoseconds now = clock_.now();
+  group.began.resize(std::min(taken, all), now);
+  for (std::size_t index = 0; index < all; ++index) {
+    if (!group.queries[index].done) continue;
+    Work::Item& item = work.items[index];
+    if (index >= group.began.size()) {
+      if (waited >= kWorkerWaitMax)
+        tell(group, index, fail(ErrorCode::kBusy, "slow queries take all threads (query_threads)"));
+    } else if (item.ended) {
+      if (item.reply)
+        tell(group, index, Answer{work.view.txid(), std::move(*item.reply)});
+      else
+        tell(group, index, fail(item.reply.error()));
+    } else if (now - group.began[index] >= limits_.time_max) {
+      tell(group, index,
+           fail(ErrorCode::kRefused, fmt::format("the query has run for {} ms (query_time_max)",
+                                                 limits_.time_max.count())));
+    }
+  }
+}
+
+void QueryRunner::tell(Group& group, std::size_t index, Result<Answer> answer) {
+  CHECK(group.unanswered > 0 && unanswered_ >= group.unanswered, unanswered_);
+  --group.unanswered;
+  --unanswered_;
+  std::exchange(group.queries[index].done, nullptr)(std::move(answer));
+}
+
+void QueryRunner::fail_rest(Group& group, const Error& why) {
+  for (std::size_t index = 0; index < group.queries.size(); ++index)
+    if (group.queries[index].done) tell(group, index, fail(why));
+}
+
+void QueryRunner::close() {
+  closed_ = true;
+  tasks_.clear();
+  for (Group& group : groups_) {
+    if (group.work) group.work->next = group.work->items.size();
+    fail_rest(group, Error(ErrorCode::kClosed, "the replica is closed"));
+  }
+  groups_.clear();
+}
+
+}  // namespace varve

@@ -1,0 +1,78 @@
+#include "ha/query/query_session.h"
+
+#include <algorithm>
+#include <optional>
+#include <string>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "base/bytes.h"
+#include "base/check.h"
+#include "base/result.h"
+
+namespace varve {
+namespace {
+
+// Of answers that the reader has not read. Above the first no query is read, and above the second
+// no answer is kept.
+constexpr std::uint64_t kUnreadBytesToPause = 256U << 10;
+constexpr std::uint64_t kUnreadBytesMax = 16U << 20;
+
+}  // namespace
+
+Task<Result<void>> QuerySession::take_all() {
+  while (true) {
+    CO_ASSIGN_OR_RETURN(const StreamMessage received, co_await channel_.receive());
+    CO_ASSIGN_OR_RETURN(const submit_wire::Message message,
+                        submit_wire::decode(received.control()));
+    const auto* queries = std::get_if<submit_wire::Queries>(&message);
+    if (queries == nullptr) co_return fail(ErrorCode::kDamaged, "a message has no queries");
+    while (unanswered_ + queries->all.size() > submit_wire::kQueryWindow) co_await answered_.wait();
+    if (channel_.unsent_bytes() > kUnreadBytesToPause)
+      co_await channel_.when_unsent_below(kUnreadBytesToPause);
+    take(*queries);
+  }
+}
+
+void QuerySession::take(const submit_wire::Queries& queries) {
+  std::vector<Query> taken;
+  taken.reserve(queries.all.size());
+  for (const submit_wire::Queries::One& query : queries.all) {
+    std::optional<Freshness> wanted = query.wanted;
+    // A reader that has left shall not keep its places for an hour. One that stays asks again.
+    const auto shorten = [most = runner_.limits().time_max](auto& one) {
+      one.within = std::min(one.within, most);
+    };
+    if (wanted) std::visit(shorten, *wanted);
+    taken.push_back({std::string(as_text(query.question)), wanted,
+                     [self = weak_from_this(), number = query.number](Result<Answer> answer) {
+                       if (const auto session = self.lock())
+                         session->on_answer(number, std::move(answer));
+                     }});
+  }
+  unanswered_ += taken.size();
+  CHECK(unanswered_ <= submit_wire::kQueryWindow, unanswered_);
+  runner_.ask(std::move(taken));
+}
+
+// The answers of one turn of the loop go out together.
+void QuerySession::on_answer(std::uint64_t number, Result<Answer> answer) {
+  CHECK(unanswered_ > 0, number);
+  --unanswered_;
+  answered_.raise();
+  if (answer && channel_.unsent_bytes() > kUnreadBytesMax)
+    answer = fail(ErrorCode::kBusy, "the answers before this one are not read yet");
+  if (answers_.all.empty()) tasks_.add(kj::evalLater([this] { send_answers(); }));
+  if (answer) answer_bytes_ += answer->reply.data.size();
+  answers_.all.push_back({number, std::move(answer)});
+  if (answers_.all.size() == submit_wire::kQueryWindow || answer_bytes_ >= submit_wire::kPieceBytes)
+    send_answers();
+}
+
+void QuerySession::send_answers() {
+  if (!answers_.all.empty()) submit_wire::send(channel_, std::exchange(answers_, {}));
+  answer_bytes_ = 0;
+}
+
+}  // namespace varve

@@ -1,0 +1,44 @@
+// The queries of one connection, at a replica: docs/internals/submission-protocol.md.
+//
+// Threads: the event loop's.
+// Bounds:  it reads no more while a window of queries has no answer, or while the reader does not
+//          read its answers (Q4).
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+
+#include "base/signal.h"
+#include "base/task.h"
+#include "base/tasks.h"
+#include "ha/query/query_runner.h"
+#include "ha/submit/submit_wire.h"
+
+namespace varve {
+
+class QuerySession final : public std::enable_shared_from_this<QuerySession> {
+ public:
+  // Both outlive it.
+  QuerySession(QueryRunner& runner, StreamChannel& channel) : runner_(runner), channel_(channel) {}
+  ~QuerySession() noexcept {}  // NOLINT(modernize-use-equals-default): its members may throw
+  KJ_DISALLOW_COPY(QuerySession);
+
+  // Ends with the connection's error, or at a bad message.
+  Task<Result<void>> take_all();
+
+ private:
+  void take(const submit_wire::Queries& queries);
+  void on_answer(std::uint64_t number, Result<Answer> answer);
+  void send_answers();
+
+  QueryRunner& runner_;
+  StreamChannel& channel_;
+  std::size_t unanswered_ = 0;
+  submit_wire::QueryAnswers answers_;  // not sent yet
+  std::uint64_t answer_bytes_ = 0;     // of those
+  Signal answered_;
+  Tasks tasks_;  // destroyed first
+};
+
+}  // namespace varve

@@ -1,0 +1,92 @@
+// Clients and replicas ask queries.
+//
+// Checks: an answer is of the one history, at the txid that it names, and is as fresh as was asked.
+//         Only a bad query is refused. In the end each one who asks gets an answer.
+#include <fmt/format.h>
+
+#include <chrono>
+#include <memory>
+#include <string>
+#include <variant>
+
+#include "tests/simulation/simulate/stage.h"
+
+namespace varve::sim {
+namespace {
+
+using namespace std::chrono_literals;
+
+struct AskedQuery {
+  std::string who;
+  bool is_bad = false;
+  Freshness wanted;
+  TxId due;  // was visible when it was asked
+  std::uint64_t setbacks = 0;
+};
+
+void check_answer(Stage& stage, const AskedQuery& asked, const Result<Answer>& answer) {
+  if (!answer) {
+    const ErrorCode code = answer.error().code();
+    stage.count(fmt::format("queries that failed: {}", to_string(code)));
+    if (code != ErrorCode::kBusy && code != ErrorCode::kClosed && !asked.is_bad)
+      stage.judge.broken(fmt::format("a query of {} has failed for no reason: {}", asked.who,
+                                     answer.error().text()));
+    return;
+  }
+  stage.count("answered queries");
+  if (asked.is_bad) return stage.judge.broken(asked.who + " has an answer to a bad query");
+  if (stage.history.setbacks() != asked.setbacks) return;
+  const StateMark shown{answer->reply.code, std::stoull(answer->reply.data)};
+  if (shown != stage.history.state_at(answer->txid))
+    stage.judge.broken(fmt::format("{} has an answer of another state than that of txid {}",
+                                   asked.who, answer->txid.value));
+  const auto* at_least = std::get_if<AtLeast>(&asked.wanted);
+  if (at_least == nullptr)
+    stage.history.gave_latest("a query of " + asked.who, asked.due, answer->txid);
+  else if (answer->txid < at_least->txid)
+    stage.judge.broken(fmt::format("{} has asked for txid {}, and has an answer of txid {}",
+                                   asked.who, at_least->txid.value, answer->txid.value));
+}
+
+void ask_query(Stage& stage, Sender& sender, bool is_bad, Freshness wanted,
+               const std::function<void()>& when_answered = nullptr) {
+  const AskedQuery asked{sender.name(), is_bad, wanted, stage.history.visible(),
+                         stage.history.setbacks()};
+  sender.ask({is_bad ? "throw" : "mark", wanted,
+              [&stage, asked, when_answered](const Result<Answer>& answer) {
+                check_answer(stage, asked, answer);
+                if (answer && when_answered) when_answered();
+              }});
+}
+
+Task<void> ask_some_queries(Stage& stage, Sender& sender) {
+  for (int round = 0; round < 3; ++round) {
+    co_await sender.machine().clock().after(stage.up_to(1s));
+    const std::chrono::milliseconds within(stage.random().below(2000));
+    ask_query(stage, sender, stage.random().percent(10), Latest{within});
+    ask_query(stage, sender, stage.random().percent(10), AtLeast{stage.history.visible(), within});
+  }
+}
+
+}  // namespace
+
+void ask_queries(Stage& stage) {
+  for (Sender* sender : stage.senders())
+    if (sender->is_awake()) sender->call(ask_some_queries(stage, *sender));
+}
+
+void queries_are_answered(Stage& stage) {
+  if (!stage.has("queries")) return;
+  for (Sender* sender : stage.senders()) {
+    const auto answered = std::make_shared<bool>(false);
+    const auto ask = [&] {
+      if (sender->is_awake())
+        ask_query(stage, *sender, false, Latest{5s}, [answered] { *answered = true; });
+    };
+    ask();
+    stage.await(
+        "a query of " + sender->name() + " gets no answer", [&] { return *answered; }, ask);
+  }
+}
+
+}  // namespace varve::sim
