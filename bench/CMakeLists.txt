@@ -20,7 +20,8 @@ add_executable(peer_rocksdb peers/rocksdb_writes.cc)
 target_link_libraries(peer_rocksdb PRIVATE varve_flags ${VARVE_ROCKSDB} Threads::Threads)
 pkg_check_modules(nghttp2 REQUIRED IMPORTED_TARGET libnghttp2)
 add_executable(peer_etcd peers/etcd_puts.cc peers/etcd_connection.cc)
-target_link_libraries(peer_etcd PRIVATE varve_flags PkgConfig::nghttp2 Threads::Threads)
+target_link_libraries(peer_etcd
+  PRIVATE varve_flags PkgConfig::nghttp2 OpenSSL::SSL Threads::Threads)
 find_library(VARVE_ZOOKEEPER zookeeper_mt REQUIRED)
 add_executable(peer_zookeeper peers/zookeeper_sets.cc)
 target_compile_definitions(peer_zookeeper PRIVATE THREADED)  # declares the synchronous calls

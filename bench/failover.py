@@ -26,8 +26,8 @@ PATIENCE_S = 30
 class EtcdWriter:
     """Puts a key through etcd's gateway for JSON, over one connection."""
 
-    def __init__(self, port):
-        self.connection = http.client.HTTPConnection(HOST, port, timeout=ATTEMPT_S)
+    def __init__(self, port, timeout=ATTEMPT_S):
+        self.connection = http.client.HTTPConnection(HOST, port, timeout=timeout)
 
     def write(self):
         self.connection.request("POST", "/v3/kv/put", '{"key": "a2V5", "value": "dmFsdWU="}')
@@ -46,8 +46,8 @@ class ZooKeeperWriter:
     SET_DATA = 5
     ANY_VERSION = -1
 
-    def __init__(self, port):
-        self.socket = socket.create_connection((HOST, port), timeout=ATTEMPT_S)
+    def __init__(self, port, timeout=ATTEMPT_S):
+        self.socket = socket.create_connection((HOST, port), timeout=timeout)
         self.numbers = itertools.count(1)
         self.send(struct.pack(">iqiqi", 0, 0, 30_000, 0, 16) + bytes(16))
         self.receive()

@@ -23,7 +23,13 @@ struct ClusterLoad {
   double seconds = 2;
   double warmup_seconds = 0.5;
   std::size_t value_bytes = 256;
-  std::string read_key;  // etcd only: the load reads this key, and writes nothing
+  // These are for etcd only.
+  enum class Calls { kWrite, kRead, kFill };  // kFill writes each key once
+  Calls calls = Calls::kWrite;
+  std::uint64_t keys = 100'000;
+  std::string read_key;      // the load reads this key, whatever its value is
+  unsigned connections = 0;  // 0: the number with the best rate
+  std::string tls;           // a directory with client.pem, client.key and authority.pem
 
   static ClusterLoad parse(int argc, char** argv) {
     const std::string address = argc > 1 ? argv[1] : "";

@@ -10,6 +10,7 @@ import random
 import shutil
 import signal
 import socket
+import ssl
 import subprocess
 import sys
 import time
@@ -60,8 +61,11 @@ def cpu_seconds(pid):
 
 class Cluster:
     """Members that run inside a `with` block, and are killed when this process ends."""
+    default_timeout_ms = None
 
-    def __init__(self, directory):
+    def __init__(self, directory, timeout_ms=None):
+        """After `timeout_ms` of silence the leader is taken for dead. None: the default."""
+        self.timeout_ms = timeout_ms or self.default_timeout_ms
         self.directory = os.path.join(os.path.abspath(directory), self.name)
         self.members = []
 
@@ -152,11 +156,26 @@ class Etcd(Cluster):
     name = "etcd"
     title = "etcd"
     warmup_s = 1
+    default_timeout_ms = 1000
+
+    def __init__(self, directory, timeout_ms=None, tls=None):
+        """`tls` is a directory of certificates, for clients and between the members."""
+        super().__init__(directory, timeout_ms)
+        self.scheme, self.tls_options, self.context = "http", [], None
+        if tls:
+            self.scheme = "https"
+            for side in ("--", "--peer-"):
+                self.tls_options += [
+                    f"{side}cert-file={tls}/member.pem", f"{side}key-file={tls}/member.key",
+                    f"{side}trusted-ca-file={tls}/authority.pem", f"{side}client-cert-auth"
+                ]
+            self.context = ssl.create_default_context(cafile=f"{tls}/authority.pem")
+            self.context.load_cert_chain(f"{tls}/client.pem", f"{tls}/client.key")
 
     def start(self, number):
-        client, peer = (f"http://{HOST}:{ports[number]}"
-                        for ports in (self.client_ports, self.peer_ports))
-        cluster = ",".join(f"m{i}=http://{HOST}:{port}" for i, port in enumerate(self.peer_ports))
+        url = f"{self.scheme}://{HOST}"
+        client, peer = (f"{url}:{ports[number]}" for ports in (self.client_ports, self.peer_ports))
+        cluster = ",".join(f"m{i}={url}:{port}" for i, port in enumerate(self.peer_ports))
         self.launch(number, [
             "etcd", "--name", f"m{number}", "--data-dir",
             os.path.join(self.directory,
@@ -164,14 +183,16 @@ class Etcd(Cluster):
             client, "--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer,
             "--initial-cluster", cluster, "--initial-cluster-state", "new",
             "--initial-cluster-token", "bench", "--quota-backend-bytes",
-            str(8 << 30), "--logger", "zap", "--log-level", "error"
+            str(8 << 30), "--logger", "zap", "--log-level", "error",
+            f"--election-timeout={self.timeout_ms}",
+            f"--heartbeat-interval={self.timeout_ms // 10}", *self.tls_options
         ])
 
     def role(self, number):
         request = urllib.request.Request(
-            f"http://{HOST}:{self.client_ports[number]}/v3/maintenance/status", data=b"{}")
+            f"{self.scheme}://{HOST}:{self.client_ports[number]}/v3/maintenance/status", data=b"{}")
         try:
-            with urllib.request.urlopen(request, timeout=2) as answer:
+            with urllib.request.urlopen(request, timeout=2, context=self.context) as answer:
                 status = json.load(answer)
         except (OSError, urllib.error.URLError, ValueError):
             return None
@@ -185,6 +206,7 @@ class ZooKeeper(Cluster):
     name = "zookeeper"
     title = "ZooKeeper"
     warmup_s = 10  # for the JIT compiler: the rate triples in this time
+    default_timeout_ms = 10_000  # five ticks, as in the sample configuration
 
     def start(self, number):
         data = os.path.join(self.directory, str(number))
@@ -198,7 +220,8 @@ class ZooKeeper(Cluster):
         ]
         with open(config, "w", encoding="utf-8") as file:
             file.write("\n".join([
-                "tickTime=2000", "initLimit=10", "syncLimit=5", f"dataDir={data}",
+                f"tickTime={self.timeout_ms // 5}", f"initLimit={100_000 // self.timeout_ms}",
+                "syncLimit=5", "maxClientCnxns=0", f"dataDir={data}",
                 f"clientPort={self.client_ports[number]}", f"clientPortAddress={HOST}",
                 "admin.enableServer=false", "4lw.commands.whitelist=srvr", *servers
             ]))

@@ -2,15 +2,15 @@
 
 #include <netdb.h>
 #include <netinet/tcp.h>
+#include <openssl/err.h>
 #include <sys/socket.h>
 
 #include <cerrno>
 #include <cstring>
+#include <utility>
 
 namespace varve::peers {
 namespace {
-
-constexpr unsigned kKeys = 100'000;
 
 int connect_to(const ClusterLoad& load) {
   addrinfo hints{};
@@ -60,18 +60,25 @@ void require(long status, const char* what) {
   if (status < 0) give_up(std::string(what) + ": " + nghttp2_strerror(static_cast<int>(status)));
 }
 
+[[noreturn]] void give_up_tls(const char* what) {
+  const char* why = ERR_reason_error_string(ERR_get_error());
+  give_up(std::string(what) + ": " + (why != nullptr ? why : "the connection has ended"));
+}
+
 }  // namespace
 
 EtcdConnection::EtcdConnection(const ClusterLoad& load, unsigned number, Answered answered)
-    : socket_(connect_to(load)),
+    : load_(load),
+      socket_(connect_to(load)),
       authority_(load.host + ":" + load.port),
-      value_(load.value_bytes, 'v'),
-      read_key_(load.read_key),
+      next_key_(number),
       random_(number),
       answered_(std::move(answered)) {
+  if (!load.tls.empty()) start_tls();
   nghttp2_session_callbacks* callbacks = nullptr;
   require(nghttp2_session_callbacks_new(&callbacks), "nghttp2");
   nghttp2_session_callbacks_set_on_header_callback(callbacks, on_header);
+  nghttp2_session_callbacks_set_on_data_chunk_recv_callback(callbacks, on_data);
   nghttp2_session_callbacks_set_on_stream_close_callback(callbacks, on_closed);
   require(nghttp2_session_client_new(&session_, callbacks, this), "nghttp2");
   nghttp2_session_callbacks_del(callbacks);
@@ -80,7 +87,27 @@ EtcdConnection::EtcdConnection(const ClusterLoad& load, unsigned number, Answere
 
 EtcdConnection::~EtcdConnection() {
   nghttp2_session_del(session_);
+  SSL_free(tls_);
   close(socket_);
+}
+
+// After the handshake OpenSSL reads from memory, which receive() fills. So a read never blocks.
+void EtcdConnection::start_tls() {
+  SSL_CTX* context = SSL_CTX_new(TLS_client_method());
+  const auto file = [this](const char* name) { return load_.tls + "/" + name; };
+  if (SSL_CTX_use_certificate_chain_file(context, file("client.pem").c_str()) != 1 ||
+      SSL_CTX_use_PrivateKey_file(context, file("client.key").c_str(), SSL_FILETYPE_PEM) != 1 ||
+      SSL_CTX_load_verify_locations(context, file("authority.pem").c_str(), nullptr) != 1)
+    give_up_tls("reading the certificates");
+  SSL_CTX_set_verify(context, SSL_VERIFY_PEER, nullptr);
+  tls_ = SSL_new(context);
+  SSL_CTX_free(context);
+  const unsigned char http2[] = {2, 'h', '2'};
+  SSL_set_alpn_protos(tls_, http2, sizeof http2);
+  SSL_set1_host(tls_, load_.host.c_str());
+  SSL_set_fd(tls_, socket_);
+  if (SSL_connect(tls_) != 1) give_up_tls("the handshake with etcd");
+  SSL_set0_rbio(tls_, BIO_new(BIO_s_mem()));
 }
 
 void EtcdConnection::keep_one_under_way() {
@@ -93,16 +120,30 @@ void EtcdConnection::submit(Put& put) {
   static const std::string values[] = {
       "POST", "http", "/etcdserverpb.KV/Put", "", "application/grpc", "trailers"};
   static const std::string range = "/etcdserverpb.KV/Range";
-  const std::string& path = read_key_.empty() ? values[2] : range;
-  const nghttp2_nv headers[] = {header(names[0], values[0]), header(names[1], values[1]),
+  static const std::string https = "https";
+  const bool reads = load_.calls == ClusterLoad::Calls::kRead;
+  const std::string& scheme = tls_ != nullptr ? https : values[1];
+  const std::string& path = reads ? range : values[2];
+  const nghttp2_nv headers[] = {header(names[0], values[0]), header(names[1], scheme),
                                 header(names[2], path),      header(names[3], authority_),
                                 header(names[4], values[4]), header(names[5], values[5])};
+  std::uint64_t number = random_() % load_.keys;
+  if (load_.calls == ClusterLoad::Calls::kFill) {
+    number = std::exchange(next_key_, next_key_ + load_.connections);
+    if (number >= load_.keys) {
+      ++idle_;
+      return;
+    }
+  }
   char key[17];
-  std::snprintf(key, sizeof key, "%016llx", static_cast<unsigned long long>(random_() % kKeys));
-  if (read_key_.empty())
-    fill_message(put.message, key, value_);
-  else
-    fill_message(put.message, read_key_, "");
+  std::snprintf(key, sizeof key, "%016llx", static_cast<unsigned long long>(number));
+  put.value.clear();
+  if (load_.read_key.empty()) {  // a value repeats its key
+    while (put.value.size() < load_.value_bytes) put.value += key;
+    put.value.resize(load_.value_bytes);
+  }
+  fill_message(put.message, load_.read_key.empty() ? key : load_.read_key, reads ? "" : put.value);
+  put.answer.clear();
   put.sent_bytes = 0;
   put.status.clear();
   put.sent = Steady::now();
@@ -136,6 +177,13 @@ int EtcdConnection::on_header(nghttp2_session* session, const nghttp2_frame* fra
   return 0;
 }
 
+int EtcdConnection::on_data(nghttp2_session* session, std::uint8_t, std::int32_t stream,
+                            const std::uint8_t* bytes, std::size_t size, void*) {
+  if (auto* put = static_cast<Put*>(nghttp2_session_get_stream_user_data(session, stream)))
+    put->answer.append(reinterpret_cast<const char*>(bytes), size);
+  return 0;
+}
+
 int EtcdConnection::on_closed(nghttp2_session* session, std::int32_t stream, std::uint32_t error,
                               void* connection) {
   Put& put = *static_cast<Put*>(nghttp2_session_get_stream_user_data(session, stream));
@@ -143,6 +191,9 @@ int EtcdConnection::on_closed(nghttp2_session* session, std::int32_t stream, std
   if (error != 0 || put.status != "0")
     give_up("etcd refused a put: HTTP/2 error " + std::to_string(error) + ", gRPC status " +
             put.status);
+  if (self.load_.calls == ClusterLoad::Calls::kRead &&
+      put.answer.find(put.value) == std::string::npos)
+    give_up("etcd has answered a read without the key's value");
   self.answered_(put.sent);
   self.submit(put);
   return 0;
@@ -153,8 +204,15 @@ void EtcdConnection::receive() {
   const ssize_t got = recv(socket_, bytes, sizeof bytes, MSG_DONTWAIT);
   if (got < 0 && (errno == EAGAIN || errno == EINTR)) return;
   if (got <= 0) give_up("etcd closed the connection");
-  require(nghttp2_session_mem_recv(session_, bytes, static_cast<std::size_t>(got)),
-          "reading from etcd");
+  const auto take = [&](ssize_t size) {
+    require(nghttp2_session_mem_recv(session_, bytes, static_cast<std::size_t>(size)),
+            "reading from etcd");
+  };
+  if (tls_ == nullptr) return take(got);
+  BIO_write(SSL_get_rbio(tls_), bytes, static_cast<int>(got));
+  int size = 0;
+  while ((size = SSL_read(tls_, bytes, sizeof bytes)) > 0) take(size);
+  if (SSL_get_error(tls_, size) != SSL_ERROR_WANT_READ) give_up_tls("reading from etcd");
 }
 
 void EtcdConnection::flush() {
@@ -163,6 +221,11 @@ void EtcdConnection::flush() {
   for (ssize_t size; (size = nghttp2_session_mem_send(session_, &bytes)) != 0;) {
     require(size, "nghttp2");
     out_.append(reinterpret_cast<const char*>(bytes), static_cast<std::size_t>(size));
+  }
+  if (tls_ != nullptr) {
+    if (!out_.empty() && SSL_write(tls_, out_.data(), static_cast<int>(out_.size())) <= 0)
+      give_up_tls("sending to etcd");
+    return;
   }
   for (std::size_t done = 0; done < out_.size();) {
     const ssize_t sent = send(socket_, out_.data() + done, out_.size() - done, MSG_NOSIGNAL);

@@ -1,7 +1,8 @@
-// Puts keys into etcd, from one thread over several connections to one member. With
-// `--read KEY` as the first arguments it makes linearizable reads of that key instead.
+// Puts keys into etcd, from one thread over several connections to one member. Or it makes
+// linearizable reads. bench/peers/README.md has the options.
 #include <sys/epoll.h>
 
+#include <algorithm>
 #include <memory>
 #include <thread>
 #include <vector>
@@ -25,7 +26,7 @@ void put_until_over(const ClusterLoad& load, const MeasuredTime& time,
   };
   const int poll = epoll_create1(EPOLL_CLOEXEC);
   std::vector<std::unique_ptr<EtcdConnection>> connections;
-  for (unsigned number = 0; number < connections_for(load.outstanding); ++number) {
+  for (unsigned number = 0; number < load.connections; ++number) {
     connections.push_back(std::make_unique<EtcdConnection>(load, number, answered));
     epoll_event interest{};
     interest.events = EPOLLIN;
@@ -35,7 +36,11 @@ void put_until_over(const ClusterLoad& load, const MeasuredTime& time,
   for (unsigned i = 0; i < load.outstanding; ++i)
     connections[i % connections.size()]->keep_one_under_way();
   for (auto& connection : connections) connection->flush();
-  while (!time.over(Steady::now())) {
+  const auto over = [&] {
+    if (load.calls != ClusterLoad::Calls::kFill) return time.over(Steady::now());
+    return std::ranges::all_of(connections, [](const auto& one) { return one->done(); });
+  };
+  while (!over()) {
     epoll_event events[16];
     const int ready = epoll_wait(poll, events, 16, 100);
     for (int i = 0; i < ready; ++i) {
@@ -47,16 +52,48 @@ void put_until_over(const ClusterLoad& load, const MeasuredTime& time,
   close(poll);
 }
 
+// Each option has one value, and they come before the other arguments.
+ClusterLoad parse_with_options(int argc, char** argv) {
+  int skipped = 0;
+  while (skipped + 2 < argc && argv[skipped + 1][0] == '-') skipped += 2;
+  ClusterLoad load = ClusterLoad::parse(argc - skipped, argv + skipped);
+  load.connections = connections_for(load.outstanding);
+  for (int i = 1; i < skipped; i += 2) {
+    const std::string option = argv[i];
+    const std::string value = argv[i + 1];
+    const int number = std::atoi(value.c_str());
+    if (option == "--read") {
+      load.calls = ClusterLoad::Calls::kRead;
+      load.read_key = value;
+    } else if (option == "--calls" && (value == "read" || value == "fill")) {
+      load.calls = value == "read" ? ClusterLoad::Calls::kRead : ClusterLoad::Calls::kFill;
+    } else if (option == "--keys" && number > 0) {
+      load.keys = static_cast<std::uint64_t>(number);
+    } else if (option == "--connections" && number > 0) {
+      load.connections = static_cast<unsigned>(number);
+    } else if (option == "--tls") {
+      load.tls = value;
+    } else if (option != "--calls" || value != "write") {
+      give_up("not understood: " + option + " " + value);
+    }
+  }
+  load.connections = std::min(load.connections, load.outstanding);
+  return load;
+}
+
 }  // namespace
 }  // namespace varve::peers
 
 int main(int argc, char** argv) {
   using namespace varve::peers;
-  const int skipped = argc > 2 && std::string(argv[1]) == "--read" ? 2 : 0;
-  ClusterLoad load = ClusterLoad::parse(argc - skipped, argv + skipped);
-  if (skipped > 0) load.read_key = argv[2];
+  const ClusterLoad load = parse_with_options(argc, argv);
   const MeasuredTime time(load);
   varve::LatencyHistogram latencies;
+  if (load.calls == ClusterLoad::Calls::kFill) {  // it measures nothing
+    put_until_over(load, time, latencies);
+    std::puts("{}");
+    return 0;
+  }
   std::thread putting([&] { put_until_over(load, time, latencies); });
   const double cpu = time.sleep_through();
   putting.join();
