@@ -46,6 +46,7 @@ def wait_until(what: str, condition: Callable[[], object]) -> None:
 
 class Child:
     """A process that obeys commands, as tools/cluster/replica_service.h describes."""
+    patience_s = PATIENCE_S
 
     def __init__(self, name: str, *command: object) -> None:
         self.name = name
@@ -55,8 +56,8 @@ class Child:
 
     def hear(self) -> str:
         assert self.process.stdout
-        if not select.select([self.process.stdout], [], [], PATIENCE_S)[0]:
-            raise HostsFailed(f"{self.name} has not answered for {PATIENCE_S:.0f} s")
+        if not select.select([self.process.stdout], [], [], self.patience_s)[0]:
+            raise HostsFailed(f"{self.name} has not answered for {self.patience_s:.0f} s")
         line = self.process.stdout.readline().decode()
         if not line:
             raise HostsFailed(f"{self.name} has ended with status {self.process.wait()}")

@@ -31,7 +31,8 @@ add_executable(varve-bench
   network_host.cc
   packet_switch.cc
   store_bench.cc
-  submit_bench.cc)
+  submit_bench.cc
+  service_host.cc)
 target_link_libraries(varve-bench PRIVATE varve_flags varve_cluster CLI11::CLI11)
 set_target_properties(varve-bench PROPERTIES
   RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/bin VARVE_READS_NO_BYTES ON)

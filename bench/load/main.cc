@@ -17,6 +17,7 @@
 #include "bench/load/packet_switch.h"
 #include "bench/load/replay_bench.h"
 #include "bench/load/replica_bench.h"
+#include "bench/load/service_host.h"
 #include "bench/load/store_bench.h"
 #include "bench/load/submit_bench.h"
 #include "bench/load/takeover_bench.h"
@@ -324,6 +325,20 @@ void add_network(CLI::App& app, Command& chosen) {
       [hosts, &chosen] { chosen = [hosts] { return exit_status_of(run_packet_switch(*hosts)); }; });
 }
 
+// The hidden command of bench/service_cluster.py.
+void add_service(CLI::App& app, Command& chosen) {
+  CLI::App* command = app.add_subcommand("bench-service", "A member, or clients")->group("");
+  const auto host = std::make_shared<ServiceHostOptions>();
+  command->add_option("--journal", host->journal)->required();
+  command->add_option("--keys", host->keys)->check(CLI::PositiveNumber)->required();
+  command->add_option("--tls", host->tls);
+  command->add_option("--directory", host->directory);
+  command->add_option("--node-port", host->node_port);
+  command->add_option("--client-port", host->client_port);
+  command->callback(
+      [host, &chosen] { chosen = [host] { return exit_status_of(run_service_host(*host)); }; });
+}
+
 void add_bench_commands(CLI::App& app, Command& chosen) {
   CLI::App* group = app.add_subcommand(kBenchCommand.name, kBenchCommand.description);
   group->require_subcommand(1);
@@ -338,6 +353,7 @@ void add_bench_commands(CLI::App& app, Command& chosen) {
   add_chaos(*group, chosen);
   add_failover_life(app, chosen);
   add_network(app, chosen);
+  add_service(app, chosen);
   {
     auto [command, bench] = add<CheckpointBench>(
         *group, "checkpoint", "Append with and without a checkpoint at the same time",

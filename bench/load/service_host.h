@@ -1,0 +1,25 @@
+// The processes of bench/service_cluster.py: a member of a key-value service, which is a replica
+// with an embedded journal node, or the process of the clients. bench/README.md lists their
+// commands.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "varve/error.h"
+
+namespace varve {
+
+struct ServiceHostOptions {
+  std::string journal;
+  std::string tls;  // a directory that bench/service_cluster.py has filled; empty: no TLS
+  std::uint64_t keys = 0;
+  // Of a member. Without a directory the process has only clients.
+  std::string directory;
+  unsigned node_port = 0;
+  unsigned client_port = 0;
+};
+
+Result<void> run_service_host(const ServiceHostOptions& options);
+
+}  // namespace varve

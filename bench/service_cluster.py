@@ -1,0 +1,244 @@
+"""Starts a key-value service on loopback: three members, and one process for the clients.
+
+All obey the commands that bench/README.md lists, so one driver measures each program that does.
+"""
+import abc
+import concurrent.futures
+import contextlib
+import os
+import random
+import signal
+import subprocess
+import sys
+import time
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from typing import Any, Self
+
+from hosts import Child, Figures, HostsFailed, wait_until
+from peers.clusters import MEMBERS, cpu_seconds, free_ports
+
+QUIET_S = 1.5  # between a restart and the next fault
+
+
+@contextlib.contextmanager
+def certificates(bench: Any) -> Iterator[str]:
+    """A directory with an authority, and a certificate each for the members and the clients."""
+    directory: str = bench.fresh("certificates")
+    os.makedirs(directory)
+
+    def make(name: str, *more: str) -> None:
+        subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt",
+                        "ec_paramgen_curve:prime256v1", "-nodes", "-days", "365", "-subj",
+                        f"/CN={name}", "-keyout", f"{name}.key", "-out", f"{name}.pem", *more],
+                       cwd=directory, check=True, capture_output=True)
+
+    make("authority")
+    for name, names in (("member", "DNS:localhost,IP:127.0.0.1"), ("client", "DNS:client")):
+        make(name, "-CA", "authority.pem", "-CAkey", "authority.key", "-addext",
+             f"subjectAltName={names}", "-addext", "basicConstraints=CA:FALSE")
+    try:
+        yield directory
+    finally:
+        bench.drop("certificates")
+
+
+def wait_until_idle(pids: Sequence[int], patience_s: float = 10) -> None:
+    """Waits until these processes have finished their work in the background."""
+
+    def work() -> tuple[float, int]:
+        written = 0
+        for pid in pids:
+            with open(f"/proc/{pid}/io", encoding="utf-8") as io:
+                written += int(dict(line.split(": ") for line in io)["write_bytes"])
+        return sum(map(cpu_seconds, pids)), written
+
+    end = time.monotonic() + patience_s
+    while time.monotonic() < end:
+        cpu_s, written = work()
+        time.sleep(0.2)
+        later_cpu_s, later_written = work()
+        if later_cpu_s - cpu_s < 0.045 and later_written - written < 1 << 20:
+            return
+
+
+def cores_at_rest(pids: Sequence[int]) -> float:
+    before: float = sum(map(cpu_seconds, pids))
+    time.sleep(1)
+    after: float = sum(map(cpu_seconds, pids))
+    return after - before
+
+
+def disturb(process: "subprocess.Popen[bytes]", fault: signal.Signals) -> float:
+    """Returns the time of the signal, as soon as the process can answer nothing more."""
+    began = time.monotonic()
+    process.send_signal(fault)
+    os.waitid(os.P_PID, process.pid, os.WEXITED | os.WSTOPPED | os.WNOWAIT)
+    return began
+
+
+def pause_at_random(timeout_ms: int) -> None:
+    """So a fault meets each phase of the heartbeats."""
+    time.sleep(random.uniform(0, timeout_ms / 4000))
+
+
+def span(values: Iterable[float], show: Callable[[float], str]) -> str:
+    ordered = sorted(values)
+    return f"{show(ordered[0])} to {show(ordered[-1])}"
+
+
+class PatientChild(Child):
+    patience_s = 120.0  # a warm-up is one command
+
+
+class Service(abc.ABC):
+    """It runs inside a `with` block. After a failure its directory stays, with the logs."""
+    name: str
+    title: str
+    default_timeout_ms: int
+    next_write = "write 1 1 0"
+
+    def __init__(self, bench: Any, keys: int, tls: str | None,
+                 timeout_ms: int | None = None) -> None:
+        """After `timeout_ms` of silence the leader is taken for dead. None: the default."""
+        self.bench, self.keys, self.tls = bench, keys, tls
+        self.timeout_ms = timeout_ms or self.default_timeout_ms
+        self.directory: str = bench.fresh(self.name)
+        self.members: dict[int, Child] = {}
+        self.clients: Child | None = None
+        self.connected = 0  # clients
+
+    @abc.abstractmethod
+    def command(self, member: int | None) -> list[object]:
+        """Of a member's process, or of the clients'."""
+
+    def __enter__(self) -> Self:
+        print(f"+ {self.title}, {'with' if self.tls else 'without'} TLS, timeout "
+              f"{self.timeout_ms} ms", file=sys.stderr, flush=True)
+        ports = free_ports(2 * MEMBERS)
+        self.member_ports, self.client_ports = ports[:MEMBERS], ports[MEMBERS:]
+        try:
+            self.start(*range(MEMBERS))
+            self.clients = PatientChild(f"the clients of {self.title}", *self.command(None))
+        except BaseException:
+            self.__exit__(HostsFailed)
+            raise
+        return self
+
+    def __exit__(self, failure: object = None, *_: object) -> None:
+        for child in self.children():
+            child.kill()
+        if not failure:
+            self.bench.drop(self.name)
+
+    def directory_of(self, member: int) -> str:
+        return os.path.join(self.directory, str(member))
+
+    def start(self, *members: int) -> None:
+        for member in members:
+            os.makedirs(self.directory_of(member), exist_ok=True)
+            self.members[member] = PatientChild(f"member {member} of {self.title}",
+                                                *self.command(member))
+        with concurrent.futures.ThreadPoolExecutor(MEMBERS) as pool:  # each waits for the others
+            list(pool.map(lambda member: self.members[member].order("start"), members))
+        self.leader()
+
+    def children(self) -> list[Child]:
+        return [*filter(None, [self.clients]), *self.members.values()]
+
+    def pids(self) -> list[int]:
+        return [child.process.pid for child in self.children()]
+
+    def statuses(self) -> list[Figures]:
+        return [self.members[member].order("status") for member in range(MEMBERS)]
+
+    def leader(self) -> int:
+        leaders: list[int] = []
+
+        def one_leads() -> bool:
+            leaders[:] = [member for member, one in enumerate(self.statuses()) if one["leads"]]
+            return len(leaders) == 1
+
+        wait_until(f"one member of {self.title} leads", one_leads)
+        return leaders[0]
+
+    def load(self, verb: str, clients: int, inflight: int, seconds: float) -> Figures:
+        """Without clients the leader's own process makes the calls."""
+        assert self.clients
+        while self.connected < clients:  # their handshakes are no part of a measurement
+            self.connected += 1
+            self.clients.order(f"write {self.connected} {self.connected} 0")
+        caller = self.clients if clients else self.members[self.leader()]
+        before = sum(map(cpu_seconds, self.pids()))
+        command = f"{verb} {clients} {inflight} {seconds}"
+        figures = caller.order(command)
+        cpu_s = sum(map(cpu_seconds, self.pids())) - before
+        figures["cpu_us"] = 1e6 * cpu_s / (figures["ops_per_s"] * figures["seconds"])
+        self.bench.runs.append({"command": [self.name, command], "figures": figures})
+        return figures
+
+    def fill(self) -> None:
+        self.load("fill", 1, 64, 0)
+
+    def fail_over(self, fault: signal.Signals) -> float:
+        """The milliseconds from the leader's fault until a client's next write is answered.
+
+        The client has written before, and learns of the fault by itself. Afterwards a new process
+        takes the old leader's place.
+        """
+        assert self.clients
+        self.clients.order(self.next_write)
+        pause_at_random(self.timeout_ms)
+        leader = self.leader()
+        began = disturb(self.members[leader].process, fault)
+        self.clients.order(self.next_write)
+        taken_ms = 1000 * (time.monotonic() - began)
+        self.members[leader].kill()
+        self.start(leader)
+        time.sleep(QUIET_S)
+        return taken_ms
+
+
+class VarveService(Service):
+    """The program bench/load/service_host.cc."""
+    name = "varve"
+    title = "Varve"
+    default_timeout_ms = 2000
+
+    def program(self) -> list[object]:
+        # varve-bench knows its hidden commands only under this name.
+        return ["bash", "-c", 'exec -a varve "$0" "$@"',
+                os.path.join(self.bench.build, "bin", "varve-bench"), "bench-service"]
+
+    def journal(self) -> str:
+        return f"quorum://{','.join(f'localhost:{port}' for port in self.member_ports)}/bench"
+
+    def command(self, member: int | None) -> list[object]:
+        command = [*self.program(), "--journal", self.journal(), "--keys", self.keys]
+        if self.tls:
+            command += ["--tls", self.tls]
+        if member is not None:
+            command += ["--directory", self.directory_of(member), "--node-port",
+                        self.member_ports[member], "--client-port", self.client_ports[member]]
+        return command
+
+    def __enter__(self) -> Self:
+        super().__enter__()
+        with contextlib.ExitStack() as on_failure:
+            on_failure.push(self)
+            if self.timeout_ms != self.default_timeout_ms:
+                self.set_lease()
+            wait_until(f"all members have a lease of {self.timeout_ms} ms",
+                       lambda: all(one["lease_ms"] == self.timeout_ms for one in self.statuses()))
+            wait_until_idle(self.pids())  # the nodes prepare their segments
+            on_failure.pop_all()
+        return self
+
+    def set_lease(self) -> None:
+        command = [os.path.join(self.bench.build, "bin", "varve"), "ha", "set", "--journal",
+                   self.journal(), "--lease", f"{self.timeout_ms}ms"]
+        if self.tls:
+            command += ["--tls-certificate", f"{self.tls}/member.pem", "--tls-key",
+                        f"{self.tls}/member.key", "--tls-authorities", f"{self.tls}/authority.pem"]
+        done = subprocess.run(command, capture_output=True, text=True)
+        if done.returncode != 0:
+            raise HostsFailed(f"setting the lease: {done.stderr.strip()}")
