@@ -17,7 +17,7 @@ from typing import Any, Self
 from hosts import Child, Figures, HostsFailed, wait_until
 from peers.clusters import MEMBERS, cpu_seconds, free_ports
 
-QUIET_S = 1.5  # between a restart and the next fault
+QUIET_S = 1.5  # between a member's return and the next fault
 
 
 @contextlib.contextmanager
@@ -179,22 +179,31 @@ class Service(abc.ABC):
     def fill(self) -> None:
         self.load("fill", 1, 64, 0)
 
+    def settle(self) -> None:
+        time.sleep(QUIET_S)
+
     def fail_over(self, fault: signal.Signals) -> float:
         """The milliseconds from the leader's fault until a client's next write is answered.
 
-        The client has written before, and learns of the fault by itself. Afterwards a new process
-        takes the old leader's place.
+        The client has written before, and learns of the fault by itself. Afterwards a frozen
+        leader goes on, and a new process replaces a killed one.
         """
         assert self.clients
+        self.settle()
         self.clients.order(self.next_write)
+        applied = max(status["applied"] for status in self.statuses())
+        wait_until(f"all members of {self.title} have caught up",
+                   lambda: all(status["applied"] >= applied for status in self.statuses()))
         pause_at_random(self.timeout_ms)
         leader = self.leader()
         began = disturb(self.members[leader].process, fault)
         self.clients.order(self.next_write)
         taken_ms = 1000 * (time.monotonic() - began)
-        self.members[leader].kill()
-        self.start(leader)
-        time.sleep(QUIET_S)
+        if fault == signal.SIGSTOP:
+            self.members[leader].process.send_signal(signal.SIGCONT)
+        else:
+            self.members[leader].kill()
+            self.start(leader)
         return taken_ms
 
 

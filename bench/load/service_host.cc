@@ -197,6 +197,7 @@ class ServiceHost {
       const Status status = replica_->status();
       BenchReport report;
       report.add("leads", status.role == Status::Role::kActive ? 1 : 0);
+      report.add("applied", static_cast<double>(status.applied.value));
       report.add("terms", terms_);
       report.add("lease_ms", static_cast<double>(status.lease.count()));
       report.print(true);
