@@ -23,6 +23,7 @@ varve_library(base
     async_store.cc
     recurring_failure.cc
     reopening_file.cc
+    whole_file.cc
   LINKS PkgConfig::varve_capnp fmt::fmt PkgConfig::xxhash tl::expected Threads::Threads)
 # At -O2 gcc leaves xxHash's inner loop as a call: 17 against 21 GB/s on the reference machine.
 set_source_files_properties(digest.cc wide_digest.cc PROPERTIES

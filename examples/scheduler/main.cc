@@ -5,6 +5,7 @@
 // Or several copies of it:   scheduler quorum://h1:8485,h2:8485,h3:8485/jobs NAME
 // One of them is active. When it dies, another one goes on. The others answer only list.
 #include <csignal>
+#include <cstdio>
 #include <filesystem>
 #include <iostream>
 #include <sstream>
@@ -67,4 +68,5 @@ int main(int argc, char** argv) {
       std::cout << line << " -> " << reply << std::endl;
     });
   }
+  if (std::cin.bad() || std::ferror(stdin) != 0) return std::cerr << "cannot read the input\n", 1;
 }
