@@ -14,11 +14,11 @@
 #include <algorithm>
 #include <array>
 #include <csignal>
-#include <fstream>
 #include <nlohmann/json.hpp>
 
 #include "base/bytes.h"
 #include "base/result.h"
+#include "store/http/aws_profile.h"
 
 namespace varve {
 namespace {
@@ -48,44 +48,6 @@ Sha256 hmac_of(Bytes key, std::string_view text) {
 std::string stripped(std::string text) {
   text.erase(text.find_last_not_of(" \t\r\n") + 1);
   return text.erase(0, text.find_first_not_of(" \t"));
-}
-
-// Adds the settings of one section of an INI file. A missing file has none.
-void read_section(const std::string& path, const std::string& section, HttpFields& settings) {
-  std::ifstream file(path);
-  bool within = false;
-  for (std::string line; std::getline(file, line);) {
-    line = stripped(line.substr(line.starts_with("\xEF\xBB\xBF") ? 3 : 0));
-    const std::size_t equals = line.find('=');
-    if (line.starts_with('[')) {
-      within = stripped(line.substr(1, line.find(']') - 1)) == section;
-    } else if (within && equals != std::string::npos) {
-      // The name of a comment begins with its mark, so nobody asks for it.
-      std::string name = stripped(line.substr(0, equals));
-      for (char& c : name) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
-      settings[name] = stripped(line.substr(equals + 1));
-    }
-  }
-}
-
-std::string profile_name() {
-  return environment_or("AWS_PROFILE", "default");
-}
-
-std::string credentials_file() {
-  return environment_or("AWS_SHARED_CREDENTIALS_FILE",
-                        environment_or("HOME") + "/.aws/credentials");
-}
-
-HttpFields read_profile() {
-  const std::string name = profile_name();
-  const std::string config =
-      environment_or("AWS_CONFIG_FILE", environment_or("HOME") + "/.aws/config");
-  HttpFields settings;
-  if (name == "default") read_section(config, name, settings);
-  read_section(config, "profile " + name, settings);
-  read_section(credentials_file(), name, settings);
-  return settings;
 }
 
 // False: the writer is silent for too long, or prints too much.
@@ -135,7 +97,7 @@ std::optional<std::time_t> read_expiry(const std::string& text) {
   return ::timegm(&time) - zone.tm_gmtoff;
 }
 
-Result<AwsKeys> keys_of_process(const std::string& command) {
+Result<AwsKeys> keys_of_process(const std::string& command, const std::string& profile) {
   const auto json = nlohmann::json::parse(output_of_command(command), nullptr, false);
   const auto text = [&](const char* name) {
     return json.contains(name) && json[name].is_string() ? json[name].get<std::string>() : "";
@@ -146,32 +108,71 @@ Result<AwsKeys> keys_of_process(const std::string& command) {
   return fail(ErrorCode::kPermission,
               fmt::format("the credential_process of the profile \"{}\" failed, or printed no "
                           "keys; run it by hand to see why",
-                          profile_name()));
+                          profile));
+}
+
+AwsKeys keys_of_environment() {
+  return {stripped(environment_or("AWS_ACCESS_KEY_ID")),
+          stripped(environment_or("AWS_SECRET_ACCESS_KEY")),
+          stripped(environment_or("AWS_SESSION_TOKEN"))};
+}
+
+// The setting that asks for keys from a server. Empty: there is none.
+std::string role_setting(const AwsProfile& profile) {
+  for (const char* name : {"role_arn", "sso_session", "sso_start_url"})
+    if (profile.settings.contains(name)) return name;
+  return "";
+}
+
+std::string role_advice(const AwsProfile& profile) {
+  return fmt::format(
+      "the profile \"{}\" has {}, and Varve asks no server for keys; use a profile with a "
+      "credential_process",
+      profile.name, role_setting(profile));
+}
+
+// `missing`: the name of a setting.
+std::string why_no_keys(const AwsProfile& profile, std::string_view missing) {
+  if (!profile.problems.empty()) return fmt::format("{}", fmt::join(profile.problems, "; "));
+  if (!role_setting(profile).empty()) return role_advice(profile);
+  return fmt::format(
+      "set both AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or give the profile \"{}\" its {} or "
+      "a credential_process ({})",
+      profile.name, missing, fmt::join(profile.sources, "; "));
 }
 
 Result<AwsKeys> first_keys() {
-  AwsKeys keys{stripped(environment_or("AWS_ACCESS_KEY_ID")),
-               stripped(environment_or("AWS_SECRET_ACCESS_KEY")),
-               stripped(environment_or("AWS_SESSION_TOKEN"))};
-  if (!keys.id.empty() || !keys.secret.empty()) return keys;
-  HttpFields profile = read_profile();
-  keys = {profile["aws_access_key_id"], profile["aws_secret_access_key"],
-          profile["aws_session_token"]};
-  const std::string command = profile["credential_process"];
-  return keys.id.empty() && !command.empty() ? keys_of_process(command) : keys;
+  const auto none = [](const std::string& why) {
+    return fail(ErrorCode::kPermission, "there are no keys: " + why);
+  };
+  AwsKeys keys = keys_of_environment();
+  if (keys.id.empty() != keys.secret.empty())
+    return none("only one of AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY is set");
+  if (!keys.id.empty()) return keys;
+  const AwsProfile profile = read_aws_profile();
+  auto settings = profile.settings;
+  keys = {settings["aws_access_key_id"], settings["aws_secret_access_key"],
+          settings["aws_session_token"]};
+  if (keys.token.empty()) keys.token = settings["aws_security_token"];  // its older name
+  const std::string command = settings["credential_process"];
+  if (keys.id.empty() && !command.empty()) return keys_of_process(command, profile.name);
+  if (keys.id.empty()) return none(why_no_keys(profile, "aws_access_key_id"));
+  if (keys.secret.empty()) return none(why_no_keys(profile, "aws_secret_access_key"));
+  return keys;
 }
 
 }  // namespace
 
+std::vector<std::string> find_aws_problems() {
+  if (!keys_of_environment().id.empty()) return {};
+  AwsProfile profile = read_aws_profile();
+  if (!role_setting(profile).empty() && profile.settings.contains("aws_access_key_id"))
+    profile.problems.push_back(role_advice(profile));
+  return profile.problems;
+}
+
 Result<AwsKeys> find_aws_keys() {
   ASSIGN_OR_RETURN(AwsKeys keys, first_keys());
-  if (keys.id.empty() || keys.secret.empty()) {
-    return fail(ErrorCode::kPermission,
-                fmt::format("there are no keys; set both AWS_ACCESS_KEY_ID and "
-                            "AWS_SECRET_ACCESS_KEY, or the profile \"{}\" in {}. A role needs a "
-                            "credential_process there",
-                            profile_name(), credentials_file()));
-  }
   // These two become headers.
   if (std::ranges::any_of(keys.id + keys.token, [](char c) { return c <= ' ' || c > '~'; })) {
     return fail(ErrorCode::kPermission,
@@ -182,14 +183,14 @@ Result<AwsKeys> find_aws_keys() {
 
 Result<std::string> find_aws_region() {
   std::string region = environment_or("AWS_REGION", environment_or("AWS_DEFAULT_REGION"));
-  if (region.empty()) region = read_profile()["region"];
+  if (region.empty()) region = read_aws_profile().settings["region"];
   if (region != url_escaped(region))
     return fail(ErrorCode::kInvalidArgument, "the region is not a name like us-east-1");
   return region.empty() ? "us-east-1" : region;
 }
 
 std::string find_aws_authorities() {
-  return environment_or("AWS_CA_BUNDLE", read_profile()["ca_bundle"]);
+  return environment_or("AWS_CA_BUNDLE", read_aws_profile().settings["ca_bundle"]);
 }
 
 void sign_s3_request(S3Request& request, const AwsKeys& keys, const std::string& region,

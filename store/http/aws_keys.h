@@ -4,6 +4,7 @@
 #include <ctime>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "store/http/http_client.h"
 
@@ -21,6 +22,8 @@ struct AwsKeys {
 // From the environment, else from the profile's keys, else from its credential_process.
 // Errors: kPermission. No text holds a key.
 Result<AwsKeys> find_aws_keys();
+// What the files of the profile say beside those keys, and Varve cannot follow.
+std::vector<std::string> find_aws_problems();
 // From the environment, else from the profile, else us-east-1.
 Result<std::string> find_aws_region();
 // A file of certificates, from the environment or the profile. Empty: none is named.

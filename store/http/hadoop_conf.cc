@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <filesystem>
-#include <fstream>
 #include <iterator>
 #include <map>
 #include <set>
@@ -14,6 +13,7 @@
 
 #include "base/host_port.h"
 #include "base/result.h"
+#include "base/whole_file.h"
 #include "store/back_end.h"
 #include "store/http/xml_texts.h"
 
@@ -22,6 +22,7 @@ namespace {
 
 constexpr int kSubstitutionsMax = 20;
 constexpr int kIncludeDepthMax = 4;
+constexpr std::size_t kConfBytesMax = std::size_t{16} << 20;
 constexpr unsigned kRpcPort = 8020;
 
 // Of an xi:include. It is no address of a journal.
@@ -69,12 +70,13 @@ class HadoopConf {
   }
 
   void read(const std::filesystem::path& path, int depth) {
-    std::ifstream file(path);
-    if (!file || depth > kIncludeDepthMax) return;
-    std::ostringstream whole;
-    whole << file.rdbuf();
+    if (depth > kIncludeDepthMax) return;
+    const Result<std::string> whole = read_whole_file(path, kConfBytesMax);
+    if (!whole && whole.error().code() != ErrorCode::kNotFound)
+      fault_ = fmt::format("reading {}: {}", path.string(), whole.error().text());
+    if (!whole) return;
     std::map<std::string, std::string> fields;  // of the next property
-    const Result<void> done = read_xml(whole.str(), [&](XmlElement& element) {
+    const Result<void> done = read_xml(*whole, [&](XmlElement& element) {
       if (element.name.ends_with(":include")) {
         std::string other = element.attributes["href"];
         if (other.starts_with(kLocalHref)) other.erase(0, kLocalHref.size());

@@ -124,7 +124,11 @@ class S3Store final : public Store {
   void cancel() override { http_.cancel(); }
   std::uint64_t reconnects() const override { return http_.broken_connections(); }
   void reroute() override { http_.reroute(); }
-  std::vector<std::string> problems() const override { return problems_.lines(); }
+  std::vector<std::string> problems() const override {
+    std::vector<std::string> lines = problems_.lines();
+    lines.insert(lines.end(), key_problems_.begin(), key_problems_.end());
+    return lines;
+  }
   Result<std::vector<std::string>> stall_risks() override {
     return in_store(address_, "writing", "probe", try_to_remove_a_version());
   }
@@ -298,6 +302,7 @@ class S3Store final : public Store {
   std::string bucket_path_;  // empty: the host names the bucket
   CurlClient http_;
   BucketProblems problems_;
+  const std::vector<std::string> key_problems_ = find_aws_problems();
   std::atomic<bool> is_private_;  // or the user does not care
   std::atomic<bool> has_logged_in_{false};
   std::atomic<bool> may_remove_versions_{true};

@@ -3,11 +3,12 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <fstream>
+#include <array>
 #include <sstream>
 #include <string_view>
 
 #include "base/result.h"
+#include "base/whole_file.h"
 #include "store/back_end.h"
 
 namespace varve {
@@ -25,20 +26,21 @@ Result<std::string> checked_digest(std::string login, std::string_view source) {
 }
 
 Result<std::string> read_login_file(const std::string& path) {
-  std::string text(kZkLoginFileBytesMax + 1, '\0');
-  std::ifstream file(path);
-  file.read(text.data(), static_cast<std::streamsize>(text.size()));
-  text.resize(static_cast<std::size_t>(file.gcount()));
-  if (text.empty() || file.bad())
+  Result<std::string> text = read_whole_file(path, kZkLoginFileBytesMax);
+  if (!text)
     return fail(ErrorCode::kPermission,
-                fmt::format("{} is empty, or cannot be read", kZkLoginFile));
-  if (text.size() > kZkLoginFileBytesMax) {
-    return fail(ErrorCode::kPermission,
-                fmt::format("{} has more than {} bytes; expected one line with USER:PASSWORD",
-                            kZkLoginFile, kZkLoginFileBytesMax));
-  }
-  if (text.starts_with("\xEF\xBB\xBF")) text.erase(0, 3);
+                fmt::format("reading {}: {}; expected one line with USER:PASSWORD", kZkLoginFile,
+                            text.error().text()));
+  if (text->starts_with("\xEF\xBB\xBF")) text->erase(0, 3);
   return text;
+}
+
+// Every byte of the line belongs to the login, and an existing journal depends on that.
+bool has_more_than_a_login(std::string_view line) {
+  const std::string_view user = line.substr(0, line.find(':'));
+  return user.empty() || user.find_first_of(" \t\"'=;") != user.npos || user.starts_with("//") ||
+         std::ranges::any_of(std::array{"\r", ": ", ":\t", " #", "\t#", ",digest:", ", digest:"},
+                             [&](const char* sign) { return line.find(sign) != line.npos; });
 }
 
 }  // namespace
@@ -66,6 +68,12 @@ Result<ZkLogin> read_zk_login() {
             ". Varve up to 0.3.0 took the comment in the file's first line as the login";
     } else if (login.digest.empty()) {
       login.digest = line;
+      if (has_more_than_a_login(line))
+        login.problem = fmt::format(
+            "line {} of {} has blanks, quotes or other text around USER:PASSWORD, and all of it "
+            "counts as the login; remove that, or keep the login of an existing journal in "
+            "VARVE_ZK_AUTH",
+            number, kZkLoginFile);
     } else {
       login.problem = fmt::format(
           "{} has several logins, and only the first one can read the journal; remove line {} and "

@@ -310,6 +310,56 @@ TEST_F(ScriptedS3, finds_the_keys_of_a_profile) {
   EXPECT_EQ(find_aws_keys().value(), (AwsKeys{"d", "e="}));
 }
 
+TEST_F(ScriptedS3, reads_the_usual_spellings_of_a_profile) {
+  environment_.set("AWS_PROFILE", "my rm");
+  environment_.set("AWS_REGION", "");
+  write("credentials", "");
+  for (const char* lines : {"aws_access_key_id: a\naws_secret_access_key: b=\n",
+                            "aws_access_key_id = \"a\" # new\raws_secret_access_key = b= ; old",
+                            "  aws_access_key_id=a\n  aws_secret_access_key='b='\n"}) {
+    write("config", std::string("[profile \"my rm\"] # ours\nregion = eu-1\ns3 =\n  region = x\n") +
+                        lines + "\n[profile other]\nwhatever");
+    EXPECT_EQ(find_aws_keys().value(), (AwsKeys{"a", "b="})) << lines;
+    EXPECT_EQ(find_aws_region().value(), "eu-1");
+    EXPECT_THAT(find_aws_problems(), IsEmpty());
+  }
+  write("config", "[profile my rm]\naws_session_token = old\n");
+  write("credentials", "[my rm]\naws_access_key_id=c\naws_secret_access_key=d\n");
+  EXPECT_EQ(find_aws_keys().value(), (AwsKeys{"c", "d"}));
+}
+
+TEST_F(ScriptedS3, says_why_a_profile_has_no_keys) {
+  using namespace std::string_literals;
+  const std::pair<std::string, const char*> cases[] = {
+      {"[default]\naws_access_key_id hush\n", "line 2 of"},
+      {"aws_access_key_id = hush\n", "before the first section"},
+      {"[default]\naws_access_key_id = hush\n", "its aws_secret_access_key"},
+      {"[profile default]\naws_access_key_id = hush\n", "credentials has no section [default]"},
+      {"[default]\nrole_arn = hush\n", "has role_arn"},
+      {"[\0d\0"s, "UTF-16"}};
+  for (const auto& [text, why] : cases) {
+    write("credentials", text);
+    EXPECT_THAT(outcome_text(find_aws_keys()), is_store_error("permission", why));
+    EXPECT_THAT(outcome_text(find_aws_keys()), ::testing::Not(HasSubstr("hush")));
+  }
+  for (const auto& [path, why] :
+       {std::pair{"/", "Is a directory"}, {"/dev/zero", "more than 4194304 bytes"}}) {
+    environment_.set("AWS_SHARED_CREDENTIALS_FILE", path);
+    EXPECT_THAT(outcome_text(find_aws_keys()), is_store_error("permission", why));
+  }
+}
+
+TEST_F(ScriptedS3, reports_a_line_beside_the_keys_that_it_cannot_follow) {
+  for (const auto& [line, why] : {std::pair{"aws_session_token hush", "line 4 of"},
+                                  {"aws_access_key_id = hush", "a second value"},
+                                  {"[other", "is not [SECTION]"},
+                                  {"role_arn = hush", "has role_arn"}}) {
+    write("credentials",
+          std::string("[default]\naws_access_key_id=a\naws_secret_access_key=b\n") + line);
+    EXPECT_THAT(store()->problems(), ElementsAre(HasSubstr(why)));
+  }
+}
+
 class HttpHostNames : public ::testing::Test {
  protected:
   using Addresses = std::vector<std::string>;

@@ -180,6 +180,17 @@ TEST_F(ZkServers, a_second_login_is_a_problem) {
               ::testing::ElementsAre(::testing::HasSubstr("remove line 3")));
 }
 
+TEST_F(ZkServers, other_text_in_the_line_of_the_login_is_a_problem) {
+  for (const char* line :
+       {" varve:dummy", "\"varve:dummy\"", "varve: dummy", "varve:dummy # of rm1", ":dummy",
+        "VARVE_ZK_AUTH=varve:dummy", "; USER:PASSWORD", "varve:dummy\rother:dummy",
+        "digest:varve:dummy,digest:other:dummy"})
+    EXPECT_THAT(with_login_file(std::string("\n") + line).value()->problems(),
+                ::testing::ElementsAre(::testing::HasSubstr("line 2 of")))
+        << line;
+  EXPECT_THAT(with_login_file("varve:a b#c=\"d\"").value()->problems(), ::testing::IsEmpty());
+}
+
 TEST_F(ZkServers, a_login_file_has_a_limit) {
   EXPECT_TRUE(with_login_file("varve:" + std::string(65536 - 6, 'x')));
   EXPECT_THAT(outcome_text(with_login_file("varve:" + std::string(65536, 'x'))),
