@@ -33,6 +33,7 @@ final class SetUpCheck {
   private static final String OLDEST_HADOOP = "3.3.6";
   private static final String FIRST_UNTRIED_HADOOP = "3.6.0";
   private static final List<String> TRIED_JAVAS = Arrays.asList("1.8", "11", "17");
+  private static final int LOGIN_FILE_BYTES_MAX = 64 << 10;
   private static final String AUTH = CommonConfigurationKeys.ZK_AUTH;
   private static final String ACL_KEY = CommonConfigurationKeys.ZK_ACL;
   private static final String PROTECTION = CommonConfigurationKeys.HADOOP_RPC_PROTECTION;
@@ -180,8 +181,17 @@ final class SetUpCheck {
     List<ACL> acl;
     Set<String> logins = new HashSet<>();
     try {
+      checkSizeOfFile(conf.getTrimmed(AUTH, ""));
       acl = ZKCuratorManager.getZKAcls(conf);
       for (ZKAuthInfo login : ZKCuratorManager.getZKAuths(conf)) {
+        if (hasOtherText(login)) {
+          faults.add(
+              String.format(
+                  "%s needs %s, which has other text than SCHEME:USER:PASSWORD. Hadoop takes a"
+                      + " comment or a second line for a part of the login",
+                  name, AUTH));
+          return;
+        }
         logins.add(login.getScheme() + ":" + idOf(login));
       }
     } catch (IOException | NoSuchAlgorithmException | IllegalArgumentException e) {
@@ -208,6 +218,22 @@ final class SetUpCheck {
               "%s is in ZooKeeper, and %s does not give the rights rwcd to the login of %s",
               name, ACL_KEY, AUTH));
     }
+  }
+
+  /** Hadoop reads all of the file that a value "@FILE" names. */
+  private static void checkSizeOfFile(String value) throws IOException {
+    if (!value.startsWith("@")) {
+      return;
+    }
+    File file = new File(value.substring(1).trim());
+    if (file.exists() && (!file.isFile() || file.length() > LOGIN_FILE_BYTES_MAX)) {
+      throw new IOException(file + " is not a regular file of at most 64 KiB");
+    }
+  }
+
+  private static boolean hasOtherText(ZKAuthInfo login) {
+    return !login.getScheme().matches("[\\w.-]+")
+        || Pattern.compile("[\\r\\n]|\\s#").matcher(new String(login.getAuth(), UTF_8)).find();
   }
 
   private static String idOf(ZKAuthInfo login) throws NoSuchAlgorithmException {

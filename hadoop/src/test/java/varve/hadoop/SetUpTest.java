@@ -1,5 +1,6 @@
 package varve.hadoop;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Collections.emptyList;
 import static java.util.Collections.singletonList;
 import static org.junit.Assert.assertEquals;
@@ -15,6 +16,8 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.io.StringWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
@@ -54,6 +57,10 @@ public class SetUpTest {
       {"rights rwcd", "hadoop.zk.acl=auth::rw"},
       {"rights rwcd", "hadoop.zk.auth="},
       {"cannot be read", "hadoop.zk.auth=@" + world.newFolder() + "/missing"},
+      {"", loginFile("digest:yarn:right\r\n")},
+      {"other text", loginFile("digest:yarn:right\n# of rm1\n")},
+      {"other text", loginFile("# USER:PASSWORD\ndigest:yarn:right\n")},
+      {"64 KiB", "hadoop.zk.auth=@/dev/zero"},
       {"format is wrong", "hadoop.zk.auth=wrong"},
       {"arbiter is in a store that the jar lacks", VARVE + "arbiter=s3://bucket/a"},
       {"backup has tls=yes", VARVE + "backup=zk://z/b?tls=yes"},
@@ -76,6 +83,11 @@ public class SetUpTest {
       assertEquals(Arrays.toString(keys) + faults, keys[0].isEmpty() ? 0 : 1, faults.size());
       assertTrue(faults.toString(), faults.toString().contains(keys[0]));
     }
+  }
+
+  private String loginFile(String text) throws IOException {
+    Path file = world.newFolder().toPath().resolve("login");
+    return "hadoop.zk.auth=@" + Files.write(file, text.getBytes(UTF_8));
   }
 
   @Test
