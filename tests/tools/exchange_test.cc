@@ -6,6 +6,7 @@
 #include <array>
 #include <cmath>
 #include <sstream>
+#include <tuple>
 
 #include "base/result.h"
 #include "editlog/format/control.h"
@@ -18,6 +19,8 @@
 #include "tools/log/log_importer.h"
 #include "tools/log/renumbering.h"
 #include "tools/view/import.h"
+#include "tools/view/json_element.h"
+#include "tools/view/record_builder.h"
 #include "tools/view/xml_sink.h"
 
 namespace varve {
@@ -179,6 +182,103 @@ TEST(Exchange, a_mistake_in_the_text_is_named_with_its_line) {
   std::string twice = export_nights([](auto& world) { world.record_nights(1); })[0].json;
   EXPECT_THAT(problem(twice.insert(twice.find("\"moon\":"), "\"closed\":null,")),
               HasSubstr("only one of"));
+}
+
+TEST(Exchange, an_entry_of_another_shape_is_refused) {
+  const auto exported = export_nights([](auto& world) { world.record_nights(1); });
+  const std::array<std::string, 4> cases[] = {
+      {"log", R"("epoch":)", R"("epoch":1,"epoch":)", "epoch: expected this field only once"},
+      {"log", R"("frame":"data")", R"("frame":["data"])", "expected a text, found a list"},
+      {"log", R"("wall_us":)", R"("sallt":1,"wall_us":)", "sallt: expected only frame, "},
+      {"log", R"({"txid":)", R"({"end":"","txid":)", "txid: expected only end"},
+      {"log", R"("clear":false)", R"("clear":"false")", "clear: expected true or false"},
+      {"image", R"("schema_name":)", R"("schema_name":7,"schema_name":)", "only once"},
+      {"image", R"({"record":)", R"({"records":)", "records: expected only record, "}};
+  for (const auto& [kind, from, to, why] : cases) {
+    std::string text = exported[kind == "log" ? 0 : 1].json;
+    ASSERT_THAT(text, HasSubstr(from));
+    SimWorld world;
+    EXPECT_THAT(import_into(world, kind, text.replace(text.find(from), from.size(), to)).problems,
+                HasSubstr(why));
+  }
+}
+
+std::string outcome_of_building(capnp::StructSchema type, const std::string& fields, Nulls nulls) {
+  const Element object = element_from_json("{" + fields + "}").value();
+  const auto built = build_record(type, object, RecordLayout::kCanonical, nulls);
+  return built ? "built" : built.error().text();
+}
+
+TEST(RecordBuilder, guesses_no_member_of_a_named_union_that_is_left_out) {
+  // Cap'n Proto's own schema has one.
+  const auto field = capnp::Schema::from<capnp::schema::Field>();
+  EXPECT_EQ(outcome_of_building(field, R"("group":{})", Nulls::kVoid),
+            "ordinal: expected one of implicit, explicit");
+  EXPECT_EQ(outcome_of_building(field, R"("group":{},"ordinal":{"explicit":1})", Nulls::kVoid),
+            "built");
+}
+
+TEST(RecordBuilder, takes_only_the_shapes_that_the_printer_writes) {
+  const auto schema = CompiledSchema::load(as_bytes(testing::observatory_schema())).value();
+  const auto night = [&](const std::string& fields, Nulls nulls = Nulls::kVoid) {
+    return outcome_of_building(schema->struct_type(testing::kNightType).value(), fields, nulls);
+  };
+  EXPECT_EQ(night(R"("closed":null,"moon":"-inf","counts":[1,"18446744073709551615"],"raw":"00",)"
+                  R"("exposures":[{},{"filter":"blue","shift":"-5"},{"filter":9}])"),
+            "built");
+  EXPECT_EQ(night(""), "expected one of dome, closed, fault");
+  EXPECT_EQ(night(R"("fault":"a","fault":"b")"), "fault: expected this field only once");
+  EXPECT_THAT(night(R"("fault":"<hidden, 11 bytes>")"), HasSubstr("--secrets"));
+  EXPECT_EQ(night(R"("fault":null)"), "fault: expected a text, found null");
+  EXPECT_EQ(night(R"("fault":null)", Nulls::kVoidOrUnsetPointer), "built");
+  for (const Nulls nulls : {Nulls::kVoid, Nulls::kVoidOrUnsetPointer}) {
+    for (const char* member :
+         {R"("dome":"")", R"("dome":[])", R"("dome":null)", R"("closed":"")", R"("closed":{})",
+          R"("closed":false)", R"("fault":1)", R"("fault":true)", R"("fault":{})", R"("fault":[])"})
+      EXPECT_THAT(night(member, nulls), HasSubstr(", found ")) << member;
+    for (const std::string field :
+         {R"("moon":"1")", R"("moon":null)", R"("pin":"1")", R"("pin":1.5)", R"("clear":"true")",
+          R"("raw":12)", R"("counts":{})", R"("counts":{"item":1})", R"("counts":"")",
+          R"("shelf":[null])", R"("exposures":[null])", R"("exposures":[{"filter":"1"}])",
+          R"("exposures":[{"filter":"red\u0000x"}])"})
+      EXPECT_THAT(night(R"("closed":null,)" + field, nulls), HasSubstr(", found ")) << field;
+  }
+}
+
+// The line of each entry and its text, and then the error. The source fails at the byte 1.
+std::string entries_of(std::string text, EntryForm form, std::size_t piece_bytes) {
+  const auto source = [&]() -> Result<std::string> {
+    if (text.starts_with('\1')) return fail(ErrorCode::kIo, "broken");
+    std::string piece = text.substr(0, std::min(piece_bytes, text.find('\1')));
+    text.erase(0, piece.size());
+    return piece;
+  };
+  EntryReader reader(source, {.bytes_max = 400}, form);
+  std::string read;
+  auto entry = reader.next();
+  for (; entry && *entry; entry = reader.next())
+    read += std::to_string((*entry)->line) + (*entry)->element.text + "|";
+  return entry ? read + "end" : read + entry.error().text();
+}
+
+TEST(EntryReader, gives_the_whole_entries_before_a_mistake_and_no_part_of_another) {
+  using namespace std::string_literals;
+  const std::tuple<EntryForm, std::string, const char*> cases[] = {
+      {EntryForm::kJson, "\ufeff{}\r\n\n{\n}{} [{},\n{}]", "1|3|4|4|5|end"},
+      {EntryForm::kJson, "{ }\n{}\1", "1|line 2: broken"},
+      {EntryForm::kJson, "{}\n{},\"a\":1}\n", "1|line 2: the line goes on behind "},
+      {EntryForm::kJson, "[{},\n{},\n", "1|2|line 2: the input ends before the ] of its list"},
+      {EntryForm::kJson, "<a/>", "line 1: expected an entry of JSON"},
+      {EntryForm::kLines, "\ufeffa\r\n\n b\nc", "1a|2|3 b|4c|end"},
+      {EntryForm::kLines, as_utf16("\ufeffa\r\nb", false), "1a|2b|end"},
+      {EntryForm::kLines, "a\nb\1", "1a|line 2: broken"},
+      {EntryForm::kLines, "a\0b\0"s, "line 1: found a zero byte"},
+      {EntryForm::kLines, "a\nb\rc\r", "1a|line 2: a CR stands inside"},
+      {EntryForm::kLines, "a\n" + std::string(401, 'b'), "1a|line 2: the entry has more than"}};
+  for (const auto& [form, text, expected] : cases) {
+    for (const std::size_t piece_bytes : {1U, 2U, 1000U})
+      EXPECT_THAT(entries_of(text, form, piece_bytes), ::testing::StartsWith(expected)) << text;
+  }
 }
 
 TEST(Exchange, an_entry_without_an_end_is_refused_at_its_limit) {

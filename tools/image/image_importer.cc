@@ -45,6 +45,9 @@ class ImageImporter final : public Importer {
  private:
   Result<void> read_head(const Element& head) {
     EntryFields fields(head);
+    fields.expect_only({"export", "version", "namespace", "lineage", "txid", "epoch", "log_digest",
+                        "state", "chunk_bytes", "configuration", "sections", "schema_name",
+                        "transaction_type", "schema"});
     point_.namespace_id = fields.uuid("namespace");
     point_.lineage = fields.number("lineage");
     point_.position = {TxId{fields.number("txid", kTxidMax)}, Epoch{fields.number("epoch")},
@@ -58,7 +61,8 @@ class ImageImporter final : public Importer {
     fields.expect(chunk_bytes_ > 0, "chunk_bytes", "at least 1");
     fields.expect(point_.configuration.size() <= kImageConfigurationBytesMax, "configuration",
                   "fewer bytes");
-    fields.expect(fields.has("sections"), "sections", "a list");
+    fields.expect(fields.has("sections") && head.find("sections")->may_be(Shape::kList), "sections",
+                  "a list");
     TRY(fields.result());
     for (const Element& section : head.find("sections")->children) TRY(declare(section));
     schema_.load(point_.schema.compiled);
@@ -67,6 +71,7 @@ class ImageImporter final : public Importer {
 
   Result<void> declare(const Element& section) {
     EntryFields fields(section);
+    fields.expect_only({"id", "name", "record_type", "flags"});
     const std::uint64_t flags = fields.number("flags", kSectionRequired | kSectionCompressed);
     const SectionInfo info{.id = static_cast<std::uint32_t>(fields.number("id", kSectionIdMax)),
                            .name = fields.text("name"),
@@ -88,6 +93,7 @@ class ImageImporter final : public Importer {
 
   Result<void> choose_section(const Element& entry) {
     EntryFields fields(entry);
+    fields.expect_only({"chunk", "section"});
     const std::size_t index = index_of(fields.number("chunk"));
     fields.expect(index < sections_.size() && index >= section_.value_or(0), "chunk",
                   "the id of a section, in the order of the first entry");
@@ -101,6 +107,9 @@ class ImageImporter final : public Importer {
     if (!section_)
       return fail(ErrorCode::kInvalidArgument,
                   "expected an entry \"chunk\" before the first record");
+    EntryFields fields(entry);
+    fields.expect_only({"record", "layout", "bytes"});
+    TRY(fields.result());
     ASSIGN_OR_RETURN(const std::string record, import_record(schema_.records(), entry));
     if (record.size() > kRecordBytesMax)
       return fail(ErrorCode::kTooLarge, "the record has 4 GiB or more");

@@ -42,6 +42,7 @@ Result<void> FrameAssembler::begin_frame(const Element& entry) {
 
 Result<void> FrameAssembler::add_transaction(const Element& entry) {
   EntryFields fields(entry);
+  fields.expect_only({"txid", "client", "born", "number", "record", "layout", "bytes"});
   const bool is_data = seal_.kind == FrameKind::kData;
   const TxId txid{seal_.first.value + transactions_.size()};
   const TxId old_txid{fields.number("txid", kTxidMax)};

@@ -44,6 +44,8 @@ class LogImporter final : public Importer {
  private:
   Result<void> read_head(const Element& head) {
     EntryFields fields(head);
+    fields.expect_only(
+        {"export", "version", "namespace", "lineage", "first_txid", "previous", "slot"});
     const FrameSeal start{.first = TxId{fields.number("first_txid", kTxidMax)},
                           .lineage = fields.number("lineage"),
                           .namespace_id = fields.uuid("namespace"),
@@ -68,6 +70,7 @@ class LogImporter final : public Importer {
 
   Result<void> begin_frame(const Element& entry) {
     EntryFields fields(entry);
+    fields.expect_only({"frame", "epoch", "committed", "wall_us", "salt", "file_bytes"});
     space_.reset();
     if (fields.has("salt")) {
       const std::uint64_t bytes =

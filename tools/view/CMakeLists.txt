@@ -36,5 +36,6 @@ varve_library(view
     viewer.cc
     xml_entries.cc
     xml_sink.cc
+    line_entries.cc
   LINKS varve_journal varve_base_tls CapnProto::capnp CLI11::CLI11 EXPAT::EXPAT
         nlohmann_json::nlohmann_json)

@@ -1,9 +1,28 @@
 #include "tools/view/element.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <cstdint>
 
 namespace varve {
+
+bool Element::may_be(Shape wanted) const {
+  if (is_null) return false;
+  if (shape != Shape::kUnsaid) return shape == wanted;
+  if (wanted != Shape::kList && wanted != Shape::kObject) return children.empty();
+  const auto is_item = [](const Element& child) { return child.name == kItemName; };
+  return text.empty() && (wanted == Shape::kObject || std::ranges::all_of(children, is_item));
+}
+
+std::string Element::described() const {
+  if (is_null) return "null";
+  if (shape == Shape::kList) return "a list";
+  if (shape == Shape::kObject || !children.empty()) return "an object";
+  if (shape == Shape::kTruth) return text;
+  if (shape == Shape::kNumber) return "the number " + text.substr(0, 40);
+  return fmt::format("the text {:?}", text.substr(0, 40));
+}
 
 const Element* Element::find(std::string_view child) const {
   const auto found = std::ranges::find(children, child, &Element::name);

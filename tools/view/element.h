@@ -1,8 +1,9 @@
-// A value that was read from JSON or XML. It keeps only what both can say: numbers and truth values
-// are texts, and a list is an element whose children are named "item". A schema gives the types.
+// A value that was read from JSON or XML. Numbers and truth values are kept as texts, and a list is
+// an element whose children are named "item". A schema gives the types.
 #pragma once
 
 #include <charconv>
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -16,14 +17,20 @@ inline constexpr std::string_view kItemName = "item";
 // The name of the element that a whole line of JSON becomes.
 inline constexpr std::string_view kEntryName = "entry";
 
+// What JSON says that a value is. XML does not say it.
+enum class Shape : std::uint8_t { kUnsaid, kText, kNumber, kTruth, kList, kObject };
+
 struct Element {
   std::string name;
   std::string text;
   std::vector<Element> children;
   bool is_null = false;
+  Shape shape = Shape::kUnsaid;
 
-  bool operator==(const Element&) const = default;
-
+  // Of XML: true when its text and its children allow it.
+  bool may_be(Shape wanted) const;
+  // For a message: "a list", "the number 7".
+  std::string described() const;
   // The first child of this name; nullptr: there is none.
   const Element* find(std::string_view child) const;
 };

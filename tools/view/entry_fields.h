@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <initializer_list>
 #include <string>
 #include <string_view>
 
@@ -24,6 +25,8 @@ class EntryFields {
   std::string bytes(std::string_view name);
   Uuid uuid(std::string_view name);
   Digest digest(std::string_view name);
+  // Notes a mistake when the entry has another field than these, or one of them twice.
+  void expect_only(std::initializer_list<std::string_view> names);
   // Notes a mistake unless the condition holds.
   void expect(bool condition, std::string_view name, std::string_view expected);
 
@@ -31,6 +34,8 @@ class EntryFields {
   const Result<void>& result() const { return result_; }
 
  private:
+  std::string text_of(std::string_view name, bool is_number);
+
   const Element& entry_;
   Result<void> result_;
 };

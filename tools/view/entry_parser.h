@@ -1,4 +1,4 @@
-// What the parsers of JSON and of XML have in common.
+// What the parsers of JSON, of XML and of lines have in common.
 #pragma once
 
 #include <cstdint>

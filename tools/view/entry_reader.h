@@ -1,8 +1,9 @@
-// Reads the entries of JSON, or of XML as XmlSink writes it, one at a time. The first character
-// that is no blank tells which of the two it is. The text may be in UTF-8 or UTF-16.
+// Reads the entries of a text one at a time, for the imports, `submit` and `query`. The text may be
+// in UTF-8 or UTF-16.
 //
-// Memory: one entry within its limit, and one piece of the input.
-// Errors: those of the source; kInvalidArgument and kTooLarge with the line. Each error is final.
+// Memory: one entry within its limit, and the entries of one piece of the input.
+// Errors: those of the source, kInvalidArgument and kTooLarge, with the line. An error comes behind
+//         the entries before it, and is final.
 #pragma once
 
 #include <cstdint>
@@ -11,7 +12,6 @@
 #include <memory>
 #include <optional>
 #include <string>
-#include <utility>
 
 #include "tools/view/entry_parser.h"
 #include "tools/view/text_decoder.h"
@@ -24,21 +24,32 @@ using TextSource = std::function<Result<std::string>()>;
 // The text in a file or pipe; "-" is standard input.
 Result<TextSource> open_text(const std::string& path);
 
+enum class EntryForm : std::uint8_t {
+  kJsonOrXml,  // the first character that is no blank decides; XML as XmlSink writes it
+  kJson,
+  kLines,
+};
+
 class EntryReader {
  public:
-  EntryReader(TextSource source, EntryLimit limit) : source_(std::move(source)), limit_(limit) {}
+  EntryReader(TextSource source, EntryLimit limit, EntryForm form = EntryForm::kJsonOrXml);
 
   // nullopt: the input has ended.
   Result<std::optional<NumberedEntry>> next();
 
  private:
   Result<void> take_piece();
+  Result<std::string> next_text();
+  Error at_this_line(const Error& error) const;
 
   TextSource source_;
   const EntryLimit limit_;
+  const EntryForm form_;
+  bool has_form_;  // it is known whether the text is XML
   TextDecoder decoder_;
+  std::uint64_t line_ = 1;  // of the next piece
   bool ended_ = false;
-  bool has_form_ = false;  // a character has told whether it is XML
+  Result<void> taken_;
   std::deque<NumberedEntry> ready_;
   std::unique_ptr<EntryParser> parser_;
 };

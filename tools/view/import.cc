@@ -35,6 +35,7 @@ Result<void> check_export_head(const NumberedEntry& head, const std::string& kin
 
 Result<Digest> exported_digest(const NumberedEntry& end, EntryReader& entries) {
   EntryFields fields(end.element);
+  fields.expect_only({"end"});
   const Digest digest = fields.digest("end");
   ASSIGN_OR_RETURN(const auto more, entries.next());
   fields.expect(!more, "end", "no entry behind it");

@@ -33,19 +33,25 @@ class JsonEvents final : public nlohmann::json_sax<nlohmann::json> {
     add().is_null = true;
     return true;
   }
-  bool boolean(bool value) override { return add_text(value ? "true" : "false"); }
-  bool number_integer(number_integer_t value) override { return add_text(std::to_string(value)); }
-  bool number_unsigned(number_unsigned_t value) override { return add_text(std::to_string(value)); }
-  bool number_float(number_float_t, const string_t& digits) override { return add_text(digits); }
-  bool string(string_t& value) override { return add_text(value); }
+  bool boolean(bool value) override { return add_text(Shape::kTruth, value ? "true" : "false"); }
+  bool number_integer(number_integer_t value) override {
+    return add_text(Shape::kNumber, std::to_string(value));
+  }
+  bool number_unsigned(number_unsigned_t value) override {
+    return add_text(Shape::kNumber, std::to_string(value));
+  }
+  bool number_float(number_float_t, const string_t& digits) override {
+    return add_text(Shape::kNumber, digits);
+  }
+  bool string(string_t& value) override { return add_text(Shape::kText, std::move(value)); }
   bool binary(binary_t&) override { return false; }
   bool key(string_t& name) override {
     next_name_ = name;
     return true;
   }
-  bool start_object(std::size_t) override { return open(); }
+  bool start_object(std::size_t) override { return open(Shape::kObject); }
   bool end_object() override { return close(); }
-  bool start_array(std::size_t) override { return open(); }
+  bool start_array(std::size_t) override { return open(Shape::kList); }
   bool end_array() override { return close(); }
   // The library's own text would quote the input, which may be long and secret.
   bool parse_error(std::size_t at, const std::string&, const nlohmann::json::exception&) override {
@@ -59,12 +65,15 @@ class JsonEvents final : public nlohmann::json_sax<nlohmann::json> {
     element.name = std::exchange(next_name_, kItemName);
     return element;
   }
-  bool add_text(std::string text) {
-    add().text = std::move(text);
+  bool add_text(Shape shape, std::string text) {
+    Element& element = add();
+    element.shape = shape;
+    element.text = std::move(text);
     return true;
   }
-  bool open() {
+  bool open(Shape shape) {
     open_.push_back(&add());
+    open_.back()->shape = shape;
     if (open_.size() > kElementDepthMax) mistake_ = "the JSON is nested too deeply";
     return mistake_.empty();
   }

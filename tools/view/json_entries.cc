@@ -8,7 +8,7 @@
 namespace varve {
 
 Result<void> JsonEntries::take(std::string_view piece) {
-  const Result<void> taken = piece.empty() && !text_.empty() ? finish_entry() : take_all(piece);
+  const Result<void> taken = piece.empty() ? finish_text() : take_all(piece);
   if (!taken) return fail(taken.error().within("line " + std::to_string(first_line_)));
   return ok();
 }
@@ -28,6 +28,7 @@ Result<void> JsonEntries::take_all(std::string_view piece) {
 
 Result<void> JsonEntries::take_between_entries(char c) {
   first_line_ = line_;
+  if (c == '\n') release_entry();
   if (is_blank({&c, 1}) || (in_list_ && c == ',')) return ok();
   if (c == (in_list_ ? ']' : '[')) {
     in_list_ = !in_list_;
@@ -35,7 +36,9 @@ Result<void> JsonEntries::take_between_entries(char c) {
   }
   if (c != '{' && c != '[')
     return fail(ErrorCode::kInvalidArgument,
-                "expected an entry of JSON, which begins with {, or XML");
+                closed_ ? "the line goes on behind the last bracket of its entry"
+                        : "expected an entry of JSON, which begins with {");
+  release_entry();
   text_ = c;
   last_ = c;
   depth_ = 1;
@@ -63,9 +66,20 @@ bool JsonEntries::ends_entry(char c) {
 Result<void> JsonEntries::finish_entry() {
   TRY(limit_.check(text_.size(), std::exchange(values_, 0)));
   ASSIGN_OR_RETURN(Element entry, element_from_json(text_));
-  ready_.push_back({std::move(entry), first_line_});
+  closed_ = {std::move(entry), first_line_};
   text_.clear();
   return ok();
+}
+
+Result<void> JsonEntries::finish_text() {
+  if (!text_.empty()) TRY(finish_entry());
+  release_entry();
+  if (in_list_) return fail(ErrorCode::kInvalidArgument, "the input ends before the ] of its list");
+  return ok();
+}
+
+void JsonEntries::release_entry() {
+  if (closed_) ready_.push_back(*std::exchange(closed_, std::nullopt));
 }
 
 }  // namespace varve

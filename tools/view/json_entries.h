@@ -1,9 +1,13 @@
 // Parses JSON piece by piece. Each outermost object is an entry, on one line or on many. The
 // entries may also be the items of one list, as `jq --slurp` prints them.
+//
+// An entry is whole when its line ends, or the next one begins. So a bracket that closes too early
+// does not make an entry of the first part of a line.
 #pragma once
 
 #include <cstdint>
 #include <deque>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -24,11 +28,14 @@ class JsonEntries final : public EntryParser {
   // True when the entry ends with `c`, or when `c` shows that it is malformed.
   bool ends_entry(char c);
   Result<void> finish_entry();
+  Result<void> finish_text();
+  void release_entry();
 
   std::deque<NumberedEntry>& ready_;
   const EntryLimit limit_;
   std::uint64_t line_ = 1;
   bool in_list_ = false;
+  std::optional<NumberedEntry> closed_;  // waits for the rest of its line
 
   // Of the entry that is being read.
   std::string text_;

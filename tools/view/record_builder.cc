@@ -4,12 +4,17 @@
 #include <capnp/dynamic.h>
 #include <capnp/message.h>
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
+#include <cmath>
+#include <new>
+#include <type_traits>
 #include <vector>
 
 #include "base/kj_error.h"
 #include "base/result.h"
+#include "tools/console/kj_text.h"
 
 namespace varve {
 
@@ -17,22 +22,35 @@ namespace {
 
 using Dynamic = capnp::DynamicValue;
 
+constexpr unsigned kOmittedGroupsMax = 500;
+
 tl::unexpected<Error> not_a(std::string_view expected, const Element& value) {
   return fail(ErrorCode::kInvalidArgument,
-              fmt::format("expected {}, found {:?}", expected, value.text.substr(0, 40)));
+              fmt::format("expected {}, found {}", expected, value.described()));
+}
+
+// JSON has no infinity, and most of its readers round an integer of 64 bits.
+template <typename Number>
+bool may_stand_in_quotes(Number number) {
+  if constexpr (std::is_floating_point_v<Number>) return !std::isfinite(number);
+  return sizeof(Number) == sizeof(std::uint64_t);
 }
 
 template <typename Number>
 Result<void> take_number(const Element& value, Dynamic::Reader& number) {
   const auto parsed = number_from_text<Number>(value.text);
-  if (!parsed) return not_a("a number that fits the field", value);
+  if (!parsed || !(value.may_be(Shape::kNumber) || may_stand_in_quotes(*parsed)))
+    return not_a("a number that fits the field", value);
   number = *parsed;
   return ok();
 }
 
 Result<void> take_enumerant(capnp::EnumSchema type, const Element& value, Dynamic::Reader& leaf) {
-  std::optional<std::uint16_t> number = number_from_text<std::uint16_t>(value.text);
-  KJ_IF_MAYBE (known, type.findEnumerantByName(value.text.c_str())) number = known->getOrdinal();
+  std::optional<std::uint16_t> number;
+  if (value.may_be(Shape::kNumber)) number = number_from_text<std::uint16_t>(value.text);
+  KJ_IF_MAYBE (known, type.findEnumerantByName({value.text.c_str(), value.text.size()})) {
+    if (value.may_be(Shape::kText)) number = known->getOrdinal();
+  }
   if (!number) return not_a("a name of the enum", value);
   leaf = capnp::DynamicEnum(type, *number);
   return ok();
@@ -42,7 +60,6 @@ Result<void> take_enumerant(capnp::EnumSchema type, const Element& value, Dynami
 Result<void> take_leaf(capnp::Type type, const Element& value, std::optional<std::string>& bytes,
                        Dynamic::Reader& leaf) {
   using Kind = capnp::schema::Type;
-  if (!value.children.empty()) return fail(ErrorCode::kInvalidArgument, "expected a single value");
   switch (type.which()) {
     case Kind::INT8:
       return take_number<std::int8_t>(value, leaf);
@@ -67,18 +84,22 @@ Result<void> take_leaf(capnp::Type type, const Element& value, std::optional<std
     case Kind::ENUM:
       return take_enumerant(type.asEnum(), value, leaf);
     case Kind::VOID:
+      if (!value.is_null && !(value.may_be(Shape::kUnsaid) && value.text.empty()))
+        return not_a("null", value);
       leaf = capnp::VOID;
       return ok();
     case Kind::BOOL:
-      if (value.text != "true" && value.text != "false") return not_a("true or false", value);
+      if (!value.may_be(Shape::kTruth) || (value.text != "true" && value.text != "false"))
+        return not_a("true or false", value);
       leaf = value.text == "true";
       return ok();
     case Kind::TEXT:
+      if (!value.may_be(Shape::kText)) return not_a("a text", value);
       leaf = capnp::Text::Reader(value.text.c_str(), value.text.size());
       return ok();
     case Kind::DATA:
-      bytes = bytes_from_hex(value.text);
-      if (!bytes) return not_a("pairs of hexadecimal digits", value);
+      if (value.may_be(Shape::kText)) bytes = bytes_from_hex(value.text);
+      if (!bytes) return not_a("a text with pairs of hexadecimal digits", value);
       leaf = capnp::Data::Reader(reinterpret_cast<const kj::byte*>(bytes->data()), bytes->size());
       return ok();
     default:
@@ -86,8 +107,8 @@ Result<void> take_leaf(capnp::Type type, const Element& value, std::optional<std
   }
 }
 
-Result<void> fill_struct(capnp::DynamicStruct::Builder target, const Element& value);
-Result<void> fill_list(capnp::DynamicList::Builder target, const Element& value);
+Result<void> fill_struct(capnp::DynamicStruct::Builder target, const Element& value, Nulls nulls);
+Result<void> fill_list(capnp::DynamicList::Builder target, const Element& value, Nulls nulls);
 
 Dynamic::Builder struct_at(capnp::DynamicStruct::Builder owner, capnp::StructSchema::Field field) {
   return owner.init(field);
@@ -98,13 +119,20 @@ Dynamic::Builder struct_at(capnp::DynamicList::Builder owner, unsigned index) {
 
 // Sets a field of a struct, or an element of a list.
 template <typename Owner, typename Slot>
-Result<void> fill_slot(Owner owner, Slot slot, capnp::Type type, const Element& value) {
+Result<void> fill_slot(Owner owner, Slot slot, capnp::Type type, const Element& value,
+                       Nulls nulls) {
   if (type.isStruct())
-    return fill_struct(struct_at(owner, slot).template as<capnp::DynamicStruct>(), value);
+    return fill_struct(struct_at(owner, slot).template as<capnp::DynamicStruct>(), value, nulls);
   if (type.isList()) {
+    if (!value.may_be(Shape::kList)) return not_a("a list", value);
     Dynamic::Builder list = owner.init(slot, static_cast<unsigned>(value.children.size()));
-    return fill_list(list.as<capnp::DynamicList>(), value);
+    return fill_list(list.as<capnp::DynamicList>(), value, nulls);
   }
+  // What the viewers print in place of a secret. An export never has it.
+  if (nulls == Nulls::kVoid && value.text.starts_with("<hidden, ") &&
+      value.text.ends_with(" bytes>"))
+    return fail(ErrorCode::kInvalidArgument,
+                "expected a value, found a hidden secret: print it with --secrets");
   std::optional<std::string> bytes;
   Dynamic::Reader leaf;
   TRY(take_leaf(type, value, bytes, leaf));
@@ -112,10 +140,12 @@ Result<void> fill_slot(Owner owner, Slot slot, capnp::Type type, const Element& 
   return ok();
 }
 
-Result<void> fill_list(capnp::DynamicList::Builder target, const Element& value) {
-  if (!value.text.empty()) return not_a("a list", value);
-  for (unsigned i = 0; i < target.size(); ++i)
-    TRY(fill_slot(target, i, target.getSchema().getElementType(), value.children[i]));
+Result<void> fill_list(capnp::DynamicList::Builder target, const Element& value, Nulls nulls) {
+  const capnp::Type type = target.getSchema().getElementType();
+  for (unsigned i = 0; i < target.size(); ++i) {
+    const Result<void> filled = fill_slot(target, i, type, value.children[i], nulls);
+    if (!filled) return fail(filled.error().within(fmt::format("item {}", i + 1)));
+  }
   return ok();
 }
 
@@ -139,25 +169,61 @@ Result<std::vector<GivenField>> fields_in_order(capnp::StructSchema type, const 
     KJ_IF_MAYBE (field, type.findFieldByName({child.name.c_str(), child.name.size()})) {
       given.push_back({*field, &child});
     } else {
-      return fail(ErrorCode::kInvalidArgument, child.name + ": the schema has no such field");
+      return fail(ErrorCode::kInvalidArgument,
+                  child.name.substr(0, 100) + ": the schema has no such field");
     }
   }
   std::ranges::sort(given, {}, &GivenField::place);
   const auto twice = std::ranges::adjacent_find(given, {}, &GivenField::place);
   if (twice == given.end()) return given;
-  return fail(ErrorCode::kInvalidArgument, fmt::format("expected only one of {} and {}",
-                                                       twice[0].value->name, twice[1].value->name));
+  const std::string& one = twice[0].value->name;
+  const std::string& other = twice[1].value->name;
+  return fail(ErrorCode::kInvalidArgument,
+              one == other ? one + ": expected this field only once"
+                           : fmt::format("expected only one of {} and {}", one, other));
 }
 
-Result<void> fill_struct(capnp::DynamicStruct::Builder target, const Element& value) {
-  if (!value.text.empty()) return not_a("fields", value);
+// Without a member a union would read as its first one. A group that is left out has its unions all
+// the same. `groups_left` bounds the work on a hostile schema.
+Result<void> check_unions(capnp::StructSchema type, const Element& value, unsigned& groups_left) {
+  const auto members = type.getUnionFields();
+  const auto is_given = [&](capnp::StructSchema::Field field) {
+    return value.find(view(field.getProto().getName())) != nullptr;
+  };
+  bool has_member = members.size() == 0;
+  for (const auto member : members) has_member = has_member || is_given(member);
+  if (!has_member) {
+    std::vector<std::string_view> names;
+    for (const auto member : members) names.push_back(view(member.getProto().getName()));
+    return fail(ErrorCode::kInvalidArgument,
+                fmt::format("expected one of {}", fmt::join(names, ", ")));
+  }
+  for (const auto field : type.getNonUnionFields()) {
+    if (!field.getProto().isGroup() || is_given(field)) continue;
+    if (groups_left == 0) return fail(ErrorCode::kInvalidArgument, "too many groups are left out");
+    const Result<void> checked = check_unions(field.getType().asStruct(), {}, --groups_left);
+    if (!checked) return fail(checked.error().within(view(field.getProto().getName())));
+  }
+  return ok();
+}
+
+bool is_pointer_field(capnp::StructSchema::Field field) {
+  const capnp::Type type = field.getType();
+  return type.isText() || type.isData() || type.isList() || type.isAnyPointer() ||
+         type.isInterface() || (type.isStruct() && !field.getProto().isGroup());
+}
+
+Result<void> fill_struct(capnp::DynamicStruct::Builder target, const Element& value, Nulls nulls) {
+  if (!value.may_be(Shape::kObject)) return not_a("an object", value);
   ASSIGN_OR_RETURN(const auto given, fields_in_order(target.getSchema(), value));
+  unsigned groups_left = kOmittedGroupsMax;
+  TRY(check_unions(target.getSchema(), value, groups_left));
   for (const auto& [field, child] : given) {
-    if (child->is_null) {
+    if (child->is_null && nulls == Nulls::kVoidOrUnsetPointer && is_pointer_field(field)) {
       target.clear(field);  // this also chooses the member of a union
       continue;
     }
-    const Result<void> filled = fill_slot(target, field, field.getType(), *child);
+    const Result<void> filled = fill_slot(target, field, field.getType(), *child, nulls);
     if (!filled) return fail(filled.error().within(child->name));
   }
   return ok();
@@ -170,20 +236,22 @@ std::string string_of(kj::ArrayPtr<const capnp::word> words) {
 }  // namespace
 
 Result<std::string> build_record(capnp::StructSchema type, const Element& fields,
-                                 RecordLayout layout) {
+                                 RecordLayout layout, Nulls nulls) {
   try {
     capnp::MallocMessageBuilder message;
     const auto root = message.initRoot<capnp::DynamicStruct>(type);
-    TRY(fill_struct(root, fields));
+    TRY(fill_struct(root, fields, nulls));
     if (layout == RecordLayout::kCanonical)
       return string_of(root.asReader().as<capnp::AnyStruct>().canonicalize());
     if (message.getSegmentsForOutput().size() == 1)
       return string_of(message.getSegmentsForOutput()[0]);
     capnp::MallocMessageBuilder in_one_segment(static_cast<unsigned>(message.sizeInWords()));
-    TRY(fill_struct(in_one_segment.initRoot<capnp::DynamicStruct>(type), fields));
+    TRY(fill_struct(in_one_segment.initRoot<capnp::DynamicStruct>(type), fields, nulls));
     return string_of(in_one_segment.getSegmentsForOutput()[0]);
   } catch (const kj::Exception& error) {
     return fail(ErrorCode::kInvalidArgument, cause_of(error));
+  } catch (const std::bad_alloc&) {
+    return fail(ErrorCode::kTooLarge, "the record does not fit into the memory");
   }
 }
 

@@ -17,8 +17,13 @@ enum class RecordLayout : std::uint8_t {
   kPlain,  // as a builder leaves it that sets the fields in their order
 };
 
-// One segment without a segment table. Errors: kInvalidArgument with the path of the field.
+// What null stands for. An export also has it for the member of a union whose pointer is not set.
+enum class Nulls : std::uint8_t { kVoid, kVoidOrUnsetPointer };
+
+// One segment without a segment table. Each value must have the shape that RecordPrinter gives to
+// its type, and each union needs its member. Other fields that are left out have their defaults.
+// Errors: kInvalidArgument with the path of the field; kTooLarge.
 Result<std::string> build_record(capnp::StructSchema type, const Element& fields,
-                                 RecordLayout layout);
+                                 RecordLayout layout, Nulls nulls = Nulls::kVoidOrUnsetPointer);
 
 }  // namespace varve

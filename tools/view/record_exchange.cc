@@ -26,6 +26,12 @@ void sort_by_names(Element& element) {
   for (Element& child : element.children) sort_by_names(child);
 }
 
+bool says_the_same(const Element& given, const Element& printed) {
+  return given.name == printed.name && given.text == printed.text &&
+         given.is_null == printed.is_null && (given.is_null || given.may_be(printed.shape)) &&
+         std::ranges::equal(given.children, printed.children, says_the_same);
+}
+
 bool has_these_fields(const RecordPrinter& schema, const std::string& record, Element fields) {
   std::vector<std::byte> aligned(record.size());
   std::ranges::copy(as_bytes(record), aligned.begin());
@@ -34,7 +40,8 @@ bool has_these_fields(const RecordPrinter& schema, const std::string& record, El
   if (!own) return false;
   sort_by_names(*own);
   sort_by_names(fields);
-  return own->children == fields.children;
+  own->name = fields.name;
+  return says_the_same(fields, *own);
 }
 
 // Returns true when the fields give the record's bytes.

@@ -11,7 +11,9 @@ namespace varve {
 Result<std::string> TextDecoder::take(std::string_view piece) {
   held_ += piece;
   if (form_ == Form::kUnknown) {
-    if (held_.size() < 4 && !piece.empty()) return std::string();
+    // The writer of a short line may wait for its answer.
+    const bool has_line = held_.find('\n', 1) != std::string::npos;
+    if (held_.size() < 4 && !piece.empty() && !has_line) return std::string();
     TRY(choose_form());
   }
   if (is_utf16()) return take_utf16(piece.empty());
@@ -20,9 +22,9 @@ Result<std::string> TextDecoder::take(std::string_view piece) {
 
 Result<void> TextDecoder::choose_form() {
   const auto take_mark = [this](std::string_view mark) {
-    const bool is_there = held_.starts_with(mark);
-    if (is_there) held_.erase(0, mark.size());
-    return is_there;
+    has_mark_ = held_.starts_with(mark);
+    if (has_mark_) held_.erase(0, mark.size());
+    return has_mark_;
   };
   const auto is_zero = [this](std::size_t at) { return at < held_.size() && held_[at] == '\0'; };
   if ((is_zero(0) && is_zero(1)) != (is_zero(2) && is_zero(3)))

@@ -15,6 +15,7 @@ class TextDecoder {
   // An empty piece ends the text. The result may be empty before the end. Errors: kInvalidArgument.
   Result<std::string> take(std::string_view piece);
   bool is_utf16() const { return form_ == Form::kLittleEndian || form_ == Form::kBigEndian; }
+  bool has_mark() const { return has_mark_; }
 
  private:
   enum class Form : std::uint8_t { kUnknown, kBytes, kLittleEndian, kBigEndian };
@@ -23,6 +24,7 @@ class TextDecoder {
   Result<std::string> take_utf16(bool is_end);
 
   Form form_ = Form::kUnknown;
+  bool has_mark_ = false;
   std::string held_;  // not decoded yet
 };
 

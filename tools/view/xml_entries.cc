@@ -77,13 +77,18 @@ void XmlEntries::open(const char* name, const char** attributes) {
 
 void XmlEntries::add_text(std::string_view text) {
   silent_bytes_ = 0;
-  if (open_.size() > 1) open_.back().element.text += text;
+  if (open_.size() > 1)
+    open_.back().element.text += text;
+  else if (!is_blank(text))
+    refuse("text stands between elements");
 }
 
 void XmlEntries::close() {
   Open closed = std::move(open_.back());
   open_.pop_back();
   Element& element = closed.element;
+  if (element.is_null && !(element.children.empty() && is_blank(element.text)))
+    return refuse("an element is null, and has a value");
   if (!element.children.empty()) {
     if (!is_blank(element.text)) return refuse("text stands between elements");
     element.text.clear();
