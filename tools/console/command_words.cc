@@ -26,7 +26,7 @@ constexpr std::array<std::string_view, 6> kSharedOptions{
     "--json", "--journal", "--profile", "--tls-certificate", "--tls-key", "--tls-authorities"};
 
 // The names that other tools have for our commands.
-constexpr std::array<std::pair<std::string_view, std::string_view>, 9> kUsualNames{
+constexpr std::array<std::pair<std::string_view, std::string_view>, 10> kUsualNames{
     {{"tail", "follow"},
      {"watch", "follow"},
      {"dump", "cat"},
@@ -35,6 +35,7 @@ constexpr std::array<std::pair<std::string_view, std::string_view>, 9> kUsualNam
      {"failover", "transfer"},
      {"repair", "recover"},
      {"put", "submit"},
+     {"read", "query"},
      {"setup", "init"}}};
 
 Error wrong_usage(const CommandHelp& command, const std::string& text) {
@@ -70,6 +71,18 @@ std::optional<std::string> name_meant(const std::string& word, const Words& name
   std::ranges::set_intersection(typed, known, std::back_inserter(common));
   if (3 * common.size() >= 2 * std::max(typed.size(), known.size())) return near;
   return {};
+}
+
+// Also with a mistyped kind, which must give an error. "https://..." is no address.
+bool begins_as_address(const std::string& word) {
+  const std::size_t end = word.find("://");
+  if (end == std::string::npos || end == 0) return false;
+  std::string kind;
+  for (const unsigned char c : word.substr(0, end)) {
+    if (std::isalnum(c) == 0) return false;
+    kind += static_cast<char>(std::tolower(c));
+  }
+  return name_meant(kind, {"file", "shared", "quorum", "zk", "hdfs", "s3", "store"}).has_value();
 }
 
 Words commands_of(const CommandHelp& group) {
@@ -168,12 +181,15 @@ class CommandWords {
       if (&argument == address || argument.required) needed += argument.words_min;
       if (&argument > address && (argument.repeats || !argument.required)) more_may_follow = true;
     }
-    // Where the number of arguments is open, only its form tells an address from the others.
-    const bool given =
-        arguments_.size() >= needed &&
-        (!more_may_follow || words_[arguments_[place]].find("://") != std::string::npos);
     const auto flag = values_.find("--journal");
     const std::string& name = address->names.front();
+    if (flag != values_.end() && flag->second.empty())
+      return fail(wrong_usage(command_, "--journal needs a value"));
+    // Where the number of arguments is open, the first one may be the address or one of the others.
+    // It never replaces --journal. It replaces a default when it begins as an address does.
+    const bool given = arguments_.size() >= needed &&
+                       (!more_may_follow ||
+                        (flag == values_.end() && begins_as_address(words_[arguments_[place]])));
     if (given && flag != values_.end())
       return fail(wrong_usage(command_, "name the journal once: as " + name + " or by --journal"));
     if (given || arguments_.size() < place) return ok();
@@ -208,6 +224,10 @@ const OptionHelp* address_argument(const CommandHelp& command) {
   return nullptr;
 }
 
+bool takes_next_word(const std::string& word) {
+  return word != "--json" && std::ranges::count(kSharedOptions, word) > 0;
+}
+
 Result<Words> complete_words(const CommandHelp& program, Words words) {
   const CommandHelp* command = &program;
   Words path;
@@ -225,7 +245,7 @@ Result<Words> complete_words(const CommandHelp& program, Words words) {
       asks_for_help = true;
     } else if (std::ranges::count(kSharedOptions, name) > 0) {
       rest.push_back(word);
-      if (word == name && name != "--json" && next != words.end()) rest.push_back(*next++);
+      if (takes_next_word(word) && next != words.end()) rest.push_back(*next++);
     } else if (option_named(*command, name) != nullptr) {
       return words;  // --version
     } else {

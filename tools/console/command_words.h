@@ -13,6 +13,9 @@ namespace varve {
 // The argument with the journal's address is called JOURNAL, PLACE or PATH. Null: there is none.
 const OptionHelp* address_argument(const CommandHelp& command);
 
+// True for an option that may stand before the command, and has its value in the next word.
+bool takes_next_word(const std::string& word);
+
 // `words` are those behind the program's name. `program` has the hidden commands and options too.
 // Errors: kInvalidArgument, for wrong usage.
 Result<std::vector<std::string>> complete_words(const CommandHelp& program,

@@ -36,10 +36,12 @@ void print_json_line(StandardOutput& out, const char* key, const Value& value) {
   out.flush();
 }
 
-void print_steps(int descriptor, StandardOutput& out) {
+// False: a read has failed.
+bool print_steps(int descriptor, StandardOutput& out) {
   std::string line;
   std::array<char, 4096> bytes{};
-  for (ssize_t count = 0; (count = ::read(descriptor, bytes.data(), bytes.size())) > 0;) {
+  ssize_t count = 0;
+  while ((count = TEMP_FAILURE_RETRY(::read(descriptor, bytes.data(), bytes.size()))) > 0) {
     for (const char c : std::string_view(bytes.data(), static_cast<std::size_t>(count))) {
       if (c != '\n') line += c;
       if (c != '\n' || line.empty()) continue;
@@ -47,7 +49,9 @@ void print_steps(int descriptor, StandardOutput& out) {
       line.clear();
     }
   }
+  if (count < 0) std::perror("varve: reading the command's output");
   if (!line.empty()) print_json_line(out, "step", line);
+  return count == 0;
 }
 
 }  // namespace
@@ -75,12 +79,13 @@ int run_with_json_lines(const std::function<int()>& command) {
   for (const int number : {SIGINT, SIGTERM, SIGHUP}) ::sigaction(number, &passing, nullptr);
 
   StandardOutput out(STDOUT_FILENO);
-  print_steps(ends[0], out);
+  const bool is_whole = print_steps(ends[0], out);
+  ::close(ends[0]);
   int ended = 0;
   if (::waitpid(child, &ended, 0) != child) return kExitFailed;
   const int status = WIFEXITED(ended) ? WEXITSTATUS(ended) : 128 + WTERMSIG(ended);
   print_json_line(out, "exit_status", static_cast<std::uint64_t>(status));
-  return out.finish() ? status : kExitFailed;
+  return out.finish() && is_whole ? status : kExitFailed;
 }
 
 }  // namespace varve

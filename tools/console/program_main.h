@@ -27,7 +27,8 @@ namespace varve {
 // Prepares the process, and the parser for its commands.
 inline void begin_program(CLI::App& app) {
   // When the caller has closed a standard descriptor, a file that is opened later would get its
-  // number, and receive the output.
+  // number, and receive the output. Each gets a file that refuses its use.
+  if (::fcntl(STDIN_FILENO, F_GETFD) < 0) ::open("/dev/null", O_WRONLY);
   int descriptor = 0;
   while (descriptor >= 0 && descriptor <= 2) descriptor = ::open("/dev/null", O_RDONLY);
   if (descriptor > 2) ::close(descriptor);

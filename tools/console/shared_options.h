@@ -51,10 +51,11 @@ inline void add_units(CLI::Option& option) {
   }
 }
 
-// CLI11 would split "[a,b]" into a list, and take "{}" for an empty one. A zero byte at the end
-// prevents that. No argument of a program can have one.
+// CLI11 would split "[a,b]" into a list, take "{}" for an empty one, and end the command at "++". A
+// zero byte at the end prevents that. No argument of a program can have one.
 inline void shield_from_parser(std::string& word) {
-  if (word == "{}" || (word.starts_with('[') && word.ends_with(']'))) word.push_back('\0');
+  if (word == "{}" || word == "++" || (word.starts_with('[') && word.ends_with(']')))
+    word.push_back('\0');
 }
 
 inline void remove_shield(CLI::Option& option) {
