@@ -25,6 +25,7 @@ namespace {
 // no such word.
 const varve::SeparateCommand* separate_command_in(CLI::App& app, int argc, char** argv) {
   for (int i = 1; i < argc; ++i) {
+    if (varve::takes_next_word(argv[i - 1])) continue;
     for (const varve::SeparateCommand& command : varve::kSeparateCommands)
       if (command.owns(argv[i])) return &command;
     for (const CLI::App* command : app.get_subcommands({}))
@@ -59,6 +60,7 @@ int main(int argc, char** argv) {
   varve::add_journal_commands(app, chosen);
   varve::add_ha_commands(app, chosen);
   varve::add_submit_command(app, chosen);
+  varve::add_query_command(app, chosen);
   varve::add_cluster_commands(app, chosen);
   varve::add_doctor_command(app, chosen);
   varve::add_repair_commands(app, chosen);

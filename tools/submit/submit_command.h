@@ -1,4 +1,5 @@
-// `varve submit`: transactions from the command line or from standard input.
+// `varve submit` and `varve query`: transactions and questions from the command line or from
+// standard input.
 #pragma once
 
 #include "tools/console/commands.h"
@@ -6,5 +7,6 @@
 namespace varve {
 
 void add_submit_command(CLI::App& app, Command& chosen);
+void add_query_command(CLI::App& app, Command& chosen);
 
 }  // namespace varve

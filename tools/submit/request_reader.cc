@@ -1,0 +1,89 @@
+#include "tools/submit/request_reader.h"
+
+#include <fmt/format.h>
+
+#include <optional>
+#include <utility>
+
+#include "base/bytes.h"
+#include "base/check.h"
+#include "base/result.h"
+#include "tools/view/json_element.h"
+#include "tools/view/record_builder.h"
+
+namespace varve {
+
+Result<void> RequestReader::use_schema(const std::string& compiled, std::uint64_t type_id) {
+  if (compiled.empty())
+    return fail(
+        ErrorCode::kInvalidArgument,
+        fmt::format("the program has none; give the bytes of {}s with --text or --hex", noun_));
+  ASSIGN_OR_RETURN(schema_, CompiledSchema::load(as_bytes(compiled)));
+  ASSIGN_OR_RETURN(type_, schema_->struct_type(type_id));
+  return ok();
+}
+
+Result<std::vector<TypedRequest>> RequestReader::read_arguments(
+    const std::vector<std::string>& words) const {
+  std::vector<TypedRequest> requests;
+  for (const std::string& word : words) {
+    std::string place = fmt::format("{} {}", noun_, requests.size() + 1);
+    Result<std::string> bytes = bytes_of_word(word);
+    if (!bytes) return fail(bytes.error().within(place));
+    requests.push_back({std::move(place), std::move(*bytes)});
+  }
+  return requests;
+}
+
+Result<void> RequestReader::read_input(TextSource source,
+                                       const std::function<bool(const TypedRequest&)>& use,
+                                       const std::function<void(const std::string&)>& note) const {
+  EntryReader entries(std::move(source), limit_,
+                      needs_schema() ? EntryForm::kJson : EntryForm::kLines);
+  bool has_noted = false;
+  while (true) {
+    ASSIGN_OR_RETURN(std::optional<NumberedEntry> entry, entries.next());
+    if (!entry) return ok();
+    std::string place = fmt::format("line {}", entry->line);
+    Result<std::string> bytes = bytes_of_entry(std::move(entry->element));
+    if (!bytes) return fail(bytes.error().within(place));
+    if (!bytes->empty()) {
+      if (!use({std::move(place), std::move(*bytes)})) return ok();
+    } else if (form_ == RequestForm::kText && !std::exchange(has_noted, true)) {
+      note(fmt::format("{} is empty, and no empty line is a {}", place, noun_));
+    }
+  }
+}
+
+Result<std::string> RequestReader::bytes_of_word(const std::string& word) const {
+  TRY(limit_.check(word.size(), 0));
+  if (!needs_schema()) return bytes_of_entry({.text = word});
+  ASSIGN_OR_RETURN(const Element fields, element_from_json(word));
+  return bytes_of_fields(fields);
+}
+
+Result<std::string> RequestReader::bytes_of_entry(Element entry) const {
+  if (needs_schema()) return bytes_of_fields(entry);
+  std::string& text = entry.text;
+  if (form_ == RequestForm::kText) return std::move(text);
+  text.erase(text.find_last_not_of(" \t\r") + 1).erase(0, text.find_first_not_of(" \t"));
+  if (auto bytes = bytes_from_hex(text)) return *std::move(bytes);
+  return fail(ErrorCode::kInvalidArgument, "expected pairs of hexadecimal digits");
+}
+
+Result<std::string> RequestReader::bytes_of_fields(const Element& fields) const {
+  CHECK(schema_ != nullptr);
+  Result<std::string> bytes = build_record(type_, fields, RecordLayout::kCanonical, Nulls::kVoid);
+  if (bytes) return bytes;
+  std::string names;
+  for (const capnp::StructSchema::Field field : type_.getFields())
+    names += fmt::format("{}{}", names.empty() ? "" : ", ", field.getProto().getName().cStr());
+  const bool is_printed_line = fields.find("txid") != nullptr && fields.find(noun_) != nullptr;
+  return fail(
+      bytes.error().code(),
+      fmt::format(
+          "{} (a {} has the fields {}){}", bytes.error().text(), noun_, names,
+          is_printed_line ? "; of a line of `varve log cat`, give only its transaction" : ""));
+}
+
+}  // namespace varve
