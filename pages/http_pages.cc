@@ -1,10 +1,10 @@
 #include "pages/http_pages.h"
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 #include <kj/debug.h>
 
 #include "base/kj_error.h"
+#include "base/text/utf8.h"
 #include "pages/active_page.h"
 #include "pages/metrics.h"
 #include "pages/status_json.h"
@@ -19,7 +19,9 @@ constexpr std::chrono::seconds kNodePatience{5};
 constexpr std::string_view kReplica = "replica=";
 
 std::string lines(const std::vector<std::string>& reasons) {
-  return reasons.empty() ? "ok\n" : fmt::format("{}\n", fmt::join(reasons, "\n"));
+  std::string text;
+  for (const std::string& reason : reasons) text += escaped(reason) + "\n";
+  return text.empty() ? "ok\n" : text;
 }
 
 }  // namespace
