@@ -189,7 +189,13 @@ Task<Result<void>> StartAttempts::format_if_empty() {
   // All begin at the same node, which lets only one of them pass.
   JournalUrl sorted = url_;
   std::ranges::sort(sorted.hosts);
-  CO_TRY(co_await format_quorum(seams_, sorted, FormatPlan(), quorum_patience_));
+  const auto made = co_await format_quorum(seams_, sorted, FormatPlan(), quorum_patience_);
+  // While no node says that it lacks the journal, this may well be the restart of one with data.
+  if (!made && made.error().code() != ErrorCode::kInvalidArgument &&
+      std::ranges::none_of(found.nodes, &NodeFinding::has_none))
+    co_return fail(made.error().code(),
+                   "no node has shown its copy yet: " + found.nodes.front().problem);
+  CO_TRY(made);
   seams_.log(LogLevel::kInfo, fmt::format("the journal {} is formatted", url_.name));
   co_return ok();
 }

@@ -259,6 +259,14 @@ TEST_F(EmptyNodes, three_replicas_that_start_at_once_format_one_journal) {
   EXPECT_THAT(state_of(0), ElementsAre("hello", "hello", "hello", "again"));
 }
 
+TEST_F(EmptyNodes, a_start_speaks_of_no_format_while_no_node_answers) {
+  Options hasty = options(0);
+  nodes_ = {};
+  hasty.quorum_patience = std::chrono::milliseconds(200);
+  EXPECT_THAT(Replica::start(hasty, formatting(0), states_[0]).error().text(),
+              ::testing::HasSubstr("no node has shown its copy yet"));
+}
+
 TEST_F(EmptyNodes, a_start_waits_for_the_journal_when_it_has_the_patience) {
   Options hasty = options(0);
   hasty.quorum_patience = std::chrono::milliseconds(200);
