@@ -126,6 +126,11 @@ struct Options {
   // The backup keeps all that a restore of any moment of this time needs. Not set: as the backup
   // has stored it; a new backup has seven days, or none when backup_images_kept is changed.
   std::optional<std::chrono::seconds> backup_history;  // 0 .. 100 years
+
+  // Tells one build of the program from another, for accept_changed_replay and for the count of
+  // crashes in apply(). Empty: the program's file and its libraries do. Set it when apply() is not
+  // machine code, as in a JVM.
+  std::string build;
 };
 
 // A transaction that is durable and applied.

@@ -4,6 +4,8 @@
 
 #include <algorithm>
 
+#include "base/bytes.h"
+#include "base/digest.h"
 #include "base/real/build_id.h"
 #include "base/real/host_name.h"
 #include "base/result.h"
@@ -135,7 +137,9 @@ LeaderConfig leader_config(const Options& o, const JournalUrl& url, BackupStatus
     };
   if (const auto images = image_path(o)) config.unlogged_directory = *images + "/unlogged";
   if (const auto images = image_path(o); images && o.apply_notes)
-    config.notes = {*images + "/" + kApplyNotesName, build_id(), o.accept_changed_replay};
+    config.notes = {*images + "/" + kApplyNotesName,
+                    o.build.empty() ? build_id() : keyed_digest_of(as_bytes(o.build), 0),
+                    o.accept_changed_replay};
   if (kind_of(url).traits().far_away) {
     // While one frame is under way, its bytes and syncs cost less than the round trip of a second
     // small one.
