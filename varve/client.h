@@ -16,6 +16,7 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "varve/engine.h"
@@ -114,6 +115,13 @@ class Client {
   }
   // StateMachine::query_schema() of a replica. The errors are those of query().
   virtual Result<SchemaInfo> query_schema() { return SchemaInfo{}; }
+
+  // As submit() with a completion, but where the queue is full it returns false at once, without
+  // calling `done`.
+  virtual bool try_submit(Bytes transaction, Engine::Completion done) {
+    submit(transaction, std::move(done));
+    return true;
+  }
 };
 
 }  // namespace varve

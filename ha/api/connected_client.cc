@@ -94,6 +94,9 @@ class ConnectedClient final : public Client {
     queue_.submit(transaction, done,
                   loop_->is_current() ? SubmitQueue::Full::kPass : SubmitQueue::Full::kBlock);
   }
+  bool try_submit(Bytes transaction, Engine::Completion done) override {
+    return queue_.submit(transaction, done, SubmitQueue::Full::kRefuse);
+  }
   void submit(Bytes transaction, Within deadline, Engine::Completion done) override;
   Result<Committed> submit(Bytes transaction) override {
     return wait_for<Committed>([&](auto done) { submit(transaction, std::move(done)); });

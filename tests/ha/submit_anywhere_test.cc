@@ -156,6 +156,7 @@ TEST_F(ListeningReplicas, a_deadline_ends_the_wait_and_the_transaction_keeps_its
 
   ASSERT_TRUE(replica.step_down());
   client->submit(as_bytes(std::string(5000, 'x')), [](const Result<Committed>&) {});
+  EXPECT_FALSE(client->try_submit(as_bytes("d"), [](const Result<Committed>&) { FAIL(); }));
   EXPECT_EQ(client->submit(as_bytes("d"), soon).error().code(), ErrorCode::kBusy);
   ASSERT_TRUE(replica.lead());
 }
