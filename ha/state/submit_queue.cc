@@ -18,17 +18,16 @@ constexpr std::size_t kUntoldMax = 1u << 16;
 constexpr std::size_t kBrokenRoundsMax = 8;
 constexpr std::chrono::milliseconds kWholeLinePatience{10};
 
-// The transaction is unfit in itself, and those behind it are not.
-bool concerns_one(ErrorCode code) {
-  return code == ErrorCode::kTooLarge || code == ErrorCode::kRefused ||
-         code == ErrorCode::kInvalidArgument;
-}
-
 std::uint64_t bytes_with_id(Bytes transaction, const SubmissionId* id) {
   return transaction.size() + (id == nullptr ? 0 : sizeof(SubmissionId));
 }
 
 }  // namespace
+
+bool concerns_one(ErrorCode code) {
+  return code == ErrorCode::kTooLarge || code == ErrorCode::kRefused ||
+         code == ErrorCode::kInvalidArgument;
+}
 
 SubmitQueue::SubmitQueue(SubmitQueueOptions options, std::function<void()> wake)
     : options_(options),

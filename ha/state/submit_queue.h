@@ -38,6 +38,9 @@
 
 namespace varve {
 
+// The transaction is unfit in itself, and those behind it are not.
+bool concerns_one(ErrorCode code);
+
 struct SubmitQueueOptions {
   std::uint64_t transaction_bytes_max = 64ull << 20;
   // Of a whole frame; a larger transaction is alone in its frame.
