@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/real/behind_ready.h"
 
 namespace varve {
 
@@ -66,7 +67,7 @@ void LoopMailbox::run_posts() {
 }
 
 kj::Promise<void> LoopMailbox::watch() {
-  return observer_.whenBecomesReadable().then([this] {
+  return behind_ready(observer_.whenBecomesReadable()).then([this] {
     std::uint64_t count = 0;
     // Nothing to read: woken for nothing, harmless.
     [[maybe_unused]] ssize_t got = ::read(event_.get(), &count, sizeof count);
@@ -117,7 +118,7 @@ bool LoopMailbox::run_ready(kj::ForkedPromise<void>& until) {
   auto end =
       until.addBranch().then([&over] { over = true; }, [&over](kj::Exception&&) { over = true; });
   auto nothing_else = kj::evalLast([] {});
-  auto stretch = port_.getTimer().afterDelay(kReadyStretch);
+  auto stretch = behind_ready(port_.getTimer().afterDelay(kReadyStretch));
   end.exclusiveJoin(kj::mv(nothing_else)).exclusiveJoin(kj::mv(stretch)).wait(scope_);
   return over;
 }

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "base/check.h"
+#include "base/real/behind_ready.h"
 
 namespace varve {
 
@@ -29,7 +30,7 @@ kj::Promise<void> RealClock::after(std::chrono::nanoseconds delay) {
   // Behind what other threads have posted; a timer would run before it.
   if (delay.count() <= 0) return mailbox_.yield();
   kj::TimePoint now = kj::systemPreciseMonotonicClock().now();
-  return timer_.atTime(now + delay.count() * kj::NANOSECONDS);
+  return behind_ready(timer_.atTime(now + delay.count() * kj::NANOSECONDS));
 }
 
 }  // namespace varve

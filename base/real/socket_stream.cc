@@ -14,6 +14,7 @@
 #include <utility>
 
 #include "base/kj_error.h"
+#include "base/real/behind_ready.h"
 #include "base/real/eintr.h"
 #include "base/task.h"
 
@@ -128,14 +129,16 @@ class SocketStream final : public kj::AsyncIoStream {
       // The kernel tells of the end only once. It may have done so together with these bytes.
       const bool may_be_at_end = observer_.atEndHint().orDefault(false);
       if (got < 0 || (static_cast<std::size_t>(got) < room && !may_be_at_end))
-        readable_ = observer_.whenBecomesReadable();
+        readable_ = behind_ready(observer_.whenBecomesReadable());
     } while (done < least);
     co_return done;
   }
 
   kj::Promise<void> send(Unsent unsent) {
     if (unsent.send_to(socket_)) return kj::READY_NOW;
-    return observer_.whenBecomesWritable().then([this, unsent] { return send(unsent); });
+    return behind_ready(observer_.whenBecomesWritable()).then([this, unsent] {
+      return send(unsent);
+    });
   }
 
   kj::AutoCloseFd socket_;

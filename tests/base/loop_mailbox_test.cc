@@ -3,9 +3,15 @@
 #include <gtest/gtest.h>
 #include <kj/async-io.h>
 #include <kj/debug.h>
+#include <sys/socket.h>
+#include <unistd.h>
 
+#include <array>
 #include <thread>
+#include <vector>
 
+#include "base/real/real_clock.h"
+#include "base/real/socket_stream.h"
 #include "base/task.h"
 
 namespace varve {
@@ -145,6 +151,46 @@ TEST_P(LoopMailboxTest, gives_descriptors_their_turn_while_work_is_always_ready)
                      .eagerlyEvaluate(nullptr);
   mailbox_.run_until(work.run_until(stop));
   EXPECT_FALSE(work.given_up());
+}
+
+// A writer resolves its appends in order. If a later answer of a node overtook the continuation of
+// an earlier one, frames would be applied in the wrong order.
+TEST_P(LoopMailboxTest, nothing_from_outside_overtakes_the_continuations_of_resolved_promises) {
+  constexpr std::size_t kSteps = 1000;
+  std::array<int, 2> ends{};
+  ASSERT_EQ(::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends.data()), 0);
+  const kj::AutoCloseFd peer(ends[0]);
+  auto socket = as_socket_stream(io_.unixEventPort,
+                                 io_.lowLevelProvider->wrapSocketFd(kj::AutoCloseFd(ends[1])));
+  RealClock clock(mailbox_, io_.provider->getTimer());
+  std::size_t steps = 0;
+  auto all = kj::heapArrayBuilder<kj::Promise<void>>(kSteps + 3);
+  std::vector<kj::Own<kj::PromiseFulfiller<void>>> resolvers;
+  for (std::size_t i = 0; i < kSteps; ++i) {
+    auto paf = kj::newPromiseAndFulfiller<void>();
+    resolvers.push_back(kj::mv(paf.fulfiller));
+    all.add(paf.promise.then([&] { ++steps; }).eagerlyEvaluate(nullptr));
+  }
+  char byte = 0;
+  all.add(socket->read(&byte, 1)
+              .then([&] { EXPECT_EQ(steps, kSteps) << "a socket"; })
+              .eagerlyEvaluate(nullptr));
+  auto posted = kj::newPromiseAndFulfiller<void>();
+  all.add(kj::mv(posted.promise));
+  all.add(kj::evalLater([&] {
+            auto timer = clock.after(std::chrono::microseconds(1)).then([&] {
+              EXPECT_EQ(steps, kSteps) << "a timer";
+            });
+            EXPECT_EQ(::write(peer, "x", 1), 1);
+            mailbox_.post([&] {
+              EXPECT_EQ(steps, kSteps) << "a post";
+              posted.fulfiller->fulfill();
+            });
+            std::this_thread::sleep_for(std::chrono::milliseconds(2));  // the loop's turn is over
+            for (auto& resolver : resolvers) resolver->fulfill();
+            return timer.eagerlyEvaluate(nullptr);
+          }).eagerlyEvaluate(nullptr));
+  mailbox_.run_until(kj::joinPromises(all.finish()));
 }
 
 INSTANTIATE_TEST_SUITE_P(Spin, LoopMailboxTest,
