@@ -18,26 +18,6 @@ namespace varve {
 
 namespace {
 
-// KJ 0.9.2 declares TlsPeerIdentity::matchesHostname() and does not define it, so OpenSSL is asked
-// instead; the certificate is private. An explicit instantiation may name private members, which is
-// how it is reached here.
-using Certificate = void* kj::TlsPeerIdentity::*;
-Certificate certificate_member();
-template <Certificate member>
-struct CertificateMember {
-  friend Certificate certificate_member() { return member; }
-};
-template struct CertificateMember<&kj::TlsPeerIdentity::cert>;
-
-// The same for OpenSSL's context.
-using SslContext = void* kj::TlsContext::*;
-SslContext ssl_context_member();
-template <SslContext member>
-struct SslContextMember {
-  friend SslContext ssl_context_member() { return member; }
-};
-template struct SslContextMember<&kj::TlsContext::ctx>;
-
 constexpr unsigned kExactly = X509_CHECK_FLAG_NO_WILDCARDS | X509_CHECK_FLAG_NEVER_CHECK_SUBJECT;
 constexpr std::size_t kShownNamesMax = 4;
 constexpr std::size_t kShownBytesMax = 200;
@@ -143,7 +123,7 @@ std::string fault_of(X509_STORE_CTX* check) {
                                 : fault_of(certificate, error);
 }
 
-// One for each thread, like OpenSSL's own errors: the callback cannot reach KJ's connection.
+// One for each thread, like OpenSSL's own errors.
 std::string& last_refusal() {
   thread_local std::string refusal;
   return refusal;
@@ -221,24 +201,26 @@ CertificateFindings examine_certificate(const std::string& chain, const std::str
     add_chain(own.get(), authorities, now_s, findings);
     add_name(first, host, findings);
   }
-  ::ERR_clear_error();  // or KJ takes it for its own
+  ::ERR_clear_error();
   return findings;
 }
 
-void keep_refusals(kj::TlsContext& context) {
-  ::SSL_CTX_set_cert_verify_callback(static_cast<SSL_CTX*>(context.*ssl_context_member()),
-                                     verify_and_keep_refusal, nullptr);
+void keep_refusals(SSL_CTX& context) {
+  ::SSL_CTX_set_cert_verify_callback(&context, verify_and_keep_refusal, nullptr);
 }
 
 std::string take_refusal() {
   return std::exchange(last_refusal(), {});
 }
 
-bool certificate_has_name(const kj::TlsPeerIdentity& peer, const std::string& name) {
-  auto* const certificate = static_cast<X509*>(peer.*certificate_member());
-  if (certificate == nullptr || name.empty() || name.front() == '.') return false;
+bool certificate_has_name(X509& certificate, const std::string& name) {
+  if (name.empty() || name.front() == '.') return false;
   const std::string plain = plain_host_name(name);
-  return ::X509_check_host(certificate, plain.data(), plain.size(), kExactly, nullptr) == 1;
+  return ::X509_check_host(&certificate, plain.data(), plain.size(), kExactly, nullptr) == 1;
+}
+
+std::string certificate_title(const X509& certificate) {
+  return title_of(&certificate);
 }
 
 bool is_key_of(const std::string& key, const std::string& certificate) {
@@ -250,7 +232,7 @@ bool is_key_of(const std::string& key, const std::string& certificate) {
       ::PEM_read_bio_PrivateKey(key_text.get(), nullptr, no_password, nullptr));
   const bool belongs = first != nullptr && secret != nullptr &&
                        ::X509_check_private_key(first.get(), secret.get()) == 1;
-  ::ERR_clear_error();  // or KJ takes it for its own
+  ::ERR_clear_error();
   return belongs;
 }
 

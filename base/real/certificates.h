@@ -1,7 +1,7 @@
-// Questions about certificates that KJ does not answer.
+// Questions about certificates.
 #pragma once
 
-#include <kj/compat/tls.h>
+#include <openssl/types.h>
 
 #include <cstdint>
 #include <string>
@@ -11,10 +11,12 @@ namespace varve {
 
 // True when `name` is one of the DNS names in the certificate, apart from case. Wildcards, a dot in
 // front of `name` and the certificate's common name are not looked at.
-bool certificate_has_name(const kj::TlsPeerIdentity& peer, const std::string& name);
+bool certificate_has_name(X509& certificate, const std::string& name);
 
-// True when the private key belongs to the first certificate; both are texts in PEM. KJ itself
-// ignores a key that does not, without an error.
+// "the certificate of j1, j1.example.com", fit for a line of the log.
+std::string certificate_title(const X509& certificate);
+
+// True when the private key belongs to the first certificate; both are texts in PEM.
 bool is_key_of(const std::string& key, const std::string& certificate);
 
 // What a process can find out about its own certificate.
@@ -33,9 +35,9 @@ struct CertificateFindings {
 CertificateFindings examine_certificate(const std::string& chain, const std::string& authorities,
                                         const std::string& host, std::int64_t now_s);
 
-// Of a peer's certificate that is refused, KJ says only "certificate verify failed". After this
-// call the context's handshakes keep the reason for take_refusal().
-void keep_refusals(kj::TlsContext& context);
+// Of a peer's certificate that is refused, OpenSSL says only "certificate verify failed". After
+// this call the context's handshakes keep the reason for take_refusal().
+void keep_refusals(SSL_CTX& context);
 // Which certificate this thread refused last, and why; empty when that was taken already.
 std::string take_refusal();
 

@@ -3,7 +3,6 @@
 #include <arpa/inet.h>
 #include <fmt/format.h>
 #include <kj/debug.h>
-#include <kj/vector.h>
 
 #include <algorithm>
 #include <cerrno>
@@ -15,9 +14,10 @@
 #include "base/host_port.h"
 #include "base/kj_error.h"
 #include "base/patience.h"
-#include "base/real/batching_stream.h"
 #include "base/real/certificates.h"
+#include "base/real/tls_context.h"
 #include "base/real/tls_listener.h"
+#include "base/real/tls_stream.h"
 #include "base/result.h"
 
 namespace varve {
@@ -29,20 +29,6 @@ constexpr std::chrono::seconds kLookPause{5};
 constexpr std::chrono::seconds kRetryPause{60};
 constexpr std::int64_t kDayS = 86'400;
 constexpr std::int64_t kWarningS = 30 * kDayS;
-constexpr char kBegin[] = "-----BEGIN CERTIFICATE-----";
-
-class CertificateIdentity final : public PeerIdentity {
- public:
-  explicit CertificateIdentity(kj::Own<kj::TlsPeerIdentity> identity)
-      : identity_(kj::mv(identity)) {}
-
-  bool has_name(const std::string& name) const override {
-    return certificate_has_name(*identity_, name);
-  }
-
- private:
-  kj::Own<kj::TlsPeerIdentity> identity_;
-};
 
 Result<std::string> read_pem(const std::string& path) {
   std::ifstream file(path, std::ios::binary);
@@ -54,29 +40,6 @@ Result<std::string> read_pem(const std::string& path) {
                             file.is_open() ? "an empty file or none" : std::strerror(errno)));
   }
   return std::move(text).str();
-}
-
-// KJ trusts the first certificate of each text only.
-std::vector<std::string> split_certificates(const std::string& pem) {
-  std::vector<std::string> parts;
-  for (std::size_t begin = pem.find(kBegin); begin != pem.npos;) {
-    const std::size_t next = pem.find(kBegin, begin + 1);
-    parts.push_back(pem.substr(begin, next - begin));
-    begin = next;
-  }
-  return parts;
-}
-
-// The result of `make` for a file. KJ's exception becomes an error that names the file.
-template <typename Make>
-auto parse_file(const std::string& path, const char* expected, const Make& make)
-    -> Result<decltype(make())> {
-  try {
-    return make();
-  } catch (const kj::Exception& error) {
-    return fail(ErrorCode::kInvalidArgument,
-                fmt::format("reading {}: expected {}: {}", path, expected, cause_of(error)));
-  }
 }
 
 Result<TlsNetwork::Texts> read_texts(const TlsFiles& files) {
@@ -111,42 +74,9 @@ std::vector<std::string> warnings_of(const TlsFiles& files, const CertificateFin
   return warnings;
 }
 
-Result<std::shared_ptr<kj::TlsContext>> make_context(const TlsFiles& files,
-                                                     const TlsNetwork::Texts& texts) {
-  const std::string& certificate = texts.certificate;
-  const std::string& key = texts.key;
-  ASSIGN_OR_RETURN(auto chain, parse_file(files.certificate, "a certificate in PEM",
-                                          [&] { return kj::TlsCertificate(certificate.c_str()); }));
-  ASSIGN_OR_RETURN(auto private_key, parse_file(files.key, "a private key in PEM, not encrypted",
-                                                [&] { return kj::TlsPrivateKey(key.c_str()); }));
-  if (!is_key_of(key, certificate)) {
-    return fail(ErrorCode::kInvalidArgument,
-                fmt::format("reading {}: expected the key of {}, found another's", files.key,
-                            files.certificate));
-  }
-  kj::Vector<kj::TlsCertificate> trusted;
-  for (const std::string& part : split_certificates(texts.authorities)) {
-    ASSIGN_OR_RETURN(auto authority, parse_file(files.authorities, "certificates in PEM",
-                                                [&] { return kj::TlsCertificate(part.c_str()); }));
-    trusted.add(kj::mv(authority));
-  }
-  if (trusted.empty()) {
-    return fail(
-        ErrorCode::kInvalidArgument,
-        fmt::format("reading {}: expected certificates in PEM, found none", files.authorities));
-  }
-  const kj::TlsKeypair keypair{kj::mv(private_key), kj::mv(chain)};
-  kj::TlsContext::Options options;
-  options.useSystemTrustStore = false;
-  options.verifyClients = true;
-  options.trustedCertificates = trusted.asPtr();
-  options.minVersion = kj::TlsVersion::TLS_1_2;
-  options.defaultKeypair = keypair;
-  return parse_file(files.certificate, "a certificate that can be used", [&] {
-    auto context = std::make_shared<kj::TlsContext>(kj::mv(options));
-    keep_refusals(*context);
-    return context;
-  });
+Result<std::shared_ptr<SSL_CTX>> make_context(const TlsFiles& files,
+                                              const TlsNetwork::Texts& texts) {
+  return make_tls_context(files, texts.certificate, texts.key, texts.authorities);
 }
 
 // A peer without certificates answers a handshake by silence, by an end, or by bytes that are no
@@ -294,10 +224,8 @@ kj::Promise<kj::Own<kj::AsyncIoStream>> TlsNetwork::connect(std::string address)
   using Connected = kj::Promise<kj::Own<kj::AsyncIoStream>>;
   KJ_IF_MAYBE (name, name_of(address)) {
     auto handshake = [this, host = *name](kj::Own<kj::AsyncIoStream> stream) {
-      std::shared_ptr<kj::TlsContext> context = context_;
-      auto wrapping = context->wrapClient(as_batching_stream(kj::mv(stream)), host.c_str());
       auto late = too_late().then([]() -> kj::Own<kj::AsyncIoStream> { KJ_UNREACHABLE; });
-      return wrapping.attach(std::move(context))
+      return connect_tls(*context_, kj::mv(stream), host)
           .exclusiveJoin(kj::mv(late))
           .catch_([](kj::Exception&& cause) -> Connected {
             return disconnected(handshake_cause(cause));
@@ -315,17 +243,8 @@ kj::Promise<kj::Own<kj::AsyncIoStream>> TlsNetwork::connect(std::string address)
 }
 
 kj::Promise<Accepted> TlsNetwork::greet(kj::Own<kj::AsyncIoStream> stream) {
-  std::shared_ptr<kj::TlsContext> context = context_;
-  stream = as_batching_stream(kj::mv(stream));
-  auto wrapping = context->wrapServer(
-      kj::AuthenticatedStream{kj::mv(stream), kj::UnknownPeerIdentity::newInstance()});
   auto late = too_late().then([]() -> Accepted { KJ_UNREACHABLE; });
-  return wrapping.attach(std::move(context))
-      .then([](kj::AuthenticatedStream secured) {
-        return Accepted{
-            kj::mv(secured.stream),
-            kj::heap<CertificateIdentity>(secured.peerIdentity.downcast<kj::TlsPeerIdentity>())};
-      })
+  return accept_tls(*context_, kj::mv(stream))
       .exclusiveJoin(kj::mv(late))
       .catch_([](kj::Exception&& cause) -> kj::Promise<Accepted> {
         return disconnected(handshake_cause(cause));

@@ -12,7 +12,7 @@
 //          messages must say by themselves where they end.
 #pragma once
 
-#include <kj/compat/tls.h>
+#include <openssl/types.h>
 
 #include <chrono>
 #include <memory>
@@ -98,7 +98,7 @@ class TlsNetwork final : public Network {
   TlsFiles files_;
   std::chrono::milliseconds handshake_max_;
   const LogSink& log_;
-  std::shared_ptr<kj::TlsContext> context_;
+  std::shared_ptr<SSL_CTX> context_;
   std::uint64_t refused_ = 0;
   std::uint64_t unlogged_ = 0;
   std::chrono::nanoseconds logged_at_ = std::chrono::nanoseconds::min();

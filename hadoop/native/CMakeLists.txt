@@ -16,7 +16,7 @@ endif()
 set(inside ssl crypto)
 if(VARVE_PORTABLE)
   # The JVM may have loaded the C++ runtime of GCC 8. So all of C++ is inside too.
-  list(APPEND inside kj-http kj-tls capnp kj-async kj zstd xxhash z)
+  list(APPEND inside kj-http capnp kj-async kj zstd xxhash z)
 endif()
 foreach(name ${inside})
   string(TOUPPER VARVE_STATIC_${name} archive)

@@ -10,8 +10,6 @@
 #include <string>
 #include <vector>
 
-#include "base/real/batching_stream.h"
-
 namespace varve {
 namespace {
 
@@ -154,86 +152,6 @@ class NoSpareDescriptorTest : public SocketStreamTest {
 TEST_F(NoSpareDescriptorTest, the_connection_works_all_the_same) {
   peer_sends("hello");
   EXPECT_EQ(read(), "hello");
-}
-
-class BatchingStreamTest : public SocketStreamTest {
- protected:
-  void SetUp() override {
-    SocketStreamTest::SetUp();
-    stream_ = as_batching_stream(kj::mv(stream_));
-  }
-  void write(const std::string& text) {
-    stream_->write(text.data(), text.size()).wait(io_.waitScope);
-  }
-  std::string arrived() {
-    std::string bytes(1 << 20, '?');
-    const ssize_t got = ::recv(peer_, bytes.data(), bytes.size(), MSG_DONTWAIT);
-    return got == 0 ? "the end" : bytes.substr(0, got < 0 ? 0 : static_cast<std::size_t>(got));
-  }
-
-  const std::string full_ = std::string(8192, 'f');
-};
-
-TEST_F(BatchingStreamTest, holds_full_writes_until_a_shorter_one) {
-  write(full_);
-  write(full_);
-  EXPECT_EQ(arrived(), "");
-  write("rest");
-  EXPECT_EQ(arrived(), full_ + full_ + "rest");
-  turn();
-  write("alone");
-  EXPECT_EQ(arrived(), "alone");
-}
-
-TEST_F(BatchingStreamTest, sends_held_bytes_when_the_loop_is_idle_and_when_it_is_dropped) {
-  write(full_);
-  turn();
-  EXPECT_EQ(arrived(), full_);
-  write(full_);
-  stream_ = nullptr;
-  EXPECT_EQ(arrived(), full_);
-}
-
-TEST_F(BatchingStreamTest, ends_behind_the_held_bytes) {
-  write(full_);
-  stream_->shutdownWrite();
-  turn();
-  EXPECT_EQ(arrived(), full_);
-  EXPECT_EQ(arrived(), "the end");
-}
-
-TEST_F(BatchingStreamTest, keeps_the_order_and_waits_for_a_slow_peer) {
-  std::string sent;
-  std::string received;
-  for (int i = 0; i < 1000; ++i) {
-    const std::string text(i % 37 == 0 ? 100 : 8192, static_cast<char>(i));
-    kj::Promise<void> writing = stream_->write(text.data(), text.size());
-    while (!writing.poll(io_.waitScope)) received += arrived();
-    writing.wait(io_.waitScope);
-    sent += text;
-    if (i > 500 && i % 3 == 0) turn();
-  }
-  EXPECT_FALSE(received.empty());
-  for (int i = 0; i < 100 && received.size() < sent.size(); ++i, turn()) received += arrived();
-  EXPECT_TRUE(received == sent);
-}
-
-TEST_F(BatchingStreamTest, tells_the_next_write_that_a_held_one_failed) {
-  peer_ = nullptr;
-  write(full_);
-  turn();
-  EXPECT_THROW(write(full_), kj::Exception);
-}
-
-TEST_F(BatchingStreamTest, gives_what_it_has_read_ahead_before_newer_bytes_and_the_end) {
-  peer_sends("abc");
-  EXPECT_EQ(read(1, 1), "a");
-  peer_sends("def");
-  EXPECT_EQ(read(3, 4), "bcde");
-  peer_sends("g");
-  peer_ = nullptr;
-  EXPECT_EQ(read(1 << 20, 1 << 20), "fg");
-  EXPECT_EQ(read(), "");
 }
 
 }  // namespace

@@ -3,11 +3,13 @@
 #include "base/real/tls_network.h"
 
 #include <gmock/gmock.h>
+#include <openssl/ssl.h>
 
 #include <ctime>
 #include <deque>
-#include <fstream>
+#include <memory>
 
+#include "base/real/tls_stream.h"
 #include "base/sim/sim_world.h"
 #include "journal/wire/node_connection.h"
 #include "tests/journalnode/certificates.h"
@@ -121,16 +123,11 @@ TEST_F(TlsNetworkTest, takes_a_leading_dot_for_no_family_of_names) {
 
 TEST_F(TlsNetworkTest, refuses_a_client_without_a_certificate) {
   listen();
-  std::string authority;
-  std::getline(std::ifstream(certificates().path("ca.pem")), authority, '\0');
-  const kj::TlsCertificate trusted(authority.c_str());
-  kj::TlsContext::Options options;
-  options.useSystemTrustStore = false;
-  options.trustedCertificates = kj::arrayPtr(&trusted, 1);
-  kj::TlsContext nameless(kj::mv(options));
+  const std::shared_ptr<SSL_CTX> nameless(::SSL_CTX_new(::TLS_method()), ::SSL_CTX_free);
+  ASSERT_EQ(::SSL_CTX_load_verify_file(nameless.get(), certificates().path("ca.pem").c_str()), 1);
   auto plain = world_.wait(world_.network().connect(kAddress));
   // TLS 1.3: the client does not know yet that the server refuses it.
-  auto stream = world_.wait(nameless.wrapClient(kj::mv(plain), "j1"));
+  auto stream = world_.wait(connect_tls(*nameless, kj::mv(plain), "j1"));
   EXPECT_FALSE(carries_bytes(*stream));
   EXPECT_EQ(server_->refused(), 1u);
   EXPECT_TRUE(world_.log_contains("peer did not return a certificate"));

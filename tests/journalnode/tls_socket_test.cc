@@ -30,12 +30,8 @@ TEST(TlsSockets, carry_more_than_they_can_buffer_and_end_when_the_peer_goes) {
       sent.size());
   loop.run_until(kj::mv(writing));
   EXPECT_TRUE(received == sent);
-  // The client has not read the server's session tickets. The kernel may therefore send a reset.
   client = nullptr;
-  auto ended = accepted.stream->tryRead(received.data(), 1, 1).catch_([](kj::Exception&&) {
-    return std::size_t{0};
-  });
-  EXPECT_EQ(loop.run_until(kj::mv(ended)), 0u);
+  EXPECT_EQ(loop.run_until(accepted.stream->tryRead(received.data(), 1, 1)), 0u);
 }
 
 }  // namespace

@@ -1,0 +1,375 @@
+#include "base/real/tls_stream.h"
+
+#include <openssl/bio.h>
+#include <openssl/err.h>
+#include <openssl/ssl.h>
+
+#include <algorithm>
+#include <array>
+#include <memory>
+#include <optional>
+#include <tuple>
+#include <utility>
+#include <vector>
+
+#include "base/check.h"
+#include "base/kj_error.h"
+#include "base/real/certificates.h"
+#include "base/real/tls_context.h"
+#include "base/task.h"
+
+namespace varve {
+namespace {
+
+using Piece = kj::ArrayPtr<const kj::byte>;
+
+constexpr std::size_t kRecordBytes = SSL3_RT_MAX_PLAIN_LENGTH;
+constexpr std::size_t kReceiveBytes = std::size_t{128} << 10;
+constexpr std::size_t kSendBytes = std::size_t{256} << 10;
+// TLS answers some records by itself. A peer that sends those and reads nothing must not fill the
+// memory.
+constexpr std::size_t kUnsentBytesMax = 2 * kSendBytes;
+
+// The bytes of a write that are in no record yet.
+class Plaintext {
+ public:
+  explicit Plaintext(kj::ArrayPtr<const Piece> pieces) : later_(pieces) { skip(0); }
+  explicit Plaintext(Piece piece) : first_(piece) {}
+
+  bool empty() const { return first_.size() == 0; }
+
+  // The bytes for the next record. They are copied to `room` only when they lie in several pieces.
+  Piece next_record(std::array<kj::byte, kRecordBytes>& room) const {
+    if (first_.size() >= kRecordBytes) return first_.slice(0, kRecordBytes);
+    if (later_.size() == 0) return first_;
+    kj::byte* end = std::copy(first_.begin(), first_.end(), room.data());
+    for (const Piece piece : later_) {
+      const auto left = static_cast<std::size_t>(room.data() + room.size() - end);
+      end = std::copy_n(piece.begin(), std::min(piece.size(), left), end);
+      if (piece.size() >= left) break;
+    }
+    return {room.data(), end};
+  }
+
+  // Also skips empty pieces.
+  void skip(std::size_t bytes) {
+    while (bytes >= first_.size() && later_.size() > 0) {
+      bytes -= first_.size();
+      first_ = later_[0];
+      later_ = later_.slice(1, later_.size());
+    }
+    first_ = first_.slice(bytes, first_.size());
+  }
+
+ private:
+  Piece first_;
+  kj::ArrayPtr<const Piece> later_;
+};
+
+// Joins OpenSSL, which must never wait, to a stream of KJ. The reads and writes of that stream
+// belong to this object, so a caller that stops waiting loses no part of a record. After one of
+// them has failed, each later call for that direction fails too.
+class RecordBuffers {
+ public:
+  explicit RecordBuffers(kj::AsyncIoStream& stream) : stream_(stream) {}
+  KJ_DISALLOW_COPY(RecordBuffers);
+
+  // OpenSSL's end of the buffers. It must be freed before them.
+  BIO* new_bio() {
+    static const BIO_METHOD* const method = new_method();
+    BIO* bio = ::BIO_new(method);
+    CHECK(bio != nullptr);
+    ::BIO_set_data(bio, this);
+    ::BIO_set_init(bio, 1);
+    return bio;
+  }
+
+  bool has_input() const { return unread_.size() > 0; }
+  bool at_end() const { return at_end_; }
+  // Resolves when there is input, or when the stream has ended.
+  kj::Promise<void> receive() {
+    if (has_input() || at_end_) return kj::READY_NOW;
+    if (!std::exchange(receiving_, true)) received_ = kj::Promise<void>(read_stream()).fork();
+    return received_.addBranch();
+  }
+
+  std::size_t unsent_bytes() const { return output_.size(); }
+  bool sending() const { return sending_; }
+  // Resolves when the stream has taken all output. The sending goes on without the promise.
+  kj::Promise<void> send() {
+    if (!sending_ && output_.empty()) return kj::READY_NOW;
+    if (!std::exchange(sending_, true)) sent_ = kj::Promise<void>(write_stream()).fork();
+    return sent_.addBranch();
+  }
+
+ private:
+  static BIO_METHOD* new_method() {
+    BIO_METHOD* method = ::BIO_meth_new(BIO_TYPE_SOURCE_SINK, "varve");
+    CHECK(method != nullptr);
+    ::BIO_meth_set_read_ex(method, give_input);
+    ::BIO_meth_set_write_ex(method, take_output);
+    ::BIO_meth_set_ctrl(
+        method, [](BIO*, int order, long, void*) -> long { return order == BIO_CTRL_FLUSH; });
+    return method;
+  }
+
+  static int give_input(BIO* bio, char* out, std::size_t most, std::size_t* given) {
+    Piece& unread = static_cast<RecordBuffers*>(::BIO_get_data(bio))->unread_;
+    *given = std::min(most, unread.size());
+    BIO_clear_retry_flags(bio);
+    if (*given == 0) {
+      BIO_set_retry_read(bio);
+      return 0;
+    }
+    std::copy_n(unread.begin(), *given, reinterpret_cast<kj::byte*>(out));
+    unread = unread.slice(*given, unread.size());
+    return 1;
+  }
+
+  static int take_output(BIO* bio, const char* bytes, std::size_t size, std::size_t* taken) {
+    std::vector<char>& output = static_cast<RecordBuffers*>(::BIO_get_data(bio))->output_;
+    output.insert(output.end(), bytes, bytes + size);
+    *taken = size;
+    return 1;
+  }
+
+  Task<void> read_stream() {
+    const std::size_t got = co_await stream_.tryRead(input_.begin(), 1, input_.size());
+    unread_ = Piece(input_.begin(), got);
+    at_end_ = got == 0;
+    receiving_ = false;
+  }
+
+  Task<void> write_stream() {
+    while (!output_.empty()) {
+      std::vector<char> leaving = std::exchange(output_, {});
+      co_await stream_.write(leaving.data(), leaving.size());
+      leaving.clear();
+      if (output_.empty()) output_ = std::move(leaving);  // its memory is used again
+    }
+    sending_ = false;
+  }
+
+  kj::AsyncIoStream& stream_;
+  kj::Array<kj::byte> input_ = kj::heapArray<kj::byte>(kReceiveBytes);
+  Piece unread_;  // in input_
+  std::vector<char> output_;
+  bool at_end_ = false;
+  bool receiving_ = false;
+  bool sending_ = false;
+  // Last: they use the other members.
+  kj::ForkedPromise<void> received_ = nullptr;
+  kj::ForkedPromise<void> sent_ = nullptr;
+};
+
+#pragma GCC diagnostic push
+#pragma GCC diagnostic ignored "-Wnon-virtual-dtor"  // kj::Own knows the whole type
+class TlsStream final : public kj::AsyncIoStream {
+ public:
+  TlsStream(SSL_CTX& context, kj::Own<kj::AsyncIoStream> stream, std::uint64_t records_per_key)
+      : stream_(kj::mv(stream)),
+        buffers_(*stream_),
+        ssl_(::SSL_new(&context), ::SSL_free),
+        records_per_key_(records_per_key) {
+    CHECK(ssl_ != nullptr);
+    BIO* bio = buffers_.new_bio();
+    ::SSL_set_bio(ssl_.get(), bio, bio);
+  }
+
+  Task<void> connect(const std::string& host) {
+    ::ERR_clear_error();
+    ::SSL_set_connect_state(ssl_.get());
+    // With an empty name OpenSSL would take any certificate.
+    if (host.empty() || SSL_set_tlsext_host_name(ssl_.get(), host.c_str()) != 1 ||
+        ::X509_VERIFY_PARAM_set1_host(::SSL_get0_param(ssl_.get()), host.data(), host.size()) != 1)
+      failure_ = "expected a host name";
+    return shake_hands();
+  }
+  Task<void> accept() {
+    ::SSL_set_accept_state(ssl_.get());
+    return shake_hands();
+  }
+  X509* peer_certificate() const { return ::SSL_get0_peer_certificate(ssl_.get()); }
+
+  kj::Promise<std::size_t> tryRead(void* out, std::size_t least, std::size_t most) override {
+    return read_some(static_cast<kj::byte*>(out), least, most);
+  }
+  kj::Promise<void> write(const void* bytes, std::size_t size) override {
+    return write_all(Plaintext(Piece(static_cast<const kj::byte*>(bytes), size)));
+  }
+  kj::Promise<void> write(kj::ArrayPtr<const Piece> pieces) override {
+    return write_all(Plaintext(pieces));
+  }
+  void shutdownWrite() override {
+    if (std::exchange(said_end_, true) || failure_) return;
+    ::SSL_shutdown(ssl_.get());
+    ::ERR_clear_error();
+    std::ignore = buffers_.send();
+  }
+
+  kj::Promise<void> whenWriteDisconnected() override { return stream_->whenWriteDisconnected(); }
+  void abortRead() override { stream_->abortRead(); }
+  void getsockopt(int level, int option, void* value, kj::uint* length) override {
+    stream_->getsockopt(level, option, value, length);
+  }
+  void setsockopt(int level, int option, const void* value, kj::uint length) override {
+    stream_->setsockopt(level, option, value, length);
+  }
+  void getsockname(sockaddr* address, kj::uint* length) override {
+    stream_->getsockname(address, length);
+  }
+  void getpeername(sockaddr* address, kj::uint* length) override {
+    stream_->getpeername(address, length);
+  }
+
+ private:
+  Task<void> shake_hands() {
+    while (!failure_) {
+      ::ERR_clear_error();
+      const int result = ::SSL_do_handshake(ssl_.get());
+      if (result == 1) break;
+      note_why_stopped(result);
+      if (failure_) break;
+      co_await buffers_.send();
+      if (heard_end_ || buffers_.at_end()) failure_ = "the connection ended in the TLS handshake";
+      if (!failure_) co_await buffers_.receive();
+    }
+    if (!failure_ &&
+        (peer_certificate() == nullptr || ::SSL_get_verify_result(ssl_.get()) != X509_V_OK))
+      failure_ = "the peer has shown no trusted certificate";
+    try {  // the last message, or the alert that tells the peer why it is refused
+      co_await buffers_.send();
+    } catch (const kj::Exception&) {
+      // The first read or write tells of it.
+    }
+    throw_if_failed();
+  }
+
+  // A failure behind enough good bytes is left for the next read.
+  Task<std::size_t> read_some(kj::byte* out, std::size_t least, std::size_t most) {
+    std::size_t done = decrypt(out, most);
+    while (done < least) {
+      throw_if_failed();
+      if (heard_end_ || buffers_.at_end()) break;
+      co_await buffers_.receive();
+      done += decrypt(out + done, most - done);
+    }
+    co_return done;
+  }
+
+  Task<void> write_all(Plaintext rest) {
+    if (said_end_) kj::throwFatalException(disconnected("a write after the end of the stream"));
+    if (buffers_.sending()) co_await buffers_.send();
+    while (!rest.empty()) {
+      const bool needs_input = !encrypt(rest);
+      throw_if_failed();
+      co_await buffers_.send();
+      if (!needs_input) continue;
+      // The peer has sent a part of a handshake message, and OpenSSL needs the rest first.
+      if (heard_end_ || buffers_.at_end()) failure_ = "the connection ended in a TLS message";
+      if (!failure_) co_await buffers_.receive();
+    }
+  }
+
+  // Gives what can be had without waiting.
+  std::size_t decrypt(kj::byte* out, std::size_t most) {
+    std::size_t done = 0;
+    while (done < most && !failure_ && !heard_end_ &&
+           (buffers_.has_input() || ::SSL_pending(ssl_.get()) > 0)) {
+      if (done == 0) ::ERR_clear_error();
+      std::size_t got = 0;
+      if (::SSL_read_ex(ssl_.get(), out + done, most - done, &got) != 1) note_why_stopped(0);
+      done += got;
+    }
+    if (buffers_.unsent_bytes() > 0) std::ignore = buffers_.send();
+    if (buffers_.unsent_bytes() > kUnsentBytesMax && !failure_)
+      failure_ = "the peer does not read the answers to its TLS messages";
+    return done;
+  }
+
+  // Makes the records for one write to the stream below. False: OpenSSL has stopped before that.
+  bool encrypt(Plaintext& rest) {
+    std::array<kj::byte, kRecordBytes> room;
+    ::ERR_clear_error();
+    while (!failure_ && !rest.empty() && buffers_.unsent_bytes() < kSendBytes) {
+      if (records_ >= records_per_key_) change_key();
+      const Piece record = rest.next_record(room);
+      std::size_t taken = 0;
+      if (::SSL_write_ex(ssl_.get(), record.begin(), record.size(), &taken) != 1) {
+        note_why_stopped(0);
+        return false;
+      }
+      rest.skip(taken);
+      ++records_;
+    }
+    return true;
+  }
+
+  void change_key() {
+    if (::SSL_version(ssl_.get()) < TLS1_3_VERSION) return;
+    // OpenSSL refuses in the middle of a handshake message. The next record tries again.
+    if (::SSL_key_update(ssl_.get(), SSL_KEY_UPDATE_NOT_REQUESTED) == 1) records_ = 0;
+    ::ERR_clear_error();
+  }
+
+  // After a call of OpenSSL that did not succeed. Notes nothing when it only needs more input.
+  void note_why_stopped(int result) {
+    const int reason = ::SSL_get_error(ssl_.get(), result);
+    if (reason == SSL_ERROR_ZERO_RETURN)
+      heard_end_ = true;
+    else if (reason != SSL_ERROR_WANT_READ)
+      failure_ = take_openssl_errors();
+  }
+
+  void throw_if_failed() const {
+    if (failure_) kj::throwFatalException(disconnected(*failure_));
+  }
+
+  kj::Own<kj::AsyncIoStream> stream_;
+  RecordBuffers buffers_;
+  const std::unique_ptr<SSL, void (*)(SSL*)> ssl_;
+  const std::uint64_t records_per_key_;
+  std::uint64_t records_ = 0;  // written with the present key
+  bool said_end_ = false;      // by close_notify
+  bool heard_end_ = false;
+  std::optional<std::string> failure_;
+};
+#pragma GCC diagnostic pop
+
+class CertificateIdentity final : public PeerIdentity {
+ public:
+  explicit CertificateIdentity(X509& certificate) : certificate_(&certificate, ::X509_free) {
+    ::X509_up_ref(&certificate);
+  }
+
+  bool has_name(const std::string& name) const override {
+    return certificate_has_name(*certificate_, name);
+  }
+  std::string title() const override { return certificate_title(*certificate_); }
+
+ private:
+  const std::unique_ptr<X509, void (*)(X509*)> certificate_;
+};
+
+}  // namespace
+
+kj::Promise<kj::Own<kj::AsyncIoStream>> connect_tls(SSL_CTX& context,
+                                                    kj::Own<kj::AsyncIoStream> stream,
+                                                    const std::string& host,
+                                                    std::uint64_t records_per_key) {
+  auto tls = kj::heap<TlsStream>(context, kj::mv(stream), records_per_key);
+  kj::Promise<void> handshake = tls->connect(host);
+  return handshake.then(
+      [tls = kj::mv(tls)]() mutable -> kj::Own<kj::AsyncIoStream> { return kj::mv(tls); });
+}
+
+kj::Promise<Accepted> accept_tls(SSL_CTX& context, kj::Own<kj::AsyncIoStream> stream) {
+  auto tls = kj::heap<TlsStream>(context, kj::mv(stream), kTlsRecordsPerKey);
+  kj::Promise<void> handshake = tls->accept();
+  return handshake.then([tls = kj::mv(tls)]() mutable {
+    auto identity = kj::heap<CertificateIdentity>(*tls->peer_certificate());
+    return Accepted{kj::mv(tls), kj::mv(identity)};
+  });
+}
+
+}  // namespace varve
