@@ -7,6 +7,7 @@ foreach(limit append append_io fanout micro)
   add_executable(limit_${limit} limits/${limit}.cpp)
   target_link_libraries(limit_${limit} PRIVATE PkgConfig::xxhash Threads::Threads)
 endforeach()
+target_link_libraries(limit_fanout PRIVATE OpenSSL::SSL)
 add_library(limit_steps MODULE limits/steps.cpp)
 set_target_properties(limit_steps PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/bin)
 

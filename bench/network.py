@@ -1,4 +1,4 @@
-"""Measures commits and fail-overs with delay, linearizable reads beside etcd's, and TLS.
+"""Measures commits and fail-overs with delay, and linearizable reads beside etcd's.
 
 docs/reference/performance.md explains the method.
 """
@@ -8,13 +8,11 @@ import json
 import os
 import shutil
 import statistics
-import subprocess
 import sys
 import urllib.request
 from collections.abc import Iterator
 from typing import Any
 
-import turns
 from hosts import Hosts, HostsFailed, unavailable
 from peers.clusters import HOST, Etcd
 
@@ -103,33 +101,15 @@ def reads(bench: Any) -> Iterator[Row]:
         yield ("new connections during these reads", str(opened), "", "", aim("none", opened == 0))
 
 
-def tls(bench: Any) -> Iterator[Row]:
-    pem = os.path.join(bench.dir, "localhost.pem")
-    subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt",
-                    "ec_paramgen_curve:prime256v1", "-nodes", "-days", "365", "-subj", "/CN=bench",
-                    "-addext", "subjectAltName=DNS:localhost", "-keyout", pem, "-out", pem],
-                   check=True, capture_output=True)
-    segment = turns.LARGE_SEGMENT // 2
-    with turns.InOneSegment(bench, "plain", segment=segment) as plain, \
-            turns.InOneSegment(bench, "tls", segment=segment, more=("--tls", pem)) as secured:
-        for inflight, count in ((64, 30), (1000, 20)):
-            passes = turns.take_turns({"plain": plain, "tls": secured}, inflight, count)
-            ratio = turns.ratio(passes, "tls", "plain")
-            yield (f"writes with TLS, {inflight:,} in flight",
-                   f"{turns.medians(passes, 'tls')['rate']:,.0f}/s",
-                   f"{turns.medians(passes, 'plain')['rate']:,.0f}/s without", f"{ratio:.2f}",
-                   aim("at least 0.8", ratio >= 0.8))
-    os.remove(pem)
-
-
 def measure(bench: Any) -> tuple[Row, list[Row], list[str]]:
-    why = unavailable()
+    if why := unavailable():
+        return TITLES, [], [f"Nothing was measured: {why}"]
     peers = ("etcd", os.path.join(bench.build, "bin", "peer_etcd"))
-    for program in ("openssl", *(peers if bench.with_peers and not why else ())):
+    for program in peers if bench.with_peers else ():
         if shutil.which(program) is None:
             sys.exit(f"bench/run: {program} not found; see scripts/setup --bench, --without-peers")
     rows: list[Row] = []
-    for part in (tls,) if why else (commits, fail_overs, reads, tls):
+    for part in (commits, fail_overs, reads):
         with bench.alone():
             rows += part(bench)
-    return TITLES, rows, [f"Only TLS was measured: {why}"] if why else []
+    return TITLES, rows, []

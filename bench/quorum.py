@@ -4,9 +4,12 @@ All do the same work: each has three members, and a write is durable on two of t
 """
 import concurrent.futures
 import contextlib
+import functools
+import operator
 import os
 import shutil
 import statistics
+import subprocess
 import sys
 import time
 
@@ -14,7 +17,8 @@ import turns
 from peers.clusters import ClusterFailed, Etcd, ZooKeeper
 from peers.quorum_journal import Qjm
 
-LIMIT, VARVE = "limit", "Varve"
+LIMIT, VARVE = "bare servers", "Varve"
+LIMIT_TLS, VARVE_TLS = "bare servers with TLS", "Varve with TLS"
 CLUSTERS = (Etcd, ZooKeeper, Qjm)
 TURNS = {1: 40, 64: 40, 1000: 20, 16000: 10}  # in each round, by the number in flight
 IN_FLIGHT = tuple(TURNS)
@@ -161,10 +165,57 @@ def compare(bench, start_fanout, payload, short, with_peers):
     }
     rows = [row_of(comparison, name, title, inflight, short)
             for inflight in IN_FLIGHT
-            for name, title in ((VARVE, VARVE), (LIMIT, "bare servers"), *titled.items())
+            for name, title in ((VARVE, VARVE), (LIMIT, LIMIT), *titled.items())
             if comparison.has(name, inflight)]
     lines = [cpu_line(comparison, name, title) for name, title in ((VARVE, VARVE), *titled.items())]
     return TITLES, rows, lines
+
+
+def make_certificate(bench):
+    """One file with a self-signed certificate for localhost and its key."""
+    if shutil.which("openssl") is None:
+        sys.exit("bench/run: openssl not found; run scripts/setup --bench")
+    pem = os.path.join(bench.dir, "localhost.pem")
+    subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt",
+                    "ec_paramgen_curve:prime256v1", "-nodes", "-days", "365", "-subj", "/CN=bench",
+                    "-addext", "subjectAltName=DNS:localhost", "-keyout", pem, "-out", pem],
+                   check=True, capture_output=True)
+    return pem
+
+
+def measure_tls_round(bench, start_fanout, pem):
+    """The passes of four systems, by the number in flight."""
+    segment = turns.LARGE_SEGMENT // 2
+    with contextlib.ExitStack() as stack:
+        plain, secured = (
+            stack.enter_context(contextlib.closing(start_fanout(bench, "fdatasync", pem=file)))
+            for file in (None, pem))
+        players = {
+            LIMIT: stack.enter_context(turns.Limit(bench, plain)),
+            LIMIT_TLS: stack.enter_context(turns.Limit(bench, secured, "--tls", pem)),
+            VARVE: stack.enter_context(turns.InOneSegment(bench, "plain", segment=segment)),
+            VARVE_TLS: stack.enter_context(
+                turns.InOneSegment(bench, "tls", segment=segment, more=("--tls", pem))),
+        }
+        return {inflight: turns.take_turns(players, inflight, TURNS[inflight])
+                for inflight in (64, 1000)}
+
+
+def measure_tls(bench, start_fanout, short):
+    pem = make_certificate(bench)
+    rounds = [measure_tls_round(bench, start_fanout, pem) for _ in range(min(bench.pairs, ROUNDS))]
+    os.remove(pem)
+    for inflight in rounds[0]:
+        passes = [each for one in rounds for each in one[inflight]]
+        for system, other, least in ((VARVE_TLS, LIMIT_TLS, 0.9), (VARVE_TLS, VARVE, 0.7),
+                                     (LIMIT_TLS, LIMIT, None), (VARVE, LIMIT, None)):
+            spread = span([turns.ratio(one[inflight], system, other) for one in rounds],
+                          "{:.2f}".format)
+            bench.row(f"{system}, {inflight:,} in flight",
+                      f"{short(turns.medians(passes, system)['rate'])}/s",
+                      f"{short(turns.medians(passes, other)['rate'])}/s ({other}; "
+                      f"the rounds' ratios are {spread})", turns.ratio(passes, system, other),
+                      least and functools.partial(operator.le, least))
 
 
 def measure_follower(bench, short):

@@ -64,9 +64,10 @@ class Limit(Player):
     """As in Varve, a slot is free when two of three servers have answered."""
     keys = {"rate": "ops", "p50": "q50us", "p99": "q99us"}
 
-    def __init__(self, bench, fanout):
+    def __init__(self, bench, fanout, *arguments):
         super().__init__(bench, [os.path.join(bench.build, "bin", "limit_fanout"), "cli",
-                                 fanout.ports, "--size", bench.payload, "--majority", "--turns"])
+                                 fanout.ports, "--size", bench.payload, "--majority", "--turns",
+                                 *arguments])
 
 
 class Varve(Player):
