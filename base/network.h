@@ -4,6 +4,7 @@
 #include <kj/async-io.h>
 #include <kj/memory.h>
 
+#include <cstdint>
 #include <string>
 
 namespace varve {
@@ -36,6 +37,8 @@ class Network {
   virtual ~Network() noexcept(false) {}
   virtual kj::Promise<kj::Own<kj::AsyncIoStream>> connect(std::string address) = 0;
   virtual kj::Promise<kj::Own<Listener>> listen(std::string address) = 0;
+  // When the certificate ends that new connections show, in seconds since 1970; 0: they show none.
+  virtual std::uint64_t certificate_end_s() const { return 0; }
 };
 
 }  // namespace varve

@@ -68,6 +68,9 @@ class TlsNetwork final : public Network {
   std::uint64_t refused() const { return refused_; }
   // Of the certificate in use.
   const CertificateFindings& findings() const { return findings_; }
+  std::uint64_t certificate_end_s() const override {
+    return static_cast<std::uint64_t>(findings_.end_s);
+  }
 
   // The contents of the files.
   struct Texts {

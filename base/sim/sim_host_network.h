@@ -16,6 +16,7 @@ class SimHostNetwork final : public Network, public NetworkWithAddresses {
   kj::Promise<kj::Own<kj::AsyncIoStream>> connect(std::string address) override;
   // All interfaces and the loopback are the host's name: there is one network only.
   kj::Promise<kj::Own<Listener>> listen(std::string address) override;
+  std::uint64_t certificate_end_s() const override { return network_.certificate_end_of(host_); }
 
   // With these, connect() looks the host's name up first. An address is the name of a host here.
   void set_known_addresses(std::unique_ptr<KnownAddresses> known) { known_ = std::move(known); }

@@ -25,8 +25,8 @@ kj::Promise<Accepted> SimListener::accept() {
   return kj::mv(paf.promise);
 }
 
-void SimListener::give(kj::Own<kj::AsyncIoStream> stream) {
-  backlog_.push_back(kj::mv(stream));
+void SimListener::give(Accepted connection) {
+  backlog_.push_back(kj::mv(connection));
   if (held_) ++network_.ground_.counts.accepts_held;
   hand_out();
 }
@@ -41,7 +41,7 @@ void SimListener::hand_out() {
     auto fulfiller = kj::mv(accepting_.front());
     accepting_.pop_front();
     if (!fulfiller->isWaiting()) continue;
-    Accepted accepted{kj::mv(backlog_.front()), {}};
+    Accepted accepted = kj::mv(backlog_.front());
     backlog_.pop_front();
     fulfiller->fulfill(kj::mv(accepted));
   }

@@ -19,7 +19,7 @@ class SimListener final : public Listener {
   unsigned port() const override { return port_; }
 
   const std::string& host() const { return host_; }
-  void give(kj::Own<kj::AsyncIoStream> stream);
+  void give(Accepted connection);
   // While it is held, it accepts no connection.
   void set_held(bool held);
   // Its machine or process is gone: it never accepts again, and its address is free.
@@ -34,7 +34,7 @@ class SimListener final : public Listener {
   unsigned port_;
   bool held_ = false;
   bool dead_ = false;
-  std::deque<kj::Own<kj::AsyncIoStream>> backlog_;
+  std::deque<Accepted> backlog_;
   std::deque<kj::Own<kj::PromiseFulfiller<Accepted>>> accepting_;
 };
 

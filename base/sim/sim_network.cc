@@ -23,6 +23,15 @@ kj::Exception refused(const std::string& address, kj::StringPtr why) {
   return KJ_EXCEPTION(DISCONNECTED, "connecting", address.c_str(), why);
 }
 
+class SimPeerName final : public PeerIdentity {
+ public:
+  explicit SimPeerName(std::string host) : host_(std::move(host)) {}
+  bool has_name(const std::string& name) const override { return name == host_; }
+
+ private:
+  const std::string host_;
+};
+
 }  // namespace
 
 SimNetwork::SimNetwork(Clock& clock, SimTrace& trace, std::uint64_t seed)
@@ -50,6 +59,18 @@ void SimNetwork::trace(std::string_view fault, const std::string& a, const std::
   ground_.trace.add(fault, static_cast<std::uint64_t>(ground_.clock.now().count()));
   ground_.trace.add(a);
   ground_.trace.add(b);
+}
+
+// --- Certificates ---
+
+std::uint64_t SimNetwork::certificate_end_of(const std::string& host) const {
+  constexpr std::uint64_t kYear2200 = 7'258'118'400;
+  return expired_.contains(host) ? 1 : kYear2200;
+}
+
+void SimNetwork::end_certificate(const std::string& host) {
+  trace("expire", host);
+  expired_.insert(host);
 }
 
 // --- Connecting ---
@@ -81,9 +102,12 @@ kj::Promise<kj::Own<kj::AsyncIoStream>> SimNetwork::try_connect(std::string host
   }
   auto listener = listeners_.find(address);
   bool cut = cut_.contains(address) || there.is_cut();
-  if (!cut && listener != listeners_.end()) return make(host, address, *listener->second);
+  const bool is_there = !cut && listener != listeners_.end();
+  const bool expired = expired_.contains(host) || expired_.contains(server);
+  if (is_there && !expired) return make(host, address, *listener->second);
   ++ground_.counts.connects_refused;
   trace("refuse", host, address);
+  if (is_there) return refused(address, "a certificate has expired");
   return refused(address, cut ? "the network is cut" : "nobody listens");
 }
 
@@ -97,7 +121,9 @@ kj::Promise<kj::Own<kj::AsyncIoStream>> SimNetwork::make(const std::string& host
       kj::refcounted<SimConnection>(*this, ++ground_.counts.connections, address, there, back);
   SimPipe& to_server = connection->to_server();
   SimPipe& to_client = connection->to_client();
-  listener.give(kj::heap<SimStream>(kj::addRef(*connection), to_server, to_client));
+  Accepted accepted{kj::heap<SimStream>(kj::addRef(*connection), to_server, to_client), {}};
+  if (seeing_names_.contains(address)) accepted.identity = kj::heap<SimPeerName>(host);
+  listener.give(kj::mv(accepted));
   kj::Own<kj::AsyncIoStream> client = kj::heap<SimStream>(kj::mv(connection), to_client, to_server);
   return kj::mv(client);
 }
@@ -217,6 +243,7 @@ void SimNetwork::heal_all(SimHeal how) {
   flapping_.clear();
   cut_.clear();
   blocked_.clear();
+  expired_.clear();
   for (auto& [hosts, route] : routes_) {
     route.set_cut(false);
     route.set_blocked(false);

@@ -53,6 +53,14 @@ class SimNetwork final : public Network {
   // The address may name another host than `host`: a name that was moved.
   kj::Promise<kj::Own<Listener>> listen_at(std::string host, std::string address);
 
+  // --- Certificates: each host has one for its own name ---
+  std::uint64_t certificate_end_s() const override { return certificate_end_of({}); }
+  std::uint64_t certificate_end_of(const std::string& host) const;
+  // The listener at `address` learns the names of its peers.
+  void show_names_to(const std::string& address) { seeing_names_.insert(address); }
+  // New connections to and from it are refused until heal_all(). Those of now live on.
+  void end_certificate(const std::string& host);
+
   // --- Links ---
   // Of all pairs of hosts that have none of their own.
   void set_link(SimLink link) { ground_.link = link; }
@@ -140,6 +148,8 @@ class SimNetwork final : public Network {
   std::vector<kj::Own<kj::PromiseFulfiller<void>>> waiting_connects_;  // for any fault to go
   std::set<std::string> cut_;                                          // addresses
   std::set<std::string> blocked_;                                      // addresses
+  std::set<std::string> seeing_names_;                                 // addresses
+  std::set<std::string> expired_;                                      // hosts
   unsigned next_port_ = 20000;
   Tasks flapping_;
 };
