@@ -76,6 +76,21 @@ struct Replica @0x9082e991caacc623 {
   checkedSections @22 :List(UInt64);  # beside checkedState: a digest for each section with records, ascending
   program @23 :Program;         # absent: the replica, or a node between, is older than level 4
   background @24 :List(BackgroundWork);  # absent: the replica, or a node between, is too old
+  readiness @25 :Readiness;     # absent: the same
+}
+
+# What a replica has tried of its way to the journal, and what it knows of its clients' way to it.
+struct Readiness @0xe7b4a2c95d16f083 {
+  asWriter @0 :UInt8;           # wire::Readiness::AsWriter; a value that a reader does not know is "pending"
+  voters @1 :List(Voter);       # that have taken its last try
+  listens @2 :Bool;             # for submissions, at its address
+  certificateEndS @3 :UInt64;   # since 1970; 0: it has no certificate
+  arbiterTriedUs @4 :UInt64;    # when the last look at its arbiter began that was answered
+
+  struct Voter @0x9c35d8e07a41b6f2 {
+    disk @0 :Id;
+    triedUs @1 :UInt64;         # when that try began, by the clock of toldUs
+  }
 }
 
 # One kind of work that no commit waits for, as one replica does it.

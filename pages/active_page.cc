@@ -12,11 +12,16 @@ namespace {
 std::string line_of(const JournalCopyStatus& journal, const ReplicaStatus* active) {
   if (active == nullptr) return fmt::format("{}: no replica is active", journal.name);
   std::string others;
-  for (const ReplicaStatus& replica : journal.replicas)
-    if (!replica.active && replica.fit) others += (others.empty() ? "" : ", ") + replica.name;
-  return fmt::format("{}: {}{}{} is active since {}; {} can take over", journal.name, active->name,
-                     active->address.empty() ? "" : " at ", active->address,
-                     to_utc(active->since_wall_us), others.empty() ? "nobody" : others);
+  std::string untried;
+  for (const ReplicaStatus& replica : journal.replicas) {
+    if (replica.active || !replica.fit) continue;
+    std::string& names = replica.can_take_over() ? others : untried;
+    names += (names.empty() ? "" : ", ") + replica.name;
+  }
+  if (!untried.empty()) untried.insert(0, "; not tried: ");
+  return fmt::format("{}: {}{}{} is active since {}; {} can take over{}", journal.name,
+                     active->name, active->address.empty() ? "" : " at ", active->address,
+                     to_utc(active->since_wall_us), others.empty() ? "nobody" : others, untried);
 }
 
 }  // namespace

@@ -195,6 +195,11 @@ constexpr ReplicaFamily kReplicaFamilies[] = {
      [](const ReplicaStatus& r, const Journal& j) -> std::uint64_t { return leads(r, j) ? 1 : 0; }},
     {"varve_journal_replica_fit", "0 when the replica cannot lead, else 1.",
      [](const ReplicaStatus& r, const Journal&) -> std::uint64_t { return r.fit ? 1 : 0; }},
+    {"varve_journal_replica_can_take_over",
+     "1 for a standby that has tried that the journal would take it as the writer.",
+     [](const ReplicaStatus& r, const Journal&) -> std::uint64_t {
+       return r.can_take_over() ? 1 : 0;
+     }},
     {"varve_journal_replica_applied_txid", "Last transaction in the replica's state.",
      [](const ReplicaStatus& r, const Journal&) { return r.applied.value; }},
     {"varve_journal_replica_behind_transactions",

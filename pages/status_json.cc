@@ -102,6 +102,7 @@ class StatusWriter {
       json_.field("behind", behind_of(replica, journal));
       json_.field("ballot", std::string_view(word_for(replica.arbiter.state)));
       write_work(json_, replica.background);
+      flag("can_take_over", replica.can_take_over());
       json_.end_object();
     }
     json_.end_array();

@@ -98,7 +98,8 @@ JournalCopyStatus HostedJournal::status() {
     status.replicas.push_back(
         {replica.name, replica.address, replica.role == wire::ReplicaRole::kActive,
          replica.role != wire::ReplicaRole::kUnfit, replica.since_wall_us, replica.epoch,
-         replica.applied, replica.arbiter, replica.background});
+         replica.applied, replica.arbiter, replica.background,
+         replica.readiness.as_writer == wire::Readiness::AsWriter::kTaken});
   std::ranges::sort(status.replicas, {}, &ReplicaStatus::name);
   status.reigns = history_.reigns();
   return status;

@@ -25,7 +25,11 @@ namespace {
 constexpr ChannelLimits kNoFrames{.frames_bytes_max = 0, .control_bytes_max = 128u << 10};
 
 // Why this writer cannot append to the copy now; nullopt: it can.
-std::optional<wire::Refusal> objection_to(const wire::OpenAppend& writer, const JournalCopy& copy) {
+std::optional<wire::Refusal> objection_to(const wire::OpenAppend& writer, JournalCopy& copy) {
+  // Epoch 0 is a try, which hears what would stop any writer (protocol R92).
+  if (writer.epoch.value == 0 && copy.failure()) return wire::Refusal::of(*copy.failure());
+  if (writer.epoch.value == 0 && copy.activity().refuses())
+    return wire::Refusal{ErrorCode::kNoSpace, "its disk is full", Epoch{0}};
   if (writer.epoch.value == 0 ||
       std::max(writer.writer_name.size(), writer.writer_host.size()) > kWriterNameBytesMax)
     return wire::Refusal{ErrorCode::kInvalidArgument,

@@ -73,6 +73,22 @@ class NoteLinks final : public ReplicaLinks {
   }
   ElectionPause pause() const override { return board_.pause(); }
 
+  // The note is the try: whoever reads it knows that this replica could write it.
+  void describe(wire::ReplicaInfo& self) const override {
+    using AsWriter = wire::Readiness::AsWriter;
+    self.readiness.as_writer = refusal() ? AsWriter::kRefused : AsWriter::kTaken;
+  }
+  // A store that neither reads nor writes may be away for all replicas.
+  std::optional<Error> refusal() const override {
+    const bool reads = !read_fails_ || is_recent(read_at_);
+    const bool writes = !write_fails_ || is_recent(written_at_);
+    if (!writes && !read_fails_ && is_recent(read_at_))
+      return write_fails_->within("it cannot write to the journal");
+    if (!reads && !write_fails_ && is_recent(written_at_))
+      return read_fails_->within("it cannot read the notes of the others");
+    return std::nullopt;
+  }
+
   std::shared_ptr<const void> stand(WriterClaim& claim) override {
     claim.silent = nobody_writes() ? board_.claimed() : Epoch();
     for (const auto& [process, heard] : board_.notes())
@@ -177,8 +193,8 @@ class NoteLinks final : public ReplicaLinks {
     report(done, write_fails_);
   }
 
-  void report(const Result<void>& done, bool& fails) const {
-    if (std::exchange(fails, !done) || done) return;
+  void report(const Result<void>& done, std::optional<Error>& fails) const {
+    if (std::exchange(fails, done ? std::nullopt : std::optional(done.error())) || done) return;
     seams_.log(LogLevel::kWarning, fmt::format("elections: {}; trying again", done.error().text()));
   }
 
@@ -326,9 +342,9 @@ class NoteLinks final : public ReplicaLinks {
   std::optional<nanoseconds> read_at_;
   nanoseconds write_time_{0};
   nanoseconds read_time_{0};
-  bool write_fails_ = false;
-  bool read_fails_ = false;
-  bool removal_fails_ = false;
+  std::optional<Error> write_fails_;
+  std::optional<Error> read_fails_;
+  std::optional<Error> removal_fails_;
 
   nanoseconds sign_at_;  // the silence of the writer is counted from here
   TxId applied_;

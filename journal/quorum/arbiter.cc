@@ -18,7 +18,6 @@ namespace {
 using wire::ArbiterState;
 
 constexpr std::string_view kSharedArbiter = "shared://";
-constexpr std::chrono::nanoseconds kBallotLook = std::chrono::seconds(10);
 // While the arbiter is away, or the ballot is not open.
 constexpr std::chrono::nanoseconds kBallotLookInTrouble = std::chrono::seconds(1);
 constexpr std::chrono::nanoseconds kAskArbiterAgain = std::chrono::milliseconds(100);
@@ -110,7 +109,9 @@ Task<void> Arbiter::watch() {
   while (true) {
     look_is_due_ = false;
     const Ballot ballot = followed();
+    const std::chrono::nanoseconds began = seams_.clock.now();
     const Result<BallotFinding> found = co_await look_at(ballot);
+    if (found) looked_at_ = began;
     note(ballot, found);
     if (std::exchange(sweep_failed_, false)) swept_at_.reset();
     if (look_is_due_) continue;

@@ -30,6 +30,8 @@
 
 namespace varve {
 
+inline constexpr std::chrono::seconds kBallotLook{10};
+
 // Reads Options::arbiter. Errors: kInvalidArgument.
 Result<StoreAddress> parse_arbiter_address(std::string_view text);
 
@@ -46,6 +48,8 @@ class Arbiter {
   void end_of_reign();
 
   const wire::ArbiterView& view() const { return view_; }
+  // When the last regular look began that the store has answered.
+  std::chrono::nanoseconds looked_at() const { return looked_at_; }
   std::vector<std::string> store_problems() const { return fitness_.problems(); }
   bool is_store_checked() const { return fitness_.is_checked(); }
   // The last one that ask_for() has got.
@@ -89,6 +93,7 @@ class Arbiter {
   StoreFitness fitness_{seams_, address_};
   Ballot of_nodes_;
   std::optional<Ballot> of_writer_;
+  std::chrono::nanoseconds looked_at_{0};
   bool watches_ = false;
   bool look_is_due_ = false;
   std::optional<TxId> swept_at_;            // for the configuration of this record

@@ -26,13 +26,6 @@ bool is_majority(std::uint64_t voters, const Configuration& configuration) {
   return static_cast<std::size_t>(std::popcount(voters)) >= majority_of(configuration);
 }
 
-bool could_commit_with(std::uint64_t voters, const wire::ArbiterView& arbiter,
-                       const Configuration& configuration) {
-  if (is_majority(voters, configuration)) return true;
-  if (!has_ballot(configuration) || voters == 0) return false;
-  return looks_winnable(arbiter, configuration, voting_disks(configuration)[voters == 1 ? 0 : 1]);
-}
-
 // The time in which the quickest `majority` of them have answered. Never 0, which means unknown.
 std::chrono::microseconds time_of(std::size_t majority, std::vector<std::chrono::nanoseconds> all) {
   std::ranges::sort(all);
@@ -41,6 +34,13 @@ std::chrono::microseconds time_of(std::size_t majority, std::vector<std::chrono:
 }
 
 }  // namespace
+
+bool could_commit_with(std::uint64_t voters, const wire::ArbiterView& arbiter,
+                       const Configuration& configuration) {
+  if (is_majority(voters, configuration)) return true;
+  if (!has_ballot(configuration) || voters == 0) return false;
+  return looks_winnable(arbiter, configuration, voting_disks(configuration)[voters == 1 ? 0 : 1]);
+}
 
 bool reaches_majority(const wire::Reach& reach, const wire::ArbiterView& arbiter,
                       const Configuration& configuration) {

@@ -24,6 +24,9 @@ class Arbiter;
 class ElectionLinks;
 class NodeProbe;
 
+// `voters` has a bit for each, as wire::Reach has.
+bool could_commit_with(std::uint64_t voters, const wire::ArbiterView& arbiter,
+                       const Configuration& configuration);
 // Also true for a replica that does not say what it reaches, and for one that reaches a voter of a
 // pair who could win the ballot.
 bool reaches_majority(const wire::Reach& reach, const wire::ArbiterView& arbiter,

@@ -8,6 +8,7 @@
 #include "base/patience.h"
 #include "base/result.h"
 #include "journal/lease_times.h"
+#include "journal/quorum/candidacy.h"
 #include "journal/wire/node_connection.h"
 
 namespace varve {
@@ -17,6 +18,7 @@ constexpr std::chrono::nanoseconds kTellInterval = std::chrono::milliseconds(100
 constexpr std::chrono::nanoseconds kRetryMin = std::chrono::milliseconds(20);
 constexpr std::chrono::nanoseconds kRetryMax = std::chrono::seconds(1);
 constexpr std::uint64_t kUntoldBytesMax = 64u << 10;
+constexpr std::chrono::nanoseconds kWriterTryAgeMax = 3 * kWriterTryInterval;
 
 }  // namespace
 
@@ -35,6 +37,13 @@ const wire::RollCall* ElectionLink::heard_within(std::chrono::nanoseconds age) c
   return heard_ && seams_.clock.now() - heard_at_ <= age ? &*heard_ : nullptr;
 }
 
+WriterTry ElectionLink::writer_try() const {
+  if (last_try_.end != WriterTry::End::kTaken) return last_try_;
+  if (probe_.usual() == wire::Reach::kNever)
+    return {WriterTry::End::kAway, last_try_.began, address_ + " answers no large message"};
+  return seams_.clock.now() - last_try_.began <= kWriterTryAgeMax ? last_try_ : WriterTry();
+}
+
 Task<void> ElectionLink::run() {
   std::chrono::nanoseconds retry = kRetryMin;
   while (true) {
@@ -42,6 +51,10 @@ Task<void> ElectionLink::run() {
     if (heard_) {
       retry = kRetryMin;
       probe_.hurry();
+      last_try_ = {};
+    } else {
+      const bool is_away = ended.code() == ErrorCode::kClosed || ended.code() == ErrorCode::kIo;
+      last_try_ = {is_away ? WriterTry::End::kAway : WriterTry::End::kRefused, {}, ended.text()};
     }
     answers_.clear();
     channel_ = nullptr;
@@ -70,11 +83,40 @@ Task<Error> ElectionLink::connect() {
                     fmt::format("{} did not say where its log ends", address_));
   channel_ = kj::mv(opened->channel);
   probe_.hurry();
+  last_try_ = {};
   hear({std::move(*state), {}});
   kj::Promise<Error> receiving = receive_all(*channel_);
   kj::Promise<Error> telling = tell_all(*channel_);
   kj::Promise<Error> silence = when_silent();
-  co_return co_await receiving.exclusiveJoin(kj::mv(telling)).exclusiveJoin(kj::mv(silence));
+  kj::Promise<Error> trying = keep_trying();
+  co_return co_await receiving.exclusiveJoin(kj::mv(telling))
+      .exclusiveJoin(kj::mv(silence))
+      .exclusiveJoin(kj::mv(trying));
+}
+
+// It ends only with the link's connection.
+Task<Error> ElectionLink::keep_trying() {
+  while (true) {
+    const std::chrono::nanoseconds began = seams_.clock.now();
+    const Result<void> taken = co_await try_as_writer();
+    if (taken)
+      last_try_ = {WriterTry::End::kTaken, began};
+    else
+      last_try_ = {WriterTry::End::kRefused, began, taken.error().text()};
+    tell();
+    co_await seams_.clock.after(kWriterTryInterval);
+  }
+}
+
+// A node of any version looks at the certificate, at its free connections, at the rights and at
+// the journal. Only then does it refuse epoch 0 as an invalid argument, and it changes nothing.
+Task<Result<void>> ElectionLink::try_as_writer() {
+  wire::Open open = wire::Open::of(journal_, wire::OpenAppend());
+  const std::chrono::nanoseconds patience = CandidacyOptions().node_patience;
+  const Result<OpenedConnection> opened =
+      co_await open_connection(seams_, address_, std::move(open), patience);
+  if (opened || opened.error().code() == ErrorCode::kInvalidArgument) co_return ok();
+  co_return fail(opened.error());
 }
 
 Task<Error> ElectionLink::receive_all(StreamChannel& channel) {

@@ -1,5 +1,6 @@
 // A replica's connection to one member of its journal: tells the member how the replica is, and
 // hears whether a writer lives and which other replicas there are. It connects again and again.
+// While it is connected, it tries whether the member would take a new connection of a writer.
 //
 // Threads: the event loop's.
 // Errors:  each reason why there is no connection is logged once.
@@ -8,6 +9,7 @@
 #include <kj/memory.h>
 
 #include <chrono>
+#include <cstdint>
 #include <functional>
 #include <optional>
 #include <string>
@@ -24,6 +26,21 @@
 
 namespace varve {
 
+inline constexpr std::chrono::seconds kWriterTryInterval{2};
+
+// Whether one member would take a replica's next connection as a writer (protocol R92).
+struct WriterTry {
+  enum class End : std::uint8_t {
+    kPending,  // no try has ended, or the last one is stale
+    kTaken,
+    kAway,     // the member may be down for all replicas
+    kRefused,  // it runs, and does not take this replica
+  };
+  End end = End::kPending;
+  std::chrono::nanoseconds began{0};
+  std::string why{};  // of kAway and kRefused; it names the member
+};
+
 class ElectionLink {
  public:
   // `on_news` is called when the member has said something. Both outlive the link.
@@ -38,6 +55,8 @@ class ElectionLink {
   // Says at once how the replica is.
   void tell() { tell_.raise(); }
   NodeProbe& probe() { return probe_; }
+  const NodeProbe& probe() const { return probe_; }
+  WriterTry writer_try() const;
 
  private:
   Task<void> run();
@@ -45,6 +64,8 @@ class ElectionLink {
   Task<Error> receive_all(StreamChannel& channel);
   Task<Error> tell_all(StreamChannel& channel);
   Task<Error> when_silent();
+  Task<Error> keep_trying();
+  Task<Result<void>> try_as_writer();
   Result<void> take(StreamChannel& channel, const StreamMessage& message);
   Task<void> answer(StreamChannel& channel, std::uint64_t number, kj::Promise<wire::Answer> work);
   void hear(wire::RollCall call);
@@ -59,6 +80,7 @@ class ElectionLink {
   std::optional<wire::RollCall> heard_;
   std::chrono::nanoseconds heard_at_{0};
   std::string logged_problem_;
+  WriterTry last_try_;
   Signal tell_;
   kj::Own<StreamChannel> channel_;  // null: not connected
   Tasks answers_;                   // on channel_

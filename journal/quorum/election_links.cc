@@ -1,10 +1,13 @@
 #include "journal/quorum/election_links.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <map>
 #include <tuple>
 #include <utility>
 
+#include "editlog/format/log_level.h"
 #include "journal/directory_member.h"
 #include "journal/quorum/arbiter.h"
 #include "journal/quorum/commit_rule.h"
@@ -50,6 +53,76 @@ void ElectionLinks::describe(wire::ReplicaInfo& self) const {
   self.told_us = seams_.clock.now() / std::chrono::microseconds(1);
   if (aids_.gave_way(self.epoch)) self.released = true;
   if (arbiter_ != nullptr) self.arbiter = arbiter_->view();
+  Tries tried = tries();
+  self.readiness.as_writer = tried.verdict;
+  self.readiness.voters = std::move(tried.taking);
+  if (arbiter_ != nullptr)
+    self.readiness.arbiter_tried_us = arbiter_->looked_at() / std::chrono::microseconds(1);
+}
+
+WriterTry ElectionLinks::try_at(const Member& voter, const ElectionLink& link) const {
+  const wire::RollCall* said = link.heard_within(kEver);
+  if (said != nullptr && said->copy.disk != voter.disk)
+    return {WriterTry::End::kAway, {}, voter.address + " has another disk than the member"};
+  if (said != nullptr && std::max(said->copy.level, 1U) < level_of(members_))
+    return {WriterTry::End::kRefused,
+            {},
+            fmt::format("{} is too old for a log of level {}", voter.address, level_of(members_))};
+  return link.writer_try();
+}
+
+ElectionLinks::Tries ElectionLinks::tries() const {
+  using AsWriter = wire::Readiness::AsWriter;
+  Tries tries;
+  if (members_.members.empty()) {  // no node has let this replica in
+    for (const auto& link : links_)
+      if (WriterTry tried = link->writer_try(); !tried.why.empty())
+        tries.failed.push_back(std::move(tried));
+    if (tries.failed.size() == links_.size()) tries.verdict = AsWriter::kRefused;
+    return tries;
+  }
+  std::uint64_t taken = 0;
+  std::uint64_t pending = 0;
+  std::uint64_t next_bit = 1;
+  for (const Member& member : members_.members) {
+    if (member.role == MemberRole::kLearner) continue;
+    const std::uint64_t bit = std::exchange(next_bit, next_bit << 1U);
+    const auto link = std::ranges::find_if(
+        links_, [&](const auto& one) { return one->address() == member.address; });
+    WriterTry tried = link == links_.end() ? WriterTry() : try_at(member, **link);
+    if (tried.end == WriterTry::End::kPending) {
+      pending |= bit;
+    } else if (tried.end == WriterTry::End::kTaken) {
+      taken |= bit;
+      const auto began_us = static_cast<std::uint64_t>(tried.began / std::chrono::microseconds(1));
+      if ((*link)->probe().passes()) tries.taking.push_back({member.disk, began_us});
+    } else {
+      tries.failed.push_back(std::move(tried));
+    }
+  }
+  const wire::ArbiterView view = arbiter_ == nullptr ? wire::ArbiterView() : arbiter_->view();
+  if (could_commit_with(taken, view, members_))
+    tries.verdict = AsWriter::kTaken;
+  else if (!could_commit_with(taken | pending, view, members_))
+    tries.verdict = AsWriter::kRefused;
+  return tries;
+}
+
+// While the nodes are down, no replica is worse than another. They keep their turns for the moment
+// when the nodes come back.
+std::optional<Error> ElectionLinks::refusal() const {
+  const Tries tried = tries();
+  if (tried.verdict != wire::Readiness::AsWriter::kRefused) return std::nullopt;
+  const auto hears_a_writer = [](const auto& link) {
+    const wire::RollCall* said = link->heard_within(kEver);
+    return said != nullptr && !said->copy.writer_alive.empty();
+  };
+  if (std::ranges::count(tried.failed, WriterTry::End::kRefused, &WriterTry::end) == 0 &&
+      std::ranges::none_of(links_, hears_a_writer))
+    return std::nullopt;
+  std::string text = "no majority of the voters takes its next connection as a writer";
+  for (const WriterTry& failed : tried.failed) text += "; " + failed.why;
+  return Error(ErrorCode::kRefused, text);
 }
 
 void ElectionLinks::report(Status& status) const {
@@ -104,17 +177,17 @@ void ElectionLinks::follow_members() {
     return std::ranges::any_of(members_.members,
                                [&](const Member& member) { return member.address == address; });
   };
-  std::vector<kj::Own<ElectionLink>> staying;
-  for (auto& link : links_)
-    if (is_member(link->address())) staying.push_back(kj::mv(link));
+  // The journal may have left for a directory, and nobody stands there.
+  if (std::ranges::all_of(members_.members, [](const Member& one) { return is_directory(one); }))
+    return;
+  std::erase_if(links_, [&](const auto& link) { return !is_member(link->address()); });
   for (const Member& member : members_.members) {
     const auto has = [&](const auto& link) { return link->address() == member.address; };
-    if (is_directory(member) || std::ranges::any_of(staying, has)) continue;
-    staying.push_back(
+    if (is_directory(member) || std::ranges::any_of(links_, has)) continue;
+    // A new link asks at once how this replica is, which looks at all links.
+    links_.push_back(
         kj::heap<ElectionLink>(seams_, journal_, member.address, voice_, [this] { on_news(); }));
   }
-  // The journal may have left for a directory, and nobody stands there.
-  if (!staying.empty()) links_ = kj::mv(staying);
 }
 
 bool ElectionLinks::nobody_writes() const {
@@ -171,9 +244,12 @@ std::vector<wire::ReplicaInfo> ElectionLinks::replicas() const {
     for (const wire::ReplicaInfo& replica : said->replicas) {
       const auto [known, is_new] = newest.try_emplace(replica.id, replica);
       if (is_new) continue;
-      // An older node leaves the program out.
+      // An older node leaves the program and the readiness out.
       const wire::ProgramInfo before = known->second.program;
+      const wire::Readiness readiness = known->second.readiness;
       if (age_of(replica) > age_of(known->second)) known->second = replica;
+      if (!known->second.readiness.is_told())
+        known->second.readiness = readiness.is_told() ? readiness : replica.readiness;
       if (!known->second.program.is_told())
         known->second.program = before.is_told() ? before : replica.program;
     }

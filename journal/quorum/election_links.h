@@ -54,6 +54,7 @@ class ElectionLinks final : public ReplicaLinks {
   }
   void complete(WriterClaim& claim) const override { claim.aids = &aids_; }
   void describe(wire::ReplicaInfo& self) const override;
+  std::optional<Error> refusal() const override;
   void report(Status& status) const override;
   bool could_commit(const wire::ReplicaInfo& replica) const override {
     return reaches_majority(replica.reach, replica.arbiter, members_);
@@ -68,6 +69,15 @@ class ElectionLinks final : public ReplicaLinks {
   std::string_view meeting_place() const override { return "the journal nodes"; }
 
  private:
+  // The last tries at all voters.
+  struct Tries {
+    wire::Readiness::AsWriter verdict = wire::Readiness::AsWriter::kPending;
+    std::vector<wire::Readiness::Voter> taking;
+    std::vector<WriterTry> failed;
+  };
+
+  Tries tries() const;
+  WriterTry try_at(const Member& voter, const ElectionLink& link) const;
   const wire::CopyState* said_just_now(Uuid disk) const;
   const LogConfiguration* of_best_log() const;
   Task<void> pass_on_arbiter();

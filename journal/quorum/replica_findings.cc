@@ -22,15 +22,16 @@ using RollCalls = std::vector<const NodeRollCall*>;
 
 constexpr std::string_view kSwapped = " answers with the disk of member ";
 
-// Of two things that one replica said.
+// Of two things that one replica said. An older version tells no time.
 bool was_said_later(const wire::ReplicaInfo& a, const wire::ReplicaInfo& b) {
-  return std::tie(a.epoch, a.since_wall_us, a.applied) >
-         std::tie(b.epoch, b.since_wall_us, b.applied);
+  return std::tie(a.told_us, a.epoch, a.since_wall_us, a.applied) >
+         std::tie(b.told_us, b.epoch, b.since_wall_us, b.applied);
 }
 
 // An older node leaves some out. One that leaves the program out passes no order on.
 int parts_told(const wire::ReplicaInfo& replica) {
-  return (replica.program.is_told() ? 1 : 0) + (replica.background.empty() ? 0 : 1);
+  return (replica.program.is_told() ? 1 : 0) + (replica.background.empty() ? 0 : 1) +
+         (replica.readiness.is_told() ? 1 : 0);
 }
 
 // The answers about one journal only: that of the first node that answers.
@@ -113,7 +114,8 @@ std::vector<FoundReplica> merged_replicas(const RollCalls& calls) {
       const bool says_more = parts_told(replica) > parts_told(known.info);
       const bool says_less = parts_told(replica) < parts_told(known.info);
       if (known.node.empty() || says_more || (!says_less && was_said_later(replica, known.info)))
-        known = {replica, node->address};
+        known = {replica, node->address, std::move(known.disks)};
+      known.disks.push_back(node->said->copy.disk);
     }
   }
   std::vector<FoundReplica> all;
@@ -168,6 +170,13 @@ const FoundReplica* ReplicaFindings::leader() const {
 const FoundReplica* ReplicaFindings::find(const std::string& name) const {
   const auto found = std::ranges::find(replicas, name, [](const auto& r) { return r.info.name; });
   return found == replicas.end() ? nullptr : &*found;
+}
+
+// Without nodes its note is the try, also that of an older version.
+bool ReplicaFindings::can_take_over(const wire::ReplicaInfo& replica) const {
+  if (nodes.empty() && !replica.readiness.is_told())
+    return replica.role == wire::ReplicaRole::kStandby;
+  return replica.can_take_over();
 }
 
 Error ReplicaFindings::why_nobody_leads() const {

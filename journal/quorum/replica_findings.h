@@ -23,7 +23,8 @@ struct NodeRollCall {
 
 struct FoundReplica {
   wire::ReplicaInfo info;
-  std::string node;  // to which it is connected
+  std::string node;           // to which it is connected
+  std::vector<Uuid> disks{};  // of all such nodes
 };
 
 struct FoundNode {
@@ -62,6 +63,8 @@ struct ReplicaFindings {
   const FoundReplica* leader() const;
   // nullptr: it is connected to no node that answers.
   const FoundReplica* find(const std::string& name) const;
+  // By what it has tried (protocol R92).
+  bool can_take_over(const wire::ReplicaInfo& replica) const;
   // Precondition: there is no leader.
   Error why_nobody_leads() const;
   // Precondition: no writer lives, and there are replicas.

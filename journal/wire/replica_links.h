@@ -66,6 +66,9 @@ class ReplicaLinks {
   virtual void complete(WriterClaim& /*claim*/) const {}
   // Adds what the links know of this replica.
   virtual void describe(wire::ReplicaInfo& /*self*/) const {}
+  // Why the journal would not take this replica as its next writer (protocol R92). nullopt: it
+  // would, or nobody knows, or the journal is away for all.
+  virtual std::optional<Error> refusal() const { return std::nullopt; }
   // Adds what the links know of the journal's copies, unless a writer has said it.
   virtual void report(Status& /*status*/) const {}
   // By what a replica has said of its links, it could commit (protocol R68).

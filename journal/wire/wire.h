@@ -28,6 +28,7 @@ inline constexpr std::size_t kSegmentsMax = 16384;  // of a longer list the newe
 inline constexpr std::size_t kImagesMax = 16;       // the same
 inline constexpr std::size_t kReplicasMax = 256;
 inline constexpr std::size_t kCheckedSectionsMax = 256;
+inline constexpr std::size_t kTriedVotersMax = 64;
 // Of the texts of a replica; what is longer is cut.
 inline constexpr std::size_t kReplicaTextMax = 255;
 inline constexpr std::size_t kReplicaProblemMax = 1000;
@@ -142,6 +143,31 @@ struct ProgramInfo {
   bool is_told() const { return newest > 0; }
   bool operator==(const ProgramInfo&) const = default;
 };
+// What a replica has tried of its way to the journal (protocol R92), and what it knows of its
+// clients' way to it.
+struct Readiness {
+  // Whether the journal would take its next connection as a writer.
+  enum class AsWriter : std::uint8_t { kUntold, kPending, kTaken, kRefused };
+  struct Voter {
+    Uuid disk;
+    std::uint64_t tried_us = 0;  // when the try began, by the clock of ReplicaInfo::told_us
+
+    bool operator==(const Voter&) const = default;
+  };
+
+  AsWriter as_writer = AsWriter::kUntold;
+  std::vector<Voter> voters{};          // that have taken its last try
+  bool listens = false;                 // for submissions, at its address
+  std::uint64_t certificate_end_s = 0;  // since 1970; 0: it has no certificate
+  std::uint64_t arbiter_tried_us = 0;   // when the last look began that its arbiter has answered
+
+  // False: the replica, or a node that has passed its words on, is older than 0.3.0.
+  bool is_told() const { return as_writer != AsWriter::kUntold; }
+  bool has_expired(std::uint64_t wall_us) const {
+    return certificate_end_s != 0 && certificate_end_s <= wall_us / 1'000'000;
+  }
+  bool operator==(const Readiness&) const = default;
+};
 // One replica of a state machine, as it speaks of itself.
 struct ReplicaInfo {
   Uuid id;  // drawn at each start
@@ -165,7 +191,12 @@ struct ReplicaInfo {
   ProgramInfo program{};
   // Empty: the replica, or a node that has passed its words on, is too old to tell.
   std::vector<BackgroundWork> background{};
+  Readiness readiness{};
 
+  // It is a standby, and has tried that the journal would take it as the writer.
+  bool can_take_over() const {
+    return role == ReplicaRole::kStandby && readiness.as_writer == Readiness::AsWriter::kTaken;
+  }
   bool operator==(const ReplicaInfo&) const = default;
 };
 // What a node tells the replicas that are connected to it.

@@ -227,6 +227,33 @@ std::vector<BackgroundWork> get_background(capnp::List<schema::BackgroundWork>::
   return all;
 }
 
+void put_readiness(schema::Readiness::Builder out, const Readiness& readiness) {
+  out.setAsWriter(static_cast<std::uint8_t>(readiness.as_writer));
+  auto voters =
+      out.initVoters(static_cast<unsigned>(std::min(readiness.voters.size(), kTriedVotersMax)));
+  for (unsigned i = 0; i < voters.size(); ++i) {
+    put(voters[i].initDisk(), readiness.voters[i].disk);
+    voters[i].setTriedUs(readiness.voters[i].tried_us);
+  }
+  out.setListens(readiness.listens);
+  out.setCertificateEndS(readiness.certificate_end_s);
+  out.setArbiterTriedUs(readiness.arbiter_tried_us);
+}
+Readiness get_readiness(schema::Readiness::Reader in) {
+  using AsWriter = Readiness::AsWriter;
+  Readiness readiness;
+  const auto as_writer = static_cast<AsWriter>(in.getAsWriter());
+  const bool is_known = as_writer == AsWriter::kTaken || as_writer == AsWriter::kRefused;
+  readiness.as_writer = is_known ? as_writer : AsWriter::kPending;
+  if (in.getVoters().size() <= kTriedVotersMax)
+    for (const auto voter : in.getVoters())
+      readiness.voters.push_back({get(voter.getDisk()), voter.getTriedUs()});
+  readiness.listens = in.getListens();
+  readiness.certificate_end_s = in.getCertificateEndS();
+  readiness.arbiter_tried_us = in.getArbiterTriedUs();
+  return readiness;
+}
+
 }  // namespace
 
 void put(schema::Replica::Builder out, const ReplicaInfo& replica) {
@@ -255,6 +282,7 @@ void put(schema::Replica::Builder out, const ReplicaInfo& replica) {
     out.setCheckedSections(kj::arrayPtr(sections.data(), sections.size()));
   if (replica.arbiter.state != ArbiterState::kNone) put_arbiter(out.initArbiter(), replica.arbiter);
   if (!replica.background.empty()) put_background(out, replica.background);
+  if (replica.readiness.is_told()) put_readiness(out.initReadiness(), replica.readiness);
   if (!replica.program.is_told()) return;
   auto program = out.initProgram();
   program.setOldest(replica.program.oldest);
@@ -291,6 +319,7 @@ ReplicaInfo get(schema::Replica::Reader in) {
   replica.told_us = in.getToldUs();
   if (in.hasArbiter()) replica.arbiter = get_arbiter(in.getArbiter());
   replica.background = get_background(in.getBackground());
+  if (in.hasReadiness()) replica.readiness = get_readiness(in.getReadiness());
   if (const auto program = in.getProgram(); program.getNewest() > 0)
     replica.program = {program.getOldest(), program.getNewest(), program.getVersion(),
                        program.getSchema(), program.getSchemaInForce()};

@@ -69,6 +69,9 @@ struct ReplicaStatus {
   TxId applied{};
   wire::ArbiterView arbiter{};
   std::vector<BackgroundWork> background{};  // empty: it does not tell
+  bool has_tried = true;  // and the journal would take it as the writer (protocol R92)
+
+  bool can_take_over() const { return !active && fit && has_tried; }
 };
 
 struct ReignStatus {
