@@ -42,6 +42,12 @@ constexpr nanoseconds kPenaltyMin = std::chrono::seconds(1);
 constexpr nanoseconds kPenaltyMax = std::chrono::minutes(5);
 constexpr nanoseconds kGoodReign = std::chrono::minutes(10);
 
+// Certificates that were made together end together. A transfer then could leave no leader.
+constexpr std::uint64_t kHeirOutlivesUs = 60'000'000;
+// After a hand-over that has changed nothing, and after one that has cost a reign.
+constexpr nanoseconds kHandOverRetry = std::chrono::seconds(5);
+constexpr nanoseconds kHandOverPause = std::chrono::minutes(5);
+
 // Whether a reign ended for no fault of the replica that had it.
 bool is_no_fault(ErrorCode code) {
   return code == ErrorCode::kFenced || code == ErrorCode::kNotActive || code == ErrorCode::kClosed;
@@ -86,11 +92,15 @@ wire::ReplicaInfo Election::self() const {
   self.level = newest_level();
   self.program = core_.program();
   self.background = core_.background();
+  self.readiness = readiness();
   std::optional<Error> problem = core_.unfit();
   if (!problem) problem = core_.trouble();
   if (!problem) problem = core_.teller().stopping_for(kSlowStop);
+  const std::optional<Error> refused = refusal();
+  if (!problem) problem = refused;
   if (core_.reign()) {
     self.role = wire::ReplicaRole::kActive;
+    if (refused) self.problem = refused->text();
   } else if (problem) {
     self.role = wire::ReplicaRole::kUnfit;
     self.problem = problem->text();
@@ -100,6 +110,24 @@ wire::ReplicaInfo Election::self() const {
   }
   if (links_.get() != nullptr) links_->describe(self);
   return self;
+}
+
+// The links add what they have tried.
+wire::Readiness Election::readiness() const {
+  return {.as_writer = wire::Readiness::AsWriter::kPending,
+          .listens = options_.listens,
+          .certificate_end_s = seams_.network.certificate_end_s()};
+}
+
+bool Election::is_shut_off_from_clients() const {
+  return options_.listens && readiness().has_expired(seams_.clock.wall_us());
+}
+
+std::optional<Error> Election::refusal() const {
+  if (is_shut_off_from_clients())
+    return Error(ErrorCode::kPermission,
+                 "its certificate has expired, so no new client can connect to it");
+  return links_.get() == nullptr ? std::nullopt : links_->refusal();
 }
 
 void Election::on_active() {
@@ -156,8 +184,45 @@ void Election::look_for_pause() {
   }
 }
 
+void Election::look_for_refusal() {
+  const std::optional<Error> refused = refusal();
+  if (std::exchange(was_refused_, refused.has_value()) == refused.has_value()) return;
+  if (refused)
+    seams_.log(LogLevel::kWarning,
+               fmt::format("election: {} is unfit to lead: {}", options_.name, refused->text()));
+  else
+    seams_.log(LogLevel::kInfo, fmt::format("election: {} is refused no more", options_.name));
+}
+
+// Protocol R94. The heir's certificate ends later than this one, so the lead cannot go in a circle.
+void Election::look_for_heir() {
+  const nanoseconds now = seams_.clock.now();
+  if (!core_.reign() || !is_shut_off_from_clients()) return;
+  if (!options_.stands || now < paused_until_ || now < hand_over_at_) return;
+  std::vector<wire::ReplicaInfo> heirs = rivals();
+  std::erase_if(heirs, [this](const wire::ReplicaInfo& heir) {
+    return !heir.can_take_over() || !heir.readiness.listens ||
+           heir.readiness.has_expired(seams_.clock.wall_us() + kHeirOutlivesUs);
+  });
+  if (heirs.empty()) return;
+  hand_over_at_ = now + kHandOverPause;
+  tasks_.add(hand_over(std::ranges::max_element(heirs, {}, &wire::ReplicaInfo::priority)->name));
+}
+
+Task<void> Election::hand_over(std::string heir) {
+  seams_.log(LogLevel::kWarning,
+             fmt::format("election: the certificate of {} has expired, so it hands over to {}",
+                         options_.name, heir));
+  const std::optional<Epoch> epoch = core_.reign();
+  const Result<void> done = co_await transfer_to(std::move(heir));
+  if (done || core_.reign() == epoch) hand_over_at_ = seams_.clock.now() + kHandOverRetry;
+  if (!done) seams_.log(LogLevel::kWarning, fmt::format("election: {}", done.error().text()));
+}
+
 void Election::look() {
   look_for_pause();
+  look_for_refusal();
+  look_for_heir();
   links_->set_replaceable(options_.stands && seams_.clock.now() >= paused_until_);
   for (const wire::ReplicaInfo& replica : links_->replicas()) {
     if (replica.successor.is_nil() || replica.epoch <= given_up_) continue;
@@ -200,8 +265,8 @@ nanoseconds Election::turn() const {
     };
     return outdoes(own) || std::ranges::any_of(all, outdoes);
   };
-  const bool is_last =
-      could_not_commit_ || core_.trouble() || !links_->could_commit(own) || is_slow(own);
+  const bool is_last = could_not_commit_ || core_.trouble() || refusal() ||
+                       !links_->could_commit(own) || is_slow(own);
   nanoseconds wait = is_last && !all.empty() ? kBeforeTheLast : nanoseconds(0);
   for (const wire::ReplicaInfo& rival : all) {
     const bool far_behind = own.applied.value + kFarBehind < rival.applied.value;

@@ -26,6 +26,7 @@ struct ElectionOptions {
   std::uint32_t priority = 0;  // the highest stands first
   // False: others elect. This replica only says how it is, and hears who leads.
   bool stands = true;
+  bool listens = false;  // for submissions, at `address`
 };
 
 class Election final : private ElectionVoice {
@@ -49,6 +50,10 @@ class Election final : private ElectionVoice {
   std::optional<wire::ReplicaInfo> active() const;
   std::vector<wire::ReplicaInfo> replicas() const { return links_->replicas(); }
   std::vector<wire::ReplicaInfo> others() const;
+
+  // Why the journal or the clients would not take this replica as the next leader (protocol R92).
+  // It stands all the same, as the last one: the reason may have gone by then.
+  std::optional<Error> refusal() const;
 
   // A majority of the voters says so now.
   bool sees_nobody_write() const { return links_->nobody_writes(); }
@@ -76,6 +81,11 @@ class Election final : private ElectionVoice {
   bool may_stand() const;
   void look();
   void look_for_pause();
+  void look_for_refusal();
+  wire::Readiness readiness() const;
+  bool is_shut_off_from_clients() const;
+  void look_for_heir();
+  Task<void> hand_over(std::string heir);
   // How long this one waits for those that stand before it (protocol R71).
   std::chrono::nanoseconds turn() const;
   // The other standbys that could commit, and are not far behind.
@@ -102,6 +112,9 @@ class Election final : private ElectionVoice {
   std::chrono::nanoseconds penalty_{0};
   bool could_not_commit_ = false;  // and no other replica has led since
   std::string said_;  // why the last attempt failed
+
+  bool was_refused_ = false;                  // at the last look
+  std::chrono::nanoseconds hand_over_at_{0};  // at the earliest: protocol R94
 
   // The newest reign that was given up for somebody.
   Epoch given_up_;

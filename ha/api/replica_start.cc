@@ -73,6 +73,7 @@ Task<Result<void>> start_core(Seams seams, const ReplicaParts& parts, kj::Own<Li
   started.name = roles.name.empty() ? config.writer_name : roles.name;
   ElectionOptions election{started.name, started.address, roles.priority,
                            roles.elector == ReplicaOptions::Elector::kLeases};
+  election.listens = listener.get() != nullptr;
   auto core = kj::heap<ServingReplica>(
       seams, serving_options(parts.options, roles), parts.queue, parts.published, parts.machine,
       parts.query_workers == nullptr ? seams.workers : *parts.query_workers);
