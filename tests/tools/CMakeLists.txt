@@ -49,6 +49,7 @@ varve_test(tools
     view/places_test.cc
     view/record_printer_test.cc
     viewer_commands_test.cc
+    admin/health_test.cc
   LINKS varve_tools_test_support varve_admin_tools varve_demo varve_doctor varve_journalnode
         varve_test_support varve_tests_ha_schema
   LONG_UNDER_SANITIZERS JournalProcessTest.every_command_wants_an_address_that_is_one)
@@ -63,4 +64,9 @@ add_test(NAME tools.a_cluster_is_set_up_and_checked
   COMMAND ${PROJECT_SOURCE_DIR}/tests/manual/own_ports
           ${CMAKE_CURRENT_SOURCE_DIR}/setup/cluster_life ${bin})
 set_tests_properties(tools.a_cluster_is_set_up_and_checked PROPERTIES
+  RESOURCE_LOCK usual_ports SKIP_RETURN_CODE 77 TIMEOUT 600)
+add_test(NAME tools.health_is_tried_with_real_certificates
+  COMMAND ${PROJECT_SOURCE_DIR}/tests/manual/own_ports
+          ${CMAKE_CURRENT_SOURCE_DIR}/admin/health_with_tls ${bin})
+set_tests_properties(tools.health_is_tried_with_real_certificates PROPERTIES
   RESOURCE_LOCK usual_ports SKIP_RETURN_CODE 77 TIMEOUT 600)

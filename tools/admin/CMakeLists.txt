@@ -16,6 +16,8 @@ varve_library(admin_tools
     status_command.cc
     status_printer.cc
     stored_status.cc
-  LINKS varve_log_tools varve_pages)
+    client_way.cc
+    standby_proof.cc
+  LINKS varve_log_tools varve_pages varve_ha)
 target_sources(varve PRIVATE ha_command.cc journal_command.cc rm_command.cc lease_option.cc)
 target_link_libraries(varve PRIVATE varve_admin_tools)

@@ -45,11 +45,15 @@ std::string problem_of(const wire::ReplicaInfo& replica, const FoundReplica* lea
 
 void print_leader(TextSink& out, const ReplicaFindings& findings, const wire::ReplicaInfo& leader) {
   std::string ready;
-  for (const FoundReplica& replica : findings.replicas)
-    if (replica.info.role == wire::ReplicaRole::kStandby)
-      ready += (ready.empty() ? "" : ", ") + escaped(replica.info.name);
-  out.write(fmt::format("{} is active since {}; {} can take over\n", escaped(leader.name),
-                        since_text(leader), ready.empty() ? "nobody" : ready));
+  std::string untried;
+  for (const FoundReplica& replica : findings.replicas) {
+    if (replica.info.role != wire::ReplicaRole::kStandby) continue;
+    std::string& names = findings.can_take_over(replica.info) ? ready : untried;
+    names += (names.empty() ? "" : ", ") + escaped(replica.info.name);
+  }
+  if (!untried.empty()) untried.insert(0, "; not tried: ");
+  out.write(fmt::format("{} is active since {}; {} can take over{}\n", escaped(leader.name),
+                        since_text(leader), ready.empty() ? "nobody" : ready, untried));
 }
 
 void print_program(TextSink& out, const ReplicaFindings& findings,
@@ -126,6 +130,8 @@ void print_json(JsonWriter& json, const ReplicaFindings& findings, const wire::R
     json.boolean(replica.program.schema == replica.program.schema_in_force);
   }
   write_work(json, replica.background);
+  json.key("can_take_over");
+  json.boolean(findings.can_take_over(replica));
   json.end_object();
 }
 

@@ -12,9 +12,13 @@
 #include "base/text/json_writer.h"
 #include "base/text/utf8.h"
 #include "journal/kinds/replica_survey.h"
+#include "tools/admin/client_way.h"
+#include "tools/admin/standby_proof.h"
 
 namespace varve {
 namespace {
+
+constexpr std::chrono::milliseconds kClientWayPause{500};
 
 // "rm1" also stands for the node at rm1.example.com:8485.
 bool is_name_of(const std::string& name, const FoundNode& node) {
@@ -30,31 +34,54 @@ class PlannedStop {
  public:
   // The others must reach what the journal has in `first`.
   PlannedStop(std::vector<std::string> names, const ReplicaFindings& first)
-      : names_(std::move(names)), committed_(first.committed) {
-    for (const FoundReplica& replica : first.replicas)
-      applied_ = std::max(applied_, replica.info.applied);
-  }
+      : names_(std::move(names)), committed_(first.committed), proof_(first) {}
 
   // Why the journal would not go on; nullopt: it would.
   std::optional<std::string> objection(const ReplicaFindings& findings) {
+    untried_.clear();
+    awaits_tries_ = false;
     if (findings.nodes.empty() && findings.replicas.empty())
       return findings.why_nobody_leads().text();
     for (const std::string& name : names_)
       if (!take(name, findings)) return fmt::format("no replica and no node has the name {}", name);
     if (auto why = objection_of_replicas(findings)) return why;
-    return findings.nodes.empty() ? std::nullopt : objection_of_nodes(findings);
+    if (auto why = objection_of_nodes(findings)) return why;
+    if (findings.leader() == nullptr) return std::nullopt;
+    return stops_leader(findings) ? objection_of_standbys(findings) : objection_of_leader(findings);
   }
 
-  // "the replica rm1 and the node rm1:8485"
-  std::string text() const {
-    std::vector<std::string> parts;
-    parts.reserve(replicas_.size() + nodes_.size());
-    for (const std::string& name : replicas_) parts.push_back("the replica " + name);
-    for (const std::string& address : nodes_) parts.push_back("the node " + address);
-    return fmt::format("{}", fmt::join(parts.empty() ? names_ : parts, " and "));
+  // Clients must reach whoever leads afterwards, and any standby may win an election. When no
+  // replica at all answers, this machine may merely be no place for clients.
+  std::optional<std::string> objection(const ReplicaFindings& findings,
+                                       const std::vector<ClientWay>& ways) {
+    const bool is_shut_out = std::ranges::count(ways, ClientWay::End::kOpen, &ClientWay::end) == 0;
+    for (const ClientWay& way : ways) {
+      const std::string& name = way.replica.name;
+      const bool leads = way.replica.id == findings.leader()->info.id;
+      const bool may_win =
+          stops_leader(findings) && way.replica.role == wire::ReplicaRole::kStandby;
+      if (replicas_.contains(name) || !(leads || may_win) || way.end == ClientWay::End::kOpen)
+        continue;
+      if (way.end == ClientWay::End::kClosed && !is_shut_out)
+        return fmt::format("{} {}, and no client reaches it: {}", name,
+                           leads ? "leads" : "could be elected", way.text);
+      untried_.push_back(fmt::format("the way of a client to {}: {}", name, way.text));
+    }
+    return std::nullopt;
   }
-  const std::set<std::string>& replicas() const { return replicas_; }
-  const std::set<std::string>& nodes() const { return nodes_; }
+
+  // The last objection may go when a standby has tried again.
+  bool awaits_tries() const { return awaits_tries_; }
+  StopVerdict verdict(std::optional<std::string> objection, const ReplicaFindings& findings) const {
+    const FoundReplica* leader = findings.leader();
+    std::vector<std::string> untried = objection ? std::vector<std::string>() : untried_;
+    return {std::move(objection),
+            std::move(untried),
+            replicas_,
+            nodes_,
+            leader == nullptr ? "" : leader->info.name,
+            !findings.nodes.empty()};
+  }
 
  private:
   bool take(const std::string& name, const ReplicaFindings& findings) {
@@ -74,16 +101,47 @@ class PlannedStop {
     if (findings.replicas.empty()) return std::nullopt;  // an Engine writes, or nobody
     const FoundReplica* leader = findings.leader();
     if (leader == nullptr) return findings.why_nobody_leads().within("nobody leads").text();
-    const std::string& name = leader->info.name;
-    if (!replicas_.contains(name)) return std::nullopt;
-    if (findings.configuration.pause_seconds > 0)
-      return name + " leads, and elections are paused: first run `varve ha transfer`";
-    const auto can_take_over = [this](const FoundReplica& other) {
-      return other.info.role == wire::ReplicaRole::kStandby && other.info.applied >= applied_ &&
-             !replicas_.contains(other.info.name);
-    };
-    if (std::ranges::any_of(findings.replicas, can_take_over)) return std::nullopt;
-    return name + " leads, and no other replica is ready to take over";
+    if (stops_leader(findings) && findings.configuration.pause_seconds > 0)
+      return leader->info.name + " leads, and elections are paused: first run `varve ha transfer`";
+    return std::nullopt;
+  }
+
+  bool stops_leader(const ReplicaFindings& findings) const {
+    return findings.leader() != nullptr && replicas_.contains(findings.leader()->info.name);
+  }
+
+  // It stays.
+  std::optional<std::string> objection_of_leader(const ReplicaFindings& findings) {
+    const wire::ReplicaInfo& leader = findings.leader()->info;
+    const bool lives = proof_.lives(leader);
+    if (lives && (findings.nodes.empty() || !proof_.awaits_arbiter(leader, rest_of(findings))))
+      return std::nullopt;
+    awaits_tries_ = true;
+    return fmt::format("{} leads, and has {} since this command began", leader.name,
+                       lives ? "had no answer from the arbiter" : "said nothing");
+  }
+
+  std::optional<std::string> objection_of_standbys(const ReplicaFindings& findings) {
+    std::string remarks;
+    std::optional<std::string> untold;
+    for (const FoundReplica& other : findings.replicas) {
+      if (replicas_.contains(other.info.name)) continue;
+      const StandbyProof::Verdict verdict = proof_.judge(findings, other, rest_of(findings));
+      if (verdict.end == StandbyProof::End::kProved) {
+        awaits_tries_ = false;
+        return std::nullopt;
+      }
+      if (verdict.end == StandbyProof::End::kAwaited) awaits_tries_ = true;
+      if (verdict.end == StandbyProof::End::kUntold)
+        untold = fmt::format("a failover to {}: {}; `varve ha transfer` tries it", other.info.name,
+                             verdict.why);
+      remarks += fmt::format("; {}: {}", other.info.name, verdict.why);
+    }
+    if (!untold || awaits_tries_)
+      return findings.leader()->info.name + " leads, and no other replica is ready to take over" +
+             remarks;
+    untried_.push_back(*std::move(untold));
+    return std::nullopt;
   }
 
   // Empty: it counts.
@@ -94,31 +152,47 @@ class PlannedStop {
     return findings.hearing > 0 && !node.hears_writer ? "does not hear the writer" : "";
   }
 
-  std::optional<std::string> objection_of_nodes(const ReplicaFindings& findings) const {
+  Redundancy rest_of(const ReplicaFindings& findings) const {
     Redundancy rest = findings.redundancy();
     std::erase_if(rest.replicas, [this](const auto& r) { return replicas_.contains(r.name); });
-    std::string remarks;
-    for (const FoundNode& node : findings.nodes) {
-      const bool stops = nodes_.contains(node.member.address);
-      const std::string why = why_it_does_not_count(node, findings);
-      if (stops || !why.empty()) std::erase(rest.sound, node.member.disk);
-      if (!stops && !why.empty()) remarks += fmt::format("; {} {}", node.member.address, why);
-    }
-    const std::optional<std::string> why = rest.why_it_stops();
-    return why ? std::optional(*why + remarks) : std::nullopt;
+    for (const FoundNode& node : findings.nodes)
+      if (nodes_.contains(node.member.address) || !why_it_does_not_count(node, findings).empty())
+        std::erase(rest.sound, node.member.disk);
+    return rest;
+  }
+
+  std::optional<std::string> objection_of_nodes(const ReplicaFindings& findings) const {
+    if (findings.nodes.empty()) return std::nullopt;
+    std::optional<std::string> objection = rest_of(findings).why_it_stops();
+    if (!objection) return std::nullopt;
+    for (const FoundNode& node : findings.nodes)
+      if (const std::string why = why_it_does_not_count(node, findings);
+          !why.empty() && !nodes_.contains(node.member.address))
+        *objection += fmt::format("; {} {}", node.member.address, why);
+    return objection;
   }
 
   const std::vector<std::string> names_;
   const TxId committed_;
-  TxId applied_;
+  StandbyProof proof_;
   std::set<std::string> replicas_;  // that would stop
   std::set<std::string> nodes_;     // their addresses
+  std::vector<std::string> untried_;
+  bool awaits_tries_ = false;
 };
 
-void print_stop_json(TextSink& out, const PlannedStop& stop,
-                     const std::optional<std::string>& objection) {
+// "the replica rm1 and the node rm1:8485"
+std::string what_stops(const StopVerdict& stop, const std::vector<std::string>& names) {
+  std::vector<std::string> parts;
+  parts.reserve(stop.replicas.size() + stop.nodes.size());
+  for (const std::string& name : stop.replicas) parts.push_back("the replica " + name);
+  for (const std::string& address : stop.nodes) parts.push_back("the node " + address);
+  return fmt::format("{}", fmt::join(parts.empty() ? names : parts, " and "));
+}
+
+void print_stop_json(TextSink& out, const StopVerdict& stop) {
   JsonWriter json(out);
-  const auto list = [&json](const char* key, const std::set<std::string>& texts) {
+  const auto list = [&json](const char* key, const auto& texts) {
     json.key(key);
     json.begin_array();
     for (const std::string& text : texts) json.text(text);
@@ -126,47 +200,65 @@ void print_stop_json(TextSink& out, const PlannedStop& stop,
   };
   json.begin_object();
   json.key("safe");
-  json.boolean(!objection);
-  json.field("reason", objection.value_or(""));
-  list("replicas", stop.replicas());
-  list("nodes", stop.nodes());
+  json.boolean(!stop.objection);
+  json.field("reason", stop.objection.value_or(""));
+  list("replicas", stop.replicas);
+  list("nodes", stop.nodes);
+  list("untried", stop.untried);
   json.end_object();
   json.end_line();
 }
 
-void print_stop(TextSink& out, const PlannedStop& stop, const ReplicaFindings& findings) {
-  out.write(escaped("the journal goes on without " + stop.text()) + "\n");
-  if (stop.nodes().empty() && !findings.nodes.empty())
+void print_stop(TextSink& out, const StopVerdict& stop, const std::string& what) {
+  const char* verdict = stop.untried.empty()
+                            ? "the journal goes on without "
+                            : "not all could be tried, and nothing else speaks against stopping ";
+  out.write(escaped(verdict + what) + "\n");
+  for (const std::string& untried : stop.untried)
+    out.write(escaped("not tried: " + untried) + "\n");
+  if (stop.nodes.empty() && stop.has_nodes)
     out.write("no journal node has such a name; if one stops too, name it as well\n");
-  const FoundReplica* leader = findings.leader();
-  if (leader != nullptr && stop.replicas().contains(leader->info.name))
+  if (stop.replicas.contains(stop.leader))
     out.write(
         fmt::format("{} leads: after `varve ha transfer` nobody has to wait for an election\n",
-                    escaped(leader->info.name)));
+                    escaped(stop.leader)));
 }
 
 }  // namespace
 
+Task<StopVerdict> judge_stop(Seams seams, JournalUrl journal, std::vector<std::string> names,
+                             std::chrono::seconds timeout) {
+  kj::Own<ReplicaSurvey> watch = survey_replicas(seams, std::move(journal));
+  while (!watch->has_heard_all()) co_await watch->when_news();
+  Clock& clock = seams.clock;
+  const std::chrono::nanoseconds began = clock.now();
+  PlannedStop stop(std::move(names), watch->findings());
+  while (true) {
+    const ReplicaFindings findings = watch->findings();
+    std::optional<std::string> objection = stop.objection(findings);
+    const bool asks_replicas = !objection && findings.leader() != nullptr;
+    if (asks_replicas) {
+      const std::vector<ClientWay> ways = co_await try_client_ways(seams, findings.replicas);
+      objection = stop.objection(findings, ways);
+    }
+    const auto patience = stop.awaits_tries() ? std::max(timeout, kStandbyProofPatience) : timeout;
+    const std::chrono::nanoseconds rest = began + patience - clock.now();
+    if (!objection || rest.count() <= 0) co_return stop.verdict(std::move(objection), findings);
+    kj::Promise<void> next = asks_replicas ? clock.after(kClientWayPause) : watch->when_news();
+    co_await next.exclusiveJoin(clock.after(rest));
+  }
+}
+
 Task<void> ha_safe_to_stop(Viewer& console, JournalUrl journal, std::vector<std::string> names,
                            std::chrono::seconds timeout) {
-  kj::Own<ReplicaSurvey> watch = survey_replicas(console.seams(), std::move(journal));
-  while (!watch->has_heard_all()) co_await watch->when_news();
-  Clock& clock = console.seams().clock;
-  const std::chrono::nanoseconds until = clock.now() + timeout;
-  ReplicaFindings findings = watch->findings();
-  PlannedStop stop(std::move(names), findings);
-  std::optional<std::string> objection = stop.objection(findings);
-  for (auto now = clock.now(); objection && now < until; now = clock.now()) {
-    co_await watch->when_news().exclusiveJoin(clock.after(until - now));
-    findings = watch->findings();
-    objection = stop.objection(findings);
-  }
-  if (objection)
-    console.problem(fmt::format("it is not safe to stop {}: {}", stop.text(), *objection));
+  const StopVerdict stop = co_await judge_stop(console.seams(), std::move(journal), names, timeout);
+  const std::string what = what_stops(stop, names);
+  if (stop.objection)
+    console.problem(fmt::format("it is not safe to stop {}: {}", what, *stop.objection));
   if (console.options().json)
-    print_stop_json(console.out(), stop, objection);
-  else if (!objection)
-    print_stop(console.out(), stop, findings);
+    print_stop_json(console.out(), stop);
+  else if (!stop.objection)
+    print_stop(console.out(), stop, what);
 }
 
 }  // namespace varve

@@ -2,18 +2,35 @@
 #pragma once
 
 #include <chrono>
+#include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
+#include "base/seams.h"
 #include "base/task.h"
 #include "journal/journal_url.h"
 #include "tools/view/viewer.h"
 
 namespace varve {
 
+struct StopVerdict {
+  std::optional<std::string> objection;  // why the journal would stop, or nobody knows
+  // Without an objection: what could not be tried from here. The stop is safe only without these.
+  std::vector<std::string> untried;
+  std::set<std::string> replicas;  // that would stop
+  std::set<std::string> nodes;     // their addresses
+  std::string leader;
+  bool has_nodes = false;
+};
+
 // A name stands for the replica and the nodes that have it, and for the nodes at that address or
-// host. Waits at most `timeout` for the others to have all that is committed now. Reports a problem
-// when the journal would stop, and when nothing has one of the names.
+// host; it is an objection when nothing has it. Waits at most `timeout` for an objection to go, and
+// some seconds for the next tries of a standby (protocol R93).
+Task<StopVerdict> judge_stop(Seams seams, JournalUrl journal, std::vector<std::string> names,
+                             std::chrono::seconds timeout);
+
+// Prints that verdict. An objection is a problem.
 Task<void> ha_safe_to_stop(Viewer& console, JournalUrl journal, std::vector<std::string> names,
                            std::chrono::seconds timeout);
 

@@ -42,7 +42,8 @@ Result<void> wait_for_pair(const std::string& journal, const PairWish& missing_i
 std::optional<std::string> missing_for_two_copies(const ReplicaFindings& findings) {
   if (findings.leader() == nullptr) return findings.why_nobody_leads().text();
   const Redundancy copies = findings.redundancy();
-  if (copies.replicas.size() < 2) return "no replica can take over";
+  const auto is_ready = [](const FoundReplica& replica) { return replica.info.can_take_over(); };
+  if (std::ranges::none_of(findings.replicas, is_ready)) return "no replica can take over";
   for (const FoundNode& node : findings.nodes)
     if (node.end < findings.configuration.txid) return node.member.address + " is away or behind";
   return copies.why_no_voter_may_fail();

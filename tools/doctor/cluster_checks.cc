@@ -19,7 +19,9 @@
 #include "journal/lease_setting.h"
 #include "journal/wire/node_connection.h"
 #include "journal/wire/program_rules.h"
+#include "tools/doctor/directory_checks.h"
 #include "tools/doctor/findings.h"
+#include "tools/doctor/replica_checks.h"
 #include "tools/doctor/store_checks.h"
 #include "varve/version.h"
 
@@ -82,9 +84,7 @@ class ClusterCheck {
       co_await check_passive_store(seams_, journal_.store, diagnosis_);
     if (journal_.archive) co_await check_passive_store(seams_, *journal_.archive, diagnosis_);
     if (serves && replicas_meet_at(journal_)) co_await check_replicas();
-    if (!replicas_meet_at(journal_))
-      diagnosis_.unknown("background", subject(),
-                         "only status() of your program tells of its checkpoints and its backup");
+    if (!replicas_meet_at(journal_)) co_await check_directory_journal(seams_, journal_, diagnosis_);
     if (versions_.size() > 1) diagnosis_.versions(subject(), versions_);
     co_return lease_;
   }
@@ -241,7 +241,10 @@ class ClusterCheck {
   Task<void> check_replicas() {
     kj::Own<ReplicaSurvey> survey = survey_replicas(seams_, journal_);
     while (!survey->has_heard_all()) co_await survey->when_news();
+    // First, so that a standby which this wait shows to be unfit is among the findings below.
+    co_await check_standbys(seams_, *survey, subject(), diagnosis_);
     const ReplicaFindings found = survey->findings();
+    co_await check_client_ways(seams_, found, diagnosis_);
     for (const FoundReplica& replica : found.replicas) {
       versions_.push_back({"replica " + replica.info.name, replica.info.version});
       if (replica.info.role == wire::ReplicaRole::kUnfit && !replica.info.problem.empty())

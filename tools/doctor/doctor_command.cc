@@ -1,6 +1,7 @@
 #include "tools/doctor/doctor_command.h"
 
 #include <fmt/format.h>
+#include <unistd.h>
 
 #include <array>
 #include <filesystem>
@@ -23,13 +24,15 @@ namespace {
 constexpr char kInstalledConfig[] = "/etc/varve/journalnode.toml";
 constexpr char kDoctorFooter[] = R"(
 Without a journal, --config and --dir it checks /etc/varve/journalnode.toml, or else
-the working directory. Exit status: 0 no problem, but perhaps warnings; 1 a problem.)";
+the working directory if it may write there.
+Exit status: 0 no problem, but perhaps warnings; 1 a problem.)";
 
 struct DoctorCall {
   JournalOptions common;
   std::optional<JournalUrl> journal;
   std::string config;
   std::string directory;
+  bool lacks_config = false;  // nothing was named, and none is installed
 };
 
 void print_doctor_finding(JournalConsole& console, const DoctorFinding& finding) {
@@ -66,6 +69,9 @@ Task<void> examine_and_print(JournalConsole& console, const DoctorCall& call) {
     if (const KindTraits traits = kind_of(*call.journal).traits(); traits.has_files)
       check_disk({call.journal->path, !traits.own_directory}, lease, diagnosis);
   }
+  if (call.lacks_config)
+    diagnosis.unknown("configuration", kInstalledConfig,
+                      "there is none; name a journal, --config or --dir");
   if (!call.config.empty()) check_node_config(call.config, lease, now_s, diagnosis);
   if (!call.directory.empty()) check_disk({call.directory}, lease, diagnosis);
 
@@ -88,9 +94,11 @@ int run_doctor(DoctorCall call) {
     if (!journal) return complain_of_usage(journal.error().text());
     call.journal = *journal;
   } else if (call.config.empty() && call.directory.empty()) {
-    if (std::filesystem::exists(kInstalledConfig, unknown))
+    // One that this user may not even look for is named, so that the check says why.
+    call.lacks_config = !std::filesystem::exists(kInstalledConfig, unknown) && !unknown;
+    if (!call.lacks_config)
       call.config = kInstalledConfig;
-    else
+    else if (::access(".", W_OK | X_OK) == 0)  // where it may not write, no journal is meant to be
       call.directory = ".";
   }
   return run_on_console(

@@ -159,6 +159,18 @@ class PairCommandsTest : public ::testing::Test {
   std::map<unsigned, SimReplica> replicas_;
 };
 
+TEST_F(PairCommandsTest, R93_an_arbiter_that_has_only_just_gone_is_not_counted_on) {
+  start_machines();
+  expect_safe({"rm2", "n2"});
+  arbiter().faults.away = true;
+  expect_unsafe({"rm2", "n2"}, "arbiter");
+  arbiter().faults.away = false;
+  world().run_for(seconds(5));
+  expect_safe({"rm1", "n1"});
+  arbiter().faults.away = true;
+  expect_unsafe({"rm1", "n1"}, "arbiter");
+}
+
 TEST_F(PairCommandsTest, a_new_pair_says_that_either_node_may_fail) {
   cluster_.start_all(2);
   ASSERT_EQ(journal(journal_format).exit_status, kExitFine);
@@ -272,7 +284,8 @@ TEST_F(PairCommandsTest, of_three_machines_one_may_stop_and_no_second_one) {
   start_machines(3);
   EXPECT_EQ(journal_json()["survives_failure"], true);
   EXPECT_EQ(json::parse(safe_to_stop({"rm1", "N1"}, true).out),
-            json::parse(R"({"safe":true,"reason":"","replicas":["rm1"],"nodes":["n1:8485"]})"));
+            json::parse(R"({"safe":true,"reason":"","replicas":["rm1"],"nodes":["n1:8485"],
+                            "untried":[]})"));
   EXPECT_THAT(safe_to_stop({"rm1"}).out,
               AllOf(HasSubstr("no journal node has such a name"), HasSubstr("rm1 leads")));
   expect_unsafe({"rm9"}, "no replica and no node has the name rm9");
