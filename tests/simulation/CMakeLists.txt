@@ -116,6 +116,7 @@ if(TARGET varve)
     simulate/coverage.cc
     simulate/faults.cc
     simulate/features.cc
+    simulate/health.cc
     simulate/history.cc
     simulate/host.cc
     simulate/losses.cc
@@ -132,7 +133,7 @@ if(TARGET varve)
     simulate/trials.cc)
   target_link_libraries(simulate
     PRIVATE varve_admin_tools varve_repair_tools varve_ha varve_base_sim varve_seed_program
-            varve_records varve_tests_ha_schema)
+            varve_records varve_tests_ha_schema varve_doctor)
   varve_quick_to_compile(simulate)
   varve_seeds(quick few_seeds simulate --seeds 1..${few})
   if(VARVE_SANITIZE)

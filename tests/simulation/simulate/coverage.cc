@@ -31,6 +31,7 @@ constexpr auto kExclusions = std::to_array<Exclusion>({
     {"caller-elects", "loser-is-lost", kOnlyWithLeases},
     {"caller-elects", "leader-is-deaf", kOnlyWithLeases},
     {"caller-elects", "standby-needs-the-archive", kOnlyWithLeases},
+    {"caller-elects", "health-is-tried", "the tools count on the elections of the replicas"},
     {"doubled-verdicts", "arbiter-wiped", kBallotAnew},
     {"doubled-verdicts", "remove", kBallotAnew},
     {"doubled-verdicts", "replace", kBallotAnew},

@@ -13,6 +13,7 @@
 
 #include "base/result.h"
 #include "ha/replica_core.h"
+#include "tests/simulation/simulate/health.h"
 #include "tests/support/wiped_directory.h"
 
 namespace varve::sim {
@@ -529,6 +530,9 @@ constexpr auto kFaults = std::to_array<Event>({
     {"sleep-before-an-answer", 6, 0, sleep_before_an_answer, "running-backup"},
     {"part-stored-wrongly", 4, 0, store_a_part_wrongly, "running-backup"},
     {"arbiter-wiped", 6, kArbiter, wipe_the_arbiter},
+    {"writer-refused", 3, kNodes, refuse_a_writer},
+    {"clients-shut-out", 2, kStandbys, shut_out_clients, "clients"},
+    {"certificate-expires", 3, kElections, end_a_certificate, "clients"},
 });
 
 }  // namespace

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <array>
 
 #include "base/result.h"
@@ -47,6 +48,11 @@ Task<Result<void>> Node::open() {
   options.listen = address();
   options.log.segment_bytes = stage().segment_bytes();
   options.log.disk_reserve_bytes = 0;
+  stage().world.network().show_names_to(address());
+  options.rights = [this](const PeerIdentity* peer) {
+    const auto is_peer = [peer](const std::string& host) { return peer->has_name(host); };
+    return PeerRights{.write = peer == nullptr || std::ranges::none_of(no_writers, is_peer)};
+  };
   CO_ASSIGN_OR_RETURN(node_, co_await JournalNode::start(seams(), options));
   co_return ok();
 }

@@ -2,6 +2,7 @@
 // restore replaces the site of a seed.
 #pragma once
 
+#include <set>
 #include <string>
 #include <vector>
 
@@ -34,6 +35,9 @@ class Node final : public Process {
   Uuid disk_id() const;
   // It is certain of its log, and knows that this txid is committed.
   bool has_committed(TxId txid) const;
+
+  // The hosts whose new connections may only read.
+  std::set<std::string> no_writers;
 
  private:
   Task<Result<void>> open() override;

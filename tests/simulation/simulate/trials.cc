@@ -14,6 +14,7 @@
 #include "journal/quorum/pair_rule.h"
 #include "tests/simulation/lost_files.h"
 #include "tests/simulation/simulate/faults.h"
+#include "tests/simulation/simulate/health.h"
 #include "tests/simulation/simulate/losses.h"
 #include "tests/simulation/simulate/tool.h"
 #include "tests/support/wiped_directory.h"
@@ -629,6 +630,7 @@ constexpr auto kTrials = std::to_array<Event>({
     {"store-loses-data", 10, kStore, lose_data_of_the_journal},
     {"archive-loses-data", 10, kStore | kArchive, lose_data_of_the_archive},
     {"backup-loses-data", 8, 0, lose_data_of_the_backup, "running-backup"},
+    {"health-is-tried", 24, kElections, take_the_tools_at_their_word, "clients"},
 });
 
 }  // namespace
