@@ -7,6 +7,10 @@ project(varve VERSION ${version} LANGUAGES C CXX
 option(VARVE_BUILD_TESTS "Build the tests" ${PROJECT_IS_TOP_LEVEL})
 option(VARVE_BUILD_TOOLS "Build the tool varve and the daemon journalnode" ${PROJECT_IS_TOP_LEVEL})
 option(VARVE_BUILD_EXAMPLES "Build the examples" ${PROJECT_IS_TOP_LEVEL})
+if(PROJECT_IS_TOP_LEVEL OR VARVE_BUILD_TOOLS)
+  set(installs_all ON)
+endif()
+option(VARVE_INSTALL "Install headers, package files and the manual too" ${installs_all})
 option(VARVE_BUILD_BENCH
   "Build the benchmarks, and the programs that measure LevelDB, RocksDB, etcd and ZooKeeper" OFF)
 option(VARVE_BUILD_FUZZ "Build the fuzzers (clang)" OFF)
@@ -24,7 +28,7 @@ set_property(GLOBAL PROPERTY VARVE_SCHEMA_IMPORTS ${PROJECT_SOURCE_DIR})
 list(APPEND CMAKE_BUILD_RPATH ${PROJECT_BINARY_DIR})
 
 # From the ground up: a folder includes only folders that stand before it.
-foreach(folder base store records editlog fsimage journal pages checkpointer ha rm)
+foreach(folder base config store records editlog fsimage journal pages checkpointer ha rm)
   add_subdirectory(${folder})
 endforeach()
 include(VarveLibrary)

@@ -12,8 +12,11 @@ varve_library(base
     slot_pair.cc
     task.cc
     text/json_writer.cc
+    text/log_output.cc
     text/nearest_word.cc
     text/output.cc
+    text/printable.cc
+    text/units.cc
     text/utf8.cc
     text/wall_time.cc
     uuid.cc

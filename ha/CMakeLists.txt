@@ -3,6 +3,11 @@ varve_library(ha
     api/callback_thread.cc
     api/client.cc
     api/embedded_node.cc
+    api/client_profile.cc
+    api/replica_pages.cc
+    api/service.cc
+    api/service_options.cc
+    api/stop_signals.cc
     api/engine.cc
     api/log_reader.cc
     api/loop_engine.cc
@@ -54,4 +59,4 @@ varve_library(ha
     query/query_inbox.cc
     query/query_runner.cc
     query/query_session.cc
-  LINKS varve_checkpointer varve_pages varve_records varve_base_real varve_base_tls)
+  LINKS varve_config varve_checkpointer varve_pages varve_records varve_base_real varve_base_tls)

@@ -396,10 +396,9 @@ Task<Result<void>> Election::transfer_to(std::string name, Caller caller) {
     }
     co_await links_->when_news().exclusiveJoin(seams_.clock.after(kLookInterval));
   }
-  co_return fail(
-      ErrorCode::kBusy,
-      fmt::format("transfer: {} does not lead after {} s", name,
-                  std::chrono::duration_cast<std::chrono::seconds>(patience).count()));
+  co_return fail(ErrorCode::kBusy,
+                 fmt::format("transfer: {} does not lead after {} s", name,
+                             std::chrono::duration_cast<std::chrono::seconds>(patience).count()));
 }
 
 // Once begun it goes on, also when the connection that brought the request ends.

@@ -111,7 +111,7 @@ class Election final : private ElectionVoice {
   std::chrono::nanoseconds penalty_until_{0};
   std::chrono::nanoseconds penalty_{0};
   bool could_not_commit_ = false;  // and no other replica has led since
-  std::string said_;  // why the last attempt failed
+  std::string said_;               // why the last attempt failed
 
   bool was_refused_ = false;                  // at the last look
   std::chrono::nanoseconds hand_over_at_{0};  // at the earliest: protocol R94

@@ -47,6 +47,9 @@ class ServingReplica final : public EngineCore {
                                ElectionOptions election);
   // Precondition: the replica has started just now.
   void begin(kj::Own<Listener> listener);
+  void set_roles(PeerRoles roles) {
+    if (service_.get() != nullptr) service_->set_roles(std::move(roles));
+  }
 
   void query(std::vector<Query> queries) { queries_.ask(std::move(queries)); }
 

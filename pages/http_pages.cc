@@ -47,7 +47,8 @@ HttpPages::Answer HttpPages::status_page(const NodeStatus& status) const {
 
 HttpPages::Answer HttpPages::metrics_page(const NodeStatus& status) const {
   return {200, "text/plain; version=0.0.4; charset=utf-8",
-          metrics_text(status, sources_.process())};
+          metrics_text(status, sources_.process()) +
+              (sources_.more_metrics ? sources_.more_metrics() : "")};
 }
 
 HttpPages::Answer HttpPages::ready_page(const NodeStatus& status) const {

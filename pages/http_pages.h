@@ -22,6 +22,7 @@ namespace varve {
 struct PageSources {
   std::function<kj::Promise<NodeStatus>()> status;
   std::function<ProcessFacts()> process;
+  std::function<std::string()> more_metrics{};  // may be empty
 };
 
 class HttpPages final : public PageService {

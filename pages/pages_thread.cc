@@ -61,7 +61,9 @@ void PagesThread::serve(RealSeams& real, std::promise<Result<void>>& started) {
   StatusMirror mirror(seams.clock, {.status = [this] { return line_->status(); },
                                     .touch = [this] { return line_->touch(); }});
   HttpPages pages(seams.clock,
-                  {.status = [&mirror] { return mirror.status(); }, .process = measure_process},
+                  {.status = [&mirror] { return mirror.status(); },
+                   .process = measure_process,
+                   .more_metrics = options_.more_metrics},
                   PageHosts(options_.hosts));
   kj::Own<HttpServer> server;
   std::string problem;

@@ -21,8 +21,9 @@
 namespace varve {
 
 struct PagesOptions {
-  std::string address;             // host:port
-  std::vector<std::string> hosts;  // see PageHosts
+  std::string address;                          // host:port
+  std::vector<std::string> hosts;               // see PageHosts
+  std::function<std::string()> more_metrics{};  // may be empty; called on the new thread
 };
 
 class PagesThread {

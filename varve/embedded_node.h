@@ -13,6 +13,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
@@ -52,6 +53,17 @@ struct EmbeddedNodeOptions {
   std::vector<std::string> http_hosts;
 
   LogSink log;  // empty: nothing is logged
+
+  // As the keys of the daemon: docs/reference/configuration.md.
+  std::uint32_t connections_max = 256;                // 4 .. 65,536
+  std::uint64_t pending_bytes_max = 8ull << 20;       // 64 KiB .. 1 GiB
+  std::uint64_t scrub_bytes_per_second = 8ull << 20;  // at most 16 GiB; 0: no scrub
+  std::chrono::hours scrub_interval{24};              // 1 .. 8,760
+  std::chrono::milliseconds tls_handshake_max{5000};  // 100 ms .. 1 min
+
+  // Whole lines in Prometheus's text format, which /metrics appends. It is called on the thread of
+  // the pages, and must neither block nor throw.
+  std::function<std::string()> more_metrics;
 };
 
 class EmbeddedNode {
@@ -75,6 +87,13 @@ class EmbeddedNode {
   // Ends every connection, marks every log's end as durable, releases the directory. Any thread but
   // the node's; once.
   virtual Result<void> stop() = 0;
+
+  // Replaces these three options, for new connections. Any thread but the node's.
+  virtual Result<void> set_names(const std::vector<std::string>& /*writers*/,
+                                 const std::vector<std::string>& /*readers*/,
+                                 const std::vector<std::string>& /*admins*/) {
+    return fail(ErrorCode::kInvalidArgument, "this node cannot change its lists of names");
+  }
 };
 
 }  // namespace varve

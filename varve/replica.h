@@ -217,6 +217,12 @@ class Replica : public Engine {
   virtual void query(Bytes /*question*/, Freshness /*wanted*/, QueryCompletion done) {
     done(fail(ErrorCode::kRefused, "this replica answers no queries"));
   }
+
+  // Replaces ReplicaOptions::writers and readers, for new connections.
+  virtual Result<void> set_names(const std::vector<std::string>& /*writers*/,
+                                 const std::vector<std::string>& /*readers*/) {
+    return fail(ErrorCode::kInvalidArgument, "this replica cannot change its lists of names");
+  }
 };
 
 }  // namespace varve

@@ -67,7 +67,7 @@ Result<void> LoopThread::open_tls() {
   if (!options_.tls.any()) return ok();
   const Seams plain = real_->seams();
   ASSIGN_OR_RETURN(tls_, TlsNetwork::open(plain.network, plain.clock, options_.tls,
-                                          kTlsHandshakeMax, plain.log));
+                                          options_.tls_handshake_max, plain.log));
   return ok();
 }
 

@@ -10,6 +10,7 @@
 #include <kj/async.h>
 #include <kj/memory.h>
 
+#include <chrono>
 #include <functional>
 #include <future>
 #include <memory>
@@ -34,6 +35,7 @@ class LoopThread {
     std::string name;  // at most 15 characters
     RealSeamsOptions seams;
     TlsFiles tls;
+    std::chrono::milliseconds tls_handshake_max = kTlsHandshakeMax;
   };
 
   // Returns when the loop runs. Errors: those of reading the certificates.

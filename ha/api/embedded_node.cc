@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include <mutex>
+#include <utility>
 
 #include "base/host_port.h"
 #include "base/real/host_name.h"
@@ -25,6 +26,14 @@ namespace {
 constexpr unsigned kDiskThreads = 2;  // with one journal the durable writes are made on the loop
 constexpr unsigned kDiskThreadsMax = 64;  // what hangs on one disk leaves threads for the others
 
+template <typename Number>
+Result<void> check_node_bounds(const char* option, Number value, std::int64_t min,
+                               std::int64_t max) {
+  if (std::cmp_greater_equal(value, min) && std::cmp_less_equal(value, max)) return ok();
+  return fail(ErrorCode::kInvalidArgument,
+              fmt::format("option {} is {}; it must be in {}..{}", option, value, min, max));
+}
+
 Result<void> check(const EmbeddedNodeOptions& o) {
   TRY(check_tls("tls", o.tls));
   if (!o.http.empty() && !parse_host_port(o.http))
@@ -43,14 +52,13 @@ Result<void> check(const EmbeddedNodeOptions& o) {
                 fmt::format("option listen is \"{}\", which other machines reach: set tls, or "
                             "permit it by allow_insecure",
                             o.listen));
-  if (o.segment_bytes_max < (64u << 10) || o.segment_bytes_max > (16ull << 30))
-    return fail(ErrorCode::kInvalidArgument,
-                fmt::format("option segment_bytes_max is {}; it must be in 65536..17179869184",
-                            o.segment_bytes_max));
-  if (o.prepared_segments < 1 || o.prepared_segments > 4)
-    return fail(
-        ErrorCode::kInvalidArgument,
-        fmt::format("option prepared_segments is {}; it must be in 1..4", o.prepared_segments));
+  TRY(check_node_bounds("segment_bytes_max", o.segment_bytes_max, 64LL << 10, 16LL << 30));
+  TRY(check_node_bounds("prepared_segments", o.prepared_segments, 1, 4));
+  TRY(check_node_bounds("connections_max", o.connections_max, 4, 65'536));
+  TRY(check_node_bounds("pending_bytes_max", o.pending_bytes_max, 64LL << 10, 1LL << 30));
+  TRY(check_node_bounds("scrub_bytes_per_second", o.scrub_bytes_per_second, 0, 16LL << 30));
+  TRY(check_node_bounds("scrub_interval", o.scrub_interval.count(), 1, 8760));
+  TRY(check_node_bounds("tls_handshake_max", o.tls_handshake_max.count(), 100, 60'000));
   if (o.mark_delay.count() < 0)
     return fail(
         ErrorCode::kInvalidArgument,
@@ -69,14 +77,18 @@ NodeOptions node_options(const EmbeddedNodeOptions& o) {
   options.log.disk_reserve_bytes = o.disk_reserve_bytes;
   options.log.mark_delay = o.mark_delay;
   options.log.direct_io = o.direct_io;
-  const PeerRoles roles{o.tls.any(), o.writers, o.readers, o.admins};
-  options.rights = [roles](const PeerIdentity* peer) { return roles.of(peer); };
+  options.connections_max = o.connections_max;
+  options.session.pending_bytes_max = o.pending_bytes_max;
+  options.repair.scrub_bytes_per_second = o.scrub_bytes_per_second;
+  options.repair.scrub_interval = o.scrub_interval;
   return options;
 }
 
 class LoopNode final : public EmbeddedNode {
  public:
-  explicit LoopNode(EmbeddedNodeOptions options) : options_(std::move(options)) {
+  explicit LoopNode(EmbeddedNodeOptions options)
+      : options_(std::move(options)),
+        roles_{options_.tls.any(), options_.writers, options_.readers, options_.admins} {
     if (!options_.log) options_.log = [](LogLevel, std::string_view) {};
   }
   ~LoopNode() noexcept override {
@@ -86,6 +98,7 @@ class LoopNode final : public EmbeddedNode {
 
   Result<void> start() {
     LoopThread::Options loop{.name = "varve-node", .seams = {}, .tls = options_.tls};
+    loop.tls_handshake_max = options_.tls_handshake_max;
     loop.seams.disk_threads = kDiskThreads;
     loop.seams.disk_threads_max = kDiskThreadsMax;
     loop.seams.reads_may_be_left = true;
@@ -109,6 +122,17 @@ class LoopNode final : public EmbeddedNode {
     });
   }
 
+  Result<void> set_names(const std::vector<std::string>& writers,
+                         const std::vector<std::string>& readers,
+                         const std::vector<std::string>& admins) override {
+    if (!options_.tls.any())
+      return fail(ErrorCode::kInvalidArgument, "the node was started without certificates");
+    return loop_->ask<void>([&]() -> kj::Promise<Result<void>> {
+      roles_ = {true, writers, readers, admins};
+      return ok();
+    });
+  }
+
   Result<void> stop() override {
     const std::lock_guard lock(stopping_);
     if (!stopped_) stopped_ = loop_ ? loop_->ask<void>([this] { return end_node(); }) : ok();
@@ -120,6 +144,7 @@ class LoopNode final : public EmbeddedNode {
   Task<Result<void>> open_node() {
     const Seams seams = loop_->seams();
     NodeOptions options = node_options(options_);
+    options.rights = [this](const PeerIdentity* peer) { return roles_.of(peer); };
     options.render_status = [this](NodeStatus status) {
       return status_json(with_process_facts(std::move(status), loop_->tls()), measure_process());
     };
@@ -130,7 +155,7 @@ class LoopNode final : public EmbeddedNode {
   Result<void> open_pages() {
     if (options_.http.empty()) return ok();
     members_ = kj::heap<MemberWatch>(loop_->seams());
-    PagesOptions pages{options_.http, options_.http_hosts};
+    PagesOptions pages{options_.http, options_.http_hosts, options_.more_metrics};
     pages.hosts.push_back(host_name());
     const auto ask = [this] {
       return node_->status().then([this](NodeStatus status) {
@@ -159,6 +184,7 @@ class LoopNode final : public EmbeddedNode {
   std::optional<Result<void>> stopped_;  // under stopping_
 
   // The loop's.
+  PeerRoles roles_;
   kj::Own<MemberWatch> members_;
   kj::Own<JournalNode> node_;
   std::unique_ptr<PagesThread> pages_;

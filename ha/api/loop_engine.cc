@@ -17,14 +17,6 @@ namespace {
 
 constexpr const char* kLoopName = "varve-loop";
 
-LogSink one_line_at_a_time(LogSink log) {
-  const auto mutex = std::make_shared<std::mutex>();
-  return [log = std::move(log), mutex](LogLevel level, std::string_view line) {
-    const std::lock_guard lock(*mutex);
-    log(level, line);
-  };
-}
-
 }  // namespace
 
 template <typename Interface>

@@ -3,6 +3,8 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <memory>
+#include <mutex>
 
 #include "base/bytes.h"
 #include "base/digest.h"
@@ -122,6 +124,14 @@ Result<std::string> image_path(const Options& options) {
     return fail(ErrorCode::kInvalidArgument,
                 "option image_directory is missing; only a file: journal has a default for it");
   return images_beside(url.path);
+}
+
+LogSink one_line_at_a_time(LogSink log) {
+  const auto mutex = std::make_shared<std::mutex>();
+  return [log = std::move(log), mutex](LogLevel level, std::string_view line) {
+    const std::lock_guard lock(*mutex);
+    log(level, line);
+  };
 }
 
 LeaderConfig leader_config(const Options& o, const JournalUrl& url, BackupStatus backup) {

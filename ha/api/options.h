@@ -23,6 +23,9 @@ Result<void> check_tls(const char* option, const TlsFiles& files);
 // journal.
 Result<std::string> image_path(const Options& options);
 
+// For a sink that several threads share. Precondition: it is not empty.
+LogSink one_line_at_a_time(LogSink log);
+
 // Tells how the backup of Options::backup is. Empty: it has not begun.
 using BackupStatus = std::function<Status::Backup()>;
 

@@ -58,6 +58,16 @@ class LoopReplica final : public LoopEngine<Replica> {
                              [this, name](Caller caller) { return transfer_here(name, caller); });
   }
 
+  Result<void> set_names(const std::vector<std::string>& writers,
+                         const std::vector<std::string>& readers) override {
+    if (!options().tls.any())
+      return fail(ErrorCode::kInvalidArgument, "the replica was started without certificates");
+    return ask<void>("set_names", [&]() -> kj::Promise<Result<void>> {
+      serving_->set_roles({true, writers, readers, {}});
+      return ok();
+    });
+  }
+
   View view() const override { return published_.newest(); }
   Result<View> view(AtLeast wanted) const override;
   Result<View> view(Latest wanted) const override;

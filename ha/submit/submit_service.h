@@ -34,6 +34,8 @@ class SubmitService {
   void begin(kj::Own<Listener> listener) { tasks_.add(accept_all(kj::mv(listener))); }
   // A connection in memory, for this replica's own submissions.
   kj::Own<kj::AsyncIoStream> connect_here();
+  // For new connections.
+  void set_roles(PeerRoles roles) { roles_ = std::move(roles); }
 
  private:
   Task<void> accept_all(kj::Own<Listener> listener);
@@ -44,7 +46,7 @@ class SubmitService {
 
   Seams seams_;
   SubmitGround& ground_;
-  const PeerRoles roles_;
+  PeerRoles roles_;
   ConnectionLimits limits_;
   std::optional<std::chrono::nanoseconds> warned_at_;
   Tasks tasks_;  // destroyed first

@@ -14,6 +14,7 @@ struct PeerRoles {
   std::vector<std::string> writers;
   std::vector<std::string> readers;
   std::vector<std::string> admins;
+  bool operator==(const PeerRoles&) const = default;
 
   // `peer` is null for a connection without a certificate. It may do everything when the node asks
   // for no certificates, and nothing when it does.

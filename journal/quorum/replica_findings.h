@@ -53,9 +53,9 @@ struct ReplicaFindings {
   std::vector<std::string> problems;    // of nodes, one line each
   std::vector<wire::ReplicaInfo> gone;  // within the last day; `since_wall_us`: when they left
   std::vector<LevelReader> readers;
-  std::optional<Error> no_leader;  // of a journal without nodes: why nobody leads
-  std::vector<FoundNode> nodes;    // the members
-  TxId committed;                  // the highest that a member knows of
+  std::optional<Error> no_leader;             // of a journal without nodes: why nobody leads
+  std::vector<FoundNode> nodes;               // the members
+  TxId committed;                             // the highest that a member knows of
   std::optional<wire::ReplicaInfo> engine{};  // a writer that leaves notes, and is no replica
 
   // The active replica of the newest reign, when a majority of the voters hears it. nullptr: none

@@ -184,8 +184,8 @@ struct ReplicaInfo {
   bool released = false;  // it has done so, and will never hold again in that epoch
   // Of its state as of a transaction where all take it (protocol R42); txid 0: of none.
   CheckedState checked;
-  std::uint32_t level = 0;  // the highest level of a log that it reads
-  Reach reach;              // to a majority of the voters
+  std::uint32_t level = 0;    // the highest level of a log that it reads
+  Reach reach;                // to a majority of the voters
   std::uint64_t told_us = 0;  // when it said this, by a monotonic clock of its own
   ArbiterView arbiter;
   ProgramInfo program{};

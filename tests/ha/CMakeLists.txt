@@ -21,6 +21,7 @@ varve_test(ha
     replica_core_test.cc
     replica_test.cc
     role_functions_test.cc
+    service_test.cc
     shared_engine_test.cc
     state_checks_test.cc
     submit_queue_test.cc

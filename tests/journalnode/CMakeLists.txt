@@ -22,6 +22,7 @@ varve_test(journalnode
     words_test.cc
     cluster_health_test.cc
     tls_stream_test.cc
+    config_edit_test.cc
   LINKS varve_journalnode varve_process_test_support nlohmann_json::nlohmann_json
   LONG StatusPageTest.*)
 add_dependencies(journalnode_test journalnode)

@@ -5,8 +5,8 @@
 #include <filesystem>
 #include <fstream>
 
+#include "config/config_keys.h"
 #include "tests/support/temp_directory.h"
-#include "tools/journalnode/config_keys.h"
 
 namespace varve {
 namespace {
@@ -35,6 +35,7 @@ class CommandLineTest : public ::testing::Test {
 TEST_F(CommandLineTest, has_a_flag_for_every_key_and_help_tells_of_each) {
   const std::string help = read({"--help"}).value().print;
   for (const ConfigKey& key : config_keys()) {
+    if (is_of_service(key)) continue;
     EXPECT_THAT(help, HasSubstr(flag_of(key) + " (")) << key.name;
     EXPECT_THAT(help, HasSubstr(expected_of(key))) << key.name;
   }

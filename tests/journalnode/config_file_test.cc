@@ -1,4 +1,4 @@
-#include "tools/journalnode/config_file.h"
+#include "config/config_file.h"
 
 #include <fmt/format.h>
 #include <gmock/gmock.h>
@@ -7,9 +7,9 @@
 #include <sstream>
 
 #include "base/result.h"
+#include "config/config_rules.h"
 #include "tests/support/temp_directory.h"
 #include "tests/support/test_paths.h"
-#include "tools/journalnode/config_rules.h"
 
 namespace varve {
 namespace {
@@ -56,7 +56,7 @@ std::vector<std::string> wrong_values(const ConfigKey& key) {
     return {R"([""])",         R"(["*.example.com"])", R"([".example.com"])",
             R"(["a", "b c"])", R"(["a", 1])",          R"([["a"]])",
             R"("a")"};
-  if (key.unit == "path") return {R"("")", R"("a\u0000b")"};
+  if (key.unit == "path" || key.unit == "address") return {R"("")", R"("a\u0000b")"};
   if (key.unit == "host:port") return {R"("host")", R"("host:99999")", R"("1.2.3:80")"};
   return {R"("")", R"("two words")", R"("line\nbreak")"};
 }
@@ -174,6 +174,22 @@ TEST(ConfigFile, is_never_broken_by_a_cut) {
     const std::string text = refused(whole.substr(0, length));
     EXPECT_TRUE(text == "taken" || text.starts_with("node.toml:")) << text;
   }
+}
+
+TEST(ConfigFile, refuses_a_key_of_very_many_levels_wherever_it_stands) {
+  std::string key = "a";
+  for (int i = 0; i < 200'000; ++i) key += i % 2 == 0 ? ".a" : ".'a'";
+  for (const char* before : {"", "# it's \"\n", "name = 'a\\'\n", "name = \"\\\"\"\n",
+                             "name = \"\"\"a\"\"\"\"\n", "name = '''#'''''\n", "name = ''\n"})
+    for (const std::string& line :
+         {key + " = 1", "[" + key + "]", "[[" + key + "]]", "x = [{" + key + " = 1}]"})
+      EXPECT_THAT(refused(before + line), HasSubstr("at most 256 dots")) << before;
+  EXPECT_THAT(refused("x = " + std::string(500'000, '[')), HasSubstr("not TOML"));
+}
+
+TEST(ConfigFile, counts_no_dots_in_texts_and_comments) {
+  const std::string dots(1000, '.');
+  EXPECT_EQ(refused(fmt::format("# {0}\ndir = '{0}'\ntls.key = \"\"\"\n{0}\"\"\"", dots)), "taken");
 }
 
 TEST(ConfigFile, that_cannot_be_read_is_named) {

@@ -14,9 +14,9 @@
 #include <thread>
 
 #include "base/check.h"
+#include "base/text/log_output.h"
 #include "tests/support/temp_directory.h"
 #include "tools/journalnode/daemon_signals.h"
-#include "tools/journalnode/log_output.h"
 #include "tools/journalnode/service_notifier.h"
 
 namespace varve {

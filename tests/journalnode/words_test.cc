@@ -1,7 +1,7 @@
 #include <gtest/gtest.h>
 
 #include "base/text/nearest_word.h"
-#include "tools/journalnode/printable.h"
+#include "base/text/printable.h"
 
 namespace varve {
 namespace {

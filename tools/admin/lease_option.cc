@@ -3,8 +3,8 @@
 #include <string>
 
 #include "base/result.h"
+#include "base/text/units.h"
 #include "journal/lease_setting.h"
-#include "tools/console/units.h"
 
 namespace varve {
 namespace {

@@ -11,9 +11,7 @@ varve_library(console
     programs.cc
     separate_commands.cc
     subprocess.cc
-    units.cc
-  LINKS varve_base)
-target_include_directories(varve_console SYSTEM PRIVATE ${TOMLPLUSPLUS_INCLUDE_DIR})
+  LINKS varve_config)
 target_sources(varve PRIVATE manual_commands.cc)
 target_link_libraries(varve PRIVATE varve_console)
 

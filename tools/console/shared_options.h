@@ -9,9 +9,9 @@
 #include <string>
 
 #include "base/result.h"
+#include "base/text/units.h"
 #include "tools/console/command_words.h"
 #include "tools/console/parser_help.h"
-#include "tools/console/units.h"
 
 namespace varve {
 

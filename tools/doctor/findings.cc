@@ -10,10 +10,10 @@
 
 #include "base/host_port.h"
 #include "base/real/posix_directory.h"
+#include "base/text/units.h"
 #include "base/text/wall_time.h"
 #include "journal/shared/shared_mount.h"
 #include "tools/console/count_text.h"
-#include "tools/console/units.h"
 
 namespace varve {
 namespace {

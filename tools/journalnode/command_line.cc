@@ -8,12 +8,12 @@
 
 #include "base/result.h"
 #include "base/text/nearest_word.h"
+#include "base/text/printable.h"
+#include "config/config_file.h"
+#include "config/config_rules.h"
 #include "tools/console/completion.h"
 #include "tools/console/man_page.h"
 #include "tools/console/parser_help.h"
-#include "tools/journalnode/config_file.h"
-#include "tools/journalnode/config_rules.h"
-#include "tools/journalnode/printable.h"
 
 namespace varve {
 
@@ -70,7 +70,8 @@ class Flags {
     app_.add_flag("--manual", manual_, "Print the man page");
     app_.add_option("--completion", shell_, "Print the completion for a shell")
         ->check(CLI::IsMember(completed_shells()));
-    for (const ConfigKey& key : config_keys()) add(key);
+    for (const ConfigKey& key : config_keys())
+      if (!is_of_service(key)) add(key);
     app_.footer(kFooter + 1);
   }
 
@@ -149,12 +150,14 @@ Result<Invocation> read_command_line(const std::vector<std::string>& arguments,
   ASSIGN_OR_RETURN(invocation.print, flags.parse(arguments));
   if (!invocation.print.empty()) return invocation;
   invocation.check = flags.check();
+  invocation.file = flags.config();
+  invocation.arguments = arguments;
   std::vector<Setting> settings;
   if (!flags.config().empty()) {
     ASSIGN_OR_RETURN(settings, read_config_file(flags.config()));
   }
   for (Setting& setting : flags.settings()) settings.push_back(std::move(setting));
-  for (const Setting& setting : settings) TRY(assign(invocation.config, setting));
+  ASSIGN_OR_RETURN(invocation.config, config_of(settings));
   TRY(check_config(invocation.config, settings));
   return invocation;
 }

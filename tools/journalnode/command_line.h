@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "tools/journalnode/node_config.h"
+#include "config/node_config.h"
 #include "varve/error.h"
 
 namespace varve {
@@ -14,6 +14,8 @@ struct Invocation {
   NodeConfig config;
   std::string print;   // not empty: print it and exit with 0; `config` is not set
   bool check = false;  // only check the configuration
+  std::string file;    // of --config
+  std::vector<std::string> arguments;
 };
 
 // `arguments`: without the program's name. Reads no file except the configuration, and writes none.

@@ -5,12 +5,16 @@
 
 #include <chrono>
 #include <filesystem>
+#include <utility>
 
 #include "base/host_port.h"
 #include "base/real/open_seams.h"
 #include "base/real/real_seams.h"
 #include "base/real/tls_network.h"
 #include "base/result.h"
+#include "base/text/log_output.h"
+#include "config/file_watch.h"
+#include "journal/journal_url.h"
 #include "journal/node/journal_node.h"
 #include "pages/completed_status.h"
 #include "pages/member_watch.h"
@@ -18,7 +22,6 @@
 #include "pages/status_json.h"
 #include "tools/console/exit_status.h"
 #include "tools/journalnode/daemon_signals.h"
-#include "tools/journalnode/log_output.h"
 #include "tools/journalnode/node_options.h"
 #include "tools/journalnode/service_notifier.h"
 
@@ -42,10 +45,14 @@ TlsFiles tls_files(const NodeConfig& config) {
 // Threads: the event loop's.
 class Daemon {
  public:
-  Daemon(RealSeams& real, const NodeConfig& config, const std::atomic<std::uint64_t>& dropped_lines)
+  Daemon(RealSeams& real, const Invocation& invocation,
+         const std::atomic<std::uint64_t>& dropped_lines)
       : seams_(real.seams()),
         mailbox_(real.mailbox()),
-        config_(config),
+        invocation_(invocation),
+        config_(invocation.config),
+        roles_(node_roles(config_)),
+        file_(invocation.file),
         dropped_lines_(dropped_lines),
         signals_(real.event_port()),
         notifier_(ServiceNotifier::from_environment()) {}
@@ -56,6 +63,7 @@ class Daemon {
     const Seams seams = tls_.get() == nullptr ? seams_ : seams_.over(*tls_);
     members_ = kj::heap<MemberWatch>(seams);
     NodeOptions options = node_options(config_, version);
+    options.rights = [this](const PeerIdentity* peer) { return roles_.of(peer); };
     options.render_status = [this](const NodeStatus& status) {
       return status_json(completed(status), measure_process());
     };
@@ -64,6 +72,7 @@ class Daemon {
     CO_TRY(open_pages());
     announce();
     tasks_.add(reload_when_told());
+    if (config_.uses_tls()) tasks_.add(follow_file());
     co_await signals_.stop();
     log(LogLevel::kInfo, "stopping: closing the logs");
     notifier_.stopping("stopping");
@@ -110,6 +119,24 @@ class Daemon {
     return with_process_facts(std::move(status), tls_.get());
   }
 
+  void reload_names() {
+    const Result<Invocation> read = read_command_line(invocation_.arguments, "");
+    if (!read || !read->config.uses_tls())
+      return log(LogLevel::kWarning,
+                 "the old lists of names stay in use: " +
+                     (read ? "TLS ends only at a restart" : read.error().text()));
+    const PeerRoles roles = node_roles(read->config);
+    if (std::exchange(roles_, roles) != roles)
+      log(LogLevel::kInfo, "the changed lists of names are in use");
+  }
+
+  Task<void> follow_file() {
+    while (file_.can_be_read_again()) {
+      co_await seams_.clock.after(FileWatch::kPeriod);
+      if (file_.changed()) reload_names();
+    }
+  }
+
   Task<void> reload_when_told() {
     for (;;) {
       co_await signals_.reload();
@@ -123,13 +150,17 @@ class Daemon {
       if (reloaded)
         log(LogLevel::kInfo, tls_.get() == nullptr ? "nothing to reload: TLS is not configured"
                                                    : "certificates are reloaded");
+      if (config_.uses_tls() && file_.can_be_read_again()) reload_names();
       announce();
     }
   }
 
   Seams seams_;
   LoopMailbox& mailbox_;
+  const Invocation& invocation_;
   const NodeConfig& config_;
+  PeerRoles roles_;
+  FileWatch file_;
   const std::atomic<std::uint64_t>& dropped_lines_;
   DaemonSignals signals_;
   ServiceNotifier notifier_;
@@ -152,11 +183,12 @@ Result<std::vector<std::string>> check_files(const NodeConfig& config) {
   if (pages && pages->port != 0 && is_same_address(config.http, config.listen))
     return fail(ErrorCode::kInvalidArgument,
                 fmt::format("http and listen are both {}: give each its own port", config.http));
+  if (!config.journal.empty()) TRY(parse_journal_url(config.journal));
   if (!config.uses_tls()) return std::vector<std::string>();
   return TlsNetwork::check(tls_files(config), config.listen, wall_us());
 }
 
-int run_daemon(const NodeConfig& config, const std::string& version) {
+int run_daemon(const Invocation& invocation, const std::string& version) {
   DaemonSignals::capture();
   std::atomic<std::uint64_t> dropped_lines = 0;
   const LogSink log = log_to(STDERR_FILENO, LogLevel::kInfo, wall_us, &dropped_lines);
@@ -173,7 +205,7 @@ int run_daemon(const NodeConfig& config, const std::string& version) {
     return kExitFailed;
   }
   RealSeams& real = **made;
-  Daemon daemon(real, config, dropped_lines);
+  Daemon daemon(real, invocation, dropped_lines);
   const Result<void> lived =
       real.mailbox().run_until(kj::Promise<Result<void>>(daemon.run(version)));
   if (lived) return kExitFine;

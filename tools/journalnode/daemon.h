@@ -4,7 +4,8 @@
 #include <string>
 #include <vector>
 
-#include "tools/journalnode/node_config.h"
+#include "config/node_config.h"
+#include "tools/journalnode/command_line.h"
 #include "varve/error.h"
 
 namespace varve {
@@ -13,8 +14,9 @@ namespace varve {
 // Returns warnings.
 Result<std::vector<std::string>> check_files(const NodeConfig& config);
 
-// Serves until SIGTERM or SIGINT, and returns the exit status.
+// Serves until SIGTERM or SIGINT, and returns the exit status. It follows the lists of names in the
+// configuration file.
 // Precondition: the process has no other thread yet.
-int run_daemon(const NodeConfig& config, const std::string& version);
+int run_daemon(const Invocation& invocation, const std::string& version);
 
 }  // namespace varve

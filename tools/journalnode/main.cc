@@ -45,5 +45,5 @@ int main(int argc, char** argv) {
     std::cout << "the configuration is good\n" << std::flush;
     return varve::kExitFine;
   }
-  return varve::run_daemon(invocation->config, VARVE_VERSION);
+  return varve::run_daemon(*invocation, VARVE_VERSION);
 }

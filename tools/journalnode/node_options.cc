@@ -4,7 +4,6 @@
 
 #include "base/host_port.h"
 #include "base/real/host_name.h"
-#include "journal/node/peer_roles.h"
 
 namespace varve {
 
@@ -23,10 +22,11 @@ NodeOptions node_options(const NodeConfig& config, const std::string& version) {
   options.repair.scrub_bytes_per_second = config.scrub_bytes_per_second;
   options.repair.scrub_interval = std::chrono::hours(config.scrub_interval_h);
   options.connections_max = static_cast<unsigned>(config.connections_max);
-  const PeerRoles roles{config.uses_tls(), config.tls_writers, config.tls_readers,
-                        config.tls_admins};
-  options.rights = [roles](const PeerIdentity* peer) { return roles.of(peer); };
   return options;
+}
+
+PeerRoles node_roles(const NodeConfig& config) {
+  return {config.uses_tls(), config.tls_writers, config.tls_readers, config.tls_admins};
 }
 
 std::vector<std::string> page_hosts(const NodeConfig& config) {

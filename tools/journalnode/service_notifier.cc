@@ -9,7 +9,7 @@
 #include <cstdlib>
 #include <cstring>
 
-#include "tools/journalnode/printable.h"
+#include "base/text/printable.h"
 
 namespace varve {
 

@@ -9,7 +9,7 @@
 #include <variant>
 #include <vector>
 
-#include "tools/journalnode/node_config.h"
+#include "config/node_config.h"
 
 namespace varve {
 
@@ -37,6 +37,9 @@ std::span<const ConfigKey> config_keys();
 const ConfigKey* find_config_key(std::string_view name);
 // "log", "limits", ...
 std::vector<std::string> config_sections();
+
+// True for the keys that the daemon takes and does not use. They have no flag.
+bool is_of_service(const ConfigKey& key);
 
 // "--log-segment-bytes" of "log.segment_bytes".
 std::string flag_of(const ConfigKey& key);

@@ -1,4 +1,4 @@
-#include "tools/journalnode/config_keys.h"
+#include "config/config_keys.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -43,6 +43,8 @@ bool is_certificate_name(std::string_view text) {
 constexpr TextRule kPath{"a path", is_path};
 constexpr TextRule kAddress{"host:port", is_address};
 constexpr TextRule kAddressOrEmpty{"host:port, or nothing for none", is_address_or_empty};
+constexpr TextRule kAddresses{"a list of host:port", is_address};
+constexpr TextRule kPlace{"an address", is_path};
 constexpr TextRule kNodeName{"1 to 64 letters, digits, '.', '-' or '_'", is_node_name};
 constexpr TextRule kCertificateName{"a list of DNS names without wildcards", is_certificate_name};
 
@@ -120,6 +122,49 @@ const ConfigKey kKeys[] = {
     flag("tls.allow_insecure", &Config::allow_insecure,
          "Permits serving other machines without TLS, which is refused otherwise. The pages never "
          "use TLS."),
+
+    text("journal", &Config::journal, "address", kPlace, "Address of the journal, of any kind."),
+    flag("replica.node", &Config::replica_node,
+         "The service runs the journal node, if the journal has nodes. With false, journalnode "
+         "runs it, or this host has none."),
+    text("replica.name", &Config::replica_name, "text", kNodeName,
+         "Name of the replica; each one needs its own. Not set: that of the node."),
+    file("replica.images", &Config::replica_images,
+         "Directory of the replica's images. Not set: .images in dir; without dir, images beside "
+         "a file:// journal."),
+    text("replica.listen", &Config::replica_listen, "host:port", kAddressOrEmpty,
+         "Address to which clients and the other replicas connect; port 0: any."),
+    text("replica.address", &Config::replica_address, "host:port", kAddress,
+         "Where the others reach replica.listen. With TLS it has the certificate's name."),
+    text("replica.http", &Config::replica_http, "host:port", kAddressOrEmpty,
+         "Address of the replica's metrics alone. Not set: http, if that is set and the journal "
+         "has no nodes."),
+    names("replica.writers", &Config::replica_writers,
+          "Names of certificates that may submit: clients and all replicas. Not set: tls.writers."),
+    names("replica.readers", &Config::replica_readers,
+          "Names of certificates that may query. Not set: tls.writers."),
+    {"replica.replicas", &Config::replica_replicas, "addresses",
+     "Addresses of the replicas, for a journal that does not know them.", kAddresses},
+    count("replica.priority", &Config::replica_priority, "number", 0, 4 * kGi - 1,
+          "When several replicas could lead, the one with the highest number stands first."),
+    count("replica.connections_max", &Config::replica_connections_max, "connections", 4, 65'536,
+          "At most this many clients and replicas are connected."),
+    count("replica.start_patience_ms", &Config::replica_start_patience_ms, "ms", 0, 86'400'000,
+          "The start waits this long for the journal; 0: for ever."),
+    flag("replica.format_if_empty", &Config::replica_format_if_empty,
+         "Format a quorum whose nodes are all empty. With TLS the host must be in tls.admins."),
+    text("replica.backup", &Config::replica_backup, "address", kPlace,
+         "Directory or store that gets a continuous backup."),
+    text("replica.arbiter", &Config::replica_arbiter, "address", kPlace,
+         "Store that decides which of two nodes goes on alone."),
+    count("replica.query_threads", &Config::replica_query_threads, "threads", 1, 256,
+          "Threads that answer queries."),
+    count("replica.queries_max", &Config::replica_queries_max, "queries", 1, kMi,
+          "At most this many queries are without an answer."),
+    count("replica.answer_bytes_max", &Config::replica_answer_bytes_max, "bytes", 1, kGi,
+          "A query with a larger answer fails."),
+    count("replica.query_time_ms", &Config::replica_query_time_ms, "ms", 1, 86'400'000,
+          "A query that runs for longer fails."),
 };
 
 std::string list_text(const std::vector<std::string>& list) {
@@ -147,6 +192,10 @@ std::vector<std::string> config_sections() {
     if (sections.empty() || sections.back() != section) sections.push_back(section);
   }
   return sections;
+}
+
+bool is_of_service(const ConfigKey& key) {
+  return key.name == "journal" || key.name.starts_with("replica.");
 }
 
 std::string flag_of(const ConfigKey& key) {

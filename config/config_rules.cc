@@ -1,4 +1,4 @@
-#include "tools/journalnode/config_rules.h"
+#include "config/config_rules.h"
 
 #include <fmt/format.h>
 
@@ -22,12 +22,26 @@ class Rules {
     return check_listener("http", config_.http, false);
   }
 
+  Result<void> check_service(bool has_node) const {
+    if (has_node) TRY(check());
+    TRY(check_certificate());
+    TRY(check_listener("replica.listen", config_.replica_listen, config_.uses_tls()));
+    TRY(check_listener(setting_of(settings_, "replica.http") == nullptr ? "http" : "replica.http",
+                       config_.replica_http, false));
+    const bool named = !config_.replica_writers.empty() || !config_.replica_readers.empty();
+    if (named && !config_.uses_tls())
+      return refuse("tls.certificate",
+                    "expected a file, because the names of allowed peers need TLS; found none");
+    if (config_.uses_tls() && !config_.replica_listen.empty() && config_.replica_writers.empty())
+      return refuse("replica.writers", "expected a name, or nobody could submit; found none");
+    return ok();
+  }
+
  private:
   // "node.toml:12: log.segment_bytes", or "log.segment_bytes (not set)".
   std::string where(std::string_view name) const {
-    for (auto setting = settings_.rbegin(); setting != settings_.rend(); ++setting)
-      if (setting->key->name == name) return setting->where;
-    return fmt::format("{} (not set)", name);
+    const Setting* setting = setting_of(settings_, name);
+    return setting == nullptr ? fmt::format("{} (not set)", name) : setting->where;
   }
   Result<void> refuse(std::string_view name, const std::string& reason) const {
     return fail(ErrorCode::kInvalidArgument, fmt::format("{}: {}", where(name), reason));
@@ -74,7 +88,8 @@ class Rules {
         fmt::format(
             "expected a loopback address, because this address is served without TLS; found "
             "{}; {}or permit it with tls.allow_insecure = true",
-            address, name == "listen" ? "set tls.certificate, tls.key and tls.authorities, " : ""));
+            address,
+            name.ends_with("listen") ? "set tls.certificate, tls.key and tls.authorities, " : ""));
   }
 
   const NodeConfig& config_;
@@ -85,6 +100,11 @@ class Rules {
 
 Result<void> check_config(const NodeConfig& config, const std::vector<Setting>& settings) {
   return Rules(config, settings).check();
+}
+
+Result<void> check_service_config(const NodeConfig& config, const std::vector<Setting>& settings,
+                                  bool has_node) {
+  return Rules(config, settings).check_service(has_node);
 }
 
 }  // namespace varve

@@ -1,4 +1,4 @@
-#include "tools/journalnode/printable.h"
+#include "base/text/printable.h"
 
 #include "base/text/utf8.h"
 

@@ -1,5 +1,5 @@
-// The configuration of a journal node daemon. config_keys.h has the key and the flag for each
-// field, and its bounds.
+// The configuration of a journal node daemon, or of a service. config_keys.h has the key and the
+// flag for each field, and its bounds.
 #pragma once
 
 #include <cstdint>
@@ -37,6 +37,28 @@ struct NodeConfig {
   std::vector<std::string> tls_admins;
   std::uint64_t tls_handshake_ms = 5000;
   bool allow_insecure = false;
+
+  // The daemon does not use the rest.
+  std::string journal;
+  bool replica_node = true;
+  std::string replica_name;
+  std::string replica_images;
+  std::string replica_listen;
+  std::string replica_address;
+  std::string replica_http;
+  std::vector<std::string> replica_writers;
+  std::vector<std::string> replica_readers;
+  std::vector<std::string> replica_replicas;
+  std::uint64_t replica_priority = 0;
+  std::uint64_t replica_connections_max = 256;
+  std::uint64_t replica_start_patience_ms = 0;  // 0: for ever
+  bool replica_format_if_empty = false;
+  std::string replica_backup;
+  std::string replica_arbiter;
+  std::uint64_t replica_query_threads = 4;
+  std::uint64_t replica_queries_max = 1024;
+  std::uint64_t replica_answer_bytes_max = 4ull << 20;
+  std::uint64_t replica_query_time_ms = 10'000;
 
   bool uses_tls() const { return !tls_certificate.empty(); }
 };

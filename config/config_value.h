@@ -1,23 +1,15 @@
 // One value for a key, from the file or a flag, before it is checked.
 #pragma once
 
-#include <cstdint>
 #include <string>
-#include <variant>
+#include <string_view>
 #include <vector>
 
-#include "tools/journalnode/config_keys.h"
+#include "config/config_keys.h"
+#include "config/toml_file.h"
 #include "varve/error.h"
 
 namespace varve {
-
-// A value of a type that no key takes: a date, a section, ...
-struct UnusableValue {
-  std::string description;
-};
-
-using ConfigValue =
-    std::variant<std::int64_t, bool, std::string, std::vector<std::string>, UnusableValue>;
 
 struct Setting {
   const ConfigKey* key = nullptr;
@@ -28,5 +20,11 @@ struct Setting {
 // Checks the value and writes it to `config`. Errors: kInvalidArgument; the text has the place, the
 // expected value and the found one.
 Result<void> assign(NodeConfig& config, const Setting& setting);
+
+// The defaults with all these settings. Each value is checked alone; config_rules.h has the rest.
+Result<NodeConfig> config_of(const std::vector<Setting>& settings);
+
+// The last setting of that key; nullptr: there is none.
+const Setting* setting_of(const std::vector<Setting>& settings, std::string_view key);
 
 }  // namespace varve

@@ -1,4 +1,4 @@
-#include "tools/journalnode/config_value.h"
+#include "config/config_value.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -6,8 +6,8 @@
 #include <algorithm>
 
 #include "base/result.h"
-#include "tools/console/units.h"
-#include "tools/journalnode/printable.h"
+#include "base/text/printable.h"
+#include "base/text/units.h"
 
 namespace varve {
 
@@ -90,6 +90,22 @@ Result<void> assign(NodeConfig& config, const Setting& setting) {
   return fail(ErrorCode::kInvalidArgument,
               fmt::format("{}: expected {}, found {}{}", setting.where, expected_of(*setting.key),
                           std::visit(Shown(), setting.value), why));
+}
+
+Result<NodeConfig> config_of(const std::vector<Setting>& settings) {
+  NodeConfig config;
+  for (const Setting& setting : settings) TRY(assign(config, setting));
+  if (setting_of(settings, "replica.writers") == nullptr)
+    config.replica_writers = config.tls_writers;
+  if (setting_of(settings, "replica.readers") == nullptr)
+    config.replica_readers = config.tls_writers;
+  return config;
+}
+
+const Setting* setting_of(const std::vector<Setting>& settings, std::string_view key) {
+  for (auto setting = settings.rbegin(); setting != settings.rend(); ++setting)
+    if (setting->key->name == key) return &*setting;
+  return nullptr;
 }
 
 }  // namespace varve

@@ -1,4 +1,4 @@
-#include "tools/journalnode/log_output.h"
+#include "base/text/log_output.h"
 
 #include <fcntl.h>
 #include <fmt/format.h>
@@ -12,8 +12,8 @@
 #include <memory>
 #include <mutex>
 
+#include "base/text/printable.h"
 #include "base/text/wall_time.h"
-#include "tools/journalnode/printable.h"
 
 namespace varve {
 

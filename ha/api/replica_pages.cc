@@ -1,0 +1,132 @@
+#include "ha/api/replica_pages.h"
+
+#include <fmt/format.h>
+
+#include <cstdint>
+#include <string_view>
+#include <utility>
+
+#include "base/kj_error.h"
+#include "base/real/host_name.h"
+#include "base/real/loop_thread.h"
+#include "base/result.h"
+#include "journal/wire/work_findings.h"
+#include "pages/http_server.h"
+#include "pages/prometheus_writer.h"
+
+namespace varve {
+namespace {
+
+class MetricsPage final : public PageService {
+ public:
+  MetricsPage(Clock& clock, PageHosts hosts, std::function<std::string()> metrics)
+      : PageService(clock, std::move(hosts)), metrics_(std::move(metrics)) {}
+
+ private:
+  kj::Promise<Answer> answer(std::string path, std::string /*query*/) override {
+    if (path == "/metrics")
+      return Answer{200, "text/plain; version=0.0.4; charset=utf-8", metrics_()};
+    if (path == "/healthz") return Answer{.body = "ok\n"};
+    return Answer{.code = 404, .body = "not found; the pages are /metrics and /healthz\n"};
+  }
+  std::string host_advice() const override { return "http_names in the configuration adds names"; }
+
+  std::function<std::string()> metrics_;
+};
+
+class LoopPages final : public ReplicaPages {
+ public:
+  explicit LoopPages(std::unique_ptr<LoopThread> loop) : loop_(std::move(loop)) {}
+  ~LoopPages() noexcept override {
+    static_cast<void>(loop_->ask<void>([this]() -> kj::Promise<Result<void>> {
+      server_ = nullptr;
+      page_ = nullptr;
+      return ok();
+    }));
+  }
+
+  Result<void> open(const std::string& address, const PageHosts& hosts,
+                    const std::function<std::string()>& metrics) {
+    return loop_->ask<void>([&] {
+      const Seams seams = loop_->seams();
+      page_ = kj::heap<MetricsPage>(seams.clock, hosts, metrics);
+      return kj::evalNow([&] {
+               return HttpServer::open(seams.network, seams.clock, address, *page_, seams.log);
+             })
+          .then(
+              [this](kj::Own<HttpServer> server) {
+                server_ = kj::mv(server);
+                port_ = server_->port();
+                return ok();
+              },
+              [](kj::Exception&& cause) -> Result<void> {
+                return fail(ErrorCode::kIo,
+                            fmt::format("serving the metrics: {}; try another http address",
+                                        cause_of(cause)));
+              });
+    });
+  }
+
+  unsigned port() const override { return port_; }
+
+ private:
+  unsigned port_ = 0;  // written before open() returns
+  // The loop's.
+  kj::Own<MetricsPage> page_;
+  kj::Own<HttpServer> server_;
+  std::unique_ptr<LoopThread> loop_;  // destroyed first
+};
+
+}  // namespace
+
+std::string replica_metrics(const Status& status, std::chrono::duration<double> age) {
+  PrometheusWriter out;
+  const auto put = [&out](const std::string& name, auto value, std::string_view help) {
+    out.family("varve_replica_" + name, name.ends_with("_total") ? "counter" : "gauge", help);
+    out.sample({}, value);
+  };
+  const auto is = [&status](Status::Role role) -> std::uint64_t {
+    return status.role == role ? 1 : 0;
+  };
+  using Seconds = std::chrono::duration<double>;
+  put("status_age_seconds", age.count(),
+      "Age of these values; it grows while the replica does not answer.");
+  put("active", is(Status::Role::kActive), "1 while this replica leads.");
+  put("failed", is(Status::Role::kFailed), "1 when an error has stopped this replica.");
+  put("epoch", status.epoch.value, "Epoch of this replica as a writer.");
+  put("committed_txid", status.committed.value, "Last transaction known to be committed.");
+  put("applied_txid", status.applied.value, "Last transaction in the state.");
+  put("behind_transactions", status.behind.transactions,
+      "Committed transactions that a standby has not applied.");
+  put("behind_seconds", Seconds(status.behind.time).count(),
+      "For how long it has known the oldest of them.");
+  put("queue_bytes", status.queue_bytes, "Bytes that are submitted and not yet durable.");
+  put("frames_total", status.frames, "Frames that this replica has written.");
+  put("transactions_total", status.frame_transactions, "Transactions in those frames.");
+  put("bytes_total", status.frame_bytes, "Bytes of those frames.");
+  put("image_txid", status.checkpoint.last_txid.value, "Last transaction in the newest image.");
+  put("checkpoints_total", status.checkpoint.succeeded, "Checkpoints that have succeeded.");
+  put("failed_checkpoints_total", status.checkpoint.failed, "Checkpoints that have failed.");
+  out.family("varve_replica_background", "gauge",
+             "Always 1; the label state says how the work of the label work gets done here.");
+  for (const BackgroundWork& work : status.background)
+    out.sample({{"work", word_for(work.kind)}, {"state", word_for(work.state)}}, std::uint64_t{1});
+  return out.text();
+}
+
+Result<std::unique_ptr<ReplicaPages>> ReplicaPages::start(
+    const std::string& address, std::vector<std::string> hosts,
+    const std::function<std::string()>& metrics, LogSink log) {
+  LoopThread::Options options{.name = "varve-metrics", .seams = {}, .tls = {}};
+  options.seams.disk_threads = 1;
+  options.seams.worker_threads = 1;
+  options.seams.longest_spin = std::chrono::nanoseconds(0);
+  options.seams.log = std::move(log);
+  ASSIGN_OR_RETURN(auto loop, LoopThread::start(std::move(options)));
+  auto pages = std::make_unique<LoopPages>(std::move(loop));
+  hosts.push_back(host_name());
+  TRY(pages->open(address, PageHosts(std::move(hosts)), metrics));
+  return pages;
+}
+
+}  // namespace varve

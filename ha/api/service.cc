@@ -1,0 +1,260 @@
+// The public library's Service: a node, a replica, and the thread "varve-service", which follows
+// the file and fetches the replica's status for the metrics.
+#include "varve/service.h"
+
+#include <fmt/format.h>
+#include <pthread.h>
+#include <sys/stat.h>
+
+#include <condition_variable>
+#include <filesystem>
+#include <mutex>
+#include <system_error>
+#include <thread>
+#include <utility>
+
+#include "base/host_port.h"
+#include "base/result.h"
+#include "config/file_watch.h"
+#include "ha/api/options.h"
+#include "ha/api/replica_pages.h"
+#include "ha/api/service_options.h"
+#include "ha/api/stop_signals.h"
+
+namespace varve {
+namespace {
+
+class WholeService final : public Service {
+ public:
+  explicit WholeService(ServiceOptions options)
+      : options_(std::move(options)),
+        file_(options_.engine.tls.any() ? options_.file : ""),
+        names_(ServiceNames::of(options_)) {
+    if (!options_.engine.log) options_.engine.log = [](LogLevel, std::string_view) {};
+    options_.engine.log = one_line_at_a_time(std::move(options_.engine.log));
+  }
+  ~WholeService() noexcept override {
+    const Result<void> stopped = stop();
+    if (!stopped) log(LogLevel::kError, stopped.error().within("stopping").text());
+  }
+
+  Result<void> open(StateMachine& machine) {
+    ASSIGN_OR_RETURN(const KindTraits journal, traits_of_journal(options_.engine.journal));
+    // The program may have set the certificates itself.
+    if (file_.can_be_read_again())
+      names_of_file_ = ServiceNames::read(options_.file).value_or(ServiceNames());
+    TRY(open_pages());
+    TRY(open_node());
+    TRY(start_keeper());  // the replica may wait for a name that the node's lists lack
+    TRY(open_replica(machine));
+    const bool by_leases = options_.replica.elector == ReplicaOptions::Elector::kLeases;
+    if (by_leases && journal.own_directory)
+      TRY(replica_->lead());
+    else if (by_leases && !journal.elects)
+      log(LogLevel::kWarning,
+          "nobody leads until a program calls lead(): the journal's address "
+          "lacks ?elect=yes");
+    fetch_status();
+    announce();
+    return ok();
+  }
+
+  Replica& replica() override { return *replica_; }
+  EmbeddedNode* node() override { return node_.get(); }
+  unsigned http_port() const override { return http_port_; }
+
+  Result<void> reload() override {
+    Result<void> first = ok();
+    const auto note = [&first](const Result<void>& result) {
+      if (first) first = result;
+    };
+    if (node_ && options_.node->tls.any()) note(node_->reload_certificates());
+    if (options_.engine.tls.any()) note(replica_->reload_certificates());
+    if (file_.can_be_read_again()) note(reload_names());
+    return first;
+  }
+
+  Result<void> stop() override {
+    std::call_once(stopping_, [this] {
+      set_under_mutex([this] { ending_ = true; });
+      if (keeper_.joinable()) keeper_.join();
+      const Result<void> closed = replica_ ? replica_->close() : ok();
+      const Result<void> node_stopped = node_ ? node_->stop() : ok();
+      pages_ = nullptr;
+      set_under_mutex([&] {
+        stopped_ = closed ? node_stopped : closed;
+        if (signals_) signals_->wake();
+      });
+    });
+    return wait();
+  }
+
+  Result<void> wait() override {
+    std::unique_lock lock(mutex_);
+    changed_.wait(lock, [this] { return stopped_.has_value(); });
+    return *stopped_;
+  }
+
+  Result<void> run_until_signal() override {
+    {
+      const std::scoped_lock lock(mutex_);
+      if (stopped_) return *stopped_;
+      ASSIGN_OR_RETURN(signals_, StopSignals::take());
+    }
+    while (signals_->wait() == StopSignals::Event::kReload) {
+      const Result<void> reloaded = reload();
+      log(reloaded ? LogLevel::kInfo : LogLevel::kError,
+          reloaded ? "reloaded" : reloaded.error().within("reloading").text());
+    }
+    set_under_mutex([this] { signals_ = nullptr; });  // a second signal has its old action
+    log(LogLevel::kInfo, "stopping");
+    return stop();
+  }
+
+ private:
+  void log(LogLevel level, const std::string& line) const { options_.engine.log(level, line); }
+
+  template <typename Change>
+  void set_under_mutex(Change change) {
+    const std::scoped_lock lock(mutex_);
+    change();
+    changed_.notify_all();
+  }
+
+  Result<void> open_pages() {
+    if (options_.http.empty()) return ok();
+    if (!parse_host_port(options_.http))
+      return fail(ErrorCode::kInvalidArgument,
+                  fmt::format("option http is \"{}\"; it must be host:port", options_.http));
+    ASSIGN_OR_RETURN(pages_, ReplicaPages::start(
+                                 options_.http, options_.http_hosts, [this] { return metrics(); },
+                                 options_.engine.log));
+    http_port_ = pages_->port();
+    return ok();
+  }
+
+  Result<void> open_node() {
+    if (!options_.node) return ok();
+    EmbeddedNodeOptions own = *options_.node;
+    if (!own.log) own.log = options_.engine.log;
+    own.more_metrics = [this, more = own.more_metrics] { return metrics() + (more ? more() : ""); };
+    auto started = EmbeddedNode::start(std::move(own));
+    if (!started && started.error().code() == ErrorCode::kLocked)
+      return fail(ErrorCode::kLocked,
+                  started.error().text() +
+                      "; if journalnode runs this node, set node = false in [replica]");
+    ASSIGN_OR_RETURN(node_, std::move(started));
+    if (http_port_ == 0) http_port_ = node_->http_port();
+    return ok();
+  }
+
+  Result<void> open_replica(StateMachine& machine) {
+    // Without a node nothing else makes the file's `dir`. The replica names what is wrong with it.
+    const std::filesystem::path images = options_.engine.image_directory;
+    if (!node_ && images.filename() == kImagesOfService)
+      ::mkdir(images.parent_path().c_str(), 0700);
+    ASSIGN_OR_RETURN(auto started, Replica::start(options_.engine, options_.replica, machine));
+    const std::scoped_lock lock(naming_);
+    set_under_mutex([&] { replica_ = std::move(started); });
+    return names_ == ServiceNames::of(options_) ? ok() : give_names();
+  }
+
+  void announce() const {
+    std::string text = fmt::format("ready: {}", options_.engine.tls.any() ? "TLS" : "plain");
+    if (node_) text += fmt::format(", node at port {}", node_->port());
+    if (replica_->port() != 0) text += fmt::format(", replica at port {}", replica_->port());
+    if (http_port_ != 0) text += fmt::format(", pages at port {}", http_port_);
+    log(LogLevel::kInfo, text);
+  }
+
+  Result<void> start_keeper() {
+    if (http_port_ == 0 && !file_.can_be_read_again()) return ok();
+    try {
+      keeper_ = std::thread([this] { keep(); });
+    } catch (const std::system_error& error) {
+      return fail(ErrorCode::kBusy, "starting a thread: " + error.code().message());
+    }
+    return ok();
+  }
+
+  void keep() {
+    ::pthread_setname_np(::pthread_self(), "varve-service");
+    while (true) {
+      std::unique_lock lock(mutex_);
+      if (changed_.wait_for(lock, FileWatch::kPeriod, [this] { return ending_; })) return;
+      const bool has_replica = replica_ != nullptr;
+      lock.unlock();
+      if (const Result<void> taken = file_.changed() ? reload_names() : ok(); !taken)
+        log(LogLevel::kWarning, "the old lists of names stay in use: " + taken.error().text());
+      if (has_replica) fetch_status();
+    }
+  }
+
+  Result<void> reload_names() {
+    const std::scoped_lock lock(naming_);
+    ASSIGN_OR_RETURN(const ServiceNames of_file, ServiceNames::read(options_.file));
+    if (of_file == names_of_file_) return ok();
+    names_ = names_.changed(std::exchange(names_of_file_, of_file), of_file);
+    TRY(give_names());
+    log(LogLevel::kInfo, "the changed lists of names are in use");
+    return ok();
+  }
+
+  // Under naming_.
+  Result<void> give_names() {
+    if (node_ && options_.node->tls.any())
+      TRY(node_->set_names(names_.node_writers, names_.node_readers, names_.node_admins));
+    return replica_ ? replica_->set_names(names_.writers, names_.readers) : ok();
+  }
+
+  // The pages answer also while the replica's loop does not.
+  void fetch_status() {
+    if (http_port_ == 0) return;
+    Status status = replica_->status();
+    const std::scoped_lock lock(mutex_);
+    status_ = std::move(status);
+    status_at_ = std::chrono::steady_clock::now();
+  }
+
+  std::string metrics() {
+    const std::scoped_lock lock(mutex_);
+    return status_ ? replica_metrics(*status_, std::chrono::steady_clock::now() - status_at_) : "";
+  }
+
+  ServiceOptions options_;
+  FileWatch file_;          // changed() is the keeper's
+  unsigned http_port_ = 0;  // written before the keeper starts
+
+  std::mutex naming_;  // taken before mutex_
+  ServiceNames names_;
+  ServiceNames names_of_file_;
+
+  std::mutex mutex_;
+  std::condition_variable changed_;
+  bool ending_ = false;
+  std::optional<Result<void>> stopped_;
+  std::unique_ptr<StopSignals> signals_;  // only the thread that waits for them changes it
+  std::optional<Status> status_;
+  std::chrono::steady_clock::time_point status_at_;
+
+  std::once_flag stopping_;
+  std::unique_ptr<ReplicaPages> pages_;
+  std::unique_ptr<EmbeddedNode> node_;
+  std::unique_ptr<Replica> replica_;  // set once, under both mutexes
+  std::thread keeper_;
+};
+
+}  // namespace
+
+Result<std::unique_ptr<Service>> Service::start(const std::string& file, StateMachine& machine) {
+  ASSIGN_OR_RETURN(ServiceOptions options, ServiceOptions::read(file));
+  return start(std::move(options), machine);
+}
+
+Result<std::unique_ptr<Service>> Service::start(ServiceOptions options, StateMachine& machine) {
+  auto service = std::make_unique<WholeService>(std::move(options));
+  TRY(service->open(machine));
+  return service;
+}
+
+}  // namespace varve
