@@ -11,6 +11,7 @@ varve_library(console
     programs.cc
     separate_commands.cc
     subprocess.cc
+    file_access.cc
   LINKS varve_config)
 target_sources(varve PRIVATE manual_commands.cc)
 target_link_libraries(varve PRIVATE varve_console)

@@ -14,6 +14,7 @@
 #include "base/text/wall_time.h"
 #include "editlog/format/sealed_text.h"
 #include "journal/kinds/backup_note.h"
+#include "tools/console/file_access.h"
 #include "tools/repair/backup.h"
 #include "tools/repair/recover.h"
 #include "tools/repair/restore.h"
@@ -134,6 +135,8 @@ Result<void> publish_metrics(const std::string& path, const std::string& text) {
   std::ofstream file(draft);
   file << text;
   file.close();
+  // Another user's file cannot keep its owner. New values matter more.
+  static_cast<void>(copy_file_access(path, draft));
   if (file && std::rename(draft.c_str(), path.c_str()) == 0) return ok();
   return fail(ErrorCode::kIo, fmt::format("writing the metrics to {}: {}", path,
                                           std::generic_category().message(errno)));

@@ -125,23 +125,77 @@ Result<Authority> make_authority(std::int64_t now_s) {
   return authority;
 }
 
+Result<std::string> signing_certificate(const Authority& authority) {
+  ASSIGN_OR_RETURN(const auto key,
+                   from_pem(authority.key, ::PEM_read_bio_PrivateKey, "the authority's key"));
+  TRY(from_pem(authority.certificate, ::PEM_read_bio_X509, "the authority's certificate"));
+  // One key may have several certificates. The one that ends last is the newest.
+  Ssl<X509> best;
+  for (const std::string& block : pem_blocks(authority.certificate)) {
+    auto found = from_pem(block, ::PEM_read_bio_X509, "a certificate");
+    if (found && ::X509_check_private_key(found->get(), key.get()) == 1 &&
+        (best == nullptr || ::ASN1_TIME_compare(::X509_get0_notAfter(found->get()),
+                                                ::X509_get0_notAfter(best.get())) > 0))
+      best = std::move(*found);
+  }
+  if (best == nullptr)
+    return fail(ssl_error("the authority's key does not belong to its certificate"));
+  ::ERR_clear_error();
+  return to_pem([&](BIO* bio) { return ::PEM_write_bio_X509(bio, best.get()); });
+}
+
+bool is_signed_by(const std::string& certificate, const std::string& issuer) {
+  const auto subject = from_pem(certificate, ::PEM_read_bio_X509, "a certificate");
+  const auto signer = from_pem(issuer, ::PEM_read_bio_X509, "a certificate");
+  const bool is_signed =
+      subject && signer && ::X509_verify(subject->get(), ::X509_get0_pubkey(signer->get())) == 1;
+  ::ERR_clear_error();
+  return is_signed;
+}
+
+std::vector<std::string> pem_blocks(const std::string& text) {
+  std::vector<std::string> blocks;
+  for (std::size_t at = 0; (at = text.find("-----BEGIN ", at)) != text.npos;) {
+    const std::size_t end =
+        std::min(text.find('\n', text.find("-----END ", at)), text.size() - 1) + 1;
+    blocks.push_back(text.substr(at, end - at));
+    at = end;
+  }
+  return blocks;
+}
+
+std::string with_certificate(std::string authorities, const std::string& certificate) {
+  if (without_certificate(authorities, certificate) != authorities) return authorities;
+  if (!authorities.empty() && !authorities.ends_with('\n')) authorities += '\n';
+  return authorities + certificate;
+}
+
+std::string without_certificate(std::string authorities, const std::string& certificate) {
+  const auto unwanted = from_pem(certificate, ::PEM_read_bio_X509, "a certificate");
+  for (const std::string& block : pem_blocks(authorities)) {
+    const auto found = from_pem(block, ::PEM_read_bio_X509, "a certificate");
+    if (unwanted && found && ::X509_cmp(unwanted->get(), found->get()) == 0)
+      authorities.erase(authorities.find(block), block.size());
+  }
+  return authorities;
+}
+
 Result<IssuedCertificate> issue_certificate(const Authority& authority,
                                             const CertificateOrder& order, std::int64_t now_s) {
-  ASSIGN_OR_RETURN(const auto issuer, from_pem(authority.certificate, ::PEM_read_bio_X509,
-                                               "the authority's certificate"));
+  ASSIGN_OR_RETURN(const std::string signing, signing_certificate(authority));
+  ASSIGN_OR_RETURN(const auto issuer,
+                   from_pem(signing, ::PEM_read_bio_X509, "the authority's certificate"));
   ASSIGN_OR_RETURN(const auto issuer_key,
                    from_pem(authority.key, ::PEM_read_bio_PrivateKey, "the authority's key"));
   ASSIGN_OR_RETURN(const auto key,
                    from_pem(order.key, ::PEM_read_bio_PrivateKey, "the key of " + order.name));
-  if (::X509_check_private_key(issuer.get(), issuer_key.get()) != 1)
-    return fail(ssl_error("the authority's key does not belong to its certificate"));
   std::tm end{};
   ::ASN1_TIME_to_tm(::X509_get0_notAfter(issuer.get()), &end);
   IssuedCertificate issued;
   issued.end_s = std::min<std::int64_t>(now_s + order.valid_for.count(), ::timegm(&end));
   if (issued.end_s <= now_s)
     return fail(ErrorCode::kInvalidArgument,
-                "the authority has expired; operating/tls.md says how to change to a new one");
+                "the authority has expired; `varve cluster change-ca` makes a new one");
   const CertificatePlan plan{
       order.name,
       key.get(),

@@ -4,13 +4,14 @@
 #include <chrono>
 #include <cstdint>
 #include <string>
+#include <vector>
 
 #include "varve/error.h"
 
 namespace varve {
 
 struct Authority {
-  std::string certificate;
+  std::string certificate;  // others may stand beside it
   std::string key;
 };
 
@@ -31,6 +32,16 @@ Result<std::string> make_private_key();
 
 // The authority signs only end certificates. It is valid for 20 years.
 Result<Authority> make_authority(std::int64_t now_s);
+
+// The one of its certificates that belongs to its key. kInvalidArgument: none does.
+Result<std::string> signing_certificate(const Authority& authority);
+bool is_signed_by(const std::string& certificate, const std::string& issuer);
+
+// Each from its line BEGIN to the end of its line END.
+std::vector<std::string> pem_blocks(const std::string& text);
+// A file of authorities that has this certificate, or has it not. All else in it stays.
+std::string with_certificate(std::string authorities, const std::string& certificate);
+std::string without_certificate(std::string authorities, const std::string& certificate);
 
 // The certificate begins an hour before `now_s`, for clocks that are behind, and ends with its
 // authority at the latest.

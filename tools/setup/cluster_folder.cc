@@ -4,97 +4,39 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <kj/io.h>
-#include <sys/stat.h>
+#include <sys/file.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
 #include <filesystem>
-#include <fstream>
-#include <ranges>
-#include <sstream>
 #include <utility>
 
 #include "base/os_error.h"
 #include "base/result.h"
-#include "base/text/json_writer.h"
+#include "config/config_edit.h"
+#include "config/config_file.h"
+#include "config/profile.h"
 #include "journal/journal_url.h"
-#include "tools/console/profile.h"
 #include "tools/journalnode/command_line.h"
 #include "tools/journalnode/daemon.h"
 #include "tools/setup/authority.h"
+#include "tools/setup/drafts.h"
 
 namespace varve {
 namespace {
 
 using Path = std::filesystem::path;
 
-constexpr std::uint16_t kNodePort = 8485;
-constexpr std::uint16_t kPortsOfHost = 10;  // on loopback: from one node's port to the next one's
-constexpr std::uint16_t kPagesBelow = 5;    // on loopback: from a node's port down to its pages
-constexpr std::size_t kNodeNameBytesMax = 64;
-constexpr char kConfigFile[] = "journalnode.toml";
+constexpr char kAuthoritiesFile[] = "authorities.pem";
+constexpr char kAuthorityKeyFile[] = "authority.key";
+constexpr char kChangeFile[] = "authority.change";
+constexpr char kProfileFile[] = "profile.toml";
+constexpr char kRemovedFile[] = "removed";
 
-Result<std::string> contents_of(const Path& path) {
-  std::ifstream file(path, std::ios::binary);
-  if (!file) return fail(os_error(errno, "reading " + path.string()));
-  std::ostringstream text;
-  text << file.rdbuf();
-  return text.str();
-}
-
-Result<void> sync_folder_of(const Path& path) {
-  const Path folder = path.has_parent_path() ? path.parent_path() : ".";
-  const kj::AutoCloseFd opened(::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-  if (opened.get() >= 0 && ::fsync(opened.get()) == 0) return ok();
-  return fail(os_error(errno, "syncing " + folder.string()));
-}
-
-// New files and folders, which are removed again unless they are kept.
-class Drafts {
- public:
-  Drafts() = default;
-  KJ_DISALLOW_COPY(Drafts);
-  ~Drafts() {
-    for (const Path& path : std::views::reverse(made_)) std::remove(path.c_str());
-  }
-
-  Result<void> folder(const Path& path) {
-    if (::mkdir(path.c_str(), 0700) != 0) return fail(os_error(errno, "creating " + path.string()));
-    made_.push_back(path);
-    return sync_folder_of(path);
-  }
-
-  Result<void> file(const Path& path, std::string_view text) {
-    const kj::AutoCloseFd file(::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
-    if (file.get() < 0) return fail(os_error(errno, "creating " + path.string()));
-    made_.push_back(path);
-    files_.push_back(path);
-    while (!text.empty()) {
-      const ssize_t count = ::write(file.get(), text.data(), text.size());
-      if (count < 0) return fail(os_error(errno, "writing " + path.string()));
-      text.remove_prefix(static_cast<std::size_t>(count));
-    }
-    if (::fsync(file.get()) != 0) return fail(os_error(errno, "syncing " + path.string()));
-    return sync_folder_of(path);
-  }
-
-  // Returns the files.
-  std::vector<std::string> keep() {
-    made_.clear();
-    return std::move(files_);
-  }
-
- private:
-  std::vector<Path> made_;
-  std::vector<std::string> files_;
-};
-
-// TOML reads the strings of JSON.
-std::string toml_text(const std::string& text) {
-  StringSink sink;
-  JsonWriter(sink).text(text);
-  return sink.text();
+bool is_there(const Path& path) {
+  std::error_code unknown;
+  return std::filesystem::exists(path, unknown);
 }
 
 Error wrong_host(const std::string& typed, std::string_view why) {
@@ -116,6 +58,20 @@ Result<HostPort> typed_host(const std::string& typed) {
   if (host->host == kOperatorName)
     return fail(wrong_host(typed, "that is the name in the operator's certificate"));
   return *host;
+}
+
+Result<std::vector<std::string>> typed_names(const std::vector<std::string>& words) {
+  std::vector<std::string> names;
+  for (const std::string& typed : words) {
+    const Result<HostPort> host = typed_host(typed);
+    if (!host || host->port != 0)
+      return fail(ErrorCode::kInvalidArgument,
+                  fmt::format("name \"{}\": expected a DNS name such as billing, without a port, "
+                              "and not {}",
+                              typed, kOperatorName));
+    if (std::ranges::count(names, host->host) == 0) names.push_back(host->host);
+  }
+  return names;
 }
 
 bool has_port(const std::vector<HostPort>& hosts, unsigned port) {
@@ -147,57 +103,12 @@ Result<void> add_typed_hosts(const std::vector<std::string>& words, std::vector<
   return ok();
 }
 
-std::string config_of(const HostPort& host, const std::vector<HostPort>& all, const Path& folder) {
-  const bool local = host.is_loopback();
-  const Path files = local ? folder : "/etc/varve";
-  std::vector<std::string> peers;
-  peers.reserve(all.size() + 1);
-  for (const HostPort& peer : all) peers.push_back(toml_text(peer.host));
-  peers.push_back(toml_text(kOperatorName));
-  // On loopback only the usual ports have pages, because the port below another one may be in use.
-  const bool usual = host.port >= kNodePort && host.port < kNodePort + kPortsOfHost * all.size() &&
-                     (host.port - kNodePort) % kPortsOfHost == 0;
-  const unsigned pages = (local ? host.port : kNodePort) - kPagesBelow;
-  const bool has_pages = local ? usual && !has_port(all, pages) : host.port != pages;
-  return fmt::format(R"(# The journal node of {host}. reference/configuration.md has every key.
-name = "{name}"
-dir = {dir}
-listen = "{listen}:{port}"
-http = "{http}"
-
-[tls]
-certificate = {certificate}
-key = {key}
-authorities = {authorities}
-writers = [{peers}]
-readers = [{peers}]
-admins = ["{admin}"]
-)",
-                     fmt::arg("host", host.host),
-                     fmt::arg("name", host.host.substr(0, kNodeNameBytesMax)),
-                     fmt::arg("dir", toml_text(local ? folder / "data" : "/var/lib/varve")),
-                     fmt::arg("listen", local ? host.host : "0.0.0.0"), fmt::arg("port", host.port),
-                     fmt::arg("http", has_pages ? fmt::format("127.0.0.1:{}", pages) : ""),
-                     fmt::arg("certificate", toml_text(files / "node.pem")),
-                     fmt::arg("key", toml_text(files / "node.key")),
-                     fmt::arg("authorities", toml_text(files / "authorities.pem")),
-                     fmt::arg("peers", fmt::format("{}", fmt::join(peers, ", "))),
-                     fmt::arg("admin", kOperatorName));
+Result<NodeConfig> read_host_config(const Path& path) {
+  ASSIGN_OR_RETURN(const std::vector<Setting> settings, read_config_file(path));
+  return config_of(settings);
 }
 
-std::string profile_text(const std::string& journal) {
-  return fmt::format(R"(# For `varve --profile FILE`, or VARVE_PROFILE=FILE.
-journal = "{0}"
-
-[tls]
-certificate = "{1}.pem"
-key = "{1}.key"
-authorities = "authorities.pem"
-)",
-                     journal, kOperatorName);
-}
-
-// One call of the three functions.
+// One call of a function of the header.
 class ClusterWork {
  public:
   explicit ClusterWork(const ClusterOrder& order)
@@ -207,6 +118,12 @@ class ClusterWork {
 
   Result<ClusterFiles> init() {
     TRY(add_typed_hosts(order_.hosts, all_));
+    if (!is_journal_name(order_.journal_name))
+      return fail(
+          ErrorCode::kInvalidArgument,
+          fmt::format("--name \"{}\": expected 1 to 64 letters, digits, '-', '_' or '.', and "
+                      "no '.' at the start",
+                      order_.journal_name));
     std::vector<std::string> nodes;
     nodes.reserve(all_.size());
     for (const HostPort& host : all_) nodes.push_back(fmt::format("{}:{}", host.host, host.port));
@@ -214,60 +131,160 @@ class ClusterWork {
     TRY(parse_journal_url(done_.journal));
     TRY(take_empty_home());
     ASSIGN_OR_RETURN(authority_, make_authority(order_.now_s));
-    TRY(drafts_.file(home_ / "authority.key", authority_.key));
-    TRY(drafts_.file(home_ / "authorities.pem", authority_.certificate));
+    TRY(drafts_.file(home_ / kAuthorityKeyFile, authority_.key));
+    TRY(drafts_.file(home_ / kAuthoritiesFile, authority_.certificate));
     TRY(write_key_and_certificate(kOperatorName));
-    for (const HostPort& host : all_) TRY(write_host(host));
-    TRY(drafts_.file(home_ / "profile.toml", profile_text(done_.journal)));
+    NodeConfig shared = changed_config({}, {.hosts = all_});
+    shared.journal = done_.journal;
+    for (auto* list : {&shared.tls_writers, &shared.tls_readers, &shared.tls_admins,
+                       &shared.replica_writers, &shared.replica_readers})
+      list->emplace_back(kOperatorName);
+    for (const HostPort& host : all_) TRY(write_host(host, shared));
+    TRY(drafts_.file(home_ / kProfileFile, profile_text(done_.journal, kOperatorName)));
+    warn_of_even_count();
+    return finish();
+  }
+
+  Result<ClusterFiles> add() {
+    TRY(read_cluster());
+    done_.others = all_;
+    TRY(add_typed_hosts(order_.hosts, all_));
+    done_.change.hosts.assign(all_.begin() + std::ssize(done_.others), all_.end());
+    if (done_.others.empty())
+      return fail(ErrorCode::kNotFound, home_.string() + " has the folder of no host");
+    ASSIGN_OR_RETURN(NodeConfig shared, read_host_config(home_ / all_.front().host / kConfigFile));
+    shared.journal = done_.journal;
+    shared = changed_config(std::move(shared), done_.change);
+    for (const HostPort& host : done_.change.hosts) TRY(write_host(host, shared));
+    TRY(spread_change());
+    warn_of_even_count();
+    return finish();
+  }
+
+  Result<ClusterFiles> add_clients() {
+    if (!order_.may_read && !order_.may_write)
+      return fail(ErrorCode::kInvalidArgument, "name the rights: --read, --write, or both");
+    TRY(read_cluster());
+    ASSIGN_OR_RETURN(done_.clients, typed_names(order_.hosts));
+    done_.others = all_;
+    done_.change.removed = done_.clients;
+    if (order_.may_read) done_.change.readers = done_.clients;
+    if (order_.may_write) done_.change.writers = done_.clients;
+    for (const std::string& name : done_.clients)
+      if (is_host(name)) return fail(wrong_host(name, "a client cannot have the name of a host"));
+    TRY(spread_change());
+    for (const std::string& name : done_.clients)
+      if (!is_client(name)) TRY(write_client(name));
+    if (!order_.may_read)
+      done_.warnings.emplace_back(
+          "a client finds the replicas at the nodes, so it can read the log there, though it "
+          "cannot query");
+    return finish();
+  }
+
+  Result<ClusterFiles> remove() {
+    TRY(read_cluster());
+    ASSIGN_OR_RETURN(done_.change.removed, typed_names(order_.hosts));
+    for (const std::string& name : done_.change.removed) {
+      if (is_there(home_ / name / kConfigFile)) {
+        ASSIGN_OR_RETURN(const HostPort host, read_host(name));
+        done_.hosts.push_back(host);
+      } else if (is_there(home_ / name / "client.key")) {
+        done_.clients.push_back(name);
+      } else {
+        return fail(unknown_name(name));
+      }
+      std::erase_if(all_, [&name](const HostPort& host) { return host.host == name; });
+      std::erase(clients_, name);
+      if (!is_there(home_ / name / kRemovedFile))
+        TRY(drafts_.file(home_ / name / kRemovedFile, ""));
+    }
+    if (all_.empty()) return fail(ErrorCode::kInvalidArgument, "no host would be left");
+    done_.others = all_;
+    TRY(spread_change());
+    if (!done_.hosts.empty()) warn_of_even_count();
+    return finish();
+  }
+
+  Result<ClusterFiles> renew() {
+    TRY(read_cluster());
+    std::vector<std::string> renewed;
+    for (const std::string& typed : order_.hosts.empty() ? all_names() : order_.hosts) {
+      const std::string name = plain_host_name(typed);
+      if (std::ranges::count(all_names(), name) == 0) return fail(unknown_name(typed));
+      if (std::ranges::count(renewed, name) > 0) continue;
+      renewed.push_back(name);
+      TRY(renew_certificate(name));
+      const auto host = std::ranges::find(all_, name, &HostPort::host);
+      if (host != all_.end()) done_.hosts.push_back(*host);
+      if (is_client(name)) done_.clients.push_back(name);
+    }
+    return finish();
+  }
+
+  Result<ClusterFiles> change_authority() {
+    TRY(read_cluster());
+    done_.hosts = all_;
+    done_.clients = clients_;
+    ASSIGN_OR_RETURN(const AuthorityChange change, begin_or_read_change());
+    if (order_.stage == AuthorityStage::kTrust) TRY(trust(change));
+    if (order_.stage == AuthorityStage::kSign) TRY(sign(change));
+    if (order_.stage != AuthorityStage::kFinish) return finish();
+    TRY(drop_old_authority(change));
+    TRY(finish());
+    if (::unlink((home_ / kChangeFile).c_str()) != 0)
+      return fail(os_error(errno, "removing " + (home_ / kChangeFile).string()));
+    TRY(sync_folder_of(home_ / kChangeFile));
+    return done_;
+  }
+
+ private:
+  struct AuthorityChange {
+    Authority next;
+    std::string old_certificate;
+  };
+
+  bool is_host(const std::string& name) const {
+    return std::ranges::count(all_, name, &HostPort::host) > 0;
+  }
+  bool is_client(const std::string& name) const { return std::ranges::count(clients_, name) > 0; }
+
+  std::vector<std::string> all_names() const {
+    std::vector<std::string> names{kOperatorName};
+    for (const HostPort& host : all_) names.push_back(host.host);
+    names.insert(names.end(), clients_.begin(), clients_.end());
+    return names;
+  }
+  Error unknown_name(const std::string& typed) const {
+    return wrong_host(typed,
+                      fmt::format("{} has only {}", home_.string(), fmt::join(all_names(), ", ")));
+  }
+
+  Path folder_of(const std::string& name) const {
+    return name == kOperatorName ? home_ : home_ / name;
+  }
+  Path file_of(const std::string& name, const std::string& suffix) const {
+    if (name == kOperatorName) return home_ / (name + suffix);
+    return home_ / name / ((is_host(name) ? "node" : "client") + suffix);
+  }
+
+  Result<ClusterFiles> finish() {
+    ASSIGN_OR_RETURN(done_.written, drafts_.keep());
+    return done_;
+  }
+
+  void warn_of_even_count() {
     if (all_.size() == 2)
       done_.warnings.emplace_back(
           "2 nodes survive a failure only with an arbiter: operating/two-machines.md");
     else if (all_.size() % 2 == 0)
       done_.warnings.push_back(
           fmt::format("{} nodes survive no more failures than {}", all_.size(), all_.size() - 1));
-    done_.written = drafts_.keep();
-    return done_;
-  }
-
-  Result<ClusterFiles> add() {
-    TRY(read_cluster());
-    const std::size_t before = all_.size();
-    TRY(add_typed_hosts(order_.hosts, all_));
-    for (std::size_t i = before; i < all_.size(); ++i) TRY(write_host(all_[i]));
-    done_.written = drafts_.keep();
-    return done_;
-  }
-
-  Result<ClusterFiles> renew() {
-    TRY(read_cluster());
-    std::vector<std::string> names{kOperatorName};
-    for (const HostPort& host : all_) names.push_back(host.host);
-    std::vector<std::pair<std::string, std::string>> renewed;  // name and certificate
-    for (const std::string& typed : order_.hosts.empty() ? names : order_.hosts) {
-      const std::string name = plain_host_name(typed);
-      if (std::ranges::count(names, name) == 0)
-        return fail(wrong_host(
-            typed, fmt::format("{} has only {}", home_.string(), fmt::join(names, ", "))));
-      ASSIGN_OR_RETURN(const std::string key, contents_of(file_of(name, ".key")));
-      ASSIGN_OR_RETURN(std::string certificate, issue(name, key));
-      renewed.emplace_back(name, std::move(certificate));
-    }
-    for (const auto& [name, certificate] : renewed) {
-      TRY(replace_and_keep_old(file_of(name, ".pem"), certificate));
-      const auto host = std::ranges::find(all_, name, &HostPort::host);
-      if (host != all_.end()) done_.hosts.push_back(*host);
-    }
-    return done_;
-  }
-
- private:
-  Path file_of(const std::string& name, const std::string& suffix) const {
-    return name == kOperatorName ? home_ / (name + suffix) : home_ / name / ("node" + suffix);
   }
 
   Result<void> take_empty_home() {
     std::error_code failed;
-    if (!std::filesystem::exists(home_, failed)) return drafts_.folder(home_);
+    if (!is_there(home_)) return drafts_.folder(home_);
     if (std::filesystem::is_directory(home_, failed) && std::filesystem::is_empty(home_, failed))
       return ok();
     return fail(ErrorCode::kExists,
@@ -278,34 +295,78 @@ class ClusterWork {
 
   Result<void> read_cluster() {
     std::error_code failed;
-    if (!std::filesystem::exists(home_ / "authority.key", failed) && !failed)
+    if (!std::filesystem::exists(home_ / kAuthorityKeyFile, failed) && !failed)
       return fail(ErrorCode::kNotFound,
                   fmt::format("{} has no authority.key; name the directory of `varve cluster "
                               "init` with --dir",
                               home_.string()));
-    ASSIGN_OR_RETURN(authority_.key, contents_of(home_ / "authority.key"));
-    ASSIGN_OR_RETURN(authority_.certificate, contents_of(home_ / "authorities.pem"));
-    ASSIGN_OR_RETURN(const Profile profile, read_profile(home_ / "profile.toml"));
+    // Two commands at once would undo each other's changes. Some file systems have no such lock.
+    lock_ = kj::AutoCloseFd(::open(home_.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+    ::flock(lock_.get(), LOCK_EX);
+    ASSIGN_OR_RETURN(authority_.key, contents_of(home_ / kAuthorityKeyFile));
+    ASSIGN_OR_RETURN(authority_.certificate, contents_of(home_ / kAuthoritiesFile));
+    ASSIGN_OR_RETURN(const Profile profile, read_profile(home_ / kProfileFile));
     done_.journal = profile.journal;
     for (const auto& entry : std::filesystem::directory_iterator(home_, failed)) {
-      std::error_code not_there;
-      if (!std::filesystem::exists(entry.path() / kConfigFile, not_there)) continue;
-      ASSIGN_OR_RETURN(const Invocation node,
-                       read_command_line({"--config", entry.path() / kConfigFile}, ""));
-      const HostPort listen = parse_host_port(node.config.listen).value_or(HostPort{});
-      all_.push_back({entry.path().filename(), listen.port});
+      if (is_there(entry.path() / kRemovedFile)) continue;
+      if (is_there(entry.path() / kConfigFile)) {
+        ASSIGN_OR_RETURN(const HostPort host, read_host(entry.path().filename()));
+        all_.push_back(host);
+      } else if (is_there(entry.path() / "client.key")) {
+        clients_.push_back(entry.path().filename());
+      }
     }
     if (failed) return fail(os_error(failed.value(), "listing " + home_.string()));
     std::ranges::sort(all_, {}, &HostPort::host);
+    std::ranges::sort(clients_);
+    return ok();
+  }
+
+  Result<HostPort> read_host(const std::string& name) const {
+    ASSIGN_OR_RETURN(const NodeConfig config, read_host_config(home_ / name / kConfigFile));
+    return HostPort{name, parse_host_port(config.listen).value_or(HostPort{}).port};
+  }
+
+  // Replaces the file by what `edit` makes of its text, if that is another one.
+  template <typename Edit>
+  Result<void> edit_file(const Path& path, Edit edit) {
+    ASSIGN_OR_RETURN(const std::string text, contents_of(path));
+    ASSIGN_OR_RETURN(const std::string edited, Result<std::string>(edit(text)));
+    return edited == text ? ok() : drafts_.replacement(path, edited);
+  }
+
+  Result<void> spread_change() {
+    for (const HostPort& host : done_.others) {
+      const Path path = home_ / host.host / kConfigFile;
+      TRY(edit_file(path, [&](const std::string& text) {
+        return changed_config_text(text, path, done_.change);
+      }));
+    }
+    for (const std::string& name : all_names()) {
+      if (is_host(name)) continue;
+      const Path path = folder_of(name) / kProfileFile;
+      ASSIGN_OR_RETURN(const Profile profile, read_profile(path));
+      const std::string address = changed_address(profile.journal, done_.change);
+      if (address == profile.journal) continue;
+      TRY(edit_file(path,
+                    [&](const std::string& text) { return with_text(text, "journal", address); }));
+    }
+    done_.journal = changed_address(done_.journal, done_.change);
     return ok();
   }
 
   Result<std::string> issue(const std::string& name, const std::string& key) {
-    const CertificateOrder wanted{name, key, name != kOperatorName, order_.valid_for};
+    const CertificateOrder wanted{name, key, is_host(name), order_.valid_for};
     auto issued = issue_certificate(authority_, wanted, order_.now_s);
     if (!issued) return fail(issued.error().within(home_.string()));
     done_.end_s = issued->end_s;
     return issued->text;
+  }
+
+  Result<void> renew_certificate(const std::string& name) {
+    ASSIGN_OR_RETURN(const std::string key, contents_of(file_of(name, ".key")));
+    ASSIGN_OR_RETURN(const std::string certificate, issue(name, key));
+    return drafts_.replacement(file_of(name, ".pem"), certificate, Drafts::Old::kKept);
   }
 
   Result<void> write_key_and_certificate(const std::string& name) {
@@ -315,14 +376,28 @@ class ClusterWork {
     return drafts_.file(file_of(name, ".pem"), certificate);
   }
 
-  Result<void> write_host(const HostPort& host) {
+  Result<void> write_folder(const std::string& name) {
+    if (is_there(home_ / name / kRemovedFile))
+      return fail(ErrorCode::kExists,
+                  fmt::format("{} was removed; delete or move {} before you add it again", name,
+                              (home_ / name).string()));
+    TRY(drafts_.folder(home_ / name));
+    TRY(write_key_and_certificate(name));
+    return drafts_.file(home_ / name / kAuthoritiesFile, authority_.certificate);
+  }
+
+  Result<void> write_client(const std::string& name) {
+    TRY(write_folder(name));
+    return drafts_.file(home_ / name / kProfileFile, profile_text(done_.journal, "client"));
+  }
+
+  Result<void> write_host(const HostPort& host, const NodeConfig& shared) {
     std::error_code failed;
     const Path folder = std::filesystem::absolute(home_ / host.host, failed).lexically_normal();
     if (failed) return fail(os_error(failed.value(), "finding the path of " + home_.string()));
-    TRY(drafts_.folder(home_ / host.host));
-    TRY(write_key_and_certificate(host.host));
-    TRY(drafts_.file(home_ / host.host / "authorities.pem", authority_.certificate));
-    TRY(drafts_.file(home_ / host.host / kConfigFile, config_of(host, all_, folder)));
+    TRY(write_folder(host.host));
+    TRY(drafts_.file(home_ / host.host / kConfigFile,
+                     host_config_text(host, all_, folder, shared)));
     done_.hosts.push_back(host);
     return check_host(host, folder);
   }
@@ -342,27 +417,72 @@ class ClusterWork {
     return ok();
   }
 
-  // A process that looks at the file finds a whole certificate at each moment.
-  Result<void> replace_and_keep_old(const Path& path, const std::string& text) {
-    Drafts drafts;
-    const Path next = fmt::format("{}.new-{}", path.string(), ::getpid());
-    TRY(drafts.file(next, text));
-    for (int number = 1;; ++number) {
-      const std::string old = fmt::format("{}.{}", path.string(), number);
-      if (::link(path.c_str(), old.c_str()) == 0 || errno == ENOENT) break;
-      if (errno != EEXIST) return fail(os_error(errno, "keeping the old certificate as " + old));
+  // --- A new authority ---
+
+  static tl::unexpected<Error> too_early(const std::string& why, const char* stage) {
+    return fail(ErrorCode::kRefused,
+                fmt::format("{}; first run `varve cluster change-ca --stage {}`, and its steps",
+                            why, stage));
+  }
+
+  Result<AuthorityChange> begin_or_read_change() {
+    const Path path = home_ / kChangeFile;
+    if (is_there(path)) {
+      ASSIGN_OR_RETURN(const std::string text, contents_of(path));
+      const std::vector<std::string> blocks = pem_blocks(text);
+      if (blocks.size() != 3)
+        return fail(ErrorCode::kDamaged, path.string() + ": expected a key and two certificates");
+      return AuthorityChange{{.certificate = blocks[1], .key = blocks[0]}, blocks[2]};
     }
-    if (std::rename(next.c_str(), path.c_str()) != 0)
-      return fail(os_error(errno, "replacing " + path.string()));
-    drafts.keep();
-    done_.written.push_back(path);
-    return sync_folder_of(path);
+    if (order_.stage != AuthorityStage::kTrust) return too_early("no change is under way", "trust");
+    AuthorityChange change;
+    ASSIGN_OR_RETURN(change.old_certificate, signing_certificate(authority_));
+    ASSIGN_OR_RETURN(change.next, make_authority(order_.now_s));
+    TRY(drafts_.file(path, change.next.key + change.next.certificate + change.old_certificate));
+    return change;
+  }
+
+  Result<void> trust(const AuthorityChange& change) {
+    for (const std::string& name : all_names())
+      TRY(edit_file(folder_of(name) / kAuthoritiesFile, [&](const std::string& text) {
+        return with_certificate(text, change.next.certificate);
+      }));
+    return ok();
+  }
+
+  Result<void> sign(const AuthorityChange& change) {
+    for (const std::string& name : all_names()) {
+      const Path path = folder_of(name) / kAuthoritiesFile;
+      ASSIGN_OR_RETURN(const std::string text, contents_of(path));
+      if (with_certificate(text, change.next.certificate) != text)
+        return too_early(path.string() + " lacks the new authority", "trust");
+    }
+    if (std::exchange(authority_.key, change.next.key) != change.next.key)
+      TRY(drafts_.replacement(home_ / kAuthorityKeyFile, authority_.key, Drafts::Old::kKept));
+    for (const std::string& name : all_names()) TRY(renew_certificate(name));
+    return ok();
+  }
+
+  Result<void> drop_old_authority(const AuthorityChange& change) {
+    for (const std::string& name : all_names()) {
+      ASSIGN_OR_RETURN(const std::string certificate, contents_of(file_of(name, ".pem")));
+      if (!is_signed_by(certificate, change.next.certificate))
+        return too_early("the new authority has not signed " + file_of(name, ".pem").string(),
+                         "sign");
+      TRY(edit_file(folder_of(name) / kAuthoritiesFile, [&](const std::string& text) {
+        return without_certificate(with_certificate(text, change.next.certificate),
+                                   change.old_certificate);
+      }));
+    }
+    return ok();
   }
 
   const ClusterOrder& order_;
   Path home_;
+  kj::AutoCloseFd lock_;
   Authority authority_;
   std::vector<HostPort> all_;
+  std::vector<std::string> clients_;
   Drafts drafts_;
   ClusterFiles done_;
 };
@@ -375,6 +495,33 @@ Result<ClusterFiles> init_cluster(const ClusterOrder& order) {
 
 Result<ClusterFiles> add_cluster_hosts(const ClusterOrder& order) {
   return ClusterWork(order).add();
+}
+
+Result<ClusterFiles> add_cluster_clients(const ClusterOrder& order) {
+  return ClusterWork(order).add_clients();
+}
+
+Result<ClusterFiles> remove_from_cluster(const ClusterOrder& order) {
+  return ClusterWork(order).remove();
+}
+
+Result<ClusterFiles> change_authority(const ClusterOrder& order) {
+  return ClusterWork(order).change_authority();
+}
+
+Result<bool> edit_config(const ConfigOrder& order) {
+  PeerChange change;
+  ASSIGN_OR_RETURN(change.removed, typed_names(order.removed));
+  ASSIGN_OR_RETURN(change.readers, typed_names(order.readers));
+  ASSIGN_OR_RETURN(change.writers, typed_names(order.writers));
+  TRY(add_typed_hosts(order.hosts, change.hosts));
+  ASSIGN_OR_RETURN(const std::string text, read_config_text(order.file));
+  ASSIGN_OR_RETURN(const std::string edited, changed_config_text(text, order.file, change));
+  if (edited == text) return false;
+  Drafts drafts;
+  TRY(drafts.replacement(order.file, edited));
+  TRY(drafts.keep());
+  return true;
 }
 
 Result<ClusterFiles> renew_certificates(const ClusterOrder& order) {

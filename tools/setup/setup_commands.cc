@@ -3,10 +3,7 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
-#include <algorithm>
-#include <cctype>
 #include <ctime>
-#include <filesystem>
 #include <memory>
 #include <string>
 #include <vector>
@@ -18,76 +15,10 @@
 #include "tools/console/count_text.h"
 #include "tools/console/exit_status.h"
 #include "tools/setup/cluster_folder.h"
+#include "tools/setup/cluster_steps.h"
 
 namespace varve {
 namespace {
-
-// Lines for a shell. Those that begin with '#' explain the next ones.
-using NextSteps = std::vector<std::string>;
-
-std::string shell_word(const std::filesystem::path& path) {
-  std::string text = path.lexically_normal();
-  const auto is_plain = [](unsigned char c) {
-    return std::isalnum(c) != 0 || c == '/' || c == '.' || c == '-' || c == '_';
-  };
-  if (std::ranges::all_of(text, is_plain)) return text;
-  std::string word = "'";
-  for (const char c : text) word += c == '\'' ? std::string("'\\''") : std::string(1, c);
-  return word + "'";
-}
-
-// Copies files of the host's folder to its /etc/varve. No key lies in another place on the way.
-std::string copy_to_host(const std::filesystem::path& home, const HostPort& host, const char* files,
-                         const char* then) {
-  return fmt::format(
-      "tar -C {} -c --owner=varve --group=varve {} | ssh {} 'sudo tar -C /etc/varve -x{}'",
-      shell_word(home / host.host), files, host.host, then);
-}
-
-NextSteps steps_to_start(const std::filesystem::path& home, const ClusterFiles& files) {
-  const bool local = files.hosts.front().is_loopback();
-  NextSteps steps{local ? "# Start the nodes:"
-                        : "# Install the package varve on each host. Then start the nodes:"};
-  for (const HostPort& host : files.hosts)
-    steps.push_back(local ? fmt::format("journalnode --config {} &",
-                                        shell_word(home / host.host / "journalnode.toml"))
-                          : copy_to_host(home, host,
-                                         "journalnode.toml node.pem node.key authorities.pem",
-                                         "k && sudo systemctl enable --now journalnode"));
-  std::error_code unknown;
-  steps.emplace_back("# Give `varve` the address and the operator's certificate:");
-  steps.push_back("export VARVE_PROFILE=" +
-                  shell_word(std::filesystem::absolute(home / "profile.toml", unknown)));
-  return steps;
-}
-
-NextSteps steps_after_init(const std::filesystem::path& home, const ClusterFiles& files) {
-  NextSteps steps = steps_to_start(home, files);
-  steps.insert(
-      steps.end(),
-      {"# Make the journal, and check the cluster:", "varve journal format --timeout 1m",
-       "varve doctor", "# Keep authority.key secret: it can make certificates with all rights."});
-  return steps;
-}
-
-NextSteps steps_after_add(const std::filesystem::path& home, const ClusterFiles& files) {
-  NextSteps steps = steps_to_start(home, files);
-  steps.emplace_back("# Make the nodes members, while a replica leads:");
-  for (const HostPort& host : files.hosts)
-    steps.push_back(fmt::format("varve journal add {}:{}", host.host, host.port));
-  steps.insert(steps.end(),
-               {"# For a replica on a new host: add its name to `writers` and `readers` of the",
-                "# older nodes, and restart them one after the other."});
-  return steps;
-}
-
-NextSteps steps_after_renew(const std::filesystem::path& home, const ClusterFiles& files) {
-  NextSteps steps{"# Running processes take a new certificate within 5 seconds."};
-  for (const HostPort& host : files.hosts)
-    if (!host.is_loopback()) steps.push_back(copy_to_host(home, host, "node.pem", ""));
-  steps.emplace_back("varve doctor");
-  return steps;
-}
 
 void print_cluster_json(TextSink& out, const ClusterFiles& files, const NextSteps& steps) {
   JsonWriter json(out);
@@ -107,9 +38,15 @@ void print_cluster_json(TextSink& out, const ClusterFiles& files, const NextStep
   json.end_line();
 }
 
+int refuse_cluster_command(const Error& error) {
+  StandardOutput problems(STDERR_FILENO);
+  problems.write(fmt::format("varve: {}\n", escaped(error.text())));
+  return error.code() == ErrorCode::kInvalidArgument ? kExitUsage : kExitFailed;
+}
+
 struct ClusterCommand {
   Result<ClusterFiles> (*work)(const ClusterOrder&);
-  NextSteps (*steps_after)(const std::filesystem::path&, const ClusterFiles&);
+  NextSteps (*steps_after)(const ClusterOrder&, const ClusterFiles&);
   ClusterOrder order;
   bool json = false;
 
@@ -118,20 +55,19 @@ struct ClusterCommand {
     StandardOutput problems(STDERR_FILENO);
     order.now_s = std::time(nullptr);
     const Result<ClusterFiles> files = work(order);
-    if (!files) {
-      problems.write(fmt::format("varve: {}\n", escaped(files.error().text())));
-      return files.error().code() == ErrorCode::kInvalidArgument ? kExitUsage : kExitFailed;
-    }
-    const NextSteps steps = steps_after(order.directory, *files);
+    if (!files) return refuse_cluster_command(files.error());
+    const NextSteps steps = steps_after(order, *files);
     if (json) {
       print_cluster_json(out, *files, steps);
     } else {
       for (const std::string& warning : files->warnings)
         problems.write(fmt::format("varve: warning: {}\n", escaped(warning)));
       const std::string end = to_utc(static_cast<std::uint64_t>(files->end_s) * 1'000'000);
-      out.write(fmt::format("# Wrote {} in {}. The certificates end on {}.\n# The journal: {}\n",
-                            count_text(files->written.size(), "file"), escaped(order.directory),
-                            end.substr(0, end.find('T')), escaped(files->journal)));
+      out.write(fmt::format(
+          "# Wrote {} in {}.{}\n# The journal: {}\n", count_text(files->written.size(), "file"),
+          escaped(order.directory),
+          files->end_s == 0 ? "" : " The certificates end on " + end.substr(0, end.find('T')) + ".",
+          escaped(files->journal)));
       for (const std::string& step : steps) out.write(step + "\n");
     }
     return out.finish() ? kExitFine : kExitFailed;
@@ -145,23 +81,90 @@ ClusterOrder& add_cluster_options(CLI::App& command, const ClusterCommand& kind,
       ->capture_default_str()
       ->check([](const std::string& path) { return path.empty() ? "expected a path" : ""; })
       ->type_name("DIR");
-  command
-      .add_option_function<std::uint32_t>(
-          "--valid-for",
-          [call](std::uint32_t seconds) { call->order.valid_for = std::chrono::seconds(seconds); },
-          "the life of the new certificates; default: 365d")
-      ->check(CLI::PositiveNumber.description(""))
-      ->type_name("SECONDS");
   command.add_flag("--json", call->json, "print one JSON object");
   command.final_callback([call, &chosen] { chosen = [call] { return call->run(); }; });
   return call->order;
+}
+
+void add_valid_for(CLI::App& command, ClusterOrder& order) {
+  command
+      .add_option_function<std::uint32_t>(
+          "--valid-for",
+          [&order](std::uint32_t seconds) { order.valid_for = std::chrono::seconds(seconds); },
+          "the life of the new certificates; default: 365d")
+      ->check(CLI::PositiveNumber.description(""))
+      ->type_name("SECONDS");
+}
+
+void add_program(CLI::App& command, ClusterOrder& order) {
+  command
+      .add_option(
+          "--program", order.program,
+          "for the steps: your program that runs the node, by Service::start(), in place of "
+          "journalnode; on other machines the name of its unit")
+      ->type_name("NAME");
+}
+
+void add_change_ca(CLI::App& group, Command& chosen) {
+  CLI::App& command = *group.add_subcommand(
+      "change-ca", "Change to a new certificate authority, in three stages, while all runs");
+  ClusterOrder& order = add_cluster_options(command, {change_authority, steps_after_stage}, chosen);
+  add_valid_for(command, order);
+  command
+      .add_option_function<std::string>(
+          "--stage",
+          [&order](const std::string& stage) {
+            if (stage == "sign") order.stage = AuthorityStage::kSign;
+            if (stage == "finish") order.stage = AuthorityStage::kFinish;
+          },
+          "trust: both authorities count; sign: the new one signs; finish: the old one is dropped; "
+          "default: trust")
+      ->check(CLI::IsMember({"trust", "sign", "finish"}).description(""))
+      ->type_name("STAGE");
+}
+
+int run_edit(const ConfigOrder& order, bool as_json) {
+  const Result<bool> changed = edit_config(order);
+  if (!changed) return refuse_cluster_command(changed.error());
+  StandardOutput out(STDOUT_FILENO);
+  if (as_json) {
+    JsonWriter json(out);
+    json.begin_object();
+    json.field("file", order.file);
+    json.field("changed", *changed);
+    json.end_object();
+    json.end_line();
+  } else {
+    out.write(escaped(order.file) + (*changed ? " is changed\n" : " needs no change\n"));
+  }
+  return out.finish() ? kExitFine : kExitFailed;
+}
+
+void add_edit(CLI::App& group, Command& chosen) {
+  CLI::App& command = *group.add_subcommand(
+      "edit", "Change the names in one host's configuration; the printed steps call it");
+  const auto order = std::make_shared<ConfigOrder>();
+  const auto json = std::make_shared<bool>(false);
+  command.add_option("--config", order->file, "the configuration")->required()->type_name("FILE");
+  const auto list = [&command](const char* name, std::vector<std::string>& names,
+                               const char* text) {
+    command.add_option(name, names, text)->allow_extra_args(false)->type_name("NAME");
+  };
+  list("--remove", order->removed,
+       "takes all rights from this name first, and its node from the address");
+  list("--host", order->hosts, "HOST[:PORT] has a node and a replica, which write and read");
+  list("--reader", order->readers, "this client may query");
+  list("--writer", order->writers, "this client may submit");
+  command.add_flag("--json", *json, "print one JSON object");
+  command.final_callback(
+      [order, json, &chosen] { chosen = [order, json] { return run_edit(*order, *json); }; });
 }
 
 }  // namespace
 
 void add_cluster_commands(CLI::App& app, Command& chosen) {
   CLI::App& group = *app.add_subcommand(
-      "cluster", "Set up journal nodes with TLS: certificates, configurations and a profile");
+      "cluster", "Set up hosts and clients with TLS: certificates, configurations and profiles");
   group.require_subcommand(1);
   constexpr char kHosts[] = "a DNS name, or NAME:PORT; on this machine: a.localhost and so on";
 
@@ -172,15 +175,41 @@ void add_cluster_commands(CLI::App& app, Command& chosen) {
   init.add_option("--name", first.journal_name, "the journal's name")
       ->capture_default_str()
       ->type_name("NAME");
+  add_valid_for(init, first);
+  add_program(init, first);
 
   CLI::App& add = *group.add_subcommand("add", "Write the files of a further host");
   ClusterOrder& further = add_cluster_options(add, {add_cluster_hosts, steps_after_add}, chosen);
   add.add_option("HOST", further.hosts, kHosts)->required()->type_name("");
+  add_valid_for(add, further);
+  add_program(add, further);
+
+  CLI::App& client = *group.add_subcommand(
+      "client", "Write the certificate and the profile of a client, or change its rights");
+  ClusterOrder& user =
+      add_cluster_options(client, {add_cluster_clients, steps_after_client}, chosen);
+  client.add_option("NAME", user.hosts, "the name in its certificate, such as billing")
+      ->required()
+      ->type_name("");
+  client.add_flag("--read", user.may_read, "it may query");
+  client.add_flag("--write", user.may_write, "it may submit");
+  add_valid_for(client, user);
+
+  CLI::App& remove = *group.add_subcommand("remove", "Take all rights from a host or a client");
+  ClusterOrder& gone =
+      add_cluster_options(remove, {remove_from_cluster, steps_after_remove}, chosen);
+  remove.add_option("NAME", gone.hosts, "a host or a client")->required()->type_name("");
+  add_program(remove, gone);
 
   CLI::App& renew =
       *group.add_subcommand("renew", "Make new certificates for the old keys; keep the old ones");
   ClusterOrder& again = add_cluster_options(renew, {renew_certificates, steps_after_renew}, chosen);
-  renew.add_option("HOST", again.hosts, "a host, or operator; default: all")->type_name("");
+  renew.add_option("HOST", again.hosts, "a host, a client, or operator; default: all")
+      ->type_name("");
+  add_valid_for(renew, again);
+
+  add_change_ca(group, chosen);
+  add_edit(group, chosen);
 }
 
 }  // namespace varve

@@ -97,15 +97,21 @@ final class ClusterSteps {
     return steps;
   }
 
-  /** No key lies in another place on the way, and none is overwritten. */
+  /** No key lies in another place on the way, and no key is overwritten. */
   private static String copy(Path folder, boolean renews) {
+    String quoted = "'" + folder.toString().replace("'", "'\\''") + "'";
+    if (renews) {
+      // The new file has the owner, the group and the mode of the old one.
+      return String.format(
+          "cat %s/node.pem | ssh %s \"sudo sh -ec 'cd /etc/varve; cp -p node.pem node.pem.new;"
+              + " cat >node.pem.new; test -s node.pem.new; sync node.pem.new;"
+              + " mv node.pem.new node.pem'\"",
+          quoted, folder.getFileName());
+    }
     return String.format(
-        "tar -C '%s' -c --owner=yarn %s | ssh %s 'sudo mkdir -p /etc/varve && sudo tar -C"
-            + " /etc/varve -x%s'",
-        folder.toString().replace("'", "'\\''"),
-        renews ? "node.pem" : "node.pem node.key authorities.pem",
-        folder.getFileName(),
-        renews ? "" : "k");
+        "tar -C %s -c --owner=yarn node.pem node.key authorities.pem | ssh %s 'sudo mkdir -p"
+            + " /etc/varve && sudo tar -C /etc/varve -xk'",
+        quoted, folder.getFileName());
   }
 
   private static List<String> texts(JsonNode result, String key) {

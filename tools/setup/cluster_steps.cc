@@ -1,0 +1,232 @@
+#include "tools/setup/cluster_steps.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cctype>
+#include <filesystem>
+#include <utility>
+
+#include "base/text/utf8.h"
+
+namespace varve {
+namespace {
+
+std::string shell_word(const std::string& text) {
+  const auto is_plain = [](unsigned char c) {
+    return std::isalnum(c) != 0 || c == '/' || c == '.' || c == '-' || c == '_' || c == ':';
+  };
+  if (std::ranges::all_of(text, is_plain)) return text;
+  std::string word = "'";
+  for (const char c : text) word += c == '\'' ? std::string("'\\''") : std::string(1, c);
+  return word + "'";
+}
+
+class StepList {
+ public:
+  StepList(const ClusterOrder& order, const ClusterFiles& files) : order_(order), files_(files) {}
+
+  NextSteps take() { return std::move(steps_); }
+  void run(std::string line) { steps_.push_back(std::move(line)); }
+  void say(const std::string& text) { run("# " + escaped(text)); }
+
+  std::string path(const std::filesystem::path& below) const {
+    return shell_word((order_.directory / below).lexically_normal());
+  }
+  std::string program() const {
+    return shell_word(order_.program.empty() ? "journalnode" : order_.program);
+  }
+
+  // Without an input ssh would read the following steps.
+  void on_host(const HostPort& host, const std::string& command,
+               const std::string& input = "/dev/null") {
+    const bool has_only_single_quotes =
+        command.find('\'') != command.npos && command.find_first_of("\"$`\\!") == command.npos;
+    run(fmt::format("ssh {} {} <{}", shell_word(host.host),
+                    has_only_single_quotes ? '"' + command + '"' : shell_word(command), input));
+  }
+
+  void use_profile() {
+    std::error_code unknown;
+    const auto home = std::filesystem::absolute(order_.directory, unknown);
+    say("Give `varve` the address and the operator's certificate:");
+    run("export VARVE_PROFILE=" + shell_word((home / "profile.toml").lexically_normal()));
+  }
+
+  void start_hosts() {
+    if (order_.program.empty()) {
+      say("If your program shall run the nodes, by Service::start(), start it in place of "
+          "journalnode.");
+      say("If it runs beside journalnode, set `node = false` in [replica] of its file.");
+    }
+    say(files_.hosts.front().is_loopback()
+            ? "Start the nodes:"
+            : "Install the package varve on each new host. Then start the nodes:");
+    for (const HostPort& host : files_.hosts) {
+      if (host.is_loopback()) {
+        run(fmt::format("{} {}{} &", program(), order_.program.empty() ? "--config " : "",
+                        path(host.host + "/" + kConfigFile)));
+        continue;
+      }
+      // No key lies in another place on the way, and no file is overwritten.
+      run(fmt::format(
+          "tar -C {} -c --owner=varve --group=varve {} node.pem node.key authorities.pem | ssh {} "
+          "{}",
+          path(host.host), kConfigFile, shell_word(host.host),
+          shell_word("sudo tar -C /etc/varve -xk && sudo systemctl enable --now " + program())));
+    }
+  }
+
+  // The copy of the old file gives the new one its owner, its group and its mode.
+  void replace_on_hosts(const std::string& file) {
+    for (const HostPort& host : files_.hosts)
+      if (!host.is_loopback())
+        on_host(host,
+                fmt::format("sudo sh -ec 'cd /etc/varve; cp -p {0} {0}.new; cat >{0}.new; test -s "
+                            "{0}.new; sync {0}.new; mv {0}.new {0}'",
+                            file),
+                path(host.host + "/" + file));
+  }
+
+  void hand_to_clients(const std::string& file) {
+    for (const std::string& name : files_.clients)
+      say(fmt::format("Before you go on, copy {} to where {} runs.", path(name) + "/" + file,
+                      name));
+  }
+
+  // A host's file may have settings that its copy in the folder lacks, so it is changed in place.
+  void edit_on_hosts() {
+    const PeerChange& change = files_.change;
+    std::string command =
+        fmt::format("sudo varve cluster edit --config /etc/varve/{}", kConfigFile);
+    for (const std::string& name : change.removed) command += " --remove " + shell_word(name);
+    for (const HostPort& host : change.hosts)
+      command += " --host " + shell_word(fmt::format("{}:{}", host.host, host.port));
+    for (const std::string& name : change.readers) command += " --reader " + shell_word(name);
+    for (const std::string& name : change.writers) command += " --writer " + shell_word(name);
+    if (std::ranges::all_of(files_.others, &HostPort::is_loopback)) return;
+    say("Change the lists of names on the hosts:");
+    for (const HostPort& host : files_.others) on_host(host, command);
+  }
+
+  void wait_for_names() {
+    say("Nodes and services follow their files within 5 seconds, and need no restart.");
+    say("A replica that does not start from such a file needs the same change in");
+    say("ReplicaOptions::writers and readers, and then a restart, one after the other.");
+    run("sleep 5");
+  }
+
+  void wait_for_certificates() {
+    say("Running processes take new files within 5 seconds.");
+    run("sleep 6");
+  }
+
+  void next_stage(const char* stage) {
+    const bool is_usual = order_.valid_for == ClusterOrder().valid_for;
+    run(fmt::format("varve cluster change-ca --dir {} --stage {}{} >/dev/null", path(""), stage,
+                    is_usual ? "" : fmt::format(" --valid-for {}", order_.valid_for.count())));
+  }
+
+ private:
+  const ClusterOrder& order_;
+  const ClusterFiles& files_;
+  NextSteps steps_;
+};
+
+}  // namespace
+
+NextSteps steps_after_init(const ClusterOrder& order, const ClusterFiles& files) {
+  StepList steps(order, files);
+  steps.start_hosts();
+  steps.use_profile();
+  steps.say("Make the journal, and check the cluster:");
+  steps.run("varve journal format --timeout 1m");
+  if (!order.program.empty()) steps.run("varve ha wait-active --timeout 1m");
+  steps.run("varve doctor");
+  steps.say("Keep authority.key secret: it can make certificates with all rights.");
+  return steps.take();
+}
+
+NextSteps steps_after_add(const ClusterOrder& order, const ClusterFiles& files) {
+  StepList steps(order, files);
+  steps.edit_on_hosts();
+  steps.start_hosts();
+  steps.wait_for_names();
+  steps.use_profile();
+  steps.say("Make the nodes members, while a replica leads:");
+  for (const HostPort& host : files.hosts)
+    steps.run(fmt::format("varve journal add {}:{}", host.host, host.port));
+  steps.run("varve doctor");
+  return steps.take();
+}
+
+NextSteps steps_after_client(const ClusterOrder& order, const ClusterFiles& files) {
+  StepList steps(order, files);
+  steps.edit_on_hosts();
+  steps.wait_for_names();
+  for (const std::string& name : files.clients) {
+    steps.say(fmt::format("Give {} the folder {}. Its profile works from any place:", name,
+                          steps.path(name)));
+    steps.run("varve journal status --profile " + steps.path(name + "/profile.toml"));
+  }
+  return steps.take();
+}
+
+NextSteps steps_after_remove(const ClusterOrder& order, const ClusterFiles& files) {
+  StepList steps(order, files);
+  steps.use_profile();
+  if (!files.hosts.empty()) steps.say("Remove the members, while a replica leads:");
+  for (const HostPort& host : files.hosts)
+    steps.run("varve journal remove " + shell_word(fmt::format("{}:{}", host.host, host.port)));
+  for (const HostPort& host : files.hosts) {
+    steps.say(fmt::format("Stop the node and the replica of {}, if they still run.", host.host));
+    if (!host.is_loopback()) steps.on_host(host, "sudo systemctl disable --now " + steps.program());
+  }
+  steps.edit_on_hosts();
+  steps.wait_for_names();
+  if (!files.clients.empty())
+    steps.say(
+        "An open connection keeps its rights. To end it, restart the hosts one after the other.");
+  steps.run("varve doctor");
+  return steps.take();
+}
+
+NextSteps steps_after_renew(const ClusterOrder& order, const ClusterFiles& files) {
+  StepList steps(order, files);
+  steps.replace_on_hosts("node.pem");
+  steps.hand_to_clients("client.pem");
+  steps.wait_for_certificates();
+  steps.use_profile();
+  steps.run("varve doctor");
+  return steps.take();
+}
+
+NextSteps steps_after_stage(const ClusterOrder& order, const ClusterFiles& files) {
+  StepList steps(order, files);
+  steps.say("Stop at a step that fails, mend the cause, and go on from there.");
+  steps.use_profile();
+  if (order.stage == AuthorityStage::kTrust) {
+    steps.say("Stage 1: all trust the old and the new authority.");
+    steps.replace_on_hosts("authorities.pem");
+    steps.hand_to_clients("authorities.pem");
+    steps.wait_for_certificates();
+    steps.next_stage("sign");
+  }
+  if (order.stage != AuthorityStage::kFinish) {
+    steps.say("Stage 2: all show certificates of the new authority.");
+    steps.replace_on_hosts("node.pem");
+    steps.hand_to_clients("client.pem");
+    steps.wait_for_certificates();
+    steps.next_stage("finish");
+  }
+  steps.say(
+      "Stage 3: the old authority counts no more. The doctor finds a host that still needs it.");
+  if (!std::ranges::all_of(files.hosts, &HostPort::is_loopback)) steps.run("varve doctor");
+  steps.replace_on_hosts("authorities.pem");
+  steps.hand_to_clients("authorities.pem");
+  steps.wait_for_certificates();
+  steps.run("varve doctor");
+  return steps.take();
+}
+
+}  // namespace varve

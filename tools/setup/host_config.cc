@@ -1,0 +1,162 @@
+#include "tools/setup/host_config.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "base/result.h"
+#include "config/config_edit.h"
+#include "config/config_file.h"
+#include "journal/journal_url.h"
+
+namespace varve {
+namespace {
+
+constexpr unsigned kPagesBelow = 5;  // on loopback: from a node's port down to its pages
+constexpr std::size_t kNodeNameBytesMax = 64;
+
+bool is_among(const std::vector<std::string>& names, const std::string& name) {
+  return std::ranges::count(names, plain_host_name(name), plain_host_name) > 0;
+}
+
+void add_name(std::vector<std::string>& list, const std::string& name) {
+  if (!is_among(list, name)) list.push_back(name);
+}
+
+}  // namespace
+
+std::string host_config_text(const HostPort& host, const std::vector<HostPort>& all,
+                             const std::filesystem::path& folder, const NodeConfig& shared) {
+  const bool local = host.is_loopback();
+  const std::filesystem::path files = local ? folder : "/etc/varve";
+  // On loopback only the usual ports have pages, because the port below another one may be in use.
+  const bool usual = host.port >= kNodePort && host.port < kNodePort + kPortsOfHost * all.size() &&
+                     (host.port - kNodePort) % kPortsOfHost == 0;
+  const unsigned pages = (local ? host.port : kNodePort) - kPagesBelow;
+  const bool has_pages =
+      local ? usual && std::ranges::count(all, pages, &HostPort::port) == 0 : host.port != pages;
+  // A firewall needs a fixed port. On loopback any will do, for the journal tells it to the others.
+  const unsigned beside =
+      host.port == 65'535 || host.port + 1U == pages ? host.port - 1U : host.port + 1U;
+  const std::string replica =
+      local ? fmt::format("listen = \"{}:0\"", host.host)
+            : fmt::format("listen = \"0.0.0.0:{1}\"\naddress = \"{0}:{1}\"", host.host, beside);
+  return fmt::format(
+      R"(# {host}: for `journalnode --config`, and for varve::Service::start().
+# reference/configuration.md has every key.
+name = "{name}"
+dir = {dir}
+listen = "{listen}:{port}"
+http = "{http}"
+journal = {journal}
+
+[tls]
+certificate = {certificate}
+key = {key}
+authorities = {authorities}
+writers = {node_writers}
+readers = {node_readers}
+admins = {admins}
+
+[replica]
+# True: the program runs this host's node. False: journalnode does.
+node = {node}
+{replica}
+writers = {writers}
+readers = {readers}
+)",
+      fmt::arg("host", host.host), fmt::arg("name", host.host.substr(0, kNodeNameBytesMax)),
+      fmt::arg("dir", toml_text(local ? folder / "data" : "/var/lib/varve")),
+      fmt::arg("listen", local ? host.host : "0.0.0.0"), fmt::arg("port", host.port),
+      fmt::arg("http", has_pages ? fmt::format("127.0.0.1:{}", pages) : ""),
+      fmt::arg("journal", toml_text(shared.journal)),
+      fmt::arg("certificate", toml_text(files / "node.pem")),
+      fmt::arg("key", toml_text(files / "node.key")),
+      fmt::arg("authorities", toml_text(files / "authorities.pem")),
+      fmt::arg("node_writers", toml_list(shared.tls_writers)),
+      fmt::arg("node_readers", toml_list(shared.tls_readers)),
+      fmt::arg("admins", toml_list(shared.tls_admins)), fmt::arg("node", shared.replica_node),
+      fmt::arg("replica", replica), fmt::arg("writers", toml_list(shared.replica_writers)),
+      fmt::arg("readers", toml_list(shared.replica_readers)));
+}
+
+std::string profile_text(const std::string& journal, const std::string& stem) {
+  return fmt::format(
+      R"(# For `varve --profile FILE`, VARVE_PROFILE=FILE, or varve::Client::from_profile().
+journal = {0}
+
+[tls]
+certificate = "{1}.pem"
+key = "{1}.key"
+authorities = "authorities.pem"
+)",
+      toml_text(journal), stem);
+}
+
+std::string changed_address(const std::string& journal, const PeerChange& change) {
+  const Result<JournalUrl> url = parse_journal_url(journal);
+  if (!url || url->hosts.empty()) return journal;
+  std::vector<std::string> nodes = url->hosts;
+  std::erase_if(nodes, [&change](const std::string& node) {
+    return is_among(change.removed, node.substr(0, node.rfind(':')));
+  });
+  for (const HostPort& host : change.hosts) {
+    const std::string added = fmt::format("{}:{}", host.host, host.port);
+    const auto is_it = [&added](const std::string& node) { return is_same_address(node, added); };
+    if (std::ranges::none_of(nodes, is_it)) nodes.push_back(added);
+  }
+  if (nodes.empty() || nodes == url->hosts) return journal;
+  return fmt::format("quorum://{}/{}", fmt::join(nodes, ","), url->name);
+}
+
+NodeConfig changed_config(NodeConfig config, const PeerChange& change) {
+  config.journal = changed_address(config.journal, change);
+  const auto is_removed = [&](const std::string& name) { return is_among(change.removed, name); };
+  std::erase_if(config.tls_admins, is_removed);
+  for (auto* list : {&config.tls_writers, &config.tls_readers, &config.replica_writers,
+                     &config.replica_readers}) {
+    std::erase_if(*list, is_removed);
+    for (const HostPort& host : change.hosts) add_name(*list, host.host);
+  }
+  // A client asks the nodes where the replicas are.
+  for (const std::string& name : change.readers) {
+    add_name(config.tls_readers, name);
+    add_name(config.replica_readers, name);
+  }
+  for (const std::string& name : change.writers) {
+    add_name(config.tls_readers, name);
+    add_name(config.replica_writers, name);
+  }
+  return config;
+}
+
+Result<std::string> changed_config_text(std::string text, const std::string& path,
+                                        const PeerChange& change) {
+  const auto read = [&]() -> Result<NodeConfig> {
+    ASSIGN_OR_RETURN(const std::vector<Setting> settings, parse_config(text, path));
+    return config_of(settings);
+  };
+  const auto take = [&](Result<std::string> edited) -> Result<void> {
+    if (!edited) return fail(edited.error().within(path));
+    text = std::move(*edited);
+    return ok();
+  };
+  ASSIGN_OR_RETURN(NodeConfig now, read());
+  if (!now.uses_tls())
+    return fail(ErrorCode::kInvalidArgument, path + " names no certificate, so it has no rights");
+  const NodeConfig wanted = changed_config(now, change);
+  if (wanted.journal != now.journal) TRY(take(with_text(text, "journal", wanted.journal)));
+  // In this order, because a list of the replica that is not set follows tls.writers.
+  for (const char* key :
+       {"tls.writers", "tls.readers", "tls.admins", "replica.writers", "replica.readers"}) {
+    const auto list = std::get<std::vector<std::string> NodeConfig::*>(find_config_key(key)->field);
+    if (std::ranges::is_permutation(now.*list, wanted.*list)) continue;
+    TRY(take(with_names(text, key, wanted.*list)));
+    ASSIGN_OR_RETURN(now, read());
+  }
+  return text;
+}
+
+}  // namespace varve

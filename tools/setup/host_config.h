@@ -1,0 +1,41 @@
+// The texts of a host's configuration and of a profile, and how they change. It does no I/O.
+#pragma once
+
+#include <filesystem>
+#include <string>
+#include <vector>
+
+#include "base/host_port.h"
+#include "config/node_config.h"
+#include "varve/error.h"
+
+namespace varve {
+
+// A host or a client comes or goes.
+struct PeerChange {
+  std::vector<std::string> removed;  // lose all rights, before the others get theirs
+  std::vector<HostPort> hosts;       // may write and read everywhere, and have a node
+  std::vector<std::string> readers;  // clients that may query
+  std::vector<std::string> writers;  // clients that may submit
+};
+
+// The journal and the lists of names are those of `shared`. A host with a loopback name runs from
+// `folder`; the files of another one are for /etc/varve.
+std::string host_config_text(const HostPort& host, const std::vector<HostPort>& all,
+                             const std::filesystem::path& folder, const NodeConfig& shared);
+
+// `stem` names the certificate and its key.
+std::string profile_text(const std::string& journal, const std::string& stem);
+
+// An address without nodes stays as it is.
+std::string changed_address(const std::string& journal, const PeerChange& change);
+NodeConfig changed_config(NodeConfig config, const PeerChange& change);
+// The same change in the text of the file `path`. kInvalidArgument: it is wrong, or has no TLS.
+Result<std::string> changed_config_text(std::string text, const std::string& path,
+                                        const PeerChange& change);
+
+// On loopback each further host has the next usual port.
+inline constexpr std::uint16_t kNodePort = 8485;
+inline constexpr std::uint16_t kPortsOfHost = 10;
+
+}  // namespace varve
