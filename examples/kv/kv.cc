@@ -1,7 +1,9 @@
-// A replicated key-value server.   kv JOURNAL DIRECTORY HOST[:PORT] [TLS_DIRECTORY]
-// Run it three times, each with one HOST:PORT of the journal's address. Without a PORT it has no
-// journal node of its own. Any copy takes writes, and so does `varve submit`: see
-// docs/programming/guide.md.
+// A replicated key-value server.   kv CONFIGURATION
+// Run it on each host with the file of `varve cluster init`: see docs/quickstart.md. Any copy takes
+// writes and answers queries.
+//
+// Or without a file:               kv JOURNAL DIRECTORY HOST[:PORT] [TLS_DIRECTORY]
+// Give each copy one HOST:PORT of the journal's address. Without a PORT it has no journal node.
 #include <chrono>
 #include <cstdlib>
 #include <filesystem>
@@ -11,11 +13,10 @@
 #include <thread>
 
 #include "kv.capnp.h"
-#include "varve/embedded_node.h"
 #include "varve/record_state.h"
-#include "varve/replica.h"
+#include "varve/service.h"
 
-struct Store : varve::RecordState<kv::Operation> {
+struct Store : varve::RecordState<kv::Operation, kv::Query> {
   varve::RecordMap<kv::Entry, &kv::Entry::Reader::getKey> entries{*this, "entries"};
 
   // The reply to `get` and `erase` has the code 1 when the key was there.
@@ -24,6 +25,11 @@ struct Store : varve::RecordState<kv::Operation> {
     if (operation.isErase()) return {.code = entries.erase(operation.getErase())};
     if (operation.isGet())
       if (const auto entry = entries.find(operation.getGet())) return {1, entry->getValue()};
+    return {};
+  }
+
+  varve::Reply query(const varve::StateView& view, kv::Query::Reader question) const override {
+    if (const auto entry = entries.in(view).find(question.getGet())) return {1, entry->getValue()};
     return {};
   }
 };
@@ -35,60 +41,76 @@ T must(varve::Result<T> result) {
   std::quick_exit(EXIT_FAILURE);
 }
 
-int main(int argc, char** argv) {  // NOLINT(bugprone-exception-escape): it ends the program
-  if (argc < 4 || argc > 5)
-    return std::cerr << "usage: kv JOURNAL DIRECTORY HOST[:PORT] [TLS_DIRECTORY]\n", 2;
+varve::ServiceOptions options_of_words(int argc, char** argv) {
   const std::string name = argv[3];
   const auto directory = std::filesystem::absolute(argv[2]);
   std::filesystem::create_directories(directory);
 
-  varve::Options options;
-  options.journal = argv[1];
-  options.image_directory = directory / "images";
-  options.log = [](varve::LogLevel level, std::string_view line) {
+  varve::ServiceOptions options;
+  options.engine.journal = argv[1];
+  options.engine.image_directory = directory / "images";
+  options.engine.log = [](varve::LogLevel level, std::string_view line) {
     if (level >= varve::LogLevel::kWarning) std::cerr << "kv: " + std::string(line) + "\n";
   };
-  varve::ReplicaOptions roles;
+  varve::ReplicaOptions& roles = options.replica;
   roles.name = name;
   roles.listen = name.substr(0, name.rfind(':')) + ":0";  // the journal tells others the port
   roles.forward = roles.format_if_empty = true;
   roles.start_patience = std::chrono::milliseconds::max();
   if (argc == 5) {  // the journal's hosts and the operator get all rights
     const std::filesystem::path tls = argv[4];
-    options.tls = {tls / "node.pem", tls / "node.key", tls / "authorities.pem"};
+    options.engine.tls = {tls / "node.pem", tls / "node.key", tls / "authorities.pem"};
     const std::regex host("([^/,]+):[0-9]+");
-    roles.writers.assign(
-        std::sregex_token_iterator(options.journal.begin(), options.journal.end(), host, 1), {});
+    const std::string& journal = options.engine.journal;
+    roles.writers.assign(std::sregex_token_iterator(journal.begin(), journal.end(), host, 1), {});
     roles.writers.emplace_back("operator");
+    roles.readers = roles.writers;
   }
+  if (name.find(':') == std::string::npos) return options;
 
-  varve::EmbeddedNodeOptions own;
-  own.directory = directory / "node";
-  own.listen = name;
-  own.segment_bytes_max = own.disk_reserve_bytes = 4 << 20;
-  own.tls = options.tls;
-  own.writers = own.readers = own.admins = roles.writers;
-  own.log = options.log;
-  const bool has_node = name.find(':') != std::string::npos;
-  const auto node = has_node ? must(varve::EmbeddedNode::start(own)) : nullptr;
+  varve::EmbeddedNodeOptions& node = options.node.emplace();
+  node.directory = directory / "node";
+  node.listen = name;
+  node.segment_bytes_max = node.disk_reserve_bytes = 4 << 20;
+  node.tls = options.engine.tls;
+  node.writers = node.readers = node.admins = roles.writers;
+  return options;
+}
 
+// Writes this copy's clock, and prints the clocks of all.
+void tick(varve::Replica& replica, const Store& store, const std::string& name, long count) {
+  const auto put = varve::make_message<kv::Operation>([&](kv::Operation::Builder operation) {
+    operation.initPut().setKey("clock/" + name);
+    operation.getPut().setValue(std::to_string(count));
+  });
+  const auto done = replica.submit(put.bytes()).get();  // whichever copy leads
+  if (!done) {
+    std::cerr << "kv: " + done.error().text() + "\n";
+    return;
+  }
+  const varve::View view = replica.view();  // it shows that write
+  std::cout << "txid " << view.txid().value << ":";
+  for (const kv::Entry::Reader entry : store.entries.in(*view.state()))
+    if (entry.getKey().startsWith("clock/"))
+      std::cout << " " << entry.getKey().cStr() << "=" << entry.getValue().cStr();
+  std::cout << std::endl;
+}
+
+int main(int argc, char** argv) {  // NOLINT(bugprone-exception-escape): it ends the program
+  if (argc == 2 ? argv[1][0] == '-' : argc != 4 && argc != 5)
+    return std::cerr << "usage: kv CONFIGURATION\n"
+                        "       kv JOURNAL DIRECTORY HOST[:PORT] [TLS_DIRECTORY]\n",
+           2;
+  const auto options =
+      argc == 2 ? must(varve::ServiceOptions::read(argv[1])) : options_of_words(argc, argv);
   Store store;
-  const auto replica = must(varve::Replica::start(options, roles, store));
-  for (long tick = 1;; ++tick, std::this_thread::sleep_for(std::chrono::seconds(1))) {
-    const auto put = varve::make_message<kv::Operation>([&](kv::Operation::Builder operation) {
-      operation.initPut().setKey("clock/" + name);
-      operation.getPut().setValue(std::to_string(tick));
-    });
-    const auto done = replica->submit(put.bytes()).get();  // whichever copy leads
-    if (!done) {
-      std::cerr << "kv: " + done.error().text() + "\n";
-      continue;
+  const auto service = must(varve::Service::start(options, store));
+  const std::jthread clock([&](const std::stop_token& stop) {
+    for (long count = 1; !stop.stop_requested(); ++count) {
+      tick(service->replica(), store, options.replica.name, count);
+      std::this_thread::sleep_for(std::chrono::seconds(1));
     }
-    const varve::View view = replica->view();  // it shows that write
-    std::cout << "txid " << view.txid().value << ":";
-    for (const kv::Entry::Reader entry : store.entries.in(*view.state()))
-      if (entry.getKey().startsWith("clock/"))
-        std::cout << " " << entry.getKey().cStr() << "=" << entry.getValue().cStr();
-    std::cout << std::endl;
-  }
+  });
+  const auto ended = argc == 2 ? service->run_until_signal() : service->wait();
+  if (!ended) return std::cerr << "kv: " + ended.error().text() + "\n", EXIT_FAILURE;
 }
