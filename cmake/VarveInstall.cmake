@@ -2,6 +2,12 @@
 # and the files for find_package(varve) and pkg-config.
 include(CMakePackageConfigHelpers)
 
+if(NOT VARVE_INSTALL)
+  # The other project's programs need the library when they run, and the back ends beside it.
+  install(TARGETS varve_shared LIBRARY NAMELINK_SKIP)
+  return()
+endif()
+
 set(config_directory ${CMAKE_INSTALL_LIBDIR}/cmake/varve)
 install(TARGETS varve_shared EXPORT varve)
 install(EXPORT varve NAMESPACE varve:: FILE varveTargets.cmake DESTINATION ${config_directory})
@@ -43,6 +49,13 @@ if(VARVE_BUILD_TOOLS)
                            ABSOLUTE BASE_DIR \"\${prefix}\")
     get_filename_component(CMAKE_INSTALL_FULL_DOCDIR [[${CMAKE_INSTALL_DOCDIR}]]
                            ABSOLUTE BASE_DIR \"\${prefix}\")
+    # For systemd a blank ends a word, and % begins a specifier.
+    string(REPLACE % %% DAEMON \"\${CMAKE_INSTALL_FULL_BINDIR}/journalnode\")
+    if(DAEMON MATCHES [[ ]])
+      string(CONCAT DAEMON [[\"]] \"\${DAEMON}\" [[\"]])
+    endif()
+    string(REPLACE % %%25 DOCDIR \"\${CMAKE_INSTALL_FULL_DOCDIR}\")
+    string(REPLACE [[ ]] %%20 DOCDIR \"\${DOCDIR}\")
     configure_file([[${PROJECT_SOURCE_DIR}/packaging/journalnode.service.in]]
                    [[${PROJECT_BINARY_DIR}/journalnode.service]] @ONLY)")
   install(FILES ${PROJECT_BINARY_DIR}/journalnode.service DESTINATION lib/systemd/system)

@@ -5,6 +5,8 @@ target_compile_definitions(varve_zookeeper PRIVATE THREADED)  # declares the syn
 target_link_libraries(varve_zookeeper PUBLIC $<INSTALL_INTERFACE:varve::varve> zookeeper_mt
                                       PRIVATE $<BUILD_INTERFACE:varve_flags>)
 set_target_properties(varve_zookeeper PROPERTIES EXPORT_NAME zookeeper)
-install(TARGETS varve_zookeeper EXPORT varve_zookeeper)
-install(EXPORT varve_zookeeper NAMESPACE varve:: FILE varveZooKeeperTargets.cmake
-        DESTINATION ${CMAKE_INSTALL_LIBDIR}/cmake/varve)
+if(VARVE_INSTALL)
+  install(TARGETS varve_zookeeper EXPORT varve_zookeeper)
+  install(EXPORT varve_zookeeper NAMESPACE varve:: FILE varveZooKeeperTargets.cmake
+          DESTINATION ${CMAKE_INSTALL_LIBDIR}/cmake/varve)
+endif()
