@@ -5,11 +5,8 @@
 #include <kj/debug.h>
 
 #include <algorithm>
-#include <cerrno>
 #include <cstring>
 #include <filesystem>
-#include <fstream>
-#include <sstream>
 
 #include "base/host_port.h"
 #include "base/kj_error.h"
@@ -19,6 +16,7 @@
 #include "base/real/tls_listener.h"
 #include "base/real/tls_stream.h"
 #include "base/result.h"
+#include "base/whole_file.h"
 
 namespace varve {
 
@@ -27,19 +25,16 @@ namespace {
 constexpr std::chrono::seconds kLogPause{1};
 constexpr std::chrono::seconds kLookPause{5};
 constexpr std::chrono::seconds kRetryPause{60};
+constexpr std::size_t kPemBytesMax = std::size_t{4} << 20;
 constexpr std::int64_t kDayS = 86'400;
 constexpr std::int64_t kWarningS = 30 * kDayS;
 
 Result<std::string> read_pem(const std::string& path) {
-  std::ifstream file(path, std::ios::binary);
-  std::ostringstream text;
-  text << file.rdbuf();
-  if (!file || text.str().empty()) {
-    return fail(ErrorCode::kInvalidArgument,
-                fmt::format("reading {}: expected PEM, found {}", path,
-                            file.is_open() ? "an empty file or none" : std::strerror(errno)));
-  }
-  return std::move(text).str();
+  Result<std::string> text = read_whole_file(path, kPemBytesMax);
+  if (text && !text->empty()) return text;
+  return fail(ErrorCode::kInvalidArgument,
+              fmt::format("reading {}: expected PEM, found {}", path,
+                          text ? "an empty file" : text.error().text()));
 }
 
 Result<TlsNetwork::Texts> read_texts(const TlsFiles& files) {
