@@ -24,11 +24,15 @@ namespace {
 using Piece = kj::ArrayPtr<const kj::byte>;
 
 constexpr std::size_t kRecordBytes = SSL3_RT_MAX_PLAIN_LENGTH;
-constexpr std::size_t kReceiveBytes = std::size_t{128} << 10;
-constexpr std::size_t kSendBytes = std::size_t{256} << 10;
+// The input buffer grows with what arrives at once.
+constexpr std::size_t kReceiveBytesMin = std::size_t{32} << 10;
+constexpr std::size_t kReceiveBytesMax = std::size_t{512} << 10;
+// Other connections have their turn between two such steps. A commit needs the whole message at a
+// majority, so a usual message must leave in one step.
+constexpr std::size_t kSendBytes = std::size_t{1} << 20;
 // TLS answers some records by itself. A peer that sends those and reads nothing must not fill the
 // memory.
-constexpr std::size_t kUnsentBytesMax = 2 * kSendBytes;
+constexpr std::size_t kUnsentBytesMax = kSendBytes + 4 * kRecordBytes;
 
 // The bytes of a write that are in no record yet.
 class Plaintext {
@@ -134,6 +138,10 @@ class RecordBuffers {
   }
 
   Task<void> read_stream() {
+    if (unread_.end() == input_.end() && input_.size() < kReceiveBytesMax) {  // it was full
+      input_ = kj::heapArray<kj::byte>(2 * input_.size());
+      unread_ = nullptr;
+    }
     const std::size_t got = co_await stream_.tryRead(input_.begin(), 1, input_.size());
     unread_ = Piece(input_.begin(), got);
     at_end_ = got == 0;
@@ -151,7 +159,7 @@ class RecordBuffers {
   }
 
   kj::AsyncIoStream& stream_;
-  kj::Array<kj::byte> input_ = kj::heapArray<kj::byte>(kReceiveBytes);
+  kj::Array<kj::byte> input_ = kj::heapArray<kj::byte>(kReceiveBytesMin);
   Piece unread_;  // in input_
   std::vector<char> output_;
   bool at_end_ = false;

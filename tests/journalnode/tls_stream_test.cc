@@ -262,7 +262,7 @@ TEST_F(TlsStreamTest, carries_large_writes_in_bounded_steps) {
   ASSERT_EQ(connect(), "");
   const std::string text = noise(3 * kMiB + 1);
   ASSERT_EQ(write(text), "");
-  EXPECT_LT(wire_->largest_write, kMiB);
+  EXPECT_LT(wire_->largest_write, 2 * kMiB);
   EXPECT_TRUE(peer_reads() == text);
   deliver(records_of(text));
   EXPECT_TRUE(read(text.size(), text.size()) == text);
@@ -351,14 +351,14 @@ TEST_F(TlsStreamTest, writes_on_after_the_end_of_the_peer_and_reads_nothing_behi
 TEST_F(TlsStreamTest, waits_for_a_peer_that_does_not_read_and_survives_cancelled_writes) {
   ASSERT_EQ(connect(), "");
   wire_->stalled = true;
-  const std::string text = noise(2 * kMiB);
+  const std::string text = noise(3 * kMiB);
   for (int i = 0; i < 5; ++i) ASSERT_EQ(write(text), "waits");
   deliver(records_of("meanwhile"));
   EXPECT_EQ(read(), "meanwhile");
   wire_->stalled = false;
   turn();
   const std::string first = peer_reads();
-  EXPECT_TRUE(!first.empty() && first.size() < kMiB && text.starts_with(first));
+  EXPECT_TRUE(!first.empty() && first.size() < 2 * kMiB && text.starts_with(first));
   EXPECT_EQ(write("next"), "");
   EXPECT_EQ(peer_reads(), "next");
 }
