@@ -222,11 +222,21 @@ void Leader::append(SubmitQueue::Batch batch) {
   ++in_flight_;
   in_flight_bytes_ += bytes;
   framed_at_ = seams_.clock.now();
-  appends_.add(writer_->append(std::move(batch.builder), where)
+  appends_.add(in_order(writer_->append(std::move(batch.builder), where))
                    .then([this, completions = std::move(batch.completions),
                           bytes](Result<FramePtr>&& frame) mutable {
                      on_appended(std::move(frame), std::move(completions), bytes);
                    }));
+}
+
+// The journal's own records leave gaps between the txids, so only this finds a frame that has
+// overtaken another one. It would be applied to the wrong state, and answered from that.
+kj::Promise<Result<FramePtr>> Leader::in_order(kj::Promise<Result<FramePtr>> append) {
+  return append.then([this, before = appends_begun_++](Result<FramePtr>&& frame) {
+    CHECK(!frame || appends_ended_ >= before, appends_ended_, before);
+    ++appends_ended_;
+    return std::move(frame);
+  });
 }
 
 kj::Promise<Result<FrozenState>> Leader::freeze() {
@@ -242,7 +252,7 @@ kj::Promise<Result<FrozenState>> Leader::freeze() {
 kj::Promise<Result<TxId>> Leader::append_record(FrameKind kind, std::string body) {
   auto paf = kj::newPromiseAndFulfiller<Result<TxId>>();
   ++in_flight_;
-  appends_.add(writer_->append_control(kind, std::move(body))
+  appends_.add(in_order(writer_->append_control(kind, std::move(body)))
                    .then([this, done = kj::mv(paf.fulfiller)](Result<FramePtr>&& frame) mutable {
                      if (frame)
                        done->fulfill((*frame)->header().last());

@@ -130,6 +130,7 @@ class Leader final : public EngineCore, private ApplyQueue::Listener, private Pr
   Task<void> tell_all();
   Task<Result<void>> seal();
   void append(SubmitQueue::Batch batch);
+  kj::Promise<Result<FramePtr>> in_order(kj::Promise<Result<FramePtr>> append);
   void on_appended(Result<FramePtr>&& frame, std::vector<UserCompletion>&& completions,
                    std::uint64_t bytes);
   void give_back(std::vector<UserCompletion>&& completions, std::uint64_t bytes,
@@ -169,6 +170,8 @@ class Leader final : public EngineCore, private ApplyQueue::Listener, private Pr
   CheckpointPacer pacer_;
   ProgramUpgrade upgrade_;
   RepeatFilter repeats_{state_.clients()};
+  std::uint64_t appends_begun_ = 0;
+  std::uint64_t appends_ended_ = 0;
   std::uint64_t in_flight_ = 0;  // frames handed to the writer
   std::uint64_t in_flight_bytes_ = 0;
   std::chrono::nanoseconds framed_at_{0};  // the newest of these
