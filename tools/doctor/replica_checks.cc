@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <chrono>
 #include <cstdint>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -42,12 +43,29 @@ void tell_of_standby(const std::string& name, const StandbyProof::Verdict& verdi
   }
 }
 
+// Of two machines, the leader's takes a voter with it.
+void check_arbiter(const Redundancy& copies, const std::string& subject, Diagnosis& diagnosis) {
+  if (!copies.is_pair_with_arbiter()) return;
+  const std::optional<std::string> why = copies.why_no_voter_may_fail();
+  const auto lacks_it = [](const ArbiterUser& replica) {
+    return replica.view.state == wire::ArbiterState::kAway;
+  };
+  const char* advice = "no node may fail now; `varve ha status` tells more";
+  if (!why)
+    diagnosis.fine("arbiter", subject, "each replica has found the tie-breaker record");
+  else if (std::ranges::any_of(copies.replicas, lacks_it))
+    diagnosis.problem("arbiter", subject, *why, advice);
+  else
+    diagnosis.warning("arbiter", subject, *why, advice);
+}
+
 }  // namespace
 
 Task<void> check_standbys(Seams seams, ReplicaSurvey& survey, std::string subject,
                           Diagnosis& diagnosis) {
   ReplicaFindings found = survey.findings();
   if (found.leader() == nullptr) co_return;
+  check_arbiter(found.redundancy(), subject, diagnosis);
   if (found.replicas.size() == 1) {
     diagnosis.warning("standby", subject, "there is none, so nobody can take over",
                       "start another replica");

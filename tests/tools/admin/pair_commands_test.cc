@@ -123,11 +123,12 @@ class PairCommandsTest : public ::testing::Test {
     ASSERT_EQ(done.exit_status, kExitFine) << done.problems;
     world().run_for(seconds(5));
   }
-  DoctorFinding doctor_on_members() {
+  DoctorFinding doctor_on_members() { return doctor_on("members"); }
+  DoctorFinding doctor_on(const std::string& check) {
     Diagnosis diagnosis;
     world().wait(check_cluster(cluster_.client(4), cluster_.url(2), diagnosis));
     for (const DoctorFinding& finding : diagnosis.findings())
-      if (finding.check == "members") return finding;
+      if (finding.check == check) return finding;
     return {};
   }
   Configuration configuration_at(unsigned node) {
@@ -169,6 +170,7 @@ TEST_F(PairCommandsTest, R93_an_arbiter_that_has_only_just_gone_is_not_counted_o
   expect_safe({"rm1", "n1"});
   arbiter().faults.away = true;
   expect_unsafe({"rm1", "n1"}, "arbiter");
+  EXPECT_EQ(doctor_on("arbiter").verdict, Severity::kProblem);
 }
 
 TEST_F(PairCommandsTest, a_new_pair_says_that_either_node_may_fail) {
