@@ -55,8 +55,8 @@ varve_library(ha
     state/apply_notes.cc
     state/large_replies.cc
     state/repeat_filter.cc
-    query/querier.cc
+    submit/querier.cc
     query/query_inbox.cc
     query/query_runner.cc
-    query/query_session.cc
+    submit/query_session.cc
   LINKS varve_config varve_checkpointer varve_pages varve_records varve_base_real varve_base_tls)

@@ -11,7 +11,7 @@
 #include "base/real/loop_thread.h"
 #include "base/result.h"
 #include "ha/api/replica_start.h"
-#include "ha/query/querier.h"
+#include "ha/submit/querier.h"
 #include "ha/submit/replica_search.h"
 #include "ha/submit/submitter.h"
 

@@ -23,8 +23,8 @@
 #include "base/task.h"
 #include "base/tasks.h"
 #include "base/turns.h"
-#include "ha/query/query_session.h"
 #include "ha/state/submit_queue.h"
+#include "ha/submit/query_session.h"
 #include "ha/submit/submit_wire.h"
 #include "journal/node/peer_rights.h"
 

@@ -12,7 +12,7 @@
 
 #include "base/check.h"
 #include "base/digest.h"
-#include "ha/query/querier.h"
+#include "ha/submit/querier.h"
 #include "ha/submit/submit_session.h"
 #include "ha/submit/submitter.h"
 #include "tests/fuzz/entry_points.h"

@@ -13,7 +13,7 @@
 #include "base/sim/sim_world.h"
 #include "base/tasks.h"
 #include "ha/api/replica_start.h"
-#include "ha/query/querier.h"
+#include "ha/submit/querier.h"
 #include "ha/submit/replica_search.h"
 #include "tests/ha/ledger_machine.h"
 

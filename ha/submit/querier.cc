@@ -1,4 +1,4 @@
-#include "ha/query/querier.h"
+#include "ha/submit/querier.h"
 
 #include <fmt/format.h>
 

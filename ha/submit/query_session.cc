@@ -1,4 +1,4 @@
-#include "ha/query/query_session.h"
+#include "ha/submit/query_session.h"
 
 #include <algorithm>
 #include <optional>
