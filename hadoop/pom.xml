@@ -149,6 +149,16 @@
         <configuration><proc>none</proc></configuration>
         <executions>
           <execution>
+            <id>default-compile</id>
+            <configuration>
+              <compileSourceRoots>
+                <root>${project.basedir}/src/main/java</root>
+                <!-- The loader, errors and events of varve.jar. -->
+                <root>${project.basedir}/../java/src/common/java</root>
+              </compileSourceRoots>
+            </configuration>
+          </execution>
+          <execution>
             <id>default-testCompile</id>
             <configuration>
               <compileSourceRoots>

@@ -9,7 +9,7 @@
 
 #include "base/bytes.h"
 #include "base/result.h"
-#include "hadoop/native/fields.h"
+#include "hadoop/native/java_parts.h"
 #include "store/back_end.h"
 
 namespace varve::hadoop {

@@ -4,7 +4,7 @@
 
 #include <type_traits>
 
-#include "hadoop/native/fields.h"
+#include "hadoop/native/java_parts.h"
 #include "rm/documents.h"
 #include "rm/encoder.h"
 

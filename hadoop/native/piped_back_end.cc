@@ -7,7 +7,7 @@
 #include <string>
 
 #include "base/result.h"
-#include "hadoop/native/fields.h"
+#include "hadoop/native/java_parts.h"
 #include "hadoop/native/java_store.h"
 #include "store/back_end.h"
 

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "ha/api/callback_thread.h"
-#include "hadoop/native/event_queue.h"
+#include "hadoop/native/java_parts.h"
 #include "varve/replica.h"
 
 namespace varve::hadoop {

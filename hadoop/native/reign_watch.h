@@ -10,7 +10,7 @@
 #include <optional>
 #include <stop_token>
 
-#include "hadoop/native/event_queue.h"
+#include "hadoop/native/java_parts.h"
 #include "varve/replica.h"
 
 namespace varve::hadoop {

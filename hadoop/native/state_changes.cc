@@ -1,6 +1,6 @@
 #include "hadoop/native/state_changes.h"
 
-#include "hadoop/native/fields.h"
+#include "hadoop/native/java_parts.h"
 #include "rm/rm.capnp.h"
 #include "varve/capnp.h"
 

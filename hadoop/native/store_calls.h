@@ -11,7 +11,7 @@
 #include <mutex>
 #include <string>
 
-#include "hadoop/native/fields.h"
+#include "hadoop/native/java_parts.h"
 #include "hadoop/native/java_store.h"
 
 namespace varve::hadoop {

@@ -13,7 +13,7 @@
 #include <thread>
 #include <vector>
 
-#include "hadoop/native/event_queue.h"
+#include "hadoop/native/java_parts.h"
 #include "hadoop/native/quorum_watch.h"
 #include "hadoop/native/reign_gate.h"
 #include "hadoop/native/reign_watch.h"

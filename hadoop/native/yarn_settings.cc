@@ -2,7 +2,7 @@
 
 #include "base/result.h"
 #include "ha/api/options.h"
-#include "hadoop/native/fields.h"
+#include "hadoop/native/java_parts.h"
 #include "journal/journal_url.h"
 
 namespace varve::hadoop {

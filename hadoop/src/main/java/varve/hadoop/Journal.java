@@ -22,6 +22,7 @@ import org.apache.hadoop.yarn.server.records.Version;
 import org.apache.hadoop.yarn.server.resourcemanager.recovery.RMStateStore.RMState;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import varve.internal.Events;
 
 /**
  * This process's replica of the state, and its journal node if it has one.
@@ -32,15 +33,6 @@ import org.slf4j.LoggerFactory;
 final class Journal implements Closeable {
   static final Logger LOG = LoggerFactory.getLogger(Journal.class);
   private static final long LOOK_INTERVAL_MS = 250;
-
-  /** As in hadoop/native/event_queue.h. */
-  private enum EventKind {
-    SAVED,
-    FAILED,
-    BEGAN,
-    ENDED,
-    LOG
-  }
 
   final Settings settings;
   final VarveMetrics metrics;
@@ -230,7 +222,7 @@ final class Journal implements Closeable {
     while (true) {
       try {
         for (FieldReader in = new FieldReader(journal.ask(NativeJournal::events)); in.hasMore(); ) {
-          handle(EventKind.values()[in.integer()], in.number(), in);
+          handle(Events.kind(in), in.number(), in);
         }
       } catch (VarveException | RuntimeException | Error e) {
         if (e instanceof VarveException && ((VarveException) e).is("closed")) {
@@ -250,7 +242,7 @@ final class Journal implements Closeable {
     }
   }
 
-  private void handle(EventKind kind, long subject, FieldReader in) {
+  private void handle(Events.Kind kind, long subject, FieldReader in) {
     switch (kind) {
       case SAVED:
         newest.answer(subject, in.number(), null);
@@ -265,20 +257,10 @@ final class Journal implements Closeable {
         end(subject, new VarveException(in));
         break;
       case LOG:
-        log(subject, in.text());
+        Events.log(LOG, subject, in.text());
         break;
-    }
-  }
-
-  private static void log(long level, String line) {
-    if (level == 0) {
-      LOG.debug(line);
-    } else if (level == 1) {
-      LOG.info(line);
-    } else if (level == 2) {
-      LOG.warn(line);
-    } else {
-      LOG.error(line);
+      default:
+        throw new IllegalStateException("an event of the kind " + kind);
     }
   }
 }

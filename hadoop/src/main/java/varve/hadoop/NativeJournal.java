@@ -2,6 +2,8 @@ package varve.hadoop;
 
 import java.io.Closeable;
 import java.io.IOException;
+import varve.internal.Handle;
+import varve.internal.NativeLibrary;
 
 /**
  * Owns a YarnJournal (hadoop/native/yarn_journal.h). Any thread may call it, also during and after
@@ -16,37 +18,23 @@ final class NativeJournal implements Closeable {
     void run(long handle) throws VarveException;
   }
 
-  private final long handle;
-  private int users = 1;
-  private boolean closed;
+  static final NativeLibrary LIBRARY =
+      new NativeLibrary("varve", "hadoop/build", Settings.PREFIX + "native-directory");
+
+  private final Handle handle;
 
   NativeJournal(Settings settings) throws IOException {
-    NativeLibrary.load(settings.nativeDirectory());
-    handle = open(settings.toBytes());
+    LIBRARY.load(settings.nativeDirectory(), "libvarve_jni.so", "index");
+    handle = new Handle(open(settings.toBytes()), NativeJournal::free);
   }
 
   <T> T ask(Question<T> question) throws VarveException {
-    enter();
-    try {
-      return question.ask(handle);
-    } finally {
-      leave();
-    }
+    return askIf(handle.enter(), question);
   }
 
   /** Also during close(), which needs the answers of the stores. */
   <T> T askUntilFreed(Question<T> question) throws VarveException {
-    synchronized (this) {
-      if (users == 0) {
-        throw new VarveException("closed", "the journal is closed");
-      }
-      users++;
-    }
-    try {
-      return question.ask(handle);
-    } finally {
-      leave();
-    }
+    return askIf(handle.enterUntilGivenUp(), question);
   }
 
   void answerStoreCall(long number, byte[] answer) {
@@ -62,43 +50,34 @@ final class NativeJournal implements Closeable {
   }
 
   void run(Order order) throws VarveException {
-    enter();
-    try {
-      order.run(handle);
-    } finally {
-      leave();
-    }
+    ask(
+        journal -> {
+          order.run(journal);
+          return null;
+        });
   }
 
   @Override
   public void close() throws VarveException {
-    synchronized (this) {
-      if (closed) {
-        return;
-      }
-      closed = true;
+    if (!handle.close()) {
+      return;
     }
     try {
-      close(handle);
+      close(handle.address);
     } finally {
-      leave();
+      handle.leave();
     }
   }
 
-  private synchronized void enter() throws VarveException {
-    if (closed) {
+  private <T> T askIf(boolean hasEntered, Question<T> question) throws VarveException {
+    if (!hasEntered) {
       throw new VarveException("closed", "the journal is closed");
     }
-    users++;
-  }
-
-  private void leave() {
-    synchronized (this) {
-      if (--users > 0) {
-        return;
-      }
+    try {
+      return question.ask(handle.address);
+    } finally {
+      handle.leave();
     }
-    free(handle);
   }
 
   static native void format(long handle) throws VarveException;

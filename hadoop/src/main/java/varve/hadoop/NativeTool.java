@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.apache.hadoop.fs.FileUtil;
 import org.apache.hadoop.util.Shell;
+import varve.internal.FieldWriter;
 
 /**
  * Runs the tool `varve` of the jar, with the journal and the certificates of yarn-site.xml. The
@@ -20,7 +21,7 @@ final class NativeTool {
   /** Returns the tool's exit status. `output` gets its standard output. */
   static int run(Settings settings, List<String> words, Redirect output)
       throws IOException, InterruptedException {
-    Path directory = NativeLibrary.unpack(settings.nativeDirectory(), "tool-index");
+    Path directory = NativeJournal.LIBRARY.unpack(settings.nativeDirectory(), "tool-index");
     Thread tidy = new Thread(() -> FileUtil.fullyDelete(directory.toFile()));
     Runtime.getRuntime().addShutdownHook(tidy);
     try {

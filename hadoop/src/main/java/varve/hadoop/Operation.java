@@ -20,6 +20,7 @@ import org.apache.hadoop.yarn.proto.YarnServerResourceManagerRecoveryProtos.Appl
 import org.apache.hadoop.yarn.security.client.RMDelegationTokenIdentifier;
 import org.apache.hadoop.yarn.server.records.Version;
 import org.apache.hadoop.yarn.server.resourcemanager.recovery.records.RMDelegationTokenIdentifierData;
+import varve.internal.FieldWriter;
 
 /**
  * One change of the state, as hadoop/native/operation_reader.cc reads it. A record has typed fields

@@ -11,6 +11,7 @@ import org.apache.hadoop.util.StringUtils;
 import org.apache.hadoop.yarn.conf.HAUtil;
 import org.apache.hadoop.yarn.conf.YarnConfiguration;
 import org.apache.hadoop.yarn.exceptions.YarnRuntimeException;
+import varve.internal.FieldWriter;
 
 /** The store's keys in yarn-site.xml. docs/operating/hadoop.md explains them. */
 final class Settings {

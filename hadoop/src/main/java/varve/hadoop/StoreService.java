@@ -17,6 +17,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.apache.hadoop.conf.Configuration;
 import org.apache.hadoop.io.IOUtils;
+import varve.internal.FieldWriter;
 
 /**
  * Answers the requests of hadoop/native/java_store.h with Hadoop's clients for ZooKeeper and HDFS.

@@ -1,20 +1,18 @@
 package varve.hadoop;
 
-import java.io.IOException;
+import java.util.Locale;
+import varve.ErrorCode;
 
 /** An error of Varve. Its code is a name from varve/error.h, such as "no_space". */
-public final class VarveException extends IOException {
-  private static final long serialVersionUID = 1;
-
-  private final String code;
+public final class VarveException extends varve.VarveException {
+  private static final long serialVersionUID = 2;
 
   VarveException(String code, String text) {
-    super(text);
-    this.code = code;
+    super(ErrorCode.valueOf(code.toUpperCase(Locale.ROOT)), text, null);
   }
 
   VarveException(FieldReader fields) {
-    this(fields.text(), fields.text());
+    super(fields);
   }
 
   /** The native library calls this constructor. */
@@ -23,10 +21,10 @@ public final class VarveException extends IOException {
   }
 
   String code() {
-    return code;
+    return errorCode().name().toLowerCase(Locale.ROOT);
   }
 
   public boolean is(String wantedCode) {
-    return code.equals(wantedCode);
+    return code().equals(wantedCode);
   }
 }

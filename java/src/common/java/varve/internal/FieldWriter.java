@@ -1,4 +1,4 @@
-package varve.hadoop;
+package varve.internal;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -8,35 +8,49 @@ import java.util.Arrays;
 import java.util.Collection;
 import java.util.function.Consumer;
 
-/** Writes the encoding of hadoop/native/fields.h. */
-final class FieldWriter {
+/** Writes the encoding of java/native/fields.h. */
+public final class FieldWriter {
   private ByteBuffer buffer = allocate(1024);
 
-  FieldWriter number(long value) {
+  public FieldWriter number(long value) {
     room(Long.BYTES).putLong(value);
     return this;
   }
 
-  FieldWriter flag(boolean value) {
+  public FieldWriter flag(boolean value) {
     return number(value ? 1 : 0);
   }
 
-  FieldWriter bytes(byte[] value) {
+  public FieldWriter bytes(byte[] value) {
     number(value.length).room(value.length).put(value);
     return this;
   }
 
-  FieldWriter text(String value) {
+  public FieldWriter text(String value) {
     return bytes(value.getBytes(UTF_8));
   }
 
-  <T> FieldWriter list(Collection<T> values, Consumer<T> write) {
+  public <T> FieldWriter list(Collection<T> values, Consumer<T> write) {
     number(values.size());
     values.forEach(write);
     return this;
   }
 
-  byte[] toBytes() {
+  /** Appends the result of another writer. */
+  public FieldWriter fields(byte[] encoded) {
+    room(encoded.length).put(encoded);
+    return this;
+  }
+
+  public int size() {
+    return buffer.position();
+  }
+
+  public void clear() {
+    buffer.clear();
+  }
+
+  public byte[] toBytes() {
     return Arrays.copyOf(buffer.array(), buffer.position());
   }
 

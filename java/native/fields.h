@@ -11,7 +11,7 @@
 
 #include "base/bytes.h"
 
-namespace varve::hadoop {
+namespace varve::java {
 
 class FieldWriter {
  public:
@@ -23,6 +23,11 @@ class FieldWriter {
   FieldWriter& bytes(std::string_view value) {
     number(value.size());
     bytes_ += value;
+    return *this;
+  }
+
+  FieldWriter& fields(const FieldWriter& more) {
+    bytes_ += more.bytes_;
     return *this;
   }
 
@@ -49,6 +54,7 @@ class FieldReader {
     return all;
   }
 
+  bool has_more() const { return !cut_ && !rest_.empty(); }
   bool is_cut() const { return cut_; }
   // All bytes were read, and none was missing.
   bool is_complete() const { return !cut_ && rest_.empty(); }
@@ -64,4 +70,4 @@ class FieldReader {
   bool cut_ = false;
 };
 
-}  // namespace varve::hadoop
+}  // namespace varve::java

@@ -1,5 +1,5 @@
-// Carries news from Varve's threads to Java (Journal.java). A Java thread fetches them. So Varve's
-// threads never enter the JVM, and a garbage collection does not stop them.
+// Carries news from Varve's threads to Java (Events.java). A Java thread fetches them in batches.
+// So no callback of a future, and no logger, runs on one of Varve's threads.
 //
 // Threads: any.
 #pragma once
@@ -9,11 +9,12 @@
 #include <mutex>
 #include <string>
 
-#include "hadoop/native/fields.h"
+#include "java/native/fields.h"
 #include "varve/error.h"
 #include "varve/log_sink.h"
+#include "varve/state_machine.h"
 
-namespace varve::hadoop {
+namespace varve::java {
 
 class EventQueue {
  public:
@@ -23,6 +24,11 @@ class EventQueue {
   void ended(Epoch reign, const Error& why);
   // Drops the line when too many events wait.
   void log(LogLevel level, std::string_view line);
+  // It wakes nobody, so that a whole frame crosses at once. True: the caller must call wake() soon.
+  [[nodiscard]] bool answered(std::uint64_t operation, TxId txid, const Reply& reply);
+  void wake() { arrived_.notify_one(); }
+  // The reader may destroy the queue as soon as it has this event.
+  void unused();
 
   // Returns all events. Waits a tenth of a second at most for the first one.
   std::string take();
@@ -30,16 +36,16 @@ class EventQueue {
   std::chrono::nanoseconds unattended_for() const;
 
  private:
-  enum class Kind : std::uint8_t { kSaved, kFailed, kBegan, kEnded, kLog };
-  void add(Kind kind, std::uint64_t subject, FieldWriter details);
+  enum class Kind : std::uint8_t { kSaved, kFailed, kBegan, kEnded, kLog, kAnswered, kUnused };
+  void add(Kind kind, std::uint64_t subject, const FieldWriter& details);
 
   mutable std::mutex mutex_;
   std::condition_variable arrived_;
-  std::string events_;
+  FieldWriter events_;
   std::chrono::steady_clock::time_point taken_at_ = std::chrono::steady_clock::now();
 };
 
 // The error as VarveException.java reads it.
 FieldWriter fields_of(const Error& error);
 
-}  // namespace varve::hadoop
+}  // namespace varve::java

@@ -1,12 +1,16 @@
-#include "hadoop/native/event_queue.h"
+#include "java/native/event_queue.h"
 
-namespace varve::hadoop {
+namespace varve::java {
 namespace {
 constexpr std::size_t kLogBytesMax = 4u << 20;
 }  // namespace
 
 FieldWriter fields_of(const Error& error) {
-  return FieldWriter().bytes(to_string(error.code())).bytes(error.text());
+  const std::optional<Ticket>& ticket = error.ticket();
+  return FieldWriter()
+      .bytes(to_string(error.code()))
+      .bytes(error.text())
+      .bytes(ticket ? as_text(bytes_of(*ticket)) : "");
 }
 
 void EventQueue::saved(std::uint64_t operation, std::uint64_t reply) {
@@ -29,20 +33,34 @@ void EventQueue::log(LogLevel level, std::string_view line) {
   add(Kind::kLog, static_cast<std::uint64_t>(level), FieldWriter().bytes(line));
 }
 
-void EventQueue::add(Kind kind, std::uint64_t subject, FieldWriter details) {
+bool EventQueue::answered(std::uint64_t operation, TxId txid, const Reply& reply) {
+  const std::lock_guard lock(mutex_);
+  const bool is_first = events_.size() == 0;
+  events_.number(Kind::kAnswered).number(operation);
+  events_.number(txid.value).number(reply.code).bytes(reply.data);
+  return is_first;
+}
+
+void EventQueue::unused() {
+  const std::lock_guard lock(mutex_);
+  events_.number(Kind::kUnused).number(0);
+  arrived_.notify_one();
+}
+
+void EventQueue::add(Kind kind, std::uint64_t subject, const FieldWriter& details) {
   {
     const std::lock_guard lock(mutex_);
     if (kind == Kind::kLog && events_.size() > kLogBytesMax) return;
-    events_ += FieldWriter().number(kind).number(subject).take() + details.take();
+    events_.number(kind).number(subject).fields(details);
   }
   arrived_.notify_one();
 }
 
 std::string EventQueue::take() {
   std::unique_lock lock(mutex_);
-  arrived_.wait_for(lock, std::chrono::milliseconds(100), [this] { return !events_.empty(); });
+  arrived_.wait_for(lock, std::chrono::milliseconds(100), [this] { return events_.size() > 0; });
   taken_at_ = std::chrono::steady_clock::now();
-  return std::exchange(events_, {});
+  return events_.take();
 }
 
 std::chrono::nanoseconds EventQueue::unattended_for() const {
@@ -50,4 +68,4 @@ std::chrono::nanoseconds EventQueue::unattended_for() const {
   return std::chrono::steady_clock::now() - taken_at_;
 }
 
-}  // namespace varve::hadoop
+}  // namespace varve::java

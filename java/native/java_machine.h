@@ -1,0 +1,83 @@
+// A StateMachine that passes each call on to one in Java (Callbacks.java).
+//
+// Threads: those of StateMachine. The records of a load reach Java one chunk at a time, in order.
+// Errors:  a Throwable has the effect that an exception or an error has in that function of
+//          StateMachine. Where that function cannot fail, the view or the image fails later.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "java/native/java_call.h"
+#include "varve/state_machine.h"
+
+namespace varve::java {
+
+// What view() or save() has returned in Java. An error: it has thrown, or it has returned null.
+struct JavaView final : StateView {
+  explicit JavaView(Result<SharedObject> made) : object(std::move(made)) {}
+  const Result<SharedObject> object;
+};
+
+class JavaMachine final : public StateMachine {
+ public:
+  // `traits`: see Callbacks.traits(). `exchange`: the memory of a direct buffer of `callbacks`.
+  JavaMachine(SharedObject callbacks, std::string_view traits, std::span<char> exchange);
+
+  SchemaInfo schema() const override { return {.name = name_}; }
+  Versions versions() const override { return versions_; }
+  Result<void> validate(Bytes transaction) const override;
+  Reply apply(TxId txid, Bytes transaction) override;
+  void upgrade(std::uint32_t to) override;
+  void add_checksums(std::vector<PartChecksum>& parts) const override;
+
+  std::shared_ptr<const StateView> freeze() override;
+  Result<Reply> query(const StateView& view, Bytes question) const override;
+
+  std::shared_ptr<const StateView> freeze_for_image() override;
+  void save(std::shared_ptr<const StateView> view, ImageSink& sink) const override;
+  void reset() override;
+  Result<void> load(ImageSource& source) override;
+  Result<void> finish_load() override;
+
+ private:
+  class Producer;
+  jint version_now() const { return static_cast<jint>(version()); }
+  std::shared_ptr<const StateView> view_from(const JavaMethod& method);
+  Result<void> take_chunk(std::uint32_t chunk, const RecordView& records);
+
+  const SharedObject callbacks_;
+  const std::span<char> exchange_;  // the loop's; small transactions and replies cross in it
+  std::string name_;
+  Versions versions_;
+  // The optional methods that the program has. The others need no call.
+  bool validates_ = false;
+  bool has_views_ = false;
+  bool has_checksum_ = false;
+
+  std::mutex loading_;
+  std::uint32_t next_chunk_ = 0;                       // under loading_
+  std::map<std::uint32_t, std::string> early_chunks_;  // under loading_
+
+  const JavaMethod validate_{"validate", "([B)V"};
+  const JavaMethod apply_{"apply", "(IJI)[B"};
+  const JavaMethod apply_large_{"applyLarge", "(IJ[B)[B"};
+  const JavaMethod upgrade_{"upgrade", "(I)V"};
+  const JavaMethod checksum_{"checksum", "(I)V"};
+  const JavaMethod view_{"view", "(I)Ljava/lang/Object;"};
+  const JavaMethod query_{"query", "(Ljava/lang/Object;[B)[B"};
+  const JavaMethod save_{"save", "(I)Ljava/lang/Object;"};
+  const JavaMethod iterate_{"iterate", "(Ljava/lang/Object;)Ljava/lang/Object;"};
+  const JavaMethod next_records_{"nextRecords", "(Ljava/lang/Object;)[B"};
+  const JavaMethod reset_{"reset", "(I)V"};
+  const JavaMethod load_{"load", "([B)V"};
+  const JavaMethod finish_load_{"finishLoad", "()V"};
+};
+
+}  // namespace varve::java

@@ -1,0 +1,226 @@
+// The native methods of Native.java.
+#include <jni.h>
+#include <openssl/crypto.h>
+
+#include <chrono>
+#include <cstdint>
+#include <limits>
+#include <memory>
+#include <span>
+#include <string>
+
+#include "base/bytes.h"
+#include "base/result.h"
+#include "java/native/native_methods.h"
+#include "java/native/session.h"
+
+namespace varve::java {
+namespace {
+
+constexpr const char* kVarveException = "varve/VarveException";
+
+Session& session_of(jlong handle) {
+  return object_of<Session>(handle);
+}
+
+std::uint64_t unsigned_of(jlong number) {
+  return static_cast<std::uint64_t>(number);
+}
+
+// A state machine that waited for the library would wait for its own thread.
+template <typename Java = void>
+Java answer(JNIEnv* env, auto call) {
+  return answer_or_throw<Java>(env, kVarveException, [&]() -> decltype(call()) {
+    if (this_thread_is_inside() == Inside::kStateMachine)
+      return fail(ErrorCode::kInvalidArgument,
+                  "a method of a StateMachine or a View has called Varve; do it on another thread");
+    return call();
+  });
+}
+
+template <typename Java = void>
+Java ask_replica(JNIEnv* env, jlong handle, auto call) {
+  return answer<Java>(env, [&] {
+    return session_of(handle).service().and_then(
+        [&](Service* one) { return call(one->replica()); });
+  });
+}
+
+// As Freshness.java has it.
+Freshness freshness_of(jboolean latest, jlong txid, jlong within_ms) {
+  Freshness wanted = Latest{};
+  if (latest == JNI_FALSE) wanted = AtLeast{TxId{unsigned_of(txid)}};
+  if (within_ms != std::numeric_limits<jlong>::min())
+    std::visit([&](auto& one) { one.within = std::chrono::milliseconds(within_ms); }, wanted);
+  return wanted;
+}
+
+// As Status.java reads it.
+std::string status_of(Service* service) {
+  const Status status = service->replica().status();
+  FieldWriter out;
+  out.number(status.role).bytes(status.failure).number(status.epoch.value);
+  out.number(status.applied.value).number(status.behind.transactions);
+  out.number(status.program.version).number(status.lease.count());
+  out.number(status.checkpoint.last_txid.value).bytes(status.checkpoint.last_error);
+  return out.number(service->replica().port()).number(service->http_port()).take();
+}
+
+}  // namespace
+
+#define NATIVE(Type, name, ...)                                                            \
+  extern "C" JNIEXPORT Type JNICALL Java_varve_Native_##name([[maybe_unused]] JNIEnv* env, \
+                                                             jclass __VA_OPT__(, ) __VA_ARGS__)
+
+NATIVE(jlong, create) {
+  // A JVM may exit while Varve's threads run, so OpenSSL must not free its tables then.
+  ::OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, nullptr);
+  return answer<jlong>(env, [] { return Result<std::unique_ptr<Session>>(new Session()); });
+}
+
+NATIVE(void, startReplica, jlong handle, jbyteArray options, jobject callbacks, jbyteArray traits,
+       jobject exchange) {
+  answer(env, [&] {
+    const auto peer = std::make_shared<const JavaObject>(env, callbacks);
+    const std::span memory(static_cast<char*>(env->GetDirectBufferAddress(exchange)),
+                           unsigned_of(env->GetDirectBufferCapacity(exchange)));
+    return session_of(handle).start_replica(
+        from_java(env, options), peer,
+        std::make_unique<JavaMachine>(peer, from_java(env, traits), memory));
+  });
+}
+
+NATIVE(void, openClient, jlong handle, jbyteArray options, jobject peer) {
+  answer(env, [&] {
+    return session_of(handle).open_client(from_java(env, options),
+                                          std::make_shared<const JavaObject>(env, peer));
+  });
+}
+
+NATIVE(jboolean, submit, jlong handle, jlong number, jlong heard, jbyteArray transaction) {
+  return answer<jboolean>(env, [&] {
+    return session_of(handle).submit({unsigned_of(number), unsigned_of(heard)},
+                                     as_bytes(from_java(env, transaction)));
+  });
+}
+
+NATIVE(void, refuse, jlong handle, jlong number, jlong heard) {
+  answer(env, [&] {
+    session_of(handle).refuse(
+        {unsigned_of(number), unsigned_of(heard)},
+        Error(ErrorCode::kBusy, "not submitted: the queue is full, and the thread is interrupted"));
+    return ok();
+  });
+}
+
+NATIVE(void, query, jlong handle, jlong operation, jbyteArray question, jboolean latest, jlong txid,
+       jlong within_ms) {
+  answer(env, [&] {
+    return session_of(handle).query(unsigned_of(operation), as_bytes(from_java(env, question)),
+                                    freshness_of(latest, txid, within_ms));
+  });
+}
+
+NATIVE(jobject, view, jlong handle, jboolean latest, jlong txid, jlong within_ms) {
+  return ask_replica<jobject>(env, handle, [&](Replica& replica) -> Result<jobject> {
+    ASSIGN_OR_RETURN(const View view, std::visit([&](auto wanted) { return replica.view(wanted); },
+                                                 freshness_of(latest, txid, within_ms)));
+    if (view.state() == nullptr) return fail(ErrorCode::kBusy, "this replica has no state yet");
+    ASSIGN_OR_RETURN(const SharedObject object, view.as<JavaView>().object);
+    return env->NewLocalRef(object->get());
+  });
+}
+
+NATIVE(jbyteArray, events, jlong handle) {
+  return answer<jbyteArray>(
+      env, [&] { return Result<std::string>(session_of(handle).events().take()); });
+}
+
+NATIVE(jboolean, holds, jlong handle, jlong epoch) {
+  return answer<jboolean>(env, [&] {
+    const std::optional<Reign> reign = session_of(handle).reign(Epoch{unsigned_of(epoch)});
+    return Result<bool>(reign && reign->holds());
+  });
+}
+
+NATIVE(void, awaitHold, jlong handle, jlong epoch) {
+  answer(env, [&]() -> Result<void> {
+    const std::optional<Reign> reign = session_of(handle).reign(Epoch{unsigned_of(epoch)});
+    if (!reign) return fail(ErrorCode::kNotActive, "this leadership is over");
+    return reign->wait_until_it_holds();
+  });
+}
+
+NATIVE(void, lead, jlong handle) {
+  ask_replica(env, handle, [](Replica& replica) { return replica.lead(); });
+}
+
+NATIVE(void, stepDown, jlong handle) {
+  ask_replica(env, handle, [](Replica& replica) { return replica.step_down(); });
+}
+
+NATIVE(void, resign, jlong handle, jbyteArray why) {
+  ask_replica(env, handle, [&](Replica& replica) { return replica.resign(from_java(env, why)); });
+}
+
+NATIVE(void, transferTo, jlong handle, jbyteArray name) {
+  ask_replica(env, handle,
+              [&](Replica& replica) { return replica.transfer_to(from_java(env, name)); });
+}
+
+NATIVE(jlong, checkpoint, jlong handle) {
+  return ask_replica<jlong>(env, handle, [](Replica& replica) { return replica.checkpoint(); });
+}
+
+NATIVE(void, finalizeUpgrade, jlong handle) {
+  ask_replica(env, handle, [](Replica& replica) { return replica.finalize_upgrade(); });
+}
+
+NATIVE(jlong, outcome, jlong handle, jbyteArray ticket) {
+  return ask_replica<jlong>(env, handle, [&](Replica& replica) -> Result<std::uint64_t> {
+    const std::string bytes = from_java(env, ticket);
+    if (bytes.size() != sizeof(Ticket))
+      return fail(ErrorCode::kInvalidArgument, "these bytes are no ticket");
+    ASSIGN_OR_RETURN(const Outcome outcome, replica.outcome(load_as<Ticket>(as_bytes(bytes))));
+    return static_cast<std::uint64_t>(outcome);
+  });
+}
+
+NATIVE(void, reload, jlong handle) {
+  answer(env, [&] {
+    return session_of(handle).service().and_then([](Service* one) { return one->reload(); });
+  });
+}
+
+NATIVE(jbyteArray, status, jlong handle) {
+  return answer<jbyteArray>(env, [&] { return session_of(handle).service().map(status_of); });
+}
+
+NATIVE(jint, inside) {
+  return static_cast<jint>(this_thread_is_inside());
+}
+
+NATIVE(void, close, jlong handle) {
+  answer(env, [&] { return session_of(handle).close(); });
+}
+
+NATIVE(void, unused, jlong handle) {
+  answer_or_throw<void>(env, kVarveException, [&] {
+    session_of(handle).events().unused();
+    return ok();
+  });
+}
+
+NATIVE(void, stop, jlong handle) {
+  answer(env, [&] {
+    session_of(handle).stop();
+    session_of(handle).events().unused();
+    return ok();
+  });
+}
+
+NATIVE(void, free, jlong handle) {
+  delete &session_of(handle);
+}
+
+}  // namespace varve::java

@@ -1,0 +1,154 @@
+#include "java/native/session.h"
+
+#include <dlfcn.h>
+#include <fmt/format.h>
+#include <openssl/crypto.h>
+
+#include <chrono>
+#include <utility>
+
+#include "base/result.h"
+#include "java/native/named_options.h"
+#include "varve/version.h"
+
+namespace varve::java {
+namespace {
+
+// A start that fails waits for the listener, so the listener must not wait for it for ever.
+constexpr std::chrono::seconds kRestOfStartMax(5);
+
+// A JVM may exit while Varve's threads run, so OpenSSL must not free its tables then. A back end
+// has an OpenSSL of its own.
+void keep_openssl_at_exit(const std::string& back_end) {
+  void* module = ::dlopen(back_end.c_str(), RTLD_NOW | RTLD_NOLOAD);
+  void* init = module == nullptr ? nullptr : ::dlsym(module, "OPENSSL_init_crypto");
+  if (init != nullptr)
+    reinterpret_cast<decltype(&OPENSSL_init_crypto)>(init)(OPENSSL_INIT_NO_ATEXIT, nullptr);
+}
+
+}  // namespace
+
+Result<void> Session::start_replica(std::string_view options, SharedObject callbacks,
+                                    std::unique_ptr<JavaMachine> machine) {
+  ASSIGN_OR_RETURN(ServiceOptions all, service_options_of(options));
+  peer_ = std::move(callbacks);
+  machine_ = std::move(machine);
+  all.engine.log = log();
+  all.engine.stores = stores();
+  all.replica.active = [this](Reign reign) { on_active(std::move(reign)); };
+  all.replica.standby = [this](const Error& why) { on_standby(why); };
+  ASSIGN_OR_RETURN(service_, Service::start(std::move(all), *machine_));
+  pulse_.emplace(service_->replica(), *peer_, events_);
+  started_ = service_.get();
+  const std::lock_guard lock(mutex_);
+  starting_ = false;
+  start_ended_.notify_all();
+  return ok();
+}
+
+Result<void> Session::open_client(std::string_view options, SharedObject peer) {
+  ASSIGN_OR_RETURN(ClientOptions all, client_options_of(options));
+  peer_ = std::move(peer);
+  all.log = log();
+  all.stores = stores();
+  ASSIGN_OR_RETURN(client_, Client::open(std::move(all)));
+  return ok();
+}
+
+LogSink Session::log() {
+  return [this](LogLevel level, std::string_view line) { events_.log(level, line); };
+}
+
+// Java loads the back end out of the jar. The library then finds it by its name. The thread of a
+// store that hangs may outlive the session.
+StoreOpener Session::stores() const {
+  return [peer = peer_](const StoreAddress& address) -> Result<std::shared_ptr<Store>> {
+    if (address.scheme != "zk" && address.scheme != "s3" && address.scheme != "hdfs")
+      return nullptr;
+    const std::string file = fmt::format("libvarve_store_{}-{}.so",
+                                         address.scheme == "zk" ? "zk" : "http", VARVE_VERSION);
+    if (const auto loaded =
+            JavaCall(*peer).invoke({"loadBackEnd", "([B)V"}, std::string_view(file));
+        !loaded)
+      return fail(ErrorCode::kInvalidArgument, fmt::format("this jar cannot open {}://: {}",
+                                                           address.scheme, loaded.error().text()));
+    keep_openssl_at_exit(file);
+    return nullptr;
+  };
+}
+
+Result<bool> Session::submit(SubmissionLine::Place place, Bytes transaction) {
+  if (client_ != nullptr)
+    return line_.submit(place, [this, &transaction](Engine::Completion done) {
+      return client_->try_submit(transaction, std::move(done));
+    });
+  ASSIGN_OR_RETURN(Service* const started, service());
+  return line_.submit(place, [started, &transaction](Engine::Completion done) {
+    return started->replica().try_submit(transaction, std::move(done));
+  });
+}
+
+void Session::refuse(SubmissionLine::Place place, const Error& why) {
+  line_.submit(place, [&](const Engine::Completion& done) {
+    done(fail(why));
+    return true;
+  });
+}
+
+Result<void> Session::query(std::uint64_t operation, Bytes question, Freshness wanted) {
+  QueryCompletion done = [this, operation](const Result<Answer>& answer) {
+    if (answer)
+      tell_answer(events_, operation, answer->txid, answer->reply);
+    else
+      events_.failed(operation, answer.error());
+  };
+  if (client_ != nullptr) {
+    client_->query(question, wanted, std::move(done));
+    return ok();
+  }
+  ASSIGN_OR_RETURN(Service* const started, service());
+  started->replica().query(question, wanted, std::move(done));
+  return ok();
+}
+
+Result<Service*> Session::service() const {
+  if (Service* const started = started_) return started;
+  return fail(ErrorCode::kBusy, "the replica has not started");
+}
+
+std::optional<Reign> Session::reign(Epoch epoch) const {
+  const std::lock_guard lock(mutex_);
+  return reign_ && reign_->epoch() == epoch ? reign_ : std::nullopt;
+}
+
+void Session::on_active(Reign reign) {
+  const auto epoch = static_cast<jlong>(reign.epoch().value);
+  {
+    std::unique_lock lock(mutex_);
+    reign_ = std::move(reign);
+    start_ended_.wait_for(lock, kRestOfStartMax, [this] { return !starting_; });
+  }
+  if (const auto told = JavaCall(*peer_, Inside::kListener).invoke(active_, epoch); !told)
+    events_.log(LogLevel::kError, told.error().within("telling that this replica leads").text());
+}
+
+void Session::on_standby(const Error& why) {
+  const std::string fields = fields_of(why).take();
+  const auto told = JavaCall(*peer_, Inside::kListener).invoke(standby_, std::string_view(fields));
+  if (!told)
+    events_.log(LogLevel::kError, told.error().within("telling that this replica follows").text());
+}
+
+Result<void> Session::close() {
+  if (service_ == nullptr) return ok();
+  pulse_.reset();
+  return service_->stop();
+}
+
+void Session::stop() {
+  pulse_.reset();
+  service_.reset();
+  client_.reset();
+}
+
+}  // namespace varve::java

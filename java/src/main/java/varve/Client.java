@@ -1,0 +1,80 @@
+package varve;
+
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Reaches the replicas of a program from another process. It finds the leader, and after a failover
+ * it sends again all that has no answer. Each transaction takes effect once, in the order of
+ * submission. At most 64 are under way, and the others wait in a queue.
+ */
+public final class Client implements Endpoint {
+  private final Session session;
+
+  private Client(Session session) {
+    this.session = session;
+  }
+
+  /** Opens a client from a profile that {@code varve cluster init} writes. */
+  public static Client open(Path profile) throws VarveException {
+    return builder(profile).open();
+  }
+
+  /** Begins with the journal and the certificates of a profile. */
+  public static Builder builder(Path profile) {
+    return new Builder(new Options(profile));
+  }
+
+  /** Begins with the address of a journal. It may be empty with {@link Builder#replicas}. */
+  public static Builder builder(String journal) {
+    return new Builder(new Options().text("journal", journal));
+  }
+
+  @Override
+  public CompletableFuture<Answer> submit(byte[] transaction) {
+    return session.submit(transaction);
+  }
+
+  @Override
+  public CompletableFuture<Answer> query(byte[] question, Freshness freshness) {
+    return session.query(question, freshness);
+  }
+
+  /** It waits up to 5 s for the answers. */
+  @Override
+  public void close() throws VarveException {
+    session.close();
+  }
+
+  /** The options of a client. {@link #open} checks them. */
+  public static final class Builder extends OptionsBuilder<Builder> {
+    private Builder(Options options) {
+      super(options);
+    }
+
+    @Override
+    Builder self() {
+      return this;
+    }
+
+    /** The host:port of replicas, for a journal that does not know them. */
+    public Builder replicas(String... addresses) {
+      return option("replicas", Arrays.asList(addresses));
+    }
+
+    /** How long the client tries one transaction or query. The default is a minute. */
+    public Builder patience(Duration time) {
+      return option("patience", time);
+    }
+
+    /** Returns without waiting for a replica. */
+    public Client open() throws VarveException {
+      Peer peer = new Peer(nativeDirectory);
+      Session session = Session.create(nativeDirectory);
+      session.start(handle -> Native.openClient(handle, options.toBytes(), peer));
+      return new Client(session);
+    }
+  }
+}

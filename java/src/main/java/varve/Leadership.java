@@ -1,0 +1,43 @@
+package varve;
+
+/** The time in which one replica leads. Any thread may call it. */
+public final class Leadership {
+  private final Session session;
+  private final long epoch;
+
+  Leadership(Session session, long epoch) {
+    this.session = session;
+    this.epoch = epoch;
+  }
+
+  /**
+   * It is higher than that of each leader before. Send it with each order to other machines, and
+   * let them refuse an epoch below the highest one that they have seen.
+   */
+  public long epoch() {
+    return epoch;
+  }
+
+  /**
+   * Ask before each effect on the outside world. While it is true, it is false at every other
+   * replica. It begins to be true a moment after {@link RoleListener#onActive}. A pause can come
+   * right after the answer, so let other machines check the epoch too.
+   */
+  public boolean holds() {
+    try {
+      return session.ask(handle -> Native.holds(handle, epoch));
+    } catch (VarveException closed) {
+      return false;
+    }
+  }
+
+  /** Waits until {@link #holds} is true. {@link ErrorCode#NOT_ACTIVE}: this leadership is over. */
+  public void awaitHold() throws VarveException {
+    session.run(handle -> Native.awaitHold(handle, epoch));
+  }
+
+  @Override
+  public String toString() {
+    return "epoch " + epoch;
+  }
+}

@@ -1,0 +1,75 @@
+package varve;
+
+import java.nio.ByteBuffer;
+import varve.internal.NativeLibrary;
+
+/** The functions of java/native/jni.cc. A handle is the address of a native Session. */
+final class Native {
+  static final NativeLibrary LIBRARY =
+      new NativeLibrary("varve-java", "java/build", "the builder's nativeDirectory()");
+
+  /** Two results of inside(), as in java/native/java_call.h. */
+  static final int INSIDE_NOTHING = 0;
+
+  static final int INSIDE_STATE_MACHINE = 2;
+
+  private Native() {}
+
+  static native long create() throws VarveException;
+
+  static native void startReplica(
+      long handle, byte[] options, Callbacks callbacks, byte[] traits, ByteBuffer exchange)
+      throws VarveException;
+
+  static native void openClient(long handle, byte[] options, Peer peer) throws VarveException;
+
+  /** False: the queue is full. See java/native/submission_line.h for the two numbers. */
+  static native boolean submit(long handle, long number, long heard, byte[] transaction)
+      throws VarveException;
+
+  static native void refuse(long handle, long number, long heard) throws VarveException;
+
+  static native void query(
+      long handle, long operation, byte[] question, boolean latest, long txid, long withinMs)
+      throws VarveException;
+
+  static native Object view(long handle, boolean latest, long txid, long withinMs)
+      throws VarveException;
+
+  static native byte[] events(long handle) throws VarveException;
+
+  static native boolean holds(long handle, long epoch) throws VarveException;
+
+  static native void awaitHold(long handle, long epoch) throws VarveException;
+
+  static native void lead(long handle) throws VarveException;
+
+  static native void stepDown(long handle) throws VarveException;
+
+  static native void resign(long handle, byte[] why) throws VarveException;
+
+  static native void transferTo(long handle, byte[] name) throws VarveException;
+
+  static native long checkpoint(long handle) throws VarveException;
+
+  static native void finalizeUpgrade(long handle) throws VarveException;
+
+  static native long outcome(long handle, byte[] ticket) throws VarveException;
+
+  static native void reload(long handle) throws VarveException;
+
+  static native byte[] status(long handle) throws VarveException;
+
+  /** Tells whether the native library has called the code that runs on this thread. */
+  static native int inside();
+
+  static native void close(long handle) throws VarveException;
+
+  /** Adds the event UNUSED. */
+  static native void unused(long handle);
+
+  /** Destroys the replica or client, and adds the event UNUSED behind the last answers. */
+  static native void stop(long handle) throws VarveException;
+
+  static native void free(long handle);
+}

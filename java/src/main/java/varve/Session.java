@@ -1,0 +1,335 @@
+package varve;
+
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import varve.internal.Events;
+import varve.internal.FieldReader;
+import varve.internal.Handle;
+
+/**
+ * Owns a native Session (java/native/session.h), and the futures of its operations. Transactions
+ * have the numbers 1, 2, 3, and queries -1, -2, -3.
+ *
+ * <p>Any thread may call it. The thread "varve-events" completes the futures. After the close, when
+ * the last call has left, that thread also frees the native object.
+ */
+final class Session {
+  interface Question<T> {
+    T ask(long handle) throws VarveException;
+  }
+
+  interface Order {
+    void run(long handle) throws VarveException;
+  }
+
+  static final Logger LOG = LoggerFactory.getLogger(Replica.class);
+  private static final long FULL_QUEUE_PAUSE_NS = MILLISECONDS.toNanos(1);
+
+  /** The exception that has left the state unusable, if there is one. */
+  volatile Throwable thrown;
+
+  private final Handle handle;
+  private final Thread events = new Thread(this::takeEvents, "varve-events");
+  private final CountDownLatch freed = new CountDownLatch(1);
+  private volatile boolean closing;
+
+  private final Object submitting = new Object();
+  private long lastNumber; // under submitting
+  private final Queue<Pending> submitted = new ConcurrentLinkedQueue<>();
+  private final AtomicLong heard = new AtomicLong(); // see java/native/submission_line.h
+
+  private final AtomicLong lastQuery = new AtomicLong();
+  private final Map<Long, Pending> queries = new ConcurrentHashMap<>();
+
+  // These belong to the thread of the events. A result is an Answer or a VarveException.
+  private long completed;
+  private final Map<Long, Object> earlyResults = new HashMap<>();
+
+  private Session(long address) {
+    handle = new Handle(address, Native::unused);
+    events.setDaemon(true);
+  }
+
+  static Session create(Path nativeDirectory) throws VarveException {
+    try {
+      Native.LIBRARY.load(nativeDirectory, "libvarve_java.so", "index");
+    } catch (IOException e) {
+      throw new VarveException(ErrorCode.IO, e.getMessage(), e);
+    }
+    Session session = new Session(Native.create());
+    session.events.start();
+    return session;
+  }
+
+  /** After a failure the session is closed. */
+  void start(Order opening) throws VarveException {
+    try {
+      run(opening);
+    } catch (VarveException | RuntimeException | Error e) {
+      try {
+        close();
+      } catch (VarveException alsoFailed) {
+        e.addSuppressed(alsoFailed);
+      }
+      throw e;
+    }
+  }
+
+  <T> T ask(Question<T> question) throws VarveException {
+    enter();
+    try {
+      return question.ask(handle.address);
+    } catch (VarveException e) {
+      throw withCause(e);
+    } finally {
+      handle.leave();
+    }
+  }
+
+  void run(Order order) throws VarveException {
+    ask(
+        address -> {
+          order.run(address);
+          return null;
+        });
+  }
+
+  VarveException withCause(VarveException error) {
+    Throwable cause = thrown;
+    if (cause != null && error.getCause() == null) {
+      error.initCause(cause);
+    }
+    return error;
+  }
+
+  CompletableFuture<Answer> submit(byte[] transaction) {
+    Objects.requireNonNull(transaction, "transaction");
+    Pending future = new Pending(this);
+    try {
+      while (!offer(future, transaction)) {
+        LockSupport.parkNanos(FULL_QUEUE_PAUSE_NS);
+      }
+    } catch (VarveException e) {
+      future.completeExceptionally(e);
+    }
+    return future;
+  }
+
+  /** False: the queue is full. */
+  private boolean offer(Pending future, byte[] transaction) throws VarveException {
+    enter();
+    try {
+      long known = isEventsThread() ? completed : heard.get();
+      synchronized (submitting) {
+        long number = lastNumber + 1;
+        if (!Native.submit(handle.address, number, known, transaction)) {
+          if (!Thread.currentThread().isInterrupted()) {
+            return false;
+          }
+          Native.refuse(handle.address, number, known);
+        }
+        future.number = lastNumber = number;
+        return submitted.add(future);
+      }
+    } finally {
+      handle.leave();
+    }
+  }
+
+  CompletableFuture<Answer> query(byte[] question, Freshness wanted) {
+    Objects.requireNonNull(question, "question");
+    Objects.requireNonNull(wanted, "freshness");
+    Pending future = new Pending(this);
+    long number = lastQuery.decrementAndGet();
+    queries.put(number, future);
+    try {
+      run(at -> Native.query(at, number, question, wanted.latest, wanted.txid, wanted.withinMs));
+    } catch (VarveException e) {
+      queries.remove(number);
+      future.completeExceptionally(e);
+    }
+    return future;
+  }
+
+  /** The program knows that this transaction has failed. */
+  void hear(long number) {
+    heard.accumulateAndGet(number, Math::max);
+  }
+
+  boolean isEventsThread() {
+    return Thread.currentThread() == events;
+  }
+
+  boolean isClosing() {
+    return closing;
+  }
+
+  void await() throws InterruptedException {
+    if (isInCallback()) {
+      throw new IllegalStateException("a callback waits for the close, which waits for it");
+    }
+    freed.await();
+  }
+
+  void close() throws VarveException {
+    closing = true;
+    boolean isFirst = handle.close();
+    if (isInCallback()) {
+      if (isFirst) {
+        new Thread(this::closeAndLog, "varve-close").start();
+      }
+      return;
+    }
+    try {
+      if (isFirst) {
+        closeNative();
+      }
+    } finally {
+      awaitFreed();
+    }
+  }
+
+  private boolean isInCallback() {
+    return isEventsThread() || Native.inside() != Native.INSIDE_NOTHING;
+  }
+
+  private void closeAndLog() {
+    try {
+      closeNative();
+    } catch (VarveException e) {
+      LOG.error("Closing has failed", e);
+    }
+  }
+
+  private void closeNative() throws VarveException {
+    try {
+      Native.close(handle.address);
+    } catch (VarveException e) {
+      throw withCause(e);
+    } finally {
+      handle.leave();
+    }
+  }
+
+  private void awaitFreed() {
+    boolean interrupted = false;
+    while (freed.getCount() > 0) {
+      try {
+        freed.await();
+      } catch (InterruptedException e) {
+        interrupted = true;
+      }
+    }
+    if (interrupted) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  private void enter() throws VarveException {
+    if (!handle.enter()) {
+      throw new VarveException(ErrorCode.CLOSED, "it is closed", null);
+    }
+  }
+
+  private void takeEvents() {
+    try {
+      takeUntilUnused();
+      Native.stop(handle.address);
+      takeUntilUnused();
+      Native.free(handle.address);
+    } catch (VarveException | RuntimeException | Error e) {
+      abandon(e);
+    } finally {
+      freed.countDown();
+    }
+  }
+
+  private void takeUntilUnused() throws VarveException {
+    for (boolean unused = false; !unused; ) {
+      for (FieldReader in = new FieldReader(Native.events(handle.address)); in.hasMore(); ) {
+        Events.Kind kind = Events.kind(in);
+        long subject = in.number();
+        if (kind == Events.Kind.ANSWERED) {
+          deliver(subject, new Answer(in.number(), Reply.of(in.number(), in.bytes())));
+        } else if (kind == Events.Kind.FAILED) {
+          deliver(subject, withCause(new VarveException(in)));
+        } else if (kind == Events.Kind.LOG) {
+          log(subject, in.text());
+        } else {
+          unused |= kind == Events.Kind.UNUSED;
+        }
+      }
+      Thread.interrupted(); // a callback may have left the flag
+    }
+  }
+
+  private static void log(long level, String line) {
+    try {
+      Events.log(LOG, level, line);
+    } catch (RuntimeException e) {
+      // A broken logger has nowhere to report, and must not hold up the answers.
+    }
+  }
+
+  /** A refusal of the binding may overtake the answers before it. */
+  private void deliver(long number, Object result) {
+    if (number < 0) {
+      queries.remove(number).finish(result);
+      return;
+    }
+    if (number != completed + 1) {
+      earlyResults.put(number, result);
+      return;
+    }
+    for (Object next = result; next != null; ) {
+      completed++;
+      oldestSubmitted().finish(next);
+      if (next instanceof VarveException) {
+        hear(completed);
+      }
+      next = earlyResults.isEmpty() ? null : earlyResults.remove(completed + 1);
+    }
+  }
+
+  private Pending oldestSubmitted() {
+    Pending oldest = submitted.poll();
+    if (oldest != null) {
+      return oldest;
+    }
+    synchronized (submitting) { // its submitter has not added it yet
+      return submitted.remove();
+    }
+  }
+
+  /**
+   * Events are lost, as after an OutOfMemoryError. Nobody may wait for ever, and a replica that
+   * cannot answer must not lead. The native object stays, because a call may still use it.
+   */
+  private void abandon(Throwable why) {
+    closing = true;
+    if (handle.close()) {
+      closeAndLog();
+    }
+    VarveException error =
+        new VarveException(ErrorCode.OUTCOME_UNKNOWN, "the answer is lost: " + why, why);
+    synchronized (submitting) {
+      submitted.forEach(future -> future.finish(error));
+    }
+    queries.values().forEach(future -> future.finish(error));
+    LOG.error("Varve has closed, because it could not hand out its answers", why);
+  }
+}

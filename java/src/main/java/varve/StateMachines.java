@@ -1,0 +1,170 @@
+package varve;
+
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.function.Supplier;
+
+/** A checker for your own tests. It needs no journal and no native library. */
+public final class StateMachines {
+  private StateMachines() {}
+
+  /**
+   * Applies the transactions, and plays what replicas do. Before each one a second machine loads
+   * the records of the first one, and then applies it too. The check fails when
+   *
+   * <ul>
+   *   <li>the loaded machine saves other records, has another checksum, or replies in another way;
+   *   <li>a machine that replays all transactions differs from the first one;
+   *   <li>the result of {@code save()} or of {@code view()} changes with later transactions;
+   *   <li>{@code reset()} leaves something behind.
+   * </ul>
+   *
+   * <p>It runs the newest version, and leaves out what {@code validate()} refuses. The time grows
+   * with the number of transactions times the size of the state, so give it some hundreds.
+   *
+   * @param machines makes a new machine at each call
+   * @param questions each view must keep its answers to these
+   * @throws AssertionError with the first difference
+   */
+  public static void check(
+      Supplier<? extends StateMachine> machines, List<byte[]> transactions, byte[]... questions) {
+    StateMachine first = started(machines.get());
+    StateMachine replaying = started(machines.get());
+    StateMachine reused = started(machines.get());
+    List<byte[]> empty = copyOf(first.save());
+    long txid = 0;
+    for (byte[] transaction : transactions) {
+      if (!isValid(first, transaction)) {
+        continue;
+      }
+      String at = " at transaction " + ++txid;
+      String before = " before transaction " + txid;
+      Iterable<byte[]> saved = first.save();
+      List<byte[]> records = copyOf(saved);
+      View view = first.view();
+      List<Object> answers = answers(view, questions);
+
+      StateMachine loaded = started(machines.get());
+      load(loaded, records);
+      compare(first, loaded, questions, "load() does not restore what save() gave," + before);
+      reused.reset();
+      same(empty, copyOf(reused.save()), "reset() leaves something behind," + before);
+      load(reused, records);
+
+      Reply reply = first.apply(txid, bufferOf(transaction));
+      follow(replaying, txid, transaction, reply, "apply() is not deterministic" + at);
+      compare(first, replaying, questions, "apply() or save() is not deterministic" + at);
+      String lost = "apply() depends on something that save() and load() do not keep" + at;
+      follow(loaded, txid, transaction, reply, lost);
+      compare(first, loaded, questions, lost);
+      String left = "apply() depends on something that reset() leaves behind" + at;
+      follow(reused, txid, transaction, reply, left);
+      compare(first, reused, questions, left);
+
+      String changed = "the result of save() changes" + at;
+      try {
+        same(records, copyOf(saved), changed);
+      } catch (RuntimeException e) {
+        throw new AssertionError(changed + ": " + e, e);
+      }
+      same(answers, answers(view, questions), "the result of view() changes" + at);
+    }
+    StateMachine loaded = started(machines.get());
+    load(loaded, copyOf(first.save()));
+    compare(first, loaded, questions, "load() does not restore what save() gave, at the end");
+  }
+
+  private static StateMachine started(StateMachine machine) {
+    machine.useVersion(machine.newestVersion());
+    machine.reset();
+    return machine;
+  }
+
+  private static boolean isValid(StateMachine machine, byte[] transaction) {
+    try {
+      machine.validate(bufferOf(transaction));
+      return true;
+    } catch (RuntimeException refused) {
+      return false;
+    }
+  }
+
+  private static void load(StateMachine machine, List<byte[]> records) {
+    records.forEach(record -> machine.load(bufferOf(record)));
+    machine.finishLoad();
+  }
+
+  private static void follow(
+      StateMachine machine, long txid, byte[] transaction, Reply expected, String problem) {
+    same(expected, machine.apply(txid, bufferOf(transaction)), problem + ": the reply");
+  }
+
+  private static void compare(
+      StateMachine first, StateMachine second, byte[][] questions, String problem) {
+    same(copyOf(first.save()), copyOf(second.save()), problem);
+    same(first.checksum(), second.checksum(), problem + ": the checksum");
+    same(
+        answers(first.view(), questions),
+        answers(second.view(), questions),
+        problem + ": the answers to the questions");
+  }
+
+  /** Each is a Reply, or the class of an exception. */
+  private static List<Object> answers(View view, byte[][] questions) {
+    List<Object> answers = new ArrayList<>();
+    for (byte[] question : view == null ? new byte[0][] : questions) {
+      try {
+        Reply reply = view.query(bufferOf(question));
+        answers.add(Reply.of(reply.code(), reply.data().clone()));
+      } catch (RuntimeException e) {
+        answers.add(e.getClass());
+      }
+    }
+    return answers;
+  }
+
+  private static void same(Object expected, Object found, String problem) {
+    if (expected instanceof List) {
+      sameLists((List<?>) expected, (List<?>) found, problem);
+    } else if (!expected.equals(found)) {
+      throw new AssertionError(problem + ": expected " + expected + ", found " + found);
+    }
+  }
+
+  private static void sameLists(List<?> expected, List<?> found, String problem) {
+    for (int i = 0; i < Math.max(expected.size(), found.size()); i++) {
+      Object[] one = {i < expected.size() ? expected.get(i) : null};
+      Object[] other = {i < found.size() ? found.get(i) : null};
+      if (!Arrays.deepEquals(one, other)) {
+        throw new AssertionError(
+            String.format(
+                "%s: as number %d expected %s, found %s",
+                problem, i + 1, printed(one[0]), printed(other[0])));
+      }
+    }
+  }
+
+  private static String printed(Object value) {
+    if (!(value instanceof byte[])) {
+      return value == null ? "none" : value.toString();
+    }
+    byte[] bytes = (byte[]) value;
+    StringBuilder text = new StringBuilder("\"");
+    for (byte one : Arrays.copyOf(bytes, Math.min(bytes.length, 100))) {
+      text.append(one >= ' ' && one < 127 ? "" + (char) one : String.format("\\x%02x", one));
+    }
+    return text.append(bytes.length > 100 ? "\"..." : "\"").toString();
+  }
+
+  private static List<byte[]> copyOf(Iterable<byte[]> records) {
+    List<byte[]> copy = new ArrayList<>();
+    records.forEach(record -> copy.add(record.clone()));
+    return copy;
+  }
+
+  private static ByteBuffer bufferOf(byte[] bytes) {
+    return ByteBuffer.wrap(bytes.clone());
+  }
+}

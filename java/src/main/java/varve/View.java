@@ -1,0 +1,14 @@
+package varve;
+
+import java.nio.ByteBuffer;
+
+/** The state as it was at one transaction. It never changes. See {@link StateMachine#view}. */
+@FunctionalInterface
+public interface View {
+  /**
+   * Answers a question. It runs on worker threads, several at once, while commits go on: read
+   * nothing but this view. The bytes come from a client unchecked. An exception fails this query
+   * alone, with {@link ErrorCode#REFUSED}.
+   */
+  Reply query(ByteBuffer question);
+}
