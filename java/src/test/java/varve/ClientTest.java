@@ -1,0 +1,116 @@
+package varve;
+
+import static org.junit.Assert.assertEquals;
+import static org.junit.Assert.assertTrue;
+
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.file.Files;
+import java.nio.file.Paths;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.FutureTask;
+import org.junit.Test;
+
+/** Several replicas, and clients. */
+public class ClientTest extends World {
+  private static final RuntimeException BAD = new IllegalArgumentException("it is bad");
+
+  private static int freePort() throws IOException {
+    try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      return socket.getLocalPort();
+    }
+  }
+
+  private List<Replica> startQuorum(List<String> nodes, String journal) throws Exception {
+    List<FutureTask<Replica>> starts = new ArrayList<>();
+    for (String node : nodes) {
+      String name = "r" + starts.size();
+      Replica.Builder builder =
+          Replica.builder(journal)
+              .name(name)
+              .imageDirectory(path(name))
+              .node(node, path(name + "-node"))
+              .option("node.segment_bytes_max", 1 << 20)
+              .listen("127.0.0.1:0")
+              .forward(true)
+              .formatIfEmpty(true)
+              .startPatience(Duration.ofSeconds(30));
+      starts.add(new FutureTask<>(() -> builder.start(new Notes().throwing("validate bad", BAD))));
+      new Thread(starts.get(starts.size() - 1)).start();
+    }
+    List<Replica> replicas = new ArrayList<>();
+    for (FutureTask<Replica> start : starts) {
+      replicas.add(own(start.get()));
+    }
+    return replicas;
+  }
+
+  @Test
+  public void writesOfAClientAndOfAStandbyTakeEffectOnceAcrossAFailover() throws Exception {
+    List<String> nodes = new ArrayList<>();
+    while (nodes.size() < 3) {
+      nodes.add("127.0.0.1:" + freePort());
+    }
+    String journal = "quorum://" + String.join(",", nodes) + "/notes";
+    List<Replica> replicas = startQuorum(nodes, journal);
+    Client client = own(Client.builder(journal).open());
+    write(client, "first");
+    expect(ErrorCode.REFUSED, "it is bad", failureOf(client.submit(bytes("bad"))));
+    while (replicas.get(0).status().role() != Status.Role.ACTIVE) {
+      replicas.add(replicas.remove(0));
+    }
+
+    StringBuilder expected = new StringBuilder("first");
+    CompletableFuture<Answer> last = null;
+    for (int i = 0; i < 500; i++) {
+      last = client.submit(bytes("" + i));
+      expected.append(',').append(i);
+      if (i == 250) {
+        replicas.remove(0).close();
+      }
+    }
+    last.get();
+    for (Replica replica : replicas) {
+      write(replica, "own");
+      assertEquals(expected.append(",own").toString(), read(replica));
+    }
+    assertEquals(expected.toString(), read(client));
+  }
+
+  @Test
+  public void aClosedClientHasCompletedEachFuture() throws Exception {
+    Replica replica = own(file().listen("127.0.0.1:0").start(new Notes()));
+    String address = "127.0.0.1:" + replica.status().port();
+    Client client =
+        own(Client.builder("").replicas(address).option("queue_bytes_max", 4096).open());
+    List<CompletableFuture<Answer>> writes = new ArrayList<>();
+    for (int i = 0; i < 100; i++) {
+      writes.add(client.submit(bytes(times(1000, 'x'))));
+    }
+    client.close();
+    assertEquals(100, writes.get(99).getNow(null).reply().code());
+    assertEquals(ErrorCode.CLOSED, failureOf(client.submit(bytes("a"))).errorCode());
+  }
+
+  @Test
+  public void theBackEndsOfStoresComeOutOfTheJar() throws Exception {
+    for (String backEnd : new String[] {"zk", "http"}) {
+      String scheme = backEnd.equals("zk") ? "zk" : "hdfs";
+      // This server takes no call, so the client's patience ends.
+      try (ServerSocket server = new ServerSocket(0, 9, InetAddress.getLoopbackAddress())) {
+        String journal = scheme + "://127.0.0.1:" + server.getLocalPort() + "/notes";
+        Client client = own(Client.builder(journal).patience(Duration.ofMillis(50)).open());
+        CompletableFuture<Answer> write = client.submit(bytes("a"));
+        server.accept().close();
+        failureOf(write);
+      }
+      assertTrue(
+          Files.readAllLines(Paths.get("/proc/self/maps")).stream()
+              .anyMatch(line -> line.matches(".*varve-native.*/libvarve_store_" + backEnd + ".*")));
+    }
+  }
+}

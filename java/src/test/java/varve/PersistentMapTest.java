@@ -1,0 +1,78 @@
+package varve;
+
+import static org.junit.Assert.assertEquals;
+import static org.junit.Assert.assertThrows;
+import static org.junit.Assert.assertTrue;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.TreeMap;
+import org.junit.Test;
+
+public class PersistentMapTest {
+  @Test
+  public void itAndEachFrozenCopyAgreeWithATreeMap() {
+    Random random = new Random(1);
+    PersistentMap<Integer, Integer> map = new PersistentMap<>();
+    TreeMap<Integer, Integer> model = new TreeMap<>();
+    List<PersistentMap<Integer, Integer>> frozen = new ArrayList<>();
+    List<TreeMap<Integer, Integer>> copies = new ArrayList<>();
+    for (int step = 0; step < 50_000; step++) {
+      int key = random.nextInt(300);
+      if (random.nextInt(100) < (step / 5000 % 2 == 0 ? 70 : 25)) {
+        assertEquals(model.put(key, step), map.put(key, step));
+      } else {
+        assertEquals(model.remove(key), map.remove(key));
+      }
+      assertEquals(model.firstEntry(), map.firstEntry());
+      if (random.nextInt(40) == 0) {
+        frozen.add(map.freeze());
+        copies.add(new TreeMap<>(model));
+      }
+    }
+    for (int i = 0; i < frozen.size(); i++) {
+      assertEquals(copies.get(i), frozen.get(i));
+      int first = i % 301 - 1;
+      List<Map.Entry<Integer, Integer>> tail = new ArrayList<>();
+      frozen.get(i).from(first).forEach(tail::add);
+      assertEquals(new ArrayList<>(copies.get(i).tailMap(first).entrySet()), tail);
+    }
+  }
+
+  @Test
+  public void itStaysBalanced() {
+    int[] compared = {0};
+    PersistentMap<Integer, Integer> map =
+        new PersistentMap<>(
+            (one, other) -> {
+              compared[0]++;
+              return one.compareTo(other);
+            });
+    for (int key = 0; key < 20_000; key++) {
+      map.put(key, key);
+      map.put(-key, key);
+      map.remove(key / 2);
+    }
+    for (int key : map.keySet()) {
+      compared[0] = 0;
+      map.get(key);
+      assertTrue(compared[0] <= 22); // 1.44 times the logarithm of 30,000
+    }
+  }
+
+  @Test
+  public void aFrozenCopyRefusesChangesAndTheMapMayChangeDuringAnIteration() {
+    PersistentMap<String, String> map = new PersistentMap<>();
+    map.put("a", "1");
+    map.put("b", "2");
+    PersistentMap<String, String> frozen = map.freeze();
+    assertThrows(UnsupportedOperationException.class, () -> frozen.put("c", "3"));
+    assertThrows(UnsupportedOperationException.class, () -> frozen.remove("a"));
+    assertThrows(UnsupportedOperationException.class, frozen::clear);
+    map.replaceAll((key, value) -> value + key);
+    assertEquals("{a=1a, b=2b}", map.toString());
+    assertEquals("{a=1, b=2}", frozen.toString());
+  }
+}

@@ -1,0 +1,207 @@
+package varve;
+
+import static org.junit.Assert.assertEquals;
+import static org.junit.Assert.assertSame;
+import static org.junit.Assert.assertThrows;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.Test;
+
+/** Each callback throws. */
+public class ThrowTest extends World {
+  private static final String TEXT = "a bug \uD83D\uDC1E";
+  private final RuntimeException bug = new IllegalStateException(TEXT);
+
+  @Test
+  public void applyStopsTheReplicaUntilTheTransactionIsSkipped() throws Exception {
+    Replica replica = start(new Notes().throwing("apply poison", bug));
+    long poison = write(replica, "a").txid() + 1;
+    VarveException error = failureOf(replica.submit(bytes("poison")));
+    assertSame(bug, error.getCause());
+    until(() -> replica.status().role() == Status.Role.FAILED);
+    assertSame(bug, replica.status().failureCause().get());
+    expect(TEXT, replica.status().failure());
+    closeAll();
+
+    Notes again = new Notes().throwing("apply poison", bug);
+    error = assertThrows(VarveException.class, () -> start(again));
+    expect(ErrorCode.REFUSED, "varve ha skip " + poison, error);
+    assertSame(bug, error.getCause());
+    run(tool(), "ha", "skip", "--yes", journal(), "" + poison);
+    Replica skipping = start(again);
+    write(skipping, "b");
+    assertEquals("a,b", read(skipping));
+  }
+
+  @Test
+  public void aTransactionAtWhichApplyHasThrownIsDurable() throws Exception {
+    Replica replica = start(new Notes().throwing("apply poison", new IOException("unchecked")));
+    VarveException error = failureOf(replica.submit(bytes("poison")));
+    assertEquals(ErrorCode.OUTCOME_UNKNOWN, error.errorCode());
+    closeAll();
+    Replica mended = start(new Notes());
+    Ticket ticket = Ticket.of(error.ticket().get().toBytes());
+    assertEquals(Ticket.Outcome.COMMITTED, mended.outcome(ticket));
+    assertThrows(VarveException.class, () -> mended.outcome(Ticket.of(new byte[3])));
+    assertEquals("poison", read(mended));
+  }
+
+  private static int deeper(int depth) {
+    return deeper(depth + 1) + 1;
+  }
+
+  private String failureOfApply(Notes notes) throws Exception {
+    Replica replica = own(Replica.builder("memory:" + System.nanoTime()).start(notes));
+    failureOf(replica.submit(bytes("a")));
+    until(() -> replica.status().role() == Status.Role.FAILED);
+    return replica.status().failure();
+  }
+
+  @Test
+  public void errorsOfTheJvmInApplyEndOnlyTheReplica() throws Exception {
+    expect("StackOverflowError", failureOfApply(new Notes().on("apply a", () -> deeper(0))));
+    Notes greedy = new Notes().on("apply a", () -> ByteBuffer.allocate(Integer.MAX_VALUE - 9));
+    expect("larger heap, and skip nothing", failureOfApply(greedy));
+    Notes silent =
+        new Notes() {
+          @Override
+          public Reply apply(long txid, ByteBuffer transaction) {
+            return null;
+          }
+        };
+    expect("apply() has returned null", failureOfApply(silent));
+  }
+
+  @Test
+  public void validateRefusesOneTransactionAlone() throws Exception {
+    Replica replica = start(new Notes().throwing("validate bad", bug));
+    replica.submit(bytes("a"));
+    expect(ErrorCode.REFUSED, TEXT, failureOf(replica.submit(bytes("bad"))));
+    replica.submit(bytes("bad"));
+    write(replica, "b");
+    assertEquals("a,b", read(replica));
+  }
+
+  @Test
+  public void anExceptionThatCannotBePrintedIsOneToo() throws Exception {
+    @SuppressWarnings("serial")
+    RuntimeException mute =
+        new RuntimeException() {
+          @Override
+          public String toString() {
+            throw bug;
+          }
+        };
+    Replica replica = start(new Notes().throwing("validate a", mute));
+    expect(ErrorCode.REFUSED, "cannot be printed", failureOf(replica.submit(bytes("a"))));
+  }
+
+  @Test
+  public void aQueryAndAViewFailAlone() throws Exception {
+    Notes notes = new Notes().throwing("query bad", bug);
+    Replica replica = start(notes);
+    expect(ErrorCode.REFUSED, TEXT, failureOf(replica.query(bytes("bad"))));
+    notes.throwing("view", bug);
+    write(replica, "a");
+    expect(ErrorCode.REFUSED, TEXT, failureOf(replica.query(bytes(""))));
+    notes.mend();
+    write(replica, "b");
+    assertEquals("a,b", read(replica));
+  }
+
+  @Test
+  public void saveAndItsRecordsFailOneCheckpoint() throws Exception {
+    Notes notes = new Notes();
+    Replica replica = start(notes);
+    for (String place : new String[] {"save", "record"}) {
+      notes.throwing(place, bug);
+      write(replica, place);
+      expect(TEXT, assertThrows(VarveException.class, replica::checkpoint).getMessage());
+      expect(TEXT, replica.status().checkpointError());
+      notes.mend();
+      assertEquals(replica.checkpoint(), replica.status().imageTxid());
+    }
+  }
+
+  private void writeAnImage() throws Exception {
+    Replica replica = start(new Notes());
+    write(replica, "a");
+    write(replica, "b");
+    replica.checkpoint();
+    replica.close();
+  }
+
+  @Test
+  public void loadAndFinishLoadFailTheStartAndKeepTheImage() throws Exception {
+    writeAnImage();
+    for (String place : new String[] {"load b", "finishLoad"}) {
+      Notes notes = new Notes().throwing(place, bug);
+      VarveException error = assertThrows(VarveException.class, () -> start(notes));
+      expect(ErrorCode.REFUSED, TEXT, error);
+      assertSame(bug, error.getCause());
+    }
+    Notes mended = new Notes();
+    assertEquals("a,b", read(start(mended)));
+    assertEquals(2, mended.loaded);
+  }
+
+  @Test
+  public void resetFailsTheStart() throws Exception {
+    Notes notes = new Notes().throwing("reset", bug);
+    assertSame(bug, assertThrows(VarveException.class, () -> start(notes)).getCause());
+    writeAnImage();
+    assertSame(bug, assertThrows(VarveException.class, () -> start(notes)).getCause());
+    assertEquals("a,b", read(start(new Notes())));
+  }
+
+  @Test
+  public void upgradeStopsTheReplicaAndChecksumDoesNot() throws Exception {
+    writeAnImage();
+    Replica replica =
+        start(
+            new Notes() {
+              @Override
+              public int newestVersion() {
+                return 2;
+              }
+
+              @Override
+              public long checksum() {
+                throw new ArithmeticException();
+              }
+
+              @Override
+              public void upgrade(int to) {
+                throw bug;
+              }
+            });
+    write(replica, "c");
+    assertSame(bug, assertThrows(VarveException.class, replica::finalizeUpgrade).getCause());
+  }
+
+  @Test
+  public void aListenerThatThrowsMakesTheReplicaResign() throws Exception {
+    AtomicInteger calls = new AtomicInteger();
+    RoleListener listener =
+        new RoleListener() {
+          @Override
+          public void onActive(Replica replica, Leadership leadership) {
+            if (calls.incrementAndGet() == 1) {
+              throw bug;
+            }
+          }
+
+          @Override
+          public void onStandby(VarveException why) {
+            calls.incrementAndGet();
+            throw bug;
+          }
+        };
+    Replica replica = own(file().listener(listener).start(new Notes()));
+    until(() -> calls.get() == 2);
+    replica.lead();
+    write(replica, "a");
+  }
+}

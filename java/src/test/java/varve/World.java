@@ -1,0 +1,115 @@
+package varve;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.Assert.assertEquals;
+import static org.junit.Assert.assertThrows;
+import static org.junit.Assert.assertTrue;
+
+import java.io.IOException;
+import java.lang.ProcessBuilder.Redirect;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import org.junit.After;
+import org.junit.Rule;
+import org.junit.rules.RuleChain;
+import org.junit.rules.TemporaryFolder;
+import org.junit.rules.Timeout;
+
+/** The verbs of the tests. All that a test opens through own() is closed at its end. */
+public abstract class World {
+  private final TemporaryFolder folder = new TemporaryFolder();
+  private final Deque<Endpoint> owned = new ArrayDeque<>();
+
+  @Rule public final RuleChain rules = RuleChain.outerRule(folder).around(Timeout.seconds(60));
+
+  Path path(String name) {
+    return folder.getRoot().toPath().resolve(name);
+  }
+
+  String journal() {
+    return "file://" + path("journal");
+  }
+
+  Replica.Builder file() {
+    return Replica.builder(journal())
+        .option("segment_bytes_max", 1 << 20)
+        .option("prepared_segments", 1);
+  }
+
+  Replica start(StateMachine machine) throws VarveException {
+    return own(file().start(machine));
+  }
+
+  <T extends Endpoint> T own(T endpoint) {
+    owned.push(endpoint);
+    return endpoint;
+  }
+
+  @After
+  public void closeAll() {
+    while (!owned.isEmpty()) {
+      try {
+        owned.pop().close();
+      } catch (VarveException ofAFailedReplica) {
+        System.err.println(ofAFailedReplica);
+      }
+    }
+  }
+
+  static byte[] bytes(String text) {
+    return text.getBytes(UTF_8);
+  }
+
+  static String times(int count, char letter) {
+    return new String(new char[count]).replace('\0', letter);
+  }
+
+  static Answer write(Endpoint to, String note) throws Exception {
+    return to.submit(bytes(note)).get();
+  }
+
+  static String read(Endpoint from) throws Exception {
+    return from.query(bytes("")).get().reply().text();
+  }
+
+  static VarveException failureOf(CompletableFuture<?> future) {
+    return (VarveException) assertThrows(ExecutionException.class, future::get).getCause();
+  }
+
+  static void expect(ErrorCode code, String part, VarveException error) {
+    assertEquals(error.getMessage(), code, error.errorCode());
+    expect(part, error.getMessage());
+  }
+
+  static void expect(String part, String text) {
+    assertTrue(text, text.contains(part));
+  }
+
+  static void until(Callable<Boolean> condition) throws Exception {
+    while (!condition.call()) {
+      Thread.sleep(5);
+    }
+  }
+
+  /** Runs a command that must succeed, and returns its output. */
+  String run(String... command) throws IOException, InterruptedException {
+    Process process =
+        new ProcessBuilder(command)
+            .redirectErrorStream(true)
+            .redirectOutput(Redirect.to(path("output").toFile()))
+            .start();
+    int status = process.waitFor();
+    String said = new String(Files.readAllBytes(path("output")), UTF_8);
+    assertEquals(said, 0, status);
+    return said;
+  }
+
+  static String tool() {
+    return System.getProperty("varve.tool");
+  }
+}
