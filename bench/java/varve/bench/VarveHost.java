@@ -1,0 +1,122 @@
+package varve.bench;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.UnaryOperator;
+import varve.Client;
+import varve.Endpoint;
+import varve.OptionsBuilder;
+import varve.Replica;
+import varve.Reply;
+import varve.StateMachine;
+import varve.Status;
+import varve.VarveException;
+import varve.View;
+
+/** A member of Varve, or its clients: bench/load/service_host.cc in Java. */
+final class VarveHost extends Host implements StateMachine {
+  private Replica replica;
+
+  public static void main(String[] arguments) throws IOException {
+    new VarveHost().serve(arguments);
+  }
+
+  @Override
+  public Reply apply(long txid, ByteBuffer transaction) {
+    table.apply(transaction.array());
+    return Reply.OK;
+  }
+
+  @Override
+  public Iterable<byte[]> save() {
+    return table.snapshot();
+  }
+
+  @Override
+  public void reset() {
+    table.clear();
+  }
+
+  @Override
+  public void load(ByteBuffer record) {
+    table.put(record.array());
+  }
+
+  @Override
+  public View view() {
+    UnaryOperator<byte[]> frozen = table.view();
+    return key -> Reply.of(0, frozen.apply(key.array()));
+  }
+
+  @Override
+  Door start() throws VarveException {
+    Path directory = Path.of(options.get("--directory"));
+    String address = "localhost:" + number("--client-port");
+    Replica.Builder builder =
+        Replica.builder(options.get("--journal"))
+            .name(address)
+            .option("replica.address", address)
+            .listen("127.0.0.1:" + number("--client-port"))
+            .node("127.0.0.1:" + number("--node-port"), directory.resolve("node"))
+            .imageDirectory(directory.resolve("images"))
+            .formatIfEmpty(true)
+            .startPatience(Duration.ofSeconds(20));
+    if (options.containsKey("--tls")) {
+      for (String right : List.of("node.writers", "node.admins")) {
+        builder.option(right, List.of("localhost"));
+      }
+      for (String right : List.of("node.readers", "replica.writers", "replica.readers")) {
+        builder.option(right, List.of("localhost", "client"));
+      }
+    }
+    replica = withTls(builder, "member").start(this);
+    return doorOf(replica);
+  }
+
+  @Override
+  Door openClient() throws VarveException {
+    return doorOf(withTls(Client.builder(options.get("--journal")), "client").open());
+  }
+
+  @Override
+  String status() throws VarveException {
+    Status status = replica.status();
+    return String.format(
+        "{\"leads\":%d,\"applied\":%d,\"lease_ms\":%d}",
+        status.role() == Status.Role.ACTIVE ? 1 : 0, status.applied(), status.lease().toMillis());
+  }
+
+  @Override
+  void snapshot() throws VarveException {
+    replica.checkpoint();
+  }
+
+  private <B extends OptionsBuilder<B>> B withTls(B builder, String owner) {
+    String directory = options.get("--tls");
+    if (directory == null) {
+      return builder;
+    }
+    return builder.tls(
+        Path.of(directory, owner + ".pem"),
+        Path.of(directory, owner + ".key"),
+        Path.of(directory, "authority.pem"));
+  }
+
+  private static Door doorOf(Endpoint endpoint) {
+    return new Door() {
+      @Override
+      public CompletableFuture<?> write(byte[] transaction) {
+        return endpoint.submit(transaction);
+      }
+
+      @Override
+      public CompletableFuture<byte[]> read(byte[] key) {
+        return endpoint.query(key).thenApply(answer -> answer.reply().data());
+      }
+    };
+  }
+}
