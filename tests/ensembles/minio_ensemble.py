@@ -68,7 +68,7 @@ def status_of(port: int, method: str, path: str) -> int:
 
 class MinioEnsemble(Ensemble):
     submit_pause_s = 0.1
-    # Beside a frozen peer, MinIO needs 30 s to read an object, and a commit needs two audits.
+    # Beside a frozen peer, MinIO needs 30 s to read an object, and a commit waits for an audit.
     pause_s_max = 240.0
 
     def start(self) -> None:
