@@ -199,6 +199,7 @@ public class StoreTest {
         Journal journal = world.own(new Journal(Settings.ofCommand(strict, scratch())));
         journal.follow();
         Wait.until("it says why", () -> journal.problem().contains("journal format"));
+        journal.close(); // or it would open the new journal first, and keep its lock
       }
       conf.setBoolean(Settings.PREFIX + "create-if-missing", false);
       ToolRun.of(conf, "journal", "format").check();
