@@ -19,6 +19,7 @@
 #include "pages/pages_thread.h"
 #include "pages/process_facts.h"
 #include "pages/status_json.h"
+#include "varve/version.h"
 
 namespace varve {
 namespace {
@@ -71,7 +72,7 @@ NodeOptions node_options(const EmbeddedNodeOptions& o) {
   options.name = o.name;
   options.directory = o.directory;
   options.listen = o.listen;
-  options.version = "embedded";
+  options.version = VARVE_VERSION;
   options.log.segment_bytes = round_up(o.segment_bytes_max, kPageBytes);
   options.log.prepared_segments = o.prepared_segments;
   options.log.disk_reserve_bytes = o.disk_reserve_bytes;

@@ -16,6 +16,7 @@
 #include "tests/support/page_client.h"
 #include "tests/support/temp_directory.h"
 #include "varve/engine.h"
+#include "varve/version.h"
 
 namespace varve {
 namespace {
@@ -228,6 +229,7 @@ TEST_F(EmbeddedNodeTest, serves_the_status_pages_of_the_daemon) {
     return varve::testing::fetch_page(real, address, path, std::chrono::seconds(10));
   };
   EXPECT_THAT(page("/status"), HasSubstr("\"journals\""));
+  EXPECT_THAT(page("/status"), HasSubstr(VARVE_VERSION));
   EXPECT_THAT(page("/metrics"), HasSubstr("varve_"));
   options.http = "nowhere";
   options.directory = directory_.path("another");
