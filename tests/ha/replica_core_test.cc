@@ -346,6 +346,29 @@ TEST_F(ReplicaCoreTest, a_record_that_skips_a_transaction_heals_all_copies) {
   EXPECT_EQ(b_.core().status().role, Status::Role::kStandby);
 }
 
+TEST_F(ReplicaCoreTest, the_checkpoint_after_a_skip_ends_with_the_term) {
+  b_.poison = kBadTransaction;
+  start(a_);
+  start(b_);
+  lead(a_);
+  a_.submit(kBadTransaction);
+  a_.settle();
+  world().run_for(seconds(1));
+  c_.poison = kBadTransaction;
+  c_.options.skip_transaction = b_.core().status().applied.next();
+  start(c_);
+  world().machine("rm3").disk().set_latency({.sync = milliseconds(300)});
+  lead(c_);
+  ASSERT_TRUE(c_.core().status().checkpoint.running);
+  world().network().set_delay({seconds(1), seconds(1)});  // the term takes long to end
+  (void)c_.step_down();
+  world().network().set_delay({milliseconds(1), milliseconds(1)});
+  world().run_for(seconds(10));
+  lead(c_);
+  commit(c_, 1);
+  EXPECT_EQ(c_.state().size(), 1U);
+}
+
 // The record skips the first one only. It stands behind the second one, where this copy stops.
 TEST_F(ReplicaCoreTest, a_copy_with_a_second_bad_transaction_is_not_loaded_again_and_again) {
   b_.poison = kBadTransaction;

@@ -141,7 +141,6 @@ if(TARGET varve)
   else()
     varve_rotating_seeds(simulate 2000 --require-pairs)
     varve_seeds(quick one_seed_gives_one_history simulate --seeds 1..6 --twice)
-    varve_seeds(quick a_term_ends_during_the_checkpoint_after_a_skip simulate --seed 31595)
     varve_seeds(quick finds_the_loss_without_syncs simulate --seeds 1..3 --sync-is-noop
                 --set journal=file --set faults=off --set actions=off --set trials=off)
     set_tests_properties(simulate.finds_the_loss_without_syncs PROPERTIES
