@@ -94,6 +94,8 @@ Task<Result<void>> StoredIntake::commit(std::vector<FramePtr> frames, std::uint6
     CO_ASSIGN_OR_RETURN(const std::uint64_t earlier, co_await bytes_of_earlier_logs());
     bytes += earlier;
   }
+  if (budget > 0 && keeper_.bytes_used() + bytes > budget && log_->objects().has_archive())
+    CO_TRY(co_await pack());
   if (budget > 0 && keeper_.bytes_used() + bytes > budget)
     co_return fail(ErrorCode::kNoSpace,
                    fmt::format("{} takes at most {} bytes, and txid {} does not fit: keep less "

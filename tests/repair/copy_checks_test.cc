@@ -142,5 +142,22 @@ TEST_P(MoveOfAJournalThatWentBack, leaves_the_lost_image_behind) {
   EXPECT_EQ(state_at(to), after_going_back(more));
 }
 
+TEST(MoveToASmallStore, makes_room_by_the_archive) {
+  StoreSite site;
+  site.start();
+  site.write(1, 300);
+  site.stop();
+  const std::string to = site.address_of("archived");
+  site.stores.at("store://archived/rm").traits.budget_bytes = 100U << 10;
+  const TransferOptions transfer{.log = log_options(site.options)};
+  const auto moved = site.run([&](JournalConsole& console) -> Task<Result<void>> {
+    CO_TRY(co_await move_journal(site.seams(), site.url(), parse_journal_url(to).value(), transfer,
+                                 console));
+    co_return ok();
+  });
+  ASSERT_THAT(moved, Succeeds());
+  EXPECT_EQ(site.state_at(to), numbers(1, 300));
+}
+
 }  // namespace
 }  // namespace varve
