@@ -34,7 +34,10 @@ class PlannedStop {
  public:
   // The others must reach what the journal has in `first`.
   PlannedStop(std::vector<std::string> names, const ReplicaFindings& first)
-      : names_(std::move(names)), committed_(first.committed), proof_(first) {}
+      : names_(std::move(names)),
+        committed_(first.committed),
+        had_replicas_(!first.replicas.empty()),
+        proof_(first) {}
 
   // Why the journal would not go on; nullopt: it would.
   std::optional<std::string> objection(const ReplicaFindings& findings) {
@@ -97,8 +100,12 @@ class PlannedStop {
     return known;
   }
 
-  std::optional<std::string> objection_of_replicas(const ReplicaFindings& findings) const {
-    if (findings.replicas.empty()) return std::nullopt;  // an Engine writes, or nobody
+  std::optional<std::string> objection_of_replicas(const ReplicaFindings& findings) {
+    if (findings.replicas.empty() && !had_replicas_) {  // an Engine writes, or nobody
+      if (findings.hearing == 0 && !findings.gone.empty())
+        untried_.emplace_back("a write: all replicas have left, and nobody writes");
+      return std::nullopt;
+    }
     const FoundReplica* leader = findings.leader();
     if (leader == nullptr) return findings.why_nobody_leads().within("nobody leads").text();
     if (stops_leader(findings) && findings.configuration.pause_seconds > 0)
@@ -174,6 +181,7 @@ class PlannedStop {
 
   const std::vector<std::string> names_;
   const TxId committed_;
+  const bool had_replicas_;
   StandbyProof proof_;
   std::set<std::string> replicas_;  // that would stop
   std::set<std::string> nodes_;     // their addresses

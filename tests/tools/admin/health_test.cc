@@ -260,6 +260,19 @@ TEST_F(HealthTest, R93_a_leader_that_has_just_died_is_not_counted_on) {
   machine(1).resume();
 }
 
+TEST_F(HealthTest, R93_a_journal_whose_replicas_have_all_died_is_not_said_to_go_on) {
+  start_on_nodes(2);
+  machine(1).suspend();
+  machine(2).suspend();
+  world().run_for(milliseconds(10));
+  expect_unsafe({"rm2"}, "nobody leads");
+  world().run_for(seconds(10));
+  EXPECT_THAT(safe_to_stop({"n1"}).out,
+              AllOf(HasSubstr("all replicas have left"), Not(HasSubstr("the journal goes on"))));
+  machine(1).resume();
+  machine(2).resume();
+}
+
 TEST_F(HealthTest, R93_any_standby_that_could_be_elected_must_answer_clients) {
   start_on_nodes(3);
   network().cut("rm3:7000");
