@@ -205,7 +205,10 @@ bool take_the_tools_at_their_word(Stage& stage) {
     return true;
   }
   stage.count(fmt::format("health: {} agrees {} faults", tool, faults > 0 ? "amid" : "without"));
-  if (stage.random().percent(30)) demand_writes(stage, "although " + tool + " agrees");
+  // safe-to-stop says nothing of a leader that shall stop.
+  const bool speaks_of_leader = asks_doctor || std::ranges::count(*stopping, stage.leader()) == 0;
+  if (stage.random().percent(30) && speaks_of_leader)
+    demand_writes(stage, "although " + tool + " agrees");
   for (Process* process : *stopping) {
     if (process == stage.leader()) stage.count("health: stops of the leader");
     (stage.random().percent(50) ? kill : cut_power)(stage, *process);
