@@ -116,6 +116,21 @@ Task<Result<RecoveredState>> load_from(Seams seams, ImageDirectory& images, Jour
                              start.txid.value, why));
 }
 
+// A checkpoint may have replaced the image while it was looked for. One behind the end that this
+// process knows shows no damage while the log may reach it.
+Task<Result<bool>> look_again_for_image(ImageDirectory& images, Journal& journal, TxId known_end) {
+  const std::vector<ImageInfo> held = co_await images.held_elsewhere();
+  if (held.empty()) co_return false;
+  if (held.front().txid <= known_end)
+    co_return co_await images.fetch(journal.start().txid, known_end);
+  const Result<LogPosition> end = co_await journal.newest_end();
+  if (end && end->txid < held.front().txid) co_return false;
+  co_return fail(ErrorCode::kIo,
+                 fmt::format("the log was read up to txid {}, and meanwhile the image of txid {} "
+                             "has replaced the older ones; try again",
+                             known_end.value, held.front().txid.value));
+}
+
 // False: there is no good one elsewhere either. An error: there may be one, out of reach now.
 Task<Result<bool>> fetch_image(Seams seams, ImageDirectory& images, Journal& journal, TxId newest) {
   const TxId least = journal.start().txid;
@@ -130,6 +145,8 @@ Task<Result<bool>> fetch_image(Seams seams, ImageDirectory& images, Journal& jou
     if (most == known) break;
     fetched = co_await images.fetch(journal.start().txid, most);
   }
+  if (fetched && !*fetched && least.value > 0 && most < newest)
+    fetched = co_await look_again_for_image(images, journal, most);
   if (!fetched) seams.log(LogLevel::kWarning, fetched.error().within("fetching an image").text());
   if (!fetched && fetched.error().code() != ErrorCode::kDamaged)
     co_return fail(fetched.error().within("fetching an image"));

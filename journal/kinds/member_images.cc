@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <optional>
 
 #include "base/result.h"
 #include "fsimage/image_pace.h"
@@ -22,7 +23,12 @@ class MemberHolders final : public ImageHolders {
   Task<Result<void>> fetch(Offer offer, ImageDirectory& into) override;
 
  private:
-  Task<std::vector<Offer>> ask_all(TxId newest, std::chrono::nanoseconds patience);
+  struct Asked {
+    std::vector<Offer> offers;    // newest first
+    std::optional<Error> silent;  // of a member that has not answered
+  };
+
+  Task<Asked> ask_all(TxId newest, std::chrono::nanoseconds patience);
   Task<Result<void>> send_to(std::string address, ImageDirectory& from, LogPosition position,
                              std::uint64_t bytes);
   std::vector<std::string> members() const { return member_addresses(journal_.configuration()); }
@@ -34,9 +40,7 @@ class MemberHolders final : public ImageHolders {
   const MemberImagesOptions options_;
 };
 
-// What the members have, newest first. Those that do not answer have nothing.
-Task<std::vector<ImageHolders::Offer>> MemberHolders::ask_all(TxId newest,
-                                                              std::chrono::nanoseconds patience) {
+Task<MemberHolders::Asked> MemberHolders::ask_all(TxId newest, std::chrono::nanoseconds patience) {
   const std::vector<std::string> addresses = members();
   kj::Vector<kj::Promise<Result<std::vector<wire::HeldImage>>>> asking;
   for (const std::string& address : addresses)
@@ -44,26 +48,35 @@ Task<std::vector<ImageHolders::Offer>> MemberHolders::ask_all(TxId newest,
   kj::Promise<kj::Array<Result<std::vector<wire::HeldImage>>>> all =
       kj::joinPromises(asking.releaseAsArray());
   const kj::Array<Result<std::vector<wire::HeldImage>>> answers = co_await kj::mv(all);
-  std::vector<Offer> offers;
-  for (std::size_t i = 0; i < answers.size(); ++i)
-    if (answers[i])
-      for (const wire::HeldImage& image : *answers[i])
-        offers.push_back({image.position, addresses[i], image.bytes});
-  std::ranges::stable_sort(offers, std::ranges::greater(),
+  Asked asked;
+  for (std::size_t i = 0; i < answers.size(); ++i) {
+    if (!answers[i]) asked.silent = answers[i].error();
+    for (const wire::HeldImage& image : answers[i].value_or(std::vector<wire::HeldImage>()))
+      asked.offers.push_back({image.position, addresses[i], image.bytes});
+  }
+  std::ranges::stable_sort(asked.offers, std::ranges::greater(),
                            [](const Offer& offer) { return offer.position.txid; });
-  co_return offers;
+  co_return asked;
 }
 
+// The log may be purged when one member has the image. So each silent one may have the only one.
 Task<Result<std::vector<ImageHolders::Offer>>> MemberHolders::offers(bool needed) {
-  std::vector<Offer> held = co_await ask_all(TxId{0}, options_.short_patience);
-  if (held.empty() && needed) held = co_await ask_all(TxId{0}, options_.patience);
-  co_return held;
+  Asked asked = co_await ask_all(TxId{0}, options_.short_patience);
+  if (asked.offers.empty() && needed) asked = co_await ask_all(TxId{0}, options_.patience);
+  const TxId start = journal_.start().txid;
+  const TxId newest = asked.offers.empty() ? TxId{0} : asked.offers.front().position.txid;
+  if (needed && asked.silent && newest < start)
+    co_return fail(ErrorCode::kIo,
+                   fmt::format("no journal node that answers has an image at or above txid {}: {}",
+                               start.value, asked.silent->text()));
+  co_return std::move(asked.offers);
 }
 
 Task<Result<void>> MemberHolders::send(ImageDirectory& from, ImagePoint point,
                                        std::uint64_t bytes) {
   const TxId txid = point.position.txid;
-  const std::vector<Offer> held = co_await ask_all(txid, options_.patience);
+  const Asked asked = co_await ask_all(txid, options_.patience);
+  const std::vector<Offer>& held = asked.offers;
   if (!held.empty() && held.front().position.txid >= txid) co_return ok();
   std::string problems;
   const std::vector<std::string> addresses = members();

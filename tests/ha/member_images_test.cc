@@ -1,6 +1,7 @@
 // Resource managers whose images are on the journal nodes too.
 #include <gtest/gtest.h>
 
+#include "ha/state/state_recovery.h"
 #include "tests/ha/sim_quorum_rm.h"
 
 namespace varve {
@@ -37,6 +38,21 @@ class MemberImagesTest : public ::testing::Test {
   std::vector<std::string> images_of(unsigned rm) {
     return cluster_.world().machine("rm" + std::to_string(rm)).disk().list("/rm/images");
   }
+  // An empty machine opens the journal, and loads an image after `meanwhile`.
+  std::string outcome_of_loading(const std::function<void()>& meanwhile) {
+    SimWorld& world = cluster_.world();
+    const Seams seams = cluster_.client(2);
+    auto journal = world.wait(QuorumJournal::open(seams, cluster_.url(), {})).value();
+    auto directory = world.wait(seams.disk.create_directory("/rm/images")).value();
+    auto own = world.wait(ImageDirectory::open(seams, kj::mv(directory), journal->namespace_id()));
+    MemberImages images(seams, kj::mv(own).value(), *journal, SimCluster::kJournal);
+    meanwhile();
+    LedgerMachine ledger;
+    LiveState state(ledger);
+    const SkippedTransactions none;
+    const auto loaded = world.wait(load_newest_image(seams, images, *journal, state, none));
+    return loaded ? "loaded" : std::string(to_string(loaded.error().code()));
+  }
 
   SimCluster cluster_;
   SimQuorumRm rm_{cluster_};
@@ -51,6 +67,18 @@ TEST_F(MemberImagesTest, an_empty_machine_takes_over_with_an_image_of_a_node) {
   start(other_);
   EXPECT_EQ(other_.state(), left);
   EXPECT_EQ(images_of(2).size(), 1u);
+}
+
+TEST_F(MemberImagesTest, silent_nodes_do_not_mean_that_the_image_is_lost) {
+  start(rm_);
+  live_for_long(rm_);
+  EXPECT_EQ(outcome_of_loading([this] { cluster_.stop_all(); }), "io");
+}
+
+TEST_F(MemberImagesTest, newer_images_do_not_mean_that_the_image_is_lost) {
+  start(rm_);
+  live_for_long(rm_);
+  EXPECT_EQ(outcome_of_loading([this] { live_for_long(rm_); }), "io");
 }
 
 TEST_F(MemberImagesTest, a_machine_that_was_away_for_long_takes_over_too) {
