@@ -158,8 +158,11 @@ TEST_F(Queries, Q5_the_right_to_read_is_apart_from_the_right_to_write) {
 
   const std::unique_ptr<Client> writer = client(certificates.files("rm1"));
   const std::unique_ptr<Client> reader = client(certificates.files("j1"));
-  EXPECT_EQ(writer->query({}).error().code(), ErrorCode::kPermission);
-  EXPECT_EQ(reader->submit(as_bytes("third")).error().code(), ErrorCode::kPermission);
+  const Result<Answer> read = writer->query({});
+  const Result<Committed> written = reader->submit(as_bytes("third"));
+  ASSERT_FALSE(read || written);
+  EXPECT_EQ(read.error().code(), ErrorCode::kPermission);
+  EXPECT_EQ(written.error().code(), ErrorCode::kPermission);
   EXPECT_TRUE(writer->submit(as_bytes("second")));
   EXPECT_EQ(reader->query({}).value().reply.data, "second");
 }

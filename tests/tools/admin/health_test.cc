@@ -265,8 +265,11 @@ TEST_F(HealthTest, R93_a_journal_whose_replicas_have_all_died_is_not_said_to_go_
   machine(1).suspend();
   machine(2).suspend();
   world().run_for(milliseconds(10));
-  expect_unsafe({"rm2"}, "nobody leads");
-  world().run_for(seconds(10));
+  // The nodes forget both while the command waits.
+  const Printed said =
+      run([&](Viewer& console) { return ha_safe_to_stop(console, url_, {"rm2"}, seconds(10)); });
+  EXPECT_EQ(said.exit_status, kExitFailed) << said.out;
+  EXPECT_THAT(said.problems, HasSubstr("nobody leads"));
   EXPECT_THAT(safe_to_stop({"n1"}).out,
               AllOf(HasSubstr("all replicas have left"), Not(HasSubstr("the journal goes on"))));
   machine(1).resume();
