@@ -14,9 +14,8 @@
 #include "ha/api/connected_client.h"
 #include "ha/api/options.h"
 #include "ha/api/replica_start.h"
-#include "journal/kinds/journal_kind.h"
 #include "journal/kinds/replica_survey.h"
-#include "journal/quorum/member_tracker.h"
+#include "journal/kinds/tracked_journal.h"
 
 namespace varve {
 namespace {
@@ -54,7 +53,7 @@ class LoopClient final : public Client {
   ~LoopClient() noexcept override {
     if (loop_ == nullptr) return;
     (void)loop_->ask<void>([this]() -> kj::Promise<Result<void>> {
-      members_ = nullptr;
+      tracked_ = nullptr;
       return ok();
     });
   }
@@ -66,8 +65,7 @@ class LoopClient final : public Client {
     loop.seams.longest_spin = nanoseconds(0);
     ASSIGN_OR_RETURN(loop_, LoopThread::start(std::move(loop)));
     return loop_->ask<void>([this]() -> kj::Promise<Result<void>> {
-      if (kind_of(journal_).traits().has_nodes)
-        members_ = kj::heap<MemberTracker>(loop_->seams(), journal_);
+      tracked_ = kj::heap<TrackedJournal>(loop_->seams(), journal_);
       return ok();
     });
   }
@@ -93,7 +91,7 @@ class LoopClient final : public Client {
 
   const ClientOptions options_;
   const JournalUrl journal_;
-  kj::Own<MemberTracker> members_;  // the loop's; null: the journal has no nodes
+  kj::Own<TrackedJournal> tracked_;  // the loop's
   std::mutex submitting_;
   // Under submitting_.
   std::optional<FoundActive> leader_;  // as of the last answer
@@ -104,7 +102,7 @@ class LoopClient final : public Client {
 Task<Result<FoundActive>> LoopClient::wait_for_leader(nanoseconds until,
                                                       std::optional<Epoch> tried) {
   Clock& clock = loop_->seams().clock;
-  const JournalUrl url = members_.get() == nullptr ? journal_ : members_->url();
+  const JournalUrl url = tracked_->url();
   kj::Own<ReplicaSurvey> watch = survey_replicas(loop_->seams(), url, SurveyProof::kNotNeeded);
   const nanoseconds same_again = clock.now() + kPause;
   while (true) {
@@ -137,8 +135,8 @@ Result<Committed> LoopClient::submit(Bytes transaction, Within deadline) {
       if (!tried) return fail(leader.error());
       next_.reset();
       return fail(ErrorCode::kOutcomeUnknown,
-                  fmt::format("sent, and not answered within {} ms: {}; {}",
-                              patience.count(), problem, leader.error().text()));
+                  fmt::format("sent, and not answered within {} ms: {}; {}", patience.count(),
+                              problem, leader.error().text()));
     }
     if (!next_) {
       auto id = loop_->ask<Uuid>([this]() -> kj::Promise<Result<Uuid>> {

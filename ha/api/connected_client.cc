@@ -54,11 +54,11 @@ class DeadlineCompletion {
 template <typename User>
 struct WayToReplicas {
   template <typename... Arguments>
-  WayToReplicas(Seams seams, const ClientOptions& options, const std::optional<JournalUrl>& journal,
+  WayToReplicas(Seams seams, const ClientOptions& options, const TrackedJournal* journal,
                 ReplicaLines::Purpose purpose, Arguments&... arguments)
       : lines(seams, Uuid{}, purpose), user(seams, arguments..., lines, options.patience) {
     for (const std::string& address : options.replicas) lines.add(address);
-    if (journal) search = kj::heap<ReplicaSearch>(seams, *journal, lines, user);
+    if (journal != nullptr) search = kj::heap<ReplicaSearch>(seams, *journal, lines, user);
   }
 
   ReplicaLines lines;
@@ -139,9 +139,15 @@ class ConnectedClient final : public Client {
   }
 
   // --- The loop's ---
+  // Null: only the options name the replicas.
+  const TrackedJournal* journal() {
+    if (journal_ && tracked_.get() == nullptr)
+      tracked_ = kj::heap<TrackedJournal>(loop_->seams(), *journal_);
+    return tracked_.get();
+  }
   WayToReplicas<Submitter>& submissions() {
     if (submissions_.get() == nullptr)
-      submissions_ = kj::heap<WayToReplicas<Submitter>>(loop_->seams(), options_, journal_,
+      submissions_ = kj::heap<WayToReplicas<Submitter>>(loop_->seams(), options_, journal(),
                                                         ReplicaLines::Purpose::kSubmit, queue_);
     return *submissions_;
   }
@@ -152,7 +158,7 @@ class ConnectedClient final : public Client {
     std::vector<Query> queries = inbox_.take();
     if (queries.empty()) return;
     if (queries_.get() == nullptr)
-      queries_ = kj::heap<WayToReplicas<Querier>>(loop_->seams(), options_, journal_,
+      queries_ = kj::heap<WayToReplicas<Querier>>(loop_->seams(), options_, journal(),
                                                   ReplicaLines::Purpose::kQuery);
     queries_->user.ask(std::move(queries));
   }
@@ -164,6 +170,7 @@ class ConnectedClient final : public Client {
   SubmitQueue queue_;
   QueryInbox inbox_;
   // The loop's.
+  kj::Own<TrackedJournal> tracked_;
   kj::Own<WayToReplicas<Submitter>> submissions_;
   kj::Own<WayToReplicas<Querier>> queries_;
   bool ended_ = false;
@@ -180,6 +187,7 @@ Task<Result<void>> ConnectedClient::end() {
   ended_ = true;
   queries_ = nullptr;
   submissions_ = nullptr;
+  tracked_ = nullptr;
   while (queue_.tell_refused()) {
   }
   co_return ok();

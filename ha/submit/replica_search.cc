@@ -2,10 +2,8 @@
 
 #include <chrono>
 #include <cstdint>
-#include <utility>
 #include <vector>
 
-#include "journal/kinds/journal_kind.h"
 #include "journal/kinds/replica_survey.h"
 
 namespace varve {
@@ -19,10 +17,9 @@ constexpr std::chrono::seconds kListAgeMax{5};
 
 }  // namespace
 
-ReplicaSearch::ReplicaSearch(Seams seams, JournalUrl journal, ReplicaLines& lines,
+ReplicaSearch::ReplicaSearch(Seams seams, const TrackedJournal& journal, ReplicaLines& lines,
                              LineUser& submitter)
-    : seams_(seams), journal_(std::move(journal)), lines_(lines), submitter_(submitter) {
-  if (kind_of(journal_).traits().has_nodes) members_ = kj::heap<MemberTracker>(seams, journal_);
+    : seams_(seams), journal_(journal), lines_(lines), submitter_(submitter) {
   submitter.explain = [this] { return problem_; };
   tasks_.add(run());
 }
@@ -45,7 +42,7 @@ Task<void> ReplicaSearch::run() {
 }
 
 Task<void> ReplicaSearch::ask_journal() {
-  const JournalUrl url = members_.get() == nullptr ? journal_ : members_->url();
+  const JournalUrl url = journal_.url();
   kj::Own<ReplicaSurvey> survey = survey_replicas(seams_, url, SurveyProof::kNotNeeded);
   do {
     co_await survey->when_news();

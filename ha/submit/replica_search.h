@@ -5,7 +5,7 @@
 // Errors:  none: problem() says what the journal has answered.
 #pragma once
 
-#include <kj/memory.h>
+#include <kj/common.h>
 
 #include <string>
 
@@ -13,16 +13,16 @@
 #include "base/task.h"
 #include "base/tasks.h"
 #include "ha/submit/replica_lines.h"
-#include "journal/journal_url.h"
-#include "journal/quorum/member_tracker.h"
+#include "journal/kinds/tracked_journal.h"
 
 namespace varve {
 
 class ReplicaSearch {
  public:
-  // The lines and the submitter, or the reader, outlive it. It explains their errors. Precondition:
-  // replicas meet at this journal.
-  ReplicaSearch(Seams seams, JournalUrl journal, ReplicaLines& lines, LineUser& submitter);
+  // The journal, the lines and the submitter, or the reader, outlive it. It explains their errors.
+  // Precondition: replicas meet at this journal.
+  ReplicaSearch(Seams seams, const TrackedJournal& journal, ReplicaLines& lines,
+                LineUser& submitter);
   ~ReplicaSearch() noexcept(false) {}
   KJ_DISALLOW_COPY(ReplicaSearch);
 
@@ -38,10 +38,9 @@ class ReplicaSearch {
   bool is_needed() const;
 
   Seams seams_;
-  const JournalUrl journal_;
+  const TrackedJournal& journal_;
   ReplicaLines& lines_;
   const LineUser& submitter_;
-  kj::Own<MemberTracker> members_;  // null: the journal has no nodes
   std::string problem_;
   Tasks tasks_;  // destroyed first
 };

@@ -59,7 +59,9 @@ class SimClient final : public SimSubmitter {
   SimClient(SimMachine& machine, Seams seams, const std::optional<JournalUrl>& journal,
             std::chrono::nanoseconds patience)
       : SimSubmitter(machine), lines_(seams, Uuid{}), submitter_(seams, queue(), lines_, patience) {
-    if (journal) search_ = kj::heap<ReplicaSearch>(seams, *journal, lines_, submitter_);
+    if (!journal) return;
+    journal_ = kj::heap<TrackedJournal>(seams, *journal);
+    search_ = kj::heap<ReplicaSearch>(seams, *journal_, lines_, submitter_);
   }
   ~SimClient() noexcept override {}
 
@@ -71,6 +73,7 @@ class SimClient final : public SimSubmitter {
 
   ReplicaLines lines_;
   Submitter submitter_;
+  kj::Own<TrackedJournal> journal_;
   kj::Own<ReplicaSearch> search_;
 };
 
@@ -81,7 +84,9 @@ class SimReader {
   SimReader(Seams seams, const std::optional<JournalUrl>& journal,
             std::chrono::nanoseconds patience = std::chrono::minutes(1))
       : lines_(seams, Uuid{}, ReplicaLines::Purpose::kQuery), querier_(seams, lines_, patience) {
-    if (journal) search_ = kj::heap<ReplicaSearch>(seams, *journal, lines_, querier_);
+    if (!journal) return;
+    journal_ = kj::heap<TrackedJournal>(seams, *journal);
+    search_ = kj::heap<ReplicaSearch>(seams, *journal_, lines_, querier_);
   }
   ~SimReader() noexcept {}
 
@@ -91,6 +96,7 @@ class SimReader {
  private:
   ReplicaLines lines_;
   Querier querier_;
+  kj::Own<TrackedJournal> journal_;
   kj::Own<ReplicaSearch> search_;
 };
 

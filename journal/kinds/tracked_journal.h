@@ -1,0 +1,31 @@
+// The address of a journal of any kind, for a client that may outlive all its first members (R78).
+// Tracking costs a connection each second, so all parts of one client share this.
+//
+// Threads: the event loop's.
+#pragma once
+
+#include <kj/memory.h>
+
+#include <utility>
+
+#include "base/seams.h"
+#include "journal/journal_url.h"
+#include "journal/kinds/journal_kind.h"
+#include "journal/quorum/member_tracker.h"
+
+namespace varve {
+
+class TrackedJournal {
+ public:
+  TrackedJournal(Seams seams, JournalUrl given) : given_(std::move(given)) {
+    if (kind_of(given_).traits().has_nodes) members_ = kj::heap<MemberTracker>(seams, given_);
+  }
+
+  JournalUrl url() const { return members_.get() == nullptr ? given_ : members_->url(); }
+
+ private:
+  const JournalUrl given_;
+  kj::Own<MemberTracker> members_;  // null: the journal has no nodes
+};
+
+}  // namespace varve
