@@ -220,11 +220,14 @@ bool break_all_but_a_majority(Stage& stage) {
   stage.say(spared->name() + " is spared");
   const unsigned percent = 20 + static_cast<unsigned>(stage.random().below(70));
   unsigned hanging_disks = 0;
+  bool spared_lacks_a_node = false;
   for (std::size_t i = 0; i < nodes.size(); ++i) {
     Host& host = stage.host(i);
     for (std::size_t j = 0; j < nodes.size(); ++j) {
-      if ((&host != spared || !majority.contains(j)) && stage.random().percent(percent))
+      if ((&host != spared || !majority.contains(j)) && stage.random().percent(percent)) {
         break_link(stage, host.name(), nodes[j]->name());
+        spared_lacks_a_node |= &host == spared;
+      }
       if (i < j && stage.random().percent(percent))
         break_link(stage, nodes[i]->name(), nodes[j]->name());
     }
@@ -239,7 +242,11 @@ bool break_all_but_a_majority(Stage& stage) {
     }
   }
   expect_writes(stage, lease, "although a replica reaches a majority", hanging_disks);
-  demand(!spares_leader || stage.history.reigns() == reigns, "a healthy leader is deposed");
+  // R69: it gives way when a disk keeps it waiting for a lease, and a standby can do without that
+  // disk. A commit that rolls a segment may queue behind ten syncs.
+  const bool may_give_way = spared_lacks_a_node && 10 * stage.sync > lease;
+  demand(!spares_leader || may_give_way || stage.history.reigns() == reigns,
+         "a healthy leader is deposed");
   return true;
 }
 
