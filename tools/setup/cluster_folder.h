@@ -8,11 +8,9 @@
 //   NAME/removed           this host or client belongs to the cluster no more
 //
 // Durable: all files, when a function returns. A new one has mode 0600, and a replaced one keeps
-// its
-//          owner, group and mode.
+//          its owner, group and mode.
 // Errors:  a function that fails removes the files that it has made. It replaces files only when
-// all
-//          are written.
+//          all are written.
 #pragma once
 
 #include <chrono>
