@@ -2,12 +2,43 @@
 #include <gtest/gtest.h>
 
 #include "ha/state/state_recovery.h"
+#include "journal/wire/image_client.h"
 #include "tests/ha/sim_quorum_rm.h"
 
 namespace varve {
 namespace {
 
 using std::chrono::seconds;
+
+// The first node. It is asked once in the moment between two of its images.
+class HolderBetweenImages final : public ImageHolders {
+ public:
+  HolderBetweenImages(Seams seams, const Journal& journal)
+      : seams_(seams), journal_{SimCluster::kJournal, journal.namespace_id(), journal.lineage()} {}
+
+  Task<Result<std::vector<Offer>>> offers(bool /*needed*/) override {
+    std::vector<Offer> offers;
+    if (!std::exchange(was_asked_, true)) co_return offers;
+    CO_ASSIGN_OR_RETURN(const std::vector<wire::HeldImage> held,
+                        co_await ask_for_images(seams_, node_, journal_, TxId{0}, seconds(5)));
+    offers.push_back({held.front().position, node_, held.front().bytes});
+    co_return offers;
+  }
+  Task<Result<void>> send(ImageDirectory&, ImagePoint, std::uint64_t) override { co_return ok(); }
+  Task<Result<void>> fetch(Offer offer, ImageDirectory& into) override {
+    CO_ASSIGN_OR_RETURN(
+        kj::Own<ImageDownload> download,
+        co_await ImageDownload::open(seams_, node_, journal_, offer.position.txid, seconds(5)));
+    CO_TRY(co_await into.receive(offer.position, download->pieces(), {}));
+    co_return ok();
+  }
+
+ private:
+  Seams seams_;
+  const JournalIdentity journal_;
+  const std::string node_ = SimCluster::address_of(1);
+  bool was_asked_ = false;
+};
 
 class MemberImagesTest : public ::testing::Test {
  protected:
@@ -38,20 +69,27 @@ class MemberImagesTest : public ::testing::Test {
   std::vector<std::string> images_of(unsigned rm) {
     return cluster_.world().machine("rm" + std::to_string(rm)).disk().list("/rm/images");
   }
-  // An empty machine opens the journal, and loads an image after `meanwhile`.
-  std::string outcome_of_loading(const std::function<void()>& meanwhile) {
+  // An empty machine opens the journal, and loads an image of the directory that `make` gives.
+  template <typename Make>
+  std::string outcome_of_loading_from(const Make& make) {
     SimWorld& world = cluster_.world();
     const Seams seams = cluster_.client(2);
     auto journal = world.wait(QuorumJournal::open(seams, cluster_.url(), {})).value();
     auto directory = world.wait(seams.disk.create_directory("/rm/images")).value();
     auto own = world.wait(ImageDirectory::open(seams, kj::mv(directory), journal->namespace_id()));
-    MemberImages images(seams, kj::mv(own).value(), *journal, SimCluster::kJournal);
-    meanwhile();
+    auto images = make(seams, kj::mv(own).value(), *journal);
     LedgerMachine ledger;
     LiveState state(ledger);
     const SkippedTransactions none;
     const auto loaded = world.wait(load_newest_image(seams, images, *journal, state, none));
     return loaded ? "loaded" : std::string(to_string(loaded.error().code()));
+  }
+  // The same with the images of the nodes, after `meanwhile`.
+  std::string outcome_of_loading(const std::function<void()>& meanwhile) {
+    return outcome_of_loading_from([&](Seams seams, kj::Own<ImageDirectory> own, Journal& journal) {
+      meanwhile();
+      return MemberImages(seams, kj::mv(own), journal, SimCluster::kJournal);
+    });
   }
 
   SimCluster cluster_;
@@ -79,6 +117,16 @@ TEST_F(MemberImagesTest, newer_images_do_not_mean_that_the_image_is_lost) {
   start(rm_);
   live_for_long(rm_);
   EXPECT_EQ(outcome_of_loading([this] { live_for_long(rm_); }), "io");
+}
+
+TEST_F(MemberImagesTest, an_image_that_comes_during_the_search_is_loaded) {
+  start(rm_);
+  live_for_long(rm_);
+  const auto between_images = [](Seams seams, kj::Own<ImageDirectory> own, Journal& journal) {
+    return CachedImages(seams, kj::mv(own), journal, kj::heap<HolderBetweenImages>(seams, journal),
+                        {});
+  };
+  EXPECT_EQ(outcome_of_loading_from(between_images), "loaded");
 }
 
 TEST_F(MemberImagesTest, a_machine_that_was_away_for_long_takes_over_too) {
