@@ -332,7 +332,10 @@ TEST_F(NotesInStore, S17_a_slow_candidate_is_left_alone) {
   all_.store().before = [this](const SimStoreCall& call) -> kj::Promise<Result<void>> {
     const bool is_election = call.name.starts_with("replicas") || call.name == "epochs";
     if (is_election && call.verb != call.kOverwrite) return Result<void>();
-    return world_.clock().after(kNoteLease / 5).then([] { return Result<void>(); });
+    // So the candidate shows nothing but its note for more than a lease.
+    const bool begins_reign = call.verb == call.kCreate && call.name.starts_with("tail/");
+    const auto time = begins_reign ? kNoteLease * 3 / 2 : kNoteLease / 5;
+    return world_.clock().after(time).then([] { return Result<void>(); });
   };
   all_.rest(kNoteLease);
   all_.kill(0);
