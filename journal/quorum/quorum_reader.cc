@@ -160,8 +160,10 @@ Task<Result<void>> QuorumReader::ensure_stream(std::chrono::nanoseconds until) {
         purged_everywhere = false;
       forbidden_everywhere =
           forbidden_everywhere && opened.error().code() == ErrorCode::kPermission;
-      // The node was removed from the members; it may know the new ones.
-      if (opened.error().code() == ErrorCode::kRefused) co_await members_.look_at(address);
+      // A node that was removed may know the new members, and one that has purged the new start.
+      if (opened.error().code() == ErrorCode::kRefused ||
+          opened.error().code() == ErrorCode::kNotFound)
+        co_await members_.look_at(address);
       ++next_member_;
     }
     if (forbidden_everywhere)

@@ -4,6 +4,8 @@
 
 #include <algorithm>
 #include <chrono>
+#include <utility>
+#include <vector>
 
 #include "base/check.h"
 #include "base/result.h"
@@ -17,6 +19,33 @@
 #include "journal/shared/shared_writer.h"
 
 namespace varve {
+namespace {
+
+// Renews the view of a journal without a reign when a purge overtakes the reader. The caller then
+// finds the new start there.
+class ViewRenewingReader final : public FrameReader {
+ public:
+  ViewRenewingReader(SharedDirectory& shared, SharedReader::After after, SharedView& view)
+      : shared_(shared), reader_(shared, nullptr, after), view_(view) {}
+
+  kj::Promise<Result<std::vector<FrameView>>> next() override { return do_next(); }
+
+ private:
+  Task<Result<std::vector<FrameView>>> do_next() {
+    Result<std::vector<FrameView>> frames = co_await reader_.next();
+    if (!frames && frames.error().code() == ErrorCode::kNotFound) {
+      Result<SharedView> view = co_await view_shared(shared_);
+      if (view) view_ = *std::move(view);
+    }
+    co_return std::move(frames);
+  }
+
+  SharedDirectory& shared_;
+  SharedReader reader_;
+  SharedView& view_;
+};
+
+}  // namespace
 
 SharedJournal::~SharedJournal() noexcept(false) {}
 
@@ -146,6 +175,8 @@ Task<Result<kj::Own<FrameReader>>> SharedJournal::do_read_after(LogPosition afte
   behind.txid = after.txid;
   behind.digest = after.digest;
   behind.epoch = after.epoch;
+  if (!reign_)
+    co_return kj::Own<FrameReader>(kj::heap<ViewRenewingReader>(*shared_, behind, view_));
   co_return kj::Own<FrameReader>(kj::heap<SharedReader>(*shared_, reign_, behind));
 }
 

@@ -5,6 +5,7 @@
 #include <fstream>
 #include <iterator>
 
+#include "ha/state/state_recovery.h"
 #include "journal/kinds/replica_survey.h"
 #include "journal/notes/note.h"
 #include "tests/ha/note_replicas.h"
@@ -135,6 +136,26 @@ TEST_P(ByNotes, S17_a_candidate_with_old_news_fences_nobody) {
   ASSERT_FALSE(writer);
   EXPECT_EQ(writer.error().code(), ErrorCode::kBusy);
   write(1);
+}
+
+TEST_P(ByNotes, a_start_goes_on_when_the_log_behind_its_image_is_purged) {
+  checkpoint_thrice();
+  write(0);
+  write(0);
+  OpenedJournal late =
+      world_.wait(kind_of(all_.url()).open(world_.seams(), all_.url(), all_[2].options, "/rm/late"))
+          .value();
+  LedgerMachine ledger;
+  LiveState state(ledger);
+  const SkippedTransactions none;
+  ASSERT_TRUE(
+      world_.wait(load_newest_image(world_.seams(), *late.images, *late.journal, state, none)));
+  checkpoint_thrice();
+  ASSERT_GT(all_[0].core().status().first_in_log, state.position().txid.next());
+  StateRecovery recovery(world_.seams(), *late.images, *late.journal, state, TxId{});
+  const Result<void> begun = world_.wait(recovery.begin());
+  ASSERT_TRUE(begun) << begun.error().text();
+  EXPECT_GE(state.position().txid.next(), all_[0].core().status().first_in_log);
 }
 
 TEST_P(ByNotes, latest_has_what_was_just_acknowledged) {
