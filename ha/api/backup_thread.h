@@ -1,7 +1,7 @@
 // Runs the backup of Options::backup on a loop and on disk threads of its own, so that a slow
 // target delays no commit.
 //
-// Threads: any but its own. start() comes first, and finish() comes before the destructor.
+// Threads: any but the backup's own. Call start() first, and finish() before the destructor.
 #pragma once
 
 #include <functional>
@@ -18,9 +18,10 @@ class BackupThread {
   // Errors: kInvalidArgument, and those of LoopThread::start().
   static Result<std::unique_ptr<BackupThread>> start(const Options& options);
 
-  // Works whenever `is_active` says so. That function runs on the backup's thread, and may block.
+  // Starts the backup, which runs rounds only while `is_active` returns true. That function is
+  // called on the backup's thread, and may block.
   void begin(std::function<bool()> is_active);
-  // Ends the work. With `last_round` it first copies what is new, for a few seconds at most.
+  // Stops the backup. With `last_round` one more round first copies what is new, for at most 5 s.
   void finish(bool last_round);
 
   Status::Backup status(const Clock& clock) const;
@@ -33,7 +34,7 @@ class BackupThread {
   mutable std::mutex mutex_;
   BackupState state_{};  // under mutex_
 
-  // The loop's.
+  // Used only on the backup's loop.
   std::unique_ptr<RunningBackup> backup_;
   std::unique_ptr<Tasks> keeping_;
 

@@ -16,8 +16,8 @@
 namespace varve {
 
 struct ClientLoop::Shared {
-  const pid_t process = ::getpid();    // the child of a fork has none of the threads
-  std::vector<const LogSink*> logs;    // the loop's: those of its clients
+  const pid_t process = ::getpid();    // a forked child inherits the object, but no thread
+  std::vector<const LogSink*> logs;    // of the loop's clients; used only on the loop
   std::unique_ptr<LoopThread> thread;  // destroyed first
 };
 
@@ -40,12 +40,13 @@ Result<SharedLoop> start_client_loop(const StoreOpener& stores) {
   return shared;
 }
 
-// The loop with the fewest clients. It is never the caller's own, so a completion may open a
-// client.
+// Starts a new loop, or returns the loop with the fewest clients once kClientLoopsMax exist. The
+// result is never the caller's own loop, so a completion may open a client and wait for it.
 Result<SharedLoop> share_client_loop() {
   static std::mutex mutex;
   static std::vector<std::weak_ptr<ClientLoop::Shared>> known;
-  std::vector<SharedLoop> loops;  // the last owner of a loop must not hold the lock
+  // Declared before the lock, so that a loop whose last owner is this vector is destroyed unlocked.
+  std::vector<SharedLoop> loops;
   const std::scoped_lock lock(mutex);
   for (const auto& one : known)
     if (SharedLoop loop = one.lock(); loop && loop->process == ::getpid())

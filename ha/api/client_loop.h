@@ -4,7 +4,7 @@
 // thousand clients do not need thousands of threads. A thread ends with its last client. A client
 // with its own stores gets its own thread, because stores belong to a loop.
 //
-// Threads: any, but for functions marked "the loop's".
+// Threads: any, unless a function says otherwise.
 #pragma once
 
 #include <kj/memory.h>
@@ -24,12 +24,12 @@ class ClientLoop {
   static Result<std::unique_ptr<ClientLoop>> open(const ClientOptions& options);
   // Use open().
   ClientLoop(std::shared_ptr<Shared> shared, LogSink log);
-  // Waits for all that was posted before. Not on the loop.
+  // Waits for all work that was posted to the loop before. Must not be called on the loop.
   ~ClientLoop() noexcept;
   KJ_DISALLOW_COPY(ClientLoop);
 
   LoopThread& thread() const;
-  // The loop's; its clock's now() is any thread's.
+  // Use the seams only on the loop. The exception is clock.now(), which any thread may call.
   Seams seams();
 
  private:
@@ -37,7 +37,7 @@ class ClientLoop {
 
   const std::shared_ptr<Shared> shared_;
   const LogSink log_;
-  kj::Own<TlsNetwork> tls_;  // the loop's; null: no certificates
+  kj::Own<TlsNetwork> tls_;  // used only on the loop; null: the client has no certificates
 };
 
 }  // namespace varve

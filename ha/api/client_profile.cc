@@ -1,4 +1,4 @@
-// A client from a profile.
+// Reads a client's options from a profile, and opens a Client with them.
 #include <filesystem>
 #include <utility>
 
@@ -11,7 +11,8 @@
 namespace varve {
 
 Result<ClientOptions> ClientOptions::read(const std::string& profile) {
-  // The certificates are read again later, when the process may have another directory.
+  // The path is made absolute because the certificates are reloaded later, when the process may
+  // have changed its working directory.
   std::error_code failed;
   const std::filesystem::path path = std::filesystem::absolute(profile, failed);
   if (failed) return fail(os_error(failed.value(), "finding the profile " + escaped(profile)));

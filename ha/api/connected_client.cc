@@ -20,13 +20,15 @@
 namespace varve {
 namespace {
 
-// A completion that is called with the answer or at its deadline, whichever is first. The loop's.
+// Calls a completion once: with the answer or at its deadline, whichever comes first. Used only on
+// the loop.
 class DeadlineCompletion {
  public:
   explicit DeadlineCompletion(Engine::Completion done) : done_(std::move(done)) {}
   ~DeadlineCompletion() noexcept {}
 
-  // Few calls are late, so `late` makes the error only then.
+  // Starts the timer. `late` builds the error only when the deadline passes, because few calls miss
+  // it.
   void begin(Clock& clock, std::chrono::nanoseconds rest, std::function<Error()> late) {
     if (!done_) return;
     timer_ = clock.after(rest)
@@ -52,6 +54,9 @@ class DeadlineCompletion {
   kj::Promise<void> timer_ = nullptr;
 };
 
+// The user's threads put transactions into a SubmitQueue and queries into a QueryInbox, and wake
+// the client's loop. There a Submitter and a Querier send them over shared connections
+// (ReplicaLines), and call the completions. A blocking call waits for such a completion.
 class ConnectedClient final : public Client {
  public:
   ConnectedClient(ClientOptions options, std::optional<JournalUrl> journal)
@@ -115,7 +120,7 @@ class ConnectedClient final : public Client {
                 "a completion waits for its own Client, or for one that shares its thread: pass "
                 "another completion there");
   }
-  // `ask` gets a completion.
+  // Calls `ask` with a completion, and blocks until that completion is called.
   template <typename T, typename Ask>
   Result<T> wait_for(const Ask& ask) {
     TRY(check_may_wait());
@@ -124,9 +129,9 @@ class ConnectedClient final : public Client {
     return promise->get_future().get();
   }
 
-  // --- The loop's ---
-  // The submitter and the querier are made when they are first needed, because a client may have
-  // the right for only one of them. The first one makes the lines.
+  // --- Called only on the loop ---
+  // The submitter and the querier are created on first use, because a client may have the
+  // permission for only one of them. Whichever comes first also creates the connections (lines_).
   template <typename User, typename... Arguments>
   User& made(kj::Own<User>& user, Arguments&... arguments) {
     if (user.get() != nullptr) return *user;
@@ -154,14 +159,14 @@ class ConnectedClient final : public Client {
   const std::optional<JournalUrl> journal_;
   SubmitQueue queue_;
   QueryInbox inbox_;
-  // The loop's.
+  // Used only on the loop.
   kj::Own<ReplicaLines> lines_;
   kj::Own<Submitter> submitter_;
   kj::Own<Querier> querier_;
   kj::Own<ReplicaSearch> search_;                    // null: only the options name the replicas
   std::multiset<std::chrono::nanoseconds> seekers_;  // when each active_address() began
   bool ended_ = false;
-  LoopThread* thread_ = nullptr;      // that of loop_; posts use it while loop_ is destroyed
+  LoopThread* thread_ = nullptr;  // loop_'s thread; post() needs it while loop_ is being destroyed
   std::unique_ptr<ClientLoop> loop_;  // destroyed first
 };
 
@@ -182,8 +187,9 @@ Task<Result<void>> ConnectedClient::end() {
   co_return ok();
 }
 
-// A refusal keeps its place in the queue, so that the transactions behind it fail too. The queue
-// holds a limited number of refusals. Beyond that the caller hears at once.
+// Fails a submission with `why`. The refusal goes through the queue, so it keeps its place among
+// the completions, and after kBusy the transactions behind it fail too. The queue holds a limited
+// number of refusals. Beyond that limit the completion is called at once, on the loop.
 void ConnectedClient::refuse(const std::shared_ptr<DeadlineCompletion>& waiting,
                              Engine::Completion& answer, const Error& why) {
   if (!queue_.submit({}, answer, SubmitQueue::Full::kRefuse, why))

@@ -9,8 +9,8 @@
 
 namespace varve {
 
-// `journal` names the replicas; nullopt: only the options do. Precondition: Client::open() has
-// checked the options.
+// The client asks `journal` for the replicas. With nullopt it starts from options.replicas alone.
+// Precondition: Client::open() has checked the options.
 Result<std::unique_ptr<Client>> open_connected_client(ClientOptions options,
                                                       std::optional<JournalUrl> journal);
 

@@ -15,14 +15,14 @@
 
 namespace varve {
 
-// The process around a node.
+// What a node needs to know about the process that hosts it.
 struct NodeHost {
   std::string version;  // of the program, for the node's status
   // The node has the process for itself, so it may take more descriptors and disk threads.
   bool is_daemon = false;
   // The count of lines that the log could not write, for the node's status. It may be null.
   const std::atomic<std::uint64_t>* dropped_log_lines = nullptr;
-  // Says how the replica of a Service is. It may be empty.
+  // Returns the health of the Service's replica in this process. May be empty.
   std::function<OwnReplica()> replica{};
 };
 

@@ -1,5 +1,6 @@
-// The threads that run a replica's queries. They are apart from those of images, so that no slow
-// query holds up a checkpoint. A program without queries starts none.
+// The threads that run a replica's queries. They are separate from the threads that write images,
+// so that a slow query cannot delay a checkpoint. The pool starts with the first query, so a
+// program without queries has no such threads.
 //
 // Threads: the event loop's.
 #pragma once

@@ -9,7 +9,8 @@ Result<View> ReaderGroups::latest(const Clock& clock, std::chrono::milliseconds 
   const std::chrono::nanoseconds until = clock.now() + within;
   std::unique_lock lock(mutex_);
   std::shared_ptr<Group> group = newest_.lock();
-  // A thread joins no group that may wait longer than the thread itself.
+  // A thread joins only a group whose timeout is no longer than its own. If the group fails with
+  // kBusy, the thread tries again with the time that it has left.
   while (group != nullptr && group->is_open && group->within <= within) {
     lock.unlock();
     const std::shared_future<Result<View>> shared = group->view;

@@ -1,6 +1,7 @@
-// Lets threads that want the latest view share one way to the event loop and back. The first thread
-// of a group asks. The others join until the question goes to the journal (protocol R75), and one
-// system call wakes them all.
+// Lets threads that want the latest view share one round trip to the event loop. The first thread
+// of a group makes the request. Other threads may join only until the request is sent to the
+// journal, because an answer serves only the readers that asked before then (protocol R75). One
+// system call wakes the whole group.
 //
 // Threads: any but the event loop's.
 #pragma once
@@ -19,8 +20,8 @@ namespace varve {
 
 class ReaderGroups {
  public:
-  // Gets the latest view within that time. It calls `on_asking`, on any thread, before the journal
-  // is asked.
+  // Gets the latest view, with the timeout `within`. The function must call `on_asking`, on any
+  // thread, before the journal is asked.
   using Read = std::function<Result<View>(std::chrono::milliseconds within,
                                           std::function<void()> on_asking)>;
 

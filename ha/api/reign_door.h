@@ -1,4 +1,6 @@
-// The way from a Reign to its replica, which the Reign may outlive.
+// Passes the submissions of a Reign (the user's handle for one term) to its replica. A Reign may
+// outlive the replica, so the door counts the threads that are inside submit(), and shut() waits
+// for them. After shut(), each submission fails because the term is over.
 //
 // Threads:   any.
 // Invariant: when shut() has returned, no thread is inside the replica, and none enters it again.
@@ -16,10 +18,10 @@ namespace varve {
 
 class ReignDoor {
  public:
-  // False: the queue is full, and `may_wait` is false. `done` is left alone then.
+  // Returns false, and leaves `done` untouched, if the queue is full and `may_wait` is false.
   using Submit = std::function<bool(Epoch, Bytes, Engine::Completion& done, bool may_wait)>;
 
-  // On the replica's loop.
+  // Must be called on the replica's loop, whose thread is_on_loop() recognizes later.
   explicit ReignDoor(Submit submit) : submit_(std::move(submit)) {}
 
   bool submit(Epoch reign, Bytes transaction, Engine::Completion& done, bool may_wait);

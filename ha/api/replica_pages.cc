@@ -77,7 +77,7 @@ class LoopPages final : public ReplicaPages {
 
  private:
   unsigned port_ = 0;  // written before open() returns
-  // The loop's.
+  // Used only on the loop.
   kj::Own<MetricsPage> page_;
   kj::Own<HttpServer> server_;
   std::unique_ptr<LoopThread> loop_;  // destroyed first
@@ -125,8 +125,8 @@ void ReplicaMirror::note_load(const std::string& progress) {
   load_progress_ = progress;
 }
 
-// A standby learns only after its start how much was committed during its load. So its first status
-// proves nothing.
+// A standby learns only after its start how much was committed while it was loading. So its first
+// status does not count as proof that it has caught up.
 void ReplicaMirror::note(Status status, Time at) {
   constexpr std::chrono::milliseconds kClose{500};
   const std::scoped_lock lock(mutex_);

@@ -1,5 +1,5 @@
-// The readiness and the metrics of a Service's replica, and the pages that serve them where no
-// journal node does.
+// The readiness and the metrics of a Service's replica, and an HTTP server for them. The server is
+// for a process that has no journal node to serve them.
 #pragma once
 
 #include <chrono>
@@ -16,10 +16,11 @@
 
 namespace varve {
 
-// In Prometheus's text format. `age` is that of the status.
+// Returns the metrics in Prometheus's text format. `age` is the time since `status` was fetched.
 std::string replica_metrics(const Status& status, std::chrono::duration<double> age);
 
-// What a replica has said last. The pages ask this, so they answer while the replica does not.
+// Caches the last status of a replica. The HTTP pages read this copy, so they answer even while the
+// replica hangs.
 // Threads: any.
 class ReplicaMirror {
  public:
@@ -28,12 +29,12 @@ class ReplicaMirror {
 
   explicit ReplicaMirror(Time began = now()) : began_(began) {}
 
-  // Before the replica has started.
+  // Records the progress of the load, before the replica has started.
   void note_load(const std::string& progress);
-  // Afterwards, each second.
+  // Records a status. Called once a second after the replica has started.
   void note(Status status, Time at = now());
 
-  // The name of the journal stays empty.
+  // Returns the replica's health. The field `journal` is left empty, for the caller to fill in.
   OwnReplica look(Time at = now()) const;
   std::string metrics() const;
 
@@ -43,18 +44,18 @@ class ReplicaMirror {
   std::string load_progress_;  // this and all below: under mutex_
   std::optional<Status> status_;
   Time status_at_;
-  bool has_caught_up_ = false;  // since its start
+  bool has_caught_up_ = false;  // at least once since the replica started
 };
 
-// EmbeddedNode::start() for a node whose status also tells of the replica in its process.
-// `replica` is called on the node's thread.
+// As EmbeddedNode::start(), for a node whose status also reports on the replica in the same
+// process. `replica` is called on the node's thread.
 Result<std::unique_ptr<EmbeddedNode>> start_node_beside(EmbeddedNodeOptions options,
                                                         std::function<OwnReplica()> replica);
 
 // Serves /metrics, /healthz and /readyz on a thread of its own, until it is destroyed.
 class ReplicaPages {
  public:
-  // The mirror outlives the pages. kIo: the address cannot be bound.
+  // `replica` must outlive the pages. kIo: the address cannot be bound.
   static Result<std::unique_ptr<ReplicaPages>> start(const std::string& address,
                                                      std::vector<std::string> hosts,
                                                      const ReplicaMirror& replica, LogSink log);

@@ -1,5 +1,6 @@
-// The public library's Service: a node, a replica, and the thread "varve-service", which follows
-// the file and fetches the replica's status for the metrics.
+// The public library's Service: a journal node, a replica, and the keeper thread "varve-service".
+// The keeper watches the configuration file for changed lists of names, and fetches the replica's
+// status for the metrics.
 #include "varve/service.h"
 
 #include <fmt/format.h>
@@ -41,12 +42,15 @@ class WholeService final : public Service {
 
   Result<void> open(StateMachine& machine) {
     ASSIGN_OR_RETURN(const KindTraits journal, traits_of_journal(options_.engine.journal));
-    // The program may have set the certificates itself.
+    // Reading the names fails if the file has no certificate. That is no error here, because the
+    // program may have set the certificates itself.
     if (file_.can_be_read_again())
       names_of_file_ = ServiceNames::read(options_.file).value_or(ServiceNames());
     TRY(open_pages());
     TRY(open_node());
-    TRY(start_keeper());  // the replica may wait for a name that the node's lists lack
+    // The keeper starts first: the replica's start may block until an operator adds its name to the
+    // node's lists in the file.
+    TRY(start_keeper());
     TRY(open_replica(machine));
     const bool by_leases = options_.replica.elector == ReplicaOptions::Elector::kLeases;
     if (by_leases && journal.own_directory)
@@ -107,7 +111,8 @@ class WholeService final : public Service {
       log(reloaded ? LogLevel::kInfo : LogLevel::kError,
           reloaded ? "reloaded" : reloaded.error().within("reloading").text());
     }
-    set_under_mutex([this] { signals_ = nullptr; });  // a second signal has its old action
+    // Restore the old handlers, so that a second signal during the stop has its old effect.
+    set_under_mutex([this] { signals_ = nullptr; });
     log(LogLevel::kInfo, "stopping");
     return stop();
   }
@@ -157,7 +162,8 @@ class WholeService final : public Service {
   }
 
   Result<void> open_replica(StateMachine& machine) {
-    // Without a node nothing else makes the file's `dir`. The replica names what is wrong with it.
+    // Without a node, nothing else creates the directory `dir` of the configuration. An error is
+    // ignored here, because the replica reports it when it opens the images.
     const std::filesystem::path images = options_.engine.image_directory;
     if (!node_ && images.filename() == kImagesOfService)
       ::mkdir(images.parent_path().c_str(), 0700);
@@ -210,7 +216,7 @@ class WholeService final : public Service {
     return ok();
   }
 
-  // Under naming_.
+  // Passes names_ to the node and the replica. Precondition: naming_ is held.
   Result<void> give_names() {
     if (node_ && options_.node->tls.any())
       TRY(node_->set_names(names_.node_writers, names_.node_readers, names_.node_admins));
@@ -223,7 +229,7 @@ class WholeService final : public Service {
   bool replica_is_watched() const { return http_port_ != 0 || options_.node; }
 
   ServiceOptions options_;
-  FileWatch file_;          // changed() is the keeper's
+  FileWatch file_;          // only the keeper calls changed()
   unsigned http_port_ = 0;  // written before the keeper starts
 
   std::mutex naming_;  // taken before mutex_
@@ -234,7 +240,7 @@ class WholeService final : public Service {
   std::condition_variable changed_;
   bool ending_ = false;
   std::optional<Result<void>> stopped_;
-  std::unique_ptr<StopSignals> signals_;  // only the thread that waits for them changes it
+  std::unique_ptr<StopSignals> signals_;  // changed only by the thread in run_until_signal()
 
   std::once_flag stopping_;
   ReplicaMirror mirror_;

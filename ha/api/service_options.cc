@@ -23,7 +23,8 @@ std::uint64_t microseconds_since_1970() {
       std::chrono::duration_cast<std::chrono::microseconds>(now).count());
 }
 
-// The files are read again later, when the process may have another directory.
+// Makes a path absolute. The files are read again later, when the process may have changed its
+// working directory.
 std::string whole_path(const std::string& path) {
   std::error_code unknown;
   return path.empty() ? path : std::filesystem::absolute(path, unknown).string();

@@ -1,4 +1,4 @@
-// What a service needs of its file while it runs.
+// The parts of its configuration file that a Service needs while it runs.
 #pragma once
 
 #include <string>
@@ -10,13 +10,15 @@
 
 namespace varve {
 
-// In the directory of the node. No journal's name begins with a dot.
+// The default image directory, inside the node's directory. It cannot clash with a journal, because
+// no journal's name begins with a dot.
 inline constexpr char kImagesOfService[] = ".images";
 
-// Also of a journal in memory, which has a directory of its own.
+// Returns the traits of the journal at this address. A "memory:" journal counts as one with a
+// directory of its own.
 Result<KindTraits> traits_of_journal(const std::string& journal);
 
-// All lists of names that a service has.
+// The access lists of a service: the certificate names that its node and its replica accept.
 struct ServiceNames {
   std::vector<std::string> node_writers;
   std::vector<std::string> node_readers;
@@ -29,7 +31,8 @@ struct ServiceNames {
   // Errors: the file cannot be read, has a wrong line, or has no certificate.
   static Result<ServiceNames> read(const std::string& file);
 
-  // These lists with the change from `before` to `after`. So what a program has added stays.
+  // Returns these lists with the difference between `before` and `after` applied. Names that the
+  // program has added itself therefore survive a reload of the file.
   ServiceNames changed(const ServiceNames& before, const ServiceNames& after) const;
 };
 

@@ -23,7 +23,7 @@ namespace {
 constexpr std::size_t kCheckedChunkBytes = 256;
 constexpr std::size_t kShownBytesMax = 100;
 
-// The heap aligns it as Varve aligns transactions and records.
+// A copy on the heap has the alignment that Varve guarantees for transactions and records.
 using AlignedCopy = std::vector<std::byte>;
 
 AlignedCopy aligned_copy(Bytes bytes) {
@@ -52,7 +52,8 @@ class SavedState final : public ImageSource {
     consumers_[section_id] = std::move(consumer);
   }
 
-  // Workers take the chunks in any order, so the last one comes first here.
+  // A real load delivers the chunks in any order. This one delivers them in reverse, to expose a
+  // machine that depends on their order.
   Result<void> load_into(StateMachine& machine) {
     consumers_.clear();
     TRY(machine.load(*this));
@@ -66,7 +67,7 @@ class SavedState final : public ImageSource {
     return finish_load_of(machine);
   }
 
-  // Replicas compare their records without regard to the order, too.
+  // The records are sorted because their order does not count when replicas compare states, either.
   std::vector<std::string> sorted_records() const {
     std::vector<std::string> all;
     for (const Chunk& chunk : chunks_)
@@ -121,6 +122,9 @@ std::string reply_line(const Reply& reply) {
   return fmt::format("code {} {}", reply.code, reply.data);
 }
 
+// Applies each transaction to four machines, and compares their replies and states: the reference
+// (first_), a second one with the same history (replaying_), a new one that has loaded the
+// reference's image, and one that has loaded that image after a reset (reused_).
 class MachineCheck {
  public:
   MachineCheck(const MachineMaker& make, const std::vector<std::string>& questions)
@@ -202,7 +206,8 @@ class MachineCheck {
     return expect_same(expected, found, problem);
   }
 
-  // All that can be seen of the state.
+  // Returns all that can be observed of the state: records, answers to the questions, and
+  // checksums.
   Result<Facts> facts_of(StateMachine& machine) const {
     ASSIGN_OR_RETURN(Facts facts, facts_of(machine, machine.freeze_for_image(), *machine.freeze()));
     std::vector<PartChecksum> parts;

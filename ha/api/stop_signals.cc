@@ -11,8 +11,8 @@ namespace {
 
 constexpr std::array<int, 3> kStopSignals{SIGTERM, SIGINT, SIGHUP};
 
-// A handler reaches only globals. The semaphore is never destroyed, because a handler may still run
-// on another thread.
+// These are globals because a signal handler can reach nothing else. The semaphore is never
+// destroyed, because a handler may still be running on another thread.
 std::atomic<bool> signals_are_taken = false;
 std::atomic<bool> stop_is_asked = false;
 std::atomic<bool> reload_is_asked = false;

@@ -1,7 +1,7 @@
-// Handles SIGTERM, SIGINT and SIGHUP for as long as it lives. A signal may come to any thread, so
-// this does not depend on the threads' masks.
+// Handles SIGTERM, SIGINT and SIGHUP for as long as the object lives. The handler sets a flag and
+// posts a semaphore, so it works on whichever thread gets the signal, whatever the threads' masks.
 //
-// Threads: one waits; wake() is any thread's.
+// Threads: one thread calls wait(); any thread may call wake().
 #pragma once
 
 #include <array>
@@ -17,15 +17,15 @@ class StopSignals {
  public:
   enum class Event : std::uint8_t { kStop, kReload };
 
-  // kBusy: there is one in this process already.
+  // Installs the handlers. kBusy: another StopSignals exists in this process.
   static Result<std::unique_ptr<StopSignals>> take();
-  // Gives the signals their old actions.
+  // Restores the previous handlers.
   ~StopSignals();
   StopSignals(const StopSignals&) = delete;
   StopSignals& operator=(const StopSignals&) = delete;
 
   Event wait();
-  // As SIGTERM does.
+  // Makes wait() return kStop, as SIGTERM does.
   void wake();
 
  private:
