@@ -12,7 +12,7 @@ namespace varve {
 namespace {
 
 constexpr std::chrono::milliseconds kViewWaitMax = std::chrono::hours(1);
-// What a query takes beside its question.
+// The memory that a query is charged in addition to its question.
 constexpr std::uint64_t kQueryOverheadBytes = 256;
 
 Result<void> check_query(Bytes question, const std::optional<Freshness>& wanted) {
@@ -50,7 +50,8 @@ void QueryInbox::add(Bytes question, std::optional<Freshness> wanted, QueryCompl
   }
   if (fit && bytes_ > 0 && bytes_ + bytes > bytes_max_)
     fit = fail(ErrorCode::kBusy, "not asked: too many queries have no answer (queue_bytes_max)");
-  // Under the lock, so that the loop is still there.
+  // wake_ is called under the lock, so that close() cannot finish and the loop cannot end
+  // meanwhile.
   if (queries_.empty() && refused_.empty()) wake_();
   if (!fit) {
     refused_.emplace_back(std::move(done), fit.error());

@@ -1,7 +1,9 @@
-// A query, and its way from any thread to the event loop.
+// Carries queries from any thread to the event loop. add() checks a query, copies it and wakes the
+// loop, which collects all waiting queries with take(). A query counts against a limit of bytes
+// until it has an answer.
 //
-// Threads: take(): the loop's; all else: any.
-// Errors:  a query that is wrong in itself, or finds no room, is told so by take().
+// Threads: take() runs on the loop; all other functions on any thread.
+// Errors:  if a query is invalid or exceeds the limit, take() calls its completion with the error.
 #pragma once
 
 #include <cstdint>
@@ -18,27 +20,28 @@ namespace varve {
 
 struct Query {
   std::string question;
-  // nullopt: it asks for StateMachine::query_schema(). The reply has its type and its bytes.
+  // nullopt: the query asks for StateMachine::query_schema(). The reply then has the type of the
+  // questions as its code, and the compiled schema as its data.
   std::optional<Freshness> wanted;
   QueryCompletion done;
 };
 
 std::chrono::milliseconds within_of(const Freshness& wanted);
-// kInvalidArgument: nobody waits that long for a view.
+// Checks the timeout for a view. kInvalidArgument: it is negative, or longer than an hour.
 Result<void> check_within(std::chrono::milliseconds within);
 
 class QueryInbox {
  public:
-  // `bytes_max`: of the questions without an answer. One always finds room. After `wake` the loop
-  // must call take().
+  // `bytes_max` limits the queries without an answer; a single query is accepted even if it is
+  // larger. After each call of `wake` the loop must call take().
   QueryInbox(std::uint64_t bytes_max, std::function<void()> wake)
       : bytes_max_(bytes_max), wake_(std::move(wake)) {}
   QueryInbox(const QueryInbox&) = delete;
 
   void add(Bytes question, std::optional<Freshness> wanted, QueryCompletion done);
-  // The inbox outlives the completions of these.
+  // Returns the waiting queries. The inbox must outlive their completions, which refer to it.
   std::vector<Query> take();
-  // All that wait, and all that come from now on, fail with kClosed.
+  // Fails the waiting queries, and all later ones, with kClosed.
   void close();
 
  private:

@@ -18,13 +18,14 @@
 namespace varve {
 namespace {
 
-// One worker answers a whole group, because waking a thread costs more than most queries. After
-// this time the loop looks whether a slow query holds up the others. The time doubles.
+// One worker answers a whole group, because waking a thread costs more than most queries. The loop
+// checks at intervals whether a slow query delays the others. The interval starts at the minimum,
+// and doubles up to the maximum.
 constexpr std::chrono::nanoseconds kQueryLookMin = std::chrono::milliseconds(1);
 constexpr std::chrono::nanoseconds kQueryLookMax = std::chrono::milliseconds(32);
-// A query waits for a free worker for this long.
+// A query that no worker has begun after this time fails with kBusy.
 constexpr std::chrono::seconds kWorkerWaitMax{1};
-// Of the text of a program's error.
+// The text of an error from the state machine is truncated to this length.
 constexpr std::size_t kQueryErrorBytesMax = 1024;
 
 bool is_the_same(const Freshness& one, const Freshness& other) {
@@ -33,7 +34,7 @@ bool is_the_same(const Freshness& one, const Freshness& other) {
   return at_least == nullptr || at_least->txid == std::get<AtLeast>(other).txid;
 }
 
-// Q2: whatever the program does here, it concerns this query alone.
+// Runs the user's code. An error, an exception or too large an answer fails only this query (Q2).
 Result<Reply> reply_of(const std::function<Result<Reply>()>& program, std::uint64_t bytes_max) {
   std::string why;
   try {
@@ -70,7 +71,7 @@ Result<Answer> schema_as_answer(const StateMachine& machine) {
 struct QueryRunner::Work {
   struct Item {
     std::string question;
-    Result<Reply> reply;  // the worker's, until `ended`
+    Result<Reply> reply;  // only the worker may touch it until `ended` is set
     std::atomic<bool> ended{false};
   };
 
@@ -89,18 +90,19 @@ struct QueryRunner::Work {
   const View view;
   std::vector<Item> items;
   std::atomic<std::size_t> next{0};     // the first item that no worker has taken
-  std::atomic<std::size_t> workers{0};  // that have begun
+  std::atomic<std::size_t> workers{0};  // the workers that have started on this group
 };
 
 struct QueryRunner::Group {
   ~Group() noexcept {}  // NOLINT(modernize-use-equals-default): its members may throw
 
   Freshness wanted;
-  std::vector<Query> queries;  // one without a completion has its answer
+  std::vector<Query> queries;  // a query's `done` is null once it is answered
   std::size_t unanswered = 0;
   std::shared_ptr<Work> work;
-  std::size_t workers = 0;                      // that were asked
-  std::vector<std::chrono::nanoseconds> began;  // when the loop saw that a worker had each one
+  std::size_t workers = 0;  // requested so far; some may not have started
+  // For each query, the time at which the loop first saw that a worker had taken it.
+  std::vector<std::chrono::nanoseconds> began;
   std::shared_ptr<Signal> worker_ended = std::make_shared<Signal>();
 };
 
@@ -121,7 +123,8 @@ void QueryRunner::ask(std::vector<Query> queries) {
       query.done(fail(ErrorCode::kClosed, "the replica is closed"));
     } else if (!query.wanted) {
       query.done(schema_as_answer(machine_));
-    } else if (unanswered_ >= limits_.queries_max) {  // Q4
+    } else if (unanswered_ >= limits_.queries_max) {
+      // A replica has at most queries_max queries without an answer (Q4).
       query.done(fail(ErrorCode::kBusy,
                       fmt::format("{} queries have no answer yet (queries_max)", unanswered_)));
     } else {
@@ -159,7 +162,8 @@ Task<void> QueryRunner::run(Group& group) {
   const std::chrono::nanoseconds since = clock_.now();
   for (auto pause = kQueryLookMin; group.unanswered > 0;
        pause = std::min(2 * pause, kQueryLookMax)) {
-    // Q3: those behind a slow query get another worker.
+    // If every requested worker has started and queries still wait, they are behind a slow query,
+    // and get another worker (Q3).
     if (work.next < work.items.size() && work.workers == group.workers) add_worker(group);
     co_await group.worker_ended->wait().exclusiveJoin(clock_.after(pause));
     look_at(group, clock_.now() - since);
@@ -167,7 +171,8 @@ Task<void> QueryRunner::run(Group& group) {
 }
 
 void QueryRunner::add_worker(Group& group) {
-  // While all workers hang, the jobs of groups that have given up would pile up.
+  // The jobs are limited. Otherwise, while all workers hang, the jobs of groups that have timed out
+  // would pile up in the pool.
   if (jobs_ >= limits_.queries_max + workers_.count()) return;
   ++jobs_;
   ++group.workers;

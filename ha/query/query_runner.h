@@ -1,9 +1,11 @@
-// Answers queries at a replica: it waits for a view, and lets workers run StateMachine::query().
-// The rules Q1 to Q4 are in docs/internals/submission-protocol.md.
+// Answers queries at a replica. Consecutive queries that want the same freshness form a group. The
+// runner waits for one view for the group, and hands the group to a worker, which runs
+// StateMachine::query() for each query. The loop collects the answers, adds a worker when a slow
+// query delays the others, and fails the queries that time out. The rules are in
+// docs/internals/submission-protocol.md (Q1 to Q4).
 //
-// Threads: the event loop's. The loop never runs a query, and never waits for one, but for its own
-//          end.
-// Errors:  each query gets its own. After kBusy and kClosed another replica may answer it.
+// Threads: the event loop's. The loop never runs a query. Only the destructor waits for one.
+// Errors:  each query fails on its own. After kBusy or kClosed another replica may answer it.
 #pragma once
 
 #include <kj/async.h>
@@ -35,18 +37,19 @@ class QueryRunner {
  public:
   using Views = std::function<kj::Promise<Result<View>>(Freshness)>;
 
-  // All references outlive it.
+  // The clock, the workers and the machine must outlive the runner.
   QueryRunner(Clock& clock, Workers& workers, const StateMachine& machine, Views views,
               QueryLimits limits);
-  // Waits for the queries that run. It calls no completion: see close().
+  // Waits for the running queries, but calls no completion. Call close() first for that.
   ~QueryRunner() noexcept;
   KJ_DISALLOW_COPY(QueryRunner);
 
   const QueryLimits& limits() const { return limits_; }
 
-  // Neighbours that want the same share one view. A completion may be called before it returns.
+  // Consecutive queries that want the same freshness share one view. A completion may be called
+  // before ask() returns.
   void ask(std::vector<Query> queries);
-  // All without an answer, and all that come from now on, fail with kClosed.
+  // Fails the queries without an answer, and all later ones, with kClosed.
   void close();
 
  private:
@@ -67,10 +70,10 @@ class QueryRunner {
   const Views views_;
   const QueryLimits limits_;
   std::size_t unanswered_ = 0;
-  std::size_t jobs_ = 0;  // in working_
+  std::size_t jobs_ = 0;  // the number of jobs in working_
   bool closed_ = false;
   Groups groups_;
-  Tasks working_;  // they may outlive their groups
+  Tasks working_;  // the workers' jobs, which may outlive their groups
   Tasks tasks_;    // destroyed first
 };
 
