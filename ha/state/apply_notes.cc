@@ -18,7 +18,7 @@ namespace {
 
 constexpr std::size_t kReplyBasesMax = 8;
 constexpr std::uint64_t kRecordsPartName = 1;
-// A larger state has no digest of its records, so that a stop stays quick.
+// A state that takes longer to read gets no digest of its records, so that a stop stays quick.
 constexpr std::chrono::seconds kRecordsDigestTimeMax{1};
 constexpr std::size_t kRecordsDigestStepBytes = 1U << 20;
 
@@ -26,7 +26,8 @@ std::uint64_t digest_of_name(std::string_view name, const ProgramState& program)
   return keyed_digest_of(as_bytes(name), program.residue().form_of(name));
 }
 
-// nullopt: it takes too long, or save() fails.
+// Sums the digests of all records that save() produces. nullopt: that takes longer than `time_max`,
+// or save() throws.
 std::optional<std::uint64_t> digest_of_records(StateMachine& machine, const Clock& clock,
                                                std::chrono::nanoseconds time_max) {
   const std::chrono::nanoseconds until = clock.now() + time_max;
@@ -88,7 +89,7 @@ void ApplyNotes::count_death() {
     (*log_)(LogLevel::kWarning,
             fmt::format("the last process ended while it applied transaction {}", txid.value));
   }
-  // Another build may be mended.
+  // A new build may have fixed the crash, so it gets to try the transaction again.
   if (page_->build != options_.build) page_->deaths = 0;
   page_->build = options_.build;
 }
@@ -163,7 +164,8 @@ std::string ApplyNotes::differing_parts(const ProgramState& program) const {
   for (const Base& base : bases_)
     if (const auto replies = noted(base.name); replies && *replies != replies_ - base.replies)
       return "its replies";
-  // Without a replay only the form of the records can differ.
+  // The records are compared only if a new build has applied transactions. A state that was merely
+  // loaded from an image can differ only in the form in which the records are saved.
   const std::optional<std::uint64_t> records = noted(kRecordsPartName);
   if (!records || !has_applied_ || page_->state.build == options_.build) return "";
   const auto own = digest_of_records(program.machine(), *clock_, 10 * kRecordsDigestTimeMax);
@@ -176,7 +178,7 @@ std::optional<std::uint64_t> ApplyNotes::noted(std::uint64_t name) const {
   return part == parts.end() ? std::nullopt : std::optional(part->checksum);
 }
 
-// The digest tells the next process when this one has ended in the middle.
+// The digest is written last, so the next process can detect a crash in the middle of this update.
 void ApplyNotes::note(const LogPosition& position, const ProgramState& program,
                       bool is_comparable) {
   ApplyNotesPage::State& state = page_->state;

@@ -1,11 +1,15 @@
-// What a process leaves for the next one about its work in apply(): the transaction that it is in
-// (protocol R87), and the checksums of its state at the end of the last frame (R86). For a state
-// without checksums it notes digests of the replies, and at a clean stop one of the records.
+// Leaves notes in a mapped page, by which the next process detects two faults of the user's
+// program. First, the txid is noted for the duration of each apply(). A build that has died twice
+// at one transaction does not apply it again (protocol R87). Second, the position and the checksums
+// of the state are noted after each frame. A new build stops if its replay reaches that position
+// with other checksums (R86). For a state without checksums the page has digests of the replies
+// instead, and after a clean stop also a digest of the records.
 //
-// Owns:    one mapped page beside the images. See the page on formats.
+// Owns:    one mapped page beside the images. Its layout is in docs/internals/formats.md.
 // Threads: the event loop's.
-// Durable: the page outlives the process. It is never synced, so a power loss may leave an older
-// one. Errors:  without the page nothing is noted, and nothing is found.
+// Durable: the page survives the process. It is never synced, so a power loss may leave an older
+//          version.
+// Errors:  if the page cannot be mapped, the replica runs without both checks.
 #pragma once
 
 #include <kj/memory.h>
@@ -34,11 +38,11 @@ struct ApplyNotesOptions {
 
 struct ApplyNotesPage {
   struct Part {
-    std::uint64_t name = 0;  // its digest
+    std::uint64_t name = 0;  // the digest of the part's name
     std::uint64_t checksum = 0;
   };
   struct State {
-    std::uint64_t digest = 0;  // of all below, up to the last part
+    std::uint64_t digest = 0;  // of the fields below, up to the last part in use
     std::uint64_t build = 0;
     LogPosition position;
     std::uint64_t part_count = 0;
@@ -48,10 +52,10 @@ struct ApplyNotesPage {
   std::array<char, 8> magic = {'V', 'A', 'R', 'V', 'E', 'A', 'P', '1'};
   Uuid namespace_id;
   std::uint64_t lineage = 0;
-  std::uint64_t build = 0;  // of the process that has written the next three
-  TxId applying;            // 0: it is not in apply()
+  std::uint64_t build = 0;  // of the process that wrote the next three fields
+  TxId applying;            // 0: the process is not in apply()
   TxId died_at;
-  std::uint64_t deaths = 0;  // of that build, at that transaction
+  std::uint64_t deaths = 0;  // how often `build` has died at `died_at`
   std::uint64_t reserved = 0;
   State state;
 };
@@ -71,25 +75,30 @@ class ApplyNotes {
     if (page_->applying == page_->died_at) forget_deaths();
     page_->applying = TxId{0};
   }
-  // Where an earlier process has ended in apply(); 0: nowhere.
+  // The transaction in whose apply() an earlier process died; 0: none.
   TxId died_at() const { return page_->died_at; }
-  // This build has ended there twice, so it was no chance.
+  // Whether this build has died twice at `txid`. One death proves nothing, because a kill -9 may
+  // hit apply() by chance.
   bool kills(TxId txid) const { return txid == page_->died_at && page_->deaths >= 2; }
   const std::string& path() const { return options_.path; }
 
-  // The state is that of an image, or empty.
+  // Starts over with a state that was loaded from the image of `txid`, or is empty.
   void begin_at(TxId txid);
-  // A later process may begin with an image of this txid, the last one that is applied.
+  // Starts another sum of replies at `txid`, the last applied transaction. A later process may
+  // start from an image of that txid, and can then compare only the replies after it.
   void count_from(TxId txid);
   void count(TxId txid, const Reply& reply) {
     has_applied_ = true;
     if (reply.code != 0 || !reply.data.empty()) replies_ += digest_of_reply(txid, reply);
   }
-  // The last call, with the state at `position`.
+  // The last call, at a clean stop with the state at `position`. For a state without checksums it
+  // notes the digest of the records.
   void close(const LogPosition& position, StateMachine& machine);
 
-  // At the end of each frame. Says why the state must not be used: another build had another one
-  // here. `is_comparable`: no record above `position` is known to skip a transaction.
+  // Called at the end of each frame, to compare and note the state. If another build has noted a
+  // different state at `position`, returns the names of the differing parts, and the state must not
+  // be used. `is_comparable` is false while the state may lack a transaction because of a Skip
+  // record above `position`.
   std::optional<std::string> pass(const LogPosition& position, const ProgramState& program,
                                   bool is_comparable);
 
@@ -103,7 +112,8 @@ class ApplyNotes {
   static std::uint64_t digest_of_reply(TxId txid, const Reply& reply);
   void count_death();
   void forget_deaths();
-  // Of the parts that the noted state has too, with another checksum.
+  // Names the parts whose checksums differ from the noted ones. Parts that only one of the two
+  // states has do not count.
   std::string differing_parts(const ProgramState& program) const;
   std::optional<std::uint64_t> noted(std::uint64_t name) const;
   void note(const LogPosition& position, const ProgramState& program, bool is_comparable);
@@ -114,11 +124,11 @@ class ApplyNotes {
   kj::Own<MappedFile> file_;
   ApplyNotesPage unmapped_;
   ApplyNotesPage* page_ = &unmapped_;
-  bool awaits_noted_state_ = false;  // the page still has that of the last process
+  bool awaits_noted_state_ = false;  // the page still has the last process's state
   std::vector<PartChecksum> parts_;
-  std::vector<Base> bases_;    // the first one, and the newest ones
-  std::uint64_t replies_ = 0;  // the sum of their digests
-  bool has_applied_ = false;   // a transaction, since begin_at()
+  std::vector<Base> bases_;    // the first base, and the newest ones
+  std::uint64_t replies_ = 0;  // the sum of the digests of all replies
+  bool has_applied_ = false;   // a transaction was applied since begin_at()
 };
 
 }  // namespace varve

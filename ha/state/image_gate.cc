@@ -16,7 +16,8 @@
 namespace varve {
 namespace {
 
-// A struct that is renamed gets another id, so the section's name says which one the program means.
+// Returns this program's record type for a section of the image. Renaming a struct changes its type
+// id, so the section is matched by name.
 std::uint64_t own_type_of(const SectionInfo& written, const std::vector<SectionInfo>& own) {
   const auto same = std::ranges::find(own, written.name, &SectionInfo::name);
   return same != own.end() && same->record_type != 0 ? same->record_type : written.record_type;

@@ -1,5 +1,5 @@
-// What stands between an image and the state machine: Varve's own sections, and the check of
-// records that a program with another schema has written.
+// Adapters between an image and the state machine. They keep Varve's own sections apart from the
+// machine's, and check the records that a program with another schema has written.
 //
 // Threads: the event loop's; the checks run with the consumers, on the workers.
 #pragma once
@@ -18,20 +18,24 @@
 
 namespace varve {
 
-// The image as the state machine sees it. A consumer fails with kRefused at a record of which the
-// program would miss a part (protocol R82). It gets no residue that it would misread (R100).
+// The image as the state machine sees it, without Varve's own sections. If the image has another
+// schema, the gate checks each record before the consumer gets it. The load fails with kRefused at
+// a record that this program understands less well than its writer did (protocol R82). Residue, the
+// leftover of another member of a union, is cleared where the program would misread it (R100).
 class ImageGate final : public ImageSource {
  public:
-  // The source outlives the load.
+  // `source` must outlive the load.
   explicit ImageGate(ImageSource& source);
-  // Before the load. `written`: the image's schema. It may reset the machine.
-  // kRefused: the program gives stored bytes another meaning (R103).
+  // Compares the image's schema `written` with the program's, and sets up the checks. Call it
+  // before the load, because it may reset the machine.
+  // kRefused: the program's schema gives stored bytes another meaning (R103).
   Result<void> compare(const SchemaInfo& written, const SchemaInfo& own, StateMachine& machine);
 
   TxId txid() const override { return source_.txid(); }
   const std::vector<Section>& sections() const override { return sections_; }
   void consume(std::uint32_t section_id, ChunkConsumer consumer) override;
-  // For people. It may be called after the source has gone.
+  // Describes the progress of the load, for an operator. May be called after the source is
+  // destroyed.
   std::string progress() const;
 
  private:
@@ -49,12 +53,14 @@ class ImageGate final : public ImageSource {
       std::make_shared<std::atomic<std::uint64_t>>(0);
 };
 
-// Passes sections on. One with the id 0 gets the highest id that is still free.
+// Passes sections on to another sink. Varve's own sections come with the id 0, and get the highest
+// id that is still free, so they never clash with the state machine's.
 class FreeSectionIds final : public ImageSink {
  public:
   explicit FreeSectionIds(ImageSink& sink) : sink_(sink) {}
 
-  // After the state machine's sections, whose id 0 is a mistake.
+  // Call this after the state machine has added its sections. Until then an id of 0 is the
+  // machine's mistake, and is passed on unchanged.
   void begin_own_sections() { gives_ids_ = true; }
   void add_section(SectionInfo info, std::vector<RecordProducer> parts) override;
 

@@ -19,10 +19,11 @@
 namespace varve {
 namespace {
 
-// Of all parts together. Commits wait while the loop reads them.
+// The size of the samples of all parts together. It is small because commits wait while the loop
+// reads the samples.
 constexpr std::size_t kSampleBytes = 256U << 10;
 
-// The first records of one part.
+// The count and the summed digests of the first records of one part.
 struct PartSample {
   std::uint64_t records = 0;
   std::uint64_t sum = 0;
@@ -46,7 +47,7 @@ std::vector<PartSample> samples_of(const StateMachine& machine,
                                          [&](Bytes record) { sample.add(record); });
     }
   } catch (const std::exception&) {
-    samples.clear();  // the checkpoint meets it again, and reports it
+    samples.clear();  // the checkpoint will hit the same exception, and report it
   }
   return samples;
 }
@@ -84,7 +85,7 @@ class ComparingSink final : public ImageSink {
   std::size_t next_ = 0;
 };
 
-// 0: it has none.
+// Returns 0 if the machine has no checksums.
 std::uint64_t sum_of_checksums(const StateMachine& machine) {
   std::vector<PartChecksum> parts;
   machine.add_checksums(parts);

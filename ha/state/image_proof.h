@@ -1,6 +1,8 @@
-// Makes sure that an image has the state of its txid (protocol R102). The view of a plain
-// StateMachine may share something with the state, which apply() changes while the image is
-// written.
+// Checks that an image holds the state of its txid. The view of a plain StateMachine may share data
+// with the live state, which apply() changes while the image is written. There are two checks
+// (protocol R102). The first records of each part are sampled at the freeze, and compared when they
+// are written. The image also keeps the machine's checksums, which the same build compares after a
+// load.
 //
 // Threads: the event loop's; the producers compare on the workers.
 // Errors:  a producer throws when its records have changed, so the checkpoint fails.
@@ -15,15 +17,17 @@
 
 namespace varve {
 
-// Freezes the machine. The result declares its sections.
+// Freezes the machine, and takes the samples. The returned function adds the machine's sections to
+// an image, with producers that compare their records with the samples.
 std::function<void(ImageSink&)> freeze_with_samples(StateMachine& machine);
-// The result declares an empty section with the id 0, whose name has the machine's checksums.
-// `build`: of this process; 0: unknown.
+// The returned function adds an empty section with the id 0, whose name holds `build` and the sum
+// of the machine's current checksums. `build` is that of this process; with 0 (unknown) no section
+// is added.
 std::function<void(ImageSink&)> freeze_checksums(const StateMachine& machine, std::uint64_t build);
 
-// What this build has noted in the image; 0: nothing.
+// Returns the sum of checksums that `build` has stored in the image; 0: there is none.
 std::uint64_t checksums_in(const ImageSource& image, std::uint64_t build);
-// kDamaged: the machine has loaded another state than the one with these checksums.
+// Compares the loaded state with `noted`, the result of checksums_in(). kDamaged: they differ.
 Result<void> check_loaded(const StateMachine& machine, std::uint64_t noted);
 
 }  // namespace varve

@@ -1,9 +1,10 @@
-// The replies that are too large for the client table (protocol R88). A repeat gets the whole reply
-// from here, or an error. It never gets a success without the data.
+// Keeps the replies that are too large for the client table. Each such answer has a mark under its
+// txid. The data stays only in memory, and the oldest is dropped first. A repeated transaction gets
+// the whole reply or kExpired, and never a success without the data (protocol R88).
 //
-// Owns:    a mark for each such answer of the table, and the data of the newest ones.
-// Threads: the event loop's; frozen marks are any thread's.
-// Durable: images have the marks, and not the data. Neither is a part of the state's digest.
+// Owns:    a mark for each such answer in the table, and the data of the newest ones.
+// Threads: the event loop's; any thread may read frozen marks.
+// Durable: images have the marks, but not the data. Neither is a part of the state's digest.
 #pragma once
 
 #include <cstdint>
@@ -17,7 +18,7 @@
 
 namespace varve {
 
-inline constexpr std::uint64_t kLargeReplyBytesMax = 64u << 20;  // of all
+inline constexpr std::uint64_t kLargeReplyBytesMax = 64u << 20;  // of all replies together
 
 class LargeReplies {
  public:
@@ -25,13 +26,14 @@ class LargeReplies {
 
   void put(TxId txid, const std::string& data);
   void erase(TxId txid);
-  // Gives an answer of the table its data back. kExpired: the data is not kept.
+  // Adds the data to an answer from the client table, if the answer has a mark. kExpired: the data
+  // is not kept any more.
   Result<Committed> complete(Committed answer) const;
 
   Frozen freeze() { return marks_.freeze(); }
-  // As a section with the id 0; none when there is nothing to save.
+  // Saves the marks as a section with the id 0. Adds no section if there are no marks.
   static void save(const Frozen& frozen, ImageSink& sink);
-  // As StateMachine's.
+  // These three work as StateMachine's functions of the same names.
   void load(ImageSource& source);
   Result<void> finish_load() { return loader_.finish(marks_); }
   void reset();
@@ -42,7 +44,7 @@ class LargeReplies {
   PersistentMap<TxId, Bytes> marks_;  // each record is its txid
   MapLoader<TxId> loader_;
   std::map<TxId, std::string> data_;
-  std::uint64_t bytes_ = 0;  // of that
+  std::uint64_t bytes_ = 0;  // the total size of the replies in data_
 };
 
 }  // namespace varve

@@ -73,7 +73,7 @@ std::string misread_text(const std::string& change) {
       change);
 }
 
-// JSON has exact numbers only up to 53 bits.
+// The build is reduced to 52 bits, because JSON has exact numbers only up to 53 bits.
 void ProgramState::set_build(std::uint64_t build) {
   build_ = build == 0 ? 0 : build % ((std::uint64_t{1} << 52) - 1) + 1;
 }
@@ -145,7 +145,8 @@ std::function<void(ImageSink&)> ProgramState::freeze() const {
       std::ranges::copy(as_bytes(record), chunk.add(record.size()).begin());
       return true;
     };
-    // A Varve that knows no versions must not go on with a later one.
+    // Above version 1 the section is required, so that a release of Varve that knows no program
+    // versions refuses the image.
     sink.add_section(
         {.name = fmt::format("{}{}", kProgramSectionPrefix, version), .required = version > 1},
         {std::move(produce)});
@@ -171,8 +172,9 @@ std::optional<std::string> ProgramState::take(const SegmentStart& start) {
   return meet({start.schema, start.transaction_type, start.schema_name});
 }
 
-// A record that apply() makes anew gets the program's defaults, so the records count in a replay
-// too.
+// Puts a stored schema in force, or returns why this program would misread it (R103). The types of
+// the state's records are compared too, even in a replay, because a record that apply() creates
+// gets this program's defaults.
 std::optional<std::string> ProgramState::meet(const SchemaInfo& stored) {
   const SchemaInfo& own = own_->info;
   const bool names_build = own.compiled.empty() && stored.compiled.empty();

@@ -1,9 +1,16 @@
-// What the log has put in force of the user's program, beside what this process runs: the schema of
-// the newest segment (protocol R81 to R83), the version (R84), and its writer's build (R101).
+// Tracks what the log says about the user's program, and compares it with the program that this
+// process runs. The log gives three things:
+// - The schema in force, which is that of the newest segment. The active replica refuses
+//   transactions that do not fit it, and a replica stops before a transaction that fits it better
+//   than the replica's own schema (protocol R81 to R83).
+// - The program's version, which each ProgramVersion record raises. A replica stops where it cannot
+//   run the version (R84).
+// - For a program without a schema, the writer's build. A replica of another build validates each
+//   transaction before it applies it (R101).
 //
 // Threads:   the event loop's.
-// Durable:   both follow from the log. An image keeps them in a section, unless they are the
-//            image's own schema and version 1.
+// Durable:   the schema in force and the version follow from the log. An image keeps them in a
+//            section, unless they are the image's own schema and version 1.
 // Invariant: the version never falls between two loads.
 #pragma once
 
@@ -23,55 +30,61 @@
 
 namespace varve {
 
-// As the machine's own functions. A RecordState does its part also when its class overrides them.
+// These call the machine's schema(), reset() and finish_load(). For a RecordState they also do the
+// base class's work, even if the user's class overrides the function and omits it.
 SchemaInfo schema_of_machine(const StateMachine& machine);
 void reset_state_of(StateMachine& machine);
 Result<void> finish_load_of(StateMachine& machine);
 
-// What the machine's image would have now.
+// Returns the sections that an image of the machine would have now.
 std::vector<SectionInfo> sections_of(StateMachine& machine);
-// Why validate() refuses the transaction, or what it throws. Any thread.
+// Returns the text of the error or exception from validate(); nullopt: the transaction is valid.
+// Any thread may call it.
 std::optional<std::string> why_invalid(const StateMachine& machine, Bytes transaction);
-// For the user, of a result of change_of_meaning().
+// Turns a result of change_of_meaning() into a message for the user.
 std::string misread_text(const std::string& change);
 
 class ProgramState {
  public:
   explicit ProgramState(StateMachine& machine) : machine_(machine) {}
 
-  // Of this process. 0, as at first: the log gets none, and no transaction is of another one.
+  // Sets the build of this process. With 0, the default, segments name no build, and
+  // follows_another_build() is always false.
   void set_build(std::uint64_t build);
 
-  // As StateMachine's, and before these. `written`: the image's schema.
+  // Call each of these three before the StateMachine's function of the same name. `written` is the
+  // image's schema.
   // kRefused: this program cannot run the image's version, or would misread its schema.
   void reset();
   Result<void> load(ImageSource& source, const SchemaInfo& written);
   Result<void> finish_load();
-  // Declares its section, if one is needed, with the id 0.
+  // The returned function adds the program's section to an image, with the id 0, if one is needed.
   std::function<void(ImageSink&)> freeze() const;
 
-  // Why this program must not apply the next transaction of the log. It may replace the bytes by
-  // those that apply() must get, which are valid until the next call.
+  // Returns why this program must not apply the next transaction of the log; nullopt: it may. The
+  // call may point `transaction` at a copy without residue, which apply() must get instead. That
+  // copy is valid until the next call.
   std::optional<std::string> objection_to(Bytes& transaction) {
     has_transactions_ = true;
     if (!checks_) [[likely]]
       return std::nullopt;
     return check(transaction);
   }
-  // Why it must stop at this record.
+  // Returns why this program must stop at the record; nullopt: it can continue.
   std::optional<std::string> objection_to(const ProgramVersion& record) const;
 
-  // The program has no schema, and another build has written the next transaction.
+  // True if the program has no schema, and another build has written the next transaction.
   bool follows_another_build() const {
     return writer_build_ != build_ && writer_build_ != 0 && build_ != 0;
   }
 
-  // Says why this program must stop here. A segment without a schema leaves the one in force: the
-  // tools begin such segments.
+  // Puts the schema of a new segment in force, or returns why this program must stop here. A
+  // segment without a schema, such as the tools begin, leaves the schema in force unchanged.
   std::optional<std::string> take(const SegmentStart& start);
-  // Calls upgrade(), which may throw. Precondition: there is no objection.
+  // Raises the version, and calls upgrade() for each step, which may throw. Precondition:
+  // objection_to(record) has returned nullopt.
   void take(const ProgramVersion& record);
-  // The writer begins a segment with the program's own schema.
+  // Called when the writer begins a segment with the program's own schema.
   void put_own_schema_in_force() { put_in_force(own_); }
 
   StateMachine& machine() const { return machine_; }
@@ -79,17 +92,20 @@ class ProgramState {
   std::uint32_t version() const { return machine_.version(); }
   bool has_transactions() const { return has_transactions_; }
   const ShapedSchema& own() const { return *own_; }
-  // The program's own when the log has none, or one of the same shape.
+  // The schema in force. This is own() if the log has no schema, or one of the same shape.
   const ShapedSchema& in_force() const { return *in_force_; }
   bool own_is_in_force() const { return in_force_ == own_; }
-  // As they are stored. Without a schema they name a build: this one, and that of the last writer.
+  // The program's own schema, as segments and images store it. If the program has no schema,
+  // `transaction_type` names a build instead: this process's in a segment, and the last writer's in
+  // an image.
   SchemaInfo own_for_segments() const { return own_with(build_); }
   SchemaInfo own_for_images() const { return own_with(writer_build_); }
   ResidueRule& residue() { return residue_; }
   const ResidueRule& residue() const { return residue_; }
-  // As the machine's. A RecordState has those of its maps also when its class overrides that.
+  // Calls the machine's add_checksums(). For a RecordState the result has the checksums of its
+  // maps, even if the user's class overrides that function.
   void add_checksums(std::vector<PartChecksum>& parts) const;
-  // For submissions. Null: the program has no schema.
+  // The check that submitted transactions must pass. Null: the program has no schema.
   const std::shared_ptr<const SubmissionGate>& gate() const { return gate_; }
 
  private:
@@ -113,10 +129,10 @@ class ProgramState {
   kj::Array<capnp::word> cleared_;  // the last transaction, if it had residue
   ResidueRule residue_;
   const RecordMaps* records_ = nullptr;  // the machine, if it is a RecordState
-  SchemaInfo met_;  // the last stored schema that was compared with the own one
+  SchemaInfo met_;                       // the last stored schema that was compared with own_
   std::uint64_t build_ = 0;
   std::uint64_t writer_build_ = 0;  // 0: unknown, or the program has a schema
-  bool checks_ = false;  // the schema in force, or the version, is not one of this program
+  bool checks_ = false;             // the schema in force is not own_, or runs(version()) is false
   bool has_transactions_ = false;
   std::optional<std::string> loaded_;  // the section's record, between load() and finish_load()
 };

@@ -1,7 +1,7 @@
-// Shows the records that a producer adds, with or without an image.
+// Passes each record that a producer adds to a callback, with or without writing it to an image.
 //
 // Threads: the caller's.
-// Errors:  what the producer throws passes.
+// Errors:  an exception from the producer propagates to the caller.
 #pragma once
 
 #include <cstddef>
@@ -18,14 +18,15 @@ namespace varve {
 
 class RecordTap final : public RecordBuffer {
  public:
-  // Gets each record when it is filled, 8-byte aligned.
+  // Called with each record after the producer has filled it. The bytes are 8-byte aligned.
   using Use = std::function<void(Bytes)>;
 
-  // One call of the producer, whose records go into `chunk`. Returns what the producer returns.
+  // Calls the producer once, and lets its records go into `chunk`. Returns the producer's result.
   static bool pass(const RecordProducer& produce, RecordBuffer& chunk, const Use& use) {
     return RecordTap(use, &chunk, 0).call(produce);
   }
-  // Calls the producer until it has added `bytes_max` bytes. False: it has no more records.
+  // Calls the producer until it has added `bytes_max` bytes, and keeps no record. Returns false if
+  // the producer has no more records.
   static bool read(const RecordProducer& produce, std::size_t bytes_max, const Use& use) {
     RecordTap tap(use, nullptr, bytes_max);
     do {
@@ -61,7 +62,7 @@ class RecordTap final : public RecordBuffer {
   const std::size_t bytes_max_;
   std::size_t bytes_ = 0;
   std::vector<std::byte> own_;
-  std::optional<std::span<std::byte>> record_;  // that the producer fills
+  std::optional<std::span<std::byte>> record_;  // the record that the producer is filling
 };
 
 }  // namespace varve

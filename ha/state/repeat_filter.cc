@@ -19,11 +19,11 @@ void complete_with(const UserCompletion& done, Result<Committed> result) {
 
 }  // namespace
 
-// A transaction that is not framed.
+// A transaction that is left out of the frame, and still needs its answer.
 struct RepeatFilter::Left {
   std::size_t index = 0;  // in its batch
   SubmissionId id;
-  std::optional<Result<Committed>> answer;  // nullopt: its first copy is still under way
+  std::optional<Result<Committed>> answer;  // nullopt: the first copy is still in flight
   std::weak_ptr<const Table> table;
   std::optional<UserCompletion> done{};
 
@@ -37,7 +37,8 @@ struct RepeatFilter::Left {
     (*done)(fail(ErrorCode::kOutcomeUnknown,
                  "it was submitted before, and that copy is not applied; submit it again"));
   }
-  // A ticket would be that of the neighbour.
+  // Answers together with a neighbouring transaction. If the neighbour has failed, only the code
+  // and the text of its error are copied, because a ticket in it would name the wrong transaction.
   void tell_beside(const Result<Committed>& neighbour) {
     if (neighbour) return tell();
     (*done)(fail(neighbour.error().code(), neighbour.error().text()));
@@ -86,11 +87,11 @@ bool RepeatFilter::filter(SubmitQueue::Batch& batch) {
     return false;
   }
 
-  // Only a frame can be read, so the batch is sealed.
+  // A FrameBuilder cannot be read back, so the batch is sealed with a dummy epoch and txid.
   FrameBuilder kept(batch.builder.body_bytes());
   const FramePtr frame = std::move(batch.builder).seal({.epoch = Epoch{1}, .first = TxId{1}});
   TransactionCursor cursor = frame->transactions();
-  std::size_t told = 0;  // of those left out, by the completions so far
+  std::size_t told = 0;  // entries of `left` that the completions built so far will answer
   std::size_t met = 0;
   for (std::size_t index = 0; cursor.next(); ++index) {
     if (met < left->size() && (*left)[met].index == index) {
@@ -98,7 +99,8 @@ bool RepeatFilter::filter(SubmitQueue::Batch& batch) {
       continue;
     }
     kept.add(cursor.bytes(), cursor.id() ? &*cursor.id() : nullptr);
-    // Each tells those that stand before it, and the last one also those after it.
+    // The completion of a kept transaction first answers the left-out ones before it. The last
+    // completion also answers those after it.
     const bool is_last = kept.transactions() + left->size() == all.size();
     const std::size_t end = is_last ? left->size() : met;
     batch.completions.emplace_back(

@@ -1,8 +1,11 @@
-// Keeps numbered transactions out of the log that would have no effect: repeats, and those whose
-// number does not follow (protocol R89). So a reader gets each effect once, wherever it begins.
+// Keeps numbered transactions that would have no effect out of the log: repeats, and those after a
+// gap in their client's numbers (protocol R89). So a reader of the log gets each effect once,
+// wherever it begins. The filter judges by the client table, and by its own note of each client's
+// last framed number, because the table lacks the frames in flight.
 //
 // Threads:   the event loop's.
-// Invariant: completions keep their order. One that is taken out is called with its neighbour's.
+// Invariant: completions keep their order. The completion of a removed transaction is called
+//            together with that of a neighbour in its batch.
 #pragma once
 
 #include <cstdint>
@@ -17,13 +20,15 @@ namespace varve {
 
 class RepeatFilter {
  public:
-  // The table outlives it, and has all that earlier writers have framed.
+  // `table` must outlive the filter, and must reflect all that earlier writers have framed.
   explicit RepeatFilter(const ClientTable& table) : table_(std::make_shared<Table>(Table{table})) {}
 
-  // The next batch, before it is framed. False: none is left, and `numbered` has those after a gap.
-  // Call its completions after those of all earlier frames: with kExists they give their answers.
+  // Filters the next batch before it is framed. Returns false if no transaction is left to frame;
+  // `batch.numbered` then lists the transactions that come after a gap. In that case call the
+  // batch's completions with an error, after those of all earlier frames. With kExists each one
+  // gives its transaction's own answer, and with any other error each one fails.
   bool filter(SubmitQueue::Batch& batch);
-  // The frames under way were refused.
+  // Call this when the journal has refused the frames in flight, so their numbers are free again.
   void forget_framed() { framed_.clear(); }
 
  private:
@@ -32,12 +37,14 @@ class RepeatFilter {
   };
   struct Left;
 
-  // False: the transaction takes effect, and counts as framed from now on.
+  // Returns true if the transaction must be left out, and sets `answer` if that is known already.
+  // Otherwise the transaction counts as framed from now on.
   bool leaves_out(const SubmissionId& id, std::optional<Result<Committed>>& answer);
   void forget_applied();
 
   const std::shared_ptr<const Table> table_;  // a completion may outlive the filter
-  std::map<Uuid, std::uint64_t> framed_;      // each client's last number, if it may be under way
+  // The last framed number of each client that may have a transaction in flight.
+  std::map<Uuid, std::uint64_t> framed_;
 };
 
 }  // namespace varve

@@ -12,7 +12,7 @@ namespace varve {
 void ResidueRule::reset(StateMachine& machine, const SchemaInfo& own) {
   *this = {};
   records_ = dynamic_cast<RecordMaps*>(&machine);
-  // Such a program cannot tell residue from the fields that it must keep.
+  // A program that keeps unknown fields never clears residue, because it cannot tell the two apart.
   keeps_unknown_fields_ = machine.keeps_unknown_fields();
   if (records_ == nullptr || keeps_unknown_fields_) return;
   for (const RecordSection* map : records_->maps_) {
@@ -32,7 +32,8 @@ void ResidueRule::save(bool clears, ImageSink& sink) {
   if (clears) sink.add_section({.name = std::string(kNoResidueSection), .required = false}, {});
 }
 
-// A builder of another schema leaves other residue, and this program may have a field there.
+// Records of another shape make clearing due at once: their writer's schema leaves residue in other
+// places, where this program may have a field.
 void ResidueRule::meet(const SchemaInfo& stored) {
   is_due_ = is_due_ || std::ranges::any_of(maps_, [&](const Map& map) {
               const auto shape = MessageShape::of(stored.compiled, map.type);

@@ -1,4 +1,4 @@
-// A schema as it stands in segments and images, with the shape of its transactions.
+// A schema as segments and images store it, together with the shape of its transactions.
 #pragma once
 
 #include <algorithm>
@@ -26,8 +26,10 @@ struct ShapedSchema {
   std::shared_ptr<const MessageShape> shape;  // null: the transactions are opaque
 };
 
-// Tells whether a program would miss a part of a message that its writer has seen (protocol R82).
-// What fits neither schema was never understood, and passes. Any thread.
+// Compares how this program (`own`) and the writer (`writers`) read a message. A replica must stop
+// at a message that fits the writer's schema better than its own (protocol R82). A message that
+// fits both equally badly passes, because its writer did not understand it either. Any thread may
+// call the functions.
 struct ShapeGap {
   bool hides_part_of(Bytes message) const {
     const Fit fit = own->fit_of(message);
@@ -35,8 +37,8 @@ struct ShapeGap {
     return writers->fit_of(message) < fit;
   }
 
-  // The message without its writer's residue, when the program would take some of that for a field
-  // (R100). Empty: the program reads the message as it is.
+  // Returns a copy of the message without the writer's residue, if this program would mistake some
+  // of that residue for a field (R100). Empty: the program can read the message as it is.
   kj::Array<capnp::word> without_misread_residue(Bytes message) const {
     if (keeps_unknown_fields) return nullptr;
     kj::Array<capnp::word> cleared = writers->without_residue(message);

@@ -1,9 +1,10 @@
-// What a process does when its journal has lost data (journal/lost_journal.h): it saves its state
-// as an image, in the directory for unlogged states. Unlike an unlogged state this is not final,
-// because an operator may put the data back.
+// Saves a replica's state when its journal has lost data (journal/lost_journal.h). The owner passes
+// in the journal's errors. Once one of them reports a loss, save() writes the state as an image
+// into the directory for unlogged states. Unlike an unlogged state (unlogged_state.h), a loss is
+// not final, because an operator may put the data back.
 //
 // Threads: the event loop's.
-// Errors:  they are logged.
+// Errors:  a failed save is logged, and not returned.
 #pragma once
 
 #include <chrono>
@@ -21,17 +22,19 @@ namespace varve {
 
 class StateRescue {
  public:
-  // The state outlives it.
+  // `live` must outlive this object.
   StateRescue(Seams seams, LiveState& live, std::string directory)
       : seams_(seams), live_(live), directory_(std::move(directory)) {}
 
-  // The state is of this journal. To be called before hear().
+  // Records the identity of the journal that the state belongs to. Until then hear() ignores
+  // errors.
   void note(const Journal& journal);
-  // Takes any error. True: it tells of a loss, and none was known.
+  // Accepts any error. Returns true if the error reports a loss, and no loss was known before.
   bool hear(const Error& error);
-  // The same for a journal that did not open again: a missing or foreign one is a loss too.
+  // As hear(), for an error from reopening the journal. A journal that is missing, foreign or
+  // corrupt counts as a loss too.
   void hear_of_open(const Error& error);
-  // The journal has all of the state again.
+  // Forgets the loss. Call this when the journal again has all transactions of the state.
   void clear();
   // nullopt: no loss is known.
   const std::optional<Error>& loss() const { return loss_; }
@@ -39,7 +42,7 @@ class StateRescue {
   // Saves the state, if a loss is known and the state is not saved yet. Precondition: no frame is
   // being applied.
   Task<void> save();
-  // The same, but after a failure only every 30 s.
+  // As save(), but does nothing for 30 s after a failed save.
   Task<void> save_when_due();
 
  private:

@@ -10,7 +10,8 @@
 namespace varve {
 namespace {
 
-// As capnp::messageToFlatArray() writes it for one segment.
+// Whether the first word could be the segment table that capnp::messageToFlatArray() writes for a
+// message of one segment.
 bool could_be_segment_table(Bytes bytes) {
   return load_as<std::uint64_t>(bytes) == (bytes.size() / 8 - 1) << 32;
 }

@@ -1,7 +1,7 @@
-// Refuses a transaction that this program, or the schema in force, does not describe (protocol
-// R81).
+// Refuses a submitted transaction that does not fit this program's schema, or the schema in force.
+// So each replica that has the schema of a segment understands its transactions (protocol R81).
 //
-// Threads: any; it never changes.
+// Threads: any; a gate is immutable.
 #pragma once
 
 #include <memory>
@@ -15,7 +15,8 @@ namespace varve {
 
 class SubmissionGate {
  public:
-  // `in_force` is null when it is the program's own shape. `needs_messages`: as a RecordState does.
+  // `in_force` is null if the shape in force is the program's own. With `needs_messages` each
+  // transaction must be a message as varve::MessageBytes gives it, which a RecordState requires.
   SubmissionGate(std::shared_ptr<const MessageShape> own,
                  std::shared_ptr<const MessageShape> in_force, bool keeps_unknown_fields,
                  bool needs_messages)
@@ -24,8 +25,8 @@ class SubmissionGate {
         allowed_(keeps_unknown_fields ? Fit::kUnknownField : Fit::kFits),
         needs_messages_(needs_messages) {}
 
-  // kRefused. Bytes in another encoding than that of varve/capnp.h are left to validate(), unless
-  // the program needs messages.
+  // Returns a kRefused error, or nullopt if the transaction passes. Without `needs_messages`, bytes
+  // in another encoding than that of varve/capnp.h pass, and are left to validate().
   std::optional<Error> refusal_of(Bytes transaction) const;
 
  private:

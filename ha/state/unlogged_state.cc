@@ -73,7 +73,8 @@ Task<Result<void>> save_unlogged(Seams seams, LiveState& live, ImagePoint point,
   if (const std::size_t slash = directory.rfind('/'); slash != std::string::npos && slash > 0)
     CO_TRY(co_await seams.disk.create_directory(directory.substr(0, slash)));
   CO_ASSIGN_OR_RETURN(kj::Own<Directory> opened, co_await seams.disk.create_directory(directory));
-  // It may still hold the state of an earlier journal.
+  // The directory is opened without a namespace, because it may still hold an image of an earlier
+  // journal.
   CO_ASSIGN_OR_RETURN(kj::Own<ImageDirectory> images,
                       co_await ImageDirectory::open(seams, kj::mv(opened), Uuid()));
   SaveOptions options;
