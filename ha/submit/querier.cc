@@ -13,7 +13,7 @@
 namespace varve {
 namespace {
 
-// When each replica has failed a query, before they are asked again.
+// The backoff before a query that has failed at every replica is sent again.
 constexpr std::chrono::milliseconds kQueryPauseMin{50};
 constexpr std::chrono::milliseconds kQueryPauseMax{500};
 
@@ -52,7 +52,7 @@ void Querier::tell_waiting() {
                      open_.empty() ? std::nullopt : std::optional(open_.begin()->second.since));
 }
 
-// Q6: a query has no effect, so one whose replica has gone or is silent is sent again.
+// A query has no effect, so it is sent again when its replica has disconnected or is silent (Q6).
 Task<void> Querier::follow_lines() {
   while (true) {
     co_await lines_.when_news();
@@ -67,7 +67,8 @@ Task<void> Querier::follow_lines() {
   }
 }
 
-// A standby that has the wanted transaction spares the leader. For all else the leader is first,
+// Picks a replica that the query has not tried yet. For AtLeast, a standby that has applied the
+// wanted transaction comes first, to take load off the leader. Otherwise the leader comes first,
 // because it never waits for its state to catch up.
 std::optional<std::size_t> Querier::choose(const Replicas& replicas, const Open& open) const {
   const auto* at_least = open.query.wanted ? std::get_if<AtLeast>(&*open.query.wanted) : nullptr;
@@ -133,7 +134,7 @@ void Querier::pause(std::uint64_t number) {
 void Querier::on_answers(submit_wire::QueryAnswers answers) {
   for (auto& [number, answer] : answers.all) {
     const auto open = open_.find(number);
-    if (open == open_.end() || open->second.connection == 0) continue;  // it was given up
+    if (open == open_.end() || open->second.connection == 0) continue;  // not in flight now
     if (answer || is_the_querys_own_fault(answer.error().code()))
       finish(open, std::move(answer));
     else

@@ -1,9 +1,11 @@
-// Sends queries to the replicas, and sends them again elsewhere until they have an answer:
-// docs/internals/submission-protocol.md.
+// Sends a client's queries to the replicas. Each query gets a number, and goes to the replica that
+// can answer it best. If that replica is busy, ineligible or silent, the query goes to another one.
+// When all replicas have failed it, the query waits for a backoff and starts over, until it times
+// out (`patience`). The rules are in docs/internals/submission-protocol.md.
 //
 // Owns:    the queries without an answer.
-// Threads: the event loop's. No completion may call it.
-// Errors:  each query gets its own, and the others go on.
+// Threads: the event loop's. A completion must not call the querier.
+// Errors:  each query fails on its own, and the others continue.
 #pragma once
 
 #include <chrono>
@@ -25,22 +27,22 @@ namespace varve {
 
 class Querier {
  public:
-  // The lines outlive it.
+  // `lines` must outlive the querier. `patience` is the timeout of each query.
   Querier(Seams seams, ReplicaLines& lines, std::chrono::nanoseconds patience);
   ~Querier() noexcept(false) {}  // NOLINT(modernize-use-equals-default): it may throw
   KJ_DISALLOW_COPY(Querier);
 
   void ask(std::vector<Query> queries);
-  // All without an answer fail with kClosed.
+  // Fails all queries without an answer with kClosed.
   void close();
 
  private:
   struct Open {
     Query query;
     std::chrono::nanoseconds since;
-    std::uint64_t connection = 0;        // on which it is under way; 0: on none
-    std::vector<std::uint64_t> tried{};  // connections, since its last pause
-    std::string problem{};               // the last one
+    std::uint64_t connection = 0;        // on which the query is in flight; 0: none
+    std::vector<std::uint64_t> tried{};  // the connections tried since the last backoff
+    std::string problem{};               // why the last attempt failed
   };
   using Opens = std::map<std::uint64_t, Open>;
   using Replicas = std::vector<ReplicaLines::Leading>;
@@ -59,10 +61,10 @@ class Querier {
   Seams seams_;
   ReplicaLines& lines_;
   const std::chrono::nanoseconds patience_;
-  const std::uint64_t taste_;  // picks among the standbys, so that clients spread over them
+  const std::uint64_t taste_;  // random; breaks ties, so clients spread over the standbys
 
   Opens open_;  // by number, so the oldest is first
-  // Each open one is in one of these two, or is under way.
+  // Each open query is in one of these two sets, or is in flight.
   std::set<std::uint64_t> unsent_;
   std::set<std::uint64_t> pausing_;
   std::uint64_t last_number_ = 0;

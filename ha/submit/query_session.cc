@@ -14,8 +14,8 @@
 namespace varve {
 namespace {
 
-// Of answers that the reader has not read. Above the first no query is read, and above the second
-// no answer is kept.
+// Limits on the bytes of answers that the reader has not read. Above the first, the session reads
+// no more queries. Above the second, it replaces each new answer with kBusy.
 constexpr std::uint64_t kUnreadBytesToPause = 256U << 10;
 constexpr std::uint64_t kUnreadBytesMax = 16U << 20;
 
@@ -33,7 +33,8 @@ void QuerySession::run(const submit_wire::Queries& queries) {
   taken.reserve(queries.all.size());
   for (const submit_wire::Queries::One& query : queries.all) {
     std::optional<Freshness> wanted = query.wanted;
-    // A reader that has left shall not keep its places for an hour. One that stays asks again.
+    // The wait for a view is capped, so that the queries of a reader that has left do not count
+    // against queries_max for up to an hour. A reader that is still there asks again.
     const auto shorten = [most = runner_.limits().time_max](auto& one) {
       one.within = std::min(one.within, most);
     };

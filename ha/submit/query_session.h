@@ -1,8 +1,10 @@
-// The queries of one connection, at a replica: docs/internals/submission-protocol.md.
+// Serves the queries of one connection at a replica. The session passes them to the replica's
+// QueryRunner, and sends the answers back in batches, in the order in which they finish. The rules
+// are in docs/internals/submission-protocol.md.
 //
 // Threads: the event loop's.
-// Bounds:  it reads no more while a window of queries has no answer, or while the reader does not
-//          read its answers (Q4).
+// Bounds:  the session stops reading while kQueryWindow queries have no answer, or while the reader
+//          does not read its answers (Q4).
 #pragma once
 
 #include <cstddef>
@@ -19,12 +21,12 @@ namespace varve {
 
 class QuerySession final : public std::enable_shared_from_this<QuerySession> {
  public:
-  // Both outlive it.
+  // `runner` and `channel` must outlive the session.
   QuerySession(QueryRunner& runner, StreamChannel& channel) : runner_(runner), channel_(channel) {}
   ~QuerySession() noexcept {}  // NOLINT(modernize-use-equals-default): its members may throw
   KJ_DISALLOW_COPY(QuerySession);
 
-  // Waits until there is room for the queries, which outlive the task.
+  // Waits until there is room for the queries, and starts them. `queries` must outlive the task.
   Task<void> take(const submit_wire::Queries& queries);
   bool owes_answers() const { return unanswered_ > 0; }
 
@@ -37,7 +39,7 @@ class QuerySession final : public std::enable_shared_from_this<QuerySession> {
   StreamChannel& channel_;
   std::size_t unanswered_ = 0;
   submit_wire::QueryAnswers answers_;  // not sent yet
-  std::uint64_t answer_bytes_ = 0;     // of those
+  std::uint64_t answer_bytes_ = 0;     // the bytes of reply data in answers_
   Signal answered_;
   Tasks tasks_;  // destroyed first
 };

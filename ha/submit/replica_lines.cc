@@ -18,9 +18,10 @@
 namespace varve {
 namespace {
 
-// A replica sends a heartbeat each second. After the first of these times of silence a client stops
-// counting on its directory. After the second the queries go to another replica (Q6). After the
-// third, or after the election timeout if that is longer, the connection is replaced (U12).
+// A replica sends a heartbeat each second. When a replica has been silent for
+// - kHeartbeatIsLate, the client no longer relies on its directory;
+// - kSilenceMaxForQueries, the queries go to another replica (Q6);
+// - kReplicaSilenceMax, or a longer election timeout, the connection is replaced (U12).
 constexpr std::chrono::milliseconds kHeartbeatIsLate{1500};
 constexpr std::chrono::milliseconds kSilenceMaxForQueries{2500};
 constexpr std::chrono::seconds kReplicaSilenceMax{5};
@@ -28,8 +29,8 @@ constexpr std::chrono::milliseconds kSilenceStep{250};
 constexpr std::chrono::seconds kClientHeartbeatInterval{4};
 static_assert(2 * kClientHeartbeatInterval < submit_wire::kHeartbeatsFor);
 
-// The pauses before a connection is made again. A closed port costs the replica nothing, so the
-// client tries it more often.
+// The backoff before a reconnect. An attempt at a closed port costs the replica nothing, so the
+// client retries such a port more often.
 constexpr std::chrono::nanoseconds kRedialMin = std::chrono::milliseconds(5);
 constexpr std::chrono::nanoseconds kRedialMaxAtClosedPort = std::chrono::milliseconds(500);
 constexpr std::chrono::nanoseconds kRedialMax = std::chrono::seconds(2);
@@ -70,7 +71,8 @@ ReplicaLines::Line& ReplicaLines::add_line(const std::string& address, Connect c
   return line;
 }
 
-// The first line to a replica gets a twin for the second purpose when it cannot serve both (U16).
+// If the first line to a replica cannot serve both purposes, it gets a twin for the second purpose
+// (U16). The twin is removed when the first line can serve both again.
 void ReplicaLines::match_twin(Line& line) {
   if (purposes_.size() < 2 || line.purpose != purposes_.front()) return;
   if (std::exchange(line.has_twin, line.serves_one_purpose) == line.serves_one_purpose) return;
@@ -102,7 +104,8 @@ void ReplicaLines::set_listed(const std::vector<wire::ReplicaInfo>& replicas) {
   relist();
 }
 
-// A replica that is cut off may know only some of the others. So the lists of all count together.
+// Rebuilds the set of lines from the journal's list and all directories together, because a replica
+// that is partitioned may know only some of the others.
 void ReplicaLines::relist() {
   ReplicaListing replicas = listed_by_journal_;
   Uuid self;
@@ -127,7 +130,7 @@ void ReplicaLines::relist() {
     line.try_again.raise();
     learn_journal(line);
   }
-  std::vector<std::string> needed;  // twins go together
+  std::vector<std::string> needed;  // by address, so that twins are kept or removed together
   for (const Line& line : lines_)
     if (line.given || !line.listed.empty() || !line.problem) needed.push_back(line.address);
   const auto is_gone = [&](const Line& line) {
@@ -136,7 +139,9 @@ void ReplicaLines::relist() {
   if (lines_.remove_if(is_gone) > 0) news_.raise();
 }
 
-// The address of a dead replica may lead to a replica of another journal by now (U8).
+// A replica of another journal may have taken over a dead replica's address, and must get no
+// request (U8). So a line's namespace is adopted only if its replica is listed under its id, or if
+// the user has named the address and no namespace is known yet.
 void ReplicaLines::learn_journal(const Line& line) {
   if (!line.standing || line.standing->journal == journal_) return;
   const bool is_listed = std::ranges::count(line.listed, line.standing->replica) > 0;
@@ -145,7 +150,7 @@ void ReplicaLines::learn_journal(const Line& line) {
   news_.raise();
 }
 
-// --- What they say ---
+// --- What the replicas report ---
 
 void ReplicaLines::set_waiting(Waiter waiter, std::optional<std::chrono::nanoseconds> since) {
   waits_since_.at(static_cast<std::size_t>(waiter)) = since;
@@ -218,7 +223,7 @@ Error ReplicaLines::why_none_serves(Purpose purpose) const {
     if (!line.is_for(purpose)) continue;
     const bool denies = line.problem && line.problem->code() == ErrorCode::kPermission;
     if (purpose == Purpose::kSubmit && line.is_listed_as_active && line.problem) {
-      // A standby that would take this submitter is no hope while the leader refuses it.
+      // If the leader refuses this submitter, it does not help that a standby would accept it.
       if (denies) return *line.problem;
       text = fmt::format("the journal names {} as the leader, and it is not reached", line.address);
     }
@@ -256,8 +261,9 @@ Task<void> ReplicaLines::keep(Line& line) {
     line.channel = nullptr;
     news_.raise();
     co_await line.try_again.wait().exclusiveJoin(seams_.clock.after(pause));
-    // An idle client needs only one connection (U14). A refusal must stay up to date, because a
-    // request fails with it at once.
+    // An idle client needs only one connection, so it does not reconnect while another replica
+    // provides a directory (U14). A line that was refused with kPermission reconnects anyway:
+    // requests fail at once with that error, so it must not be stale.
     while (ended.code() != ErrorCode::kPermission && !waits_since() && knowledge().has_directory)
       co_await waiting_.wait().exclusiveJoin(news_.wait());
   }
@@ -310,7 +316,8 @@ Task<Result<void>> ReplicaLines::hear_all(Line& line) {
     } else if (auto* directory = std::get_if<submit_wire::Directory>(&*message)) {
       hear(line, std::move(*directory));
     } else if (const auto* refusal = std::get_if<submit_wire::Refusal>(&*message)) {
-      // A full replica refuses both purposes alike.
+      // Any refusal of the greeting but kBusy may concern just this purpose. A replica that has too
+      // many connections refuses both purposes alike.
       if (!line.standing && refusal->why.code() != ErrorCode::kBusy) line.serves_one_purpose = true;
       match_twin(line);
       co_return fail(refusal->why.within(line.address));
@@ -334,7 +341,8 @@ void ReplicaLines::hear(Line& line, const submit_wire::Standing& standing) {
   if (line.directory) hear(line, *line.directory);
 }
 
-// The first directory waits for the Standing behind it, which names the journal.
+// The first directory arrives before the Standing that names the replica's journal. It is only
+// stored here, and this function is called again after that Standing.
 void ReplicaLines::hear(Line& line, submit_wire::Directory directory) {
   line.directory = std::move(directory);
   if (!is_of_journal(line) || line.directory->replicas.empty()) return;
@@ -344,8 +352,9 @@ void ReplicaLines::hear(Line& line, submit_wire::Directory directory) {
   news_.raise();
 }
 
-// Silence is counted in steps, so a pause of this process is not the replica's fault. A replica of
-// 0.3.0 sends heartbeats all the time, and knows none of a client.
+// Resolves with an error when the replica has been silent for too long. Silence is counted in timer
+// steps, so that a pause of this process is not blamed on the replica. A replica of 0.3.0, which
+// sends no directory, sends heartbeats all the time and does not understand a client's heartbeat.
 Task<Result<void>> ReplicaLines::wait_for_silence(Line& line) {
   std::chrono::nanoseconds asked_at = seams_.clock.now();
   while (line.silent_for < patience_under(election_timeout_, kReplicaSilenceMax)) {

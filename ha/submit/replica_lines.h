@@ -1,15 +1,16 @@
-// The connections of a client, or of a replica that forwards: one to each replica that it knows of.
+// The connections of a client, or of a replica that forwards. There is a "line" to each known
+// replica: its address, its current connection, and a task that reconnects.
 //
-// A connection carries transactions and queries, and lasts until it fails. On it the replica says
-// at once when it leads, so a failover needs no timeout and no handshake (U6). The replica also
-// sends its directory of replicas and nodes, so a connected client need not ask the journal (U14).
-// Only a replica of 0.3.0, or one that grants just one of the two rights, gets a second connection
-// for the other purpose (U16). While nobody waits for an answer, no message is sent and no timer
-// runs.
+// A connection carries transactions and queries, and lasts until it fails. A replica announces on
+// it at once when it becomes the leader, so a failover needs no timeout and no handshake (U6). The
+// replica also sends its directory of replicas and nodes, so a connected client need not ask the
+// journal (U14). Only a replica of 0.3.0, or one that grants just one of the two permissions, gets
+// a second line (a twin) for the other purpose (U16). While no request waits for an answer, no
+// message is sent and no timer runs.
 //
-// Owns:    the connections. It makes each one again when it ends, after a pause that grows.
+// Owns:    the connections. One that ends is reopened after a backoff.
 // Threads: the event loop's.
-// Errors:  a replica that does not answer is a finding, not an error.
+// Errors:  a replica that does not answer fails no call. why_none_serves() reports the reason.
 #pragma once
 
 #include <kj/async-io.h>
@@ -42,38 +43,43 @@ class ReplicaLines {
   enum class Purpose : std::uint8_t { kSubmit, kQuery };
   enum class Waiter : std::uint8_t { kSubmitter, kQuerier, kLeaderSeeker };
 
-  // Valid until the next turn of the loop.
+  // A connected replica, which need not be the leader. The references are valid until the next turn
+  // of the loop.
   struct Leading {
     const std::string& address;
     StreamChannel& channel;
     const submit_wire::Standing& standing;
-    std::uint64_t connection;  // each one has another number
+    std::uint64_t connection;  // a number that no other connection has
   };
 
-  // `journal`: the namespace; nil: that of the first replica that the journal or the user names.
+  // `journal` is the namespace of the journal. If it is nil, the namespace is taken from the first
+  // replica to answer that the journal or the user has named.
   ReplicaLines(Seams seams, Uuid journal)
       : seams_(seams), journal_(journal), submitter_(seams.random.uuid()) {}
   ~ReplicaLines() noexcept(false) {}
   KJ_DISALLOW_COPY(ReplicaLines);
 
-  // From now on the connections serve this purpose too. The first call comes before any replica.
+  // From now on the connections serve this purpose too. Call it at least once before adding a
+  // replica.
   void use_for(Purpose purpose);
-  // Since when the oldest request of that waiter has had no answer; nullopt: there is none.
+  // Records when the waiter's oldest unanswered request began; nullopt: the waiter has none.
   void set_waiting(Waiter waiter, std::optional<std::chrono::nanoseconds> since);
-  // The same of all waiters together.
+  // Returns when the oldest unanswered request of any waiter began.
   std::optional<std::chrono::nanoseconds> waits_since() const;
   // Resolves when a waiter begins to wait.
   kj::Promise<void> when_waiting() { return waiting_.wait(); }
 
-  // A replica that the user names. It is never forgotten. Without `connect` the network reaches it.
+  // Adds a replica that the user has named. It is never forgotten. If `connect` is empty, the line
+  // connects to `address` over the network.
   void add(const std::string& address, Connect connect = {});
-  // The replica in this process. It gets no second connection when a directory names it.
+  // Adds the replica in this process. A directory that names this replica causes no second
+  // connection.
   void add_self(Connect connect);
-  // The replicas that the journal names now. They count until the next directory comes. A replica
-  // that nobody names any more is forgotten when its connection has failed.
+  // Sets the replicas that the journal names now. The list counts until the next directory arrives.
+  // A replica that no list names any more is forgotten once its connection has failed.
   void set_listed(const std::vector<wire::ReplicaInfo>& replicas);
 
-  // The replica that says that it leads, in the newest term.
+  // Of the replicas that claim to lead, returns the one with the newest term.
   std::optional<Leading> leader();
   // All replicas of the journal that take queries and are not silent.
   std::vector<Leading> answering();
@@ -82,25 +88,25 @@ class ReplicaLines {
   Error why_none_serves(Purpose purpose) const;
   // The text of that error, and what `explain` adds.
   std::string what_is_wrong(Purpose purpose) const;
-  // Resolves when an answer of this class may have changed, except that of waits_since().
+  // Resolves when the result of any accessor may have changed, except that of waits_since().
   kj::Promise<void> when_news() { return news_.wait(); }
 
-  // What the replicas can tell by themselves.
+  // What the client knows from the connected replicas, without asking the journal.
   struct Knowledge {
-    bool has_directory = false;    // a connected replica of the journal has sent one
-    bool hears_directory = false;  // and it is not late with its heartbeat
-    bool hears_leader = false;     // and it leads
+    bool has_directory = false;    // a connected replica of the journal has sent a directory
+    bool hears_directory = false;  // such a replica is also on time with its heartbeats
+    bool hears_leader = false;     // such a replica is on time, and leads
     bool awaits_first_answer = false;
   };
   Knowledge knowledge() const;
   // The nodes that any directory names.
   std::vector<std::string> nodes() const;
-  // By the last directory; at least the default.
+  // The election timeout from the last directory, or the default if that is longer.
   std::chrono::nanoseconds election_timeout() const;
 
   std::function<void(submit_wire::Answers)> on_answers;
   std::function<void(submit_wire::QueryAnswers)> on_query_answers;
-  // Says why no replica may be known. May be empty.
+  // Supplies more text for what_is_wrong(), such as why no replica is known. May be empty.
   std::function<std::string()> explain;
 
  private:
@@ -110,17 +116,17 @@ class ReplicaLines {
 
     std::string address;
     Connect connect;
-    Purpose purpose = Purpose::kSubmit;  // of its greeting
+    Purpose purpose = Purpose::kSubmit;  // the one that its greeting names
     bool has_twin = false;               // another line to this replica has the other purpose
     bool given = false;
     bool is_self = false;
     std::vector<Uuid> listed;  // the replicas that the journal has at this address
     bool is_listed_as_active = false;
-    std::optional<Error> problem;  // that has ended the last connection
+    std::optional<Error> problem;  // the error that ended the last connection
     // The replica has answered or refused the last greeting, and has not offered both purposes.
     bool serves_one_purpose = false;
 
-    // Of the present connection.
+    // The state of the current connection.
     kj::Own<StreamChannel> channel;
     std::uint64_t connection = 0;
     std::optional<submit_wire::Standing> standing;

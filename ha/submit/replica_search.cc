@@ -23,8 +23,9 @@ ReplicaSearch::ReplicaSearch(Seams seams, JournalUrl journal, ReplicaLines& line
   tasks_.add(run());
 }
 
-// A replica with a directory names each new replica at once. When it has named no leader after two
-// election timeouts, it may be cut off from the others.
+// Whether the journal must be asked. A replica that sends directories names each new replica at
+// once, so the client relies on it. But if it has named no leader after two election timeouts, it
+// may be partitioned from the others.
 bool ReplicaSearch::is_needed() const {
   const auto since = lines_.waits_since();
   const ReplicaLines::Knowledge known = lines_.knowledge();
@@ -35,7 +36,8 @@ bool ReplicaSearch::is_needed() const {
   return !known.awaits_first_answer || waited >= lines_.election_timeout();
 }
 
-// The client must know the new members before the last old one is gone (R78).
+// Keeps the list of journal nodes current, because the client must know the new members before the
+// last old one is gone (R78). The nodes are polled only if no directory names them.
 void ReplicaSearch::follow_members() {
   if (std::vector<std::string> nodes = lines_.nodes(); !nodes.empty())
     journal_.take(std::move(nodes));

@@ -1,9 +1,9 @@
-// Asks the journal which replicas there are, for a client. Connected replicas tell that themselves,
-// so it asks only at first, and when a request waits and no replica can help (U14). A failover of
-// thousands of clients then costs the journal's nodes nothing.
+// Asks the journal for the list of replicas, on behalf of a client. Connected replicas send that
+// list themselves, so the search asks only at the start, and when a request waits and no replica
+// can help (U14). A failover with thousands of clients then puts no load on the journal's nodes.
 //
 // Threads: the event loop's.
-// Errors:  none: it adds the journal's last answer to the errors of the lines.
+// Errors:  none. The journal's last answer is added to ReplicaLines::what_is_wrong().
 #pragma once
 
 #include <kj/common.h>
@@ -21,7 +21,8 @@ namespace varve {
 
 class ReplicaSearch {
  public:
-  // The lines have a purpose, and outlive it. Precondition: replicas meet at this journal.
+  // `lines` must outlive the search. Preconditions: lines.use_for() has been called, and
+  // replicas_meet_at(journal) is true.
   ReplicaSearch(Seams seams, JournalUrl journal, ReplicaLines& lines);
   ~ReplicaSearch() noexcept(false) {}
   KJ_DISALLOW_COPY(ReplicaSearch);
@@ -35,7 +36,7 @@ class ReplicaSearch {
   Seams seams_;
   TrackedJournal journal_;
   ReplicaLines& lines_;
-  std::string problem_;  // why nobody leads, as the journal has said; empty: a replica does
+  std::string problem_;  // the journal's reason why there is no leader; empty: there is one
   Tasks tasks_;          // destroyed first
 };
 

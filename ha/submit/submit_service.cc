@@ -34,7 +34,7 @@ Task<void> SubmitService::accept_all(kj::Own<Listener> listener) {
           warn(fmt::format("accepting a submitter: {}", cause_of(cause)));
           return false;
         });
-    // Out of descriptors, say.
+    // Pause after a failure such as a lack of descriptors, so that the loop does not spin.
     if (!accepted) co_await seams_.clock.after(std::chrono::milliseconds(10));
   }
 }
@@ -44,7 +44,8 @@ void SubmitService::admit(Accepted accepted) {
   const PeerRights rights = roles_.of(accepted.identity.get());
   std::string peer = rights.name.empty() ? address_of_peer(*accepted.stream) : rights.name;
   Standing standing = rights.write || rights.read ? Standing::kReader : Standing::kStranger;
-  // Without certificates nothing tells a replica from a client.
+  // Replicas may use the connections that are reserved. Without certificates a replica cannot be
+  // told from a client, so every peer may.
   if (rights.write && (accepted.identity.get() == nullptr || is_replica(*accepted.identity)))
     standing = Standing::kNeeded;
   const auto identity = std::make_shared<kj::Own<PeerIdentity>>(kj::mv(accepted.identity));
@@ -66,8 +67,8 @@ bool SubmitService::is_replica(const PeerIdentity& peer) const {
   });
 }
 
-// It reads the greeting first. A close with unread bytes is a reset, which would destroy the
-// answer.
+// Reads the greeting before it sends the refusal. Closing a socket with unread bytes causes a TCP
+// reset, and the peer could lose the refusal.
 Task<void> SubmitService::refuse(kj::Own<kj::AsyncIoStream> stream, Error why) {
   ++refusing_;
   KJ_DEFER(--refusing_);

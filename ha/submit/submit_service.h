@@ -1,9 +1,11 @@
-// Takes the connections of submitters and readers at a replica, and gives each one a session.
+// Accepts the connections of submitters and readers at a replica. The service looks up each peer's
+// permissions, and runs a SubmitSession for the connection. A connection above the limit is refused
+// with kBusy.
 //
 // Owns:    the listener and the sessions.
 // Threads: the event loop's.
-// Bounds:  the places are shared as at a journal node (journal/node/connection_limits.h).
-//          Clients share the part of the readers, so other replicas always find a place.
+// Bounds:  `connections_max` is shared out as at a journal node (journal/node/connection_limits.h).
+//          Clients count as readers there, so some connections stay reserved for other replicas.
 #pragma once
 
 #include <kj/async-io.h>
@@ -23,7 +25,7 @@ namespace varve {
 
 class SubmitService {
  public:
-  // The ground outlives it.
+  // `ground` must outlive the service.
   SubmitService(Seams seams, SubmitGround& ground, PeerRoles roles, unsigned connections_max)
       : seams_(seams),
         ground_(ground),
@@ -35,7 +37,7 @@ class SubmitService {
   void begin(kj::Own<Listener> listener) { tasks_.add(accept_all(kj::mv(listener))); }
   // A connection in memory, for this replica's own submissions.
   kj::Own<kj::AsyncIoStream> connect_here();
-  // A peer that has lost a right loses its connections (Q5).
+  // Replaces the permissions. A peer that loses a permission also loses its open connections (Q5).
   void set_roles(PeerRoles roles) {
     roles_ = std::move(roles);
     limits_.review_rights();
@@ -47,7 +49,7 @@ class SubmitService {
   bool is_replica(const PeerIdentity& peer) const;
   Task<void> refuse(kj::Own<kj::AsyncIoStream> stream, Error why);
   Task<void> serve(kj::Own<kj::AsyncIoStream> stream, std::string peer, PeerRights rights);
-  // At most one line a second.
+  // Logs at most one line a second, and drops the others.
   void warn(const std::string& line);
 
   Seams seams_;

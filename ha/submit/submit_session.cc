@@ -16,7 +16,8 @@
 namespace varve {
 namespace {
 
-// For Hello, and for a submitter that stops in the middle of a message or does not read.
+// The timeout for the greeting, and for a submitter that stalls in the middle of a message or does
+// not read.
 constexpr std::chrono::seconds kSubmitterPatience{10};
 constexpr std::chrono::seconds kStandingInterval{1};
 constexpr std::chrono::milliseconds kFullQueuePause{1};
@@ -61,7 +62,8 @@ Task<Result<void>> SubmitSession::greet(const PeerRights& rights) {
   const auto* hello = std::get_if<submit_wire::Hello>(&message);
   const bool is_reader = std::holds_alternative<submit_wire::QueryHello>(message);
   is_probe_ = hello != nullptr && hello->submitter.is_nil();
-  if (is_reader && !rights.read)  // Q5
+  // Only `readers` may query, and only `writers` may submit (Q5).
+  if (is_reader && !rights.read)
     co_return fail(ErrorCode::kPermission,
                    "no name in this certificate may query: add one to the replica's `readers`");
   if (!is_reader && !rights.write)
@@ -70,7 +72,8 @@ Task<Result<void>> SubmitSession::greet(const PeerRights& rights) {
   if (!is_reader && hello == nullptr)
     co_return fail(ErrorCode::kDamaged, "the first message is no Hello");
   knows_directory_ = submit_wire::is_from_greet(first);
-  serves_both_ = knows_directory_ && rights.read && rights.write;  // U16
+  // One connection serves both purposes if the peer is new enough and has both permissions (U16).
+  serves_both_ = knows_directory_ && rights.read && rights.write;
   if (is_reader || serves_both_)
     queries_ = std::make_shared<QuerySession>(ground_.queries, channel_);
   if (hello != nullptr) begin_submitting(*hello);
@@ -85,8 +88,9 @@ void SubmitSession::begin_submitting(const submit_wire::Hello& hello) {
   bytes_max_ = ground_.standing().transaction_bytes_max;
 }
 
-// The peer hears of a new leader from that replica itself, at once (U6). It gets heartbeats only
-// while it may wait for something (U12).
+// Sends the directory and the Standing whenever they change, so that the peer hears at once when
+// this replica becomes the leader (U6). The Standing is also the heartbeat, which is sent only
+// while the peer may be waiting for something (U12).
 Task<void> SubmitSession::tell_standing() {
   std::optional<Epoch> told;
   std::optional<submit_wire::Directory> told_directory;
@@ -148,7 +152,8 @@ Task<Result<void>> SubmitSession::take(submit_wire::Piece piece) {
   if (piece.all > bytes_max_) co_return fail(too_large(piece.all, bytes_max_));
   if (!large_) {
     Turns::Turn turn = co_await ground_.large.take();
-    // The others wait meanwhile, so it must come with 1 MiB/s.
+    // Other large transactions wait for this one, so it gets only the usual timeout and one more
+    // second for each MiB.
     const auto time = kSubmitterPatience + std::chrono::seconds(piece.all >> 20);
     large_.emplace(Large{std::move(turn), piece.all, ground_.clock.now() + time, {}});
   }
@@ -164,7 +169,8 @@ Task<Result<void>> SubmitSession::take(const submit_wire::Batch& batch) {
   using Form = submit_wire::Entry::Form;
   if (batch.round == 0 || batch.round == UINT64_MAX)
     co_return fail(ErrorCode::kDamaged, "a batch has no round");
-  // U4: what is late on this submitter's other connections counts no more.
+  // From now on, batches of this submitter's earlier rounds are ignored on all its connections
+  // (U4).
   rounds_->lowest = std::max(rounds_->lowest, batch.round);
   bool is_open = is_current(batch);
   std::optional<Turns::Turn> turn;
@@ -185,7 +191,9 @@ Task<Result<void>> SubmitSession::take(const submit_wire::Batch& batch) {
   co_return ok();
 }
 
-// U3, U4. Another Standing tells the submitter of another reign.
+// A batch counts only in the term that it names (U3), and only until a later round of its submitter
+// is seen (U4). Other batches get no answer. The submitter learns of a new term from the next
+// Standing.
 bool SubmitSession::is_current(const submit_wire::Batch& batch) const {
   const Epoch reign = ground_.standing().reign;
   return reign.value > 0 && batch.reign == reign && batch.round >= rounds_->lowest;
@@ -195,8 +203,9 @@ bool SubmitSession::has_room() const {
   return unanswered_ < submit_wire::kWindow && channel_.unsent_bytes() <= kUnsentAnswerBytesMax;
 }
 
-// At a full queue the sessions line up, so a thousand of them cost no more than one. A session that
-// finds no room in its turn pauses, and goes to the end of the line.
+// At a full queue the sessions line up, and only the first one polls, so a thousand sessions cost
+// no more than one. A session that finds no room in its turn pauses, and goes to the end of the
+// line.
 Task<void> SubmitSession::wait_for_room(std::optional<Turns::Turn>& turn) {
   if (turn && has_room()) co_await ground_.clock.after(kFullQueuePause);
   turn.reset();
@@ -208,9 +217,10 @@ Task<void> SubmitSession::wait_for_room(std::optional<Turns::Turn>& turn) {
     turn.emplace(co_await ground_.full_queue.take());
 }
 
-// False: the queue is full.
+// Puts one transaction into the queue. Returns false if the queue is full.
 bool SubmitSession::submit(const submit_wire::Batch& batch, const submit_wire::Entry& entry) {
-  CHECK(batch.round >= rounds_->lowest && batch.round > ended_round_, batch.round);  // U4
+  // No transaction of a superseded or ended round may reach the queue (U4).
+  CHECK(batch.round >= rounds_->lowest && batch.round > ended_round_, batch.round);
   std::optional<Error> unfit = entry.size > bytes_max_ ? too_large(entry.size, bytes_max_)
                                                        : ground_.objection(entry.id, entry.bytes);
   const bool is_unfit = unfit.has_value();
@@ -230,8 +240,10 @@ bool SubmitSession::submit(const submit_wire::Batch& batch, const submit_wire::E
                             &entry.id))
     return false;
   ++unanswered_;
-  CHECK(unanswered_ <= submit_wire::kWindow, unanswered_);  // U2
-  // Its number stays free, so those behind it would only fill the log.
+  // At most kWindow transactions are in flight, so that a repeat still finds its answer (U2).
+  CHECK(unanswered_ <= submit_wire::kWindow, unanswered_);
+  // A refused transaction does not use up its number. The rest of the round would come after a gap
+  // and have no effect, so the round ends here.
   if (is_unfit) rounds_->lowest = batch.round + 1;
   return true;
 }
@@ -245,7 +257,9 @@ void SubmitSession::on_done(Epoch reign, std::uint64_t round, const SubmissionId
   if (round <= ended_round_) return;
   if (done) return answers_of(round).results.push_back(std::move(done));
   const ErrorCode code = done.error().code();
-  // U13: all that was submitted before it is applied now, unless the reign is over.
+  // The leader reports a full journal only if the transaction has had no effect (U13). While the
+  // term lasts, all earlier submissions are applied by now, so the client table shows whether an
+  // earlier copy took effect.
   if (code == ErrorCode::kNoSpace && ground_.standing().reign == reign) {
     std::optional<Result<Committed>> before = ground_.remembered(id);
     if (before && *before) return answers_of(round).results.push_back(*std::move(before));
@@ -257,8 +271,9 @@ void SubmitSession::on_done(Epoch reign, std::uint64_t round, const SubmissionId
   end_round(round, Rest::kSendAgain);
 }
 
-// U5: a replica with other limits may have taken it before. All that was submitted before it is
-// applied now, unless the reign is over.
+// Answers a refused transaction, and ends its round. A replica with other limits may have committed
+// the transaction before, so the client table is checked first (U5). The table is complete only
+// while the term lasts: all earlier submissions are then applied.
 void SubmitSession::on_unfit(Epoch reign, std::uint64_t round, const SubmissionId& id,
                              const Error& why) {
   using Rest = submit_wire::Answers::Rest;
@@ -279,7 +294,8 @@ void SubmitSession::on_unfit(Epoch reign, std::uint64_t round, const SubmissionI
 
 void SubmitSession::end_round(std::uint64_t round, submit_wire::Answers::Rest rest,
                               std::string why) {
-  CHECK(round > ended_round_, round, ended_round_);  // U4
+  // Rounds end in order, because a later round supersedes all earlier ones (U4).
+  CHECK(round > ended_round_, round, ended_round_);
   submit_wire::Answers& answers = answers_of(round);
   answers.rest = rest;
   answers.why = std::move(why);

@@ -1,11 +1,14 @@
-// One connection of a client or of a forwarding replica, at a replica:
-// docs/internals/submission-protocol.md. A QuerySession takes the queries that come on it.
+// Serves one connection of a client, or of a forwarding replica, at a replica. After the greeting
+// the session reads batches of numbered transactions. It puts those of the current term and round
+// into the leader's queue, and sends the answers back in order. A second task sends the replica's
+// Standing and directory. Queries on the connection go to a QuerySession. The rules are in
+// docs/internals/submission-protocol.md.
 //
 // Owns:    the connection, and the answers that are not sent yet.
 // Threads: the event loop's.
-// Errors:  a bad message ends this connection with a refusal, and nothing else.
-// Bounds:  it reads no more while a window of transactions has no answer, or while the submitter
-//          does not read its answers (U7).
+// Errors:  a bad message ends this connection with a refusal, and affects no other.
+// Bounds:  the session stops reading while kWindow transactions have no answer, or while the
+//          submitter does not read its answers (U7).
 #pragma once
 
 #include <kj/async-io.h>
@@ -35,32 +38,32 @@ struct SubmitGround {
   Clock& clock;
   SubmitQueue& queue;
   std::function<submit_wire::Standing()> standing;
-  // Why the transaction is unfit in itself.
+  // Returns why the transaction is invalid in itself; nullopt: it is valid.
   std::function<std::optional<Error>(const SubmissionId&, Bytes)> objection;
   // As ClientTable::answer(). Precondition: the replica leads.
   std::function<std::optional<Result<Committed>>(const SubmissionId&)> remembered;
   QueryRunner& queries;
 
   struct Rounds {
-    std::uint64_t lowest = 0;  // that the replica still takes
+    std::uint64_t lowest = 0;  // the oldest round that the replica still accepts
     std::size_t sessions = 0;
   };
   std::map<Uuid, Rounds> submitters{};
   Turns large{};       // one transaction at a time comes in pieces
-  Turns full_queue{};  // one session at a time looks whether the queue has room again
+  Turns full_queue{};  // one session at a time polls the full queue for room
   submit_wire::Directory directory{};
   Signal news{};  // the role or the directory has changed
 };
 
 class SubmitSession final : public std::enable_shared_from_this<SubmitSession> {
  public:
-  // The ground outlives it.
+  // `ground` must outlive the session.
   SubmitSession(SubmitGround& ground, kj::Own<kj::AsyncIoStream> stream)
       : ground_(ground), channel_(kj::mv(stream), "a submitter", submit_wire::kToReplica) {}
   ~SubmitSession() noexcept;
   KJ_DISALLOW_COPY(SubmitSession);
 
-  // Says why the connection has ended; kClosed: the submitter has left.
+  // Serves the connection, and returns why it ended. kClosed: the submitter has left.
   Task<Error> run(PeerRights rights);
   bool is_probe() const { return is_probe_; }
 
@@ -91,18 +94,18 @@ class SubmitSession final : public std::enable_shared_from_this<SubmitSession> {
 
   SubmitGround& ground_;
   StreamChannel channel_;
-  std::shared_ptr<QuerySession> queries_;  // null: it is no reader
+  std::shared_ptr<QuerySession> queries_;  // null: the connection carries no queries
   bool is_probe_ = false;
   bool knows_directory_ = false;  // the peer is of 0.4.0 or newer
   bool serves_both_ = false;
-  bool is_taking_ = false;  // a message waits for room
+  bool is_taking_ = false;  // a received message is being handled, or waits for room
   Signal heard_;
   Uuid submitter_;
   SubmitGround::Rounds* rounds_ = nullptr;  // null before Hello
   std::uint64_t bytes_max_ = 0;             // of a transaction
   std::optional<Large> large_;
   std::size_t unanswered_ = 0;
-  std::uint64_t ended_round_ = 0;  // the newest that gets no more answers
+  std::uint64_t ended_round_ = 0;  // the newest round that gets no more answers
   std::optional<submit_wire::Answers> answers_;
   Signal answered_;
   Tasks tasks_;  // destroyed first

@@ -74,7 +74,7 @@ struct QueryHead {
   std::uint32_t within_ms = 0;
   std::uint32_t size = 0;
 };
-// An address for each replica and then for each node follows.
+// Followed by a ListedHead and an address for each replica, and then by the address of each node.
 struct DirectoryHead {
   std::uint32_t replicas = 0;
   std::uint32_t nodes = 0;
@@ -187,7 +187,8 @@ class MessageWriter {
   std::string out_;
 };
 
-// After the first defect it gives empty values.
+// Reads the fields of one message. After the first defect every read returns an empty value, and
+// finish() reports that defect.
 class MessageReader {
  public:
   explicit MessageReader(Bytes bytes) : rest_(bytes) {}
@@ -299,7 +300,8 @@ class MessageReader {
     return padded.first(size);
   }
   std::string take_text() { return std::string(as_text(take_padded(take<std::uint64_t>()))); }
-  // A newer replica may have more codes than this program knows, so any number passes.
+  // Unknown error codes are accepted, because a newer replica may have more codes than this
+  // program.
   Result<Committed> result() {
     const auto head = take<ResultHead>();
     std::string bytes(as_text(take_padded(head.size)));

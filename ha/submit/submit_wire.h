@@ -1,9 +1,9 @@
-// The messages between a replica and those who submit or query there:
-// docs/internals/submission-protocol.md. Each one is the control part of a message of a
-// StreamChannel. Pure.
+// Encodes and decodes the messages between a replica and its submitters and readers:
+// docs/internals/submission-protocol.md. Each one travels as the control part of a StreamChannel
+// message. Only send() and greet() do I/O.
 //
-// Errors: the bytes are not trusted. kForeign: they are of another protocol; kNewerLayout: of a
-//         newer version of this one; kDamaged: malformed.
+// Errors: decode() does not trust its input. kForeign: the bytes are of another protocol;
+//         kNewerLayout: they are of another version of this one; kDamaged: they are malformed.
 #pragma once
 
 #include <chrono>
@@ -20,10 +20,11 @@
 
 namespace varve::submit_wire {
 
-// A submitter has at most this many transactions under way, because a replica remembers no more
-// answers (U2).
+// A submitter has at most this many transactions in flight, because a replica remembers only that
+// many answers of each client (U2).
 inline constexpr std::size_t kWindow = 64;
-// A larger transaction travels in pieces of this size. A batch ends when it has reached it.
+// A transaction above this size travels in pieces of this size. A batch ends once its transactions
+// reach this size.
 inline constexpr std::size_t kPieceBytes = 128u << 10;
 inline constexpr ChannelLimits kToReplica{.frames_bytes_max = 0,
                                           .control_bytes_max = 3 * kPieceBytes};
@@ -33,12 +34,12 @@ inline constexpr ChannelLimits kToSubmitter{.frames_bytes_max = 0, .control_byte
 
 // The first message. All connections of one submitter have the same id.
 struct Hello {
-  Uuid submitter;  // nil: a tool only probes the way of a client
+  Uuid submitter;  // nil: a tool is only testing whether a client could connect
 };
 
-// A part of the transaction that the next batch has in the form kInPieces.
+// A part of a large transaction. The batch after the last piece refers to it by the form kInPieces.
 struct Piece {
-  std::uint64_t all = 0;  // bytes of the transaction
+  std::uint64_t all = 0;  // the size of the whole transaction
   Bytes bytes;
 };
 
@@ -46,12 +47,12 @@ struct Entry {
   enum class Form : std::uint32_t {
     kWhole,
     kInPieces,
-    kLeftOut,  // it is too large for this replica, which must still answer it (U5)
+    kLeftOut,  // too large to send; it may have taken effect before, so it needs an answer (U5)
   };
   SubmissionId id;
   Form form = Form::kWhole;
   std::uint32_t size = 0;
-  Bytes bytes;  // of kWhole
+  Bytes bytes;  // empty unless the form is kWhole
 };
 
 struct Batch {
@@ -64,9 +65,9 @@ struct Batch {
 
 // The answer to Hello. It comes again when the role changes, and each second as a heartbeat.
 struct Standing {
-  Uuid journal;  // its namespace
-  Uuid replica;  // its id in the elections
-  Epoch reign;   // 0: it does not lead
+  Uuid journal;  // the journal's namespace
+  Uuid replica;  // the replica's id in elections
+  Epoch reign;   // the term in which the replica leads; 0: it does not lead
   TxId applied;
   std::uint64_t transaction_bytes_max = 0;
 };
@@ -76,10 +77,10 @@ struct Answers {
   enum class Rest : std::uint32_t { kWait, kSendAgain, kSendLater };
   std::uint64_t round = 0;
   Rest rest = Rest::kWait;
-  std::string why;                         // of kSendLater
+  std::string why;                         // the reason for kSendLater
   std::vector<Result<Committed>> results;  // at most kWindow, in the order of the round
-  // Of kSendLater: the journal is full, and the first transaction without an answer has had no
-  // effect (U13). It travels in the stream's head, which older submitters do not read.
+  // Set with kSendLater if the journal is full, and the first transaction without an answer has had
+  // no effect (U13). The flag travels in the StreamHead, where older submitters ignore it.
   bool is_full = false;
 };
 
@@ -90,7 +91,7 @@ struct Refusal {
 
 // --- Queries. A connection that begins with QueryHello gets Standing and Refusal too. ---
 
-// A reader has at most this many queries under way.
+// A reader has at most this many queries in flight.
 inline constexpr std::size_t kQueryWindow = 256;
 
 // The first message.
@@ -99,13 +100,13 @@ struct QueryHello {};
 struct Queries {
   struct One {
     std::uint64_t number = 0;
-    std::optional<Freshness> wanted;  // nullopt: it asks for the schema of the questions
+    std::optional<Freshness> wanted;  // nullopt: the query asks for the schema of the questions
     Bytes question;
   };
   std::vector<One> all;  // at most kQueryWindow
 };
 
-// In any order.
+// The answers may come in any order. `number` matches each one to its query.
 struct QueryAnswers {
   struct One {
     std::uint64_t number = 0;
@@ -133,8 +134,9 @@ struct Directory {
   bool operator==(const Directory&) const = default;
 };
 
-// From a client that waits for answers. A replica sends its own heartbeats for kHeartbeatsFor after
-// each message of the client, and then stops. So an idle connection costs nothing (U12).
+// Sent by a client that waits for answers. A replica sends its own heartbeats while it owes an
+// answer, and for kHeartbeatsFor after the client's last message. So an idle connection costs
+// nothing (U12).
 struct Heartbeat {};
 inline constexpr std::chrono::seconds kHeartbeatsFor{10};
 

@@ -19,10 +19,12 @@ static_assert(submit_wire::kWindow <= kAnswersOfAClientMax);
 constexpr std::chrono::milliseconds kRoundPauseMin{50};
 constexpr std::chrono::milliseconds kRoundPauseMax{500};
 constexpr std::chrono::seconds kClosePatience{5};
-// A checkpoint that is under way may free space soon.
+// How long a transaction is retried while the journal is full. A running checkpoint may free space
+// soon.
 constexpr std::chrono::nanoseconds kFullPatienceMax = std::chrono::seconds(3);
 
-// The memory of a batch's transactions. Only a frame can be read, so the batch is sealed.
+// Owns the memory of a batch's transactions. A FrameBuilder cannot be read back, so the batch is
+// sealed with a dummy epoch and txid.
 struct ReadBatch {
   explicit ReadBatch(FrameBuilder&& builder)
       : frame(std::move(builder).seal({.epoch = Epoch{1}, .first = TxId{1}})),
@@ -66,7 +68,8 @@ void Submitter::pump() {
                      open_.empty() ? std::nullopt : std::optional(open_.front().taken.since));
 }
 
-// The rest stays in the queue, where it fills whole batches.
+// Takes batches only until the window is full. Later transactions stay in the queue, where they
+// accumulate into full batches.
 void Submitter::take() {
   while (open_.size() < submit_wire::kWindow) {
     std::optional<SubmitQueue::Batch> batch = queue_.take();
@@ -102,7 +105,8 @@ void Submitter::send() {
 // A round begins with the first transaction that has no answer (U1).
 bool Submitter::begin_round(const ReplicaLines::Leading& leader) {
   const Epoch reign = leader.standing.reign;
-  // U3: an older reign does not know what a newer one has done with it.
+  // A transaction that was sent never goes to an older term, whose leader cannot know what a newer
+  // leader has done with it (U3).
   if (open_.front().sends > 0 && reign < reign_) return false;
   if (pauses_ && reign == reign_) return false;
   if (!next_) next_ = SubmissionId{{seams_.random.uuid(), leader.standing.applied}, 1};
@@ -167,11 +171,14 @@ void Submitter::on_result(Result<Committed> result) {
   if (result) {
     if (!first.id) ++next_->number;
   } else {
-    in_round_ = false;  // U5: the next one gets its number
+    // A refusal ends the round, and the next transaction gets the refused one's number (U5).
+    in_round_ = false;
     const ErrorCode code = result.error().code();
     if (!first.id && (code == ErrorCode::kExpired || code == ErrorCode::kOutOfOrder)) {
       next_.reset();
-      // U10: the replicas have forgotten a quiet submitter. What it has sent once had no effect.
+      // kExpired means that the replicas have forgotten this idle submitter, which takes a new
+      // identity. A transaction that was sent only once has had no effect, so it is sent again
+      // (U10).
       if (code == ErrorCode::kExpired && first.sends == 1) return;
       lost_count = result.error();
     }
@@ -227,8 +234,10 @@ std::string Submitter::what_is_wrong() const {
   return lines_.what_is_wrong(ReplicaLines::Purpose::kSubmit);
 }
 
-// U11: all behind the first one fail too, so the log has no holes. Their numbers may be used up.
-// U13: when the first one has had no effect, neither have those with later numbers.
+// Fails all open transactions, so that none takes effect after a gap. If any was sent, its number
+// may be used up, so the next transaction gets a new identity (U11). `first_is_refused` says that
+// the first one is known to have had no effect. Then neither have those with later numbers of the
+// same identity, and they fail with `why` instead of kOutcomeUnknown (U13).
 void Submitter::give_up(const Error& why, bool first_is_refused) {
   const Error unsent = first_is_refused ? why : why.within("not sent");
   const Error unknown(ErrorCode::kOutcomeUnknown, "sent, and given up: " + why.text());
@@ -251,7 +260,8 @@ void Submitter::give_up(const Error& why, bool first_is_refused) {
 Task<void> Submitter::close() {
   const Error closing(ErrorCode::kClosed, "closed before there was an answer");
   queue_.close(Error(ErrorCode::kClosed, "not submitted: closing"));
-  // It is refused, and told behind all that was submitted before.
+  // The closed queue refuses this marker, and calls its completion after those of all earlier
+  // submissions.
   const auto told = std::make_shared<Signal>();
   kj::Promise<void> all_told = told->wait();
   Engine::Completion last = [told](const Result<Committed>&) { told->raise(); };

@@ -1,13 +1,16 @@
-// Takes the transactions of a queue, numbers them, and sends them to the replica that leads. It
-// sends them again until they have an answer: docs/internals/submission-protocol.md.
+// Takes the transactions of a queue, numbers them, and sends them to the leader. A round is a run
+// of transactions to one term, on one connection. When the leader or the connection changes, or a
+// replica ends the round, a new round sends the unanswered transactions again. The replicas
+// recognize a repeat by its number, so each transaction takes effect at most once. The rules are in
+// docs/internals/submission-protocol.md.
 //
 // Owns:      the transactions that it has taken, and their completions.
 // Threads:   the event loop's.
-// Errors:    when the patience of a transaction is over, it gives up that one and all behind it.
-//            Those that it has sent end with kOutcomeUnknown. A full journal ends them sooner, with
+// Errors:    when a transaction times out (`patience`), it fails together with all later ones.
+//            Those that were sent end with kOutcomeUnknown. A full journal ends them sooner, with
 //            kNoSpace.
-// Invariant: completions come in the order of the queue. At most a window of transactions is under
-//            way, and the first of them has the number next_.number.
+// Invariant: completions come in the order of the queue. At most kWindow transactions are in
+//            flight, and the first one that the submitter has numbered has the number next_.number.
 #pragma once
 
 #include <chrono>
@@ -29,32 +32,33 @@ namespace varve {
 
 class Submitter {
  public:
-  // Whether readers see the transaction here. A completion waits for that (U9).
+  // Whether this replica's view shows the transaction. A replica that forwards calls a completion
+  // only then (U9).
   using Shows = std::function<bool(TxId)>;
 
-  // The queue and the lines outlive it. `shows` may be empty.
+  // `queue` and `lines` must outlive the submitter. `shows` may be empty.
   Submitter(Seams seams, SubmitQueue& queue, ReplicaLines& lines, std::chrono::nanoseconds patience,
             Shows shows = {});
   ~Submitter() noexcept(false) {}
   KJ_DISALLOW_COPY(Submitter);
 
-  // The queue has something, or `shows` has news.
+  // Call this when the queue has new transactions, or the result of `shows` may have changed.
   void pump();
 
-  // Closes the queue, and calls every completion. It waits for answers for a few seconds.
+  // Closes the queue, and calls every completion. Waits at most 5 s for outstanding answers.
   Task<void> close();
 
  private:
   struct Taken {
     UserCompletion done;
-    std::uint64_t bytes = 0;  // in the queue's count
+    std::uint64_t bytes = 0;  // charged against the queue's limit
     std::chrono::nanoseconds since;
   };
   struct Open {
     Taken taken;
     Bytes transaction;
     std::shared_ptr<const void> keep;
-    std::optional<SubmissionId> id;  // the user's own
+    std::optional<SubmissionId> id;  // set if the user has numbered the transaction
     std::uint64_t sends = 0;
   };
   struct Answered {
@@ -80,19 +84,19 @@ class Submitter {
   std::chrono::nanoseconds patience_;
   const Shows shows_;
 
-  std::deque<Answered> answered_;     // and not told yet
-  std::deque<Open> open_;             // behind those
+  std::deque<Answered> answered_;     // their completions are not called yet
+  std::deque<Open> open_;             // without an answer; all are later than answered_
   std::optional<SubmissionId> next_;  // nullopt: a new identity is needed
 
-  // A round is a run of transactions to one reign, on one connection.
+  // The current round.
   std::uint64_t round_ = 0;
   bool in_round_ = false;
   Epoch reign_;
   std::uint64_t connection_ = 0;
-  std::size_t sent_ = 0;      // of open_, in this round
-  std::uint64_t number_ = 0;  // of the next one to be sent
-  bool pauses_ = false;       // before another round in the same reign
-  std::string problem_;       // that has ended the last round
+  std::size_t sent_ = 0;      // entries of open_ that this round has sent
+  std::uint64_t number_ = 0;  // of the next transaction to be sent
+  bool pauses_ = false;       // a backoff delays the next round in the same term
+  std::string problem_;       // why the last round ended
   Backoff round_pauses_;
 
   bool pumping_ = false;
