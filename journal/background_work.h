@@ -9,7 +9,7 @@
 
 namespace varve {
 
-// The first of `problems` that is not empty makes it failing, whatever the options say.
+// The first non-empty entry of `problems` makes the state kFailing, even if `is_on` is false.
 inline BackgroundWork work_of(BackgroundWork::Kind kind, bool is_on, bool has_succeeded,
                               std::initializer_list<std::string_view> problems) {
   using State = BackgroundWork::State;

@@ -1,4 +1,5 @@
-// The lease as a setting of a journal (protocol R67). Pure functions.
+// The election timeout ("lease" in the code) is a setting in a journal's configuration, from 300 ms
+// to 5 minutes (R67). Pure functions.
 #pragma once
 
 #include <chrono>
@@ -12,16 +13,17 @@ namespace varve {
 
 inline constexpr std::chrono::milliseconds kLeaseMin{300};
 inline constexpr std::chrono::milliseconds kLeaseMax = std::chrono::minutes(5);
-// A log in which the lease was set has at least this level.
+// Setting the election timeout raises the log's feature version to at least this value.
 inline constexpr std::uint32_t kLeaseLevel = 2;
 
-// kLease when it was never set, and for bytes that are no configuration.
+// Returns the default, kLease, if the timeout was never set or the bytes do not decode.
 std::chrono::milliseconds lease_of(const Configuration& configuration);
 std::chrono::milliseconds lease_of(const std::string& configuration);
 
-// kInvalidArgument: it is outside kLeaseMin..kLeaseMax.
+// Errors: kInvalidArgument: `lease` is outside kLeaseMin..kLeaseMax.
 Result<void> check_lease(std::chrono::milliseconds lease);
-// The configuration with this lease, and with the level that it needs. Errors: as check_lease().
+// Returns the configuration with this election timeout, and with the feature version that the
+// setting needs. Errors: as check_lease().
 Result<Configuration> with_lease(Configuration configuration, std::chrono::milliseconds lease);
 
 // "300 ms", "10 s".

@@ -1,5 +1,6 @@
-// The error of a process that finds its journal emptied, put back to an older copy, or without a
-// file or an object that the next start needs. The state of that process may be the only copy.
+// Detects and reports that a journal has lost data: the journal was emptied, was rolled back to an
+// older copy, or lacks a file or an object that the next start needs. The state of the process that
+// finds the loss may then be the only copy of that data.
 #pragma once
 
 #include <chrono>
@@ -13,19 +14,20 @@
 
 namespace varve {
 
-// kDamaged. `finding` says what is missing.
+// Makes a kDamaged error with the cause kJournalLost. `finding` says what is missing.
 Error journal_lost(std::string_view finding);
-// True also when an open file of the journal has lost its name.
+// Also true if an open file of the journal is no longer found under its path.
 bool is_journal_lost(const Error& error);
 
-// Looks for one loss, and gives its finding. Empty: nothing is missing.
+// Searches for lost data, and describes the first loss that it finds. Empty: nothing is missing.
 using LossSearch = std::function<Task<Result<std::string>>()>;
 
-// A search races with those who rename, trim and purge. So a finding counts only when three
-// searches in a row have made it. Errors: journal_lost(), and those of `search`.
+// A search races with renames, trims and purges. So a loss counts only when three searches in a row
+// report the same finding. Errors: journal_lost(), and those of `search`.
 Task<Result<void>> confirm_loss(Clock& clock, std::chrono::nanoseconds pause, LossSearch search);
 
-// Audits at once and after each interval, until that finds a loss. Other errors prove nothing.
+// Runs `audit` at once and after each interval, until an audit reports a loss. Other errors are
+// ignored, because they do not prove a loss.
 Task<Error> audit_until_lost(Clock& clock, std::chrono::nanoseconds interval,
                              std::function<Task<Result<void>>()> audit);
 
