@@ -10,7 +10,7 @@
 namespace varve {
 namespace {
 
-constexpr const char* kDiskProbeFile = ".probe";  // no journal has such a name
+constexpr const char* kDiskProbeFile = ".probe";  // cannot collide with a journal's name
 
 }  // namespace
 
@@ -19,7 +19,8 @@ void DiskProbe::measure() {
 }
 
 void DiskProbe::write(std::chrono::nanoseconds pause) {
-  // Every asker shall soon see that a failed disk works again.
+  // After a failure, probe at least every kPause, so that even a caller with a long pause soon sees
+  // that the disk works again.
   if (!problem_.empty()) pause = std::min<std::chrono::nanoseconds>(pause, kPause);
   if (clock_.now() - written_at_ < pause) return;
   written_at_ = clock_.now();

@@ -1,9 +1,10 @@
-// Tries a node's disk when somebody asks for the node's verdict (protocol R99). An idle journal
-// makes no disk call, so nothing else would show that its disk hangs, is read-only or fails.
+// Tests a node's disk. A request for the node's health starts a durable write to the file ".probe"
+// (R99). An idle journal makes no disk calls, so nothing else would show that its disk hangs, is
+// read-only or fails. The probe runs in the background, and callers read its last results.
 //
-// Owns:    the one probe that is under way.
+// Owns:    the one probe in flight.
 // Threads: the event loop's.
-// Durable: nothing. The probe removes its file, and the next one takes over what a crash has left.
+// Durable: nothing. A probe removes its file, and reuses a file that a crash has left behind.
 #pragma once
 
 #include <kj/async.h>
@@ -22,25 +23,25 @@ namespace varve {
 
 class DiskProbe {
  public:
-  // The pause between two writes for an asker who polls.
+  // The default minimum time between two writes, which limits the cost of a caller that polls.
   static constexpr std::chrono::seconds kPause{2};
-  // A status waits this long for new figures.
+  // A status request waits at most this long for the probe's new results.
   static constexpr std::chrono::milliseconds kQuickAnswer{100};
 
-  // Both outlive the probe.
+  // `clock` and `root` must outlive the probe.
   DiskProbe(Clock& clock, Directory& root) : clock_(clock), root_(root), written_at_(clock.now()) {}
 
   // Begins to measure the free space.
   void measure();
-  // Also begins a durable write, unless the last one is younger than `pause`.
+  // Begins a durable write and a measurement, unless a write was requested within the last `pause`.
   void write(std::chrono::nanoseconds pause = kPause);
-  // Resolves when that work is done, or after `timeout`.
+  // Resolves when no measurement or write is running, or after `timeout`.
   kj::Promise<void> when_done(std::chrono::nanoseconds timeout);
-  // Ends the work, and begins no more.
+  // Cancels the running probe. No probe starts afterwards.
   void stop();
 
   std::uint64_t free_bytes() const { return free_bytes_; }
-  // Why the last write has failed; empty: it has not.
+  // Why the last write failed. Empty: no write was made yet, or the last one succeeded.
   const std::string& problem() const { return problem_; }
 
  private:

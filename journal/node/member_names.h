@@ -1,8 +1,9 @@
-// A node connects to another member only when it misses something, and that is mostly after a
-// failure. The name server may have failed too by then. So the node looks their names up before.
+// Resolves the host names of the other members ahead of time. A node connects to another member
+// only when the node lacks data, which mostly happens after a failure. By then the name server may
+// have failed too.
 //
 // Threads: the event loop's.
-// Bounds:  one look-up in a second of each name that has no address yet.
+// Bounds:  at most one look-up per second for each name that has no address yet.
 #pragma once
 
 #include "base/seams.h"
@@ -11,7 +12,7 @@
 
 namespace varve {
 
-// Goes on until the task is dropped. The journals outlive it.
+// Runs until the task is dropped. `journals` must outlive the task.
 Task<void> keep_knowing_members(Seams seams, HostedJournals& journals);
 
 }  // namespace varve
