@@ -19,8 +19,8 @@ std::string line_if_any(std::string_view key, const std::string& bytes) {
   return bytes.empty() ? "" : fmt::format("{}{}\n", key, note_hex(bytes));
 }
 
-// Takes the lines of a sealed text in order. Lines that a later version adds at the end stay
-// unread.
+// Parses the lines of a sealed text in order. Lines that a later version adds at the end are
+// ignored.
 class NoteLines {
  public:
   NoteLines(Bytes bytes, std::string_view kind) : rest_(sealed_lines(as_text(bytes)).value_or("")) {
@@ -39,7 +39,7 @@ class NoteLines {
     return {decoded.begin(), decoded.end()};
   }
 
-  // Of a line at the end, which is left out when it would be empty.
+  // Reads an optional last line, which the encoder omits when its value is empty.
   std::string more_bytes(std::string_view key) { return rest_.starts_with(key) ? bytes(key) : ""; }
 
   template <typename Maybe>

@@ -1,7 +1,7 @@
-// The small objects in the folder "replicas" of a store (docs/internals/formats.md). Pure
-// functions.
+// Encodes and decodes the small objects in the folder "replicas" of a store: notes, an operator's
+// request, and the pause of elections (docs/internals/formats.md). Pure functions.
 //
-// Errors: decoding gives nullopt for an object that is torn, damaged, or of another layout.
+// Errors: decoding gives nullopt for an object that is torn, corrupt, or of another layout.
 #pragma once
 
 #include <chrono>
@@ -17,31 +17,34 @@ inline constexpr const char* kNotesFolder = "replicas";
 inline constexpr const char* kWishObject = "replicas/transfer";
 inline constexpr const char* kPauseObject = "replicas/pause";
 
-// What one process says of itself. Only that process writes it.
+// The heartbeat object of one process, in which the process reports its state. No other process
+// writes that object.
 struct Note {
   Uuid namespace_id;
   std::uint64_t lineage = 0;
   std::uint64_t counter = 0;  // rises with each write
   std::uint64_t wall_us = 0;  // for people; no election depends on it
   std::chrono::milliseconds lease{0};
-  Epoch claims;               // it is taking over, with this epoch or a higher one; 0: it is not
-  Epoch released;             // no writer up to this epoch will hold again
-  bool left = false;          // it has closed, and this note is its last one
+  // The process campaigns for this epoch or a higher one. 0: it does not campaign.
+  Epoch claims;
+  Epoch released;             // no writer up to this epoch will have the leader lease again
+  bool left = false;          // the process has closed, and this is its last note
   wire::ReplicaInfo replica;  // an Engine has no name
-  std::uint64_t wish = 0;     // the last one that it has answered
-  std::optional<wire::Refusal> refusal;  // that answer; nullopt: it is done
-  std::string answer{};                  // of an order that is done
+  std::uint64_t wish = 0;     // the id of the last TransferWish that the process has answered
+  std::optional<wire::Refusal> refusal;  // the answer to that wish; nullopt: it succeeded
+  std::string answer{};                  // the result of an order that succeeded
 
   bool is_active() const { return replica.role == wire::ReplicaRole::kActive; }
 };
 
-// An operator wants another replica to lead, or has an order for the active one.
+// An operator's request: transfer the lead to the replica `to`, or have the active replica carry
+// out `order`.
 struct TransferWish {
   std::uint64_t id = 0;
-  Uuid asked;                 // the process that shall see to it
-  std::uint64_t counter = 0;  // of its note, as the operator has read it
+  Uuid asked;                 // the process that must handle the request
+  std::uint64_t counter = 0;  // of that process's note, when the operator read the note
   std::string to;
-  std::optional<wire::ReplicaOrder> order{};  // then `to` is empty
+  std::optional<wire::ReplicaOrder> order{};  // if set, `to` is empty
 };
 
 std::string note_object(Uuid process);

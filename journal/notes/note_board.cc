@@ -28,8 +28,8 @@ std::chrono::nanoseconds NoteBoard::poll_interval() const {
   return std::max(interval, kNotePollMin);
 }
 
-// Where a watch tells of commits, or none come, the note is read at least twice as often as it is
-// written.
+// Reads of the writer's note may be spaced out if a watch reports commits, or if the log is idle.
+// The note is still read at least twice as often as it is written.
 std::chrono::nanoseconds NoteBoard::quiet_time(bool is_idle) const {
   if (store_.get() == nullptr || place_.store.scheme == "file") return {};
   if (!is_idle && store_->traits().watched_poll_interval.count() == 0) return {};
@@ -64,7 +64,7 @@ Task<Result<void>> NoteBoard::write_own(Note note) {
 }
 
 Task<Result<void>> NoteBoard::remove(std::string name) {
-  CHECK(name.starts_with(kNotesFolder), name);  // a claim stays for good (S12)
+  CHECK(name.starts_with(kNotesFolder), name);  // the claim of an epoch is never removed (S12)
   CO_TRY(co_await connect());
   co_return co_await in_time(store_->remove(std::move(name)));
 }
@@ -85,7 +85,8 @@ Task<Result<void>> NoteBoard::read_folder() {
   CO_ASSIGN_OR_RETURN(const StoreNames listed, co_await store_->list_any(kNotesFolder));
   StoreNames names;
   for (const std::string& name : listed) names.push_back(object_in(kNotesFolder, name));
-  // A listing may miss an object that is being replaced, so a note stays while it is fresh.
+  // A listing may miss an object that is being replaced. So an unlisted note is forgotten only when
+  // its process has closed or timed out.
   std::erase_if(notes_, [&](const auto& known) {
     return !is_there(known.second) && std::ranges::count(names, note_object(known.first)) == 0;
   });
@@ -108,7 +109,7 @@ Task<Result<void>> NoteBoard::read_folder() {
   co_return ok();
 }
 
-// A torn object says nothing new, and neither does one that is not ours.
+// Ignores an object with an unknown name, a torn object, and the note of another journal.
 Task<Result<void>> NoteBoard::read_object(std::string name) {
   const bool is_note = uuid_from_hex(name.substr(name.find('/') + 1)).has_value();
   if (!is_note && name != kPauseObject && name != kWishObject) co_return ok();
@@ -135,7 +136,8 @@ void NoteBoard::hear(Note note) {
   known->second = {std::move(note), seams_.clock.now(), !is_new};
 }
 
-// A writer that lives looks for a newer epoch itself, and its note tells when it has found one.
+// Listing the epochs is needless while the writer is alive: the writer makes fencing checks itself,
+// and its note shows when it has found a newer epoch.
 bool NoteBoard::may_miss_an_epoch() const {
   const HeardNote* last = writer();
   if (last == nullptr || !last->note.is_active()) return true;
@@ -145,7 +147,8 @@ bool NoteBoard::may_miss_an_epoch() const {
 }
 
 Task<Result<void>> NoteBoard::read_epochs() {
-  // It lists the highest one again, because a store may show a claim that then vanishes.
+  // Include the highest known epoch in the listing, because a store may show a claim that then
+  // vanishes.
   std::uint64_t below = std::max<std::uint64_t>(claimed_.value, 1) - 1;
   CO_ASSIGN_OR_RETURN(const StoreNames names,
                       co_await store_->list(kEpochsFolder, stored_number(below)));

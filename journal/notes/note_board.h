@@ -1,8 +1,12 @@
-// What one process has read of the notes in a store, and when each of them changed last.
+// One process's view of the notes (heartbeat objects) in a store. read_all() lists the folder
+// "replicas" and reads its objects. For each note the board records when the note's counter last
+// rose. A process counts as alive until it closes, or its note stays unchanged for an election
+// timeout. The board also tracks the highest claimed epoch, which identifies the writer's note.
 //
-// Owns:      a connection of its own to the store, so that no note waits behind an image.
-// Threads:   the event loop's. One read at a time; writes may run beside it.
-// Errors:    those of the store, which is asked once; kIo also after a lease without an answer.
+// Owns:      a separate connection to the store, so that no note waits behind an image.
+// Threads:   the event loop's. One read at a time; writes may run concurrently with the read.
+// Errors:    those of the store, without a retry; kIo also when the store does not answer within an
+//            election timeout.
 // Invariant: the counter of a note never falls. All times are of this process's monotonic clock.
 #pragma once
 
@@ -21,19 +25,22 @@ namespace varve {
 // Where the replicas of a journal meet. The store has the folders "replicas" and "epochs".
 struct NotePlace {
   StoreAddress store;
-  Uuid namespace_id;  // nil: of any journal
+  Uuid namespace_id;  // nil: accept the notes of any journal
   std::uint64_t lineage = 0;
-  std::chrono::milliseconds lease{0};  // 0: each note is judged by its own lease alone
-  std::chrono::nanoseconds hold{0};    // of a writer after one look
-  Epoch unused;                        // no writer ever has an epoch up to this one
-  // A claim takes a few small requests, so a candidate that needs long is stalled (R91).
+  // The election timeout. 0: each note is judged only by the timeout that the note names.
+  std::chrono::milliseconds lease{0};
+  std::chrono::nanoseconds hold{0};  // how long one fencing check grants the leader lease
+  Epoch unused;                      // no writer ever has this epoch or a lower one
+  // A failover takes only a few small requests here. So a candidate that makes no progress for long
+  // is stalled, and its note stops counting as a heartbeat (R91).
   bool has_quick_claims = false;
 };
 
 struct HeardNote {
   Note note;
   std::chrono::nanoseconds heard_at{0};  // when this counter was first read
-  bool has_changed = false;              // so its process has lived since the first read
+  // The counter has risen since the first read, which proves that the process was alive since.
+  bool has_changed = false;
 };
 
 class NoteBoard {
@@ -42,32 +49,32 @@ class NoteBoard {
 
   const NotePlace& place() const { return place_; }
   std::chrono::nanoseconds poll_interval() const;
-  // The least time between two reads of the writer's note while nothing happens. `is_idle`: the
-  // log has not grown for a lease either.
+  // The minimum time between two reads of the writer's note while no election is expected.
+  // `is_idle`: the log has not grown for an election timeout either.
   std::chrono::nanoseconds quiet_time(bool is_idle) const;
 
   Task<Result<void>> read_all();
-  // Reads one note again. Precondition: it is in notes().
+  // Reads one note again. Precondition: `process` is in notes().
   Task<Result<void>> read_again(Uuid process);
   Task<Result<void>> write(std::string name, std::string text);
-  // The note of this process. It is known afterwards, and is not read back.
+  // Writes the note of this process and adds it to notes(). The board never reads that note back.
   Task<Result<void>> write_own(Note note);
   Task<Result<void>> remove(std::string name);
 
   const std::map<Uuid, HeardNote>& notes() const { return notes_; }
-  Epoch claimed() const { return claimed_; }  // the highest epoch
+  Epoch claimed() const { return claimed_; }  // the highest epoch that is claimed in the store
   const ElectionPause& pause() const { return pause_; }
   const std::optional<TransferWish>& wish() const { return wish_; }
 
   std::chrono::nanoseconds lease_of(const HeardNote& heard) const;
-  // Its process has not closed, and has not been silent for a lease.
+  // True if the note's process has not closed, and has not been silent for an election timeout.
   bool is_there(const HeardNote& heard) const;
-  // The note of the process that has, or had, the reign of the highest epoch. May be null.
+  // The note of the current or former writer of the highest claimed epoch. May be null.
   const HeardNote* writer() const;
-  // The replicas that are there, by name. Of two with one name, the one heard last comes first.
+  // The live replicas, sorted by name. Of two with the same name, the one heard last comes first.
   std::vector<const HeardNote*> replicas() const;
-  // For each name the last note of a replica that is not there. `since_wall_us`: when it was
-  // written.
+  // For each name, the last note of a replica that has closed or timed out. `since_wall_us` is set
+  // to the time at which that note was written.
   std::vector<wire::ReplicaInfo> away() const;
 
  private:

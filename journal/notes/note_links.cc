@@ -18,14 +18,15 @@ namespace {
 
 using std::chrono::nanoseconds;
 
-// The operator of an older wish has given up.
+// A process ignores a TransferWish once it has written more than this many notes after the one that
+// the operator read. By then the operator has given up waiting.
 constexpr std::uint64_t kWishAgeNotesMax = 16;
 constexpr nanoseconds kNoteKept = std::chrono::hours(24);
-// A take-over in a store makes about this many requests, one after the other.
+// A failover in a store makes about this many sequential requests.
 constexpr int kRequestsOfClaim = 16;
 constexpr int kClaimDoublingsMax = 6;
 
-// The others wait for a change of these fields, so it is written at once.
+// The other replicas wait for changes of these fields, so such a change is written at once.
 auto urgent_part(const Note& note) {
   const wire::ReplicaInfo& replica = note.replica;
   return std::tuple(replica.role, replica.epoch, replica.successor, replica.checked, note.claims,
@@ -39,7 +40,7 @@ class NoteLinks final : public ReplicaLinks {
     own_.namespace_id = board_.place().namespace_id;
     own_.lineage = board_.place().lineage;
     own_.lease = board_.place().lease;
-    // The voice may need the links to say how it is.
+    // Start later, because voice_.self() may call these links, which are still being constructed.
     tasks_.add(kj::evalLater([this] {
       tasks_.add(write_on());
       tasks_.add(read_on());
@@ -73,12 +74,14 @@ class NoteLinks final : public ReplicaLinks {
   }
   ElectionPause pause() const override { return board_.pause(); }
 
-  // The note is the try: whoever reads it knows that this replica could write it.
+  // The note itself tests the right to write: a reader of the note knows that this replica could
+  // write it (R92).
   void describe(wire::ReplicaInfo& self) const override {
     using AsWriter = wire::Readiness::AsWriter;
     self.readiness.as_writer = refusal() ? AsWriter::kRefused : AsWriter::kTaken;
   }
-  // A store that neither reads nor writes may be away for all replicas.
+  // Reports a refusal only if reads work and writes fail, or the reverse. If both fail, the store
+  // may be down for all replicas.
   std::optional<Error> refusal() const override {
     const bool reads = !read_fails_ || is_recent(read_at_);
     const bool writes = !write_fails_ || is_recent(written_at_);
@@ -110,13 +113,13 @@ class NoteLinks final : public ReplicaLinks {
 
  private:
   nanoseconds now() const { return seams_.clock.now(); }
-  // Of a call that is made four times in a lease.
+  // For a call that is repeated four times per election timeout: true if its last success is fresh.
   bool is_recent(std::optional<nanoseconds> sent_at) const {
     return sent_at && now() - *sent_at <= lease() * 3 / 4;
   }
   bool reaches_the_store() const { return is_recent(read_at_) && is_recent(written_at_); }
 
-  // --- The own note ---
+  // --- This process's note ---
 
   Task<void> write_on() {
     auto written = urgent_part(own_);
@@ -156,14 +159,17 @@ class NoteLinks final : public ReplicaLinks {
     }
     drop_stalled_claim();
     own_.claims = candidacy_.expired() ? Epoch() : last_claim_;
-    // After a very short reign, the writer before it may still hold (S18).
+    // After a very short term, the previous writer may still have the leader lease. Announcing the
+    // release lets a successor take the lease at once (S18), so wait until that older lease is
+    // over.
     const bool older_holds_are_over = now() - reign_seen_at_ >= longest(board_.place().hold);
     if ((own_.replica.released || own_.left) && !own_.is_active() && older_holds_are_over)
       own_.released = own_.replica.epoch;
   }
 
-  // R91. The candidate goes on, but its note is no sign of life any more. Each time it gets twice
-  // as long, so that candidates do not depose each other for ever in a slow store.
+  // A candidate without progress must not hold up the others, so its note stops counting as a
+  // heartbeat (R91). The campaign itself continues. The allowed time doubles with each stalled
+  // campaign, so that candidates in a slow store do not depose each other for ever.
   void drop_stalled_claim() {
     if (!board_.place().has_quick_claims || candidacy_.expired()) return;
     const nanoseconds usual = lease() / 2 + kRequestsOfClaim * write_time_;
@@ -173,7 +179,7 @@ class NoteLinks final : public ReplicaLinks {
   }
 
   Task<Result<void>> write_note() {
-    // Two writes under way could arrive in the wrong order, and no note follows the last one.
+    // Two writes in flight could arrive in the wrong order. And no note may follow the final one.
     CHECK(writing_.taken() && !has_written_last_, own_.counter);
     has_written_last_ = own_.left;
     ++own_.counter;
@@ -182,13 +188,13 @@ class NoteLinks final : public ReplicaLinks {
   }
 
   Task<void> write_last_note() {
-    // A write that is under way could arrive behind the last one.
+    // Wait for a write in flight, which could otherwise arrive after the final note.
     const Turns::Turn turn = co_await writing_.take();
     if (own_.left) co_return;
     tasks_.clear();
     own_.left = true;
     compose();
-    if (write_fails_) co_return;  // the others wait for a lease, as after a crash
+    if (write_fails_) co_return;  // the others wait for the election timeout, as after a crash
     const Result<void> done = co_await write_note();
     report(done, write_fails_);
   }
@@ -200,7 +206,8 @@ class NoteLinks final : public ReplicaLinks {
 
   // --- The notes of the others ---
 
-  // While nothing happens, only the writer's note is read: requests may cost money.
+  // Between full reads of the folder, only the writer's note is polled, because requests may cost
+  // money.
   Task<void> read_on() {
     for (nanoseconds writer_read_at = now();;) {
       kj::Promise<void> stirred = stirred_.wait();
@@ -246,7 +253,8 @@ class NoteLinks final : public ReplicaLinks {
     report(read, read_fails_);
     if (!read) co_return;
     CHECK(!read_at_ || *read_at_ <= began);  // one read at a time
-    // The writer may have had the same trouble with the store, so the count begins again.
+    // Restart the election timeout after a new claim, and after an outage: the writer may have had
+    // the same trouble with the store.
     if (!reaches_the_store() || board_.claimed() != claimed) sign_at_ = now();
     read_at_ = began;
     read_time_ = now() - began;
@@ -254,7 +262,8 @@ class NoteLinks final : public ReplicaLinks {
     if (!std::exchange(tidying_, true)) tasks_.add(tidy());
   }
 
-  // Signs of life come from the writer's note, from that of a candidate, and from the log.
+  // Three things count as a heartbeat: a new note of the writer, a new note of a candidate that has
+  // claimed its epoch, and progress of the log.
   void look_for_signs() {
     if (std::exchange(applied_, own_.replica.applied) != own_.replica.applied) sign_at_ = now();
     const Epoch claimed = board_.claimed();
@@ -268,7 +277,8 @@ class NoteLinks final : public ReplicaLinks {
 
   nanoseconds silence_needed() const {
     if (const HeardNote* writer = board_.writer()) return board_.lease_of(*writer);
-    // The highest epoch may be of an attempt of this replica that failed. Another one tries first.
+    // The highest epoch may come from a failed campaign of this replica. In that case wait twice as
+    // long, so that another replica campaigns first.
     return last_claim_ == board_.claimed() ? 2 * lease() : lease();
   }
 
@@ -297,7 +307,7 @@ class NoteLinks final : public ReplicaLinks {
     tell();
   }
 
-  // Removes a pause that is over, and old notes. The next read repeats a removal that fails.
+  // Removes an expired pause and old notes. A removal that fails is repeated after the next read.
   Task<void> tidy() {
     StoreNames names;
     const ElectionPause paused = board_.pause();
@@ -331,9 +341,9 @@ class NoteLinks final : public ReplicaLinks {
   nanoseconds reign_seen_at_{0};
   Epoch last_claim_;
   std::weak_ptr<const void> candidacy_;
-  nanoseconds progress_at_{0};     // of that, or of the state
+  nanoseconds progress_at_{0};     // when a campaign last began, or the state last advanced
   int stalled_claims_ = 0;         // since this replica last applied something
-  std::uint64_t answered_at_ = 0;  // the counter of the own note at the last answer to a wish
+  std::uint64_t answered_at_ = 0;  // own_.counter at the last answer to a wish
   bool granting_ = false;
   bool has_written_last_ = false;
 

@@ -1,8 +1,11 @@
-// Links between replicas by notes in a store: rule S17. Each process writes its note four times in
-// a lease, and reads those of the others.
+// Implements ReplicaLinks with notes (heartbeat objects) in a store. Each process writes its own
+// note four times per election timeout, and reads the notes of the others. The writer counts as
+// dead when it has shown no life for one election timeout, by the reader's own clock (S17). The
+// notes also carry campaigns, and the answers to an operator's requests.
 //
 // Threads: the event loop's.
-// Errors:  a store that fails is asked again, and the first reason is logged. Nobody stands then.
+// Errors:  a failed call of the store is retried, and only the first error is logged. A replica
+//          that cannot reach the store starts no election.
 #pragma once
 
 #include "journal/notes/note_board.h"
@@ -10,7 +13,7 @@
 
 namespace varve {
 
-// The voice outlives the links.
+// `voice` must outlive the links.
 kj::Own<ReplicaLinks> note_links(Seams seams, NotePlace place, ElectionVoice& voice);
 
 }  // namespace varve
