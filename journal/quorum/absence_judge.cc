@@ -7,7 +7,8 @@
 namespace varve {
 namespace {
 
-// How long to wait for the other node of two, unless it is known to be silent.
+// How long a candidate waits for the other node of a pair. The shorter time applies to a learner
+// that is already known to be silent.
 constexpr std::chrono::nanoseconds kForThePartner = std::chrono::seconds(1);
 constexpr std::chrono::nanoseconds kForASilentLearner = std::chrono::milliseconds(100);
 

@@ -1,6 +1,11 @@
-// Judges when one attempt of a candidate stops waiting for the other node of two: protocol R58 and
-// R65. The attempt tells it what happens. It does no I/O, and a wrong judgement costs only a copy:
-// the arbiter decides who goes on.
+// Decides when a candidate stops waiting for the other node of a pair, within one attempt. The
+// candidate reports connections, failures and promises to the judge. A voter counts as away when it
+// fails, has an unsound copy, or owes an answer for 1 s; the candidate then asks the arbiter (R58).
+// The candidate also waits briefly for the learner of a sole voter, which may have a higher promise
+// or lineage (R65).
+//
+// The judge does no I/O. A wrong judgement only makes the journal run on one copy for a while,
+// because the arbiter decides which voter continues.
 #pragma once
 
 #include <chrono>
@@ -16,7 +21,7 @@
 
 namespace varve {
 
-// Only such a copy may go on alone (protocol R57).
+// Only a copy that is certain of its tail and has no hole may continue alone (R57).
 inline bool is_sound(const wire::CopyState& state) {
   return state.tail_certain && !state.holed;
 }
@@ -25,8 +30,8 @@ class AbsenceJudge {
  public:
   // What a voter has told this attempt.
   struct Said {
-    const wire::CopyState* state = nullptr;  // null: nothing
-    const PromiseAnswer* promise = nullptr;  // null: it has given none
+    const wire::CopyState* state = nullptr;  // null: the voter has not answered
+    const PromiseAnswer* promise = nullptr;  // null: the voter has given no promise
     bool is_promised_to_another = false;
   };
 
@@ -34,18 +39,21 @@ class AbsenceJudge {
   AbsenceJudge(const Clock& clock, const ElectionAids* aids)
       : clock_(clock), aids_(aids), began_(clock.now()) {}
 
-  // The look at the member's copy, in whichever lineage, has ended.
+  // The first query of the member's copy (look_at_any_lineage()) has ended, with or without
+  // success.
   void note_look(const std::string& address) { looked_at_.insert(address); }
-  // It counts only after the look, which may find a higher lineage (R65).
+  // Ignored before note_look(): that query may still find a higher lineage, which stops the
+  // candidate (R65).
   void note_failure(const std::string& address);
   void note_answer(const std::string& address) { failed_.erase(address); }
   void note_promise();
 
   // The member's last connection or promise has failed.
   bool has_failed(const std::string& address) const { return failed_.contains(address); }
-  // The attempt cannot count on that voter.
+  // True if the attempt cannot count on `voter`.
   bool is_away(const Member& voter, const Said& said) const;
-  // The learner of a sole voter may have a higher promise or lineage, and may still tell them.
+  // True while the candidate should wait for the learner of a sole voter. That learner may still
+  // report a higher promise or lineage.
   bool awaits_learner(const Configuration& configuration) const;
 
  private:

@@ -18,7 +18,7 @@ namespace {
 using wire::ArbiterState;
 
 constexpr std::string_view kSharedArbiter = "shared://";
-// While the arbiter is away, or the ballot is not open.
+// The polling interval while the arbiter is unreachable, or the ballot is missing or decided.
 constexpr std::chrono::nanoseconds kBallotLookInTrouble = std::chrono::seconds(1);
 constexpr std::chrono::nanoseconds kAskArbiterAgain = std::chrono::milliseconds(100);
 constexpr std::chrono::seconds kArbiterIsLate{2};
@@ -45,7 +45,7 @@ Arbiter::Arbiter(Seams seams, JournalIdentity journal, StoreAddress address)
   view_.problem = fmt::format("the arbiter {} has not answered yet", view_.address);
 }
 
-// --- Which ballot ---
+// --- Choosing the ballot to poll ---
 
 Ballot Arbiter::ballot_of(const Configuration& configuration, Uuid id) const {
   if (id.is_nil() || !is_pair(configuration)) return {journal_.namespace_id, Uuid(), {}};
@@ -61,7 +61,7 @@ void Arbiter::follow(const Configuration& configuration) {
 
 void Arbiter::follow_writer(const Configuration& configuration) {
   const Ballot before = followed();
-  if (!of_writer_) look_is_due_ = true;  // a request of a dead candidate may have landed
+  if (!of_writer_) look_is_due_ = true;  // a dead candidate may have decided the ballot
   of_writer_ = ballot_of(configuration, configuration.ballot);
   if (unnamed_ == configuration.ballot) unnamed_ = Uuid();
   note_followed(before);
@@ -82,7 +82,7 @@ void Arbiter::note_followed(const Ballot& before) {
   if (look_is_due_) hurry_.raise();
 }
 
-// --- Looking ---
+// --- Polling ---
 
 Task<Result<void>> Arbiter::open() {
   if (store_.get() != nullptr) co_return ok();
@@ -91,7 +91,8 @@ Task<Result<void>> Arbiter::open() {
   co_return ok();
 }
 
-// A replica that can read the ballot may still lack the right to decide it.
+// Tests the store with writes, because a replica that can read the ballot may still lack the
+// permission to decide it.
 Task<Result<void>> Arbiter::check() {
   CO_TRY(co_await open());
   if (is_checked_) co_return ok();
@@ -139,7 +140,7 @@ kj::Promise<void> Arbiter::note_when_late(const Ballot& ballot) {
 void Arbiter::note(const Ballot& ballot, const Result<BallotFinding>& found) {
   wire::ArbiterView next{ArbiterState::kAway, view_.address, ballot.id};
   if (found) {
-    // A look may be older than a verdict.
+    // A read that found the ballot open may have begun before this process got its verdict.
     if (found->state == ArbiterState::kOpen && ballot.id == verdict_.ballot) return;
     next.state = found->state;
     next.winner = found->winner;
@@ -149,7 +150,8 @@ void Arbiter::note(const Ballot& ballot, const Result<BallotFinding>& found) {
     next.problem = fmt::format("the arbiter {} cannot be used, so each commit needs both nodes: {}",
                                view_.address, found.error().text());
   }
-  // Texts of errors name objects, which differ from one try to the next.
+  // Error texts name objects, which differ from one attempt to the next. So failure_ decides
+  // whether an error is new.
   const bool is_new = found ? next.state != view_.state || next.problem != view_.problem
                             : failure_.note(found.error());
   if (found) failure_.clear();
@@ -181,7 +183,7 @@ void Arbiter::set_obstacle(std::string obstacle) {
     note(ballot_of(Configuration(), Uuid()), BallotFinding());
 }
 
-// --- Asking ---
+// --- Asking for a verdict ---
 
 void Arbiter::ask_for(const Configuration& configuration, Uuid disk) {
   CHECK(may_win(configuration, disk), configuration.txid.value);
@@ -198,7 +200,7 @@ Task<void> Arbiter::ask(Ballot ballot, Uuid disk) {
   }
   note(ballot, found);
   if (!found || ballot != followed()) {
-    look_is_due_ = true;  // the request may have landed
+    look_is_due_ = true;  // the request may have taken effect
     hurry_.raise();
   }
   news_.raise();
@@ -213,7 +215,7 @@ Task<Result<BallotFinding>> Arbiter::decide(Ballot ballot, Uuid disk) {
   co_return co_await decide_ballot(*store_, ballot, disk);
 }
 
-// --- Making and removing ---
+// --- Creating and removing ballots ---
 
 kj::Promise<Result<Uuid>> Arbiter::make_ballot(const Configuration& pair, Epoch epoch) {
   CHECK(is_pair(pair) && epoch.value > 0, epoch.value);
@@ -223,7 +225,8 @@ kj::Promise<Result<Uuid>> Arbiter::make_ballot(const Configuration& pair, Epoch 
                 "making a ballot at " + view_.address);
 }
 
-// R54: a second request for a token could arrive after a winner has removed it.
+// Uses a store that does not resend slow requests. A second request to create a token could arrive
+// after a winner has removed that token, and a missing token must never come back (R54).
 Task<Result<void>> Arbiter::create_with_single_requests(Ballot ballot) {
   CO_ASSIGN_OR_RETURN(kj::Own<AsyncStore> store, co_await open_plain_store(seams_, address_));
   co_return co_await create_ballot(*store, ballot);
@@ -245,7 +248,8 @@ void Arbiter::remove_spent(Epoch epoch, TxId record) {
     tasks_.add(sweep(epoch));
 }
 
-// A later writer makes its ballots under its own epoch. It may go on with this writer's newest.
+// Keeps the ballots of later epochs, which belong to later writers. Also keeps this writer's newest
+// ballots, because a later writer may continue with one of them.
 Task<void> Arbiter::sweep(Epoch epoch) {
   const Uuid named = followed().id;
   const Uuid unnamed = unnamed_;

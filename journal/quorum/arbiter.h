@@ -1,10 +1,13 @@
-// One process's dealings with the arbiter of a pair: protocol R54 and R64. Its links, its
-// candidates and its writers share it.
+// One process's client of the arbiter: the store that decides which voter of a pair continues alone
+// (ballot_box.h). The process's election links, candidates and writers share one Arbiter. A
+// background task reads the current ballot every 10 s, or every second after a problem (R64), and
+// publishes the result as view(). ask_for() requests a verdict in the background. A writer also
+// creates ballots here, each under a new id (R54), and removes the obsolete ones.
 //
-// Owns:    all calls to the store. They go on when the caller has left, so nobody waits for a store
-//          that hangs. The regular looks keep the store's client connected.
+// Owns:    all calls to the store. A call continues after its caller has gone, so no caller waits
+//          for a store that hangs. The polling keeps the store's client connected.
 // Threads: the event loop's.
-// Errors:  view() has the last one, and each cause is logged once.
+// Errors:  view() has the last error, and each cause is logged once.
 #pragma once
 
 #include <kj/memory.h>
@@ -41,31 +44,34 @@ class Arbiter {
   ~Arbiter() noexcept {}
   KJ_DISALLOW_COPY(Arbiter);
 
-  // From now on it looks at the ballot of this configuration, or only whether the store answers.
+  // From now on, polls the ballot of this configuration. Without a ballot, the poll only checks
+  // that the store answers.
   void follow(const Configuration& configuration);
-  // The same for a writer, which knows better than the nodes, until end_of_reign().
+  // As follow(), for a writer. Until end_of_reign() the writer's configuration takes precedence,
+  // because it may be newer than the one that the nodes report.
   void follow_writer(const Configuration& configuration);
   void end_of_reign();
 
   const wire::ArbiterView& view() const { return view_; }
-  // When the last regular look began that the store has answered.
+  // The start time of the last poll that the store answered.
   std::chrono::nanoseconds looked_at() const { return looked_at_; }
   std::vector<std::string> store_problems() const { return fitness_.problems(); }
   bool is_store_checked() const { return fitness_.is_checked(); }
-  // The last one that ask_for() has got.
+  // The last verdict that ask_for() has won.
   const BallotVerdict& verdict() const { return verdict_; }
   // Resolves when view() or verdict() has changed, or a request may be made again.
   kj::Promise<void> when_news() { return news_.wait(); }
 
-  // Begins to ask for a verdict for that disk, unless it asks already or has no hope.
+  // Begins to request a verdict for `disk`, unless such a request is running or cannot succeed.
   // Precondition: the disk has stored a record that lets it win (R57).
   void ask_for(const Configuration& configuration, Uuid disk);
-  // The id of a new ballot for the voters of that pair. It takes two seconds at most.
+  // Creates a ballot for the voters of `pair`, and returns its id. Fails after two seconds.
   kj::Promise<Result<Uuid>> make_ballot(const Configuration& pair, Epoch epoch);
-  // Removes the ballots of that epoch and of older ones, except the writer's; once for each record.
-  // Precondition: the writer of that epoch has committed its configuration, which is that record.
+  // Removes the ballots of `epoch` and of older epochs, except the writer's current ones. Runs once
+  // for each `record`. Precondition: the writer of `epoch` has committed its configuration, whose
+  // txid is `record`.
   void remove_spent(Epoch epoch, TxId record);
-  // Why the writer names no ballot, for view(); empty: there is no reason.
+  // Sets the reason, shown in view(), why the writer creates no ballot. Empty: nothing prevents it.
   void set_obstacle(std::string obstacle);
 
  private:
@@ -89,27 +95,28 @@ class Arbiter {
   const JournalIdentity journal_;
   const StoreAddress address_;
   kj::Own<AsyncStore> store_;  // null until it is open
-  bool is_checked_ = false;    // since the last error
+  bool is_checked_ = false;    // the store has passed check() since the last error
   StoreFitness fitness_{seams_, address_};
   Ballot of_nodes_;
   std::optional<Ballot> of_writer_;
   std::chrono::nanoseconds looked_at_{0};
   bool watches_ = false;
   bool look_is_due_ = false;
-  std::optional<TxId> swept_at_;            // for the configuration of this record
-  bool sweep_failed_ = false;               // it is made again after the next look
+  std::optional<TxId> swept_at_;            // the configuration record of the last sweep()
+  bool sweep_failed_ = false;               // sweep() is repeated after the next poll
   Uuid unnamed_;                            // the newest ballot of make(), until a record names it
-  std::set<std::pair<Uuid, Uuid>> asking_;  // ballots and disks
+  std::set<std::pair<Uuid, Uuid>> asking_;  // the requests in flight, as (ballot, disk)
   std::string obstacle_;
   wire::ArbiterView view_;
-  RecurringFailure failure_;  // of the calls
+  RecurringFailure failure_;  // of the calls to the store
   BallotVerdict verdict_;
   Signal hurry_;
   Signal news_;
   Tasks tasks_;  // destroyed first
 };
 
-// For a user's Status. `committed`: as far as it is known. `arbiter` may be null.
+// Fills in Status::copies. `committed`: the highest txid known to be committed. `arbiter` may be
+// null.
 Status::Copies copies_of(const Configuration& configuration, TxId committed,
                          const Arbiter* arbiter);
 

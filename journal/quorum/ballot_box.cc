@@ -38,7 +38,8 @@ Task<Result<bool>> is_in_box(AsyncStore& store, std::string name) {
   co_return found.has_value();
 }
 
-// nullopt: there is no verdict. Nil: it names no voter, so nobody can win.
+// Returns the winner's disk. nullopt: there is no verdict. Nil: the verdict names neither voter, so
+// neither can win.
 Task<Result<std::optional<Uuid>>> read_verdict(AsyncStore& store, Ballot ballot) {
   const Result<StoreBytes> found = co_await store.get(verdict_name(ballot), StoreRead::kFresh);
   if (!found && found.error().code() == ErrorCode::kNotFound) co_return std::optional<Uuid>();
@@ -56,7 +57,7 @@ BallotFinding won_by(Uuid disk) {
 
 Task<Result<void>> check_ballot_box(AsyncStore& store, Uuid namespace_id, Random& random) {
   CO_TRY(co_await probe_store(store, random));
-  // Named like a ballot of epoch 0, so that a writer removes what is left of it.
+  // The object is named like a ballot of epoch 0, so that a writer's sweep removes a leftover one.
   const std::string name = ballot_object(namespace_id, Uuid{random.next(), 0}, kCheckPart);
   CO_TRY(co_await store.create(name, as_bytes("check")));
   CO_TRY(co_await store.remove(name));
@@ -83,7 +84,8 @@ Task<Result<void>> create_ballot(AsyncStore& store, Ballot ballot) {
   co_return ok();
 }
 
-// The tokens come first: a winner removes one only when its verdict is there.
+// Reads the tokens before the verdict. A winner removes a token only after creating the verdict, so
+// in this order a ballot that is being decided is not mistaken for a missing one.
 Task<Result<BallotFinding>> read_ballot(AsyncStore& store, Ballot ballot) {
   std::vector<Uuid> tokens;
   if (!ballot.id.is_nil()) {
@@ -103,8 +105,9 @@ Task<Result<BallotFinding>> read_ballot(AsyncStore& store, Ballot ballot) {
 Task<Result<BallotFinding>> decide_ballot(AsyncStore& store, Ballot ballot, Uuid disk) {
   CHECK(std::ranges::count(ballot.voters, disk, &Member::disk) == 1, to_hex(disk));
   const Uuid other = ballot.voters[ballot.voters[0].disk == disk ? 1 : 0].disk;
-  // The answer shows that this process hears the arbiter, so it will learn of its verdict. And a
-  // loser that finds the verdict deleted must leave the winner's token alone.
+  // Read this voter's token first, for two reasons. An answer shows that this process hears the
+  // arbiter, and so can learn the verdict that it is about to create. And a loser that finds the
+  // verdict deleted must not remove the winner's token.
   CO_ASSIGN_OR_RETURN(const bool had_token, co_await is_in_box(store, token_name(ballot, disk)));
   if (!had_token) {
     CO_ASSIGN_OR_RETURN(const std::optional<Uuid> winner, co_await read_verdict(store, ballot));
@@ -118,13 +121,14 @@ Task<Result<BallotFinding>> decide_ballot(AsyncStore& store, Ballot ballot, Uuid
     if (!winner) co_return fail(ErrorCode::kIo, store.address() + ": a verdict came and went");
     if (*winner != disk) co_return won_by(*winner);
   }
-  // Of two that both come here, at least one finds its own token removed.
+  // If the verdict was deleted, both voters can get here. Each removes the other's token before it
+  // reads its own, so at least one of them finds its token gone.
   CO_TRY(co_await store.remove(token_name(ballot, other)));
   CO_ASSIGN_OR_RETURN(const bool has_token, co_await is_in_box(store, token_name(ballot, disk)));
   co_return won_by(has_token ? disk : Uuid());
 }
 
-// Names are sorted, so the tokens of a ballot go before its verdict.
+// The listing is sorted, so a ballot's tokens are removed before its verdict.
 Task<Result<void>> remove_ballots(AsyncStore& store, Uuid namespace_id,
                                   std::function<bool(Uuid)> is_spent) {
   const std::string prefix = to_hex(namespace_id) + ".";

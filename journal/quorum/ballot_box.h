@@ -1,9 +1,10 @@
-// Ballots as objects of a store: protocol R53 and R54.
+// Keeps ballots as objects in a store. A ballot is the tie-breaker record of a pair. It is decided
+// only once (R53), and a missing ballot is never created again (R54).
 //
 // A ballot has a token for each voter, and later a verdict, which can be created only once. The
-// verdict breaks the tie. The tokens keep a verdict from being given twice when somebody deletes
-// it: a winner removes the other token, and then must find its own. docs/internals/formats.md has
-// the names.
+// verdict breaks the tie. The tokens prevent a second winner if somebody deletes the verdict: a
+// winner removes the other voter's token, and must then still find its own.
+// docs/internals/formats.md has the names of the objects.
 //
 // Threads: the event loop's. The store outlives each task.
 // Errors:  the store's. Each function may be called again, except create_ballot().
@@ -22,7 +23,7 @@ namespace varve {
 
 struct Ballot {
   Uuid namespace_id;
-  Uuid id;  // the high half is the epoch of its maker; nil: there is no ballot
+  Uuid id;  // the high half is the epoch of the writer that created it; nil: there is no ballot
   std::array<Member, 2> voters;
 
   bool operator==(const Ballot&) const = default;
@@ -30,22 +31,25 @@ struct Ballot {
 
 struct BallotFinding {
   wire::ArbiterState state = wire::ArbiterState::kIdle;
-  Uuid winner;  // of kDecided
+  Uuid winner;  // set only with kDecided
 };
 
-// kRefused: this store could give two verdicts for one ballot.
+// Tests that a second create fails and that a removed object is gone. Errors: kRefused: this store
+// could give two verdicts for one ballot.
 Task<Result<void>> check_ballot_box(AsyncStore& store, Uuid namespace_id, Random& random);
 
-// False: no ballot of that namespace has left an object here.
+// True if the store has a token or a verdict of any ballot of that namespace.
 Task<Result<bool>> has_ballots(AsyncStore& store, Uuid namespace_id);
 
-// After an error the id must never be used. The store must send each request only once.
+// Creates both tokens. After an error the ballot's id must never be used. `store` must send each
+// request only once.
 Task<Result<void>> create_ballot(AsyncStore& store, Ballot ballot);
-// What it finds permits nothing.
+// The result is only a hint. A voter may continue alone only after decide_ballot() (R53).
 Task<Result<BallotFinding>> read_ballot(AsyncStore& store, Ballot ballot);
-// Asks for a verdict for that voter. Only kDecided with this very winner is a verdict.
+// Requests a verdict for the voter `disk`. That voter has won only if the result is kDecided with
+// `disk` as the winner.
 Task<Result<BallotFinding>> decide_ballot(AsyncStore& store, Ballot ballot, Uuid disk);
-// Removes the ballots of that namespace for which `is_spent` says so.
+// Removes the ballots of that namespace for whose id `is_spent` returns true.
 Task<Result<void>> remove_ballots(AsyncStore& store, Uuid namespace_id,
                                   std::function<bool(Uuid)> is_spent);
 

@@ -19,7 +19,7 @@ namespace varve {
 namespace {
 
 constexpr std::chrono::nanoseconds kKeeperStep = std::chrono::milliseconds(50);
-// A voter is away when it owes for this long what the other one has given.
+// A voter counts as away when it stays this long behind what the other voter has acknowledged.
 constexpr std::chrono::nanoseconds kVoterLagMax = std::chrono::seconds(1);
 
 }  // namespace
@@ -57,7 +57,7 @@ void BallotKeeper::look(std::chrono::nanoseconds step) {
   if (changes_.may_change() && !std::exchange(tending_, true)) tasks_.add(tend());
 }
 
-// --- Asking: protocol R57 and R58 ---
+// --- Asking for a verdict when one voter keeps up and the other is away (R57, R58) ---
 
 void BallotKeeper::Lag::note(std::chrono::nanoseconds step, std::uint64_t own,
                              std::uint64_t other) {
@@ -113,7 +113,7 @@ bool BallotKeeper::could_go_alone(TxId txid) const {
          });
 }
 
-// --- The records: protocol R64 ---
+// --- Framing the records that obey a verdict and renew the ballot (R64) ---
 
 Task<void> BallotKeeper::tend() {
   const bool framed = co_await frame_next_record();
@@ -131,7 +131,8 @@ Task<bool> BallotKeeper::frame_next_record() {
   }
   if (arbiter_ == nullptr) co_return co_await changes_.drop_ballot();
   if (has_ballot(now) && !now.only.is_nil()) co_return co_await changes_.let_both_win();
-  // While one copy is alone, its verdict tells the other copy for whom it waits.
+  // Keep old ballots while one copy runs alone: the verdict tells the other copy which node it is
+  // waiting for.
   if (voting_disks(now).size() > 1) arbiter_->remove_spent(log_.epoch(), now.txid);
   const wire::ArbiterView view = arbiter_->view();
   if (view.ballot != now.ballot || !is_pair(now)) co_return false;
@@ -151,7 +152,8 @@ Task<Uuid> BallotKeeper::make_ballot(Configuration pair) {
   co_return made.value_or(Uuid());
 }
 
-// Protocol R66.
+// Why the writer must not create a ballot; empty: nothing prevents it. The first ballot raises the
+// feature version, so all members and all replicas of the last day must read that version (R66).
 std::string BallotKeeper::obstacle_to_ballot(const Configuration& pair) const {
   if (pair.min_copies > 1)
     return fmt::format("the arbiter is not used: this journal needs {} copies of each frame",

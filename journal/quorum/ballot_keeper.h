@@ -1,8 +1,11 @@
-// The writer's part in a pair. It asks the arbiter when one voter is away, and sees to it that a
-// pair has an open ballot: protocol R58, R64 and R66.
+// The writer's side of a pair with an arbiter. Every 50 ms the keeper compares the progress of the
+// two voters. When one keeps up and the other is away, the keeper asks the arbiter to let the first
+// continue alone (R58). The keeper also frames the configuration records that obey a verdict,
+// replace a missing ballot, or give a pair its ballot (R64). The first ballot waits until all
+// members and replicas can read it (R66).
 //
 // Threads: the event loop's.
-// Times:   in which this process ran.
+// Times:   count only while this process runs, so a suspended writer takes no voter for away.
 #pragma once
 
 #include <array>
@@ -25,7 +28,7 @@ class ElectionAids;
 
 class BallotKeeper {
  public:
-  // `arbiter` and `aids` may be null. All outlive it.
+  // `arbiter` and `aids` may be null. All arguments must outlive the keeper.
   BallotKeeper(Seams seams, QuorumMembers& members, ConfigurationChanges& changes,
                ConfigurationLog& log, Arbiter* arbiter, const ElectionAids* aids)
       : seams_(seams),
@@ -36,19 +39,19 @@ class BallotKeeper {
         aids_(aids) {}
   ~BallotKeeper() noexcept(false);
 
-  // When the members have their first configuration. Without an arbiter and a ballot it does
-  // nothing, ever.
+  // Call when `members` has its first configuration. If there is then neither an arbiter nor a
+  // ballot, the keeper stays idle for good.
   void start();
-  // A member is found to be away, or a record is committed.
+  // Call when a member has become unreachable, or a configuration record is committed.
   void wake() { wake_.raise(); }
 
-  // See ConfigurationLog.
+  // Implements ConfigurationLog::make_ballot().
   Task<Uuid> make_ballot(Configuration pair);
-  // A voter that has stored `txid` could still win the ballot.
+  // True if a voter that has stored `txid` could still win the ballot.
   bool could_go_alone(TxId txid) const;
 
  private:
-  // For how long one voter has not come as far as the other had come.
+  // Measures how long one voter has stayed below `mark`, a point that the other voter had reached.
   struct Lag {
     std::uint64_t mark = 0;
     std::chrono::nanoseconds time{0};

@@ -20,7 +20,7 @@ void take_segments(const wire::Segments& held, WonReign& reign) {
   if (!held.growing || held.all.empty() || held.all.back().last != end) return;
   const SegmentStart own{reign.schema.compiled, reign.schema.transaction_type, reign.schema.name,
                          Configuration()};
-  // Protocol R50.
+  // The new term continues the growing segment, unless that segment names another schema (R50).
   if (held.growing->schema == schema_digest(own))
     reign.segment =
         Framer::Segment{held.growing->space, end.value + 1 - held.all.back().name.first.value};
@@ -32,11 +32,12 @@ Task<Result<WonReign>> with_chosen_tail(Seams seams, const Candidate& candidate,
                                         PromiseAnswer chosen, NodeConnection& connection,
                                         std::chrono::nanoseconds patience) {
   const LogPosition end = chosen.state.end();
-  CHECK(chosen.state.tail_certain && !chosen.state.holed && !chosen.left_out,
-        chosen.address);                                                      // R11
-  CHECK(reign.base.txid <= end.txid, reign.base.txid.value, end.txid.value);  // R12
+  // A candidate continues only a copy that is certain, readable and without a hole (R11).
+  CHECK(chosen.state.tail_certain && !chosen.state.holed && !chosen.left_out, chosen.address);
+  // The chosen log must reach each position that is known to be committed (R12).
+  CHECK(reign.base.txid <= end.txid, reign.base.txid.value, end.txid.value);
   CHECK(reign.tail.empty(), reign.tail.size());
-  // The log stands still since that member has promised.
+  // The member's log has not changed since its promise, so the listing can run beside the read.
   Task<Result<wire::Segments>> listing = connection.list_segments();
   if (reign.base.txid < end.txid) {
     const Seams ready = seams.over(

@@ -1,5 +1,6 @@
-// Reads the frames of the chosen log that are not known to be committed, and its segments: protocol
-// R12 and R50.
+// Reads what a new writer needs of the log that it has chosen: the frames that are not known to be
+// committed, and the list of segments. The chosen log must reach all that is known to be committed
+// (R12), and the new term continues its last segment if possible (R50).
 #pragma once
 
 #include <chrono>
@@ -13,7 +14,7 @@ namespace varve {
 
 // Adds the tail and the segments to `reign`. `connection` leads to the member that gave `chosen`.
 // The references outlive the task.
-// Errors: kDamaged: its log does not end as it has said; and those of the member.
+// Errors: kDamaged: the member's log does not end as its promise said; and the member's errors.
 Task<Result<WonReign>> with_chosen_tail(Seams seams, const Candidate& candidate, WonReign reign,
                                         PromiseAnswer chosen, NodeConnection& connection,
                                         std::chrono::nanoseconds patience);

@@ -1,6 +1,8 @@
-// How well a writer's frames are committed. A plain value.
+// Measures how long a writer's frames wait for their commit. The writer calls look() regularly with
+// its oldest uncommitted frame. The watch adds up the waiting time of that frame, and of all frames
+// in spans of two seconds. A plain value.
 //
-// Times: the sum of the steps between looks, so a suspended process counts none.
+// Times: sums of the steps passed to look(), so the time of a suspended process does not count.
 #pragma once
 
 #include <algorithm>
@@ -30,10 +32,10 @@ class CommitWatch {
   }
 
   TxId awaited() const { return awaited_; }
-  // How long the looks have found that frame waiting.
+  // How long the frame awaited() has been waiting.
   std::chrono::nanoseconds waited() const { return waited_; }
-  // The mean wait for a frame in the last seconds. 0 when the writer has committed much: then its
-  // own frames may fill the link.
+  // The mean wait per frame in the last complete span. 0 if the writer committed kBusyBytes or more
+  // in that span: then its own frames may fill the link, and a long wait proves no fault.
   std::chrono::nanoseconds usual_wait() const {
     if (last_.bytes >= kBusyBytes) return std::chrono::nanoseconds(0);
     return last_.waiting / std::max<std::int64_t>(last_.frames, 1);

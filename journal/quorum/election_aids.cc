@@ -14,10 +14,11 @@
 namespace varve {
 namespace {
 
-// No commit counts as quicker than this, because it has a sync too.
+// A commit counts as taking at least this long, however short the round trip, because it needs a
+// sync too.
 constexpr std::chrono::nanoseconds kQuickestCommit = std::chrono::milliseconds(1);
 constexpr std::chrono::nanoseconds kRoundTripMax = std::chrono::milliseconds(300);
-// A node says something every tenth of a second.
+// A node reports every 100 ms, and counts as silent after this time without a report.
 constexpr std::chrono::nanoseconds kNodeIsSilent = std::chrono::milliseconds(250);
 constexpr int kFarSlower = 100;
 constexpr int kFarSlowerAtWorst = 10;
@@ -26,7 +27,7 @@ bool is_majority(std::uint64_t voters, const Configuration& configuration) {
   return static_cast<std::size_t>(std::popcount(voters)) >= majority_of(configuration);
 }
 
-// The time in which the quickest `majority` of them have answered. Never 0, which means unknown.
+// The time within which the quickest `majority` voters have answered. Never 0, which means unknown.
 std::chrono::microseconds time_of(std::size_t majority, std::vector<std::chrono::nanoseconds> all) {
   std::ranges::sort(all);
   return std::max(std::chrono::ceil<std::chrono::microseconds>(all[majority - 1]),
@@ -137,7 +138,9 @@ bool ElectionAids::is_slow(const std::string& address) const {
 
 bool ElectionAids::is_cut_off(const std::vector<std::string>& owing) {
   if (!replaceable_) return false;
-  std::uint64_t slow_disks = 0;  // they would keep any other writer waiting too
+  // Voters that pass their probes and still owe the frame have slow disks. They would delay any
+  // other writer too.
+  std::uint64_t slow_disks = 0;
   for (const Voter& voter : voters()) {
     if (std::ranges::count(owing, voter.member->address) == 0) continue;
     voter.probe->hurry();
@@ -149,7 +152,8 @@ bool ElectionAids::is_cut_off(const std::vector<std::string>& owing) {
   });
 }
 
-// A silent writer gets no refusal that would tell it (protocol R14).
+// A voter's higher promise ends the term (R14). A writer that is cut off sends no heartbeats, and
+// so gets no refusal. Such a writer learns of the promise from the voters' reports instead.
 std::optional<Error> ElectionAids::fence_above(Epoch epoch) const {
   for (const Voter& voter : voters()) {
     const wire::RollCall* said =

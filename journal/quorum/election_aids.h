@@ -1,5 +1,9 @@
-// What a replica's probes say about the voters, and what follows from that for its candidacy and
-// its writer: protocol R68 to R70. No rule of safety depends on it.
+// Turns a replica's probes of the voters (node_probe.h) into advice for its candidate and its
+// writer. reach() says which voters answer and how soon a majority does, and the replicas exchange
+// these figures (R68). A candidate uses them to avoid dead or slow nodes. A writer compares its
+// figures with the standbys', to learn that it is cut off and must stop its heartbeats (R69), or
+// that a standby is so much quicker that the term should end (R70). No safety rule depends on this
+// class.
 //
 // Threads: the event loop's.
 #pragma once
@@ -24,47 +28,52 @@ class Arbiter;
 class ElectionLinks;
 class NodeProbe;
 
-// `voters` has a bit for each, as wire::Reach has.
+// True if `voters` are a majority, or are the one voter of a pair that could win the ballot.
+// `voters` is a bit mask, like wire::Reach::voters.
 bool could_commit_with(std::uint64_t voters, const wire::ArbiterView& arbiter,
                        const Configuration& configuration);
-// Also true for a replica that does not say what it reaches, and for one that reaches a voter of a
-// pair who could win the ballot.
+// Also true for a replica that does not report its reach, and for one that reaches only the voter
+// of a pair that could win the ballot.
 bool reaches_majority(const wire::Reach& reach, const wire::ArbiterView& arbiter,
                       const Configuration& configuration);
-// A replica with this reach is steadily a hundred times quicker than `time`.
+// True if `time` is at least 100 times the usual round trip of `reach`, and 10 times the worst one.
 bool is_far_quicker(const wire::Reach& reach, std::chrono::nanoseconds time);
-// For turns and patiences, which a broken link must not lengthen without end.
+// The usual round trip to a majority, at most 300 ms; 0 if no majority answers. The election's
+// delays and timeouts grow with this value, and a broken link must not make them endless.
 std::chrono::nanoseconds bounded_round_trip(const wire::Reach& reach);
 
 class ElectionAids {
  public:
-  // Both outlive it.
+  // `clock` and `links` must outlive this object.
   ElectionAids(const Clock& clock, ElectionLinks& links) : clock_(clock), links_(links) {}
 
-  // Whether the standbys would elect another leader now. If not, this one does its best.
+  // Sets whether the standbys would elect another leader now. If not, this leader does not step
+  // down for a better connected standby.
   void set_replaceable(bool replaceable) { replaceable_ = replaceable; }
 
   wire::Reach reach() const;
   // As ReplicaLinks::replicas().
   std::vector<wire::ReplicaInfo> replicas() const;
-  // Those that are there, and those of ReplicaLinks::away().
+  // The live replicas, and those of ReplicaLinks::away().
   std::optional<std::vector<wire::ReplicaInfo>> replicas_of_last_day() const;
-  // Null when the replica has none.
+  // Null when the replica has no arbiter.
   const std::shared_ptr<Arbiter>& arbiter() const;
   // An idle control connection to the node at that address, or null.
   kj::Own<NodeConnection> take_connection(const std::string& address);
-  // The probes of that node fail, while those of a majority pass.
+  // True if that node's probes fail, while the voters whose probes pass could commit without it.
   bool avoids(const std::string& address) const;
-  // That node's probes fail, or it has stopped telling how it is.
+  // True if that node's probes fail, or its regular reports have stopped.
   bool is_silent(const std::string& address) const;
-  // That node answers much later than a majority does.
+  // True if that node answers much later than a majority does.
   bool is_slow(const std::string& address) const;
 
   // For a writer whose oldest frame is late. `owing`: the addresses of the members that have not
-  // acknowledged it. True: the writer's own links are the cause (R69).
+  // acknowledged the frame. True: the writer's own links are the cause, so the writer must stop its
+  // heartbeats and let a standby take over (R69).
   bool is_cut_off(const std::vector<std::string>& owing);
-  // The writer asks this at each look. An error must end the reign and its hold in the same turn of
-  // the loop (R70). `usual_wait`: see CommitWatch.
+  // The writer calls this regularly. On an error the writer must end its term and its leader lease
+  // in the same turn of the event loop, because the lease is then announced as released (R70).
+  // `usual_wait`: see CommitWatch.
   std::optional<Error> reason_to_give_way(Epoch epoch, std::chrono::nanoseconds usual_wait);
   bool gave_way(Epoch epoch) const { return gave_way_ == epoch; }
 
@@ -84,7 +93,7 @@ class ElectionAids {
   ElectionLinks& links_;
   bool replaceable_ = false;
   Epoch watched_;
-  std::chrono::nanoseconds quick_at_{0};  // when the probes were last quick in that reign
+  std::chrono::nanoseconds quick_at_{0};  // when the probes were last quick in the term watched_
   std::optional<Epoch> gave_way_;
 };
 

@@ -11,7 +11,8 @@
 namespace varve {
 namespace {
 
-// A new writer has heard only a majority, and may have a change of its own under way.
+// How long to wait for members that have not answered, and then for a running configuration change.
+// A new writer has heard only from a majority, and may have a change of its own in flight.
 constexpr std::chrono::seconds kRaisePatience{2};
 constexpr std::chrono::milliseconds kRaisePause{10};
 

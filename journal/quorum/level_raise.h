@@ -1,4 +1,6 @@
-// A writer raises the log's level, because it wants to frame a record that needs it (R46, R85).
+// Raises the log's feature version ("level") before the writer frames a record that needs it, such
+// as a new version of the user's program (R85). Nothing above the feature version may be written,
+// and a raise needs members that can read the new version (R46).
 //
 // Threads: the event loop's.
 #pragma once
@@ -12,7 +14,8 @@
 
 namespace varve {
 
-// As JournalWriter::need_level(). The caller has asked the replicas. All references outlive it.
+// Implements JournalWriter::need_level(). Checks only the journal nodes: the caller has checked the
+// replicas. All references must outlive the task.
 Task<Result<void>> raise_level_for_record(Clock& clock, QuorumMembers& members,
                                           ConfigurationChanges& changes, std::uint32_t level,
                                           bool force);

@@ -1,5 +1,6 @@
-// Finds out whether an operator has let another copy go on without this one (protocol R65). The
-// sole voter of the old lineage is a majority by itself, so nothing else would stop its writer.
+// Finds out whether an operator has let another copy continue in a new lineage. A writer or a
+// candidate stops when a member has the journal in a higher lineage (R65). The sole voter of the
+// old lineage is a majority by itself, so nothing else would stop its writer.
 #pragma once
 
 #include <chrono>
@@ -13,12 +14,13 @@
 
 namespace varve {
 
-// The copy at that address, of whichever lineage. kForeign: it is of another namespace.
+// Asks the node at `address` for the state of its copy, whatever its lineage. Errors: kForeign: the
+// node has no copy with this journal's namespace.
 Task<Result<wire::CopyState>> look_at_any_lineage(Seams seams, std::string address,
                                                   JournalIdentity journal,
                                                   std::chrono::nanoseconds patience);
 
-// Why nobody may write to `journal` any more, when that copy is of a higher lineage.
+// If `copy` has a higher lineage than `journal`, returns the error that forbids further writes.
 std::optional<Error> superseded_by(const JournalIdentity& journal, const wire::CopyState& copy,
                                    const std::string& address);
 

@@ -22,12 +22,12 @@ NodeProbe::NodeProbe(Seams seams, const JournalIdentity& journal, std::string ad
   tasks_.add(run());
 }
 
-// A new connection takes three round trips.
+// Allows three round trips, because a probe may first have to open a new connection.
 bool NodeProbe::passes() const {
   return !failed_ && waited_ < kProbeSlack + 3 * answered_in_;
 }
 
-// The probe under way counts as soon as it is slower than the last one.
+// The probe in flight counts as a sample as soon as it has taken longer than the last one.
 std::vector<std::chrono::nanoseconds> NodeProbe::sorted_times() const {
   if (failed_) return {wire::Reach::kNever};
   std::vector<std::chrono::nanoseconds> times(times_.begin(), times_.end());

@@ -1,9 +1,12 @@
-// Measures again and again how soon one node answers a large message: protocol R68. The probe has a
-// connection of its own, because a lost packet holds up all that follows it.
+// Measures the round trip to one node. Twice a second the probe sends the node 9,000 bytes and gets
+// an answer of that size (R68), so it also detects a link that loses only large packets. The last
+// five round trips are kept. The probe has its own connection, because a lost packet delays all
+// data behind it.
 //
 // Threads: the event loop's.
-// Times:   in which this process ran. A busy loop does not make the network look slow.
-// Errors:  after a probe that failed, all times are wire::Reach::kNever until one is answered.
+// Times:   count only while this process runs, so a busy event loop does not make the network look
+//          slow.
+// Errors:  after a failed probe, all times are wire::Reach::kNever until a probe is answered.
 #pragma once
 
 #include <kj/memory.h>
@@ -24,21 +27,21 @@ namespace varve {
 
 class NodeProbe {
  public:
-  // The journal outlives the probe.
+  // `journal` must outlive the probe.
   NodeProbe(Seams seams, const JournalIdentity& journal, std::string address);
   ~NodeProbe() noexcept(false) {}
   KJ_DISALLOW_COPY(NodeProbe);
 
-  // The last probe was answered, and the next one is not overdue.
+  // True if the last probe was answered, and the probe in flight is not overdue.
   bool passes() const;
   // The median of the last round trips.
   std::chrono::nanoseconds usual() const;
-  // The longest of them; wire::Reach::kNever while they are too few.
+  // The longest of the last round trips; wire::Reach::kNever until there are five of them.
   std::chrono::nanoseconds worst() const;
 
-  // The next probe is sent now, unless one is under way.
+  // Sends the next probe now, unless one is in flight.
   void hurry() { hurry_.raise(); }
-  // Null while there is no connection, or a probe is under way.
+  // Hands over the probe's connection. Null while there is none, or a probe is in flight.
   kj::Own<NodeConnection> take_connection() { return kj::mv(idle_); }
 
  private:
@@ -53,10 +56,10 @@ class NodeProbe {
   const std::string address_;
   kj::Own<NodeConnection> idle_;
   std::deque<std::chrono::nanoseconds> times_;  // oldest first
-  std::chrono::nanoseconds answered_in_{0};     // by the last probe that had an answer
-  std::chrono::nanoseconds waited_{0};          // by the probe under way
+  std::chrono::nanoseconds answered_in_{0};     // the round trip of the last answered probe
+  std::chrono::nanoseconds waited_{0};          // the age of the probe in flight
   std::chrono::nanoseconds counted_at_{0};
-  bool failed_ = false;  // the last probe
+  bool failed_ = false;  // the last probe got no answer
   Signal hurry_;
   Tasks tasks_;  // destroyed first
 };

@@ -1,5 +1,7 @@
-// Two voters and a ballot: who may win it, what a verdict changes, and which record may follow
-// which. Protocol R55 and R59 to R61. Pure functions.
+// The rules of a pair: two voters, whose ties a ballot at the arbiter breaks. A majority is both
+// voters, or the ballot's winner alone (R55). Only a verdict leads from a ballot to a single voter
+// (R59). A returning partner gets a ballot that at first only the sole voter may win (R60). Every
+// other change passes through a pair without a ballot (R61). Pure functions.
 #pragma once
 
 #include <vector>
@@ -10,7 +12,7 @@
 
 namespace varve {
 
-// What the arbiter has confirmed. It stays true for ever.
+// A decision that the arbiter has confirmed. It never changes.
 struct BallotVerdict {
   Uuid ballot;  // nil: there is no verdict
   Uuid winner;  // a disk
@@ -24,17 +26,19 @@ bool may_win(const Configuration& configuration, Uuid disk);
 // The other voter. Precondition: is_pair().
 const Member& partner_of(const Configuration& pair, Uuid disk);
 
-// The verdict makes its winner a majority of this configuration.
+// True if the verdict makes its winner alone a majority of this configuration.
 bool settles(const BallotVerdict& verdict, const Configuration& configuration);
-// The configuration by which majorities are counted: the loser is a learner there. Never encoded.
+// Returns the configuration for counting majorities, in which the verdict's loser is a learner. The
+// result is never written to the log.
 Configuration counted(Configuration configuration, const BallotVerdict& verdict);
 
-// By what a replica has seen at its arbiter, that disk has won or could win. Only a hint.
+// True if `disk` has won or could win, by what a replica last read at its arbiter. Only a hint.
 bool looks_winnable(const wire::ArbiterView& view, const Configuration& configuration, Uuid disk);
-// By the same, it never will.
+// True if `disk` can never win, by the same evidence.
 bool looks_hopeless(const wire::ArbiterView& view, const Configuration& configuration, Uuid disk);
 
-// Each majority of `from` meets each majority of `to`, as far as ballots are concerned.
+// True if the record `to` may follow `from`: their ballots let each majority of `from` intersect
+// each majority of `to`. Checks only the rules about ballots.
 bool may_follow(const Configuration& from, const Configuration& to, const BallotVerdict& verdict);
 
 }  // namespace varve

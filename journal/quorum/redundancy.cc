@@ -40,7 +40,7 @@ std::string why_no_ballot(const std::vector<ArbiterUser>& replicas) {
   return "there is no arbiter, so each commit needs both nodes";
 }
 
-// Why this replica could not let `survivor` go on alone.
+// Why this replica could not get a verdict that lets `survivor` continue alone.
 std::optional<std::string> why_no_verdict(const ArbiterUser& replica, const Member& survivor,
                                           const Configuration& configuration) {
   const wire::ArbiterView& view = replica.view;
@@ -141,8 +141,9 @@ std::optional<std::string> Redundancy::why_a_copy_waits() const {
                      kStartTheOtherCopy);
 }
 
-// A copy stores the record that ends its time alone before the other one can win a ballot (R60). So
-// two such logs have parted, unless a disk was put back.
+// A copy that runs alone stores the record that restores the pair before the other copy can win a
+// ballot (R60). So if both logs say that their copy runs alone, the logs have diverged, unless a
+// disk was restored from an older state.
 std::optional<std::string> Redundancy::split_brain() const {
   if (alone.size() < 2) return std::nullopt;
   const auto history = [](const LoneCopy& copy) {

@@ -1,5 +1,6 @@
-// Whether a quorum can commit with the copies that are sound, and whether it could lose one more.
-// Pure. It is for people and scripts: no step of the protocol depends on it.
+// Judges whether a quorum can commit with its sound copies, and whether it could lose one more. The
+// caller fills a Redundancy with what nodes and replicas report, and the methods explain the result
+// in words. Pure functions, for people and scripts: no step of the protocol depends on them.
 #pragma once
 
 #include <optional>
@@ -12,52 +13,53 @@
 namespace varve {
 
 struct ArbiterUser {
-  std::string name;  // of a replica that is fit to lead
+  std::string name;  // of a replica that is eligible to lead
   wire::ArbiterView view;
 };
 
-// A copy whose own log names it as the voter that goes on alone.
+// A copy whose own log names it as the voter that continues alone.
 struct LoneCopy {
   Member member;
   TxId since;
   TxId committed;
 };
 
-// nullopt: its log does not say so.
+// nullopt: the copy has a hole, or its log does not name it as the voter that continues alone.
 std::optional<LoneCopy> as_lone_copy(const wire::CopyState& copy);
 
 struct Redundancy {
   Configuration configuration;
   std::vector<Uuid> sound;  // the disks of members that answer, and are certain of their logs
-  // Without any, a ballot in the configuration counts as open: only replicas tell of the arbiter.
+  // If this is empty, a ballot in the configuration counts as open, because only replicas report on
+  // the arbiter.
   std::vector<ArbiterUser> replicas;
-  std::vector<LoneCopy> alone{};  // of the members that answer
+  std::vector<LoneCopy> alone{};  // the answering members whose logs say that they run alone
 
-  // Leaves out a replica that cannot lead.
+  // Adds the replica to `replicas`, unless it is ineligible to lead.
   void add(const wire::ReplicaInfo& replica);
 
   bool is_sound(const Member& member) const;
-  // The voter that goes on alone since a verdict; nullptr: none does.
+  // The voter that continues alone after a verdict; nullptr: there is none.
   const Member* lone_copy() const;
-  // There are two voters, and the journal or one of its replicas knows an arbiter.
+  // True if there are two voters, and the journal has a ballot or a replica has an arbiter.
   bool is_pair_with_arbiter() const;
 
   // Why nothing can be committed; nullopt: the sound copies are enough.
   std::optional<std::string> why_it_stops() const;
-  // The same after the loss of one more voter, whichever that is.
+  // Why commits would stop after the loss of one more voter; nullopt: any one voter may fail.
   std::optional<std::string> why_no_voter_may_fail() const;
-  // Of two copies only one answers, and it must not go on: for whom it waits, and what the operator
-  // can do. nullopt: that is not the case.
+  // For a pair in which only one copy answers and must not continue alone: says which node that
+  // copy waits for, and what the operator can do. nullopt in any other situation.
   std::optional<std::string> why_a_copy_waits() const;
-  // Both copies went on alone, so they have two histories: which ones, and what the operator can
-  // do. nullopt: that is not the case.
+  // If both copies continued alone, describes the two histories and what the operator can do.
+  // Otherwise nullopt.
   std::optional<std::string> split_brain() const;
 };
 
 // "none", "away", "idle", "open", "missing" or "decided".
 const char* word_for(wire::ArbiterState state);
 
-// The replica has found the ballot of this configuration, and nobody has won it.
+// True if the replica with this view has found the configuration's ballot still undecided.
 bool finds_open_ballot(const wire::ArbiterView& view, const Configuration& configuration);
 
 }  // namespace varve

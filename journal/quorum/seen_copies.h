@@ -1,5 +1,7 @@
-// What the members have told one attempt of a candidate, and how it counts them: protocol R5, R8
-// and R33. No I/O.
+// The states that the members have reported to one attempt of a candidate, and the functions that
+// count them. A copy counts only at the address where the configuration names its disk (R5). The
+// candidate asks for promises only after a majority has answered (R8) and, unless it uses force, a
+// majority hears no live writer (R33). No I/O.
 #pragma once
 
 #include <cstddef>
@@ -18,22 +20,24 @@ struct SeenCopy {
 };
 using SeenCopies = std::map<std::string, SeenCopy>;  // by address
 
-// The voters of one configuration that have answered with their own disk.
+// Counts the voters of one configuration that have answered with the disk that the configuration
+// names.
 struct VoterCount {
   std::size_t answered = 0;
   std::size_t hear_a_writer = 0;
-  std::string writer_alive;  // as one of these names it
+  std::string writer_alive;  // the live writer, as one of the voters that hear it names it
 };
 
-// `own`: the writer id of the attempt.
+// True if the copy takes another writer for alive. `own`: the writer id of this attempt.
 bool hears_writer(const wire::CopyState& state, Uuid own);
 VoterCount count_voters(const SeenCopies& seen, const Configuration& counting, Uuid own);
 
 // The copy with the best log; null: there is none.
 const SeenCopy* best_seen(const SeenCopies& seen, bool only_sound);
-// Some configuration that was seen names a voter there. Which of them counts is not known yet.
+// True if any configuration seen so far names a voter at `address`. The candidate does not know yet
+// which of the configurations counts.
 bool may_vote(const SeenCopies& seen, const std::string& address);
-// The voters that did not refuse are no majority, as far as voters are known.
+// True if the voters that did not refuse are no majority of the voters that have answered.
 bool refusals_leave_no_majority(const SeenCopies& seen, const std::vector<Uuid>& refused);
 
 // For people: where the log of a member that has promised ends, and why that may not be enough.
