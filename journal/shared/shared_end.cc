@@ -9,7 +9,7 @@
 namespace varve {
 namespace {
 
-// Mostly there are only a few new frames.
+// The read size when continuing in a segment: small, because there are usually few new frames.
 constexpr std::uint64_t kEndBlockBytes = std::uint64_t{64} << 10;
 
 tl::unexpected<Error> end_has_moved() {
@@ -29,7 +29,8 @@ Task<Result<SegmentName>> newest_listed_segment(Directory& log) {
 // of an older epoch. So the log of the newest announced epoch has all that was acknowledged.
 Task<Result<LogPosition>> SharedEnd::find() {
   CO_ASSIGN_OR_RETURN(const Announced at_first, co_await announced());
-  // Readers may have seen an announcement that a power loss has undone. Its frames were durable.
+  // A power loss may have undone an announcement that readers have already seen. The frames of that
+  // epoch were durable, so a later epoch counts too if its log has a frame of its own.
   for (const Epoch epoch : at_first.later) {
     CO_ASSIGN_OR_RETURN(const auto begun, co_await find_begun_log(shared_, epoch));
     if (begun) co_return begun->plan.end;
@@ -42,8 +43,8 @@ Task<Result<LogPosition>> SharedEnd::find() {
   co_return end;
 }
 
-// An NFS client may keep an old listing. So here and below, the next file is also asked for by
-// name.
+// An NFS client may cache an old listing. So announced() and end_of() also look up the next epoch
+// and the next segment by name.
 Task<Result<SharedEnd::Announced>> SharedEnd::announced() {
   CO_ASSIGN_OR_RETURN(const std::vector<Epoch> epochs, co_await shared_.epochs().list());
   Announced found{shared_.origin(), {}};

@@ -1,5 +1,7 @@
-// Finds where the log of a shared directory ends while another process writes it, for `Latest`.
-// It remembers how far it has read, so that each question reads only the new frames.
+// Finds where the log of a shared directory ends while another process writes it, for `Latest`
+// reads. find() reads the newest segment of the newest announced epoch to its last frame, and then
+// checks that no newer epoch or segment has appeared. The class remembers how far it has read, so
+// that each call reads only the new frames.
 //
 // Threads: the event loop's.
 // Errors:  kBusy: the writer or its segment has changed meanwhile; those of the disk.
@@ -19,8 +21,8 @@ class SharedEnd {
  public:
   explicit SharedEnd(SharedDirectory& shared) : shared_(shared) {}
 
-  // At or above each frame that was acknowledged, or given to a reader, before the call. It need
-  // not be committed.
+  // Returns a position at or above each frame that was acknowledged, or given to a reader, before
+  // the call. The position need not be committed.
   Task<Result<LogPosition>> find();
 
  private:
@@ -31,8 +33,8 @@ class SharedEnd {
   };
 
   struct Announced {
-    LogPosition committed;     // by the newest epoch that has announced something
-    std::vector<Epoch> later;  // that have not, the newest first
+    LogPosition committed;     // as announced by the newest epoch that has an announcement
+    std::vector<Epoch> later;  // the higher epochs, which have announced nothing; newest first
   };
 
   Task<Result<Announced>> announced();

@@ -7,7 +7,7 @@
 
 namespace varve {
 
-// kRefused: `home` holds no journal yet, and its mount is unfit. It changes nothing.
+// Only reads. Errors: kRefused: `home` holds no journal yet, and its mount is unsafe.
 Task<Result<void>> refuse_new_journal_on_unfit_mount(Directory& home);
 
 }  // namespace varve
