@@ -1,4 +1,7 @@
-// The hold of a writer whom nobody tells of a successor, so that it has to look (rule S18).
+// The leader lease of a writer on a store. A passive store does not tell the writer of a successor,
+// so the writer polls for a newer epoch with a fencing check ("look"). Each check that passes
+// grants the lease for a quarter of the election timeout, counted from when the request was sent. A
+// new writer waits 1.05 times that long after its claim, so two leases never overlap (S18).
 //
 // Threads: the event loop's.
 #pragma once
@@ -18,10 +21,13 @@ namespace varve {
 
 class LookingHold {
  public:
-  // Succeeds when the next epoch was free at some moment of the call. kFenced: it is claimed.
+  // One fencing check. Succeeds if the next epoch was free at some moment of the call. Errors:
+  // kFenced: the next epoch is claimed.
   using Look = std::function<kj::Promise<Result<void>>()>;
 
-  // To be made after the answer to the claim. `at_once`: all older holds are known to be over.
+  // Construct only after the store has answered the claim, because the wait for older leader leases
+  // begins here. `lease`: the election timeout. `at_once`: all older leader leases are known to be
+  // over.
   LookingHold(Clock& clock, std::chrono::nanoseconds lease, bool at_once, Look look)
       : clock_(clock),
         lease_(lease),
@@ -31,7 +37,7 @@ class LookingHold {
   LookingHold(const LookingHold&) = delete;
   ~LookingHold() { end(); }
 
-  // The reign is over.
+  // True if `error` ends the term.
   static bool is_final(const Error& error) {
     return error.code() == ErrorCode::kFenced || is_journal_lost(error);
   }
@@ -47,8 +53,9 @@ class LookingHold {
     co_return passed;
   }
 
-  // Looks until it finds a successor or a loss: 8 times in a lease, and 16 times while the answers
-  // are slow. So the next answer comes before the hold ends.
+  // Repeats the fencing check until it finds a successor or lost data: 8 times per election
+  // timeout, and 16 times while the answers are slow or fail. So the next answer can arrive before
+  // the leader lease ends.
   Task<Error> keep_looking() {
     while (true) {
       const std::chrono::nanoseconds sent = clock_.now();

@@ -11,8 +11,8 @@
 namespace varve {
 namespace {
 
-// The tail grows while the archive is away, and some clients cannot list a long one. Then only its
-// newest object is asked for.
+// The tail grows while the archive is unreachable, and some clients cannot list a long tail. Above
+// this many objects, the audit checks only the newest one.
 constexpr std::size_t kAuditedObjectsMax = 20'000;
 
 }  // namespace
@@ -35,7 +35,7 @@ Task<Result<void>> StoredAudit::audit_all() {
   co_return co_await audit_parts();
 }
 
-// The two run side by side, because an archive that is away must not hold up the commits.
+// The two audits run independently, because an unreachable archive must not delay commits.
 Task<Error> StoredAudit::until_lost(bool leads) {
   const int in_a_lease = leads ? 2 : 1;
   const std::chrono::nanoseconds lease = log_.version().lease;
@@ -65,7 +65,7 @@ Task<Result<void>> StoredAudit::audit_tail(bool reads_newest) {
   co_return ok();
 }
 
-// While nothing is missing, all requests go at once.
+// Sends all requests at once. Further requests follow only if something seems to be missing.
 Task<Result<std::string>> StoredAudit::search_log(bool reads_newest) {
   const std::vector<ObjectRange> known = log_.unpacked_objects();
   std::vector<ObjectHead> in_parts;
@@ -88,7 +88,8 @@ Task<Result<std::string>> StoredAudit::search_log(bool reads_newest) {
   if (has_segments && unlisted.empty() && part.empty() && replaced.value == 0)
     co_return std::string();
 
-  // Another process may have packed, trimmed or purged what is missing (S19).
+  // Another process may have packed, trimmed or purged what is missing. So list the segments after
+  // the tail, as when finding the end of the log (S19).
   const Result<void> listed = co_await log_.list_segments();
   if (!listed && listed.error().code() == ErrorCode::kDamaged) co_return listed.error().text();
   CO_TRY(listed);
@@ -134,7 +135,7 @@ Task<Result<std::vector<TxId>>> StoredAudit::unlisted_objects(std::vector<Object
   co_return unlisted;
 }
 
-// The first txid of the last one that has other frames now. 0: none has.
+// Returns the first txid of the last object in `known` whose frames have changed. 0: none has.
 Task<Result<TxId>> StoredAudit::replaced_object(std::vector<ObjectRange> known) {
   std::vector<Task<Result<std::optional<StoreBytes>>>> reads;
   reads.reserve(known.size());
@@ -143,7 +144,7 @@ Task<Result<TxId>> StoredAudit::replaced_object(std::vector<ObjectRange> known) 
   TxId replaced;
   for (std::size_t i = 0; i < known.size(); ++i) {
     CO_ASSIGN_OR_RETURN(const auto bytes, co_await std::move(reads[i]));
-    if (!bytes) continue;  // the listing tells of that
+    if (!bytes) continue;  // unlisted_objects() reports a missing object
     LogPosition found;
     if (is_object_head(*bytes)) {
       found = decode_object_head(*bytes, "").value_or(ObjectHead()).last.position;
@@ -165,13 +166,13 @@ Task<Result<void>> StoredAudit::audit_parts() {
   co_return whole;
 }
 
-// One whole image will do, if the log behind it is whole.
+// One complete image is enough, if the log after that image is complete too.
 Task<Result<std::string>> StoredAudit::search_parts() {
   const TxId start = log_.start().position.txid;
   StoredObjects& objects = log_.objects();
   CO_ASSIGN_OR_RETURN(const StoreNames names,
                       co_await objects.list(kStoredImagesFolder, "", log_.listing_time_max()));
-  std::vector<TxId> images(start.value == 0 ? 1 : 0);  // txid 0 needs none
+  std::vector<TxId> images(start.value == 0 ? 1 : 0);  // a log that starts at 0 needs no image
   for (const std::string& name : names)
     if (const std::optional<TxId> txid = parse_image_name(name); txid && *txid >= start)
       images.push_back(*txid);

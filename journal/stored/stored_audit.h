@@ -1,8 +1,11 @@
-// Checks that a store still has all that the next start needs (rules S22 to S24 of
-// docs/internals/store-protocol.md). It lists names, and does not look for changed bytes.
+// Checks that a store still has all that the next start needs, because a store may be emptied or
+// rolled back. An audit compares the store's listings with the objects that the StoredLog knows,
+// and reports a loss only after three equal findings (S22). A writer acknowledges a commit only
+// after a recent audit (S23), and standbys and candidates audit too (S24). An audit does not search
+// for corrupt bytes. The rules are in docs/internals/store-protocol.md.
 //
-// Threads: the event loop's. Tasks may run side by side, and may be dropped.
-// Errors:  journal_lost(), which the log keeps as lost(). After any other error nothing is known.
+// Threads: the event loop's. Tasks may run concurrently, and may be dropped.
+// Errors:  journal_lost(), which the log keeps as lost(). Any other error proves nothing.
 #pragma once
 
 #include <chrono>
@@ -19,21 +22,23 @@ class StoredAudit {
  public:
   explicit StoredAudit(StoredLog& log) : log_(log), clock_(log.seams().clock) {}
 
-  // VERSION, the tail up to log.tip(), and the heads of the segments. It needs no archive. It reads
-  // the two newest objects, because another history may have taken their names.
+  // Checks VERSION, the tail up to log.tip(), and the heads of the segments, without using the
+  // archive. Also reads the two newest objects, because another history may have taken their names.
   Task<Result<void>> audit_log();
-  // An image, and the parts of the segments behind it.
+  // Checks that one image, and the segments after that image, have all their parts.
   Task<Result<void>> audit_parts();
   Task<Result<void>> audit_all();
-  // Makes both audits twice in a lease for a writer, and once for a standby.
+  // Repeats both audits until one finds a loss: twice per election timeout for a writer, and once
+  // for a standby.
   Task<Error> until_lost(bool leads);
 
-  // An audit of the log has passed that began within a lease, and after the last break of the
-  // connection.
+  // True if an audit of the log has passed that began within the last election timeout, and after
+  // the last break of the connection (StoredObjects::breaks()).
   bool is_recent() const;
-  // The last audit of the log that has passed took a lease or more, and so was never recent.
+  // True if the last successful audit of the log took an election timeout or more, and so was never
+  // recent.
   bool is_slow() const;
-  // Why the last audit of the parts has not passed; empty: it has.
+  // Why the last audit_parts() failed. Empty: it passed.
   const std::string& parts_problem() const { return parts_problem_; }
 
  private:
@@ -54,7 +59,7 @@ class StoredAudit {
 
   StoredLog& log_;
   Clock& clock_;
-  std::optional<Passed> passed_;  // when the newest audit that has passed began
+  std::optional<Passed> passed_;  // the start of the newest successful audit
   bool was_slow_ = false;
   std::string parts_problem_;
   std::optional<ObjectHead> image_;  // the head that was read last

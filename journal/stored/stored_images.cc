@@ -76,7 +76,8 @@ std::uint64_t StoredImages::bytes_needed() const {
 }
 
 Task<Result<void>> StoredImages::put(ImageDirectory& from, TxId txid, Pace pace) {
-  // The file may have rotted since it was saved, and the log below it is about to go.
+  // The file may have been corrupted since it was saved, and the log below the image will be
+  // purged.
   CO_TRY(co_await from.verify(txid, pace));
   CO_ASSIGN_OR_RETURN(const ImagePoint point, co_await from.peek(txid));
   CO_ASSIGN_OR_RETURN(kj::Own<File> file, co_await from.open_file(txid));
@@ -148,7 +149,8 @@ Task<Result<std::vector<TxId>>> StoredImages::counted(std::size_t wanted) {
 Task<Result<bool>> StoredImages::counts(TxId txid) {
   if (!heads_.contains(txid)) co_return false;
   if (counted_.contains(txid)) co_return true;
-  const Result<void> whole = co_await objects_.verify(heads_.at(txid));  // S14
+  // An image counts only when this process has read all its bytes back (S14).
+  const Result<void> whole = co_await objects_.verify(heads_.at(txid));
   if (!whole && !is_lost_object(whole.error())) co_return fail(whole.error());
   if (whole)
     counted_.insert(txid);
@@ -160,7 +162,8 @@ Task<Result<bool>> StoredImages::counts(TxId txid) {
 Task<Result<void>> StoredImages::retain(std::size_t keep) {
   CHECK(keep >= 1);
   CO_ASSIGN_OR_RETURN(const std::vector<TxId> kept, co_await counted(keep));
-  if (kept.size() < keep) co_return ok();  // S15
+  // An image is removed only when `keep` newer ones count (S15).
+  if (kept.size() < keep) co_return ok();
   co_return co_await remove_below(kept.back());
 }
 

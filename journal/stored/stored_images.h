@@ -1,7 +1,10 @@
-// The images in a store (rules S14 and S15). Any number of processes may use them at once.
+// Stores, lists, fetches and removes the images in a store. Each image consists of parts and a head
+// (stored_objects.h). An image "counts" when this process has read all its bytes back (S14), and
+// old images are removed only when enough newer ones count (S15). So any number of processes may
+// use the images at once, and none of them needs a term.
 //
 // Threads:   the event loop's.
-// Invariant: an image is removed only when newer ones count: this process has read all their bytes.
+// Invariant: an image is removed only when a newer one counts.
 // Errors:    those of StoredObjects; kNotFound: the image was removed meanwhile.
 #pragma once
 
@@ -23,7 +26,7 @@ class StoredImages {
  public:
   explicit StoredImages(StoredObjects& objects) : objects_(objects) {}
 
-  // Newest first. It reads only heads, and leaves out the images that it knows to be damaged.
+  // Returns the images, newest first. Reads only their heads, and omits images known to be corrupt.
   Task<Result<std::vector<StoredImage>>> list();
   // Copies a published image into the store. kNoSpace: the store's budget has no room for it.
   Task<Result<void>> put(ImageDirectory& from, TxId txid, Pace pace = {});
@@ -36,7 +39,8 @@ class StoredImages {
   Task<Result<void>> retain(std::size_t keep);
   // The newest images that count, at most `wanted`, newest first.
   Task<Result<std::vector<TxId>>> counted(std::size_t wanted);
-  // These go by the last list(). remove_below() needs an image that counts.
+  // These three use the result of the last list(). remove_below() requires an image at or above
+  // `oldest` that counts.
   Task<Result<bool>> counts(TxId txid);
   bool knows_one_below(TxId txid) const { return !heads_.empty() && heads_.begin()->first < txid; }
   Task<Result<void>> remove_below(TxId oldest);

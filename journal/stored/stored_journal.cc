@@ -25,7 +25,8 @@ Task<Result<kj::Own<StoredJournal>>> StoredJournal::open(kj::Own<StoredLog> log,
   co_return kj::mv(journal);
 }
 
-// The audit notices an archive that is away while no segment is due, and at a standby too.
+// Includes the audit's problem, because the audit notices an unreachable archive even while no
+// segment is due, and on a standby.
 std::optional<BackgroundWork> StoredJournal::background() const {
   using Kind = BackgroundWork::Kind;
   const Kind kind = log_->version().archive.empty() ? Kind::kPacking : Kind::kArchive;
@@ -37,7 +38,8 @@ std::optional<BackgroundWork> StoredJournal::background() const {
 Task<Result<kj::Own<JournalWriter>>> StoredJournal::take_over(WriterClaim claim) {
   CHECK(writer_ == nullptr);
   CO_TRY(check_stored_home(*log_));
-  CO_TRY(co_await audit_.audit_log());  // S24
+  // A candidate audits the log before it claims an epoch (S24).
+  CO_TRY(co_await audit_.audit_log());
   const Uuid id = log_->seams().random.uuid();
   if (claim.force) claim.silent.reset();
   if (claim.silent && *claim.silent < log_->tip().epoch)
@@ -54,7 +56,8 @@ Task<Result<kj::Own<JournalWriter>>> StoredJournal::take_over(WriterClaim claim)
   co_return kj::Own<JournalWriter>(writer.attach(kj::defer([this] { writer_ = nullptr; })));
 }
 
-// Rule S2. No epoch is left out, because a writer looks only at the one above its own.
+// Claims the lowest free epoch above the log's. No epoch may be skipped, because a writer's fencing
+// check reads only the epoch directly above its own (S2).
 Task<Result<Epoch>> StoredJournal::claim_epoch(std::string record, std::optional<Epoch> silent) {
   for (Epoch epoch{log_->tip().epoch.value + 1};; ++epoch.value) {
     if (silent && epoch.value > silent->value + 1)
@@ -67,18 +70,21 @@ Task<Result<Epoch>> StoredJournal::claim_epoch(std::string record, std::optional
   }
 }
 
-// Elections go by the claims. Without that of the log's epoch, each candidate would give way.
+// Recreates the claim of the log's epoch if the store has lost it. Elections take the current epoch
+// from the claims, so without that claim every candidate would think that a rival had been quicker.
 Task<Result<void>> StoredJournal::replace_lost_claim(Epoch epoch) {
   const std::string record = encode_claim(log_->version().store_id, "a claim that was lost");
   Result<void> created = co_await log_->objects().create(claim_object(epoch), as_bytes(record));
   co_return !created && created.error().code() == ErrorCode::kExists ? ok() : created;
 }
 
-// The log may have heard of a successor's frames, which are not for this writer's state.
+// A writer reads only up to its own last commit. The log may already know a successor's frames,
+// which must not reach this writer's state.
 Task<Result<kj::Own<FrameReader>>> StoredJournal::read_behind_state(LogPosition after) {
   const LogPosition end = writer_ != nullptr ? writer_->committed() : log_->end();
   auto reader = co_await read_stored_after(*log_, after, end.txid);
-  // S24: a state has only committed frames, and the reader has looked for all of those (S19).
+  // A state has only committed frames, and the reader has searched for all of those (S19). So a
+  // state that is ahead of the log proves that the store has lost commits (S24).
   if (!reader && reader.error().code() == ErrorCode::kNotFound && after.txid > log_->end().txid)
     co_return fail(
         journal_lost(fmt::format("{} ends at txid {}, and this replica has txid {}",
@@ -101,14 +107,16 @@ Task<Result<Outcome>> StoredJournal::find_outcome(Ticket ticket) {
   co_return co_await outcome_between(start().txid, log_->end(), read, ticket);
 }
 
-// A standby may have shown the commit under way already, before the writer has its answer.
+// Reads the commit in flight from the store, because a standby may already have shown that commit
+// before the writer has the store's answer. Then makes a fencing check.
 Task<Result<void>> StoredJournal::confirm_own_end() {
   const Epoch epoch = writer_->epoch();
   if (writer_->end().txid > log_->end().txid) CO_TRY(co_await log_->step(StoreRead::kFresh));
   co_return co_await log_->look(epoch);
 }
 
-// A writer without a successor knows the end. Others have to find it (S19).
+// A writer knows the end of the log if its fencing check passes. Any other process has to list the
+// tail and the segments (S19).
 Task<Result<LogPosition>> StoredJournal::find_newest_end() {
   const bool leads = writer_ != nullptr;
   Task<Result<void>> asking = leads ? confirm_own_end() : log_->catch_up();

@@ -1,7 +1,11 @@
 // A journal in a passive store: ZooKeeper, HDFS, S3, or a program's own
-// (docs/internals/store-protocol.md).
+// (docs/internals/store-protocol.md). The class implements Journal on top of a StoredLog, which has
+// what this process knows of the log. become_writer() audits the store, claims the next epoch, and
+// starts a StoredWriter, which fences the old writer and then commits one object at a time. The
+// writer's StoredKeeper packs these objects into segments, and purges old segments.
 //
-// Owns:    the log. It outlives its writer and its readers, and has one writer at a time.
+// Owns:    the log. The journal must outlive its writer and its readers, and has one writer at a
+//          time.
 // Threads: the event loop's.
 #pragma once
 
@@ -25,7 +29,7 @@ class StoredJournal final : public Journal {
 
   StoredLog& log() { return *log_; }
   StoredAudit& audit() { return audit_; }
-  const StoredWriter* writer() const { return writer_; }  // null: it has none now
+  const StoredWriter* writer() const { return writer_; }  // null: the journal has no writer now
 
   Uuid namespace_id() const override { return log_->version().namespace_id; }
   std::uint64_t lineage() const override { return log_->version().lineage; }
@@ -40,7 +44,7 @@ class StoredJournal final : public Journal {
   }
   bool is_store_checked() const override { return log_->is_store_checked(); }
 
-  // Without force, kBusy: a rival has claimed the epoch above the silent one.
+  // Without force, fails with kBusy if a rival has claimed the epoch above claim.silent.
   kj::Promise<Result<kj::Own<JournalWriter>>> become_writer(WriterClaim claim) override {
     return take_over(std::move(claim));
   }

@@ -120,15 +120,16 @@ Task<Result<void>> StoredKeeper::trim() {
   const Turns::Turn turn = co_await trimming_.take();
   if (wanted <= trimmed_) co_return ok();
   const TxId upto = log_.packed().position.txid;
-  // Standbys read the last objects meanwhile. And each listing that could miss the newest segment
-  // is over afterwards, so the older segments may be purged (S19).
+  // The wait lets standbys read the last objects. It also outlasts each listing that could miss the
+  // newest segment, so the older segments may be purged afterwards (S19).
   co_await log_.seams().clock.after(longest(log_.listing_time_max()));
   CO_ASSIGN_OR_RETURN(StoreNames names, co_await packed_objects(upto));
-  CO_TRY(co_await log_.look(epoch_));  // S11
+  // The order is pack, fencing check, trim, so each later candidate finds the segment (S11).
+  CO_TRY(co_await log_.look(epoch_));
   CO_TRY(co_await log_.objects().remove(std::move(names)));
   const TxId earlier = log_.version().backup ? log_.start().position.txid : TxId();
   CO_TRY(co_await log_.objects().remove_parts(kTailFolder, whole_upto(upto), earlier));
-  // S11: only what is packed is trimmed, and the tail never gets it back.
+  // Only packed objects are trimmed (S11), and trimmed_ never goes back.
   CHECK(trimmed_ < upto && upto <= log_.packed().position.txid, trimmed_.value, upto.value);
   trimmed_ = upto;
   commits_.erase(commits_.begin(), commits_.upper_bound(upto));
@@ -144,7 +145,8 @@ TxId StoredKeeper::whole_upto(TxId upto) const {
   return upto;
 }
 
-// The objects of the tail that may go. The first call of a reign finds what older writers left.
+// Returns the tail objects up to `upto` that may be removed. The first call of a term also finds
+// the objects that older writers left.
 Task<Result<StoreNames>> StoredKeeper::packed_objects(TxId upto) {
   const TxId after = std::max(trimmed_, log_.start().position.txid);
   CO_ASSIGN_OR_RETURN(const StoreNames listed,
@@ -156,17 +158,19 @@ Task<Result<StoreNames>> StoredKeeper::packed_objects(TxId upto) {
     if (!commits_.contains(first)) {
       const Result<TailObject> object = co_await log_.read_object(first);
       if (!object && !is_lost_object(object.error())) co_return fail(object.error());
-      if (!object || object->fence) continue;  // S12
+      // A fence is never removed, so that an old writer still finds its next name taken (S12).
+      if (!object || object->fence) continue;
     }
     if (const auto known = log_.tail().find(first); known != log_.tail().end())
-      CHECK(!known->second.fence || !commits_.contains(first), first.value);  // S12
+      CHECK(!known->second.fence || !commits_.contains(first), first.value);  // fences stay (S12)
     CO_ASSIGN_OR_RETURN(const bool safe, co_await is_safely_packed(first));
     if (safe) names.push_back(tail_object(first));
   }
   co_return names;
 }
 
-// Rule S14.
+// True if the segment that contains `txid` was read back in full. The objects of a corrupt segment
+// stay in the tail (S14).
 Task<Result<bool>> StoredKeeper::is_safely_packed(TxId txid) {
   const auto above = log_.packed_segments().upper_bound(txid);
   if (above == log_.packed_segments().begin()) co_return false;
@@ -196,11 +200,13 @@ Task<Result<void>> StoredKeeper::purge(TxId upto) {
   const TxId last = purgeable(upto, trimmed_);
   if (last.value == 0) co_return ok();
   CHECK(!images.empty() && last <= images.front(), last.value);
-  CO_TRY(co_await log_.look(epoch_));  // S13
+  // A purge makes a fencing check before it removes segments (S13).
+  CO_TRY(co_await log_.look(epoch_));
   co_return co_await remove_segments(last);
 }
 
-// The end of the last segment at or below `upto` that a trimmed one follows; 0: there is none.
+// The end of the last segment at or below `upto` that is followed by a trimmed segment. 0: there is
+// none.
 TxId StoredKeeper::purgeable(TxId upto, TxId trimmed) const {
   TxId last;
   for (const auto& [first, segment] : log_.packed_segments())
@@ -208,9 +214,10 @@ TxId StoredKeeper::purgeable(TxId upto, TxId trimmed) const {
   return last;
 }
 
-// The mark comes first, so a head that a late request creates again is no part of the log.
+// Creates the purge mark first. So a segment head that a late request recreates is not taken for a
+// part of the log.
 Task<Result<void>> StoredKeeper::remove_segments(TxId upto) {
-  // S13: the newest segment stays, and the tail has nothing of those that go.
+  // The newest segment stays, and only trimmed segments are purged (S13).
   CHECK(upto < trimmed_ && trimmed_ <= log_.packed().position.txid, upto.value, trimmed_.value);
   StoredObjects& objects = log_.objects();
   const Result<void> marked =
@@ -219,7 +226,8 @@ Task<Result<void>> StoredKeeper::remove_segments(TxId upto) {
   co_return co_await remove_purged(upto, marked.has_value());
 }
 
-// No segment can tell the new start, so the purge mark does: it is VERSION with that start.
+// No segment records the new start, so the purge mark does: it holds a copy of VERSION with that
+// start.
 Task<Result<void>> StoredKeeper::restart(LogStart start) {
   StoredVersion anew = log_.version();
   anew.start = start;
@@ -229,7 +237,7 @@ Task<Result<void>> StoredKeeper::restart(LogStart start) {
   if (!marked && marked.error().code() == ErrorCode::kExists)
     co_return fail(marked.error().with_code(ErrorCode::kBusy));
   CO_TRY(marked);
-  // As before a trim: each listing that could miss the mark is over afterwards.
+  // As before a trim, outlast each listing that could miss the mark.
   co_await log_.seams().clock.after(longest(log_.listing_time_max()));
   if (log_.version().backup) co_return co_await log_.list_segments();
   co_return co_await remove_purged(start.position.txid, true);
@@ -253,7 +261,9 @@ Task<Result<void>> StoredKeeper::remove_purged(TxId upto, bool marked) {
     if (segment ? segment->first <= upto : marked && parse_purge_mark(name).value_or(upto) < upto)
       names.push_back(object_in(kSegmentsFolder, name));
   }
-  if (log_.version().backup) {  // it has no fences, and no trim looks below the start
+  // A backup has no fences to keep, and no trim looks below the start of the log. So its old tail
+  // objects are removed here.
+  if (log_.version().backup) {
     CO_ASSIGN_OR_RETURN(const StoreNames tail, co_await objects.list(kTailFolder));
     for (const std::string& name : tail)
       if (parse_stored_number(name).value_or(UINT64_MAX) <= upto.value)

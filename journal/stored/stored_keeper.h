@@ -1,6 +1,9 @@
-// Packs, trims and purges a log in a store (rules S10 to S13).
+// Compacts and purges a log in a store, in three steps. pack() copies the tail objects of each
+// finished segment into one segment object (S10). trim() makes a fencing check and removes the
+// packed objects from the tail (S11), except the fences (S12). purge() makes a fencing check,
+// creates a purge mark, and removes trimmed segments at or below an image (S13).
 //
-// Threads:   the event loop's. Tasks may run side by side, and may be dropped at any step.
+// Threads:   the event loop's. Tasks may run concurrently, and may be dropped at any step.
 // Invariant: each committed frame is in the tail, in a segment, or below an image in the store.
 // Errors:    kFenced: a later epoch is claimed. After any other error the call may be repeated.
 #pragma once
@@ -15,32 +18,36 @@ namespace varve {
 
 class StoredKeeper {
  public:
-  // `epoch`: of the writer. A copy that no writer has claimed, such as a backup, has epoch 0.
+  // `epoch`: the writer's epoch. Pass 0 for a copy that no writer has claimed, such as a backup.
   StoredKeeper(StoredLog& log, Epoch epoch)
       : log_(log), epoch_(epoch), inherited_(log.packed().position.txid) {}
 
-  // Packs each segment of the tail that another one follows.
+  // Packs each finished segment of the tail. A segment is finished when the next one has begun.
   Task<Result<void>> pack();
   // Resolves when pack() has finished the next segment, which may be trimmed then.
   kj::Promise<void> when_packed() { return packed_.wait(); }
-  // Stores all that `frames` gives as the segment behind log.packed(). `id`: as for
-  // StoredObjects::put_parts(). The frame behind them must begin a segment.
+  // Stores all frames of `frames` as the segment after log.packed(). `id`: as for
+  // StoredObjects::put_parts(). The frame after the last of them must begin a segment.
   Task<Result<void>> put_segment(FrameReader& frames, Digest id);
-  // The same behind any point, for a segment that was lost. The log does not learn of it.
+  // As put_segment(), but after any point `before`, to restore a lost segment. Does not update the
+  // StoredLog.
   Task<Result<ObjectHead>> store_segment(LogStart before, FrameReader& frames, Digest id);
-  // Removes the packed objects from the tail. It first gives readers log.listing_time_max().
+  // Removes the packed objects from the tail. First waits a little longer than
+  // log.listing_time_max(), for the sake of readers.
   Task<Result<void>> trim();
-  // Packs and trims. Then it removes the segments at or below both `upto` and an image.
+  // Packs and trims. Then removes the segments that end at or below both `upto` and an image.
   Task<Result<void>> purge(TxId upto);
-  // For a copy whose journal has purged what it lacks: the log begins anew behind `start`.
-  // Precondition: the store has an image at or above it. kBusy: another process has been quicker.
-  // A backup keeps its earlier log, which only a restore reads.
+  // Resets the log, so that it begins after `start`. For a copy that lacks frames which the source
+  // journal has already purged. A backup keeps its earlier log, which only a restore reads.
+  // Precondition: the store has an image at or above `start`.
+  // Errors: kBusy: another process has been quicker.
   Task<Result<void>> restart(LogStart start);
-  // Removes those that end at or below `upto`. Precondition: the image of `upto` counts.
+  // Removes the earlier logs that restart() has kept, if they end at or below `upto`. Precondition:
+  // the image of `upto` counts (S14).
   Task<Result<void>> remove_earlier_logs(TxId upto);
 
   bool has_untrimmed() const { return trimmed_ < log_.packed().position.txid; }
-  // What counts against the store's budget.
+  // The bytes that count against the store's budget.
   std::uint64_t bytes_used() const;
 
  private:
@@ -56,7 +63,7 @@ class StoredKeeper {
   const TxId inherited_;  // older writers have packed up to here, and trimmed nearly all of it
   TxId trimmed_;
   std::map<TxId, bool> is_whole_;  // the untrimmed segments that were read back, by first txid
-  std::set<TxId> commits_;         // packed objects that are known to be no fences
+  std::set<TxId> commits_;         // packed objects that are known not to be fences
   Signal packed_;
   Turns packing_;
   Turns trimming_;

@@ -29,7 +29,7 @@ std::string point_lines(std::string_view key, const LogStart& point) {
                      at.txid.value, at.epoch.value, to_hex(at.digest), kj::encodeHex(bytes).cStr());
 }
 
-// Takes the lines of a record in their order. A bad line gives an empty value, and finish() fails.
+// Parses the lines of a record in order. A bad line gives an empty value, and makes finish() fail.
 class RecordLines {
  public:
   static Result<RecordLines> open(Bytes bytes, std::string_view title, std::string_view where) {

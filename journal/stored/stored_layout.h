@@ -32,7 +32,7 @@ std::string claim_object(Epoch epoch);
 std::string tail_object(TxId first);
 std::string segment_object(TxId first, TxId last);
 std::string image_object(TxId txid);
-// Lies among the segments, and says that those up to `last` are purged.
+// A purge mark lies in the folder of the segments, and says that those up to `last` are purged.
 std::string purge_mark_object(TxId last);
 std::optional<TxId> parse_purge_mark(std::string_view name);
 
@@ -41,19 +41,19 @@ struct StoredVersion {
   std::uint64_t lineage = 0;
   Uuid store_id;  // of this copy of the journal, like the id of a disk
   std::chrono::milliseconds lease{0};
-  std::string archive;  // its address; empty: there is none
-  bool backup = false;  // no replica writes here
-  LogStart start;       // before any purge
+  std::string archive;  // the archive's address; empty: there is no archive
+  bool backup = false;  // this copy is a backup, so no replica may write to it
+  LogStart start;       // where the log began before any purge
 };
 
-// Stands under the name of an object whose bytes are in parts.
+// Describes an object whose bytes are split into parts. The head is stored under the object's name.
 struct ObjectHead {
   std::string parts;  // "<folder>.<txid>.<id>": the parts' names without their numbers
   std::uint64_t bytes = 0;
   std::uint64_t part_bytes = 0;  // of each part but the last
   Digest digest;                 // of all bytes
-  LogStart before;               // of a segment only
-  LogStart last;                 // has a configuration for a segment only
+  LogStart before;               // the position before the first frame; only for a segment
+  LogStart last;                 // the last frame; has a configuration only for a segment
 
   std::uint64_t part_count() const { return (bytes + part_bytes - 1) / part_bytes; }
 };
@@ -63,7 +63,7 @@ std::string encode(const ObjectHead& head);
 std::string encode_claim(Uuid writer, std::string_view name);
 
 bool is_object_head(Bytes bytes);
-// Errors: kForeign, kDamaged, kNewerLayout. `where` is for the text.
+// Errors: kForeign, kDamaged, kNewerLayout. `where` names the object in error texts.
 Result<StoredVersion> decode_stored_version(Bytes bytes, std::string_view where);
 Result<ObjectHead> decode_object_head(Bytes bytes, std::string_view where);
 

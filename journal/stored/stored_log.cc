@@ -19,7 +19,8 @@ constexpr std::uint64_t kTailCacheBytes = std::uint64_t{12} << 20;
 constexpr std::uint64_t kObjectsAheadMax = 8;
 // A gap or a missing segment is believed when this many listings in a row have shown it.
 constexpr int kEqualListings = 3;
-// The servers of a store are usually back by then.
+// After this long, the error for a listed but unreadable object also advises a restore. The servers
+// of a store are usually back by then.
 constexpr std::chrono::minutes kLongDoubt{10};
 
 TailObject tail_object_of(std::vector<FramePtr> frames, bool is_backup) {
@@ -49,7 +50,7 @@ Bytes join_frames(TailObject& object) {
 }
 
 struct ListedSegments {
-  std::map<TxId, StoredSegment> segments;  // behind the last purge mark and the last gap
+  std::map<TxId, StoredSegment> segments;  // after the last purge mark and the last gap
   bool has_gap = false;
   TxId end;  // of the last segment or purge mark
 };
@@ -164,7 +165,8 @@ JournalStatus StoredLog::status() const {
 
 // --- The tail ---
 
-// An object that was committed before the call is either listed, or trimmed and so in a segment.
+// An object that was committed before the call is either in the listing of the tail, or was trimmed
+// and so is in a segment.
 Task<Result<void>> StoredLog::catch_up() {
   CO_ASSIGN_OR_RETURN(const StoreNames names,
                       co_await objects_.list(kTailFolder, stored_number(end().txid.value)));
@@ -175,7 +177,8 @@ Task<Result<void>> StoredLog::catch_up() {
     LogPosition stopped_at;
     const Result<void> read = co_await read_listed(listed, stopped_at);
     if (!read && !is_lost_object(read.error())) co_return read;
-    CO_TRY(co_await list_segments());  // S3, S19
+    // List the segments only after reading the tail, to find what was trimmed meanwhile (S3, S19).
+    CO_TRY(co_await list_segments());
     if (tip() == stopped_at && !read) {
       CO_TRY(check_listed_segments());
       if (read.error().code() == ErrorCode::kNotFound)
@@ -186,8 +189,9 @@ Task<Result<void>> StoredLog::catch_up() {
   }
 }
 
-// kDamaged also for what a trim leaves: a hole, a head without parts, or a stale fence.
-// kNotFound: the hole was listed.
+// Reads the listed objects in order, and advances tip().
+// Errors: kDamaged, also for what a concurrent trim leaves: a hole, a head without parts, or a
+// stale fence. kNotFound: an object was listed, and is missing.
 Task<Result<void>> StoredLog::read_listed(std::vector<TxId> listed, LogPosition& stopped_at) {
   std::map<TxId, Task<Result<std::optional<StoreBytes>>>> asked;
   std::uint64_t largest = 0;
@@ -269,7 +273,8 @@ Task<Result<TailObject>> StoredLog::decode_object(TxId first, StoreBytes bytes) 
   co_return object;
 }
 
-// Rule S9.
+// Accepts the next object if it continues the digest of tip(). A fence may be stale, so fences are
+// held back until an object that is not a fence continues them (S9).
 Result<void> StoredLog::take(TailObject object) {
   const FrameHeader& header = object.frames.front()->header();
   if (header.first() != tip().txid.next()) return ok();  // another task has been quicker
@@ -327,13 +332,14 @@ Task<Result<void>> StoredLog::commit(std::vector<FramePtr> frames) {
 
 // --- Segments ---
 
-// A listing may miss a segment that is made meanwhile, and show one that is not durable. If it is
-// quick enough, it has the segment that was the newest when it began (S19).
+// A listing may miss a segment that is created meanwhile, and may show one that is not durable. A
+// listing within listing_time_max() has the segment that was the newest when the listing began
+// (S19).
 Task<Result<void>> StoredLog::list_segments() {
   const Turns::Turn turn = co_await listing_.take();
   StoreNames before;
   int equal = 0;
-  int misses = 0;  // of a head, with these equal listings
+  int misses = 0;  // how often a head was missing or corrupt during these equal listings
   std::string missing;
   while (true) {
     CO_ASSIGN_OR_RETURN(StoreNames names,
@@ -341,7 +347,8 @@ Task<Result<void>> StoredLog::list_segments() {
     equal = names == before ? equal + 1 : 1;
     if (equal == 1) misses = 0;
     before = names;
-    // It was not durable when this call began, or it is purged and a newer one is listed now.
+    // Skip the newest segment if its head was just found missing. Either that segment was not
+    // durable when this call began, or it has been purged and a newer one is listed now.
     const auto is_segment = [](const auto& name) { return parse_segment_name(name).has_value(); };
     const auto newest = std::find_if(names.rbegin(), names.rend(), is_segment);
     const bool is_unread = newest != names.rend() && *newest == missing;
@@ -364,7 +371,8 @@ Task<Result<void>> StoredLog::list_segments() {
   }
 }
 
-// Rule S29. A store that has lost its majority may list an object that it cannot read.
+// A store that has lost its majority may list an object that it cannot read. So such an object
+// gives kIo, and does not count as lost (S29).
 tl::unexpected<Error> StoredLog::listed_but_not_found(const std::string& missing) {
   const std::chrono::nanoseconds now = seams().clock.now();
   std::erase_if(doubts_, [now](const auto& old) { return now - old.second.last > kLongDoubt / 2; });
@@ -388,7 +396,8 @@ Result<void> StoredLog::check_listed_segments() {
                               " is missing");
 }
 
-// `missing` gets the name of the newest segment, if that has no head. kNotFound: a head is missing.
+// Makes `listed` the log's segments. If the newest one has no head, its name is stored in
+// `missing`. Errors: kNotFound: a head is missing.
 Task<Result<void>> StoredLog::adopt(std::map<TxId, StoredSegment> listed, std::string& missing) {
   if (listed.empty() || listed.rbegin()->second.last < packed_.position.txid)
     co_return fail(ErrorCode::kDamaged,
@@ -420,7 +429,8 @@ Task<Result<void>> StoredLog::adopt(std::map<TxId, StoredSegment> listed, std::s
   co_return ok();
 }
 
-// See StoredKeeper::restart(). False: the mark is that of a purge.
+// Adopts the new start that StoredKeeper::restart() wrote into a purge mark. Returns false if the
+// mark is that of an ordinary purge.
 Task<Result<bool>> StoredLog::adopt_restart(TxId mark) {
   CO_ASSIGN_OR_RETURN(const auto bytes, co_await objects_.get(purge_mark_object(mark)));
   const Result<StoredVersion> anew = decode_stored_version(bytes.value_or(StoreBytes()), "");
@@ -438,7 +448,8 @@ Task<Result<bool>> StoredLog::adopt_restart(TxId mark) {
   co_return true;
 }
 
-// adopt() needs the heads of the oldest and of the newest segment.
+// Drops segments with a missing or corrupt head from both ends of `listed`, because adopt() needs
+// the heads of the oldest and of the newest segment.
 Task<void> StoredLog::drop_damaged_ends(std::map<TxId, StoredSegment>& listed) {
   for (bool oldest = true; !listed.empty();) {
     const auto at = oldest ? listed.begin() : std::prev(listed.end());
@@ -504,7 +515,8 @@ Task<Result<void>> StoredLog::look(Epoch own) {
   co_return passed;
 }
 
-// Rule S21. The own claim is read last: it shows that the first answer came from this journal.
+// A fencing check reads the next claim, and then this writer's claim (S21). The second read proves
+// that the first answer came from this journal, and not from an emptied store.
 Task<Result<std::string>> StoredLog::search_claims(Epoch own) {
   const Epoch next{own.value + 1};
   const std::uint64_t breaks = objects_.breaks();

@@ -15,7 +15,7 @@ namespace varve {
 namespace {
 
 constexpr std::size_t kRequestsUnderWay = 8;
-// Before a larger object is sent again, the store is asked whether it has arrived.
+// Before an object above this size is sent again, a read checks whether the first request arrived.
 constexpr std::size_t kResendBytesMax = std::size_t{256} << 10;
 
 std::size_t parts_under_way(std::size_t part_bytes) {
@@ -38,7 +38,7 @@ class StoreRetries {
         until_(clock_.now() + patience),
         pauses_(seams.random, std::chrono::milliseconds(10), std::chrono::seconds(1)) {}
 
-  // A process that has slept through its patience still gets a second attempt.
+  // A process that was suspended for the whole timeout still gets a second attempt.
   bool is_over() const { return has_paused_ && clock_.now() >= until_; }
   kj::Promise<void> pause() {
     has_paused_ = true;
@@ -52,7 +52,7 @@ class StoreRetries {
   bool has_paused_ = false;
 };
 
-// Waits for the oldest requests until at most `left` are under way.
+// Waits for the oldest requests until at most `left` are in flight.
 Task<Result<void>> await_requests(std::deque<Task<Result<void>>>& requests, std::size_t left) {
   while (requests.size() > left) {
     CO_TRY(co_await std::move(requests.front()));
@@ -129,12 +129,14 @@ Task<Result<void>> StoredObjects::create_in(AsyncStore& store, std::string name,
     note_failure(store, created.error());
     Error error = created.error();
     const bool taken = error.code() == ErrorCode::kExists;
-    // S7: a refusal says nothing about an earlier request, which may still arrive.
+    // A refusal says nothing about an earlier request, which may still arrive. So once in doubt,
+    // keep sending the same bytes (S7).
     in_doubt = in_doubt || taken || error.code() == ErrorCode::kIo;
     if (!in_doubt) co_return fail(error);
     if (taken || bytes.size() > kResendBytesMax) {
       const Result<StoreBytes> found = co_await store.get(name, StoreRead::kFresh);
-      if (found && as_text(*found) == as_text(bytes)) co_return ok();  // S8
+      // If the object has these very bytes, an earlier request has succeeded (S8).
+      if (found && as_text(*found) == as_text(bytes)) co_return ok();
       if (found)
         co_return fail(ErrorCode::kExists,
                        address_of_object(store, name) + " exists, with other bytes");
@@ -223,7 +225,8 @@ Task<Result<ObjectHead>> StoredObjects::put_parts(std::string folder, TxId txid,
     head.bytes += part.size();
     requests.push_back(put_part(head.parts, number, std::move(part)));
   }
-  CO_TRY(co_await await_requests(requests, 0));  // S16: all parts are there before the head
+  // All parts must exist before the head is created (S16).
+  CO_TRY(co_await await_requests(requests, 0));
   if (head.bytes == 0) co_return fail(ErrorCode::kInvalidArgument, where(head.parts) + " is empty");
   head.digest = digest.finish();
   co_return head;
@@ -238,8 +241,10 @@ Task<Result<void>> StoredObjects::put_part(std::string parts, std::uint64_t numb
   if (created && parts.starts_with(kTailFolder)) co_return ok();
   const Digest sent = digest_of(std::exchange(bytes, {}));
   CO_ASSIGN_OR_RETURN(const auto found, co_await get_in(place.store, name, StoreRead::kFresh));
-  if (found && digest_of(*found) == sent) co_return ok();  // S14
-  // The name is not used again, because a late removal could hit the good part.
+  // A part counts only when its bytes were read back (S14).
+  if (found && digest_of(*found) == sent) co_return ok();
+  // The next attempt uses new names. If it replaced the corrupt part instead, a late removal could
+  // delete the good one.
   salt_ = seams_.random.next();
   co_return fail(ErrorCode::kDamaged, address_of_object(place.store, name) +
                                           " does not have the bytes that were written");

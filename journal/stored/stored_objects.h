@@ -1,10 +1,13 @@
-// A store and its archive, with retries and with objects of any size (rules S7, S8 and S16 of
-// docs/internals/store-protocol.md).
+// Wraps a store and its archive, and adds retries and objects of any size. After a lost answer,
+// create() sends the same bytes again (S7). If the name is taken, create() reads the object, and
+// succeeds if the bytes are its own (S8). A large object is split into parts. The parts are created
+// first and a small head last, so the object appears whole or not at all (S16). The rules are in
+// docs/internals/store-protocol.md.
 //
-// Threads: the event loop's. No task or reader may outlive this.
-// Memory:  a transfer has at most 8 MiB under way, and the store has two copies of them.
-// Errors:  kIo: the store did not answer for the whole patience, and a write may still take effect.
-//          After any other error the object was not created.
+// Threads: the event loop's. No task or reader may outlive this object.
+// Memory:  a transfer has at most 8 MiB in flight, and the store keeps two copies of those bytes.
+// Errors:  kIo: the store did not answer within the timeout `patience`, and a write may still take
+//          effect. After any other error the object was not created.
 #pragma once
 
 #include <chrono>
@@ -22,7 +25,7 @@
 
 namespace varve {
 
-// Gives the bytes of an object in order, and then an empty piece. They need no alignment.
+// Gives the bytes of an object in order, and then an empty piece. The pieces need no alignment.
 using ObjectPieces = ImagePieces;
 
 // True when the error is about an object, and not about its store.
@@ -34,43 +37,48 @@ class StoredObjects {
  public:
   StoredObjects(Seams seams, kj::Own<AsyncStore> store, std::chrono::nanoseconds patience);
 
-  // The parts of segments and images lie there, under names that begin with `owner`.
+  // From now on the parts of segments and images lie in `archive`, under names that begin with
+  // `owner`.
   void use_archive(kj::Own<AsyncStore> archive, Uuid owner);
   void set_patience(std::chrono::nanoseconds patience) { patience_ = patience; }
-  // For viewers. On some stores a durable read needs the right to write: without it, any read does.
+  // For viewers. On some stores a durable read needs the permission to write. A read that is denied
+  // is then repeated as StoreRead::kAny.
   void allow_weak_reads() { weak_reads_ = true; }
 
   Seams seams() const { return seams_; }
   AsyncStore& store() { return *store_; }
   bool has_archive() const { return archive_.get() != nullptr; }
-  // The usual lease of the archive's kind of store, which tells how costly its requests are.
+  // The default election timeout of the archive's kind of store, which indicates how costly its
+  // requests are. 0 without an archive.
   std::chrono::milliseconds archive_lease() const;
-  // Rises when a request gets no answer from the store, or the store's client connects again. The
-  // store may have been emptied or put back meanwhile. The archive does not count.
+  // Counts the requests that the store did not answer, and the reconnects of its client. During
+  // each such break the store may have been emptied or rolled back. The archive does not count.
   std::uint64_t breaks() const { return unanswered_ + store_->reconnects(); }
   // The address of an object, for people.
   std::string where(std::string_view name) const;
-  // A larger object needs parts.
+  // An object above this size must be split into parts.
   std::size_t whole_bytes_max() const;
 
   // --- Small objects. The bytes outlive the task. ---
-  // Succeeds when these bytes are durable under the name. kExists: other bytes are.
+  // Succeeds when these bytes are durable under the name. kExists: the name has other bytes.
   Task<Result<void>> create(std::string name, Bytes bytes);
-  // nullopt: there is none.
+  // nullopt: the object does not exist.
   Task<Result<std::optional<StoreBytes>>> get(std::string name, StoreRead read = StoreRead::kFresh);
   // A listing that takes longer than `time_max` counts as failed.
   Task<Result<StoreNames>> list(std::string folder, std::string after = "",
                                 std::optional<std::chrono::nanoseconds> time_max = std::nullopt);
   Task<Result<void>> remove(StoreNames names);
-  // Rule S1.
+  // Creates one name twice, and fails with kRefused if the store accepts both (S1).
   Task<Result<void>> probe();
-  // Rule S27, for a new use of the store. It has that address.
+  // Races creates before the store is put to a new use, and fails with kRefused if the store is
+  // unsafe (S27). `address` is this store's address.
   Task<Result<void>> require_fit(StoreAddress address);
 
   // --- Objects in parts ---
-  // Creates the parts of the object of `txid` in `folder`. Those of segments and images are read
-  // back. The caller adds the positions to the head, and creates it. The same `id` must mean the
-  // same bytes, so that a second attempt takes no more space.
+  // Creates the parts of the object of `txid` in `folder`, and reads back the parts of segments and
+  // images. The caller adds the positions to the returned head, and then creates the head. `id`
+  // determines the parts' names: the same `id` must mean the same bytes, so that a second attempt
+  // takes no more space.
   Task<Result<ObjectHead>> put_parts(std::string folder, TxId txid, Digest id, ObjectPieces pieces);
   // Creates the head of a segment or an image, and reads it back. A head of the same position that
   // is there already is verified and returned instead.
@@ -79,11 +87,11 @@ class StoredObjects {
   Task<Result<ObjectHead>> get_head(std::string name);
   Task<Result<StoreBytes>> get_part(ObjectHead head, std::uint64_t number);
   Task<Result<void>> verify(ObjectHead head);
-  // Says which part of these objects is missing. Empty: none is. Precondition: all are commits, or
-  // none is.
+  // Returns a text that names a missing part of these objects. Empty: no part is missing.
+  // Precondition: either all objects are commits of the tail, or none is.
   Task<Result<std::string>> find_missing_part(std::vector<ObjectHead> heads);
-  // Removes the parts of all objects of `folder` up to a txid and above `kept`, with or without a
-  // head.
+  // Removes the parts of all objects of `folder` whose txid is above `kept` and at most `upto`,
+  // whether or not they have a head.
   Task<Result<void>> remove_parts(std::string folder, TxId upto, TxId kept = TxId());
 
  private:
@@ -109,11 +117,11 @@ class StoredObjects {
   std::chrono::nanoseconds patience_;
   bool weak_reads_ = false;
   std::uint64_t unanswered_ = 0;
-  std::uint64_t salt_ = 0;  // changes the names of new parts after one was found damaged
+  std::uint64_t salt_ = 0;  // changes the names of new parts after a part was found corrupt
 };
 
-// Reads an object in parts from its beginning, some parts ahead. The digest of the whole is checked
-// when the last part arrives. Errors: as get_part(); they are final.
+// Reads the parts of an object in order, and prefetches the next ones. The digest of the whole
+// object is checked when the last part arrives. Errors: as get_part(); they are final.
 class PartsReader {
  public:
   PartsReader(StoredObjects& objects, ObjectHead head)
@@ -121,7 +129,7 @@ class PartsReader {
 
   const ObjectHead& head() const { return head_; }
   std::uint64_t bytes_left() const { return head_.bytes - offset_; }
-  // At least one byte and at most `bytes_max`. They live until the next call.
+  // Returns between one and `bytes_max` bytes, which stay valid until the next call.
   Task<Result<Bytes>> next(std::uint64_t bytes_max);
   // Fills all of `out`.
   Task<Result<void>> read(MutableBytes out);

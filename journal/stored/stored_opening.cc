@@ -13,7 +13,7 @@
 namespace varve {
 namespace {
 
-// Lies in an archive, and names a journal that uses it.
+// The object in an archive that records that this journal uses the archive.
 std::string archive_mark_object(Uuid store_id) {
   return object_in("journals", to_hex(store_id));
 }
@@ -23,7 +23,7 @@ Task<Result<void>> open_archive_of(StoredObjects& objects, StoredPlace place,
   const Seams seams = objects.seams();
   const std::string named = place.archive ? to_string(*place.archive) : version.archive;
   CO_ASSIGN_OR_RETURN(const StoreAddress archive, parse_store_address(named));
-  if (named != version.archive) {  // its hosts may have new names
+  if (named != version.archive) {  // the archive's hosts may have new names
     CO_ASSIGN_OR_RETURN(kj::Own<AsyncStore> store, co_await open_store(seams, archive));
     StoredObjects other(seams, kj::mv(store), place.patience);
     CO_ASSIGN_OR_RETURN(const auto mark, co_await other.get(archive_mark_object(version.store_id)));
@@ -41,7 +41,7 @@ Task<Result<void>> open_archive_of(StoredObjects& objects, StoredPlace place,
   co_return ok();
 }
 
-// It creates nothing where a log lies, and nothing when another process is quicker.
+// Succeeds without creating VERSION if the store already has a log, or another process is quicker.
 Task<Result<void>> create_stored_version(StoredObjects& objects, StoredPlace place,
                                          StoredVersion version) {
   const Seams seams = objects.seams();
@@ -52,7 +52,8 @@ Task<Result<void>> create_stored_version(StoredObjects& objects, StoredPlace pla
   if (!tail.empty() || !segments.empty()) co_return ok();
   version.archive = place.archive ? to_string(*place.archive) : "";
   const std::string record = encode(version);
-  CO_TRY(co_await objects.require_fit(place.store));  // S27
+  // A new journal needs a store that passes the test of racing creates (S27).
+  CO_TRY(co_await objects.require_fit(place.store));
   if (place.archive) {
     CO_ASSIGN_OR_RETURN(kj::Own<AsyncStore> store, co_await open_store(seams, *place.archive));
     StoredObjects archive(seams, kj::mv(store), place.patience);
@@ -88,12 +89,13 @@ Task<Result<StoredVersion>> read_stored_version(StoredObjects& objects, StoredPl
   co_return version;
 }
 
-// Of several processes that make the journal at once, all take the VERSION that was created.
+// When several processes create the journal at once, all of them use the one VERSION that won.
 Task<Result<StoredVersion>> read_or_make_stored_version(StoredObjects& objects, StoredPlace place,
                                                         std::optional<StoredVersion> fresh) {
   Result<StoredVersion> found = co_await read_stored_version(objects, place);
   if (!found && (found.error().code() != ErrorCode::kNotFound || !fresh)) co_return found;
-  CO_TRY(co_await objects.probe());  // S1
+  // Each open for writing tests that the store refuses a second create of one name (S1).
+  CO_TRY(co_await objects.probe());
   if (found || !fresh) co_return found;
   CO_TRY(co_await create_stored_version(objects, place, *fresh));
   found = co_await read_stored_version(objects, place);

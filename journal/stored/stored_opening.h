@@ -1,5 +1,5 @@
-// What comes before a log in a store is read: its VERSION is found or made, and its archive is
-// opened. Afterwards its stores are watched. The rules are in docs/internals/store-protocol.md.
+// The steps before a log in a store can be read: find or create its VERSION, and open its archive.
+// WatchedStores then keeps testing both stores. The rules are in docs/internals/store-protocol.md.
 //
 // Threads: the event loop's.
 #pragma once
@@ -26,21 +26,23 @@ struct StoredPlace {
   enum class Reading : std::uint8_t { kAll, kUpToDamage, kNoLog } reading = Reading::kAll;
 };
 
-// A journal without a history, whose only member is the store.
+// The VERSION of a new, empty journal whose only member is the store.
 StoredVersion new_stored_version(Random& random);
 
-// Gives `objects` their archive too. It writes nothing. kNotFound: there is no journal.
+// Reads VERSION, and attaches the journal's archive to `objects`. Writes nothing. kNotFound: there
+// is no journal.
 Task<Result<StoredVersion>> read_stored_version(StoredObjects& objects, StoredPlace place);
-// The same, and it probes the store. When there is no journal, it makes `fresh`, if that is given.
-// It fills in the archive, and a lease of 0. kRefused: the store is not fit for a new journal.
+// As read_stored_version(), and also probes the store. If there is no journal and `fresh` is given,
+// creates VERSION from `fresh`. The archive then comes from `place`, and an election timeout of 0
+// becomes the store's default. kRefused: the store is unsafe for a new journal.
 Task<Result<StoredVersion>> read_or_make_stored_version(StoredObjects& objects, StoredPlace place,
                                                         std::optional<StoredVersion> fresh);
 
-// The store of a log and its archive, while they are in use (S27).
+// Keeps testing a log's store and its archive with racing creates while they are in use (S27).
 class WatchedStores {
  public:
   Result<void> watch(Seams seams, const StoredPlace& place, const StoredVersion& version);
-  // Why they could lose the log.
+  // The reasons why these stores could lose the log.
   std::vector<std::string> problems() const;
   bool are_checked() const { return std::ranges::all_of(stores_, &StoreFitness::is_checked); }
 

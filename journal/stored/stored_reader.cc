@@ -20,7 +20,7 @@ using StoredFrames = Result<std::vector<FramePtr>>;
 constexpr int kStepsInARowMax = 32;
 constexpr std::size_t kObjectsAskedAgainMax = 8;
 
-// The frames of one packed segment, from its first.
+// Reads the frames of one packed segment, from its first frame on.
 class PackedFrames {
  public:
   PackedFrames(StoredLog& log, const ObjectHead& head, std::string where)
@@ -91,7 +91,8 @@ class StoredReader final : public FrameReader {
   kj::Promise<Result<std::vector<FrameView>>> next() override { return read(); }
 
   Task<Result<void>> wait_for_more() {
-    // S9: the next object may have been trimmed. The log also forgets what is packed by now.
+    // The next object may have been trimmed, so list the segments once per election timeout (S9).
+    // The listing also lets the log forget the objects that are packed by now.
     if (clock_.now() - listed_ >= log_.version().lease) {
       CO_TRY(co_await log_.list_segments());
       listed_ = clock_.now();
@@ -122,7 +123,8 @@ class StoredReader final : public FrameReader {
     co_return views;
   }
 
-  // The reader of an idle log polls only ten times in a lease. A watch still wakes it at once.
+  // The reader of an idle log polls only ten times per election timeout. A watch still wakes the
+  // reader at once.
   Task<void> rest() {
     const std::chrono::nanoseconds lease = log_.version().lease;
     const StoreTraits traits = log_.objects().store().traits();
@@ -136,7 +138,7 @@ class StoredReader final : public FrameReader {
     }
   }
 
-  // Reads from the tail or from a segment. It gives no frames when the writer has packed or purged
+  // Reads from the tail or from a segment. Returns no frames if the writer has packed or purged
   // them meanwhile: the next call then looks in the new place.
   Task<StoredFrames> read_anywhere() {
     const auto holder = log_.tail().upper_bound(at_.next());
@@ -158,7 +160,8 @@ class StoredReader final : public FrameReader {
     co_return fail(ErrorCode::kDamaged, frames.error().text());
   }
 
-  // A backlog has many small objects that have left the memory, so the next ones are asked for too.
+  // Rereads a tail object that is no longer cached. A backlog has many such small objects, so the
+  // next ones are prefetched.
   Task<Result<TailObject>> ask_again(TxId first) {
     asked_.erase(asked_.begin(), asked_.lower_bound(first));
     std::uint64_t bytes = 0;

@@ -9,11 +9,11 @@
 
 namespace varve {
 
-// From the frame that holds `after` + 1 to the one that holds `upto`. Without `upto` the reader
-// waits for new frames. Precondition: upto <= log.end().txid.
+// Reads from the frame that contains `after` + 1 to the one that contains `upto`. Without `upto`
+// the reader waits for new frames. Precondition: upto <= log.end().txid.
 kj::Own<FrameReader> read_stored(StoredLog& log, TxId after, std::optional<TxId> upto);
 
-// The same, but the log must continue `after`.
+// As read_stored(), but also checks that the log continues the position `after`.
 Task<Result<kj::Own<FrameReader>>> read_stored_after(StoredLog& log, LogPosition after,
                                                      std::optional<TxId> upto);
 

@@ -56,10 +56,12 @@ Task<Result<void>> StoredWriter::begin(WriterClaim claim, Uuid writer) {
   while (true) {
     const Result<void> fenced = co_await create_fence(epoch_start);
     if (!fenced && fenced.error().code() != ErrorCode::kExists) co_return fenced;
-    CO_TRY(co_await hold_.look());  // S5
+    // The fence's name may have been free only because a later writer trimmed it. So a fencing
+    // check follows each attempt (S5).
+    CO_TRY(co_await hold_.look());
     if (fenced) break;
   }
-  // An object that is no fence shows readers that the fence is not stale.
+  // Commit a SegmentStart at once: readers hold a fence back until an ordinary object continues it.
   committed_ = framer_.end();
   framer_.continue_behind(committed_, std::nullopt);
   pending_.push_back({framer_.open_segment_for(0, committed_.txid), {}});
@@ -72,14 +74,16 @@ Task<Result<void>> StoredWriter::begin(WriterClaim claim, Uuid writer) {
 
 // kExists: another writer was quicker.
 Task<Result<void>> StoredWriter::create_fence(std::string epoch_start) {
-  CO_TRY(co_await log_.catch_up());  // S3
+  // A candidate finds the end of the log only after its claim (S3).
+  CO_TRY(co_await log_.catch_up());
   const LogPosition tip = inherited_ = log_.tip();
   if (tip.epoch >= epoch_)
     co_return fail(ErrorCode::kFenced, fmt::format("{}: a writer of epoch {} has taken over",
                                                    log_.address(), tip.epoch.value));
   CO_TRY(check_stored_home(log_));
   CO_TRY(read_configuration(log_.tip_configuration()));
-  // A fence stays for good. So it ends the old segment, and needs no SegmentStart with a schema.
+  // A fence is never removed, so it should be small. It joins the old segment if that is not packed
+  // yet, and so needs no SegmentStart with a schema.
   std::vector<FramePtr> frames;
   if (tip.txid == log_.packed().position.txid) {
     framer_.continue_behind(tip, std::nullopt);
@@ -116,7 +120,8 @@ kj::Promise<Result<FramePtr>> StoredWriter::append(FrameBuilder&& transactions, 
                       : "it goes on after a checkpoint, and has no such bound with archive=")));
 }
 
-// Appends resolve in order, and no frame passes one that is refused (protocol R48).
+// Delays a refusal until the earlier appends have resolved. Until the caller has seen the refusal,
+// later appends are refused too, so that the log has no holes (R48).
 Task<Result<FramePtr>> StoredWriter::refuse_in_turn(Error error) {
   ++refusals_;
   if (committing_) co_await idle_.wait();
@@ -142,7 +147,7 @@ kj::Promise<Result<FramePtr>> StoredWriter::enqueue(FrameBuilder&& transactions,
   return kj::mv(paired.promise);
 }
 
-// Rule S6.
+// One commit is in flight at a time, and frames gather meanwhile for the next one (S6).
 Task<void> StoredWriter::commit_pending() {
   const Flag committing(committing_);
   while (!pending_.empty()) {
@@ -156,8 +161,9 @@ Task<void> StoredWriter::commit_pending() {
   idle_.raise();
 }
 
-// The first audit only keeps an object out of a store that has lost those before it. A slow audit
-// could not acknowledge the commit too, so a slow store gets only the second one.
+// A commit needs a recent audit before it is sent, and before it is acknowledged (S23). The audit
+// before sending only keeps the object out of a store that has lost the earlier ones. A slow audit
+// would no longer be recent at the acknowledgement, so a slow store gets only the second audit.
 Task<Result<void>> StoredWriter::commit_next() {
   if (!audit_.is_recent() && !audit_.is_slow()) CO_TRY(co_await audit_now());
   const std::vector<FramePtr> frames = next_object();
@@ -168,8 +174,10 @@ Task<Result<void>> StoredWriter::commit_next() {
   if (!created && created.error().code() == ErrorCode::kExists)
     co_return fail(ErrorCode::kFenced, "another writer has taken over: " + created.error().text());
   CO_TRY(created);
-  if (!audit_.is_recent()) CO_TRY(co_await audit_now());  // S23
-  // An audit excuses what is packed. Only another writer packs this far, maybe another history.
+  // The acknowledgement needs a recent audit (S23).
+  if (!audit_.is_recent()) CO_TRY(co_await audit_now());
+  // An audit does not check tail objects that are already packed. Only another writer can have
+  // packed this far, and its segments may belong to another history.
   if (log_.packed().position.txid >= committed_.txid)
     co_return fail(ErrorCode::kFenced, "another writer has packed the log of " + log_.address());
   committed_ = frames.back()->header().position();
@@ -178,8 +186,10 @@ Task<Result<void>> StoredWriter::commit_next() {
     segment_objects_ = 0;
     rolled_.raise();
   }
-  if (++segment_objects_ == options_.segment_objects) framer_.roll();  // S10
-  // R76: nobody waits for this frame.
+  // A segment ends after a fixed number of objects (S10).
+  if (++segment_objects_ == options_.segment_objects) framer_.roll();
+  // No append waits for a record that the writer framed by itself. Signal its commit, so that the
+  // replica moves its state over the record (R76).
   if (pending_[frames.size() - 1].done.get() == nullptr) own_record_.raise();
   for (const FramePtr& frame : frames) {
     if (pending_.front().done.get() != nullptr) pending_.front().done->fulfill(FramePtr(frame));
@@ -188,7 +198,7 @@ Task<Result<void>> StoredWriter::commit_next() {
   co_return ok();
 }
 
-// Never kNoSpace, which would say that the commit is not in the log.
+// Never fails with kNoSpace, which would tell the caller that the commit is not in the log.
 Task<Result<void>> StoredWriter::audit_now() {
   Result<void> whole = co_await audit_.audit_log();
   if (whole || whole.error().code() != ErrorCode::kNoSpace) co_return whole;
@@ -206,7 +216,7 @@ std::vector<FramePtr> StoredWriter::next_object() const {
   return frames;
 }
 
-// After kNoSpace no request is under way, so the frames can be taken back.
+// After kNoSpace no request is in flight, so the frames can be withdrawn and the term continues.
 void StoredWriter::refuse_pending(const Error& error) {
   const bool taken_back =
       error.code() == ErrorCode::kNoSpace && read_configuration(log_.configuration()).has_value();
@@ -266,7 +276,8 @@ Task<void> StoredWriter::keep_packing() {
 }
 
 Task<void> StoredWriter::keep_trimming() {
-  Result<void> done = co_await log_.measure();  // for the budget, and for the extra log
+  // The budget, and the limits on the extra log that a purge keeps, need the segments' sizes.
+  Result<void> done = co_await log_.measure();
   while (!over_) {
     if (!done) co_await pause_after(done.error().within("trimming the tail"), trimming_);
     if (done || !keeper_->has_untrimmed()) trimming_.clear();
@@ -275,8 +286,9 @@ Task<void> StoredWriter::keep_trimming() {
   }
 }
 
-// No checkpoint may be due, and none comes while appends are refused. So the segment ends, and the
-// log goes up to the newest image instead of the oldest one.
+// Frees space when the store's budget is full. A checkpoint may not be due, and none becomes due
+// while appends are refused. So the writer ends the segment, which can then be packed. Without an
+// archive the writer also purges up to the newest image, instead of the oldest one.
 Task<void> StoredWriter::make_room() {
   const Flag making_room(making_room_);
   framer_.roll();

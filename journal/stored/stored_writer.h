@@ -1,9 +1,13 @@
-// One reign on a store: its fence, its commits and its hold (rules S3 to S8, S18 and S23).
+// The writer of one term on a store. begin() finds the end of the log, creates a fence under the
+// name that the old writer would use next, and makes a fencing check (S3 to S5). After that each
+// commit creates one object of the tail, and frames gather while a commit is in flight (S6 to S8).
+// A commit is acknowledged only after a recent audit (S23). Background tasks renew the leader lease
+// by fencing checks (S18), and pack and trim the finished segments.
 //
-// Owns:      the frames that are not committed yet; the looks, packs and trims in the background.
+// Owns:      the frames that are not committed yet; the background tasks.
 // Threads:   the event loop's.
 // Durable:   a frame is committed when its object is created.
-// Invariant: at most one object is under way, and it continues committed().
+// Invariant: at most one object is in flight, and it continues committed().
 #pragma once
 
 #include <chrono>
@@ -27,7 +31,8 @@ struct StoredWriterOptions {
   RollPolicy roll;
   std::uint64_t segment_bytes = std::uint64_t{8} << 20;
   std::uint64_t segment_objects = 1000;
-  std::chrono::nanoseconds commit_interval{0};  // between the beginnings of two commits, at least
+  // The minimum time between the starts of two commits.
+  std::chrono::nanoseconds commit_interval{0};
 };
 
 class StoredWriter final : public JournalWriter {
@@ -36,7 +41,7 @@ class StoredWriter final : public JournalWriter {
   StoredWriter(StoredLog& log, StoredAudit& audit, std::shared_ptr<StoredKeeper> keeper,
                StoredWriterOptions options, Epoch epoch, bool holds_at_once);
 
-  // To be called first. kFenced: a later candidate has come.
+  // Call before any other method. kFenced: a later candidate has claimed an epoch.
   Task<Result<void>> begin(WriterClaim claim, Uuid writer);
 
   const LogPosition& inherited() const { return inherited_; }  // the frame before the fence
@@ -55,7 +60,7 @@ class StoredWriter final : public JournalWriter {
   }
   kj::Promise<Result<void>> close() override { return finish(); }
 
-  bool has_packed() const { return has_packed_; }  // a segment, in this reign
+  bool has_packed() const { return has_packed_; }  // true once this term has packed a segment
   const RecurringFailure& packing() const { return packing_; }
   const RecurringFailure& trimming() const { return trimming_; }
 
@@ -93,10 +98,10 @@ class StoredWriter final : public JournalWriter {
   SegmentStart segment_start_;
   LogPosition inherited_;
   LogPosition committed_;
-  TxId segment_first_;                 // of the segment that holds committed_
+  TxId segment_first_;                 // the first txid of the segment that holds committed_
   std::uint64_t segment_objects_ = 0;  // in that segment
-  std::deque<Pending> pending_;        // the first ones may be under way
-  int refusals_ = 0;                   // of which the caller has not heard yet
+  std::deque<Pending> pending_;        // the first ones may be in flight
+  int refusals_ = 0;                   // refused appends that the caller has not seen yet
   std::chrono::nanoseconds next_commit_;
   bool committing_ = false;
   bool making_room_ = false;
@@ -114,7 +119,8 @@ class StoredWriter final : public JournalWriter {
   Tasks upkeep_;  // destroyed first
 };
 
-// kRefused: by its newest configuration, the journal has left this store or not arrived yet.
+// Fails with kRefused if the newest configuration says that the journal has moved out of this
+// store, or has not finished moving in.
 Result<void> check_stored_home(StoredLog& log);
 
 }  // namespace varve
