@@ -17,7 +17,7 @@
 namespace varve {
 namespace {
 
-constexpr const char* kAddressFile = ".addresses";  // no journal has such a name
+constexpr const char* kAddressFile = ".addresses";  // cannot collide with a journal's name
 constexpr std::uint32_t kAddressFileLayout = 1;
 constexpr std::size_t kAddressFileBytesMax = 1u << 20;
 constexpr std::chrono::nanoseconds kNotingPauseMin = std::chrono::milliseconds(50);
@@ -96,7 +96,7 @@ Task<void> keep_noting_addresses(Seams seams, std::string directory) {
       noted = std::move(lines);
       continue;
     }
-    // A directory that is not found may not have been made yet.
+    // kNotFound gets no warning, because the directory may not have been created yet.
     if (written.error().code() != ErrorCode::kNotFound && !std::exchange(warned, true))
       seams.log(LogLevel::kWarning, written.error().within("noting the addresses of hosts").text());
     co_await seams.clock.after(pauses.next());

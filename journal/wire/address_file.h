@@ -1,5 +1,5 @@
-// The known addresses of host names (base/known_addresses.h), noted on the process's own disk. With
-// this file a start needs no name server.
+// Saves the known addresses of host names (base/known_addresses.h) in a file on the process's own
+// disk. With this file the process can start without a name server.
 //
 // Threads: the event loop's.
 // Errors:  the file is only a hint, so a failure causes a warning and no error.
@@ -12,10 +12,10 @@
 
 namespace varve {
 
-// Gives the network the addresses that are noted in the directory.
+// Loads the addresses that are saved in `directory` into the network's KnownAddresses.
 Task<void> recall_addresses(Seams seams, std::string directory);
 
-// Notes them whenever they have changed, until the task is dropped.
+// Saves the known addresses whenever they change, until the task is dropped.
 Task<void> keep_noting_addresses(Seams seams, std::string directory);
 
 }  // namespace varve

@@ -1,5 +1,6 @@
-// Which replicas would be left behind when the active one puts its program in force: its schema
-// (protocol R83), or its version too (R85). Pure.
+// Finds the replicas that could not follow an upgrade of the user's program. The active replica
+// activates its schema only when all replicas of the last day have that schema (R83), and a new
+// version only when all of them can run it (R85). Pure functions.
 #pragma once
 
 #include <cstdint>
@@ -11,16 +12,17 @@
 
 namespace varve {
 
-// The log has an older version than the program's newest, or another schema.
+// True if the log has an older version than the program's newest, or another schema.
 bool awaits_upgrade(const wire::ProgramInfo& program);
 
-// One line for each of these replicas that could not follow.
+// Returns one line of text for each replica in `there` or `away` that could not follow the upgrade.
 std::vector<std::string> who_cannot_follow(const wire::ProgramInfo& active,
                                            const std::vector<wire::ReplicaInfo>& there,
                                            const std::vector<wire::ReplicaInfo>& away);
 
-// kRefused names the replicas with a newer program or a newer Varve than the active one, whose log
-// level is `level`. The active one could not put that in force.
+// Fails with kRefused if a replica has a newer program or a newer Varve than the active replica,
+// which could not activate that newer version. The error names those replicas. `level` is the
+// highest feature version that the active replica supports.
 Result<void> check_none_is_newer(const wire::ProgramInfo& active, std::uint32_t level,
                                  const std::vector<wire::ReplicaInfo>& there,
                                  const std::vector<wire::ReplicaInfo>& away);

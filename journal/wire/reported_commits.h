@@ -1,4 +1,5 @@
-// A candidate compares the end of the log with what the running replicas report: protocol R98.
+// A candidate writes no frame while a running replica reports an applied txid above the end of the
+// log (R98). The journal has lost those commits, and a new term would reuse their txids.
 #pragma once
 
 #include <fmt/format.h>
@@ -12,7 +13,8 @@
 
 namespace varve {
 
-// A replica applies only committed transactions, so its report proves their commits.
+// The highest applied txid among the replicas' reports. A replica applies only committed
+// transactions, so its report proves that all up to that txid were committed.
 class ReportedCommits {
  public:
   ReportedCommits() = default;

@@ -14,7 +14,7 @@ using WorkKind = BackgroundWork::Kind;
 using WorkState = BackgroundWork::State;
 using Tellers = std::vector<wire::ReplicaInfo>;
 
-// nullopt: the replica does not tell.
+// nullopt: the replica reports nothing about this kind of work.
 std::optional<BackgroundWork> told_work(const wire::ReplicaInfo& replica, WorkKind kind) {
   const auto found = std::ranges::find(replica.background, kind, &BackgroundWork::kind);
   return found == replica.background.end() ? std::nullopt : std::optional(*found);
@@ -24,7 +24,8 @@ std::string teller_name(const wire::ReplicaInfo& replica) {
   return replica.name.empty() ? "the writer" : replica.name;
 }
 
-// A replica that was replaced may not know it yet.
+// Picks the active replica with the highest epoch, because a deposed one may still report itself as
+// active.
 const wire::ReplicaInfo* active_teller(const Tellers& there) {
   const wire::ReplicaInfo* newest = nullptr;
   for (const wire::ReplicaInfo& replica : there)
@@ -39,7 +40,8 @@ WorkFinding untold_by(const wire::ReplicaInfo& replica, WorkKind kind) {
           fmt::format("{}, or a journal node, is too old to tell", teller_name(replica))};
 }
 
-// The active replica does not have this work in its options. That is an accident when another has.
+// Judges work that the active replica's options do not enable. If another replica's options do,
+// that is probably a mistake in the configuration.
 WorkFinding judge_undone(WorkKind kind, const std::string& leader, const Tellers& there,
                          const Tellers& gone) {
   for (const Tellers* others : {&there, &gone})

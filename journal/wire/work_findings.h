@@ -1,5 +1,5 @@
-// Whether the work in the background of a journal gets done, by what its replicas tell of it. Pure.
-// It is for people, metrics and alerts: no step of the protocol depends on it.
+// Judges from the replicas' reports whether a journal's background tasks get done. Pure functions.
+// The findings are for people, metrics and alerts: no step of the protocol depends on them.
 #pragma once
 
 #include <cstdint>
@@ -12,13 +12,13 @@
 namespace varve {
 
 enum class WorkVerdict : std::uint8_t {
-  kUnknown,     // no replica leads, or one does not tell
-  kOff,         // no replica has it in its options
-  kReady,       // the active replica has it, and no attempt has ended yet
+  kUnknown,     // no replica leads, or a replica does not report on the task
+  kOff,         // no replica's options enable the task
+  kReady,       // the active replica has the task enabled, and no attempt has ended yet
   kOk,          // the last attempt has succeeded
   kAtRisk,      // a standby lacks the option, or fails at its part
   kUnattended,  // another replica has the option, and the active one does not
-  kFailing,     // at the active replica
+  kFailing,     // the task fails at the active replica
 };
 
 struct WorkFinding {
@@ -30,12 +30,13 @@ struct WorkFinding {
   bool needs_care() const { return verdict >= WorkVerdict::kAtRisk; }
 };
 
-// One finding for checkpoints, one for the backup, and one for each other kind that is told.
-// `gone`: the replicas that were there within the last day. An Engine has no name.
+// Returns one finding for checkpoints, one for the backup, and one for each other kind that a
+// replica reports. `there`: the live replicas. `gone`: those that were alive within the last day.
+// An Engine appears as a replica without a name.
 std::vector<WorkFinding> judge_work(const std::vector<wire::ReplicaInfo>& there,
                                     const std::vector<wire::ReplicaInfo>& gone);
 
-// The words of JSON and of the labels of metrics.
+// The names used in JSON and in the labels of metrics.
 const char* word_for(BackgroundWork::Kind kind);
 const char* word_for(BackgroundWork::State state);
 const char* word_for(WorkVerdict verdict);
