@@ -130,6 +130,7 @@ varve_library(journal
     wire/frame_stream.cc
     wire/image_client.cc
     wire/image_stream.cc
+    wire/newest_members.cc
     wire/node_connection.cc
     wire/receive_buffer.cc
     wire/stall_guard.cc

@@ -12,6 +12,7 @@
 #include "journal/directory_member.h"
 #include "journal/quorum/commit_rule.h"
 #include "journal/quorum/log_choice.h"
+#include "journal/wire/newest_members.h"
 #include "journal/wire/node_connection.h"
 
 namespace varve {
@@ -70,19 +71,12 @@ Task<void> look_at(Seams seams, std::string journal, NodeFinding& finding,
   if (!asked) finding.problem = asked.error().text();
 }
 
-bool is_newer(const LogPosition& a, const LogPosition& b) {
-  return a.epoch != b.epoch ? a.epoch > b.epoch : a.txid > b.txid;
-}
-
 std::vector<std::string> new_addresses(const FoundByAddress& found) {
   std::vector<std::string> addresses;
   for (const auto& [address, finding] : found) {
     if (!finding.state) continue;
-    const auto configuration = decode_configuration(as_bytes(finding.state->configuration.bytes));
-    if (!configuration) continue;
-    for (const Member& member : configuration->members)
-      if (!is_directory(member) && !found.contains(member.address))
-        addresses.push_back(member.address);
+    for (const std::string& node : nodes_named_by(*finding.state))
+      if (!found.contains(node)) addresses.push_back(node);
   }
   return addresses;
 }
@@ -160,6 +154,7 @@ void judge_logs(QuorumFindings& findings, FoundByAddress& found,
   for (const auto& [address, finding] : found)
     if (finding.state && finding.state->namespace_id == namespace_id)
       lineage = std::max(lineage, finding.state->lineage);
+  NewestMembers newest;
   for (auto& [address, finding] : found) {
     if (!finding.state) continue;
     const wire::CopyState& state = *finding.state;
@@ -177,11 +172,11 @@ void judge_logs(QuorumFindings& findings, FoundByAddress& found,
     }
     if (state.committed.txid > findings.committed.txid || findings.committed == LogPosition{})
       findings.committed = state.committed;
-    if (findings.end != LogPosition{} && !is_newer(state.end(), findings.end)) continue;
-    findings.end = state.end();
-    if (auto configuration = decode_configuration(as_bytes(state.configuration.bytes)))
-      findings.configuration = std::move(*configuration);
+    if (findings.end == LogPosition{} || is_better_log(state.end(), findings.end))
+      findings.end = state.end();
+    newest.offer(state);
   }
+  findings.configuration = newest.configuration();
 }
 
 }  // namespace
@@ -201,7 +196,7 @@ const Member* QuorumFindings::member(const std::string& address) const {
 const NodeFinding* QuorumFindings::best() const {
   const NodeFinding* best = nullptr;
   for (const NodeFinding& node : nodes)
-    if (node.state && (best == nullptr || is_newer(node.state->end(), best->state->end())))
+    if (node.state && (best == nullptr || is_better_log(node.state->end(), best->state->end())))
       best = &node;
   return best;
 }

@@ -22,6 +22,7 @@
 #include "journal/quorum/log_choice.h"
 #include "journal/quorum/newer_lineage.h"
 #include "journal/quorum/seen_copies.h"
+#include "journal/wire/newest_members.h"
 #include "journal/wire/reported_commits.h"
 
 namespace varve {
@@ -205,8 +206,7 @@ class Attempt {
     SeenCopy& seen = seen_[address];
     seen.state = state;
     seen.configuration = std::move(configuration).value_or(Configuration());
-    for (const Member& member : seen.configuration.members)
-      if (!is_directory(member)) talk_to(member.address);
+    for (const std::string& node : nodes_of(seen.configuration)) talk_to(node);
     news_.raise();
   }
 

@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <map>
-#include <tuple>
 #include <utility>
 
 #include "editlog/format/log_level.h"
@@ -18,11 +17,6 @@ namespace {
 // A node says something every tenth of a second.
 constexpr std::chrono::nanoseconds kJustNow = std::chrono::milliseconds(200);
 constexpr std::chrono::nanoseconds kEver = std::chrono::nanoseconds::max();
-
-// Of two things that one replica said, which one is newer. An older version tells no time.
-auto age_of(const wire::ReplicaInfo& replica) {
-  return std::tuple(replica.told_us, replica.epoch, replica.since_wall_us, replica.applied);
-}
 
 }  // namespace
 
@@ -140,31 +134,26 @@ ElectionLink* ElectionLinks::find(const std::string& address) {
   return nullptr;
 }
 
-// A candidate would go by it. One voter of a pair may go on without the record of a silent node.
-const LogConfiguration* ElectionLinks::of_best_log() const {
-  const auto rank = [](const wire::CopyState& copy) {
-    return std::tuple(copy.tail_certain, copy.end().epoch, copy.end().txid);
-  };
-  const wire::CopyState* best = nullptr;
+// The answer follows the nodes that are connected now, so it may go back: a record that was never
+// committed is gone with its node. One voter of a pair may go on without the record of a silent
+// node, so a pair counts only recent answers. It prefers the copies that a candidate would count.
+NewestMembers ElectionLinks::newest_members() const {
+  const bool is_pair = arbiter_ != nullptr;
+  NewestMembers of_all;
+  NewestMembers of_certain;
   for (const auto& link : links_) {
-    const wire::RollCall* said = link->heard_within(kJustNow);
-    if (said != nullptr && !said->copy.holed && (best == nullptr || rank(said->copy) > rank(*best)))
-      best = &said->copy;
+    const wire::RollCall* said = link->heard_within(is_pair ? kJustNow : kEver);
+    if (said == nullptr || said->copy.holed) continue;
+    (is_pair && said->copy.tail_certain ? of_certain : of_all).offer(said->copy);
   }
-  return best == nullptr ? nullptr : &best->configuration;
+  return of_certain.encoded().empty() ? of_all : of_certain;
 }
 
 void ElectionLinks::on_news() {
-  const LogConfiguration* newest = nullptr;
-  for (const auto& link : links_)
-    if (const wire::RollCall* said = link->heard_within(kEver))
-      if (!said->copy.holed && (newest == nullptr || said->copy.configuration.txid > newest->txid))
-        newest = &said->copy.configuration;
-  if (arbiter_ != nullptr) newest = of_best_log();
-  // It may be older than the last one: a record that was never committed is gone with its node.
-  if (newest != nullptr && newest->bytes != configuration_.bytes) {
-    configuration_ = *newest;
-    members_ = decode_configuration(as_bytes(configuration_.bytes)).value_or(Configuration());
+  const NewestMembers newest = newest_members();
+  if (!newest.encoded().empty() && newest.encoded() != encoded_members_) {
+    encoded_members_ = newest.encoded();
+    members_ = newest.configuration();
     if (arbiter_ != nullptr) arbiter_->follow(members_);
     // Not here: a link may have called this.
     tasks_.add(kj::evalLater([this] { follow_members(); }));
@@ -173,20 +162,15 @@ void ElectionLinks::on_news() {
 }
 
 void ElectionLinks::follow_members() {
-  const auto is_member = [this](const std::string& address) {
-    return std::ranges::any_of(members_.members,
-                               [&](const Member& member) { return member.address == address; });
-  };
-  // The journal may have left for a directory, and nobody stands there.
-  if (std::ranges::all_of(members_.members, [](const Member& one) { return is_directory(one); }))
-    return;
-  std::erase_if(links_, [&](const auto& link) { return !is_member(link->address()); });
-  for (const Member& member : members_.members) {
-    const auto has = [&](const auto& link) { return link->address() == member.address; };
-    if (is_directory(member) || std::ranges::any_of(links_, has)) continue;
+  const std::vector<std::string> wanted = nodes();
+  if (wanted.empty()) return;  // the journal has left for a directory, where nobody campaigns
+  std::erase_if(links_,
+                [&](const auto& link) { return std::ranges::count(wanted, link->address()) == 0; });
+  for (const std::string& node : wanted) {
+    if (find(node) != nullptr) continue;
     // A new link asks at once how this replica is, which looks at all links.
-    links_.push_back(kj::heap<ElectionLink>(seams_, journal_, member.address, voice_, *this,
-                                            [this] { on_news(); }));
+    links_.push_back(
+        kj::heap<ElectionLink>(seams_, journal_, node, voice_, *this, [this] { on_news(); }));
   }
 }
 
@@ -229,10 +213,7 @@ std::vector<std::string> ElectionLinks::members_ahead_of(TxId txid) const {
 }
 
 std::vector<std::string> ElectionLinks::nodes() const {
-  std::vector<std::string> nodes;
-  for (const Member& member : members_.members)
-    if (!is_directory(member)) nodes.push_back(member.address);
-  return nodes;
+  return nodes_of(members_);
 }
 
 Epoch ElectionLinks::promised() const {
@@ -254,7 +235,7 @@ std::vector<wire::ReplicaInfo> ElectionLinks::replicas() const {
       // An older node leaves the program and the readiness out.
       const wire::ProgramInfo before = known->second.program;
       const wire::Readiness readiness = known->second.readiness;
-      if (age_of(replica) > age_of(known->second)) known->second = replica;
+      if (replica.is_newer_than(known->second)) known->second = replica;
       if (!known->second.readiness.is_told())
         known->second.readiness = readiness.is_told() ? readiness : replica.readiness;
       if (!known->second.program.is_told())

@@ -20,6 +20,7 @@
 #include "journal/lease_setting.h"
 #include "journal/quorum/election_aids.h"
 #include "journal/quorum/election_link.h"
+#include "journal/wire/newest_members.h"
 
 namespace varve {
 
@@ -80,7 +81,7 @@ class ElectionLinks final : public ReplicaLinks {
   Tries tries() const;
   WriterTry try_at(const Member& voter, const ElectionLink& link) const;
   const wire::CopyState* said_just_now(Uuid disk) const;
-  const LogConfiguration* of_best_log() const;
+  NewestMembers newest_members() const;
   Task<void> pass_on_arbiter();
   void on_news();
   void follow_members();
@@ -89,8 +90,8 @@ class ElectionLinks final : public ReplicaLinks {
   const JournalIdentity journal_;
   ElectionVoice& voice_;
   const std::shared_ptr<Arbiter> arbiter_;
-  LogConfiguration configuration_;  // the newest that a member has told
-  Configuration members_;           // the same, decoded
+  std::string encoded_members_;  // the newest configuration that a node reports now
+  Configuration members_;        // the same, decoded
   std::vector<kj::Own<ElectionLink>> links_;
   mutable ElectionAids aids_{seams_.clock, *this};  // the writer changes it
   Signal news_;

@@ -11,7 +11,7 @@
 #include "base/bytes.h"
 #include "base/patience.h"
 #include "base/result.h"
-#include "journal/directory_member.h"
+#include "journal/wire/newest_members.h"
 
 namespace varve {
 namespace {
@@ -86,9 +86,7 @@ Task<void> EndQuestion::serve(std::string address, Link& link) {
     link.answered = served;
     link.state = std::move(*state);
     link.problem.clear();
-    if (const auto members = decode_configuration(as_bytes(link.state.configuration.bytes)))
-      for (const Member& member : members->members)
-        if (!is_directory(member)) want(member.address, served);
+    for (const std::string& node : nodes_named_by(link.state)) want(node, served);
     answered_.raise();
   }
 }

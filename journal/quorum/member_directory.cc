@@ -63,12 +63,11 @@ Task<void> MemberDirectory::recall(std::vector<std::string>& addresses) {
     if (std::ranges::find(addresses, address) == addresses.end()) addresses.push_back(address);
 }
 
-void MemberDirectory::remember(const Configuration& configuration) {
-  note_configuration(configuration.txid, encode(configuration), configuration);
+void MemberDirectory::remember(Epoch epoch, const Configuration& configuration) {
+  newest_.offer(epoch, configuration);
   if (options_.members_directory.empty()) return;
-  KnownMembers members{journal_.namespace_id, journal_.lineage, configuration.txid, {}};
-  for (const Member& member : configuration.members)
-    if (!is_directory(member)) members.addresses.push_back(member.address);
+  KnownMembers members{journal_.namespace_id, journal_.lineage, configuration.txid,
+                       nodes_of(configuration)};
   if (members != remembered_) tasks_.add(write_down(std::move(members)));
 }
 
@@ -165,18 +164,8 @@ void MemberDirectory::note(const std::string& address, const wire::CopyState& st
   copy.state = state;
   copy.members = members ? std::optional(std::move(*members)) : std::nullopt;
   known_committed_ = std::max(known_committed_, state.committed.txid);
-  note_configuration(state.configuration.txid, state.configuration.bytes,
-                     copy.members.value_or(Configuration()));
-  if (!copy.members) return;
-  for (const Member& member : copy.members->members)
-    if (!is_directory(member)) problems_.emplace(member.address, "no answer yet");
-}
-
-void MemberDirectory::note_configuration(TxId txid, std::string encoded, Configuration members) {
-  if (txid < configuration_txid_ && !configuration_.empty()) return;
-  configuration_txid_ = txid;
-  configuration_ = std::move(encoded);
-  members_ = std::move(members);
+  newest_.offer(state);
+  for (const std::string& node : nodes_named_by(state)) problems_.emplace(node, "no answer yet");
 }
 
 // Logged once for each address.
@@ -279,11 +268,11 @@ Error MemberDirectory::nobody_answers() const {
 }
 
 bool MemberDirectory::writer_knows_better() const {
-  return writer_ != nullptr && writer_->configuration().txid > configuration_txid_;
+  return writer_ != nullptr && newest_.is_older_than(writer_->epoch(), writer_->configuration());
 }
 
 const std::string& MemberDirectory::configuration() const {
-  return writer_knows_better() ? writer_->encoded_configuration() : configuration_;
+  return writer_knows_better() ? writer_->encoded_configuration() : newest_.encoded();
 }
 
 std::vector<std::string> MemberDirectory::addresses() const {
@@ -292,7 +281,8 @@ std::vector<std::string> MemberDirectory::addresses() const {
     for (const MemberView& view : writer_->members())
       if (view.streaming && !writer_->avoids(view.member.address))
         all.push_back(view.member.address);
-  const Configuration& newest = writer_knows_better() ? writer_->configuration() : members_;
+  const Configuration& newest =
+      writer_knows_better() ? writer_->configuration() : newest_.configuration();
   for (const Member& member : newest.members)
     if (member.role != MemberRole::kWitness && !is_directory(member) &&
         std::ranges::find(all, member.address) == all.end())

@@ -23,6 +23,7 @@
 #include "journal/journal_identity.h"
 #include "journal/quorum/known_members.h"
 #include "journal/quorum/quorum_options.h"
+#include "journal/wire/newest_members.h"
 #include "journal/wire/node_connection.h"
 #include "journal/wire/wire.h"
 
@@ -72,8 +73,9 @@ class MemberDirectory {
   // The node there showed its copy of this journal when it was last looked at.
   bool serves(const std::string& address) const;
 
-  // The writer's configuration, now committed. Writes the members file when they have changed.
-  void remember(const Configuration& configuration);
+  // Takes a committed configuration from a log that has reached `epoch`. Writes the members file
+  // when the members have changed.
+  void remember(Epoch epoch, const Configuration& configuration);
   // Waits until the members file has what remember() was told. The file is only a hint, so a disk
   // that fails or hangs causes a warning and no error.
   Task<void> flush();
@@ -90,7 +92,6 @@ class MemberDirectory {
   Task<Result<void>> survey(std::vector<std::string> addresses);
   void note(const std::string& address, const wire::CopyState& state);
   void note_foreign(const std::string& address, const Error& refusal);
-  void note_configuration(TxId txid, std::string encoded, Configuration members);
   bool writer_knows_better() const;
   std::optional<Error> several_journals() const;
   Error nobody_answers() const;
@@ -108,9 +109,7 @@ class MemberDirectory {
   std::set<std::string> foreign_;  // addresses that lead to another journal of that name
   std::string looked_at_;          // last, by look_again()
   TxId known_committed_;
-  TxId configuration_txid_;    // of the newest configuration that a node or the writer told
-  std::string configuration_;  // encoded
-  Configuration members_;      // decoded
+  NewestMembers newest_;       // of all that the nodes and the log have shown
   KnownMembers remembered_;    // in the members file
   bool opening_ = false;
   std::set<std::string> without_copy_;  // addresses of nodes that have no journal of that name

@@ -5,9 +5,6 @@
 #include <cstddef>
 #include <utility>
 
-#include "base/bytes.h"
-#include "journal/directory_member.h"
-
 namespace varve {
 namespace {
 
@@ -65,23 +62,15 @@ Task<bool> MemberTracker::ask(std::string address) {
       co_await ask_for_state(seams_, address, journal_, connection, kWhoIsMemberPatience);
   if (!state || state->holed) co_return false;
   committed_ = std::max(committed_, state->committed.txid);
-  const auto configuration = decode_configuration(as_bytes(state->configuration.bytes));
-  if (!configuration) co_return false;
   journal_.namespace_id = state->namespace_id;
   journal_.lineage = state->lineage;
-  if (members_.empty() || configuration->txid > newest_) adopt(*configuration);
-  co_return true;
-}
-
-void MemberTracker::adopt(const Configuration& configuration) {
-  std::vector<std::string> members;
-  for (const Member& member : configuration.members)
-    if (!is_directory(member)) members.push_back(member.address);
-  if (members.empty()) return;  // the journal has moved to a directory, and may come back
-  newest_ = configuration.txid;
+  if (!newest_.offer(*state)) co_return true;
+  std::vector<std::string> members = nodes_of(newest_.configuration());
+  if (members.empty()) co_return true;  // the journal has moved to a directory, and may come back
   members_ = std::move(members);
   named_.insert(members_.begin(), members_.end());
-  if (on_change_) on_change_(configuration);
+  if (on_change_) on_change_(newest_);
+  co_return true;
 }
 
 }  // namespace varve

@@ -18,13 +18,14 @@
 #include "editlog/format/control.h"
 #include "journal/journal_identity.h"
 #include "journal/journal_url.h"
+#include "journal/wire/newest_members.h"
 #include "journal/wire/node_connection.h"
 
 namespace varve {
 
 class MemberTracker {
  public:
-  using OnChange = std::function<void(const Configuration&)>;
+  using OnChange = std::function<void(const NewestMembers&)>;
 
   // `known`: the journal that is meant; with a nil namespace the first one that answers.
   // `on_change` hears of each newer configuration, which may not be committed yet.
@@ -47,13 +48,12 @@ class MemberTracker {
   Task<void> ask_for_ever();
   // False: that node gave no answer about this journal.
   Task<bool> ask(std::string address);
-  void adopt(const Configuration& configuration);
 
   Seams seams_;
   const JournalUrl given_;
   JournalIdentity journal_;
   const OnChange on_change_;
-  TxId newest_;                       // of the configuration that names `members_`
+  NewestMembers newest_;
   std::vector<std::string> members_;  // empty: no node has answered yet
   std::set<std::string> named_;       // by any configuration
   TxId committed_;

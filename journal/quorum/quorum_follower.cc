@@ -6,6 +6,7 @@
 #include "base/result.h"
 #include "editlog/format/configuration_history.h"
 #include "journal/directory_member.h"
+#include "journal/wire/newest_members.h"
 
 namespace varve {
 namespace {
@@ -24,7 +25,7 @@ Task<Result<JournalStatus>> QuorumFollower::begin() {
   options_.lineage = journal_->lineage();
   if (tracker_.get() == nullptr)
     tracker_ = kj::heap<MemberTracker>(seams_, url_, journal_->members().journal(),
-                                       [this](const Configuration& newer) { learn(newer, true); });
+                                       [this](const NewestMembers& newer) { learn(newer.epoch(), newer.configuration(), true); });
   tracker_->track();
   if (!at_) at_ = journal_->start();
   JournalStatus status = journal_->status();
@@ -90,17 +91,17 @@ void QuorumFollower::learn_members(const std::vector<FrameView>& frames) {
     if (!record) continue;
     const auto configuration = decode_configuration(as_bytes(record->bytes));
     if (!configuration) continue;
-    learn(*configuration, frame.header->frame_kind() == FrameKind::kConfiguration);
+    learn(frame.header->position().epoch, *configuration,
+          frame.header->frame_kind() == FrameKind::kConfiguration);
   }
 }
 
-void QuorumFollower::learn(const Configuration& configuration, bool is_change) {
+void QuorumFollower::learn(Epoch epoch, const Configuration& configuration, bool is_change) {
   const bool tells_journal = is_change && journal_ != nullptr;
-  if (tells_journal) journal_->members().remember(configuration);
-  for (const Member& member : configuration.members) {
-    if (is_directory(member)) continue;
-    if (tells_journal) tasks_.add(journal_->members().look_at(member.address));
-    if (std::ranges::count(url_.hosts, member.address) == 0) url_.hosts.push_back(member.address);
+  if (tells_journal) journal_->members().remember(epoch, configuration);
+  for (const std::string& node : nodes_of(configuration)) {
+    if (tells_journal) tasks_.add(journal_->members().look_at(node));
+    if (std::ranges::count(url_.hosts, node) == 0) url_.hosts.push_back(node);
   }
 }
 

@@ -47,7 +47,7 @@ class QuorumFollower final : public FrameReader {
   // Resolves with the address of a better node.
   Task<std::string> when_left_behind();
   void learn_members(const std::vector<FrameView>& frames);
-  void learn(const Configuration& configuration, bool is_change);
+  void learn(Epoch epoch, const Configuration& configuration, bool is_change);
 
   Seams seams_;
   JournalUrl url_;  // with all members that were ever named

@@ -94,7 +94,7 @@ Task<Result<kj::Own<JournalWriter>>> QuorumJournal::do_become_writer(WriterClaim
   QuorumWriterOptions options = options_.writer;
   options.aids = aids;
   options.arbiter = arbiter_.get();
-  options.on_members = [this](const Configuration& members) { members_.remember(members); };
+  options.on_members = std::bind_front(&MemberDirectory::remember, &members_);
   auto writer = kj::heap<QuorumWriter>(seams_.over(early_), std::move(reign), std::move(options));
   CO_TRY(co_await writer->begin());
   members_.set_writer(writer.get());

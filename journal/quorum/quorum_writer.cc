@@ -210,7 +210,7 @@ void QuorumWriter::commit() {
   }
   if (!members_told_ && committed_.txid >= configuration().txid) {
     members_told_ = true;
-    if (options_.on_members) options_.on_members(configuration());
+    if (options_.on_members) options_.on_members(epoch(), configuration());
     own_record_.raise();
     keeper_.wake();
   }

@@ -49,7 +49,7 @@ struct QuorumWriterOptions {
   // The reign ends when frames wait and nothing is committed for this long, or for a longer lease.
   std::chrono::nanoseconds commit_patience = std::chrono::seconds(20);
   // Hears of each configuration when it is committed.
-  std::function<void(const Configuration&)> on_members;
+  std::function<void(Epoch, const Configuration&)> on_members;
   ElectionAids* aids = nullptr;  // of a replica that elects
   Arbiter* arbiter = nullptr;    // null: the options name none
 };

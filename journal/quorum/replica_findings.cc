@@ -5,26 +5,19 @@
 #include <algorithm>
 #include <map>
 #include <string_view>
-#include <tuple>
 #include <utility>
 
-#include "base/bytes.h"
 #include "base/host_port.h"
 #include "base/uuid.h"
 #include "journal/directory_member.h"
 #include "journal/quorum/commit_rule.h"
+#include "journal/wire/newest_members.h"
 #include "journal/wire/program_rules.h"
 
 namespace varve {
 namespace {
 
 using RollCalls = std::vector<const NodeRollCall*>;
-
-// Of two things that one replica said. An older version tells no time.
-bool was_said_later(const wire::ReplicaInfo& a, const wire::ReplicaInfo& b) {
-  return std::tie(a.told_us, a.epoch, a.since_wall_us, a.applied) >
-         std::tie(b.told_us, b.epoch, b.since_wall_us, b.applied);
-}
 
 // An older node leaves some out. One that leaves the program out passes no order on.
 int parts_told(const wire::ReplicaInfo& replica) {
@@ -49,23 +42,6 @@ RollCalls calls_of_one_journal(const std::deque<NodeRollCall>& nodes,
                                      to_hex(node.said->copy.namespace_id), to_hex(expected)));
   }
   return calls;
-}
-
-// A stale copy may end with a record of a higher txid that was never committed.
-auto age_of_configuration(const wire::CopyState& copy) {
-  return std::tuple(copy.branches.empty() ? Epoch() : copy.end().epoch, copy.configuration.txid);
-}
-
-Configuration newest_configuration(const RollCalls& calls) {
-  const wire::CopyState* newest = nullptr;
-  for (const NodeRollCall* node : calls) {
-    const wire::CopyState& copy = node->said->copy;
-    if (copy.holed) continue;
-    if (newest == nullptr || age_of_configuration(copy) > age_of_configuration(*newest))
-      newest = &copy;
-  }
-  if (newest == nullptr) return {};
-  return decode_configuration(as_bytes(newest->configuration.bytes)).value_or(Configuration());
 }
 
 // No writer counts a member's disk that answers at the address of another member.
@@ -117,7 +93,7 @@ std::vector<FoundReplica> merged_replicas(const RollCalls& calls) {
       FoundReplica& known = newest[replica.id];
       const bool says_more = parts_told(replica) > parts_told(known.info);
       const bool says_less = parts_told(replica) < parts_told(known.info);
-      if (known.node.empty() || says_more || (!says_less && was_said_later(replica, known.info)))
+      if (known.node.empty() || says_more || (!says_less && replica.is_newer_than(known.info)))
         known = {replica, node->address, std::move(known.disks)};
       known.disks.push_back(node->said->copy.disk);
     }
@@ -291,7 +267,9 @@ ReplicaFindings find_replicas(std::string journal, const std::deque<NodeRollCall
   ReplicaFindings findings;
   findings.journal = std::move(journal);
   const RollCalls calls = calls_of_one_journal(nodes, findings.problems);
-  findings.configuration = newest_configuration(calls);
+  NewestMembers newest;
+  for (const NodeRollCall* node : calls) newest.offer(node->said->copy);
+  findings.configuration = newest.configuration();
   findings.replicas = merged_replicas(calls);
   findings.gone = gone_replicas(findings.replicas, calls);
   findings.readers = readers_of(findings, calls);

@@ -6,9 +6,8 @@
 #include <utility>
 
 #include "base/backoff.h"
-#include "base/bytes.h"
 #include "base/result.h"
-#include "journal/directory_member.h"
+#include "journal/wire/newest_members.h"
 #include "journal/wire/node_connection.h"
 
 namespace varve {
@@ -77,12 +76,9 @@ Task<Error> ReplicaWatch::ask_until_it_fails(NodeRollCall& node) {
 }
 
 void ReplicaWatch::hear(NodeRollCall& node, wire::RollCall call) {
-  const auto configuration = decode_configuration(as_bytes(call.copy.configuration.bytes));
   node.said = std::move(call);
   node.problem.clear();
-  if (configuration)
-    for (const Member& member : configuration->members)
-      if (!is_directory(member)) add(member.address);
+  for (const std::string& member : nodes_named_by(node.said->copy)) add(member);
   news_.raise();
 }
 

@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <tuple>
 #include <utility>
 #include <variant>
 #include <vector>
@@ -197,6 +198,11 @@ struct ReplicaInfo {
   // It is a standby, and has tried that the journal would take it as the writer.
   bool can_take_over() const {
     return role == ReplicaRole::kStandby && readiness.as_writer == Readiness::AsWriter::kTaken;
+  }
+  // Compares two reports of one replica. An older version sends no time, so the rest decides then.
+  bool is_newer_than(const ReplicaInfo& other) const {
+    return std::tie(told_us, epoch, since_wall_us, applied) >
+           std::tie(other.told_us, other.epoch, other.since_wall_us, other.applied);
   }
   bool operator==(const ReplicaInfo&) const = default;
 };

@@ -53,6 +53,7 @@ varve_test(journal
     disk_accidents_test.cc
     admin/image_progress_test.cc
     quorum/member_tracker_test.cc
+    wire/newest_members_test.cc
     quorum/full_member_test.cc
     shared/shared_nfs_test.cc
   LINKS varve_journal varve_base_real varve_sim rapidcheck)
