@@ -28,7 +28,7 @@ set_property(GLOBAL PROPERTY VARVE_SCHEMA_IMPORTS ${PROJECT_SOURCE_DIR})
 list(APPEND CMAKE_BUILD_RPATH ${PROJECT_BINARY_DIR})
 
 # From the ground up: a folder includes only folders that stand before it.
-foreach(folder base config store records editlog fsimage journal health checkpointer ha rm)
+foreach(folder base config store records editlog fsimage journal backup health checkpointer ha rm)
   add_subdirectory(${folder})
 endforeach()
 include(VarveLibrary)

@@ -45,6 +45,7 @@ varve_library(editlog
     recovery/superseded_segment.cc
     segment/background_pace.cc
     segment/frame_reader.cc
+    segment/segment_output.cc
     segment/incoming_segment.cc
     segment/prepared_segment.cc
     segment/purged_files.cc

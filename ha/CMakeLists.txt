@@ -61,5 +61,6 @@ varve_library(ha
     query/query_inbox.cc
     query/query_runner.cc
     submit/query_session.cc
-  LINKS varve_config varve_checkpointer varve_health varve_records varve_base_real varve_base_tls)
+  LINKS varve_config varve_backup varve_checkpointer varve_health varve_records varve_base_real
+        varve_base_tls)
 varve_small_batches(varve_ha)

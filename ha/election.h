@@ -15,7 +15,7 @@
 #include "base/task.h"
 #include "base/tasks.h"
 #include "ha/replica_core.h"
-#include "journal/kinds/opened_journal.h"
+#include "journal/open/opened_journal.h"
 #include "journal/wire/replica_links.h"
 
 namespace varve {

@@ -35,7 +35,7 @@
 #include "ha/state/view_publisher.h"
 #include "ha/state_checks.h"
 #include "ha/state_follower.h"
-#include "journal/kinds/opened_journal.h"
+#include "journal/open/opened_journal.h"
 
 namespace varve {
 

@@ -2,35 +2,33 @@ varve_schema(journal wire.capnp)
 
 varve_library(journal
   SOURCES
-    admin/directory_target.cc
-    admin/image_transfer.cc
     admin/journal_source.cc
     admin/member_change.cc
     admin/quorum_format.cc
     admin/quorum_survey.cc
-    admin/quorum_target.cc
     admin/reign_transfer.cc
     admin/rights_check.cc
     cursor.cc
     directory_member.cc
     framer.cc
     journal_url.cc
-    kinds/directory_kinds.cc
-    kinds/found_files.cc
-    kinds/found_log.cc
-    kinds/image_check.cc
+    kinds/directory_kind.cc
+    kinds/file_audit.cc
+    kinds/file_kind.cc
     kinds/journal_folders.cc
     kinds/journal_kind.cc
-    kinds/journal_transfer.cc
-    kinds/member_images.cc
+    kinds/journal_opening.cc
     kinds/place.cc
     kinds/quorum_kind.cc
-    kinds/quorum_view.cc
-    kinds/shared_move.cc
+    kinds/replica_survey.cc
+    kinds/shared_kind.cc
+    kinds/stored_kind.cc
+    lease_setting.cc
     local/directory_follower.cc
     local/local_journal.cc
     local/local_writer.cc
     log_membership.cc
+    lost_journal.cc
     member_addresses.cc
     node/append_session.cc
     node/connection_limits.cc
@@ -60,6 +58,7 @@ varve_library(journal
     node/lease/reign_history.cc
     node/lease/replica_table.cc
     node/lease/writer_lease.cc
+    node/member_names.cc
     node/node_service.cc
     node/peer_membership.cc
     node/peer_rights.cc
@@ -73,6 +72,14 @@ varve_library(journal
     node/upkeep/frame_pull.cc
     node/upkeep/image_keeper.cc
     node/upkeep/scrub_record.cc
+    notes/note.cc
+    notes/note_board.cc
+    notes/note_links.cc
+    open/cached_images.cc
+    open/image_check.cc
+    open/member_images.cc
+    open/store_images.cc
+    open/used_journal.cc
     outcome.cc
     quorum/absence_judge.cc
     quorum/arbiter.cc
@@ -85,6 +92,7 @@ varve_library(journal
     quorum/commit_rule.cc
     quorum/configuration_changes.cc
     quorum/early_connections.cc
+    quorum/election_aids.cc
     quorum/election_link.cc
     quorum/election_links.cc
     quorum/end_question.cc
@@ -92,12 +100,15 @@ varve_library(journal
     quorum/frame_window.cc
     quorum/framed_segments.cc
     quorum/known_members.cc
+    quorum/level_raise.cc
     quorum/log_choice.cc
     quorum/member_directory.cc
     quorum/member_replication.cc
     quorum/member_session.cc
     quorum/member_signs.cc
+    quorum/member_tracker.cc
     quorum/newer_lineage.cc
+    quorum/node_probe.cc
     quorum/pair_rule.cc
     quorum/quorum_follower.cc
     quorum/quorum_journal.cc
@@ -112,11 +123,13 @@ varve_library(journal
     segment_schema.cc
     shared/shared_claim.cc
     shared/shared_directory.cc
+    shared/shared_end.cc
     shared/shared_epoch_file.cc
     shared/shared_epoch_record.cc
     shared/shared_epochs.cc
     shared/shared_history.cc
     shared/shared_journal.cc
+    shared/shared_mount.cc
     shared/shared_namespace.cc
     shared/shared_predecessor.cc
     shared/shared_purge.cc
@@ -126,12 +139,31 @@ varve_library(journal
     shared/shared_verifier.cc
     shared/shared_view.cc
     shared/shared_writer.cc
+    stored/backup_note.cc
+    stored/stored_audit.cc
+    stored/stored_images.cc
+    stored/stored_journal.cc
+    stored/stored_keeper.cc
+    stored/stored_layout.cc
+    stored/stored_log.cc
+    stored/stored_objects.cc
+    stored/stored_opening.cc
+    stored/stored_reader.cc
+    stored/stored_writer.cc
+    view/found_files.cc
+    view/found_log.cc
+    view/kind_status.cc
+    view/quorum_view.cc
+    view/stored_remains.cc
+    view/stored_view.cc
+    wire/address_file.cc
     wire/append_client.cc
     wire/frame_stream.cc
     wire/image_client.cc
     wire/image_stream.cc
     wire/newest_members.cc
     wire/node_connection.cc
+    wire/program_rules.cc
     wire/receive_buffer.cc
     wire/stall_guard.cc
     wire/state_votes.cc
@@ -139,50 +171,6 @@ varve_library(journal
     wire/stream_head.cc
     wire/wire.cc
     wire/wire_fields.cc
-    wire/address_file.cc
-    lease_setting.cc
-    quorum/member_tracker.cc
-    node/member_names.cc
-    stored/stored_layout.cc
-    stored/stored_objects.cc
-    stored/stored_images.cc
-    stored/stored_log.cc
-    stored/stored_reader.cc
-    stored/stored_keeper.cc
-    stored/stored_writer.cc
-    stored/stored_journal.cc
-    stored/stored_audit.cc
-    lost_journal.cc
-    kinds/file_audit.cc
-    kinds/used_journal.cc
-    kinds/journal_opening.cc
-    kinds/stored_kind.cc
-    quorum/election_aids.cc
-    quorum/node_probe.cc
-    kinds/backup_audit.cc
-    kinds/backup_mend.cc
-    kinds/backup_note.cc
-    kinds/backup_retention.cc
-    kinds/history_copy.cc
-    quorum/level_raise.cc
-    wire/program_rules.cc
-    kinds/image_search.cc
-    kinds/kind_status.cc
-    kinds/running_backup.cc
-    kinds/shared_target.cc
-    kinds/stored_intake.cc
-    kinds/stored_move.cc
-    kinds/stored_remains.cc
-    kinds/stored_view.cc
-    kinds/cached_images.cc
-    kinds/replica_survey.cc
-    kinds/store_images.cc
-    notes/note.cc
-    notes/note_board.cc
-    notes/note_links.cc
-    shared/shared_end.cc
     wire/work_findings.cc
-    shared/shared_mount.cc
-    stored/stored_opening.cc
   LINKS varve_editlog varve_fsimage varve_journal_schema varve_store)
 varve_small_batches(varve_journal)

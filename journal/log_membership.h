@@ -12,6 +12,12 @@ namespace varve {
 // `configuration`: encoded. One that cannot be read names no disk.
 bool names_disk(const std::string& configuration, Uuid disk);
 
+// For a log whose configuration does not name its disk. True: a move or a restore is filling it.
+// These promise an epoch before their first frame, which `journal fetch` and `backup` never do.
+inline bool is_unfinished_move(bool is_removed, bool is_empty, Epoch promised) {
+  return !is_removed && (is_empty || promised.value > 0);
+}
+
 // These go by the newest configuration in the log.
 bool names_own_disk(const LocalLog& log);
 // The members are these, and no others.

@@ -9,7 +9,7 @@
 #include <mutex>
 
 #include "base/real/loop_thread.h"
-#include "journal/kinds/running_backup.h"
+#include "backup/running_backup.h"
 
 namespace varve {
 

@@ -6,7 +6,7 @@
 #include <memory>
 
 #include "ha/leader.h"
-#include "journal/kinds/opened_journal.h"
+#include "journal/open/opened_journal.h"
 #include "journal/wire/replica_links.h"
 
 namespace varve {

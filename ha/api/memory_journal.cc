@@ -16,7 +16,7 @@
 
 #include "base/result.h"
 #include "journal/journal_url.h"
-#include "journal/kinds/used_journal.h"
+#include "journal/open/used_journal.h"
 
 namespace varve {
 namespace {

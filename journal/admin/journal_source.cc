@@ -6,34 +6,12 @@
 
 #include "base/result.h"
 #include "journal/admin/quorum_survey.h"
-#include "journal/cursor.h"
 #include "journal/directory_member.h"
 
 namespace varve {
 namespace {
 
 constexpr std::chrono::nanoseconds kTryAgain = std::chrono::milliseconds(20);
-
-class DirectorySource final : public JournalSource {
- public:
-  explicit DirectorySource(kj::Own<LocalLog> log) : log_(kj::mv(log)) {}
-  ~DirectorySource() noexcept(false) override {}
-
-  Uuid namespace_id() const override { return log_->namespace_id(); }
-  std::uint64_t lineage() const override { return log_->lineage(); }
-  const LogStart& start() const override { return log_->start(); }
-  LogPosition end() const override { return log_->end(); }
-  TxId highest_txid() const override { return log_->end().txid; }
-  Epoch highest_epoch() const override { return std::max(log_->promised(), log_->end().epoch); }
-  kj::Promise<Result<kj::Own<FrameReader>>> read_after(LogPosition after) override {
-    return read_local_log(*log_, after);
-  }
-  std::optional<Error> lost() const override { return log_->failure(); }
-  LocalLog* log() override { return log_.get(); }
-
- private:
-  kj::Own<LocalLog> log_;
-};
 
 class QuorumSource final : public JournalSource {
  public:
@@ -79,15 +57,15 @@ class QuorumSource final : public JournalSource {
     return objection_to_home(journal_->members().journal().name, found_);
   }
   std::optional<Error> lost() const override { return lost_; }
-  kj::Promise<Result<void>> leave_for(std::string address) override {
-    return do_leave_for(std::move(address));
+  kj::Promise<Result<void>> record_departure(std::string address) override {
+    return add_departure(std::move(address));
   }
   LocalLog* log() override { return nullptr; }
 
  private:
   // The directory becomes a learner, with another identity than its copy has: the copy must not
   // take itself for a member before the move's last frames say so.
-  Task<Result<void>> do_leave_for(std::string address) {
+  Task<Result<void>> add_departure(std::string address) {
     QuorumWriter& writer = *journal_->writer();
     found_ = writer.configuration();
     if (gone_to(writer.configuration()) == address) co_return ok();
@@ -132,16 +110,10 @@ const wire::CopyState* oldest_copy(const QuorumFindings& findings) {
 
 }  // namespace
 
-Task<Result<kj::Own<JournalSource>>> open_directory_source(Seams seams, std::string path,
-                                                           LocalLogOptions options) {
-  CO_ASSIGN_OR_RETURN(kj::Own<Directory> directory, co_await seams.disk.open_directory(path));
-  CO_ASSIGN_OR_RETURN(const bool formatted, co_await LocalLog::is_formatted(*directory));
-  if (!formatted) co_return fail(ErrorCode::kNotFound, fmt::format("{} holds no journal", path));
-  CO_ASSIGN_OR_RETURN(kj::Own<LocalLog> log,
-                      co_await LocalLog::open(seams, kj::mv(directory), options));
-  // One copy: what is durable here is the history.
-  log->set_committed(log->end());
-  co_return kj::Own<JournalSource>(kj::heap<DirectorySource>(kj::mv(log)));
+std::string fenced_text(const JournalSource& source) {
+  return fmt::format(
+      "the source is fenced: epoch {} is taken, no older writer goes on; it ends at txid {}",
+      source.highest_epoch().value, source.end().txid.value);
 }
 
 Task<Result<kj::Own<JournalSource>>> open_quorum_source(Seams seams, JournalUrl url,
@@ -164,9 +136,7 @@ Task<Result<kj::Own<JournalSource>>> open_quorum_source(Seams seams, JournalUrl 
   if (reign) {
     auto reigns = co_await source->reign(*std::move(reign));
     if (!reigns) co_return fail(reigns.error().within("fencing the source"));
-    watcher.step(fmt::format(
-        "the source is fenced: epoch {} is taken, no older writer goes on; it ends at txid {}",
-        source->highest_epoch().value, source->end().txid.value));
+    watcher.step(fenced_text(*source));
   }
   co_return kj::Own<JournalSource>(kj::mv(source));
 }

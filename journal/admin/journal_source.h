@@ -30,25 +30,22 @@ class JournalSource {
   virtual kj::Promise<Result<kj::Own<FrameReader>>> read_after(LogPosition after) = 0;
   // Learns what is committed now. False: it cannot; describe the journal again.
   virtual kj::Promise<Result<bool>> refresh() { return Result<bool>(false); }
-  // The newest one. Only the sources that leave_for() changes know it.
+  // The newest one. Only the sources that record_departure() changes know it.
   virtual Configuration configuration() const { return {}; }
   // Says that the journal has moved away, and where to. nullopt: it has not, or it cannot tell.
   virtual std::optional<Error> departure() const { return std::nullopt; }
   // Why another process may write to it by now; nullopt: none can.
   virtual std::optional<Error> lost() const = 0;
   // A quorum or a store notes where its journal goes, in a record behind end(). From then on
-  // no resource manager writes there (protocol R47). A second call changes nothing. A directory
-  // does nothing here: the move's last frames close it. Precondition: no other process can write to
-  // it.
-  virtual kj::Promise<Result<void>> leave_for(std::string) { return Result<void>(); }
+  // no resource manager writes there (protocol R47). A second call changes nothing.
+  // Precondition: no other process can write to it.
+  virtual kj::Promise<Result<void>> record_departure(std::string) { return Result<void>(); }
   // The log of a journal in a directory; nullptr for the others.
   virtual LocalLog* log() = 0;
 };
 
-// The log in a directory, locked. Errors: those of LocalLog::open(); kNotFound: there is no log;
-// kLocked: a process uses it.
-Task<Result<kj::Own<JournalSource>>> open_directory_source(Seams seams, std::string path,
-                                                           LocalLogOptions options);
+// Tells the operator that this process has become the writer of the source.
+std::string fenced_text(const JournalSource& source);
 
 struct ReignFor {
   std::string name;

@@ -5,8 +5,8 @@
 
 #include "base/result.h"
 #include "editlog/format/directory_survey.h"
-#include "journal/kinds/backup_note.h"
 #include "journal/shared/shared_epochs.h"
+#include "journal/stored/backup_note.h"
 #include "journal/stored/stored_layout.h"
 
 namespace varve {

@@ -71,22 +71,6 @@ Task<Result<LogVerification>> JournalKind::verify_files(Seams, JournalUrl, Verif
   co_return fail(ErrorCode::kInvalidArgument, "this kind of journal has no files on this machine");
 }
 
-Task<Result<kj::Own<JournalSource>>> JournalKind::open_source(Seams seams, JournalUrl url,
-                                                              const TransferOptions&,
-                                                              WorkWatcher& watcher) const {
-  return describe(seams, std::move(url), watcher);
-}
-
-Task<Result<kj::Own<JournalTarget>>> JournalKind::open_target(Seams, JournalUrl, CopiedHistory,
-                                                              const TransferOptions&,
-                                                              WorkWatcher&) const {
-  co_return fail(ErrorCode::kInvalidArgument, "no journal can move into this kind of journal");
-}
-
-Task<Result<Vacancy>> JournalKind::look_at_target(Seams, JournalUrl) const {
-  co_return Vacancy();
-}
-
 LocalLogOptions log_options(const Options& o) {
   return {.segment_bytes = round_up(o.segment_bytes_max, kPageBytes),
           .disk_reserve_bytes = o.disk_reserve_bytes,

@@ -2,7 +2,8 @@
 // through it. They ask what a kind can do, and never which kind it is.
 //
 // A new kind is a class with this interface, a row in the table of journal_kind.cc, and its scheme
-// in the parser of addresses. It needs a fixture in tests/ha/journal_kinds_test.cc.
+// in the parser of addresses. It needs its ends of a move in backup/move/journal_ends.cc, and a
+// fixture in tests/ha/journal_kinds_test.cc.
 //
 // Owns:    nothing: a kind has no state.
 // Threads: the event loop's; the table and the traits: any.
@@ -18,13 +19,11 @@
 
 #include "editlog/verify/log_verifier.h"
 #include "journal/admin/journal_source.h"
-#include "journal/admin/journal_target.h"
 #include "journal/journal_url.h"
-#include "journal/kinds/found_log.h"
-#include "journal/kinds/journal_transfer.h"
-#include "journal/kinds/opened_journal.h"
-#include "journal/kinds/used_journal.h"
+#include "journal/open/opened_journal.h"
+#include "journal/open/used_journal.h"
 #include "journal/roll_policy.h"
+#include "journal/view/found_log.h"
 #include "varve/engine.h"
 
 namespace varve {
@@ -54,12 +53,6 @@ struct VerifiedCopy {
 struct VerifiedJournal {
   std::vector<VerifiedCopy> copies;
   std::vector<std::string> missing;  // a line for each node that gave no copy
-};
-
-// A place that a restore can fill.
-struct Vacancy {
-  std::uint64_t budget_bytes = 0;           // for log and images; 0: there is no limit
-  std::optional<CopiedHistory> unfinished;  // of an interrupted move or restore
 };
 
 struct KindStatus;  // see kind_status.h
@@ -99,18 +92,6 @@ class JournalKind {
   // The same for a kind that has files, and so only one copy.
   virtual Task<Result<LogVerification>> verify_files(Seams seams, JournalUrl url,
                                                      VerifyProgress progress) const;
-
-  // --- The ends of a copy or a move. The options outlive the task. ---
-  // Like describe(), but a kind may take its lock to learn that more is committed.
-  virtual Task<Result<kj::Own<JournalSource>>> open_source(Seams seams, JournalUrl url,
-                                                           const TransferOptions& options,
-                                                           WorkWatcher& watcher) const;
-  virtual Task<Result<kj::Own<JournalTarget>>> open_target(Seams seams, JournalUrl url,
-                                                           CopiedHistory history,
-                                                           const TransferOptions& options,
-                                                           WorkWatcher& watcher) const;
-  // Changes nothing. kExists: a journal or a backup is there. Directories are not looked at.
-  virtual Task<Result<Vacancy>> look_at_target(Seams seams, JournalUrl url) const;
 
  protected:
   ~JournalKind() = default;

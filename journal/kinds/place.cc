@@ -1,5 +1,9 @@
 #include "journal/kinds/place.h"
 
+#include <fmt/format.h>
+
+#include <filesystem>
+
 #include "base/result.h"
 #include "journal/kinds/journal_folders.h"
 #include "journal/kinds/journal_kind.h"
@@ -53,6 +57,23 @@ Task<Result<FoundFiles>> find_images(Seams seams, std::string place) {
   }
   CO_ASSIGN_OR_RETURN(const JournalUrl url, parse_journal_url(place));
   co_return co_await kind_of(url).find_images(seams, url);
+}
+
+Result<JournalUrl> typed_journal(const std::string& text) {
+  if (text.find("://") != std::string::npos || text.empty()) return parse_journal_url(text);
+  std::error_code failed;
+  const std::filesystem::path path = std::filesystem::absolute(text, failed).lexically_normal();
+  if (failed)
+    return fail(ErrorCode::kInvalidArgument,
+                fmt::format("\"{}\" is not a path: {}", text, failed.message()));
+  return parse_journal_url("file://" + path.string());
+}
+
+Task<Result<JournalUrl>> typed_copy(Disk& disk, std::string text) {
+  CO_ASSIGN_OR_RETURN(const JournalUrl typed, typed_journal(text));
+  if (!kind_of(typed).traits().own_directory) co_return typed;
+  CO_ASSIGN_OR_RETURN(const JournalUrl found, co_await locate_place(disk, typed.path));
+  co_return kind_of(found).traits().has_files ? typed : found;
 }
 
 }  // namespace varve

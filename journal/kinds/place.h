@@ -7,7 +7,7 @@
 #include "base/seams.h"
 #include "base/task.h"
 #include "journal/journal_url.h"
-#include "journal/kinds/found_log.h"
+#include "journal/view/found_log.h"
 
 namespace varve {
 
@@ -22,6 +22,11 @@ Result<std::string> path_of_place(std::string place);
 // The address of a place. For a directory its files decide on the kind. The path stays as it was
 // typed, so it may be relative, or name one file. Errors: kInvalidArgument.
 Task<Result<JournalUrl>> locate_place(Disk& disk, std::string place);
+
+// Parses a typed address: a journal's, or the path of a directory. Errors: kInvalidArgument.
+Result<JournalUrl> typed_journal(const std::string& text);
+// The same, but a directory may also be a backup in the layout of a store.
+Task<Result<JournalUrl>> typed_copy(Disk& disk, std::string text);
 
 // Like find_segments(), for every kind of place.
 Task<Result<FoundLog>> find_log(Seams seams, std::string place);

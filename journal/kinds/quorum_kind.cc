@@ -1,21 +1,17 @@
 // quorum://: the journal on journal nodes, which keep its images too.
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <chrono>
 
 #include "base/result.h"
-#include "base/uuid.h"
 #include "journal/admin/quorum_survey.h"
-#include "journal/directory_member.h"
-#include "journal/kinds/image_check.h"
 #include "journal/kinds/journal_kind.h"
-#include "journal/kinds/kind_status.h"
-#include "journal/kinds/member_images.h"
-#include "journal/kinds/quorum_view.h"
+#include "journal/open/image_check.h"
+#include "journal/open/member_images.h"
 #include "journal/quorum/arbiter.h"
 #include "journal/quorum/election_links.h"
 #include "journal/quorum/quorum_follower.h"
+#include "journal/view/kind_status.h"
+#include "journal/view/quorum_view.h"
 
 namespace varve {
 namespace {
@@ -134,36 +130,6 @@ class QuorumKind final : public JournalKind {
     status.found =
         co_await survey_quorum(seams, url, kStatusPatience, SurveyOf::kCopiesAndReplicas);
     co_return status;
-  }
-
-  Task<Result<kj::Own<JournalSource>>> open_source(Seams seams, JournalUrl url,
-                                                   const TransferOptions& options,
-                                                   WorkWatcher& watcher) const override {
-    return open_quorum_source(seams, std::move(url), options.quorum, std::nullopt, watcher);
-  }
-
-  Task<Result<kj::Own<JournalTarget>>> open_target(Seams seams, JournalUrl url,
-                                                   CopiedHistory history,
-                                                   const TransferOptions& options,
-                                                   WorkWatcher& watcher) const override {
-    return open_quorum_target(seams, std::move(url), std::move(history), options.node_patience,
-                              watcher);
-  }
-
-  Task<Result<Vacancy>> look_at_target(Seams seams, JournalUrl url) const override {
-    const QuorumFindings findings = co_await survey_quorum(seams, url, kStatusPatience);
-    Vacancy vacancy;
-    if (const NodeFinding* best = findings.best()) {
-      const wire::CopyState& copy = *best->state;
-      if (!std::ranges::all_of(findings.configuration.members, is_directory))
-        co_return fail(ErrorCode::kExists,
-                       fmt::format("{} holds a journal {} of namespace {}; choose another name",
-                                   best->address, url.name, to_hex(copy.namespace_id)));
-      vacancy.unfinished = CopiedHistory{copy.namespace_id, copy.lineage, copy.start};
-    }
-    for (const NodeFinding& node : findings.nodes)
-      if (!node.answers) co_return fail(ErrorCode::kIo, "every node must answer: " + node.problem);
-    co_return vacancy;
   }
 };
 

@@ -5,16 +5,15 @@
 
 #include "base/result.h"
 #include "base/uuid.h"
-#include "journal/kinds/backup_note.h"
 #include "journal/kinds/journal_kind.h"
-#include "journal/kinds/kind_status.h"
-#include "journal/kinds/store_images.h"
-#include "journal/kinds/stored_move.h"
-#include "journal/kinds/stored_view.h"
 #include "journal/lease_setting.h"
 #include "journal/notes/note_links.h"
+#include "journal/open/store_images.h"
+#include "journal/stored/backup_note.h"
 #include "journal/stored/stored_journal.h"
 #include "journal/stored/stored_reader.h"
+#include "journal/view/kind_status.h"
+#include "journal/view/stored_view.h"
 
 namespace varve {
 namespace {
@@ -124,7 +123,7 @@ class StoredKind final : public JournalKind {
 
   Task<Result<kj::Own<JournalSource>>> describe(Seams seams, JournalUrl url,
                                                 WorkWatcher& /*watcher*/) const override {
-    return open_stored_source(seams, std::move(url), "");
+    return describe_stored(seams, std::move(url));
   }
   Task<Result<FoundLog>> find_log(Seams seams, JournalUrl url) const override {
     return find_stored_log(seams, std::move(url));
@@ -152,20 +151,6 @@ class StoredKind final : public JournalKind {
   }
   Task<KindStatus> status(Seams seams, JournalUrl url) const override {
     return status_of_stored(seams, std::move(url));
-  }
-  Task<Result<kj::Own<JournalSource>>> open_source(Seams seams, JournalUrl url,
-                                                   const TransferOptions& options,
-                                                   WorkWatcher& /*watcher*/) const override {
-    return open_stored_source(seams, std::move(url), options.quorum.candidacy.moves_to);
-  }
-  Task<Result<kj::Own<JournalTarget>>> open_target(Seams seams, JournalUrl url,
-                                                   CopiedHistory history,
-                                                   const TransferOptions& /*options*/,
-                                                   WorkWatcher& watcher) const override {
-    return open_stored_target(seams, std::move(url), std::move(history), watcher);
-  }
-  Task<Result<Vacancy>> look_at_target(Seams seams, JournalUrl url) const override {
-    return look_at_stored_target(seams, std::move(url));
   }
 };
 

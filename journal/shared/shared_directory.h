@@ -9,6 +9,7 @@
 
 #include <chrono>
 #include <string>
+#include <string_view>
 
 #include "base/seams.h"
 #include "base/task.h"
@@ -21,6 +22,15 @@ namespace varve {
 // missing for a moment. We look this many times before we report it.
 inline constexpr int kSharedLooks = 10;
 inline constexpr std::chrono::milliseconds kSharedPause{20};
+
+// The text of VERSION until a move into a shared directory has ended.
+inline constexpr std::string_view kUnfinishedMove =
+    "an unfinished move: run `varve journal format --from` again\n";
+
+// The store with the images of a shared directory.
+inline std::string shared_store_path(const std::string& home, std::uint64_t lineage) {
+  return home + "/store_" + std::to_string(lineage);
+}
 
 // Whether such a step of another process can be the cause of an error.
 bool deserves_another_look(const Error& error);

@@ -9,7 +9,7 @@
 namespace varve {
 namespace {
 
-using FoundLog = std::optional<SharedPredecessor>;
+using Predecessor = std::optional<SharedPredecessor>;
 
 Error announced_but_missing(const SharedEpochRecord& record, const std::string& where,
                             const std::string& found) {
@@ -20,7 +20,7 @@ Error announced_but_missing(const SharedEpochRecord& record, const std::string& 
 }
 
 // nullopt: the epoch never began.
-Task<Result<FoundLog>> look_at(SharedDirectory& shared, Epoch epoch) {
+Task<Result<Predecessor>> look_at(SharedDirectory& shared, Epoch epoch) {
   CO_ASSIGN_OR_RETURN(const auto record, co_await shared.epochs().read(epoch));
   const bool announced = record && record->active();
   auto opened = co_await shared.open_log(epoch);
@@ -28,7 +28,7 @@ Task<Result<FoundLog>> look_at(SharedDirectory& shared, Epoch epoch) {
     if (announced)
       co_return fail(
           announced_but_missing(*record, "epoch " + epoch_name(epoch), "its directory is gone"));
-    co_return FoundLog();
+    co_return Predecessor();
   }
   if (!opened) co_return fail(opened.error());
   Directory& directory = **opened;
@@ -40,7 +40,7 @@ Task<Result<FoundLog>> look_at(SharedDirectory& shared, Epoch epoch) {
                       identity.row == RecoveryRow::kDirectoryFormatUnfinished;
   if (no_log && announced)
     co_return fail(announced_but_missing(*record, directory.path(), "there is no log"));
-  if (no_log) co_return FoundLog();
+  if (no_log) co_return Predecessor();
   if (refuses(identity.row))
     co_return fail(recovery_error(identity.row, directory.path(), identity.detail));
   const LocalLogOptions refusing;
@@ -49,7 +49,7 @@ Task<Result<FoundLog>> look_at(SharedDirectory& shared, Epoch epoch) {
   if (announced && plan.end.txid < record->committed.txid)
     co_return fail(announced_but_missing(
         *record, directory.path(), fmt::format("its frames end at txid {}", plan.end.txid.value)));
-  if (plan.end.epoch != epoch) co_return FoundLog();  // only copies of older frames
+  if (plan.end.epoch != epoch) co_return Predecessor();  // only copies of older frames
   if (!record)
     co_return fail(ErrorCode::kDamaged,
                    fmt::format("taking over {}: the file of its epoch, {}/epochs/{}, is damaged; "
@@ -60,17 +60,17 @@ Task<Result<FoundLog>> look_at(SharedDirectory& shared, Epoch epoch) {
   found.log_start = identity.slots->state().start;
   found.directory = kj::mv(*opened);
   found.plan = std::move(plan);
-  co_return FoundLog(kj::mv(found));
+  co_return Predecessor(kj::mv(found));
 }
 
-Task<Result<FoundLog>> find_once(SharedDirectory& shared, Epoch below) {
+Task<Result<Predecessor>> find_once(SharedDirectory& shared, Epoch below) {
   CO_ASSIGN_OR_RETURN(const std::vector<Epoch> epochs, co_await shared.epochs().list());
   for (auto epoch = epochs.rbegin(); epoch != epochs.rend(); ++epoch) {
     if (*epoch >= below) continue;
-    CO_ASSIGN_OR_RETURN(FoundLog found, co_await look_at(shared, *epoch));
-    if (found) co_return FoundLog(kj::mv(*found));
+    CO_ASSIGN_OR_RETURN(Predecessor found, co_await look_at(shared, *epoch));
+    if (found) co_return Predecessor(kj::mv(*found));
   }
-  co_return FoundLog();
+  co_return Predecessor();
 }
 
 }  // namespace
@@ -85,7 +85,7 @@ LogPosition SharedPredecessor::finalized_end() const {
   return end;
 }
 
-Task<Result<FoundLog>> find_begun_log(SharedDirectory& shared, Epoch epoch) {
+Task<Result<Predecessor>> find_begun_log(SharedDirectory& shared, Epoch epoch) {
   return look_at(shared, epoch);
 }
 

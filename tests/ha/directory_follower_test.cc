@@ -5,7 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "journal/kinds/journal_kind.h"
-#include "journal/kinds/journal_transfer.h"
+#include "backup/move/journal_transfer.h"
 #include "tests/ha/sim_replica.h"
 #include "tests/journal/noting_watcher.h"
 #include "tests/journal/sim_cluster.h"

@@ -5,7 +5,7 @@
 
 #include "config/option_table.h"
 #include "editlog/format/frame.h"
-#include "journal/kinds/backup_note.h"
+#include "journal/stored/backup_note.h"
 #include "journal/lease_setting.h"
 #include "journal/writer_name.h"
 

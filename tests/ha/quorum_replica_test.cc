@@ -2,7 +2,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "journal/kinds/image_check.h"
+#include "journal/open/image_check.h"
 #include "tests/ha/sim_quorum_rm.h"
 
 namespace varve {

@@ -4,7 +4,7 @@
 
 #include <string>
 
-#include "journal/kinds/member_images.h"
+#include "journal/open/member_images.h"
 #include "tests/ha/sim_rm.h"
 #include "tests/journal/sim_cluster.h"
 

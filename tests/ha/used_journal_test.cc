@@ -1,5 +1,5 @@
 // What an image directory remembers of its journal. The suite of all kinds has the main stories.
-#include "journal/kinds/used_journal.h"
+#include "journal/open/used_journal.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

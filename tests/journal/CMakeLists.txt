@@ -56,7 +56,7 @@ varve_test(journal
     wire/newest_members_test.cc
     quorum/full_member_test.cc
     shared/shared_nfs_test.cc
-  LINKS varve_journal varve_base_real varve_sim rapidcheck)
+  LINKS varve_backup varve_base_real varve_sim rapidcheck)
 
 varve_test(stored
   SOURCES stored/stored_journal_test.cc stored/stored_layout_test.cc stored/lost_store_test.cc

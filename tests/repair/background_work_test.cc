@@ -19,7 +19,7 @@
 #include "editlog/format/log_level.h"
 #include "health/metrics.h"
 #include "health/status_json.h"
-#include "journal/kinds/running_backup.h"
+#include "backup/running_backup.h"
 #include "journal/quorum/replica_findings.h"
 #include "tests/ha/sim_replica.h"
 #include "tests/journal/sim_cluster.h"

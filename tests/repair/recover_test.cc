@@ -8,7 +8,7 @@
 #include "tools/admin/member_commands.h"
 #include "tools/log/log_stat.h"
 #include "tools/log/log_verify.h"
-#include "tools/repair/file_swap.h"
+#include "backup/restore/file_swap.h"
 
 namespace varve {
 namespace {

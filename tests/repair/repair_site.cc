@@ -6,7 +6,7 @@
 
 #include "base/result.h"
 #include "journal/admin/quorum_format.h"
-#include "journal/kinds/member_images.h"
+#include "journal/open/member_images.h"
 #include "journal/node/journal_node.h"
 #include "journal/quorum/quorum_journal.h"
 #include "journal/shared/shared_journal.h"

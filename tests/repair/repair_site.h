@@ -12,7 +12,7 @@
 #include "tests/tools/printed.h"
 #include "tools/repair/backup.h"
 #include "tools/repair/recover.h"
-#include "tools/repair/restore.h"
+#include "backup/restore/restore.h"
 #include "varve/engine.h"
 
 namespace varve {

@@ -1,4 +1,4 @@
-#include "journal/kinds/running_backup.h"
+#include "backup/running_backup.h"
 
 #include <array>
 #include <filesystem>

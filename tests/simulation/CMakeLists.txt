@@ -48,7 +48,7 @@ set_target_properties(varve_simulation PROPERTIES VARVE_READS_NO_BYTES ON)
 # of tests is not optimized, and its copies would make the seeds take twice as long. So these
 # libraries stand before it. The program must link them anyway.
 function(varve_optimized_templates program)
-  foreach(library ha journal fsimage editlog store sim base)
+  foreach(library ha backup journal fsimage editlog store sim base)
     target_link_options(${program} PRIVATE $<TARGET_FILE:varve_${library}>)
   endforeach()
 endfunction()

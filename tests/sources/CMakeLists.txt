@@ -1,7 +1,7 @@
 # Rules of the sources that no compiler checks. The second test of a pair shows that the check finds
 # a wrong source.
-set(product varve base config store records editlog fsimage journal health checkpointer ha rm
-            java hadoop tools)
+set(product varve base config store records editlog fsimage journal backup health checkpointer ha
+            rm java hadoop tools)
 set(here ${CMAKE_CURRENT_SOURCE_DIR})
 
 add_test(NAME sources.no_class_is_defined_in_two_files

@@ -3,7 +3,7 @@
 #include "base/check.h"
 #include "base/result.h"
 #include "ha/api/options.h"
-#include "journal/kinds/image_check.h"
+#include "journal/open/image_check.h"
 #include "journal/local/local_journal.h"
 
 namespace varve::testing {

@@ -2,12 +2,12 @@
 
 #include <fmt/format.h>
 
+#include "backup/move/journal_transfer.h"
 #include "base/digest.h"
 #include "base/result.h"
 #include "base/text/json_writer.h"
 #include "base/uuid.h"
 #include "journal/kinds/journal_kind.h"
-#include "journal/kinds/journal_transfer.h"
 
 namespace varve {
 

@@ -1,7 +1,7 @@
 // `varve journal status` of a journal in a shared directory.
 #pragma once
 
-#include "journal/kinds/kind_status.h"
+#include "journal/view/kind_status.h"
 #include "tools/view/journal_console.h"
 
 namespace varve {

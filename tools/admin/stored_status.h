@@ -1,7 +1,7 @@
 // `varve journal status` for a journal or a backup in a store.
 #pragma once
 
-#include "journal/kinds/kind_status.h"
+#include "journal/view/kind_status.h"
 #include "tools/view/journal_console.h"
 
 namespace varve {

@@ -8,7 +8,6 @@
 #include <string>
 
 #include "fsimage/image_names.h"
-#include "journal/kinds/history_copy.h"
 #include "journal/kinds/journal_kind.h"
 
 namespace varve {

@@ -6,9 +6,9 @@
 #include "editlog/format/segment_names.h"
 #include "editlog/format/txid_limit.h"
 #include "editlog/recovery/log_identity.h"
+#include "editlog/segment/segment_output.h"
 #include "tools/log/frame_assembler.h"
 #include "tools/view/entry_fields.h"
-#include "tools/view/segment_output.h"
 
 namespace varve {
 

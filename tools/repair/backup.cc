@@ -1,221 +1,89 @@
 #include "tools/repair/backup.h"
 
 #include <fmt/format.h>
-#include <algorithm>
 
-#include "base/check.h"
+#include <algorithm>
+#include <utility>
+
+#include "backup/directory_backup.h"
+#include "backup/running_backup.h"
 #include "base/result.h"
-#include "journal/cursor.h"
-#include "journal/kinds/history_copy.h"
-#include "journal/kinds/image_search.h"
+#include "health/prometheus_writer.h"
 #include "journal/kinds/journal_folders.h"
 #include "journal/kinds/journal_kind.h"
-#include "journal/log_membership.h"
 #include "tools/repair/backup_verify.h"
-#include "tools/repair/stored_backup.h"
 
 namespace varve {
 namespace {
 
-// A segment grows when it needs more.
-constexpr LocalLogOptions kBackupLog{.segment_bytes = 256u << 10, .disk_reserve_bytes = 0};
+constexpr std::chrono::milliseconds kMetricsInterval{5000};
 
-class Backup {
- public:
-  Backup(JournalConsole& console, JournalUrl url, std::string images, std::string path)
-      : console_(console),
-        seams_(console.seams()),
-        url_(std::move(url)),
-        image_folder_(std::move(images)),
-        path_(std::move(path)) {}
-  ~Backup() noexcept {}
+std::string backup_metrics(const Status::Backup& status, std::uint64_t wall_us) {
+  const double age = std::chrono::duration<double>(status.age).count();
+  PrometheusWriter out;
+  out.family("varve_backup_age_seconds", "gauge",
+             "The backup has all that was committed this long ago.");
+  out.sample({}, age);
+  out.family("varve_backup_complete_timestamp_seconds", "gauge",
+             "The same moment in seconds since 1970; 0: no round has succeeded yet.");
+  out.sample({}, status.txid == TxId() ? 0 : (static_cast<double>(wall_us) / 1e6) - age);
+  out.family("varve_backup_txid", "gauge", "A restore reaches this transaction.");
+  out.sample({}, status.txid.value);
+  out.family("varve_backup_failures_total", "counter", "Rounds that have failed.");
+  out.sample({}, status.failed);
+  return out.text();
+}
 
-  Task<Result<void>> run() {
-    Result<void> done = co_await add_what_is_new();
-    for (PurgeRace race; !done;) {
-      const TxId start = source_.get() == nullptr ? TxId() : source_->start().position.txid;
-      if (!race.allows_another_attempt(done.error(), start)) break;
-      done = co_await add_what_is_new();
-    }
-    if (!has_copied_) co_return done;
-    const TxId end = log_->end().txid;
-    const Result<void> closed = co_await log_->close();
-    CO_TRY(done);
-    CO_TRY(closed);
-    console_.step(fmt::format("{} has the state of txid {}; {} transactions are new", path_,
-                              end.value, copied_));
-    co_return ok();
+Task<Result<void>> keep_metrics(JournalConsole& console, const RunningBackup& backup,
+                                const BackupOptions& options) {
+  Clock& clock = console.seams().clock;
+  CO_TRY(options.metrics(backup_metrics(backup.status(), clock.wall_us())));
+  for (bool failed = false;;) {
+    co_await clock.after(std::min(options.interval, kMetricsInterval));
+    const Result<void> written = options.metrics(backup_metrics(backup.status(), clock.wall_us()));
+    if (!written && !failed) console.note(written.error().text());
+    failed = !written;
   }
+}
 
- private:
-  Task<Result<void>> add_what_is_new() {
-    CO_ASSIGN_OR_RETURN(source_, co_await open_source());
-    if (log_.get() == nullptr) CO_TRY(co_await open_log());
-    CO_TRY(check_log());
-    log_->set_committed(log_->end());
-    CO_TRY(co_await check_history());
-    CO_ASSIGN_OR_RETURN(auto images,
-                        co_await open_own_images(seams_, path_ + "/images", log_->namespace_id()));
-    CO_ASSIGN_OR_RETURN(const TxId newest, co_await newest_own_image(*images));
-    const Result<void> brought = co_await copy_image(*images, newest.next());
-    const LogStart& start = source_->start();
-    const bool gap = log_->end().txid < start.position.txid;
-    const TxId needed = gap ? start.position.txid : log_->start().position.txid;
-    if (!brought && newest < needed) co_return fail(needs_image(brought.error(), needed));
-    if (gap) {
-      CO_TRY(co_await keep_earlier_log());
-      console_.note(
-          fmt::format("txids {} to {} were purged before a backup took them: the log of {} begins "
-                      "anew behind them",
-                      log_->end().txid.next().value, start.position.txid.value, path_));
-      CO_TRY(co_await log_->restart(start));
-    }
-    const CopiedLog copy = as_copied_log(*log_, path_);
-    const Result<void> copied = co_await copy_frames(*source_, copy, source_->end().txid, console_);
-    copied_ += log_->end().txid.value - copy.end.txid.value;
-    CO_TRY(copied);
-    has_copied_ = true;
-    const TxId image = images->images().empty() ? TxId() : images->images().front().txid;
-    CO_TRY(co_await read_back(image));
-    if (const std::optional<Error> gone = source_->departure())
-      co_return fail(gone->within("the backup needs the new address"));
-    co_return !brought && brought.error().code() == ErrorCode::kNotFound ? ok() : brought;
+// Only the first round can end the command: a wrong address or key should not look like an outage.
+Task<Result<void>> make_rounds(RunningBackup& backup, bool follow) {
+  const Result<void> first = co_await backup.round();
+  if (!follow) co_return first;
+  if (!first) {
+    const ErrorCode code = first.error().code();
+    if (code != ErrorCode::kIo && code != ErrorCode::kNoSpace && code != ErrorCode::kBusy &&
+        backup.status().txid == TxId())
+      co_return first;
   }
+  const std::function<bool()> always = [] { return true; };
+  co_await backup.keep(always);
+  co_return ok();
+}
 
-  Task<Result<kj::Own<JournalSource>>> open_source() {
-    if (kind_of(url_).traits().has_files) {
-      CO_ASSIGN_OR_RETURN(const auto folders,
-                          co_await find_folders(seams_.disk, url_, image_folder_));
-      image_folder_ = folders.images;
-      url_ = folders.url();
-    }
-    co_return co_await kind_of(url_).describe(seams_, url_, console_);
+// `to` is a store or a directory.
+Task<Result<void>> back_up_to_store(JournalConsole& console, JournalUrl journal, JournalUrl to,
+                                    BackupOptions options) {
+  BackupPlan plan{
+      journal,         options.images, to, options.interval, options.images_kept.value_or(0),
+      options.history, &console};
+  if (kind_of(to).traits().has_files) {
+    CO_ASSIGN_OR_RETURN(plan.target, parse_backup_address(to.path));
   }
-
-  // Its disk is no member, so no program starts on a backup by mistake.
-  Task<Result<void>> open_log() {
-    CO_ASSIGN_OR_RETURN(const auto names, co_await names_in_folder(seams_.disk, path_));
-    if (std::ranges::count(names, "journal") == 0 &&
-        std::ranges::count(names, "lost+found") < std::ssize(names))
-      co_return refusal("is neither empty nor a backup");
-    CO_TRY(co_await seams_.disk.create_directory(path_));
-    CO_ASSIGN_OR_RETURN(auto directory, co_await seams_.disk.create_directory(path_ + "/journal"));
-    CO_ASSIGN_OR_RETURN(const bool formatted, co_await LocalLog::is_formatted(*directory));
-    SlotState slots;
-    slots.namespace_id = source_->namespace_id();
-    slots.lineage = source_->lineage();
-    slots.disk_id = seams_.random.uuid();
-    slots.start = source_->start();
-    slots.mark = slots.start.position;
-    if (!formatted) CO_TRY(co_await LocalLog::format(*directory, slots));
-    CO_ASSIGN_OR_RETURN(log_, co_await LocalLog::open(seams_, kj::mv(directory), kBackupLog));
-    co_return ok();
+  if (kind_of(journal).traits().has_files) {
+    CO_ASSIGN_OR_RETURN(const auto found, co_await find_folders(console.seams().disk, journal, ""));
+    plan.journal = found.url();
+    if (plan.images.empty()) plan.images = found.images;
   }
-
-  Result<void> check_log() const {
-    if (names_own_disk(*log_) || log_->promised().value > 0)
-      return refusal("is a journal, not a backup");
-    if (log_->namespace_id() != source_->namespace_id() || log_->lineage() != source_->lineage())
-      return refusal(fmt::format(
-          "is a backup of namespace {}, lineage {}, and the journal is of namespace {}, lineage {}",
-          to_hex(log_->namespace_id()), log_->lineage(), to_hex(source_->namespace_id()),
-          source_->lineage()));
-    return ok();
-  }
-
-  // Before anything is copied: a restore would take an image of another history for the newest
-  // state.
-  Task<Result<void>> check_history() {
-    const CopiedLog copy = as_copied_log(*log_, path_);
-    CO_TRY(co_await check_copy(*source_, copy));
-    if (copy.end.txid < source_->start().position.txid || copy.end.txid >= source_->end().txid)
-      co_return ok();
-    const Result<void> held = co_await check_in_source(*source_, copy.end);
-    if (!held) co_return fail(held.error().within("adding to " + path_));
-    co_return ok();
-  }
-
-  // An image that has rotted, or is of another history, must not pass for the one that the backup
-  // needs. 0: it has none.
-  Task<Result<TxId>> newest_own_image(ImageDirectory& images) {
-    while (!images.images().empty()) {
-      const TxId newest = images.images().front().txid;
-      console_.progress(fmt::format("verifying the backup's image of txid {}", newest.value));
-      Result<void> good = co_await images.verify(newest, nullptr);
-      if (good && newest > std::max(log_->end().txid, source_->highest_txid()))
-        co_return refusal(fmt::format("has an image of txid {}, and the journal ends at txid {}",
-                                      newest.value, source_->end().txid.value));
-      if (good && log_->start().position.txid <= newest && newest <= log_->end().txid) {
-        CO_ASSIGN_OR_RETURN(const ImagePoint point, co_await images.peek(newest));
-        CO_ASSIGN_OR_RETURN(const std::optional<LogPosition> held, co_await log_->find(newest));
-        const Digest found = held.value_or(LogPosition()).digest;
-        if (found != point.position.digest) good = fail(other_history(point.position, found));
-      }
-      if (good) co_return newest;
-      if (good.error().code() != ErrorCode::kDamaged) co_return fail(good.error());
-      console_.note(good.error().within("setting an image of the backup aside").text());
-      CO_TRY(co_await images.set_aside(newest));
-    }
-    co_return TxId();
-  }
-
-  // A log has no holes, so the frames before a gap get a log of their own.
-  Task<Result<void>> keep_earlier_log() {
-    const TxId end = log_->end().txid;
-    if (end == log_->start().position.txid) co_return ok();
-    CO_TRY(co_await log_->write_mark());
-    CO_ASSIGN_OR_RETURN(const JournalUrl own, typed_journal(path_ + "/journal"));
-    CO_ASSIGN_OR_RETURN(auto earlier, co_await kind_of(own).describe(seams_, own, console_));
-    const std::string path = fmt::format("{}/{}{}", path_, kEarlierLogPrefix, end.value);
-    CO_ASSIGN_OR_RETURN(
-        auto kept, co_await open_directory_target(seams_, path, history_of(*earlier), kBackupLog));
-    const CopiedLog copy = as_copied_log(*kept->log(), path);
-    const Result<void> copied = co_await copy_frames(*earlier, copy, earlier->end().txid, console_);
-    if (!copied) co_return fail(copied.error().within("keeping the log before a gap in " + path));
-    CHECK(kept->log()->end().txid == end, kept->log()->end().txid.value, end.value);
-    co_return co_await kept->close();
-  }
-
-  // Of the log, all that the newest state needs.
-  Task<Result<void>> read_back(TxId image) {
-    if (image >= log_->end().txid) co_return ok();
-    CO_ASSIGN_OR_RETURN(kj::Own<FrameReader> reader, co_await log_->read(image.next()));
-    while (true) {
-      const Result<std::vector<FrameView>> frames = co_await reader->next();
-      if (!frames)
-        co_return fail(frames.error().within(fmt::format(
-            "the newest state cannot be restored; mend {} with `varve recover --from`", path_)));
-      if (frames->empty()) co_return ok();
-    }
-  }
-
-  Task<Result<void>> copy_image(ImageDirectory& images, TxId least) {
-    const ImageSearch search{url_, image_folder_, least};
-    CO_ASSIGN_OR_RETURN(const SourceImage image,
-                        co_await newest_good_image(seams_, *source_, search));
-    const std::string what = fmt::format("the image of txid {} from {}",
-                                         image.position().txid.value, image.file->path());
-    console_.progress("copying " + what);
-    const auto saved = co_await images.receive(image.position(), image.pieces(), nullptr);
-    if (!saved) co_return fail(saved.error().within("copying " + what));
-    console_.step("copied " + what);
-    co_return ok();
-  }
-
-  tl::unexpected<Error> refusal(const std::string& why) const {
-    return fail(ErrorCode::kExists, fmt::format("{} {}; name another directory", path_, why));
-  }
-
-  JournalConsole& console_;
-  Seams seams_;
-  JournalUrl url_;
-  std::string image_folder_;
-  std::string path_;
-  kj::Own<JournalSource> source_;
-  kj::Own<LocalLog> log_;
-  std::uint64_t copied_ = 0;
-  bool has_copied_ = false;  // all frames; what follows may still fail
-};
+  TxId said;
+  RunningBackup backup(console.seams(), plan, [&](const BackupState& state) {
+    if (std::exchange(said, state.status.txid) != state.status.txid && said != TxId())
+      console.step(fmt::format("{} has the state of txid {}", options.directory, said.value));
+  });
+  kj::Promise<Result<void>> work = make_rounds(backup, options.follow);
+  if (options.metrics) work = work.exclusiveJoin(keep_metrics(console, backup, options));
+  co_return co_await kj::mv(work);
+}
 
 }  // namespace
 
@@ -231,8 +99,7 @@ Task<Result<void>> back_up_journal(JournalConsole& console, BackupOptions option
                    options.directory + " is not a directory, nor a store");
   if (!traits.has_files || options.follow || options.images_kept || options.history)
     co_return co_await back_up_to_store(console, url, to, options);
-  Backup backup(console, url, options.images, to.path);
-  co_return co_await backup.run();
+  co_return co_await back_up_to_directory(console, url, options.images, to.path);
 }
 
 }  // namespace varve

@@ -9,16 +9,12 @@
 #include <functional>
 #include <optional>
 #include <string>
-#include <string_view>
 
 #include "base/task.h"
 #include "tools/view/journal_console.h"
 #include "varve/engine.h"
 
 namespace varve {
-
-// With a txid: the folder in which a backup in a directory keeps its log before a gap.
-inline constexpr std::string_view kEarlierLogPrefix = "journal_until_";
 
 struct BackupOptions {
   std::string place;

@@ -4,14 +4,14 @@
 
 #include <algorithm>
 
+#include "backup/copy/history_copy.h"
+#include "backup/restore/backup_reading.h"
+#include "backup/restore/repair_plan.h"
 #include "base/result.h"
 #include "base/text/json_writer.h"
 #include "base/text/wall_time.h"
-#include "journal/kinds/backup_retention.h"
-#include "journal/kinds/history_copy.h"
 #include "journal/kinds/journal_kind.h"
-#include "tools/repair/backup_reading.h"
-#include "tools/repair/repair_plan.h"
+#include "journal/stored/backup_note.h"
 
 namespace varve {
 namespace {

@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "tools/repair/repair_plan.h"
+#include "backup/restore/repair_plan.h"
 
 namespace varve {
 

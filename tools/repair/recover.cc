@@ -3,15 +3,15 @@
 #include <fmt/format.h>
 #include <sstream>
 
+#include "backup/restore/file_swap.h"
+#include "backup/restore/repair_work.h"
 #include "base/result.h"
 #include "editlog/verify/recovery_record.h"
 #include "journal/admin/quorum_survey.h"
 #include "journal/kinds/journal_kind.h"
 #include "journal/shared/shared_epochs.h"
 #include "tools/repair/dropped_frames.h"
-#include "tools/repair/file_swap.h"
 #include "tools/repair/plan_text.h"
-#include "tools/repair/repair_work.h"
 
 namespace varve {
 namespace {
@@ -121,7 +121,13 @@ Task<Result<void>> plan_and_repair(JournalConsole& console, const RecoverOptions
   CO_TRY(confirm(console, options,
                  plan.founder ? fmt::format("lineage {}", plan.slots.lineage) : "recover"));
   if (folders.shared) CO_TRY(co_await fence_writers(console, options, plan));
-  CO_TRY(co_await carry_out(console, all, plan, options.by, lines));
+  ViewOptions format;
+  format.json = true;
+  format.secrets = Secrets::kShow;  // the file is as private as the log
+  const DroppedPrinter dropped = [&](DroppedLines take) {
+    return print_dropped(console.seams().disk, all, plan, format, std::move(take));
+  };
+  CO_TRY(co_await carry_out(console, all, plan, options.by, lines, dropped));
   console.step(fmt::format("{} is recovered up to txid {}; `varve log stat` shows the record",
                            folders.home, plan.chain.end.txid.value));
   co_return ok();

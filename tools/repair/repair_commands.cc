@@ -9,15 +9,15 @@
 #include <fstream>
 #include <iostream>
 
+#include "backup/restore/restore.h"
 #include "base/real/host_name.h"
 #include "base/result.h"
 #include "base/text/wall_time.h"
 #include "editlog/format/sealed_text.h"
-#include "journal/kinds/backup_note.h"
+#include "journal/stored/backup_note.h"
 #include "tools/console/file_access.h"
 #include "tools/repair/backup.h"
 #include "tools/repair/recover.h"
-#include "tools/repair/restore.h"
 #include "tools/view/journal_run.h"
 
 namespace varve {

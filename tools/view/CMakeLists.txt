@@ -27,7 +27,6 @@ varve_library(view
     record_values.cc
     segment_tail.cc
     segment_view.cc
-    segment_output.cc
     struct_plans.cc
     text_decoder.cc
     time_range.cc

@@ -3,13 +3,11 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <filesystem>
 
 #include "base/result.h"
 #include "base/text/json_writer.h"
 #include "base/text/utf8.h"
 #include "journal/kinds/journal_kind.h"
-#include "journal/kinds/place.h"
 
 namespace varve {
 
@@ -46,23 +44,6 @@ void JournalConsole::reached(TxId txid, TxId end) {
   const std::uint64_t whole = std::max<std::uint64_t>(1, end.value);
   progress(fmt::format("txid {} of {}, {} %", txid.value, end.value,
                        std::min<std::uint64_t>(100, txid.value * 100 / whole)));
-}
-
-Result<JournalUrl> typed_journal(const std::string& text) {
-  if (text.find("://") != std::string::npos || text.empty()) return parse_journal_url(text);
-  std::error_code failed;
-  const std::filesystem::path path = std::filesystem::absolute(text, failed).lexically_normal();
-  if (failed)
-    return fail(ErrorCode::kInvalidArgument,
-                fmt::format("\"{}\" is not a path: {}", text, failed.message()));
-  return parse_journal_url("file://" + path.string());
-}
-
-Task<Result<JournalUrl>> typed_copy(Disk& disk, std::string text) {
-  CO_ASSIGN_OR_RETURN(const JournalUrl typed, typed_journal(text));
-  if (!kind_of(typed).traits().own_directory) co_return typed;
-  CO_ASSIGN_OR_RETURN(const JournalUrl found, co_await locate_place(disk, typed.path));
-  co_return kind_of(found).traits().has_files ? typed : found;
 }
 
 Result<JournalUrl> typed_journal_of_many(const std::string& text) {

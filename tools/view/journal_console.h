@@ -6,13 +6,13 @@
 
 #include "base/task.h"
 #include "journal/admin/work_watcher.h"
-#include "journal/journal_url.h"
+#include "journal/kinds/place.h"
 #include "tools/view/journal_options.h"
 #include "tools/view/viewer.h"
 
 namespace varve {
 
-class JournalConsole final : public Viewer, public WorkWatcher {
+class JournalConsole final : public Viewer, public WorkContext {
  public:
   JournalConsole(Seams seams, const JournalOptions& asked, StandardOutput& out,
                  StandardOutput& problems)
@@ -21,6 +21,9 @@ class JournalConsole final : public Viewer, public WorkWatcher {
   const JournalOptions& asked() const { return asked_; }
   bool json() const { return asked_.view.json; }
 
+  Seams seams() const override { return Viewer::seams(); }
+  void note(std::string_view text) override { Viewer::note(text); }
+  void progress(std::string_view text) override { Viewer::progress(text); }
   // Prints a line, or {"step":...}, at once.
   void step(const std::string& text) override;
   // On a terminal: rewrites the line of progress, a few times a second.
@@ -35,11 +38,7 @@ class JournalConsole final : public Viewer, public WorkWatcher {
   std::chrono::nanoseconds next_{0};
 };
 
-// Parses a typed address: a journal's, or the path of a directory. Errors: kInvalidArgument.
-Result<JournalUrl> typed_journal(const std::string& text);
-// The same, but a directory may also be a backup in the layout of a store.
-Task<Result<JournalUrl>> typed_copy(Disk& disk, std::string text);
-// The same, but not for the directory of one process.
+// Like typed_journal(), but not for the directory of one process.
 Result<JournalUrl> typed_journal_of_many(const std::string& text);
 // The same, but only for a quorum.
 Result<JournalUrl> typed_quorum(const std::string& text);

@@ -14,7 +14,7 @@
 
 #include "base/seams.h"
 #include "base/task.h"
-#include "journal/kinds/found_log.h"
+#include "journal/view/found_log.h"
 #include "tools/view/segment_view.h"
 
 namespace varve {

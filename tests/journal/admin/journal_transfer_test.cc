@@ -1,4 +1,4 @@
-#include "journal/kinds/journal_transfer.h"
+#include "backup/move/journal_transfer.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

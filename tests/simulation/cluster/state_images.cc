@@ -9,7 +9,7 @@
 
 #include "base/bytes.h"
 #include "base/result.h"
-#include "journal/kinds/member_images.h"
+#include "journal/open/member_images.h"
 
 namespace varve {
 namespace {

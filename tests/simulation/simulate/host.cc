@@ -9,7 +9,7 @@
 #include "ha/api/options.h"
 #include "ha/api/replica_start.h"
 #include "ha/api/validation.h"
-#include "journal/kinds/running_backup.h"
+#include "backup/running_backup.h"
 #include "tests/ha/sim_submitters.h"
 #include "tests/simulation/simulate/stage.h"
 

@@ -9,7 +9,7 @@
 
 #include "fsimage/image_names.h"
 #include "ha/replica_core.h"
-#include "journal/kinds/used_journal.h"
+#include "journal/open/used_journal.h"
 #include "tests/simulation/simulate/tool.h"
 
 namespace varve::sim {

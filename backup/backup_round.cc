@@ -1,0 +1,56 @@
+#include "backup/backup_round.h"
+
+#include <fmt/format.h>
+
+#include "base/result.h"
+
+namespace varve {
+
+Task<Result<void>> BackupRound::run() {
+  CO_TRY(co_await check_copy(source_, layout_.log()));
+  CO_TRY(co_await layout_.begin(source_));
+  CO_TRY(co_await secure_start());
+  CO_TRY(co_await copy_frames(source_, layout_.log(), source_.end().txid, watcher_));
+  CO_TRY(co_await layout_.audit(*this));
+  // A journal that has moved gets its new transactions elsewhere, so the backup is not current
+  // (B11).
+  if (const std::optional<Error> gone = source_.departure())
+    co_return fail(ErrorCode::kRefused, gone->within("the backup needs the new address").text());
+  co_return ok();
+}
+
+// The log of a backup begins at txid 1, or at or below one of its images (B2).
+Task<Result<void>> BackupRound::secure_start() {
+  const CopiedLog log = layout_.log();
+  const LogStart start = source_.start();
+  const bool gap = log.end.txid < start.position.txid;
+  const TxId needed = gap ? start.position.txid : log.start;
+  if (needed == TxId()) co_return ok();
+  CO_ASSIGN_OR_RETURN(const bool has_image, co_await layout_.has_image_from(needed, gap));
+  if (!has_image) {
+    if (!gap) CO_TRY(co_await check_in_source(source_, log.end));
+    const Result<void> copied = co_await copy_image(needed);
+    if (!copied && !gap) layout_.on_image_lost();
+    if (!copied) co_return fail(needs_image(copied.error(), needed));
+  }
+  if (!gap) co_return ok();
+  const std::string text = fmt::format(
+      "txids {} to {} were purged before a backup took them: the log of {} begins anew behind them",
+      log.end.txid.next().value, needed.value, log.address);
+  co_return co_await layout_.restart(start, text);
+}
+
+Task<Result<void>> BackupRound::add_new_image() {
+  const Result<void> copied = co_await copy_image(layout_.newest_image().next());
+  co_return !copied && copied.error().code() == ErrorCode::kNotFound ? ok() : copied;
+}
+
+// A backup takes only an image whose bytes are good, and whose frame is in the journal's log (B3).
+Task<Result<void>> BackupRound::copy_image(TxId least) {
+  ImageSearch search = images_;
+  search.least = least;
+  CO_ASSIGN_OR_RETURN(const SourceImage image, co_await newest_good_image(seams_, source_, search));
+  co_return co_await layout_.add_image(image);
+}
+
+}  // namespace varve

@@ -1,0 +1,26 @@
+// A backup in the layout of a directory: a copy of the log in "journal", and images in "images".
+// Each run adds what is new, and removes nothing.
+//
+// Threads: the event loop's.
+// Durable: the backup, when the task resolves. After a crash it restores at least the state of the
+//          run before.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "base/task.h"
+#include "journal/admin/work_watcher.h"
+#include "journal/journal_url.h"
+
+namespace varve {
+
+// With a txid: the folder in which a backup in a directory keeps its log before a gap.
+inline constexpr std::string_view kEarlierLogPrefix = "journal_until_";
+
+// `images`: a folder with images beside those that the journal keeps; may be empty.
+// Errors: kExists: `path` holds something else than a backup of this journal.
+Task<Result<void>> back_up_to_directory(WorkContext& context, JournalUrl journal,
+                                        std::string images, std::string path);
+
+}  // namespace varve

@@ -1,0 +1,173 @@
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "backup/copy/image_transfer.h"
+#include "backup/move/journal_target.h"
+#include "base/result.h"
+#include "base/uuid.h"
+#include "journal/admin/quorum_format.h"
+#include "journal/admin/quorum_survey.h"
+#include "journal/directory_member.h"
+#include "journal/wire/append_client.h"
+
+namespace varve {
+namespace {
+
+// No resource manager can write to these copies while they are filled: the configuration at their
+// start is the source's and names none of them, so no candidate finds a majority before the last
+// frames are there.
+class QuorumTarget final : public JournalTarget {
+ public:
+  QuorumTarget(Seams seams, JournalIdentity journal, LogStart start, std::vector<HostedCopy> copies,
+               std::chrono::nanoseconds patience)
+      : seams_(seams),
+        journal_(std::move(journal)),
+        start_(std::move(start)),
+        copies_(std::move(copies)),
+        patience_(patience) {
+    for (const HostedCopy& copy : copies_)
+      members_.push_back(Member{copy.state.disk, copy.address, MemberRole::kVoter});
+  }
+  ~QuorumTarget() noexcept(false) override {}
+
+  const std::vector<Member>& members() const override { return members_; }
+  Epoch highest_epoch() const override {
+    Epoch highest;
+    for (const HostedCopy& copy : copies_)
+      highest = std::max({highest, copy.state.promised, copy.state.end().epoch});
+    return highest;
+  }
+  // All copies had the move's last frames when one copy knows that they are committed, or goes on
+  // behind them in a later term. A copy may also be longer because of a term before the move; then
+  // it ends in an older epoch.
+  bool has_arrived(const MoveEnd& move) const override {
+    return std::ranges::any_of(copies_, [&](const HostedCopy& copy) {
+      const LogPosition end = copy.state.end();
+      return copy.state.committed.txid >= move.last.txid ||
+             (end.txid > move.last.txid && end.epoch > move.last.epoch);
+    });
+  }
+  kj::Promise<Result<LogPosition>> begin(Epoch epoch, Uuid writer,
+                                         LogPosition source_end) override {
+    return do_begin(epoch, writer, source_end);
+  }
+  kj::Promise<Result<void>> append(std::vector<FramePtr> frames) override {
+    return do_append(std::move(frames));
+  }
+  kj::Promise<Result<void>> finish(std::vector<FramePtr> frames) override {
+    return do_finish(std::move(frames));
+  }
+  kj::Promise<Result<void>> close() override { return Result<void>(); }
+  LocalLog* log() override { return nullptr; }
+
+ private:
+  Task<Result<LogPosition>> do_begin(Epoch epoch, Uuid writer, LogPosition source_end) {
+    wire::OpenAppend open;
+    open.epoch = epoch;
+    open.writer = writer;
+    open.writer_name = "the move of the journal";
+    for (HostedCopy& copy : copies_) {
+      CO_ASSIGN_OR_RETURN(
+          kj::Own<AppendClient> client,
+          co_await AppendClient::open(seams_, copy.address, journal_, open, patience_));
+      if (copy.state.committed.txid < start_.position.txid) {
+        CO_TRY(co_await client->restart(start_));
+        copy.state.committed = start_.position;
+      }
+      if (clients_.empty() || copy.state.committed.txid < at_.txid) at_ = copy.state.committed;
+      clients_.push_back(kj::mv(client));
+    }
+    if (at_.txid == source_end.txid && at_.digest != source_end.digest)
+      co_return fail(
+          ErrorCode::kExists,
+          fmt::format(
+              "the destination's txid {} is not the source's: they are of different histories",
+              source_end.txid.value));
+    co_return at_;
+  }
+
+  // To all copies at once.
+  Task<Result<void>> send(LogPosition prev, std::vector<FramePtr> frames, TxId committed) {
+    kj::Vector<kj::Promise<Result<void>>> sending;
+    for (auto& client : clients_) sending.add(client->append(prev, frames, committed));
+    kj::Promise<kj::Array<Result<void>>> all = kj::joinPromises(sending.releaseAsArray());
+    const kj::Array<Result<void>> sent = co_await kj::mv(all);
+    for (const Result<void>& one : sent)
+      if (!one) co_return fail(one.error());
+    co_return ok();
+  }
+
+  Task<Result<void>> do_append(std::vector<FramePtr> frames) {
+    const LogPosition end = frames.back()->header().position();
+    CO_TRY(co_await send(at_, std::move(frames), end.txid));
+    at_ = end;
+    co_return ok();
+  }
+
+  Task<Result<void>> do_finish(std::vector<FramePtr> frames) {
+    const LogPosition end = frames.back()->header().position();
+    CO_TRY(co_await send(at_, std::move(frames), at_.txid));
+    at_ = end;
+    const Result<void> told = co_await send(at_, {}, at_.txid);
+    // All copies have the frames, so a replica that has waited may lead already.
+    co_return !told && told.error().code() == ErrorCode::kFenced ? ok() : told;
+  }
+
+  Seams seams_;
+  JournalIdentity journal_;
+  LogStart start_;  // of the source
+  std::vector<HostedCopy> copies_;
+  std::chrono::nanoseconds patience_;
+  std::vector<Member> members_;
+  std::vector<kj::Own<AppendClient>> clients_;
+  LogPosition at_;
+};
+
+}  // namespace
+
+Task<Result<kj::Own<JournalTarget>>> open_quorum_target(Seams seams, JournalUrl url,
+                                                        CopiedHistory history,
+                                                        std::chrono::nanoseconds patience,
+                                                        WorkWatcher& watcher) {
+  wire::CopyState like;
+  like.namespace_id = history.namespace_id;
+  like.lineage = history.lineage;
+  like.start = history.start;
+  JournalIdentity journal;
+  journal.name = url.name;
+  journal.namespace_id = history.namespace_id;
+  journal.lineage = history.lineage;
+  CO_ASSIGN_OR_RETURN(
+      std::vector<HostedCopy> copies,
+      co_await format_copies(seams, std::move(url), std::move(like), patience, watcher));
+  std::vector<std::string> empty;
+  for (const HostedCopy& copy : copies)
+    if (copy.state.committed.txid <= history.start.position.txid) empty.push_back(copy.address);
+  const TxId begins = history.start.position.txid;
+  if (begins.value > 0 && !empty.empty()) {
+    watcher.step("sending an image to the nodes");
+    CO_TRY(co_await bring_image(seams, history, journal, std::move(empty), patience));
+  }
+  co_return kj::Own<JournalTarget>(kj::heap<QuorumTarget>(seams, std::move(journal), history.start,
+                                                          std::move(copies), patience));
+}
+
+Task<Result<Vacancy>> look_at_quorum_target(Seams seams, JournalUrl url) {
+  const QuorumFindings findings = co_await survey_quorum(seams, url, std::chrono::seconds(5));
+  Vacancy vacancy;
+  if (const NodeFinding* best = findings.best()) {
+    const wire::CopyState& copy = *best->state;
+    if (!std::ranges::all_of(findings.configuration.members, is_directory))
+      co_return fail(ErrorCode::kExists,
+                     fmt::format("{} holds a journal {} of namespace {}; choose another name",
+                                 best->address, url.name, to_hex(copy.namespace_id)));
+    vacancy.unfinished = CopiedHistory{copy.namespace_id, copy.lineage, copy.start};
+  }
+  for (const NodeFinding& node : findings.nodes)
+    if (!node.answers) co_return fail(ErrorCode::kIo, "every node must answer: " + node.problem);
+  co_return vacancy;
+}
+
+}  // namespace varve

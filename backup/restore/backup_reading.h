@@ -1,0 +1,23 @@
+// Takes the inventory of a backup of any layout, for `varve restore` and `varve backup --verify`.
+// It reads every frame, and prints a note for each damage.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "backup/restore/inventory.h"
+#include "journal/admin/work_watcher.h"
+
+namespace varve {
+
+struct BackupReading {
+  std::optional<TxId> to;
+  std::optional<std::uint64_t> to_wall_us;  // read_backup() turns it into `to`
+  std::string archived;                     // see RestoreOptions
+  bool all_states = false;                  // else the inventory may lack what `to` does not need
+};
+
+Task<Result<Inventory>> read_backup(WorkContext& context, JournalUrl url, BackupReading& wanted);
+
+}  // namespace varve

@@ -1,0 +1,31 @@
+// An image of one of the copies, and how it is copied.
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "backup/restore/small_files.h"
+#include "base/seams.h"
+#include "fsimage/image_directory.h"
+
+namespace varve {
+
+struct FoundImage {
+  FilePath file;
+  Directory* remote = nullptr;  // has the file, if that is on no disk here
+  std::uint64_t bytes = 0;
+  bool own = false;
+  bool other_namespace = false;
+  std::optional<ImagePoint> point;  // nullopt: it is damaged, or of another journal
+  std::string defect;               // why it cannot stay where it is; empty: it can
+};
+
+// Verifies every byte.
+Task<Result<FoundImage>> examine_image(Seams seams, FilePath path, LineageId id,
+                                       Directory* remote = nullptr);
+
+// Writes an image with the records of `from`, and with the identity, position and configuration of
+// `point`. The image's own point gives the same bytes. `to` is durable on return.
+Task<Result<void>> copy_image(Disk& disk, const FoundImage& from, ImagePoint point, File& to);
+
+}  // namespace varve

@@ -1,0 +1,215 @@
+#include "backup/restore/repair_work.h"
+
+#include <fmt/format.h>
+
+#include <utility>
+
+#include "backup/copy/image_transfer.h"
+#include "backup/restore/file_swap.h"
+#include "backup/restore/log_rewrite.h"
+#include "base/check.h"
+#include "base/result.h"
+#include "base/text/wall_time.h"
+#include "editlog/format/segment_names.h"
+#include "editlog/recovery/log_identity.h"
+#include "editlog/segment/segment_output.h"
+#include "editlog/verify/recovery_record.h"
+#include "fsimage/image_names.h"
+#include "journal/shared/shared_directory.h"
+#include "journal/shared/shared_epochs.h"
+#include "journal/stored/stored_objects.h"
+#include "store/directory_store.h"
+
+namespace varve {
+namespace {
+
+// Of the frames that begin the new epoch.
+std::uint64_t time_of_new_epoch(const RepairPlan& plan, Clock& clock) {
+  if (!plan.repeatable) return clock.wall_us();
+  return plan.chain.pieces.empty() ? 0 : plan.chain.pieces.back().run->wall_us_max;
+}
+
+class RepairWork {
+ public:
+  RepairWork(WorkContext& context, const Inventory& all, const RepairPlan& plan)
+      : context_(context),
+        seams_(context.seams()),
+        all_(all),
+        plan_(plan),
+        log_folder_(plan.target.shared ? plan.target.log_of(plan.slots.promised)
+                                       : plan.target.home),
+        swap_(seams_.disk, plan.target, plan.number),
+        rewrite_(all.facts, plan, time_of_new_epoch(plan, seams_.clock)) {}
+
+  Task<Result<void>> run(const RecoveryRecord& record, const DroppedPrinter& print_dropped) {
+    for (const ChainPiece& piece : plan_.chain.pieces) CO_TRY(co_await write_piece(piece));
+    const std::string host = plan_.repeatable ? "" : record.by;
+    if (plan_.takes_epoch) CO_TRY(co_await write_frames(rewrite_.begin_epoch(host)));
+    CO_TRY(co_await close_segment(Newest::kYes));
+    for (const FoundImage* image : plan_.images) CO_TRY(co_await write_image(*image));
+    if (plan_.lost_upto) CO_TRY(co_await write_dropped(print_dropped));
+    const auto texts = small_files(record);
+    for (const auto& text : texts) CO_TRY(co_await swap_.stage_text(text.first, text.second));
+    for (const FilePath& file : plan_.aside) swap_.set_aside(file);
+    CO_ASSIGN_OR_RETURN(const auto epochs,
+                        co_await names_in_folder(seams_.disk, plan_.target.epochs()));
+    for (const std::string& name : epochs)
+      if (parse_epoch_name(name) > plan_.slots.promised)
+        co_return fail(ErrorCode::kFenced, plan_.target.home +
+                                               ": a program has taken an epoch meanwhile; stop all "
+                                               "of them, and run the command again");
+    co_return co_await swap_.commit();
+  }
+
+ private:
+  enum class Newest : bool { kNo, kYes };
+
+  // Precondition: the frames chain, and only the first one may open a segment.
+  Task<Result<void>> write_frames(std::vector<FramePtr> frames) {
+    const FrameHeader& first = frames.front()->header();
+    if (first.rolls()) {
+      CO_TRY(co_await close_segment(Newest::kNo));
+      const FilePath path{log_folder_, in_progress_name(first.first())};
+      CO_ASSIGN_OR_RETURN(auto file, co_await swap_.stage(path));
+      segment_ = kj::heap<SegmentOutput>(kj::mv(file), first);
+    }
+    CHECK(segment_.get() != nullptr, first.first_txid);
+    co_return co_await segment_->append(std::move(frames));
+  }
+
+  // The newest segment stays in progress, and so does one that ends above what is committed.
+  Task<Result<void>> close_segment(Newest newest) {
+    if (segment_.get() == nullptr) co_return ok();
+    kj::Own<SegmentOutput> segment = kj::mv(segment_);
+    const SegmentContents& contents = segment->contents();
+    if (newest == Newest::kNo && contents.last().txid <= plan_.committed)
+      swap_.rename_last(segment->name());
+    else
+      segment->keep_in_progress(
+          make_preallocation_record(contents.header().namespace_id, seams_.random.uuid().low,
+                                    segment_file_bytes(contents.frame_bytes())));
+    co_return co_await segment->finish();
+  }
+
+  Task<Result<void>> write_piece(ChainPiece piece) {
+    if (plan_.kept.contains(piece.run)) co_return co_await close_segment(Newest::kNo);
+    for (RunReader reader(seams_.disk, *piece.run, piece.last); !reader.done();) {
+      CO_ASSIGN_OR_RETURN(auto frames, co_await reader.next());
+      while (true) {
+        auto placeholders = rewrite_.fill_before(frames.front()->header());
+        if (placeholders.empty()) break;
+        CO_TRY(co_await write_frames(std::move(placeholders)));
+      }
+      for (FramePtr& frame : frames) frame = rewrite_.carry(frame);
+      CO_TRY(co_await write_frames(std::move(frames)));
+      context_.reached(rewrite_.end().txid, plan_.chain.end.txid);
+    }
+    co_return ok();
+  }
+
+  Task<Result<void>> write_image(const FoundImage& image) {
+    const ImagePoint point = rewrite_.moved(*image.point);
+    const FilePath path{plan_.target.images, image_name(point.position.txid)};
+    context_.progress("writing " + path.text());
+    CO_ASSIGN_OR_RETURN(auto file, co_await swap_.stage(path));
+    CO_TRY(co_await copy_image(seams_.disk, image, point, *file));
+    const FilePath staged = swap_.last_staged();
+    CO_ASSIGN_OR_RETURN(const FoundImage written,
+                        co_await examine_image(seams_, staged, lineage_of(point)));
+    if (!written.point) co_return fail(ErrorCode::kDamaged, written.defect);
+    if (plan_.target.shared && plan_.founder && plan_.chain.start.txid > TxId())
+      CO_TRY(co_await share_image(staged));
+    co_return ok();
+  }
+
+  // No other replica has an image of the new journal, and its log needs one. The parts count for
+  // nothing until the swap puts their head in place.
+  Task<Result<void>> share_image(FilePath path) {
+    CO_ASSIGN_OR_RETURN(kj::Own<File> file, co_await open_to_read(seams_.disk, path));
+    SourceImage image{.file = file.get()};
+    CO_ASSIGN_OR_RETURN(image.reader, co_await ImageReader::open(kj::mv(file)));
+    CO_ASSIGN_OR_RETURN(auto home, co_await seams_.disk.open_directory(plan_.target.home));
+    CO_ASSIGN_OR_RETURN(const std::uint64_t room, co_await home->free_bytes());
+    if (room < 2 * image.reader->file_bytes()) {
+      context_.note(
+          fmt::format("{} has too little space for the image: copy it from {} to each "
+                      "replica",
+                      plan_.target.home, path.folder));
+      co_return ok();
+    }
+    const std::string store = shared_store_path(plan_.target.home, plan_.slots.lineage);
+    StoredObjects objects(seams_, directory_store(seams_, store), std::chrono::seconds(10));
+    const LogPosition position = image.position();
+    const ImagePieces pieces = image.pieces();
+    CO_ASSIGN_OR_RETURN(ObjectHead head,
+                        co_await objects.put_parts(kStoredImagesFolder, position.txid,
+                                                   image.reader->trailer().self, pieces));
+    head.last.position = position;
+    const FilePath shared{object_in(store, kStoredImagesFolder), image_name(position.txid)};
+    co_return co_await swap_.stage_text(shared, encode(head));
+  }
+
+  Task<Result<void>> write_dropped(const DroppedPrinter& print_dropped) {
+    const FilePath path{plan_.target.home, dropped_file_name(plan_.number)};
+    CO_ASSIGN_OR_RETURN(auto file, co_await swap_.stage(path));
+    std::uint64_t offset = 0;
+    const DroppedLines append = [&](const std::string& lines) {
+      return file->write(std::exchange(offset, offset + lines.size()), {as_bytes(lines)})
+          .then([](Result<void>&& written) { return written.map([] { return true; }); });
+    };
+    CO_TRY(co_await print_dropped(append));
+    co_return co_await file->sync();
+  }
+
+  std::vector<std::pair<FilePath, std::string>> small_files(const RecoveryRecord& record) const {
+    const JournalFolders& target = plan_.target;
+    SlotState slots = plan_.slots;
+    slots.mark = plan_.takes_epoch ? rewrite_.end() : plan_.chain.end;
+    // The end of a file that stays may stand in the page cache only: its mark must not rise.
+    if (!plan_.chain.pieces.empty() && plan_.kept.contains(plan_.chain.pieces.back().run))
+      slots.mark = all_.slots() != nullptr && plan_.chain.holds(all_.slots()->mark)
+                       ? all_.slots()->mark
+                       : slots.start.position;
+    const std::string version = encode_version(version_of(slots));
+    std::vector<std::pair<FilePath, std::string>> files = {
+        {{target.home, recovery_record_name(record.number)}, encode_recovery_record(record)},
+        {{log_folder_, std::string(kVersionFile)}, version},
+        {{log_folder_, std::string(kSlotsFile)}, encode_slot(slots, 1) + encode_slot(slots, 1)}};
+    if (!target.shared) return files;
+    const std::string slot = encode_epoch_slot({.namespace_id = slots.namespace_id,
+                                                .lineage = slots.lineage,
+                                                .epoch = slots.promised,
+                                                .writer = slots.promised_to,
+                                                .base = slots.start.position,
+                                                .start = slots.start.position,
+                                                .committed = slots.mark},
+                                               1);
+    const std::string between(kEpochSlotDistance - slot.size(), '\0');
+    files.push_back({{target.epochs(), epoch_name(slots.promised)}, slot + between + slot});
+    files.push_back({{target.home, std::string(kVersionFile)}, version});
+    return files;
+  }
+
+  WorkContext& context_;
+  Seams seams_;
+  const Inventory& all_;
+  const RepairPlan& plan_;
+  std::string log_folder_;
+  FileSwap swap_;
+  LogRewrite rewrite_;
+  kj::Own<SegmentOutput> segment_;  // null: none is open
+};
+
+}  // namespace
+
+Task<Result<void>> carry_out(WorkContext& context, const Inventory& all, const RepairPlan& plan,
+                             std::string by, std::vector<std::string> lines,
+                             DroppedPrinter print_dropped) {
+  CHECK(print_dropped || !plan.lost_upto);
+  const RecoveryRecord record{plan.number, to_utc(context.seams().clock.wall_us()), std::move(by),
+                              std::move(lines)};
+  RepairWork work(context, all, plan);
+  co_return co_await work.run(record, print_dropped);
+}
+
+}  // namespace varve

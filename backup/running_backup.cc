@@ -1,0 +1,180 @@
+#include "backup/running_backup.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/backoff.h"
+#include "base/check.h"
+#include "base/recurring_failure.h"
+#include "base/result.h"
+#include "journal/cursor.h"
+#include "journal/kinds/journal_kind.h"
+#include "journal/member_addresses.h"
+#include "journal/quorum/known_members.h"
+#include "journal/view/stored_view.h"
+
+namespace varve {
+namespace {
+
+// Another process may add to the backup, or trim it, between two steps of a round. Attempts that a
+// purge of the journal has spoilt do not count.
+constexpr int kRoundAttempts = 3;
+constexpr std::chrono::nanoseconds kBackupPauseMin = std::chrono::seconds(1);
+
+// True: one of them is new.
+bool add_hosts(JournalUrl& url, const std::vector<std::string>& hosts) {
+  const std::size_t before = url.hosts.size();
+  for (const std::string& host : hosts)
+    if (std::ranges::count(url.hosts, host) == 0) url.hosts.push_back(host);
+  return url.hosts.size() > before;
+}
+
+}  // namespace
+
+Status::Backup BackupState::at(std::chrono::nanoseconds since_boot) const {
+  Status::Backup aged = status;
+  if (aged.running)
+    aged.age = std::chrono::duration_cast<std::chrono::milliseconds>(since_boot - complete_at);
+  return aged;
+}
+
+RunningBackup::RunningBackup(Seams seams, BackupPlan plan,
+                             std::function<void(const BackupState&)> changed)
+    : seams_(seams),
+      plan_(std::move(plan)),
+      changed_(std::move(changed)),
+      state_{{}, seams.clock.since_boot()},
+      journal_(plan_.journal),
+      backup_(seams, plan_.target, {plan_.images_kept, plan_.history}) {}
+
+Task<void> RunningBackup::keep(std::function<bool()> wanted) {
+  const std::chrono::nanoseconds shortest = std::min(plan_.interval, kBackupPauseMin);
+  Backoff pauses(seams_.random, shortest, plan_.interval);  // after failures
+  std::chrono::nanoseconds due = seams_.clock.now();
+  RecurringFailure failure;
+  lasts_ = true;
+  backup_.set_lasting();
+  while (true) {
+    set_running(wanted());
+    const std::chrono::nanoseconds now = seams_.clock.now();
+    if (!state_.status.running) due = now;
+    if (!state_.status.running || now < due) {
+      co_await seams_.clock.after(now < due ? std::min(shortest, due - now) : shortest);
+      continue;
+    }
+    const Result<void> done = co_await round();
+    if (!done && failure.note(done.error()))
+      seams_.log(LogLevel::kWarning, "backup: " + state_.status.last_error);
+    if (done && failure.clear()) seams_.log(LogLevel::kInfo, "backup: it is up to date again");
+    due = done ? now + plan_.interval : seams_.clock.now() + pauses.next();
+    if (done) pauses.reset();
+  }
+}
+
+void RunningBackup::set_running(bool running) {
+  if (state_.status.running == running) return;
+  state_.status.running = running;
+  state_.status.last_error.clear();
+  state_.complete_at = seams_.clock.since_boot();
+  source_ = nullptr;
+  backup_.forget();
+  tell();
+}
+
+void RunningBackup::tell() const {
+  if (changed_) changed_(state_);
+}
+
+Task<Result<void>> RunningBackup::round() {
+  set_running(true);
+  Result<void> done;
+  PurgeRace race;
+  for (int attempts = 0; attempts < kRoundAttempts;) {
+    const bool mends = backup_.is_damaged();
+    done = co_await copy_and_tidy();
+    const TxId start = source_.get() == nullptr ? TxId() : source_->start().position.txid;
+    if (done || !race.allows_another_attempt(done.error(), start)) ++attempts;
+    if (!done) source_ = nullptr;
+    co_await backup_.end_attempt(done);
+    if (!ended_with(done, ErrorCode::kNotFound) && !ended_with(done, ErrorCode::kBusy) &&
+        (mends || !backup_.is_damaged()))
+      break;
+  }
+  CHECK(!done || !backup_.is_damaged());
+  if (backup_.is_damaged()) state_.status.txid = TxId();
+  state_.status.last_error = done ? "" : done.error().text();
+  if (!done) ++state_.status.failed;
+  if (done && lasts_)
+    for (const std::string& problem : backup_.store_problems())
+      state_.status.last_error = "it is up to date, but " + problem;
+  tell();
+  co_return done;
+}
+
+Task<Result<void>> RunningBackup::last_round() {
+  ending_ = true;
+  set_running(true);
+  backup_.hurry();
+  return round();
+}
+
+Task<Result<void>> RunningBackup::copy_and_tidy() {
+  const std::chrono::nanoseconds began = seams_.clock.since_boot();
+  const std::uint64_t began_us = seams_.clock.wall_us();
+  CO_TRY(co_await open_source());
+  CO_TRY(co_await backup_.open(*source_));
+  if (backup_.take_begun_anew()) state_.status.txid = TxId();
+  UnheardWork unheard;
+  BackupRound round(seams_, *source_, {journal_, plan_.images}, backup_,
+                    plan_.watcher != nullptr ? *plan_.watcher : unheard);
+  Result<void> copied = co_await round.run();
+  if (copied) copied = co_await backup_.write_note(began_us);
+  if (copied) {
+    CHECK(!backup_.is_damaged() && backup_.end() >= source_->end().txid, source_->end().txid.value);
+    state_.status.txid = backup_.end();
+    state_.complete_at = began;
+    tell();
+    if (ending_) co_return ok();
+    copied = co_await round.add_new_image();
+  } else if (!ended_with(copied, ErrorCode::kNoSpace)) {
+    co_return copied;
+  }
+  // A full backup gets room only here, so this follows a round that found no space too (B6).
+  CO_TRY(co_await backup_.remove_old());
+  co_return copied;
+}
+
+Task<Result<void>> RunningBackup::open_source() {
+  if (source_.get() != nullptr) {
+    CO_ASSIGN_OR_RETURN(const bool fresh, co_await source_->refresh());
+    if (fresh) co_return ok();
+  }
+  const JournalKind& kind = kind_of(journal_);
+  UnheardWork watcher;
+  co_await recall_members(false);
+  Result<kj::Own<JournalSource>> found = co_await kind.describe(seams_, journal_, watcher);
+  if (!found) {
+    const bool knows_more = co_await recall_members(true);
+    if (knows_more) found = co_await kind.describe(seams_, journal_, watcher);
+  }
+  CO_ASSIGN_OR_RETURN(source_, kj::mv(found));
+  if (!kind.traits().has_nodes) co_return ok();
+  journal_ = plan_.journal;
+  add_hosts(journal_, member_addresses(encode(source_->configuration())));
+  co_return ok();
+}
+
+// All nodes of the address may have been replaced. A program notes the members beside its images,
+// and else the backup's own log names them. True: it has learned of a node.
+Task<bool> RunningBackup::recall_members(bool from_backup) {
+  if (!kind_of(journal_).traits().has_nodes) co_return false;
+  if (!plan_.images.empty()) {
+    const Result<KnownMembers> noted = co_await read_known_members(seams_.disk, plan_.images);
+    if (noted) co_return add_hosts(journal_, noted->addresses);
+  }
+  if (!from_backup) co_return false;
+  const auto log = co_await open_to_view(seams_, place_to_view(plan_.target));
+  co_return log&& add_hosts(journal_, member_addresses((*log)->configuration()));
+}
+
+}  // namespace varve

@@ -1,0 +1,193 @@
+#include "backup/stored_backup.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+
+#include "backup/backup_mend.h"
+#include "base/check.h"
+#include "base/result.h"
+#include "journal/kinds/journal_folders.h"
+#include "journal/view/stored_view.h"
+#include "store/store_address.h"
+
+namespace varve {
+namespace {
+
+bool belongs_to_backup(std::string_view name) {
+  constexpr std::array<std::string_view, 10> kNames = {
+      kVersionObject, kBackupNoteObject, kTailFolder,  kSegmentsFolder,  kStoredImagesFolder,
+      kPartsFolder,   "probe",           "lost+found", kRetentionFolder, "damaged"};
+  return name.starts_with('.') || std::ranges::count(kNames, name) > 0;
+}
+
+// A purge that finds the segments gone has made its mark, and has not moved the start of the log.
+bool is_own_purge_mark(const StoredLog& log, const std::string& name) {
+  const std::optional<TxId> mark = parse_purge_mark(name);
+  return mark == log.start().position.txid ||
+         std::ranges::any_of(log.packed_segments(),
+                             [mark](const auto& segment) { return mark == segment.second.last; });
+}
+
+// The place still has the newest commit, segment or purge mark of this log. A round that is under
+// way when the place is emptied may leave nothing else.
+Task<Result<bool>> has_its_newest_objects(StoredLog& log) {
+  CO_ASSIGN_OR_RETURN(const bool has_commit, co_await has_its_end(log));
+  if (has_commit) co_return true;
+  CO_ASSIGN_OR_RETURN(const StoreNames names, co_await log.objects().list(kSegmentsFolder));
+  if (names.size() == 1 && is_own_purge_mark(log, names.front())) co_return true;
+  if (log.packed_segments().empty()) co_return false;
+  const LogPosition packed = log.packed().position;
+  const std::string name = segment_object(log.packed_segments().rbegin()->first, packed.txid);
+  const Result<ObjectHead> head = co_await log.objects().get_head(name);
+  if (!head && !is_lost_object(head.error())) co_return fail(head.error());
+  co_return head && head->last.position == packed;
+}
+
+}  // namespace
+
+Task<Result<void>> StoredBackup::open(JournalSource& source) {
+  const CopiedHistory history = history_of(source);
+  has_rule_ = false;
+  if (intake_.get() != nullptr) {
+    CO_ASSIGN_OR_RETURN(const bool is_there, co_await keep_version());
+    if (is_there) CO_TRY(intake_->check_identity(history));
+    if (is_there && !damaged_) {
+      const Result<void> read = co_await intake_->log().catch_up();
+      damaged_ = ended_with(read, ErrorCode::kDamaged);
+      co_return read;
+    }
+  }
+  CO_TRY(co_await check_directory());
+  Result<kj::Own<StoredIntake>> opened = fail(ErrorCode::kNotFound, "");
+  if (damaged_)
+    opened =
+        co_await mend_backup(seams_, place_, source);  // B9: only the journal has the lost frames
+  reopens_ = damaged_;
+  const bool is_unmended = ended_with(opened, ErrorCode::kNotFound);
+  if (is_unmended)
+    opened = co_await StoredIntake::open(seams_, place_, history, StoredIntake::Purpose::kBackup);
+  damaged_ = damaged_ || ended_with(opened, ErrorCode::kDamaged);
+  CO_ASSIGN_OR_RETURN(intake_, kj::mv(opened));
+  const Uuid before = std::exchange(backup_id_, intake_->log().version().store_id);
+  if (before.is_nil() || before == backup_id_) co_return ok();
+  has_begun_anew_ = true;
+  seams_.log(LogLevel::kWarning,
+             fmt::format("backup: {} has vanished with all its history, and begins anew; if its "
+                         "volume is not mounted, mount it",
+                         intake_->log().address()));
+  co_return ok();
+}
+
+// Puts a lost VERSION back, because the rest of the backup is worthless without it (B5).
+// False: somebody has deleted or replaced the backup since the last round.
+Task<Result<bool>> StoredBackup::keep_version() {
+  StoredLog& log = intake_->log();
+  const std::string known = encode(log.version());
+  CO_ASSIGN_OR_RETURN(const auto version, co_await log.objects().get(kVersionObject));
+  if (version && as_text(*version) == known) co_return true;
+  const Result<StoredVersion> other = decode_stored_version(version.value_or(StoreBytes()), "");
+  if (other || ended_with(other, ErrorCode::kNewerLayout)) co_return false;
+  CO_ASSIGN_OR_RETURN(const bool is_the_same, co_await has_its_newest_objects(log));
+  if (!is_the_same) co_return false;
+  if (version) CO_TRY(co_await set_object_aside(log.objects(), kVersionObject));
+  CO_TRY(co_await log.objects().create(kVersionObject, as_bytes(known)));
+  seams_.log(LogLevel::kWarning,
+             fmt::format("backup: {} had lost its VERSION, and has it again", log.address()));
+  co_return true;
+}
+
+Task<Result<void>> StoredBackup::check_directory() {
+  const std::string& path = place_.store.path;
+  if (place_.store != directory_address(path)) co_return ok();
+  CO_ASSIGN_OR_RETURN(const auto names, co_await names_in_folder(seams_.disk, path));
+  const auto other = std::ranges::find_if_not(names, belongs_to_backup);
+  if (other == names.end() || is_store_directory(names)) co_return ok();
+  co_return fail(ErrorCode::kExists,
+                 fmt::format("{} holds \"{}\": a backup that runs by itself needs a directory of "
+                             "its own",
+                             path, *other));
+}
+
+Task<void> StoredBackup::end_attempt(Result<void> done) {
+  // The open backup remembers which images it has read back, so it stays open while it can.
+  const bool stays =
+      done || ended_with(done, ErrorCode::kIo) || ended_with(done, ErrorCode::kNoSpace);
+  // Only the open backup knows a VERSION that has vanished during the round (B5).
+  if (!stays && intake_.get() != nullptr) {
+    [[maybe_unused]] const Result<bool> is_there = co_await keep_version();
+  }
+  if (std::exchange(reopens_, false) || !stays) intake_ = nullptr;
+}
+
+void StoredBackup::forget() {
+  intake_ = nullptr;
+  audit_ = BackupAudit();
+}
+
+void StoredBackup::hurry() {
+  if (!damaged_) audit_.hurry();
+}
+
+Task<Result<void>> StoredBackup::write_note(std::uint64_t wall_us) {
+  return write_backup_note(intake_->log().objects(), {end(), wall_us, retention_.rule()});
+}
+
+Task<Result<void>> StoredBackup::remove_old() {
+  if (!has_rule_) co_return ok();
+  co_return co_await retention_.remove_old(*intake_);
+}
+
+std::vector<std::string> StoredBackup::store_problems() {
+  if (intake_.get() == nullptr) return {};
+  return intake_->log().store_problems();
+}
+
+Task<Result<void>> StoredBackup::begin(JournalSource& /*source*/) {
+  CO_TRY(co_await retention_.settle(intake_->log(), lasts_));
+  has_rule_ = true;
+  co_return ok();
+}
+
+Task<Result<bool>> StoredBackup::has_image_from(TxId least, bool reads) {
+  StoredImages& images = intake_->log().images();
+  CO_ASSIGN_OR_RETURN(const std::vector<StoredImage> held, co_await images.list());
+  if (held.empty() || held.front().position.txid < least) co_return false;
+  if (!reads) co_return true;
+  co_return co_await images.counts(held.front().position.txid);
+}
+
+Task<Result<void>> StoredBackup::add_image(const SourceImage& image) {
+  const TxId txid = image.position().txid;
+  if (!audit_.is_broken(txid)) {
+    const Result<void> put = co_await intake_->put_image(image);
+    if (!ended_with(put, ErrorCode::kDamaged)) co_return put;  // else a damaged object has its name
+  }
+  reopens_ = true;
+  CO_TRY(co_await set_object_aside(intake_->log().objects(), image_object(txid)));
+  const Digest id{seams_.random.next(), seams_.random.next()};  // the old parts may have rotted
+  co_return co_await intake_->put_image(image, id);
+}
+
+Task<Result<void>> StoredBackup::restart(LogStart start, std::string gap) {
+  StoredLog& log = intake_->log();
+  CHECK(log.version().backup, log.address());  // only a backup may skip txids
+  CO_TRY(co_await intake_->keeper().restart(start));
+  seams_.log(LogLevel::kWarning, gap);
+  co_return co_await log.catch_up();  // behind damage it may have had more
+}
+
+// The first finding only makes the next attempt mend the backup. What the journal could not put
+// back then lies below its newest image, so that image ends the damage (B8).
+Task<Result<void>> StoredBackup::audit(BackupRound& round) {
+  Result<void> whole = co_await audit_.check(intake_->log());
+  if (damaged_ && ended_with(whole, ErrorCode::kDamaged)) {
+    CO_TRY(co_await round.add_new_image());
+    whole = co_await audit_.check(intake_->log());
+  }
+  if (whole || ended_with(whole, ErrorCode::kDamaged)) damaged_ = !whole;
+  co_return whole;
+}
+
+}  // namespace varve

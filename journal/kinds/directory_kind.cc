@@ -1,0 +1,124 @@
+#include "journal/kinds/directory_kind.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <chrono>
+#include <filesystem>
+
+#include "base/result.h"
+#include "editlog/format/directory_survey.h"
+#include "editlog/format/sealed_text.h"
+#include "editlog/verify/recovery_record.h"
+#include "journal/cursor.h"
+#include "journal/kinds/file_audit.h"
+#include "journal/kinds/journal_folders.h"
+#include "journal/open/image_check.h"
+#include "journal/shared/shared_directory.h"
+
+namespace varve {
+namespace {
+
+// The journal of a directory is not told of new frames, so its standby polls.
+Task<Result<kj::Own<FrameReader>>> poll_behind(Clock& clock, Journal& journal, LogPosition after) {
+  CO_ASSIGN_OR_RETURN(kj::Own<FrameReader> frames, co_await journal.read_after(after));
+  co_return open_cursor(kj::mv(frames), {after.txid}, poll_for_frames(clock));
+}
+
+// A damaged journal counts. A shared one without VERSION has its namespace in its epochs.
+Task<Result<bool>> holds_a_journal(Disk& disk, std::string path) {
+  auto directory = co_await disk.open_directory(path);
+  if (!directory && directory.error().code() == ErrorCode::kNotFound) co_return false;
+  if (!directory) co_return fail(directory.error());
+  CO_ASSIGN_OR_RETURN(const bool formatted, co_await LocalLog::is_formatted(**directory));
+  if (formatted) co_return true;
+  CO_ASSIGN_OR_RETURN(const auto epochs, co_await names_in_folder(disk, path + "/epochs"));
+  co_return !epochs.empty();
+}
+
+// What a move, a restore or a recovery leaves until its last step.
+Task<Result<void>> check_finished(Disk& disk, std::string path) {
+  auto directory = co_await disk.open_directory(path);
+  if (!directory) co_return ok();
+  const auto names = (co_await (*directory)->list()).value_or(std::vector<std::string>());
+  bool has_gate = false;
+  for (const std::string& name : names) {
+    if (name != kVersionFile && name != kSlotsFile) continue;
+    has_gate = true;
+    const auto text = (co_await read_text(**directory, name, kSectorBytes)).value_or("");
+    if (text == kUnfinishedMove) co_return fail(unfinished_at(path));
+    if (text.starts_with(kUnfinishedRecovery))
+      co_return fail(ErrorCode::kBusy, fmt::format("{}: {}, unless that command or a restore is "
+                                                   "still running",
+                                                   path, text.substr(0, text.find('\n'))));
+  }
+  const auto is_staged = [](const std::string& name) { return name.ends_with(kStagedSuffix); };
+  if (!has_gate && std::ranges::any_of(names, is_staged)) co_return fail(unfinished_at(path));
+  co_return ok();
+}
+
+}  // namespace
+
+Task<Result<void>> DirectoryKind::format(Seams seams, JournalUrl url,
+                                         std::chrono::milliseconds lease) const {
+  if (lease.count() != 0)
+    co_return fail(ErrorCode::kInvalidArgument,
+                   "a journal in a directory keeps no lease: its replicas have store_lease");
+  CO_ASSIGN_OR_RETURN(const bool exists, co_await holds_a_journal(seams.disk, url.path));
+  if (exists) co_return fail(ErrorCode::kExists, url.path + " holds a journal already");
+  Options small;  // the first writer prepares files of its own sizes
+  small.segment_bytes_max = std::uint64_t{64} << 10;
+  small.disk_reserve_bytes = 0;
+  CO_ASSIGN_OR_RETURN(auto journal, co_await open_journal(seams, url.path, small));
+  co_return co_await journal->close();
+}
+
+Task<Result<OpenedJournal>> DirectoryKind::open_any(Seams seams, JournalUrl url,
+                                                    const Options& options,
+                                                    std::string images) const {
+  // A restore that begins now marks the directory before its files look like a journal. So this
+  // question comes first: in the other order, the open would format a journal over those files.
+  Result<bool> may_open = true;
+  if (!options.create_if_missing) may_open = co_await holds_a_journal(seams.disk, url.path);
+  CO_TRY(co_await check_finished(seams.disk, url.path));
+  CO_TRY(co_await check_images(seams.disk, url.path, images));
+  if (!may_open) co_return fail(may_open.error());
+  if (!*may_open) co_return fail(ErrorCode::kNotFound, url.path + " holds no journal");
+  OpenedJournal opened;
+  Result<kj::Own<Journal>> found = co_await open_journal(seams, url.path, options);
+  // A move may have begun since the first check, and its marker is no file of a journal.
+  if (!found && found.error().code() == ErrorCode::kForeign)
+    CO_TRY(co_await check_finished(seams.disk, url.path));
+  CO_ASSIGN_OR_RETURN(opened.journal, kj::mv(found));
+  Journal& journal = *opened.journal;
+  CO_ASSIGN_OR_RETURN(opened.images,
+                      co_await open_own_images(seams, images, journal.namespace_id()));
+  opened.follow = [&clock = seams.clock, &journal](LogPosition after, const MembersAhead&) {
+    return poll_behind(clock, journal, after);
+  };
+  opened.until_lost = [seams, url, &journal, images](bool leads) -> kj::Promise<Error> {
+    return until_files_are_lost(seams, url, journal, images, leads);
+  };
+  co_return kj::mv(opened);
+}
+
+Task<Result<FoundFiles>> DirectoryKind::find_images(Seams seams, JournalUrl url) const {
+  auto inside = co_await find_image_files(seams.disk, url.path);
+  if (inside || inside.error().code() != ErrorCode::kNotFound) co_return kj::mv(inside);
+  const std::string parent = std::filesystem::path(images_beside(url.path)).parent_path();
+  co_return co_await find_image_files(seams.disk, parent);
+}
+
+Task<Result<VerifiedJournal>> DirectoryKind::verify(Seams seams, JournalUrl url,
+                                                    VerifyProgress progress) const {
+  const VerifyProgress of_file = [&](const std::string& file, std::uint64_t bytes) {
+    if (progress) progress(url.path + "/" + file, bytes);
+  };
+  VerifiedJournal verified;
+  VerifiedCopy& copy = verified.copies.emplace_back();
+  copy.place = url.path;
+  CO_ASSIGN_OR_RETURN(copy.log, co_await verify_files(seams, url, of_file));
+  co_return verified;
+}
+
+}  // namespace varve

@@ -1,0 +1,62 @@
+// What file:// and shared:// have in common: their files are in a directory on this machine.
+#pragma once
+
+#include <functional>
+#include <optional>
+#include <string>
+
+#include "journal/kinds/journal_kind.h"
+
+namespace varve {
+
+class DirectoryKind : public JournalKind {
+ public:
+  Task<Result<void>> format(Seams seams, JournalUrl url,
+                            std::chrono::milliseconds lease) const override;
+  Task<Result<OpenedJournal>> open_any(Seams seams, JournalUrl url, const Options& options,
+                                       std::string images) const override;
+  // Finds the images in the journal's directory, or else those beside it.
+  Task<Result<FoundFiles>> find_images(Seams seams, JournalUrl url) const override;
+  Task<Result<VerifiedJournal>> verify(Seams seams, JournalUrl url,
+                                       VerifyProgress progress) const override;
+
+ protected:
+  ~DirectoryKind() = default;
+
+ private:
+  virtual Task<Result<kj::Own<Journal>>> open_journal(Seams seams, std::string path,
+                                                      const Options& options) const = 0;
+};
+
+// What a journal in a directory was at one moment. Its writers go on.
+class DescribedJournal final : public JournalSource {
+ public:
+  struct Facts {
+    JournalIdentity journal;
+    LogStart start;
+    LogPosition committed;
+    TxId highest_txid;
+    Epoch highest_epoch;
+    std::function<kj::Promise<Result<kj::Own<FrameReader>>>(LogPosition)> read_after;
+    std::optional<Error> departure;
+  };
+  explicit DescribedJournal(Facts facts) : facts_(std::move(facts)) {}
+
+  Uuid namespace_id() const override { return facts_.journal.namespace_id; }
+  std::uint64_t lineage() const override { return facts_.journal.lineage; }
+  const LogStart& start() const override { return facts_.start; }
+  LogPosition end() const override { return facts_.committed; }
+  TxId highest_txid() const override { return facts_.highest_txid; }
+  Epoch highest_epoch() const override { return facts_.highest_epoch; }
+  kj::Promise<Result<kj::Own<FrameReader>>> read_after(LogPosition after) override {
+    return facts_.read_after(after);
+  }
+  std::optional<Error> departure() const override { return facts_.departure; }
+  std::optional<Error> lost() const override { return std::nullopt; }
+  LocalLog* log() override { return nullptr; }
+
+ private:
+  const Facts facts_;
+};
+
+}  // namespace varve

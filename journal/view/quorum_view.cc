@@ -1,0 +1,214 @@
+#include "journal/view/quorum_view.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <cstdlib>
+#include <map>
+#include <set>
+
+#include "base/result.h"
+#include "base/uuid.h"
+#include "fsimage/image_names.h"
+#include "journal/admin/quorum_survey.h"
+#include "journal/view/read_only_files.h"
+#include "journal/wire/frame_stream.h"
+#include "journal/wire/image_client.h"
+
+namespace varve {
+
+namespace {
+
+// How long a viewer waits for a node that says nothing.
+constexpr std::chrono::seconds kViewPatience{5};
+
+// A fetched file, under the name that it has on the nodes.
+class FetchedFile final : public ReadOnlyFile {
+ public:
+  FetchedFile(kj::Own<File> file, std::string path)
+      : ReadOnlyFile(std::move(path)), file_(kj::mv(file)) {}
+
+  kj::Promise<Result<std::size_t>> read(std::uint64_t offset, MutableBytes out) override {
+    return file_->read(offset, out);
+  }
+  kj::Promise<Result<std::uint64_t>> size() override { return file_->size(); }
+
+ private:
+  kj::Own<File> file_;
+};
+
+Task<Result<kj::Own<File>>> nameless_file(Seams seams) {
+  const char* const chosen = std::getenv("TMPDIR");
+  const std::string path = chosen != nullptr && *chosen != '\0' ? chosen : "/tmp";
+  const std::string name = "varve-" + to_hex(seams.random.uuid());
+  CO_ASSIGN_OR_RETURN(auto directory, co_await seams.disk.open_directory(path));
+  CO_ASSIGN_OR_RETURN(auto file, co_await directory->create(name));
+  CO_TRY(co_await directory->remove(name));
+  co_return kj::mv(file);
+}
+
+class QuorumDirectory final : public ReadOnlyDirectory {
+ public:
+  QuorumDirectory(Seams seams, RemoteLog place) : seams_(seams), place_(std::move(place)) {}
+
+  const std::string& path() const override { return place_.address; }
+  Opened open(std::string name, OpenMode) override { return fetch(std::move(name)); }
+  kj::Promise<Result<std::vector<std::string>>> list() override { return ask_for_names(); }
+
+ private:
+  Task<Result<std::vector<std::string>>> ask_for_names() {
+    std::set<std::string> names;
+    std::size_t failures = 0;
+    for (const RemoteLog::Copy& copy : place_.copies) {
+      const auto held =
+          co_await ask_for_images(seams_, copy.node, place_.journal, TxId(), kViewPatience);
+      if (held) {
+        for (const wire::HeldImage& image : *held) names.insert(image_name(image.position.txid));
+      } else if (++failures == place_.copies.size()) {
+        co_return fail(held.error());
+      }
+    }
+    co_return std::vector<std::string>(names.begin(), names.end());
+  }
+
+  Task<Result<kj::Own<File>>> fetch(std::string name) {
+    const std::string whole_name = path() + "/" + name;
+    const std::optional<TxId> txid = parse_image_name(name);
+    if (!txid)
+      co_return fail(ErrorCode::kNotFound, whole_name + ": nodes send no files but images");
+    std::string refusals;
+    const std::size_t first = opened_[name]++;
+    for (std::size_t i = 0; i < place_.copies.size(); ++i) {
+      const RemoteLog::Copy& copy = place_.copies[(first + i) % place_.copies.size()];
+      CO_ASSIGN_OR_RETURN(auto file, co_await nameless_file(seams_));
+      const Result<void> fetched = co_await download(copy.node, *txid, *file);
+      if (fetched) co_return kj::Own<File>(kj::heap<FetchedFile>(kj::mv(file), whole_name));
+      refusals += (refusals.empty() ? ": " : "; ") + fetched.error().text();
+    }
+    co_return fail(ErrorCode::kIo, "fetching " + whole_name + refusals);
+  }
+
+  Task<Result<void>> download(const std::string& node, TxId txid, File& file) {
+    CO_ASSIGN_OR_RETURN(auto image, co_await ImageDownload::open(seams_, node, place_.journal, txid,
+                                                                 kViewPatience));
+    const ImagePieces next_piece = image->pieces();
+    for (std::uint64_t offset = 0; offset < image->image().bytes;) {
+      CO_ASSIGN_OR_RETURN(const ImagePiece piece, co_await next_piece());
+      const std::vector<Bytes> pieces(1, piece.bytes);
+      CO_TRY(co_await file.write(offset, pieces));
+      offset += piece.bytes.size();
+    }
+    co_return ok();
+  }
+
+  Seams seams_;
+  const RemoteLog place_;
+  std::map<std::string, std::size_t> opened_;  // how often, by name
+};
+
+// QuorumReader needs a majority to open, and waits for nodes that are away. This one asks the given
+// copies and no others, once each.
+class QuorumFrames final : public FrameReader {
+ public:
+  QuorumFrames(Seams seams, RemoteLog place, TxId first)
+      : seams_(seams), place_(std::move(place)), first_(first), at_(place_.start()) {}
+  ~QuorumFrames() noexcept(false) override {}
+
+  kj::Promise<Result<std::vector<FrameView>>> next() override { return read(); }
+
+ private:
+  Task<Result<std::vector<FrameView>>> read() {
+    std::vector<FrameView> frames;
+    std::vector<std::string> refusals;
+    while (frames.empty() && at_.txid < place_.committed().txid) {
+      const bool was_open = stream_.get() != nullptr;
+      const Result<void> taken = co_await take(place_.copies[copy_], frames);
+      if (taken) {
+        refusals.clear();
+        continue;
+      }
+      stream_ = nullptr;
+      // A node drops a reader that pauses, as for a pager. Then it is asked again.
+      if (was_open && taken.error().code() != ErrorCode::kDamaged) continue;
+      refusals.push_back(taken.error().text());
+      if (refusals.size() == place_.copies.size())
+        co_return fail(taken.error().code(),
+                       fmt::format("reading {} behind txid {}: {}", place_.address, at_.txid.value,
+                                   fmt::join(refusals, "; ")));
+      copy_ = (copy_ + 1) % place_.copies.size();
+    }
+    co_return frames;
+  }
+
+  Task<Result<void>> take(const RemoteLog::Copy& copy, std::vector<FrameView>& frames) {
+    if (stream_.get() == nullptr) {
+      // The frames before `first_` need not travel. An older node sends them all the same.
+      std::vector<LogPosition> after(1, at_);
+      if (first_ > at_.txid.next()) after.push_back(any_frame_at(TxId{first_.value - 1}));
+      const LogPosition only_committed;
+      CO_ASSIGN_OR_RETURN(stream_,
+                          co_await FrameStream::open(seams_, copy.node, place_.journal, after,
+                                                     only_committed, kViewPatience));
+    }
+    CO_ASSIGN_OR_RETURN(const std::vector<FramePtr> sent, co_await stream_->next());
+    if (sent.empty()) co_return fail(ErrorCode::kIo, copy.node + " has no more frames");
+    const TxId end = place_.committed().txid;
+    for (const FramePtr& frame : sent) {
+      if (frame->header().first() >= first_ && frame->header().last() <= end)
+        frames.push_back({&frame->header(), frame->body(), frame});
+    }
+    at_ = stream_->position();
+    co_return ok();
+  }
+
+  Seams seams_;
+  const RemoteLog place_;
+  const TxId first_;
+  LogPosition at_;
+  std::size_t copy_ = 0;
+  kj::Own<FrameStream> stream_;
+};
+
+Result<RemoteLog> place_from(const QuorumFindings& findings, const std::string& address,
+                             const LogSink& log) {
+  RemoteLog place{.address = address};
+  for (const NodeFinding& node : findings.nodes) {
+    if (node.state && node.state->lineage >= place.journal.lineage)
+      place.journal = {findings.journal, node.state->namespace_id, node.state->lineage};
+  }
+  for (const NodeFinding& node : findings.nodes) {
+    if (!node.state || node.state->removed) {
+      place.missing.push_back(fmt::format("{}: {}", node.address, node.problem));
+    } else if (node.state->lineage != place.journal.lineage) {
+      place.missing.push_back(node.address + ": its copy is of an older lineage");
+    } else {
+      place.copies.push_back(
+          {node.address, node.state->start.position, node.state->committed, node.segments});
+    }
+  }
+  if (place.copies.empty())
+    return fail(ErrorCode::kIo, fmt::format("no node of {} gives a copy: {}", address,
+                                            fmt::join(place.missing, "; ")));
+  if (place.copies.size() <= place.missing.size())
+    log(LogLevel::kWarning,
+        fmt::format("only {} of {} nodes give a copy; the journal may go on behind txid {}",
+                    place.copies.size(), findings.nodes.size(), place.committed().txid.value));
+  return place;
+}
+
+}  // namespace
+
+Task<Result<FoundLog>> view_quorum(Seams seams, JournalUrl url) {
+  const std::string address = fmt::format("quorum://{}/{}", fmt::join(url.hosts, ","), url.name);
+  const QuorumFindings findings = co_await survey_quorum(seams, url, kViewPatience);
+  CO_ASSIGN_OR_RETURN(RemoteLog place, place_from(findings, address, seams.log));
+  place.read = [seams](RemoteLog copies, TxId first) -> kj::Own<FrameReader> {
+    return kj::heap<QuorumFrames>(seams, std::move(copies), first);
+  };
+  FoundLog log;
+  log.parts.emplace_back().files.directory = kj::heap<QuorumDirectory>(seams, place);
+  log.remote = std::move(place);
+  co_return kj::mv(log);
+}
+
+}  // namespace varve

@@ -1,0 +1,60 @@
+// A journal or a backup in a store, for those who only read it: viewers, backups and restores.
+//
+// Threads: the event loop's.
+// Memory:  an open image holds a few parts, and needs no room on a disk.
+#pragma once
+
+#include <memory>
+
+#include "journal/admin/journal_source.h"
+#include "journal/stored/stored_log.h"
+#include "journal/view/found_log.h"
+
+namespace varve {
+
+class StoredSource : public JournalSource {
+ public:
+  explicit StoredSource(std::shared_ptr<StoredLog> log) : log_(std::move(log)) {}
+
+  Uuid namespace_id() const final { return log_->version().namespace_id; }
+  std::uint64_t lineage() const final { return log_->version().lineage; }
+  const LogStart& start() const final { return log_->start(); }
+  LogPosition end() const final { return log_->end(); }
+  TxId highest_txid() const final { return log_->tip().txid; }
+  Epoch highest_epoch() const final { return log_->tip().epoch; }
+  kj::Promise<Result<kj::Own<FrameReader>>> read_after(LogPosition after) final;
+  kj::Promise<Result<bool>> refresh() final;
+  Configuration configuration() const final;
+  std::optional<Error> departure() const final;
+  std::optional<Error> lost() const final { return std::nullopt; }
+  LocalLog* log() final { return nullptr; }
+
+ private:
+  std::shared_ptr<StoredLog> log_;
+};
+
+template <typename T>
+std::shared_ptr<T> shared_from(kj::Own<T> own) {
+  const auto owner = std::make_shared<kj::Own<T>>(kj::mv(own));
+  return {owner, owner->get()};
+}
+
+StoredPlace place_to_view(const JournalUrl& url);
+Task<Result<std::shared_ptr<StoredLog>>> open_to_view(Seams seams, StoredPlace place);
+
+// The newest commit that the log knows is still in the store. False also when it knows none.
+Task<Result<bool>> has_its_end(StoredLog& log);
+
+// The images among these objects, as files. The list may be empty.
+Task<Result<FoundFiles>> stored_image_files(std::shared_ptr<StoredObjects> objects);
+
+bool names_store(const Configuration& configuration, const StoredLog& log);
+// A move or a restore has begun to fill the store, and has not made it the journal's home.
+bool is_unfinished_copy(const StoredLog& log);
+
+// See JournalKind.
+Task<Result<kj::Own<JournalSource>>> describe_stored(Seams seams, JournalUrl url);
+Task<Result<FoundLog>> find_stored_log(Seams seams, JournalUrl url);
+Task<Result<FoundFiles>> find_stored_images(Seams seams, JournalUrl url);
+
+}  // namespace varve
