@@ -17,7 +17,9 @@ varve_library(ha
     api/reign.cc
     api/replica.cc
     api/validation.cc
-    elected_replica.cc
+    commit_pipeline.cc
+    leader_checkpoints.cc
+    standby.cc
     election.cc
     latest_reads.cc
     leader.cc

@@ -71,6 +71,7 @@ Election::Election(Seams seams, ReplicaCore& core, ElectionOptions options)
 
 void Election::begin(const OpenedJournal& journal) {
   links_ = journal.meet(*this);
+  core_.meet_at(*links_, id_);
   retry_at_ = seams_.clock.now() + kUntilTheTableIsFull + links_->round_trip();
   tasks_.add(run());
 }
@@ -171,12 +172,6 @@ std::optional<wire::ReplicaInfo> Election::active() const {
     if (replica.role == wire::ReplicaRole::kActive && (!active || replica.epoch > active->epoch))
       active = std::move(replica);
   return active;
-}
-
-std::vector<wire::ReplicaInfo> Election::others() const {
-  std::vector<wire::ReplicaInfo> others = links_->replicas();
-  std::erase_if(others, [this](const wire::ReplicaInfo& replica) { return replica.id == id_; });
-  return others;
 }
 
 // The log names no time of day, so each replica counts from when it hears of the pause.

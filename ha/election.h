@@ -49,7 +49,7 @@ class Election final : private ElectionVoice {
   // The replica that leads, as far as the nodes know.
   std::optional<wire::ReplicaInfo> active() const;
   std::vector<wire::ReplicaInfo> replicas() const { return links_->replicas(); }
-  std::vector<wire::ReplicaInfo> others() const;
+  std::vector<wire::ReplicaInfo> others() const { return core_.others(); }
 
   // Why the journal or the clients would not take this replica as the next leader (protocol R92).
   // It stands all the same, as the last one: the reason may have gone by then.

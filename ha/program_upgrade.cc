@@ -41,7 +41,6 @@ bool ProgramUpgrade::marks_clear_residue() const {
 }
 
 bool ProgramUpgrade::all_can_clear_residue(bool force) const {
-  if (!replicas_) return true;
   const std::optional<KnownReplicas> known = replicas_();
   const auto can = [](const wire::ReplicaInfo& one) { return one.program.can_clear_residue; };
   return known && std::ranges::all_of(known->there, can) &&
@@ -72,7 +71,7 @@ Task<Result<void>> ProgramUpgrade::begin() {
 
 Task<void> ProgramUpgrade::hear_of_the_others() {
   const std::chrono::nanoseconds until = seams_.clock.now() + kFirstNewsPatience;
-  while (replicas_ && !replicas_() && seams_.clock.now() < until)
+  while (!replicas_() && seams_.clock.now() < until)
     co_await seams_.clock.after(kUpgradeLookInterval / 10);
 }
 
@@ -104,7 +103,7 @@ bool ProgramUpgrade::may_put_schema_in_force() const {
 
 Result<void> ProgramUpgrade::check_all_can_follow(bool force) const {
   const wire::ProgramInfo own = info_of(program_);
-  if (!replicas_ || !awaits_upgrade(own)) return ok();
+  if (!awaits_upgrade(own)) return ok();
   std::optional<KnownReplicas> known = replicas_();
   if (!known) return fail(ErrorCode::kBusy, "it is not known yet which replicas there are");
   if (force) known->away.clear();
@@ -151,7 +150,7 @@ Task<Result<std::string>> ProgramUpgrade::finish_version_in_force() {
 Task<Result<std::string>> ProgramUpgrade::finalize(bool force) {
   const Turns::Turn turn = co_await turns_.take();
   co_await hear_of_the_others();
-  if (std::optional<KnownReplicas> known = replicas_ ? replicas_() : std::nullopt) {
+  if (std::optional<KnownReplicas> known = replicas_()) {
     if (force) known->away.clear();
     CO_TRY(check_none_is_newer(info_of(program_), newest_level(), known->there, known->away));
   }

@@ -51,7 +51,7 @@ class ProgramUpgrade {
     ~Log() = default;
   };
 
-  // `replicas` may be empty: there are none. The references outlive it.
+  // The references outlive it.
   ProgramUpgrade(Seams seams, ProgramState& program, SubmitQueue& queue, Log& log,
                  ReplicasOfLastDay replicas)
       : seams_(seams),

@@ -6,21 +6,18 @@
 #include <chrono>
 #include <utility>
 
-#include "base/check.h"
 #include "base/result.h"
-#include "ha/state/state_recovery.h"
 #include "journal/background_work.h"
 #include "journal/cursor.h"
 
 namespace varve {
 namespace {
 
-// Before a journal that could not be read is opened again.
-constexpr std::chrono::nanoseconds kOpenAgain = std::chrono::milliseconds(200);
 // A replica that closes waits this long for a candidacy that makes no progress.
 constexpr std::chrono::seconds kCandidacyAfterClose{1};
 
-// When the user's standby() takes longer, the others must not count on this replica (R52).
+// When the user's standby() takes longer than this, the others must not count on this replica
+// (R52).
 constexpr std::chrono::milliseconds kSlowStop{100};
 
 // Another replica may answer, and this one may be fit again later.
@@ -29,17 +26,12 @@ Error refusal_of_read(const Error& why) {
   return {ErrorCode::kBusy, "this replica is not fit to answer: " + why.text()};
 }
 
-kj::Promise<void> running(kj::Promise<void> task) {
-  return task.eagerlyEvaluate([](kj::Exception&& e) { CHECK(false, e.getDescription().cStr()); });
-}
-
 }  // namespace
 
 ReplicaCore::ReplicaCore(Seams seams, JournalOpener opener, LeaderConfig config,
                          StateMachine& machine, SubmitQueue& queue, PublishedView& published,
                          RoleEvents events)
     : seams_(seams),
-      open_(std::move(opener)),
       config_(std::move(config)),
       state_(machine,
              [this] {
@@ -56,16 +48,17 @@ ReplicaCore::ReplicaCore(Seams seams, JournalOpener opener, LeaderConfig config,
       latest_reads_(seams.clock, state_, [this] { return newest_end(); }),
       queue_(queue),
       teller_(seams.clock, std::move(events)),
-      watch_(seams.clock) {
+      standby_(seams, std::move(opener),
+               {config_, *this, state_, unlogged_, *rescue_, checks_, views_, roles_}) {
   queue_.refuse(standby_refusal());
 }
 
 Task<Result<void>> ReplicaCore::load() {
   {
     const Turns::Turn turn = co_await roles_.take();
-    CO_TRY(co_await prepare());
-    namespace_id_ = opened_.journal->namespace_id();
-    makes_checkpoints_ = checkpoints_by_itself(config_.checkpoint, opened_.journal.get());
+    CO_TRY(co_await standby_.prepare());
+    namespace_id_ = standby_.opened().journal->namespace_id();
+    makes_checkpoints_ = checkpoints_by_itself(config_.checkpoint, standby_.opened().journal.get());
   }
   views_.publish();  // also of an empty log
   co_return ok();
@@ -74,120 +67,8 @@ Task<Result<void>> ReplicaCore::load() {
 // --- Following ---
 
 void ReplicaCore::begin_following(MembersAhead ahead) {
-  ahead_ = std::move(ahead);
-  follow();
-}
-
-void ReplicaCore::follow() {
-  following_ = running(keep_following());
-}
-
-Task<void> ReplicaCore::keep_following() {
-  while (!state_.unlogged()) {
-    auto followed = co_await follow_once();
-    if (followed) continue;  // the state is made anew
-    if (opened_.journal.get() != nullptr)
-      co_await compare_with_log(*opened_.journal, state_, followed.error());
-    forget_journal();
-    if (state_.unlogged()) break;
-    rescue_->hear(followed.error());
-    note(followed.error());
-    if (rescue_->loss()) co_await rescue_->save_when_due();
-    co_await seams_.clock.after(kOpenAgain);
-  }
-  views_.review();
-  co_await unlogged_.try_until_kept();
-}
-
-Task<Result<void>> ReplicaCore::follow_once() {
-  {
-    const Turns::Turn turn = co_await roles_.take();
-    const Result<void> prepared = co_await prepare();
-    // S24: before a candidacy gets the turn, which would find the journal open and claim it.
-    if (!prepared) rescue_->hear(prepared.error());
-    CO_TRY(prepared);
-  }
-  problem_.reset();
-  rescue_->clear();
-  CO_ASSIGN_OR_RETURN(kj::Own<FrameReader> reader,
-                      co_await opened_.follow(state_.position(), ahead_));
-  follower_ = kj::heap<StateFollower>(seams_, *opened_.journal, kj::mv(reader), state_,
-                                      [this](const CheckpointMark& mark, FrozenState frozen) {
-                                        checks_.begin(mark, std::move(frozen), *opened_.images,
-                                                      state_.program().residue().is_comparable());
-                                      });
-  kj::Promise<Result<void>> following = follower_->run();
-  if (opened_.until_lost) following = following.exclusiveJoin(stop_at_loss());
-  co_return co_await kj::mv(following);
-}
-
-Task<Result<void>> ReplicaCore::stop_at_loss() {
-  const Error lost = co_await opened_.until_lost(false);
-  co_await follower_->stop();
-  co_return fail(lost);
-}
-
-// The journal is open, and the state is that of what is known to be committed; or apply() threw,
-// and only a record in the log can help.
-Task<Result<void>> ReplicaCore::prepare() {
-  if (state_.unlogged()) co_return fail(state_.unlogged()->why);
-  const bool is_open = opened_.journal.get() != nullptr;
-  if (!is_open) {
-    Result<OpenedJournal> opened = co_await open_();
-    if (!opened) rescue_->hear_of_open(opened.error());
-    CO_ASSIGN_OR_RETURN(opened_, kj::mv(opened));
-    if (rescue_->loss() && opened_.audit) CO_TRY(co_await opened_.audit());
-    if (!rescue_->loss()) rescue_->note(*opened_.journal);
-    if (opened_.heed) opened_.heed(config_.others);
-  }
-  if (checks_.doubt()) CO_TRY(co_await forget_doubted_state());
-  const TxId start = opened_.journal->start().txid;
-  const bool was_loaded = state_.is_good() || state_.failure();
-  if (was_loaded && state_.position().txid < start) {
-    seams_.log(
-        LogLevel::kWarning,
-        fmt::format("this standby has applied txid {}, and the log was purged up to txid {}: "
-                    "a newer image is loaded",
-                    state_.position().txid.value, start.value));
-    state_.forget();
-  }
-  if (state_.failure() || (is_open && state_.is_good())) co_return ok();
-  state_.open(seams_, config_.notes, *opened_.journal, config_.skip);
-  StateRecovery recovery(seams_, *opened_.images, *opened_.journal, state_, config_.skip);
-  if (checks_.doubt()) recovery.use_images_up_to(checks_.own().txid.previous());
-  kj::Promise<void> reporting = nullptr;
-  if (!state_.is_good()) reporting = running(report_load());
-  const Result<void> begun = co_await recovery.begin();
-  reporting = nullptr;
-  // It stays, so the operator's tools hear of the transaction, and it obeys `varve ha skip` (R87).
-  const bool has_died = state_.failure() && state_.failure()->cause == ApplyFailure::Cause::kDied;
-  if (!begun && !has_died) co_return begun;
-  if (!begun) seams_.log(LogLevel::kError, begun.error().within("this replica is unfit").text());
-  checks_.note_made_anew(recovery.state().image);
-  co_return ok();
-}
-
-// It runs until prepare() drops it.
-Task<void> ReplicaCore::report_load() {
-  constexpr unsigned kSecondsPerLine = 5;
-  KJ_DEFER(load_progress_.clear());
-  for (unsigned second = 1;; ++second) {
-    if (config_.on_load) config_.on_load(state_.load_progress());
-    co_await seams_.clock.after(std::chrono::seconds(1));
-    load_progress_ = state_.load_progress();
-    if (second % kSecondsPerLine == 0)
-      seams_.log(LogLevel::kInfo, "this replica has no state yet: " + load_progress_);
-  }
-}
-
-// Nobody knows since when it is wrong, so the images of it are as doubtful. The members have
-// others.
-Task<Result<void>> ReplicaCore::forget_doubted_state() {
-  state_.forget();
-  const std::vector<ImageInfo> images = opened_.images->images();
-  for (const ImageInfo& image : images)
-    if (image.txid > checks_.agreed()) CO_TRY(co_await opened_.images->set_aside(image.txid));
-  co_return ok();
+  standby_.set_members_ahead(std::move(ahead));
+  standby_.follow();
 }
 
 // A state of a lost history has no vote: the log may have another one at the same txid.
@@ -199,7 +80,7 @@ void ReplicaCore::compare_with(const std::vector<wire::ReplicaInfo>& others) {
   if (state_.unlogged() || closed_) return;
   const bool is_doubted = checks_.compare(others, reign().has_value());
   views_.review();
-  if (is_doubted && leader_.get() == nullptr) anew_ = running(follow_anew());
+  if (is_doubted && leader_.get() == nullptr) anew_ = run_eagerly(follow_anew());
   // A state that stays wrong is not made anew, so its leader gives way only to a fit standby.
   const bool has_heir =
       std::ranges::count(others, wire::ReplicaRole::kStandby, &wire::ReplicaInfo::role) > 0;
@@ -210,61 +91,29 @@ void ReplicaCore::compare_with(const std::vector<wire::ReplicaInfo>& others) {
 Task<void> ReplicaCore::follow_anew() {
   const Turns::Turn turn = co_await roles_.take();
   if (leader_.get() != nullptr || closed_) co_return;
-  co_await stop_following();
-  follow();
-}
-
-// Said once, and again when something else is the matter.
-void ReplicaCore::note(const Error& problem) {
-  problem_ = problem;
-  if (std::exchange(said_, problem.text()) == problem.text()) return;
-  seams_.log(LogLevel::kWarning,
-             fmt::format("following the journal: {}; trying again", problem.text()));
+  co_await standby_.stop();
+  standby_.follow();
 }
 
 void ReplicaCore::watch_following(const std::vector<wire::ReplicaInfo>& others,
                                   std::chrono::nanoseconds stall_time) {
   stall_time_ = stall_time;
-  if (opened_.journal.get() != nullptr && opened_.committed) committed_ = opened_.committed();
-  const bool has_more = committed_ > applied() || members_are_ahead();
   const bool was_stalled = is_stalled();
-  watch_.look(applied(), has_more, others, stall_time);
-  if (!was_stalled && is_stalled() && !problem_ && !unfit())
+  standby_.watch(others, stall_time);
+  if (!was_stalled && is_stalled() && !standby_.problem() && !unfit())
     seams_.log(LogLevel::kWarning, trouble()->text());
 }
 
-bool ReplicaCore::members_are_ahead() const {
-  return ahead_ && !ahead_(applied()).empty();
-}
-
 bool ReplicaCore::is_stalled() const {
-  return leader_.get() == nullptr && !closed_ && watch_.is_stalled_at(applied());
+  return leader_.get() == nullptr && !closed_ && standby_.is_stalled();
 }
 
 std::optional<Error> ReplicaCore::trouble() const {
-  if (problem_ || !is_stalled()) return problem_;
+  if (standby_.problem() || !is_stalled()) return standby_.problem();
   return Error(ErrorCode::kIo,
                fmt::format("following the journal: this standby does not get the committed "
                            "transactions after txid {}",
                            applied().value));
-}
-
-void ReplicaCore::forget_journal() {
-  asked_.cancel("the journal is opened again");
-  checks_.stop();
-  follower_ = nullptr;
-  opened_.images = nullptr;
-  opened_.journal = nullptr;
-}
-
-// Precondition: `roles_` is taken, or this replica closes.
-Task<void> ReplicaCore::stop_following() {
-  if (follower_.get() != nullptr) {
-    kj::Promise<void> between = follower_->stop();
-    co_await kj::mv(between);
-  }
-  following_ = nullptr;
-  follower_ = nullptr;
 }
 
 // --- Leading ---
@@ -289,17 +138,19 @@ void ReplicaCore::name_active(std::string who) {
 std::optional<ReplicaProblem> ReplicaCore::problem() const {
   using enum ReplicaProblem::Effect;
   const std::optional<ApplyFailure>& failure = state_.failure();
+  const std::optional<Error>& following = standby_.problem();
   if (state_.unlogged()) return {{kWrong, state_.unlogged()->why}};
   if (checks_.doubt()) return {{kWrong, *checks_.doubt()}};
   if (checks_.contradiction()) return {{kWrong, *checks_.contradiction()}};
   if (rescue_->loss()) return {{kStopped, *rescue_->loss()}};
   if (failure && !failure->may_be_skipped_as(config_.skip))
     return {{kStopped, error_of(*failure, state_.machine())}};
-  if (problem_ && problem_->code() == ErrorCode::kNewerLayout) return {{kStopped, *problem_}};
+  if (following && following->code() == ErrorCode::kNewerLayout) return {{kStopped, *following}};
   // The program is outdated for the image that it needs.
-  if (problem_ && problem_->code() == ErrorCode::kRefused && !state_.is_good() && !failure)
-    return {{kStopped, *problem_}};
-  if (!load_progress_.empty()) return {{kBehind, Error(ErrorCode::kBusy, load_progress_)}};
+  if (following && following->code() == ErrorCode::kRefused && !state_.is_good() && !failure)
+    return {{kStopped, *following}};
+  if (!standby_.load_progress().empty())
+    return {{kBehind, Error(ErrorCode::kBusy, standby_.load_progress())}};
   if (auto why = trouble()) return {{kBehind, *std::move(why)}};
   if (auto why = teller_.stopping_for(kSlowStop)) return {{kBehind, *std::move(why)}};
   if (failure) return {{kNone, error_of(*failure, state_.machine())}};
@@ -327,9 +178,9 @@ Task<Result<Epoch>> ReplicaCore::lead(bool force, Caller caller) {
     if (leader_.get() != nullptr) {
       reign_ = nullptr;
       auto ended = co_await end_reign(*leader_->failure());
-      follow();
+      standby_.follow();
     }
-    // Protocol R52.
+    // A new term begins only after the user has stopped the work of the last one (R52).
     if (!teller_.is_stopping()) co_return co_await begin_reign(force);
     turn.end();  // the user may need it to stop
     const Result<void> stopped = co_await teller_.wait_until_stopped(caller);
@@ -338,7 +189,7 @@ Task<Result<Epoch>> ReplicaCore::lead(bool force, Caller caller) {
 }
 
 Task<Result<Epoch>> ReplicaCore::begin_reign(bool force) {
-  co_await stop_following();
+  co_await standby_.stop();
   auto stood = co_await stand_until_closed(force);
   // The log may be purged above this state. The next attempt then loads a newer image.
   for (PurgeRace race; !stood;) {
@@ -348,11 +199,11 @@ Task<Result<Epoch>> ReplicaCore::begin_reign(bool force) {
     stood = kj::mv(stood_again);
   }
   if (!stood) {
-    // Before the caller hears of it: the caller may end the process.
+    // The state is saved before the caller hears of the failure, because it may end the process.
     views_.review();
     if (state_.unlogged()) co_await unlogged_.try_once();
     if (rescue_->hear(stood.error())) co_await rescue_->save();
-    follow();
+    standby_.follow();
     co_return fail(stood.error().within("becoming the active replica"));
   }
   co_return leader_->epoch();
@@ -363,8 +214,8 @@ kj::Promise<Result<void>> ReplicaCore::stand_until_closed(bool force) {
   return standing.exclusiveJoin(until_given_up());
 }
 
-// The other replicas may have closed too, with their nodes. An image that is being loaded shows no
-// progress, and must not be dropped.
+// A replica that closes ends its candidacy when that makes no progress, because the other replicas
+// may have closed too, with their nodes. The load of an image counts as progress.
 Task<Result<void>> ReplicaCore::until_given_up() {
   if (!closed_) co_await closing_.wait();
   TxId before;
@@ -376,42 +227,35 @@ Task<Result<void>> ReplicaCore::until_given_up() {
 }
 
 Task<Result<void>> ReplicaCore::stand(bool force) {
-  CO_TRY(co_await prepare());
-  // Before anybody is fenced: it may have been closed, or apply() may have thrown meanwhile.
+  CO_TRY(co_await standby_.prepare());
+  // The replica may have closed, or apply() may have thrown meanwhile. Then it fences nobody.
   if (auto why = unfit()) co_return fail(*why);
-  // Hot: nothing is loaded, and only the tail of the log is applied (protocol R38).
-  asked_.cancel("the replica changes its role");
-  checks_.stop();
-  kj::Own<Journal> journal = kj::mv(opened_.journal);
-  kj::Own<ImageDirectory> images = kj::mv(opened_.images);
-  LeaderConfig config = config_;
-  config.force = force;
+  // The state is current, so the leader loads nothing, and applies only the tail of the log (R38).
+  OpenedJournal opened = standby_.hand_over();
+  TermStart start;
+  start.owner = this;
+  start.force = force;
   // Journal nodes give the end of the log to the winner, which may be the quicker way.
-  config.catches_up_first = is_stalled() && !members_are_ahead();
-  config.stall_time = stall_time_;
-  config.until_lost = opened_.until_lost;
-  config.rescue = rescue_;
-  config.last_mark = checks_.own().txid;
-  config.confirm_state = [this] { return kj::Promise<Result<void>>(checks_.confirm()); };
-  config.on_mark = [this](FrozenState frozen, ImageDirectory& its_images) {
-    checks_.begin(CheckpointMark(), std::move(frozen), its_images,
-                  state_.program().residue().is_comparable());
-  };
-  auto leader = co_await Leader::open(seams_, kj::mv(journal), kj::mv(images), std::move(config),
-                                      state_, queue_);
+  start.catches_up_first = is_stalled() && !standby_.members_are_ahead();
+  start.stall_time = stall_time_;
+  start.last_mark = checks_.own().txid;
+  start.until_lost = opened.until_lost;
+  start.rescue = rescue_;
+  auto leader = co_await Leader::open(seams_, kj::mv(opened.journal), kj::mv(opened.images),
+                                      config_, state_, queue_, start);
   if (!leader) co_return fail(leader.error());
   if (closed_) {  // meanwhile
     auto left = co_await (*leader)->leave();
     co_return fail(ErrorCode::kClosed, "the replica is closed");
   }
   if ((*leader)->failure()) co_return fail(*(*leader)->failure());
-  // All that was ever committed is applied (protocol R39).
+  // The queue opens only now, when all that was ever committed is applied (R39).
   leader_ = kj::mv(*leader);
-  problem_.reset();
+  standby_.forget_problem();
   queue_.accept(leader_->epoch());
   leader_->pump();
   teller_.tell_active(leader_->epoch(), leader_->hold());
-  reign_ = running(watch_reign());
+  reign_ = run_eagerly(watch_reign());
   co_return ok();
 }
 
@@ -421,10 +265,10 @@ Task<void> ReplicaCore::watch_reign() {
   teller_.tell_standby(why);  // at once: another replica may lead already
   const Turns::Turn turn = co_await roles_.take();
   auto ended = co_await end_reign(why);
-  follow();
+  standby_.follow();
 }
 
-// What is committed is applied, and every submitter is told. The state stays.
+// Applies what is committed, and answers every submitter. The state stays.
 Task<Result<void>> ReplicaCore::end_reign(Error why) {
   teller_.tell_standby(why);
   queue_.refuse(closed_ ? std::move(why) : standby_refusal());
@@ -439,8 +283,29 @@ Task<Result<void>> ReplicaCore::give_up_reign(Error why) {
   if (leader_.get() == nullptr) co_return ok();
   reign_ = nullptr;
   auto ended = co_await end_reign(std::move(why));
-  follow();
+  standby_.follow();
   co_return ended;
+}
+
+// --- For its leader ---
+
+std::vector<wire::ReplicaInfo> ReplicaCore::others() const {
+  if (links_ == nullptr) return {};
+  std::vector<wire::ReplicaInfo> others = links_->replicas();
+  std::erase_if(others, [this](const wire::ReplicaInfo& replica) { return replica.id == id_; });
+  return others;
+}
+
+std::optional<KnownReplicas> ReplicaCore::replicas_of_last_day() const {
+  if (links_ == nullptr) return KnownReplicas();
+  std::optional<std::vector<wire::ReplicaInfo>> away = links_->away();
+  if (!away) return std::nullopt;
+  return KnownReplicas{others(), *std::move(away)};
+}
+
+void ReplicaCore::on_mark(FrozenState&& state, ImageDirectory& images) {
+  checks_.begin(CheckpointMark(), std::move(state), images,
+                state_.program().residue().is_comparable());
 }
 
 // --- For its users ---
@@ -472,24 +337,11 @@ kj::Promise<Result<std::string>> ReplicaCore::finalize_upgrade(bool force) {
 }
 
 kj::Promise<Result<Outcome>> ReplicaCore::outcome(Ticket ticket) {
-  if (leader_.get() != nullptr) return leader_->outcome(ticket);
-  if (opened_.journal.get() == nullptr)
-    return Result<Outcome>(fail(ErrorCode::kBusy, "outcome: the journal cannot be read now"));
-  return asked_.wrap(opened_.journal->outcome(ticket))
-      .catch_([](kj::Exception&& interrupted) -> Result<Outcome> {
-        return fail(ErrorCode::kBusy,
-                    fmt::format("outcome: {}; ask again", interrupted.getDescription().cStr()));
-      });
+  return leader_.get() != nullptr ? leader_->outcome(ticket) : standby_.outcome(ticket);
 }
 
 kj::Promise<Result<LogPosition>> ReplicaCore::newest_end() {
-  if (leader_.get() != nullptr) return leader_->newest_end();
-  if (opened_.journal.get() == nullptr)
-    return Result<LogPosition>(fail(ErrorCode::kBusy, "the journal cannot be read now"));
-  return asked_.wrap(opened_.journal->newest_end())
-      .catch_([](kj::Exception&& interrupted) -> Result<LogPosition> {
-        return fail(ErrorCode::kBusy, interrupted.getDescription().cStr());
-      });
+  return leader_.get() != nullptr ? leader_->newest_end() : standby_.newest_end();
 }
 
 kj::Promise<Result<TxId>> ReplicaCore::latest(std::chrono::nanoseconds within,
@@ -512,10 +364,11 @@ std::vector<BackgroundWork> ReplicaCore::background() const {
           std::chrono::floor<std::chrono::seconds>(seams_.clock.now() - checks_.checked_at());
     return all;
   }
-  const std::string unsent = opened_.images.get() == nullptr ? "" : opened_.images->unsent();
+  const std::string unsent =
+      standby_.opened().images.get() == nullptr ? "" : standby_.opened().images->unsent();
   return all_work(work_of(BackgroundWork::Kind::kCheckpoint, makes_checkpoints_, false,
                           {checks_.problem(), unsent}),
-                  config_, opened_.journal.get());
+                  config_, standby_.opened().journal.get());
 }
 
 Status ReplicaCore::status() const {
@@ -527,24 +380,13 @@ Status ReplicaCore::status() const {
                                    : Status::Role::kStandby;
   status.program = status_of(state_.program());
   status.background = background();
-  status.applied = state_.applied();
-  status.committed = state_.applied();
-  if (follower_.get() != nullptr) {
-    status.committed = std::max(state_.applied(), follower_->committed());
-    status.behind.transactions = status.committed.value - state_.applied().value;
-    status.behind.time =
-        std::chrono::duration_cast<std::chrono::microseconds>(follower_->behind_for());
-  }
   status.queue_bytes = queue_.held_bytes();
-  if (opened_.journal.get() == nullptr) return status;
-  const JournalStatus journal = opened_.journal->status();
-  status.first_in_log = journal.first;
-  status.segments = journal.segments;
-  status.log_bytes = journal.bytes;
+  standby_.report(status);
   return status;
 }
 
-// Worker threads fill the state machine while an image is loaded, by whoever has the turn.
+// Worker threads fill the state machine during the load of an image. The loader holds the turn, so
+// the read waits for it.
 kj::Promise<void> ReplicaCore::inspect(std::function<void()> read) {
   if (!state_.is_good() && !state_.failure())
     return roles_.take().then([read = std::move(read)](Turns::Turn&&) { read(); });
@@ -565,7 +407,7 @@ Task<Result<void>> ReplicaCore::close() {
   closing_.raise();
   queue_.refuse(why);
   // A standby may be waiting for the journal with the turn in its hands.
-  if (leader_.get() == nullptr) co_await stop_following();
+  if (leader_.get() == nullptr) co_await standby_.stop();
   const Turns::Turn turn = co_await roles_.take();
   reign_ = nullptr;
   Result<void> closed = ok();
@@ -573,13 +415,10 @@ Task<Result<void>> ReplicaCore::close() {
     auto ended = co_await end_reign(why);
     if (!ended && !is_caused_by_others(ended.error().code())) closed = kj::mv(ended);
   }
-  co_await stop_following();
+  co_await standby_.stop();
   if (rescue_->loss()) co_await rescue_->save();
-  if (opened_.journal.get() != nullptr) {
-    auto sealed = co_await opened_.journal->close();
-    if (closed) closed = kj::mv(sealed);
-  }
-  forget_journal();
+  auto sealed = co_await standby_.close();
+  if (closed) closed = kj::mv(sealed);
   views_.publish();  // the last one
   state_.close();
   co_return closed;

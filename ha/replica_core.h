@@ -1,5 +1,7 @@
-// One replica on its event loop. It follows the journal and keeps the state hot; it leads when it
-// is told to, and follows again when that reign is over.
+// Changes the role of one replica. As a Standby it follows the journal and keeps the state current.
+// When it is told to lead, it gives the journal and the state to a Leader, and it follows again
+// when that term is over. It sends each request to the role that it has, and keeps the one list of
+// the replica's problems. An Election or the user decides when it leads.
 //
 // Owns:      the state, and the role that it is in.
 // Threads:   the event loop's.
@@ -23,19 +25,16 @@
 #include "base/signal.h"
 #include "base/task.h"
 #include "base/turns.h"
-#include "ha/engine_core.h"
-#include "ha/following_watch.h"
 #include "ha/latest_reads.h"
 #include "ha/leader.h"
 #include "ha/role_teller.h"
+#include "ha/standby.h"
 #include "ha/state/live_state.h"
 #include "ha/state/published_view.h"
 #include "ha/state/submit_queue.h"
 #include "ha/state/unlogged_state.h"
 #include "ha/state/view_publisher.h"
 #include "ha/state_checks.h"
-#include "ha/state_follower.h"
-#include "journal/open/opened_journal.h"
 
 namespace varve {
 
@@ -53,20 +52,26 @@ struct ReplicaProblem {
   Error why;
 };
 
-class ReplicaCore final : public EngineCore {
+class ReplicaCore final : public LeaderOwner {
  public:
   // All references outlive it.
   ReplicaCore(Seams seams, JournalOpener opener, LeaderConfig config, StateMachine& machine,
               SubmitQueue& queue, PublishedView& published, RoleEvents events);
   // An image under way uses the directory, which is destroyed before the checks.
-  ~ReplicaCore() noexcept(false) override { checks_.stop(); }
+  ~ReplicaCore() noexcept(false) { checks_.stop(); }
 
   // Brings the state to the end of what is known to be committed.
   Task<Result<void>> load();
   // Follows the journal from now on, whenever it does not lead.
   void begin_following(MembersAhead ahead);
-  // The epoch of the reign, which has begun when this resolves. `force`: see WriterClaim. It
-  // waits until the user has stopped the work of the last reign.
+  // The other replicas are at these links, which know this one as `id`. The links outlive each
+  // later call.
+  void meet_at(ReplicaLinks& links, Uuid id) {
+    links_ = &links;
+    id_ = id;
+  }
+  // Returns the epoch of the new term. It first waits until the user has stopped the work of the
+  // last term. `force`: see WriterClaim.
   Task<Result<Epoch>> lead(bool force = true, Caller caller = Caller::kOther);
   // Commits what was submitted, and follows.
   Task<Result<void>> step_down() {
@@ -77,7 +82,7 @@ class ReplicaCore final : public EngineCore {
     return give_up_reign(Error(ErrorCode::kRefused, "this replica has resigned: " + why));
   }
 
-  // The epoch of its reign; nullopt: it does not lead.
+  // The epoch of its term; nullopt: it does not lead.
   std::optional<Epoch> reign() const;
   RoleTeller& teller() { return teller_; }
   // The worst problem of this replica. Its status, its reads and the elections all ask this.
@@ -86,7 +91,7 @@ class ReplicaCore final : public EngineCore {
   std::optional<Error> unfit() const;
   // Why it does not follow the journal now. It may still try to lead.
   std::optional<Error> trouble() const;
-  // Looks whether it gets on; after `stall_time` without progress it does not (protocol R90, R91).
+  // See Standby::watch(). Logs a warning when the standby stalls.
   void watch_following(const std::vector<wire::ReplicaInfo>& others,
                        std::chrono::nanoseconds stall_time);
   TxId applied() const { return state_.applied(); }
@@ -99,10 +104,10 @@ class ReplicaCore final : public EngineCore {
   wire::ProgramInfo program() const { return info_of(state_.program()); }
   std::vector<BackgroundWork> background() const;
   // Precondition: load() has succeeded, and nothing came after it.
-  OpenedJournal& opened() { return opened_; }
-  // What a standby tells those who submit to it: which replica leads, and where. May be empty.
+  OpenedJournal& opened() { return standby_.opened(); }
+  // A standby names the leader and its address when it refuses a submission. `who` may be empty.
   void name_active(std::string who);
-  // The digest of its state, for the others; and theirs.
+  // The replicas exchange the digests of their states, and compare them (R42).
   wire::CheckedState checked() const;
   void compare_with(const std::vector<wire::ReplicaInfo>& others);
 
@@ -117,32 +122,32 @@ class ReplicaCore final : public EngineCore {
   bool shows(TxId txid) { return views_.shows(txid); }
   std::optional<View> view_with(TxId txid) { return views_.view_with(txid); }
 
-  void pump() override;
-  kj::Promise<Result<TxId>> checkpoint() override;
+  // These are as in EngineCore.
+  void pump();
+  kj::Promise<Result<TxId>> checkpoint();
+  kj::Promise<Result<std::string>> finalize_upgrade(bool force);
+  kj::Promise<Result<Outcome>> outcome(Ticket ticket);
+  Status status() const;
+  kj::Promise<void> inspect(std::function<void()> read);
+  Task<Result<void>> close();
   // See Leader's.
   kj::Promise<Result<std::string>> checkpoint_on_order();
-  kj::Promise<Result<std::string>> finalize_upgrade(bool force) override;
-  kj::Promise<Result<Outcome>> outcome(Ticket ticket) override;
-  Status status() const override;
-  kj::Promise<void> inspect(std::function<void()> read) override;
-  Task<Result<void>> close() override;
+
+  // LeaderOwner
+  bool is_replica() const override { return true; }
+  std::vector<wire::ReplicaInfo> others() const override;
+  std::optional<KnownReplicas> replicas_of_last_day() const override;
+  std::shared_ptr<const void> on_claim(WriterClaim& claim) override {
+    return links_ == nullptr ? nullptr : links_->stand(claim);
+  }
+  kj::Promise<Result<void>> confirm_state() override { return checks_.confirm(); }
+  void on_mark(FrozenState&& state, ImageDirectory& images) override;
 
  private:
   kj::Promise<Result<LogPosition>> newest_end();
-  Task<Result<void>> prepare();
-  Task<void> report_load();
-  void follow();
-  Task<void> keep_following();
-  Task<Result<void>> follow_once();
-  Task<Result<void>> stop_at_loss();
-  Task<void> stop_following();
   Task<void> follow_anew();
-  Task<Result<void>> forget_doubted_state();
-  void note(const Error& problem);
   std::optional<Error> why_state_is_wrong() const;
   bool is_stalled() const;
-  bool members_are_ahead() const;
-  void forget_journal();
   Task<Result<Epoch>> begin_reign(bool force);
   kj::Promise<Result<void>> stand_until_closed(bool force);
   Task<Result<void>> stand(bool force);
@@ -154,7 +159,6 @@ class ReplicaCore final : public EngineCore {
   Task<Result<void>> end_reign(Error why);
 
   Seams seams_;
-  const JournalOpener open_;
   const LeaderConfig config_;
   Signal applied_;
   LiveState state_;
@@ -165,27 +169,20 @@ class ReplicaCore final : public EngineCore {
   LatestReads latest_reads_;
   SubmitQueue& queue_;
   RoleTeller teller_;
-  FollowingWatch watch_;
-  TxId committed_;  // as the journal has shown it last
   std::chrono::nanoseconds stall_time_{0};
-  MembersAhead ahead_;
   Uuid namespace_id_;
+  ReplicaLinks* links_ = nullptr;  // null: replicas do not meet at this journal
+  Uuid id_;
 
-  Turns roles_;           // held while the role changes, and while the state is being loaded
-  OpenedJournal opened_;  // of a standby; null while a leader has it, or it cannot be read
-  kj::Own<StateFollower> follower_;
+  Turns roles_;  // held while the role changes, and while the state is being loaded
+  Standby standby_;
   kj::Own<Leader> leader_;
-  std::optional<Error> problem_;    // why the journal cannot be followed now
-  std::string load_progress_;       // of a load that has taken a second or more
-  std::string said_;                // of that, last
   std::string active_;              // who leads, as far as is known
   bool makes_checkpoints_ = false;  // when it leads; since load()
   bool closed_ = false;
   Signal closing_;
-  kj::Canceler asked_;                     // of a standby's journal
-  kj::Promise<void> reign_ = nullptr;      // waits for its end
-  kj::Promise<void> anew_ = nullptr;       // begins to follow with a state that is made anew
-  kj::Promise<void> following_ = nullptr;  // destroyed first
+  kj::Promise<void> reign_ = nullptr;  // waits for the end of the term
+  kj::Promise<void> anew_ = nullptr;   // follows again with a new state; destroyed first
 };
 
 }  // namespace varve

@@ -10,13 +10,12 @@
 
 namespace varve {
 
-ServingReplica::ServingReplica(Seams seams, ServingOptions options, SubmitQueue& queue,
-                               PublishedView& published, StateMachine& machine,
-                               Workers& query_workers)
+ServingReplica::ServingReplica(Seams seams, JournalOpener opener, LeaderConfig config,
+                               ServingOptions options, SubmitQueue& queue, PublishedView& published,
+                               StateMachine& machine, Workers& query_workers, RoleEvents events)
     : seams_(seams),
       options_(std::move(options)),
       users_queue_(queue),
-      published_(published),
       machine_(machine),
       queries_(
           seams.clock, query_workers, machine,
@@ -29,109 +28,116 @@ ServingReplica::ServingReplica(Seams seams, ServingOptions options, SubmitQueue&
                     const std::optional<Error> own = options_.objection(machine_, id, bytes);
                     return own ? own : ground_.queue.refusal_at_gate(bytes);
                   },
-              .remembered =
-                  [this](const SubmissionId& id) { return replica_->core().clients().answer(id); },
-              .queries = queries_} {}
+              .remembered = [this](const SubmissionId& id) { return core_.clients().answer(id); },
+              .queries = queries_},
+      core_(seams, std::move(opener), std::move(config), machine, ground_.queue, published,
+            with_own_events(std::move(events))),
+      election_(seams, core_, options_.election) {}
 
-ElectedReplica& ServingReplica::make_replica(JournalOpener opener, LeaderConfig config,
-                                             RoleEvents events, ElectionOptions election) {
+RoleEvents ServingReplica::with_own_events(RoleEvents events) {
   RoleEvents both;
   both.active = [this, active = std::move(events.active)](Epoch epoch,
                                                           std::shared_ptr<const ReignHold> hold) {
+    election_.on_active();
     told_active_ = true;
     ground_.news.raise();
     active(epoch, std::move(hold));
   };
   both.standby = [this, standby = std::move(events.standby)](const Error& why,
                                                              RoleEvents::Stopped stopped) {
+    election_.on_standby(why);
     told_active_ = false;
     ground_.news.raise();
     standby(why, std::move(stopped));
   };
-  replica_ =
-      kj::heap<ElectedReplica>(seams_, std::move(opener), std::move(config), machine_,
-                               ground_.queue, published_, std::move(both), std::move(election));
-  return *replica_;
+  return both;
 }
 
-void ServingReplica::begin(kj::Own<Listener> listener) {
-  journal_ = replica_->core().namespace_id();
+Task<Result<void>> ServingReplica::start() {
+  CO_TRY(co_await core_.load());
+  elects_ = core_.opened().meet != nullptr;
+  if (elects_) election_.begin(core_.opened());
+  core_.begin_following([this](TxId txid) { return election_.members_ahead_of(txid); });
+  co_return ok();
+}
+
+void ServingReplica::listen(kj::Own<Listener> listener) {
+  journal_ = core_.namespace_id();
   service_ = kj::heap<SubmitService>(seams_, ground_, options_.roles, options_.connections_max);
   service_->begin(kj::mv(listener));
   if (options_.forward) begin_forwarding();
-  if (Election* election = replica_->election()) tasks_.add(follow_list(*election));
+  if (elects_) tasks_.add(follow_list());
 }
 
 SubmitQueue& ServingReplica::choose_leader_queue() {
   if (!options_.forward) return users_queue_;
   if (options_.leader_queue != nullptr) return *options_.leader_queue;
   return own_queue_.emplace(options_.queue,
-                            [this] { wakes_.add(kj::evalLater([this] { replica_->pump(); })); });
+                            [this] { wakes_.add(kj::evalLater([this] { core_.pump(); })); });
 }
 
 submit_wire::Standing ServingReplica::standing() {
-  const Election* election = replica_->election();
   const std::uint64_t bytes_max = options_.queue.transaction_bytes_max;
   return {.journal = journal_,
-          .replica = election == nullptr ? Uuid{} : election->id(),
-          .reign = told_active_ ? replica_->core().reign().value_or(Epoch{0}) : Epoch{0},
-          .applied = replica_->core().applied(),
+          .replica = elects_ ? election_.id() : Uuid{},
+          .reign = told_active_ ? core_.reign().value_or(Epoch{0}) : Epoch{0},
+          .applied = core_.applied(),
           .transaction_bytes_max =
               bytes_max - std::min<std::uint64_t>(bytes_max, sizeof(SubmissionId))};
 }
 
-// While this replica leads, its transactions take the same way, but through memory. So they outlive
-// its reign too.
+// While this replica leads, its own transactions go through the submitter too, on a connection in
+// memory. So they outlive its term.
 void ServingReplica::begin_forwarding() {
   lines_ = kj::heap<ReplicaLines>(seams_, journal_);
   submitter_ = kj::heap<Submitter>(seams_, users_queue_, *lines_, options_.patience,
-                                   [this](TxId txid) { return replica_->core().shows(txid); });
+                                   [this](TxId txid) { return core_.shows(txid); });
   lines_->add_self([this] { return service_->connect_here(); });
   for (const std::string& address : options_.replicas) lines_->add(address);
   tasks_.add(follow_state());
 }
 
-Task<void> ServingReplica::follow_list(Election& election) {
+Task<void> ServingReplica::follow_list() {
   while (true) {
-    submit_wire::Directory directory{listing_of(election.replicas()), election.links().nodes()};
+    submit_wire::Directory directory{listing_of(election_.replicas()), election_.links().nodes()};
     directory.election_timeout_ms =
-        static_cast<std::uint32_t>(election.links().lease() / std::chrono::milliseconds(1));
+        static_cast<std::uint32_t>(election_.links().lease() / std::chrono::milliseconds(1));
     if (directory != ground_.directory) {
       ground_.directory = std::move(directory);
       ground_.news.raise();
     }
-    co_await election.links().when_news();
+    co_await election_.links().when_news();
   }
 }
 
 Task<void> ServingReplica::follow_state() {
   while (true) {
-    co_await replica_->core().when_applied();
+    co_await core_.when_applied();
     submitter_->pump();
   }
 }
 
-// Q1.
+// A query sees all that was acknowledged before it was asked, unless it names the txid that it
+// needs (Q1).
 Task<Result<View>> ServingReplica::view_for_queries(Freshness wanted) {
-  ReplicaCore& core = replica_->core();
   const std::chrono::milliseconds within = within_of(wanted);
   const std::chrono::nanoseconds until = seams_.clock.now() + within;
   TxId needed;
   if (const auto* at_least = std::get_if<AtLeast>(&wanted)) {
     needed = at_least->txid;
-  } else if (!core.unfit()) {
-    CO_ASSIGN_OR_RETURN(needed, co_await core.latest(within));
+  } else if (!core_.unfit()) {
+    CO_ASSIGN_OR_RETURN(needed, co_await core_.latest(within));
   }
   while (true) {
-    if (const std::optional<Error> why = core.unfit())
+    if (const std::optional<Error> why = core_.unfit())
       co_return fail(why->within("this replica is not fit to answer"));
-    if (std::optional<View> view = core.view_with(needed)) co_return *std::move(view);
+    if (std::optional<View> view = core_.view_with(needed)) co_return *std::move(view);
     if (seams_.clock.now() >= until)
       co_return fail(ErrorCode::kBusy,
                      fmt::format("after {} ms this replica has no view with transaction {}; it has "
                                  "applied transaction {}",
-                                 within.count(), needed.value, core.applied().value));
-    co_await core.when_applied().exclusiveJoin(seams_.clock.after(until - seams_.clock.now()));
+                                 within.count(), needed.value, core_.applied().value));
+    co_await core_.when_applied().exclusiveJoin(seams_.clock.after(until - seams_.clock.now()));
   }
 }
 
@@ -139,12 +145,17 @@ void ServingReplica::pump() {
   if (submitter_.get() != nullptr)
     submitter_->pump();
   else
-    replica_->pump();
+    core_.pump();
 }
 
 Status ServingReplica::status() const {
-  Status status = replica_->status();
+  Status status = core_.status();
   if (options_.forward) status.queue_bytes = users_queue_.held_bytes();
+  if (!elects_) return status;
+  status.lease = std::chrono::duration_cast<std::chrono::milliseconds>(election_.links().lease());
+  election_.links().report(status);
+  if (status.role == Status::Role::kClosed || !status.failure.empty()) return status;
+  if (const std::optional<Error> why = election_.problem()) status.failure = why->text();
   return status;
 }
 
@@ -152,7 +163,8 @@ Task<Result<void>> ServingReplica::close() {
   if (submitter_.get() != nullptr) co_await submitter_->close();
   tasks_.clear();
   queries_.close();
-  Result<void> closed = co_await replica_->close();
+  Result<void> closed = co_await core_.close();
+  if (elects_) co_await election_.links().leave();
   // The last answers go out.
   if (service_.get() != nullptr) co_await seams_.clock.after(std::chrono::nanoseconds(0));
   co_return closed;

@@ -1,9 +1,9 @@
-// A replica with what it needs for submissions between processes: it listens for them, and it may
-// forward its own (docs/programming/clients.md). It answers queries too. Until begin() it does not
-// listen.
+// A whole replica on its event loop. A ReplicaCore has the state and the role, and an Election
+// decides when it leads. Around these two the replica answers queries, takes submissions from other
+// processes, and may forward its own to the leader (docs/programming/clients.md).
 //
-// Owns:    the replica, its service and its submitter. When it forwards, the user's queue feeds the
-//          submitter, and the replica gets another queue.
+// Owns:    the core, the election, the service and the submitter. When the replica forwards, the
+//          user's queue feeds the submitter, and the core gets another queue.
 // Threads: the event loop's.
 #pragma once
 
@@ -16,7 +16,9 @@
 #include <vector>
 
 #include "base/tasks.h"
-#include "ha/elected_replica.h"
+#include "ha/election.h"
+#include "ha/engine_core.h"
+#include "ha/replica_core.h"
 #include "ha/submit/submit_service.h"
 #include "ha/submit/submitter.h"
 
@@ -35,21 +37,26 @@ struct ServingOptions {
   // With `forward`: the replica's queue, for a caller whose threads submit to it. That caller pumps
   // the replica when the queue wakes. Null: the replica makes one.
   SubmitQueue* leader_queue = nullptr;
+  ElectionOptions election{};
 };
 
 class ServingReplica final : public EngineCore {
  public:
-  // All references outlive it.
-  ServingReplica(Seams seams, ServingOptions options, SubmitQueue& queue, PublishedView& published,
-                 StateMachine& machine, Workers& query_workers);
-  // The queries wait for the replica.
+  // All references outlive it. The election hears of each change of role before `events` do.
+  ServingReplica(Seams seams, JournalOpener opener, LeaderConfig config, ServingOptions options,
+                 SubmitQueue& queue, PublishedView& published, StateMachine& machine,
+                 Workers& query_workers, RoleEvents events);
+  // The queries wait for the core, so they end first.
   ~ServingReplica() noexcept(false) override { queries_.close(); }
 
-  // To be called first, and once. The caller starts the replica.
-  ElectedReplica& make_replica(JournalOpener opener, LeaderConfig config, RoleEvents events,
-                               ElectionOptions election);
-  // Precondition: the replica has started just now.
-  void begin(kj::Own<Listener> listener);
+  // Loads the state, and follows. Where replicas meet, it takes part in elections from then on.
+  Task<Result<void>> start();
+  // Takes submissions and queries from other processes. Precondition: start() has just succeeded.
+  void listen(kj::Own<Listener> listener);
+
+  ReplicaCore& core() { return core_; }
+  // Null: replicas do not meet at this journal.
+  Election* election() { return elects_ ? &election_ : nullptr; }
   void set_roles(PeerRoles roles) {
     if (service_.get() != nullptr) service_->set_roles(std::move(roles));
   }
@@ -60,29 +67,29 @@ class ServingReplica final : public EngineCore {
   void query(std::vector<Query> queries) { queries_.ask(std::move(queries)); }
 
   void pump() override;
-  kj::Promise<Result<TxId>> checkpoint() override { return replica_->checkpoint(); }
-  kj::Promise<Result<Outcome>> outcome(Ticket ticket) override { return replica_->outcome(ticket); }
+  kj::Promise<Result<TxId>> checkpoint() override { return core_.checkpoint(); }
+  kj::Promise<Result<Outcome>> outcome(Ticket ticket) override { return core_.outcome(ticket); }
   kj::Promise<Result<std::string>> finalize_upgrade(bool force) override {
-    return replica_->finalize_upgrade(force);
+    return core_.finalize_upgrade(force);
   }
   Status status() const override;
   kj::Promise<void> inspect(std::function<void()> read) override {
-    return replica_->inspect(std::move(read));
+    return core_.inspect(std::move(read));
   }
   Task<Result<void>> close() override;
 
  private:
+  RoleEvents with_own_events(RoleEvents events);
   SubmitQueue& choose_leader_queue();
   submit_wire::Standing standing();
   void begin_forwarding();
-  Task<void> follow_list(Election& election);
+  Task<void> follow_list();
   Task<void> follow_state();
   Task<Result<View>> view_for_queries(Freshness wanted);
 
   Seams seams_;
   const ServingOptions options_;
   SubmitQueue& users_queue_;
-  PublishedView& published_;
   StateMachine& machine_;
   std::optional<SubmitQueue> own_queue_;
   Tasks wakes_;  // of that queue
@@ -90,7 +97,9 @@ class ServingReplica final : public EngineCore {
   SubmitGround ground_;
   Uuid journal_;
   bool told_active_ = false;
-  kj::Own<ElectedReplica> replica_;
+  ReplicaCore core_;
+  Election election_;
+  bool elects_ = false;
   kj::Own<SubmitService> service_;
   kj::Own<ReplicaLines> lines_;
   kj::Own<Submitter> submitter_;

@@ -8,8 +8,8 @@
 #include <memory>
 #include <mutex>
 
-#include "base/real/loop_thread.h"
 #include "backup/running_backup.h"
+#include "base/real/loop_thread.h"
 
 namespace varve {
 

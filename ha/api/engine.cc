@@ -34,16 +34,19 @@ class LeadingEngine final : public LoopEngine<Engine> {
     CO_ASSIGN_OR_RETURN(OpenedJournal opened,
                         co_await kind_of(url).open(seams, url, options(), image_path));
     LeaderConfig config = leader_config(options(), url, [this] { return backup_status(); });
-    config.until_lost = opened.until_lost;
-    config.rescue = std::make_shared<StateRescue>(seams, state_, config.unlogged_directory);
-    std::shared_ptr<EngineNote> note;  // journal nodes hear the writer by themselves
-    if (opened.meet && !kind_of(url).traits().has_nodes)
-      note = EngineNote::begin(seams, opened, config);
+    TermStart start;
+    start.until_lost = opened.until_lost;
+    start.rescue = std::make_shared<StateRescue>(seams, state_, config.unlogged_directory);
+    kj::Own<EngineNote> note;  // journal nodes hear the writer by themselves
+    if (opened.meet && !kind_of(url).traits().has_nodes) {
+      note = kj::heap<EngineNote>(seams, opened);
+      start.owner = note.get();
+    }
     CO_ASSIGN_OR_RETURN(kj::Own<Leader> leader,
                         co_await Leader::open(seams, kj::mv(opened.journal), kj::mv(opened.images),
-                                              std::move(config), state_, queue()));
-    if (note) note->speak_for(*leader);
-    co_return kj::Own<EngineCore>(kj::mv(leader));
+                                              std::move(config), state_, queue(), start));
+    if (note.get() != nullptr) note->speak_for(*leader);
+    co_return kj::Own<EngineCore>(leader.attach(kj::mv(note)));
   }
 
   LiveState state_{machine()};  // the loop's

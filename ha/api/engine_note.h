@@ -11,20 +11,16 @@
 
 namespace varve {
 
-class EngineNote final : public ElectionVoice {
+class EngineNote final : public ElectionVoice, public LeaderOwner {
  public:
-  // The hooks that it puts into `config` own it, so it ends with the leader.
-  static std::shared_ptr<EngineNote> begin(Seams seams, const OpenedJournal& journal,
-                                           LeaderConfig& config) {
-    auto note = std::make_shared<EngineNote>();
-    note->id_ = seams.random.uuid();
-    note->links_ = journal.meet(*note);
-    config.on_claim = [note](WriterClaim& claim) { return note->links_->stand(claim); };
-    config.on_closed = [note] {
-      note->closed_ = true;
-      return note->links_->leave();
-    };
-    return note;
+  EngineNote(Seams seams, const OpenedJournal& journal) : id_(seams.random.uuid()) {
+    links_ = journal.meet(*this);
+  }
+
+  std::shared_ptr<const void> on_claim(WriterClaim& claim) override { return links_->stand(claim); }
+  kj::Promise<void> on_closed() override {
+    closed_ = true;
+    return links_->leave();
   }
 
   void speak_for(const Leader& leader) {

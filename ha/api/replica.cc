@@ -23,7 +23,6 @@
 #include "ha/api/reign_door.h"
 #include "ha/api/replica_start.h"
 #include "ha/api/validation.h"
-#include "ha/elected_replica.h"
 #include "ha/state/published_view.h"
 #include "journal/kinds/journal_kind.h"
 
@@ -76,7 +75,7 @@ class LoopReplica final : public LoopEngine<Replica> {
     if (!options().tls.any())
       return fail(ErrorCode::kInvalidArgument, "the replica was started without certificates");
     return ask<void>("set_names", [&]() -> kj::Promise<Result<void>> {
-      serving_->set_roles({true, writers, readers, {}});
+      replica_->set_roles({true, writers, readers, {}});
       return ok();
     });
   }
@@ -128,7 +127,6 @@ class LoopReplica final : public LoopEngine<Replica> {
     address_ = std::move(started.address);
     port_ = started.port;
     replica_ = started.replica;
-    serving_ = started.serving;
     co_return started.core.attach(kj::mv(threads));
   }
 
@@ -177,7 +175,7 @@ class LoopReplica final : public LoopEngine<Replica> {
   void pass_queries_on();
   void pump_leader_queue() {
     if (has_core())
-      replica_->pump();
+      replica_->core().pump();
     else
       leader_queue_.tell_refused();
   }
@@ -224,8 +222,7 @@ class LoopReplica final : public LoopEngine<Replica> {
                             [this] { loop().post([this] { pump_leader_queue(); }); }};
   std::shared_ptr<ReignDoor> door_;  // set by open()
   // The loop's; to be used where LoopEngine says that there is one.
-  ElectedReplica* replica_ = nullptr;
-  ServingReplica* serving_ = nullptr;
+  ServingReplica* replica_ = nullptr;
   Reign reign_{Epoch{0}};        // the loop's: the last one
   RoleEvents::Stopped stopped_;  // the callbacks' thread's; set while standby() runs
   CallbackThread callbacks_{"varve-roles"};
@@ -233,7 +230,7 @@ class LoopReplica final : public LoopEngine<Replica> {
 
 void LoopReplica::pass_queries_on() {
   std::vector<Query> queries = inbox_.take();
-  if (has_core()) return serving_->query(std::move(queries));
+  if (has_core()) return replica_->query(std::move(queries));
   for (const Query& query : queries) query.done(fail(ErrorCode::kClosed, "the replica is closed"));
 }
 

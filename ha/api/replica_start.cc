@@ -59,19 +59,18 @@ Task<Result<void>> start_core(Seams seams, const ReplicaParts& parts, kj::Own<Li
   LeaderConfig config = leader_config(parts.options, parts.url, parts.backup);
   config.on_load = parts.on_load;
   started.name = roles.name.empty() ? config.writer_name : roles.name;
-  ElectionOptions election{started.name, started.address, roles.priority,
-                           roles.elector == ReplicaOptions::Elector::kLeases};
-  election.listens = listener.get() != nullptr;
+  config.replica_name = started.name;
   ServingOptions serving = serving_options(parts.options, roles);
   serving.leader_queue = parts.leader_queue;
+  serving.election = {started.name, started.address, roles.priority,
+                      roles.elector == ReplicaOptions::Elector::kLeases, listener.get() != nullptr};
   auto core = kj::heap<ServingReplica>(
-      seams, std::move(serving), parts.queue, parts.published, parts.machine,
-      parts.query_workers == nullptr ? seams.workers : *parts.query_workers);
-  started.serving = core.get();
-  started.replica =
-      &core->make_replica(std::move(opener), std::move(config), parts.events, std::move(election));
-  CO_TRY(co_await started.replica->start());
-  if (listener.get() != nullptr) core->begin(kj::mv(listener));
+      seams, std::move(opener), std::move(config), std::move(serving), parts.queue, parts.published,
+      parts.machine, parts.query_workers == nullptr ? seams.workers : *parts.query_workers,
+      parts.events);
+  started.replica = core.get();
+  CO_TRY(co_await core->start());
+  if (listener.get() != nullptr) core->listen(kj::mv(listener));
   started.core = kj::mv(core);
   co_return ok();
 }

@@ -75,8 +75,7 @@ struct ReplicaParts {
 
 struct StartedReplica {
   kj::Own<EngineCore> core;
-  ServingReplica* serving = nullptr;  // the core
-  ElectedReplica* replica = nullptr;  // a part of it
+  ServingReplica* replica = nullptr;  // the same object
   std::string name;                   // in the elections
   std::string address;
   unsigned port = 0;  // 0: it does not listen

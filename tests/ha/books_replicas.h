@@ -13,7 +13,7 @@
 
 #include "base/tasks.h"
 #include "ha/api/options.h"
-#include "ha/elected_replica.h"
+#include "ha/serving_replica.h"
 #include "journal/kinds/journal_kind.h"
 #include "tests/ha/books.h"
 #include "tests/journal/sim_cluster.h"
@@ -58,9 +58,12 @@ class BooksReplica {
     RoleEvents events;
     events.active = [](Epoch, const std::shared_ptr<const ReignHold>&) {};
     events.standby = [](const Error&, const RoleEvents::Stopped& stopped) { stopped(); };
-    replica_ = kj::heap<ElectedReplica>(seams(), std::move(opener), std::move(config),
-                                        books_->machine(), *queue_, *published_, std::move(events),
-                                        ElectionOptions{.name = name_, .stands = false});
+    config.replica_name = name_;
+    ServingOptions serving;
+    serving.election = {.name = name_, .stands = false};
+    replica_ = kj::heap<ServingReplica>(seams(), std::move(opener), std::move(config), serving,
+                                        *queue_, *published_, books_->machine(), seams().workers,
+                                        std::move(events));
     Result<void> started = world_.wait(replica_->start());
     if (!started) replica_ = nullptr;
     return started;
@@ -123,7 +126,7 @@ class BooksReplica {
   std::optional<PublishedView> published_;
   std::optional<SubmitQueue> queue_;
   Tasks wakes_;
-  kj::Own<ElectedReplica> replica_;
+  kj::Own<ServingReplica> replica_;
 };
 
 template <typename T>

@@ -4,8 +4,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "journal/kinds/journal_kind.h"
 #include "backup/move/journal_transfer.h"
+#include "journal/kinds/journal_kind.h"
 #include "tests/ha/sim_replica.h"
 #include "tests/journal/noting_watcher.h"
 #include "tests/journal/sim_cluster.h"

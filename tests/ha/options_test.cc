@@ -5,8 +5,8 @@
 
 #include "config/option_table.h"
 #include "editlog/format/frame.h"
-#include "journal/stored/backup_note.h"
 #include "journal/lease_setting.h"
+#include "journal/stored/backup_note.h"
 #include "journal/writer_name.h"
 
 namespace varve {

@@ -171,7 +171,7 @@ class SimReplica {
   Tasks wakes_;
   std::size_t under_way_ = 0;
   std::uint64_t number_ = 0;
-  ElectedReplica* replica_ = nullptr;
+  ServingReplica* replica_ = nullptr;
   kj::Own<EngineCore> core_;
 };
 

@@ -136,9 +136,9 @@ class SimServer final : public SimSubmitter {
     co_return ok();
   }
   bool runs() const { return started_.replica != nullptr; }
-  ElectedReplica& replica() { return *started_.replica; }
-  void ask(Query query) const { started_.serving->query({std::move(query)}); }
-  void set_roles(PeerRoles names) const { started_.serving->set_roles(std::move(names)); }
+  ServingReplica& replica() { return *started_.replica; }
+  void ask(Query query) const { started_.replica->query({std::move(query)}); }
+  void set_roles(PeerRoles names) const { started_.replica->set_roles(std::move(names)); }
   bool leads() { return runs() && replica().core().reign().has_value(); }
   bool shows(TxId txid) override { return published_.newest().txid() >= txid; }
 

@@ -1,5 +1,6 @@
 #include <fmt/format.h>
 
+#include "backup/restore/file_swap.h"
 #include "editlog/verify/recovery_record.h"
 #include "journal/admin/quorum_survey.h"
 #include "journal/node/journal_node.h"
@@ -8,7 +9,6 @@
 #include "tools/admin/member_commands.h"
 #include "tools/log/log_stat.h"
 #include "tools/log/log_verify.h"
-#include "backup/restore/file_swap.h"
 
 namespace varve {
 namespace {

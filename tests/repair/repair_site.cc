@@ -6,8 +6,8 @@
 
 #include "base/result.h"
 #include "journal/admin/quorum_format.h"
-#include "journal/open/member_images.h"
 #include "journal/node/journal_node.h"
+#include "journal/open/member_images.h"
 #include "journal/quorum/quorum_journal.h"
 #include "journal/shared/shared_journal.h"
 #include "tests/ha/sim_rm.h"

@@ -7,12 +7,12 @@
 #include <string>
 #include <vector>
 
+#include "backup/restore/restore.h"
 #include "tests/sim/sim_world.h"
 #include "tests/support/sim_store.h"
 #include "tests/tools/printed.h"
 #include "tools/repair/backup.h"
 #include "tools/repair/recover.h"
-#include "backup/restore/restore.h"
 #include "varve/engine.h"
 
 namespace varve {

@@ -10,15 +10,15 @@
 #include <utility>
 #include <vector>
 
-#include "journal/kinds/journal_kind.h"
 #include "backup/move/journal_transfer.h"
+#include "backup/restore/restore.h"
+#include "journal/kinds/journal_kind.h"
 #include "tests/ha/sim_replica.h"
 #include "tests/ha/sim_submitters.h"
 #include "tests/journal/sim_cluster.h"
 #include "tests/sim/late_disk.h"
 #include "tests/support/sim_store.h"
 #include "tests/tools/printed.h"
-#include "backup/restore/restore.h"
 
 namespace varve {
 namespace {

@@ -3,8 +3,8 @@
 #include "base/check.h"
 #include "base/result.h"
 #include "ha/api/options.h"
-#include "journal/open/image_check.h"
 #include "journal/local/local_journal.h"
+#include "journal/open/image_check.h"
 
 namespace varve::testing {
 

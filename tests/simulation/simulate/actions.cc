@@ -6,17 +6,17 @@
 #include <array>
 #include <utility>
 
+#include "backup/move/journal_transfer.h"
+#include "backup/restore/restore.h"
 #include "base/result.h"
 #include "fsimage/image_names.h"
 #include "ha/replica_core.h"
 #include "journal/admin/member_change.h"
 #include "journal/kinds/journal_kind.h"
-#include "backup/move/journal_transfer.h"
 #include "tests/simulation/simulate/tool.h"
 #include "tests/support/wiped_directory.h"
 #include "tools/admin/replica_commands.h"
 #include "tools/repair/backup.h"
-#include "backup/restore/restore.h"
 
 namespace varve::sim {
 

@@ -5,11 +5,11 @@
 #include <algorithm>
 #include <utility>
 
+#include "backup/running_backup.h"
 #include "base/result.h"
 #include "ha/api/options.h"
 #include "ha/api/replica_start.h"
 #include "ha/api/validation.h"
-#include "backup/running_backup.h"
 #include "tests/ha/sim_submitters.h"
 #include "tests/simulation/simulate/stage.h"
 
@@ -217,7 +217,7 @@ Status Host::status() const {
 }
 
 void Host::ask(Query query) {
-  life_->started.serving->query({std::move(query)});
+  life_->started.replica->query({std::move(query)});
 }
 
 Tally& Host::state() const {
@@ -259,7 +259,7 @@ void Host::submit_in_a_term() {
     if (result) at.count("writes in their term");
     at.history.told(id, result);
   };
-  life_->started.serving->leader_queue().submit(as_bytes(own.text), done, SubmitQueue::Full::kPass,
+  life_->started.replica->leader_queue().submit(as_bytes(own.text), done, SubmitQueue::Full::kPass,
                                                 std::nullopt, nullptr, term);
 }
 

@@ -14,7 +14,7 @@
 #include "varve/replica.h"
 
 namespace varve {
-class ElectedReplica;
+class ServingReplica;
 class ReplicaCore;
 class SimClient;
 class SimReader;

@@ -1,0 +1,137 @@
+#include "ha/leader_checkpoints.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "base/result.h"
+#include "journal/background_work.h"
+
+namespace varve {
+
+void LeaderCheckpoints::begin(ApplyQueue& applier, const RecoveredState& recovered, bool hot,
+                              TxId last_mark) {
+  applier_ = &applier;
+  std::function<kj::Promise<Result<SavedImage>>()> elsewhere;
+  if (owner_.is_replica()) elsewhere = [this] { return standby_images_.make(); };
+  checkpointer_ = kj::heap<Checkpointer>(
+      seams_, images_, journal_, config_.checkpoint, config_.image_chunk_bytes,
+      [this] { return freeze(); }, [this] { return state_.changed_at(); }, std::move(elsewhere));
+  const std::vector<ImageInfo>& images = images_.images();
+  const TxId last = std::max(last_mark, images.empty() ? TxId{0} : images.front().txid);
+  if (hot && last.value > 0)
+    checkpointer_->start_from(last, state_.applied().value - last.value, 0);
+  else
+    checkpointer_->start_from(recovered.image, recovered.replayed, recovered.replayed_bytes);
+  if (std::max(state_.known_skip(), state_.upgraded_at()) <= last) return;
+  // With a new image, no later start meets the skipped transaction or the old version. The promise
+  // is dropped, because it would let the checkpoint outlive its checkpointer.
+  auto joined = checkpointer_->run();
+}
+
+kj::Promise<Result<FrozenState>> LeaderCheckpoints::freeze() {
+  if (!owner_.is_replica()) return applier_->freeze();
+  return owner_.confirm_state().then(
+      [this](Result<void>&& confirmed) -> kj::Promise<Result<FrozenState>> {
+        if (!confirmed) return Result<FrozenState>(fail(confirmed.error()));
+        return applier_->freeze();
+      });
+}
+
+void LeaderCheckpoints::on_applied(const FrameHeader& frame) {
+  // A record of this leader may still commit after abandon().
+  if (checkpointer_.get() != nullptr)
+    checkpointer_->applied(frame.transactions, frame.frame_bytes());
+  if (frame.frame_kind() == FrameKind::kCheckpointMark && owner_.is_replica())
+    owner_.on_mark(applier_->freeze_now(), images_);
+}
+
+kj::Promise<Result<TxId>> LeaderCheckpoints::run() {
+  if (closing_) return Result<TxId>(fail(ErrorCode::kClosed, "checkpoint: the engine is closing"));
+  return checkpointer_->run(Checkpointer::Purpose::kAsked);
+}
+
+kj::Promise<Result<TxId>> LeaderCheckpoints::run_next() {
+  if (closing_) return run();
+  return checkpointer_->run_next();
+}
+
+Task<Result<std::string>> LeaderCheckpoints::run_and_describe() {
+  const std::vector<SegmentInfo> before = journal_.segments();
+  const bool was_full = journal_.is_full();
+  CO_ASSIGN_OR_RETURN(const TxId image, co_await run_next());
+  const TxId start = journal_.start().txid;
+  std::uint64_t freed = 0;
+  for (const SegmentInfo& segment : before)
+    if (segment.name.last && segment.last <= start) freed += segment.bytes;
+  std::string text = fmt::format(
+      "the image of txid {} is written\n{} bytes of the log are freed; it begins at txid {}",
+      image.value, freed, start.next().value);
+  if (journal_.is_full())
+    text += "\nthe disk is still full: free some space";
+  else if (was_full)
+    text += "\nthe disk has room again";
+  co_return text;
+}
+
+Task<Result<TxId>> LeaderCheckpoints::see_to_image_of_version() {
+  const auto has_version = [record = state_.upgraded_at()](const std::vector<ImageInfo>& images) {
+    return record.value == 0 || (!images.empty() && images.front().txid >= record);
+  };
+  if (has_version(images_.images())) {
+    CO_TRY(co_await images_.deliver());
+    co_return TxId{0};
+  }
+  const std::vector<ImageInfo> held = co_await images_.held_elsewhere();
+  if (has_version(held)) co_return TxId{0};
+  co_return co_await run_next();
+}
+
+kj::Promise<void> LeaderCheckpoints::stop() {
+  if (checkpointer_.get() == nullptr) return kj::READY_NOW;
+  return checkpointer_->stop();
+}
+
+std::vector<BackgroundWork> all_work(BackgroundWork checkpoints, const LeaderConfig& config,
+                                     const Journal* journal) {
+  std::vector<BackgroundWork> all;
+  all.push_back(std::move(checkpoints));
+  all.push_back(config.backup ? config.backup()
+                              : BackgroundWork{.kind = BackgroundWork::Kind::kBackup});
+  if (auto own = journal == nullptr ? std::nullopt : journal->background())
+    all.push_back(*std::move(own));
+  if (const auto problems = journal == nullptr ? std::nullopt : journal->store_problems())
+    all.push_back(work_of(BackgroundWork::Kind::kStoreCheck, true, journal->is_store_checked(),
+                          {fmt::format("{}", fmt::join(*problems, "; "))}));
+  return all;
+}
+
+std::vector<BackgroundWork> LeaderCheckpoints::background() const {
+  if (checkpointer_.get() != nullptr) {
+    BackgroundWork work = checkpointer_->background();
+    if (const CheckpointerStatus last = checkpointer_->status(); last.succeeded > 0)
+      work.age = std::chrono::floor<std::chrono::seconds>(last.since.time);
+    return all_work(std::move(work), config_, &journal_);
+  }
+  const bool is_on = checkpoints_by_itself(config_.checkpoint, &journal_);
+  return all_work(work_of(BackgroundWork::Kind::kCheckpoint, is_on, false, {}), config_, &journal_);
+}
+
+void LeaderCheckpoints::report(Status& status) const {
+  status.background = background();
+  if (checkpointer_.get() == nullptr) return;
+  const CheckpointerStatus checkpoint = checkpointer_->status();
+  status.checkpoint = {
+      checkpoint.running,
+      checkpoint.succeeded,
+      checkpoint.failed,
+      checkpoint.last_error,
+      checkpoint.last_txid,
+      checkpoint.last_bytes,
+      std::chrono::duration_cast<std::chrono::milliseconds>(checkpoint.last_duration),
+      checkpoint.since.transactions};
+}
+
+}  // namespace varve

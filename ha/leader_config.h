@@ -1,0 +1,91 @@
+// What a Leader is told: the settings of its process, and what its owner knows at the start of a
+// term.
+//
+// Threads: the event loop's.
+#pragma once
+
+#include <kj/async.h>
+
+#include <chrono>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "checkpointer/checkpointer.h"
+#include "ha/program_upgrade.h"
+#include "ha/state/apply_queue.h"
+#include "ha/state/live_state.h"
+#include "ha/state/state_rescue.h"
+#include "journal/journal.h"
+#include "base/result.h"
+
+namespace varve {
+
+// The same for each term of a process.
+struct LeaderConfig {
+  std::string writer_name;
+  std::string host;
+  std::string replica_name;  // by which the other replicas know this one
+  CheckpointPolicy checkpoint;
+  std::size_t image_chunk_bytes = 1U << 20;
+  // A frame of at least this many bytes is sent while others are in flight, also when it is not
+  // full. The default suits a local disk, where a round trip costs nothing.
+  std::uint64_t ahead_bytes = UINT64_MAX;
+  ApplyOptions apply;
+  TxId skip;                       // Options::skip_transaction
+  std::string unlogged_directory;  // for the image of a state that is not in the log
+  ApplyNotesOptions notes;
+  std::function<BackgroundWork()> backup;  // gives the backup's status; empty: there is no backup
+  // Hears each second how far a replica is with the load of its state. May be empty.
+  std::function<void(const std::string& progress)> on_load;
+
+  bool is_far_away() const { return ahead_bytes != UINT64_MAX; }
+};
+
+// The replica or the Engine that a Leader works for. The defaults are those of a process that is
+// alone with its journal.
+class LeaderOwner {
+ public:
+  static LeaderOwner& alone();
+
+  // True: standbys may make the images, and the replicas compare their states.
+  virtual bool is_replica() const { return false; }
+  virtual std::vector<wire::ReplicaInfo> others() const { return {}; }
+  // nullopt: too few nodes have answered yet.
+  virtual std::optional<KnownReplicas> replicas_of_last_day() const { return KnownReplicas(); }
+  // Completes the claim before the leader campaigns. See ReplicaLinks::stand().
+  virtual std::shared_ptr<const void> on_claim(WriterClaim& /*claim*/) { return nullptr; }
+  // The leader has sealed the log.
+  virtual kj::Promise<void> on_closed() { return kj::READY_NOW; }
+
+  // Only a replica gets these two. The first one resolves when an image of the state may be made.
+  virtual kj::Promise<Result<void>> confirm_state() { return ok(); }
+  // The leader has applied a checkpoint mark, and this is the state at that mark.
+  virtual void on_mark(FrozenState&& /*state*/, ImageDirectory& /*images*/) {}
+
+ protected:
+  ~LeaderOwner() = default;
+};
+
+inline LeaderOwner& LeaderOwner::alone() {
+  static struct Alone final : LeaderOwner {
+  } owner;  // it has no state
+  return owner;
+}
+
+// How one term begins.
+struct TermStart {
+  LeaderOwner* owner = &LeaderOwner::alone();  // outlives the leader
+  bool force = true;                           // see WriterClaim
+  // A stalled standby reads what is known to be committed before it fences anybody (R90).
+  bool catches_up_first = false;
+  // Without `force`, the candidate gives up after this time without progress (R91); 0: never.
+  std::chrono::nanoseconds stall_time{0};
+  TxId last_mark;                                            // of a checkpoint in an earlier term
+  std::function<kj::Promise<Error>(bool leads)> until_lost;  // see OpenedJournal; may be empty
+  std::shared_ptr<StateRescue> rescue;  // null: the state is not saved when the journal is lost
+};
+
+}  // namespace varve

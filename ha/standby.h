@@ -1,0 +1,114 @@
+// The role of a replica that does not lead. It opens the journal, loads an image and the log behind
+// it, and then applies each committed frame. After a failure it opens the journal anew, and goes on
+// with the state that it has. When the replica campaigns, the leader takes the open journal.
+//
+// Owns:    the open journal and its images, while no leader has them.
+// Threads: the event loop's.
+// Errors:  it tries again for ever, and problem() says why it does not follow now.
+#pragma once
+
+#include <kj/async.h>
+
+#include <chrono>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/turns.h"
+#include "ha/following_watch.h"
+#include "ha/leader_config.h"
+#include "ha/state/unlogged_state.h"
+#include "ha/state/view_publisher.h"
+#include "ha/state_checks.h"
+#include "ha/state_follower.h"
+#include "journal/open/opened_journal.h"
+
+namespace varve {
+
+// Starts a task that nobody waits for. Dropping the result cancels it.
+kj::Promise<void> run_eagerly(kj::Promise<void> task);
+
+class Standby {
+ public:
+  // What the two roles of a replica share. All of it outlives the standby.
+  struct Shared {
+    const LeaderConfig& config;
+    const LeaderOwner& owner;
+    LiveState& state;
+    UnloggedKeeper& unlogged;
+    StateRescue& rescue;
+    StateChecks& checks;
+    ViewPublisher& views;
+    Turns& roles;  // held while the role changes, and while the state is being loaded
+  };
+
+  Standby(Seams seams, JournalOpener opener, const Shared& shared);
+
+  // Opens the journal, and brings the state to what is known to be committed. It also succeeds when
+  // apply() has thrown, and only a record in the log can help. Precondition: `roles` is held.
+  Task<Result<void>> prepare();
+  // `ahead` names the nodes that have more than a txid, for all later calls of follow().
+  void set_members_ahead(MembersAhead ahead) { ahead_ = std::move(ahead); }
+  // Follows the journal until stop().
+  void follow() { following_ = run_eagerly(keep_following()); }
+  // Stops between two frames. Precondition: `roles` is held, or the replica is closing.
+  Task<void> stop();
+  // Gives the open journal to a leader. Precondition: prepare() has succeeded after stop().
+  OpenedJournal hand_over();
+  // The replica leads now, so the last failure to follow is outdated.
+  void forget_problem() { problem_.reset(); }
+  // Closes the journal, if it is open.
+  Task<Result<void>> close();
+
+  // Its journal is null while a leader has it, and while it cannot be read.
+  OpenedJournal& opened() { return opened_; }
+  const OpenedJournal& opened() const { return opened_; }
+  const std::optional<Error>& problem() const { return problem_; }
+  // How far a load is that has taken a second or more; empty: there is none.
+  const std::string& load_progress() const { return load_progress_; }
+
+  // Notes whether the state has advanced. After `stall_time` without progress, while more is
+  // committed, the standby is stalled (R90, R91).
+  void watch(const std::vector<wire::ReplicaInfo>& others, std::chrono::nanoseconds stall_time);
+  bool is_stalled() const { return watch_.is_stalled_at(state_.applied()); }
+  bool members_are_ahead() const { return ahead_ && !ahead_(state_.applied()).empty(); }
+
+  // As Journal's. Errors: kBusy: the journal is not open, or the role has changed.
+  kj::Promise<Result<Outcome>> outcome(Ticket ticket);
+  kj::Promise<Result<LogPosition>> newest_end();
+  // Fills in how far the state and the log are.
+  void report(Status& status) const;
+
+ private:
+  Task<void> keep_following();
+  Task<Result<void>> follow_once();
+  Task<Result<void>> stop_at_loss();
+  Task<void> report_load();
+  Task<Result<void>> forget_doubted_state();
+  void note(const Error& problem);
+  void forget_journal();
+
+  Seams seams_;
+  const JournalOpener open_;
+  const LeaderConfig& config_;
+  const LeaderOwner& owner_;
+  LiveState& state_;
+  UnloggedKeeper& unlogged_;
+  StateRescue& rescue_;
+  StateChecks& checks_;
+  ViewPublisher& views_;
+  Turns& roles_;
+
+  FollowingWatch watch_;
+  TxId committed_;  // as the journal has shown it last
+  MembersAhead ahead_;
+  OpenedJournal opened_;
+  kj::Own<StateFollower> follower_;
+  std::optional<Error> problem_;
+  std::string said_;  // the problem that was logged last
+  std::string load_progress_;
+  kj::Canceler asked_;                     // requests to the journal
+  kj::Promise<void> following_ = nullptr;  // destroyed first
+};
+
+}  // namespace varve
