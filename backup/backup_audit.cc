@@ -58,7 +58,7 @@ Task<Result<void>> BackupAudit::find_whole_image(StoredLog& log) {
     if (txid == TxId() || txid < log.start().position.txid) continue;
     const Result<ObjectHead> head = co_await objects.get_head(image_object(txid));
     if (!head && !is_lost_object(head.error())) co_return fail(head.error());
-    if (!head && head.error().code() == ErrorCode::kNotFound) continue;  // it is not durable yet
+    if (!head && head.error().code() == ErrorCode::kNotFound) continue;  // not durable yet
     broken_images_.insert(txid);
     if (!head || (!reads() && broken_uploads_.contains(head->parts))) continue;
     const Result<void> whole = co_await check_parts(objects, *head);
@@ -87,7 +87,8 @@ Task<Result<void>> BackupAudit::check_segments(StoredLog& log) {
   co_return ok();
 }
 
-// Also those below the image, because no process opens a log with a hole in its tail.
+// Checks all unpacked commits, even those below the image, because no process can open a log with a
+// hole in its tail.
 Task<Result<void>> BackupAudit::check_commits(StoredLog& log) {
   const TxId packed = log.packed().position.txid;
   std::map<TxId, std::uint64_t> sizes;
@@ -109,8 +110,8 @@ Task<Result<void>> BackupAudit::check_commits(StoredLog& log) {
   co_return ok();
 }
 
-// A listing may miss a new part, so the store is asked for each one that it lacks. The parts in an
-// archive are only read.
+// A listing may miss a new part, so a part that is not listed is fetched before it counts as lost.
+// Parts in an archive are not listed, so only a full read checks them.
 Task<Result<void>> BackupAudit::check_parts(StoredObjects& objects, ObjectHead head) {
   cost_ += std::max(kBytesOfARequest, head.bytes);
   if (reads()) co_return co_await objects.verify(head);

@@ -1,9 +1,10 @@
-// Finds out whether a backup in a store has all that its newest state needs: an image, and the log
-// behind it (rule B8 of docs/internals/backup-protocol.md). Each check lists these objects, and
-// some read them too.
+// Checks that a backup in a store has all that a restore of its newest state needs: an intact
+// image, and the log after it (rule B8 of docs/internals/backup-protocol.md). Every check lists
+// these objects. From time to time a check also reads all their bytes. The more bytes there are,
+// the more checks pass between two such full reads.
 //
-// Threads: the event loop's. One check at a time. It changes nothing in the store.
-// Cost:    the reading takes at most 1 MiB for each check, on average.
+// Threads: the event loop's. One check at a time. A check changes nothing in the store.
+// Cost:    the full reads average at most 1 MiB per check.
 #pragma once
 
 #include <cstdint>
@@ -16,13 +17,13 @@ namespace varve {
 
 class BackupAudit {
  public:
-  // The first check reads, and so does the one after a finding.
-  // kDamaged: something is lost, or another process has just packed or purged it.
+  // The first check makes a full read, and so does each check after one that found a loss.
+  // Errors: kDamaged: an object is lost, or another process has just packed or purged it.
   Task<Result<void>> check(StoredLog& log);
-  // No more check reads, unless one has a finding.
+  // Stops the full reads until a check finds a loss.
   void hurry() { checks_until_reading_ = UINT64_MAX; }
 
-  // As the last check has found them. The newest image that is whole; 0: there is none.
+  // The results of the last check. image() is the newest intact image, or 0 if there is none.
   TxId image() const { return image_; }
   bool is_broken(TxId image) const { return broken_images_.contains(image); }
 
@@ -35,11 +36,11 @@ class BackupAudit {
   bool reads() const { return checks_until_reading_ == 0; }
 
   std::uint64_t checks_until_reading_ = 0;
-  std::uint64_t cost_ = 0;  // in bytes, of reading all that this check has met
+  std::uint64_t cost_ = 0;  // the bytes that a full read of this check's objects takes
   StoreNames parts_;
   TxId image_;
   std::set<TxId> broken_images_;
-  std::set<std::string> broken_uploads_;  // of images, by the names of their parts
+  std::set<std::string> broken_uploads_;  // broken images, by the name prefix of their parts
 };
 
 }  // namespace varve

@@ -16,7 +16,7 @@ namespace {
 
 constexpr const char* kDamagedObjectsFolder = "damaged";
 
-// The frames of `all` before the next one that begins a segment, and up to `last`.
+// Reads one segment from `all`: stops before the frame that begins the next segment, or at `last`.
 class FramesOfOneSegment final : public FrameReader {
  public:
   FramesOfOneSegment(FrameReader& all, TxId after, TxId last)
@@ -57,7 +57,8 @@ class BackupMend {
     CO_TRY(co_await open());
     CO_TRY(co_await survey_segments());
     CO_TRY(co_await check_history());
-    // A purge keeps the newest segment.
+    // A purge always keeps the newest segment. So if no segment follows the purge mark, a segment
+    // is lost, unless the log is known to begin at that mark.
     if (bare_mark_ && !points_.contains(*bare_mark_) && *bare_mark_ >= purged())
       lost_.push_back({*bare_mark_, bare_mark_->next(), ""});
     for (const LostSegments& lost : lost_) CO_TRY(co_await put_back(lost));
@@ -72,7 +73,7 @@ class BackupMend {
   struct LostSegments {
     TxId after;
     TxId last;
-    std::string head;  // whose name must be freed; empty: there is none
+    std::string head;  // the segment's head object, which must be set aside; empty: there is none
   };
 
   StoredObjects& objects() { return intake_->log().objects(); }
@@ -87,7 +88,8 @@ class BackupMend {
 
   void note_point(const LogStart& point) { points_[point.position.txid] = point; }
 
-  // It reads the parts only of those segments that the journal could replace.
+  // Fills lost_ and points_. Verifies the parts of a segment only if the journal still has the
+  // frames to replace it.
   Task<Result<void>> survey_segments() {
     note_point(intake_->log().version().start);
     note_point(intake_->log().start());
@@ -130,14 +132,14 @@ class BackupMend {
       newest = commit->last;
       break;
     }
-    if (newest.txid < purged()) co_return ok();  // no frame will be taken
+    if (newest.txid < purged()) co_return ok();  // the repair will copy no frame
     const Result<void> held = co_await check_in_source(source_, newest);
     if (!held) co_return fail(held.error().within("mending " + log.address()));
     co_return ok();
   }
 
-  // Only the head of the oldest segment tells where a purged log begins. When that head is lost,
-  // the frames of the journal tell it.
+  // Adds the position at `txid` to points_. Only the head of the oldest segment records where a
+  // purged log begins. If that head is lost, the position is computed from the journal's frames.
   Task<Result<void>> find_point(TxId txid) {
     if (points_.contains(txid)) co_return ok();
     LogStart point = source_.start();
@@ -152,8 +154,9 @@ class BackupMend {
     co_return ok();
   }
 
-  // A damaged head goes aside also when the journal has purged its frames: it keeps the log from
-  // being opened, and a restore needs only the parts.
+  // Rebuilds the lost segments from the journal. A corrupt head is set aside even if the journal
+  // has purged its frames, because that head prevents opening the log, and a restore needs only the
+  // parts.
   Task<Result<void>> put_back(LostSegments lost) {
     if (!lost.head.empty()) CO_TRY(co_await set_object_aside(objects(), lost.head));
     points_.emplace(purged(), source_.start());
@@ -161,12 +164,14 @@ class BackupMend {
     if (after >= lost.last) co_return ok();
     CO_TRY(co_await find_point(after));
     if (!points_.contains(after)) co_return ok();
-    const TxId most = std::max(lost.last, source_.end().txid);  // a segment ends before that
+    // Only an upper bound: each segment ends where the next one begins.
+    const TxId most = std::max(lost.last, source_.end().txid);
     LogStart before = points_.at(after);
     while (before.position.txid < lost.last) {
       CO_ASSIGN_OR_RETURN(kj::Own<FrameReader> all, co_await source_.read_after(before.position));
       FramesOfOneSegment frames(*all, before.position.txid, most);
-      const Digest id{seams_.random.next(), seams_.random.next()};  // old parts may have rotted
+      // A random id gives the parts new names, because the old parts may be corrupt.
+      const Digest id{seams_.random.next(), seams_.random.next()};
       CO_ASSIGN_OR_RETURN(const ObjectHead head,
                           co_await intake_->keeper().store_segment(before, frames, id));
       CHECK(head.last.position.txid > before.position.txid, before.position.txid.value);
@@ -177,7 +182,8 @@ class BackupMend {
     co_return ok();
   }
 
-  // The log was opened up to its first damage. False: none is left that the journal can mend.
+  // Fills the hole after the tip of the log, which was opened up to its first corruption. Returns
+  // false if no hole is left that the journal can fill.
   Task<Result<bool>> fill_next_hole() {
     StoredLog& log = intake_->log();
     const TxId tip = log.tip().txid;
@@ -188,7 +194,8 @@ class BackupMend {
     if (!behind.empty() && behind.front() == stored_number(tip.next().value)) {
       const Result<TailObject> commit = co_await log.read_object(tip.next());
       if (!commit && !is_lost_object(commit.error())) co_return fail(commit.error());
-      if (commit || commit.error().code() != ErrorCode::kDamaged) co_return false;  // it is new
+      // A commit that is not corrupt is new: another process has written it since the open.
+      if (commit || commit.error().code() != ErrorCode::kDamaged) co_return false;
       CO_TRY(co_await set_commit_aside(tip.next()));
       behind.erase(behind.begin());
     }
@@ -202,7 +209,7 @@ class BackupMend {
     co_return true;
   }
 
-  // With its parts, whose names the same frames would get again.
+  // Sets the commit's parts aside too, because the same frames would get the same part names again.
   Task<Result<void>> set_commit_aside(TxId first) {
     const std::string stem = fmt::format("{}.{}.", kTailFolder, stored_number(first.value));
     CO_ASSIGN_OR_RETURN(const StoreNames parts, co_await objects().list(kPartsFolder, stem));
@@ -222,10 +229,10 @@ class BackupMend {
   const JournalUrl backup_;
   JournalSource& source_;
   kj::Own<StoredIntake> intake_;
-  std::map<TxId, LogStart> points_;  // behind which a segment may begin
+  std::map<TxId, LogStart> points_;  // the known positions after which a segment may begin
   std::vector<LostSegments> lost_;
   std::optional<TxId> bare_mark_;  // the start of the log, if no segment follows it
-  std::optional<TxId> filled_;     // the last hole was behind it
+  std::optional<TxId> filled_;     // the txid before the hole that was handled last
 };
 
 }  // namespace

@@ -45,7 +45,8 @@ Task<Result<void>> BackupRetention::settle(StoredLog& log, bool lasts) {
   if (rule_ != stored) {
     const std::string text = seal_lines("varve retention 1\n" + rule_lines(*rule_));
     const Result<void> made = co_await objects.create(rule_object(number + 1), as_bytes(text));
-    // B6: the rule may be the one that makes room.
+    // A round removes old history even when the target is full (B6). So the new rule applies
+    // although it could not be stored, because it may be the rule that frees space.
     if (!made && made.error().code() == ErrorCode::kNoSpace) co_return ok();
     if (!made && made.error().code() == ErrorCode::kExists)
       co_return fail(ErrorCode::kBusy, made.error().text());
@@ -56,8 +57,9 @@ Task<Result<void>> BackupRetention::settle(StoredLog& log, bool lasts) {
   co_return ok();
 }
 
-// The rule is lost, the backup is new, or an older version has made it. A default removes no image
-// that is there: somebody may have asked for it.
+// Chooses the rule when none is stored: the rule is lost, the backup is new, or an older release
+// has made the backup. The default rule keeps all existing images, because an operator may have
+// asked for that many.
 Task<Result<std::optional<BackupRule>>> BackupRetention::unstored_rule(StoredLog& log, bool lasts) {
   CO_ASSIGN_OR_RETURN(const std::optional<BackupNote> note,
                       co_await read_backup_note(log.objects()));
@@ -73,8 +75,8 @@ Task<Result<std::optional<BackupRule>>> BackupRetention::unstored_rule(StoredLog
   co_return std::optional(rule);
 }
 
-// Those that the backup took within the history, and one more. An image whose time is not known
-// counts as taken now.
+// Returns how many images the rule's `history` needs: those taken within that time, and one more.
+// An image without a recorded time counts as taken now, and that time is recorded.
 Task<Result<std::size_t>> BackupRetention::images_for_history(StoredObjects& objects,
                                                               std::vector<StoredImage> held) {
   const auto history_us =
@@ -99,7 +101,8 @@ Task<Result<std::size_t>> BackupRetention::images_for_history(StoredObjects& obj
   co_return young + 1;
 }
 
-// 0: the rule keeps all. A damaged image does not count.
+// Returns the txid of the oldest image to keep, or 0 if nothing may be removed. A corrupt image
+// does not count as a kept one.
 Task<Result<TxId>> BackupRetention::oldest_kept(StoredLog& log) {
   if (!rule_) co_return TxId();
   CO_ASSIGN_OR_RETURN(const std::vector<StoredImage> held, co_await log.images().list());

@@ -1,8 +1,11 @@
-// Removes the history of a backup in a store by the rule that is stored there, and by no other
-// (rules B4 and B10 of docs/internals/backup-protocol.md).
+// Removes the old history of a backup in a store. Only the retention rule that is stored in the
+// backup decides what is removed (B10), and the log after the oldest image always stays (B4). In
+// each round, settle() reads that rule and stores the operator's changes. Then remove_old() finds
+// the oldest image that the rule keeps, and removes the images and the log below it. The rules B4
+// and B10 are in docs/internals/backup-protocol.md.
 //
 // Threads: the event loop's. One task at a time, which may be dropped at any step.
-// Durable: a rule and the time of an image, when the task that has stored them resolves.
+// Durable: a rule, or the time at which an image was taken, when the task that stores it resolves.
 #pragma once
 
 #include <chrono>
@@ -17,14 +20,16 @@ namespace varve {
 
 class BackupRetention {
  public:
-  // What the operator has asked for. An `images_kept` of 0 asks for nothing.
+  // The arguments are the operator's changes to the stored rule. 0 and nullopt change nothing.
   BackupRetention(std::uint32_t images_kept, std::optional<std::chrono::seconds> history)
       : wished_images_(images_kept), wished_history_(history) {}
 
-  // Learns the rule, and stores it when it is new, lost or changed by the wish. A wish counts once,
-  // so the last one wins. Only a process that `lasts` gives an older backup the default rule.
+  // Reads the rule, and stores it if it is new, was lost, or is changed by the operator. Each
+  // process stores its changes only once, so the latest change wins. A backup of an older release
+  // has no rule, and gets the default one only if the operator asks for a change or `lasts` is set.
+  // `lasts` means that this process will make more rounds.
   Task<Result<void>> settle(StoredLog& log, bool lasts);
-  // As of the last settle(). nullopt: nothing is removed.
+  // The rule as of the last settle(). nullopt: there is no rule, so nothing is removed.
   const std::optional<BackupRule>& rule() const { return rule_; }
   // Precondition: settle() has succeeded for this backup.
   Task<Result<void>> remove_old(StoredIntake& backup);

@@ -15,11 +15,12 @@
 
 namespace varve {
 
-// With a txid: the folder in which a backup in a directory keeps its log before a gap.
+// After a gap, a backup in a directory keeps its earlier log in a folder whose name is this prefix
+// and a txid.
 inline constexpr std::string_view kEarlierLogPrefix = "journal_until_";
 
-// `images`: a folder with images beside those that the journal keeps; may be empty.
-// Errors: kExists: `path` holds something else than a backup of this journal.
+// `images`: a folder to search for images, in addition to the journal's own; may be empty.
+// Errors: kExists: `path` holds something other than a backup of this journal.
 Task<Result<void>> back_up_to_directory(WorkContext& context, JournalUrl journal,
                                         std::string images, std::string path);
 

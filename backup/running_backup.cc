@@ -16,12 +16,12 @@
 namespace varve {
 namespace {
 
-// Another process may add to the backup, or trim it, between two steps of a round. Attempts that a
-// purge of the journal has spoilt do not count.
+// Another process may add to the backup, or trim it, between two steps of a round, so a round gets
+// several attempts. An attempt that fails because the journal was purged meanwhile does not count.
 constexpr int kRoundAttempts = 3;
 constexpr std::chrono::nanoseconds kBackupPauseMin = std::chrono::seconds(1);
 
-// True: one of them is new.
+// Returns true if any of `hosts` was not in `url` yet.
 bool add_hosts(JournalUrl& url, const std::vector<std::string>& hosts) {
   const std::size_t before = url.hosts.size();
   for (const std::string& host : hosts)
@@ -139,7 +139,8 @@ Task<Result<void>> RunningBackup::copy_and_tidy() {
   } else if (!ended_with(copied, ErrorCode::kNoSpace)) {
     co_return copied;
   }
-  // A full backup gets room only here, so this follows a round that found no space too (B6).
+  // Old history is removed even when the copy failed for lack of space, because nothing else frees
+  // space in a full backup (B6).
   CO_TRY(co_await backup_.remove_old());
   co_return copied;
 }
@@ -164,8 +165,9 @@ Task<Result<void>> RunningBackup::open_source() {
   co_return ok();
 }
 
-// All nodes of the address may have been replaced. A program notes the members beside its images,
-// and else the backup's own log names them. True: it has learned of a node.
+// Adds known members to journal_, because all nodes of the given address may have been replaced. A
+// replica records the members in its image directory. Without that record, and with `from_backup`,
+// the members come from the backup's own log. Returns true if a node was added.
 Task<bool> RunningBackup::recall_members(bool from_backup) {
   if (!kind_of(journal_).traits().has_nodes) co_return false;
   if (!plan_.images.empty()) {

@@ -1,6 +1,8 @@
-// Keeps a backup of a journal of any kind in a store, round after round. It reads the journal as a
-// viewer does, so no commit waits for it. Its rules, B1 to B11, are in
-// docs/internals/backup-protocol.md.
+// A continuous backup, which copies a journal of any kind into a store, round after round. A round
+// opens the journal and the StoredBackup, runs a BackupRound, records its end in the backup, copies
+// the newest image, and removes old history. A round is retried when it has raced with a purge or
+// another process, or has found corruption to repair. The journal is read without a lock, so no
+// commit waits for the backup. The rules, B1 to B11, are in docs/internals/backup-protocol.md.
 //
 // Threads: the event loop's. One round at a time, which may be dropped at any step. Several
 //          processes may work on one backup.
@@ -19,34 +21,35 @@ namespace varve {
 
 struct BackupPlan {
   JournalUrl journal;
-  std::string images;  // a folder with images beside those that the journal keeps; may be empty
+  std::string images;  // a folder with images in addition to the journal's own; may be empty
   JournalUrl target;   // from parse_backup_address()
   std::chrono::nanoseconds interval{0};
-  // These change the rule that the backup has stored. 0 and nullopt leave it as it is.
+  // These two change the retention rule stored in the backup. 0 and nullopt leave it as it is.
   std::uint32_t images_kept = 1;
   std::optional<std::chrono::seconds> history;
-  WorkWatcher* watcher = nullptr;  // hears how far a copy has come
+  WorkWatcher* watcher = nullptr;  // is told the progress of each copy
 };
 
 struct BackupState {
-  Status::Backup status;                 // without its age
-  std::chrono::nanoseconds complete_at;  // by Clock::since_boot()
+  Status::Backup status;                 // without `age`, which at() fills in
+  std::chrono::nanoseconds complete_at;  // when `age` was 0, by Clock::since_boot()
 
   Status::Backup at(std::chrono::nanoseconds since_boot) const;
 };
 
 class RunningBackup {
  public:
-  // `changed` hears of each new state, and may be empty.
+  // `changed` is called with each new state, and may be empty.
   RunningBackup(Seams seams, BackupPlan plan, std::function<void(const BackupState&)> changed);
   ~RunningBackup() noexcept {}  // NOLINT(modernize-use-equals-default): its members may throw
 
-  // Adds what is new, mends what is lost, and removes what is too old. kExists: the target is no
-  // backup of this journal; kRefused: the journal has moved; kDamaged: the newest state is lost.
+  // Copies new frames and the newest image, repairs lost objects, and removes old history.
+  // Errors: kExists: the target is not a backup of this journal; kRefused: the journal has moved;
+  // kDamaged: the newest state cannot be restored.
   Task<Result<void>> round();
   // A round that copies only what a restore needs, and removes nothing.
   Task<Result<void>> last_round();
-  // Makes a round in each interval in which `wanted` says so, and logs the failures. It never ends.
+  // Makes one round per interval while `wanted` returns true, and logs failures. Never resolves.
   Task<void> keep(std::function<bool()> wanted);
 
   Status::Backup status() const { return state_.at(seams_.clock.since_boot()); }
@@ -63,9 +66,9 @@ class RunningBackup {
   const std::function<void(const BackupState&)> changed_;
   BackupState state_;
   bool ending_ = false;
-  bool lasts_ = false;             // keep() runs
-  JournalUrl journal_;             // with the members that were seen last
-  kj::Own<JournalSource> source_;  // null: to be opened
+  bool lasts_ = false;             // keep() is running
+  JournalUrl journal_;             // includes the members that were seen last
+  kj::Own<JournalSource> source_;  // null: the next attempt opens the journal
   StoredBackup backup_;
 };
 

@@ -22,7 +22,8 @@ bool belongs_to_backup(std::string_view name) {
   return name.starts_with('.') || std::ranges::count(kNames, name) > 0;
 }
 
-// A purge that finds the segments gone has made its mark, and has not moved the start of the log.
+// True if `name` is a purge mark of this log. The mark may be above the log's start: a purge that
+// finds its segments gone has already created the mark, but does not move the start.
 bool is_own_purge_mark(const StoredLog& log, const std::string& name) {
   const std::optional<TxId> mark = parse_purge_mark(name);
   return mark == log.start().position.txid ||
@@ -30,8 +31,8 @@ bool is_own_purge_mark(const StoredLog& log, const std::string& name) {
                              [mark](const auto& segment) { return mark == segment.second.last; });
 }
 
-// The place still has the newest commit, segment or purge mark of this log. A round that is under
-// way when the place is emptied may leave nothing else.
+// True if the store still has the newest commit, segment or purge mark of this log. A single object
+// is enough, because a round in flight while the store is emptied may leave nothing else.
 Task<Result<bool>> has_its_newest_objects(StoredLog& log) {
   CO_ASSIGN_OR_RETURN(const bool has_commit, co_await has_its_end(log));
   if (has_commit) co_return true;
@@ -61,9 +62,8 @@ Task<Result<void>> StoredBackup::open(JournalSource& source) {
   }
   CO_TRY(co_await check_directory());
   Result<kj::Own<StoredIntake>> opened = fail(ErrorCode::kNotFound, "");
-  if (damaged_)
-    opened =
-        co_await mend_backup(seams_, place_, source);  // B9: only the journal has the lost frames
+  // Lost frames can come back only from the journal (B9).
+  if (damaged_) opened = co_await mend_backup(seams_, place_, source);
   reopens_ = damaged_;
   const bool is_unmended = ended_with(opened, ErrorCode::kNotFound);
   if (is_unmended)
@@ -80,8 +80,8 @@ Task<Result<void>> StoredBackup::open(JournalSource& source) {
   co_return ok();
 }
 
-// Puts a lost VERSION back, because the rest of the backup is worthless without it (B5).
-// False: somebody has deleted or replaced the backup since the last round.
+// Rewrites a lost VERSION, because the backup cannot be opened without it (B5). Returns false if
+// the whole backup was deleted or replaced since the last round.
 Task<Result<bool>> StoredBackup::keep_version() {
   StoredLog& log = intake_->log();
   const std::string known = encode(log.version());
@@ -111,10 +111,11 @@ Task<Result<void>> StoredBackup::check_directory() {
 }
 
 Task<void> StoredBackup::end_attempt(Result<void> done) {
-  // The open backup remembers which images it has read back, so it stays open while it can.
+  // The open backup remembers which images it has read back, so it is closed only when necessary.
   const bool stays =
       done || ended_with(done, ErrorCode::kIo) || ended_with(done, ErrorCode::kNoSpace);
-  // Only the open backup knows a VERSION that has vanished during the round (B5).
+  // A VERSION that has vanished during the round must be put back (B5). Do that before closing,
+  // because only the open backup knows its content.
   if (!stays && intake_.get() != nullptr) {
     [[maybe_unused]] const Result<bool> is_there = co_await keep_version();
   }
@@ -162,11 +163,13 @@ Task<Result<void>> StoredBackup::add_image(const SourceImage& image) {
   const TxId txid = image.position().txid;
   if (!audit_.is_broken(txid)) {
     const Result<void> put = co_await intake_->put_image(image);
-    if (!ended_with(put, ErrorCode::kDamaged)) co_return put;  // else a damaged object has its name
+    // kDamaged means that a corrupt object occupies the image's name. It is replaced below.
+    if (!ended_with(put, ErrorCode::kDamaged)) co_return put;
   }
   reopens_ = true;
   CO_TRY(co_await set_object_aside(intake_->log().objects(), image_object(txid)));
-  const Digest id{seams_.random.next(), seams_.random.next()};  // the old parts may have rotted
+  // A random id gives the parts new names, because the old parts may be corrupt.
+  const Digest id{seams_.random.next(), seams_.random.next()};
   co_return co_await intake_->put_image(image, id);
 }
 
@@ -175,11 +178,13 @@ Task<Result<void>> StoredBackup::restart(LogStart start, std::string gap) {
   CHECK(log.version().backup, log.address());  // only a backup may skip txids
   CO_TRY(co_await intake_->keeper().restart(start));
   seams_.log(LogLevel::kWarning, gap);
-  co_return co_await log.catch_up();  // behind damage it may have had more
+  co_return co_await log.catch_up();  // the backup may have more frames after a corruption
 }
 
-// The first finding only makes the next attempt mend the backup. What the journal could not put
-// back then lies below its newest image, so that image ends the damage (B8).
+// A round succeeds only when an intact image and all the log after it are there (B8). The first
+// failed audit only sets damaged_, so that the next attempt repairs the backup. Frames that are
+// still lost after that repair were purged from the journal, so they lie below its newest image.
+// Copying that image makes the backup restorable again.
 Task<Result<void>> StoredBackup::audit(BackupRound& round) {
   Result<void> whole = co_await audit_.check(intake_->log());
   if (damaged_ && ended_with(whole, ErrorCode::kDamaged)) {

@@ -1,9 +1,11 @@
-// A backup in the layout of a store. It stays open from round to round, mends what the store has
-// lost, and removes old history by its rule (docs/internals/backup-protocol.md).
+// A backup in the layout of a store. The backup stays open from round to round: a StoredIntake
+// writes its frames and images, a BackupAudit checks them, and a BackupRetention removes old
+// history. When an open or an audit finds a loss, the backup is marked as damaged, and the next
+// open() repairs it from the journal. The rules are in docs/internals/backup-protocol.md.
 //
 // Threads: the event loop's. One task at a time, which may be dropped at any step. Several
 //          processes may work on one backup.
-// Memory:  the newest objects of the tail, and the parts under way.
+// Memory:  the newest objects of the tail, and the parts in flight.
 #pragma once
 
 #include <utility>
@@ -25,24 +27,28 @@ class StoredBackup final : public BackupLayout {
   StoredBackup(Seams seams, JournalUrl place, BackupRetention retention)
       : seams_(seams), place_(std::move(place)), retention_(std::move(retention)) {}
 
-  // Comes before each round. It makes a new backup, or mends a damaged one from the source.
-  // Errors: kExists: the place holds something else.
+  // Call before each attempt at a round. Opens the backup or catches up with it, creates a missing
+  // backup, and repairs a damaged one from `source`.
+  // Errors: kExists: the location holds something other than a backup of this journal.
   Task<Result<void>> open(JournalSource& source);
-  // Comes after each attempt at a round, and decides whether the next one opens the backup anew.
+  // Call after each attempt at a round. Decides whether the next attempt reopens the backup.
   Task<void> end_attempt(Result<void> done);
   // Closes the backup, and forgets what the audits have read.
   void forget();
-  // The process will make more rounds, so an older backup gets the default rule.
+  // Declares that this process will make more rounds. A backup of an older release, which has no
+  // retention rule, then gets the default rule.
   void set_lasting() { lasts_ = true; }
-  // The process is ending, so no audit reads objects unless it has a finding.
+  // For a process that is ending: audits make no more full reads, unless a loss has been found.
   void hurry();
 
-  // Stores that the journal had no more than the backup at that time (B7).
+  // Records in the object BACKUP that the journal ended at or below end() at `wall_us`. That lets a
+  // restore notice the loss of the newest objects (B7).
   Task<Result<void>> write_note(std::uint64_t wall_us);
-  // Removes the history that the rule does not keep. It does nothing before begin() has the rule.
+  // Removes the history that the retention rule does not keep. Does nothing unless begin() has read
+  // the rule in this attempt.
   Task<Result<void>> remove_old();
 
-  // True from a finding until an audit has passed.
+  // True from the moment a loss is found until an audit passes.
   bool is_damaged() const { return damaged_; }
   // True once after open() has found that the backup of the last round has vanished.
   bool take_begun_anew() { return std::exchange(has_begun_anew_, false); }
@@ -68,9 +74,9 @@ class StoredBackup final : public BackupLayout {
   BackupRetention retention_;
   BackupAudit audit_;
   bool lasts_ = false;
-  bool has_rule_ = false;  // in this attempt
+  bool has_rule_ = false;  // begin() has succeeded in this attempt
   bool damaged_ = false;
-  bool reopens_ = false;  // the open backup remembers damage that is mended
+  bool reopens_ = false;  // reopen after this attempt: intake_ remembers repaired corruption
   bool has_begun_anew_ = false;
   Uuid backup_id_;                // of the backup that was opened last
   kj::Own<StoredIntake> intake_;  // null: the backup is closed
