@@ -25,7 +25,8 @@ Task<Result<FrameHeader>> header_behind(JournalSource& source, LogPosition after
   co_return *frames.front().header;
 }
 
-// A busy directory knows only the txid of its end. Its reader asks for no digest.
+// A file:// journal that is being written may know only the txid of its end. The digest then comes
+// from the last frame, which that journal can read without the digest of the frame before.
 Task<Result<Digest>> digest_of_end(JournalSource& source) {
   const LogPosition end = source.end();
   if (end.txid == source.start().position.txid) co_return source.start().position.digest;

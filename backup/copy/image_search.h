@@ -1,4 +1,4 @@
-// Finds the image that a backup or a move takes along.
+// Finds the image that a backup or a move copies along with the log.
 #pragma once
 
 #include <string>
@@ -10,19 +10,19 @@
 namespace varve {
 
 struct ImageSearch {
-  JournalUrl url;      // its own images count
-  std::string folder;  // and those in here, which are preferred; may be empty
+  JournalUrl url;      // the journal, whose own images are searched
+  std::string folder;  // is searched too, and preferred at equal txids; may be empty
   TxId least;
-  // For a move, which fences the journal only after the search: an image counts too when the log
-  // has its txid, and does not know yet that this is committed.
+  // Also accepts an image whose txid is in the log but not yet known to be committed. A move sets
+  // this, because it fences the journal only after the search.
   bool before_fence = false;
 };
 
-// The newest image whose bytes are all good, and whose frame is in the log of `source`.
-// Errors: kNotFound: there is none. Else why the newest one cannot be used, when none can.
+// Returns the newest image that passes verification, and whose frame is in the log of `source`.
+// Errors: kNotFound: there is no such image; otherwise the reason why the newest one is unusable.
 Task<Result<SourceImage>> newest_good_image(Seams seams, JournalSource& source, ImageSearch search);
 
-// For the error of a search that a backup cannot do without.
+// Adds to the error of a failed search that the backup needs an image at or above `start`.
 Error needs_image(const Error& why, TxId start);
 
 }  // namespace varve

@@ -14,7 +14,7 @@ namespace varve {
 namespace {
 
 constexpr std::uint64_t kCopiedObjectBytesMax = std::uint64_t{4} << 20;
-// A trim waits for readers, so small segments are packed together.
+// Each trim has to wait for readers, so packing is put off until the tail has this many bytes.
 constexpr std::uint64_t kUnpackedBytesMax = std::uint64_t{32} << 20;
 
 }  // namespace
@@ -108,7 +108,8 @@ Task<Result<void>> StoredIntake::commit(std::vector<FramePtr> frames, std::uint6
   co_return ok();
 }
 
-// Of what a backup keeps before a gap.
+// Returns the size of the logs that a backup keeps from before a gap. They count against the
+// store's budget too.
 Task<Result<std::uint64_t>> StoredIntake::bytes_of_earlier_logs() {
   StoredObjects& objects = log_->objects();
   const TxId start = log_->start().position.txid;
@@ -135,8 +136,9 @@ Task<Result<std::uint64_t>> StoredIntake::bytes_of_earlier_logs() {
   co_return sum;
 }
 
-// A part that the store has spoiled keeps its name, and only this process knows the next one (S14).
-// So both of these try once more: a later run would meet the same part.
+// Each new part is read back (S14). A corrupt part keeps its name, and only this process knows the
+// different name that the next attempt uses. So put_image() and pack() retry once themselves: a
+// later run would hit the same corrupt part again.
 Task<Result<void>> StoredIntake::put_image(const SourceImage& image, std::optional<Digest> id) {
   const StoredImage facts{image.position(), image.reader->file_bytes()};
   const Digest name = id.value_or(image.reader->trailer().self);

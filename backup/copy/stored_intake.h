@@ -1,9 +1,12 @@
-// Fills a store with committed frames and images of a journal that lives elsewhere: for a backup,
-// or for a move. It claims no epoch, because all who copy one history write the same frames.
+// Fills a store with the committed frames and the images of another journal, for a backup or a
+// move. append() groups the frames into commit objects of the tail, and packs finished segments as
+// the tail grows. No epoch is claimed, because all processes that copy one history write the same
+// frames.
 //
 // Threads: the event loop's. Tasks may be dropped.
-// Durable: what a task resolves with.
-// Errors:  kBusy: another process has added to the copy; kNoSpace: also above the store's budget.
+// Durable: all that a task has written, when the task resolves.
+// Errors:  kBusy: another process has added to the copy; kNoSpace: the store is full, or the copy
+//          would exceed the store's budget.
 #pragma once
 
 #include <map>
@@ -19,10 +22,11 @@ namespace varve {
 
 class StoredIntake {
  public:
-  // kMend makes no copy, and reads the log of a backup only up to its first damage.
+  // kMend opens only an existing backup, and reads its log only up to the first corruption.
   enum class Purpose : std::uint8_t { kBackup, kMove, kMend };
 
-  // Makes the copy, or goes on with it. kExists: the store holds something else.
+  // Creates the copy, or opens an existing one to continue it. kExists: the store holds something
+  // other than a copy of `history` for this purpose.
   static Task<Result<kj::Own<StoredIntake>>> open(Seams seams, JournalUrl url,
                                                   CopiedHistory history, Purpose purpose);
   StoredIntake(kj::Own<StoredLog> log, Epoch highest)
@@ -31,17 +35,18 @@ class StoredIntake {
   StoredLog& log() { return *log_; }
   const StoredLog& log() const { return *log_; }
   StoredKeeper& keeper() { return keeper_; }
-  Epoch highest_epoch() const { return highest_epoch_; }  // at the open
+  Epoch highest_epoch() const { return highest_epoch_; }  // as of open()
 
   // kExists: the copy is of another namespace or lineage.
   Result<void> check_identity(const CopiedHistory& history);
-  // As it stands now. This object outlives the result.
+  // Returns a snapshot of the log for copy_frames(). This object must outlive the result.
   CopiedLog as_copied_log();
   // kExists: the frames do not continue log().tip().
   Task<Result<void>> append(std::vector<FramePtr> frames);
-  // `id`: as for StoredObjects::put_parts(), in the place of the image's digest.
+  // `id` determines the names of the parts, as in StoredObjects::put_parts(). The default is the
+  // image's digest.
   Task<Result<void>> put_image(const SourceImage& image, std::optional<Digest> id = std::nullopt);
-  // Turns the finished segments of the tail into objects of their own.
+  // Packs the finished segments of the tail into segment objects, and trims them from the tail.
   Task<Result<void>> pack();
 
  private:
@@ -52,7 +57,7 @@ class StoredIntake {
   kj::Own<StoredLog> log_;
   StoredKeeper keeper_;
   const Epoch highest_epoch_;
-  std::map<std::string, std::uint64_t> earlier_sizes_;  // by the names of objects
+  std::map<std::string, std::uint64_t> earlier_sizes_;  // a cache, keyed by object name
 };
 
 }  // namespace varve
