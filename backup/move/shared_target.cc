@@ -1,5 +1,6 @@
-// The copy becomes the log of epoch 1, and the last frames of the move become the log of their own
-// epoch. Until both are durable, VERSION holds a text with which no program opens the directory.
+// A shared directory as the target of a move. The copied frames become the log of epoch 1, and the
+// move's last frames become the log of their own epoch. Until both logs are durable, VERSION holds
+// the marker kUnfinishedMove, which keeps every program from opening the directory.
 #include <algorithm>
 
 #include "backup/move/journal_target.h"
@@ -65,7 +66,8 @@ class SharedTarget final : public JournalTarget {
             home_->path() + " is in use, or was: name a missing or an empty directory"};
   }
 
-  // An earlier run may have finished the move.
+  // Accepts a directory that has a VERSION only if it is this journal's home already, because an
+  // earlier run may have finished the move.
   Task<Result<void>> look_at_journal() {
     auto shared = co_await SharedDirectory::open_existing(seams_, home_->path());
     if (!shared || (*shared)->namespace_id() != history_.namespace_id) co_return fail(in_use());
@@ -100,7 +102,7 @@ class SharedTarget final : public JournalTarget {
     CO_TRY(co_await copy_->close());
 
     CO_ASSIGN_OR_RETURN(kj::Own<JournalTarget> own, co_await open_log(end.epoch, behind));
-    // An earlier run with this epoch had the same frames.
+    // Skip the frames that an earlier run with this epoch has written. They are the same frames.
     const TxId held = own->log()->end().txid;
     std::erase_if(frames, [held](const FramePtr& frame) { return frame->header().last() <= held; });
     const Uuid disk = members_.front().disk;
@@ -136,7 +138,7 @@ class SharedTarget final : public JournalTarget {
   kj::Own<Directory> home_;
   kj::Own<JournalTarget> copy_;  // null: the journal lives here already
   std::vector<Member> members_;
-  TxId arrived_;  // the record that made this directory the journal's home
+  TxId arrived_;  // the txid of the configuration that made this directory the journal's home
 };
 
 }  // namespace

@@ -1,5 +1,5 @@
-// A store as the new home of a journal. Replicas write to a store only while its newest
-// configuration names the store, so none does before the last frames of the move are there (S20).
+// A store as the target of a move. Replicas write to a store only while its newest configuration
+// names that store. So no replica writes there before the move's last frames have arrived (S20).
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -20,7 +20,7 @@ class StoredTarget final : public JournalTarget {
       : intake_(kj::mv(intake)),
         members_{{intake_->log().version().store_id, to_string(address), MemberRole::kVoter}} {}
 
-  // Brings the image, before the source is fenced.
+  // Copies the image. This runs before the source is fenced.
   Task<Result<void>> prepare(const CopiedHistory& history, WorkWatcher& watcher) {
     if (is_home()) co_return ok();
     CO_ASSIGN_OR_RETURN(const std::optional<SourceImage> image, co_await image_to_bring(history));
@@ -69,8 +69,9 @@ class StoredTarget final : public JournalTarget {
     return log.tip();
   }
 
-  // No object can be taken back. So the frames up to the record are one object, which ends the
-  // move. Their epoch gets a claim, because elections and later claims go by the claims.
+  // A committed object cannot be taken back. So the frames up to the configuration record go into
+  // one object, whose creation completes the move atomically. Their epoch gets a claim first,
+  // because elections and later candidates take the highest epoch from the claims.
   Task<Result<void>> become_home(std::vector<FramePtr> frames) {
     StoredLog& log = intake_->log();
     CO_TRY(co_await intake_->pack());
@@ -85,7 +86,7 @@ class StoredTarget final : public JournalTarget {
     frames.erase(record + 1, frames.end());
     CO_TRY(co_await log.commit(std::move(frames)));
     const Result<void> added = co_await intake_->append(std::move(rest));
-    // A replica may lead there already.
+    // kBusy is no failure here: a replica may already have become the writer in this store.
     co_return !added && added.error().code() == ErrorCode::kBusy ? ok() : added;
   }
 
