@@ -18,7 +18,8 @@
 namespace varve {
 namespace {
 
-// The last transaction before the first frame that was written later. nullopt: none was.
+// Returns the last txid before the first frame that was written after `wall_us`. nullopt: no frame
+// was written after that time.
 Task<Result<std::optional<TxId>>> txid_at_time(Disk& disk, const Inventory& all,
                                                std::uint64_t wall_us) {
   const FrameRun* later = nullptr;
@@ -45,7 +46,7 @@ Task<Result<std::optional<TxId>>> txid_at_time(Disk& disk, const Inventory& all,
   }
 }
 
-// Those that a backup in a directory keeps beside its log.
+// Returns the folders in which a backup in a directory keeps its logs from before a gap.
 Task<Result<std::vector<std::string>>> earlier_logs(Disk& disk, std::string home) {
   std::vector<std::string> logs;
   if (!home.ends_with("/journal")) co_return logs;
@@ -59,7 +60,7 @@ Task<Result<std::vector<std::string>>> earlier_logs(Disk& disk, std::string home
   co_return logs;
 }
 
-// Returns the txid behind which the frames end.
+// Adds the unbroken run of frames after `at` to the inventory, and returns its last txid.
 Task<Result<TxId>> add_stored_frames(WorkContext& context, StoredRemains& remains, TxId at,
                                      const FrameRun& like, Inventory& all) {
   kj::Own<FrameReader> reader = remains.read_after(at);
@@ -96,7 +97,8 @@ Task<Result<void>> add_stored_log(WorkContext& context, std::shared_ptr<StoredRe
     if (reached && entry <= *reached) continue;
     CO_ASSIGN_OR_RETURN(reached, co_await add_stored_frames(context, *remains, entry, like, all));
   }
-  all.named = remains->named();  // B7
+  // Each round records where it ended, so that the loss of the newest objects is noticed (B7).
+  all.named = remains->named();
   if (remains->is_archive_alone())
     context.note(
         "an archive has only images and finished segments: the transactions behind them "
@@ -104,7 +106,8 @@ Task<Result<void>> add_stored_log(WorkContext& context, std::shared_ptr<StoredRe
   co_return ok();
 }
 
-// The newest good one up to `to`, or all.
+// Adds the images up to `wanted.to`, newest first. Stops at the first intact one, unless
+// `wanted.all_states` is set.
 Task<Result<void>> add_stored_images(WorkContext& context, StoredRemains& remains,
                                      const BackupReading& wanted, Inventory& all) {
   std::multimap<std::string, Directory*, std::greater<>> offers;
@@ -129,7 +132,8 @@ Task<Result<void>> add_stored_images(WorkContext& context, StoredRemains& remain
   co_return ok();
 }
 
-// A journal leaves fences where it has purged its log, so only what follows transactions counts.
+// Reports the gaps between runs of frames. A purge leaves the fences behind, with gaps between
+// them, so only a gap after a run with transactions is reported.
 void note_holes(WorkContext& context, const Inventory& all) {
   for (std::size_t i = 1; i < all.runs.size(); ++i) {
     const FrameRun& before = all.runs[i - 1];
