@@ -19,13 +19,14 @@
 namespace varve {
 namespace {
 
-// The journal of a directory is not told of new frames, so its standby polls.
+// A directory sends no notification of new frames, so a standby polls for them.
 Task<Result<kj::Own<FrameReader>>> poll_behind(Clock& clock, Journal& journal, LogPosition after) {
   CO_ASSIGN_OR_RETURN(kj::Own<FrameReader> frames, co_await journal.read_after(after));
   co_return open_cursor(kj::mv(frames), {after.txid}, poll_for_frames(clock));
 }
 
-// A damaged journal counts. A shared one without VERSION has its namespace in its epochs.
+// Also true for a corrupt journal, and for a shared journal without VERSION, whose epoch files
+// still record its namespace.
 Task<Result<bool>> holds_a_journal(Disk& disk, std::string path) {
   auto directory = co_await disk.open_directory(path);
   if (!directory && directory.error().code() == ErrorCode::kNotFound) co_return false;
@@ -36,7 +37,8 @@ Task<Result<bool>> holds_a_journal(Disk& disk, std::string path) {
   co_return !epochs.empty();
 }
 
-// What a move, a restore or a recovery leaves until its last step.
+// Fails if the directory has a marker or staged files that a move, a restore or a recovery removes
+// only in its last step.
 Task<Result<void>> check_finished(Disk& disk, std::string path) {
   auto directory = co_await disk.open_directory(path);
   if (!directory) co_return ok();
@@ -76,8 +78,9 @@ Task<Result<void>> DirectoryKind::format(Seams seams, JournalUrl url,
 Task<Result<OpenedJournal>> DirectoryKind::open_any(Seams seams, JournalUrl url,
                                                     const Options& options,
                                                     std::string images) const {
-  // A restore that begins now marks the directory before its files look like a journal. So this
-  // question comes first: in the other order, the open would format a journal over those files.
+  // holds_a_journal() must run before check_finished(). A restore that begins now marks the
+  // directory before its files look like a journal, so this order cannot miss the marker. In the
+  // other order, the open could format a journal over the restore's files.
   Result<bool> may_open = true;
   if (!options.create_if_missing) may_open = co_await holds_a_journal(seams.disk, url.path);
   CO_TRY(co_await check_finished(seams.disk, url.path));
@@ -86,7 +89,7 @@ Task<Result<OpenedJournal>> DirectoryKind::open_any(Seams seams, JournalUrl url,
   if (!*may_open) co_return fail(ErrorCode::kNotFound, url.path + " holds no journal");
   OpenedJournal opened;
   Result<kj::Own<Journal>> found = co_await open_journal(seams, url.path, options);
-  // A move may have begun since the first check, and its marker is no file of a journal.
+  // A move may have begun since the first check, and the open reports its marker as a foreign file.
   if (!found && found.error().code() == ErrorCode::kForeign)
     CO_TRY(co_await check_finished(seams.disk, url.path));
   CO_ASSIGN_OR_RETURN(opened.journal, kj::mv(found));

@@ -1,4 +1,5 @@
-// What file:// and shared:// have in common: their files are in a directory on this machine.
+// The common base of the kinds file:// and shared://, which keep their files in a directory that
+// this machine can open.
 #pragma once
 
 #include <functional>
@@ -15,7 +16,7 @@ class DirectoryKind : public JournalKind {
                             std::chrono::milliseconds lease) const override;
   Task<Result<OpenedJournal>> open_any(Seams seams, JournalUrl url, const Options& options,
                                        std::string images) const override;
-  // Finds the images in the journal's directory, or else those beside it.
+  // Looks for the images in the journal's directory first, and then next to that directory.
   Task<Result<FoundFiles>> find_images(Seams seams, JournalUrl url) const override;
   Task<Result<VerifiedJournal>> verify(Seams seams, JournalUrl url,
                                        VerifyProgress progress) const override;
@@ -28,7 +29,7 @@ class DirectoryKind : public JournalKind {
                                                       const Options& options) const = 0;
 };
 
-// What a journal in a directory was at one moment. Its writers go on.
+// A snapshot of the facts about a journal in a directory. The journal's writer is not stopped.
 class DescribedJournal final : public JournalSource {
  public:
   struct Facts {

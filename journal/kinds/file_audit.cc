@@ -25,7 +25,8 @@ Task<Result<TxId>> newest_image_in(Disk& disk, std::string folder) {
   co_return newest;
 }
 
-// A segment keeps its first txid when it is finalized.
+// Returns the first txid of each segment. Unlike the file name, that txid does not change when the
+// segment is finalized.
 Task<Result<std::set<TxId>>> segments_in(Disk& disk, std::vector<std::string> folders) {
   std::set<TxId> firsts;
   for (const std::string& folder : folders) {
@@ -48,7 +49,7 @@ Task<Result<std::string>> search_files(Disk& disk, const JournalUrl& url, const 
   CO_ASSIGN_OR_RETURN(const JournalFolders folders, co_await find_folders(disk, url, images));
   CO_ASSIGN_OR_RETURN(const std::set<TxId> found, co_await segments_in(disk, folders.logs));
   CO_ASSIGN_OR_RETURN(const TxId image, co_await newest_image_in(disk, images));
-  // The images of a shared journal may be with another replica.
+  // A shared journal is exempt, because another replica may have the image.
   if (!folders.shared && image < start)
     co_return fmt::format("the log begins behind txid {}, and {} has no image there or later",
                           start.value, images);

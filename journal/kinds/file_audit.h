@@ -1,5 +1,6 @@
-// Checks that the directory of a journal still has the files that the next start needs. A sync
-// notices only the loss of the file that it writes, and an idle writer makes none.
+// Checks periodically that the directory of a journal still has the files that the next start
+// needs. The writer's syncs are not enough for that: a sync notices only the loss of the file being
+// written, and an idle writer does not sync at all.
 //
 // Threads: the event loop's.
 #pragma once
@@ -13,8 +14,9 @@
 
 namespace varve {
 
-// Resolves with journal_lost(). `journal` outlives the task, and `images` is the folder of this
-// process's images. A standby misses only VERSION: it does not know what the writer has purged.
+// Resolves with journal_lost() when a file is lost. `journal` must outlive the task, and `images`
+// is this process's image folder. A standby (`leads` is false) checks only VERSION, because it does
+// not know which segments the writer has purged.
 Task<Error> until_files_are_lost(Seams seams, JournalUrl url, const Journal& journal,
                                  std::string images, bool leads);
 

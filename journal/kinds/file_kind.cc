@@ -13,7 +13,7 @@
 namespace varve {
 namespace {
 
-// The frames of a directory after `after`, up to `end`, which is committed.
+// Reads the frames after `after` and up to `end`. Precondition: `end` is committed.
 Task<Result<kj::Own<FrameReader>>> read_directory(Seams seams, std::string path, Uuid namespace_id,
                                                   TxId after, TxId end) {
   auto frames = kj::heap<DirectoryFollower>(seams, std::move(path), namespace_id, after, end);
@@ -21,8 +21,9 @@ Task<Result<kj::Own<FrameReader>>> read_directory(Seams seams, std::string path,
   co_return open_cursor(kj::mv(frames), {.after = after, .upto = end});
 }
 
-// A move or a restore has begun here, and the journal has not arrived. This look leaves the lock
-// to the next run of a move that was interrupted.
+// True if a move or a restore has begun to fill this directory and has not finished. The
+// directory's lock is tried only if the files do not give the answer, so that this check does not
+// take the lock away from the next run of an interrupted move.
 Task<bool> is_being_filled(Seams seams, std::string path) {
   auto directory = co_await seams.disk.open_directory(path);
   if (!directory) co_return false;
@@ -78,7 +79,7 @@ class FileKind final : public DirectoryKind {
     DescribedJournal::Facts facts;
     facts.journal = {"", slots.namespace_id, slots.lineage};
     facts.start = slots.start;
-    // Epoch and digest are known only at the mark.
+    // The slots have the epoch and the digest only of the frame at the durable watermark.
     facts.committed = end == slots.mark.txid ? slots.mark : LogPosition{end, {}, {}};
     facts.highest_txid = end;
     facts.highest_epoch = slots.promised;

@@ -90,7 +90,8 @@ QuorumOptions quorum_options(const Options& o) {
   options.candidacy.patience = o.quorum_patience;
   options.writer.replication.sign_interval = kSignInterval;
   options.writer.replication.silence_max = kLease;
-  // Nodes that come back wait for the writer for one lease.
+  // A node that comes back waits one election timeout for the writer, so the writer must reconnect
+  // sooner than that.
   options.writer.replication.patience = kLease / 2;
   options.writer.replication.retry_max = kLease / 4;
   return options;

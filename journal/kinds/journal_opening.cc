@@ -1,4 +1,5 @@
-// JournalKind::open(): no replica makes or joins another journal by accident.
+// Implements JournalKind::open(). A replica that has used a journal neither creates nor joins
+// another one (S26).
 #include <fmt/format.h>
 
 #include <memory>
@@ -22,7 +23,7 @@ std::string advice_for(const UsedJournal& used, const std::string& images) {
       used.address);
 }
 
-// Says why the missing journal was not made.
+// Explains why the missing journal was not created.
 Error not_made(const Error& missing, const RecalledJournal& used, const std::string& images) {
   if (!used)
     return {used.error().code(), fmt::format("{}, and this replica may have used one: {}",
@@ -38,7 +39,8 @@ Error not_made(const Error& missing, const RecalledJournal& used, const std::str
           ErrorCause::kNoJournal};
 }
 
-// A repair begins a higher lineage. A lower one is the history that a repair has left behind.
+// Accepts a higher lineage, because a repair begins one. A lower lineage is a history that a repair
+// has abandoned.
 Result<void> check_is_used(const UsedJournal& found, const UsedJournal& used,
                            const std::string& images) {
   if (found.namespace_id == used.namespace_id && found.lineage >= used.lineage) return ok();
@@ -52,7 +54,7 @@ UsedJournal used_journal_of(const Journal& journal, std::string address) {
   return {journal.namespace_id(), journal.lineage(), std::move(address)};
 }
 
-// A full disk keeps no replica from starting.
+// A failed write is only logged, so that a full disk does not keep a replica from starting.
 Task<void> remember_used(Seams seams, std::string images, UsedJournal used) {
   const Result<UsedJournal> noted = co_await read_used_journal(seams.disk, images);
   if (noted && *noted == used) co_return;
@@ -86,7 +88,9 @@ Task<Result<OpenedJournal>> JournalKind::open(Seams seams, JournalUrl url, const
   Options allowed = options;
   allowed.create_if_missing = options.create_if_missing && used && !known;
   Result<OpenedJournal> opened = co_await open_any(seams, url, allowed, images);
-  const bool has_nodes = traits().has_nodes;  // no open makes those, and `members` names them
+  // An open never creates a journal on nodes. The file `members` records such a journal, in place
+  // of `used_journal`.
+  const bool has_nodes = traits().has_nodes;
   if (!opened && opened.error().code() == ErrorCode::kNotFound && !allowed.create_if_missing &&
       !has_nodes)
     co_return fail(not_made(opened.error(), used, images));

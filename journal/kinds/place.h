@@ -15,17 +15,17 @@ inline bool is_address(std::string_view place) {
   return place.find("://") != std::string_view::npos;
 }
 
-// The path of a place on this machine, without slashes at its end.
-// Errors: kInvalidArgument for a malformed address, and for that of a journal without files.
+// Returns the path of a place on this machine, without trailing slashes.
+// Errors: kInvalidArgument: the address is malformed, or names a journal without files.
 Result<std::string> path_of_place(std::string place);
 
-// The address of a place. For a directory its files decide on the kind. The path stays as it was
-// typed, so it may be relative, or name one file. Errors: kInvalidArgument.
+// Returns the address of a place. For a directory, the files in it determine the kind. The path
+// stays as it was typed, so it may be relative, or name one file. Errors: kInvalidArgument.
 Task<Result<JournalUrl>> locate_place(Disk& disk, std::string place);
 
-// Parses a typed address: a journal's, or the path of a directory. Errors: kInvalidArgument.
+// Parses what the user typed: a journal's address, or a directory's path. Errors: kInvalidArgument.
 Result<JournalUrl> typed_journal(const std::string& text);
-// The same, but a directory may also be a backup in the layout of a store.
+// As typed_journal(), but a directory may also be a backup in the layout of a store.
 Task<Result<JournalUrl>> typed_copy(Disk& disk, std::string text);
 
 // Like find_segments(), for every kind of place.

@@ -29,7 +29,8 @@ class QuorumKind final : public JournalKind {
     return {.has_nodes = true, .elects = true, .far_away = true};
   }
 
-  // When the images name the journal, their directory is synced while the nodes answer.
+  // If the images identify the journal, the image directory is opened and synced concurrently with
+  // the requests to the nodes.
   Task<Result<OpenedJournal>> open_any(Seams seams, JournalUrl url, const Options& options,
                                        std::string images) const override {
     QuorumOptions quorum = quorum_options(options);
@@ -44,14 +45,16 @@ class QuorumKind final : public JournalKind {
       quorum.lineage = named->lineage;
       quorum.newest_image = named->txid;
       opening = open_own_images(seams, images, named->namespace_id);
-    } else {  // the journal may have moved here, and `members` must not name another one
+    } else {
+      // The journal may have moved here from a kind without nodes. Expect the journal that
+      // `used_journal` names, so that the open does not record another one in `members`.
       const UsedJournal used =
           (co_await read_used_journal(seams.disk, images)).value_or(UsedJournal());
       quorum.namespace_id = used.namespace_id;
       quorum.lineage = used.lineage;
     }
     auto reached = co_await QuorumJournal::open(seams, url, std::move(quorum));
-    // Only the copies of an unfinished move or restore refuse an open.
+    // Nodes refuse an open only while a move or a restore to them is unfinished.
     if (!reached && reached.error().code() == ErrorCode::kRefused)
       co_return fail(ErrorCode::kBusy, reached.error().text());
     CO_ASSIGN_OR_RETURN(auto owned, kj::mv(reached));
@@ -102,7 +105,7 @@ class QuorumKind final : public JournalKind {
     return open_quorum_source(seams, std::move(url), QuorumOptions(), std::nullopt, watcher);
   }
 
-  // Nodes send frames only behind one whose digest the reader knows, so `from.txid` saves nothing.
+  // Ignores `from.txid`: a QuorumFollower can begin only after a frame whose digest it knows.
   Task<Result<JournalFollower>> follow(Seams seams, JournalUrl url,
                                        FollowFrom from) const override {
     QuorumOptions options;

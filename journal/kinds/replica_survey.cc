@@ -106,7 +106,7 @@ class NoteSurvey final : public ReplicaSurvey {
     if (seconds == 0) co_return co_await board_.remove(kPauseObject);
     const ElectionPause pause{seams_.random.next(), seconds};
     CO_TRY(co_await board_.write(kPauseObject, encode(pause)));
-    // By then each replica has read it.
+    // Wait until each replica has had time to read the pause.
     co_await seams_.clock.after(longest_lease() / 2);
     co_return ok();
   }
@@ -172,7 +172,8 @@ class NoteSurvey final : public ReplicaSurvey {
     wish.counter = note.counter;
     CO_TRY(co_await board_.write(kWishObject, encode(wish)));
     Result<std::string> answer = co_await answer_to(wish, note, patience);
-    // A wish that stays does no harm: a replica grants it once, and only while it is new.
+    // A failed removal does no harm: a replica grants a wish only once, and only while it is
+    // recent.
     [[maybe_unused]] const Result<void> removed = co_await board_.remove(kWishObject);
     co_return answer;
   }
@@ -188,7 +189,8 @@ class NoteSurvey final : public ReplicaSurvey {
       if (note.wish == wish.id && note.refusal) co_return fail(note.refusal->error());
       if (note.wish == wish.id) co_return note.answer;
       if (!board_.is_there(heard->second)) break;
-      // An order waits for long, and the replica passes over one that came while it had another.
+      // Renew an order now and then. The replica may be busy with another order for a long time,
+      // and afterwards ignores any wish that was written meanwhile.
       if (!wish.order || note.counter < wish.counter + kOrderRenewedAfterNotes) continue;
       wish.counter = note.counter;
       [[maybe_unused]] const Result<void> again = co_await board_.write(kWishObject, encode(wish));

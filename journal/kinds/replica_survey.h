@@ -1,8 +1,9 @@
-// The replicas of a journal as a client or an operator sees them: through its nodes, or by their
-// notes. It asks again and again while it lives.
+// Shows a client or an operator the replicas of a journal, and passes an operator's orders to them.
+// A survey of a quorum asks the journal nodes. A survey of a store or a shared directory reads the
+// replicas' notes (heartbeat objects). The findings are kept up to date while the survey exists.
 //
 // Threads: the event loop's.
-// Errors:  a place that does not answer is a finding, not an error.
+// Errors:  a node or a store that does not answer is reported in the findings, not as an error.
 #pragma once
 
 #include <cstdint>
@@ -20,26 +21,28 @@ class ReplicaSurvey {
   virtual ~ReplicaSurvey() noexcept(false) = default;
 
   virtual kj::Promise<void> when_news() = 0;
-  // Waiting longer would not make the findings more complete.
+  // True if waiting longer would not make the findings more complete.
   virtual bool has_heard_all() const = 0;
   virtual ReplicaFindings findings() const = 0;
 
-  // Errors of these: as those of journal/admin/reign_transfer.h.
-  // `asked` is the leader, or the replica of the name `to` when nobody leads.
+  // The next three fail as the functions of journal/admin/reign_transfer.h do.
+  // Transfers the lead to the replica named `to`. `asked` is the leader, or that replica itself if
+  // there is no leader.
   virtual Task<Result<void>> transfer(FoundReplica asked, std::string to) = 0;
   // `asked` is the leader. Returns its answer, for people.
   virtual Task<Result<std::string>> order(FoundReplica asked, wire::ReplicaOrder order,
                                           std::chrono::nanoseconds patience) = 0;
-  // 0 ends a pause.
+  // Pauses the elections. 0 seconds ends a pause.
   virtual Task<Result<void>> pause(std::uint32_t seconds) = 0;
 };
 
-// An operator's tools need proof: a note must change, which takes a quarter of a lease, and a
-// replica tries its nodes again (protocol R92). A client needs neither.
+// An operator's tools need proof that a replica is alive and eligible now. Its note must change,
+// which takes a quarter of an election timeout, or the replica must probe its nodes again (protocol
+// R92). A client needs no such proof.
 enum class SurveyProof : std::uint8_t { kNeeded, kNotNeeded };
 
 bool replicas_meet_at(const JournalUrl& url);
-// Precondition: replicas meet there.
+// Precondition: replicas_meet_at(url).
 kj::Own<ReplicaSurvey> survey_replicas(Seams seams, JournalUrl url,
                                        SurveyProof proof = SurveyProof::kNeeded);
 

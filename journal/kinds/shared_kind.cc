@@ -21,8 +21,8 @@
 namespace varve {
 namespace {
 
-// The images in a shared directory. Those of an older lineage fit the log no more, so each lineage
-// has a folder of its own.
+// The images in a shared directory. Each lineage has its own folder, because the images of an older
+// lineage no longer fit the log.
 struct SharedImages {
   static constexpr std::chrono::seconds kPatience{10};
 
@@ -59,7 +59,8 @@ class SharedKind final : public DirectoryKind {
     keep_images_in_store(seams, opened, shared->images,
                          {shared->objects.store().address(), options.images_kept, lease});
     opened.images = opened.images.attach(std::shared_ptr(shared));
-    // Without elections a purge needs only the own images: the directory may be too small for more.
+    // Without elections, purges do not wait for the shared images, only for this process's own. The
+    // shared directory may be too small to hold images.
     if (!url.elects) co_return kj::mv(opened);
     journal.limit_purges([&journal, shared, kept = options.images_kept] {
       return shared->oldest_kept(journal.is_full() ? 1 : kept);
@@ -69,7 +70,7 @@ class SharedKind final : public DirectoryKind {
                           .lineage = journal.lineage(),
                           .lease = lease,
                           .hold = kSharedLease / 4,
-                          .unused = Epoch{1}};  // it decides the namespace
+                          .unused = Epoch{1}};  // epoch 1 only decides the namespace
     opened.meet = std::bind_front(note_links, seams, place);
     co_return kj::mv(opened);
   }
@@ -84,8 +85,8 @@ class SharedKind final : public DirectoryKind {
     fenced.effect = "no older writer can acknowledge a transaction any more";
     fenced.epoch = claimed.record.epoch;
     fenced.highest = Epoch{claimed.record.epoch.value - 1};
-    // To be read after the claim: an older writer had synced everything that it acknowledged before
-    // our epoch's file was there to be seen.
+    // Read the end only after the claim: an older writer has synced everything that it acknowledged
+    // before the file of the new epoch became visible.
     CO_ASSIGN_OR_RETURN(const SharedView view, co_await view_shared(*shared));
     fenced.end = view.end;
     co_return fenced;
@@ -160,7 +161,7 @@ class SharedKind final : public DirectoryKind {
     return verify_shared(seams, std::move(url.path), std::move(progress));
   }
 
-  // Older versions have put no images into the directory.
+  // Falls back to DirectoryKind, because older releases put no images into the shared directory.
   Task<Result<FoundFiles>> find_images(Seams seams, JournalUrl url) const override {
     const auto shared = co_await SharedDirectory::open_existing(seams, url.path);
     if (shared) {

@@ -18,7 +18,8 @@
 namespace varve {
 namespace {
 
-// An open journal waits this many leases for its store, which may be electing a leader itself.
+// An open journal waits this many election timeouts for its store, which may be electing a leader
+// of its own.
 constexpr int kLeasesOfPatience = 6;
 
 StoredVersion version_with_lease(Random& random, std::chrono::milliseconds lease) {
@@ -82,7 +83,8 @@ class StoredKind final : public JournalKind {
                                                    log->version().backup ? "backup" : "journal"));
   }
 
-  // A claim alone stops no commit, so this is a whole reign without transactions.
+  // A claim alone does not stop the old writer's commits; only a fence does. So this runs a whole
+  // term without transactions.
   Task<Result<Fenced>> fence(Seams seams, JournalUrl url, std::string name,
                              std::string host) const override {
     const StoredPlace place{url.store, url.archive};
@@ -131,7 +133,8 @@ class StoredKind final : public JournalKind {
   Task<Result<FoundFiles>> find_images(Seams seams, JournalUrl url) const override {
     return find_stored_images(seams, std::move(url));
   }
-  // Only its note tells where a backup ended (B7). The backup may grow, so the note is read first.
+  // Only the object BACKUP records where a backup ended, and so reveals the loss of its newest
+  // objects (B7). That object is read before the log, because the backup may grow meanwhile.
   Task<Result<VerifiedJournal>> verify(Seams seams, JournalUrl url,
                                        VerifyProgress progress) const override {
     StoredPlace place = place_to_view(url);

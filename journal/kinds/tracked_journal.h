@@ -1,4 +1,6 @@
-// The address of a journal of any kind, for a client that may outlive all its first members (R78).
+// Keeps the address of a journal of any kind current. A client may outlive all the nodes that it
+// was given, so it must learn the new members before the last old one is gone (protocol R78). The
+// address of a journal without nodes never changes.
 //
 // Threads: the event loop's.
 #pragma once
@@ -22,7 +24,7 @@ class TrackedJournal {
     if (kind_of(given_).traits().has_nodes) members_ = kj::heap<MemberTracker>(seams, given_);
   }
 
-  // As those of MemberTracker.
+  // See the methods of MemberTracker with the same names.
   void track() {
     if (members_.get() != nullptr) members_->track();
   }
