@@ -35,7 +35,8 @@ kj::Promise<Result<SavedImage>> CachedImages::save(ImagePoint point,
 }
 
 Task<Result<SavedImage>> CachedImages::send_saved(SavedImage saved) {
-  // The background sends it again after a failure, and when the caller drops this task.
+  // Wake the background task in any case, so that it sends the image if this attempt fails or the
+  // caller drops this task.
   const auto again = kj::defer([this] { wake(); });
   [[maybe_unused]] const Result<void> sent = co_await send_newest();
   co_return saved;
@@ -110,8 +111,8 @@ Task<std::vector<ImageInfo>> CachedImages::do_held_elsewhere() {
   co_return images;
 }
 
-// The log goes on from none of these any more. A standby makes no checkpoints that would remove
-// them.
+// Removes the own images below `log_start`, from which the log can no longer be replayed. A standby
+// makes no checkpoints, which would otherwise remove them.
 Task<void> CachedImages::remove_below(TxId log_start) {
   const auto useful = std::ranges::count_if(
       own_->images(), [log_start](const ImageInfo& image) { return image.txid >= log_start; });

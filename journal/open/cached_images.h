@@ -1,10 +1,14 @@
-// The images of an engine whose journal keeps images too. Its own directory is a cache: an image
-// that is saved here is sent there, and an image that is missing here is fetched.
+// The images of an engine whose journal keeps images too. The engine's own directory acts as a
+// cache of the ImageHolders. save() writes an image into that directory, and a background task
+// sends the newest image to the holders, retrying with backoff. fetch() gets a missing image from
+// the holders. Most other calls go straight to the own directory.
 //
-// Owns:    the directory, the holders, and the sending under way.
+// Owns:    the own directory, the holders, and the transfer in flight.
 // Threads: the event loop's.
-// Durable: save(): in the own directory. The journal decides which images allow a purge.
-// Errors:  a failure to send is no error of save(): it is logged once, and tried again.
+// Durable: when save() resolves, the image is durable in the own directory. The journal decides
+//          which images allow a purge.
+// Errors:  a failure to send does not fail save(). The failure is logged once, and the image is
+//          sent again.
 #pragma once
 
 #include <kj/async.h>
@@ -24,7 +28,7 @@
 
 namespace varve {
 
-// Those who keep the images of a journal: its nodes, or a store.
+// The remote side that keeps the images of a journal: its nodes, or a store.
 class ImageHolders {
  public:
   struct Offer {
@@ -35,7 +39,8 @@ class ImageHolders {
 
   virtual ~ImageHolders() noexcept(false) = default;
 
-  // Newest first. `needed`: the caller cannot do without, so slow holders are waited for.
+  // Lists the holders' images, newest first. `needed`: the caller cannot do without an image, so
+  // the call waits for slow holders.
   virtual Task<Result<std::vector<Offer>>> offers(bool needed) = 0;
   // Succeeds when a holder has this image, or a newer one.
   virtual Task<Result<void>> send(ImageDirectory& from, ImagePoint point, std::uint64_t bytes) = 0;
@@ -43,10 +48,10 @@ class ImageHolders {
 };
 
 struct CachedImagesOptions {
-  // After an attempt to send that failed; doubled up to a minute while it fails again.
+  // The pause after a failed send. It doubles with each further failure, up to a minute.
   std::chrono::nanoseconds retry = std::chrono::seconds(1);
-  // The last process may not have sent its newest image. That waits for so long, because a start
-  // needs the holders' disks for its first commit.
+  // The delay of the first send after a start, which is needed because the previous process may not
+  // have sent its newest image. The delay leaves the holders' disks free for the first commit.
   std::chrono::nanoseconds after_start = std::chrono::milliseconds(100);
   // save() waits for the first attempt to send.
   bool save_sends = false;
@@ -54,7 +59,7 @@ struct CachedImagesOptions {
 
 class CachedImages : public ImageDirectory {
  public:
-  // The journal outlives this.
+  // `journal` must outlive this object.
   CachedImages(Seams seams, kj::Own<ImageDirectory> own, const Journal& journal,
                kj::Own<ImageHolders> holders, CachedImagesOptions options);
 

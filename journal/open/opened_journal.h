@@ -1,4 +1,4 @@
-// The journal and the images of an engine. A replica opens them anew for each role.
+// The open journal and the images of an engine. A replica reopens them for each role.
 //
 // Threads: the event loop's.
 #pragma once
@@ -21,26 +21,30 @@ namespace varve {
 
 using OtherReplicas = std::function<std::vector<wire::ReplicaInfo>()>;
 
-// The functions use the journal: call them only while it lives.
+// The function members refer to `journal`, so call them only while it exists.
 struct OpenedJournal {
   kj::Own<Journal> journal;
-  kj::Own<ImageDirectory> images;  // destroyed first: it may use the journal
-  // Gives the committed frames behind a position, as JournalFollower::frames does.
+  kj::Own<ImageDirectory> images;  // destroyed first, because it may use the journal
+  // Reads the committed frames after a position, as JournalFollower::frames does.
   std::function<Task<Result<kj::Own<FrameReader>>>(LogPosition, MembersAhead)> follow;
-  // Links to the other replicas, which may outlive the journal. Empty: replicas do not meet here.
+  // Makes the links to the other replicas. The links may outlive the journal. Empty: replicas hold
+  // no elections through this journal.
   std::function<kj::Own<ReplicaLinks>(ElectionVoice&)> meet;
-  // Tells the images whose states theirs are compared with. Empty: they need not know.
+  // Gives `images` access to the other replicas' reports, so that an image of a disputed state is
+  // not uploaded. Empty: this kind of journal does not need the reports.
   std::function<void(OtherReplicas)> heed;
-  // Resolves when the journal has lost something that the next start needs: see lost_journal.h.
-  // Empty: journal nodes watch their own files.
+  // Resolves when the journal has lost something that the next start needs
+  // (journal/lost_journal.h).
+  // Empty for a quorum, because journal nodes watch their own files.
   std::function<kj::Promise<Error>(bool leads)> until_lost;
-  // Looks once for such a loss. Empty: the open has found each one.
+  // Checks once for such a loss. Empty: the open itself detects every loss.
   std::function<Task<Result<void>>()> audit;
-  // The end of what `follow` is known to owe. Empty: this kind of journal does not tell.
+  // Returns the highest txid that is known to be committed, which `follow` must therefore reach.
+  // Empty: this kind of journal does not report it.
   std::function<TxId()> committed;
 };
 
-// Errors: kIo: try again.
+// Errors: after kIo the caller may try again.
 using JournalOpener = std::function<Task<Result<OpenedJournal>>()>;
 
 }  // namespace varve

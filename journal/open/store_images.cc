@@ -58,7 +58,7 @@ class StoreAsHolder final : public ImageHolders {
     if (point.lineage != journal_.lineage())
       co_return fail(ErrorCode::kForeign, "it is of another lineage");
     CO_TRY(co_await hear_votes(from, txid, point.state));
-    // A crash may have left a surplus, which takes the space of the new image.
+    // A crash may have left surplus images, which occupy the space that the new image needs.
     if (has_surplus_) CO_TRY(co_await images_.retain(options_.images_kept));
     const Pace pace = beside_log(seams_.clock, [this] { return journal_.status().last.value; });
     CO_TRY(co_await images_.put(from, txid, pace));
@@ -68,7 +68,9 @@ class StoreAsHolder final : public ImageHolders {
     co_return ok();
   }
 
-  // A store cannot set a disputed image aside, as a node does. So a standby keeps it back (R42).
+  // Waits for the other replicas' state digests at `txid`, and fails if more of them contradict the
+  // image than confirm it. A disputed image must not allow a purge (R42). A node sets such an image
+  // aside, but a store cannot, so a standby does not upload it.
   Task<Result<void>> hear_votes(ImageDirectory& from, TxId txid, Digest state) {
     if (!others_) co_return ok();
     const auto leads = [](const wire::ReplicaInfo& replica) {
@@ -85,7 +87,9 @@ class StoreAsHolder final : public ImageHolders {
       others = others_();
     }
     std::vector<std::uint64_t> sections;
-    if (count_votes(txid, state, others).other > 0) {  // perhaps only their ids differ
+    // The digests may differ only because the sections have other ids, so compare section by
+    // section.
+    if (count_votes(txid, state, others).other > 0) {
       CO_ASSIGN_OR_RETURN(const StateDigest own, co_await digest_image(from, txid));
       sections = sections_to_tell(own.sections());
     }
@@ -108,7 +112,7 @@ class StoreAsHolder final : public ImageHolders {
 
 void keep_images_in_store(Seams seams, OpenedJournal& opened, StoredImages& images,
                           StoreImagesOptions options) {
-  // After a lease the votes of the others are known.
+  // The first send waits one election timeout, because the other replicas' votes are known by then.
   const CachedImagesOptions cache{.after_start = options.lease, .save_sends = true};
   auto holder = kj::heap<StoreAsHolder>(seams, *opened.journal, images, std::move(options));
   opened.heed = std::bind_front(&StoreAsHolder::heed, holder.get());

@@ -1,4 +1,5 @@
-// Keeps the images of an engine in a store too: that of its journal, or one in a shared directory.
+// Keeps copies of an engine's images in a store: the journal's own store, or a store inside a
+// shared directory.
 #pragma once
 
 #include <chrono>
@@ -17,7 +18,8 @@ struct StoreImagesOptions {
   std::chrono::nanoseconds lease{0};
 };
 
-// Makes `opened.images` a cache of `images`, which outlives it. Sets `opened.heed`.
+// Turns `opened.images` into a cache of `images`, and sets `opened.heed`. `images` must outlive the
+// cache.
 void keep_images_in_store(Seams seams, OpenedJournal& opened, StoredImages& images,
                           StoreImagesOptions options);
 

@@ -1,5 +1,5 @@
-// Which journal a replica has used, as its image directory remembers it. A replica that has used
-// one neither makes nor joins another one.
+// Records in a replica's image directory which journal the replica has used. A replica that has
+// used a journal neither creates nor joins another one (S26).
 //
 // File: `used_journal` (docs/internals/formats.md). A replica of a quorum has `members` instead.
 #pragma once
@@ -26,16 +26,18 @@ struct UsedJournal {
 };
 
 std::string encode_used_journal(const UsedJournal& used);
-// kDamaged unless it is exactly what encode_used_journal() gives. `path` is for the error's text.
+// kDamaged unless `text` is exactly what encode_used_journal() produces. `path` is only for the
+// error's text.
 Result<UsedJournal> decode_used_journal(std::string_view text, const std::string& path);
 
-// The file alone. kNotFound when the directory or the file is not there.
+// Reads only the file `used_journal`. kNotFound: the directory or the file is missing.
 Task<Result<UsedJournal>> read_used_journal(Disk& disk, std::string images);
 // Durable on return. Precondition: the directory is there.
 Task<Result<void>> write_used_journal(Disk& disk, std::string images, UsedJournal used);
 
-// Asks the images first, which an operator may have put there, then the file, then `members`.
-// nullopt: the directory has never been used. After an error it may have been.
+// Looks at the images first, because an operator may have put them there, then at `used_journal`,
+// then at `members`. nullopt: the directory was never used with a journal. After an error the
+// caller must assume that it was.
 Task<Result<std::optional<UsedJournal>>> recall_used_journal(Disk& disk, std::string images);
 
 }  // namespace varve
