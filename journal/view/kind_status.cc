@@ -8,7 +8,8 @@
 namespace varve {
 namespace {
 
-// The first frames of an epoch name its writer. They stand behind the frames that it took over.
+// The EpochStart at the beginning of an epoch names its writer. In the epoch's log, that frame
+// comes after the frames that were copied from the previous epoch.
 Task<Result<EpochStart>> newest_writer_of(SharedDirectory& shared, const SharedView& view) {
   SharedReader::After after;
   after.txid = view.older.empty() ? view.start.txid : view.older.back().last.txid;

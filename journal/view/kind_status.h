@@ -19,7 +19,7 @@ struct EpochRow {
   Epoch epoch;
   std::string_view state;
   TxId committed;              // as its writer announced; 0: nothing
-  std::uint64_t segments = 0;  // of the log, in its directory
+  std::uint64_t segments = 0;  // the segments of the log that lie in this epoch's directory
   std::uint64_t bytes = 0;
 };
 
@@ -50,7 +50,7 @@ struct KindStatus {
   std::variant<Error, QuorumFindings, SharedStatus, StoredStatus> found;
 };
 
-// For the kinds only.
+// Only the implementations of JournalKind call these.
 Task<KindStatus> status_of_shared(Seams seams, std::string path);
 Task<KindStatus> status_of_stored(Seams seams, JournalUrl url);
 

@@ -19,7 +19,7 @@ namespace varve {
 
 namespace {
 
-// How long a viewer waits for a node that says nothing.
+// How long a viewer waits for a silent node.
 constexpr std::chrono::seconds kViewPatience{5};
 
 // A fetched file, under the name that it has on the nodes.
@@ -103,11 +103,12 @@ class QuorumDirectory final : public ReadOnlyDirectory {
 
   Seams seams_;
   const RemoteLog place_;
-  std::map<std::string, std::size_t> opened_;  // how often, by name
+  std::map<std::string, std::size_t> opened_;  // opens per name; picks the first copy to ask
 };
 
-// QuorumReader needs a majority to open, and waits for nodes that are away. This one asks the given
-// copies and no others, once each.
+// Reads frames from the given copies only, and fails when each of them has failed once in a row.
+// QuorumReader does not suit a viewer: it needs a majority to open, and waits for unreachable
+// nodes.
 class QuorumFrames final : public FrameReader {
  public:
   QuorumFrames(Seams seams, RemoteLog place, TxId first)
@@ -128,7 +129,7 @@ class QuorumFrames final : public FrameReader {
         continue;
       }
       stream_ = nullptr;
-      // A node drops a reader that pauses, as for a pager. Then it is asked again.
+      // A node drops a reader that pauses, for example behind a pager. So ask the same node again.
       if (was_open && taken.error().code() != ErrorCode::kDamaged) continue;
       refusals.push_back(taken.error().text());
       if (refusals.size() == place_.copies.size())
@@ -142,7 +143,8 @@ class QuorumFrames final : public FrameReader {
 
   Task<Result<void>> take(const RemoteLog::Copy& copy, std::vector<FrameView>& frames) {
     if (stream_.get() == nullptr) {
-      // The frames before `first_` need not travel. An older node sends them all the same.
+      // Ask the node to skip the frames before `first_`. A node of an older release still sends
+      // them.
       std::vector<LogPosition> after(1, at_);
       if (first_ > at_.txid.next()) after.push_back(any_frame_at(TxId{first_.value - 1}));
       const LogPosition only_committed;

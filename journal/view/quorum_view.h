@@ -1,5 +1,5 @@
-// A quorum as the viewers see it. One node that answers is enough, because people look at a journal
-// when something is wrong. Without a majority the log may end earlier than the journal's does.
+// A quorum journal as the viewers see it. One answering node is enough, because people inspect a
+// journal when something is wrong. Without a majority, the visible log may end before the real one.
 #pragma once
 
 #include "base/seams.h"
@@ -9,9 +9,10 @@
 
 namespace varve {
 
-// The directory of the log's only part has the images on the nodes, and can only be read. An image
-// is read from its end, and a node sends it from its beginning. So open() fetches it into a file in
-// $TMPDIR or /tmp. That file has no name: it is gone when it is closed or the process dies.
+// The result has one part, whose read-only directory shows the images on the nodes. An image is
+// read from its end, but a node sends it from its beginning. So open() downloads the image into a
+// file in $TMPDIR or /tmp. That file is unlinked at once, so it vanishes when it is closed or the
+// process dies.
 //
 // Logs a warning when no majority answers. Errors: kIo: no node gives a copy.
 Task<Result<FoundLog>> view_quorum(Seams seams, JournalUrl url);

@@ -1,4 +1,4 @@
-// Bases for the files and directories through which viewers read what lies on other machines.
+// Base classes for the read-only files and directories through which viewers read remote data.
 #pragma once
 
 #include <string>

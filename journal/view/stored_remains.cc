@@ -34,7 +34,7 @@ Task<Result<std::shared_ptr<StoredObjects>>> objects_to_read(Seams seams, StoreA
   co_return objects;
 }
 
-// nullopt: it is missing or damaged.
+// nullopt: the object is missing or corrupt.
 Task<Result<std::optional<StoredVersion>>> version_in(StoredObjects& objects, std::string name) {
   CO_ASSIGN_OR_RETURN(const auto bytes, co_await objects.get(name));
   if (!bytes) co_return std::optional<StoredVersion>();
@@ -45,7 +45,7 @@ Task<Result<std::optional<StoredVersion>>> version_in(StoredObjects& objects, st
   co_return std::optional<StoredVersion>();
 }
 
-// Of a part that is named "<prefix><txid>.<id>.<number>".
+// Returns the txid of a part that is named "<prefix><txid>.<id>.<number>".
 std::optional<TxId> txid_of_part(std::string_view name, const std::string& prefix) {
   if (!name.starts_with(prefix)) return std::nullopt;
   name.remove_prefix(prefix.size());
@@ -55,7 +55,7 @@ std::optional<TxId> txid_of_part(std::string_view name, const std::string& prefi
 
 }  // namespace
 
-// A part that is missing or short reads as zeros.
+// Reads a commit, or an object in parts, as a file. Missing bytes of a part read as zeros.
 class StoredRemains::ObjectFile final : public ReadOnlyFile {
  public:
   struct Layout {
@@ -151,7 +151,7 @@ class StoredRemains::Reader final : public FrameReader {
     co_return views;
   }
 
-  // False: the next frame is lost in this object.
+  // Appends the frames that continue at_ to `views`. False: this object has lost the next frame.
   bool take(const std::vector<SweptFrame>& frames, std::vector<FrameView>& views) {
     const JournalIdentity& journal = remains_->journal_;
     for (const SweptFrame& found : frames) {
@@ -170,7 +170,8 @@ class StoredRemains::Reader final : public FrameReader {
     return true;
   }
 
-  // A segment goes first: where it has the frames, an object of the tail may be a stale fence.
+  // Finds an untried object that may hold the frame after at_. Segments come first, because a tail
+  // object at a txid that is already packed may be a stale fence.
   std::optional<std::pair<TxId, Object*>> next_holder() {
     for (Objects* all : {&remains_->segments_, &remains_->commits_}) {
       const auto above = all->upper_bound(at_.next());
@@ -199,9 +200,9 @@ class StoredRemains::Reader final : public FrameReader {
 
   const std::shared_ptr<StoredRemains> remains_;
   TxId at_;
-  std::set<const Object*> tried_;  // for the frame behind at_
+  std::set<const Object*> tried_;  // the objects already searched for the frame after at_
   Object* object_ = nullptr;
-  TxId seen_;  // the end of its last good frame so far
+  TxId seen_;  // the end of the last valid frame read from object_
   kj::Own<File> file_;
   std::optional<SegmentSweep> sweep_;
 };
@@ -261,8 +262,9 @@ Task<Result<void>> StoredRemains::choose_in_archive(const StoreNames& journals,
                              home_of_parts().store().address(), choices));
 }
 
-// The store may grow meanwhile, and a listing may miss what is made while it runs. So the note
-// comes first, the tail is listed twice, and the parts come last.
+// The store may grow meanwhile, and a listing may miss an object that is created while it runs. So
+// everything that raises named_ is read first, beginning with the note. The second listing of the
+// tail and the listing of the parts follow, and then cannot miss an object up to named_.
 Task<Result<void>> StoredRemains::list_all() {
   CO_ASSIGN_OR_RETURN(const std::optional<BackupNote> note, co_await read_backup_note(*store_));
   if (note) named_ = note->txid;
@@ -294,7 +296,7 @@ Task<Result<void>> StoredRemains::list_parts() {
     const auto image = txid_of_part(name, owner_ + kStoredImagesFolder + ".");
     const std::size_t dot = name.rfind('.');
     const auto number = parse_decimal<std::uint32_t>(std::string_view(name).substr(dot + 1));
-    // An image above all other names has no head yet.
+    // Skip an image above named_, because its head has not been created yet.
     if (!number || (!segment && (!image || (*image > named_ && !archive_alone_)))) continue;
     const std::string stem = object_in(kPartsFolder, name.substr(0, dot + 1));
     Objects& all = segment ? segments_ : images_;
@@ -306,7 +308,7 @@ Task<Result<void>> StoredRemains::list_parts() {
   co_return ok();
 }
 
-// Without VERSION the newest object that can be read tells it.
+// Without VERSION, the namespace and the lineage come from the newest readable object.
 Task<Result<void>> StoredRemains::find_identity() {
   if (version_) {
     journal_ = {"", version_->namespace_id, version_->lineage};
@@ -372,14 +374,16 @@ Task<Result<kj::Own<File>>> StoredRemains::open_object(TxId txid, Object object)
       ahead.push_back(tail_object(at->first));
     CO_ASSIGN_OR_RETURN(const Loaded bytes, co_await load(home, ahead));
     layout.bytes = layout.part_bytes = bytes->size();
-    // The parts of a commit count only with their head, which commits them.
+    // The parts of a large commit are found only through its head, because only the head commits
+    // them.
     if (const Result<ObjectHead> head = decode_object_head(*bytes, object.name))
       layout = {object_in(kPartsFolder, head->parts + "."), true, head->bytes, head->part_bytes};
   }
   co_return kj::Own<File>(kj::heap<ObjectFile>(shared_from_this(), home, std::move(layout)));
 }
 
-// Gives the first of these objects. When it must ask the store, it asks for all at once.
+// Returns the bytes of the first object in `names`. On a cache miss, fetches all the objects
+// concurrently, as a read-ahead.
 Task<Result<StoredRemains::Loaded>> StoredRemains::load(StoredObjects& from, StoreNames names) {
   const auto held =
       std::ranges::find(loaded_, names.front(), &std::pair<std::string, Loaded>::first);
@@ -391,7 +395,7 @@ Task<Result<StoredRemains::Loaded>> StoredRemains::load(StoredObjects& from, Sto
   for (const std::string& name : names) {
     Result<std::optional<StoreBytes>> bytes = co_await std::move(asked.front());
     asked.pop_front();
-    // Those who read files would take kIo for a bad sector.
+    // Report kBusy, because the readers of files would take kIo for a bad sector.
     if (!bytes && bytes.error().code() == ErrorCode::kIo)
       co_return fail(ErrorCode::kBusy, bytes.error().text());
     if (!bytes && !is_lost_object(bytes.error())) co_return fail(bytes.error());

@@ -13,7 +13,8 @@
 namespace varve {
 namespace {
 
-// The digest of the whole object is not checked: an image has digests of its own.
+// Reads an image in parts as a file. The digest of the whole object is not checked, because an
+// image has checksums of its own.
 class FileOfParts final : public ReadOnlyFile {
  public:
   FileOfParts(std::shared_ptr<StoredObjects> objects, const std::string& name, ObjectHead head)
@@ -86,7 +87,9 @@ std::shared_ptr<StoredObjects> objects_of(const std::shared_ptr<StoredLog>& log)
   return {log, &log->objects()};
 }
 
-// A store that was emptied or put back shows no new object, as an idle journal does.
+// Catches up, and returns false if the journal must be described again. A store that was emptied or
+// rolled back shows no new object, just like an idle journal. So if nothing is new, this checks
+// that the newest known commit is still there.
 Task<Result<bool>> catch_up_if_unchanged(StoredLog& log) {
   const LogPosition known = log.tip();
   CO_TRY(co_await log.catch_up());
@@ -175,7 +178,7 @@ Task<Result<FoundFiles>> find_stored_images(Seams seams, JournalUrl url) {
   FoundFiles found;
   if (log) {
     CO_ASSIGN_OR_RETURN(found, co_await stored_image_files(objects_of(*log)));
-  } else if (log.error().code() == ErrorCode::kNotFound) {  // it may be an archive
+  } else if (log.error().code() == ErrorCode::kNotFound) {  // the store may be an archive
     CO_ASSIGN_OR_RETURN(const auto remains, co_await StoredRemains::open(seams, url, ""));
     found = remains->images(0);
   } else {

@@ -1,7 +1,7 @@
-// A journal or a backup in a store, for those who only read it: viewers, backups and restores.
+// Read-only access to a journal or a backup in a store, for viewers, backups and restores.
 //
 // Threads: the event loop's.
-// Memory:  an open image holds a few parts, and needs no room on a disk.
+// Memory:  an open image caches a few parts, and needs no disk space.
 #pragma once
 
 #include <memory>
@@ -42,17 +42,18 @@ std::shared_ptr<T> shared_from(kj::Own<T> own) {
 StoredPlace place_to_view(const JournalUrl& url);
 Task<Result<std::shared_ptr<StoredLog>>> open_to_view(Seams seams, StoredPlace place);
 
-// The newest commit that the log knows is still in the store. False also when it knows none.
+// True if the store still has the newest commit that `log` knows. False if `log` knows no commit.
 Task<Result<bool>> has_its_end(StoredLog& log);
 
-// The images among these objects, as files. The list may be empty.
+// Presents the images among these objects as files. The list may be empty.
 Task<Result<FoundFiles>> stored_image_files(std::shared_ptr<StoredObjects> objects);
 
 bool names_store(const Configuration& configuration, const StoredLog& log);
-// A move or a restore has begun to fill the store, and has not made it the journal's home.
+// True if a move or a restore has begun to fill the store, and has not yet made it the journal's
+// home.
 bool is_unfinished_copy(const StoredLog& log);
 
-// See JournalKind.
+// These implement JournalKind::describe(), find_log() and find_images() for a store.
 Task<Result<kj::Own<JournalSource>>> describe_stored(Seams seams, JournalUrl url);
 Task<Result<FoundLog>> find_stored_log(Seams seams, JournalUrl url);
 Task<Result<FoundFiles>> find_stored_images(Seams seams, JournalUrl url);
