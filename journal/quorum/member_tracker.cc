@@ -41,7 +41,7 @@ JournalUrl MemberTracker::url() const {
   return url;
 }
 
-// The nodes take turns, because one that is cut off from the writer hears of no change.
+// Asks the nodes in turn, because a node that is cut off from the writer never learns of a change.
 Task<void> MemberTracker::ask_for_ever() {
   std::size_t turn = 0;
   while (true) {

@@ -1,6 +1,8 @@
-// Learns the members of a quorum for a program that may not talk to them for a long time (protocol
-// R78). It asks one node every second, and keeps its connection to each node. A client hears of the
-// members from its replicas instead, and then takes no place at the nodes.
+// Tracks the members of a quorum for a program that may not otherwise talk to them for a long time.
+// Such a program must know the new members before the last old one is gone (protocol R78). The
+// tracker asks one node every second, in turn, and keeps its connection to each node. A client that
+// learns the members from its replicas calls take() instead, and then holds no connection to a
+// node.
 //
 // Threads: the event loop's.
 // Errors:  none: when a node does not answer, the next one is asked.
@@ -27,21 +29,22 @@ class MemberTracker {
  public:
   using OnChange = std::function<void(const NewestMembers&)>;
 
-  // `known`: the journal that is meant; with a nil namespace the first one that answers.
-  // `on_change` hears of each newer configuration, which may not be committed yet.
+  // `known`: the expected journal. If its namespace is nil, the first node that answers decides.
+  // `on_change` is called with each newer configuration, which may not be committed yet.
   MemberTracker(Seams seams, JournalUrl url, JournalIdentity known = {}, OnChange on_change = {});
   ~MemberTracker() noexcept(false) {}
   KJ_DISALLOW_COPY(MemberTracker);
 
   // Begins to ask the nodes, unless it does so already.
   void track();
-  // Takes the members from another source, and stops asking the nodes. Precondition: not empty.
+  // Takes the members from another source, and stops asking the nodes.
+  // Precondition: `members` is not empty.
   void take(std::vector<std::string> members);
 
-  // The highest txid that a node has called committed.
+  // The highest txid that a node has reported as committed.
   TxId committed() const { return committed_; }
-  // The journal's address as of now: the newest members, and behind them the given nodes that no
-  // configuration has named, such as a second name of a member.
+  // The journal's current address: the newest members, followed by the given nodes that no
+  // configuration has named, such as an alias of a member.
   JournalUrl url() const;
 
  private:
@@ -55,10 +58,10 @@ class MemberTracker {
   const OnChange on_change_;
   NewestMembers newest_;
   std::vector<std::string> members_;  // empty: no node has answered yet
-  std::set<std::string> named_;       // by any configuration
+  std::set<std::string> named_;       // all addresses that any configuration has named
   TxId committed_;
   bool asks_ = false;
-  std::map<std::string, kj::Own<NodeConnection>> connections_;  // by address; null: it has failed
+  std::map<std::string, kj::Own<NodeConnection>> connections_;  // by address; null after a failure
   Tasks tasks_;                                                 // destroyed first
 };
 
