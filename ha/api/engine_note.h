@@ -1,4 +1,5 @@
-// The note of an Engine. Without it, replicas of its journal would take an idle Engine for dead.
+// Publishes the note (heartbeat object) of an Engine whose journal is in a store or a shared
+// directory. Without the note, replicas of that journal would take an idle Engine for dead.
 //
 // Threads: the event loop's.
 #pragma once

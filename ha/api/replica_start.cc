@@ -24,7 +24,8 @@ namespace {
 
 constexpr std::chrono::milliseconds kPatienceMax = std::chrono::hours(24);
 constexpr std::chrono::milliseconds kStartPause{100};
-// A node that does not answer delays each start by this.
+// The timeout for asking the nodes whether the journal is empty. A silent node delays the start by
+// this long.
 constexpr std::chrono::seconds kEmptyQuestionPatience{1};
 
 tl::unexpected<Error> bad_option(const std::string& text) {
@@ -51,7 +52,7 @@ Result<void> check_listen(const Options& options, const ReplicaOptions& roles) {
   return ok();
 }
 
-// One attempt. It takes the listener when it succeeds.
+// Makes one attempt to start. Moves from `listener` only on success.
 Task<Result<void>> start_core(Seams seams, const ReplicaParts& parts, kj::Own<Listener>& listener,
                               StartedReplica& started) {
   JournalOpener opener = journal_opener(seams, parts.url, parts.options, parts.images);
@@ -93,7 +94,7 @@ Result<void> check_addresses(const char* option, const std::vector<std::string>&
 
 Result<void> check_replica_options(const Options& options, const ReplicaOptions& roles,
                                    const JournalUrl& url) {
-  // The range of an option counts only when the replica uses the option.
+  // Check the range of an option only if the replica uses that option.
   AllOptions used{.replica = roles};
   if (roles.listen.empty()) used.replica.connections_max = ReplicaOptions().connections_max;
   if (!roles.forward) used.replica.forward_patience = ReplicaOptions().forward_patience;
@@ -141,7 +142,8 @@ std::string address_of_listener(const std::string& listen, unsigned port) {
   return fmt::format("{}:{}", is_any ? host_name() : host, port);
 }
 
-// Replicas that format at once get in each other's way, so a format has more than one attempt.
+// Replicas that format at the same time get in each other's way. So a replica that formats retries
+// for at least quorum_patience, even if start_patience is shorter.
 StartAttempts::StartAttempts(Seams seams, JournalUrl url, const Options& options,
                              const ReplicaOptions& roles, std::string images)
     : seams_(seams),
@@ -158,15 +160,19 @@ Task<Result<void>> StartAttempts::prepare() {
     const Result<void> formatted = co_await see_to_format();
     if (formatted) break;
     if (formatted.error().code() == ErrorCode::kInvalidArgument) co_return formatted;
-    // Also without the right: an operator may format it meanwhile.
+    // Wait even if this replica lacks the permission to format, because an operator may format the
+    // journal meanwhile.
     const Result<void> paused = co_await pause(formatted.error());
-    // When the patience is over, a majority of the copies is enough.
+    // After the timeout, a replica that does not format tries the open anyway, because a majority
+    // of the copies is enough for that.
     if (!paused) co_return formats_ ? paused : ok();
   }
   co_return ok();
 }
 
-// No replica opens the journal while a node lacks its copy. A reign would end the format for good.
+// Formats a new quorum, or fails while a node of a new quorum lacks its copy. No replica should
+// open the journal before all nodes have a copy, because a format cannot be completed once a term
+// has begun.
 Task<Result<void>> StartAttempts::see_to_format() {
   const auto used = co_await recall_used_journal(seams_.disk, images_);
   if (!used || *used) co_return ok();
@@ -181,17 +187,19 @@ Task<Result<void>> StartAttempts::see_to_format() {
   if (found.best() != nullptr)
     if (auto unfinished = objection_to_home(url_.name, found.configuration))
       co_return fail(*std::move(unfinished));
-  if (!formats_ && lacking == found.nodes.end()) co_return ok();  // the open says who is silent
+  if (!formats_ && lacking == found.nodes.end()) co_return ok();  // the open reports silent nodes
   if (!formats_)
     co_return fail(ErrorCode::kBusy,
                    fmt::format("no journal {} on {} yet: format it first with `varve journal "
                                "format`, or restore it",
                                url_.name, lacking->address));
-  // All begin at the same node, which lets only one of them pass.
+  // Sort the nodes, so that all replicas begin at the same node, which lets only one of them
+  // format.
   JournalUrl sorted = url_;
   std::ranges::sort(sorted.hosts);
   const auto made = co_await format_quorum(seams_, sorted, FormatPlan(), quorum_patience_);
-  // While no node says that it lacks the journal, this may well be the restart of one with data.
+  // Do not report a failed format unless a node says that it lacks the journal: this may be a
+  // restart of a journal with data, whose nodes are not up yet.
   if (!made && made.error().code() != ErrorCode::kInvalidArgument && lacking == found.nodes.end())
     co_return fail(made.error().code(),
                    "no node has shown its copy yet: " + found.nodes.front().problem);
@@ -211,7 +219,7 @@ bool StartAttempts::may_pass(const Error& error) const {
       return kind_of(url_).traits().far_away;
     case ErrorCode::kNotFound:
       return !creates_;
-    case ErrorCode::kLocked:  // by the command that this start has waited for
+    case ErrorCode::kLocked:  // after a wait, the awaited command may still hold the lock
       return !said_.empty();
     default:
       return false;

@@ -1,7 +1,8 @@
-// What Replica::start() does without its threads: it checks the options, binds the listener,
-// formats an empty quorum, waits for the journal, and loads the state. Simulations call it too.
+// The steps of Replica::start() that need no threads of their own: checking the options, binding
+// the listener, formatting an empty quorum, waiting for the journal, and loading the state.
+// Simulations call these functions too.
 //
-// Threads: the checks: any; all else: the event loop's.
+// Threads: any thread for the check_*() functions and start_replica(); the event loop's otherwise.
 #pragma once
 
 #include <chrono>
@@ -19,7 +20,7 @@
 
 namespace varve {
 
-// kInvalidArgument, with the option's name.
+// These three fail with kInvalidArgument, and name the option in the error.
 Result<void> check_replica_options(const Options& options, const ReplicaOptions& roles,
                                    const JournalUrl& url);
 Result<void> check_patience(const char* option, std::chrono::milliseconds patience);
@@ -28,17 +29,21 @@ Result<void> check_addresses(const char* option, const std::vector<std::string>&
 ServingOptions serving_options(const Options& options, const ReplicaOptions& roles);
 
 Task<Result<kj::Own<Listener>>> listen_for_submissions(Network& network, std::string listen);
-// Where others reach it. Precondition: `listen` is host:port.
+// Returns the address at which other processes reach the listener.
+// Precondition: `listen` is host:port.
 std::string address_of_listener(const std::string& listen, unsigned port);
 
+// The retry policy of a replica's start. The start waits for a journal that is unreachable or that
+// is still being formatted, moved or restored, until its timeout has passed.
 class StartAttempts {
  public:
   StartAttempts(Seams seams, JournalUrl url, const Options& options, const ReplicaOptions& roles,
                 std::string images);
 
-  // Before each attempt. It formats a quorum when that is wanted, or waits for its format.
+  // Call before each attempt. Formats an empty quorum if the options ask for that, or else waits
+  // until the quorum is formatted.
   Task<Result<void>> prepare();
-  // Gives `why` back when no more attempt shall follow.
+  // Waits before the next attempt. Fails with `why` if that error is final or the time is up.
   Task<Result<void>> pause_after(Error why);
 
  private:
@@ -57,7 +62,7 @@ class StartAttempts {
   std::string said_;
 };
 
-// All references outlive the replica.
+// The referenced objects must outlive the replica.
 struct ReplicaParts {
   const Options& options;
   const ReplicaOptions& roles;
@@ -68,7 +73,7 @@ struct ReplicaParts {
   StateMachine& machine;
   RoleEvents events;
   BackupStatus backup{};
-  Workers* query_workers = nullptr;                            // null: those of the seams
+  Workers* query_workers = nullptr;                            // null: use Seams::workers
   SubmitQueue* leader_queue = nullptr;                         // see ServingOptions
   std::function<void(const std::string& progress)> on_load{};  // see LeaderConfig
 };
@@ -78,15 +83,17 @@ struct StartedReplica {
   ServingReplica* replica = nullptr;  // the same object
   std::string name;                   // in the elections
   std::string address;
-  unsigned port = 0;  // 0: it does not listen
+  unsigned port = 0;  // 0: the replica does not listen
 };
 
-// Replica::start() for a caller who hears how far the load is; see LeaderConfig. Any thread.
+// As Replica::start(), and reports the progress of loading the state to `on_load` (see
+// LeaderConfig). May be called from any thread.
 Result<std::unique_ptr<Replica>> start_replica(Options options, ReplicaOptions roles,
                                                StateMachine& machine,
                                                std::function<void(const std::string&)> on_load);
 
-// Resolves with a standby that follows. The parts outlive the task.
+// Resolves when the replica has loaded its state and follows the log as a standby. `parts` must
+// outlive the task.
 Task<Result<StartedReplica>> start_standby(Seams seams, const ReplicaParts& parts);
 
 }  // namespace varve
