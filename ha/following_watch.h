@@ -1,4 +1,7 @@
-// Notices a standby that knows of committed transactions and does not get them: protocol R90.
+// Detects a stalled standby: one that knows of committed transactions, and has applied none for
+// `stall_time` (protocol R90). The standby knows of such transactions from its journal, or from the
+// progress of the other replicas. A timer runs while the standby is behind, and any progress resets
+// it.
 //
 // Threads: the event loop's.
 #pragma once
@@ -18,7 +21,8 @@ class FollowingWatch {
  public:
   explicit FollowingWatch(const Clock& clock) : clock_(clock) {}
 
-  // To be called several times in `stall_time`. `journal_has_more`: by what the journal has shown.
+  // Call several times per `stall_time`. `journal_has_more`: the journal has reported committed
+  // transactions above `applied`.
   void look(TxId applied, bool journal_has_more, const std::vector<wire::ReplicaInfo>& others,
             std::chrono::nanoseconds stall_time) {
     hear(others);
@@ -36,8 +40,9 @@ class FollowingWatch {
   bool is_stalled_at(TxId applied) const { return is_stalled_ && applied == applied_; }
 
  private:
-  // Only the next writer may be able to tell that the last transactions of a dead one are
-  // committed. So a txid counts when the furthest replica has gone beyond it.
+  // Updates readable_, the txid that this standby should be able to reach. The last transactions of
+  // a dead writer may stay unreadable until the next writer confirms that they are committed. So a
+  // txid counts only when the furthest replica has advanced beyond it.
   void hear(const std::vector<wire::ReplicaInfo>& others) {
     TxId furthest;
     for (const wire::ReplicaInfo& other : others)
@@ -50,7 +55,7 @@ class FollowingWatch {
   TxId applied_;
   TxId furthest_;
   TxId readable_;
-  std::optional<Patience> waiting_;  // at applied_
+  std::optional<Patience> waiting_;  // runs while the standby is behind and stays at applied_
   bool is_stalled_ = false;
 };
 

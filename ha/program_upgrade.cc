@@ -16,7 +16,8 @@ namespace varve {
 namespace {
 
 constexpr std::chrono::milliseconds kUpgradeLookInterval{100};
-// A replica that is told to lead at its start has not heard of the others yet.
+// How long to wait for the first reports of the other replicas. A replica that is told to lead
+// right at its start has received none yet.
 constexpr std::chrono::seconds kFirstNewsPatience{5};
 
 }  // namespace
@@ -35,7 +36,7 @@ SchemaInfo ProgramUpgrade::schema_to_claim() const {
   return is_own ? program_.own_for_segments() : program_.in_force().info;
 }
 
-// Only a replica that is there compares its state.
+// Ignores the replicas that are away, because only live replicas compare their states.
 bool ProgramUpgrade::marks_clear_residue() const {
   return program_.residue().clears() && all_can_clear_residue(true);
 }
@@ -47,7 +48,8 @@ bool ProgramUpgrade::all_can_clear_residue(bool force) const {
          (force || std::ranges::all_of(known->away, can));
 }
 
-// Beside an older replica nothing changes, and a later order does it.
+// Commits a checkpoint record that makes all replicas clear their residue (R100). Does nothing
+// while an older replica cannot do that; a later finalize() then commits the record.
 Task<Result<void>> ProgramUpgrade::clear_residue(bool force) {
   if (!program_.residue().matters() || program_.residue().clears()) co_return ok();
   co_await hear_of_the_others();
@@ -75,7 +77,8 @@ Task<void> ProgramUpgrade::hear_of_the_others() {
     co_await seams_.clock.after(kUpgradeLookInterval / 10);
 }
 
-// A log without transactions has no past, so it gets the newest version at once.
+// A log without transactions has nothing to replay by older rules, so it gets the newest version at
+// once.
 Task<Result<void>> ProgramUpgrade::begin_new_log() {
   co_await hear_of_the_others();
   const Result<TxId> raised = co_await raise_version(true);
@@ -96,7 +99,8 @@ Task<void> ProgramUpgrade::await_the_others() {
   }
 }
 
-// While a newer version waits, so does its schema: a rollback is then sure to work.
+// The schema of a newer version stays inactive until that version is finalized, so that a rollback
+// to the old program is sure to work.
 bool ProgramUpgrade::may_put_schema_in_force() const {
   return program_.version() == program_.versions().newest && check_all_can_follow(false);
 }
@@ -113,7 +117,8 @@ Result<void> ProgramUpgrade::check_all_can_follow(bool force) const {
               fmt::format("not all replicas could follow: {}", fmt::join(behind, "; ")));
 }
 
-// The writer comes first, so all that passes the new gate goes into the new segment.
+// Sets the writer's schema before the gate, so that every submission that passes the new gate goes
+// into the new segment.
 void ProgramUpgrade::put_schema_in_force() {
   log_.writer().set_schema(program_.own().info);
   program_.put_own_schema_in_force();
@@ -158,7 +163,8 @@ Task<Result<std::string>> ProgramUpgrade::finalize(bool force) {
   CO_TRY(co_await clear_residue(force));
   const std::uint32_t before = program_.version();
   if (before == program_.versions().newest) co_return co_await finish_version_in_force();
-  // A restore can go back to this image, and a program without the old rules begins at the next.
+  // Make an image before and after the version record (R85). A restore can go back to the first
+  // image. A program that no longer runs the old version starts from the second.
   const Result<TxId> last = co_await log_.checkpoint_now();
   if (!last)
     co_return fail(last.error().within(fmt::format("making a last image of version {}", before)));

@@ -1,8 +1,11 @@
-// The active replica puts its own program in force when no other replica is left behind: the schema
-// by itself (protocol R83), and a newer version when an operator finalizes it (R85).
+// Activates the program of the active replica in the log, once all replicas seen within the last
+// day can follow. A new schema is activated automatically, by starting a new segment (protocol
+// R83). A newer program version is activated only when an operator calls finalize(), which commits
+// a ProgramVersion record and makes an image before and after it (R85). A log without transactions
+// gets the newest version at once.
 //
 // Threads:   the event loop's.
-// Errors:    kRefused names those who could not follow; nothing has changed then.
+// Errors:    kRefused names the replicas or nodes that could not follow. Nothing has changed then.
 // Invariant: a submission fits the schema of the segment that it goes into.
 #pragma once
 
@@ -25,10 +28,10 @@
 namespace varve {
 
 struct KnownReplicas {
-  std::vector<wire::ReplicaInfo> there;  // without this one
-  std::vector<wire::ReplicaInfo> away;   // within the last day
+  std::vector<wire::ReplicaInfo> there;  // the live replicas, except this one
+  std::vector<wire::ReplicaInfo> away;   // not live now, but seen within the last day
 };
-// nullopt: too little was heard yet.
+// nullopt: too few reports have arrived to tell which replicas exist.
 using ReplicasOfLastDay = std::function<std::optional<KnownReplicas>()>;
 
 wire::ProgramInfo info_of(const ProgramState& program);
@@ -36,22 +39,23 @@ Status::Program status_of(const ProgramState& program);
 
 class ProgramUpgrade {
  public:
-  // What it needs of the leader.
+  // The operations that ProgramUpgrade needs from the leader.
   class Log {
    public:
     virtual JournalWriter& writer() = 0;
     // Resolves when the record is committed and applied.
     virtual Task<Result<TxId>> apply_record(FrameKind kind, std::string body) = 0;
-    // An image with all that is applied now. A node or the store has it.
+    // Makes an image of all that is applied now. Resolves when a node or the store has the image.
     virtual kj::Promise<Result<TxId>> checkpoint_now() = 0;
-    // The same for an image of the version in force, unless there is one. Txid 0: there was.
+    // As checkpoint_now(), unless an image of the active version exists already. Returns txid 0 in
+    // that case.
     virtual Task<Result<TxId>> see_to_image_of_version() = 0;
 
    protected:
     ~Log() = default;
   };
 
-  // The references outlive it.
+  // The referenced objects must outlive this one.
   ProgramUpgrade(Seams seams, ProgramState& program, SubmitQueue& queue, Log& log,
                  ReplicasOfLastDay replicas)
       : seams_(seams),
@@ -60,14 +64,16 @@ class ProgramUpgrade {
         log_(log),
         replicas_(std::move(replicas)) {}
 
-  // For the writer's first segment.
+  // The schema for the first segment of this writer's term.
   SchemaInfo schema_to_claim() const;
-  // For each checkpoint mark (protocol R100).
+  // Whether a checkpoint record should tell the replicas to clear the residue in unions. It does so
+  // only when this state clears residue and all live replicas can do that too (protocol R100).
   bool marks_clear_residue() const;
-  // When the state is at the end of the log, and before the first submission.
+  // Call when the state has reached the end of the log, and before the first submission.
   Task<Result<void>> begin();
-  // Says what it has done, for people; empty: all was in force already. `force`: replicas and nodes
-  // that are away do not count. A second call does what an interrupted one has left.
+  // Activates this program's version and schema. Returns a description of what was done, for
+  // people, or an empty text if all was active already. With `force`, unreachable replicas and
+  // nodes are ignored. A second call completes the work of an interrupted one.
   Task<Result<std::string>> finalize(bool force);
 
  private:

@@ -86,8 +86,8 @@ submit_wire::Standing ServingReplica::standing() {
               bytes_max - std::min<std::uint64_t>(bytes_max, sizeof(SubmissionId))};
 }
 
-// While this replica leads, its own transactions go through the submitter too, on a connection in
-// memory. So they outlive its term.
+// Even while this replica leads, its own transactions go through the submitter, on an in-memory
+// connection. So the submitter can send them to the next leader when the term ends.
 void ServingReplica::begin_forwarding() {
   lines_ = kj::heap<ReplicaLines>(seams_, journal_);
   submitter_ = kj::heap<Submitter>(seams_, users_queue_, *lines_, options_.patience,
@@ -117,8 +117,9 @@ Task<void> ServingReplica::follow_state() {
   }
 }
 
-// A query sees all that was acknowledged before it was asked, unless it names the txid that it
-// needs (Q1).
+// Only an eligible replica answers, from a view as fresh as the query asks (Q1). AtLeast names the
+// txid that the view needs. Otherwise the view must have all that was acknowledged before the
+// query.
 Task<Result<View>> ServingReplica::view_for_queries(Freshness wanted) {
   const std::chrono::milliseconds within = within_of(wanted);
   const std::chrono::nanoseconds until = seams_.clock.now() + within;
@@ -165,7 +166,7 @@ Task<Result<void>> ServingReplica::close() {
   queries_.close();
   Result<void> closed = co_await core_.close();
   if (elects_) co_await election_.links().leave();
-  // The last answers go out.
+  // Yield to the event loop, so that the service can send its last answers.
   if (service_.get() != nullptr) co_await seams_.clock.after(std::chrono::nanoseconds(0));
   co_return closed;
 }

@@ -1,6 +1,7 @@
-// A whole replica on its event loop. A ReplicaCore has the state and the role, and an Election
-// decides when it leads. Around these two the replica answers queries, takes submissions from other
-// processes, and may forward its own to the leader (docs/programming/clients.md).
+// A whole replica on its event loop. A ReplicaCore holds the state and the role, and an Election
+// decides when the replica leads. Around these two, a QueryRunner answers queries, a SubmitService
+// takes submissions from other processes, and an optional Submitter forwards this process's own
+// submissions to the leader (docs/programming/clients.md).
 //
 // Owns:    the core, the election, the service and the submitter. When the replica forwards, the
 //          user's queue feeds the submitter, and the core gets another queue.
@@ -28,40 +29,43 @@ struct ServingOptions {
   PeerRoles roles;
   unsigned connections_max = 256;
   SubmitQueueOptions queue;
-  // Why a transaction is unfit in itself.
+  // Returns why a transaction is invalid in itself, whatever the log holds. nullopt: it is valid.
   std::function<std::optional<Error>(const StateMachine&, const SubmissionId&, Bytes)> objection;
   bool forward = false;
   std::chrono::nanoseconds patience{0};
-  std::vector<std::string> replicas;  // beside those that the journal names
+  std::vector<std::string> replicas;  // addresses in addition to those that the journal names
   QueryLimits queries{};
-  // With `forward`: the replica's queue, for a caller whose threads submit to it. That caller pumps
-  // the replica when the queue wakes. Null: the replica makes one.
+  // Used only with `forward`: the core's queue, for a caller whose threads submit to it directly.
+  // That caller must pump the core when the queue wakes. Null: the replica creates the queue.
   SubmitQueue* leader_queue = nullptr;
   ElectionOptions election{};
 };
 
 class ServingReplica final : public EngineCore {
  public:
-  // All references outlive it. The election hears of each change of role before `events` do.
+  // The referenced objects must outlive the replica. The election is told of each change of role
+  // before `events` is.
   ServingReplica(Seams seams, JournalOpener opener, LeaderConfig config, ServingOptions options,
                  SubmitQueue& queue, PublishedView& published, StateMachine& machine,
                  Workers& query_workers, RoleEvents events);
-  // The queries wait for the core, so they end first.
+  // Pending queries wait on the core, so they are ended before the core is destroyed.
   ~ServingReplica() noexcept(false) override { queries_.close(); }
 
-  // Loads the state, and follows. Where replicas meet, it takes part in elections from then on.
+  // Loads the state, and begins to follow the log. If the journal supports elections, the replica
+  // takes part in them from then on.
   Task<Result<void>> start();
   // Takes submissions and queries from other processes. Precondition: start() has just succeeded.
   void listen(kj::Own<Listener> listener);
 
   ReplicaCore& core() { return core_; }
-  // Null: replicas do not meet at this journal.
+  // Null: this journal does not support elections.
   Election* election() { return elects_ ? &election_ : nullptr; }
   void set_roles(PeerRoles roles) {
     if (service_.get() != nullptr) service_->set_roles(std::move(roles));
   }
 
-  // What is submitted here is never forwarded. Reign::submit() does so, with its epoch.
+  // Submissions to this queue are never forwarded. Reign::submit() uses the queue, and passes the
+  // epoch of its term.
   SubmitQueue& leader_queue() { return ground_.queue; }
 
   void query(std::vector<Query> queries) { queries_.ask(std::move(queries)); }
@@ -92,7 +96,7 @@ class ServingReplica final : public EngineCore {
   SubmitQueue& users_queue_;
   StateMachine& machine_;
   std::optional<SubmitQueue> own_queue_;
-  Tasks wakes_;  // of that queue
+  Tasks wakes_;  // the pending wake-ups of own_queue_
   QueryRunner queries_;
   SubmitGround ground_;
   Uuid journal_;
