@@ -3,8 +3,8 @@
 #include <gtest/gtest.h>
 
 #include "base/result.h"
-#include "tests/simulation/embedded/log_audit.h"
-#include "tests/simulation/embedded/replica_process.h"
+#include "tests/crash/log_audit.h"
+#include "tests/crash/replica_process.h"
 #include "tests/support/crash_walker.h"
 
 namespace varve {

@@ -25,21 +25,9 @@ add_library(varve_simulation STATIC
   cluster/rot_everywhere.cc
   cluster/standings.cc
   cluster/state_images.cc
-  embedded/digest_ledger.cc
-  embedded/log_audit.cc
-  embedded/random_options.cc
-  embedded/replica_process.cc
-  embedded/rotten_images.cc
-  embedded/sim_life.cc
-  embedded/simulation.cc
-  embedded/submission_record.cc
   fault_kinds.cc
   planned_faults.cc
   rotten_sector.cc
-  shared/shared_oracle.cc
-  shared/shared_process.cc
-  shared/shared_simulation.cc
-  shared/shared_world.cc
   lost_files.cc)
 target_link_libraries(varve_simulation PUBLIC varve_flags varve_ha varve_sim GTest::gmock)
 set_target_properties(varve_simulation PROPERTIES VARVE_READS_NO_BYTES ON)
@@ -53,26 +41,16 @@ function(varve_optimized_templates program)
   endforeach()
 endfunction()
 
-# NAME --seed N replays one seed.
-function(varve_simulation name folder)
-  add_executable(${name} ${folder}/main.cc)
-  target_link_libraries(${name} PRIVATE varve_simulation varve_seed_program)
-  varve_quick_to_compile(${name})
-  varve_optimized_templates(${name})
-endfunction()
-varve_simulation(simulation embedded)          # a resource manager with the embedded journal
-varve_simulation(cluster_simulation cluster)   # a cluster of journal nodes
-varve_simulation(shared_simulation shared)     # processes on one shared directory
+# A cluster of journal nodes. --seed N replays one seed.
+add_executable(cluster_simulation cluster/main.cc)
+target_link_libraries(cluster_simulation PRIVATE varve_simulation varve_seed_program)
+varve_quick_to_compile(cluster_simulation)
+varve_optimized_templates(cluster_simulation)
 
 # Two hosts and an arbiter.
-add_library(varve_pair_of_hosts STATIC pair/pair_of_hosts.cc)
-target_link_libraries(varve_pair_of_hosts PUBLIC varve_flags varve_ha varve_sim GTest::gmock)
-add_executable(pair_simulation pair/main.cc)
-target_link_libraries(pair_simulation PRIVATE varve_pair_of_hosts varve_seed_program)
-set_target_properties(varve_pair_of_hosts pair_simulation PROPERTIES VARVE_READS_NO_BYTES ON)
 varve_test(pair
-  SOURCES pair/pair_histories_test.cc
-  LINKS varve_pair_of_hosts
+  SOURCES pair/pair_histories_test.cc pair/pair_of_hosts.cc
+  LINKS varve_ha varve_sim
   LABELS simulation)
 
 # varve_seeds(TIER NAME PROGRAM ARGUMENT...): a test of the tier `quick` or `long`. The program itself
@@ -97,22 +75,13 @@ endfunction()
 
 if(VARVE_SANITIZE)  # few seeds, because they are there to be read by the sanitizers
   set(few 4)
-  set(few_of_pairs 4)
   set(many 60)
   varve_seeds(long rotating_seeds cluster_simulation --rotate ${many})
 else()
   set(few 60)
-  set(few_of_pairs 15)
-  set(many 200)
   varve_rotating_seeds(cluster_simulation 1000 --require-counts)
   set(many_seeds_test cluster/many_seeds_test.cc)
 endif()
-foreach(program simulation shared_simulation)
-  varve_seeds(quick few_seeds ${program} --seeds 1..${few})
-  varve_seeds(long seeds ${program} --seeds 1..${many})
-endforeach()
-varve_seeds(quick few_seeds pair_simulation --seeds 1..${few_of_pairs})
-varve_seeds(long rotating_seeds pair_simulation --rotate ${many})
 varve_seeds(quick few_rotating_seeds cluster_simulation --rotate ${few})
 
 # All kinds of journal, features, faults and the operator's actions together.
@@ -172,8 +141,6 @@ varve_test(simulation
     cluster/cluster_simulation_test.cc
     cluster/hdfs_client_cases_test.cc
     cluster/hdfs_node_cases_test.cc
-    embedded/simulation_test.cc
-    shared/shared_simulation_test.cc
     ${many_seeds_test}
   LINKS varve_simulation
   LABELS simulation

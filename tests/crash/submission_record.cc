@@ -1,4 +1,4 @@
-#include "tests/simulation/embedded/submission_record.h"
+#include "tests/crash/submission_record.h"
 
 #include <fmt/format.h>
 

@@ -15,8 +15,8 @@
 #include "base/tasks.h"
 #include "ha/leader.h"
 #include "ha/state/submit_queue.h"
-#include "tests/simulation/embedded/digest_ledger.h"
-#include "tests/simulation/embedded/submission_record.h"
+#include "tests/crash/digest_ledger.h"
+#include "tests/crash/submission_record.h"
 #include "varve/engine.h"
 
 namespace varve {

@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-#include "tests/simulation/embedded/digest_ledger.h"
+#include "tests/crash/digest_ledger.h"
 #include "varve/error.h"
 #include "varve/types.h"
 

@@ -1,4 +1,4 @@
-#include "tests/simulation/embedded/log_audit.h"
+#include "tests/crash/log_audit.h"
 
 #include <fmt/format.h>
 
@@ -8,7 +8,7 @@
 #include "fsimage/image_directory.h"
 #include "ha/api/options.h"
 #include "journal/local/local_journal.h"
-#include "tests/simulation/embedded/replica_process.h"
+#include "tests/crash/replica_process.h"
 
 namespace varve {
 

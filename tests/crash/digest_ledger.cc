@@ -1,4 +1,4 @@
-#include "tests/simulation/embedded/digest_ledger.h"
+#include "tests/crash/digest_ledger.h"
 
 #include <cstring>
 

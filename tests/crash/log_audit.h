@@ -8,7 +8,7 @@
 
 #include "base/seams.h"
 #include "base/task.h"
-#include "tests/simulation/embedded/digest_ledger.h"
+#include "tests/crash/digest_ledger.h"
 #include "varve/engine.h"
 
 namespace varve {

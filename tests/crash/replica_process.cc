@@ -1,4 +1,4 @@
-#include "tests/simulation/embedded/replica_process.h"
+#include "tests/crash/replica_process.h"
 
 #include <fmt/format.h>
 
