@@ -26,7 +26,7 @@ void mark_unlogged(const Journal& journal, LiveState& live) {
                         "start it again",
                         at.txid.value, at.epoch.value, to_hex(at.digest)));
   ImagePoint point{journal.namespace_id(), journal.lineage(), at, journal.configuration(),
-                   live.machine().schema()};
+                   live.program().own_for_images()};
   live.set_unlogged({std::move(why), std::move(point)});
 }
 

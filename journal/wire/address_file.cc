@@ -94,6 +94,8 @@ Task<void> keep_noting_addresses(Seams seams, std::string directory) {
     const Result<void> written = co_await write_address_file(seams.disk, directory, lines);
     if (written) {
       noted = std::move(lines);
+      warned = false;
+      pauses.reset();
       continue;
     }
     // kNotFound gets no warning, because the directory may not have been created yet.

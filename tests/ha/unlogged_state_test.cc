@@ -1,6 +1,7 @@
 // All disks of a quorum go back to a snapshot while replicas run (protocol R39).
 #include <map>
 
+#include "fsimage/image_reader.h"
 #include "tests/ha/three_replicas.h"
 
 namespace varve {
@@ -139,6 +140,17 @@ TEST_P(UnloggedState, has_no_vote_when_states_are_compared) {
   put_the_snapshots_back();
   ASSERT_FALSE(old_standby().lead());
   EXPECT_EQ(old_standby().core().checked().txid.value, 0U);
+}
+
+TEST_P(UnloggedState, its_image_names_the_build_that_wrote_the_state) {
+  old_leader().kill();
+  put_the_snapshots_back(seconds(0));
+  ASSERT_FALSE(old_standby().lead());
+  auto folder = world().wait(old_standby().disk().open_directory("/rm/images/unlogged"));
+  const std::string name = old_standby().disk().list("/rm/images/unlogged").front();
+  auto file = world().wait(folder.value()->open(name, OpenMode()));
+  auto image = world().wait(ImageReader::open(kj::mv(file.value())));
+  EXPECT_NE(image.value()->point().schema.transaction_type, 0U);
 }
 
 TEST_P(UnloggedState, is_saved_when_its_disk_has_room_again) {

@@ -76,6 +76,18 @@ TEST_F(AddressFileTest, a_restart_has_the_last_addresses_without_a_name_server) 
   EXPECT_THAT(world_.log_lines(), ::testing::IsEmpty());
 }
 
+TEST_F(AddressFileTest, a_failure_after_a_success_is_logged_again) {
+  start({"10.0.0.1"});
+  Tasks tasks;
+  tasks.add(keep_noting_addresses(world_.seams(), "/home"));
+  for (const char* host : {"j1", "j2"}) {
+    world_.disk().inject({.path_part = "addresses"});
+    ASSERT_TRUE(world_.wait(known_->find(host)));
+    world_.run_for(std::chrono::minutes(1));
+  }
+  EXPECT_THAT(world_.log_lines(), ::testing::SizeIs(2));
+}
+
 TEST_F(AddressFileTest, a_damaged_file_is_passed_over_with_a_warning) {
   std::string text = seal_lines("varve addresses\nlayout 1\nhost j1 10.0.0.1\n");
   text[text.find("10.")] = '2';
