@@ -226,6 +226,17 @@ TEST_F(ConnectionRules, U14_a_client_leaves_a_replica_that_is_cut_off_from_the_o
   EXPECT_TRUE(writes_within(5s));
 }
 
+// rm2 still sends a directory, but its only node never hears of rm3.
+TEST_F(ConnectionRules, U14_a_client_leaves_a_replica_whose_directory_lacks_the_leader) {
+  start_with_client();
+  for (const char* node : {"n2", "n3"}) network().cut("rm2", node);
+  network().cut("rm3", "n1");
+  servers_.erase("rm1");
+  start("rm3");
+  world().run_for(5s);
+  EXPECT_TRUE(writes_within(10s));
+}
+
 TEST_F(ConnectionRules, U15_a_full_replica_tells_a_client_why_and_still_takes_a_replica) {
   give_rights(true, true);
   adapt_ = [rights = adapt_](SimServer& one) {
