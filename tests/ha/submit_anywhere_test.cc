@@ -302,7 +302,9 @@ TEST_F(EmptyNodes, a_start_speaks_of_no_format_while_no_node_answers) {
   Options hasty = options(0);
   nodes_ = {};
   hasty.quorum_patience = std::chrono::milliseconds(200);
-  EXPECT_THAT(Replica::start(hasty, formatting(0), states_[0]).error().text(),
+  ReplicaOptions brief = formatting(0);
+  brief.start_patience = std::chrono::seconds(2);
+  EXPECT_THAT(Replica::start(hasty, brief, states_[0]).error().text(),
               ::testing::HasSubstr("no node has shown its copy yet"));
 }
 
