@@ -13,13 +13,13 @@
 #include <string>
 #include <vector>
 
+#include "base/result.h"
 #include "checkpointer/checkpointer.h"
 #include "ha/program_upgrade.h"
 #include "ha/state/apply_queue.h"
 #include "ha/state/live_state.h"
 #include "ha/state/state_rescue.h"
 #include "journal/journal.h"
-#include "base/result.h"
 
 namespace varve {
 

@@ -51,7 +51,8 @@ Task<Result<void>> ask_node(Seams seams, std::string journal, NodeFinding& findi
   finding.has_none = state == nullptr;
   if (state == nullptr)
     co_return fail(ErrorCode::kNotFound, fmt::format("it holds no journal {}", journal));
-  if (what == SurveyOf::kCopiesAndReplicas) CO_TRY(co_await ask_for_health(seams, connection, finding));
+  if (what == SurveyOf::kCopiesAndReplicas)
+    CO_TRY(co_await ask_for_health(seams, connection, finding));
   // What it refuses to tell beside is no reason to take its copy for useless.
   CO_ASSIGN_OR_RETURN(const wire::Answer segments,
                       co_await connection.ask_for_answer(wire::SegmentsRequest{}));

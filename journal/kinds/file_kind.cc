@@ -5,6 +5,7 @@
 #include "editlog/segment/slots_view.h"
 #include "journal/cursor.h"
 #include "journal/kinds/directory_kind.h"
+#include "journal/kinds/journal_folders.h"
 #include "journal/local/directory_follower.h"
 #include "journal/local/local_journal.h"
 #include "journal/log_membership.h"

@@ -350,8 +350,8 @@ class Attempt {
   std::optional<Error> superseded_;  // by a higher lineage
   BallotVerdict verdict_;
   ReportedCommits reported_;  // before the first promise
-  Signal news_;  // a member has answered
-  Tasks tasks_;  // destroyed first
+  Signal news_;               // a member has answered
+  Tasks tasks_;               // destroyed first
 };
 
 }  // namespace

@@ -109,8 +109,8 @@ class MemberDirectory {
   std::set<std::string> foreign_;  // addresses that lead to another journal of that name
   std::string looked_at_;          // last, by look_again()
   TxId known_committed_;
-  NewestMembers newest_;       // of all that the nodes and the log have shown
-  KnownMembers remembered_;    // in the members file
+  NewestMembers newest_;     // of all that the nodes and the log have shown
+  KnownMembers remembered_;  // in the members file
   bool opening_ = false;
   std::set<std::string> without_copy_;  // addresses of nodes that have no journal of that name
   std::map<std::string, kj::Own<NodeConnection>> connections_;  // of open(), by address

@@ -24,8 +24,9 @@ Task<Result<JournalStatus>> QuorumFollower::begin() {
   options_.namespace_id = journal_->namespace_id();  // an address may lead to another journal later
   options_.lineage = journal_->lineage();
   if (tracker_.get() == nullptr)
-    tracker_ = kj::heap<MemberTracker>(seams_, url_, journal_->members().journal(),
-                                       [this](const NewestMembers& newer) { learn(newer.epoch(), newer.configuration(), true); });
+    tracker_ = kj::heap<MemberTracker>(
+        seams_, url_, journal_->members().journal(),
+        [this](const NewestMembers& newer) { learn(newer.epoch(), newer.configuration(), true); });
   tracker_->track();
   if (!at_) at_ = journal_->start();
   JournalStatus status = journal_->status();

@@ -175,7 +175,7 @@ class QuorumWriter final : public JournalWriter, private ReplicatedLog, private 
   bool said_cut_off_ = false;  // since the last commit
   CommitNotice notice_;
   ConfigurationChanges changes_;
-  QuorumMembers members_;      // they may wait for a change: destroyed before changes_
+  QuorumMembers members_;  // they may wait for a change: destroyed before changes_
   BallotKeeper keeper_;
   bool members_told_ = false;  // options_.on_members has heard of the configuration
   std::uint64_t members_changed_ = 0;

@@ -11,12 +11,12 @@
 #include <optional>
 #include <string>
 
-#include "tests/sim/sim_world.h"
 #include "base/tasks.h"
 #include "ha/leader.h"
 #include "ha/state/submit_queue.h"
 #include "tests/crash/digest_ledger.h"
 #include "tests/crash/submission_record.h"
+#include "tests/sim/sim_world.h"
 #include "varve/engine.h"
 
 namespace varve {

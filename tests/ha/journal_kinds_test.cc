@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "backup/move/journal_transfer.h"
 #include "base/deadline.h"
 #include "base/real/real_seams.h"
 #include "base/tasks.h"

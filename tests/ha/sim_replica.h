@@ -12,11 +12,11 @@
 
 #include "base/check.h"
 #include "base/result.h"
-#include "tests/sim/sim_world.h"
 #include "base/tasks.h"
 #include "ha/api/options.h"
 #include "ha/api/replica_start.h"
 #include "tests/ha/ledger_machine.h"
+#include "tests/sim/sim_world.h"
 
 namespace varve {
 

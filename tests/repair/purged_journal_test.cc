@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "backup/move/journal_transfer.h"
 #include "ha/state/state_recovery.h"
 #include "journal/cursor.h"
 #include "journal/kinds/journal_kind.h"

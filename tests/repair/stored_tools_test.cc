@@ -1,4 +1,5 @@
 // Moves between all kinds of journals, and the commands on a journal in a store.
+#include "backup/move/journal_transfer.h"
 #include "editlog/format/configuration_history.h"
 #include "journal/kinds/journal_kind.h"
 #include "tests/journal/noting_watcher.h"

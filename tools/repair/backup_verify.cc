@@ -12,6 +12,7 @@
 #include "base/text/wall_time.h"
 #include "journal/kinds/journal_kind.h"
 #include "journal/stored/backup_note.h"
+#include "journal/stored/stored_opening.h"
 
 namespace varve {
 namespace {
