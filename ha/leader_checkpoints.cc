@@ -66,9 +66,10 @@ Task<Result<std::string>> LeaderCheckpoints::run_and_describe() {
   std::uint64_t freed = 0;
   for (const SegmentInfo& segment : before)
     if (segment.name.last && segment.last <= start) freed += segment.bytes;
-  std::string text = fmt::format(
-      "the image of txid {} is written\n{} bytes of the log are freed; it begins at txid {}",
-      image.value, freed, start.next().value);
+  std::string text = fmt::format("the image of txid {} is written", image.value);
+  if (freed > 0)
+    text += fmt::format("\n{} bytes of the log are freed; it begins at txid {}", freed,
+                        start.next().value);
   if (journal_.is_full())
     text += "\nthe disk is still full: free some space";
   else if (was_full)

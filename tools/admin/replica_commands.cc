@@ -33,13 +33,21 @@ void print_who_leads(Viewer& console, const wire::ReplicaInfo& leader, const std
 // The image of a large state takes long. The command ends at once when the replica does.
 constexpr std::chrono::hours kImagePatience{2};
 
-// Prints the active replica's answer.
+// Prints the active replica's answer. Scripts expect one line of a checkpoint on the standard
+// output, so its further lines are notes.
 Task<Result<std::string>> give_order(Viewer& console, ReplicaSurvey& watch, FoundReplica leader,
-                      wire::ReplicaOrder order) {
+                                     wire::ReplicaOrder order) {
   const Result<std::string> answer = co_await watch.order(std::move(leader), order, kImagePatience);
   if (!answer) console.problem(answer.error());
   std::istringstream lines(answer.value_or(""));
-  for (std::string line; std::getline(lines, line);) console.out().write(escaped(line) + "\n");
+  const bool has_notes = order.kind == wire::ReplicaOrder::Kind::kCheckpoint;
+  bool is_first = true;
+  for (std::string line; std::getline(lines, line); is_first = false) {
+    if (has_notes && !is_first)
+      console.note(line);
+    else
+      console.out().write(escaped(line) + "\n");
+  }
   co_return answer;
 }
 
@@ -131,9 +139,10 @@ Task<void> ha_set_lease(Viewer& console, JournalUrl journal, std::chrono::millis
   }
   const bool raises = level_of(findings.configuration) < kLeaseLevel;
   if (const auto unable = findings.who_cannot_read(kLeaseLevel); raises && !unable.empty()) {
-    console.problem(fmt::format("the lease stays {}: another one needs level {} of the log, and "
-                                "not all could go on with it:",
-                                before, kLeaseLevel));
+    console.problem(
+        fmt::format("the lease stays {}: another one needs level {} of the log, and "
+                    "not all could go on with it:",
+                    before, kLeaseLevel));
     for (const std::string& line : unable) console.note(line);
     co_return;
   }

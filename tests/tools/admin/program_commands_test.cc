@@ -149,8 +149,8 @@ TEST_P(ProgramCommands, checkpoint_makes_an_image_of_all_that_is_applied) {
   const TxId image = a().core().status().checkpoint.last_txid;
   EXPECT_GE(image, txid);
   EXPECT_THAT(made.lines(),
-              ::testing::ElementsAre(fmt::format("the image of txid {} is written", image.value),
-                                     "0 bytes of the log are freed; it begins at txid 1"));
+              ::testing::ElementsAre(fmt::format("the image of txid {} is written", image.value)));
+  EXPECT_EQ(made.problems, "") << "nothing was freed";
 }
 
 TEST_P(ProgramCommands, an_order_that_comes_while_another_is_carried_out_gets_its_answer) {
