@@ -11,6 +11,9 @@
 #include <utility>
 #include <vector>
 
+#include "backup/copy/history_copy.h"
+#include "backup/copy/image_search.h"
+#include "backup/move/journal_target.h"
 #include "backup/move/journal_transfer.h"
 #include "ha/state/state_recovery.h"
 #include "journal/cursor.h"
@@ -87,7 +90,7 @@ class PurgingSite {
  public:
   using Command = std::function<Task<Result<void>>(JournalConsole&)>;
 
-  PurgingSite(const std::string& scheme, std::chrono::nanoseconds purge_after)
+  PurgingSite(const std::string& scheme, std::optional<std::chrono::nanoseconds> purge_after)
       : address(address_of_kind(scheme)),
         url(parse_journal_url(address).value()),
         purge_after_(purge_after) {
@@ -120,6 +123,17 @@ class PurgingSite {
     for (int i = 0; i < 10; ++i) {
       writer.submit_many(1);
       writer.settle();
+    }
+  }
+  // Goes on until the log starts beyond its present end, or until a move has fenced the writer.
+  void purge() {
+    const TxId end = writer.core().applied();
+    for (int round = 0; writer.leads() && writer.core().status().first_in_log <= end.next();
+         ++round) {
+      ASSERT_LT(round, 20) << "the writer does not purge";
+      write();
+      [[maybe_unused]] const Result<TxId> saved = world().wait(writer.core().checkpoint());
+      world().run_for(std::chrono::milliseconds(200));
     }
   }
   // Only the first command meets the purge, and only if it has not ended by then.
@@ -157,17 +171,6 @@ class PurgingSite {
   static std::string address_of_kind(const std::string& scheme) {
     if (scheme == "quorum") return "quorum://n1:8485,n2:8485,n3:8485/rm";
     return scheme == "store" ? "store://a/rm" : scheme + ":///rm/journal";
-  }
-  // Goes on until the log starts beyond its present end, or until a move has fenced the writer.
-  void purge() {
-    const TxId end = writer.core().applied();
-    for (int round = 0; writer.leads() && writer.core().status().first_in_log <= end.next();
-         ++round) {
-      ASSERT_LT(round, 20) << "the writer does not purge";
-      write();
-      [[maybe_unused]] const Result<TxId> saved = world().wait(writer.core().checkpoint());
-      world().run_for(std::chrono::milliseconds(200));
-    }
   }
 
   SimCluster cluster_;
@@ -338,6 +341,34 @@ TEST_P(PurgeUnderAnOpenJournal, does_not_stop_a_move_to_nodes_or_from_them) {
   const std::string home = GetParam() == "quorum" ? "shared:///rm/new/journal"
                                                   : "quorum://n1:8485,n2:8485,n3:8485/moved";
   walk([&](PurgingSite& site) { expect_whole_move(site, home); });
+}
+
+// Copies the log to the nodes, as a move does before it is killed.
+Task<Result<void>> begin_a_move(JournalUrl from, JournalUrl to, JournalConsole& console) {
+  const Seams seams = console.seams();
+  CO_ASSIGN_OR_RETURN(auto source, co_await kind_of(from).describe(seams, from, console));
+  CopiedHistory history = history_of(*source);
+  history.image = [&] { return newest_good_image(seams, *source, {.url = from}); };
+  CO_ASSIGN_OR_RETURN(auto target, co_await open_quorum_target(seams, to, history,
+                                                               std::chrono::seconds(5), console));
+  const Epoch epoch{source->highest_epoch().value + 1};
+  CO_ASSIGN_OR_RETURN(const LogPosition at,
+                      co_await target->begin(epoch, seams.random.uuid(), source->end()));
+  CO_ASSIGN_OR_RETURN(auto frames, co_await frames_between(*source, at, source->end().txid));
+  co_return co_await target->append(std::move(frames));
+}
+
+TEST(PurgeAfterAnInterruptedMove, does_not_stop_its_next_run_to_nodes) {
+  const std::string home = "quorum://n1:8485,n2:8485,n3:8485/moved";
+  for (const char* scheme : {"shared", "store"}) {
+    PurgingSite site(scheme, std::nullopt);
+    const auto begin = [&](JournalConsole& console) {
+      return begin_a_move(site.url, parse_journal_url(home).value(), console);
+    };
+    ASSERT_EQ(failure_of(site.run(begin)), "");
+    site.purge();
+    expect_whole_move(site, home);
+  }
 }
 
 TEST_P(PurgeUnderAnOpenJournal, does_not_end_the_search_of_ha_skip) {

@@ -8,9 +8,9 @@
 
 namespace varve {
 
-// No error when the frame whose state the image is is committed here, or was before it was purged;
-// or when the copy was just made and holds nothing to compare with, for whoever fills it has the
-// log. kBusy: the frame is not known to be committed here yet; kForeign: another frame is.
+// Succeeds when the image's last frame is committed here, or was before it was purged. A copy that
+// is new, or that a move still fills, has nothing to compare with, and trusts the sender. Errors:
+// kBusy: the frame is not known to be committed here yet; kForeign: another frame is.
 Task<Result<void>> check_place_of_image(std::shared_ptr<LocalLog> log, LogPosition image);
 
 }  // namespace varve
