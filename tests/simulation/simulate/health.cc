@@ -75,11 +75,15 @@ void harm_a_disk(Stage& stage, Node& node, BadDisks& bad) {
   stage.count(fmt::format("health: a disk {}", fault));
   bad.insert(&node);
   if (how == 0) disk.set_latency({.sync = 1h});
-  if (how == 1) disk.set_capacity(1);
+  if (how == 1) {
+    disk.set_capacity(1);
+    stage.full_until = Time::max();
+  }
   if (how == 2) disk.set_read_only(true);
   if (how == 3) disk.inject({.op = SimOp::kWrite, .times = SimFault::kForever});
   // Only a restart of the machine ends a call that hangs. It also spares the wait for a failed log.
-  stage.until_healed([&stage, &node, &disk] {
+  stage.until_healed([&stage, &node, &disk, how] {
+    if (how == 1) stage.full_until = stage.now();
     disk.set_latency(stage.good_disk(node));
     disk.set_capacity(std::nullopt);
     disk.set_read_only(false);
