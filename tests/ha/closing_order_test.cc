@@ -75,6 +75,7 @@ TEST(ClosingOrder, a_leader_on_a_directory_closes_at_any_moment_of_a_purge) {
                                   .then([&](Result<TxId>&& image) { has_ended = bool(image); })
                                   .eagerlyEvaluate(nullptr);
       world.run_for(std::chrono::milliseconds(moment_ms));
+      replica.submit("late");  // so the close must store the slots again
       const Result<void> closed = replica.close();
       ASSERT_TRUE(closed) << closed.error().text();
     }
