@@ -24,16 +24,16 @@ class BackupLayout {
   virtual CopiedLog log() = 0;
   // Comes before the round changes anything, and after it has compared the two histories.
   virtual Task<Result<void>> begin(JournalSource& source) = 0;
-  // True: the backup has a good image at or above this txid. `reads`: no audit will read that image
-  // before older history depends on it no longer, so this call must.
+  // True: the backup has an image at or above this txid. With `reads`, the call also verifies the
+  // image. The round asks for that before it restarts the log, because the audit comes too late.
   virtual Task<Result<bool>> has_image_from(TxId least, bool reads) = 0;
-  // The log that the backup has needs an image, and neither the backup nor the journal has one.
+  // The backup's log needs an image at its start, and the round could not get one.
   virtual void on_image_lost() {}
   // The newest image that is known to be whole; 0: there is none.
   virtual TxId newest_image() const = 0;
   virtual Task<Result<void>> add_image(const SourceImage& image) = 0;
-  // Keeps the log so far, and begins a new one behind the txids that were purged. `gap` says so to
-  // the operator.
+  // Keeps the old log, and begins a new one after the txids that were purged. `gap` is the message
+  // for the operator.
   virtual Task<Result<void>> restart(LogStart start, std::string gap) = 0;
   // Reads back what the newest state needs. It may ask the round for a newer image.
   // Errors: kDamaged: that state cannot be restored.
