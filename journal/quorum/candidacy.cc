@@ -66,7 +66,7 @@ class Attempt {
           problems_[promised_[choice->best].address] = reign.error().text();
           continue;
         }
-        if (refusals_leave_no_majority(seen_, refused_) || is_outbid())
+        if (refusals_leave_no_majority(seen_, refused_, majority_) || is_outbid())
           co_return fail(
               ErrorCode::kFenced,
               fmt::format("epoch {} is promised to another candidate", highest_promised_.value));

@@ -48,7 +48,8 @@ bool may_vote(const SeenCopies& seen, const std::string& address) {
   });
 }
 
-bool refusals_leave_no_majority(const SeenCopies& seen, const std::vector<Uuid>& refused) {
+bool refusals_leave_no_majority(const SeenCopies& seen, const std::vector<Uuid>& refused,
+                                std::size_t majority) {
   if (refused.empty()) return false;
   std::size_t voters = 0;
   std::size_t willing = 0;
@@ -57,7 +58,7 @@ bool refusals_leave_no_majority(const SeenCopies& seen, const std::vector<Uuid>&
     ++voters;
     if (std::ranges::count(refused, copy.state.disk) == 0) ++willing;
   }
-  return willing < voters / 2 + 1;
+  return willing < std::max(majority, voters / 2 + 1);
 }
 
 std::string standing_text(const wire::CopyState& state) {

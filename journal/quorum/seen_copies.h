@@ -37,8 +37,10 @@ const SeenCopy* best_seen(const SeenCopies& seen, bool only_sound);
 // True if any configuration seen so far names a voter at `address`. The candidate does not know yet
 // which of the configurations counts.
 bool may_vote(const SeenCopies& seen, const std::string& address);
-// True if the voters that did not refuse are no majority of the voters that have answered.
-bool refusals_leave_no_majority(const SeenCopies& seen, const std::vector<Uuid>& refused);
+// True if too few of the voters that have answered are left after the refusals: fewer than
+// `majority`, or no majority of those that have answered. A silent voter does not count (R72).
+bool refusals_leave_no_majority(const SeenCopies& seen, const std::vector<Uuid>& refused,
+                                std::size_t majority);
 
 // For people: where the log of a member that has promised ends, and why that may not be enough.
 std::string standing_text(const wire::CopyState& state);

@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <initializer_list>
 
+#include "journal/quorum/seen_copies.h"
+
 namespace varve {
 namespace {
 
@@ -24,6 +26,20 @@ Configuration members(std::initializer_list<unsigned> voters,
   for (unsigned node : learners)
     configuration.members.push_back({Uuid{node, 1}, address_of(node), MemberRole::kLearner});
   return configuration;
+}
+
+// Two candidates have split the votes. This one reaches three nodes of five, and one refuses it.
+TEST(SplitVote, R72_a_refused_candidate_does_not_wait_for_silent_voters) {
+  SeenCopies seen;
+  const auto hear = [&seen](unsigned node) {
+    seen[address_of(node)].state.disk = Uuid{node, 1};
+    seen[address_of(node)].configuration = members({1, 2, 3, 4, 5});
+  };
+  for (const unsigned node : {1U, 2U, 3U}) hear(node);
+  EXPECT_FALSE(refusals_leave_no_majority(seen, {}, 3));
+  EXPECT_TRUE(refusals_leave_no_majority(seen, {Uuid{3, 1}}, 3));
+  hear(4);
+  EXPECT_FALSE(refusals_leave_no_majority(seen, {Uuid{3, 1}}, 3));
 }
 
 class LogChoiceTest : public ::testing::Test {
