@@ -3,6 +3,7 @@
 #include <chrono>
 
 #include "base/result.h"
+#include "editlog/format/txid_limit.h"
 #include "journal/admin/quorum_survey.h"
 #include "journal/kinds/journal_kind.h"
 #include "journal/open/image_check.h"
@@ -105,11 +106,12 @@ class QuorumKind final : public JournalKind {
     return open_quorum_source(seams, std::move(url), QuorumOptions(), std::nullopt, watcher);
   }
 
-  // Ignores `from.txid`: a QuorumFollower can begin only after a frame whose digest it knows.
   Task<Result<JournalFollower>> follow(Seams seams, JournalUrl url,
                                        FollowFrom from) const override {
     QuorumOptions options;
     options.namespace_id = from.namespace_id;
+    if (!from.after && from.txid != TxId{1})
+      from.after = co_await before_segment_of(seams, url, from.txid.value_or(TxId{kTxidMax}));
     auto frames = kj::heap<QuorumFollower>(seams, std::move(url), std::move(options), from.after);
     CO_ASSIGN_OR_RETURN(const JournalStatus status, co_await frames->begin());
     JournalFollower follower{status, kj::mv(frames)};

@@ -213,4 +213,23 @@ Task<Result<FoundLog>> view_quorum(Seams seams, JournalUrl url) {
   co_return kj::mv(log);
 }
 
+Task<std::optional<LogPosition>> before_segment_of(Seams seams, JournalUrl url, TxId txid) {
+  const Result<FoundLog> log = co_await view_quorum(seams, std::move(url));
+  if (!log) co_return std::nullopt;
+  const RemoteLog& remote = *log->remote;
+  TxId before;
+  for (const SegmentInfo& segment : remote.segments())
+    if (segment.name.first <= txid) before = segment.name.first.previous();
+  if (before <= remote.start().txid) co_return std::nullopt;
+  const std::vector<LogPosition> after(1, any_frame_at(before));
+  const LogPosition only_committed;
+  for (const RemoteLog::Copy& copy : remote.copies) {
+    if (copy.committed.txid < before) continue;
+    const auto stream = co_await FrameStream::open(seams, copy.node, remote.journal, after,
+                                                   only_committed, kViewPatience);
+    if (stream) co_return (*stream)->position();
+  }
+  co_return std::nullopt;
+}
+
 }  // namespace varve

@@ -7,6 +7,8 @@
 #include "journal/journal_url.h"
 #include "journal/view/found_log.h"
 
+#include <optional>
+
 namespace varve {
 
 // The result has one part, whose read-only directory shows the images on the nodes. An image is
@@ -16,5 +18,9 @@ namespace varve {
 //
 // Logs a warning when no majority answers. Errors: kIo: no node gives a copy.
 Task<Result<FoundLog>> view_quorum(Seams seams, JournalUrl url);
+
+// The position of the frame before the segment that holds `txid`, or before the newest segment.
+// nullopt: that is the start of the log, or no node tells it, as a node of 0.3.0 does not.
+Task<std::optional<LogPosition>> before_segment_of(Seams seams, JournalUrl url, TxId txid);
 
 }  // namespace varve

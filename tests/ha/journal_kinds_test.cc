@@ -269,6 +269,15 @@ TEST_P(EveryKind, is_followed_behind_a_position) {
   EXPECT_THAT(read_, ElementsAre("b"));
 }
 
+TEST_P(EveryKind, gives_a_follower_no_segment_before_the_one_that_it_needs) {
+  reign();
+  const LogPosition wanted = commit({"a", "b", "c"});
+  commit({"d"});
+  follow({.txid = wanted.txid});
+  EXPECT_FALSE(error_);
+  EXPECT_THAT(read_, ElementsAre("c", "d"));
+}
+
 TEST_P(EveryKind, tells_a_follower_of_what_comes_where_the_log_ends) {
   reign();
   const LogPosition end = commit({"a", "b"});
@@ -276,6 +285,7 @@ TEST_P(EveryKind, tells_a_follower_of_what_comes_where_the_log_ends) {
   commit({"c"});
   ASSERT_FALSE(read_.empty());
   EXPECT_EQ(read_.back(), "c");
+  EXPECT_NE(read_.front(), "a");
 }
 
 TEST_P(EveryKind, gives_nothing_to_a_follower_of_another_history) {
