@@ -18,8 +18,14 @@ bool NewestMembers::take(Rank rank, const std::string& encoded) {
   rank_ = rank;
   if (encoded == encoded_) return false;
   encoded_ = encoded;
-  configuration_ = decode_configuration(as_bytes(encoded_)).value_or(Configuration());
+  configuration_.reset();
   return true;
+}
+
+const Configuration& NewestMembers::configuration() const {
+  if (!configuration_)
+    configuration_ = decode_configuration(as_bytes(encoded_)).value_or(Configuration());
+  return *configuration_;
 }
 
 std::vector<std::string> nodes_of(const Configuration& configuration) {

@@ -9,6 +9,7 @@
 #pragma once
 
 #include <compare>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -30,7 +31,7 @@ class NewestMembers {
   }
 
   // Without members until the first offer, and when the record cannot be decoded.
-  const Configuration& configuration() const { return configuration_; }
+  const Configuration& configuration() const;
   const std::string& encoded() const { return encoded_; }
   Epoch epoch() const { return rank_.epoch; }  // of the log that has the record
 
@@ -46,7 +47,8 @@ class NewestMembers {
 
   Rank rank_;
   std::string encoded_;
-  Configuration configuration_;
+  // Decoded on demand: most callers only compare encoded() with what they have.
+  mutable std::optional<Configuration> configuration_;
 };
 
 // The addresses of the members that are journal nodes. A directory or a store is none.
