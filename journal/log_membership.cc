@@ -22,6 +22,11 @@ bool names_own_disk(const LocalLog& log) {
   return names_disk(log.configuration().bytes, log.disk_id());
 }
 
+bool is_unfinished_move(const LocalLog& log) {
+  return !names_own_disk(log) &&
+         is_unfinished_move(log.removed(), log.end() == log.start().position, log.promised());
+}
+
 bool names_all(const LocalLog& log, const std::vector<Member>& members) {
   return newest(log).members == members;
 }

@@ -20,6 +20,7 @@ inline bool is_unfinished_move(bool is_removed, bool is_empty, Epoch promised) {
 
 // These go by the newest configuration in the log.
 bool names_own_disk(const LocalLog& log);
+bool is_unfinished_move(const LocalLog& log);
 // The members are these, and no others.
 bool names_all(const LocalLog& log, const std::vector<Member>& members);
 bool lives_at(const LocalLog& log, const std::vector<std::string>& addresses);

@@ -111,9 +111,7 @@ Task<Result<kj::Own<JournalTarget>>> open_directory_target(Seams seams, std::str
         fmt::format(
             "{} holds a journal of namespace {}, lineage {} already; name another directory", path,
             to_hex(log->namespace_id()), log->lineage()));
-  const bool is_empty = log->end() == log->start().position;
-  if (log->end().txid < history.start.position.txid && !names_own_disk(*log) &&
-      is_unfinished_move(log->removed(), is_empty, log->promised()))
+  if (log->end().txid < history.start.position.txid && is_unfinished_move(*log))
     CO_TRY(co_await log->restart(history.start));
   if (log->end().txid < history.start.position.txid)
     co_return fail(

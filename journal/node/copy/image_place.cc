@@ -17,9 +17,7 @@ Task<Result<void>> check_place_of_image(std::shared_ptr<LocalLog> log, LogPositi
   if (is_new && image.txid > start.txid) co_return ok();
   // The source of a move may have purged what this copy lacks. The copy then starts again behind an
   // image, which must arrive first.
-  const bool is_filling = !names_own_disk(*log) &&
-                          is_unfinished_move(log->removed(), log->end() == start, log->promised());
-  if (is_filling && image.txid > log->end().txid) co_return ok();
+  if (is_unfinished_move(*log) && image.txid > log->end().txid) co_return ok();
   if (image.txid > log->committed().txid)
     co_return fail(
         ErrorCode::kBusy,
