@@ -153,6 +153,19 @@ TEST_P(ProgramCommands, checkpoint_makes_an_image_of_all_that_is_applied) {
   EXPECT_EQ(made.problems, "") << "nothing was freed";
 }
 
+TEST_P(ProgramCommands, checkpoint_notes_on_standard_error_what_it_has_freed) {
+  a().options.segment_transactions_max = 2;
+  a().options.extra_transactions_kept = 0;
+  a().options.images_kept = 1;
+  start_all({});
+  for (int i = 0; i < 8; ++i) commit(a(), books::deposit(1));
+  const Printed made =
+      run([this](JournalConsole& console) { return ha_checkpoint(console, url()); });
+  EXPECT_EQ(made.lines().size(), 1U);
+  EXPECT_THAT(made.problems, ::testing::MatchesRegex("varve: note: [1-9][0-9]* bytes of the log "
+                                                     "are freed; it begins at txid [0-9]+\n"));
+}
+
 TEST_P(ProgramCommands, an_order_that_comes_while_another_is_carried_out_gets_its_answer) {
   start_all({});
   commit(a(), books::deposit(1));
