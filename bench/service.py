@@ -251,7 +251,7 @@ def measure_kills(bench: Any, tls: str) -> None:
         varve.load("write", clients, clients, 0)
         varve.next_write = f"write {clients} {clients} 0"
         for _ in range(count):
-            varve.load("write", clients, clients, bench.seconds)  # they reach the new process
+            varve.connect_to_all(clients)
             terms = varve.terms()
             terms[varve.leader()] = 0
             ours_ms.append(varve.fail_over(signal.SIGKILL))

@@ -262,6 +262,15 @@ class VarveService(Service):
     def member_pids(self) -> list[int]:
         return [self.members[member].process.pid for member in range(MEMBERS)]
 
+    def connect_to_all(self, clients: int) -> None:
+        """Writes until each client is connected to each member. An idle client does not redial."""
+        for _ in range(30):
+            self.load("write", clients, clients, 2)
+            wait_until_idle(self.pids())
+            if all(len(os.listdir(f"/proc/{pid}/fd")) > clients for pid in self.member_pids()):
+                return
+        raise HostsFailed("the clients do not connect to each member")
+
     def terms(self) -> list[int]:
         """How often each member's process has begun to lead."""
         return [status["terms"] for status in self.statuses()]
