@@ -100,8 +100,10 @@ if(TARGET varve)
     simulate/health.cc
     simulate/history.cc
     simulate/host.cc
+    simulate/inspections.cc
     simulate/losses.cc
     simulate/main.cc
+    simulate/node_trials.cc
     simulate/plan.cc
     simulate/process.cc
     simulate/program.cc

@@ -11,6 +11,8 @@
 #include "ha/replica_core.h"
 #include "journal/open/used_journal.h"
 #include "tests/simulation/simulate/tool.h"
+#include "tools/admin/replica_commands.h"
+#include "tools/view/journal_console.h"
 
 namespace varve::sim {
 
@@ -153,6 +155,20 @@ bool lose_data_of_the_archive(Stage& stage) {
 }
 
 // The round that is under way knows nothing of the accident. The status after the next one counts.
+bool keep_only_the_archive(Stage& stage) {
+  const TxId promised = stage.history.visible();
+  stage.await_write("before the last checkpoint");
+  const Result<void> saved = run_calmly(stage, "ha checkpoint", [&stage](JournalConsole& console) {
+    return by_exit_status(console, ha_checkpoint(console, stage.site->url()));
+  });
+  if (!saved) throw Violation{"without faults, varve ha checkpoint fails"};
+  stage.stop_programs();
+  stage.pass(100ms);
+  stage.stores.at(stage.site->store()).objects.clear();
+  restore_anywhere(stage, {stage.site->archive(), promised});
+  return true;
+}
+
 bool lose_data_of_the_backup(Stage& stage) {
   if (!stage.has("running-backup")) return false;
   the_running_backup_catches_up(stage);

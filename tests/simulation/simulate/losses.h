@@ -9,6 +9,8 @@ class Stage;
 bool lose_data_of_the_journal(Stage& stage);
 bool lose_data_of_the_archive(Stage& stage);
 
+// The store is gone with its replicas. The archive alone restores all up to its newest image.
+bool keep_only_the_archive(Stage& stage);
 // Rules B5 and B7 to B9 of docs/internals/backup-protocol.md.
 bool lose_data_of_the_backup(Stage& stage);
 

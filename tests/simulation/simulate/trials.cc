@@ -16,7 +16,9 @@
 #include "tests/simulation/simulate/faults.h"
 #include "tests/simulation/simulate/file_trials.h"
 #include "tests/simulation/simulate/health.h"
+#include "tests/simulation/simulate/inspections.h"
 #include "tests/simulation/simulate/losses.h"
+#include "tests/simulation/simulate/node_trials.h"
 #include "tests/simulation/simulate/tool.h"
 #include "tests/support/wiped_directory.h"
 #include "tools/admin/replica_commands.h"
@@ -646,6 +648,12 @@ constexpr auto kTrials = std::to_array<Event>({
     {"store-loses-data", 10, kStore, lose_data_of_the_journal},
     {"archive-loses-data", 10, kStore | kArchive, lose_data_of_the_archive},
     {"backup-loses-data", 8, 0, lose_data_of_the_backup, "running-backup"},
+    {"only-the-archive-is-left", 6, kStore | kArchive, keep_only_the_archive},
+    {"status-of-a-store", 3, kStore, ask_for_the_status},
+    {"status-of-a-shared-directory", 3, kFileServer, ask_for_the_status},
+    {"viewer-reads-from-nodes", 4, kNodes, view_the_log_of_nodes},
+    {"nodes-are-flooded", 2, kThreeNodes, flood_the_nodes},
+    {"finished-segment-rots", 6, kThreeNodes, rot_a_finished_segment},
     {"health-is-tried", 24, kElections, take_the_tools_at_their_word, "clients"},
 });
 
