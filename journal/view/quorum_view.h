@@ -2,12 +2,12 @@
 // journal when something is wrong. Without a majority, the visible log may end before the real one.
 #pragma once
 
+#include <optional>
+
 #include "base/seams.h"
 #include "base/task.h"
 #include "journal/journal_url.h"
 #include "journal/view/found_log.h"
-
-#include <optional>
 
 namespace varve {
 
@@ -19,8 +19,9 @@ namespace varve {
 // Logs a warning when no majority answers. Errors: kIo: no node gives a copy.
 Task<Result<FoundLog>> view_quorum(Seams seams, JournalUrl url);
 
-// The position of the frame before the segment that holds `txid`, or before the newest segment.
-// nullopt: that is the start of the log, or no node tells it, as a node of 0.3.0 does not.
+// Returns the position of the last frame before the segment that holds `txid`. A txid above the log
+// means the newest segment. nullopt: that segment is the first one, or no node gives the position.
+// A node of 0.3.0 never gives it.
 Task<std::optional<LogPosition>> before_segment_of(Seams seams, JournalUrl url, TxId txid);
 
 }  // namespace varve

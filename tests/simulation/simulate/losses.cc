@@ -154,7 +154,6 @@ bool lose_data_of_the_archive(Stage& stage) {
   return lose_data_under_replicas(stage, stage.site->archive());
 }
 
-// The round that is under way knows nothing of the accident. The status after the next one counts.
 bool keep_only_the_archive(Stage& stage) {
   const TxId promised = stage.history.visible();
   stage.await_write("before the last checkpoint");
@@ -169,6 +168,7 @@ bool keep_only_the_archive(Stage& stage) {
   return true;
 }
 
+// The round that is under way knows nothing of the accident. The status after the next one counts.
 bool lose_data_of_the_backup(Stage& stage) {
   if (!stage.has("running-backup")) return false;
   the_running_backup_catches_up(stage);
