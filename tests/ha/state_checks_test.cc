@@ -1,6 +1,7 @@
 // Images by standbys, and replicas whose memory is damaged (protocol R42).
 #include "ha/state_checks.h"
 
+#include "journal/node/lease/replica_table.h"
 #include "journal/wire/state_votes.h"
 #include "tests/ha/three_replicas.h"
 
@@ -304,6 +305,28 @@ TEST(StateVotesTest, the_majority_is_right_and_of_two_the_one_that_was_made_anew
   }
   EXPECT_FALSE(is_outvoted({TxId{4}, Digest{1, 0}, false}, false, {saying(2), saying(2)}))
       << "of another transaction";
+}
+
+// The standby has made a wrong image. It has begun to make its state anew before a node heard its
+// digest, so it never votes. The node may set the image aside when that standby has passed it.
+TEST(StateVotesTest, a_node_decides_when_the_last_replica_passes_the_image_without_a_vote) {
+  SimWorld world(1);
+  const wire::HeldImage image{{TxId{5}, {}, {}}, 100, Digest{1, 0}};
+  bool disputed = false;
+  ReplicaTable table(world.clock(), [&] { disputed = is_disputed(image, table.all()); });
+  kj::TwoWayPipe pipe = kj::newTwoWayPipe();
+  StreamChannel channel(kj::mv(pipe.ends[0]), "nobody");
+  PassedQuestions questions(channel, "nobody");
+  wire::ReplicaInfo maker;
+  maker.id = world.seams().random.uuid();
+  maker.name = "maker";
+  maker.applied = TxId{2};
+  ReplicaTable::Row of_maker(table, maker, questions);
+  const ReplicaTable::Row of_leader(table, saying(2), questions);
+  EXPECT_FALSE(disputed);
+  maker.applied = TxId{7};
+  of_maker.update(maker);
+  EXPECT_TRUE(disputed);
 }
 
 TEST(StateVotesTest, an_image_needs_more_replicas_than_its_dispute) {

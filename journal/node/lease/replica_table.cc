@@ -37,9 +37,19 @@ void ReplicaTable::Row::update(wire::ReplicaInfo replica) {
   wire::ReplicaInfo& known = table_.entries_.at(id_).replica;
   const bool changed = known.role != replica.role || known.epoch != replica.epoch ||
                        known.successor != replica.successor || known.checked != replica.checked ||
-                       known.arbiter != replica.arbiter;
+                       known.arbiter != replica.arbiter ||
+                       table_.has_vote_between(known.applied, replica.applied);
   known = std::move(replica);
   if (changed) table_.changed_();
+}
+
+// Nobody waits for the vote of a replica that has passed the checkpoint record, so passing it may
+// decide which state is right (protocol R42).
+bool ReplicaTable::has_vote_between(TxId after, TxId last) const {
+  return std::ranges::any_of(entries_, [&](const auto& entry) {
+    const TxId mark = entry.second.replica.checked.txid;
+    return after < mark && mark <= last;
+  });
 }
 
 bool ReplicaTable::has_namesake(const wire::ReplicaInfo& replica) const {

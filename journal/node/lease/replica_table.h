@@ -34,8 +34,9 @@ class ReplicaTable {
     const Uuid id_;
   };
 
-  // `changed` is called when there are others, when one has another role, and when one says
-  // something new of its state. The clock outlives the table.
+  // `changed` is called when there are others, when one has another role, when one says
+  // something new of its state, and when one passes the txid of another's digest. The clock
+  // outlives the table.
   ReplicaTable(const Clock& clock, std::function<void()> changed)
       : clock_(clock), changed_(std::move(changed)) {}
 
@@ -64,6 +65,7 @@ class ReplicaTable {
     std::chrono::nanoseconds since;
   };
 
+  bool has_vote_between(TxId after, TxId last) const;
   void remember(wire::ReplicaInfo replica);
   void forget_gone(const std::string& name);
 
