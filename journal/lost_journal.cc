@@ -36,12 +36,12 @@ Task<Result<void>> confirm_loss(Clock& clock, std::chrono::nanoseconds pause, Lo
   }
 }
 
-Task<Error> audit_until_lost(Clock& clock, std::chrono::nanoseconds interval,
+Task<Error> audit_until_lost(std::function<kj::Promise<void>()> pause,
                              std::function<Task<Result<void>>()> audit) {
   while (true) {
     const Result<void> whole = co_await audit();
     if (!whole && is_journal_lost(whole.error())) co_return whole.error();
-    co_await clock.after(interval);
+    co_await pause();
   }
 }
 

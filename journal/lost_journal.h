@@ -26,9 +26,9 @@ using LossSearch = std::function<Task<Result<std::string>>()>;
 // report the same finding. Errors: journal_lost(), and those of `search`.
 Task<Result<void>> confirm_loss(Clock& clock, std::chrono::nanoseconds pause, LossSearch search);
 
-// Runs `audit` at once and after each interval, until an audit reports a loss. Other errors are
+// Runs `audit` at once and after each `pause`, until an audit reports a loss. Other errors are
 // ignored, because they do not prove a loss.
-Task<Error> audit_until_lost(Clock& clock, std::chrono::nanoseconds interval,
+Task<Error> audit_until_lost(std::function<kj::Promise<void>()> pause,
                              std::function<Task<Result<void>>()> audit);
 
 }  // namespace varve

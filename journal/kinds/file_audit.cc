@@ -68,7 +68,8 @@ Task<Error> until_files_are_lost(Seams seams, JournalUrl url, const Journal& jou
   const LossSearch search = [&] { return search_files(seams.disk, url, journal, images, leads); };
   const auto audit = [&] { return confirm_loss(seams.clock, kFileAuditPause, search); };
   co_await seams.clock.after(kFileAuditInterval);
-  co_return co_await audit_until_lost(seams.clock, kFileAuditInterval, audit);
+  const auto pause = [&seams] { return seams.clock.after(kFileAuditInterval); };
+  co_return co_await audit_until_lost(pause, audit);
 }
 
 }  // namespace varve

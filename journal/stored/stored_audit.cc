@@ -40,10 +40,15 @@ Task<Error> StoredAudit::until_lost(bool leads) {
   const int in_a_lease = leads ? 2 : 1;
   const std::chrono::nanoseconds lease = log_.version().lease;
   const auto of_parts = std::max<std::chrono::nanoseconds>(lease, log_.objects().archive_lease());
-  kj::Promise<Error> log = audit_until_lost(
-      clock_, lease / in_a_lease, [this, leads] { return audit_tail(leads && !is_recent()); });
-  kj::Promise<Error> parts =
-      audit_until_lost(clock_, of_parts / in_a_lease, [this] { return audit_parts(); });
+  kj::Promise<Error> log =
+      audit_until_lost([&] { return clock_.after(lease / in_a_lease); },
+                       [this, leads] { return audit_tail(leads && !is_recent()); });
+  kj::Promise<Error> parts = audit_until_lost(
+      [&]() -> kj::Promise<void> {
+        if (parts_are_due_) return kj::READY_NOW;
+        return clock_.after(of_parts / in_a_lease).exclusiveJoin(segments_went_.wait());
+      },
+      [this] { return audit_parts(); });
   co_return co_await log.exclusiveJoin(kj::mv(parts));
 }
 
@@ -91,6 +96,11 @@ Task<Result<std::string>> StoredAudit::search_log(bool reads_newest) {
   // Another process may have packed, trimmed or purged what is missing. So list the segments after
   // the tail, as when finding the end of the log (S19).
   const Result<void> listed = co_await log_.list_segments();
+  // The loss of the oldest segment looks like a purge here. Only the images tell the difference.
+  if (!has_segments) {
+    parts_are_due_ = true;
+    segments_went_.raise();
+  }
   if (!listed && listed.error().code() == ErrorCode::kDamaged) co_return listed.error().text();
   CO_TRY(listed);
   CO_TRY(log_.check_listed_segments());
@@ -160,6 +170,7 @@ Task<Result<TxId>> StoredAudit::replaced_object(std::vector<ObjectRange> known) 
 // --- Segments and images ---
 
 Task<Result<void>> StoredAudit::audit_parts() {
+  parts_are_due_ = false;
   const LossSearch search = [this] { return search_parts(); };
   Result<void> whole = co_await judge(search);
   parts_problem_ = whole ? "" : whole.error().within("looking for images and segments").text();

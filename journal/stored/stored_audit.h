@@ -13,6 +13,7 @@
 #include <string>
 #include <vector>
 
+#include "base/signal.h"
 #include "journal/lost_journal.h"
 #include "journal/stored/stored_log.h"
 
@@ -61,6 +62,8 @@ class StoredAudit {
   Clock& clock_;
   std::optional<Passed> passed_;  // the start of the newest successful audit
   bool was_slow_ = false;
+  bool parts_are_due_ = false;  // segments have gone since the last audit_parts() began
+  Signal segments_went_;        // raised when that flag is set
   std::string parts_problem_;
   std::optional<ObjectHead> image_;  // the head that was read last
 };

@@ -188,6 +188,20 @@ TEST_F(LostStore, a_writer_finds_a_hole_behind_it_within_a_lease) {
   EXPECT_FALSE(holds(writer));
 }
 
+// To the audit of the log this looks like a purge. Only the audit of the images finds the loss.
+TEST_F(LostStore, the_loss_of_the_oldest_segment_is_found_within_a_lease_whenever_it_comes) {
+  Process& writer = lead_with_a_history();
+  must(wait(writer.journal->purge(must(wait(writer.log().images().list())).front().position.txid)));
+  writer.writer = nullptr;
+  for (int sixteenths = 0; sixteenths < 8; ++sixteenths) {
+    auto lost = open().journal->audit().until_lost(true);
+    world_.run_for(kStoreLease + kStoreLease * sixteenths / 16);
+    auto removed = store_.objects.extract(store_.names("segments/edits_").front());
+    EXPECT_TRUE(tells_of_loss(within_a_lease(kj::mv(lost)), "")) << sixteenths;
+    store_.objects.insert(std::move(removed));
+  }
+}
+
 TEST_F(LostStore, a_writer_finds_within_a_lease_that_its_archive_was_emptied) {
   use_archive();
   auto lost = audit_on(lead_with_a_history());
