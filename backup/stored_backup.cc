@@ -54,7 +54,7 @@ Task<Result<void>> StoredBackup::open(JournalSource& source) {
   if (intake_.get() != nullptr) {
     CO_ASSIGN_OR_RETURN(const bool is_there, co_await keep_version());
     if (is_there) CO_TRY(intake_->check_identity(history));
-    if (is_there && !damaged_) {
+    if (is_there && !damaged_ && !is_stale_) {
       const Result<void> read = co_await intake_->log().catch_up();
       damaged_ = ended_with(read, ErrorCode::kDamaged);
       co_return read;
@@ -70,6 +70,7 @@ Task<Result<void>> StoredBackup::open(JournalSource& source) {
     opened = co_await StoredIntake::open(seams_, place_, history, StoredIntake::Purpose::kBackup);
   damaged_ = damaged_ || ended_with(opened, ErrorCode::kDamaged);
   CO_ASSIGN_OR_RETURN(intake_, kj::mv(opened));
+  is_stale_ = false;
   const Uuid before = std::exchange(backup_id_, intake_->log().version().store_id);
   if (before.is_nil() || before == backup_id_) co_return ok();
   has_begun_anew_ = true;
@@ -111,15 +112,15 @@ Task<Result<void>> StoredBackup::check_directory() {
 }
 
 Task<void> StoredBackup::end_attempt(Result<void> done) {
-  // The open backup remembers which images it has read back, so it is closed only when necessary.
+  // The open backup remembers which images it has read back, so it reopens only when necessary.
   const bool stays =
       done || ended_with(done, ErrorCode::kIo) || ended_with(done, ErrorCode::kNoSpace);
-  // A VERSION that has vanished during the round must be put back (B5). Do that before closing,
-  // because only the open backup knows its content.
+  // A VERSION that has vanished during the round must be put back (B5). Do that now,
+  // because this process may make no further round.
   if (!stays && intake_.get() != nullptr) {
     [[maybe_unused]] const Result<bool> is_there = co_await keep_version();
   }
-  if (std::exchange(reopens_, false) || !stays) intake_ = nullptr;
+  if (std::exchange(reopens_, false) || !stays) is_stale_ = true;
 }
 
 void StoredBackup::forget() {

@@ -76,7 +76,8 @@ class StoredBackup final : public BackupLayout {
   bool lasts_ = false;
   bool has_rule_ = false;  // begin() has succeeded in this attempt
   bool damaged_ = false;
-  bool reopens_ = false;  // reopen after this attempt: intake_ remembers repaired corruption
+  bool reopens_ = false;   // reopen after this attempt: intake_ remembers repaired corruption
+  bool is_stale_ = false;  // the next attempt reopens; until then intake_ only remembers VERSION
   bool has_begun_anew_ = false;
   Uuid backup_id_;                // of the backup that was opened last
   kj::Own<StoredIntake> intake_;  // null: the backup is closed

@@ -62,6 +62,20 @@ TEST(BackupOfAStore, fails_when_that_is_put_back_or_emptied) {
   EXPECT_THAT(site.round(), EndsWith(site.options.journal));
 }
 
+TEST(BackupOfAStore, gets_back_a_version_that_it_has_lost_between_failed_rounds) {
+  BackupSite site("store");
+  SimStore& store = site.stores.at(site.options.journal);
+  site.add(3);
+  site.stop();
+  ASSERT_THAT(site.round(), Works());
+  const auto whole = std::exchange(store.objects, {});
+  ASSERT_THAT(site.round(), EndsWith(site.options.journal));
+  site.vault().objects.erase(kVersionObject);
+  store.objects = whole;
+  EXPECT_THAT(site.round(), Works());
+  EXPECT_EQ(site.restored(), numbers(1, 3));
+}
+
 TEST(BackupOfAQuorum, follows_new_members_also_after_its_own_restart) {
   BackupSite site("quorum");
   UnheardWork watcher;
