@@ -21,6 +21,8 @@ namespace {
 
 // How long a viewer waits for a silent node.
 constexpr std::chrono::seconds kViewPatience{5};
+// A follower waits less, because the answer only spares it old frames.
+constexpr std::chrono::seconds kSegmentPatience{1};
 
 // A fetched file, under the name that it has on the nodes.
 class FetchedFile final : public ReadOnlyFile {
@@ -214,9 +216,10 @@ Task<Result<FoundLog>> view_quorum(Seams seams, JournalUrl url) {
 }
 
 Task<std::optional<LogPosition>> before_segment_of(Seams seams, JournalUrl url, TxId txid) {
-  const Result<FoundLog> log = co_await view_quorum(seams, std::move(url));
-  if (!log) co_return std::nullopt;
-  const RemoteLog& remote = *log->remote;
+  const QuorumFindings findings = co_await survey_quorum(seams, url, kSegmentPatience);
+  const Result<RemoteLog> place = place_from(findings, url.name, seams.log);
+  if (!place) co_return std::nullopt;
+  const RemoteLog& remote = *place;
   TxId before;
   for (const SegmentInfo& segment : remote.segments())
     if (segment.name.first <= txid) before = segment.name.first.previous();
@@ -226,7 +229,7 @@ Task<std::optional<LogPosition>> before_segment_of(Seams seams, JournalUrl url, 
   for (const RemoteLog::Copy& copy : remote.copies) {
     if (copy.committed.txid < before) continue;
     const auto stream = co_await FrameStream::open(seams, copy.node, remote.journal, after,
-                                                   only_committed, kViewPatience);
+                                                   only_committed, kSegmentPatience);
     if (stream) co_return (*stream)->position();
   }
   co_return std::nullopt;

@@ -278,6 +278,19 @@ TEST_P(EveryKind, gives_a_follower_no_segment_before_the_one_that_it_needs) {
   EXPECT_THAT(read_, ElementsAre("c", "d"));
 }
 
+class KindWithNodes : public EveryKind {};
+INSTANTIATE_TEST_SUITE_P(Kinds, KindWithNodes, ::testing::Values("quorum"),
+                         [](const auto& kind) { return kind.param; });
+
+TEST_P(KindWithNodes, is_followed_soon_beside_a_silent_node) {
+  reign();
+  commit({"a", "b"});
+  cluster_->machine(3).suspend();
+  const auto began = seams().clock.now();
+  must(wait(kind_of(url_).follow(seams(), url_, {.txid = std::nullopt})));
+  EXPECT_LT(seams().clock.now() - began, std::chrono::seconds(2));
+}
+
 TEST_P(EveryKind, tells_a_follower_of_what_comes_where_the_log_ends) {
   reign();
   const LogPosition end = commit({"a", "b"});
