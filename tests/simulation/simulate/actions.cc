@@ -302,6 +302,7 @@ void run_under_waiting_replicas(Stage& stage, const std::string& line, const Com
   stage.heal();
   stage.journal_is_coming = true;
   stage.start_programs();
+  for (Host* host : stage.hosts()) host->start();  // also one that pauses after a failed start
   stage.pass(10ms + stage.up_to(1s));
   for (const Host* host : stage.hosts())
     demand(host->is_starting(),

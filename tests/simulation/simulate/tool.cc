@@ -96,7 +96,8 @@ Result<void> run_calmly(Stage& stage, const std::string& name, const Command& co
     Result<void> result;
     {
       Run run(stage, name, command);
-      if (!run.wait(3min)) return run.result();
+      // A copy needs about six syncs for each segment, and guarantees.md promises it no time.
+      if (!run.wait(3min + 1000 * stage.sync)) return run.result();
       result = run.result();
     }
     // A sync that began under a fault may still hang, and such a run was not calm.

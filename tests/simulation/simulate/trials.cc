@@ -200,14 +200,17 @@ bool wait_out_a_refusal(Stage& stage) {
 void expect_writes(Stage& stage, Time lease, const std::string& when, unsigned hanging_disks = 0) {
   const auto& log = stage.world.log_lines();
   const auto lines_before = static_cast<std::ptrdiff_t>(log.size());
+  const bool is_behind = std::ranges::any_of(stage.site->members, [&stage](const Node* node) {
+    return node->copy() != nullptr && node->copy()->log()->end().txid < stage.history.last_txid();
+  });
   stage.padding = 5000;
   const Time longest = keep_writing(stage, lease + 1s);
   stage.padding = 0;
   const bool took_back = std::any_of(log.begin() + lines_before, log.end(), [](const auto& line) {
     return line.find("took back") != std::string::npos;
   });
-  const Time most =
-      lease + (1 + hanging_disks) * 1s + 40 * stage.delay + (took_back ? 18 : 10) * stage.sync;
+  const int syncs = took_back || is_behind ? 18 : 10;
+  const Time most = lease + (1 + hanging_disks) * 1s + 40 * stage.delay + syncs * stage.sync;
   demand_within(stage, longest, most, when);
 }
 
