@@ -27,10 +27,11 @@ SlotsState state_of(const Result<kj::Own<SlotsFile>>& slots) {
                                                          : SlotsState::kBothBad;
 }
 
-// True when the log was used since its format.
+// True when the log was used since its format. A start above 0 proves nothing: a new member is
+// formatted with one, and the name of its slots may not be durable before that format has ended.
 bool was_used(const SlotState& state) {
   return state.promised.value > 0 || state.cut || state.restarting || state.tail_unknown ||
-         state.start.position.txid.value > 0 || state.mark.txid > state.start.position.txid;
+         state.mark.txid > state.start.position.txid;
 }
 
 std::string describe_identity(const VersionFile& version) {

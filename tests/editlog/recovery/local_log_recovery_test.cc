@@ -256,6 +256,18 @@ TEST_F(LocalLogRecoveryTest, unfinished_format_is_done_again) {
   open();
 }
 
+// A power loss may take the name of the slots away, whatever is synced after the failure.
+TEST_F(LocalLogRecoveryTest, format_of_a_new_member_is_unfinished_after_a_failed_sync) {
+  SlotState state = new_log_state();
+  state.start.position.txid = TxId{100};
+  state.mark = state.start.position;
+  auto directory = take(world_.wait(world_.disk().create_directory("/member")));
+  world_.disk().inject({.op = SimOp::kSyncDirectory, .error = EIO});
+  ASSERT_FALSE(world_.wait(LocalLog::format(*directory, state)));
+  EXPECT_FALSE(take(world_.wait(LocalLog::is_formatted(*directory))));
+  EXPECT_TRUE(world_.wait(LocalLog::format(*directory, state)));
+}
+
 TEST_F(LocalLogRecoveryTest, log_in_use_without_version_counts_as_formatted) {
   open();
   take(world_.wait(log_->promise(Epoch{1}, Uuid{1, 1})));
