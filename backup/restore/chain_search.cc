@@ -73,11 +73,9 @@ class ChainSearch {
     if (!start) return std::nullopt;
     pieces.resize(pieces_behind_start);
     std::ranges::reverse(pieces);
-    // The frame before the log may be gone. A node learns the journal's age from this epoch, and
-    // takes 0 for that of a new log.
-    if (start->txid.value > 0 && start->epoch == Epoch{})
-      start->epoch = pieces.empty() ? Epoch{1} : pieces.front().run->first_epoch;
-    return LogChain{*start, end, std::move(pieces)};
+    LogChain chain{*start, end, std::move(pieces)};
+    chain.give_start_an_epoch();
+    return chain;
   }
 
   // The position with its epoch, if the log may begin there.
@@ -127,6 +125,11 @@ class ChainSearch {
 };
 
 }  // namespace
+
+void LogChain::give_start_an_epoch() {
+  if (start.txid.value > 0 && start.epoch == Epoch{})
+    start.epoch = pieces.empty() ? Epoch{1} : pieces.front().run->first_epoch;
+}
 
 std::vector<TxidRange> LogChain::holes() const {
   std::vector<TxidRange> holes;

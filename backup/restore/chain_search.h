@@ -31,6 +31,9 @@ struct LogChain {
   // The txids before and between the pieces that no piece has. Placeholders must fill them.
   std::vector<TxidRange> holes() const;
   bool holds(const LogPosition& frame) const;
+  // Call after each change of `start`, whose epoch a run does not know. A node learns the journal's
+  // age from that epoch, and refuses 0 for any log but a new one.
+  void give_start_an_epoch();
 };
 
 struct ChainRules {

@@ -212,6 +212,7 @@ bool drop_oldest_segment(LogChain& chain, TxId image) {
   if (std::prev(next)->last.txid > image) return false;
   chain.start = std::prev(next)->last;
   chain.pieces.erase(chain.pieces.begin(), next);
+  chain.give_start_an_epoch();
   return true;
 }
 

@@ -1,4 +1,5 @@
 // A restore makes the most of what is there, and `varve backup --verify` says what that is.
+#include "backup/move/journal_transfer.h"
 #include "base/text/wall_time.h"
 #include "journal/kinds/journal_kind.h"
 #include "tests/repair/backup_site.h"
@@ -96,6 +97,18 @@ TEST_F(RestoreOfABackup, takes_as_much_old_log_as_a_store_has_room_for) {
   store.traits.budget_bytes = 200U << 10;
   EXPECT_EQ(restored(kVault, {.place = kSmallStore}), numbers(1, 75));
   EXPECT_THAT(restore_from(kSmallStore, {.to = TxId{7}}), FailsWith("no state can be made"));
+}
+
+TEST_F(RestoreOfABackup, can_move_to_nodes_when_a_small_store_has_left_out_old_log) {
+  stores.at(kSmallStore).traits.budget_bytes = 200U << 10;
+  ASSERT_THAT(restore_from(kVault, {.place = kSmallStore}), Succeeds());
+  const std::string nodes = address_of("quorum");
+  UnheardWork watcher;
+  EXPECT_THAT(world.wait(move_journal(seams(), parse_journal_url(kSmallStore).value(),
+                                      parse_journal_url(nodes).value(),
+                                      {.log = log_options(options)}, watcher)),
+              Works());
+  EXPECT_EQ(state_at(nodes), numbers(1, 75));
 }
 
 TEST_F(RestoreOfABackup,
