@@ -52,6 +52,15 @@ void mend_apply(Stage& stage, const std::string& poison) {
   }
 }
 
+// The Skip record of a run with an unknown outcome may be committed, and purged since. The command
+// then refuses, as it does for each transaction that is in an image.
+Task<Result<void>> skip_once(Stage& stage, JournalConsole& console, SkipOptions options) {
+  const Result<void> skipped = co_await ha_skip(console, stage.site->url(), options);
+  const bool is_passed = stage.history.last_txid() > *options.txids.begin();
+  if (!skipped && skipped.error().code() == ErrorCode::kNotFound && is_passed) co_return ok();
+  co_return skipped;
+}
+
 void skip_poison(Stage& stage, TxId txid) {
   SkipOptions options{.txids = {txid}, .images = stage.host(0).images()};
   if (stage.site->is_file())
@@ -59,7 +68,7 @@ void skip_poison(Stage& stage, TxId txid) {
   else
     options.images = "/op/" + stage.new_name("skip");
   insist(stage, fmt::format("ha skip {}", txid.value),
-         [&](JournalConsole& console) { return ha_skip(console, stage.site->url(), options); });
+         [&](JournalConsole& console) { return skip_once(stage, console, options); });
   stage.start_programs();
 }
 
