@@ -95,7 +95,7 @@ Task<Result<void>> RunningBackup::round() {
     const TxId start = source_.get() == nullptr ? TxId() : source_->start().position.txid;
     if (done || !race.allows_another_attempt(done.error(), start)) ++attempts;
     if (!done) source_ = nullptr;
-    co_await backup_.end_attempt(done);
+    backup_.end_attempt(done);
     if (!ended_with(done, ErrorCode::kNotFound) && !ended_with(done, ErrorCode::kBusy) &&
         (mends || !backup_.is_damaged()))
       break;

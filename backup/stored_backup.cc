@@ -111,15 +111,10 @@ Task<Result<void>> StoredBackup::check_directory() {
                              path, *other));
 }
 
-Task<void> StoredBackup::end_attempt(Result<void> done) {
+void StoredBackup::end_attempt(const Result<void>& done) {
   // The open backup remembers which images it has read back, so it reopens only when necessary.
   const bool stays =
       done || ended_with(done, ErrorCode::kIo) || ended_with(done, ErrorCode::kNoSpace);
-  // A VERSION that has vanished during the round must be put back (B5). Do that now,
-  // because this process may make no further round.
-  if (!stays && intake_.get() != nullptr) {
-    [[maybe_unused]] const Result<bool> is_there = co_await keep_version();
-  }
   if (std::exchange(reopens_, false) || !stays) is_stale_ = true;
 }
 

@@ -32,7 +32,7 @@ class StoredBackup final : public BackupLayout {
   // Errors: kExists: the location holds something other than a backup of this journal.
   Task<Result<void>> open(JournalSource& source);
   // Call after each attempt at a round. Decides whether the next attempt reopens the backup.
-  Task<void> end_attempt(Result<void> done);
+  void end_attempt(const Result<void>& done);
   // Closes the backup, and forgets what the audits have read.
   void forget();
   // Declares that this process will make more rounds. A backup of an older release, which has no

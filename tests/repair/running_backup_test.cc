@@ -117,7 +117,8 @@ TEST(BackupInARound, goes_on_when_it_is_emptied_at_any_request) {
       if (--left == 0) site.vault().objects.clear();
       return ok();
     };
-    [[maybe_unused]] const auto disturbed = site.round();
+    // `varve backup` ends after a round that has failed.
+    if (!site.round()) site.backup = site.new_process();
     site.vault().before = nullptr;
     ASSERT_THAT(site.round(), Works()) << "emptied at request " << request;
     ASSERT_EQ(site.restored_after_stop(), numbers(1, 60)) << "emptied at request " << request;
