@@ -266,6 +266,40 @@ TEST_F(HealthTest, R93_a_try_from_before_the_command_does_not_count) {
   expect_unsafe({"rm1"}, "rm2: ");
 }
 
+// A standby that has told of a try at its one node, before the command began.
+struct ProofOfAStandby : ::testing::Test {
+  ProofOfAStandby() {
+    const Member member{Uuid{1, 1}, "n1:8485", MemberRole::kVoter};
+    nodes.configuration.members = {member};
+    nodes.sound = {member.disk};
+    first.nodes.push_back({.member = member, .answers = true});
+    wire::ReplicaInfo& info = first.replicas.emplace_back().info;
+    info.role = wire::ReplicaRole::kStandby;
+    info.told_us = 100;
+    info.readiness = {wire::Readiness::AsWriter::kTaken, {{member.disk, 90}}};
+  }
+
+  Redundancy nodes;
+  ReplicaFindings first;
+};
+
+TEST_F(ProofOfAStandby, R93_needs_a_try_that_began_after_the_command) {
+  StandbyProof proof(first);
+  FoundReplica standby = first.replicas.front();
+  standby.info.told_us = 200;
+  EXPECT_EQ(proof.judge(first, standby, nodes).end, StandbyProof::End::kAwaited);
+  standby.info.readiness.voters.front().tried_us = 150;
+  EXPECT_EQ(proof.judge(first, standby, nodes).end, StandbyProof::End::kProved);
+}
+
+TEST_F(ProofOfAStandby, R93_takes_a_replica_for_alive_only_when_it_has_spoken_since) {
+  StandbyProof proof(first);
+  wire::ReplicaInfo replica = first.replicas.front().info;
+  EXPECT_FALSE(proof.lives(replica));
+  ++replica.told_us;
+  EXPECT_TRUE(proof.lives(replica));
+}
+
 TEST_F(HealthTest, R93_only_the_nodes_that_stay_count) {
   start_on_nodes(2);
   refuse("rm2", {"n3"});
