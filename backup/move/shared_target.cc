@@ -36,7 +36,7 @@ class SharedTarget final : public JournalTarget {
       CO_TRY(co_await replace_text(*home_, std::string(kVersionFile), kVersionDraft,
                                    std::string(kUnfinishedMove)));
     }
-    CO_ASSIGN_OR_RETURN(copy_, co_await open_log(kCopyEpoch, history_));
+    CO_ASSIGN_OR_RETURN(copy_, co_await open_copy());
     members_ = copy_->members();
     co_return co_await bring_shared_image();
   }
@@ -78,9 +78,23 @@ class SharedTarget final : public JournalTarget {
     co_return ok();
   }
 
+  std::string log_path(Epoch epoch) const { return home_->path() + "/epoch_" + epoch_name(epoch); }
+
   Task<Result<kj::Own<JournalTarget>>> open_log(Epoch epoch, const CopiedHistory& history) {
-    return open_directory_target(seams_, home_->path() + "/epoch_" + epoch_name(epoch), history,
-                                 options_);
+    return open_directory_target(seams_, log_path(epoch), history, options_);
+  }
+
+  // All runs of a move write into one folder, so a late operation of a killed run can corrupt the
+  // copy of the next run. The source still has all frames, so a corrupt copy begins again.
+  Task<Result<kj::Own<JournalTarget>>> open_copy() {
+    Result<kj::Own<JournalTarget>> copy = co_await open_log(kCopyEpoch, history_);
+    if (copy || copy.error().code() != ErrorCode::kDamaged) co_return kj::mv(copy);
+    seams_.log(LogLevel::kWarning, copy.error().within("the unfinished copy begins again").text());
+    CO_ASSIGN_OR_RETURN(auto folder, co_await seams_.disk.open_directory(log_path(kCopyEpoch)));
+    CO_ASSIGN_OR_RETURN(const std::vector<std::string> names, co_await folder->list());
+    for (const std::string& name : names) CO_TRY(co_await folder->remove(name));
+    CO_TRY(co_await folder->sync());
+    co_return co_await open_log(kCopyEpoch, history_);
   }
 
   Task<Result<void>> bring_shared_image() {

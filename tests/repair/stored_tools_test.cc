@@ -151,6 +151,25 @@ TEST(InterruptedMove, between_stores_leaves_one_home_and_is_finished_by_the_next
   interrupt_moves({"store", "archived"}, kExhaustiveStride);
 }
 
+TEST(InterruptedMove, to_a_shared_directory_begins_a_corrupt_copy_again) {
+  MoveSite site("store");
+  const std::string from = site.options.journal;
+  const std::string to = site.address_of("shared");
+  const std::string copy = fmt::format("{}/epoch_{:019}", parse_journal_url(to).value().path, 1);
+  SimDisk& disk = site.disk();
+  disk.observe([&](std::uint64_t number, const SimOperation& operation) {
+    if (operation.op == SimOp::kRename && operation.path.starts_with(copy + "/edits_"))
+      disk.crash_before(number + 1);
+  });
+  site.world.wait(site.moving(from, to).ignoreResult().exclusiveJoin(disk.when_crashed()));
+  ASSERT_TRUE(disk.crashed());
+  disk.observe(nullptr);
+  disk.crash(site.world.random());
+  disk.zero(copy + "/slots", 0, 8192);
+  EXPECT_EQ(site.move(from, to), "moved");
+  EXPECT_EQ(site.state_at(to), numbers(1, site.written));
+}
+
 TEST(InterruptedMove, of_any_kind_leaves_one_home_and_is_finished_by_the_next_run) {
   for (const KindPair& kinds : pairs_of_kinds()) {
     SCOPED_TRACE(kinds.first + " to " + kinds.second);
