@@ -56,6 +56,17 @@ class ChangingSource {
   kj::Own<JournalSource> newest_;
 };
 
+// A purge may leave the epoch of the last purged frame unknown, but a node refuses a start in epoch
+// 0. The next frame has that epoch or a later one, and the node needs no more.
+Task<Result<Epoch>> epoch_of_start(JournalSource& source) {
+  const LogPosition start = source.start().position;
+  if (start.txid == TxId() || start.epoch != Epoch()) co_return start.epoch;
+  if (source.end().txid == start.txid) co_return Epoch{1};
+  CO_ASSIGN_OR_RETURN(kj::Own<FrameReader> reader, co_await source.read_after(start));
+  CO_ASSIGN_OR_RETURN(const std::vector<FrameView> frames, co_await reader->next());
+  co_return frames.empty() ? Epoch{1} : frames.front().header->position().epoch;
+}
+
 // Opens the new home of the journal at `from`, and gives it the newest image.
 Task<Result<kj::Own<JournalTarget>>> open_new_home(Seams seams, JournalSource& source,
                                                    JournalUrl from, JournalUrl to,
@@ -68,6 +79,9 @@ Task<Result<kj::Own<JournalTarget>>> open_new_home(Seams seams, JournalSource& s
                            .folder = beside ? images_beside(from.path) : options.images,
                            .before_fence = true};
   CopiedHistory history = history_with_image(seams, source, search);
+  if (traits.has_nodes) {
+    CO_ASSIGN_OR_RETURN(history.start.position.epoch, co_await epoch_of_start(source));
+  }
   CO_ASSIGN_OR_RETURN(kj::Own<JournalTarget> target,
                       co_await open_target(seams, to, history, options, watcher));
   if (!traits.own_directory) co_return kj::mv(target);

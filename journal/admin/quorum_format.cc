@@ -157,7 +157,9 @@ bool begins_like(const wire::CopyState& copy, const wire::CopyState& like) {
   // The source of an unfinished move may have purged its log since the last run.
   if (copy.start.position.txid < like.start.position.txid)
     return !copy.removed && !names_disk(copy.configuration.bytes, copy.disk);
-  return copy.start.position == like.start.position &&
+  // The epoch of a start may be an estimate, so only the frame is compared.
+  return copy.start.position.txid == like.start.position.txid &&
+         copy.start.position.digest == like.start.position.digest &&
          copy.start.configuration == like.start.configuration;
 }
 
