@@ -22,11 +22,14 @@ class QuorumSource final : public JournalSource {
         start_(std::move(start)),
         committed_(findings.committed),
         found_(findings.configuration) {
+    // A longer log of an older epoch does not count, because its tail will be cut off (R11).
+    std::pair<Epoch, TxId> end;
     for (const NodeFinding& node : findings.nodes) {
       if (!node.state) continue;
       highest_ = std::max(highest_, node.state->promised);
-      highest_txid_ = std::max(highest_txid_, node.state->end().txid);
+      end = std::max(end, {node.state->end().epoch, node.state->end().txid});
     }
+    highest_txid_ = end.second;
     journal_->members().note_committed(committed_.txid);
   }
   ~QuorumSource() noexcept(false) override {}

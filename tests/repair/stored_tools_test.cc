@@ -3,6 +3,7 @@
 #include "editlog/format/configuration_history.h"
 #include "journal/kinds/journal_kind.h"
 #include "tests/journal/noting_watcher.h"
+#include "tests/journal/sim_cluster.h"
 #include "tests/repair/store_site.h"
 #include "tests/support/exhaustive_stride.h"
 #include "tools/admin/status_command.h"
@@ -176,6 +177,46 @@ TEST(InterruptedMove, of_any_kind_leaves_one_home_and_is_finished_by_the_next_ru
     if (kinds.first == "store" || kinds.second == "store" || kinds.second == "shared")
       interrupt_moves(kinds, kinds.second == "shared" ? 5 : 1);
   }
+}
+
+TEST(MovedJournal, goes_to_nodes_from_a_shared_directory_that_two_writers_have_purged) {
+  MoveSite site("shared");
+  const std::string from = site.options.journal;
+  for (int writers = 0; writers < 2; ++writers) site.live();
+  ASSERT_TRUE(site.writes_at(from));
+  const std::string to = site.address_of("quorum");
+  EXPECT_EQ(site.move(from, to), "moved");
+  EXPECT_EQ(site.move(from, to), "moved before");
+  EXPECT_EQ(site.state_at(to), numbers(1, site.written));
+}
+
+// A second run of a move compares the end of the source with that of the target.
+TEST(SourceOfAMove, ends_with_the_newest_epoch_also_beside_a_longer_stale_copy) {
+  SimCluster cluster;
+  cluster.start_all();
+  cluster.format();
+  SimWriter old(cluster, 1);
+  ASSERT_TRUE(old.open() && old.reign());
+  old.append_many(1);
+  for (const unsigned node : {1, 2}) cluster.kill(node);
+  std::vector<kj::Promise<Result<FramePtr>>> lost;
+  lost.reserve(9);
+  for (int i = 0; i < 9; ++i) lost.push_back(old.append("lost"));
+  cluster.world().run_for(std::chrono::milliseconds(100));
+  lost.clear();
+  old.die();
+  cluster.kill(3);
+  for (const unsigned node : {1, 2}) cluster.start(node);
+  SimWriter next(cluster, 2);
+  ASSERT_TRUE(next.open() && next.reign());
+  const TxId end = next.writer().end().txid;
+  next.die();
+  cluster.start(3);
+  ASSERT_GT(cluster.copy(3).log()->end().txid, end);
+  UnheardWork watcher;
+  const auto source = cluster.world().wait(
+      open_quorum_source(cluster.client(), cluster.url(), {}, std::nullopt, watcher));
+  EXPECT_EQ(source.value()->highest_txid(), end);
 }
 
 TEST(MovedJournal, keeps_its_level_and_its_lease_through_all_kinds) {
