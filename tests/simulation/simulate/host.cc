@@ -98,8 +98,11 @@ void Sender::hear(History::Id id, Fitness fitness, Time submitted_at,
   const ErrorCode code = result.error().code();
   stage().count(fmt::format("transactions that failed: {}", to_string(code)));
   const bool is_its_own_fault = code == ErrorCode::kRefused || code == ErrorCode::kTooLarge;
-  // Rule U13: a client hears of a disk that stays full.
-  if (code == ErrorCode::kNoSpace && stage().full_until >= submitted_at) return;
+  // Rule U13: a client hears of a disk that stays full, and its later transactions fail with it.
+  if (code == ErrorCode::kNoSpace) {
+    if (stage().full_until >= submitted_at) heard_of_full_disk_at_ = stage().now();
+    if (heard_of_full_disk_at_ == stage().now()) return;
+  }
   if (patient_ && !(is_its_own_fault && fitness != Fitness::kFit))
     stage().judge.broken(
         fmt::format("transaction #{} has failed for no reason: {}", id, result.error().text()));

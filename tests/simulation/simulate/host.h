@@ -57,6 +57,7 @@ class Sender : public Process {
 
   std::size_t submitter_ = 0;
   bool patient_ = false;
+  Time heard_of_full_disk_at_{-1};
 };
 
 class Host final : public Sender {
