@@ -1,6 +1,7 @@
 // Moves between all kinds of journals, and the commands on a journal in a store.
 #include "backup/move/journal_transfer.h"
 #include "editlog/format/configuration_history.h"
+#include "editlog/segment/slots_file.h"
 #include "journal/kinds/journal_kind.h"
 #include "tests/journal/noting_watcher.h"
 #include "tests/journal/sim_cluster.h"
@@ -179,11 +180,18 @@ TEST(InterruptedMove, of_any_kind_leaves_one_home_and_is_finished_by_the_next_ru
   }
 }
 
-TEST(MovedJournal, goes_to_nodes_from_a_shared_directory_that_two_writers_have_purged) {
-  MoveSite site("shared");
+// A shared directory has such a start when a deposed writer has purged during a takeover.
+TEST(MovedJournal, goes_to_nodes_when_the_epoch_of_its_start_is_unknown) {
+  MoveSite site("file");
   const std::string from = site.options.journal;
-  for (int writers = 0; writers < 2; ++writers) site.live();
-  ASSERT_TRUE(site.writes_at(from));
+  {
+    auto directory = site.world.wait(site.disk().open_directory(site.url().path)).value();
+    auto slots = site.world.wait(SlotsFile::open(*directory)).value();
+    SlotState state = slots->state();
+    ASSERT_GT(state.start.position.txid, TxId());
+    state.start.position.epoch = Epoch();
+    ASSERT_TRUE(site.world.wait(slots->store(state)));
+  }
   const std::string to = site.address_of("quorum");
   EXPECT_EQ(site.move(from, to), "moved");
   EXPECT_EQ(site.move(from, to), "moved before");
