@@ -41,6 +41,7 @@ constexpr auto kExclusions = std::to_array<Exclusion>({
     {"queries", "disks-go-back", "a standby answers with what the log has lost"},
     {"shared", "files-vanish", kNoOwnFiles},
     {"shared-elect", "files-vanish", kNoOwnFiles},
+    {"nfs", "files-vanish", kNoOwnFiles},
     {"store", "files-vanish", kNoOwnFiles},
     {"store-archive", "files-vanish", kNoOwnFiles},
     {"tight-store", "files-vanish", kNoOwnFiles},
