@@ -432,7 +432,11 @@ bool let_a_store_refuse(Stage& stage) {
   stage.say(store + (is_full ? " is full" : " denies all"));
   bool& refuses = is_full ? faults.full : faults.denied;
   refuses = true;
-  stage.until_healed([&refuses] { refuses = false; });
+  if (is_full) stage.full_until = Time::max();
+  stage.until_healed([&stage, &refuses, is_full] {
+    refuses = false;
+    if (is_full) stage.full_until = stage.now();
+  });
   return true;
 }
 
