@@ -25,7 +25,7 @@ class JournalSource {
   virtual std::uint64_t lineage() const = 0;
   virtual const LogStart& start() const = 0;
   virtual LogPosition end() const = 0;      // everything up to here is committed
-  virtual TxId highest_txid() const = 0;    // in any copy, committed or not
+  virtual TxId highest_txid() const = 0;    // in the newest copy, committed or not
   virtual Epoch highest_epoch() const = 0;  // promised, or in the log
   virtual kj::Promise<Result<kj::Own<FrameReader>>> read_after(LogPosition after) = 0;
   // Learns what is committed now. False: it cannot; describe the journal again.
