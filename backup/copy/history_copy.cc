@@ -18,13 +18,6 @@ Error source_ends_early(TxId at) {
           fmt::format("the journal does not give txid {}; run the command again", at.next().value)};
 }
 
-Task<Result<FrameHeader>> header_behind(JournalSource& source, LogPosition after) {
-  CO_ASSIGN_OR_RETURN(kj::Own<FrameReader> reader, co_await source.read_after(after));
-  CO_ASSIGN_OR_RETURN(const std::vector<FrameView> frames, co_await reader->next());
-  if (frames.empty()) co_return fail(source_ends_early(after.txid));
-  co_return *frames.front().header;
-}
-
 // A file:// journal that is being written may know only the txid of its end. The digest then comes
 // from the last frame, which that journal can read without the digest of the frame before.
 Task<Result<Digest>> digest_of_end(JournalSource& source) {
@@ -48,6 +41,13 @@ Task<Result<void>> append_as_committed(LocalLog& log, std::vector<FramePtr> fram
 }
 
 }  // namespace
+
+Task<Result<FrameHeader>> header_behind(JournalSource& source, LogPosition after) {
+  CO_ASSIGN_OR_RETURN(kj::Own<FrameReader> reader, co_await source.read_after(after));
+  CO_ASSIGN_OR_RETURN(const std::vector<FrameView> frames, co_await reader->next());
+  if (frames.empty()) co_return fail(source_ends_early(after.txid));
+  co_return *frames.front().header;
+}
 
 CopiedLog as_copied_log(LocalLog& log, std::string address) {
   return {std::move(address), log.end(), std::bind_front(append_as_committed, std::ref(log)),

@@ -56,4 +56,7 @@ Error different_histories(const std::string& copy, TxId txid);
 // Returns a sector-aligned frame. Copies the bytes only if they are not aligned already.
 FramePtr aligned_frame(const FrameView& view);
 
+// Returns the header of the frame after `after`. Fails when the source gives no such frame.
+Task<Result<FrameHeader>> header_behind(JournalSource& source, LogPosition after);
+
 }  // namespace varve

@@ -62,9 +62,8 @@ Task<Result<Epoch>> epoch_of_start(JournalSource& source) {
   const LogPosition start = source.start().position;
   if (start.txid == TxId() || start.epoch != Epoch()) co_return start.epoch;
   if (source.end().txid == start.txid) co_return Epoch{1};
-  CO_ASSIGN_OR_RETURN(kj::Own<FrameReader> reader, co_await source.read_after(start));
-  CO_ASSIGN_OR_RETURN(const std::vector<FrameView> frames, co_await reader->next());
-  co_return frames.empty() ? Epoch{1} : frames.front().header->position().epoch;
+  CO_ASSIGN_OR_RETURN(const FrameHeader first, co_await header_behind(source, start));
+  co_return first.position().epoch;
 }
 
 // Opens the new home of the journal at `from`, and gives it the newest image.
