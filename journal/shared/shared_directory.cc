@@ -33,6 +33,9 @@ Task<Result<kj::Own<SharedDirectory>>> SharedDirectory::open(Seams seams, std::s
   auto epochs = kj::heap<SharedEpochs>(kj::mv(*directory));
   auto version = co_await shared_namespace(seams, **home, *epochs);
   if (!version) co_return fail(version.error());
+  // A restore, a recovery or a move may have been killed between its rename of VERSION and its
+  // sync.
+  CO_TRY(co_await (*home)->sync());
   co_return kj::heap<SharedDirectory>(seams, kj::mv(*home), kj::mv(epochs), *version);
 }
 

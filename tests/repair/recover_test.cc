@@ -176,6 +176,42 @@ TEST_P(Recover, that_was_interrupted_is_named_by_verify) {
   EXPECT_THAT(view(log_verify, home), FailsWith("a recovery is not finished"));
 }
 
+Task<Result<void>> recover_or_be_killed(JournalConsole& console, std::string home) {
+  const RecoverOptions asked{.place = std::move(home), .yes = true};
+  auto killed = console.seams().clock.after(1min).then(
+      []() -> Result<void> { return fail(ErrorCode::kIo, "killed"); });
+  co_return co_await killed.exclusiveJoin(recover_journal(console, asked));
+}
+
+// After its last rename the journal looks finished, although a power loss can still undo that.
+void expect_no_loss_after_a_missed_sync(Home home) {
+  int starts = 0;
+  for (std::uint64_t syncs = 0;; ++syncs) {
+    RepairSite site(home);
+    site.live_and_stop();
+    site.rot(27);
+    site.disk().inject({.op = SimOp::kSyncDirectory, .skip = syncs, .error = 0, .delay = 1h});
+    const RepairSite::Printed ended =
+        site.run([&](JournalConsole& console) { return recover_or_be_killed(console, site.home); });
+    if (ended.exit_status == 0) break;
+    if (!site.try_start()) continue;
+    ++starts;
+    site.write(27, 27);
+    site.stop();
+    site.disk().power_off();
+    site.disk().crash({.fates = std::vector(site.disk().unsynced().size(), UnitFate::lost())});
+    EXPECT_EQ(site.state(), numbers(1, 27));
+  }
+  EXPECT_GT(starts, 0);
+}
+
+TEST(RecoverWithoutItsLastSync, loses_no_later_write_in_a_file_journal) {
+  expect_no_loss_after_a_missed_sync(Home::kFile);
+}
+TEST(RecoverWithoutItsLastSync, loses_no_later_write_in_a_shared_journal) {
+  expect_no_loss_after_a_missed_sync(Home::kShared);
+}
+
 TEST(RecoverBesideAnotherJournal, leaves_its_images_alone) {
   const RepairSite::Files theirs = [] {
     RepairSite neighbour(Home::kFile, 2);
