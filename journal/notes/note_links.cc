@@ -49,6 +49,10 @@ class NoteLinks final : public ReplicaLinks {
 
   void tell() override { told_.raise(); }
   kj::Promise<void> when_news() override { return news_.wait(); }
+  kj::Promise<void> hear_anew() override {
+    if (nobody_writes()) return kj::READY_NOW;
+    return seams_.clock.after(round_trip()).exclusiveJoin(until_read_since(now()));
+  }
   kj::Promise<void> leave() override { return write_last_note(); }
 
   bool nobody_writes() const override {
@@ -238,6 +242,11 @@ class NoteLinks final : public ReplicaLinks {
   void expect_news() {
     lively_until_ = now() + lease() / 2;
     stirred_.raise();
+  }
+
+  Task<void> until_read_since(nanoseconds asked_at) {
+    expect_news();
+    while (!read_at_ || *read_at_ < asked_at) co_await news_.wait();
   }
 
   bool must_read_all() const {

@@ -51,6 +51,9 @@ class ReplicaLinks {
   virtual void tell() = 0;
   // Resolves when one of the answers below may have changed.
   virtual kj::Promise<void> when_news() = 0;
+  // Resolves when the reports are fresh enough to depose a writer that still counts as alive (R98),
+  // or after round_trip().
+  virtual kj::Promise<void> hear_anew() { return kj::READY_NOW; }
   // Tells the others that this replica has closed.
   virtual kj::Promise<void> leave() { return kj::READY_NOW; }
 

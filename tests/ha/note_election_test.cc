@@ -128,6 +128,27 @@ TEST_P(ByNotes, R98_nobody_leads_until_the_replica_with_the_lost_commits_stops) 
   EXPECT_THAT(all_[1].state(), SizeIs(60));
 }
 
+// The standby reads the leader's note only now and then, and is told to lead in between.
+TEST_P(ByNotes, R98_a_replica_that_is_told_to_lead_reads_the_notes_first) {
+  write(0);
+  all_.rest(kNoteLease);
+  DirectoryAccidents files(world_.disk(), "/rm/journal");
+  const bool is_store = GetParam() == "store";
+  const Accidents::Contents older = is_store ? all_.store().objects : files.contents();
+  all_.machine(1).suspend();
+  all_[0].submit("lost");
+  all_[0].settle();
+  if (is_store)
+    all_.store().objects = older;
+  else
+    files.put_back(older);
+  all_.rest(kNoteLease / 3);
+  all_.machine(1).resume();
+  const Result<Epoch> refused = all_[1].lead();
+  ASSERT_FALSE(refused);
+  EXPECT_THAT(refused.error().text(), HasSubstr("stop rm0"));
+}
+
 TEST_P(ByNotes, S17_a_standby_that_slept_deposes_nobody) {
   all_.machine(1).suspend();
   all_.rest(2 * kNoteLease);
