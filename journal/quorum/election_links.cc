@@ -150,20 +150,29 @@ NewestMembers ElectionLinks::newest_members() const {
 }
 
 void ElectionLinks::on_news() {
+  bool has_changed = false;
+  for (const auto& link : links_) {
+    const wire::RollCall* said = link->heard_within(kEver);
+    if (said != nullptr && said->copy.committed.txid >= said->copy.configuration.txid)
+      has_changed |= committed_.offer(said->copy);
+  }
   const NewestMembers newest = newest_members();
   if (!newest.encoded().empty() && newest.encoded() != encoded_members_) {
     encoded_members_ = newest.encoded();
     members_ = newest.configuration();
     if (arbiter_ != nullptr) arbiter_->follow(members_);
-    // Not here: a link may have called this.
-    tasks_.add(kj::evalLater([this] { follow_members(); }));
+    has_changed = true;
   }
+  // Not here: a link may have called this.
+  if (has_changed) tasks_.add(kj::evalLater([this] { follow_members(); }));
   news_.raise();
 }
 
 void ElectionLinks::follow_members() {
-  const std::vector<std::string> wanted = nodes();
+  std::vector<std::string> wanted = nodes();
   if (wanted.empty()) return;  // the journal has left for a directory, where nobody campaigns
+  // The only node that answers may be a learner whose old log names only retired members (R78).
+  for (std::string& node : nodes_of(committed_.configuration())) wanted.push_back(std::move(node));
   std::erase_if(links_,
                 [&](const auto& link) { return std::ranges::count(wanted, link->address()) == 0; });
   for (const std::string& node : wanted) {

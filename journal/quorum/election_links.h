@@ -92,6 +92,7 @@ class ElectionLinks final : public ReplicaLinks {
   const std::shared_ptr<Arbiter> arbiter_;
   std::string encoded_members_;  // the newest configuration that a node reports now
   Configuration members_;        // the same, decoded
+  NewestMembers committed_;      // the newest one that a node has ever reported as committed
   std::vector<kj::Own<ElectionLink>> links_;
   mutable ElectionAids aids_{seams_.clock, *this};  // the writer changes it
   Signal news_;

@@ -56,6 +56,7 @@ varve_test(journal
     wire/newest_members_test.cc
     quorum/full_member_test.cc
     shared/shared_nfs_test.cc
+    quorum/election_links_test.cc
   LINKS varve_backup varve_base_real varve_sim rapidcheck)
 
 varve_test(stored

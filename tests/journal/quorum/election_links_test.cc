@@ -1,0 +1,54 @@
+// Which nodes a replica stays connected to while the members change.
+#include "journal/quorum/election_links.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <chrono>
+#include <string>
+#include <vector>
+
+#include "journal/admin/member_change.h"
+#include "tests/journal/noting_watcher.h"
+#include "tests/journal/sim_cluster.h"
+
+namespace varve {
+namespace {
+
+using namespace std::chrono_literals;
+using ::testing::ElementsAre;
+
+struct Bystander final : ElectionVoice {
+  wire::ReplicaInfo self() const override { return {.id = {7, 7}, .name = "bystander"}; }
+  Task<wire::Answer> transfer(std::string /*to*/) override { return obey({}); }
+};
+
+TEST(ElectionLinks, R78_a_learner_with_an_old_log_leads_no_replica_away_from_the_members) {
+  SimCluster cluster;
+  SimWorld& world = cluster.world();
+  cluster.start_all();
+  cluster.format(1);
+  SimWriter writer(cluster);
+  ASSERT_TRUE(writer.open() && writer.reign());
+  NotingWatcher watcher;
+  MemberChange change(cluster.client(2), cluster.url(2), {}, watcher);
+  ASSERT_TRUE(world.wait(change.add("n2:8485")));
+  ASSERT_TRUE(world.wait(change.remove("n1:8485", false)));
+  cluster.kill(1);
+  world.network().cut("n3", "rm1");
+  world.network().cut("n3", "n2");
+  ASSERT_FALSE(world.wait(change.add("n3:8485")));  // it stays a learner without frames
+
+  Bystander voice;
+  ElectionLinks links(cluster.client(2), cluster.copy(2).identity(), {"n2:8485"}, voice, nullptr);
+  world.run_for(1s);
+  ASSERT_THAT(links.nodes(), ElementsAre("n2:8485", "n3:8485"));
+  cluster.kill(2);
+  world.run_for(1s);
+  cluster.start(2);
+  world.run_for(10s);
+  EXPECT_THAT(links.nodes(), ElementsAre("n2:8485", "n3:8485"));
+}
+
+}  // namespace
+}  // namespace varve
