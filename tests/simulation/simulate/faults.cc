@@ -515,7 +515,9 @@ bool store_a_part_wrongly(Stage& stage) {
 
 bool wipe_the_arbiter(Stage& stage) {
   auto& objects = stage.stores.at(stage.site->arbiter()).objects;
-  if (objects.empty()) return false;
+  // Amid a test of conditional writes, two creates would win, and the store would be unsafe (S27).
+  const auto is_probe = [](const auto& object) { return object.first.starts_with("probe/"); };
+  if (objects.empty() || std::ranges::any_of(objects, is_probe)) return false;
   if (stage.random().percent(50))
     objects.clear();
   else
