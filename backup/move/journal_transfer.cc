@@ -114,6 +114,11 @@ Task<Result<Transferred>> try_to_move(Seams seams, JournalUrl from, JournalUrl t
     co_return before;
   }
   CO_ASSIGN_OR_RETURN(const LogPosition end, co_await home->fence(*target));
+  // A restore makes its source anew, while the last frames of a killed run may still be on their
+  // way. Once the nodes have them, a replica may lead, and other last frames would replace its log.
+  const MoveEnd beyond{end.txid, {end.txid.next(), end.epoch, {}}};
+  if (!earlier && kind_of(to).traits().has_nodes && target->has_arrived(beyond))
+    co_return fail(ErrorCode::kExists, "the nodes hold this journal already, with a longer log");
   JournalSource& source = home->source();
   const MoveTerm term{Epoch{std::max(source.highest_epoch(), target->highest_epoch()).value + 1},
                       seams.random.uuid()};

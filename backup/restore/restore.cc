@@ -122,6 +122,9 @@ Task<Result<void>> restore_journal(WorkContext& context, RestoreOptions options)
   transfer.images = options.images;
   transfer.writer_name = "varve restore";
   const auto moved = co_await move_journal(context.seams(), between, to, transfer, context);
+  // An earlier run may have finished the journal meanwhile.
+  if (!moved && moved.error().code() == ErrorCode::kExists)
+    CO_TRY(co_await look_at_target(context.seams(), to));
   if (!moved)
     co_return fail(
         moved.error().within("the restore is not finished, and the same command goes on with it"));

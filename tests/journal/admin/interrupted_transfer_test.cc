@@ -97,6 +97,24 @@ TEST(JournalTransfer, what_a_resource_manager_wrote_on_an_unfinished_move_stays)
   EXPECT_GT(started, 0u);
 }
 
+// The source of a restore that runs again is such a copy.
+TEST(JournalTransfer, an_older_copy_of_the_source_deposes_no_writer_at_the_new_home) {
+  DirectoryMoves moving(1);
+  moving.write("/journal", 20);
+  SimDisk& disk = moving.machine().disk();
+  disk.add_directory("/copy");
+  for (const std::string& name : disk.list("/journal"))
+    disk.write_all("/copy/" + name, disk.read_all("/journal/" + name));
+  ASSERT_TRUE(moving.move(moving.directory("/journal"), moving.cluster.url()));
+  SimWriter rm(moving.cluster, 2);
+  ASSERT_TRUE(rm.open() && rm.reign());
+
+  const auto again = moving.move(moving.directory("/copy"), moving.cluster.url());
+  ASSERT_FALSE(again);
+  EXPECT_EQ(again.error().code(), ErrorCode::kExists) << again.error().text();
+  EXPECT_TRUE(rm.append_and_wait("more"));
+}
+
 TEST(JournalTransfer, a_move_to_a_directory_survives_a_crash_at_any_step) {
   std::vector<std::string> before;
   const unsigned failed = at_each_step<DirectoryMoves>(
