@@ -73,7 +73,7 @@ Result<Plan> Plan::draw(std::uint64_t seed, const std::vector<std::string>& sett
   for (const Event& trial : trials())
     if ((plan.journal_->traits & trial.needs) == trial.needs) fitting.push_back(&trial);
   plan.first_trial_ = fitting.at(number_for(seed, "trial") % fitting.size());
-  plan.on_.insert({plan.first_trial_->name, plan.first_trial_->helper});
+  plan.make_room_for(*plan.first_trial_);
   plan.make_room_for(*plan.aim_.action);
   plan.make_room_for(*plan.aim_.fault);
   for (const std::string& setting : settings) TRY(plan.set(setting));
