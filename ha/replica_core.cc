@@ -228,8 +228,8 @@ Task<Result<void>> ReplicaCore::until_given_up() {
 
 Task<Result<void>> ReplicaCore::stand(bool force) {
   CO_TRY(co_await standby_.prepare());
-  // The replica may have closed, or apply() may have thrown meanwhile. Then it fences nobody.
   if (links_ != nullptr) co_await links_->hear_anew();
+  // The replica may have closed, or apply() may have thrown meanwhile. Then it fences nobody.
   if (auto why = unfit()) co_return fail(*why);
   // The state is current, so the leader loads nothing, and applies only the tail of the log (R38).
   OpenedJournal opened = standby_.hand_over();
