@@ -72,6 +72,19 @@ const char* address_with_notes(const std::string& kind) {
 class ByNotes : public TwoByNotes, public ::testing::WithParamInterface<std::string> {
  protected:
   ByNotes() : TwoByNotes(address_with_notes(GetParam())) {}
+
+  // rm0 commits a transaction, and the journal goes back to the state before it.
+  void lose_a_commit() {
+    DirectoryAccidents files(world_.disk(), "/rm/journal");
+    const bool is_store = GetParam() == "store";
+    const Accidents::Contents older = is_store ? all_.store().objects : files.contents();
+    all_[0].submit("lost");
+    all_[0].settle();
+    if (is_store)
+      all_.store().objects = older;
+    else
+      files.put_back(older);
+  }
 };
 INSTANTIATE_TEST_SUITE_P(Kinds, ByNotes, ::testing::Values("store", "shared"),
                          [](const auto& kind) { return kind.param; });
@@ -104,16 +117,8 @@ TEST_P(ByNotes, after_a_close_the_other_leads_and_holds_at_once) {
 TEST_P(ByNotes, R98_nobody_leads_until_the_replica_with_the_lost_commits_stops) {
   write(0);
   all_.rest(kNoteLease);
-  DirectoryAccidents files(world_.disk(), "/rm/journal");
-  const bool is_store = GetParam() == "store";
-  const Accidents::Contents older = is_store ? all_.store().objects : files.contents();
   all_.kill(1);
-  all_[0].submit("lost");
-  all_[0].settle();
-  if (is_store)
-    all_.store().objects = older;
-  else
-    files.put_back(older);
+  lose_a_commit();
   ASSERT_TRUE(all_.start(1));
   all_.rest(10 * kNoteLease);
   EXPECT_TRUE(all_[0].core().unfit());
@@ -132,16 +137,8 @@ TEST_P(ByNotes, R98_nobody_leads_until_the_replica_with_the_lost_commits_stops) 
 TEST_P(ByNotes, R98_a_replica_that_is_told_to_lead_reads_the_notes_first) {
   write(0);
   all_.rest(kNoteLease);
-  DirectoryAccidents files(world_.disk(), "/rm/journal");
-  const bool is_store = GetParam() == "store";
-  const Accidents::Contents older = is_store ? all_.store().objects : files.contents();
   all_.machine(1).suspend();
-  all_[0].submit("lost");
-  all_[0].settle();
-  if (is_store)
-    all_.store().objects = older;
-  else
-    files.put_back(older);
+  lose_a_commit();
   all_.rest(kNoteLease / 3);
   all_.machine(1).resume();
   const Result<Epoch> refused = all_[1].lead();
