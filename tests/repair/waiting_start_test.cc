@@ -19,6 +19,8 @@
 #include "tests/sim/late_disk.h"
 #include "tests/support/sim_store.h"
 #include "tests/tools/printed.h"
+#include "tools/view/journal_console.h"
+#include "tools/view/journal_options.h"
 
 namespace varve {
 namespace {
