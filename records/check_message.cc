@@ -8,14 +8,14 @@
 #include "base/bytes.h"
 #include "base/result.h"
 #include "records/canonical_form.h"
-#include "records/kept_residue.h"
 #include "records/message_shape.h"
+#include "records/residue_scope.h"
 #include "varve/capnp.h"
 
 namespace varve {
 namespace {
 
-thread_local bool keeps_residue = false;
+thread_local Residue residue_here = Residue::kUnsure;
 
 bool has_larger_root(capnp::StructSchema type, Bytes bytes) {
   if (bytes.size() < 8 || bytes.size() % 8 != 0) return false;
@@ -27,10 +27,10 @@ bool has_larger_root(capnp::StructSchema type, Bytes bytes) {
 
 }  // namespace
 
-KeptResidue::KeptResidue() : was_kept_(std::exchange(keeps_residue, true)) {}
+ResidueScope::ResidueScope(Residue residue) : outer_(std::exchange(residue_here, residue)) {}
 
-KeptResidue::~KeptResidue() {
-  keeps_residue = was_kept_;
+ResidueScope::~ResidueScope() {
+  residue_here = outer_;
 }
 
 void MessageBytes::expect_type(capnp::StructSchema wanted) const {
@@ -47,7 +47,7 @@ MessageCheck::MessageCheck(capnp::StructSchema type)
     : type_(type), shape_(MessageShape::of(schema_of({type}).compiled, type.getProto().getId())) {}
 
 Result<void> MessageCheck::operator()(Bytes bytes, UnknownFields unknown) const {
-  const Fit allowed = unknown == UnknownFields::kKept ? Fit::kUnknownField : Fit::kFits;
+  const Fit allowed = unknown == UnknownFields::kKept ? Fit::kUnknownField : Fit::kResidueInGroup;
   std::string why = defect_of_form(bytes);
   if (why.empty() && shape_ != nullptr && shape_->fit_of(bytes) > allowed)
     why = shape_->misfit_of(bytes) + "; is it of a newer schema, or of another program?";
@@ -61,9 +61,11 @@ Result<void> MessageCheck::operator()(Bytes bytes, UnknownFields unknown) const 
                           bytes.size(), type_.getShortDisplayName().cStr(), why));
 }
 
-void MessageCheck::clear_residue(kj::Array<capnp::word>& message) const {
-  if (shape_ == nullptr || !shape_->can_have_residue() || keeps_residue) return;
-  kj::Array<capnp::word> cleared = shape_->without_residue(bytes_of_words(message));
+void MessageCheck::clear_residue(kj::Array<capnp::word>& message, bool has_new_root) const {
+  if (shape_ == nullptr || !shape_->can_have_residue() || residue_here == Residue::kKept) return;
+  const bool only_root = residue_here == Residue::kUnsure;
+  if (only_root && !has_new_root) return;
+  kj::Array<capnp::word> cleared = shape_->without_residue(bytes_of_words(message), only_root);
   if (cleared.size() > 0) message = kj::mv(cleared);
 }
 

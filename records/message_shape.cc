@@ -20,13 +20,15 @@ namespace {
 class ShapeWalk {
  public:
   // Both may be null. The walk clears the residue in `copy`, which has the message's bytes.
-  ShapeWalk(const ShapeTable& table, Bytes message, std::string* why, kj::byte* copy = nullptr)
+  ShapeWalk(const ShapeTable& table, Bytes message, std::string* why, kj::byte* copy = nullptr,
+            bool only_root = false)
       : table_(table),
         message_(message),
         words_(message.size() / 8),
         unread_(words_),
         why_(why),
-        copy_(copy) {}
+        copy_(copy),
+        only_root_(only_root) {}
 
   bool has_met_residue() const { return has_met_residue_; }
 
@@ -123,7 +125,7 @@ class ShapeWalk {
 
   void follow(std::uint64_t from, ShapeTable::Target wanted, const Step& step) {
     const std::uint64_t pointer = word(from);
-    if (pointer == 0 || worst_ == Fit::kMalformed) return;
+    if (pointer == 0 || worst_ == Fit::kMalformed || (only_root_ && step.depth > 0)) return;
     if ((pointer & 2) != 0 || step.depth > kShapeDepthMax) return void(malformed());
     const std::int64_t offset = static_cast<std::int32_t>(pointer) >> 2;
     const std::uint64_t at = from + 1 + static_cast<std::uint64_t>(offset);
@@ -222,7 +224,7 @@ class ShapeWalk {
     for (const ShapeTable::Bits& bits : member.other_bits)
       has_more |= (data_word(body, bits.word) & bits.mask) != 0;
     if (has_more) {
-      note(member.is_group ? Fit::kUnknownField : Fit::kResidue, step,
+      note(member.is_group ? Fit::kResidueInGroup : Fit::kResidue, step,
            "has an unknown field, or the value of a union's member that was set before another");
       has_met_residue_ = true;
       if (copy_ != nullptr) clear_others(body, member);
@@ -275,6 +277,7 @@ class ShapeWalk {
   std::uint64_t unread_;
   std::string* const why_;
   kj::byte* const copy_;
+  const bool only_root_;  // the walk follows no pointer of the root
   Fit worst_ = Fit::kFits;
   bool has_met_residue_ = false;
 };
@@ -329,13 +332,13 @@ Fit MessageShape::fit_of(Bytes message) const {
   return ShapeWalk(table_, message, nullptr).run();
 }
 
-kj::Array<capnp::word> MessageShape::without_residue(Bytes message) const {
+kj::Array<capnp::word> MessageShape::without_residue(Bytes message, bool only_root) const {
   if (!can_have_residue_) return nullptr;
-  ShapeWalk look(table_, message, nullptr);
+  ShapeWalk look(table_, message, nullptr, nullptr, only_root);
   if (look.run() == Fit::kMalformed || !look.has_met_residue()) return nullptr;
   auto copy = kj::heapArray<capnp::word>(message.size() / sizeof(capnp::word));
   std::memcpy(copy.asBytes().begin(), message.data(), message.size());
-  ShapeWalk(table_, message, nullptr, copy.asBytes().begin()).run();
+  ShapeWalk(table_, message, nullptr, copy.asBytes().begin(), only_root).run();
   // The walk has shown that no two parts overlap. The element of a list counts as a level here.
   const kj::ArrayPtr<const capnp::word> segment = copy;
   capnp::SegmentArrayMessageReader cleared(

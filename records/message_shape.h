@@ -27,6 +27,8 @@ enum class Fit : std::uint8_t {
   // A member of a union that is not set has a value. A builder leaves this residue when the member
   // changes, and a newer schema may have a field there.
   kResidue,
+  // The same while a group is set. A new field of that group is likely to lie there.
+  kResidueInGroup,
   kUnknownField,
   // An unknown member of a union, an unknown enumerant, or a pointer of another type.
   kUnknownValue,
@@ -50,8 +52,9 @@ class MessageShape {
   std::string misfit_of(Bytes message) const;
 
   // The canonical message without what only other members of its unions use. Empty: there is
-  // nothing to clear, or the message is malformed.
-  kj::Array<capnp::word> without_residue(Bytes message) const;
+  // nothing to clear, or the message is malformed. With `only_root` the message must be well formed,
+  // and its other structs stay as they are.
+  kj::Array<capnp::word> without_residue(Bytes message, bool only_root = false) const;
   bool can_have_residue() const { return can_have_residue_; }
 
   // Shapes with the same digest judge each message alike. Names are no part of it. Never 0.

@@ -14,8 +14,10 @@
 // The encoding. `varve log cat` and `varve image cat` read messages of one segment, without a
 // segment table before it, not packed: as MessageBytes makes them. Messages of
 // capnp::messageToFlatArray() and writeMessage() are different, and the viewers print believable
-// nonsense of them. MessageBytes gives the canonical form, and clears what a builder leaves behind
-// when a union changes its member. So equal values have equal bytes.
+// nonsense of them. MessageBytes gives the canonical form, and a copied struct keeps the fields that
+// this program does not know. A builder leaves old bytes behind when a union changes its member.
+// They look like such fields, so they are cleared only in apply(), and in the root of
+// make_message(). Apart from them, equal values have equal bytes.
 #pragma once
 
 #include <capnp/any.h>
@@ -48,7 +50,7 @@ class MessageCheck {
  public:
   explicit MessageCheck(capnp::StructSchema type);
   Result<void> operator()(Bytes bytes, UnknownFields unknown) const;
-  void clear_residue(kj::Array<capnp::word>& message) const;
+  void clear_residue(kj::Array<capnp::word>& message, bool has_new_root) const;
 
  private:
   const capnp::StructSchema type_;
@@ -68,11 +70,7 @@ class MessageBytes {
  public:
   // `root`: the struct's Reader, or its Builder.
   template <typename Root>
-  explicit MessageBytes(Root root) : type_(capnp::Schema::from<capnp::FromAny<Root>>()) {
-    using Struct = capnp::FromAny<Root>;
-    words_ = capnp::canonicalize(typename Struct::Reader(root));
-    detail::check_of<Struct>().clear_residue(words_);
-  }
+  explicit MessageBytes(Root root) : MessageBytes(root, false) {}
 
   Bytes bytes() const {
     return {reinterpret_cast<const std::byte*>(words_.begin()),
@@ -90,6 +88,16 @@ class MessageBytes {
   }
 
  private:
+  template <typename T, typename Fill>
+  friend MessageBytes make_message(Fill&& fill);
+
+  template <typename Root>
+  MessageBytes(Root root, bool has_new_root) : type_(capnp::Schema::from<capnp::FromAny<Root>>()) {
+    using Struct = capnp::FromAny<Root>;
+    words_ = capnp::canonicalize(typename Struct::Reader(root));
+    detail::check_of<Struct>().clear_residue(words_, has_new_root);
+  }
+
   void expect_type(capnp::StructSchema wanted) const;
 
   capnp::StructSchema type_;
@@ -103,7 +111,7 @@ MessageBytes make_message(Fill&& fill) {
   capnp::MallocMessageBuilder message(kj::arrayPtr(first_segment.data(), first_segment.size()));
   const typename T::Builder root = message.initRoot<T>();
   std::forward<Fill>(fill)(root);
-  return MessageBytes(root);
+  return MessageBytes(root, true);
 }
 
 // Reads a message where its bytes stand. The bytes must outlive the view, and the view must outlive

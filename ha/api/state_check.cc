@@ -15,6 +15,7 @@
 #include "ha/state/apply_failure.h"
 #include "ha/state/program_state.h"
 #include "ha/state/record_tap.h"
+#include "records/residue_scope.h"
 
 namespace varve {
 namespace {
@@ -141,6 +142,7 @@ class MachineCheck {
     const auto gatekeeper = started();
     ProgramState program(*gatekeeper);
     program.reset();
+    const ResidueScope residue(first_->keeps_unknown_fields() ? Residue::kKept : Residue::kCleared);
     for (const std::string& transaction : transactions) {
       const AlignedCopy bytes = aligned_copy(as_bytes(transaction));
       if (refusal_of(*first_, bytes) || (program.gate() && program.gate()->refusal_of(bytes)))

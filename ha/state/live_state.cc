@@ -6,7 +6,7 @@
 #include "base/check.h"
 #include "base/result.h"
 #include "ha/state/image_proof.h"
-#include "records/kept_residue.h"
+#include "records/residue_scope.h"
 
 namespace varve {
 
@@ -111,8 +111,7 @@ std::optional<Result<Committed>> LiveState::apply(const TransactionCursor& trans
   }
   if (!enter(txid)) return std::nullopt;
   Committed done{txid, {}};
-  std::optional<KeptResidue> residue;
-  if (program_.residue().keeps()) residue.emplace();
+  const ResidueScope residue(program_.residue().in_apply());
   if (program_.follows_another_build() && !options_.accepts_changed_replay) [[unlikely]]
     apply_if_valid(txid, bytes, done.reply);
   else
@@ -159,8 +158,7 @@ bool LiveState::apply_record(FrameKind kind, const TransactionCursor& record) {
     return false;
   }
   if (!enter(txid)) return false;
-  std::optional<KeptResidue> residue;
-  if (program_.residue().keeps()) residue.emplace();
+  const ResidueScope residue(program_.residue().in_apply());
   changed_at_ = txid;
   try {
     program_.take(*version);

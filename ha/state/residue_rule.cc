@@ -48,6 +48,7 @@ void ResidueRule::take(const CheckpointMark& mark) {
 
 void ResidueRule::settle() {
   if (!std::exchange(is_due_, false) || std::exchange(clears_, true)) return;
+  const ResidueScope residue(Residue::kCleared);
   for (RecordSection* map : records_->maps_)
     if (form_of(map->name()) != 0) map->clear_residue();
 }

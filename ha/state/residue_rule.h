@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "editlog/format/control.h"
+#include "records/residue_scope.h"
 #include "varve/image.h"
 #include "varve/state_machine.h"
 
@@ -39,8 +40,10 @@ class ResidueRule {
   // True if the program is a RecordState, and one of its record types can have residue.
   bool matters() const { return !maps_.empty(); }
   bool clears() const { return clears_; }
-  // True if the records that apply() builds must keep their residue.
-  bool keeps() const { return keeps_unknown_fields_ || (matters() && !clears_); }
+  // What becomes of the residue in the messages that apply() builds.
+  Residue in_apply() const {
+    return keeps_unknown_fields_ || (matters() && !clears_) ? Residue::kKept : Residue::kCleared;
+  }
   // Whether this state's digest can be compared with those of other replicas at the last checkpoint
   // record. False: their digests cover records with residue, and this state has cleared it.
   bool is_comparable() const { return !clears_ || mark_clears_; }

@@ -41,7 +41,12 @@ std::optional<Error> SubmissionGate::refusal_of(Bytes transaction) const {
                     "of another program?",
                     transaction.size(), own_->misfit_of(transaction)));
   }
-  if (in_force_ == nullptr || in_force_->fit_of(transaction) <= fit) return std::nullopt;
+  if (in_force_ == nullptr) return std::nullopt;
+  // Residue must not hide a new field, which the schema in force would take for more residue.
+  const kj::Array<capnp::word> cleared =
+      fit == Fit::kResidueInGroup ? own_->without_residue(transaction) : nullptr;
+  if (cleared.size() > 0 && allowed_ == fit) return refusal_of(bytes_of_words(cleared));
+  if (in_force_->fit_of(transaction) <= fit) return std::nullopt;
   return Error(ErrorCode::kRefused,
                fmt::format("submitting a transaction of {} bytes: by the schema in force, {}; the "
                            "program's upgrade is not finished: see `varve ha status`",

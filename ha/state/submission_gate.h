@@ -22,7 +22,7 @@ class SubmissionGate {
                  bool needs_messages)
       : own_(std::move(own)),
         in_force_(std::move(in_force)),
-        allowed_(keeps_unknown_fields ? Fit::kUnknownField : Fit::kFits),
+        allowed_(keeps_unknown_fields ? Fit::kUnknownField : Fit::kResidueInGroup),
         needs_messages_(needs_messages) {}
 
   // Returns a kRefused error, or nullopt if the transaction passes. Without `needs_messages`, bytes

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "base/bytes.h"
-#include "records/kept_residue.h"
+#include "records/residue_scope.h"
 #include "tests/ha/books.h"
 #include "tests_ha/jobs.capnp.h"
 
@@ -57,7 +57,7 @@ class JobsOfOldRelease final : public StateMachine, public Books {
 
   SchemaInfo schema() const override { return jobs_.schema(); }
   Reply apply(TxId txid, Bytes transaction) override {
-    const KeptResidue kept;
+    const ResidueScope kept(Residue::kKept);
     return jobs_.apply(txid, transaction);
   }
   std::shared_ptr<const StateView> freeze() override { return jobs_.freeze(); }

@@ -81,6 +81,60 @@ TEST_P(GuardedStart, R100_the_same_in_its_image) {
   expect_balances(1);
 }
 
+// With `was_queued`, the job has residue beside its retries.
+std::string job_with_retries(bool was_queued = false) {
+  return make_message<jobs::ChangeWithRetries>([&](auto root) {
+    auto job = root.initChange().initPut();
+    job.setId(1);
+    if (was_queued) job.getState().initQueued().setSince(UINT64_MAX);
+    job.getState().initDone().setRetries(3);
+  });
+}
+
+std::string job_with_residue() {
+  return make_message<jobs::FirstChange>([](auto root) {
+    auto job = root.initChange().initPut();
+    job.setId(1);
+    job.getState().initQueued().setSince(UINT64_MAX);
+    job.getState().initDone().setExit(1);
+  });
+}
+
+TEST_P(GuardedStart, R100_the_copy_of_an_older_client_keeps_a_new_field) {
+  restart(kBuildOf<JobsWithRetries>);
+  const std::string stored = job_with_retries();
+  MessageView view(as_bytes(stored));
+  const auto read = view.root<jobs::FirstChange>();
+  EXPECT_EQ(std::string(MessageBytes(read)), stored);
+  FirstJobs cache;
+  cache.all.put(read.getChange().getPut());
+  commit(a(), make_message<jobs::FirstChange>([&](auto root) {
+           root.initChange().setPut(*cache.all.begin());
+           root.getChange().getPut().getState().getDone().setExit(2);
+         }));
+  expect_balances(3002);
+}
+
+TEST_P(GuardedStart, R100_the_leader_takes_residue_and_a_new_field_reads_zero) {
+  restart(kBuildOf<FirstJobs>);
+  commit(a(), make_message<jobs::FirstChange>([](auto root) {
+           root.initChange().initPut().setId(1);
+           root.getChange().setFinish(1);
+         }));
+  EXPECT_TRUE(check_message<jobs::FirstChange>(as_bytes(job_with_residue())));
+  commit(a(), job_with_residue());
+  restart(kBuildOf<JobsWithRetries>);
+  expect_balances(1);
+}
+
+TEST_P(GuardedUpgrade, R81_residue_hides_no_field_that_is_not_in_force) {
+  start_all(kBuildOf<FirstJobs>);
+  run_job(a());
+  restart(kBuildOf<JobsWithRetries>);
+  EXPECT_THAT(text_of_error(a().submit(job_with_retries(true))), HasSubstr("schema in force"));
+  expect_balances(1);
+}
+
 TEST_P(GuardedUpgrade, R100_both_releases_agree_forth_and_back_until_the_upgrade_is_finalized) {
   start_all(kBuildOf<JobsOfOldRelease>);
   const auto roll = [&](const BooksBuild& build) {
@@ -145,16 +199,8 @@ class CarelessJobs final : public FirstJobs {
 
 TEST_P(GuardedStart, R81_no_override_turns_off_a_check) {
   restart(kBuildOf<CarelessJobs>);
-  std::string with_residue;
-  {
-    const KeptResidue kept;
-    with_residue = make_message<jobs::FirstChange>([](auto root) {
-      root.initChange().initPut().setId(1);
-      root.getChange().setFinish(1);
-    });
-  }
   for (const std::string& bytes : {std::string("this is no Change......."), std::string(),
-                                   finished_job() + std::string(8, '\0'), with_residue})
+                                   finished_job() + std::string(8, '\0')})
     EXPECT_THAT(text_of_error(a().submit(bytes)), HasSubstr("submitting a transaction"));
   run_job(a());
   ASSERT_TRUE(a().checkpoint());

@@ -70,7 +70,7 @@ TEST_P(SchemaAddition, is_found_when_it_is_used_and_only_then) {
   const RawMessage new_value = after.message(GetParam().new_value);
   EXPECT_EQ(before.shape().misfit_of(old_value.bytes()), "");
   EXPECT_EQ(after.shape().fit_of(new_value.bytes()), Fit::kFits);
-  EXPECT_GE(before.shape().fit_of(new_value.bytes()), Fit::kUnknownField);
+  EXPECT_GE(before.shape().fit_of(new_value.bytes()), Fit::kResidueInGroup);
   EXPECT_THAT(before.shape().misfit_of(new_value.bytes()),
               ::testing::StartsWith(GetParam().misfit));
   EXPECT_NE(before.shape().digest(), after.shape().digest());
