@@ -1,26 +1,5 @@
 varve_library(backup
-  SOURCES
-    backup_audit.cc
-    backup_mend.cc
-    backup_retention.cc
-    backup_round.cc
-    copy/history_copy.cc
-    copy/image_search.cc
-    copy/image_transfer.cc
-    copy/stored_intake.cc
-    directory_backup.cc
-    move/directory_home.cc
-    move/directory_target.cc
-    move/journal_ends.cc
-    move/journal_transfer.cc
-    move/old_home.cc
-    move/quorum_target.cc
-    move/remote_home.cc
-    move/shared_home.cc
-    move/shared_target.cc
-    move/stored_target.cc
-    running_backup.cc
-    stored_backup.cc
+  SOURCES *.cc copy/*.cc move/*.cc
   LINKS varve_journal)
 varve_small_batches(varve_backup)
 

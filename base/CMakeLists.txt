@@ -1,32 +1,5 @@
 varve_library(base
-  SOURCES
-    buffer_cache.cc
-    check.cc
-    digest.cc
-    error.cc
-    gradual_removal.cc
-    host_port.cc
-    huge_page_buffer.cc
-    kj_error.cc
-    os_error.cc
-    slot_pair.cc
-    task.cc
-    text/json_writer.cc
-    text/log_output.cc
-    text/nearest_word.cc
-    text/output.cc
-    text/printable.cc
-    text/units.cc
-    text/utf8.cc
-    text/wall_time.cc
-    uuid.cc
-    wide_digest.cc
-    known_addresses.cc
-    open_names.cc
-    async_store.cc
-    recurring_failure.cc
-    reopening_file.cc
-    whole_file.cc
+  SOURCES *.cc text/*.cc
   LINKS PkgConfig::varve_capnp fmt::fmt PkgConfig::xxhash tl::expected Threads::Threads)
 # At -O2 gcc leaves xxHash's inner loop as a call: 17 against 21 GB/s on the reference machine.
 set_source_files_properties(digest.cc wide_digest.cc PROPERTIES
@@ -42,28 +15,9 @@ endif()
 
 # The seams' real forms, for main() of tools and for open() of the public library.
 varve_library(base_real
-  SOURCES
-    real/address_race.cc
-    real/build_id.cc
-    real/descriptors.cc
-    real/host_name.cc
-    real/host_names.cc
-    real/loop_mailbox.cc
-    real/mapped_file.cc
-    real/posix_directory.cc
-    real/posix_file.cc
-    real/real_clock.cc
-    real/real_directory.cc
-    real/real_disk.cc
-    real/real_file.cc
-    real/real_network.cc
-    real/real_random.cc
-    real/real_seams.cc
-    real/socket_stream.cc
-    real/thread_pool.cc
-    real/posix_place.cc
-    real/real_stores.cc
-    ../store/real/builtin_stores.cc
+  SOURCES real/*.cc ../store/real/builtin_stores.cc
+  EXCEPT real/authorities.cc real/certificates.cc real/loop_thread.cc real/openssl.cc
+         real/tls_context.cc real/tls_listener.cc real/tls_network.cc real/tls_stream.cc
   LINKS varve_base varve_store ${CMAKE_DL_LIBS})
 
 # Beside them, so that who needs no TLS does not load OpenSSL.

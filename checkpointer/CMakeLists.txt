@@ -1,3 +1,3 @@
 varve_library(checkpointer
-  SOURCES checkpoint_pace.cc checkpoint_policy.cc checkpointer.cc standby_images.cc
+  SOURCES *.cc
   LINKS varve_journal varve_fsimage)

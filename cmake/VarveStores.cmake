@@ -34,12 +34,8 @@ if(VARVE_STORE_HTTP)
   find_package(nlohmann_json QUIET)
   if(CURL_FOUND AND EXPAT_FOUND AND nlohmann_json_FOUND)
     # Tests link these objects too.
-    add_library(varve_http_objects OBJECT
-      store/http/aws_keys.cc store/http/bucket_problems.cc store/http/data_nodes.cc
-      store/http/hadoop_conf.cc store/http/hdfs_layout.cc store/http/hdfs_store.cc
-      store/http/host_addresses.cc store/http/http_client.cc store/http/name_node_client.cc
-      store/http/s3_store.cc store/http/twin_writes.cc store/http/webhdfs.cc
-      store/http/xml_texts.cc store/http/aws_profile.cc store/http/hadoop_settings.cc)
+    add_library(varve_http_objects OBJECT)
+    varve_sources(varve_http_objects store/http/*.cc)
     target_link_libraries(varve_http_objects PUBLIC
       varve_flags varve_store CURL::libcurl EXPAT::EXPAT nlohmann_json::nlohmann_json OpenSSL::Crypto)
     set_target_properties(varve_http_objects PROPERTIES CXX_VISIBILITY_PRESET hidden)

@@ -119,10 +119,24 @@ if(VARVE_BUILD_FUZZ)
     -fsanitize=fuzzer-no-link -fno-sanitize=function -Wno-gnu-statement-expression)
 endif()
 
-# varve_library(base SOURCES a.cc b.cc LINKS fmt::fmt): the folder's static library, varve_base.
+# varve_sources(TARGET FILE... [EXCEPT FILE...]): adds sources. A FILE may be a pattern: log/*.cc.
+function(varve_sources target)
+  cmake_parse_arguments(arg "" "" "EXCEPT" ${ARGN})
+  foreach(files ${arg_UNPARSED_ARGUMENTS})
+    if(files MATCHES "[*]")
+      file(GLOB files RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} CONFIGURE_DEPENDS ${files})
+      list(FILTER files EXCLUDE REGEX "(^|/)[.]")  # the hidden files of editors
+      list(REMOVE_ITEM files ${arg_EXCEPT})
+    endif()
+    target_sources(${target} PRIVATE ${files})
+  endforeach()
+endfunction()
+
+# varve_library(base SOURCES *.cc LINKS fmt::fmt): the folder's static library, varve_base.
 function(varve_library folder)
   cmake_parse_arguments(arg "" "" "SOURCES;LINKS" ${ARGN})
-  add_library(varve_${folder} STATIC ${arg_SOURCES})
+  add_library(varve_${folder} STATIC)
+  varve_sources(varve_${folder} ${arg_SOURCES})
   target_link_libraries(varve_${folder} PUBLIC $<BUILD_INTERFACE:varve_flags> ${arg_LINKS})
   if(NOT folder MATCHES "^(base|editlog|fsimage)$")
     set_target_properties(varve_${folder} PROPERTIES VARVE_READS_NO_BYTES ON)

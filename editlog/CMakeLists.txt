@@ -1,72 +1,7 @@
 varve_schema(editlog control.capnp)
 
 varve_library(editlog
-  SOURCES
-    format/configuration_history.cc
-    format/control.cc
-    format/directory_survey.cc
-    format/frame.cc
-    format/frame_chain.cc
-    format/frame_mask.cc
-    format/frame_parser.cc
-    format/log_level.cc
-    format/newest_level.cc
-    format/old_sectors.cc
-    format/sealed_text.cc
-    format/segment_format.cc
-    format/segment_names.cc
-    format/repeat_finder.cc
-    format/slots.cc
-    format/unwritten_space.cc
-    format/version_file.cc
-    log/append_groups.cc
-    log/directory_log.cc
-    log/finalizer.cc
-    log/local_log.cc
-    log/local_log_reader.cc
-    log/log_contents.cc
-    log/log_cut.cc
-    log/log_health.cc
-    log/log_intake.cc
-    log/log_purge.cc
-    log/log_repair.cc
-    log/mark_keeper.cc
-    log/segment_mender.cc
-    recovery/damage_detour.cc
-    recovery/log_format.cc
-    recovery/log_identity.cc
-    recovery/log_inspection.cc
-    recovery/recovery.cc
-    recovery/recovery_error.cc
-    recovery/recovery_table.cc
-    recovery/sector_sweep.cc
-    recovery/segment_scan.cc
-    recovery/set_aside.cc
-    recovery/superseded_segment.cc
-    segment/background_pace.cc
-    segment/frame_reader.cc
-    segment/segment_output.cc
-    segment/incoming_segment.cc
-    segment/prepared_segment.cc
-    segment/purged_files.cc
-    segment/reuse_tables.cc
-    segment/segment_contents.cc
-    segment/segment_copy.cc
-    segment/segment_file.cc
-    segment/segment_list.cc
-    segment/segment_preparer.cc
-    segment/segment_reader.cc
-    segment/segment_scrub.cc
-    segment/segment_writer.cc
-    segment/slots_file.cc
-    segment/slots_view.cc
-    segment/space_reserve.cc
-    verify/leftover_verifier.cc
-    verify/located_findings.cc
-    verify/log_verifier.cc
-    verify/recovery_record.cc
-    verify/segment_sweep.cc
-    verify/segment_verifier.cc
+  SOURCES format/*.cc log/*.cc recovery/*.cc segment/*.cc verify/*.cc
   LINKS varve_base varve_editlog_schema PkgConfig::varve_capnp)
 # A program may have another one (newest_level.cc).
 set_source_files_properties(format/newest_level.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)

@@ -1,21 +1,3 @@
 varve_library(fsimage
-  SOURCES
-    chunk_builder.cc
-    chunk_decoder.cc
-    chunk_encoder.cc
-    chunk_records.cc
-    image_directory.cc
-    image_format.cc
-    image_names.cc
-    image_pace.cc
-    image_publisher.cc
-    image_reader.cc
-    image_saver.cc
-    image_scan.cc
-    image_verifier.cc
-    image_writer.cc
-    section_loader.cc
-    section_plan.cc
-    state_digest.cc
-    table_of_contents.cc
+  SOURCES *.cc
   LINKS varve_base PkgConfig::zstd)

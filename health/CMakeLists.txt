@@ -9,22 +9,5 @@ add_custom_command(
   VERBATIM)
 
 varve_library(health
-  SOURCES
-    active_page.cc
-    completed_status.cc
-    http_pages.cc
-    http_server.cc
-    judge.cc
-    member_watch.cc
-    metrics.cc
-    node_line.cc
-    page_hosts.cc
-    page_service.cc
-    pages_thread.cc
-    process_facts.cc
-    prometheus_writer.cc
-    status_json.cc
-    status_mirror.cc
-    work_output.cc
-    ${page}
+  SOURCES *.cc ${page}
   LINKS varve_journal varve_base_real varve_base_tls PkgConfig::varve_kj_http)

@@ -16,21 +16,7 @@ add_custom_command(
   VERBATIM)
 
 varve_library(rm
-  SOURCES
-    canonical_copier.cc
-    completed_applications.cc
-    documents.cc
-    encoder.cc
-    image_loader.cc
-    image_sections.cc
-    open_rm_store.cc
-    rm_state.cc
-    rm_store.cc
-    rm_store_core.cc
-    rm_types.cc
-    snapshot.cc
-    transaction_decoder.cc
-    ${schema}.cc
+  SOURCES *.cc ${schema}.cc
   LINKS varve_ha varve_records varve_rm_schema)
 # An object of its own: it alone needs varve_ha.
 set_source_files_properties(open_rm_store.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)

@@ -1,17 +1,8 @@
 # What the programs share: they read command lines in one way, find and start each other, and make
 # man pages and shell completion from the description that --help prints.
 varve_library(console
-  SOURCES
-    command_help.cc
-    command_words.cc
-    completion.cc
-    json_lines.cc
-    man_page.cc
-    profile.cc
-    programs.cc
-    separate_commands.cc
-    subprocess.cc
-    file_access.cc
+  SOURCES *.cc
+  EXCEPT manual_commands.cc
   LINKS varve_config)
 target_sources(varve PRIVATE manual_commands.cc)
 target_link_libraries(varve PRIVATE varve_console)

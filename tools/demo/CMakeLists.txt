@@ -1,24 +1,6 @@
 varve_library(demo
-  SOURCES
-    demo.cc
-    demo_directory.cc
-    demo_options.cc
-    disturbance_plan.cc
-    disturber.cc
-    dying_nodes.cc
-    judge.cc
-    life.cc
-    live_display.cc
-    pair_chaos.cc
-    reign_judge.cc
-    reign_work.cc
-    replica_demo.cc
-    replica_host.cc
-    replica_life.cc
-    sequence.cc
-    shell_words.cc
-    state_hash.cc
-    state_model.cc
+  SOURCES *.cc
+  EXCEPT main.cc
   LINKS varve_cluster varve_rm varve_ha Boost::filesystem)
 
 add_executable(varve-demo main.cc)

@@ -12,25 +12,7 @@ foreach(file page.css parts.js timeline.js overview.js records.js browser.js)
 endforeach()
 
 varve_library(history_tools
-  SOURCES
-    browser_pages.cc
-    browser_query.cc
-    browser_rows.cc
-    change_printer.cc
-    explain.cc
-    history_commands.cc
-    history_index.cc
-    journal_report.cc
-    kept_history.cc
-    log_timeline.cc
-    moment.cc
-    page_html.cc
-    past_state.cc
-    replay.cc
-    rm_records.cc
-    state_schema.cc
-    state_sections.cc
-    ${page_sources}
+  SOURCES *.cc ${page_sources}
   LINKS varve_console varve_log_tools varve_rm varve_health)
 target_link_libraries(varve PRIVATE varve_history_tools)
 

@@ -1,22 +1,3 @@
 varve_library(image_tools
-  SOURCES
-    bar_chart.cc
-    changed_fields.cc
-    field_path.cc
-    histogram.cc
-    image_cat.cc
-    image_check.cc
-    image_delimited.cc
-    image_diff.cc
-    image_distribution.cc
-    image_export.cc
-    image_get.cc
-    image_importer.cc
-    image_section.cc
-    image_stat.cc
-    image_verify.cc
-    key_table.cc
-    rm_rules.cc
-    section_printer.cc
-    section_rules.cc
+  SOURCES *.cc
   LINKS varve_view)

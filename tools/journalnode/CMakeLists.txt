@@ -1,9 +1,7 @@
 # The daemon around its node: command line, signals, and messages to systemd.
 varve_library(journalnode
-  SOURCES
-    command_line.cc
-    daemon.cc
-    service_notifier.cc
+  SOURCES *.cc
+  EXCEPT main.cc
   LINKS varve_ha varve_console CLI11::CLI11)
 
 add_executable(journalnode main.cc)

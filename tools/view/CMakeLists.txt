@@ -1,40 +1,5 @@
 # What all viewers and commands share.
 varve_library(view
-  SOURCES
-    compiled_schema.cc
-    control_printer.cc
-    element.cc
-    entry_fields.cc
-    entry_reader.cc
-    filter.cc
-    filter_check.cc
-    filter_parser.cc
-    frame_printer.cc
-    image_view.cc
-    import.cc
-    import_schema.cc
-    journal_console.cc
-    journal_run.cc
-    json_element.cc
-    json_entries.cc
-    log_walk.cc
-    new_files.cc
-    progress.cc
-    record_builder.cc
-    record_exchange.cc
-    record_field.cc
-    record_printer.cc
-    record_values.cc
-    segment_tail.cc
-    segment_view.cc
-    struct_plans.cc
-    text_decoder.cc
-    time_range.cc
-    view_command.cc
-    view_run.cc
-    viewer.cc
-    xml_entries.cc
-    xml_sink.cc
-    line_entries.cc
+  SOURCES *.cc
   LINKS varve_journal varve_base_tls CapnProto::capnp CLI11::CLI11 EXPAT::EXPAT
         nlohmann_json::nlohmann_json)
