@@ -21,6 +21,6 @@ varve_library(base_real
   LINKS varve_base varve_store ${CMAKE_DL_LIBS})
 
 # Beside them, so that who needs no TLS does not load OpenSSL.
-varve_library(base_tls SOURCES real/certificates.cc real/loop_thread.cc real/tls_listener.cc real/tls_network.cc
-                      real/tls_context.cc real/tls_stream.cc real/authorities.cc real/openssl.cc
-              LINKS varve_base_real OpenSSL::SSL OpenSSL::Crypto)
+varve_library(base_tls
+  SOURCES real/tls_*.cc real/authorities.cc real/certificates.cc real/loop_thread.cc real/openssl.cc
+  LINKS varve_base_real OpenSSL::SSL OpenSSL::Crypto)

@@ -45,7 +45,7 @@ def wait_until(what: str, condition: Callable[[], object]) -> None:
 
 
 class Child:
-    """A process that obeys commands, as tools/cluster/replica_service.h describes."""
+    """A process that obeys commands, as bench/cluster/replica_service.h describes."""
     patience_s = PATIENCE_S
 
     def __init__(self, name: str, *command: object) -> None:

@@ -29,7 +29,7 @@ file(RELATIVE_PATH prefix_from_pc /${CMAKE_INSTALL_LIBDIR}/pkgconfig /)
 configure_file(cmake/varve.pc.in ${PROJECT_BINARY_DIR}/varve.pc @ONLY)
 install(FILES ${PROJECT_BINARY_DIR}/varve.pc DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig)
 
-install(DIRECTORY varve/ DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/varve
+install(DIRECTORY include/varve/ DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/varve
         FILES_MATCHING PATTERN "*.h" PATTERN "*.capnp")
 # The pages link only to each other and to their pictures; tests/sources/links_exist checks that.
 install(DIRECTORY docs/ DESTINATION ${CMAKE_INSTALL_DOCDIR}

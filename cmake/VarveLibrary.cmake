@@ -5,7 +5,7 @@ set(parts base base_real base_tls editlog editlog_schema fsimage journal journal
 list(TRANSFORM parts REPLACE "(.+)" "$<TARGET_OBJECTS:varve_\\1>" OUTPUT_VARIABLE objects)
 
 # libvarve.so exports what the public headers declare.
-file(GLOB_RECURSE public_headers CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/varve/*.h)
+file(GLOB_RECURSE public_headers CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/include/varve/*.h)
 set(exports ${PROJECT_BINARY_DIR}/libvarve.map)
 add_custom_command(
   OUTPUT ${exports}
@@ -21,7 +21,8 @@ foreach(library varve_shared varve_static)
   target_compile_features(${library} INTERFACE cxx_std_20)
   target_compile_options(${library} INTERFACE -fno-strict-aliasing)  # see varve_flags
   target_include_directories(${library} INTERFACE
-    $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}> $<INSTALL_INTERFACE:${CMAKE_INSTALL_INCLUDEDIR}>)
+    $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}/include>
+    $<INSTALL_INTERFACE:${CMAKE_INSTALL_INCLUDEDIR}>)
   # The public headers show these two.
   target_link_libraries(${library} PUBLIC tl::expected PkgConfig::varve_capnp)
   set_target_properties(${library} PROPERTIES OUTPUT_NAME varve LINKER_LANGUAGE CXX)

@@ -72,7 +72,7 @@ target_compile_options(varve_flags INTERFACE -fno-strict-aliasing)
 # No object file holds the path of the clone, so the compiler's cache serves every clone.
 target_compile_options(varve_flags INTERFACE -ffile-prefix-map=${PROJECT_SOURCE_DIR}/=)
 target_include_directories(varve_flags INTERFACE
-  ${PROJECT_SOURCE_DIR} ${PROJECT_BINARY_DIR}/generated)
+  ${PROJECT_SOURCE_DIR} ${PROJECT_SOURCE_DIR}/include ${PROJECT_BINARY_DIR}/generated)
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 14)
   set(VARVE_FIRST_HEADER ${PROJECT_SOURCE_DIR}/base/kj_own_first.h)
   # The precompiled headers begin with it, and nothing may stand before them.
@@ -167,6 +167,7 @@ endfunction()
 function(varve_schema folder)
   set(CAPNPC_OUTPUT_DIR ${PROJECT_BINARY_DIR}/generated/${folder})
   set(CAPNPC_SRC_PREFIX ${CMAKE_CURRENT_SOURCE_DIR})
+  set(CAPNPC_IMPORT_DIRS ${PROJECT_SOURCE_DIR}/include)
   file(MAKE_DIRECTORY ${CAPNPC_OUTPUT_DIR})
   capnp_generate_cpp(sources headers ${ARGN})
   add_library(varve_${folder}_schema STATIC ${sources} ${headers})

@@ -1,8 +1,8 @@
 varve_schema(journal wire.capnp)
 
 varve_library(journal
-  SOURCES *.cc admin/*.cc kinds/*.cc local/*.cc node/*.cc node/copy/*.cc node/lease/*.cc
-          node/upkeep/*.cc notes/*.cc open/*.cc quorum/*.cc shared/*.cc stored/*.cc view/*.cc
+  SOURCES *.cc admin/*.cc heartbeats/*.cc kinds/*.cc local/*.cc node/*.cc node/copy/*.cc
+          node/lease/*.cc node/upkeep/*.cc open/*.cc quorum/*.cc shared/*.cc stored/*.cc view/*.cc
           wire/*.cc
   LINKS varve_editlog varve_fsimage varve_journal_schema varve_store)
 varve_small_batches(varve_journal)

@@ -1,4 +1,4 @@
-#include "ha/commit_pipeline.h"
+#include "library/commit_pipeline.h"
 
 #include <memory>
 #include <utility>

@@ -20,10 +20,10 @@
 #include <vector>
 
 #include "base/tasks.h"
-#include "ha/leader_config.h"
-#include "ha/state/apply_queue.h"
-#include "ha/state/repeat_filter.h"
-#include "ha/state/submit_queue.h"
+#include "library/leader_config.h"
+#include "library/state/apply_queue.h"
+#include "library/state/repeat_filter.h"
+#include "library/state/submit_queue.h"
 
 namespace varve {
 

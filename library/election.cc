@@ -1,4 +1,4 @@
-#include "ha/election.h"
+#include "library/election.h"
 
 #include <fmt/format.h>
 

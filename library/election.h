@@ -14,9 +14,9 @@
 #include "base/seams.h"
 #include "base/task.h"
 #include "base/tasks.h"
-#include "ha/replica_core.h"
 #include "journal/open/opened_journal.h"
 #include "journal/wire/replica_links.h"
+#include "library/replica_core.h"
 
 namespace varve {
 

@@ -1,4 +1,4 @@
-#include "ha/latest_reads.h"
+#include "library/latest_reads.h"
 
 #include <fmt/format.h>
 

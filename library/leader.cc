@@ -1,4 +1,4 @@
-#include "ha/leader.h"
+#include "library/leader.h"
 
 #include <fmt/format.h>
 
@@ -8,9 +8,9 @@
 #include "base/check.h"
 #include "base/patience.h"
 #include "base/result.h"
-#include "ha/state/state_recovery.h"
-#include "ha/state/unlogged_state.h"
 #include "journal/wire/reported_commits.h"
+#include "library/state/state_recovery.h"
+#include "library/state/unlogged_state.h"
 
 namespace varve {
 namespace {

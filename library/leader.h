@@ -22,12 +22,12 @@
 #include "base/task.h"
 #include "base/tasks.h"
 #include "fsimage/image_directory.h"
-#include "ha/commit_pipeline.h"
-#include "ha/engine_core.h"
-#include "ha/leader_checkpoints.h"
-#include "ha/leader_config.h"
-#include "ha/program_upgrade.h"
 #include "journal/journal.h"
+#include "library/commit_pipeline.h"
+#include "library/engine_core.h"
+#include "library/leader_checkpoints.h"
+#include "library/leader_config.h"
+#include "library/program_upgrade.h"
 #include "varve/engine.h"
 
 namespace varve {

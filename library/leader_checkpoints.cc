@@ -1,4 +1,4 @@
-#include "ha/leader_checkpoints.h"
+#include "library/leader_checkpoints.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>

@@ -11,8 +11,8 @@
 
 #include "checkpointer/checkpointer.h"
 #include "checkpointer/standby_images.h"
-#include "ha/leader_config.h"
-#include "ha/state/state_recovery.h"
+#include "library/leader_config.h"
+#include "library/state/state_recovery.h"
 
 namespace varve {
 

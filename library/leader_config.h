@@ -15,11 +15,11 @@
 
 #include "base/result.h"
 #include "checkpointer/checkpointer.h"
-#include "ha/program_upgrade.h"
-#include "ha/state/apply_queue.h"
-#include "ha/state/live_state.h"
-#include "ha/state/state_rescue.h"
 #include "journal/journal.h"
+#include "library/program_upgrade.h"
+#include "library/state/apply_queue.h"
+#include "library/state/live_state.h"
+#include "library/state/state_rescue.h"
 
 namespace varve {
 

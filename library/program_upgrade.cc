@@ -1,4 +1,4 @@
-#include "ha/program_upgrade.h"
+#include "library/program_upgrade.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>

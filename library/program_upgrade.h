@@ -20,10 +20,10 @@
 #include "base/task.h"
 #include "base/tasks.h"
 #include "base/turns.h"
-#include "ha/state/program_state.h"
-#include "ha/state/submit_queue.h"
 #include "journal/journal.h"
 #include "journal/wire/wire.h"
+#include "library/state/program_state.h"
+#include "library/state/submit_queue.h"
 
 namespace varve {
 

@@ -1,4 +1,4 @@
-#include "ha/replica_core.h"
+#include "library/replica_core.h"
 
 #include <fmt/format.h>
 

@@ -1,4 +1,4 @@
-#include "ha/role_teller.h"
+#include "library/role_teller.h"
 
 #include <fmt/format.h>
 

@@ -1,4 +1,4 @@
-#include "ha/serving_replica.h"
+#include "library/serving_replica.h"
 
 #include <fmt/format.h>
 
@@ -89,7 +89,7 @@ submit_wire::Standing ServingReplica::standing() {
 // Even while this replica leads, its own transactions go through the submitter, on an in-memory
 // connection. So the submitter can send them to the next leader when the term ends.
 void ServingReplica::begin_forwarding() {
-  lines_ = kj::heap<ReplicaLines>(seams_, journal_);
+  lines_ = kj::heap<ReplicaConnections>(seams_, journal_);
   submitter_ = kj::heap<Submitter>(seams_, users_queue_, *lines_, options_.patience,
                                    [this](TxId txid) { return core_.shows(txid); });
   lines_->add_self([this] { return service_->connect_here(); });

@@ -17,11 +17,11 @@
 #include <vector>
 
 #include "base/tasks.h"
-#include "ha/election.h"
-#include "ha/engine_core.h"
-#include "ha/replica_core.h"
-#include "ha/submit/submit_service.h"
-#include "ha/submit/submitter.h"
+#include "library/election.h"
+#include "library/engine_core.h"
+#include "library/replica_core.h"
+#include "library/submit/submit_service.h"
+#include "library/submit/submitter.h"
 
 namespace varve {
 
@@ -98,14 +98,14 @@ class ServingReplica final : public EngineCore {
   std::optional<SubmitQueue> own_queue_;
   Tasks wakes_;  // the pending wake-ups of own_queue_
   QueryRunner queries_;
-  SubmitGround ground_;
+  SubmitContext ground_;
   Uuid journal_;
   bool told_active_ = false;
   ReplicaCore core_;
   Election election_;
   bool elects_ = false;
   kj::Own<SubmitService> service_;
-  kj::Own<ReplicaLines> lines_;
+  kj::Own<ReplicaConnections> lines_;
   kj::Own<Submitter> submitter_;
   Tasks tasks_;  // destroyed first
 };

@@ -17,9 +17,9 @@
 
 namespace varve {
 
-class FollowingWatch {
+class StallDetector {
  public:
-  explicit FollowingWatch(const Clock& clock) : clock_(clock) {}
+  explicit StallDetector(const Clock& clock) : clock_(clock) {}
 
   // Call several times per `stall_time`. `journal_has_more`: the journal has reported committed
   // transactions above `applied`.

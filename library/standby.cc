@@ -1,4 +1,4 @@
-#include "ha/standby.h"
+#include "library/standby.h"
 
 #include <fmt/format.h>
 
@@ -7,7 +7,7 @@
 
 #include "base/check.h"
 #include "base/result.h"
-#include "ha/state/state_recovery.h"
+#include "library/state/state_recovery.h"
 
 namespace varve {
 namespace {

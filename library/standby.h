@@ -15,13 +15,13 @@
 #include <vector>
 
 #include "base/turns.h"
-#include "ha/following_watch.h"
-#include "ha/leader_config.h"
-#include "ha/state/unlogged_state.h"
-#include "ha/state/view_publisher.h"
-#include "ha/state_checks.h"
-#include "ha/state_follower.h"
 #include "journal/open/opened_journal.h"
+#include "library/leader_config.h"
+#include "library/stall_detector.h"
+#include "library/state/unlogged_state.h"
+#include "library/state/view_publisher.h"
+#include "library/state_checks.h"
+#include "library/state_follower.h"
 
 namespace varve {
 
@@ -99,7 +99,7 @@ class Standby {
   ViewPublisher& views_;
   Turns& roles_;
 
-  FollowingWatch watch_;
+  StallDetector watch_;
   TxId committed_;  // as the journal has shown it last
   MembersAhead ahead_;
   OpenedJournal opened_;

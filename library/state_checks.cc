@@ -1,4 +1,4 @@
-#include "ha/state_checks.h"
+#include "library/state_checks.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>

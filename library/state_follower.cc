@@ -1,4 +1,4 @@
-#include "ha/state_follower.h"
+#include "library/state_follower.h"
 
 #include <optional>
 #include <utility>

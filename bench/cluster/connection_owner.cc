@@ -1,4 +1,4 @@
-#include "tools/cluster/connection_owner.h"
+#include "bench/cluster/connection_owner.h"
 
 #include <arpa/inet.h>
 #include <fmt/format.h>

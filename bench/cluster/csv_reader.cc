@@ -1,4 +1,4 @@
-#include "tools/cluster/csv_reader.h"
+#include "bench/cluster/csv_reader.h"
 
 #include <fmt/format.h>
 

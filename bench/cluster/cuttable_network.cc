@@ -1,4 +1,4 @@
-#include "tools/cluster/cuttable_network.h"
+#include "bench/cluster/cuttable_network.h"
 
 #include <fmt/format.h>
 #include <kj/async-io.h>
@@ -13,7 +13,7 @@
 #include "base/signal.h"
 #include "base/task.h"
 #include "base/tasks.h"
-#include "tools/cluster/connection_owner.h"
+#include "bench/cluster/connection_owner.h"
 
 namespace varve {
 namespace {

@@ -1,4 +1,4 @@
-#include "tools/cluster/journal_chores.h"
+#include "bench/cluster/journal_chores.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>

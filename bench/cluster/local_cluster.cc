@@ -1,9 +1,9 @@
-#include "tools/cluster/local_cluster.h"
+#include "bench/cluster/local_cluster.h"
 
 #include <fmt/format.h>
 
 #include "base/result.h"
-#include "tools/cluster/journal_chores.h"
+#include "bench/cluster/journal_chores.h"
 
 namespace varve {
 

@@ -4,8 +4,8 @@
 #include <string>
 #include <vector>
 
-#include "tools/cluster/node_process.h"
-#include "tools/cluster/process_usage.h"
+#include "bench/cluster/node_process.h"
+#include "bench/cluster/process_usage.h"
 #include "varve/error.h"
 
 namespace varve {

@@ -1,4 +1,4 @@
-#include "tools/cluster/node_process.h"
+#include "bench/cluster/node_process.h"
 
 #include <fcntl.h>
 #include <fmt/format.h>

@@ -1,4 +1,4 @@
-#include "tools/cluster/pair_chores.h"
+#include "bench/cluster/pair_chores.h"
 
 #include <fmt/format.h>
 

@@ -7,7 +7,7 @@
 #include <memory>
 #include <string>
 
-#include "tools/cluster/store_server.h"
+#include "bench/cluster/store_server.h"
 #include "varve/error.h"
 #include "varve/types.h"
 

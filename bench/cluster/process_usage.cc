@@ -1,4 +1,4 @@
-#include "tools/cluster/process_usage.h"
+#include "bench/cluster/process_usage.h"
 
 #include <fmt/format.h>
 #include <unistd.h>

@@ -1,4 +1,4 @@
-#include "tools/cluster/replica_board.h"
+#include "bench/cluster/replica_board.h"
 
 #include <algorithm>
 #include <chrono>

@@ -9,7 +9,7 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "tools/cluster/shared_counters.h"
+#include "bench/cluster/shared_counters.h"
 #include "varve/types.h"
 
 namespace varve {

@@ -1,4 +1,4 @@
-#include "tools/cluster/replica_child.h"
+#include "bench/cluster/replica_child.h"
 
 #include <fmt/format.h>
 

@@ -1,4 +1,4 @@
-#include "tools/cluster/replica_reporter.h"
+#include "bench/cluster/replica_reporter.h"
 
 #include <chrono>
 

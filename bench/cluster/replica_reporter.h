@@ -5,7 +5,7 @@
 
 #include <thread>
 
-#include "tools/cluster/replica_board.h"
+#include "bench/cluster/replica_board.h"
 #include "varve/engine.h"
 
 namespace varve {

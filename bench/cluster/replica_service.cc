@@ -1,4 +1,4 @@
-#include "tools/cluster/replica_service.h"
+#include "bench/cluster/replica_service.h"
 
 #include <fmt/format.h>
 

@@ -5,7 +5,7 @@
 #include <atomic>
 #include <cstdint>
 
-#include "tools/cluster/shared_memory.h"
+#include "bench/cluster/shared_memory.h"
 
 namespace varve {
 

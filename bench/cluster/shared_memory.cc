@@ -1,4 +1,4 @@
-#include "tools/cluster/shared_memory.h"
+#include "bench/cluster/shared_memory.h"
 
 #include <fcntl.h>
 #include <fmt/format.h>

@@ -1,4 +1,4 @@
-#include "tools/cluster/store_server.h"
+#include "bench/cluster/store_server.h"
 
 #include <arpa/inet.h>
 #include <fcntl.h>

@@ -1,4 +1,4 @@
-#include "tools/cluster/trace.h"
+#include "bench/cluster/trace.h"
 
 #include <fmt/format.h>
 #include <sys/stat.h>
@@ -14,7 +14,7 @@
 #include <sstream>
 
 #include "base/result.h"
-#include "tools/cluster/csv_reader.h"
+#include "bench/cluster/csv_reader.h"
 
 namespace varve {
 namespace {

@@ -1,4 +1,4 @@
-#include "tools/cluster/trace_generator.h"
+#include "bench/cluster/trace_generator.h"
 
 #include <fmt/format.h>
 

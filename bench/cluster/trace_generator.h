@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <vector>
 
-#include "tools/cluster/trace.h"
+#include "bench/cluster/trace.h"
 
 namespace varve {
 

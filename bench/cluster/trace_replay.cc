@@ -1,4 +1,4 @@
-#include "tools/cluster/trace_replay.h"
+#include "bench/cluster/trace_replay.h"
 
 #include <fmt/format.h>
 

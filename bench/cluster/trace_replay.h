@@ -14,7 +14,7 @@
 #include <cstdint>
 #include <vector>
 
-#include "tools/cluster/trace.h"
+#include "bench/cluster/trace.h"
 #include "varve/rm_types.h"
 
 namespace varve {

@@ -1,4 +1,4 @@
-#include "tools/cluster/wait_until.h"
+#include "bench/cluster/wait_until.h"
 
 #include <fmt/format.h>
 

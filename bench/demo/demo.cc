@@ -1,4 +1,4 @@
-#include "tools/demo/demo.h"
+#include "bench/demo/demo.h"
 
 #include <fmt/format.h>
 #include <unistd.h>
@@ -11,12 +11,12 @@
 #include <vector>
 
 #include "base/result.h"
-#include "tools/cluster/shared_counters.h"
+#include "bench/cluster/shared_counters.h"
+#include "bench/demo/demo_directory.h"
+#include "bench/demo/dying_nodes.h"
+#include "bench/demo/judge.h"
+#include "bench/demo/life.h"
 #include "tools/console/subprocess.h"
-#include "tools/demo/demo_directory.h"
-#include "tools/demo/dying_nodes.h"
-#include "tools/demo/judge.h"
-#include "tools/demo/life.h"
 
 namespace varve {
 namespace {

@@ -3,7 +3,7 @@
 // recorded outside of the killed process.
 #pragma once
 
-#include "tools/demo/demo_options.h"
+#include "bench/demo/demo_options.h"
 #include "varve/error.h"
 
 namespace varve {

@@ -1,4 +1,4 @@
-#include "tools/demo/demo_directory.h"
+#include "bench/demo/demo_directory.h"
 
 #include <fmt/format.h>
 #include <stdlib.h>
@@ -9,9 +9,9 @@
 #include <cstdio>
 #include <cstring>
 
+#include "bench/demo/shell_words.h"
 #include "tools/console/programs.h"
 #include "tools/console/subprocess.h"
-#include "tools/demo/shell_words.h"
 
 namespace varve {
 namespace {

@@ -1,4 +1,4 @@
-#include "tools/demo/demo_options.h"
+#include "bench/demo/demo_options.h"
 
 namespace varve {
 namespace {

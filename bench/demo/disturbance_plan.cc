@@ -1,4 +1,4 @@
-#include "tools/demo/disturbance_plan.h"
+#include "bench/demo/disturbance_plan.h"
 
 #include <algorithm>
 #include <array>

@@ -1,4 +1,4 @@
-#include "tools/demo/disturber.h"
+#include "bench/demo/disturber.h"
 
 #include <fmt/format.h>
 
@@ -6,7 +6,7 @@
 #include <thread>
 
 #include "base/result.h"
-#include "tools/cluster/journal_chores.h"
+#include "bench/cluster/journal_chores.h"
 
 namespace varve {
 namespace {

@@ -6,9 +6,9 @@
 #include <string>
 #include <vector>
 
-#include "tools/cluster/cuttable_network.h"
-#include "tools/demo/disturbance_plan.h"
-#include "tools/demo/replica_host.h"
+#include "bench/cluster/cuttable_network.h"
+#include "bench/demo/disturbance_plan.h"
+#include "bench/demo/replica_host.h"
 #include "varve/error.h"
 
 namespace varve {

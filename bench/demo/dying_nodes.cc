@@ -1,4 +1,4 @@
-#include "tools/demo/dying_nodes.h"
+#include "bench/demo/dying_nodes.h"
 
 #include <fmt/format.h>
 

@@ -8,8 +8,8 @@
 #include <random>
 #include <string>
 
-#include "tools/cluster/local_cluster.h"
-#include "tools/demo/demo_options.h"
+#include "bench/cluster/local_cluster.h"
+#include "bench/demo/demo_options.h"
 #include "varve/error.h"
 
 namespace varve {

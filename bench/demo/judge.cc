@@ -1,4 +1,4 @@
-#include "tools/demo/judge.h"
+#include "bench/demo/judge.h"
 
 #include "base/check.h"
 

@@ -6,8 +6,8 @@
 #include <optional>
 #include <vector>
 
-#include "tools/demo/sequence.h"
-#include "tools/demo/state_model.h"
+#include "bench/demo/sequence.h"
+#include "bench/demo/state_model.h"
 
 namespace varve {
 

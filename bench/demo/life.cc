@@ -1,4 +1,4 @@
-#include "tools/demo/life.h"
+#include "bench/demo/life.h"
 
 #include <fmt/format.h>
 
@@ -8,9 +8,9 @@
 #include <mutex>
 
 #include "base/result.h"
-#include "tools/cluster/shared_counters.h"
-#include "tools/demo/sequence.h"
-#include "tools/demo/submission_window.h"
+#include "bench/cluster/shared_counters.h"
+#include "bench/demo/sequence.h"
+#include "bench/demo/submission_window.h"
 #include "varve/rm_store.h"
 
 namespace varve {

@@ -11,8 +11,8 @@
 #include <string>
 #include <string_view>
 
-#include "tools/demo/demo_options.h"
-#include "tools/demo/state_hash.h"
+#include "bench/demo/demo_options.h"
+#include "bench/demo/state_hash.h"
 #include "varve/error.h"
 
 namespace varve {

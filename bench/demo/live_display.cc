@@ -1,4 +1,4 @@
-#include "tools/demo/live_display.h"
+#include "bench/demo/live_display.h"
 
 #include <fmt/format.h>
 #include <unistd.h>

@@ -13,7 +13,7 @@
 #include <string>
 #include <thread>
 
-#include "tools/cluster/replica_board.h"
+#include "bench/cluster/replica_board.h"
 
 namespace varve {
 

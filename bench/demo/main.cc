@@ -3,13 +3,13 @@
 #include <iostream>
 #include <memory>
 
+#include "bench/demo/demo.h"
+#include "bench/demo/life.h"
+#include "bench/demo/replica_demo.h"
+#include "bench/demo/replica_life.h"
 #include "store/store_address.h"
 #include "tools/console/exit_status.h"
 #include "tools/console/program_main.h"
-#include "tools/demo/demo.h"
-#include "tools/demo/life.h"
-#include "tools/demo/replica_demo.h"
-#include "tools/demo/replica_life.h"
 
 namespace varve {
 namespace {

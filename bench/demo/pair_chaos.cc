@@ -1,4 +1,4 @@
-#include "tools/demo/pair_chaos.h"
+#include "bench/demo/pair_chaos.h"
 
 #include <fmt/format.h>
 
@@ -10,10 +10,10 @@
 
 #include "base/host_port.h"
 #include "base/result.h"
+#include "bench/cluster/journal_chores.h"
+#include "bench/cluster/pair_chores.h"
+#include "bench/cluster/wait_until.h"
 #include "store/store_address.h"
-#include "tools/cluster/journal_chores.h"
-#include "tools/cluster/pair_chores.h"
-#include "tools/cluster/wait_until.h"
 
 namespace varve {
 namespace {

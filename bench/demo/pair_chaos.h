@@ -13,12 +13,12 @@
 #include <utility>
 #include <vector>
 
-#include "tools/cluster/cuttable_network.h"
-#include "tools/cluster/replica_board.h"
-#include "tools/cluster/store_server.h"
-#include "tools/demo/disturbance_plan.h"
-#include "tools/demo/live_display.h"
-#include "tools/demo/replica_host.h"
+#include "bench/cluster/cuttable_network.h"
+#include "bench/cluster/replica_board.h"
+#include "bench/cluster/store_server.h"
+#include "bench/demo/disturbance_plan.h"
+#include "bench/demo/live_display.h"
+#include "bench/demo/replica_host.h"
 #include "varve/error.h"
 
 namespace varve {

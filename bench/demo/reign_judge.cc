@@ -1,4 +1,4 @@
-#include "tools/demo/reign_judge.h"
+#include "bench/demo/reign_judge.h"
 
 #include <algorithm>
 

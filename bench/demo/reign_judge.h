@@ -8,8 +8,8 @@
 #include <cstdint>
 #include <optional>
 
-#include "tools/cluster/replica_board.h"
-#include "tools/demo/judge.h"
+#include "bench/cluster/replica_board.h"
+#include "bench/demo/judge.h"
 
 namespace varve {
 

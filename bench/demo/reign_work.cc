@@ -1,4 +1,4 @@
-#include "tools/demo/reign_work.h"
+#include "bench/demo/reign_work.h"
 
 #include <algorithm>
 #include <chrono>
@@ -6,7 +6,7 @@
 #include <thread>
 
 #include "base/check.h"
-#include "tools/demo/state_hash.h"
+#include "bench/demo/state_hash.h"
 
 namespace varve {
 namespace {

@@ -11,9 +11,9 @@
 #include <cstdint>
 #include <thread>
 
-#include "tools/cluster/replica_board.h"
-#include "tools/demo/sequence.h"
-#include "tools/demo/submission_window.h"
+#include "bench/cluster/replica_board.h"
+#include "bench/demo/sequence.h"
+#include "bench/demo/submission_window.h"
 #include "varve/log_sink.h"
 #include "varve/rm_store.h"
 

@@ -1,4 +1,4 @@
-#include "tools/demo/replica_demo.h"
+#include "bench/demo/replica_demo.h"
 
 #include <fmt/format.h>
 #include <sys/resource.h>
@@ -16,20 +16,20 @@
 #include <vector>
 
 #include "base/result.h"
+#include "bench/cluster/cuttable_network.h"
+#include "bench/cluster/journal_chores.h"
+#include "bench/cluster/pair_chores.h"
+#include "bench/cluster/replica_board.h"
+#include "bench/cluster/store_server.h"
+#include "bench/cluster/wait_until.h"
+#include "bench/demo/demo_directory.h"
+#include "bench/demo/disturbance_plan.h"
+#include "bench/demo/disturber.h"
+#include "bench/demo/live_display.h"
+#include "bench/demo/pair_chaos.h"
+#include "bench/demo/reign_judge.h"
+#include "bench/demo/replica_host.h"
 #include "store/store_address.h"
-#include "tools/cluster/cuttable_network.h"
-#include "tools/cluster/journal_chores.h"
-#include "tools/cluster/pair_chores.h"
-#include "tools/cluster/replica_board.h"
-#include "tools/cluster/store_server.h"
-#include "tools/cluster/wait_until.h"
-#include "tools/demo/demo_directory.h"
-#include "tools/demo/disturbance_plan.h"
-#include "tools/demo/disturber.h"
-#include "tools/demo/live_display.h"
-#include "tools/demo/pair_chaos.h"
-#include "tools/demo/reign_judge.h"
-#include "tools/demo/replica_host.h"
 
 namespace varve {
 namespace {

@@ -2,7 +2,7 @@
 // or cut off again and again, and another one goes on.
 #pragma once
 
-#include "tools/demo/demo_options.h"
+#include "bench/demo/demo_options.h"
 #include "varve/error.h"
 
 namespace varve {

@@ -1,4 +1,4 @@
-#include "tools/demo/replica_host.h"
+#include "bench/demo/replica_host.h"
 
 #include <fmt/format.h>
 

@@ -7,9 +7,9 @@
 #include <string>
 #include <utility>
 
-#include "tools/cluster/cuttable_network.h"
-#include "tools/cluster/replica_child.h"
-#include "tools/demo/demo_options.h"
+#include "bench/cluster/cuttable_network.h"
+#include "bench/cluster/replica_child.h"
+#include "bench/demo/demo_options.h"
 #include "varve/error.h"
 
 namespace varve {

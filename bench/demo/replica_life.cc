@@ -1,4 +1,4 @@
-#include "tools/demo/replica_life.h"
+#include "bench/demo/replica_life.h"
 
 #include <fmt/format.h>
 
@@ -10,12 +10,12 @@
 #include <sstream>
 
 #include "base/result.h"
+#include "bench/cluster/replica_board.h"
+#include "bench/cluster/replica_reporter.h"
+#include "bench/cluster/replica_service.h"
+#include "bench/demo/reign_work.h"
+#include "bench/demo/state_hash.h"
 #include "store/store_address.h"
-#include "tools/cluster/replica_board.h"
-#include "tools/cluster/replica_reporter.h"
-#include "tools/cluster/replica_service.h"
-#include "tools/demo/reign_work.h"
-#include "tools/demo/state_hash.h"
 #include "varve/embedded_node.h"
 #include "varve/rm_store.h"
 

@@ -1,6 +1,6 @@
 // One life of one of the demo's resource managers: a replica, and on a quorum a journal node.
 //
-// It obeys these commands (see tools/cluster/replica_service.h):
+// It obeys these commands (see bench/cluster/replica_service.h):
 //
 //   follow          start the replica, and load the state
 //   transfer NAME   let the replica of that name lead
@@ -9,7 +9,7 @@
 //   close           close the replica; the node goes on until the commands end
 #pragma once
 
-#include "tools/demo/demo_options.h"
+#include "bench/demo/demo_options.h"
 #include "varve/error.h"
 
 namespace varve {

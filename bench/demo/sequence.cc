@@ -1,11 +1,11 @@
-#include "tools/demo/sequence.h"
+#include "bench/demo/sequence.h"
 
 #include <vector>
 
 #include "base/result.h"
-#include "tools/cluster/trace.h"
-#include "tools/cluster/trace_generator.h"
-#include "tools/cluster/trace_replay.h"
+#include "bench/cluster/trace.h"
+#include "bench/cluster/trace_generator.h"
+#include "bench/cluster/trace_replay.h"
 
 namespace varve {
 namespace {

@@ -1,4 +1,4 @@
-#include "tools/demo/shell_words.h"
+#include "bench/demo/shell_words.h"
 
 #include <algorithm>
 #include <boost/filesystem.hpp>

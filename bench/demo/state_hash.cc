@@ -1,4 +1,4 @@
-#include "tools/demo/state_hash.h"
+#include "bench/demo/state_hash.h"
 
 #include <type_traits>
 

@@ -1,4 +1,4 @@
-#include "tools/demo/state_model.h"
+#include "bench/demo/state_model.h"
 
 #include "base/check.h"
 

@@ -9,7 +9,7 @@
 #include <unordered_map>
 
 #include "base/digest.h"
-#include "tools/demo/state_hash.h"
+#include "bench/demo/state_hash.h"
 #include "varve/rm_types.h"
 
 namespace varve {

@@ -6,7 +6,7 @@
 #include <boost/filesystem.hpp>
 #include <cstdio>
 
-#include "tools/cluster/process_usage.h"
+#include "bench/cluster/process_usage.h"
 
 namespace varve {
 

@@ -14,17 +14,17 @@
 #include <vector>
 
 #include "base/result.h"
+#include "bench/cluster/cuttable_network.h"
+#include "bench/cluster/journal_chores.h"
+#include "bench/cluster/node_process.h"
+#include "bench/cluster/replica_child.h"
+#include "bench/cluster/shared_memory.h"
+#include "bench/cluster/wait_until.h"
 #include "bench/load/bench_options.h"
 #include "bench/load/bench_report.h"
 #include "bench/load/failover_life.h"
 #include "bench/load/load.h"
 #include "bench/load/node_level.h"
-#include "tools/cluster/cuttable_network.h"
-#include "tools/cluster/journal_chores.h"
-#include "tools/cluster/node_process.h"
-#include "tools/cluster/replica_child.h"
-#include "tools/cluster/shared_memory.h"
-#include "tools/cluster/wait_until.h"
 
 namespace varve {
 namespace {

@@ -11,7 +11,7 @@
 #include "bench/load/open_loop.h"
 #include "bench/load/rm_updates.h"
 #include "bench/load/rm_workload.h"
-#include "rm/rm_state.h"
+#include "library/rm/rm_state.h"
 
 namespace varve {
 namespace {

@@ -10,6 +10,9 @@
 
 #include "base/bytes.h"
 #include "base/result.h"
+#include "bench/cluster/local_cluster.h"
+#include "bench/cluster/pair_chores.h"
+#include "bench/cluster/wait_until.h"
 #include "bench/load/bench_options.h"
 #include "bench/load/bench_report.h"
 #include "bench/load/closed_loop.h"
@@ -19,9 +22,6 @@
 #include "bench/load/node_fault.h"
 #include "bench/load/node_level.h"
 #include "bench/load/open_loop.h"
-#include "tools/cluster/local_cluster.h"
-#include "tools/cluster/pair_chores.h"
-#include "tools/cluster/wait_until.h"
 
 namespace varve {
 namespace {

@@ -14,6 +14,12 @@
 
 #include "base/bytes.h"
 #include "base/result.h"
+#include "bench/cluster/journal_chores.h"
+#include "bench/cluster/local_cluster.h"
+#include "bench/cluster/pair_chores.h"
+#include "bench/cluster/replica_child.h"
+#include "bench/cluster/shared_memory.h"
+#include "bench/cluster/wait_until.h"
 #include "bench/load/bench_options.h"
 #include "bench/load/bench_report.h"
 #include "bench/load/failover_life.h"
@@ -22,12 +28,6 @@
 #include "bench/load/writer_watch.h"
 #include "journal/journal_url.h"
 #include "store/store_address.h"
-#include "tools/cluster/journal_chores.h"
-#include "tools/cluster/local_cluster.h"
-#include "tools/cluster/pair_chores.h"
-#include "tools/cluster/replica_child.h"
-#include "tools/cluster/shared_memory.h"
-#include "tools/cluster/wait_until.h"
 
 namespace varve {
 namespace {

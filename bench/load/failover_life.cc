@@ -9,13 +9,13 @@
 #include <optional>
 
 #include "base/result.h"
+#include "bench/cluster/replica_reporter.h"
+#include "bench/cluster/replica_service.h"
+#include "bench/cluster/shared_memory.h"
 #include "bench/load/filling.h"
 #include "bench/load/open_loop.h"
 #include "bench/load/rm_workload.h"
-#include "rm/rm_state.h"
-#include "tools/cluster/replica_reporter.h"
-#include "tools/cluster/replica_service.h"
-#include "tools/cluster/shared_memory.h"
+#include "library/rm/rm_state.h"
 #include "varve/embedded_node.h"
 #include "varve/replica.h"
 

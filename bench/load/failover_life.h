@@ -1,7 +1,7 @@
 // One life of one of the three replicas of `varve bench failover`. The one that leads first fills
 // the state, if nobody has, and then takes transactions at a fixed rate.
 //
-// It obeys one command (see tools/cluster/replica_service.h): "follow JOURNAL" starts the replica.
+// It obeys one command (see bench/cluster/replica_service.h): "follow JOURNAL" starts the replica.
 #pragma once
 
 #include <atomic>
@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "tools/cluster/replica_board.h"
+#include "bench/cluster/replica_board.h"
 #include "varve/error.h"
 
 namespace varve {

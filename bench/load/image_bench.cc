@@ -11,7 +11,7 @@
 #include "bench/load/machine_limits.h"
 #include "bench/load/rm_workload.h"
 #include "fsimage/image_directory.h"
-#include "rm/rm_state.h"
+#include "library/rm/rm_state.h"
 
 namespace varve {
 namespace {

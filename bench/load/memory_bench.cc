@@ -19,7 +19,7 @@
 #include "bench/load/filling.h"
 #include "bench/load/peak_memory.h"
 #include "bench/load/rm_workload.h"
-#include "rm/rm_state.h"
+#include "library/rm/rm_state.h"
 
 namespace varve {
 namespace {

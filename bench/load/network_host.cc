@@ -11,11 +11,11 @@
 #include "base/bytes.h"
 #include "base/result.h"
 #include "base/text/json_writer.h"
+#include "bench/cluster/journal_chores.h"
+#include "bench/cluster/replica_service.h"
 #include "bench/load/bench_report.h"
 #include "bench/load/counting_machine.h"
 #include "bench/load/open_loop.h"
-#include "tools/cluster/journal_chores.h"
-#include "tools/cluster/replica_service.h"
 #include "varve/embedded_node.h"
 #include "varve/replica.h"
 

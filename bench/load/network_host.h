@@ -1,6 +1,6 @@
 // The process on each host of bench/hosts.py: a replica with an embedded journal node.
 //
-// It obeys these commands (see tools/cluster/replica_service.h), and prints figures as JSON:
+// It obeys these commands (see bench/cluster/replica_service.h), and prints figures as JSON:
 //   format JOURNAL
 //   follow JOURNAL        starts the replica
 //   status                prints its role, and what it has acknowledged

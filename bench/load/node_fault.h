@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <string>
 
-#include "tools/cluster/node_process.h"
+#include "bench/cluster/node_process.h"
 #include "varve/error.h"
 
 namespace varve {

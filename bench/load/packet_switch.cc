@@ -28,7 +28,7 @@
 
 #include "base/result.h"
 #include "base/text/json_writer.h"
-#include "tools/cluster/replica_service.h"
+#include "bench/cluster/replica_service.h"
 
 namespace varve {
 namespace {

@@ -12,7 +12,7 @@
 #include "bench/load/filling.h"
 #include "bench/load/machine_limits.h"
 #include "bench/load/rm_workload.h"
-#include "rm/rm_state.h"
+#include "library/rm/rm_state.h"
 
 namespace varve {
 namespace {

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "base/result.h"
+#include "bench/cluster/local_cluster.h"
 #include "bench/load/bench_options.h"
 #include "bench/load/bench_report.h"
 #include "bench/load/filling.h"
@@ -17,8 +18,7 @@
 #include "bench/load/replica_lag.h"
 #include "bench/load/rm_updates.h"
 #include "bench/load/rm_workload.h"
-#include "rm/rm_state.h"
-#include "tools/cluster/local_cluster.h"
+#include "library/rm/rm_state.h"
 #include "varve/replica.h"
 
 namespace varve {

@@ -3,7 +3,7 @@
 #include <utility>
 #include <variant>
 
-#include "tools/cluster/trace_generator.h"
+#include "bench/cluster/trace_generator.h"
 
 namespace varve {
 namespace {

@@ -5,8 +5,8 @@
 #include <cstdint>
 #include <optional>
 
-#include "rm/encoder.h"
-#include "tools/cluster/trace_replay.h"
+#include "bench/cluster/trace_replay.h"
+#include "library/rm/encoder.h"
 #include "varve/types.h"
 
 namespace varve {

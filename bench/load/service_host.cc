@@ -19,10 +19,10 @@
 #include <vector>
 
 #include "base/result.h"
+#include "bench/cluster/replica_service.h"
 #include "bench/load/bench_report.h"
 #include "bench/load/latency_histogram.h"
 #include "bench_load/service.capnp.h"
-#include "tools/cluster/replica_service.h"
 #include "varve/client.h"
 #include "varve/record_state.h"
 #include "varve/service.h"

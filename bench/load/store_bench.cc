@@ -9,13 +9,13 @@
 #include "base/bytes.h"
 #include "base/real/loop_thread.h"
 #include "base/result.h"
+#include "bench/cluster/store_server.h"
 #include "bench/load/bench_options.h"
 #include "bench/load/bench_report.h"
 #include "bench/load/closed_loop.h"
 #include "bench/load/peak_memory.h"
 #include "journal/stored/stored_images.h"
 #include "store/store_address.h"
-#include "tools/cluster/store_server.h"
 #include "varve/replica.h"
 
 namespace varve {

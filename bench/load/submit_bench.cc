@@ -17,11 +17,11 @@
 
 #include "base/bytes.h"
 #include "base/result.h"
+#include "bench/cluster/local_cluster.h"
 #include "bench/load/bench_options.h"
 #include "bench/load/bench_report.h"
 #include "bench/load/counting_machine.h"
 #include "bench/load/load.h"
-#include "tools/cluster/local_cluster.h"
 #include "tools/console/subprocess.h"
 #include "varve/client.h"
 #include "varve/replica.h"

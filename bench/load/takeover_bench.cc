@@ -9,10 +9,10 @@
 
 #include "base/bytes.h"
 #include "base/result.h"
+#include "bench/cluster/local_cluster.h"
 #include "bench/load/bench_options.h"
 #include "bench/load/bench_report.h"
 #include "bench/load/counting_machine.h"
-#include "tools/cluster/local_cluster.h"
 #include "tools/console/subprocess.h"
 
 namespace varve {

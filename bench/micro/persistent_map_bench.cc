@@ -5,7 +5,7 @@
 #include <array>
 
 #include "base/bytes.h"
-#include "rm/keys.h"
+#include "library/rm/keys.h"
 #include "varve/persistent_map.h"
 
 namespace varve {

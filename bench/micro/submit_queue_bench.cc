@@ -4,7 +4,7 @@
 #include <string>
 
 #include "base/bytes.h"
-#include "ha/state/submit_queue.h"
+#include "library/state/submit_queue.h"
 
 namespace varve {
 namespace {

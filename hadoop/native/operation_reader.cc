@@ -5,8 +5,8 @@
 #include <type_traits>
 
 #include "hadoop/native/java_parts.h"
-#include "rm/documents.h"
-#include "rm/encoder.h"
+#include "library/rm/documents.h"
+#include "library/rm/encoder.h"
 
 namespace varve::hadoop {
 namespace {

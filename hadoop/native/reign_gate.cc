@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "rm/rm_state.h"
+#include "library/rm/rm_state.h"
 
 namespace varve::hadoop {
 

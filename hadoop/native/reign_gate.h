@@ -10,8 +10,8 @@
 #include <string>
 #include <vector>
 
-#include "ha/api/callback_thread.h"
 #include "hadoop/native/java_parts.h"
+#include "library/api/callback_thread.h"
 #include "varve/replica.h"
 
 namespace varve::hadoop {

@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "rm/tables.h"
+#include "library/rm/tables.h"
 
 namespace varve::hadoop {
 

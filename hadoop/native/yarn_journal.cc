@@ -4,13 +4,13 @@
 
 #include "base/real/loop_thread.h"
 #include "base/result.h"
-#include "ha/api/options.h"
 #include "hadoop/native/operation_reader.h"
 #include "hadoop/native/state_changes.h"
 #include "journal/admin/quorum_format.h"
 #include "journal/admin/quorum_survey.h"
 #include "journal/kinds/journal_kind.h"
-#include "rm/documents.h"
+#include "library/api/options.h"
+#include "library/rm/documents.h"
 
 namespace varve::hadoop {
 namespace {

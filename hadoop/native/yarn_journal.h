@@ -19,7 +19,7 @@
 #include "hadoop/native/reign_watch.h"
 #include "hadoop/native/store_calls.h"
 #include "hadoop/native/yarn_settings.h"
-#include "rm/rm_state.h"
+#include "library/rm/rm_state.h"
 
 namespace varve::hadoop {
 

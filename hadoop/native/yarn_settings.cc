@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "base/result.h"
-#include "config/config_value.h"
 #include "hadoop/native/java_parts.h"
+#include "library/config/config_value.h"
 
 namespace varve::hadoop {
 namespace {

@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "base/result.h"
-#include "config/option_table.h"
 #include "java/native/fields.h"
+#include "library/config/option_table.h"
 
 namespace varve::java {
 namespace {

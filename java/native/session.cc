@@ -8,8 +8,8 @@
 #include <utility>
 
 #include "base/result.h"
-#include "ha/state/submit_queue.h"
 #include "java/native/named_options.h"
+#include "library/state/submit_queue.h"
 #include "varve/version.h"
 
 namespace varve::java {

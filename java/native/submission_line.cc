@@ -3,7 +3,7 @@
 #include <kj/async.h>
 #include <kj/exception.h>
 
-#include "ha/state/submit_queue.h"
+#include "library/state/submit_queue.h"
 
 namespace varve::java {
 

@@ -1,4 +1,4 @@
-#include "backup/backup_audit.h"
+#include "journal/backup/backup_audit.h"
 
 #include <fmt/format.h>
 

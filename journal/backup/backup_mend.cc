@@ -1,4 +1,4 @@
-#include "backup/backup_mend.h"
+#include "journal/backup/backup_mend.h"
 
 #include <fmt/format.h>
 

@@ -6,7 +6,7 @@
 // Durable: a corrupt object is copied to the folder "damaged" before it is removed.
 #pragma once
 
-#include "backup/copy/stored_intake.h"
+#include "journal/backup/copy/stored_intake.h"
 
 namespace varve {
 

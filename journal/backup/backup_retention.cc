@@ -1,4 +1,4 @@
-#include "backup/backup_retention.h"
+#include "journal/backup/backup_retention.h"
 
 #include <fmt/format.h>
 

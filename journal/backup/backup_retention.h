@@ -13,7 +13,7 @@
 #include <map>
 #include <optional>
 
-#include "backup/copy/stored_intake.h"
+#include "journal/backup/copy/stored_intake.h"
 #include "journal/stored/backup_note.h"
 
 namespace varve {

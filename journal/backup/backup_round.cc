@@ -1,4 +1,4 @@
-#include "backup/backup_round.h"
+#include "journal/backup/backup_round.h"
 
 #include <fmt/format.h>
 

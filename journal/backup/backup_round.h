@@ -10,8 +10,8 @@
 
 #include <string>
 
-#include "backup/copy/history_copy.h"
-#include "backup/copy/image_search.h"
+#include "journal/backup/copy/history_copy.h"
+#include "journal/backup/copy/image_search.h"
 
 namespace varve {
 

@@ -1,12 +1,12 @@
-#include "backup/directory_backup.h"
+#include "journal/backup/directory_backup.h"
 
 #include <fmt/format.h>
 #include <algorithm>
 
-#include "backup/backup_round.h"
-#include "backup/move/journal_target.h"
 #include "base/check.h"
 #include "base/result.h"
+#include "journal/backup/backup_round.h"
+#include "journal/backup/move/journal_target.h"
 #include "journal/cursor.h"
 #include "journal/kinds/journal_folders.h"
 #include "journal/kinds/journal_kind.h"

@@ -13,8 +13,8 @@
 #include <optional>
 #include <string>
 
-#include "backup/move/journal_ends.h"
-#include "backup/stored_backup.h"
+#include "journal/backup/move/journal_ends.h"
+#include "journal/backup/stored_backup.h"
 #include "varve/engine.h"
 
 namespace varve {

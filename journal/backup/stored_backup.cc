@@ -1,13 +1,13 @@
-#include "backup/stored_backup.h"
+#include "journal/backup/stored_backup.h"
 
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <array>
 
-#include "backup/backup_mend.h"
 #include "base/check.h"
 #include "base/result.h"
+#include "journal/backup/backup_mend.h"
 #include "journal/kinds/journal_folders.h"
 #include "journal/view/stored_view.h"
 #include "store/store_address.h"

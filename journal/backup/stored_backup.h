@@ -10,10 +10,10 @@
 
 #include <utility>
 
-#include "backup/backup_audit.h"
-#include "backup/backup_retention.h"
-#include "backup/backup_round.h"
-#include "backup/copy/stored_intake.h"
+#include "journal/backup/backup_audit.h"
+#include "journal/backup/backup_retention.h"
+#include "journal/backup/backup_round.h"
+#include "journal/backup/copy/stored_intake.h"
 
 namespace varve {
 

@@ -1,9 +1,9 @@
-#include "health/active_page.h"
+#include "journal/health/active_page.h"
 
 #include <fmt/format.h>
 
 #include "base/text/wall_time.h"
-#include "health/judge.h"
+#include "journal/health/judge.h"
 
 namespace varve {
 

@@ -1,9 +1,9 @@
-#include "health/completed_status.h"
+#include "journal/health/completed_status.h"
 
 #include <cstdint>
 
 #include "base/real/tls_network.h"
-#include "health/process_facts.h"
+#include "journal/health/process_facts.h"
 
 namespace varve {
 

@@ -1,14 +1,14 @@
-#include "health/http_pages.h"
+#include "journal/health/http_pages.h"
 
 #include <fmt/format.h>
 #include <kj/debug.h>
 
 #include "base/kj_error.h"
 #include "base/text/utf8.h"
-#include "health/active_page.h"
-#include "health/judge.h"
-#include "health/metrics.h"
-#include "health/status_json.h"
+#include "journal/health/active_page.h"
+#include "journal/health/judge.h"
+#include "journal/health/metrics.h"
+#include "journal/health/status_json.h"
 
 namespace varve {
 

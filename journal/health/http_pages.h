@@ -13,9 +13,9 @@
 
 #include "base/clock.h"
 #include "base/task.h"
+#include "journal/health/page_service.h"
+#include "journal/health/process_facts.h"
 #include "journal/node/copy/node_status.h"
-#include "health/page_service.h"
-#include "health/process_facts.h"
 
 namespace varve {
 

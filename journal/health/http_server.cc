@@ -1,4 +1,4 @@
-#include "health/http_server.h"
+#include "journal/health/http_server.h"
 
 #include <fmt/format.h>
 

@@ -16,8 +16,8 @@
 #include "base/network.h"
 #include "base/task.h"
 #include "base/tasks.h"
-#include "health/clock_timer.h"
-#include "health/page_service.h"
+#include "journal/health/clock_timer.h"
+#include "journal/health/page_service.h"
 #include "varve/log_sink.h"
 
 namespace varve {

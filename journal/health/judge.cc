@@ -1,4 +1,4 @@
-#include "health/judge.h"
+#include "journal/health/judge.h"
 
 #include <fmt/format.h>
 

@@ -1,14 +1,14 @@
-#include "health/metrics.h"
+#include "journal/health/metrics.h"
 
 #include <fmt/format.h>
 
 #include <algorithm>
 
 #include "base/uuid.h"
+#include "journal/health/judge.h"
+#include "journal/health/prometheus_writer.h"
+#include "journal/health/work_output.h"
 #include "journal/quorum/commit_rule.h"
-#include "health/judge.h"
-#include "health/prometheus_writer.h"
-#include "health/work_output.h"
 
 namespace varve {
 

@@ -4,8 +4,8 @@
 
 #include <string>
 
+#include "journal/health/process_facts.h"
 #include "journal/node/copy/node_status.h"
-#include "health/process_facts.h"
 
 namespace varve {
 

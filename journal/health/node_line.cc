@@ -1,4 +1,4 @@
-#include "health/node_line.h"
+#include "journal/health/node_line.h"
 
 #include <kj/debug.h>
 

@@ -1,4 +1,4 @@
-#include "health/page_service.h"
+#include "journal/health/page_service.h"
 
 #include <kj/debug.h>
 

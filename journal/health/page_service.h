@@ -10,7 +10,7 @@
 #include <string>
 
 #include "base/clock.h"
-#include "health/page_hosts.h"
+#include "journal/health/page_hosts.h"
 
 namespace varve {
 

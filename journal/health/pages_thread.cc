@@ -1,4 +1,4 @@
-#include "health/pages_thread.h"
+#include "journal/health/pages_thread.h"
 
 #include <fmt/format.h>
 #include <pthread.h>
@@ -8,10 +8,10 @@
 #include "base/kj_error.h"
 #include "base/real/open_seams.h"
 #include "base/result.h"
-#include "health/http_pages.h"
-#include "health/http_server.h"
-#include "health/page_hosts.h"
-#include "health/status_mirror.h"
+#include "journal/health/http_pages.h"
+#include "journal/health/http_server.h"
+#include "journal/health/page_hosts.h"
+#include "journal/health/status_mirror.h"
 
 namespace varve {
 

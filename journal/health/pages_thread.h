@@ -13,8 +13,8 @@
 #include <vector>
 
 #include "base/real/real_seams.h"
+#include "journal/health/node_line.h"
 #include "journal/node/copy/node_status.h"
-#include "health/node_line.h"
 #include "varve/error.h"
 #include "varve/log_sink.h"
 

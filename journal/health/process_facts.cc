@@ -1,4 +1,4 @@
-#include "health/process_facts.h"
+#include "journal/health/process_facts.h"
 
 #include <dirent.h>
 #include <sys/resource.h>

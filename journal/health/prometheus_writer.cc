@@ -1,4 +1,4 @@
-#include "health/prometheus_writer.h"
+#include "journal/health/prometheus_writer.h"
 
 #include <fmt/format.h>
 

@@ -1,10 +1,10 @@
-#include "health/status_json.h"
+#include "journal/health/status_json.h"
 
 #include "base/digest.h"
 #include "base/text/json_writer.h"
 #include "base/uuid.h"
-#include "health/judge.h"
-#include "health/work_output.h"
+#include "journal/health/judge.h"
+#include "journal/health/work_output.h"
 
 namespace varve {
 

@@ -1,4 +1,4 @@
-#include "health/status_mirror.h"
+#include "journal/health/status_mirror.h"
 
 #include <kj/debug.h>
 

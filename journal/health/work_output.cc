@@ -1,4 +1,4 @@
-#include "health/work_output.h"
+#include "journal/health/work_output.h"
 
 #include <cstdint>
 #include <string_view>

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "base/text/json_writer.h"
-#include "health/prometheus_writer.h"
+#include "journal/health/prometheus_writer.h"
 #include "journal/wire/work_findings.h"
 
 namespace varve {

@@ -1,4 +1,4 @@
-#include "journal/notes/note_board.h"
+#include "journal/heartbeats/heartbeat_board.h"
 
 #include <algorithm>
 #include <deque>
@@ -21,7 +21,7 @@ constexpr std::chrono::milliseconds kPatienceWithoutLease{10'000};
 
 }  // namespace
 
-std::chrono::nanoseconds NoteBoard::poll_interval() const {
+std::chrono::nanoseconds HeartbeatBoard::poll_interval() const {
   std::chrono::milliseconds interval = kNotePollMax;
   if (place_.lease.count() > 0) interval = std::min(interval, place_.lease / 16);
   if (store_.get() != nullptr) interval = std::min(interval, store_->traits().poll_interval);
@@ -30,7 +30,7 @@ std::chrono::nanoseconds NoteBoard::poll_interval() const {
 
 // Reads of the writer's note may be spaced out if a watch reports commits, or if the log is idle.
 // The note is still read at least twice as often as it is written.
-std::chrono::nanoseconds NoteBoard::quiet_time(bool is_idle) const {
+std::chrono::nanoseconds HeartbeatBoard::quiet_time(bool is_idle) const {
   if (store_.get() == nullptr || place_.store.scheme == "file") return {};
   if (!is_idle && store_->traits().watched_poll_interval.count() == 0) return {};
   return std::min(kNotePollMax, place_.lease / 8);
@@ -38,50 +38,50 @@ std::chrono::nanoseconds NoteBoard::quiet_time(bool is_idle) const {
 
 // --- Calls of the store ---
 
-kj::Promise<Result<void>> NoteBoard::in_time(kj::Promise<Result<void>> call) {
+kj::Promise<Result<void>> HeartbeatBoard::in_time(kj::Promise<Result<void>> call) {
   const auto patience = place_.lease.count() > 0 ? place_.lease : kPatienceWithoutLease;
   return within(seams_.clock, patience, kj::mv(call), store_->address());
 }
 
-Task<Result<void>> NoteBoard::connect() {
+Task<Result<void>> HeartbeatBoard::connect() {
   const Turns::Turn turn = co_await connecting_.take();
   if (store_.get() != nullptr) co_return ok();
   CO_ASSIGN_OR_RETURN(store_, co_await open_store(seams_, place_.store, place_.lease));
   co_return ok();
 }
 
-Task<Result<void>> NoteBoard::write(std::string name, std::string text) {
+Task<Result<void>> HeartbeatBoard::write(std::string name, std::string text) {
   CHECK(name.starts_with(kNotesFolder), name);  // no object of the log is ever replaced
   CO_TRY(co_await connect());
   co_return co_await in_time(store_->overwrite(std::move(name), as_bytes(text)));
 }
 
-Task<Result<void>> NoteBoard::write_own(Note note) {
+Task<Result<void>> HeartbeatBoard::write_own(HeartbeatObject note) {
   CO_TRY(co_await write(note_object(note.replica.id), encode(note)));
   own_ = note.replica.id;
   hear(std::move(note));
   co_return ok();
 }
 
-Task<Result<void>> NoteBoard::remove(std::string name) {
+Task<Result<void>> HeartbeatBoard::remove(std::string name) {
   CHECK(name.starts_with(kNotesFolder), name);  // the claim of an epoch is never removed (S12)
   CO_TRY(co_await connect());
   co_return co_await in_time(store_->remove(std::move(name)));
 }
 
-Task<Result<void>> NoteBoard::read_all() {
+Task<Result<void>> HeartbeatBoard::read_all() {
   CO_TRY(co_await connect());
   CO_TRY(co_await in_time(read_folder()));
   if (may_miss_an_epoch()) CO_TRY(co_await in_time(read_epochs()));
   co_return ok();
 }
 
-Task<Result<void>> NoteBoard::read_again(Uuid process) {
+Task<Result<void>> HeartbeatBoard::read_again(Uuid process) {
   CHECK(store_.get() != nullptr);
   co_return co_await in_time(read_object(note_object(process)));
 }
 
-Task<Result<void>> NoteBoard::read_folder() {
+Task<Result<void>> HeartbeatBoard::read_folder() {
   CO_ASSIGN_OR_RETURN(const StoreNames listed, co_await store_->list_any(kNotesFolder));
   StoreNames names;
   for (const std::string& name : listed) names.push_back(object_in(kNotesFolder, name));
@@ -110,7 +110,7 @@ Task<Result<void>> NoteBoard::read_folder() {
 }
 
 // Ignores an object with an unknown name, a torn object, and the note of another journal.
-Task<Result<void>> NoteBoard::read_object(std::string name) {
+Task<Result<void>> HeartbeatBoard::read_object(std::string name) {
   const bool is_note = uuid_from_hex(name.substr(name.find('/') + 1)).has_value();
   if (!is_note && name != kPauseObject && name != kWishObject) co_return ok();
   const Result<StoreBytes> bytes = co_await store_->get(name, StoreRead::kAny);
@@ -122,13 +122,13 @@ Task<Result<void>> NoteBoard::read_object(std::string name) {
     pause_ = decode_pause(*bytes).value_or(pause_);
   } else if (name == kWishObject) {
     wish_ = decode_wish(*bytes);
-  } else if (std::optional<Note> note = decode_note(*bytes)) {
+  } else if (std::optional<HeartbeatObject> note = decode_note(*bytes)) {
     if (name == note_object(note->replica.id)) hear(std::move(*note));
   }
   co_return ok();
 }
 
-void NoteBoard::hear(Note note) {
+void HeartbeatBoard::hear(HeartbeatObject note) {
   const bool is_ours = note.namespace_id == place_.namespace_id && note.lineage == place_.lineage;
   if (!is_ours && !place_.namespace_id.is_nil()) return;
   const auto [known, is_new] = notes_.try_emplace(note.replica.id);
@@ -138,15 +138,15 @@ void NoteBoard::hear(Note note) {
 
 // Listing the epochs is needless while the writer is alive: the writer makes fencing checks itself,
 // and its note shows when it has found a newer epoch.
-bool NoteBoard::may_miss_an_epoch() const {
-  const HeardNote* last = writer();
+bool HeartbeatBoard::may_miss_an_epoch() const {
+  const SeenHeartbeat* last = writer();
   if (last == nullptr || !last->note.is_active()) return true;
   if (seams_.clock.now() - last->heard_at > lease_of(*last) / 2) return true;
   return std::ranges::any_of(
       notes_, [this](const auto& known) { return known.second.note.replica.epoch > claimed_; });
 }
 
-Task<Result<void>> NoteBoard::read_epochs() {
+Task<Result<void>> HeartbeatBoard::read_epochs() {
   // Include the highest known epoch in the listing, because a store may show a claim that then
   // vanishes.
   std::uint64_t below = std::max<std::uint64_t>(claimed_.value, 1) - 1;
@@ -160,33 +160,33 @@ Task<Result<void>> NoteBoard::read_epochs() {
 
 // --- What the notes say ---
 
-std::chrono::nanoseconds NoteBoard::lease_of(const HeardNote& heard) const {
+std::chrono::nanoseconds HeartbeatBoard::lease_of(const SeenHeartbeat& heard) const {
   return std::max(place_.lease, heard.note.lease);
 }
 
-bool NoteBoard::is_there(const HeardNote& heard) const {
+bool HeartbeatBoard::is_there(const SeenHeartbeat& heard) const {
   return !heard.note.left && seams_.clock.now() - heard.heard_at < lease_of(heard);
 }
 
-const HeardNote* NoteBoard::writer() const {
+const SeenHeartbeat* HeartbeatBoard::writer() const {
   if (claimed_.value == 0) return nullptr;
   for (const auto& [process, heard] : notes_)
     if (heard.note.replica.epoch == claimed_) return &heard;
   return nullptr;
 }
 
-std::vector<const HeardNote*> NoteBoard::replicas() const {
-  std::vector<const HeardNote*> there;
+std::vector<const SeenHeartbeat*> HeartbeatBoard::replicas() const {
+  std::vector<const SeenHeartbeat*> there;
   for (const auto& [process, heard] : notes_)
     if (is_there(heard) && !heard.note.replica.name.empty()) there.push_back(&heard);
-  std::ranges::stable_sort(there, [](const HeardNote* a, const HeardNote* b) {
+  std::ranges::stable_sort(there, [](const SeenHeartbeat* a, const SeenHeartbeat* b) {
     return std::tie(a->note.replica.name, b->heard_at) <
            std::tie(b->note.replica.name, a->heard_at);
   });
   return there;
 }
 
-std::vector<wire::ReplicaInfo> NoteBoard::away() const {
+std::vector<wire::ReplicaInfo> HeartbeatBoard::away() const {
   std::map<std::string, wire::ReplicaInfo> by_name;
   for (const auto& [process, heard] : notes_) {
     if (is_there(heard) || heard.note.replica.name.empty()) continue;

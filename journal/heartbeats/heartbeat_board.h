@@ -17,7 +17,7 @@
 #include <vector>
 
 #include "base/turns.h"
-#include "journal/notes/note.h"
+#include "journal/heartbeats/heartbeat_object.h"
 #include "store/store.h"
 
 namespace varve {
@@ -36,16 +36,16 @@ struct NotePlace {
   bool has_quick_claims = false;
 };
 
-struct HeardNote {
-  Note note;
+struct SeenHeartbeat {
+  HeartbeatObject note;
   std::chrono::nanoseconds heard_at{0};  // when this counter was first read
   // The counter has risen since the first read, which proves that the process was alive since.
   bool has_changed = false;
 };
 
-class NoteBoard {
+class HeartbeatBoard {
  public:
-  NoteBoard(Seams seams, NotePlace place) : seams_(seams), place_(std::move(place)) {}
+  HeartbeatBoard(Seams seams, NotePlace place) : seams_(seams), place_(std::move(place)) {}
 
   const NotePlace& place() const { return place_; }
   std::chrono::nanoseconds poll_interval() const;
@@ -58,21 +58,21 @@ class NoteBoard {
   Task<Result<void>> read_again(Uuid process);
   Task<Result<void>> write(std::string name, std::string text);
   // Writes the note of this process and adds it to notes(). The board never reads that note back.
-  Task<Result<void>> write_own(Note note);
+  Task<Result<void>> write_own(HeartbeatObject note);
   Task<Result<void>> remove(std::string name);
 
-  const std::map<Uuid, HeardNote>& notes() const { return notes_; }
+  const std::map<Uuid, SeenHeartbeat>& notes() const { return notes_; }
   Epoch claimed() const { return claimed_; }  // the highest epoch that is claimed in the store
   const ElectionPause& pause() const { return pause_; }
-  const std::optional<TransferWish>& wish() const { return wish_; }
+  const std::optional<OperatorRequest>& wish() const { return wish_; }
 
-  std::chrono::nanoseconds lease_of(const HeardNote& heard) const;
+  std::chrono::nanoseconds lease_of(const SeenHeartbeat& heard) const;
   // True if the note's process has not closed, and has not been silent for an election timeout.
-  bool is_there(const HeardNote& heard) const;
+  bool is_there(const SeenHeartbeat& heard) const;
   // The note of the current or former writer of the highest claimed epoch. May be null.
-  const HeardNote* writer() const;
+  const SeenHeartbeat* writer() const;
   // The live replicas, sorted by name. Of two with the same name, the one heard last comes first.
-  std::vector<const HeardNote*> replicas() const;
+  std::vector<const SeenHeartbeat*> replicas() const;
   // For each name, the last note of a replica that has closed or timed out. `since_wall_us` is set
   // to the time at which that note was written.
   std::vector<wire::ReplicaInfo> away() const;
@@ -84,17 +84,17 @@ class NoteBoard {
   Task<Result<void>> read_object(std::string name);
   Task<Result<void>> read_epochs();
   bool may_miss_an_epoch() const;
-  void hear(Note note);
+  void hear(HeartbeatObject note);
 
   Seams seams_;
   const NotePlace place_;
   Turns connecting_;
   kj::Own<AsyncStore> store_;
-  std::map<Uuid, HeardNote> notes_;
+  std::map<Uuid, SeenHeartbeat> notes_;
   Uuid own_;  // nil: this process has written no note
   Epoch claimed_;
   ElectionPause pause_;
-  std::optional<TransferWish> wish_;
+  std::optional<OperatorRequest> wish_;
 };
 
 }  // namespace varve

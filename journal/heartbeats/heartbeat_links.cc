@@ -1,4 +1,4 @@
-#include "journal/notes/note_links.h"
+#include "journal/heartbeats/heartbeat_links.h"
 
 #include <fmt/format.h>
 
@@ -18,8 +18,8 @@ namespace {
 
 using std::chrono::nanoseconds;
 
-// A process ignores a TransferWish once it has written more than this many notes after the one that
-// the operator read. By then the operator has given up waiting.
+// A process ignores a OperatorRequest once it has written more than this many notes after the one
+// that the operator read. By then the operator has given up waiting.
 constexpr std::uint64_t kWishAgeNotesMax = 16;
 constexpr nanoseconds kNoteKept = std::chrono::hours(24);
 // A failover in a store makes about this many sequential requests.
@@ -27,15 +27,15 @@ constexpr int kRequestsOfClaim = 16;
 constexpr int kClaimDoublingsMax = 6;
 
 // The other replicas wait for changes of these fields, so such a change is written at once.
-auto urgent_part(const Note& note) {
+auto urgent_part(const HeartbeatObject& note) {
   const wire::ReplicaInfo& replica = note.replica;
   return std::tuple(replica.role, replica.epoch, replica.successor, replica.checked, note.claims,
                     note.released, note.wish);
 }
 
-class NoteLinks final : public ReplicaLinks {
+class HeartbeatLinks final : public ReplicaLinks {
  public:
-  NoteLinks(Seams seams, NotePlace place, ElectionVoice& voice)
+  HeartbeatLinks(Seams seams, NotePlace place, ElectionVoice& voice)
       : seams_(seams), board_(seams, std::move(place)), voice_(voice), sign_at_(now()) {
     own_.namespace_id = board_.place().namespace_id;
     own_.lineage = board_.place().lineage;
@@ -58,14 +58,14 @@ class NoteLinks final : public ReplicaLinks {
   bool nobody_writes() const override {
     if (!reaches_the_store()) return false;
     if (board_.claimed() <= board_.place().unused) return true;
-    const HeardNote* writer = board_.writer();
+    const SeenHeartbeat* writer = board_.writer();
     if (writer != nullptr && !writer->note.is_active()) return true;
     return read_at_ && *read_at_ - sign_at_ >= silence_needed();
   }
 
   std::vector<wire::ReplicaInfo> replicas() const override {
     std::vector<wire::ReplicaInfo> all(1, voice_.self());
-    for (const HeardNote* heard : board_.replicas())
+    for (const SeenHeartbeat* heard : board_.replicas())
       if (heard->note.replica.id != all.front().id) all.push_back(heard->note.replica);
     return all;
   }
@@ -216,7 +216,7 @@ class NoteLinks final : public ReplicaLinks {
     for (nanoseconds writer_read_at = now();;) {
       kj::Promise<void> stirred = stirred_.wait();
       const auto before = urgent_parts();
-      const HeardNote* writer = board_.writer();
+      const SeenHeartbeat* writer = board_.writer();
       if (must_read_all()) {
         writer_read_at = now();
         co_await read_all();
@@ -233,8 +233,8 @@ class NoteLinks final : public ReplicaLinks {
     }
   }
 
-  std::vector<decltype(urgent_part(Note()))> urgent_parts() const {
-    std::vector<decltype(urgent_part(Note()))> parts;
+  std::vector<decltype(urgent_part(HeartbeatObject()))> urgent_parts() const {
+    std::vector<decltype(urgent_part(HeartbeatObject()))> parts;
     for (const auto& [process, heard] : board_.notes()) parts.push_back(urgent_part(heard.note));
     return parts;
   }
@@ -277,7 +277,7 @@ class NoteLinks final : public ReplicaLinks {
     if (std::exchange(applied_, own_.replica.applied) != own_.replica.applied) sign_at_ = now();
     const Epoch claimed = board_.claimed();
     for (const auto& [process, heard] : board_.notes()) {
-      const Note& note = heard.note;
+      const HeartbeatObject& note = heard.note;
       const bool leads = note.is_active() && note.replica.epoch >= claimed;
       const bool takes_over = note.claims.value > 0 && note.claims <= claimed;
       if (leads || takes_over) sign_at_ = std::max(sign_at_, heard.heard_at);
@@ -285,7 +285,7 @@ class NoteLinks final : public ReplicaLinks {
   }
 
   nanoseconds silence_needed() const {
-    if (const HeardNote* writer = board_.writer()) return board_.lease_of(*writer);
+    if (const SeenHeartbeat* writer = board_.writer()) return board_.lease_of(*writer);
     // The highest epoch may come from a failed campaign of this replica. In that case wait twice as
     // long, so that another replica campaigns first.
     return last_claim_ == board_.claimed() ? 2 * lease() : lease();
@@ -295,14 +295,14 @@ class NoteLinks final : public ReplicaLinks {
 
   void take_wish() {
     if (board_.wish() && board_.wish()->order && board_.wish()->id == own_.wish) return;
-    const std::optional<TransferWish>& wish = board_.wish();
+    const std::optional<OperatorRequest>& wish = board_.wish();
     if (!wish || wish->asked != own_.replica.id || granting_) return;
     if (wish->counter <= answered_at_ || wish->counter + kWishAgeNotesMax < own_.counter) return;
     granting_ = true;
     tasks_.add(grant(*wish));
   }
 
-  Task<void> grant(TransferWish wish) {
+  Task<void> grant(OperatorRequest wish) {
     CHECK(granting_ && wish.asked == own_.replica.id, wish.id);
     Task<wire::Answer> work = wish.order ? voice_.obey(*wish.order) : voice_.transfer(wish.to);
     const wire::Answer answer = co_await kj::mv(work);
@@ -333,7 +333,7 @@ class NoteLinks final : public ReplicaLinks {
   }
 
   // The last note of each name stays for a day, for `varve ha status`.
-  bool is_old(const HeardNote& heard) const {
+  bool is_old(const SeenHeartbeat& heard) const {
     if (board_.is_there(heard) || heard.note.replica.epoch >= own_.replica.epoch) return false;
     if (heard.note.replica.name.empty() || now() - heard.heard_at > kNoteKept) return true;
     return std::ranges::any_of(board_.notes(), [&](const auto& other) {
@@ -343,10 +343,10 @@ class NoteLinks final : public ReplicaLinks {
   }
 
   Seams seams_;
-  NoteBoard board_;
+  HeartbeatBoard board_;
   ElectionVoice& voice_;
 
-  Note own_;
+  HeartbeatObject own_;
   nanoseconds reign_seen_at_{0};
   Epoch last_claim_;
   std::weak_ptr<const void> candidacy_;
@@ -381,8 +381,8 @@ class NoteLinks final : public ReplicaLinks {
 
 }  // namespace
 
-kj::Own<ReplicaLinks> note_links(Seams seams, NotePlace place, ElectionVoice& voice) {
-  return kj::heap<NoteLinks>(seams, std::move(place), voice);
+kj::Own<ReplicaLinks> heartbeat_links(Seams seams, NotePlace place, ElectionVoice& voice) {
+  return kj::heap<HeartbeatLinks>(seams, std::move(place), voice);
 }
 
 }  // namespace varve

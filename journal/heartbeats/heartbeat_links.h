@@ -8,12 +8,12 @@
 //          that cannot reach the store starts no election.
 #pragma once
 
-#include "journal/notes/note_board.h"
+#include "journal/heartbeats/heartbeat_board.h"
 #include "journal/wire/replica_links.h"
 
 namespace varve {
 
 // `voice` must outlive the links.
-kj::Own<ReplicaLinks> note_links(Seams seams, NotePlace place, ElectionVoice& voice);
+kj::Own<ReplicaLinks> heartbeat_links(Seams seams, NotePlace place, ElectionVoice& voice);
 
 }  // namespace varve

@@ -1,4 +1,4 @@
-#include "journal/notes/note.h"
+#include "journal/heartbeats/heartbeat_object.h"
 
 #include <fmt/format.h>
 #include <kj/encoding.h>
@@ -66,7 +66,7 @@ std::string note_object(Uuid process) {
   return fmt::format("{}/{}", kNotesFolder, to_hex(process));
 }
 
-std::string encode(const Note& note) {
+std::string encode(const HeartbeatObject& note) {
   return seal_lines(fmt::format(
       "varve note 1\nnamespace {}\nlineage {}\ncounter {}\nwall_us {}\nlease_ms {}\nclaims {}\n"
       "released {}\nleft {:d}\nreplica {}\nwish {}\nrefusal {}\n{}",
@@ -76,9 +76,9 @@ std::string encode(const Note& note) {
       line_if_any("answer ", note.answer)));
 }
 
-std::optional<Note> decode_note(Bytes bytes) {
+std::optional<HeartbeatObject> decode_note(Bytes bytes) {
   NoteLines lines(bytes, "varve note ");
-  Note note;
+  HeartbeatObject note;
   note.namespace_id = lines.uuid("namespace ");
   note.lineage = lines.number("lineage ");
   note.counter = lines.number("counter ");
@@ -96,17 +96,17 @@ std::optional<Note> decode_note(Bytes bytes) {
   return lines.if_good(std::move(note));
 }
 
-std::string encode(const TransferWish& wish) {
+std::string encode(const OperatorRequest& wish) {
   const std::string order = wish.order ? wire::encode(wire::Request(*wish.order)) : "";
   return seal_lines(fmt::format("varve transfer 1\nid {}\nasked {}\ncounter {}\nto {}\n{}", wish.id,
                                 to_hex(wish.asked), wish.counter, note_hex(wish.to),
                                 line_if_any("order ", order)));
 }
 
-std::optional<TransferWish> decode_wish(Bytes bytes) {
+std::optional<OperatorRequest> decode_wish(Bytes bytes) {
   NoteLines lines(bytes, "varve transfer ");
-  TransferWish wish{lines.number("id "), lines.uuid("asked "), lines.number("counter "),
-                    lines.bytes("to ")};
+  OperatorRequest wish{lines.number("id "), lines.uuid("asked "), lines.number("counter "),
+                       lines.bytes("to ")};
   if (const std::string order = lines.more_bytes("order "); !order.empty()) {
     const Result<wire::Request> request = wire::decode_request(as_bytes(order));
     if (!request || !std::holds_alternative<wire::ReplicaOrder>(*request)) return std::nullopt;

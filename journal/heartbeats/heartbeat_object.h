@@ -19,7 +19,7 @@ inline constexpr const char* kPauseObject = "replicas/pause";
 
 // The heartbeat object of one process, in which the process reports its state. No other process
 // writes that object.
-struct Note {
+struct HeartbeatObject {
   Uuid namespace_id;
   std::uint64_t lineage = 0;
   std::uint64_t counter = 0;  // rises with each write
@@ -30,7 +30,7 @@ struct Note {
   Epoch released;             // no writer up to this epoch will have the leader lease again
   bool left = false;          // the process has closed, and this is its last note
   wire::ReplicaInfo replica;  // an Engine has no name
-  std::uint64_t wish = 0;     // the id of the last TransferWish that the process has answered
+  std::uint64_t wish = 0;     // the id of the last OperatorRequest that the process has answered
   std::optional<wire::Refusal> refusal;  // the answer to that wish; nullopt: it succeeded
   std::string answer{};                  // the result of an order that succeeded
 
@@ -39,7 +39,7 @@ struct Note {
 
 // An operator's request: transfer the lead to the replica `to`, or have the active replica carry
 // out `order`.
-struct TransferWish {
+struct OperatorRequest {
   std::uint64_t id = 0;
   Uuid asked;                 // the process that must handle the request
   std::uint64_t counter = 0;  // of that process's note, when the operator read the note
@@ -49,12 +49,12 @@ struct TransferWish {
 
 std::string note_object(Uuid process);
 
-std::string encode(const Note& note);
-std::string encode(const TransferWish& wish);
+std::string encode(const HeartbeatObject& note);
+std::string encode(const OperatorRequest& wish);
 std::string encode(const ElectionPause& pause);
 
-std::optional<Note> decode_note(Bytes bytes);
-std::optional<TransferWish> decode_wish(Bytes bytes);
+std::optional<HeartbeatObject> decode_note(Bytes bytes);
+std::optional<OperatorRequest> decode_wish(Bytes bytes);
 std::optional<ElectionPause> decode_pause(Bytes bytes);
 
 }  // namespace varve

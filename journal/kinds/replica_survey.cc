@@ -6,8 +6,8 @@
 
 #include "base/result.h"
 #include "journal/admin/reign_transfer.h"
+#include "journal/heartbeats/heartbeat_board.h"
 #include "journal/kinds/journal_kind.h"
-#include "journal/notes/note_board.h"
 #include "journal/quorum/replica_watch.h"
 #include "store/store_address.h"
 
@@ -48,9 +48,9 @@ class NodeSurvey final : public ReplicaSurvey {
   ReplicaWatch watch_;
 };
 
-class NoteSurvey final : public ReplicaSurvey {
+class HeartbeatSurvey final : public ReplicaSurvey {
  public:
-  NoteSurvey(Seams seams, StoreAddress store, SurveyProof proof)
+  HeartbeatSurvey(Seams seams, StoreAddress store, SurveyProof proof)
       : seams_(seams), board_(seams, {.store = std::move(store)}), proof_(proof) {
     tasks_.add(read_on());
   }
@@ -68,7 +68,7 @@ class NoteSurvey final : public ReplicaSurvey {
     ReplicaFindings found;
     found.journal = to_string(board_.place().store);
     found.configuration.pause_seconds = board_.pause().seconds;
-    for (const HeardNote* heard : board_.replicas()) {
+    for (const SeenHeartbeat* heard : board_.replicas()) {
       if (!lives(*heard)) continue;
       wire::ReplicaInfo replica = heard->note.replica;
       if (found.find(replica.name) != nullptr && replica.problem.empty())
@@ -77,8 +77,8 @@ class NoteSurvey final : public ReplicaSurvey {
     }
     for (wire::ReplicaInfo& replica : board_.away())
       if (found.find(replica.name) == nullptr) found.gone.push_back(std::move(replica));
-    if (const HeardNote* writer = board_.writer()) {
-      const Note& note = writer->note;
+    if (const SeenHeartbeat* writer = board_.writer()) {
+      const HeartbeatObject& note = writer->note;
       found.configuration.lease_ms = static_cast<std::uint32_t>(note.lease.count());
       if (note.is_active() && note.replica.name.empty() && lives(*writer))
         found.engine = note.replica;
@@ -89,14 +89,14 @@ class NoteSurvey final : public ReplicaSurvey {
   }
 
   Task<Result<void>> transfer(FoundReplica asked, std::string to) override {
-    TransferWish wish;
+    OperatorRequest wish;
     wish.to = std::move(to);
     CO_TRY(co_await ask(std::move(asked), std::move(wish), kAnswerPatienceMin));
     co_return ok();
   }
   Task<Result<std::string>> order(FoundReplica asked, wire::ReplicaOrder order,
                                   std::chrono::nanoseconds patience) override {
-    return ask(std::move(asked), TransferWish{.order = order}, patience);
+    return ask(std::move(asked), OperatorRequest{.order = order}, patience);
   }
 
   Task<Result<void>> pause(std::uint32_t seconds) override {
@@ -133,7 +133,7 @@ class NoteSurvey final : public ReplicaSurvey {
     }
   }
 
-  bool lives(const HeardNote& heard) const {
+  bool lives(const SeenHeartbeat& heard) const {
     return board_.is_there(heard) && (heard.has_changed || proof_ == SurveyProof::kNotNeeded);
   }
 
@@ -151,7 +151,7 @@ class NoteSurvey final : public ReplicaSurvey {
   std::optional<Error> why_no_leader(const ReplicaFindings& found) const {
     if (problem_) return problem_;
     if (!has_read_) return Error(ErrorCode::kIo, found.journal + " has not answered yet");
-    const HeardNote* writer = board_.writer();
+    const SeenHeartbeat* writer = board_.writer();
     if (writer != nullptr && writer->note.is_active() && lives(*writer)) {
       if (!writer->note.replica.name.empty()) return std::nullopt;
       return Error(ErrorCode::kBusy,
@@ -162,11 +162,11 @@ class NoteSurvey final : public ReplicaSurvey {
     return found.replicas.empty() ? no_notes() : found.why_none_stands();
   }
 
-  Task<Result<std::string>> ask(FoundReplica asked, TransferWish wish,
+  Task<Result<std::string>> ask(FoundReplica asked, OperatorRequest wish,
                                 std::chrono::nanoseconds patience) {
     if (!board_.notes().contains(asked.info.id))
       co_return fail(ErrorCode::kClosed, fmt::format("{} is gone", asked.info.name));
-    const Note note = board_.notes().at(asked.info.id).note;
+    const HeartbeatObject note = board_.notes().at(asked.info.id).note;
     wish.id = seams_.random.next() | 1;
     wish.asked = asked.info.id;
     wish.counter = note.counter;
@@ -178,14 +178,14 @@ class NoteSurvey final : public ReplicaSurvey {
     co_return answer;
   }
 
-  Task<Result<std::string>> answer_to(TransferWish wish, Note asked,
+  Task<Result<std::string>> answer_to(OperatorRequest wish, HeartbeatObject asked,
                                       std::chrono::nanoseconds patience) {
     const auto until = seams_.clock.now() + patience + 6 * asked.lease;
     while (seams_.clock.now() < until) {
       co_await when_news();
       const auto heard = board_.notes().find(wish.asked);
       if (heard == board_.notes().end()) break;
-      const Note& note = heard->second.note;
+      const HeartbeatObject& note = heard->second.note;
       if (note.wish == wish.id && note.refusal) co_return fail(note.refusal->error());
       if (note.wish == wish.id) co_return note.answer;
       if (!board_.is_there(heard->second)) break;
@@ -200,7 +200,7 @@ class NoteSurvey final : public ReplicaSurvey {
   }
 
   Seams seams_;
-  NoteBoard board_;
+  HeartbeatBoard board_;
   const SurveyProof proof_;
   bool has_read_ = false;
   std::optional<Error> problem_;
@@ -217,8 +217,8 @@ bool replicas_meet_at(const JournalUrl& url) {
 kj::Own<ReplicaSurvey> survey_replicas(Seams seams, JournalUrl url, SurveyProof proof) {
   const KindTraits traits = kind_of(url).traits();
   if (traits.has_nodes) return kj::heap<NodeSurvey>(seams, std::move(url), proof);
-  return kj::heap<NoteSurvey>(seams, traits.has_files ? directory_address(url.path) : url.store,
-                              proof);
+  return kj::heap<HeartbeatSurvey>(
+      seams, traits.has_files ? directory_address(url.path) : url.store, proof);
 }
 
 }  // namespace varve

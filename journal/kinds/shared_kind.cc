@@ -5,9 +5,9 @@
 #include "base/result.h"
 #include "editlog/format/segment_names.h"
 #include "journal/cursor.h"
+#include "journal/heartbeats/heartbeat_links.h"
 #include "journal/kinds/directory_kind.h"
 #include "journal/lease_setting.h"
-#include "journal/notes/note_links.h"
 #include "journal/open/store_images.h"
 #include "journal/shared/shared_claim.h"
 #include "journal/shared/shared_journal.h"
@@ -71,7 +71,7 @@ class SharedKind final : public DirectoryKind {
                           .lease = lease,
                           .hold = kSharedLease / 4,
                           .unused = Epoch{1}};  // epoch 1 only decides the namespace
-    opened.meet = std::bind_front(note_links, seams, place);
+    opened.meet = std::bind_front(heartbeat_links, seams, place);
     co_return kj::mv(opened);
   }
 

@@ -5,9 +5,9 @@
 
 #include "base/result.h"
 #include "base/uuid.h"
+#include "journal/heartbeats/heartbeat_links.h"
 #include "journal/kinds/journal_kind.h"
 #include "journal/lease_setting.h"
-#include "journal/notes/note_links.h"
 #include "journal/open/store_images.h"
 #include "journal/stored/backup_note.h"
 #include "journal/stored/stored_journal.h"
@@ -65,7 +65,7 @@ class StoredKind final : public JournalKind {
                           .lease = version.lease,
                           .hold = version.lease / 4,
                           .has_quick_claims = true};
-    opened.meet = std::bind_front(note_links, seams, place);
+    opened.meet = std::bind_front(heartbeat_links, seams, place);
     opened.committed = [&log] { return log.end().txid; };
     opened.follow = [&log](LogPosition after, const MembersAhead&) {
       return read_stored_after(log, after, std::nullopt);

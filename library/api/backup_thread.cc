@@ -1,8 +1,8 @@
-#include "ha/api/backup_thread.h"
+#include "library/api/backup_thread.h"
 
 #include "base/deadline.h"
 #include "base/result.h"
-#include "ha/api/options.h"
+#include "library/api/options.h"
 
 namespace varve {
 namespace {

@@ -8,8 +8,8 @@
 #include <memory>
 #include <mutex>
 
-#include "backup/running_backup.h"
 #include "base/real/loop_thread.h"
+#include "journal/backup/running_backup.h"
 
 namespace varve {
 

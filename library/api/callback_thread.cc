@@ -1,4 +1,4 @@
-#include "ha/api/callback_thread.h"
+#include "library/api/callback_thread.h"
 
 #include <pthread.h>
 

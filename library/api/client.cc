@@ -11,13 +11,13 @@
 
 #include "base/backoff.h"
 #include "base/result.h"
-#include "config/option_table.h"
-#include "ha/api/client_loop.h"
-#include "ha/api/connected_client.h"
-#include "ha/api/options.h"
-#include "ha/api/replica_start.h"
 #include "journal/kinds/replica_survey.h"
 #include "journal/kinds/tracked_journal.h"
+#include "library/api/client_loop.h"
+#include "library/api/connected_client.h"
+#include "library/api/options.h"
+#include "library/api/replica_start.h"
+#include "library/config/option_table.h"
 
 namespace varve {
 namespace {

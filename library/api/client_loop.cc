@@ -1,4 +1,4 @@
-#include "ha/api/client_loop.h"
+#include "library/api/client_loop.h"
 
 #include <unistd.h>
 

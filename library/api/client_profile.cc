@@ -5,7 +5,7 @@
 #include "base/os_error.h"
 #include "base/result.h"
 #include "base/text/utf8.h"
-#include "config/profile.h"
+#include "library/config/profile.h"
 #include "varve/client.h"
 
 namespace varve {

@@ -1,4 +1,4 @@
-#include "ha/api/connected_client.h"
+#include "library/api/connected_client.h"
 
 #include <fmt/format.h>
 
@@ -11,11 +11,11 @@
 
 #include "base/check.h"
 #include "base/result.h"
-#include "ha/api/client_loop.h"
-#include "ha/api/replica_start.h"
-#include "ha/submit/querier.h"
-#include "ha/submit/replica_search.h"
-#include "ha/submit/submitter.h"
+#include "library/api/client_loop.h"
+#include "library/api/replica_start.h"
+#include "library/submit/querier.h"
+#include "library/submit/replica_search.h"
+#include "library/submit/submitter.h"
 
 namespace varve {
 namespace {
@@ -56,7 +56,7 @@ class DeadlineCompletion {
 
 // The user's threads put transactions into a SubmitQueue and queries into a QueryInbox, and wake
 // the client's loop. There a Submitter and a Querier send them over shared connections
-// (ReplicaLines), and call the completions. A blocking call waits for such a completion.
+// (ReplicaConnections), and call the completions. A blocking call waits for such a completion.
 class ConnectedClient final : public Client {
  public:
   ConnectedClient(ClientOptions options, std::optional<JournalUrl> journal)
@@ -136,7 +136,7 @@ class ConnectedClient final : public Client {
   User& made(kj::Own<User>& user, Arguments&... arguments) {
     if (user.get() != nullptr) return *user;
     const bool is_first = lines_.get() == nullptr;
-    if (is_first) lines_ = kj::heap<ReplicaLines>(loop_->seams(), Uuid{});
+    if (is_first) lines_ = kj::heap<ReplicaConnections>(loop_->seams(), Uuid{});
     user = kj::heap<User>(loop_->seams(), arguments..., *lines_, options_.patience);
     if (!is_first) return *user;
     for (const std::string& address : options_.replicas) lines_->add(address);
@@ -160,7 +160,7 @@ class ConnectedClient final : public Client {
   SubmitQueue queue_;
   QueryInbox inbox_;
   // Used only on the loop.
-  kj::Own<ReplicaLines> lines_;
+  kj::Own<ReplicaConnections> lines_;
   kj::Own<Submitter> submitter_;
   kj::Own<Querier> querier_;
   kj::Own<ReplicaSearch> search_;                    // null: only the options name the replicas
@@ -222,18 +222,20 @@ Task<Result<std::string>> ConnectedClient::wait_for_leader() {
   Clock& clock = loop_->seams().clock;
   const auto began = seekers_.insert(clock.now());
   const auto tell_waiting = [this] {
-    lines_->set_waiting(ReplicaLines::Waiter::kLeaderSeeker,
+    lines_->set_waiting(ReplicaConnections::Waiter::kLeaderSeeker,
                         seekers_.empty() ? std::nullopt : std::optional(*seekers_.begin()));
   };
   tell_waiting();
   const std::chrono::nanoseconds until = *began + options_.patience;
-  const auto why_not = [this] { return lines_->why_none_serves(ReplicaLines::Purpose::kSubmit); };
+  const auto why_not = [this] {
+    return lines_->why_none_serves(ReplicaConnections::Purpose::kSubmit);
+  };
   while (!lines_->leader() && why_not().code() != ErrorCode::kPermission && clock.now() < until)
     co_await lines_->when_news().exclusiveJoin(clock.after(until - clock.now()));
   seekers_.erase(began);
   tell_waiting();
   if (const auto leader = lines_->leader()) co_return leader->address;
-  co_return fail(why_not().code(), lines_->what_is_wrong(ReplicaLines::Purpose::kSubmit));
+  co_return fail(why_not().code(), lines_->what_is_wrong(ReplicaConnections::Purpose::kSubmit));
 }
 
 }  // namespace

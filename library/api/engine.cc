@@ -4,14 +4,14 @@
 #include <utility>
 
 #include "base/result.h"
-#include "ha/api/engine_note.h"
-#include "ha/api/loop_engine.h"
-#include "ha/api/memory_journal.h"
-#include "ha/api/options.h"
-#include "ha/api/validation.h"
-#include "ha/leader.h"
-#include "ha/state/live_state.h"
 #include "journal/kinds/journal_kind.h"
+#include "library/api/engine_note.h"
+#include "library/api/loop_engine.h"
+#include "library/api/memory_journal.h"
+#include "library/api/options.h"
+#include "library/api/validation.h"
+#include "library/leader.h"
+#include "library/state/live_state.h"
 
 namespace varve {
 namespace {

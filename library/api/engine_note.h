@@ -6,9 +6,9 @@
 
 #include <memory>
 
-#include "ha/leader.h"
 #include "journal/open/opened_journal.h"
 #include "journal/wire/replica_links.h"
+#include "library/leader.h"
 
 namespace varve {
 

@@ -18,8 +18,8 @@
 #include "base/uuid.h"
 #include "editlog/format/log_level.h"
 #include "editlog/format/repeat_finder.h"
-#include "ha/api/options.h"
 #include "journal/kinds/journal_kind.h"
+#include "library/api/options.h"
 
 namespace varve {
 namespace {

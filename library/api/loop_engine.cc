@@ -1,4 +1,4 @@
-#include "ha/api/loop_engine.h"
+#include "library/api/loop_engine.h"
 
 #include <fmt/format.h>
 
@@ -7,9 +7,9 @@
 #include "base/check.h"
 #include "base/own_future.h"
 #include "base/result.h"
-#include "ha/api/backup_thread.h"
-#include "ha/api/options.h"
-#include "ha/api/validation.h"
+#include "library/api/backup_thread.h"
+#include "library/api/options.h"
+#include "library/api/validation.h"
 #include "varve/replica.h"
 
 namespace varve {

@@ -18,8 +18,8 @@
 #include "base/seams.h"
 #include "base/task.h"
 #include "base/tasks.h"
-#include "ha/engine_core.h"
-#include "ha/state/submit_queue.h"
+#include "library/engine_core.h"
+#include "library/state/submit_queue.h"
 #include "varve/engine.h"
 
 namespace varve {

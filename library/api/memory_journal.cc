@@ -1,4 +1,4 @@
-#include "ha/api/memory_journal.h"
+#include "library/api/memory_journal.h"
 
 #include <fmt/format.h>
 #include <signal.h>

@@ -1,4 +1,4 @@
-#include "ha/api/options.h"
+#include "library/api/options.h"
 
 #include <fmt/format.h>
 
@@ -10,13 +10,13 @@
 #include "base/real/build_id.h"
 #include "base/real/host_name.h"
 #include "base/result.h"
-#include "config/option_table.h"
-#include "ha/leader.h"
 #include "journal/background_work.h"
 #include "journal/journal_url.h"
 #include "journal/kinds/journal_folders.h"
 #include "journal/quorum/arbiter.h"
 #include "journal/writer_name.h"
+#include "library/config/option_table.h"
+#include "library/leader.h"
 
 namespace varve {
 namespace {

@@ -5,8 +5,8 @@
 #include <string>
 
 #include "checkpointer/checkpoint_policy.h"
-#include "ha/state/submit_queue.h"
 #include "journal/kinds/journal_kind.h"
+#include "library/state/submit_queue.h"
 #include "varve/engine.h"
 
 namespace varve {

@@ -1,4 +1,4 @@
-#include "ha/api/reader_groups.h"
+#include "library/api/reader_groups.h"
 
 #include <utility>
 

@@ -14,9 +14,9 @@
 #include "base/own_future.h"
 #include "base/real/real_clock.h"
 #include "base/result.h"
-#include "ha/api/reign_door.h"
-#include "ha/state/submit_queue.h"
 #include "journal/reign_hold.h"
+#include "library/api/reign_door.h"
+#include "library/state/submit_queue.h"
 #include "varve/replica.h"
 
 namespace varve {

@@ -1,4 +1,4 @@
-#include "ha/api/replica_pages.h"
+#include "library/api/replica_pages.h"
 
 #include <fmt/format.h>
 
@@ -11,8 +11,8 @@
 #include "base/real/loop_thread.h"
 #include "base/result.h"
 #include "base/text/utf8.h"
-#include "health/http_server.h"
-#include "health/prometheus_writer.h"
+#include "journal/health/http_server.h"
+#include "journal/health/prometheus_writer.h"
 #include "journal/wire/work_findings.h"
 
 namespace varve {

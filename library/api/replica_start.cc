@@ -1,4 +1,4 @@
-#include "ha/api/replica_start.h"
+#include "library/api/replica_start.h"
 
 #include <fmt/format.h>
 
@@ -10,14 +10,14 @@
 #include "base/kj_error.h"
 #include "base/real/host_name.h"
 #include "base/result.h"
-#include "config/option_table.h"
-#include "ha/api/options.h"
-#include "ha/api/validation.h"
 #include "journal/admin/quorum_format.h"
 #include "journal/admin/quorum_survey.h"
 #include "journal/directory_member.h"
 #include "journal/kinds/journal_kind.h"
 #include "journal/kinds/replica_survey.h"
+#include "library/api/options.h"
+#include "library/api/validation.h"
+#include "library/config/option_table.h"
 
 namespace varve {
 namespace {

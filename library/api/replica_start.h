@@ -13,9 +13,9 @@
 
 #include "base/seams.h"
 #include "base/task.h"
-#include "ha/api/options.h"
-#include "ha/serving_replica.h"
 #include "journal/journal_url.h"
+#include "library/api/options.h"
+#include "library/serving_replica.h"
 #include "varve/replica.h"
 
 namespace varve {

@@ -16,12 +16,12 @@
 
 #include "base/host_port.h"
 #include "base/result.h"
-#include "config/file_watch.h"
-#include "ha/api/options.h"
-#include "ha/api/replica_pages.h"
-#include "ha/api/replica_start.h"
-#include "ha/api/service_options.h"
-#include "ha/api/stop_signals.h"
+#include "library/api/options.h"
+#include "library/api/replica_pages.h"
+#include "library/api/replica_start.h"
+#include "library/api/service_options.h"
+#include "library/api/stop_signals.h"
+#include "library/config/file_watch.h"
 
 namespace varve {
 namespace {

@@ -1,4 +1,4 @@
-#include "ha/api/service_options.h"
+#include "library/api/service_options.h"
 
 #include <fmt/format.h>
 #include <unistd.h>
@@ -10,9 +10,9 @@
 #include "base/result.h"
 #include "base/text/log_output.h"
 #include "base/text/printable.h"
-#include "config/config_file.h"
-#include "config/config_rules.h"
 #include "journal/kinds/replica_survey.h"
+#include "library/config/config_file.h"
+#include "library/config/config_rules.h"
 
 namespace varve {
 namespace {

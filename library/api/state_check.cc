@@ -11,11 +11,11 @@
 #include "base/bytes.h"
 #include "base/result.h"
 #include "fsimage/section_plan.h"
-#include "ha/api/validation.h"
-#include "ha/state/apply_failure.h"
-#include "ha/state/program_state.h"
-#include "ha/state/record_tap.h"
-#include "records/residue_scope.h"
+#include "library/api/validation.h"
+#include "library/records/residue_scope.h"
+#include "library/state/apply_failure.h"
+#include "library/state/program_state.h"
+#include "library/state/record_tap.h"
 
 namespace varve {
 namespace {

@@ -1,4 +1,4 @@
-#include "ha/api/stop_signals.h"
+#include "library/api/stop_signals.h"
 
 #include <semaphore.h>
 

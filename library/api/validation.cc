@@ -1,4 +1,4 @@
-#include "ha/api/validation.h"
+#include "library/api/validation.h"
 
 #include <capnp/schema.capnp.h>
 #include <capnp/serialize.h>
@@ -10,7 +10,7 @@
 #include "base/bytes.h"
 #include "base/kj_error.h"
 #include "base/result.h"
-#include "ha/state/program_state.h"
+#include "library/state/program_state.h"
 
 namespace varve {
 namespace {

@@ -1,4 +1,4 @@
-#include "config/config_edit.h"
+#include "library/config/config_edit.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -12,7 +12,7 @@
 #include "base/text/json_writer.h"
 #include "base/text/output.h"
 #include "base/text/utf8.h"
-#include "config/toml_file.h"
+#include "library/config/toml_file.h"
 
 namespace varve {
 namespace {

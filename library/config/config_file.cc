@@ -1,4 +1,4 @@
-#include "config/config_file.h"
+#include "library/config/config_file.h"
 
 #include <fmt/format.h>
 

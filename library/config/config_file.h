@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "config/config_value.h"
+#include "library/config/config_value.h"
 
 namespace varve {
 

@@ -1,4 +1,4 @@
-#include "config/config_rules.h"
+#include "library/config/config_rules.h"
 
 #include <fmt/format.h>
 

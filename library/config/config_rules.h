@@ -3,7 +3,7 @@
 
 #include <vector>
 
-#include "config/config_value.h"
+#include "library/config/config_value.h"
 
 namespace varve {
 

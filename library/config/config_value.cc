@@ -1,4 +1,4 @@
-#include "config/config_value.h"
+#include "library/config/config_value.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>

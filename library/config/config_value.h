@@ -5,8 +5,8 @@
 #include <string_view>
 #include <vector>
 
-#include "config/option_table.h"
-#include "config/toml_file.h"
+#include "library/config/option_table.h"
+#include "library/config/toml_file.h"
 #include "varve/error.h"
 
 namespace varve {

@@ -1,8 +1,8 @@
-#include "config/file_watch.h"
+#include "library/config/file_watch.h"
 
 #include <filesystem>
 
-#include "config/config_file.h"
+#include "library/config/config_file.h"
 
 namespace varve {
 

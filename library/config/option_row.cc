@@ -1,4 +1,4 @@
-#include "config/option_row.h"
+#include "library/config/option_row.h"
 
 #include <fmt/format.h>
 

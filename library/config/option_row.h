@@ -19,8 +19,8 @@
 #include <variant>
 #include <vector>
 
-#include "config/all_options.h"
-#include "config/toml_file.h"
+#include "library/config/all_options.h"
+#include "library/config/toml_file.h"
 
 namespace varve {
 

@@ -1,4 +1,4 @@
-#include "config/option_table.h"
+#include "library/config/option_table.h"
 
 #include <fmt/format.h>
 

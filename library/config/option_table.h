@@ -9,8 +9,8 @@
 #include <span>
 #include <string_view>
 
-#include "config/all_options.h"
-#include "config/option_row.h"
+#include "library/config/all_options.h"
+#include "library/config/option_row.h"
 #include "varve/error.h"
 
 namespace varve {

@@ -1,4 +1,4 @@
-#include "config/profile.h"
+#include "library/config/profile.h"
 
 #include <fmt/format.h>
 
@@ -11,7 +11,7 @@
 #include "base/text/printable.h"
 #include "base/text/utf8.h"
 #include "base/whole_file.h"
-#include "config/toml_file.h"
+#include "library/config/toml_file.h"
 
 namespace varve {
 namespace {

@@ -1,4 +1,4 @@
-#include "config/toml_file.h"
+#include "library/config/toml_file.h"
 
 #include <fmt/format.h>
 

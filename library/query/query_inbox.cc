@@ -1,4 +1,4 @@
-#include "ha/query/query_inbox.h"
+#include "library/query/query_inbox.h"
 
 #include <fmt/format.h>
 

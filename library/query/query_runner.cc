@@ -1,4 +1,4 @@
-#include "ha/query/query_runner.h"
+#include "library/query/query_runner.h"
 
 #include <fmt/format.h>
 

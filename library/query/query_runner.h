@@ -21,7 +21,7 @@
 #include "base/task.h"
 #include "base/tasks.h"
 #include "base/workers.h"
-#include "ha/query/query_inbox.h"
+#include "library/query/query_inbox.h"
 #include "varve/replica.h"
 
 namespace varve {

@@ -1,4 +1,4 @@
-#include "records/canonical_form.h"
+#include "library/records/canonical_form.h"
 
 #include <capnp/any.h>
 #include <kj/exception.h>

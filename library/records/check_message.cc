@@ -7,9 +7,9 @@
 
 #include "base/bytes.h"
 #include "base/result.h"
-#include "records/canonical_form.h"
-#include "records/message_shape.h"
-#include "records/residue_scope.h"
+#include "library/records/canonical_form.h"
+#include "library/records/message_shape.h"
+#include "library/records/residue_scope.h"
 #include "varve/capnp.h"
 
 namespace varve {

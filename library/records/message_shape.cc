@@ -1,4 +1,4 @@
-#include "records/message_shape.h"
+#include "library/records/message_shape.h"
 
 #include <capnp/any.h>
 #include <capnp/message.h>

@@ -14,7 +14,7 @@
 #include <string>
 #include <string_view>
 
-#include "records/shape_table.h"
+#include "library/records/shape_table.h"
 #include "varve/types.h"
 
 namespace varve {

@@ -1,4 +1,4 @@
-#include "records/schema_change.h"
+#include "library/records/schema_change.h"
 
 #include <capnp/any.h>
 #include <capnp/dynamic.h>
@@ -17,7 +17,7 @@
 #include <set>
 #include <utility>
 
-#include "records/shape_table.h"
+#include "library/records/shape_table.h"
 
 namespace varve {
 namespace {

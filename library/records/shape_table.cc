@@ -1,4 +1,4 @@
-#include "records/shape_table.h"
+#include "library/records/shape_table.h"
 
 #include <capnp/schema.capnp.h>
 #include <capnp/serialize.h>

@@ -1,17 +1,17 @@
-set(CAPNPC_IMPORT_DIRS ${PROJECT_SOURCE_DIR})
 varve_schema(rm rm.capnp)
 
-# The compiled schema as it goes into every segment and image. It is compiled from the root of the
-# tree, so that its bytes do not depend on where the tree stands.
+# The compiled schema as it goes into every segment and image. Its bytes have the name rm/rm.capnp,
+# wherever the tree stands.
 set(scripts ${PROJECT_SOURCE_DIR}/cmake)
 set(schema ${CMAKE_CURRENT_BINARY_DIR}/rm_schema)
 add_custom_command(
   OUTPUT ${schema}.cc
-  COMMAND ${CMAKE_COMMAND} -DCAPNP=${CAPNP_EXECUTABLE} -DROOT=${PROJECT_SOURCE_DIR}
+  COMMAND ${CMAKE_COMMAND} -DCAPNP=${CAPNP_EXECUTABLE} -DROOT=${PROJECT_SOURCE_DIR}/library
+          -DIMPORTS=${PROJECT_SOURCE_DIR}/include
           -DSCHEMA=rm/rm.capnp -DOUTPUT=${schema}.bin -P ${scripts}/CompileSchema.cmake
   COMMAND ${CMAKE_COMMAND} -DINPUT=${schema}.bin -DOUTPUT=${schema}.cc -DFUNCTION=rm_schema
           -P ${scripts}/EmbedFile.cmake
-  DEPENDS rm.capnp ${PROJECT_SOURCE_DIR}/varve/varve.capnp ${scripts}/CompileSchema.cmake
+  DEPENDS rm.capnp ${PROJECT_SOURCE_DIR}/include/varve/varve.capnp ${scripts}/CompileSchema.cmake
           ${scripts}/EmbedFile.cmake
   VERBATIM)
 

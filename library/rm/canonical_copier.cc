@@ -1,4 +1,4 @@
-#include "rm/canonical_copier.h"
+#include "library/rm/canonical_copier.h"
 
 #include <algorithm>
 #include <cstring>

@@ -1,4 +1,4 @@
-#include "rm/completed_applications.h"
+#include "library/rm/completed_applications.h"
 
 namespace varve {
 

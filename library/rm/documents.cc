@@ -1,4 +1,4 @@
-#include "rm/documents.h"
+#include "library/rm/documents.h"
 
 #include <capnp/message.h>
 

@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-#include "rm/tables.h"
+#include "library/rm/tables.h"
 
 namespace varve {
 

@@ -1,4 +1,4 @@
-#include "rm/encoder.h"
+#include "library/rm/encoder.h"
 
 #include <fmt/format.h>
 

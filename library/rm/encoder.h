@@ -1,4 +1,5 @@
-// Encodes operations as one transaction of rm/rm.capnp: one segment without a segment table.
+// Encodes operations as one transaction of library/rm/rm.capnp: one segment without a segment
+// table.
 #pragma once
 
 #include <capnp/message.h>

@@ -1,12 +1,12 @@
-#include "rm/image_loader.h"
+#include "library/rm/image_loader.h"
 
 #include <fmt/format.h>
 #include <kj/exception.h>
 
 #include "base/kj_error.h"
 #include "base/result.h"
-#include "rm/image_sections.h"
-#include "rm/record_keys.h"
+#include "library/rm/image_sections.h"
+#include "library/rm/record_keys.h"
 #include "rm/rm.capnp.h"
 #include "varve/capnp.h"
 

@@ -4,7 +4,7 @@
 //          once.
 #pragma once
 
-#include "rm/tables.h"
+#include "library/rm/tables.h"
 #include "varve/image.h"
 #include "varve/map_section.h"
 

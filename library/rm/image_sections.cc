@@ -1,4 +1,4 @@
-#include "rm/image_sections.h"
+#include "library/rm/image_sections.h"
 
 #include <algorithm>
 #include <span>

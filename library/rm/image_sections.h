@@ -3,7 +3,7 @@
 
 #include <memory>
 
-#include "rm/tables.h"
+#include "library/rm/tables.h"
 #include "varve/image.h"
 
 namespace varve {

@@ -1,5 +1,5 @@
 #include "base/result.h"
-#include "rm/rm_store_core.h"
+#include "library/rm/rm_store_core.h"
 
 namespace varve {
 

@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "rm/keys.h"
+#include "library/rm/keys.h"
 #include "rm/rm.capnp.h"
 
 namespace varve {

@@ -1,4 +1,4 @@
-// The compiled schema of rm/rm.capnp, embedded at build time.
+// The compiled schema of library/rm/rm.capnp, embedded at build time.
 #pragma once
 
 #include <string_view>

@@ -1,12 +1,12 @@
-#include "rm/rm_state.h"
+#include "library/rm/rm_state.h"
 
 #include <algorithm>
 #include <span>
 
 #include "base/check.h"
 #include "base/result.h"
-#include "rm/image_sections.h"
-#include "rm/rm_schema.h"
+#include "library/rm/image_sections.h"
+#include "library/rm/rm_schema.h"
 
 namespace varve {
 

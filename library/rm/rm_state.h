@@ -1,4 +1,4 @@
-// The state of a resource manager, as its transactions (rm/rm.capnp) make it.
+// The state of a resource manager, as its transactions (library/rm/rm.capnp) make it.
 //
 // Owns:      the tables.
 // Threads:   as StateMachine says; view() and statistics() are the "varve-loop" thread's.
@@ -9,9 +9,9 @@
 #include <memory>
 #include <vector>
 
-#include "rm/image_loader.h"
-#include "rm/tables.h"
-#include "rm/transaction_decoder.h"
+#include "library/rm/image_loader.h"
+#include "library/rm/tables.h"
+#include "library/rm/transaction_decoder.h"
 #include "varve/state_machine.h"
 
 namespace varve {

@@ -4,8 +4,8 @@
 
 #include "base/own_future.h"
 #include "base/result.h"
-#include "rm/rm_store_core.h"
-#include "rm/snapshot.h"
+#include "library/rm/rm_store_core.h"
+#include "library/rm/snapshot.h"
 
 namespace varve {
 

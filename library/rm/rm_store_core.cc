@@ -1,4 +1,4 @@
-#include "rm/rm_store_core.h"
+#include "library/rm/rm_store_core.h"
 
 #include <fmt/format.h>
 
@@ -6,8 +6,8 @@
 
 #include "base/check.h"
 #include "base/result.h"
-#include "rm/encoder.h"
-#include "rm/snapshot.h"
+#include "library/rm/encoder.h"
+#include "library/rm/snapshot.h"
 
 namespace varve {
 namespace {

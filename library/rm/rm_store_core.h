@@ -11,8 +11,8 @@
 #include <optional>
 #include <thread>
 
-#include "rm/completed_applications.h"
-#include "rm/rm_state.h"
+#include "library/rm/completed_applications.h"
+#include "library/rm/rm_state.h"
 #include "varve/rm_store.h"
 
 namespace varve {

@@ -1,4 +1,4 @@
-#include "rm/snapshot.h"
+#include "library/rm/snapshot.h"
 
 #include <fmt/format.h>
 #include <kj/exception.h>

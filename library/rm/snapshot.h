@@ -3,8 +3,8 @@
 
 #include <vector>
 
-#include "rm/completed_applications.h"
-#include "rm/tables.h"
+#include "library/rm/completed_applications.h"
+#include "library/rm/tables.h"
 #include "varve/error.h"
 #include "varve/rm_types.h"
 

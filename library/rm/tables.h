@@ -6,7 +6,7 @@
 #include <optional>
 #include <vector>
 
-#include "rm/keys.h"
+#include "library/rm/keys.h"
 #include "varve/persistent_map.h"
 #include "varve/rm_types.h"
 #include "varve/state_machine.h"

@@ -1,9 +1,9 @@
-#include "rm/transaction_decoder.h"
+#include "library/rm/transaction_decoder.h"
 
 #include <fmt/format.h>
 #include <kj/exception.h>
 
-#include "rm/record_keys.h"
+#include "library/rm/record_keys.h"
 #include "varve/capnp.h"
 
 namespace varve {

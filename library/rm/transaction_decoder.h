@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "rm/canonical_copier.h"
-#include "rm/keys.h"
+#include "library/rm/canonical_copier.h"
+#include "library/rm/keys.h"
 #include "rm/rm.capnp.h"
 #include "varve/rm_types.h"
 #include "varve/types.h"

@@ -1,4 +1,4 @@
-#include "ha/state/apply_failure.h"
+#include "library/state/apply_failure.h"
 
 #include <fmt/format.h>
 #include <kj/exception.h>

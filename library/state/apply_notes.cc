@@ -1,4 +1,4 @@
-#include "ha/state/apply_notes.h"
+#include "library/state/apply_notes.h"
 
 #include <fmt/format.h>
 
@@ -11,7 +11,7 @@
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "fsimage/section_plan.h"
-#include "ha/state/record_tap.h"
+#include "library/state/record_tap.h"
 
 namespace varve {
 namespace {

@@ -22,7 +22,7 @@
 #include <vector>
 
 #include "base/seams.h"
-#include "ha/state/program_state.h"
+#include "library/state/program_state.h"
 #include "varve/state_machine.h"
 #include "varve/types.h"
 

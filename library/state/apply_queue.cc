@@ -1,4 +1,4 @@
-#include "ha/state/apply_queue.h"
+#include "library/state/apply_queue.h"
 
 #include <fmt/format.h>
 

@@ -22,9 +22,9 @@
 #include "base/task.h"
 #include "checkpointer/checkpointer.h"
 #include "editlog/segment/frame_reader.h"
-#include "ha/state/live_state.h"
-#include "ha/state/user_completion.h"
 #include "journal/journal.h"
+#include "library/state/live_state.h"
+#include "library/state/user_completion.h"
 
 namespace varve {
 

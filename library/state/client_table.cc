@@ -1,4 +1,4 @@
-#include "ha/state/client_table.h"
+#include "library/state/client_table.h"
 
 #include <fmt/format.h>
 

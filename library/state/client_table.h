@@ -10,7 +10,7 @@
 #include <map>
 #include <optional>
 
-#include "ha/state/large_replies.h"
+#include "library/state/large_replies.h"
 #include "varve/engine.h"
 #include "varve/image.h"
 #include "varve/map_section.h"

@@ -1,4 +1,4 @@
-#include "ha/state/image_gate.h"
+#include "library/state/image_gate.h"
 
 #include <fmt/format.h>
 
@@ -10,8 +10,8 @@
 #include "base/result.h"
 #include "fsimage/own_sections.h"
 #include "fsimage/table_of_contents.h"
-#include "ha/state/program_state.h"
-#include "records/schema_change.h"
+#include "library/records/schema_change.h"
+#include "library/state/program_state.h"
 
 namespace varve {
 namespace {

@@ -12,7 +12,7 @@
 #include <string>
 #include <vector>
 
-#include "ha/state/shaped_schema.h"
+#include "library/state/shaped_schema.h"
 #include "varve/image.h"
 #include "varve/state_machine.h"
 

@@ -1,4 +1,4 @@
-#include "ha/state/image_proof.h"
+#include "library/state/image_proof.h"
 
 #include <fmt/format.h>
 
@@ -14,7 +14,7 @@
 #include "base/result.h"
 #include "fsimage/own_sections.h"
 #include "fsimage/section_plan.h"
-#include "ha/state/record_tap.h"
+#include "library/state/record_tap.h"
 
 namespace varve {
 namespace {

@@ -1,4 +1,4 @@
-#include "ha/state/large_replies.h"
+#include "library/state/large_replies.h"
 
 #include <fmt/format.h>
 

@@ -1,12 +1,12 @@
-#include "ha/state/live_state.h"
+#include "library/state/live_state.h"
 
 #include <fmt/format.h>
 #include <malloc.h>
 
 #include "base/check.h"
 #include "base/result.h"
-#include "ha/state/image_proof.h"
-#include "records/residue_scope.h"
+#include "library/records/residue_scope.h"
+#include "library/state/image_proof.h"
 
 namespace varve {
 

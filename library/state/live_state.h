@@ -16,12 +16,12 @@
 
 #include "editlog/format/frame.h"
 #include "fsimage/image_directory.h"
-#include "ha/state/apply_failure.h"
-#include "ha/state/apply_notes.h"
-#include "ha/state/client_table.h"
-#include "ha/state/image_gate.h"
-#include "ha/state/program_state.h"
 #include "journal/journal.h"
+#include "library/state/apply_failure.h"
+#include "library/state/apply_notes.h"
+#include "library/state/client_table.h"
+#include "library/state/image_gate.h"
+#include "library/state/program_state.h"
 #include "varve/state_machine.h"
 #include "varve/types.h"
 

@@ -1,4 +1,4 @@
-#include "ha/state/program_state.h"
+#include "library/state/program_state.h"
 
 #include <fmt/format.h>
 
@@ -12,7 +12,7 @@
 #include "base/result.h"
 #include "fsimage/own_sections.h"
 #include "fsimage/section_plan.h"
-#include "records/schema_change.h"
+#include "library/records/schema_change.h"
 #include "varve/record_state.h"
 
 namespace varve {

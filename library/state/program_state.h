@@ -22,9 +22,9 @@
 #include <vector>
 
 #include "editlog/format/control.h"
-#include "ha/state/residue_rule.h"
-#include "ha/state/shaped_schema.h"
-#include "ha/state/submission_gate.h"
+#include "library/state/residue_rule.h"
+#include "library/state/shaped_schema.h"
+#include "library/state/submission_gate.h"
 #include "varve/image.h"
 #include "varve/state_machine.h"
 

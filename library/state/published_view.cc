@@ -1,4 +1,4 @@
-#include "ha/state/published_view.h"
+#include "library/state/published_view.h"
 
 #include <utility>
 

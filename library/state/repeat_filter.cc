@@ -1,4 +1,4 @@
-#include "ha/state/repeat_filter.h"
+#include "library/state/repeat_filter.h"
 
 #include <utility>
 #include <vector>

@@ -13,8 +13,8 @@
 #include <memory>
 #include <optional>
 
-#include "ha/state/client_table.h"
-#include "ha/state/submit_queue.h"
+#include "library/state/client_table.h"
+#include "library/state/submit_queue.h"
 
 namespace varve {
 

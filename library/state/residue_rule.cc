@@ -1,10 +1,10 @@
-#include "ha/state/residue_rule.h"
+#include "library/state/residue_rule.h"
 
 #include <algorithm>
 #include <utility>
 
 #include "fsimage/own_sections.h"
-#include "records/message_shape.h"
+#include "library/records/message_shape.h"
 #include "varve/record_state.h"
 
 namespace varve {

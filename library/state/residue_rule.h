@@ -14,7 +14,7 @@
 #include <vector>
 
 #include "editlog/format/control.h"
-#include "records/residue_scope.h"
+#include "library/records/residue_scope.h"
 #include "varve/image.h"
 #include "varve/state_machine.h"
 

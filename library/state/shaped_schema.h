@@ -6,7 +6,7 @@
 #include <memory>
 #include <utility>
 
-#include "records/message_shape.h"
+#include "library/records/message_shape.h"
 #include "varve/state_machine.h"
 
 namespace varve {

@@ -1,4 +1,4 @@
-#include "ha/state/state_recovery.h"
+#include "library/state/state_recovery.h"
 
 #include <fmt/format.h>
 
@@ -12,8 +12,8 @@
 #include "base/result.h"
 #include "editlog/format/control.h"
 #include "editlog/format/log_level.h"
-#include "ha/state/unlogged_state.h"
 #include "journal/cursor.h"
+#include "library/state/unlogged_state.h"
 
 namespace varve {
 namespace {

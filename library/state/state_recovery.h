@@ -18,8 +18,8 @@
 #include "base/seams.h"
 #include "base/task.h"
 #include "fsimage/image_directory.h"
-#include "ha/state/live_state.h"
 #include "journal/journal.h"
+#include "library/state/live_state.h"
 
 namespace varve {
 

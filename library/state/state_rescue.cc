@@ -1,8 +1,8 @@
-#include "ha/state/state_rescue.h"
+#include "library/state/state_rescue.h"
 
 #include "base/check.h"
-#include "ha/state/unlogged_state.h"
 #include "journal/lost_journal.h"
+#include "library/state/unlogged_state.h"
 
 namespace varve {
 namespace {

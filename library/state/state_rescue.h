@@ -15,8 +15,8 @@
 #include "base/seams.h"
 #include "base/task.h"
 #include "base/turns.h"
-#include "ha/state/live_state.h"
 #include "journal/journal.h"
+#include "library/state/live_state.h"
 
 namespace varve {
 

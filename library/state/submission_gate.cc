@@ -1,11 +1,11 @@
-#include "ha/state/submission_gate.h"
+#include "library/state/submission_gate.h"
 
 #include <fmt/format.h>
 
 #include <string>
 
 #include "base/bytes.h"
-#include "records/canonical_form.h"
+#include "library/records/canonical_form.h"
 
 namespace varve {
 namespace {

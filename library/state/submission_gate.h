@@ -8,7 +8,7 @@
 #include <optional>
 #include <utility>
 
-#include "records/message_shape.h"
+#include "library/records/message_shape.h"
 #include "varve/error.h"
 
 namespace varve {

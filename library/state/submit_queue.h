@@ -32,8 +32,8 @@
 #include <vector>
 
 #include "editlog/format/frame.h"
-#include "ha/state/submission_gate.h"
-#include "ha/state/user_completion.h"
+#include "library/state/submission_gate.h"
+#include "library/state/user_completion.h"
 #include "varve/engine.h"
 
 namespace varve {

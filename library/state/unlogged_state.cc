@@ -1,4 +1,4 @@
-#include "ha/state/unlogged_state.h"
+#include "library/state/unlogged_state.h"
 
 #include <fmt/format.h>
 

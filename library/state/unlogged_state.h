@@ -10,8 +10,8 @@
 
 #include "base/seams.h"
 #include "base/task.h"
-#include "ha/state/live_state.h"
 #include "journal/journal.h"
+#include "library/state/live_state.h"
 
 namespace varve {
 

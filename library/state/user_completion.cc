@@ -1,4 +1,4 @@
-#include "ha/state/user_completion.h"
+#include "library/state/user_completion.h"
 
 #include <fmt/format.h>
 

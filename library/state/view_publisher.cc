@@ -1,4 +1,4 @@
-#include "ha/state/view_publisher.h"
+#include "library/state/view_publisher.h"
 
 #include <algorithm>
 

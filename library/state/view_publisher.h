@@ -18,8 +18,8 @@
 #include <utility>
 
 #include "base/clock.h"
-#include "ha/state/live_state.h"
-#include "ha/state/published_view.h"
+#include "library/state/live_state.h"
+#include "library/state/published_view.h"
 
 namespace varve {
 

@@ -1,4 +1,4 @@
-#include "ha/submit/querier.h"
+#include "library/submit/querier.h"
 
 #include <fmt/format.h>
 
@@ -23,13 +23,13 @@ bool is_the_querys_own_fault(ErrorCode code) {
 
 }  // namespace
 
-Querier::Querier(Seams seams, ReplicaLines& lines, std::chrono::nanoseconds patience)
+Querier::Querier(Seams seams, ReplicaConnections& lines, std::chrono::nanoseconds patience)
     : seams_(seams),
       lines_(lines),
       patience_(patience),
       taste_(seams.random.uuid().low),
       pauses_(seams.random, kQueryPauseMin, kQueryPauseMax) {
-  lines_.use_for(ReplicaLines::Purpose::kQuery);
+  lines_.use_for(ReplicaConnections::Purpose::kQuery);
   lines_.on_query_answers = [this](submit_wire::QueryAnswers answers) {
     on_answers(std::move(answers));
   };
@@ -48,7 +48,7 @@ void Querier::ask(std::vector<Query> queries) {
 }
 
 void Querier::tell_waiting() {
-  lines_.set_waiting(ReplicaLines::Waiter::kQuerier,
+  lines_.set_waiting(ReplicaConnections::Waiter::kQuerier,
                      open_.empty() ? std::nullopt : std::optional(open_.begin()->second.since));
 }
 
@@ -60,7 +60,7 @@ Task<void> Querier::follow_lines() {
     for (auto open = open_.begin(); open != open_.end(); ++open) {
       const std::uint64_t connection = open->second.connection;
       if (connection != 0 &&
-          std::ranges::count(replicas, connection, &ReplicaLines::Leading::connection) == 0)
+          std::ranges::count(replicas, connection, &ReplicaConnections::Leading::connection) == 0)
         take_back(open, "the connection has ended, or is silent");
     }
     send();
@@ -72,7 +72,7 @@ Task<void> Querier::follow_lines() {
 // because it never waits for its state to catch up.
 std::optional<std::size_t> Querier::choose(const Replicas& replicas, const Open& open) const {
   const auto* at_least = open.query.wanted ? std::get_if<AtLeast>(&*open.query.wanted) : nullptr;
-  const auto rank = [at_least](const ReplicaLines::Leading& replica) {
+  const auto rank = [at_least](const ReplicaConnections::Leading& replica) {
     const submit_wire::Standing& standing = replica.standing;
     const bool spares_leader =
         at_least != nullptr && standing.reign.value == 0 && standing.applied >= at_least->txid;
@@ -91,7 +91,7 @@ void Querier::send() {
   if (unsent_.empty()) return;
   const Replicas replicas = lines_.answering();
   if (replicas.empty()) {
-    const Error why = lines_.why_none_serves(ReplicaLines::Purpose::kQuery);
+    const Error why = lines_.why_none_serves(ReplicaConnections::Purpose::kQuery);
     while (why.code() == ErrorCode::kPermission && !unsent_.empty())
       finish(open_.find(*unsent_.begin()), fail(why));
     return;
@@ -179,7 +179,7 @@ void Querier::watch_patience() {
 std::string Querier::what_is_wrong(const Open& open) const {
   if (!lines_.answering().empty())
     return open.problem.empty() ? "it is slow, or waits behind slow ones" : open.problem;
-  return lines_.what_is_wrong(ReplicaLines::Purpose::kQuery);
+  return lines_.what_is_wrong(ReplicaConnections::Purpose::kQuery);
 }
 
 void Querier::close() {

@@ -20,15 +20,15 @@
 #include "base/seams.h"
 #include "base/task.h"
 #include "base/tasks.h"
-#include "ha/query/query_inbox.h"
-#include "ha/submit/replica_lines.h"
+#include "library/query/query_inbox.h"
+#include "library/submit/replica_connections.h"
 
 namespace varve {
 
 class Querier {
  public:
   // `lines` must outlive the querier. `patience` is the timeout of each query.
-  Querier(Seams seams, ReplicaLines& lines, std::chrono::nanoseconds patience);
+  Querier(Seams seams, ReplicaConnections& lines, std::chrono::nanoseconds patience);
   ~Querier() noexcept(false) {}  // NOLINT(modernize-use-equals-default): it may throw
   KJ_DISALLOW_COPY(Querier);
 
@@ -45,7 +45,7 @@ class Querier {
     std::string problem{};               // why the last attempt failed
   };
   using Opens = std::map<std::uint64_t, Open>;
-  using Replicas = std::vector<ReplicaLines::Leading>;
+  using Replicas = std::vector<ReplicaConnections::Leading>;
 
   Task<void> follow_lines();
   void send();
@@ -59,7 +59,7 @@ class Querier {
   std::string what_is_wrong(const Open& open) const;
 
   Seams seams_;
-  ReplicaLines& lines_;
+  ReplicaConnections& lines_;
   const std::chrono::nanoseconds patience_;
   const std::uint64_t taste_;  // random; breaks ties, so clients spread over the standbys
 

@@ -1,4 +1,4 @@
-#include "ha/submit/query_session.h"
+#include "library/submit/query_session.h"
 
 #include <algorithm>
 #include <optional>

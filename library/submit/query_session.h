@@ -14,8 +14,8 @@
 #include "base/signal.h"
 #include "base/task.h"
 #include "base/tasks.h"
-#include "ha/query/query_runner.h"
-#include "ha/submit/submit_wire.h"
+#include "library/query/query_runner.h"
+#include "library/submit/submit_wire.h"
 
 namespace varve {
 

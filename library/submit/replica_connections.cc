@@ -1,4 +1,4 @@
-#include "ha/submit/replica_lines.h"
+#include "library/submit/replica_connections.h"
 
 #include <fmt/format.h>
 
@@ -47,13 +47,13 @@ ReplicaListing listing_of(const std::vector<wire::ReplicaInfo>& replicas) {
 
 // --- Which lines there are ---
 
-void ReplicaLines::use_for(Purpose purpose) {
+void ReplicaConnections::use_for(Purpose purpose) {
   CHECK(std::ranges::count(purposes_, purpose) == 0);
   purposes_.push_back(purpose);
   for (Line& line : lines_) match_twin(line);
 }
 
-ReplicaLines::Line& ReplicaLines::line_to(const std::string& address, Connect connect) {
+ReplicaConnections::Line& ReplicaConnections::line_to(const std::string& address, Connect connect) {
   CHECK(!purposes_.empty(), address);
   const auto known = std::ranges::find(lines_, address, &Line::address);
   if (known != lines_.end()) return *known;
@@ -61,8 +61,8 @@ ReplicaLines::Line& ReplicaLines::line_to(const std::string& address, Connect co
   return add_line(address, std::move(connect), purposes_.front());
 }
 
-ReplicaLines::Line& ReplicaLines::add_line(const std::string& address, Connect connect,
-                                           Purpose purpose) {
+ReplicaConnections::Line& ReplicaConnections::add_line(const std::string& address, Connect connect,
+                                                       Purpose purpose) {
   Line& line = lines_.emplace_back();
   line.address = address;
   line.connect = std::move(connect);
@@ -73,7 +73,7 @@ ReplicaLines::Line& ReplicaLines::add_line(const std::string& address, Connect c
 
 // If the first line to a replica cannot serve both purposes, it gets a twin for the second purpose
 // (U16). The twin is removed when the first line can serve both again.
-void ReplicaLines::match_twin(Line& line) {
+void ReplicaConnections::match_twin(Line& line) {
   if (purposes_.size() < 2 || line.purpose != purposes_.front()) return;
   if (std::exchange(line.has_twin, line.serves_one_purpose) == line.serves_one_purpose) return;
   if (line.has_twin) {
@@ -89,24 +89,24 @@ void ReplicaLines::match_twin(Line& line) {
   news_.raise();
 }
 
-void ReplicaLines::add(const std::string& address, Connect connect) {
+void ReplicaConnections::add(const std::string& address, Connect connect) {
   line_to(address, std::move(connect));
   for (Line& line : lines_) line.given = line.given || line.address == address;
 }
 
-void ReplicaLines::add_self(Connect connect) {
+void ReplicaConnections::add_self(Connect connect) {
   Line& line = line_to("this replica", std::move(connect));
   line.given = line.is_self = true;
 }
 
-void ReplicaLines::set_listed(const std::vector<wire::ReplicaInfo>& replicas) {
+void ReplicaConnections::set_listed(const std::vector<wire::ReplicaInfo>& replicas) {
   listed_by_journal_ = listing_of(replicas);
   relist();
 }
 
 // Rebuilds the set of lines from the journal's list and all directories together, because a replica
 // that is partitioned may know only some of the others.
-void ReplicaLines::relist() {
+void ReplicaConnections::relist() {
   ReplicaListing replicas = listed_by_journal_;
   Uuid self;
   for (const Line& line : lines_) {
@@ -142,7 +142,7 @@ void ReplicaLines::relist() {
 // A replica of another journal may have taken over a dead replica's address, and must get no
 // request (U8). So a line's namespace is adopted only if its replica is listed under its id, or if
 // the user has named the address and no namespace is known yet.
-void ReplicaLines::learn_journal(const Line& line) {
+void ReplicaConnections::learn_journal(const Line& line) {
   if (!line.standing || line.standing->journal == journal_) return;
   const bool is_listed = std::ranges::count(line.listed, line.standing->replica) > 0;
   if (!is_listed && !(line.given && journal_.is_nil())) return;
@@ -152,19 +152,19 @@ void ReplicaLines::learn_journal(const Line& line) {
 
 // --- What the replicas report ---
 
-void ReplicaLines::set_waiting(Waiter waiter, std::optional<std::chrono::nanoseconds> since) {
+void ReplicaConnections::set_waiting(Waiter waiter, std::optional<std::chrono::nanoseconds> since) {
   waits_since_.at(static_cast<std::size_t>(waiter)) = since;
   if (since) waiting_.raise();
 }
 
-std::optional<std::chrono::nanoseconds> ReplicaLines::waits_since() const {
+std::optional<std::chrono::nanoseconds> ReplicaConnections::waits_since() const {
   std::optional<std::chrono::nanoseconds> oldest;
   for (const auto& since : waits_since_)
     if (since && (!oldest || *since < *oldest)) oldest = since;
   return oldest;
 }
 
-std::optional<ReplicaLines::Leading> ReplicaLines::leader() {
+std::optional<ReplicaConnections::Leading> ReplicaConnections::leader() {
   Line* best = nullptr;
   for (Line& line : lines_) {
     if (!is_of_journal(line) || !line.is_for(Purpose::kSubmit)) continue;
@@ -174,7 +174,7 @@ std::optional<ReplicaLines::Leading> ReplicaLines::leader() {
   return Leading{best->address, *best->channel, *best->standing, best->connection};
 }
 
-std::vector<ReplicaLines::Leading> ReplicaLines::answering() {
+std::vector<ReplicaConnections::Leading> ReplicaConnections::answering() {
   std::vector<Leading> all;
   for (Line& line : lines_)
     if (is_of_journal(line) && line.is_for(Purpose::kQuery) &&
@@ -183,7 +183,7 @@ std::vector<ReplicaLines::Leading> ReplicaLines::answering() {
   return all;
 }
 
-ReplicaLines::Knowledge ReplicaLines::knowledge() const {
+ReplicaConnections::Knowledge ReplicaConnections::knowledge() const {
   Knowledge known;
   for (const Line& line : lines_) {
     if (!line.standing && !line.problem) known.awaits_first_answer = true;
@@ -198,7 +198,7 @@ ReplicaLines::Knowledge ReplicaLines::knowledge() const {
   return known;
 }
 
-std::vector<std::string> ReplicaLines::nodes() const {
+std::vector<std::string> ReplicaConnections::nodes() const {
   std::vector<std::string> nodes;
   for (const Line& line : lines_) {
     if (!line.directory || !is_of_journal(line)) continue;
@@ -208,11 +208,11 @@ std::vector<std::string> ReplicaLines::nodes() const {
   return nodes;
 }
 
-std::chrono::nanoseconds ReplicaLines::election_timeout() const {
+std::chrono::nanoseconds ReplicaConnections::election_timeout() const {
   return patience_under(election_timeout_);
 }
 
-Error ReplicaLines::why_none_serves(Purpose purpose) const {
+Error ReplicaConnections::why_none_serves(Purpose purpose) const {
   if (lines_.empty())
     return {ErrorCode::kBusy, "no replica is known that listens (ReplicaOptions::listen)"};
   std::string text = purpose == Purpose::kSubmit ? "nobody leads" : "no replica answers";
@@ -238,14 +238,14 @@ Error ReplicaLines::why_none_serves(Purpose purpose) const {
   return {ErrorCode::kBusy, text + reasons};
 }
 
-std::string ReplicaLines::what_is_wrong(Purpose purpose) const {
+std::string ReplicaConnections::what_is_wrong(Purpose purpose) const {
   const std::string more = explain ? explain() : "";
   return why_none_serves(purpose).text() + (more.empty() ? "" : "; ") + more;
 }
 
 // --- One line ---
 
-Task<void> ReplicaLines::keep(Line& line) {
+Task<void> ReplicaConnections::keep(Line& line) {
   Backoff pauses(seams_.random, kRedialMin, kRedialMax);
   while (true) {
     const std::chrono::nanoseconds began = seams_.clock.now();
@@ -269,7 +269,7 @@ Task<void> ReplicaLines::keep(Line& line) {
   }
 }
 
-Task<Result<void>> ReplicaLines::converse(Line& line) {
+Task<Result<void>> ReplicaConnections::converse(Line& line) {
   using Connected = Result<kj::Own<kj::AsyncIoStream>>;
   const std::string doing = "connecting to " + line.address;
   kj::Promise<Connected> connecting =
@@ -299,7 +299,7 @@ Task<Result<void>> ReplicaLines::converse(Line& line) {
                      "many connections, or not listen for submissions");
 }
 
-Task<Result<void>> ReplicaLines::hear_all(Line& line) {
+Task<Result<void>> ReplicaConnections::hear_all(Line& line) {
   while (true) {
     CO_ASSIGN_OR_RETURN(const StreamMessage received, co_await line.channel->receive());
     Result<submit_wire::Message> message = submit_wire::decode(received.control());
@@ -327,7 +327,7 @@ Task<Result<void>> ReplicaLines::hear_all(Line& line) {
   }
 }
 
-void ReplicaLines::hear(Line& line, const submit_wire::Standing& standing) {
+void ReplicaConnections::hear(Line& line, const submit_wire::Standing& standing) {
   const bool is_first = !line.standing;
   if (is_first || line.standing->reign != standing.reign) news_.raise();
   line.standing = standing;
@@ -343,7 +343,7 @@ void ReplicaLines::hear(Line& line, const submit_wire::Standing& standing) {
 
 // The first directory arrives before the Standing that names the replica's journal. It is only
 // stored here, and this function is called again after that Standing.
-void ReplicaLines::hear(Line& line, submit_wire::Directory directory) {
+void ReplicaConnections::hear(Line& line, submit_wire::Directory directory) {
   line.directory = std::move(directory);
   if (!is_of_journal(line) || line.directory->replicas.empty()) return;
   election_timeout_ = std::chrono::milliseconds(line.directory->election_timeout_ms);
@@ -355,7 +355,7 @@ void ReplicaLines::hear(Line& line, submit_wire::Directory directory) {
 // Resolves with an error when the replica has been silent for too long. Silence is counted in timer
 // steps, so that a pause of this process is not blamed on the replica. A replica of 0.3.0, which
 // sends no directory, sends heartbeats all the time and does not understand a client's heartbeat.
-Task<Result<void>> ReplicaLines::wait_for_silence(Line& line) {
+Task<Result<void>> ReplicaConnections::wait_for_silence(Line& line) {
   std::chrono::nanoseconds asked_at = seams_.clock.now();
   while (line.silent_for < patience_under(election_timeout_, kReplicaSilenceMax)) {
     if (line.directory && seams_.clock.now() >= asked_at + kClientHeartbeatInterval) {

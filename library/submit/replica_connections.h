@@ -28,15 +28,15 @@
 #include "base/signal.h"
 #include "base/task.h"
 #include "base/tasks.h"
-#include "ha/submit/submit_wire.h"
 #include "journal/wire/wire.h"
+#include "library/submit/submit_wire.h"
 
 namespace varve {
 
 using ReplicaListing = std::vector<submit_wire::Directory::Replica>;
 ReplicaListing listing_of(const std::vector<wire::ReplicaInfo>& replicas);
 
-class ReplicaLines {
+class ReplicaConnections {
  public:
   using Connect = std::function<kj::Promise<kj::Own<kj::AsyncIoStream>>()>;
 
@@ -54,10 +54,10 @@ class ReplicaLines {
 
   // `journal` is the namespace of the journal. If it is nil, the namespace is taken from the first
   // replica to answer that the journal or the user has named.
-  ReplicaLines(Seams seams, Uuid journal)
+  ReplicaConnections(Seams seams, Uuid journal)
       : seams_(seams), journal_(journal), submitter_(seams.random.uuid()) {}
-  ~ReplicaLines() noexcept(false) {}
-  KJ_DISALLOW_COPY(ReplicaLines);
+  ~ReplicaConnections() noexcept(false) {}
+  KJ_DISALLOW_COPY(ReplicaConnections);
 
   // From now on the connections serve this purpose too. Call it at least once before adding a
   // replica.

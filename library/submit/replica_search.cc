@@ -1,4 +1,4 @@
-#include "ha/submit/replica_search.h"
+#include "library/submit/replica_search.h"
 
 #include <chrono>
 #include <utility>
@@ -17,7 +17,7 @@ constexpr std::chrono::seconds kSearchPauseMax{2};
 
 }  // namespace
 
-ReplicaSearch::ReplicaSearch(Seams seams, JournalUrl journal, ReplicaLines& lines)
+ReplicaSearch::ReplicaSearch(Seams seams, JournalUrl journal, ReplicaConnections& lines)
     : seams_(seams), journal_(seams, std::move(journal)), lines_(lines) {
   lines.explain = [this] { return problem_; };
   tasks_.add(run());
@@ -28,7 +28,7 @@ ReplicaSearch::ReplicaSearch(Seams seams, JournalUrl journal, ReplicaLines& line
 // may be partitioned from the others.
 bool ReplicaSearch::is_needed() const {
   const auto since = lines_.waits_since();
-  const ReplicaLines::Knowledge known = lines_.knowledge();
+  const ReplicaConnections::Knowledge known = lines_.knowledge();
   if (!since || known.hears_leader) return false;
   const std::chrono::nanoseconds waited = seams_.clock.now() - *since;
   if (known.hears_directory) return waited >= 2 * lines_.election_timeout();

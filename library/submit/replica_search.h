@@ -3,7 +3,7 @@
 // can help (U14). A failover with thousands of clients then puts no load on the journal's nodes.
 //
 // Threads: the event loop's.
-// Errors:  none. The journal's last answer is added to ReplicaLines::what_is_wrong().
+// Errors:  none. The journal's last answer is added to ReplicaConnections::what_is_wrong().
 #pragma once
 
 #include <kj/common.h>
@@ -13,9 +13,9 @@
 #include "base/seams.h"
 #include "base/task.h"
 #include "base/tasks.h"
-#include "ha/submit/replica_lines.h"
 #include "journal/journal_url.h"
 #include "journal/kinds/tracked_journal.h"
+#include "library/submit/replica_connections.h"
 
 namespace varve {
 
@@ -23,7 +23,7 @@ class ReplicaSearch {
  public:
   // `lines` must outlive the search. Preconditions: lines.use_for() has been called, and
   // replicas_meet_at(journal) is true.
-  ReplicaSearch(Seams seams, JournalUrl journal, ReplicaLines& lines);
+  ReplicaSearch(Seams seams, JournalUrl journal, ReplicaConnections& lines);
   ~ReplicaSearch() noexcept(false) {}
   KJ_DISALLOW_COPY(ReplicaSearch);
 
@@ -35,7 +35,7 @@ class ReplicaSearch {
 
   Seams seams_;
   TrackedJournal journal_;
-  ReplicaLines& lines_;
+  ReplicaConnections& lines_;
   std::string problem_;  // the journal's reason why there is no leader; empty: there is one
   Tasks tasks_;          // destroyed first
 };

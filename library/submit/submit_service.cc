@@ -1,4 +1,4 @@
-#include "ha/submit/submit_service.h"
+#include "library/submit/submit_service.h"
 
 #include <fmt/format.h>
 

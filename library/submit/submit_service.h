@@ -17,16 +17,16 @@
 #include "base/seams.h"
 #include "base/task.h"
 #include "base/tasks.h"
-#include "ha/submit/submit_session.h"
 #include "journal/node/connection_limits.h"
 #include "journal/node/peer_roles.h"
+#include "library/submit/submit_session.h"
 
 namespace varve {
 
 class SubmitService {
  public:
   // `ground` must outlive the service.
-  SubmitService(Seams seams, SubmitGround& ground, PeerRoles roles, unsigned connections_max)
+  SubmitService(Seams seams, SubmitContext& ground, PeerRoles roles, unsigned connections_max)
       : seams_(seams),
         ground_(ground),
         roles_(std::move(roles)),
@@ -53,7 +53,7 @@ class SubmitService {
   void warn(const std::string& line);
 
   Seams seams_;
-  SubmitGround& ground_;
+  SubmitContext& ground_;
   PeerRoles roles_;
   ConnectionLimits limits_;
   std::size_t refusing_ = 0;  // connections that wait for their refusal

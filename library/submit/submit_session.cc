@@ -1,4 +1,4 @@
-#include "ha/submit/submit_session.h"
+#include "library/submit/submit_session.h"
 
 #include <fmt/format.h>
 

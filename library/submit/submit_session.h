@@ -26,15 +26,15 @@
 #include "base/task.h"
 #include "base/tasks.h"
 #include "base/turns.h"
-#include "ha/state/submit_queue.h"
-#include "ha/submit/query_session.h"
-#include "ha/submit/submit_wire.h"
 #include "journal/node/peer_rights.h"
+#include "library/state/submit_queue.h"
+#include "library/submit/query_session.h"
+#include "library/submit/submit_wire.h"
 
 namespace varve {
 
 // What the sessions of one replica share.
-struct SubmitGround {
+struct SubmitContext {
   Clock& clock;
   SubmitQueue& queue;
   std::function<submit_wire::Standing()> standing;
@@ -58,7 +58,7 @@ struct SubmitGround {
 class SubmitSession final : public std::enable_shared_from_this<SubmitSession> {
  public:
   // `ground` must outlive the session.
-  SubmitSession(SubmitGround& ground, kj::Own<kj::AsyncIoStream> stream)
+  SubmitSession(SubmitContext& ground, kj::Own<kj::AsyncIoStream> stream)
       : ground_(ground), channel_(kj::mv(stream), "a submitter", submit_wire::kToReplica) {}
   ~SubmitSession() noexcept;
   KJ_DISALLOW_COPY(SubmitSession);
@@ -92,7 +92,7 @@ class SubmitSession final : public std::enable_shared_from_this<SubmitSession> {
   Task<void> tell_standing();
   bool owes_answers() const;
 
-  SubmitGround& ground_;
+  SubmitContext& ground_;
   StreamChannel channel_;
   std::shared_ptr<QuerySession> queries_;  // null: the connection carries no queries
   bool is_probe_ = false;
@@ -101,7 +101,7 @@ class SubmitSession final : public std::enable_shared_from_this<SubmitSession> {
   bool is_taking_ = false;  // a received message is being handled, or waits for room
   Signal heard_;
   Uuid submitter_;
-  SubmitGround::Rounds* rounds_ = nullptr;  // null before Hello
+  SubmitContext::Rounds* rounds_ = nullptr;  // null before Hello
   std::uint64_t bytes_max_ = 0;             // of a transaction
   std::optional<Large> large_;
   std::size_t unanswered_ = 0;

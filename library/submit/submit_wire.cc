@@ -1,4 +1,4 @@
-#include "ha/submit/submit_wire.h"
+#include "library/submit/submit_wire.h"
 
 #include <fmt/format.h>
 
@@ -7,7 +7,7 @@
 
 #include "base/bytes.h"
 #include "base/result.h"
-#include "ha/query/query_inbox.h"
+#include "library/query/query_inbox.h"
 
 namespace varve::submit_wire {
 namespace {

@@ -1,4 +1,4 @@
-#include "ha/submit/submitter.h"
+#include "library/submit/submitter.h"
 
 #include <fmt/format.h>
 
@@ -9,7 +9,7 @@
 #include "base/check.h"
 #include "base/flag.h"
 #include "base/result.h"
-#include "ha/state/client_table.h"
+#include "library/state/client_table.h"
 
 namespace varve {
 namespace {
@@ -36,7 +36,7 @@ struct ReadBatch {
 
 }  // namespace
 
-Submitter::Submitter(Seams seams, SubmitQueue& queue, ReplicaLines& lines,
+Submitter::Submitter(Seams seams, SubmitQueue& queue, ReplicaConnections& lines,
                      std::chrono::nanoseconds patience, Shows shows)
     : seams_(seams),
       queue_(queue),
@@ -44,7 +44,7 @@ Submitter::Submitter(Seams seams, SubmitQueue& queue, ReplicaLines& lines,
       patience_(patience),
       shows_(std::move(shows)),
       round_pauses_(seams.random, kRoundPauseMin, kRoundPauseMax) {
-  lines_.use_for(ReplicaLines::Purpose::kSubmit);
+  lines_.use_for(ReplicaConnections::Purpose::kSubmit);
   lines_.on_answers = [this](submit_wire::Answers answers) { on_answers(std::move(answers)); };
   tasks_.add(follow_lines());
 }
@@ -64,7 +64,7 @@ void Submitter::pump() {
   send();
   if (answered_.empty() && open_.empty()) queue_.tell_refused();
   watch_patience();
-  lines_.set_waiting(ReplicaLines::Waiter::kSubmitter,
+  lines_.set_waiting(ReplicaConnections::Waiter::kSubmitter,
                      open_.empty() ? std::nullopt : std::optional(open_.front().taken.since));
 }
 
@@ -90,9 +90,9 @@ void Submitter::take() {
 
 void Submitter::send() {
   if (open_.empty()) return;
-  const std::optional<ReplicaLines::Leading> leader = lines_.leader();
+  const std::optional<ReplicaConnections::Leading> leader = lines_.leader();
   if (!leader) {
-    const Error why = lines_.why_none_serves(ReplicaLines::Purpose::kSubmit);
+    const Error why = lines_.why_none_serves(ReplicaConnections::Purpose::kSubmit);
     if (why.code() == ErrorCode::kPermission) give_up(why);
     return;
   }
@@ -103,7 +103,7 @@ void Submitter::send() {
 }
 
 // A round begins with the first transaction that has no answer (U1).
-bool Submitter::begin_round(const ReplicaLines::Leading& leader) {
+bool Submitter::begin_round(const ReplicaConnections::Leading& leader) {
   const Epoch reign = leader.standing.reign;
   // A transaction that was sent never goes to an older term, whose leader cannot know what a newer
   // leader has done with it (U3).
@@ -119,7 +119,7 @@ bool Submitter::begin_round(const ReplicaLines::Leading& leader) {
   return true;
 }
 
-void Submitter::send_batch(const ReplicaLines::Leading& leader) {
+void Submitter::send_batch(const ReplicaConnections::Leading& leader) {
   using Form = submit_wire::Entry::Form;
   using submit_wire::kPieceBytes;
   const std::size_t end = std::min(open_.size(), submit_wire::kWindow);
@@ -228,10 +228,10 @@ void Submitter::watch_patience() {
 }
 
 std::string Submitter::what_is_wrong() const {
-  if (const std::optional<ReplicaLines::Leading> leader = lines_.leader())
+  if (const std::optional<ReplicaConnections::Leading> leader = lines_.leader())
     return fmt::format("{} leads{}{}", leader->address,
                        problem_.empty() ? "" : ", and says: ", problem_);
-  return lines_.what_is_wrong(ReplicaLines::Purpose::kSubmit);
+  return lines_.what_is_wrong(ReplicaConnections::Purpose::kSubmit);
 }
 
 // Fails all open transactions, so that none takes effect after a gap. If any was sent, its number

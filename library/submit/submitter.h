@@ -25,8 +25,8 @@
 #include "base/seams.h"
 #include "base/task.h"
 #include "base/tasks.h"
-#include "ha/state/submit_queue.h"
-#include "ha/submit/replica_lines.h"
+#include "library/state/submit_queue.h"
+#include "library/submit/replica_connections.h"
 
 namespace varve {
 
@@ -37,8 +37,8 @@ class Submitter {
   using Shows = std::function<bool(TxId)>;
 
   // `queue` and `lines` must outlive the submitter. `shows` may be empty.
-  Submitter(Seams seams, SubmitQueue& queue, ReplicaLines& lines, std::chrono::nanoseconds patience,
-            Shows shows = {});
+  Submitter(Seams seams, SubmitQueue& queue, ReplicaConnections& lines,
+            std::chrono::nanoseconds patience, Shows shows = {});
   ~Submitter() noexcept(false) {}
   KJ_DISALLOW_COPY(Submitter);
 
@@ -69,8 +69,8 @@ class Submitter {
   Task<void> follow_lines();
   void take();
   void send();
-  bool begin_round(const ReplicaLines::Leading& leader);
-  void send_batch(const ReplicaLines::Leading& leader);
+  bool begin_round(const ReplicaConnections::Leading& leader);
+  void send_batch(const ReplicaConnections::Leading& leader);
   void on_answers(submit_wire::Answers answers);
   void on_result(Result<Committed> result);
   void tell_answered();
@@ -80,7 +80,7 @@ class Submitter {
 
   Seams seams_;
   SubmitQueue& queue_;
-  ReplicaLines& lines_;
+  ReplicaConnections& lines_;
   std::chrono::nanoseconds patience_;
   const Shows shows_;
 

@@ -6,8 +6,8 @@
 
 #include "base/digest.h"
 #include "fsimage/image_directory.h"
-#include "ha/api/options.h"
 #include "journal/local/local_journal.h"
+#include "library/api/options.h"
 #include "tests/crash/replica_process.h"
 
 namespace varve {

@@ -3,8 +3,8 @@
 #include <fmt/format.h>
 
 #include "base/result.h"
-#include "ha/api/options.h"
 #include "journal/local/local_journal.h"
+#include "library/api/options.h"
 
 namespace varve {
 

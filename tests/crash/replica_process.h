@@ -12,8 +12,8 @@
 #include <string>
 
 #include "base/tasks.h"
-#include "ha/leader.h"
-#include "ha/state/submit_queue.h"
+#include "library/leader.h"
+#include "library/state/submit_queue.h"
 #include "tests/crash/digest_ledger.h"
 #include "tests/crash/submission_record.h"
 #include "tests/sim/sim_world.h"

@@ -4,10 +4,10 @@
 #include <nlohmann/json.hpp>
 
 #include "base/check.h"
-#include "records/message_shape.h"
+#include "library/records/message_shape.h"
+#include "library/rm/rm_schema.h"
+#include "library/rm/transaction_decoder.h"
 #include "rm/rm.capnp.h"
-#include "rm/rm_schema.h"
-#include "rm/transaction_decoder.h"
 #include "tests/fuzz/entry_points.h"
 #include "tests/fuzz/exact_bytes.h"
 #include "tests/tools/observatory.h"

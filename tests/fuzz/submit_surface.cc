@@ -12,9 +12,9 @@
 
 #include "base/check.h"
 #include "base/digest.h"
-#include "ha/submit/querier.h"
-#include "ha/submit/submit_session.h"
-#include "ha/submit/submitter.h"
+#include "library/submit/querier.h"
+#include "library/submit/submit_session.h"
+#include "library/submit/submitter.h"
 #include "tests/fuzz/entry_points.h"
 #include "tests/fuzz/exact_bytes.h"
 #include "tests/fuzz/reseal.h"
@@ -80,7 +80,7 @@ void play_submitter(Bytes bytes) {
   };
   QueryRunner runner(the_world().clock(), the_world().seams().workers, state, views,
                      {.queries_max = 4, .answer_bytes_max = 16});
-  SubmitGround ground{
+  SubmitContext ground{
       .clock = the_world().clock(),
       .queue = queue,
       .standing = [] { return kSeedStanding; },
@@ -110,7 +110,7 @@ void play_submitter(Bytes bytes) {
   CHECK(ground.submitters.empty() && !ground.large.taken(), "a session leaves nothing behind");
 }
 
-ReplicaLines::Connect connect_once(FuzzedPeer& peer) {
+ReplicaConnections::Connect connect_once(FuzzedPeer& peer) {
   return [&peer]() -> kj::Promise<kj::Own<kj::AsyncIoStream>> {
     kj::Own<kj::AsyncIoStream> stream = peer.take_stream();
     if (stream.get() == nullptr) return kj::NEVER_DONE;
@@ -121,7 +121,7 @@ ReplicaLines::Connect connect_once(FuzzedPeer& peer) {
 void play_replica(Bytes bytes) {
   SubmitQueue queue({}, [] {});
   FuzzedPeer peer(bytes);
-  ReplicaLines lines(the_world().seams(), Uuid{});
+  ReplicaConnections lines(the_world().seams(), Uuid{});
   Submitter submitter(the_world().seams(), queue, lines, std::chrono::milliseconds(100));
   int told = 0;
   for (int i = 0; i < 3; ++i) {
@@ -136,7 +136,7 @@ void play_replica(Bytes bytes) {
 
 void play_replica_for_reader(Bytes bytes) {
   FuzzedPeer peer(bytes);
-  ReplicaLines lines(the_world().seams(), Uuid{});
+  ReplicaConnections lines(the_world().seams(), Uuid{});
   Querier querier(the_world().seams(), lines, std::chrono::milliseconds(100));
   std::array<int, 3> told{};
   for (int& times : told)

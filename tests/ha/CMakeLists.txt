@@ -40,7 +40,6 @@ varve_test(ha
   LINKS varve_ha varve_sim
   LABELS thread)
 
-set(CAPNPC_IMPORT_DIRS ${PROJECT_SOURCE_DIR})
 varve_schema(tests_ha books1.capnp books2.capnp jobs.capnp)
 
 # Hosts in the simulation, with one thread.

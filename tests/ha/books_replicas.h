@@ -12,9 +12,9 @@
 #include <string>
 
 #include "base/tasks.h"
-#include "ha/api/options.h"
-#include "ha/serving_replica.h"
 #include "journal/kinds/journal_kind.h"
+#include "library/api/options.h"
+#include "library/serving_replica.h"
 #include "tests/ha/books.h"
 #include "tests/journal/sim_cluster.h"
 #include "tests/support/sim_pages.h"

@@ -4,7 +4,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "backup/move/journal_transfer.h"
+#include "journal/backup/move/journal_transfer.h"
 #include "journal/kinds/journal_kind.h"
 #include "tests/ha/sim_replica.h"
 #include "tests/journal/noting_watcher.h"

@@ -1,6 +1,6 @@
 // Replicas that elect by themselves. The numbers are those of the nasty histories in
 // docs/internals/protocol.md.
-#include "ha/election.h"
+#include "library/election.h"
 
 #include <algorithm>
 

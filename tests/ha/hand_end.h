@@ -8,7 +8,7 @@
 #include <variant>
 
 #include "base/bytes.h"
-#include "ha/submit/submit_wire.h"
+#include "library/submit/submit_wire.h"
 #include "tests/sim/sim_world.h"
 
 namespace varve {

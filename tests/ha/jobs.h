@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "base/bytes.h"
-#include "records/residue_scope.h"
+#include "library/records/residue_scope.h"
 #include "tests/ha/books.h"
 #include "tests_ha/jobs.capnp.h"
 

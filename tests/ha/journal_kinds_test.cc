@@ -10,11 +10,11 @@
 #include <utility>
 #include <vector>
 
-#include "backup/move/journal_transfer.h"
 #include "base/deadline.h"
 #include "base/real/real_seams.h"
 #include "base/tasks.h"
 #include "fsimage/image_names.h"
+#include "journal/backup/move/journal_transfer.h"
 #include "journal/kinds/journal_kind.h"
 #include "journal/kinds/place.h"
 #include "journal/lost_journal.h"

@@ -1,8 +1,8 @@
 // Resource managers whose images are on the journal nodes too.
 #include <gtest/gtest.h>
 
-#include "ha/state/state_recovery.h"
 #include "journal/wire/image_client.h"
+#include "library/state/state_recovery.h"
 #include "tests/ha/sim_quorum_rm.h"
 
 namespace varve {

@@ -3,7 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "backup/move/journal_transfer.h"
+#include "journal/backup/move/journal_transfer.h"
 #include "tests/ha/sim_quorum_rm.h"
 #include "tests/journal/noting_watcher.h"
 

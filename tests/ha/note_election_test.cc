@@ -5,8 +5,8 @@
 #include <fstream>
 #include <iterator>
 
+#include "journal/heartbeats/heartbeat_object.h"
 #include "journal/kinds/replica_survey.h"
-#include "journal/notes/note.h"
 #include "tests/ha/accidents.h"
 #include "tests/ha/note_replicas.h"
 #include "tests/support/test_paths.h"
@@ -578,7 +578,7 @@ TEST_F(NotesInStore, idle_replicas_write_and_list_four_times_in_a_lease) {
 
 TEST_F(NotesInStore, a_note_with_a_flipped_or_missing_byte_is_refused) {
   const StoreBytes whole = all_.store().objects.at(note_of_the_writer());
-  ASSERT_EQ(encode(decode_note(whole).value_or(Note())), as_text(whole));
+  ASSERT_EQ(encode(decode_note(whole).value_or(HeartbeatObject())), as_text(whole));
   for (std::size_t at = 0; at < whole.size(); ++at) {
     StoreBytes flipped = whole;
     flipped[at] ^= std::byte{1};
@@ -593,11 +593,12 @@ std::string golden_note(const std::string& name) {
 }
 
 TEST(GoldenNotes, are_read) {
-  const Note note = decode_note(as_bytes(golden_note("note"))).value_or(Note());
+  const HeartbeatObject note =
+      decode_note(as_bytes(golden_note("note"))).value_or(HeartbeatObject());
   EXPECT_EQ(note.replica.name, "rm0");
   EXPECT_EQ(note.lease, kNoteLease);
   EXPECT_TRUE(note.is_active());
-  EXPECT_EQ(decode_wish(as_bytes(golden_note("transfer"))).value_or(TransferWish()).to, "rm1");
+  EXPECT_EQ(decode_wish(as_bytes(golden_note("transfer"))).value_or(OperatorRequest()).to, "rm1");
   EXPECT_EQ(decode_pause(as_bytes(golden_note("pause"))).value_or(ElectionPause()).seconds, 600U);
 }
 

@@ -1,13 +1,13 @@
-#include "ha/api/options.h"
+#include "library/api/options.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "config/option_table.h"
 #include "editlog/format/frame.h"
 #include "journal/lease_setting.h"
 #include "journal/stored/backup_note.h"
 #include "journal/writer_name.h"
+#include "library/config/option_table.h"
 
 namespace varve {
 namespace {

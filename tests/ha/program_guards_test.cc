@@ -1,7 +1,7 @@
 // The mistakes of an obvious program: protocol R86, and R100 to R103.
 #include "fsimage/section_plan.h"
-#include "ha/state/image_proof.h"
-#include "ha/state/record_tap.h"
+#include "library/state/image_proof.h"
+#include "library/state/record_tap.h"
 #include "tests/ha/books_replicas.h"
 #include "tests/ha/jobs.h"
 #include "varve/state_check.h"

@@ -12,7 +12,7 @@
 #include <string>
 #include <vector>
 
-#include "ha/state/view_publisher.h"
+#include "library/state/view_publisher.h"
 #include "tests/ha/hand_end.h"
 #include "tests/ha/sim_submitters.h"
 #include "tests/journal/sim_cluster.h"

@@ -1,4 +1,4 @@
-#include "ha/leader.h"
+#include "library/leader.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -14,7 +14,7 @@
 
 #include "base/bytes.h"
 #include "base/real/real_seams.h"
-#include "ha/api/replica_pages.h"
+#include "library/api/replica_pages.h"
 #include "tests/ha/ledger_machine.h"
 #include "tests/journalnode/certificates.h"
 #include "tests/support/page_client.h"

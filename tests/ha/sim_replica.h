@@ -13,8 +13,8 @@
 #include "base/check.h"
 #include "base/result.h"
 #include "base/tasks.h"
-#include "ha/api/options.h"
-#include "ha/api/replica_start.h"
+#include "library/api/options.h"
+#include "library/api/replica_start.h"
 #include "tests/ha/ledger_machine.h"
 #include "tests/sim/sim_world.h"
 

@@ -11,12 +11,12 @@
 #include <string>
 #include <vector>
 
-#include "tests/sim/sim_world.h"
 #include "base/tasks.h"
-#include "ha/api/options.h"
-#include "ha/leader.h"
 #include "journal/local/local_journal.h"
+#include "library/api/options.h"
+#include "library/leader.h"
 #include "tests/ha/ledger_machine.h"
+#include "tests/sim/sim_world.h"
 
 namespace varve {
 

@@ -11,9 +11,9 @@
 
 #include "base/result.h"
 #include "base/tasks.h"
-#include "ha/api/replica_start.h"
-#include "ha/submit/querier.h"
-#include "ha/submit/replica_search.h"
+#include "library/api/replica_start.h"
+#include "library/submit/querier.h"
+#include "library/submit/replica_search.h"
 #include "tests/ha/ledger_machine.h"
 #include "tests/sim/sim_world.h"
 
@@ -66,7 +66,7 @@ class SimClient final : public SimSubmitter {
   }
   ~SimClient() noexcept override {}
 
-  ReplicaLines& lines() { return lines_; }
+  ReplicaConnections& lines() { return lines_; }
   Task<void> close() { return submitter_.close(); }
   // On the same connections. The first query sets the patience.
   void ask(Query query, std::chrono::nanoseconds patience = std::chrono::minutes(1)) {
@@ -78,7 +78,7 @@ class SimClient final : public SimSubmitter {
   void pump() override { submitter_.pump(); }
 
   Seams seams_;
-  ReplicaLines lines_;
+  ReplicaConnections lines_;
   Submitter submitter_;
   kj::Own<Querier> querier_;
   kj::Own<ReplicaSearch> search_;
@@ -95,11 +95,11 @@ class SimReader {
   }
   ~SimReader() noexcept {}
 
-  ReplicaLines& lines() { return lines_; }
+  ReplicaConnections& lines() { return lines_; }
   void ask(Query query) { querier_.ask({std::move(query)}); }
 
  private:
-  ReplicaLines lines_;
+  ReplicaConnections lines_;
   Querier querier_;
   kj::Own<ReplicaSearch> search_;
 };

@@ -7,8 +7,8 @@
 #include <fstream>
 #include <sstream>
 
-#include "ha/api/replica_start.h"
 #include "journal/kinds/journal_kind.h"
+#include "library/api/replica_start.h"
 #include "tests/ha/ledger_machine.h"
 #include "tests/journal/sim_cluster.h"
 #include "tests/sim/sim_world.h"

@@ -4,10 +4,10 @@
 
 #include "base/result.h"
 #include "base/tasks.h"
-#include "ha/api/options.h"
-#include "ha/leader.h"
 #include "journal/local/local_journal.h"
-#include "rm/encoder.h"
+#include "library/api/options.h"
+#include "library/leader.h"
+#include "library/rm/encoder.h"
 #include "tools/history/explain.h"
 #include "tools/history/replay.h"
 #include "tools/history/rm_records.h"

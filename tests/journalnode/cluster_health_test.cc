@@ -3,8 +3,8 @@
 
 #include <nlohmann/json.hpp>
 
-#include "health/status_json.h"
 #include "journal/admin/quorum_survey.h"
+#include "journal/health/status_json.h"
 #include "journal/quorum/replica_watch.h"
 #include "journal/wire/node_connection.h"
 #include "tests/journal/sim_cluster.h"

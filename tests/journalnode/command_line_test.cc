@@ -5,7 +5,7 @@
 #include <filesystem>
 #include <fstream>
 
-#include "config/option_table.h"
+#include "library/config/option_table.h"
 #include "tests/support/temp_directory.h"
 
 namespace varve {

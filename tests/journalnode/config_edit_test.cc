@@ -1,4 +1,4 @@
-#include "config/config_edit.h"
+#include "library/config/config_edit.h"
 
 #include <gmock/gmock.h>
 

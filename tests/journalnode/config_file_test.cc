@@ -1,4 +1,4 @@
-#include "config/config_file.h"
+#include "library/config/config_file.h"
 
 #include <fmt/format.h>
 #include <gmock/gmock.h>
@@ -7,7 +7,7 @@
 #include <sstream>
 
 #include "base/result.h"
-#include "config/config_rules.h"
+#include "library/config/config_rules.h"
 #include "tests/support/temp_directory.h"
 #include "tests/support/test_paths.h"
 

@@ -1,12 +1,12 @@
 // Requests to the pages without a network; http_server_test.cc has the tests with one.
-#include "health/http_pages.h"
+#include "journal/health/http_pages.h"
 
 #include <gmock/gmock.h>
 
 #include <nlohmann/json.hpp>
 
-#include "tests/sim/sim_world.h"
 #include "tests/journalnode/status_samples.h"
+#include "tests/sim/sim_world.h"
 
 namespace varve {
 namespace {

@@ -1,13 +1,13 @@
-#include "health/http_server.h"
+#include "journal/health/http_server.h"
 
 #include <gmock/gmock.h>
 #include <kj/debug.h>
 
 #include <deque>
 
-#include "tests/sim/sim_world.h"
-#include "health/http_pages.h"
+#include "journal/health/http_pages.h"
 #include "tests/journalnode/status_samples.h"
+#include "tests/sim/sim_world.h"
 
 namespace varve {
 namespace {

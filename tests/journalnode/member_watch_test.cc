@@ -1,4 +1,4 @@
-#include "health/member_watch.h"
+#include "journal/health/member_watch.h"
 
 #include <gmock/gmock.h>
 

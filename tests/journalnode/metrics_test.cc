@@ -1,4 +1,4 @@
-#include "health/metrics.h"
+#include "journal/health/metrics.h"
 
 #include <fmt/format.h>
 #include <gmock/gmock.h>

@@ -1,5 +1,5 @@
 // The table of options is consistent, and docs/reference/configuration.md shows it.
-#include "config/option_table.h"
+#include "library/config/option_table.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>

@@ -1,4 +1,4 @@
-#include "health/page_hosts.h"
+#include "journal/health/page_hosts.h"
 
 #include <gtest/gtest.h>
 

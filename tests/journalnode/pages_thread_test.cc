@@ -1,5 +1,5 @@
 // The pages while the node's loop is blocked, in real time.
-#include "health/pages_thread.h"
+#include "journal/health/pages_thread.h"
 
 #include <gmock/gmock.h>
 

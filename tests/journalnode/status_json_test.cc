@@ -1,4 +1,4 @@
-#include "health/status_json.h"
+#include "journal/health/status_json.h"
 
 #include <gmock/gmock.h>
 

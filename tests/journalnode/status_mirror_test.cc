@@ -1,9 +1,9 @@
-#include "health/status_mirror.h"
+#include "journal/health/status_mirror.h"
 
 #include <gtest/gtest.h>
 
-#include "tests/sim/sim_world.h"
 #include "tests/journalnode/status_samples.h"
+#include "tests/sim/sim_world.h"
 
 namespace varve {
 namespace {

@@ -5,8 +5,8 @@
 
 #include "base/check.h"
 #include "base/real/real_seams.h"
-#include "health/http_pages.h"
-#include "health/http_server.h"
+#include "journal/health/http_pages.h"
+#include "journal/health/http_server.h"
 #include "tests/journalnode/status_samples.h"
 #include "tests/process/child_process.h"
 #include "tests/support/chromium.h"

@@ -14,11 +14,11 @@
 #include <thread>
 #include <vector>
 
+#include "bench/cluster/cuttable_network.h"
 #include "tests/ha/ledger_machine.h"
 #include "tests/process/child_process.h"
 #include "tests/support/temp_directory.h"
 #include "tests/support/test_paths.h"
-#include "tools/cluster/cuttable_network.h"
 #include "varve/client.h"
 #include "varve/replica.h"
 

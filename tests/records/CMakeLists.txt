@@ -1,4 +1,3 @@
-set(CAPNPC_IMPORT_DIRS ${PROJECT_SOURCE_DIR})
 varve_schema(tests_records warehouse.capnp)
 pkg_check_modules(capnpc REQUIRED IMPORTED_TARGET capnpc)
 varve_test(records

@@ -1,4 +1,4 @@
-#include "records/message_shape.h"
+#include "library/records/message_shape.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -10,8 +10,8 @@
 #include <memory>
 #include <string>
 
-#include "records/message_shape.h"
-#include "records/schema_change.h"
+#include "library/records/message_shape.h"
+#include "library/records/schema_change.h"
 #include "varve/capnp.h"
 
 namespace varve {

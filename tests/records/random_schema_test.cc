@@ -10,8 +10,8 @@
 #include <string>
 #include <vector>
 
-#include "ha/state/shaped_schema.h"
-#include "records/canonical_form.h"
+#include "library/records/canonical_form.h"
+#include "library/state/shaped_schema.h"
 #include "tests/records/parsed_schema.h"
 #include "tests/support/first_seed.h"
 

@@ -1,4 +1,4 @@
-#include "records/schema_change.h"
+#include "library/records/schema_change.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

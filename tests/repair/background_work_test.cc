@@ -15,11 +15,11 @@
 #include <string>
 #include <vector>
 
-#include "backup/running_backup.h"
 #include "base/recurring_failure.h"
 #include "editlog/format/log_level.h"
-#include "health/metrics.h"
-#include "health/status_json.h"
+#include "journal/backup/running_backup.h"
+#include "journal/health/metrics.h"
+#include "journal/health/status_json.h"
 #include "journal/quorum/replica_findings.h"
 #include "tests/ha/sim_replica.h"
 #include "tests/journal/sim_cluster.h"

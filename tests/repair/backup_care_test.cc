@@ -1,6 +1,6 @@
 // The status of a backup is what a restore would give, and only its rule removes history.
-#include "backup/move/journal_transfer.h"
 #include "journal/admin/member_change.h"
+#include "journal/backup/move/journal_transfer.h"
 #include "journal/kinds/journal_kind.h"
 #include "tests/repair/backup_site.h"
 #include "tests/support/exhaustive_stride.h"

@@ -4,7 +4,7 @@
 #include <chrono>
 #include <memory>
 
-#include "backup/running_backup.h"
+#include "journal/backup/running_backup.h"
 #include "tests/repair/store_site.h"
 
 namespace varve {

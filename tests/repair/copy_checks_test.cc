@@ -1,6 +1,6 @@
 // All commands that copy a journal make the same checks of its history, its images and its end.
-#include "backup/copy/history_copy.h"
-#include "backup/move/journal_transfer.h"
+#include "journal/backup/copy/history_copy.h"
+#include "journal/backup/move/journal_transfer.h"
 #include "journal/kinds/journal_kind.h"
 #include "tests/repair/store_site.h"
 

@@ -11,13 +11,13 @@
 #include <utility>
 #include <vector>
 
-#include "backup/copy/history_copy.h"
-#include "backup/copy/image_search.h"
-#include "backup/move/journal_target.h"
-#include "backup/move/journal_transfer.h"
-#include "ha/state/state_recovery.h"
+#include "journal/backup/copy/history_copy.h"
+#include "journal/backup/copy/image_search.h"
+#include "journal/backup/move/journal_target.h"
+#include "journal/backup/move/journal_transfer.h"
 #include "journal/cursor.h"
 #include "journal/kinds/journal_kind.h"
+#include "library/state/state_recovery.h"
 #include "tests/ha/sim_replica.h"
 #include "tests/journal/sim_cluster.h"
 #include "tests/support/exhaustive_stride.h"

@@ -9,11 +9,11 @@
 #include <sstream>
 #include <thread>
 
+#include "bench/cluster/store_server.h"
 #include "tests/ha/embedded_quorum.h"
 #include "tests/ha/ledger_machine.h"
 #include "tests/support/test_paths.h"
 #include "tests/tools/memory_file.h"
-#include "tools/cluster/store_server.h"
 #include "tools/console/subprocess.h"
 #include "varve/replica.h"
 

@@ -1,8 +1,8 @@
 #include <fmt/format.h>
 
-#include "backup/restore/file_swap.h"
 #include "editlog/verify/recovery_record.h"
 #include "journal/admin/quorum_survey.h"
+#include "journal/backup/restore/file_swap.h"
 #include "journal/node/journal_node.h"
 #include "tests/repair/repair_site.h"
 #include "tests/support/exhaustive_stride.h"

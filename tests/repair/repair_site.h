@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "backup/restore/restore.h"
+#include "journal/backup/restore/restore.h"
 #include "tests/sim/sim_world.h"
 #include "tests/support/sim_store.h"
 #include "tests/tools/printed.h"

@@ -1,6 +1,6 @@
 // A restore makes the most of what is there, and `varve backup --verify` says what that is.
-#include "backup/move/journal_transfer.h"
 #include "base/text/wall_time.h"
+#include "journal/backup/move/journal_transfer.h"
 #include "journal/kinds/journal_kind.h"
 #include "tests/repair/backup_site.h"
 #include "tools/image/image_verify.h"

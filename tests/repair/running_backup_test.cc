@@ -1,4 +1,4 @@
-#include "backup/running_backup.h"
+#include "journal/backup/running_backup.h"
 
 #include <array>
 #include <filesystem>

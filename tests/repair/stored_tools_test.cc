@@ -1,7 +1,7 @@
 // Moves between all kinds of journals, and the commands on a journal in a store.
-#include "backup/move/journal_transfer.h"
 #include "editlog/format/configuration_history.h"
 #include "editlog/segment/slots_file.h"
+#include "journal/backup/move/journal_transfer.h"
 #include "journal/kinds/journal_kind.h"
 #include "tests/journal/noting_watcher.h"
 #include "tests/journal/sim_cluster.h"

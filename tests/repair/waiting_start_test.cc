@@ -10,8 +10,8 @@
 #include <utility>
 #include <vector>
 
-#include "backup/move/journal_transfer.h"
-#include "backup/restore/restore.h"
+#include "journal/backup/move/journal_transfer.h"
+#include "journal/backup/restore/restore.h"
 #include "journal/kinds/journal_kind.h"
 #include "tests/ha/sim_replica.h"
 #include "tests/ha/sim_submitters.h"

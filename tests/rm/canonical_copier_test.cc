@@ -1,4 +1,4 @@
-#include "rm/canonical_copier.h"
+#include "library/rm/canonical_copier.h"
 
 #include <capnp/message.h>
 #include <capnp/schema.capnp.h>
@@ -10,9 +10,9 @@
 #include <random>
 #include <vector>
 
-#include "rm/encoder.h"
+#include "library/rm/encoder.h"
+#include "library/rm/rm_schema.h"
 #include "rm/rm.capnp.h"
-#include "rm/rm_schema.h"
 #include "samples.h"
 #include "varve/capnp.h"
 

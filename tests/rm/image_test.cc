@@ -6,11 +6,11 @@
 #include <thread>
 
 #include "base/bytes.h"
-#include "rm/documents.h"
-#include "rm/encoder.h"
-#include "rm/image_sections.h"
-#include "rm/rm_state.h"
-#include "rm/snapshot.h"
+#include "library/rm/documents.h"
+#include "library/rm/encoder.h"
+#include "library/rm/image_sections.h"
+#include "library/rm/rm_state.h"
+#include "library/rm/snapshot.h"
 #include "samples.h"
 #include "tests/records/memory_image.h"
 

@@ -1,10 +1,10 @@
-#include "rm/rm_state.h"
+#include "library/rm/rm_state.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "rm/encoder.h"
-#include "rm/snapshot.h"
+#include "library/rm/encoder.h"
+#include "library/rm/snapshot.h"
 #include "samples.h"
 #include "tests/records/memory_image.h"
 #include "varve/capnp.h"

@@ -6,8 +6,8 @@
 
 #include <set>
 
+#include "library/rm/rm_state.h"
 #include "rm/rm.capnp.h"
-#include "rm/rm_state.h"
 #include "tests/support/test_paths.h"
 #include "varve/rm_types.h"
 

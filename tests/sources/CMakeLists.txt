@@ -1,7 +1,7 @@
 # Rules of the sources that no compiler checks. The second test of a pair shows that the check finds
 # a wrong source.
-set(product varve base config store records editlog fsimage journal backup health checkpointer ha
-            rm java hadoop tools)
+set(product include base store editlog fsimage journal checkpointer library java hadoop tools
+            bench/cluster bench/demo)
 set(here ${CMAKE_CURRENT_SOURCE_DIR})
 
 add_test(NAME sources.no_class_is_defined_in_two_files
@@ -63,7 +63,7 @@ add_test(NAME sources.the_manual_is_short
 add_test(NAME sources.a_long_manual_is_found
   COMMAND ${here}/finds_long_manual ${here}/manual_is_short)
 
-set(api ${PROJECT_SOURCE_DIR}/varve ${PROJECT_SOURCE_DIR}/docs/reference/api.md)
+set(api ${PROJECT_SOURCE_DIR}/include/varve ${PROJECT_SOURCE_DIR}/docs/reference/api.md)
 add_test(NAME sources.the_manual_lists_the_headers_options_and_errors
   COMMAND ${here}/api_is_listed ${api})
 add_test(NAME sources.a_wrong_list_of_the_api_is_found

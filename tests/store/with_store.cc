@@ -3,8 +3,8 @@
 #include <fstream>
 #include <iostream>
 
+#include "bench/cluster/store_server.h"
 #include "tests/support/temp_directory.h"
-#include "tools/cluster/store_server.h"
 #include "tools/console/subprocess.h"
 
 int main(int argc, char** argv) try {

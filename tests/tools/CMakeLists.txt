@@ -5,9 +5,10 @@ set(schema ${CMAKE_CURRENT_BINARY_DIR}/observatory.bin)
 add_custom_command(
   OUTPUT ${schema}
   COMMAND ${CMAKE_COMMAND} -DCAPNP=${CAPNP_EXECUTABLE} -DROOT=${PROJECT_SOURCE_DIR}
+          -DIMPORTS=${PROJECT_SOURCE_DIR}/include
           -DSCHEMA=tests/tools/observatory.capnp -DOUTPUT=${schema}
           -P ${PROJECT_SOURCE_DIR}/cmake/CompileSchema.cmake
-  DEPENDS observatory.capnp ${PROJECT_SOURCE_DIR}/varve/varve.capnp
+  DEPENDS observatory.capnp ${PROJECT_SOURCE_DIR}/include/varve/varve.capnp
           ${PROJECT_SOURCE_DIR}/cmake/CompileSchema.cmake
   VERBATIM)
 add_custom_target(tools_test_schema DEPENDS ${schema})

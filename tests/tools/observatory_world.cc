@@ -2,9 +2,9 @@
 
 #include "base/check.h"
 #include "base/result.h"
-#include "ha/api/options.h"
 #include "journal/local/local_journal.h"
 #include "journal/open/image_check.h"
+#include "library/api/options.h"
 
 namespace varve::testing {
 

@@ -6,10 +6,10 @@
 #include <string>
 #include <vector>
 
-#include "tests/sim/sim_world.h"
 #include "base/tasks.h"
 #include "editlog/format/segment_names.h"
-#include "ha/leader.h"
+#include "library/leader.h"
+#include "tests/sim/sim_world.h"
 #include "tests/tools/night_log.h"
 #include "tests/tools/printed.h"
 #include "tools/view/viewer.h"

@@ -94,7 +94,7 @@ class ViewerCommands : public ::testing::Test {
     ASSERT_EQ(shell("root='" + source_path("") +
                     "' capnp='" VARVE_CAPNP "'"
                     R"(
-      schema=$("$capnp" compile -I"$root" -o- stars.capnp | od -An -v -tx1 | tr -d ' \n')
+      schema=$("$capnp" compile -I"$root/include" -o- stars.capnp | od -An -v -tx1 | tr -d ' \n')
       varve image export --secrets "$root/tests/golden/1/nights" -o old
       { head -2 old | sed 's/"schema":"[^"]*"/"schema":"'$schema'"/'
         sed 's/.*/{"record":&}/' records
@@ -329,7 +329,7 @@ TEST_F(ViewerCommands, a_schema_brings_its_own_rules) {
                                   "' capnp='" VARVE_CAPNP
                                   "'"
                                   R"(
-    schema=$("$capnp" compile -I"$root" -o- stars.capnp | od -An -v -tx1 | tr -d ' \n')
+    schema=$("$capnp" compile -I"$root/include" -o- stars.capnp | od -An -v -tx1 | tr -d ' \n')
     varve image export --secrets "$root/tests/golden/1/nights" -o old
     { head -2 old | sed 's/"schema":"[^"]*"/"schema":"'$schema'"/'
       echo '{"record":{"name":"castor","twins":["pollux","vega"]}}'

@@ -11,7 +11,7 @@
 #include "base/host_port.h"
 #include "base/kj_error.h"
 #include "base/result.h"
-#include "ha/submit/submit_wire.h"
+#include "library/submit/submit_wire.h"
 
 namespace varve {
 namespace {

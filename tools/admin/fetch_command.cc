@@ -2,11 +2,11 @@
 
 #include <fmt/format.h>
 
-#include "backup/move/journal_transfer.h"
 #include "base/digest.h"
 #include "base/result.h"
 #include "base/text/json_writer.h"
 #include "base/uuid.h"
+#include "journal/backup/move/journal_transfer.h"
 #include "journal/kinds/journal_kind.h"
 
 namespace varve {

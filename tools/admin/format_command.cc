@@ -2,12 +2,12 @@
 
 #include <fmt/format.h>
 
-#include "backup/move/journal_transfer.h"
 #include "base/real/host_name.h"
 #include "base/result.h"
 #include "base/uuid.h"
 #include "journal/admin/quorum_format.h"
 #include "journal/admin/quorum_survey.h"
+#include "journal/backup/move/journal_transfer.h"
 #include "journal/kinds/journal_kind.h"
 
 namespace varve {

@@ -10,11 +10,11 @@
 #include "base/text/json_writer.h"
 #include "base/text/utf8.h"
 #include "base/text/wall_time.h"
+#include "journal/health/judge.h"
+#include "journal/health/work_output.h"
 #include "journal/lease_setting.h"
 #include "journal/quorum/commit_rule.h"
 #include "journal/wire/program_rules.h"
-#include "health/judge.h"
-#include "health/work_output.h"
 
 namespace varve {
 

@@ -8,7 +8,7 @@
 #include "base/text/json_writer.h"
 #include "base/text/utf8.h"
 #include "base/uuid.h"
-#include "health/judge.h"
+#include "journal/health/judge.h"
 #include "tools/console/count_text.h"
 
 namespace varve {

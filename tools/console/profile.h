@@ -1,7 +1,7 @@
 // What a command takes when its line does not name the journal or the TLS files.
 #pragma once
 
-#include "config/profile.h"
+#include "library/config/profile.h"
 #include "varve/error.h"
 
 namespace varve {

@@ -6,7 +6,7 @@
 #include "base/kj_error.h"
 #include "base/result.h"
 #include "base/uuid.h"
-#include "health/http_server.h"
+#include "journal/health/http_server.h"
 #include "tools/history/browser_rows.h"
 #include "tools/history/journal_report.h"
 #include "tools/history/page_html.h"

@@ -13,7 +13,7 @@
 #include <string>
 
 #include "base/turns.h"
-#include "health/page_service.h"
+#include "journal/health/page_service.h"
 #include "tools/history/browser_query.h"
 #include "tools/history/explain.h"
 #include "tools/history/state_sections.h"

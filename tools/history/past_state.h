@@ -9,7 +9,7 @@
 
 #include <functional>
 
-#include "ha/state/live_state.h"
+#include "library/state/live_state.h"
 #include "tools/history/kept_history.h"
 
 namespace varve {

@@ -3,7 +3,7 @@
 
 #include <string_view>
 
-#include "rm/rm_state.h"
+#include "library/rm/rm_state.h"
 #include "varve/record_finder.h"
 
 namespace varve {

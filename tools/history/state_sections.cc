@@ -3,7 +3,7 @@
 #include <cstdint>
 
 #include "fsimage/section_plan.h"
-#include "ha/state/record_tap.h"
+#include "library/state/record_tap.h"
 
 namespace varve {
 

@@ -1,5 +1,5 @@
-// What the viewers know about the resource manager's records (rm/rm.capnp). It stands here and not
-// in that schema, so that it holds for the images of every release.
+// What the viewers know about the resource manager's records (library/rm/rm.capnp). It stands here
+// and not in that schema, so that it holds for the images of every release.
 #pragma once
 
 #include <cstdint>

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "config/all_options.h"
+#include "library/config/all_options.h"
 #include "varve/error.h"
 
 namespace varve {

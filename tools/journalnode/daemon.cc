@@ -14,10 +14,10 @@
 #include "base/real/tls_network.h"
 #include "base/result.h"
 #include "base/text/log_output.h"
-#include "config/file_watch.h"
-#include "ha/api/hosted_node.h"
 #include "journal/journal_url.h"
 #include "journal/node/peer_roles.h"
+#include "library/api/hosted_node.h"
+#include "library/config/file_watch.h"
 #include "tools/console/exit_status.h"
 #include "tools/journalnode/service_notifier.h"
 

@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "config/all_options.h"
+#include "library/config/all_options.h"
 #include "tools/journalnode/command_line.h"
 #include "varve/error.h"
 

@@ -5,10 +5,10 @@
 #include <algorithm>
 #include <utility>
 
-#include "backup/directory_backup.h"
-#include "backup/running_backup.h"
 #include "base/result.h"
-#include "health/prometheus_writer.h"
+#include "journal/backup/directory_backup.h"
+#include "journal/backup/running_backup.h"
+#include "journal/health/prometheus_writer.h"
 #include "journal/kinds/journal_folders.h"
 #include "journal/kinds/journal_kind.h"
 #include "tools/repair/backup_verify.h"

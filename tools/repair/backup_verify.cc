@@ -4,12 +4,12 @@
 
 #include <algorithm>
 
-#include "backup/copy/history_copy.h"
-#include "backup/restore/backup_reading.h"
-#include "backup/restore/repair_plan.h"
 #include "base/result.h"
 #include "base/text/json_writer.h"
 #include "base/text/wall_time.h"
+#include "journal/backup/copy/history_copy.h"
+#include "journal/backup/restore/backup_reading.h"
+#include "journal/backup/restore/repair_plan.h"
 #include "journal/kinds/journal_kind.h"
 #include "journal/stored/backup_note.h"
 #include "journal/stored/stored_opening.h"

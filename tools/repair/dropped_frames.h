@@ -1,7 +1,7 @@
 // The transactions that can still be read, but stand behind the end of the recovered log.
 #pragma once
 
-#include "backup/restore/repair_work.h"
+#include "journal/backup/restore/repair_work.h"
 #include "tools/view/view_options.h"
 
 namespace varve {

@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "backup/restore/repair_plan.h"
+#include "journal/backup/restore/repair_plan.h"
 
 namespace varve {
 

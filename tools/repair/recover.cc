@@ -3,11 +3,11 @@
 #include <fmt/format.h>
 #include <sstream>
 
-#include "backup/restore/file_swap.h"
-#include "backup/restore/repair_work.h"
 #include "base/result.h"
 #include "editlog/verify/recovery_record.h"
 #include "journal/admin/quorum_survey.h"
+#include "journal/backup/restore/file_swap.h"
+#include "journal/backup/restore/repair_work.h"
 #include "journal/kinds/journal_kind.h"
 #include "journal/shared/shared_epochs.h"
 #include "tools/repair/dropped_frames.h"

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "backup/restore/repair_plan.h"
+#include "journal/backup/restore/repair_plan.h"
 #include "tools/view/journal_console.h"
 
 namespace varve {

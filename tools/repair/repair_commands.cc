@@ -9,11 +9,11 @@
 #include <fstream>
 #include <iostream>
 
-#include "backup/restore/restore.h"
 #include "base/real/host_name.h"
 #include "base/result.h"
 #include "base/text/wall_time.h"
 #include "editlog/format/sealed_text.h"
+#include "journal/backup/restore/restore.h"
 #include "journal/stored/backup_note.h"
 #include "tools/console/file_access.h"
 #include "tools/repair/backup.h"

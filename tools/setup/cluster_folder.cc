@@ -10,8 +10,8 @@
 
 #include "base/os_error.h"
 #include "base/result.h"
-#include "config/config_file.h"
-#include "config/profile.h"
+#include "library/config/config_file.h"
+#include "library/config/profile.h"
 
 namespace varve {
 namespace {

@@ -9,10 +9,10 @@
 
 #include "base/os_error.h"
 #include "base/result.h"
-#include "config/config_edit.h"
-#include "config/config_file.h"
-#include "config/profile.h"
 #include "journal/journal_url.h"
+#include "library/config/config_edit.h"
+#include "library/config/config_file.h"
+#include "library/config/profile.h"
 #include "tools/journalnode/command_line.h"
 #include "tools/journalnode/daemon.h"
 #include "tools/setup/cluster_keys.h"

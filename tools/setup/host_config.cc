@@ -7,9 +7,9 @@
 #include <utility>
 
 #include "base/result.h"
-#include "config/config_edit.h"
-#include "config/config_file.h"
 #include "journal/journal_url.h"
+#include "library/config/config_edit.h"
+#include "library/config/config_file.h"
 
 namespace varve {
 namespace {

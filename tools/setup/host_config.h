@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "base/host_port.h"
-#include "config/all_options.h"
+#include "library/config/all_options.h"
 #include "varve/error.h"
 
 namespace varve {

@@ -10,7 +10,7 @@
 #include "base/result.h"
 #include "base/text/json_writer.h"
 #include "base/text/utf8.h"
-#include "records/canonical_form.h"
+#include "library/records/canonical_form.h"
 #include "tools/console/exit_status.h"
 
 namespace varve {

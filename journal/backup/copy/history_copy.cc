@@ -1,4 +1,4 @@
-#include "backup/copy/history_copy.h"
+#include "journal/backup/copy/history_copy.h"
 
 #include <fmt/format.h>
 

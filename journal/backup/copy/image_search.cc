@@ -1,14 +1,14 @@
-#include "backup/copy/image_search.h"
+#include "journal/backup/copy/image_search.h"
 
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <map>
 
-#include "backup/copy/history_copy.h"
 #include "base/result.h"
 #include "fsimage/image_names.h"
 #include "fsimage/image_verifier.h"
+#include "journal/backup/copy/history_copy.h"
 #include "journal/kinds/journal_kind.h"
 
 namespace varve {

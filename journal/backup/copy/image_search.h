@@ -3,8 +3,8 @@
 
 #include <string>
 
-#include "backup/copy/image_transfer.h"
 #include "journal/admin/journal_source.h"
+#include "journal/backup/copy/image_transfer.h"
 #include "journal/journal_url.h"
 
 namespace varve {

@@ -1,4 +1,4 @@
-#include "backup/copy/image_transfer.h"
+#include "journal/backup/copy/image_transfer.h"
 
 #include <fmt/format.h>
 

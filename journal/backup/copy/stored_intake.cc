@@ -1,4 +1,4 @@
-#include "backup/copy/stored_intake.h"
+#include "journal/backup/copy/stored_intake.h"
 
 #include <fmt/format.h>
 

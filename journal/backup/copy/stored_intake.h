@@ -14,8 +14,8 @@
 #include <string>
 #include <vector>
 
-#include "backup/copy/history_copy.h"
-#include "backup/copy/image_transfer.h"
+#include "journal/backup/copy/history_copy.h"
+#include "journal/backup/copy/image_transfer.h"
 #include "journal/stored/stored_keeper.h"
 
 namespace varve {

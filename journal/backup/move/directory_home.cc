@@ -5,10 +5,10 @@
 
 #include <algorithm>
 
-#include "backup/copy/history_copy.h"
-#include "backup/move/old_home.h"
 #include "base/check.h"
 #include "base/result.h"
+#include "journal/backup/copy/history_copy.h"
+#include "journal/backup/move/old_home.h"
 #include "journal/cursor.h"
 #include "journal/kinds/journal_kind.h"
 #include "journal/log_membership.h"

@@ -2,10 +2,10 @@
 
 #include <algorithm>
 
-#include "backup/move/journal_target.h"
 #include "base/digest.h"
 #include "base/result.h"
 #include "editlog/format/directory_survey.h"
+#include "journal/backup/move/journal_target.h"
 #include "journal/log_membership.h"
 
 namespace varve {

@@ -1,4 +1,4 @@
-#include "backup/move/journal_ends.h"
+#include "journal/backup/move/journal_ends.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>

@@ -1,10 +1,10 @@
-// Chooses the two ends of a copy or a move by the kind of journal. No other file of backup/ asks
-// for the kind.
+// Chooses the two ends of a copy or a move by the kind of journal. No other file of journal/backup/
+// asks for the kind.
 //
 // Threads: the event loop's. The options and the watcher outlive each result.
 #pragma once
 
-#include "backup/move/old_home.h"
+#include "journal/backup/move/old_home.h"
 
 namespace varve {
 

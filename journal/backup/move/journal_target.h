@@ -13,12 +13,12 @@
 #include <string>
 #include <vector>
 
-#include "backup/copy/image_transfer.h"
 #include "base/seams.h"
 #include "base/task.h"
 #include "editlog/format/control.h"
 #include "editlog/log/local_log.h"
 #include "journal/admin/work_watcher.h"
+#include "journal/backup/copy/image_transfer.h"
 #include "journal/journal_url.h"
 
 namespace varve {

@@ -1,14 +1,14 @@
-#include "backup/move/journal_transfer.h"
+#include "journal/backup/move/journal_transfer.h"
 
 #include <fmt/format.h>
 
 #include <algorithm>
 
-#include "backup/copy/history_copy.h"
-#include "backup/copy/image_search.h"
-#include "backup/move/journal_ends.h"
 #include "base/result.h"
 #include "journal/admin/rights_check.h"
+#include "journal/backup/copy/history_copy.h"
+#include "journal/backup/copy/image_search.h"
+#include "journal/backup/move/journal_ends.h"
 #include "journal/cursor.h"
 #include "journal/kinds/journal_folders.h"
 #include "journal/kinds/journal_kind.h"

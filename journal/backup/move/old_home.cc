@@ -1,9 +1,9 @@
-#include "backup/move/old_home.h"
+#include "journal/backup/move/old_home.h"
 
-#include "backup/copy/history_copy.h"
 #include "base/check.h"
 #include "base/result.h"
 #include "editlog/format/control.h"
+#include "journal/backup/copy/history_copy.h"
 
 namespace varve {
 namespace {

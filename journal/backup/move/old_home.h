@@ -9,9 +9,9 @@
 #include <string>
 #include <vector>
 
-#include "backup/move/journal_target.h"
-#include "backup/move/journal_transfer.h"
 #include "journal/admin/journal_source.h"
+#include "journal/backup/move/journal_target.h"
+#include "journal/backup/move/journal_transfer.h"
 
 namespace varve {
 

@@ -3,12 +3,12 @@
 #include <algorithm>
 #include <utility>
 
-#include "backup/copy/image_transfer.h"
-#include "backup/move/journal_target.h"
 #include "base/result.h"
 #include "base/uuid.h"
 #include "journal/admin/quorum_format.h"
 #include "journal/admin/quorum_survey.h"
+#include "journal/backup/copy/image_transfer.h"
+#include "journal/backup/move/journal_target.h"
 #include "journal/directory_member.h"
 #include "journal/wire/append_client.h"
 

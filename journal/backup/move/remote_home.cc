@@ -3,10 +3,10 @@
 // home gets the last frames.
 #include <fmt/format.h>
 
-#include "backup/move/old_home.h"
 #include "base/check.h"
 #include "base/result.h"
 #include "journal/admin/rights_check.h"
+#include "journal/backup/move/old_home.h"
 #include "journal/directory_member.h"
 #include "journal/kinds/journal_kind.h"
 #include "journal/stored/stored_journal.h"

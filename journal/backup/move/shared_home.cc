@@ -8,10 +8,10 @@
 #include <memory>
 #include <utility>
 
-#include "backup/copy/history_copy.h"
-#include "backup/move/old_home.h"
 #include "base/result.h"
 #include "editlog/format/control.h"
+#include "journal/backup/copy/history_copy.h"
+#include "journal/backup/move/old_home.h"
 #include "journal/local/local_writer.h"
 #include "journal/log_membership.h"
 #include "journal/shared/shared_reader.h"

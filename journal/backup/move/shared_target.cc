@@ -3,9 +3,9 @@
 // the marker kUnfinishedMove, which keeps every program from opening the directory.
 #include <algorithm>
 
-#include "backup/move/journal_target.h"
 #include "base/result.h"
 #include "editlog/format/sealed_text.h"
+#include "journal/backup/move/journal_target.h"
 #include "journal/log_membership.h"
 #include "journal/shared/shared_mount.h"
 #include "journal/shared/shared_view.h"

@@ -4,10 +4,10 @@
 
 #include <algorithm>
 
-#include "backup/copy/stored_intake.h"
-#include "backup/move/journal_target.h"
 #include "base/result.h"
 #include "base/uuid.h"
+#include "journal/backup/copy/stored_intake.h"
+#include "journal/backup/move/journal_target.h"
 #include "journal/directory_member.h"
 #include "journal/view/stored_view.h"
 

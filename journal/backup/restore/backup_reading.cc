@@ -1,16 +1,16 @@
-#include "backup/restore/backup_reading.h"
+#include "journal/backup/restore/backup_reading.h"
 
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <map>
 
-#include "backup/copy/history_copy.h"
-#include "backup/directory_backup.h"
 #include "base/result.h"
 #include "base/text/wall_time.h"
 #include "editlog/format/directory_survey.h"
 #include "fsimage/image_names.h"
+#include "journal/backup/copy/history_copy.h"
+#include "journal/backup/directory_backup.h"
 #include "journal/kinds/journal_kind.h"
 #include "journal/view/stored_remains.h"
 #include "journal/view/stored_view.h"

@@ -6,8 +6,8 @@
 #include <optional>
 #include <string>
 
-#include "backup/restore/inventory.h"
 #include "journal/admin/work_watcher.h"
+#include "journal/backup/restore/inventory.h"
 
 namespace varve {
 

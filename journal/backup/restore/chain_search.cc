@@ -1,4 +1,4 @@
-#include "backup/restore/chain_search.h"
+#include "journal/backup/restore/chain_search.h"
 
 #include <algorithm>
 #include <set>

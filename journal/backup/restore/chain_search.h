@@ -8,7 +8,7 @@
 #include <optional>
 #include <vector>
 
-#include "backup/restore/inventory.h"
+#include "journal/backup/restore/inventory.h"
 
 namespace varve {
 

@@ -1,14 +1,14 @@
-#include "backup/restore/file_swap.h"
+#include "journal/backup/restore/file_swap.h"
 
 #include <fmt/format.h>
 #include <algorithm>
 #include <set>
 
-#include "backup/restore/small_files.h"
 #include "base/result.h"
 #include "editlog/format/sealed_text.h"
 #include "editlog/format/segment_names.h"
 #include "editlog/verify/recovery_record.h"
+#include "journal/backup/restore/small_files.h"
 
 namespace varve {
 namespace {

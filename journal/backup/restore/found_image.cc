@@ -1,4 +1,4 @@
-#include "backup/restore/found_image.h"
+#include "journal/backup/restore/found_image.h"
 
 #include <fmt/format.h>
 #include <algorithm>

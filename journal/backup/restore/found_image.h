@@ -4,9 +4,9 @@
 #include <optional>
 #include <string>
 
-#include "backup/restore/small_files.h"
 #include "base/seams.h"
 #include "fsimage/image_directory.h"
+#include "journal/backup/restore/small_files.h"
 
 namespace varve {
 

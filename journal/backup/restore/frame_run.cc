@@ -1,10 +1,10 @@
-#include "backup/restore/frame_run.h"
+#include "journal/backup/restore/frame_run.h"
 
 #include <fmt/format.h>
 #include <algorithm>
 
-#include "backup/copy/history_copy.h"
 #include "base/result.h"
+#include "journal/backup/copy/history_copy.h"
 
 namespace varve {
 

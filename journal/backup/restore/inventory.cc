@@ -1,12 +1,12 @@
-#include "backup/restore/inventory.h"
+#include "journal/backup/restore/inventory.h"
 
 #include <fmt/format.h>
 #include <algorithm>
 #include <set>
 
-#include "backup/restore/segment_remains.h"
 #include "base/result.h"
 #include "fsimage/image_names.h"
+#include "journal/backup/restore/segment_remains.h"
 #include "journal/kinds/journal_kind.h"
 #include "journal/kinds/place.h"
 

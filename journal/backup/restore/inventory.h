@@ -6,10 +6,10 @@
 #include <string>
 #include <vector>
 
-#include "backup/restore/found_image.h"
-#include "backup/restore/frame_run.h"
 #include "editlog/verify/located_findings.h"
 #include "journal/admin/work_watcher.h"
+#include "journal/backup/restore/found_image.h"
+#include "journal/backup/restore/frame_run.h"
 
 namespace varve {
 

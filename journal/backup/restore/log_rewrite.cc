@@ -1,4 +1,4 @@
-#include "backup/restore/log_rewrite.h"
+#include "journal/backup/restore/log_rewrite.h"
 
 #include <fmt/format.h>
 #include <utility>

@@ -1,4 +1,4 @@
-#include "backup/restore/repair_plan.h"
+#include "journal/backup/restore/repair_plan.h"
 
 #include <fmt/format.h>
 #include <algorithm>

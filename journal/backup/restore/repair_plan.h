@@ -9,8 +9,8 @@
 #include <string>
 #include <vector>
 
-#include "backup/move/journal_target.h"
-#include "backup/restore/chain_search.h"
+#include "journal/backup/move/journal_target.h"
+#include "journal/backup/restore/chain_search.h"
 
 namespace varve {
 

@@ -1,12 +1,9 @@
-#include "backup/restore/repair_work.h"
+#include "journal/backup/restore/repair_work.h"
 
 #include <fmt/format.h>
 
 #include <utility>
 
-#include "backup/copy/image_transfer.h"
-#include "backup/restore/file_swap.h"
-#include "backup/restore/log_rewrite.h"
 #include "base/check.h"
 #include "base/result.h"
 #include "base/text/wall_time.h"
@@ -15,6 +12,9 @@
 #include "editlog/segment/segment_output.h"
 #include "editlog/verify/recovery_record.h"
 #include "fsimage/image_names.h"
+#include "journal/backup/copy/image_transfer.h"
+#include "journal/backup/restore/file_swap.h"
+#include "journal/backup/restore/log_rewrite.h"
 #include "journal/shared/shared_directory.h"
 #include "journal/shared/shared_epochs.h"
 #include "journal/stored/stored_objects.h"

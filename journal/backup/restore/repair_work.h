@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "backup/restore/repair_plan.h"
+#include "journal/backup/restore/repair_plan.h"
 
 namespace varve {
 

@@ -1,15 +1,15 @@
-#include "backup/restore/restore.h"
+#include "journal/backup/restore/restore.h"
 
 #include <fmt/format.h>
 #include <algorithm>
 
-#include "backup/move/journal_ends.h"
-#include "backup/restore/backup_reading.h"
-#include "backup/restore/file_swap.h"
-#include "backup/restore/repair_work.h"
 #include "base/result.h"
 #include "editlog/format/sealed_text.h"
 #include "editlog/verify/recovery_record.h"
+#include "journal/backup/move/journal_ends.h"
+#include "journal/backup/restore/backup_reading.h"
+#include "journal/backup/restore/file_swap.h"
+#include "journal/backup/restore/repair_work.h"
 #include "journal/kinds/journal_kind.h"
 #include "journal/kinds/place.h"
 #include "journal/shared/shared_directory.h"

@@ -1,4 +1,4 @@
-#include "backup/restore/segment_remains.h"
+#include "journal/backup/restore/segment_remains.h"
 
 #include <algorithm>
 

@@ -3,8 +3,8 @@
 
 #include <vector>
 
-#include "backup/restore/frame_run.h"
-#include "backup/restore/small_files.h"
+#include "journal/backup/restore/frame_run.h"
+#include "journal/backup/restore/small_files.h"
 
 namespace varve {
 

@@ -1,4 +1,4 @@
-#include "backup/restore/small_files.h"
+#include "journal/backup/restore/small_files.h"
 
 #include <algorithm>
 #include <set>

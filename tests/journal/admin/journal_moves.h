@@ -12,7 +12,7 @@
 #include <utility>
 #include <vector>
 
-#include "backup/move/journal_transfer.h"
+#include "journal/backup/move/journal_transfer.h"
 #include "tests/journal/noting_watcher.h"
 #include "tests/journal/sim_cluster.h"
 #include "tests/support/exhaustive_stride.h"

@@ -1,4 +1,4 @@
-#include "backup/move/journal_transfer.h"
+#include "journal/backup/move/journal_transfer.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -6,13 +6,13 @@
 #include <array>
 #include <utility>
 
-#include "backup/move/journal_transfer.h"
-#include "backup/restore/restore.h"
 #include "base/result.h"
 #include "fsimage/image_names.h"
-#include "ha/replica_core.h"
 #include "journal/admin/member_change.h"
+#include "journal/backup/move/journal_transfer.h"
+#include "journal/backup/restore/restore.h"
 #include "journal/kinds/journal_kind.h"
+#include "library/replica_core.h"
 #include "tests/simulation/simulate/tool.h"
 #include "tests/support/wiped_directory.h"
 #include "tools/admin/replica_commands.h"

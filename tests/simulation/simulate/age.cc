@@ -8,8 +8,8 @@
 
 #include "base/result.h"
 #include "fsimage/image_directory.h"
-#include "ha/state/client_table.h"
 #include "journal/stored/stored_opening.h"
+#include "library/state/client_table.h"
 #include "tests/simulation/simulate/tool.h"
 
 namespace varve::sim {

@@ -12,7 +12,7 @@
 #include <utility>
 
 #include "base/result.h"
-#include "ha/replica_core.h"
+#include "library/replica_core.h"
 #include "tests/simulation/simulate/health.h"
 #include "tests/support/wiped_directory.h"
 

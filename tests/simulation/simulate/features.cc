@@ -4,9 +4,9 @@
 #include <array>
 
 #include "base/result.h"
-#include "ha/replica_core.h"
-#include "ha/submit/submit_wire.h"
 #include "journal/kinds/journal_kind.h"
+#include "library/replica_core.h"
+#include "library/submit/submit_wire.h"
 #include "tests/simulation/simulate/stage.h"
 
 namespace varve::sim {

@@ -7,9 +7,9 @@
 #include <string>
 #include <vector>
 
-#include "backup/copy/history_copy.h"
 #include "base/result.h"
 #include "fsimage/image_names.h"
+#include "journal/backup/copy/history_copy.h"
 #include "journal/kinds/journal_kind.h"
 #include "tests/simulation/rotten_sector.h"
 #include "tests/simulation/simulate/faults.h"

@@ -5,11 +5,11 @@
 #include <algorithm>
 #include <utility>
 
-#include "backup/running_backup.h"
 #include "base/result.h"
-#include "ha/api/options.h"
-#include "ha/api/replica_start.h"
-#include "ha/api/validation.h"
+#include "journal/backup/running_backup.h"
+#include "library/api/options.h"
+#include "library/api/replica_start.h"
+#include "library/api/validation.h"
 #include "tests/ha/sim_submitters.h"
 #include "tests/simulation/simulate/stage.h"
 

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "ha/query/query_inbox.h"
+#include "library/query/query_inbox.h"
 #include "tests/simulation/simulate/process.h"
 #include "tests/simulation/simulate/tally.h"
 #include "varve/replica.h"

@@ -8,8 +8,8 @@
 #include <memory>
 
 #include "fsimage/image_names.h"
-#include "ha/replica_core.h"
 #include "journal/open/used_journal.h"
+#include "library/replica_core.h"
 #include "tests/simulation/simulate/tool.h"
 #include "tools/admin/replica_commands.h"
 #include "tools/view/journal_console.h"

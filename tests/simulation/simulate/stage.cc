@@ -5,8 +5,8 @@
 #include <algorithm>
 
 #include "base/uuid.h"
-#include "ha/replica_core.h"
 #include "journal/quorum/pair_rule.h"
+#include "library/replica_core.h"
 #include "tests/simulation/simulate/tool.h"
 #include "tests/simulation/trace_line.h"
 #include "tests/support/nfs_mounts.h"

@@ -15,7 +15,7 @@
 #include <utility>
 #include <vector>
 
-#include "health/active_page.h"
+#include "journal/health/active_page.h"
 #include "journal/kinds/replica_survey.h"
 #include "tests/ha/sim_submitters.h"
 #include "tests/journal/sim_cluster.h"

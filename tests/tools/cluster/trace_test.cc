@@ -1,4 +1,4 @@
-#include "tools/cluster/trace.h"
+#include "bench/cluster/trace.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -9,13 +9,13 @@
 #include <set>
 #include <sstream>
 
-#include "rm/encoder.h"
-#include "rm/rm_state.h"
-#include "rm/snapshot.h"
+#include "bench/cluster/csv_reader.h"
+#include "bench/cluster/trace_generator.h"
+#include "bench/cluster/trace_replay.h"
+#include "library/rm/encoder.h"
+#include "library/rm/rm_state.h"
+#include "library/rm/snapshot.h"
 #include "tests/support/test_paths.h"
-#include "tools/cluster/csv_reader.h"
-#include "tools/cluster/trace_generator.h"
-#include "tools/cluster/trace_replay.h"
 
 namespace varve {
 namespace {

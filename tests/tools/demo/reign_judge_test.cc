@@ -1,10 +1,10 @@
-#include "tools/demo/reign_judge.h"
+#include "bench/demo/reign_judge.h"
 
 #include <gtest/gtest.h>
 
 #include <memory>
 
-#include "tools/demo/state_model.h"
+#include "bench/demo/state_model.h"
 
 namespace varve {
 namespace {

@@ -9,8 +9,8 @@
 #include <string>
 #include <vector>
 
-#include "ha/api/replica_pages.h"
-#include "health/judge.h"
+#include "journal/health/judge.h"
+#include "library/api/replica_pages.h"
 #include "tests/journalnode/status_samples.h"
 
 namespace varve {

@@ -79,7 +79,8 @@ public class ManualTest extends World {
       String code = textOf("java/example/src/main/java/" + name + ".java");
       assertTrue(name, page.contains("```java\n" + code + "```\n"));
     }
-    String version = textOf("varve/version.h").split("#define VARVE_VERSION \"")[1].split("\"")[0];
+    String version =
+        textOf("include/varve/version.h").split("#define VARVE_VERSION \"")[1].split("\"")[0];
     expect("<version>" + version + "</version>", page);
     expect("\n  <version>" + version + "</version>", textOf("java/pom.xml"));
     Class.forName("SchedulerCheck").getMethod("main", String[].class).invoke(null, (Object) null);

@@ -27,7 +27,7 @@ import varve.internal.FieldWriter;
  * for Varve's tools, and YARN's own bytes. Only those bytes come back to YARN.
  */
 final class Operation {
-  /** In the order of the operations in rm/rm.capnp. */
+  /** In the order of the operations in library/rm/rm.capnp. */
   enum Kind {
     STORE_APPLICATION,
     UPDATE_APPLICATION,
@@ -50,7 +50,7 @@ final class Operation {
     STORE_DOCUMENT
   }
 
-  // In the order of the enums in rm/rm.capnp. A state that is not listed is shown as "none".
+  // In the order of the enums in rm.capnp. A state that is not listed is shown as "none".
   private static final List<String> APPLICATION_STATES =
       Arrays.asList(
           "NEW",
