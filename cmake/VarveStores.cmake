@@ -22,7 +22,7 @@ function(varve_back_end name)
 endfunction()
 
 if(VARVE_STORE_ZK AND VARVE_ZOOKEEPER_CLIENT)
-  varve_back_end(zk SOURCES store/zk/zk_login.cc store/zk/zk_sessions.cc store/zk/zk_store.cc
+  varve_back_end(zk SOURCES store/zk/zk_sessions.cc store/zk/zk_store.cc
                             store/zk/zookeeper_names.cc store/zk/zookeeper_session.cc
                     LINKS ${VARVE_ZOOKEEPER_CLIENT})
   target_compile_definitions(varve_store_zk PRIVATE THREADED)

@@ -5,21 +5,104 @@
 
 #include <algorithm>
 #include <chrono>
+#include <cstdint>
+#include <cstdio>
 #include <optional>
 #include <random>
+#include <string>
 #include <thread>
 #include <vector>
 
 #include "base/result.h"
+#include "bench/cluster/local_cluster.h"
 #include "bench/cluster/shared_counters.h"
 #include "bench/demo/demo_directory.h"
-#include "bench/demo/dying_nodes.h"
+#include "bench/demo/demo_options.h"
 #include "bench/demo/judge.h"
 #include "bench/demo/life.h"
 #include "tools/console/subprocess.h"
+#include "varve/error.h"
 
 namespace varve {
 namespace {
+
+// The journal nodes of a demo on a quorum. In each life of the resource manager one node is
+// killed, and started again later.
+//
+// Invariant: at most one node is down.
+class DyingNodes {
+ public:
+  // Starts three nodes with directories below `directory`.
+  static Result<DyingNodes> start(const std::string& directory, const DemoOptions& options);
+
+  std::string url() const { return cluster_.url(); }
+  std::uint64_t kills() const { return kills_; }
+
+  // Plans to kill one node when between `from` and `upto` transactions are acknowledged, and to
+  // start it again at most `stretch` transactions later. By then the resource manager may have
+  // been killed, and have recovered without the node.
+  Result<void> plan(std::uint64_t from, std::uint64_t upto, std::uint64_t stretch);
+  // Kills or starts a node when the plan says so.
+  Result<void> step(std::uint64_t acknowledged);
+  // Starts the node that is down.
+  Result<void> revive();
+  Result<void> stop() { return cluster_.stop(); }
+
+ private:
+  DyingNodes(LocalCluster cluster, std::uint64_t seed)
+      : cluster_(std::move(cluster)), random_(seed) {}
+
+  LocalCluster cluster_;
+  std::mt19937_64 random_;
+  unsigned down_ = 0;  // number of the node; 0: none
+  bool planned_ = false;
+  std::uint64_t dies_at_ = 0;
+  std::uint64_t back_at_ = 0;
+  std::uint64_t kills_ = 0;
+};
+
+constexpr unsigned kNodes = 3;
+
+Result<DyingNodes> DyingNodes::start(const std::string& directory, const DemoOptions& options) {
+  ASSIGN_OR_RETURN(
+      LocalCluster cluster,
+      LocalCluster::start(directory, kNodes, DemoDisk(options.transactions).segment_bytes,
+                          DemoDisk::kPreparedSegments, {}, DemoDisk::kReserveBytes));
+  return DyingNodes(std::move(cluster), options.seed);
+}
+
+Result<void> DyingNodes::plan(std::uint64_t from, std::uint64_t upto, std::uint64_t stretch) {
+  TRY(revive());
+  dies_at_ = from + random_() % std::max<std::uint64_t>(upto - from, 1);
+  back_at_ = dies_at_ + 1 + random_() % std::max<std::uint64_t>(stretch, 1);
+  planned_ = true;
+  return ok();
+}
+
+Result<void> DyingNodes::step(std::uint64_t acknowledged) {
+  if (planned_ && down_ == 0 && acknowledged >= dies_at_) {
+    planned_ = false;
+    down_ = 1 + static_cast<unsigned>(random_() % kNodes);
+    cluster_.node(down_).kill();
+    ++kills_;
+    fmt::print(
+        "kill -9 of journal node {} (number {:2}): {:9} transactions acknowledged; the other two "
+        "go on\n",
+        down_, kills_, acknowledged);
+    std::fflush(stdout);
+  }
+  if (down_ != 0 && acknowledged >= back_at_) TRY(revive());
+  return ok();
+}
+
+Result<void> DyingNodes::revive() {
+  if (down_ == 0) return ok();
+  TRY(cluster_.node(down_).start_again());
+  fmt::print("journal node {} is started again, and fetches what it missed\n", down_);
+  std::fflush(stdout);
+  down_ = 0;
+  return ok();
+}
 
 using Steady = std::chrono::steady_clock;
 

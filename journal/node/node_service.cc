@@ -4,14 +4,18 @@
 
 #include <algorithm>
 #include <optional>
+#include <string>
 #include <utility>
 #include <variant>
 
+#include "base/bytes.h"
 #include "base/deadline.h"
+#include "base/host_port.h"
 #include "base/kj_error.h"
+#include "base/network.h"
+#include "editlog/format/control.h"
 #include "journal/node/append_session.h"
 #include "journal/node/image_session.h"
-#include "journal/node/peer_membership.h"
 #include "journal/node/read_session.h"
 #include "journal/node/replica_session.h"
 #include "journal/node/sign_session.h"
@@ -20,6 +24,24 @@
 
 namespace varve {
 namespace {
+
+// Whether a peer is a member of a journal. It is when the journal's configuration has an address on
+// the host that the peer's certificate names.
+//
+// A node shows the same certificate to those that connect to it and when it connects to others. So
+// members may read each other's copies without being listed as readers (docs/operating/tls.md).
+
+// The host by which the configuration names the peer; empty: the peer is no member.
+// `configuration` is encoded. One that does not decode names no member.
+std::string member_host(const std::string& configuration, const PeerIdentity& peer) {
+  const auto decoded = decode_configuration(as_bytes(configuration));
+  if (!decoded) return {};
+  for (const Member& member : decoded->members)
+    if (const auto address = parse_host_port(member.address);
+        address && peer.has_name(address->host))
+      return address->host;
+  return {};
+}
 
 // Of a connection that has not said yet what it is for. Only writers send frames.
 constexpr ChannelLimits kNoFrames{.frames_bytes_max = 0, .control_bytes_max = 128u << 10};

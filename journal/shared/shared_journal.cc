@@ -4,22 +4,95 @@
 
 #include <algorithm>
 #include <chrono>
+#include <memory>
+#include <string>
 #include <utility>
 #include <vector>
 
 #include "base/check.h"
+#include "base/open_names.h"
 #include "base/result.h"
+#include "base/seams.h"
 #include "editlog/format/control.h"
 #include "journal/cursor.h"
+#include "journal/local/local_writer.h"
 #include "journal/outcome.h"
 #include "journal/segment_schema.h"
 #include "journal/shared/shared_mount.h"
 #include "journal/shared/shared_purge.h"
 #include "journal/shared/shared_reader.h"
+#include "journal/shared/shared_reign.h"
 #include "journal/shared/shared_takeover.h"
-#include "journal/shared/shared_writer.h"
 
 namespace varve {
+namespace {
+
+// The writer in a shared directory: a LocalWriter on its epoch's own log. It commits only what it
+// synced before a newer epoch came up.
+//
+// Threads: the event loop's.
+// Errors:  kFenced from the moment a newer epoch is seen; kOutcomeUnknown, with a ticket, for what
+//          was under way then.
+class SharedWriter final : public JournalWriter {
+ public:
+  SharedWriter(Seams seams, std::shared_ptr<SharedReign> reign, RollPolicy roll,
+               std::string segment_start)
+      : reign_(std::move(reign)),
+        writer_(seams, reign_->log(), roll, reign_->epoch(), std::move(segment_start),
+                reign_.get()) {}
+  ~SharedWriter() noexcept(false) override { reign_->end_hold(); }
+
+  Epoch epoch() const override { return writer_.epoch(); }
+  LogPosition end() const override { return writer_.end(); }
+  LogPosition committed() const override { return writer_.committed(); }
+  kj::Promise<Result<FramePtr>> append(FrameBuilder&& transactions, RunOn where) override;
+  kj::Promise<Result<FramePtr>> append_control(FrameKind kind, std::string body) override;
+  kj::Promise<Error> when_over() override { return reign_->when_over(); }
+  std::shared_ptr<const ReignHold> hold() const override { return reign_->hold(); }
+  void roll() override { writer_.roll(); }
+  void set_schema(const SchemaInfo& schema) override { writer_.set_schema(schema); }
+  kj::Promise<Result<void>> close() override;
+
+  // Appends the EpochStart. When it resolves the reign has begun, and readers can know it.
+  Task<Result<void>> begin(std::string epoch_start);
+
+ private:
+  const std::shared_ptr<SharedReign> reign_;
+  LocalWriter writer_;
+};
+
+kj::Promise<Result<FramePtr>> SharedWriter::append(FrameBuilder&& transactions, RunOn where) {
+  if (reign_->over()) return Result<FramePtr>(fail(*reign_->over()));
+  return writer_.append(kj::mv(transactions), where);
+}
+
+kj::Promise<Result<FramePtr>> SharedWriter::append_control(FrameKind kind, std::string body) {
+  if (reign_->over()) return Result<FramePtr>(fail(*reign_->over()));
+  return writer_.append_control(kind, std::move(body));
+}
+
+kj::Promise<Result<void>> SharedWriter::close() {
+  reign_->end_hold();
+  return writer_.close().then([this](Result<void>&& closed) -> kj::Promise<Result<void>> {
+    // A successor may have removed the files.
+    if (!closed && is_path_lost(closed.error()))
+      return reign_->may_commit().then(
+          [closed](Result<void>&& alone) { return alone ? closed : kj::mv(alone); });
+    if (!closed) return Result<void>(kj::mv(closed));
+    return reign_->announce();
+  });
+}
+
+Task<Result<void>> SharedWriter::begin(std::string epoch_start) {
+  auto started = co_await writer_.append_control(FrameKind::kEpochStart, std::move(epoch_start));
+  // Only the EpochStart is lost: the reason why the reign is over says more than an unknown
+  // outcome.
+  if (!started && reign_->over()) co_return fail(*reign_->over());
+  if (!started) co_return fail(started.error());
+  co_return co_await reign_->announce();
+}
+
+}  // namespace
 
 SharedJournal::~SharedJournal() noexcept(false) {}
 

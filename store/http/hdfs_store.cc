@@ -5,18 +5,75 @@
 // has taken over. So a read that must be durable or fresh first writes to that log, by SETTIMES.
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <chrono>
+#include <condition_variable>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <mutex>
 #include <optional>
 #include <set>
+#include <string>
 
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "base/result.h"
 #include "store/http/hdfs_layout.h"
 #include "store/http/name_node_client.h"
-#include "store/http/twin_writes.h"
 
 namespace varve {
 namespace {
+
+// Calls that write the same bytes under the same name at the same time: a slow call, and those that
+// Varve makes beside it. One of them can wait for another, and take its outcome.
+//
+// Threads: any.
+class TwinWrites {
+ public:
+  enum class Stage : std::uint8_t { kUploading, kRenaming, kDecided };
+  using Twins = std::shared_ptr<Stage>;
+
+  // Joins only calls that have not begun to rename. So their effect comes after this call's start.
+  Twins join(const std::string& object);
+  void advance(const Twins& twins, Stage stage);
+  // Returns when one of them has an outcome, or after `patience`, or at cancel().
+  Stage await(const Twins& twins, std::chrono::seconds patience);
+  void cancel();
+
+ private:
+  std::mutex mutex_;  // for all below, and for each Stage
+  std::condition_variable changed_;
+  std::map<std::string, std::weak_ptr<Stage>> under_way_;
+  bool cancelled_ = false;
+};
+
+TwinWrites::Twins TwinWrites::join(const std::string& object) {
+  const std::lock_guard lock(mutex_);
+  std::erase_if(under_way_, [](const auto& entry) { return entry.second.expired(); });
+  Twins twins = under_way_[object].lock();
+  if (twins == nullptr || *twins != Stage::kUploading)
+    under_way_[object] = twins = std::make_shared<Stage>(Stage::kUploading);
+  return twins;
+}
+
+void TwinWrites::advance(const Twins& twins, Stage stage) {
+  const std::lock_guard lock(mutex_);
+  *twins = std::max(*twins, stage);
+  changed_.notify_all();
+}
+
+TwinWrites::Stage TwinWrites::await(const Twins& twins, std::chrono::seconds patience) {
+  std::unique_lock lock(mutex_);
+  changed_.wait_for(lock, patience, [&] { return cancelled_ || *twins == Stage::kDecided; });
+  return *twins;
+}
+
+void TwinWrites::cancel() {
+  const std::lock_guard lock(mutex_);
+  cancelled_ = true;
+  changed_.notify_all();
+}
 
 // The writer of an older draft is taken for dead. If it lives, its call ends with kIo.
 constexpr std::chrono::seconds kDraftAgeMax = std::chrono::minutes(15);

@@ -1,13 +1,273 @@
 #include "tools/admin/status_command.h"
 
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <optional>
+#include <vector>
+
+#include "base/digest.h"
 #include "base/result.h"
 #include "base/text/json_writer.h"
+#include "base/text/output.h"
+#include "base/text/utf8.h"
+#include "base/uuid.h"
+#include "journal/admin/quorum_survey.h"
+#include "journal/health/judge.h"
 #include "journal/kinds/journal_kind.h"
-#include "tools/admin/shared_status.h"
-#include "tools/admin/status_printer.h"
+#include "journal/view/kind_status.h"
+#include "tools/admin/node_details.h"
 #include "tools/admin/stored_status.h"
+#include "tools/console/count_text.h"
+#include "tools/view/journal_console.h"
 
 namespace varve {
+namespace {
+
+// The nodes of a journal side by side: a table of at most 120 columns, or JSON.
+
+std::string role_text(const QuorumFindings& findings, const NodeFinding& node) {
+  if (node.member) return std::string(to_string(node.member->role));
+  return findings.configuration.members.empty() ? "unknown" : "none";
+}
+
+std::uint64_t lag_of(const QuorumFindings& findings, const wire::CopyState& state) {
+  return findings.end.txid > state.end().txid ? findings.end.txid.value - state.end().txid.value
+                                              : 0;
+}
+
+std::uint64_t disk_bytes(const NodeFinding& node) {
+  std::uint64_t bytes = 0;
+  for (const SegmentInfo& segment : node.segments) bytes += segment.bytes;
+  return bytes;
+}
+
+std::string bytes_text(std::uint64_t bytes) {
+  const char* const units[] = {"B", "KiB", "MiB", "GiB", "TiB"};
+  unsigned unit = 0;
+  while (bytes >= 10'000 && unit < 4) {
+    bytes /= 1024;
+    ++unit;
+  }
+  return fmt::format("{} {}", bytes, units[unit]);
+}
+
+std::string state_text(const QuorumFindings& findings, const NodeFinding& node,
+                       const NodeDetails& details) {
+  if (!node.answers) return "AWAY";
+  if (node.has_none) return "NONE";
+  if (node.state && node.state->removed) return "REMOVED";
+  if (!node.problem.empty()) return "WRONG";
+  if (findings.redundancy().split_brain() && node.state && as_lone_copy(*node.state))
+    return "SPLIT";
+  if (!details.copy.damage.empty()) return "DAMAGE";
+  return "healthy";
+}
+
+std::string row(const QuorumFindings& findings, const NodeFinding& node,
+                const NodeDetails& details) {
+  if (!node.state)
+    return fmt::format("{:<23} {:<7} {}", node.address, role_text(findings, node),
+                       state_text(findings, node, details));
+  const wire::CopyState& state = *node.state;
+  const std::uint64_t image_txid = details.copy.image.value;
+  const std::string image = image_txid == 0 ? "-" : fmt::format("{}", image_txid);
+  return fmt::format("{:<23} {:<7} {:<7} {:>5} {:>8} {:>10} {:>10} {:<8} {:>8} {:>5} {:>9} {:>9}",
+                     node.address, role_text(findings, node), state_text(findings, node, details),
+                     state.promised.value, state.start.position.txid.value + 1,
+                     state.end().txid.value, state.committed.txid.value,
+                     to_hex(state.committed.digest).substr(0, 8), lag_of(findings, state),
+                     node.segments.size(), bytes_text(disk_bytes(node)), image);
+}
+
+void print_head(TextSink& out, const QuorumFindings& findings) {
+  const NodeFinding* best = findings.best();
+  out.write(fmt::format("journal {}", findings.journal));
+  if (best != nullptr)
+    out.write(fmt::format(": namespace {}, lineage {}, members as of txid {}",
+                          to_hex(best->state->namespace_id), best->state->lineage,
+                          findings.configuration.txid.value));
+  out.write("\n");
+}
+
+void print_writer(TextSink& out, const QuorumFindings& findings,
+                  const std::vector<NodeDetails>& details) {
+  std::size_t connected = 0;
+  const JournalCopyStatus* writer = nullptr;
+  for (std::size_t i = 0; i < details.size(); ++i) {
+    if (!details[i].copy.writer_connected) continue;
+    if (findings.nodes[i].member) ++connected;
+    writer = &details[i].copy;
+  }
+  if (writer == nullptr) {
+    out.write("writer: none is connected\n");
+    return;
+  }
+  out.write(fmt::format("writer: {}{}{}, connected to {} of {}\n", escaped(writer->writer),
+                        writer->writer_host.empty() ? "" : " on ", escaped(writer->writer_host),
+                        connected, count_text(findings.configuration.members.size(), "member")));
+}
+
+void print_remarks(TextSink& out, const NodeFinding& node, const NodeDetails& details) {
+  if (!node.problem.empty()) out.write(escaped(node.address + ": " + node.problem) + "\n");
+  for (const CopyFinding& finding : judge_copy(details.copy))
+    out.write(escaped(node.address + ": " + finding.text) + "\n");
+}
+
+class StatusWriter {
+ public:
+  StatusWriter(TextSink& out, const QuorumFindings& findings) : json_(out), findings_(findings) {}
+
+  void write(const std::vector<NodeDetails>& details, const std::optional<Error>& objection) {
+    json_.begin_object();
+    json_.field("journal", findings_.journal);
+    if (const NodeFinding* best = findings_.best()) {
+      json_.field("namespace", to_hex(best->state->namespace_id));
+      json_.field("lineage", best->state->lineage);
+    }
+    json_.field("configuration_txid", findings_.configuration.txid.value);
+    json_.key("can_serve_writer");
+    json_.boolean(!objection);
+    json_.field("reason", objection ? objection->text() : std::string());
+    json_.key("nodes");
+    json_.begin_array();
+    for (std::size_t i = 0; i < details.size(); ++i) write(findings_.nodes[i], details[i]);
+    json_.end_array();
+    write_redundancy(json_, findings_.redundancy());
+    json_.field("split_brain", findings_.redundancy().split_brain().value_or(""));
+    json_.end_object();
+    json_.end_line();
+  }
+
+ private:
+  void write(const NodeFinding& node, const NodeDetails& details) {
+    json_.begin_object();
+    json_.field("address", node.address);
+    json_.field("role", role_text(findings_, node));
+    json_.key("reachable");
+    json_.boolean(node.answers);
+    json_.field("state", state_text(findings_, node, details));
+    json_.field("problem", node.problem);
+    if (node.state) write(node, *node.state, details);
+    json_.end_object();
+  }
+
+  void write(const NodeFinding& node, const wire::CopyState& state, const NodeDetails& details) {
+    json_.field("name", state.node_name);
+    json_.field("disk", to_hex(state.disk));
+    json_.field("epoch", state.promised.value);
+    json_.field("first_txid", state.start.position.txid.value + 1);
+    json_.field("last_txid", state.end().txid.value);
+    json_.field("last_epoch", state.end().epoch.value);
+    json_.field("committed_txid", state.committed.txid.value);
+    json_.field("committed_digest", to_hex(state.committed.digest));
+    json_.field("lag", lag_of(findings_, state));
+    json_.field("segments", std::uint64_t{node.segments.size()});
+    json_.field("disk_bytes", disk_bytes(node));
+    json_.field("image_txid", details.copy.image.value);
+    json_.key("tail_certain");
+    json_.boolean(state.tail_certain);
+    json_.key("writer_connected");
+    json_.boolean(details.copy.writer_connected);
+    json_.field("writer", details.copy.writer);
+    json_.field("writer_host", details.copy.writer_host);
+    json_.field("pulling_from", details.copy.pulling_from);
+    json_.key("damage");
+    json_.begin_array();
+    for (const std::string& line : details.copy.damage) json_.text(line);
+    json_.end_array();
+  }
+
+  JsonWriter json_;
+  const QuorumFindings& findings_;
+};
+
+// `details`: one for each of findings.nodes. Each problem has a line below the table.
+void print_status(TextSink& out, const QuorumFindings& findings,
+                  const std::vector<NodeDetails>& details) {
+  print_head(out, findings);
+  if (const std::string copies = redundancy_text(findings.redundancy()); !copies.empty())
+    out.write(escaped(copies) + "\n");
+  print_writer(out, findings, details);
+  out.write(
+      fmt::format("{:<23} {:<7} {:<7} {:>5} {:>8} {:>10} {:>10} {:<8} {:>8} {:>5} {:>9} {:>9}\n",
+                  "NODE", "ROLE", "STATE", "EPOCH", "FIRST", "LAST", "COMMITTED", "DIGEST", "LAG",
+                  "FILES", "DISK", "IMAGE"));
+  for (std::size_t i = 0; i < details.size(); ++i)
+    out.write(escaped(row(findings, findings.nodes[i], details[i])) + "\n");
+  for (std::size_t i = 0; i < details.size(); ++i)
+    print_remarks(out, findings.nodes[i], details[i]);
+}
+
+// One object, on one line.
+void print_status_json(TextSink& out, const QuorumFindings& findings,
+                       const std::vector<NodeDetails>& details,
+                       const std::optional<Error>& objection) {
+  StatusWriter(out, findings).write(details, objection);
+}
+
+// `varve journal status` of a journal in a shared directory.
+
+std::string writer_text(const SharedStatus& status) {
+  if (status.view.epoch.value == 0) return "writer: none so far";
+  const EpochStart& writer = status.writer;
+  return fmt::format(
+      "newest writer: {}{}{}, epoch {} (a shared directory does not show whether it is alive)",
+      writer.name.empty() ? "its name is not known" : writer.name,
+      writer.host.empty() ? "" : " on ", writer.host, status.view.epoch.value);
+}
+
+void print_text(TextSink& out, const SharedStatus& status) {
+  out.write(fmt::format("journal {}: namespace {}, lineage {}\n{}\n", status.path,
+                        to_hex(status.namespace_id), status.lineage, escaped(writer_text(status))));
+  out.write(fmt::format("txids {} to {}, committed up to {}\n", status.view.start.txid.value + 1,
+                        status.view.end.txid.value, status.committed.txid.value));
+  out.write(fmt::format("{:>7} {:<7} {:>12} {:>6} {:>14}\n", "EPOCH", "STATE", "COMMITTED", "FILES",
+                        "BYTES"));
+  for (const EpochRow& row : status.epochs)
+    out.write(fmt::format("{:>7} {:<7} {:>12} {:>6} {:>14}\n", row.epoch.value, row.state,
+                          row.committed.value, row.segments, row.bytes));
+}
+
+void print_json(TextSink& out, const SharedStatus& status) {
+  JsonWriter json(out);
+  json.begin_object();
+  json.field("journal", status.path);
+  json.field("namespace", to_hex(status.namespace_id));
+  json.field("lineage", status.lineage);
+  json.key("can_serve_writer");
+  json.boolean(true);
+  json.field("reason", std::string());
+  json.field("epoch", status.view.epoch.value);
+  json.field("writer", status.writer.name);
+  json.field("writer_host", status.writer.host);
+  json.field("first_txid", status.view.start.txid.value + 1);
+  json.field("last_txid", status.view.end.txid.value);
+  json.field("committed_txid", status.committed.txid.value);
+  json.key("epochs");
+  json.begin_array();
+  for (const EpochRow& row : status.epochs) {
+    json.begin_object();
+    json.field("epoch", row.epoch.value);
+    json.field("state", row.state);
+    json.field("committed_txid", row.committed.value);
+    json.field("segments", row.segments);
+    json.field("disk_bytes", row.bytes);
+    json.end_object();
+  }
+  json.end_array();
+  json.end_object();
+  json.end_line();
+}
+
+void print_shared_status(JournalConsole& console, const SharedStatus& status) {
+  if (console.json())
+    print_json(console.out(), status);
+  else
+    print_text(console.out(), status);
+}
+
+}  // namespace
 
 namespace {
 

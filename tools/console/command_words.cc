@@ -6,18 +6,43 @@
 #include <algorithm>
 #include <array>
 #include <cctype>
+#include <cstdlib>
 #include <map>
 #include <optional>
+#include <string>
 #include <string_view>
 #include <utility>
 
 #include "base/result.h"
 #include "base/text/nearest_word.h"
 #include "base/text/utf8.h"
-#include "tools/console/profile.h"
+#include "library/config/profile.h"
+#include "varve/error.h"
 
 namespace varve {
 namespace {
+
+// What a command takes when its line does not name the journal or the TLS files.
+
+void take_variable(const char* name, std::string& field) {
+  const char* value = std::getenv(name);
+  if (value != nullptr && *value != '\0') field = value;
+}
+
+// VARVE_JOURNAL and VARVE_TLS_*, and for each of them that is empty the file VARVE_PROFILE.
+Result<Profile> profile_of_environment() {
+  Profile profile;
+  std::string path;
+  take_variable("VARVE_PROFILE", path);
+  if (!path.empty()) {
+    ASSIGN_OR_RETURN(profile, read_profile(path));
+  }
+  take_variable("VARVE_JOURNAL", profile.journal);
+  take_variable("VARVE_TLS_CERTIFICATE", profile.tls.certificate);
+  take_variable("VARVE_TLS_KEY", profile.tls.key);
+  take_variable("VARVE_TLS_AUTHORITIES", profile.tls.authorities);
+  return profile;
+}
 
 using Words = std::vector<std::string>;
 

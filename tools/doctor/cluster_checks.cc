@@ -1,22 +1,127 @@
 #include "tools/doctor/cluster_checks.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
+#include <chrono>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "base/deadline.h"
 #include "base/host_port.h"
 #include "base/known_addresses.h"
+#include "base/seams.h"
+#include "base/task.h"
+#include "fsimage/image_names.h"
+#include "journal/journal_url.h"
 #include "journal/kinds/journal_kind.h"
+#include "store/store.h"
+#include "store/store_fitness.h"
+#include "store/store_retries.h"
 #include "tools/doctor/cluster_judge.h"
-#include "tools/doctor/directory_checks.h"
-#include "tools/doctor/store_checks.h"
+#include "tools/doctor/findings.h"
 
 namespace varve {
 namespace {
+
+// The checks of `varve doctor` on a journal at which no replicas meet. Nobody tells of its work, so
+// they read its files. They take no lock, and change nothing.
+// Threads: the event loop's.
+
+// `image`: the newest one that was found.
+void judge_checkpoints(const std::string& subject, const JournalSource& log,
+                       std::optional<TxId> image, Diagnosis& diagnosis) {
+  const TxId start = log.start().position.txid;
+  const TxId loaded = image.value_or(TxId());
+  const std::uint64_t replayed = std::max(log.end().txid, loaded).value - loaded.value;
+  const std::string text = fmt::format(
+      "{}, and a start replays {} transactions",
+      image ? fmt::format("the newest image has txid {}", image->value) : "it has no image",
+      replayed);
+  // Options::image_directory may name another place.
+  if (loaded < start)
+    diagnosis.warning("checkpoint", subject,
+                      fmt::format("the log begins after txid {}, and no image beside it reaches "
+                                  "there",
+                                  start.value),
+                      "a start needs one: see that your program's image directory has it");
+  else if (replayed > 2 * Options().checkpoint_transactions)
+    diagnosis.warning("checkpoint", subject, text,
+                      "with the default options one is overdue, unless the image is larger than "
+                      "that log: see status() of your program");
+  else
+    diagnosis.fine("checkpoint", subject, text);
+}
+
+Task<void> check_directory_journal(Seams seams, JournalUrl journal, Diagnosis& diagnosis) {
+  const std::string subject = journal.path;
+  UnheardWork unheard;
+  const auto log = co_await kind_of(journal).describe(seams, journal, unheard);
+  if (!log && log.error().code() == ErrorCode::kNotFound) {
+    diagnosis.warning("log", subject, log.error().text(),
+                      "the first start of your program makes the journal; or correct its address");
+    co_return;
+  }
+  if (!log) {
+    diagnosis.problem("log", subject, log.error().text(),
+                      "run this as the user of your program; `varve log verify` tells more");
+    co_return;
+  }
+  diagnosis.fine("log", subject, fmt::format("committed up to txid {}", (*log)->end().txid.value));
+  const Result<FoundFiles> images = co_await kind_of(journal).find_images(seams, journal);
+  std::optional<TxId> newest;
+  if (images && !images->names.empty()) newest = parse_image_name(images->names.back());
+  if (images || images.error().code() == ErrorCode::kNotFound)
+    judge_checkpoints(subject, **log, newest, diagnosis);
+  else
+    diagnosis.unknown("checkpoint", subject, images.error().text());
+}
+
+// What `varve doctor` finds out about a passive store.
+
+constexpr std::chrono::seconds kStoreCheckPatience{30};
+
+Task<Result<std::vector<std::string>>> stall_risks_of(Seams seams, StoreAddress address) {
+  Result<kj::Own<AsyncStore>> store = co_await open_store(seams, address);
+  if (!store) co_return fail(store.error());
+  const auto request = [&store] { return (*store)->stall_risks(); };
+  co_return co_await with_retries<std::vector<std::string>>(seams, **store, request);
+}
+
+// Writes only to the folder "probe".
+Task<void> check_passive_store(Seams seams, StoreAddress address, Diagnosis& diagnosis) {
+  const std::string subject = to_string(address);
+  StoreFitness fitness(seams, address);
+  const Result<void> examined =
+      co_await within<void>(seams.clock, kStoreCheckPatience, fitness.examine(), "racing creates");
+  const std::vector<std::string> problems = fitness.problems();
+  for (const std::string& problem : problems)
+    diagnosis.problem("store", subject, problem,
+                      "mend the store, or move the journal: see operating/stores.md");
+  if (!examined) {
+    diagnosis.unknown("store", subject, examined.error().text());
+    co_return;
+  }
+  if (problems.empty() && address.scheme == "file")
+    diagnosis.fine("store", subject, "its mount has no option that is known to be unfit");
+  else if (problems.empty())
+    diagnosis.fine("store", subject, "each race had one winner; no probe shows whether it syncs");
+
+  const Result<std::vector<std::string>> risks = co_await within<std::vector<std::string>>(
+      seams.clock, kStoreCheckPatience, stall_risks_of(seams, address), "asking for its servers");
+  if (!risks) {
+    diagnosis.unknown("store layout", subject, risks.error().text());
+    co_return;
+  }
+  for (const std::string& risk : *risks)
+    diagnosis.warning("store layout", subject, risk,
+                      "guarantees.md says how long a silent server then stops commits");
+}
 
 using Microseconds = Diagnosis::Duration;
 

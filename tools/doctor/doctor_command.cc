@@ -1,27 +1,185 @@
 #include "tools/doctor/doctor_command.h"
 
+#include <fcntl.h>
 #include <fmt/format.h>
+#include <kj/io.h>
+#include <mntent.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <array>
+#include <cerrno>
+#include <cstdint>
+#include <cstdlib>
 #include <filesystem>
+#include <fstream>
 #include <memory>
 #include <optional>
+#include <sstream>
 #include <string>
 #include <vector>
 
+#include "base/host_port.h"
+#include "base/os_error.h"
+#include "base/real/certificates.h"
+#include "base/real/posix_directory.h"
+#include "base/result.h"
 #include "base/text/json_writer.h"
 #include "base/text/utf8.h"
 #include "journal/kinds/journal_kind.h"
 #include "journal/lease_setting.h"
 #include "tools/console/count_text.h"
 #include "tools/doctor/cluster_checks.h"
-#include "tools/doctor/machine_checks.h"
+#include "tools/doctor/findings.h"
+#include "tools/journalnode/command_line.h"
+#include "tools/journalnode/daemon.h"
 #include "tools/view/journal_run.h"
+#include "varve/tls_files.h"
 
 namespace varve {
 namespace {
+
+// The checks of `varve doctor` on this machine. They block, and leave no file behind. They go past
+// the seams, because the real machine is their subject.
+
+struct DirectoryCheck {
+  std::string path;  // when it is missing, the nearest directory above it is checked
+  bool shared = false;
+  std::uint64_t needed_bytes = 0;  // 0: as much as a node with the default configuration needs
+};
+
+constexpr std::size_t kProbeSyncs = 50;
+constexpr std::size_t kProbeBytes = 4096;
+constexpr std::chrono::seconds kProbeTimeMax{2};
+
+// That of the last mount at the longest beginning of the path, which has no symbolic links.
+std::string file_system_type(const std::string& path) {
+  std::string type = "unknown";
+  std::size_t longest = 0;
+  std::FILE* mounts = ::setmntent("/proc/self/mounts", "r");
+  if (mounts == nullptr) return type;
+  while (const mntent* mount = ::getmntent(mounts)) {
+    const std::string at = mount->mnt_dir;
+    if (at.size() < longest || (at != "/" && !(path + "/").starts_with(at + "/"))) continue;
+    longest = at.size();
+    type = mount->mnt_type;
+  }
+  ::endmntent(mounts);
+  return type;
+}
+
+// As the log does, it writes over bytes that are on the disk already. The times are sorted.
+Result<std::vector<Diagnosis::Duration>> time_syncs(const std::string& directory) {
+  std::string name = directory + "/.varve-doctor-XXXXXX";
+  const kj::AutoCloseFd file(::mkostemp(name.data(), O_CLOEXEC));
+  if (file.get() < 0) return fail(os_error(errno, "creating a file"));
+  ::unlink(name.c_str());
+  const std::string bytes(kProbeSyncs * kProbeBytes, 'v');
+  const auto write_durably = [&](std::size_t size, std::size_t offset) {
+    errno = ENOSPC;  // of a short write
+    return ::pwrite(file.get(), bytes.data(), size, static_cast<off_t>(offset)) ==
+               static_cast<ssize_t>(size) &&
+           ::fdatasync(file.get()) == 0;
+  };
+  if (!write_durably(bytes.size(), 0)) return fail(os_error(errno, "writing a file"));
+  using Steady = std::chrono::steady_clock;
+  const auto end = Steady::now() + kProbeTimeMax;
+  std::vector<Diagnosis::Duration> times;
+  while (times.empty() || (times.size() < kProbeSyncs && Steady::now() < end)) {
+    const auto began = Steady::now();
+    if (!write_durably(kProbeBytes, times.size() * kProbeBytes))
+      return fail(os_error(errno, "writing a file"));
+    times.push_back(std::chrono::duration_cast<Diagnosis::Duration>(Steady::now() - began));
+  }
+  std::ranges::sort(times);
+  return times;
+}
+
+std::uint64_t bytes_for_a_log(const AllOptions& config) {
+  return (config.node.prepared_segments + 1) * config.node.segment_bytes_max +
+         config.node.disk_reserve_bytes;
+}
+
+std::string text_of_file(const std::string& path) {
+  std::ostringstream text;
+  text << std::ifstream(path).rdbuf();
+  return text.str();
+}
+
+// File system, mount options, space and sync time.
+void check_disk(const DirectoryCheck& directory, Diagnosis::Duration lease, Diagnosis& diagnosis) {
+  const std::string& subject = directory.path;
+  std::error_code failed;
+  std::filesystem::path path = std::filesystem::absolute(subject, failed);
+  while (!failed && !std::filesystem::exists(path, failed)) path = path.parent_path();
+  if (!failed) path = std::filesystem::canonical(path, failed);
+  if (!failed && !std::filesystem::is_directory(path, failed))
+    failed = std::make_error_code(std::errc::not_a_directory);
+  const std::uint64_t free_bytes = failed ? 0 : std::filesystem::space(path, failed).available;
+  if (failed)
+    return diagnosis.problem("directory", subject, failed.message(),
+                             "name a directory, and run this as the user of the node");
+  diagnosis.file_system(subject, file_system_type(path), directory.shared);
+  if (const auto opened = PosixDirectory::open(path); opened && directory.shared)
+    diagnosis.shared_mount(subject, (*opened)->mount().value_or(MountEntry()));
+  const std::uint64_t needed = directory.needed_bytes;
+  diagnosis.space(subject, free_bytes, needed > 0 ? needed : bytes_for_a_log({}));
+  if (const auto times = time_syncs(path))
+    diagnosis.sync(subject, (*times)[times->size() / 2], times->back(), lease);
+  else
+    diagnosis.problem("sync", subject, times.error().within(path.string()).text(),
+                      "run this as the user of the node, who must be able to write there");
+}
+
+// `host`: the name that the certificate should have; empty: any.
+void check_tls_files(const TlsFiles& files, const std::string& host, std::int64_t now_s,
+                     Diagnosis& diagnosis) {
+  struct stat key = {};
+  const bool key_is_file = ::stat(files.key.c_str(), &key) == 0 && S_ISREG(key.st_mode);
+  if (key_is_file && (key.st_mode & (S_IROTH | S_IWOTH)) != 0)
+    diagnosis.warning("key", files.key, "every user of this machine has access to it",
+                      "give it the mode 0600");
+  const CertificateFindings found = examine_certificate(
+      text_of_file(files.certificate), text_of_file(files.authorities), host, now_s);
+  if (found.ending.empty()) return;  // the files were read before, and that failure is told
+  if (!found.out_of_date.empty() && found.end_s > now_s)
+    diagnosis.problem("certificate", files.certificate, found.out_of_date,
+                      "set the clock of this machine");
+  else
+    diagnosis.certificate(files.certificate, found.end_s, now_s);
+  if (!found.revoked.empty())
+    diagnosis.problem("revocation", files.certificate, found.revoked,
+                      "take the key and the certificate that `varve cluster revoke` has written");
+  for (const std::string& fault : found.list_faults)
+    diagnosis.warning("revocation", files.authorities, fault, "get a new list from that authority");
+  for (const std::string& doubt : found.doubts)
+    diagnosis.warning("certificate", files.certificate, doubt,
+                      "take the files that `varve cluster` wrote for this host, or see "
+                      "operating/tls.md");
+}
+
+// The configuration of a journal node, and the directory and the certificate that it names.
+void check_node_config(const std::string& path, Diagnosis::Duration lease, std::int64_t now_s,
+                       Diagnosis& diagnosis) {
+  const char* advice = "correct that; the node does not start before";
+  const Result<Invocation> read = read_command_line({"--config", path}, "");
+  if (!read) return diagnosis.problem("configuration", path, read.error().text(), advice);
+  const AllOptions& config = read->config;
+  const HostPort listen = parse_host_port(config.node.listen).value_or(HostPort{});
+  if (const auto usable = check_files(config); !usable)
+    diagnosis.problem("configuration", path, usable.error().text(), "correct that");
+  else if (!config.uses_tls() && !listen.is_loopback())
+    diagnosis.warning("configuration", path,
+                      "whoever reaches " + config.node.listen + " has all rights",
+                      "use TLS: `varve cluster init` writes the files");
+  else
+    diagnosis.fine("configuration", path, "the node listens at " + config.node.listen);
+  const bool has_name = !listen.is_ip_address() && listen.host != "*";
+  if (config.uses_tls())
+    check_tls_files(config.node.tls, has_name ? listen.host : "", now_s, diagnosis);
+  check_disk({config.node.directory, false, bytes_for_a_log(config)}, lease, diagnosis);
+}
 
 constexpr char kInstalledConfig[] = "/etc/varve/journalnode.toml";
 constexpr char kDoctorFooter[] = R"(

@@ -1,18 +1,89 @@
 #include "tools/log/log_counts.h"
 
+#include <fmt/format.h>
+
+#include <cctype>
+#include <cstdint>
 #include <map>
+#include <string>
 #include <utility>
+#include <variant>
+#include <vector>
 
 #include "base/result.h"
+#include "base/text/json_writer.h"
+#include "base/text/utf8.h"
 #include "base/text/wall_time.h"
 #include "editlog/format/control.h"
-#include "tools/log/count_table.h"
 #include "tools/log/log_stat.h"
 #include "tools/log/wanted_frames.h"
 #include "tools/view/control_printer.h"
 #include "tools/view/frame_printer.h"
+#include "tools/view/viewer.h"
 
 namespace varve {
+namespace {
+
+// Prints rows of numbers and texts: in columns, or as JSON Lines that name their table.
+class CountTable {
+ public:
+  struct Column {
+    std::string name;
+    int width = 14;  // below 0: the cells stand at the left
+  };
+  using Cell = std::variant<std::uint64_t, std::string>;
+
+  CountTable(Viewer& viewer, std::string name, std::vector<Column> columns)
+      : viewer_(viewer), name_(std::move(name)), columns_(std::move(columns)) {}
+
+  // A table without rows prints nothing. Precondition: there is one cell for each column.
+  void print(const std::vector<Cell>& row);
+
+ private:
+  void print_text(const std::vector<Cell>& row);
+
+  Viewer& viewer_;
+  std::string name_;
+  std::vector<Column> columns_;
+  bool titled_ = false;
+};
+
+void CountTable::print(const std::vector<Cell>& row) {
+  if (viewer_.options().json) {
+    JsonWriter json(viewer_.out());
+    json.begin_object();
+    json.field("table", name_);
+    for (std::size_t i = 0; i < row.size(); ++i)
+      std::visit([&](const auto& value) { json.field(columns_[i].name, value); }, row[i]);
+    json.end_object();
+    return json.end_line();
+  }
+  if (!std::exchange(titled_, true)) {
+    viewer_.out().write(fmt::format("\n{}:\n", name_));
+    std::vector<Cell> titles;
+    for (Column column : columns_) {
+      for (char& c : column.name) c = c == '_' ? ' ' : static_cast<char>(std::toupper(c));
+      titles.emplace_back(column.name);
+    }
+    print_text(titles);
+  }
+  print_text(row);
+}
+
+void CountTable::print_text(const std::vector<Cell>& row) {
+  std::string line;
+  for (std::size_t i = 0; i < row.size(); ++i) {
+    const std::string text =
+        std::visit([](const auto& value) { return escaped(fmt::to_string(value)); }, row[i]);
+    const int width = columns_[i].width;
+    line +=
+        width < 0 ? fmt::format("  {:<{}}", text, -width) : fmt::format("  {:>{}}", text, width);
+  }
+  line.erase(line.find_last_not_of(' ') + 1);
+  viewer_.out().write(line + "\n");
+}
+
+}  // namespace
 
 namespace {
 

@@ -2,7 +2,10 @@
 
 #include <fmt/format.h>
 
+#include <map>
+#include <string>
 #include <utility>
+#include <vector>
 
 #include "base/check.h"
 #include "base/result.h"
@@ -14,7 +17,7 @@
 #include "fsimage/image_names.h"
 #include "journal/backup/copy/image_transfer.h"
 #include "journal/backup/restore/file_swap.h"
-#include "journal/backup/restore/log_rewrite.h"
+#include "journal/backup/restore/repair_plan.h"
 #include "journal/shared/shared_directory.h"
 #include "journal/shared/shared_epochs.h"
 #include "journal/stored/stored_objects.h"
@@ -22,6 +25,143 @@
 
 namespace varve {
 namespace {
+
+// Turns the frames of a plan's chain into those of the log that is written. No I/O.
+//
+// In a new lineage a frame keeps its txids, epoch, time and transactions. It gets the new identity,
+// and so a new digest. Each configuration names only the founder.
+class LogRewrite {
+ public:
+  // `wall_us` is the time of the frames that the recovery adds at the end.
+  LogRewrite(const ControlFacts& facts, const RepairPlan& plan, std::uint64_t wall_us);
+
+  const LogPosition& end() const { return end_; }
+
+  // The next frame of the chain.
+  FramePtr carry(const FramePtr& frame);
+  // The next placeholders for the hole before this frame; none when the hole is filled. The first
+  // one of a hole opens a segment. Each other one is a Skip record that names itself.
+  std::vector<FramePtr> fill_before(const FrameHeader& next);
+  // The last frames: they begin the plan's epoch.
+  std::vector<FramePtr> begin_epoch(const std::string& host);
+
+  // Of one of the plan's images. Precondition: the rewrite has passed it.
+  ImagePoint moved(ImagePoint point) const;
+
+ private:
+  FramePtr seal(FrameBuilder builder, FrameSeal like);
+  FramePtr seal_record(const std::string& record, const FrameSeal& like);
+  FramePtr open_segment(FrameSeal like);
+
+  const ControlFacts& facts_;
+  const RepairPlan& plan_;
+  std::uint64_t wall_us_;
+  LogPosition end_;
+  Configuration configuration_;  // as of end_
+  bool in_hole_ = false;
+  std::map<TxId, LogPosition> images_;
+};
+
+constexpr std::size_t kPlaceholdersAtOnce = 256;
+
+LogRewrite::LogRewrite(const ControlFacts& facts, const RepairPlan& plan, std::uint64_t wall_us)
+    : facts_(facts),
+      plan_(plan),
+      wall_us_(wall_us),
+      end_(plan.slots.start.position),
+      configuration_(decode_configuration(as_bytes(plan.slots.start.configuration))
+                         .value_or(Configuration())) {
+  for (const FoundImage* image : plan.images) images_[image->point->position.txid] = end_;
+}
+
+FramePtr LogRewrite::carry(const FramePtr& frame) {
+  const FrameHeader& header = frame->header();
+  in_hole_ = false;
+  if (!plan_.founder) {
+    end_ = header.position();
+    return frame;
+  }
+  const FrameSeal like{.kind = header.frame_kind(),
+                       .epoch = {header.epoch},
+                       .committed = {header.committed},
+                       .wall_us = header.wall_us};
+  if (like.kind == FrameKind::kSegmentStart) {
+    SegmentStart start =
+        decode_segment_start(as_bytes(control_record(*frame))).value_or(SegmentStart());
+    configuration_ = start.configuration = plan_.adapted(start.configuration);
+    return seal_record(encode(start), like);
+  }
+  if (like.kind == FrameKind::kConfiguration) {
+    configuration_ = plan_.adapted(
+        decode_configuration(as_bytes(control_record(*frame))).value_or(configuration_));
+    return seal_record(encode(configuration_), like);
+  }
+  FrameBuilder builder(header.body_bytes);
+  for (TransactionCursor c = frame->transactions(); c.next();)
+    builder.add(c.bytes(), c.id() ? &*c.id() : nullptr);
+  return seal(std::move(builder), like);
+}
+
+std::vector<FramePtr> LogRewrite::fill_before(const FrameHeader& next) {
+  std::vector<FramePtr> frames;
+  const FrameSeal like{.kind = FrameKind::kSkip,
+                       .epoch = {next.epoch},
+                       .committed = end_.txid,
+                       .wall_us = next.wall_us};
+  while (plan_.founder && end_.txid.next() < next.first() && frames.size() < kPlaceholdersAtOnce) {
+    const Skip lost{end_.txid.next(), fmt::format("lost; see recovery {}", plan_.number)};
+    frames.push_back(std::exchange(in_hole_, true) ? seal_record(encode(lost), like)
+                                                   : open_segment(like));
+  }
+  return frames;
+}
+
+std::vector<FramePtr> LogRewrite::begin_epoch(const std::string& host) {
+  std::vector<FramePtr> frames;
+  const FrameSeal like{.kind = FrameKind::kEpochStart,
+                       .epoch = plan_.slots.promised,
+                       .committed = end_.txid,
+                       .wall_us = wall_us_};
+  frames.push_back(open_segment(like));
+  frames.push_back(seal_record(
+      encode(EpochStart{plan_.slots.promised_to, fmt::format("recovery {}", plan_.number), host}),
+      like));
+  return frames;
+}
+
+ImagePoint LogRewrite::moved(ImagePoint point) const {
+  if (!plan_.founder) return point;
+  point.namespace_id = plan_.slots.namespace_id;
+  point.lineage = plan_.slots.lineage;
+  point.position = images_.at(point.position.txid);
+  point.configuration = plan_.adapted(point.configuration);
+  return point;
+}
+
+FramePtr LogRewrite::seal(FrameBuilder builder, FrameSeal like) {
+  like.roll = like.kind == FrameKind::kSegmentStart;
+  like.first = end_.txid.next();
+  like.previous = end_.digest;
+  like.namespace_id = plan_.slots.namespace_id;
+  like.lineage = plan_.slots.lineage;
+  FramePtr frame = std::move(builder).seal(like);
+  end_ = frame->header().position();
+  if (images_.contains(end_.txid)) images_[end_.txid] = end_;
+  return frame;
+}
+
+FramePtr LogRewrite::seal_record(const std::string& record, const FrameSeal& like) {
+  FrameBuilder builder(transaction_space(record.size()));
+  builder.add(as_bytes(record));
+  return seal(std::move(builder), like);
+}
+
+FramePtr LogRewrite::open_segment(FrameSeal like) {
+  SegmentStart start = facts_.schema_at(end_.txid.next());
+  start.configuration = configuration_;
+  like.kind = FrameKind::kSegmentStart;
+  return seal_record(encode(start), like);
+}
 
 // Of the frames that begin the new epoch.
 std::uint64_t time_of_new_epoch(const RepairPlan& plan, Clock& clock) {

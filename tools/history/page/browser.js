@@ -1,4 +1,4 @@
-// `varve serve`: asks tools/history/browser_pages.cc, and shows the answers. All that a view shows
+// `varve serve`: asks tools/history/history_commands.cc, and shows the answers. All that a view shows
 // follows from the address, such as #view=records&section=applications&at=1200.
 
 const kPageRows = 50;
