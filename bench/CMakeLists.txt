@@ -3,7 +3,7 @@
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/bin)
 
 # The limits of the machine.
-foreach(limit append append_io fanout micro)
+foreach(limit append append_io fanout)
   add_executable(limit_${limit} limits/${limit}.cpp)
   target_link_libraries(limit_${limit} PRIVATE PkgConfig::xxhash Threads::Threads)
 endforeach()
@@ -30,13 +30,3 @@ target_link_libraries(peer_zookeeper PRIVATE varve_flags ${VARVE_ZOOKEEPER} Thre
 # The precompiled headers would make them need KJ.
 set_target_properties(peer_leveldb peer_rocksdb peer_etcd peer_zookeeper
   PROPERTIES DISABLE_PRECOMPILE_HEADERS ON)
-
-# Parts of Varve.
-find_package(benchmark REQUIRED)
-add_executable(micro_bench
-  micro/digest_bench.cc
-  micro/frame_bench.cc
-  micro/image_chunk_bench.cc
-  micro/persistent_map_bench.cc
-  micro/submit_queue_bench.cc)
-target_link_libraries(micro_bench PRIVATE varve_ha varve_rm benchmark::benchmark_main)
