@@ -20,8 +20,8 @@
 #include "tests/fuzz/exact_bytes.h"
 #include "tests/fuzz/reseal.h"
 #include "tests/fuzz/the_world.h"
+#include "tools/log/commands.h"
 #include "tools/log/log_cat.h"
-#include "tools/log/log_verify.h"
 
 namespace varve::fuzz {
 

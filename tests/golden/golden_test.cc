@@ -16,8 +16,8 @@
 #include "tests/tools/observatory_world.h"
 #include "tools/image/image_cat.h"
 #include "tools/image/image_verify.h"
+#include "tools/log/commands.h"
 #include "tools/log/log_cat.h"
-#include "tools/log/log_verify.h"
 
 namespace varve {
 namespace {

@@ -27,7 +27,7 @@
 #include "tests/support/temp_directory.h"
 #include "tests/support/test_paths.h"
 #include "tests/tools/printed.h"
-#include "tools/admin/replica_commands.h"
+#include "tools/admin/commands.h"
 #include "tools/doctor/cluster_checks.h"
 
 namespace varve {

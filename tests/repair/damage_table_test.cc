@@ -10,7 +10,7 @@
 #include "tests/editlog/reused_segment.h"
 #include "tests/repair/repair_site.h"
 #include "tools/image/image_verify.h"
-#include "tools/log/log_verify.h"
+#include "tools/log/commands.h"
 
 namespace varve {
 namespace {

@@ -7,8 +7,8 @@
 #include "tests/repair/repair_site.h"
 #include "tests/support/exhaustive_stride.h"
 #include "tools/admin/member_commands.h"
+#include "tools/log/commands.h"
 #include "tools/log/log_stat.h"
-#include "tools/log/log_verify.h"
 
 namespace varve {
 namespace {

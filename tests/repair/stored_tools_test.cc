@@ -9,8 +9,8 @@
 #include "tests/support/exhaustive_stride.h"
 #include "tools/admin/status_command.h"
 #include "tools/image/image_verify.h"
+#include "tools/log/commands.h"
 #include "tools/log/log_cat.h"
-#include "tools/log/log_verify.h"
 
 namespace varve {
 namespace {

@@ -1,4 +1,4 @@
-#include "tools/admin/replica_commands.h"
+#include "tools/admin/commands.h"
 
 #include <fmt/format.h>
 

@@ -9,7 +9,7 @@
 #include "journal/kinds/place.h"
 #include "tools/history/log_timeline.h"
 #include "tools/history/page_html.h"
-#include "tools/log/log_verify.h"
+#include "tools/log/commands.h"
 #include "varve/version.h"
 
 namespace varve {

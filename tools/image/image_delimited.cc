@@ -1,4 +1,4 @@
-#include "tools/image/image_delimited.h"
+#include "tools/image/commands.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>

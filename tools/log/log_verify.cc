@@ -1,4 +1,4 @@
-#include "tools/log/log_verify.h"
+#include "tools/log/commands.h"
 
 #include <fmt/format.h>
 

@@ -15,7 +15,7 @@
 #include "library/replica_core.h"
 #include "tests/simulation/simulate/tool.h"
 #include "tests/support/wiped_directory.h"
-#include "tools/admin/replica_commands.h"
+#include "tools/admin/commands.h"
 #include "tools/repair/backup.h"
 
 namespace varve::sim {

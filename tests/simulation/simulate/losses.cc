@@ -11,7 +11,7 @@
 #include "journal/open/used_journal.h"
 #include "library/replica_core.h"
 #include "tests/simulation/simulate/tool.h"
-#include "tools/admin/replica_commands.h"
+#include "tools/admin/commands.h"
 #include "tools/view/journal_console.h"
 
 namespace varve::sim {

@@ -21,7 +21,7 @@
 #include "tests/simulation/simulate/node_trials.h"
 #include "tests/simulation/simulate/tool.h"
 #include "tests/support/wiped_directory.h"
-#include "tools/admin/replica_commands.h"
+#include "tools/admin/commands.h"
 #include "tools/view/journal_console.h"
 
 namespace varve::sim {

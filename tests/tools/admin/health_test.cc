@@ -22,7 +22,7 @@
 #include "tests/support/sim_store.h"
 #include "tests/tools/printed.h"
 #include "tools/admin/client_way.h"
-#include "tools/admin/replica_commands.h"
+#include "tools/admin/commands.h"
 #include "tools/admin/safe_to_stop.h"
 #include "tools/admin/standby_proof.h"
 #include "tools/doctor/cluster_checks.h"

@@ -22,8 +22,8 @@
 #include "tools/admin/member_commands.h"
 #include "tools/admin/node_details.h"
 #include "tools/admin/status_command.h"
+#include "tools/log/commands.h"
 #include "tools/log/log_cat.h"
-#include "tools/log/log_verify.h"
 
 namespace varve {
 namespace {

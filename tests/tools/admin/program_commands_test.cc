@@ -1,7 +1,7 @@
 // The commands of `varve ha` for a user's program, on each kind of journal in the simulation.
 #include "tests/ha/books_replicas.h"
 #include "tests/tools/printed.h"
-#include "tools/admin/replica_commands.h"
+#include "tools/admin/commands.h"
 #include "tools/admin/skip_command.h"
 
 namespace varve {

@@ -1,5 +1,5 @@
 // The commands of `varve ha`, with replicas and journal nodes in the simulation.
-#include "tools/admin/replica_commands.h"
+#include "tools/admin/commands.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -11,9 +11,9 @@
 #include "tools/admin/follow_command.h"
 #include "tools/admin/format_command.h"
 #include "tools/admin/status_command.h"
+#include "tools/log/commands.h"
 #include "tools/log/log_cat.h"
 #include "tools/log/log_stat.h"
-#include "tools/log/log_verify.h"
 
 namespace varve {
 namespace {

@@ -1,5 +1,5 @@
 // `varve log verify` finds every change of the written bytes.
-#include "tools/log/log_verify.h"
+#include "tools/log/commands.h"
 
 #include <gmock/gmock.h>
 

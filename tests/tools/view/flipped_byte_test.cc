@@ -7,7 +7,7 @@
 #include "tests/support/exhaustive_stride.h"
 #include "tests/tools/observatory_world.h"
 #include "tools/image/image_verify.h"
-#include "tools/log/log_verify.h"
+#include "tools/log/commands.h"
 
 namespace varve {
 namespace {

@@ -7,10 +7,10 @@
 #include "tests/tools/observatory_world.h"
 #include "tools/image/image_stat.h"
 #include "tools/image/image_verify.h"
+#include "tools/log/commands.h"
 #include "tools/log/log_cat.h"
 #include "tools/log/log_diff.h"
 #include "tools/log/log_stat.h"
-#include "tools/log/log_verify.h"
 
 namespace varve {
 
