@@ -6,9 +6,7 @@
 #include <string_view>
 #include <vector>
 
-#include "tools/admin/ha_command.h"
-#include "tools/admin/journal_command.h"
-#include "tools/admin/rm_command.h"
+#include "tools/admin/commands.h"
 #include "tools/console/command_table.h"
 #include "tools/console/commands.h"
 #include "tools/console/exit_status.h"

@@ -21,7 +21,6 @@
 #include "tests/fuzz/reseal.h"
 #include "tests/fuzz/the_world.h"
 #include "tools/log/commands.h"
-#include "tools/log/log_cat.h"
 
 namespace varve::fuzz {
 

@@ -12,7 +12,7 @@
 #include "tests/support/temp_directory.h"
 #include "tests/support/test_paths.h"
 #include "tests/tools/observatory_world.h"
-#include "tools/log/log_cat.h"
+#include "tools/log/commands.h"
 #include "varve/engine.h"
 #include "varve/log_reader.h"
 

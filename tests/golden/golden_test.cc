@@ -14,10 +14,8 @@
 #include "tests/support/temp_directory.h"
 #include "tests/support/test_paths.h"
 #include "tests/tools/observatory_world.h"
-#include "tools/image/image_cat.h"
-#include "tools/image/image_verify.h"
+#include "tools/image/commands.h"
 #include "tools/log/commands.h"
-#include "tools/log/log_cat.h"
 
 namespace varve {
 namespace {

@@ -10,9 +10,8 @@
 #include "tests/history/rm_model.h"
 #include "tests/history/rm_world.h"
 #include "tests/support/exhaustive_stride.h"
-#include "tools/image/image_cat.h"
-#include "tools/image/image_diff.h"
-#include "tools/log/log_diff.h"
+#include "tools/image/commands.h"
+#include "tools/log/commands.h"
 
 namespace varve::testing {
 namespace {

@@ -1,8 +1,8 @@
 #include <fmt/format.h>
 
 #include "tests/repair/repair_site.h"
-#include "tools/admin/format_command.h"
-#include "tools/log/log_stat.h"
+#include "tools/admin/commands.h"
+#include "tools/log/commands.h"
 
 namespace varve {
 namespace {

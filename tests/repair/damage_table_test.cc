@@ -9,7 +9,7 @@
 #include "editlog/format/segment_names.h"
 #include "tests/editlog/reused_segment.h"
 #include "tests/repair/repair_site.h"
-#include "tools/image/image_verify.h"
+#include "tools/image/commands.h"
 #include "tools/log/commands.h"
 
 namespace varve {

@@ -6,9 +6,8 @@
 #include "journal/node/journal_node.h"
 #include "tests/repair/repair_site.h"
 #include "tests/support/exhaustive_stride.h"
-#include "tools/admin/member_commands.h"
+#include "tools/admin/commands.h"
 #include "tools/log/commands.h"
-#include "tools/log/log_stat.h"
 
 namespace varve {
 namespace {

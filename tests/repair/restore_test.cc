@@ -3,7 +3,7 @@
 #include "journal/backup/move/journal_transfer.h"
 #include "journal/kinds/journal_kind.h"
 #include "tests/repair/backup_site.h"
-#include "tools/image/image_verify.h"
+#include "tools/image/commands.h"
 
 namespace varve {
 namespace {

@@ -7,10 +7,9 @@
 #include "tests/journal/sim_cluster.h"
 #include "tests/repair/store_site.h"
 #include "tests/support/exhaustive_stride.h"
-#include "tools/admin/status_command.h"
-#include "tools/image/image_verify.h"
+#include "tools/admin/commands.h"
+#include "tools/image/commands.h"
 #include "tools/log/commands.h"
-#include "tools/log/log_cat.h"
 
 namespace varve {
 namespace {

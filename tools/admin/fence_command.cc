@@ -1,11 +1,10 @@
-#include "tools/admin/fence_command.h"
-
 #include <fmt/format.h>
 
 #include "base/real/host_name.h"
 #include "base/result.h"
 #include "base/text/json_writer.h"
 #include "journal/kinds/journal_kind.h"
+#include "tools/admin/commands.h"
 
 namespace varve {
 

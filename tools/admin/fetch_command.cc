@@ -1,5 +1,3 @@
-#include "tools/admin/fetch_command.h"
-
 #include <fmt/format.h>
 
 #include "base/digest.h"
@@ -8,6 +6,7 @@
 #include "base/uuid.h"
 #include "journal/backup/move/journal_transfer.h"
 #include "journal/kinds/journal_kind.h"
+#include "tools/admin/commands.h"
 
 namespace varve {
 

@@ -1,6 +1,5 @@
-#include "tools/admin/follow_command.h"
-
-#include "tools/log/log_follow.h"
+#include "tools/admin/commands.h"
+#include "tools/log/commands.h"
 #include "tools/view/time_range.h"
 
 namespace varve {

@@ -1,5 +1,3 @@
-#include "tools/admin/format_command.h"
-
 #include <fmt/format.h>
 
 #include "base/real/host_name.h"
@@ -9,6 +7,7 @@
 #include "journal/admin/quorum_survey.h"
 #include "journal/backup/move/journal_transfer.h"
 #include "journal/kinds/journal_kind.h"
+#include "tools/admin/commands.h"
 
 namespace varve {
 

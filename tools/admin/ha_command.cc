@@ -1,5 +1,3 @@
-#include "tools/admin/ha_command.h"
-
 #include <fmt/format.h>
 
 #include <cstdint>

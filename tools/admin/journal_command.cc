@@ -1,17 +1,10 @@
-#include "tools/admin/journal_command.h"
-
 #include <memory>
 
 #include "journal/admin/member_change.h"
 #include "journal/kinds/journal_kind.h"
 #include "tools/admin/check_command.h"
-#include "tools/admin/fence_command.h"
-#include "tools/admin/fetch_command.h"
-#include "tools/admin/follow_command.h"
-#include "tools/admin/format_command.h"
+#include "tools/admin/commands.h"
 #include "tools/admin/lease_option.h"
-#include "tools/admin/member_commands.h"
-#include "tools/admin/status_command.h"
 #include "tools/view/journal_run.h"
 #include "tools/view/time_range.h"
 #include "tools/view/view_command.h"

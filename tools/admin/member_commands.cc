@@ -1,9 +1,8 @@
-#include "tools/admin/member_commands.h"
-
 #include <fmt/format.h>
 
 #include "base/result.h"
 #include "journal/admin/member_change.h"
+#include "tools/admin/commands.h"
 #include "tools/admin/node_details.h"
 
 namespace varve {

@@ -1,5 +1,3 @@
-#include "tools/admin/commands.h"
-
 #include <fmt/format.h>
 
 #include <sstream>
@@ -15,6 +13,7 @@
 #include "journal/kinds/replica_survey.h"
 #include "journal/lease_setting.h"
 #include "journal/wire/program_rules.h"
+#include "tools/admin/commands.h"
 #include "tools/admin/replica_printer.h"
 
 namespace varve {

@@ -1,5 +1,3 @@
-#include "tools/admin/rm_command.h"
-
 #include <fmt/format.h>
 #include <unistd.h>
 
@@ -10,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "tools/admin/commands.h"
 #include "tools/console/exit_status.h"
 
 namespace varve {

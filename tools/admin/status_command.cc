@@ -1,5 +1,3 @@
-#include "tools/admin/status_command.h"
-
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -16,6 +14,7 @@
 #include "journal/health/judge.h"
 #include "journal/kinds/journal_kind.h"
 #include "journal/view/kind_status.h"
+#include "tools/admin/commands.h"
 #include "tools/admin/node_details.h"
 #include "tools/admin/stored_status.h"
 #include "tools/console/count_text.h"

@@ -1,9 +1,8 @@
-#include "tools/image/image_cat.h"
-
 #include <fmt/format.h>
 
 #include "base/result.h"
 #include "tools/console/count_text.h"
+#include "tools/image/commands.h"
 #include "tools/image/section_printer.h"
 #include "tools/view/filter_check.h"
 #include "tools/view/image_view.h"

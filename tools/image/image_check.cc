@@ -1,5 +1,3 @@
-#include "tools/image/image_check.h"
-
 #include <fmt/format.h>
 
 #include <vector>
@@ -8,6 +6,7 @@
 #include "base/result.h"
 #include "base/text/utf8.h"
 #include "tools/console/count_text.h"
+#include "tools/image/commands.h"
 #include "tools/image/key_table.h"
 #include "tools/view/filter_check.h"
 

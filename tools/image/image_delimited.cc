@@ -1,5 +1,3 @@
-#include "tools/image/commands.h"
-
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -7,6 +5,7 @@
 
 #include "base/result.h"
 #include "base/text/utf8.h"
+#include "tools/image/commands.h"
 #include "tools/image/image_section.h"
 #include "tools/view/element.h"
 #include "tools/view/filter_check.h"

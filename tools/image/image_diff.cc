@@ -1,5 +1,3 @@
-#include "tools/image/image_diff.h"
-
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -13,6 +11,7 @@
 #include "base/result.h"
 #include "base/text/utf8.h"
 #include "tools/console/count_text.h"
+#include "tools/image/commands.h"
 #include "tools/image/key_table.h"
 #include "tools/view/filter_check.h"
 #include "tools/view/json_element.h"

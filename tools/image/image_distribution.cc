@@ -1,5 +1,3 @@
-#include "tools/image/image_distribution.h"
-
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -11,6 +9,7 @@
 #include "base/text/output.h"
 #include "base/text/utf8.h"
 #include "tools/console/count_text.h"
+#include "tools/image/commands.h"
 #include "tools/image/histogram.h"
 #include "tools/image/image_section.h"
 #include "tools/view/element.h"

@@ -1,6 +1,5 @@
-#include "tools/image/image_export.h"
-
 #include "base/result.h"
+#include "tools/image/commands.h"
 #include "tools/image/section_printer.h"
 #include "tools/view/entry_fields.h"
 #include "tools/view/filter_check.h"

@@ -1,9 +1,8 @@
-#include "tools/image/image_get.h"
-
 #include <fmt/format.h>
 
 #include "base/result.h"
 #include "base/text/utf8.h"
+#include "tools/image/commands.h"
 #include "tools/image/image_section.h"
 #include "tools/view/filter_check.h"
 #include "tools/view/yarn_name.h"

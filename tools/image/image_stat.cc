@@ -1,5 +1,3 @@
-#include "tools/image/image_stat.h"
-
 #include <fmt/format.h>
 
 #include "base/digest.h"
@@ -7,6 +5,7 @@
 #include "base/text/json_writer.h"
 #include "base/text/utf8.h"
 #include "base/uuid.h"
+#include "tools/image/commands.h"
 #include "tools/view/image_view.h"
 
 namespace varve {

@@ -1,11 +1,10 @@
-#include "tools/image/image_verify.h"
-
 #include <fmt/format.h>
 
 #include "base/result.h"
 #include "base/text/json_writer.h"
 #include "fsimage/image_verifier.h"
 #include "tools/console/count_text.h"
+#include "tools/image/commands.h"
 #include "tools/view/image_view.h"
 
 namespace varve {

@@ -1,5 +1,3 @@
-#include "tools/log/log_cat.h"
-
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -8,6 +6,7 @@
 #include "editlog/format/segment_names.h"
 #include "journal/kinds/journal_kind.h"
 #include "journal/kinds/place.h"
+#include "tools/log/commands.h"
 #include "tools/log/wanted_frames.h"
 #include "tools/view/frame_printer.h"
 #include "tools/view/progress.h"

@@ -1,5 +1,3 @@
-#include "tools/log/log_counts.h"
-
 #include <fmt/format.h>
 
 #include <cctype>
@@ -15,7 +13,7 @@
 #include "base/text/utf8.h"
 #include "base/text/wall_time.h"
 #include "editlog/format/control.h"
-#include "tools/log/log_stat.h"
+#include "tools/log/commands.h"
 #include "tools/log/wanted_frames.h"
 #include "tools/view/control_printer.h"
 #include "tools/view/frame_printer.h"

@@ -1,11 +1,10 @@
-#include "tools/log/log_diff.h"
-
 #include <fmt/format.h>
 
 #include <algorithm>
 
 #include "base/check.h"
 #include "base/result.h"
+#include "tools/log/commands.h"
 #include "tools/view/frame_printer.h"
 #include "tools/view/log_walk.h"
 #include "tools/view/progress.h"

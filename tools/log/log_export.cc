@@ -1,5 +1,3 @@
-#include "tools/log/log_export.h"
-
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -7,6 +5,7 @@
 #include "base/result.h"
 #include "editlog/format/segment_names.h"
 #include "editlog/format/slots.h"
+#include "tools/log/commands.h"
 #include "tools/log/wanted_frames.h"
 #include "tools/view/control_printer.h"
 #include "tools/view/entry_fields.h"

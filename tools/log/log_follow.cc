@@ -1,10 +1,9 @@
-#include "tools/log/log_follow.h"
-
 #include <fmt/format.h>
 
 #include "base/result.h"
 #include "journal/kinds/journal_kind.h"
 #include "journal/kinds/place.h"
+#include "tools/log/commands.h"
 #include "tools/view/frame_printer.h"
 #include "tools/view/log_walk.h"
 

@@ -1,5 +1,3 @@
-#include "tools/log/log_stat.h"
-
 #include <fmt/format.h>
 
 #include <string>
@@ -15,6 +13,7 @@
 #include "editlog/segment/slots_view.h"
 #include "editlog/verify/recovery_record.h"
 #include "journal/kinds/place.h"
+#include "tools/log/commands.h"
 #include "tools/view/segment_view.h"
 #include "tools/view/viewer.h"
 

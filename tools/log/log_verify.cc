@@ -1,5 +1,3 @@
-#include "tools/log/commands.h"
-
 #include <fmt/format.h>
 
 #include <functional>
@@ -13,6 +11,7 @@
 #include "journal/kinds/journal_kind.h"
 #include "journal/kinds/place.h"
 #include "tools/console/count_text.h"
+#include "tools/log/commands.h"
 #include "tools/view/segment_view.h"
 
 namespace varve {

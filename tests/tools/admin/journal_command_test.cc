@@ -15,15 +15,9 @@
 #include "journal/quorum/quorum_journal.h"
 #include "tests/support/temp_directory.h"
 #include "tests/tools/printed.h"
-#include "tools/admin/fence_command.h"
-#include "tools/admin/fetch_command.h"
-#include "tools/admin/follow_command.h"
-#include "tools/admin/format_command.h"
-#include "tools/admin/member_commands.h"
+#include "tools/admin/commands.h"
 #include "tools/admin/node_details.h"
-#include "tools/admin/status_command.h"
 #include "tools/log/commands.h"
-#include "tools/log/log_cat.h"
 
 namespace varve {
 namespace {

@@ -20,10 +20,7 @@
 #include "tests/support/test_paths.h"
 #include "tests/tools/printed.h"
 #include "tools/admin/commands.h"
-#include "tools/admin/format_command.h"
-#include "tools/admin/member_commands.h"
 #include "tools/admin/safe_to_stop.h"
-#include "tools/admin/status_command.h"
 #include "tools/console/exit_status.h"
 #include "tools/doctor/cluster_checks.h"
 

@@ -1,5 +1,4 @@
 // The commands of `varve ha`, with replicas and journal nodes in the simulation.
-#include "tools/admin/commands.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -13,6 +12,7 @@
 #include "tests/ha/sim_replica.h"
 #include "tests/journal/sim_cluster.h"
 #include "tests/tools/printed.h"
+#include "tools/admin/commands.h"
 
 namespace varve {
 namespace {

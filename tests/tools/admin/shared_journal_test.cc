@@ -6,14 +6,8 @@
 #include "base/tasks.h"
 #include "tests/journal/shared_fixture.h"
 #include "tests/tools/printed.h"
-#include "tools/admin/fence_command.h"
-#include "tools/admin/fetch_command.h"
-#include "tools/admin/follow_command.h"
-#include "tools/admin/format_command.h"
-#include "tools/admin/status_command.h"
+#include "tools/admin/commands.h"
 #include "tools/log/commands.h"
-#include "tools/log/log_cat.h"
-#include "tools/log/log_stat.h"
 
 namespace varve {
 namespace {

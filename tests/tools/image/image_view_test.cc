@@ -4,10 +4,7 @@
 #include <nlohmann/json.hpp>
 
 #include "tests/tools/observatory_world.h"
-#include "tools/image/image_cat.h"
-#include "tools/image/image_diff.h"
-#include "tools/image/image_stat.h"
-#include "tools/image/image_verify.h"
+#include "tools/image/commands.h"
 
 namespace varve {
 namespace {

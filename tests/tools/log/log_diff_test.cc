@@ -1,5 +1,4 @@
 // Where two logs differ.
-#include "tools/log/log_diff.h"
 
 #include <gmock/gmock.h>
 
@@ -7,7 +6,7 @@
 
 #include "editlog/format/segment_format.h"
 #include "tests/tools/observatory_world.h"
-#include "tools/log/log_cat.h"
+#include "tools/log/commands.h"
 
 namespace varve {
 namespace {

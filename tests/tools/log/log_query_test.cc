@@ -5,9 +5,7 @@
 #include "tests/tools/observatory_world.h"
 #include "tests/tools/view_in.h"
 #include "tools/image/histogram.h"
-#include "tools/log/log_cat.h"
-#include "tools/log/log_counts.h"
-#include "tools/log/log_follow.h"
+#include "tools/log/commands.h"
 
 namespace varve {
 

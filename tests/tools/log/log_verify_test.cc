@@ -1,11 +1,11 @@
 // `varve log verify` finds every change of the written bytes.
-#include "tools/log/commands.h"
 
 #include <gmock/gmock.h>
 
 #include <nlohmann/json.hpp>
 
 #include "tests/tools/observatory_world.h"
+#include "tools/log/commands.h"
 
 namespace varve {
 namespace {

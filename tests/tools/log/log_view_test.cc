@@ -5,8 +5,7 @@
 
 #include "editlog/format/segment_format.h"
 #include "tests/tools/observatory_world.h"
-#include "tools/log/log_cat.h"
-#include "tools/log/log_stat.h"
+#include "tools/log/commands.h"
 
 namespace varve {
 namespace {

@@ -6,7 +6,7 @@
 #include "editlog/segment/segment_file.h"
 #include "tests/support/exhaustive_stride.h"
 #include "tests/tools/observatory_world.h"
-#include "tools/image/image_verify.h"
+#include "tools/image/commands.h"
 #include "tools/log/commands.h"
 
 namespace varve {

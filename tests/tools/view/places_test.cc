@@ -5,12 +5,8 @@
 
 #include "tests/journal/sim_cluster.h"
 #include "tests/tools/observatory_world.h"
-#include "tools/image/image_stat.h"
-#include "tools/image/image_verify.h"
+#include "tools/image/commands.h"
 #include "tools/log/commands.h"
-#include "tools/log/log_cat.h"
-#include "tools/log/log_diff.h"
-#include "tools/log/log_stat.h"
 
 namespace varve {
 
