@@ -11,11 +11,21 @@
 
 #include "editlog/format/configuration_history.h"
 #include "editlog/format/frame_ends.h"
-#include "editlog/log/local_log.h"
 #include "editlog/recovery/recovery.h"
 #include "editlog/segment/segment_list.h"
 
 namespace varve {
+
+// A whole segment of which not every byte is proven. Its neighbours, its trailer or the slots say
+// where it begins and ends.
+struct DamagedSegment {
+  TxId first;
+  LogPosition before;  // what its first frame continues; the epoch is a lower bound
+  LogPosition last;    // where it must end; the epoch is an upper bound
+  std::string what;    // file, offset, expected and found: one line
+  // Neither this nor anything behind it is finalized: it may never have been committed.
+  bool in_progress = false;
+};
 
 class LogContents {
  public:

@@ -15,7 +15,8 @@
 #include "base/task.h"
 #include "editlog/format/frame_chain.h"
 #include "editlog/format/frame_ends.h"
-#include "editlog/log/local_log.h"
+#include "editlog/log/log_contents.h"
+#include "editlog/segment/frame_reader.h"
 #include "editlog/segment/segment_contents.h"
 
 namespace varve {
