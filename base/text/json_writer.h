@@ -14,6 +14,7 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/text/output.h"
 #include "varve/types.h"
@@ -50,6 +51,13 @@ class JsonWriter {
   // key() and the value.
   void field(std::string_view name, std::string_view value) { key(name), text(value); }
   void field(std::string_view name, std::uint64_t value) { key(name), unsigned_integer(value); }
+  void flag(std::string_view name, bool value) { key(name), boolean(value); }
+  void begin_array(std::string_view name) { key(name), begin_array(); }
+  void texts(std::string_view name, const std::vector<std::string>& values) {
+    begin_array(name);
+    for (const std::string& value : values) text(value);
+    end_array();
+  }
 
   // Prints the value as one line. The next call begins a new value.
   void end_line();

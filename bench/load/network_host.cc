@@ -113,8 +113,7 @@ void NetworkHost::print_status() {
   replica_->inspect([this] {
     JsonWriter json;
     json.begin_object();
-    json.key("active");
-    json.boolean(replica_->status().role == Status::Role::kActive);
+    json.flag("active", replica_->status().role == Status::Role::kActive);
     json.field("applied", machine_.count());
     json.field("acknowledged", acknowledged_);
     json.field("epoch", epoch_.value);

@@ -81,7 +81,6 @@ class SegmentWriter {
 
   const SegmentContents& contents() const { return contents_; }
   const std::string& name() const { return name_; }
-  TxId durable_txid() const { return contents_.last().txid; }
   const LogPosition& last() const { return contents_.last(); }
   std::uint64_t end() const { return contents_.end(); }  // offset behind the last durable frame
   std::uint64_t file_bytes() const { return file_bytes_; }

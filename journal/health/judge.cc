@@ -132,12 +132,10 @@ std::string redundancy_text(const Redundancy& journal) {
 void write_redundancy(JsonWriter& json, const Redundancy& journal) {
   const std::optional<std::string> why = journal.why_no_voter_may_fail();
   json.field("voters", std::uint64_t{voters_of(journal.configuration)});
-  json.key("one_copy");
-  json.boolean(journal.lone_copy() != nullptr);
+  json.flag("one_copy", journal.lone_copy() != nullptr);
   json.field("one_copy_since_txid", journal.configuration.alone_since.value);
   json.field("one_copy_since_us", journal.configuration.alone_since_us);
-  json.key("survives_failure");
-  json.boolean(!why);
+  json.flag("survives_failure", !why);
   json.field("survival_problem", why.value_or(""));
 }
 

@@ -31,16 +31,15 @@ class StatusWriter {
     json_.field("connections", status.connections);
     json_.field("refused_connections", status.refused_connections);
     json_.field("certificate_end_s", status.certificate_end_s);
-    flag("draining", status.draining);
+    json_.flag("draining", status.draining);
     json_.field("age_us", status.age_us);
     json_.field("silent_us", status.silent_us);
     const std::vector<std::string> reasons = reasons_not_serving(status);
-    flag("ready", reasons.empty());
-    texts("not_ready", reasons);
-    texts("unopened", status.unopened);
+    json_.flag("ready", reasons.empty());
+    json_.texts("not_ready", reasons);
+    json_.texts("unopened", status.unopened);
     write(status.others);
-    json_.key("journals");
-    json_.begin_array();
+    json_.begin_array("journals");
     for (const JournalCopyStatus& journal : status.journals) write(journal, status);
     json_.end_array();
     json_.field("disk_call_us", status.disk_call_us);
@@ -50,15 +49,14 @@ class StatusWriter {
 
  private:
   void write(const std::vector<OtherNode>& others) {
-    json_.key("others");
-    json_.begin_array();
+    json_.begin_array("others");
     for (const OtherNode& other : others) {
       json_.begin_object();
       json_.field("address", other.address);
-      flag("answers", other.answers);
+      json_.flag("answers", other.answers);
       json_.field("since_us", other.since_wall_us);
       json_.field("problem", other.problem);
-      texts("missing", other.missing);
+      json_.texts("missing", other.missing);
       json_.field("verdict", other.verdict);
       json_.end_object();
     }
@@ -76,7 +74,7 @@ class StatusWriter {
     write_reigns(journal);
     const Redundancy copies = found.redundancy();
     write_redundancy(json_, copies);
-    flag("pair_with_arbiter", copies.is_pair_with_arbiter());
+    json_.flag("pair_with_arbiter", copies.is_pair_with_arbiter());
     json_.field("waits_for", copies.why_a_copy_waits().value_or(""));
     write_work(json_, journal.background);
     write(judge_journal(journal, found));
@@ -84,11 +82,10 @@ class StatusWriter {
   }
 
   void write(const std::vector<CopyFinding>& findings) {
-    json_.key("findings");
-    json_.begin_array();
+    json_.begin_array("findings");
     for (const CopyFinding& finding : findings) {
       json_.begin_object();
-      flag("stops_appends", finding.stops_appends);
+      json_.flag("stops_appends", finding.stops_appends);
       json_.field("word", finding.word);
       json_.field("text", finding.text);
       json_.end_object();
@@ -97,21 +94,20 @@ class StatusWriter {
   }
 
   void write_replicas(const ReplicaFindings& found) {
-    json_.key("replicas");
-    json_.begin_array();
+    json_.begin_array("replicas");
     for (const FoundReplica& one : found.replicas) {
       const wire::ReplicaInfo& replica = one.info;
       json_.begin_object();
       json_.field("name", replica.name);
       json_.field("address", replica.address);
-      flag("active", &one == found.leader());
-      flag("fit", replica.role != wire::ReplicaRole::kUnfit);
+      json_.flag("active", &one == found.leader());
+      json_.flag("fit", replica.role != wire::ReplicaRole::kUnfit);
       json_.field("since_us", replica.since_wall_us);
       json_.field("applied_txid", replica.applied.value);
       json_.field("behind", found.behind(replica));
       json_.field("ballot", std::string_view(word_for(replica.arbiter.state)));
       write_work(json_, replica.background);
-      flag("can_take_over", found.can_take_over(replica));
+      json_.flag("can_take_over", found.can_take_over(replica));
       json_.field("problem", replica.problem);
       json_.end_object();
     }
@@ -119,8 +115,7 @@ class StatusWriter {
   }
 
   void write_reigns(const JournalCopyStatus& journal) {
-    json_.key("reigns");
-    json_.begin_array();
+    json_.begin_array("reigns");
     for (const ReignStatus& reign : journal.reigns) {
       json_.begin_object();
       json_.field("epoch", reign.epoch.value);
@@ -140,10 +135,9 @@ class StatusWriter {
     json_.field("disk", to_hex(journal.disk));
     json_.field("directory", journal.directory);
     json_.field("role", to_string(journal.role));
-    flag("member", journal.member);
-    flag("removed", journal.removed);
-    json_.key("members");
-    json_.begin_array();
+    json_.flag("member", journal.member);
+    json_.flag("removed", journal.removed);
+    json_.begin_array("members");
     for (const Member& member : journal.configuration.members) {
       json_.begin_object();
       json_.field("disk", to_hex(member.disk));
@@ -158,14 +152,14 @@ class StatusWriter {
     json_.field("promised", journal.promised.value);
     json_.field("writer", journal.writer);
     json_.field("writer_host", journal.writer_host);
-    flag("writer_connected", journal.writer_connected);
+    json_.flag("writer_connected", journal.writer_connected);
     json_.field("first", journal.first.value);
     position("end", journal.end);
     position("committed", journal.committed);
     json_.field("writer_end", journal.writer_end.value);
     json_.field("lag", lag_of(journal));
-    flag("tail_certain", journal.tail_certain);
-    texts("damage", journal.damage);
+    json_.flag("tail_certain", journal.tail_certain);
+    json_.texts("damage", journal.damage);
     json_.field("pulling_from", journal.pulling_from);
     json_.field("pull_problem", journal.pull_problem);
     json_.field("failure", journal.failure);
@@ -218,18 +212,6 @@ class StatusWriter {
     json_.field("epoch", position.epoch.value);
     json_.field("digest", to_hex(position.digest));
     json_.end_object();
-  }
-
-  void flag(std::string_view name, bool value) {
-    json_.key(name);
-    json_.boolean(value);
-  }
-
-  void texts(std::string_view name, const std::vector<std::string>& values) {
-    json_.key(name);
-    json_.begin_array();
-    for (const std::string& value : values) json_.text(value);
-    json_.end_array();
   }
 
   JsonWriter& json_;

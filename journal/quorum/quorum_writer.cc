@@ -160,7 +160,6 @@ Task<Result<void>> QuorumWriter::frame_configuration(Configuration next) {
   next.txid = window_.end().txid.next();
   next.alone_since = std::min(next.alone_since, next.txid);  // see ConfigurationLog
   kj::Promise<Result<FramePtr>> framed = append_control(FrameKind::kConfiguration, encode(next));
-  ++members_changed_;
   adopt(std::move(next));
   auto frame = co_await kj::mv(framed);
   if (!frame) co_return fail(frame.error());

@@ -91,7 +91,6 @@ class QuorumWriter final : public JournalWriter, private ReplicatedLog, private 
   std::vector<MemberView> members() const { return members_.views(); }
   // Large messages from that member are lost, so it is a bad one to read from (protocol R68).
   bool avoids(const std::string& address) const;
-  std::uint64_t members_changed() const { return members_changed_; }
 
   // kNoSpace, while a commit would need a voter that is full.
   std::optional<Error> want_of_room() const;
@@ -178,7 +177,6 @@ class QuorumWriter final : public JournalWriter, private ReplicatedLog, private 
   QuorumMembers members_;  // they may wait for a change: destroyed before changes_
   BallotKeeper keeper_;
   bool members_told_ = false;  // options_.on_members has heard of the configuration
-  std::uint64_t members_changed_ = 0;
   bool packing_ = false;  // of the window's frames, at the end of this turn
   Tasks tasks_;           // destroyed first
 };

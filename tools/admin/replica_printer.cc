@@ -118,12 +118,10 @@ void print_json(JsonWriter& json, const ReplicaFindings& findings, const wire::R
     json.field("program_oldest", replica.program.oldest);
     json.field("program_newest", replica.program.newest);
     json.field("program_version", replica.program.version);
-    json.key("schema_in_force");
-    json.boolean(replica.program.schema == replica.program.schema_in_force);
+    json.flag("schema_in_force", replica.program.schema == replica.program.schema_in_force);
   }
   write_work(json, replica.background);
-  json.key("can_take_over");
-  json.boolean(findings.can_take_over(replica));
+  json.flag("can_take_over", findings.can_take_over(replica));
   json.end_object();
 }
 
@@ -164,13 +162,11 @@ void print_replicas_json(TextSink& out, const ReplicaFindings& findings) {
   json.field("leader", leader == nullptr ? std::string() : leader->info.name);
   json.field("reason", leader == nullptr ? findings.why_nobody_leads().text() : std::string());
   json.field("pause_seconds", findings.configuration.pause_seconds);
-  json.key("replicas");
-  json.begin_array();
+  json.begin_array("replicas");
   for (const FoundReplica& replica : findings.replicas)
     print_json(json, findings, replica.info, leader);
   json.end_array();
-  json.key("node_problems");
-  json.begin_array();
+  json.begin_array("node_problems");
   for (const std::string& problem : findings.problems) json.text(problem);
   json.end_array();
   json.field("lease_ms", static_cast<std::uint64_t>(lease_of(findings.configuration).count()));

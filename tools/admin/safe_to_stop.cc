@@ -195,8 +195,7 @@ void print_stop_json(TextSink& out, const StopVerdict& stop) {
     json.end_array();
   };
   json.begin_object();
-  json.key("safe");
-  json.boolean(!stop.objection);
+  json.flag("safe", !stop.objection);
   json.field("reason", stop.objection.value_or(""));
   list("replicas", stop.replicas);
   list("nodes", stop.nodes);

@@ -125,11 +125,9 @@ class StatusWriter {
       json_.field("lineage", best->state->lineage);
     }
     json_.field("configuration_txid", findings_.configuration.txid.value);
-    json_.key("can_serve_writer");
-    json_.boolean(!objection);
+    json_.flag("can_serve_writer", !objection);
     json_.field("reason", objection ? objection->text() : std::string());
-    json_.key("nodes");
-    json_.begin_array();
+    json_.begin_array("nodes");
     for (std::size_t i = 0; i < details.size(); ++i) write(findings_.nodes[i], details[i]);
     json_.end_array();
     write_redundancy(json_, findings_.redundancy());
@@ -143,8 +141,7 @@ class StatusWriter {
     json_.begin_object();
     json_.field("address", node.address);
     json_.field("role", role_text(findings_, node));
-    json_.key("reachable");
-    json_.boolean(node.answers);
+    json_.flag("reachable", node.answers);
     json_.field("state", state_text(findings_, node, details));
     json_.field("problem", node.problem);
     if (node.state) write(node, *node.state, details);
@@ -164,15 +161,12 @@ class StatusWriter {
     json_.field("segments", std::uint64_t{node.segments.size()});
     json_.field("disk_bytes", disk_bytes(node));
     json_.field("image_txid", details.copy.image.value);
-    json_.key("tail_certain");
-    json_.boolean(state.tail_certain);
-    json_.key("writer_connected");
-    json_.boolean(details.copy.writer_connected);
+    json_.flag("tail_certain", state.tail_certain);
+    json_.flag("writer_connected", details.copy.writer_connected);
     json_.field("writer", details.copy.writer);
     json_.field("writer_host", details.copy.writer_host);
     json_.field("pulling_from", details.copy.pulling_from);
-    json_.key("damage");
-    json_.begin_array();
+    json_.begin_array("damage");
     for (const std::string& line : details.copy.damage) json_.text(line);
     json_.end_array();
   }
@@ -234,8 +228,7 @@ void print_json(TextSink& out, const SharedStatus& status) {
   json.field("journal", status.path);
   json.field("namespace", to_hex(status.namespace_id));
   json.field("lineage", status.lineage);
-  json.key("can_serve_writer");
-  json.boolean(true);
+  json.flag("can_serve_writer", true);
   json.field("reason", std::string());
   json.field("epoch", status.view.epoch.value);
   json.field("writer", status.writer.name);
@@ -243,8 +236,7 @@ void print_json(TextSink& out, const SharedStatus& status) {
   json.field("first_txid", status.view.start.txid.value + 1);
   json.field("last_txid", status.view.end.txid.value);
   json.field("committed_txid", status.committed.txid.value);
-  json.key("epochs");
-  json.begin_array();
+  json.begin_array("epochs");
   for (const EpochRow& row : status.epochs) {
     json.begin_object();
     json.field("epoch", row.epoch.value);
@@ -280,8 +272,7 @@ struct StatusOutput {
     JsonWriter json(console.out());
     json.begin_object();
     json.field("journal", journal);
-    json.key("can_serve_writer");
-    json.boolean(false);
+    json.flag("can_serve_writer", false);
     json.field("reason", reason.text());
     json.end_object();
     json.end_line();

@@ -36,8 +36,7 @@ void print_stored_text(TextSink& out, const std::string& address, const StoredSt
 void write_stored_fields(JsonWriter& json, const StoredStatus& status) {
   json.field("namespace", to_hex(status.version.namespace_id));
   json.field("lineage", status.version.lineage);
-  json.key("backup");
-  json.boolean(status.version.backup);
+  json.flag("backup", status.version.backup);
   if (status.note) json.field("complete_us", status.note->wall_us);
   json.field("archive", status.version.archive);
   json.field("lease_ms", static_cast<std::uint64_t>(status.version.lease.count()));
@@ -47,8 +46,7 @@ void write_stored_fields(JsonWriter& json, const StoredStatus& status) {
   json.field("committed_txid", status.log.last.value);
   json.field("segments", status.log.segments);
   json.field("log_bytes", status.log.bytes);
-  json.key("images");
-  json.begin_array();
+  json.begin_array("images");
   for (const StoredImage& image : status.images) {
     json.begin_object();
     json.field("txid", image.position.txid.value);
@@ -69,8 +67,7 @@ void print_stored_status(JournalConsole& console, const std::string& address,
     JsonWriter json(console.out());
     json.begin_object();
     json.field("journal", address);
-    json.key("can_serve_writer");
-    json.boolean(!status.objection);
+    json.flag("can_serve_writer", !status.objection);
     json.field("reason", status.objection ? status.objection->text() : "");
     write_stored_fields(json, status);
     json.end_object();

@@ -90,8 +90,7 @@ Result<void> print_record_rows(const StateSections& state, const StateSchema& sc
   JsonWriter json(out);
   json.begin_object();
   json.field("txid", txid.value);
-  json.key("records");
-  json.begin_array();
+  json.begin_array("records");
   std::uint64_t matches = 0;
   state.read(query.section, [&](Bytes record) {
     if (!record_fits(printer, record, query.where)) return;

@@ -38,7 +38,6 @@ class HistoryIndex {
   // Frames come in the order of the log. Errors: kDamaged for a malformed control record.
   Result<void> add_frame(const FrameHeader& header, TransactionCursor transactions);
 
-  const std::vector<LogStretch>& stretches() const { return stretches_; }
   const std::map<TxId, KeptImage>& images() const { return images_; }
   TxId end() const { return stretches_.empty() ? TxId{} : stretches_.back().last; }
   // Of the newest segment.

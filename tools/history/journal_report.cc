@@ -52,8 +52,7 @@ Task<Result<void>> print_recovery_list(Seams seams, std::string place, JsonWrite
   CO_ASSIGN_OR_RETURN(const FoundLog log, co_await find_log(seams, place));
   if (log.home.empty()) co_return ok();
   const auto records = co_await read_recovery_records(seams.disk, log.home);
-  json.key("recoveries");
-  json.begin_array();
+  json.begin_array("recoveries");
   for (const RecoveryRecord& record : records)
     json.text(fmt::format("Recovery {} at {} by {}", record.number, record.time, record.by));
   json.end_array();
@@ -76,8 +75,7 @@ Task<Result<void>> write_report(KeptHistory& history, JsonWriter& json) {
   if (!verified) viewer.problem("the log has not passed its verification");
 
   json.begin_object();
-  json.key("verified");
-  json.boolean(verified);
+  json.flag("verified", verified);
   json.key("findings");
   json.copy(findings);
   json.field("place", history.place().log);
@@ -86,8 +84,7 @@ Task<Result<void>> write_report(KeptHistory& history, JsonWriter& json) {
   json.field("made_us", viewer.seams().clock.wall_us());
   timeline.print(json);
   CO_TRY(co_await print_recovery_list(viewer.seams(), history.place().log, json));
-  json.key("images");
-  json.begin_array();
+  json.begin_array("images");
   for (const std::string& name : history.image_names())
     co_await print_checked_image(history, name, json);
   json.end_array();

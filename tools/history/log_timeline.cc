@@ -35,8 +35,7 @@ std::string configuration_in_words(const Configuration& configuration) {
 
 template <typename List, typename Print>
 void print_objects(JsonWriter& json, std::string_view name, const List& list, Print print) {
-  json.key(name);
-  json.begin_array();
+  json.begin_array(name);
   for (const auto& one : list) {
     json.begin_object();
     print(one);

@@ -40,8 +40,7 @@ void print_json(const ImageReader& image, TextSink& out) {
   json.field("digest", to_hex(image.trailer().whole));
   json.field("schema_name", point.schema.name);
   json.field("schema_bytes", point.schema.compiled.size());
-  json.key("sections");
-  json.begin_array();
+  json.begin_array("sections");
   for (const SectionEntry& section : image.toc().sections) {
     const SectionInfo info = section.info();
     const SectionBytes bytes = bytes_of_section(image.toc(), section);
@@ -49,8 +48,7 @@ void print_json(const ImageReader& image, TextSink& out) {
     json.field("id", info.id);
     json.field("name", info.name);
     json.field("record_type", fmt::format("{:#018x}", info.record_type));
-    json.key("required");
-    json.boolean(info.required);
+    json.flag("required", info.required);
     json.field("records", section.records);
     json.field("chunks", section.chunks);
     json.field("stored_bytes", bytes.stored);

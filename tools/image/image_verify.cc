@@ -25,8 +25,7 @@ void report(Viewer& viewer, const std::string& path, const Result<std::uint64_t>
   JsonWriter json(viewer.out());
   json.begin_object();
   json.field("file", path);
-  json.key("good");
-  json.boolean(bytes.has_value());
+  json.flag("good", bytes.has_value());
   if (bytes) {
     json.field("bytes", *bytes);
   } else {

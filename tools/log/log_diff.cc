@@ -94,8 +94,7 @@ void LogComparison::say_same(TxId start) const {
   if (viewer_.options().json) {
     JsonWriter json(viewer_.out());
     json.begin_object();
-    json.key("same");
-    json.boolean(true);
+    json.flag("same", true);
     json.field("same_to", same_to_.value_or(start.previous()).value);
     json.field("ends_first", both_end ? "" : shorter);
     json.end_object();

@@ -36,8 +36,7 @@ Task<void> print_recoveries(Viewer& viewer, std::string directory) {
     json.field("recovery", record.number);
     json.field("time", record.time);
     json.field("by", record.by);
-    json.key("plan");
-    json.begin_array();
+    json.begin_array("plan");
     for (const std::string& line : record.lines) json.text(line);
     json.end_array();
     json.end_object();

@@ -22,8 +22,7 @@ void print(const Configuration& configuration, JsonWriter& json) {
     json.field("alone_since", configuration.alone_since.value);
     json.field("alone_since_us", configuration.alone_since_us);
   }
-  json.key("members");
-  json.begin_array();
+  json.begin_array("members");
   for (const Member& member : configuration.members) {
     json.begin_object();
     json.field("disk", to_hex(member.disk));

@@ -70,8 +70,7 @@ void print_imported(Viewer& viewer, const ImportOptions& options, bool same) {
   JsonWriter json(viewer.out());
   json.begin_object();
   json.field("directory", options.directory);
-  json.key("same");
-  json.boolean(same);
+  json.flag("same", same);
   json.end_object();
   json.end_line();
 }

@@ -93,11 +93,6 @@ ViewCommand& ViewCommand::rules() {
   return *this;
 }
 
-CLI::App* add_view_command(CLI::App& group, const std::string& name, const std::string& description,
-                           ViewWork view, Command& chosen) {
-  return &ViewCommand(group, name, description, std::move(view), chosen).places().filter().parser();
-}
-
 void add_range_options(CLI::App& command, ViewOptions& options) {
   add_bound(command, "--from", "begin with this txid, or at a time such as 2026-03-01T08:00 (UTC)",
             options.from, options.from_wall_us);

@@ -32,10 +32,6 @@ class ViewCommand {
   std::shared_ptr<ViewRun> run_;
 };
 
-// Declares the command `name` with places and a filter.
-CLI::App* add_view_command(CLI::App& group, const std::string& name, const std::string& description,
-                           ViewWork view, Command& chosen);
-
 // --from and --to. `options` outlives the parser.
 void add_range_options(CLI::App& command, ViewOptions& options);
 
