@@ -3,6 +3,7 @@
 option(VARVE_PRECOMPILE "Compile the headers of other libraries only once" ${PROJECT_IS_TOP_LEVEL})
 option(VARVE_WERROR "Treat warnings as errors, as continuous integration does" OFF)
 option(VARVE_QUICK "Compile quickly: the library with -O1, and the tools without optimization" OFF)
+option(VARVE_SMALL_BATCHES "Compile quickly after one edit, and slowly from nothing" OFF)
 set(VARVE_TEST_OPTIONS -O0 CACHE STRING "Compiler options for the code of tests")
 
 find_program(VARVE_CCACHE ccache)
@@ -143,10 +144,10 @@ function(varve_library folder)
   endif()
 endfunction()
 
-# varve_small_batches(TARGET): in the quick build, a batch has at most 12 sources, all of one
-# subfolder. That costs a little more from nothing, and far less after one edit.
+# varve_small_batches(TARGET): with VARVE_SMALL_BATCHES, a batch has at most 12 sources, all of one
+# subfolder. That costs more from nothing, and far less after one edit.
 function(varve_small_batches target)
-  if(NOT VARVE_QUICK)
+  if(NOT VARVE_SMALL_BATCHES)
     return()
   endif()
   get_target_property(sources ${target} SOURCES)

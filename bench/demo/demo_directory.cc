@@ -8,6 +8,7 @@
 #include <cctype>
 #include <cerrno>
 #include <cstdio>
+#include <cstdlib>
 #include <cstring>
 #include <string>
 #include <string_view>
@@ -52,8 +53,19 @@ struct ViewingTool {
   bool is_there = true;
 };
 
+// scripts/demo leaves this until now, so that the first failover does not wait for it.
+void build_varve() {
+  const char* script = std::getenv("VARVE_DEMO_BUILD");
+  if (script == nullptr) return;
+  if (!program_beside("varve")) fmt::print("Building the tool that shows the files.\n");
+  std::fflush(stdout);
+  auto build = Subprocess::start({.program = script, .words = {script, "release", "varve"}});
+  if (build) build->wait();
+}
+
 // When the program is not there yet, prints how to get it.
 ViewingTool offer_varve() {
+  build_varve();
   const auto on_path = program_on_path("varve");
   if (const auto beside = program_beside("varve"))
     return {beside == on_path ? "varve" : short_path(*beside)};

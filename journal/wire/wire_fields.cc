@@ -128,7 +128,7 @@ CopyState get(schema::CopyState::Reader in) {
   state.holed = in.getHoled();
   state.node_name = get(in.getNodeName());
   state.writer_alive = get(in.getWriterAlive());
-  // Nobody may hold for longer than a second, so a longer rest is none that a node tells.
+  // Nobody may hold for longer than kHoldRestMax, so a longer rest is none that a node tells.
   state.hold_rest =
       std::chrono::microseconds(std::min<std::uint64_t>(in.getHoldRestUs(), kHoldRestMax.count()));
   state.level = in.getLevel();
