@@ -222,6 +222,7 @@ Task<Result<void>> Leader::close() {
   co_await tell_all();
   co_await checkpoints_.stop();
   Result<void> sealed = co_await seal();
+  if (state_.has_running_checks()) co_await state_.end_checks();
   state_.close();
   co_return sealed;
 }
@@ -275,6 +276,7 @@ Status Leader::status() const {
   status.log_bytes = journal.bytes;
   status.queue_bytes = queue_.held_bytes();
   status.program = status_of(state_.program());
+  status.suspicions = state_.suspicions();
   commits_.report(status);
   checkpoints_.report(status);
   journal_->report(status);

@@ -23,8 +23,9 @@ constexpr std::chrono::seconds kFirstNewsPatience{5};
 }  // namespace
 
 wire::ProgramInfo info_of(const ProgramState& program) {
-  return {program.versions().oldest, program.versions().newest,   program.version(),
-          program.own().digest(),    program.in_force().digest(), program.residue().matters()};
+  return {program.versions().oldest,  program.versions().newest,   program.version(),
+          program.own().digest(),     program.in_force().digest(), program.residue().matters(),
+          program.suspicions()->all()};
 }
 
 Status::Program status_of(const ProgramState& program) {

@@ -380,6 +380,7 @@ Status ReplicaCore::status() const {
                 : state_.failure() ? Status::Role::kFailed
                                    : Status::Role::kStandby;
   status.program = status_of(state_.program());
+  status.suspicions = state_.suspicions();
   status.background = background();
   status.queue_bytes = queue_.held_bytes();
   standby_.report(status);
@@ -421,6 +422,7 @@ Task<Result<void>> ReplicaCore::close() {
   auto sealed = co_await standby_.close();
   if (closed) closed = kj::mv(sealed);
   views_.publish();  // the last one
+  if (state_.has_running_checks()) co_await state_.end_checks();
   state_.close();
   co_return closed;
 }

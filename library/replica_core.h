@@ -101,6 +101,7 @@ class ReplicaCore final : public LeaderOwner {
   Uuid namespace_id() const { return namespace_id_; }
   const ClientTable& clients() const { return state_.clients(); }
   TxId suspect() const { return state_.suspect(); }
+  const std::shared_ptr<const SubmissionGate>& gate() const { return state_.program().gate(); }
   wire::ProgramInfo program() const { return info_of(state_.program()); }
   std::vector<BackgroundWork> background() const;
   // Precondition: load() has succeeded, and nothing came after it.

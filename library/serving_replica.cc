@@ -112,6 +112,7 @@ Task<void> ServingReplica::follow_list() {
 
 Task<void> ServingReplica::follow_state() {
   while (true) {
+    users_queue_.set_gate(core_.gate(), true);
     co_await core_.when_applied();
     submitter_->pump();
   }

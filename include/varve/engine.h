@@ -132,6 +132,11 @@ struct Options {
   // crashes in apply(). Empty: the program's file and its libraries do. Set it when apply() is not
   // machine code, as in a JVM.
   std::string build;
+
+  // Varve stops a program only on proof of a mistake, and reports a suspicion (Status::suspicions).
+  // True: a suspicion refuses the transaction, fails the checkpoint or stops the replica. See
+  // docs/programming/change-your-program.md.
+  bool stop_on_suspicion = false;
 };
 
 // A transaction that is durable and applied.
@@ -243,6 +248,9 @@ struct Status {
 
   // One entry for each kind that this journal has. A replica tells the same to `varve ha status`.
   std::vector<BackgroundWork> background;
+
+  // Signs of a mistake in the program: the first one of each kind. See Options::stop_on_suspicion.
+  std::vector<std::string> suspicions{};
 };
 
 class Engine {

@@ -54,7 +54,7 @@ struct PartChecksum {
 // How Varve makes sure that an image has the state of its txid. See StateMachine::image_check().
 enum class ImageCheck : std::uint8_t {
   // As kChecksums. Varve also runs the producers for 256 KiB right after freeze_for_image(), on
-  // "varve-loop". The checkpoint fails when the image gets other records in their place.
+  // a worker thread. Other records in the image are a suspicion (Options::stop_on_suspicion).
   kRecords,
   // The image has the state's checksums. The same build refuses it when it loads another state.
   kChecksums,
@@ -85,8 +85,9 @@ class StateMachine {
   // It runs on the threads that submit, several at once, while apply() changes the state: do not
   // read the state here without a lock of your own. The bytes have the alignment that the submitter
   // gave them. See check_message() in varve/capnp.h.
-  // Without a compiled schema, a replica also asks it on "varve-loop" before it applies what
-  // another build has written, and stops at an error. So it must take all that the log may have.
+  // Without a compiled schema, a replica also asks it on a worker thread about what another build
+  // has written, and reports an error. With Options::stop_on_suspicion it asks on "varve-loop"
+  // before apply(), and stops at an error.
   virtual Result<void> validate(Bytes /*transaction*/) const { return {}; }
 
   // Applies one committed transaction. The result must depend on nothing but the state and these
@@ -132,7 +133,7 @@ class StateMachine {
   // Adds a checksum for each part of the state. Equal parts must give equal ones. It is called
   // after each frame, so keep them up to date in apply(). With them a start notices that a new
   // build replays the log in another way (Options::accept_changed_replay). A RecordState has them.
-  // Without them Varve compares the replies, and after a clean stop the records of save().
+  // Without them Varve compares the replies, where a difference is only a suspicion.
   virtual void add_checksums(std::vector<PartChecksum>& /*parts*/) const {}
 
   // Answers a question of Client::query() from `view`, which freeze() has made. It runs on worker

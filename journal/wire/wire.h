@@ -132,6 +132,8 @@ struct ArbiterView {
 
   bool operator==(const ArbiterView&) const = default;
 };
+inline constexpr std::size_t kSuspicionsMax = 4;  // of one replica
+inline constexpr std::size_t kSuspicionBytesMax = 300;
 // The user's program in one replica.
 struct ProgramInfo {
   std::uint32_t oldest = 0;  // the versions that it runs
@@ -140,6 +142,7 @@ struct ProgramInfo {
   std::uint64_t schema = 0;           // MessageShape::digest() of its transactions; 0: it has none
   std::uint64_t schema_in_force = 0;  // the same of the log
   bool can_clear_residue = false;     // its records have unions, and it follows protocol R100
+  std::vector<std::string> suspicions{};  // see Status::suspicions
 
   // False: the replica, or a node that has passed its words on, is older than level 4.
   bool is_told() const { return newest > 0; }

@@ -294,6 +294,12 @@ void put(schema::Replica::Builder out, const ReplicaInfo& replica) {
   program.setSchema(replica.program.schema);
   program.setSchemaInForce(replica.program.schema_in_force);
   program.setCanClearResidue(replica.program.can_clear_residue);
+  const std::vector<std::string>& suspicions = replica.program.suspicions;
+  if (suspicions.empty()) return;
+  auto texts =
+      program.initSuspicions(static_cast<unsigned>(std::min(suspicions.size(), kSuspicionsMax)));
+  for (unsigned i = 0; i < texts.size(); ++i)
+    texts.set(i, suspicions[i].substr(0, kSuspicionBytesMax).c_str());
 }
 ReplicaInfo get(schema::Replica::Reader in) {
   ReplicaInfo replica;
@@ -328,6 +334,10 @@ ReplicaInfo get(schema::Replica::Reader in) {
     replica.program = {program.getOldest(),        program.getNewest(),
                        program.getVersion(),       program.getSchema(),
                        program.getSchemaInForce(), program.getCanClearResidue()};
+  const auto texts = in.getProgram().getSuspicions();
+  for (unsigned i = 0; replica.program.is_told() && i < texts.size() && i < kSuspicionsMax; ++i)
+    replica.program.suspicions.push_back(
+        std::string(texts[i].cStr()).substr(0, kSuspicionBytesMax));
   return replica;
 }
 

@@ -34,9 +34,10 @@ class LeadingEngine final : public LoopEngine<Engine> {
     CO_ASSIGN_OR_RETURN(OpenedJournal opened,
                         co_await kind_of(url).open(seams, url, options(), image_path));
     LeaderConfig config = leader_config(options(), url, [this] { return backup_status(); });
+    auto state = kj::heap<LiveState>(machine());
     TermStart start;
     start.until_lost = opened.until_lost;
-    start.rescue = std::make_shared<StateRescue>(seams, state_, config.unlogged_directory);
+    start.rescue = std::make_shared<StateRescue>(seams, *state, config.unlogged_directory);
     kj::Own<EngineNote> note;  // journal nodes hear the writer by themselves
     if (opened.meet && !kind_of(url).traits().has_nodes) {
       note = kj::heap<EngineNote>(seams, opened);
@@ -44,12 +45,10 @@ class LeadingEngine final : public LoopEngine<Engine> {
     }
     CO_ASSIGN_OR_RETURN(kj::Own<Leader> leader,
                         co_await Leader::open(seams, kj::mv(opened.journal), kj::mv(opened.images),
-                                              std::move(config), state_, queue(), start));
+                                              std::move(config), *state, queue(), start));
     if (note.get() != nullptr) note->speak_for(*leader);
-    co_return kj::Own<EngineCore>(leader.attach(kj::mv(note)));
+    co_return kj::Own<EngineCore>(leader.attach(kj::mv(note), kj::mv(state)));
   }
-
-  LiveState state_{machine()};  // the loop's
 };
 
 }  // namespace

@@ -98,13 +98,7 @@ class CanonicalWalk {
   std::uint64_t empty_elements_ = 0;
 };
 
-}  // namespace
-
-bool is_plainly_canonical(Bytes message) {
-  return CanonicalWalk(message).run();
-}
-
-std::string defect_of_form(Bytes message) {
+std::string defect_of_message(Bytes message, bool must_be_canonical) {
   if (is_plainly_canonical(message)) return "";
   if (message.empty() || message.size() % sizeof(capnp::word) != 0)
     return "not a whole number of 8-byte words";
@@ -113,11 +107,27 @@ std::string defect_of_form(Bytes message) {
   try {
     MessageView view({reinterpret_cast<const std::byte*>(aligned.begin()), message.size()},
                      MessageView::words_read_max(message.size()));
-    view.root<capnp::AnyStruct>();
-    return view.is_canonical() ? "" : "not in canonical form";
+    capnp::AnyStruct::Reader root = view.root<capnp::AnyStruct>();
+    if (must_be_canonical) return view.is_canonical() ? "" : "not in canonical form";
+    root.canonicalize();  // follows each pointer
+    return "";
   } catch (const kj::Exception& error) {
     return error.getDescription().cStr();
   }
+}
+
+}  // namespace
+
+bool is_plainly_canonical(Bytes message) {
+  return CanonicalWalk(message).run();
+}
+
+std::string defect_of_form(Bytes message) {
+  return defect_of_message(message, true);
+}
+
+bool is_readable(Bytes message) {
+  return defect_of_message(message, false).empty();
 }
 
 }  // namespace varve

@@ -17,5 +17,7 @@ bool is_plainly_canonical(Bytes message);
 
 // Why the bytes are no canonical struct that a MessageView can read. Empty: they are one.
 std::string defect_of_form(Bytes message);
+// Whether a MessageView can read all of the bytes as a struct, canonical or not.
+bool is_readable(Bytes message);
 
 }  // namespace varve

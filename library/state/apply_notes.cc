@@ -3,50 +3,19 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <chrono>
 #include <cstddef>
-#include <exception>
 #include <span>
 
 #include "base/bytes.h"
 #include "base/digest.h"
-#include "fsimage/section_plan.h"
-#include "library/state/record_tap.h"
 
 namespace varve {
 namespace {
 
 constexpr std::size_t kReplyBasesMax = 8;
-constexpr std::uint64_t kRecordsPartName = 1;
-// A state that takes longer to read gets no digest of its records, so that a stop stays quick.
-constexpr std::chrono::seconds kRecordsDigestTimeMax{1};
-constexpr std::size_t kRecordsDigestStepBytes = 1U << 20;
 
 std::uint64_t digest_of_name(std::string_view name, const ProgramState& program) {
   return keyed_digest_of(as_bytes(name), program.residue().form_of(name));
-}
-
-// Sums the digests of all records that save() produces. nullopt: that takes longer than `time_max`,
-// or save() throws.
-std::optional<std::uint64_t> digest_of_records(StateMachine& machine, const Clock& clock,
-                                               std::chrono::nanoseconds time_max) {
-  const std::chrono::nanoseconds until = clock.now() + time_max;
-  std::uint64_t sum = 0;
-  try {
-    SectionPlan plan;
-    machine.save(machine.freeze_for_image(), plan);
-    for (const SectionPlan::Part& part : plan.parts()) {
-      const std::uint64_t key = keyed_digest_of(as_bytes(plan.sections()[part.section].name), 0);
-      const RecordTap::Use add = [&](Bytes record) { sum += keyed_digest_of(record, key); };
-      for (bool has_more = true; has_more;) {
-        if (clock.now() > until) return std::nullopt;
-        has_more = RecordTap::read(part.produce, kRecordsDigestStepBytes, add);
-      }
-    }
-  } catch (const std::exception&) {
-    return std::nullopt;
-  }
-  return sum;
 }
 
 // Precondition: `part_count` is within the array.
@@ -62,7 +31,6 @@ void ApplyNotes::open(Seams seams, const ApplyNotesOptions& options, Uuid namesp
                       std::uint64_t lineage) {
   if (log_ != nullptr || options.path.empty()) return;
   log_ = &seams.log;
-  clock_ = &seams.clock;
   options_ = options;
   Result<kj::Own<MappedFile>> file = seams.disk.map(options.path, sizeof(ApplyNotesPage));
   if (!file)
@@ -101,7 +69,6 @@ void ApplyNotes::forget_deaths() {
 
 void ApplyNotes::begin_at(TxId txid) {
   bases_.clear();
-  has_applied_ = false;
   count_from(txid);
 }
 
@@ -118,18 +85,6 @@ std::uint64_t ApplyNotes::digest_of_reply(TxId txid, const Reply& reply) {
   return reply.data.empty() ? digest : keyed_digest_of(as_bytes(reply.data), digest);
 }
 
-void ApplyNotes::close(const LogPosition& position, StateMachine& machine) {
-  ApplyNotesPage::State& state = page_->state;
-  const bool notes_replies = parts_.empty() && state.part_count > 0 && state.position == position;
-  if (file_.get() == nullptr || awaits_noted_state_ || !has_applied_ || !notes_replies ||
-      noted(kRecordsPartName))
-    return;
-  const auto digest = digest_of_records(machine, *clock_, kRecordsDigestTimeMax);
-  if (!digest) return;
-  state.parts.at(state.part_count++) = {kRecordsPartName, *digest};
-  state.digest = digest_of_noted(state);
-}
-
 std::optional<std::string> ApplyNotes::pass(const LogPosition& position,
                                             const ProgramState& program, bool is_comparable) {
   if (file_.get() == nullptr) return std::nullopt;
@@ -140,15 +95,22 @@ std::optional<std::string> ApplyNotes::pass(const LogPosition& position,
   if (is_comparable) program.add_checksums(parts_);
   const bool is_there = awaits_noted_state_ && position == last && is_comparable;
   std::string differing = is_there ? differing_parts(program) : "";
+  const bool is_proof = !differing.empty();
+  if (is_there && !is_proof && has_other_replies()) differing = "its replies";
   if (!differing.empty()) {
     const bool is_same_build = page_->state.build == options_.build;
-    if (!is_same_build && !options_.accepts_changed_replay) return differing;
-    (*log_)(LogLevel::kError,
-            fmt::format("the replay up to transaction {} gives another state than the last process "
-                        "had, in {}: {}",
-                        position.txid.value, differing,
-                        is_same_build ? "apply() depends on more than the transactions"
-                                      : "accept_changed_replay lets it pass; remove that option"));
+    if (!is_same_build && !options_.accepts_changed_replay &&
+        (is_proof || options_.stops_on_suspicion))
+      return differing;
+    const char* cause = "apply() has changed; if its rules have changed too, declare a version";
+    if (options_.accepts_changed_replay)
+      cause = "accept_changed_replay lets it pass; remove that option";
+    if (is_same_build) cause = "apply() depends on more than the transactions";
+    program.suspicions()->report(
+        Suspicion::kChangedReplay,
+        fmt::format(
+            "the replay up to transaction {} differs from what the last process had, in {}: {}",
+            position.txid.value, differing, cause));
   }
   awaits_noted_state_ = false;
   note(position, program, is_comparable);
@@ -160,16 +122,14 @@ std::string ApplyNotes::differing_parts(const ProgramState& program) const {
   for (const PartChecksum& part : parts_)
     if (noted(digest_of_name(part.name, program)).value_or(part.value) != part.value)
       names += fmt::format("{}\"{}\"", names.empty() ? "" : ", ", part.name);
-  if (!names.empty()) return names;
-  for (const Base& base : bases_)
-    if (const auto replies = noted(base.name); replies && *replies != replies_ - base.replies)
-      return "its replies";
-  // The records are compared only if a new build has applied transactions. A state that was merely
-  // loaded from an image can differ only in the form in which the records are saved.
-  const std::optional<std::uint64_t> records = noted(kRecordsPartName);
-  if (!records || !has_applied_ || page_->state.build == options_.build) return "";
-  const auto own = digest_of_records(program.machine(), *clock_, 10 * kRecordsDigestTimeMax);
-  return own && own != records ? "the records that it saves" : "";
+  return names;
+}
+
+bool ApplyNotes::has_other_replies() const {
+  return std::ranges::any_of(bases_, [this](const Base& base) {
+    const std::optional<std::uint64_t> replies = noted(base.name);
+    return replies && *replies != replies_ - base.replies;
+  });
 }
 
 std::optional<std::uint64_t> ApplyNotes::noted(std::uint64_t name) const {

@@ -3,7 +3,7 @@
 // at one transaction does not apply it again (protocol R87). Second, the position and the checksums
 // of the state are noted after each frame. A new build stops if its replay reaches that position
 // with other checksums (R86). For a state without checksums the page has digests of the replies
-// instead, and after a clean stop also a digest of the records.
+// instead. Other replies are only a suspicion.
 //
 // Owns:    one mapped page beside the images. Its layout is in docs/internals/formats.md.
 // Threads: the event loop's.
@@ -34,6 +34,7 @@ struct ApplyNotesOptions {
   std::string path;         // empty: no notes
   std::uint64_t build = 0;  // see build_id()
   bool accepts_changed_replay = false;
+  bool stops_on_suspicion = false;
 };
 
 struct ApplyNotesPage {
@@ -88,12 +89,8 @@ class ApplyNotes {
   // start from an image of that txid, and can then compare only the replies after it.
   void count_from(TxId txid);
   void count(TxId txid, const Reply& reply) {
-    has_applied_ = true;
     if (reply.code != 0 || !reply.data.empty()) replies_ += digest_of_reply(txid, reply);
   }
-  // The last call, at a clean stop with the state at `position`. For a state without checksums it
-  // notes the digest of the records.
-  void close(const LogPosition& position, StateMachine& machine);
 
   // Called at the end of each frame, to compare and note the state. If another build has noted a
   // different state at `position`, returns the names of the differing parts, and the state must not
@@ -115,11 +112,11 @@ class ApplyNotes {
   // Names the parts whose checksums differ from the noted ones. Parts that only one of the two
   // states has do not count.
   std::string differing_parts(const ProgramState& program) const;
+  bool has_other_replies() const;
   std::optional<std::uint64_t> noted(std::uint64_t name) const;
   void note(const LogPosition& position, const ProgramState& program, bool is_comparable);
 
   const LogSink* log_ = nullptr;
-  const Clock* clock_ = nullptr;
   ApplyNotesOptions options_;
   kj::Own<MappedFile> file_;
   ApplyNotesPage unmapped_;
@@ -128,7 +125,6 @@ class ApplyNotes {
   std::vector<PartChecksum> parts_;
   std::vector<Base> bases_;    // the first base, and the newest ones
   std::uint64_t replies_ = 0;  // the sum of the digests of all replies
-  bool has_applied_ = false;   // a transaction was applied since begin_at()
 };
 
 }  // namespace varve

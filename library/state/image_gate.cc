@@ -11,7 +11,6 @@
 #include "fsimage/own_sections.h"
 #include "fsimage/table_of_contents.h"
 #include "library/records/schema_change.h"
-#include "library/state/program_state.h"
 
 namespace varve {
 namespace {
@@ -47,8 +46,9 @@ ImageGate::ImageGate(ImageSource& source) : source_(source), sections_(source.se
   std::erase_if(sections_, [](const Section& one) { return is_own_section(one.info.name); });
 }
 
-Result<void> ImageGate::compare(const SchemaInfo& written, const SchemaInfo& own,
-                                StateMachine& machine) {
+Result<void> ImageGate::compare(const SchemaInfo& written, const ProgramState& program) {
+  const SchemaInfo& own = program.own().info;
+  StateMachine& machine = program.machine();
   if (own.compiled.empty() || written.compiled.empty() || own.compiled == written.compiled)
     return ok();
   reset_state_of(machine);
@@ -63,11 +63,10 @@ Result<void> ImageGate::compare(const SchemaInfo& written, const SchemaInfo& own
     if (gap.own != nullptr && gap.writers != nullptr && gap.own->digest() != gap.writers->digest())
       checks_.emplace(section.info.id, Check{section.info.name, std::move(gap)});
   }
-  const std::optional<std::string> change =
-      change_of_meaning(written.compiled, own.compiled, types);
+  const std::optional<std::string> change = program.why_misread(written, types);
   if (!change) return ok();
   return fail(ErrorCode::kRefused,
-              fmt::format("loading the image of txid {}: {}", txid().value, misread_text(*change)));
+              fmt::format("loading the image of txid {}: {}", txid().value, *change));
 }
 
 std::string ImageGate::progress() const {

@@ -12,6 +12,7 @@
 #include <string>
 #include <vector>
 
+#include "library/state/program_state.h"
 #include "library/state/shaped_schema.h"
 #include "varve/image.h"
 #include "varve/state_machine.h"
@@ -29,7 +30,7 @@ class ImageGate final : public ImageSource {
   // Compares the image's schema `written` with the program's, and sets up the checks. Call it
   // before the load, because it may reset the machine.
   // kRefused: the program's schema gives stored bytes another meaning (R103).
-  Result<void> compare(const SchemaInfo& written, const SchemaInfo& own, StateMachine& machine);
+  Result<void> compare(const SchemaInfo& written, const ProgramState& program);
 
   TxId txid() const override { return source_.txid(); }
   const std::vector<Section>& sections() const override { return sections_; }

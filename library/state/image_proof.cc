@@ -2,8 +2,11 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <charconv>
+#include <map>
 #include <memory>
+#include <mutex>
 #include <stdexcept>
 #include <string>
 #include <utility>
@@ -19,68 +22,84 @@
 namespace varve {
 namespace {
 
-// The size of the samples of all parts together. It is small because commits wait while the loop
-// reads the samples.
+// The size of the samples of all parts together.
 constexpr std::size_t kSampleBytes = 256U << 10;
 
-// The count and the summed digests of the first records of one part.
+// The digest of the first records of one part.
 struct PartSample {
-  std::uint64_t records = 0;
+  std::size_t room_bytes = 0;
   std::uint64_t sum = 0;
-  bool is_whole = false;
 
   void add(Bytes record) {
-    ++records;
+    if (room_bytes == 0) return;
+    room_bytes -= std::min(room_bytes, record.size() + 8);  // as RecordTap counts
     sum += keyed_digest_of(record, 0);
   }
 };
 
-std::vector<PartSample> samples_of(const StateMachine& machine,
-                                   const std::shared_ptr<const StateView>& view) {
-  std::vector<PartSample> samples;
-  try {
-    SectionPlan plan;
-    machine.save(view, plan);
-    for (const SectionPlan::Part& part : plan.parts()) {
-      PartSample& sample = samples.emplace_back();
-      sample.is_whole = !RecordTap::read(part.produce, kSampleBytes / plan.parts().size(),
-                                         [&](Bytes record) { sample.add(record); });
-    }
-  } catch (const std::exception&) {
-    samples.clear();  // the checkpoint will hit the same exception, and report it
-  }
-  return samples;
-}
+// Each part of a view is read at least twice, on any threads and in any order.
+class PartSamples {
+ public:
+  PartSamples(std::size_t parts, std::shared_ptr<Suspicions> suspicions)
+      : suspicions_(std::move(suspicions)), part_bytes_((kSampleBytes / parts) + 1) {}
 
-RecordProducer compared_with(PartSample sample, RecordProducer produce) {
-  return [sample, produce = std::move(produce), seen = PartSample()](RecordBuffer& chunk) mutable {
-    const auto is_open = [&] { return sample.is_whole || seen.records < sample.records; };
-    if (!is_open()) return produce(chunk);
-    const bool has_more = RecordTap::pass(produce, chunk, [&](Bytes record) {
-      if (is_open()) seen.add(record);
-    });
-    if ((!has_more || !is_open()) && (seen.records != sample.records || seen.sum != sample.sum))
-      throw std::runtime_error(
-          "its records have changed since freeze(), so the image would not have the state of its "
-          "txid; let save() read only the view, and let the view share nothing that apply() "
-          "changes");
-    return has_more;
-  };
+  PartSample begin() const { return {.room_bytes = part_bytes_}; }
+
+  void compare(std::size_t part, const PartSample& sample) {
+    constexpr const char* kText =
+        "the records of a view have changed since freeze(), so an image may not have the state of "
+        "its txid; let save() read only the view, and let the view share nothing that apply() "
+        "changes";
+    const std::scoped_lock lock(mutex_);
+    if (first_sums_.emplace(part, sample.sum).first->second == sample.sum) return;
+    suspicions_->report(Suspicion::kChangedView, kText);
+    if (suspicions_->stops()) throw std::runtime_error(kText);
+  }
+
+ private:
+  const std::shared_ptr<Suspicions> suspicions_;
+  const std::size_t part_bytes_;
+  std::mutex mutex_;
+  std::map<std::size_t, std::uint64_t> first_sums_;  // under mutex_
+};
+
+void read_samples(SectionPlan& plan, PartSamples& samples) {
+  try {
+    for (std::size_t part = 0; part < plan.parts().size(); ++part) {
+      PartSample sample = samples.begin();
+      RecordTap::read(plan.parts()[part].produce, sample.room_bytes,
+                      [&](Bytes record) { sample.add(record); });
+      samples.compare(part, sample);
+    }
+  } catch (...) {
+    return;  // the checkpoint meets a producer's exception too, and reports it
+  }
 }
 
 class ComparingSink final : public ImageSink {
  public:
-  ComparingSink(const std::vector<PartSample>& samples, ImageSink& sink)
-      : samples_(samples), sink_(sink) {}
+  ComparingSink(std::shared_ptr<PartSamples> samples, ImageSink& sink)
+      : samples_(std::move(samples)), sink_(sink) {}
 
   void add_section(SectionInfo info, std::vector<RecordProducer> parts) override {
     for (RecordProducer& part : parts)
-      if (next_ < samples_.size()) part = compared_with(samples_[next_++], std::move(part));
+      if (samples_ != nullptr && part) part = compared(std::move(part));
     sink_.add_section(std::move(info), std::move(parts));
   }
 
  private:
-  const std::vector<PartSample>& samples_;
+  RecordProducer compared(RecordProducer produce) {
+    return [samples = samples_, part = next_++, produce = std::move(produce),
+            seen = samples_->begin()](RecordBuffer& chunk) mutable {
+      if (seen.room_bytes == 0) return produce(chunk);
+      const bool has_more =
+          RecordTap::pass(produce, chunk, [&](Bytes record) { seen.add(record); });
+      if (!has_more || seen.room_bytes == 0) samples->compare(part, seen);
+      return has_more;
+    };
+  }
+
+  const std::shared_ptr<PartSamples> samples_;
   ImageSink& sink_;
   std::size_t next_ = 0;
 };
@@ -100,14 +119,27 @@ std::string checksum_prefix(std::uint64_t build) {
 
 }  // namespace
 
-std::function<void(ImageSink&)> freeze_with_samples(StateMachine& machine) {
-  std::shared_ptr<const StateView> view = machine.freeze_for_image();
-  std::vector<PartSample> samples;
-  if (machine.image_check() == ImageCheck::kRecords) samples = samples_of(machine, view);
-  return [&machine, view = std::move(view), samples = std::move(samples)](ImageSink& sink) {
+SampledView freeze_with_samples(StateMachine& machine,
+                                const std::shared_ptr<Suspicions>& suspicions) {
+  const std::shared_ptr<const StateView> view = machine.freeze_for_image();
+  const auto plan = std::make_shared<SectionPlan>();
+  try {
+    if (suspicions != nullptr && machine.image_check() == ImageCheck::kRecords)
+      machine.save(view, *plan);
+  } catch (const std::exception&) {
+    plan->parts().clear();  // the checkpoint meets the same exception, and reports it
+  }
+  SampledView frozen;
+  std::shared_ptr<PartSamples> samples;
+  if (!plan->parts().empty()) {
+    samples = std::make_shared<PartSamples>(plan->parts().size(), suspicions);
+    frozen.take_samples = [view, plan, samples] { read_samples(*plan, *samples); };
+  }
+  frozen.declare = [&machine, view, samples](ImageSink& sink) {
     ComparingSink comparing(samples, sink);
     machine.save(view, comparing);
   };
+  return frozen;
 }
 
 std::function<void(ImageSink&)> freeze_checksums(const StateMachine& machine, std::uint64_t build) {

@@ -4,22 +4,33 @@
 // are written. The image also keeps the machine's checksums, which the same build compares after a
 // load.
 //
-// Threads: the event loop's; the producers compare on the workers.
-// Errors:  a producer throws when its records have changed, so the checkpoint fails.
+// Threads: the event loop's. Only workers call the producers.
+// Errors:  changed records are a suspicion. If that stops, a producer throws, so the checkpoint
+// fails.
 #pragma once
 
 #include <cstdint>
 #include <functional>
+#include <memory>
 
+#include "library/state/suspicions.h"
 #include "varve/error.h"
 #include "varve/image.h"
 #include "varve/state_machine.h"
 
 namespace varve {
 
-// Freezes the machine, and takes the samples. The returned function adds the machine's sections to
-// an image, with producers that compare their records with the samples.
-std::function<void(ImageSink&)> freeze_with_samples(StateMachine& machine);
+struct SampledView {
+  // For a worker, as soon as possible. Empty: there are no samples.
+  std::function<void()> take_samples;
+  // Adds the machine's sections to an image. Their producers compare their records with the
+  // samples.
+  std::function<void(ImageSink&)> declare;
+};
+
+// Freezes the machine. Without `suspicions` there are no samples.
+SampledView freeze_with_samples(StateMachine& machine,
+                                const std::shared_ptr<Suspicions>& suspicions);
 // The returned function adds an empty section with the id 0, whose name holds `build` and the sum
 // of the machine's current checksums. `build` is that of this process; with 0 (unknown) no section
 // is added.

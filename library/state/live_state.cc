@@ -15,11 +15,20 @@ void LiveState::open(Seams seams, const ApplyNotesOptions& options, const Journa
   options_ = options;
   skip_ = skip;
   program_.set_build(options.build);
+  program_.suspicions()->set_stops(options.stops_on_suspicion);
+  if (checks_ == nullptr)
+    checks_ = std::make_unique<WorkerChecks>(seams, machine_, program_.suspicions());
   notes_.open(seams, options, journal.namespace_id(), journal.lineage());
 }
 
 void LiveState::close() {
-  if (is_good() && applied_ == position_.txid) notes_.close(position_, machine_);
+  if (checks_ != nullptr) checks_->log_suspicions();
+  checks_ = nullptr;
+}
+
+std::vector<std::string> LiveState::suspicions() const {
+  if (checks_ != nullptr) checks_->log_suspicions();
+  return program_.suspicions()->all();
 }
 
 void LiveState::forget() {
@@ -43,7 +52,7 @@ void LiveState::begin_at(LogPosition position) {
 Result<void> LiveState::load(ImageSource& source, const SchemaInfo& written) {
   clients_.load(source);
   TRY(program_.load(source, written));
-  TRY(image_.emplace(source).compare(written, program_.own().info, machine_));
+  TRY(image_.emplace(source).compare(written, program_));
   image_checksums_ = options_.accepts_changed_replay ? 0 : checksums_in(source, options_.build);
   TRY(machine_.load(*image_));
 #ifdef __GLIBC__
@@ -127,7 +136,11 @@ std::optional<Result<Committed>> LiveState::apply(const TransactionCursor& trans
 // Protocol R101. A build may have learnt to refuse a poison transaction. An operator can still skip
 // that one, if apply() fails at it.
 void LiveState::apply_if_valid(TxId txid, Bytes transaction, Reply& reply) {
-  const std::optional<std::string> why = why_invalid(machine_, transaction);
+  std::optional<std::string> why;
+  if (options_.stops_on_suspicion)
+    why = why_invalid(machine_, transaction);
+  else if (checks_ != nullptr)
+    checks_->validate_later(txid, transaction);
   if (!why || txid == skip_) failure_ = try_apply(machine_, txid, transaction, reply);
   if (!why || failure_) return;
   stop_as_outdated(txid, fmt::format("another build has written it, and validate() refuses it: {}; "
@@ -183,14 +196,16 @@ void LiveState::end_frame(LogPosition position) {
   if (std::optional<std::string> parts =
           notes_.pass(position, program_, position.txid >= known_skip_))
     failure_ = ApplyFailure{position.txid, *std::move(parts), ApplyFailure::Cause::kChanged};
+  if (checks_ != nullptr) checks_->log_suspicions();
   on_change_();
 }
 
 std::function<void(ImageSink&)> LiveState::freeze() {
   notes_.count_from(applied_);
-  return [machine = freeze_with_samples(machine_), clients = clients_.freeze(),
-          large = clients_.large_replies().freeze(), program = program_.freeze(),
-          checksums = freeze_checksums(machine_, options_.build),
+  return [machine = checks_ != nullptr ? checks_->freeze()
+                                       : freeze_with_samples(machine_, nullptr).declare,
+          clients = clients_.freeze(), large = clients_.large_replies().freeze(),
+          program = program_.freeze(), checksums = freeze_checksums(machine_, options_.build),
           clears = program_.residue().clears()](ImageSink& image) {
     FreeSectionIds sink(image);
     machine(sink);

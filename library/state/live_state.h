@@ -11,6 +11,7 @@
 #include <kj/common.h>
 
 #include <functional>
+#include <memory>
 #include <optional>
 #include <utility>
 
@@ -22,6 +23,7 @@
 #include "library/state/client_table.h"
 #include "library/state/image_gate.h"
 #include "library/state/program_state.h"
+#include "library/state/worker_checks.h"
 #include "varve/state_machine.h"
 #include "varve/types.h"
 
@@ -43,7 +45,10 @@ class LiveState {
   // Before the first load. `skip`: Options::skip_transaction. Further calls keep the notes.
   void open(Seams seams, const ApplyNotesOptions& options, const Journal& journal, TxId skip);
   // The process stops: nothing is applied any more.
+  // If has_running_checks(), wait for end_checks() first.
   void close();
+  bool has_running_checks() const { return checks_ != nullptr && checks_->is_busy(); }
+  Task<void> end_checks() { return checks_->close(); }
 
   StateMachine& machine() const { return machine_; }
   // The machine has the state of the log at position().
@@ -88,6 +93,8 @@ class LiveState {
   const ClientTable& clients() const { return clients_; }
   ProgramState& program() { return program_; }
   const ProgramState& program() const { return program_; }
+  // Logs the new ones too.
+  std::vector<std::string> suspicions() const;
   // The transaction that is still to be applied, and in which an earlier process has ended; 0:
   // none.
   TxId suspect() const { return notes_.died_at() > applied_ ? notes_.died_at() : TxId{0}; }
@@ -131,6 +138,7 @@ class LiveState {
   TxId known_skip_;
   TxId upgraded_at_;
   std::uint64_t generation_ = 0;
+  std::unique_ptr<WorkerChecks> checks_;  // between open() and close()
 };
 
 }  // namespace varve

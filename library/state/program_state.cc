@@ -12,7 +12,6 @@
 #include "base/result.h"
 #include "fsimage/own_sections.h"
 #include "fsimage/section_plan.h"
-#include "library/records/schema_change.h"
 #include "varve/record_state.h"
 
 namespace varve {
@@ -66,11 +65,20 @@ std::optional<std::string> why_invalid(const StateMachine& machine, Bytes transa
   }
 }
 
-std::string misread_text(const std::string& change) {
+std::optional<std::string> ProgramState::why_misread(const SchemaInfo& stored,
+                                                     const std::vector<TypeInBoth>& types) const {
+  std::string moved_name;
+  const std::optional<std::string> change = change_of_meaning(
+      stored.compiled, own_->info.compiled, types, suspicions_->stops() ? nullptr : &moved_name);
+  if (!moved_name.empty() && !change)
+    suspicions_->report(
+        Suspicion::kMovedName,
+        moved_name + "; stored values keep their ordinal, so they now have another name");
+  if (!change) return std::nullopt;
   return fmt::format(
       "this program would misread the stored data: {}; take that change back, and add a new field "
       "instead",
-      change);
+      *change);
 }
 
 // The build is reduced to 52 bits, because JSON has exact numbers only up to 53 bits.
@@ -184,8 +192,7 @@ std::optional<std::string> ProgramState::meet(const SchemaInfo& stored) {
     std::vector<TypeInBoth> types{{stored.transaction_type, own.transaction_type}};
     for (const SectionInfo& section : sections_of(machine_))
       types.push_back({section.record_type, section.record_type});
-    if (const auto change = change_of_meaning(stored.compiled, own.compiled, types))
-      return misread_text(*change);
+    if (auto why = why_misread(stored, types)) return why;
     residue_.meet(stored);
     met_ = stored;
   }
@@ -238,7 +245,7 @@ void ProgramState::put_in_force(SharedSchema schema) {
   gate_ = own_->shape == nullptr ? nullptr
                                  : std::make_shared<const SubmissionGate>(
                                        own_->shape, own_is_in_force() ? nullptr : in_force_->shape,
-                                       gap_.keeps_unknown_fields, records_ != nullptr);
+                                       gap_.keeps_unknown_fields, records_ != nullptr, suspicions_);
 }
 
 }  // namespace varve

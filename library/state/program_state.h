@@ -6,7 +6,7 @@
 // - The program's version, which each ProgramVersion record raises. A replica stops where it cannot
 //   run the version (R84).
 // - For a program without a schema, the writer's build. A replica of another build validates each
-//   transaction before it applies it (R101).
+//   transaction (R101).
 //
 // Threads:   the event loop's.
 // Durable:   the schema in force and the version follow from the log. An image keeps them in a
@@ -22,9 +22,11 @@
 #include <vector>
 
 #include "editlog/format/control.h"
+#include "library/records/schema_change.h"
 #include "library/state/residue_rule.h"
 #include "library/state/shaped_schema.h"
 #include "library/state/submission_gate.h"
+#include "library/state/suspicions.h"
 #include "varve/image.h"
 #include "varve/state_machine.h"
 
@@ -41,8 +43,6 @@ std::vector<SectionInfo> sections_of(StateMachine& machine);
 // Returns the text of the error or exception from validate(); nullopt: the transaction is valid.
 // Any thread may call it.
 std::optional<std::string> why_invalid(const StateMachine& machine, Bytes transaction);
-// Turns a result of change_of_meaning() into a message for the user.
-std::string misread_text(const std::string& change);
 
 class ProgramState {
  public:
@@ -107,6 +107,10 @@ class ProgramState {
   void add_checksums(std::vector<PartChecksum>& parts) const;
   // The check that submitted transactions must pass. Null: the program has no schema.
   const std::shared_ptr<const SubmissionGate>& gate() const { return gate_; }
+  const std::shared_ptr<Suspicions>& suspicions() const { return suspicions_; }
+  // Returns why this program would misread these types of a stored schema (R103).
+  std::optional<std::string> why_misread(const SchemaInfo& stored,
+                                         const std::vector<TypeInBoth>& types) const;
 
  private:
   using SharedSchema = std::shared_ptr<const ShapedSchema>;
@@ -121,6 +125,7 @@ class ProgramState {
   void put_in_force(SharedSchema schema);
 
   StateMachine& machine_;
+  const std::shared_ptr<Suspicions> suspicions_ = std::make_shared<Suspicions>();
   Versions versions_;
   SharedSchema own_ = std::make_shared<ShapedSchema>();
   SharedSchema in_force_ = own_;

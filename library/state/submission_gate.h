@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "library/records/message_shape.h"
+#include "library/state/suspicions.h"
 #include "varve/error.h"
 
 namespace varve {
@@ -16,24 +17,29 @@ namespace varve {
 class SubmissionGate {
  public:
   // `in_force` is null if the shape in force is the program's own. With `needs_messages` each
-  // transaction must be a message as varve::MessageBytes gives it, which a RecordState requires.
+  // transaction must be a message of one segment, which a RecordState requires.
   SubmissionGate(std::shared_ptr<const MessageShape> own,
                  std::shared_ptr<const MessageShape> in_force, bool keeps_unknown_fields,
-                 bool needs_messages)
+                 bool needs_messages, std::shared_ptr<Suspicions> suspicions)
       : own_(std::move(own)),
         in_force_(std::move(in_force)),
         allowed_(keeps_unknown_fields ? Fit::kUnknownField : Fit::kResidueInGroup),
-        needs_messages_(needs_messages) {}
+        needs_messages_(needs_messages),
+        suspicions_(std::move(suspicions)) {}
 
   // Returns a kRefused error, or nullopt if the transaction passes. Without `needs_messages`, bytes
   // in another encoding than that of varve/capnp.h pass, and are left to validate().
   std::optional<Error> refusal_of(Bytes transaction) const;
+  // For a replica that forwards the transaction. It refuses a new field that a leader with the
+  // schema in force would take for residue.
+  std::optional<Error> refusal_to_forward(Bytes transaction) const;
 
  private:
   const std::shared_ptr<const MessageShape> own_;
   const std::shared_ptr<const MessageShape> in_force_;
   const Fit allowed_;
   const bool needs_messages_;
+  const std::shared_ptr<Suspicions> suspicions_;
 };
 
 }  // namespace varve

@@ -77,7 +77,7 @@ bool SubmitQueue::submit(Bytes transaction, Engine::Completion& done, Full full,
   bool wake = false;
   bool pauses = false;
   const SubmissionGate* const gate = gate_;
-  if (!unfit && gate != nullptr) unfit = gate->refusal_of(transaction);
+  if (!unfit) unfit = refusal_at_gate(transaction);
   {
     std::unique_lock lock(mutex_);
     const std::uint64_t breaks = breaks_;
@@ -114,14 +114,16 @@ bool SubmitQueue::submit(Bytes transaction, Engine::Completion& done, Full full,
   return true;
 }
 
-void SubmitQueue::set_gate(std::shared_ptr<const SubmissionGate> gate) {
+void SubmitQueue::set_gate(std::shared_ptr<const SubmissionGate> gate, bool forwards) {
+  forwards_ = forwards;
   const std::lock_guard lock(mutex_);
   if (gate_.exchange(gate.get()) != gate.get()) gates_.push_back(std::move(gate));
 }
 
 std::optional<Error> SubmitQueue::refusal_at_gate(Bytes transaction) const {
   const SubmissionGate* const gate = gate_;
-  return gate == nullptr ? std::nullopt : gate->refusal_of(transaction);
+  if (gate == nullptr) return std::nullopt;
+  return forwards_ ? gate->refusal_to_forward(transaction) : gate->refusal_of(transaction);
 }
 
 // The wait has a limit, because a completion may need a lock that the submitter holds.

@@ -76,7 +76,7 @@ class SubmitQueue {
               Epoch reign = Epoch{0});
 
   // Later submissions must pass this gate; null: none.
-  void set_gate(std::shared_ptr<const SubmissionGate> gate);
+  void set_gate(std::shared_ptr<const SubmissionGate> gate, bool forwards = false);
   // What submit() would hear of that gate. Any thread.
   std::optional<Error> refusal_at_gate(Bytes transaction) const;
 
@@ -146,6 +146,7 @@ class SubmitQueue {
   Epoch reign_;  // that takes submissions, unless it is closed
   // A submitter passes the gate without the lock, so each gate stays. They change with the schema.
   std::atomic<const SubmissionGate*> gate_ = nullptr;
+  std::atomic<bool> forwards_{false};  // the leader has the last word
   std::vector<std::shared_ptr<const SubmissionGate>> gates_;
   std::size_t given_back_ = 0;  // batches at the head of the queue
   std::size_t untold_ = 0;      // refused transactions

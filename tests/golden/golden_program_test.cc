@@ -92,12 +92,11 @@ TEST_F(GoldenProgram, guards_1_has_the_checksum_of_a_plain_state_machine) {
   EXPECT_EQ(books_->balance(), 901);
 }
 
-TEST_F(GoldenProgram, guards_1_has_the_replies_and_records_of_a_machine_without_checksums) {
+TEST_F(GoldenProgram, guards_1_has_the_replies_of_a_machine_without_checksums) {
   copy("guards1/replies");
+  options_.stop_on_suspicion = true;
   EXPECT_THAT(open(kBuildOf<PlainSum<PlainRules{.refuses_large = true}>>),
               HasSubstr("in its replies"));
-  EXPECT_THAT(open(kBuildOf<PlainSum<PlainRules{.caps_large = true}>>),
-              HasSubstr("in the records that it saves"));
   ASSERT_EQ(open(kBuildOf<PlainSum<PlainRules{}>>), "");
   EXPECT_EQ(books_->balance(), 901);
 }

@@ -28,6 +28,15 @@ class GuardedReplicas : public BooksReplicas {
     const Result<void> started = try_start(a(), build);
     return started ? text_of_error(a().lead()) : started.error().text();
   }
+  void stop_on_suspicion() {
+    for (auto& one : all_) one->options.stop_on_suspicion = true;
+  }
+  void expect_suspicion(BooksReplica& one, const std::string& text) {
+    rest();
+    EXPECT_TRUE(world().log_contains(text));
+    EXPECT_THAT(one.core().status().suspicions, ::testing::ElementsAre(HasSubstr(text)));
+    EXPECT_EQ(one.core().status().failure, "");
+  }
   void run_job(BooksReplica& leader) {
     commit(leader, queued_job());
     commit(leader, finished_job());
@@ -123,6 +132,7 @@ TEST_P(GuardedStart, R100_the_leader_takes_residue_and_a_new_field_reads_zero) {
          }));
   EXPECT_TRUE(check_message<jobs::FirstChange>(as_bytes(job_with_residue())));
   commit(a(), job_with_residue());
+  expect_suspicion(a(), "set before another");
   restart(kBuildOf<JobsWithRetries>);
   expect_balances(1);
 }
@@ -198,9 +208,10 @@ class CarelessJobs final : public FirstJobs {
 };
 
 TEST_P(GuardedStart, R81_no_override_turns_off_a_check) {
+  stop_on_suspicion();
   restart(kBuildOf<CarelessJobs>);
   for (const std::string& bytes : {std::string("this is no Change......."), std::string(),
-                                   finished_job() + std::string(8, '\0')})
+                                   finished_job() + std::string(8, '\0'), job_with_residue()})
     EXPECT_THAT(text_of_error(a().submit(bytes)), HasSubstr("submitting a transaction"));
   run_job(a());
   ASSERT_TRUE(a().checkpoint());
@@ -241,6 +252,7 @@ TEST(MadeMessage, goes_into_the_map_of_its_type_only) {
 }
 
 TEST_P(GuardedUpgrade, R101_an_old_build_stops_before_an_operation_that_it_refuses) {
+  stop_on_suspicion();
   start_all(kBuildOf<FirstSum>);
   commit(a(), "21");
   restart(kBuildOf<DoublingSum>);
@@ -257,6 +269,7 @@ TEST_P(GuardedUpgrade, R101_an_old_build_stops_before_an_operation_that_it_refus
 }
 
 TEST_P(GuardedStart, R101_a_build_does_not_validate_its_own_log) {
+  stop_on_suspicion();
   restart(kBuildOf<FirstSum>);
   commit(a(), "double");  // these replicas submit without validate()
   commit(a(), "1");
@@ -269,6 +282,7 @@ TEST_P(GuardedStart, R101_a_build_does_not_validate_its_own_log) {
 }
 
 TEST_P(GuardedStart, R86_the_replies_show_a_changed_rule) {
+  stop_on_suspicion();
   restart(kBuildOf<FirstSum>);
   commit(a(), "1");
   ASSERT_TRUE(a().checkpoint());
@@ -280,19 +294,46 @@ TEST_P(GuardedStart, R86_the_replies_show_a_changed_rule) {
   expect_balances(902);
 }
 
-TEST_P(GuardedStart, R86_the_records_show_a_changed_rule_after_a_clean_stop) {
+TEST_P(GuardedStart, R104_other_replies_are_only_reported) {
   restart(kBuildOf<FirstSum>);
   commit(a(), "900");
-  ASSERT_TRUE(world().wait(a().core().close()));
-  EXPECT_THAT(refusal_of_start(kBuildOf<PlainSum<PlainRules{.caps_large = true}>>),
-              HasSubstr("in the records that it saves"));
-  restart(kBuildOf<DoublingSum>);
-  expect_balances(900);
+  restart(kBuildOf<PlainSum<PlainRules{.refuses_large = true}>>);
+  expect_suspicion(a(), "in its replies");
+}
+
+TEST_P(GuardedUpgrade, R104_a_refusal_by_validate_is_only_reported_and_the_others_hear_it) {
+  start_all(kBuildOf<FirstSum>);
+  commit(a(), "double");  // these replicas submit without validate()
+  commit(a(), "1");
+  expect_suspicion(b(), "no such operation");
+  expect_balances(1);
+  const std::vector<wire::ReplicaInfo> others = static_cast<LeaderOwner&>(a().core()).others();
+  ASSERT_EQ(others.size(), 2U);
+  EXPECT_EQ(others[0].program.suspicions, b().core().status().suspicions);
+}
+
+TEST_P(GuardedStart, R104_a_readable_message_need_not_be_canonical) {
+  restart(kBuildOf<CarelessJobs>);
+  for (const char* bytes : {"this is no Change.......", ""})
+    EXPECT_THAT(text_of_error(a().submit(bytes)), HasSubstr("it is no message"));
+  commit(a(), queued_job());
+  commit(a(), finished_job() + std::string(8, '\0'));
+  expect_suspicion(a(), "not in canonical form");
+  expect_balances(1);
+}
+
+TEST_P(GuardedUpgrade, R81_a_newer_standby_forwards_no_field_that_looks_like_residue) {
+  start_all(kBuildOf<FirstJobs>);
+  start(b(), kBuildOf<JobsWithRetries>);
+  EXPECT_TRUE(b().core().gate()->refusal_to_forward(as_bytes(job_with_retries())));
+  EXPECT_FALSE(b().core().gate()->refusal_to_forward(as_bytes(queued_job())));
 }
 
 // What the producers throw when a transaction comes between the freeze and them.
-std::string failure_of_late_image(StateMachine& machine) {
-  const auto declare = freeze_with_samples(machine);
+std::string failure_of_late_image(StateMachine& machine,
+                                  const std::shared_ptr<Suspicions>& suspicions) {
+  const auto [take_samples, declare] = freeze_with_samples(machine, suspicions);
+  take_samples();
   machine.apply(TxId{1}, as_bytes(std::string("1")));
   SectionPlan plan;
   declare(plan);
@@ -306,10 +347,15 @@ std::string failure_of_late_image(StateMachine& machine) {
 }
 
 TEST(ImageProof, R102_an_image_of_a_later_state_fails) {
+  const auto suspicions = std::make_shared<Suspicions>();
   FirstSum good;
-  EXPECT_EQ(failure_of_late_image(good), "");
+  EXPECT_EQ(failure_of_late_image(good, suspicions), "");
+  EXPECT_FALSE(suspicions->has(Suspicion::kChangedView));
   SharingSum bad;
-  EXPECT_THAT(failure_of_late_image(bad), HasSubstr("changed since freeze()"));
+  EXPECT_EQ(failure_of_late_image(bad, suspicions), "");
+  EXPECT_TRUE(suspicions->has(Suspicion::kChangedView));
+  suspicions->set_stops(true);
+  EXPECT_THAT(failure_of_late_image(bad, suspicions), HasSubstr("changed since freeze()"));
 }
 
 TEST_P(GuardedStart, R102_an_image_that_loads_another_state_is_passed_over) {

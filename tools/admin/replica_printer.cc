@@ -122,6 +122,7 @@ void print_json(JsonWriter& json, const ReplicaFindings& findings, const wire::R
   }
   write_work(json, replica.background);
   json.flag("can_take_over", findings.can_take_over(replica));
+  json.texts("suspicions", replica.program.suspicions);
   json.end_object();
 }
 
@@ -133,6 +134,9 @@ void print_replicas(TextSink& out, const ReplicaFindings& findings) {
     out.write(fmt::format("{} is active since {}; {}\n", escaped(leader->info.name),
                           since_text(leader->info), escaped(takeover_text(findings))));
   if (leader != nullptr) print_program(out, findings, leader->info);
+  for (const FoundReplica& replica : findings.replicas)
+    for (const std::string& text : replica.info.program.suspicions)
+      out.write(escaped(fmt::format("suspicion at {}: {}", replica.info.name, text)) + "\n");
   if (const std::string copies = redundancy_text(findings.redundancy()); !copies.empty())
     out.write(escaped(copies) + "\n");
   if (const std::uint32_t seconds = findings.configuration.pause_seconds; seconds > 0)

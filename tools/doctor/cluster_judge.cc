@@ -190,6 +190,9 @@ void judge_replicas(const ClusterState& state, Diagnosis& out) {
   const ReplicaFindings& found = state.tried.found;
   for (const FoundReplica& replica : found.replicas) {
     const wire::ReplicaInfo& info = replica.info;
+    for (const std::string& text : info.program.suspicions)
+      out.warning("suspicion", info.name, text,
+                  "check the program: see programming/change-your-program.md");
     if (info.problem.empty())
       out.fine("replica", info.name, fmt::format("it has applied txid {}", info.applied.value));
     else if (info.role == wire::ReplicaRole::kUnfit)
