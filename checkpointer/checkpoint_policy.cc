@@ -9,12 +9,11 @@ bool checkpoint_is_due(const CheckpointPolicy& policy, const SinceCheckpoint& si
   if (since.transactions == 0) return false;
   // Otherwise the images of a large state would cost many times as much as its log.
   const bool has_outgrown = since.log_bytes >= image_bytes;
-  const auto has_reached = [&](std::uint64_t count, std::uint64_t CheckpointPolicy::*bound) {
-    const bool is_default = policy.*bound == CheckpointPolicy().*bound;
-    return policy.*bound != 0 && count >= policy.*bound && (has_outgrown || !is_default);
+  const auto has_reached = [&](std::uint64_t count, std::uint64_t bound) {
+    return bound != 0 && count >= bound && (has_outgrown || !policy.waits_for_growth);
   };
-  return has_reached(since.transactions, &CheckpointPolicy::transactions) ||
-         has_reached(since.log_bytes, &CheckpointPolicy::log_bytes) ||
+  return has_reached(since.transactions, policy.transactions) ||
+         has_reached(since.log_bytes, policy.log_bytes) ||
          (policy.interval.count() != 0 && since.time >= policy.interval);
 }
 

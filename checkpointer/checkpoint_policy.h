@@ -12,8 +12,7 @@
 namespace varve {
 
 struct CheckpointPolicy {
-  // Since the last successful one; 0: never for this reason. A count that is left at its default
-  // also waits until the log has outgrown the last image.
+  // Since the last successful one; 0: never for this reason.
   std::uint64_t transactions = 1'000'000;
   std::uint64_t log_bytes = 512ull << 20;
   std::chrono::nanoseconds interval{std::chrono::hours(1)};
@@ -24,6 +23,7 @@ struct CheckpointPolicy {
   // After a failure, doubled to retry_max.
   std::chrono::nanoseconds retry_first{std::chrono::seconds(1)};
   std::chrono::nanoseconds retry_max{std::chrono::minutes(5)};
+  bool waits_for_growth = false;  // the two counts wait until the log has outgrown the last image
 };
 
 // What has happened since the last successful checkpoint.

@@ -322,6 +322,8 @@ class ServiceHost {
 
   Result<void> start() {
     ServiceOptions all;
+    all.engine.checkpoint_waits_for_growth = true;
+    all.replica.views_on_demand = true;
     EmbeddedNodeOptions& node = all.node.emplace();
     node.directory = options_.directory + "/node";
     node.listen = fmt::format("127.0.0.1:{}", options_.node_port);

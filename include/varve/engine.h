@@ -77,8 +77,7 @@ struct Options {
   std::uint32_t prepared_segments = 3;
 
   // A checkpoint begins when one of these bounds is reached since the last successful one, and
-  // the state has changed. 0: no bound. While one of the first two has its default, it counts only
-  // when the log has also outgrown the last image.
+  // the state has changed. 0: no bound. See also checkpoint_waits_for_growth.
   std::uint64_t checkpoint_transactions = 1'000'000;
   std::uint64_t checkpoint_log_bytes = 512ull << 20;
   std::chrono::milliseconds checkpoint_interval{std::chrono::hours(1)};
@@ -137,6 +136,10 @@ struct Options {
   // True: a suspicion refuses the transaction, fails the checkpoint or stops the replica. See
   // docs/programming/change-your-program.md.
   bool stop_on_suspicion = false;
+
+  // checkpoint_transactions and checkpoint_log_bytes count only when the log has also outgrown the
+  // last image. Without it the images of a large state can cost many times as much as its log.
+  bool checkpoint_waits_for_growth = false;
 };
 
 // A transaction that is durable and applied.

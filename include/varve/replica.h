@@ -108,7 +108,9 @@ struct ReplicaOptions {
   // Without certificates it listens on loopback addresses only, unless this is set.
   bool allow_insecure = false;
   // 4 .. 65,536. Each client and each replica takes one, and clients get three quarters. The start
-  // raises the process's soft limit of open files for them; the hard limit may permit fewer.
+  // raises the process's soft limit of open files for them; the hard limit may permit fewer. Child
+  // processes inherit that limit, and descriptors can be too high for select(). To avoid that, set
+  // this and EmbeddedNodeOptions::connections_max to at most 256.
   std::uint32_t connections_max = 16'384;
 
   // submit() works in every role: the transaction goes to the replica that leads, and again to the
@@ -148,6 +150,11 @@ struct ReplicaOptions {
   // A query that runs for longer fails with kRefused. Nothing interrupts it: it keeps its thread,
   // and close() waits for it.
   std::chrono::milliseconds query_time_max{10'000};  // 1 ms .. 24 h
+
+  // True saves time and memory in a program that never calls view(): the replica keeps no current
+  // view before the first call. That call waits for "varve-loop", and for a state that is loaded
+  // anew. If the loop is busy for a second, the view may be 10 s old.
+  bool views_on_demand = false;
 };
 
 // The state as of one transaction. It never changes. Copies of a View share it. What changes later
@@ -221,8 +228,7 @@ class Replica : public Engine {
   // The newest view, at once, on any thread. It is about a millisecond old while views are asked
   // for, and up to a tenth of a second after a quiet time. It cannot fail, so it also shows a
   // state that Varve has found to be wrong. view(AtLeast{}) is as quick, and refuses such a state.
-  // Only the program's first call waits: up to a second for "varve-loop", and while a standby loads
-  // its state anew. From then on the replica keeps a view, also beside a state that replaces it.
+  // See also ReplicaOptions::views_on_demand.
   virtual View view() const = 0;
   // Waits for a view with that transaction. kBusy: there is none within the time, or the state of
   // this replica is known to be wrong; kClosed.

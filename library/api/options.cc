@@ -124,6 +124,7 @@ CheckpointPolicy checkpoint_policy(const Options& o) {
   policy.transactions = o.checkpoint_transactions;
   policy.log_bytes = o.checkpoint_log_bytes;
   policy.interval = o.checkpoint_interval;
+  policy.waits_for_growth = o.checkpoint_waits_for_growth;
   policy.images_kept = o.images_kept;
   policy.extra_transactions = o.extra_transactions_kept;
   policy.extra_segments = o.extra_segments_kept;

@@ -213,7 +213,7 @@ class LoopReplica final : public LoopEngine<Replica> {
   std::string name_;  // in the elections
   std::string address_;
   unsigned port_ = 0;
-  mutable PublishedView published_{false};
+  mutable PublishedView published_{!roles_.views_on_demand};
   mutable ReaderGroups readers_;
   QueryInbox inbox_{options().queue_bytes_max,
                     [this] { loop().post([this] { pass_queries_on(); }); }};

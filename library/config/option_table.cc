@@ -219,6 +219,8 @@ std::vector<OptionRow> make_option_table() {
       {{FIELD(replica.answer_bytes_max)}, {"bytes", 1, kGi}, "A query with a larger answer fails."},
       {{FIELD(replica.query_time_max)}, time_range(1, kDayMs),
        "A query that runs for longer fails.", {.key = "replica.query_time_ms"}},
+      {{FIELD(replica.views_on_demand)}, kTrueOrFalse,
+       "Keep no current view before the program's first view(), which then waits."},
 
       // Writing the log.
       {{FIELD(engine.transaction_bytes_max)}, {"bytes", 0, kGi},
@@ -238,9 +240,11 @@ std::vector<OptionRow> make_option_table() {
       {{FIELD(engine.checkpoint_transactions)}, {"transactions"},
        "An image is written after this many transactions; 0: no bound."},
       {{FIELD(engine.checkpoint_log_bytes)}, {"bytes"},
-       "Or after this much log; 0: no bound. Both defaults also wait until the log has outgrown "
-       "the last image."},
+       "Or after this much log; 0: no bound."},
       {{FIELD(engine.checkpoint_interval)}, time_range(), "Or after this time; 0: no bound."},
+      {{FIELD(engine.checkpoint_waits_for_growth)}, kTrueOrFalse,
+       "The first two bounds count only when the log has outgrown the last image. Set it for a "
+       "large state."},
       {{FIELD(engine.images_kept)}, {"images", 1, 100}, "Older images are removed."},
       {{FIELD(engine.extra_transactions_kept)}, {"transactions"},
        "Log that stays before the oldest image. The smallest of these three bounds counts."},

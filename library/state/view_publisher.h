@@ -1,10 +1,10 @@
 // Decides when the state is frozen for readers: after a frame, and not often enough to slow down
 // apply(). A tree of the state copies each node once that changes after a freeze.
 //
-// A query gets a view when it asks. The program gets a steady stream of views from its first call
-// of view() on, because that call does not wait. Until then the published view is only a spare, in
-// case the loop cannot answer that first call. It is renewed seldom, and freed before another state
-// is loaded.
+// A query gets a view when it asks. The program gets a steady stream of views, because view() does
+// not wait. With ReplicaOptions::views_on_demand that stream begins with the first call. Until then
+// the published view is only a spare, in case the loop cannot answer that call. It is renewed
+// seldom, and freed before another state is loaded.
 //
 // Threads: the event loop's.
 #pragma once

@@ -34,14 +34,16 @@ TEST(CheckpointPolicy, is_never_due_when_nothing_was_applied) {
       checkpoint_is_due(policy(), {.transactions = 0, .log_bytes = 0, .time = hours(1000)}));
 }
 
-TEST(CheckpointPolicy, only_the_defaults_wait_until_the_log_has_outgrown_the_image) {
+TEST(CheckpointPolicy, only_the_option_waits_until_the_log_has_outgrown_the_image) {
   constexpr std::uint64_t kImage = 2ull << 30;
   const SinceCheckpoint smaller{.transactions = 5'000'000, .log_bytes = kImage - 1};
-  EXPECT_FALSE(checkpoint_is_due({}, smaller, kImage));
-  EXPECT_TRUE(checkpoint_is_due({}, smaller, kImage - 1));
+  const CheckpointPolicy waiting{.waits_for_growth = true};
+  EXPECT_TRUE(checkpoint_is_due({}, smaller, kImage));
+  EXPECT_FALSE(checkpoint_is_due(waiting, smaller, kImage));
+  EXPECT_TRUE(checkpoint_is_due(waiting, smaller, kImage - 1));
   EXPECT_TRUE(checkpoint_is_due({.transactions = 2'000'000}, smaller, kImage));
   EXPECT_TRUE(checkpoint_is_due({.log_bytes = 1 << 30}, smaller, kImage));
-  EXPECT_TRUE(checkpoint_is_due({}, {.transactions = 1, .time = hours(1)}, kImage));
+  EXPECT_TRUE(checkpoint_is_due(waiting, {.transactions = 1, .time = hours(1)}, kImage));
   EXPECT_FALSE(checkpoint_is_due({}, {.transactions = 1000, .log_bytes = 1 << 20}, 1000));
 }
 
