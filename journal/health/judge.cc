@@ -24,18 +24,14 @@ std::string problem_of_member(const Member& member, const JournalCopyStatus& jou
   return problem_by_verdict(other->verdict);
 }
 
-// The replica cannot start before an operator formats or restores the journal, or before more hosts
-// start. Both may wait until this host is ready.
-bool waits_for_others(const OwnReplica& replica, const NodeStatus& node) {
+// The replica cannot start before an operator formats or restores the journal. The operator may
+// wait until this host is ready. A lack of peers is no such case, because this host may be the
+// cause.
+bool waits_for_operator(const OwnReplica& replica, const NodeStatus& node) {
   if (!replica.waits_for_journal) return false;
   const auto journal = std::ranges::find(node.journals, replica.journal, &JournalCopyStatus::name);
-  if (journal == node.journals.end() || objection_to_home(journal->name, journal->configuration))
-    return true;
-  const auto counts = [&](const Member& member) {
-    return member.role != MemberRole::kLearner && problem_of_member(member, *journal, node).empty();
-  };
-  return std::cmp_less(std::ranges::count_if(journal->configuration.members, counts),
-                       majority_of(journal->configuration));
+  if (journal == node.journals.end()) return node.journals.empty();
+  return objection_to_home(journal->name, journal->configuration).has_value();
 }
 
 std::string one_copy_text(const Redundancy& journal, const Member& alone) {
@@ -95,7 +91,7 @@ std::vector<CopyFinding> judge_journal(const JournalCopyStatus& journal,
 
 std::vector<std::string> reasons_not_serving(const NodeStatus& node) {
   std::vector<std::string> reasons = reasons_not_ready(node);
-  if (node.replica && !node.replica->problem.empty() && !waits_for_others(*node.replica, node))
+  if (node.replica && !node.replica->problem.empty() && !waits_for_operator(*node.replica, node))
     reasons.push_back("the replica does not serve: " + node.replica->problem);
   return reasons;
 }

@@ -84,12 +84,14 @@ TEST(ClusterJudge, R99_a_page_counts_no_node_that_cannot_store) {
   EXPECT_FALSE(survives(node));
 }
 
-TEST(ClusterJudge, a_service_is_ready_without_its_replica_only_while_that_waits_for_others) {
+TEST(ClusterJudge, a_service_is_ready_without_its_replica_only_while_that_waits_for_a_format) {
   NodeStatus node = testing::healthy_node();
   node.replica = OwnReplica{"rm1", "it waits for the journal", true};
   EXPECT_THAT(reasons_not_serving(node), ::testing::SizeIs(1)) << "a majority is there";
   node.others = {{.address = "j2.example.com:8485", .answers = false}};
-  EXPECT_THAT(reasons_not_serving(node), ::testing::IsEmpty()) << "a cold start";
+  EXPECT_THAT(reasons_not_serving(node), ::testing::SizeIs(1)) << "it reaches no peer";
+  node.replica->journal = "mistyped";
+  EXPECT_THAT(reasons_not_serving(node), ::testing::SizeIs(1)) << "its node has another journal";
   node.replica->waits_for_journal = false;
   EXPECT_THAT(reasons_not_serving(node), ::testing::SizeIs(1)) << "it is cut off";
   node = testing::empty_node();
