@@ -62,6 +62,11 @@ Result<Authorities> Authorities::read(const std::string& pem) {
     }
     all.public_pem_ += block + "\n";
   }
+  // DER begins each object identifier with this byte, and no text has it. It goes into the public
+  // text too, so that the doctor finds the fault.
+  constexpr char kObjectIdentifier = 6;
+  all.has_binary_ = pem.find(kObjectIdentifier) != std::string::npos;
+  if (all.has_binary_) all.public_pem_ += {kObjectIdentifier, '\n'};
   if (all.certificates_.empty())
     return fail(ErrorCode::kInvalidArgument, "expected certificates in PEM, found none");
   return all;
@@ -113,6 +118,9 @@ std::string Authorities::issuer_of(X509_CRL& list) const {
 
 std::vector<std::string> Authorities::list_faults(std::int64_t now_s) const {
   std::vector<std::string> faults;
+  if (has_binary_)
+    faults.emplace_back(
+        "a revocation list or a certificate is in DER, so it does not count; convert it to PEM");
   std::map<std::string, const ASN1_TIME*> last_ends;  // by issuer
   for (const Ssl<X509_CRL>& list : lists_) {
     const ASN1_TIME* end = ::X509_CRL_get0_nextUpdate(list.get());

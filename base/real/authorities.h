@@ -50,6 +50,7 @@ class Authorities {
   std::vector<Ssl<X509>> certificates_;
   std::vector<Ssl<X509_CRL>> lists_;
   std::string public_pem_;
+  bool has_binary_ = false;
 };
 
 }  // namespace varve

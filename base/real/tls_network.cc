@@ -31,7 +31,7 @@ constexpr std::chrono::seconds kLogPause{1};
 constexpr std::chrono::seconds kLookPause{2};
 constexpr std::chrono::seconds kRetryPause{60};
 constexpr std::size_t kHandshakesOnTheLoopMax = 64;
-constexpr std::size_t kPemBytesMax = std::size_t{4} << 20;
+constexpr std::size_t kPemBytesMax = std::size_t{64} << 20;
 constexpr std::int64_t kDayS = 86'400;
 constexpr std::int64_t kWarningS = 30 * kDayS;
 

@@ -496,6 +496,16 @@ TEST_F(TlsNetworkTest, a_list_with_a_wrong_signature_is_reported_and_a_corrupt_o
               HasSubstr("live.pem: reading a revocation list"));
 }
 
+TEST_F(TlsNetworkTest, a_list_in_der_is_reported_also_in_a_large_file) {
+  const auto lost = connect_with_lost_key();
+  certificates().openssl("crl -in ca.crl -outform DER -out ca.der");
+  certificates().shell("seq 800000 >>live.pem");
+  EXPECT_EQ(read_after(*accepted_.stream, "cat ca.der >>live.pem"), "waits");
+  EXPECT_TRUE(world_.log_contains("is in DER"));
+  const auto told = world_.wait(client_->trust_of(kAddress)).value();
+  EXPECT_THAT(told.value_or(Trust()).list_faults, ::testing::ElementsAre(HasSubstr("is in DER")));
+}
+
 TEST_F(TlsNetworkTest, tells_which_lists_it_has_in_use) {
   const auto lost = connect_with_lost_key();
   const auto told = [this] { return world_.wait(client_->trust_of(kAddress)).value().value(); };
