@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <array>
 #include <cstdint>
 #include <optional>
 #include <string_view>
@@ -25,12 +24,6 @@ std::uint16_t usual_web_port(bool tls) {
   return tls ? 9871 : 9870;
 }
 
-// The defaults of Hadoop 3 and of Hadoop 2.
-bool has_usual_web_port(const std::string& host) {
-  return std::ranges::any_of(std::array{":9870", ":9871", ":50070", ":50470"},
-                             [&](const char* port) { return host.ends_with(port); });
-}
-
 std::string host_and_port(const HostPort& address) {
   if (address.host.find(':') == std::string::npos)
     return fmt::format("{}:{}", address.host, address.port);
@@ -47,6 +40,7 @@ struct ConfiguredNameNode {
   HostPort rpc;
   HostPort web;
   bool has_own_web_key = false;  // else `web` is a guess
+  std::optional<Error> web_problem{};  // a key for `web` cannot be resolved
 
   bool has_rpc_address(const std::string& text) const {
     return is_same_address(host_and_port(rpc), text);
@@ -67,13 +61,22 @@ class NameNodeFinder {
                      service.empty() ? node_at(host) : members_of(service, true));
     std::vector<NameNodeAddress> found;
     for (const ConfiguredNameNode& node : nodes) {
+      if (node.web_problem) return fail(*node.web_problem);
       if (!node.has_own_web_key) TRY(check_guess(node));
       found.push_back({host_and_port(node.web), tls_, host_and_port(node.rpc)});
     }
     return found;
   }
+  // The first key that could not be resolved, and that may belong to another NameNode.
+  const std::optional<Error>& skipped_key() const { return skipped_key_; }
 
  private:
+  template <typename T>
+  T or_nothing(Result<T> value) const {
+    if (!value && !skipped_key_) skipped_key_ = value.error();
+    return std::move(value).value_or(T());
+  }
+
   std::string web_key() const {
     return tls_ ? "dfs.namenode.https-address" : "dfs.namenode.http-address";
   }
@@ -122,6 +125,12 @@ class NameNodeFinder {
     return ConfiguredNameNode{rpc, {rpc.host, port}};
   }
 
+  ConfiguredNameNode node_of(const HostPort& rpc, const std::optional<std::string>& own,
+                             const std::vector<std::string>& shared) const {
+    const Result<ConfiguredNameNode> node = with_web_address(rpc, own, shared);
+    return node ? *node : ConfiguredNameNode{rpc, rpc, false, node.error()};
+  }
+
   // `needs_all`: a NameNode without an RPC address is an error. Otherwise it is left out.
   Result<Nodes> members_of(const std::string& service, bool needs_all) const {
     ASSIGN_OR_RETURN(std::vector<std::string> ids, settings_.list("dfs.ha.namenodes." + service));
@@ -129,12 +138,14 @@ class NameNodeFinder {
     Nodes nodes;
     for (const std::string& id : ids) {
       const std::string ending = fmt::format(".{}{}{}", service, id.empty() ? "" : ".", id);
-      ASSIGN_OR_RETURN(const std::optional<HostPort> rpc, address_in(kRpcKey + ending, kRpcPort));
+      const Result<std::optional<HostPort>> read = address_in(kRpcKey + ending, kRpcPort);
+      if (!read && needs_all) return fail(read.error());
+      const std::optional<HostPort> rpc = or_nothing(read);
       if (!rpc && needs_all)
         return fail(ErrorCode::kInvalidArgument,
                     fmt::format("core-site.xml and hdfs-site.xml have no {}{}", kRpcKey, ending));
       if (!rpc) continue;
-      ASSIGN_OR_RETURN(nodes.emplace_back(), with_web_address(*rpc, ending, {"." + service, ""}));
+      nodes.push_back(node_of(*rpc, ending, {"." + service, ""}));
     }
     return nodes;
   }
@@ -150,21 +161,19 @@ class NameNodeFinder {
     return address_in("fs.defaultFS", kRpcPort);
   }
 
-  Result<Nodes> all_nodes() const {
-    ASSIGN_OR_RETURN(const std::vector<std::string> services, settings_.list("dfs.nameservices"));
+  Nodes all_nodes() const {
     Nodes all;
-    for (const std::string& service : services) {
-      ASSIGN_OR_RETURN(const Nodes members, members_of(service, false));
+    for (const std::string& service : or_nothing(settings_.list("dfs.nameservices"))) {
+      const Nodes members = or_nothing(members_of(service, false));
       all.insert(all.end(), members.begin(), members.end());
     }
-    ASSIGN_OR_RETURN(const std::optional<HostPort> plain, address_in(kRpcKey, kRpcPort));
-    ASSIGN_OR_RETURN(const std::optional<HostPort> usual, default_name_node());
+    const std::optional<HostPort> plain = or_nothing(address_in(kRpcKey, kRpcPort));
+    const std::optional<HostPort> usual = or_nothing(default_name_node());
     // The keys without an ending belong to the first of these two.
     std::optional<std::string> own = "";
     for (const std::optional<HostPort>& rpc : {plain, usual}) {
       if (!rpc) continue;
-      ASSIGN_OR_RETURN(const ConfiguredNameNode node,
-                       with_web_address(*rpc, std::exchange(own, std::nullopt), {""}));
+      const ConfiguredNameNode node = node_of(*rpc, std::exchange(own, std::nullopt), {""});
       const auto is_same = [&](const ConfiguredNameNode& other) {
         return other.has_rpc_address(host_and_port(node.rpc));
       };
@@ -175,7 +184,7 @@ class NameNodeFinder {
 
   // The NameNode with this RPC address, or none.
   Result<Nodes> node_at(const std::string& host) const {
-    ASSIGN_OR_RETURN(Nodes all, all_nodes());
+    Nodes all = all_nodes();
     const std::string rpc = with_default_port(host, kRpcPort);
     for (ConfiguredNameNode& node : all) {
       if (!node.has_rpc_address(rpc)) continue;
@@ -188,7 +197,7 @@ class NameNodeFinder {
 
   // Two NameNodes on one host have different RPC ports, and must have different web ports.
   Result<void> check_guess(const ConfiguredNameNode& node) const {
-    ASSIGN_OR_RETURN(const Nodes all, all_nodes());
+    const Nodes all = all_nodes();
     const std::string web = host_and_port(node.web);
     for (const ConfiguredNameNode& other : all) {
       if (other.rpc.port == node.rpc.port || !is_same_address(host_and_port(other.web), web))
@@ -203,36 +212,52 @@ class NameNodeFinder {
 
   const HadoopSettings& settings_;
   const bool tls_;
+  mutable std::optional<Error> skipped_key_;
 };
 
-Result<std::vector<NameNodeAddress>> configured_name_nodes(const HadoopSettings& settings,
-                                                           const std::string& host, bool tls) {
+Result<bool> is_https_only(const HadoopSettings& settings) {
   ASSIGN_OR_RETURN(std::string policy, settings.get("dfs.http.policy"));
   policy = plain_host_name(policy);  // in small letters
   if (!policy.empty() && policy != "http_only" && policy != "https_only" &&
       policy != "http_and_https")
     return fail(
         settings.refusal("dfs.http.policy", "is not HTTP_ONLY, HTTPS_ONLY or HTTP_AND_HTTPS"));
-  return NameNodeFinder(settings, tls || policy == "https_only").find(host);
+  return policy == "https_only";
+}
+
+Result<std::vector<NameNodeAddress>> name_nodes_of(const HadoopSettings& settings,
+                                                   const std::string& host, bool tls) {
+  const Result<bool> https_only = is_https_only(settings);
+  const NameNodeFinder finder(settings, tls || https_only.value_or(false));
+  Result<std::vector<NameNodeAddress>> nodes = finder.find(host);
+  const bool is_unknown = nodes && nodes->empty();
+  const bool has_rpc_port = host.ends_with(fmt::format(":{}", kRpcPort));
+  const bool is_web_address = is_unknown && parse_host_port(host) && !has_rpc_port;
+  std::optional<Error> doubt = settings.unread_file();
+  if (!doubt && !https_only) doubt = https_only.error();
+  if (doubt && !is_web_address) return fail(*doubt);
+  if (!nodes) return nodes;
+  if (!doubt) doubt = settings.skipped_include();
+  if (!doubt) doubt = finder.skipped_key();
+  if (doubt && is_unknown && has_rpc_port) return fail(*doubt);
+  if (is_unknown) nodes->push_back({with_default_port(host, usual_web_port(tls)), tls, ""});
+  if (doubt) nodes->front().warning = doubt->text();
+  return nodes;
 }
 
 }  // namespace
 
 Result<std::vector<NameNodeAddress>> find_name_nodes(const StoreAddress& address) {
-  const Result<HadoopSettings> settings = HadoopSettings::read(environment_or("HADOOP_CONF_DIR"));
+  const HadoopSettings settings = HadoopSettings::read(environment_or("HADOOP_CONF_DIR"));
   std::vector<NameNodeAddress> nodes;
   for (const std::string& host : address.hosts) {
-    const Result<std::vector<NameNodeAddress>> found =
-        settings ? configured_name_nodes(*settings, host, address.tls) : fail(settings.error());
-    if (!found && !has_usual_web_port(host))
+    const Result<std::vector<NameNodeAddress>> found = name_nodes_of(settings, host, address.tls);
+    if (!found)
       return fail(ErrorCode::kInvalidArgument,
                   fmt::format("{}; correct that, or unset HADOOP_CONF_DIR and name the HTTP ports "
                               "of the NameNodes",
                               found.error().text()));
-    if (found && !found->empty())
-      nodes.insert(nodes.end(), found->begin(), found->end());
-    else
-      nodes.push_back({with_default_port(host, usual_web_port(address.tls)), address.tls, ""});
+    nodes.insert(nodes.end(), found->begin(), found->end());
   }
   return nodes;
 }

@@ -13,13 +13,14 @@ struct NameNodeAddress {
   std::string web;  // HOST:PORT of WebHDFS
   bool tls = false;
   std::string rpc;  // HOST:PORT; empty: not known
+  std::string warning{};  // names a part of the files that Varve does not understand
 
   bool operator==(const NameNodeAddress&) const = default;
 };
 
 // A host of the address is a name service, the RPC address of a NameNode, or else its web address.
-// kInvalidArgument: the files lack a setting, or have a part that Varve does not understand. A host
-// with one of Hadoop's usual web ports needs no files, so it gets no such error.
+// kInvalidArgument: a setting that this address needs is missing, or cannot be read. Any other part
+// that Varve does not understand is only a warning.
 Result<std::vector<NameNodeAddress>> find_name_nodes(const StoreAddress& address);
 
 }  // namespace varve

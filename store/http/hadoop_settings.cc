@@ -89,17 +89,21 @@ std::string included_path(const std::string& href) {
 
 }  // namespace
 
-Result<HadoopSettings> HadoopSettings::read(const std::string& folder) {
+HadoopSettings HadoopSettings::read(const std::string& folder) {
   HadoopSettings settings;
   if (folder.empty()) return settings;
   settings.folder_ = folder;
-  TRY(settings.read_file(settings.folder_ / "core-site.xml", 0));
+  const auto add = [&settings](const char* name) {
+    const Result<bool> done = settings.read_file(settings.folder_ / name, 0);
+    if (!done && !settings.unread_file_) settings.unread_file_ = done.error();
+  };
+  add("core-site.xml");
   // Hadoop reads the defaults of HDFS here, so they replace these values of core-site.xml.
   for (const auto& [key, value] : {std::pair{"dfs.namenode.http-address", "0.0.0.0:9870"},
                                    {"dfs.namenode.https-address", "0.0.0.0:9871"},
                                    {"dfs.http.policy", "HTTP_ONLY"}})
     settings.set(key, {value, "hdfs-default.xml"});
-  TRY(settings.read_file(settings.folder_ / "hdfs-site.xml", 0));
+  add("hdfs-site.xml");
   return settings;
 }
 
@@ -141,7 +145,11 @@ Result<void> HadoopSettings::include(const XmlElement& element, const std::strin
                                      int depth) {
   if (!element.attributes.contains("href")) return ok();
   const std::string path = included_path(element.attributes.at("href"));
-  if (path.empty()) return not_understood(file, element, "the include names no local file");
+  const auto skip = [&](std::string_view why) {
+    if (!skipped_include_) skipped_include_ = not_understood(file, element, why).value();
+    return ok();
+  };
+  if (path.empty()) return skip("the include names no local file");
   if (depth == kIncludeDepthMax)
     return not_understood(file, element, "the includes form a cycle, or are nested too deeply");
   // Hadoop looks in the top folder, also for an include of an included file.
@@ -152,8 +160,7 @@ Result<void> HadoopSettings::include(const XmlElement& element, const std::strin
   if (is_found) return ok();
   const auto fallback = std::ranges::find(element.children, "fallback", &XmlElement::name);
   if (fallback == element.children.end())
-    return not_understood(file, element,
-                          fmt::format("the included file {} does not exist", printable_line(path)));
+    return skip(fmt::format("the included file {} does not exist", printable_line(path)));
   for (const XmlElement& child : fallback->children) TRY(take(child, file, depth));
   return ok();
 }

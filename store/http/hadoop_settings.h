@@ -21,7 +21,12 @@ namespace varve {
 class HadoopSettings {
  public:
   // An empty name, a missing folder and a missing file give no settings.
-  static Result<HadoopSettings> read(const std::string& folder);
+  static HadoopSettings read(const std::string& folder);
+
+  // The first file that could not be read to its end.
+  const std::optional<Error>& unread_file() const { return unread_file_; }
+  // The first include that only Hadoop can find, on its class path or by a URL.
+  const std::optional<Error>& skipped_include() const { return skipped_include_; }
 
   bool has(const std::string& key) const { return settings_.contains(key); }
   // With its variables replaced, and without blanks at its ends. Empty: the key is not set.
@@ -46,6 +51,8 @@ class HadoopSettings {
   std::filesystem::path folder_;
   std::map<std::string, Setting> settings_;
   std::set<std::string> final_;
+  std::optional<Error> unread_file_;
+  std::optional<Error> skipped_include_;
 };
 
 }  // namespace varve

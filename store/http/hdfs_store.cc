@@ -87,8 +87,11 @@ class HdfsStore final : public Store {
 
   HdfsStore(StoreAddress address, const std::vector<NameNodeAddress>& nodes)
       : address_(std::move(address)) {
-    for (const NameNodeAddress& node : nodes)
+    for (const NameNodeAddress& node : nodes) {
       nodes_.push_back(std::make_unique<NameNodeClient>(http_, node));
+      if (!node.warning.empty())
+        conf_warning_ = "Varve may miss a NameNode, because it skips " + node.warning;
+    }
   }
 
   StoreTraits traits() const override { return kHdfsTraits; }
@@ -131,6 +134,7 @@ class HdfsStore final : public Store {
       risks.emplace_back(
           "the address names one NameNode, and commits stop while that is away; name an active "
           "one and a standby");
+    if (!conf_warning_.empty()) risks.push_back(conf_warning_);
     return risks;
   }
 
@@ -186,6 +190,7 @@ class HdfsStore final : public Store {
     if (untrusted == nodes_.size())
       return in_store<T>(address_, doing, name, fail(ErrorCode::kPermission, reasons));
     if (!has_answered_) reasons += kAddressHint;
+    if (!has_answered_ && !conf_warning_.empty()) reasons += "; " + conf_warning_;
     return in_store<T>(address_, doing, name, fail(ErrorCode::kIo, reasons));
   }
 
@@ -387,6 +392,7 @@ class HdfsStore final : public Store {
   }
 
   const StoreAddress address_;
+  std::string conf_warning_;
   CurlClient http_;
   TwinWrites twin_writes_;
   std::vector<std::unique_ptr<NameNodeClient>> nodes_;

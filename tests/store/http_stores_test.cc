@@ -936,6 +936,21 @@ TEST_F(HadoopFiles, take_variables_from_the_environment) {
   }
 }
 
+TEST_F(HadoopFiles, refuse_only_the_address_whose_key_cannot_be_resolved) {
+  write("hdfs-site.xml",
+        {{"dfs.nameservices", "far,odd,prod"},
+         {"dfs.namenode.rpc-address.far", "${far.host}:8020"},
+         {"dfs.namenode.rpc-address.odd", "nn2:9000"},
+         {"dfs.namenode.http-address.odd", "${odd.web}"},
+         {"dfs.namenode.rpc-address.prod", "nn1:8020"}},
+        R"(<xi:include href="on-the-class-path.xml"/></configuration>)");
+  for (const char* host : {"prod", "nn1", "nn1:8020"})
+    EXPECT_EQ(nodes_of(host), "nn1:9870 nn1:8020;");
+  EXPECT_EQ(nodes_of("nn3"), "nn3:9870 ;");
+  EXPECT_THAT(nodes_of("far"), HasSubstr("has ${far.host}"));
+  EXPECT_THAT(nodes_of("nn2:9000"), HasSubstr("has ${odd.web}"));
+}
+
 TEST_F(HadoopFiles, are_named_with_the_part_that_is_not_understood) {
   const auto with = [](const char* key, const char* value) {
     return fmt::format(R"(<c><property name="{}" value="{}"/></c>)", key, value);
@@ -960,8 +975,11 @@ TEST_F(HadoopFiles, are_named_with_the_part_that_is_not_understood) {
       {with("dfs.http.policy", "TLS"), "dfs.http.policy is not HTTP_ONLY"}};
   for (const auto& [text, why] : cases) {
     std::ofstream(directory_.path("hdfs-site.xml")) << text;
-    for (const char* host : {"prod", "nn1:8020"})
-      EXPECT_THAT(nodes_of(host), HasSubstr(std::string("/hdfs-site.xml, line 1: ") + why));
+    const auto names_it = HasSubstr(std::string("/hdfs-site.xml, line 1: ") + why);
+    EXPECT_THAT(nodes_of("nn1:8020"), names_it);
+    const auto prod = find_name_nodes({.scheme = "hdfs", .hosts = {"prod"}});
+    EXPECT_THAT(prod ? prod->front().warning : prod.error().text(), names_it);
+    EXPECT_EQ(nodes_of("nn1:14000"), "nn1:14000 ;");
     EXPECT_EQ(nodes_of("nn1:9870"), "nn1:9870 ;");
     EXPECT_EQ(nodes_of("nn1:50470", true), "tls nn1:50470 ;");
   }

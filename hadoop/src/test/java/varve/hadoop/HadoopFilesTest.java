@@ -123,7 +123,8 @@ public class HadoopFilesTest {
       write("below/web.xml", file(set(HTTP + "=@3:7001")), UTF_8);
       compare("@1:9000", null);
     }
-    refused(ONE, include("none.xml", ""), "hdfs-site.xml, line 1: the included file none.xml");
+    begin("", include("none.xml", ""));
+    expectRefusal("@1:8020", "hdfs-site.xml, line 1: the included file none.xml");
   }
 
   @Test
