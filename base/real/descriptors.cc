@@ -41,4 +41,11 @@ std::uint32_t handshakes_that_fit() {
   return static_cast<std::uint32_t>(std::clamp<rlim_t>(eighth_of_descriptors(0) / 2, 64, 4096));
 }
 
+void allow_more_descriptors(std::uint32_t count) {
+  rlimit limit{};
+  if (::getrlimit(RLIMIT_NOFILE, &limit) != 0 || limit.rlim_cur >= limit.rlim_max) return;
+  limit.rlim_cur = std::min(limit.rlim_cur + count, limit.rlim_max);
+  ::setrlimit(RLIMIT_NOFILE, &limit);
+}
+
 }  // namespace varve

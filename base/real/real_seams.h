@@ -29,6 +29,7 @@ struct RealSeamsOptions {
   std::chrono::nanoseconds longest_spin = std::chrono::microseconds(400);
   LogSink log;
   StoreOpener stores;  // the program's own
+  bool starts_without_threads = false;  // disk threads and workers start with their first work
 };
 
 class RealSeams {

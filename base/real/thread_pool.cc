@@ -73,7 +73,8 @@ class ThreadPool::Waiter {
 ThreadPool::ThreadPool(LoopMailbox& mailbox, ThreadPoolOptions options)
     : mailbox_(mailbox), options_(std::move(options)) {
   CHECK(options_.threads > 0, options_.name);
-  add_thread();  // the others when there is work for them, so that a new writer starts sooner
+  // The others start when there is work for them, so that a new writer starts sooner.
+  if (!options_.starts_empty) add_thread();
 }
 
 void ThreadPool::add_thread() {
@@ -112,6 +113,7 @@ void ThreadPool::start(std::shared_ptr<Job> job) {
     add_thread();
   } catch (const std::system_error&) {
     // The system allows no more threads: the work waits for one that is there.
+    CHECK(!threads_.empty(), options_.name, "the system allows no thread");
   }
 }
 

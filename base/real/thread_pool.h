@@ -30,6 +30,7 @@ struct ThreadPoolOptions {
   unsigned threads_max = 0;  // the pool grows up to this number when all threads are at work
   int nice = 0;              // added to the process's
   std::chrono::nanoseconds longest_spin{0};
+  bool starts_empty = false;  // for a pool that may never get work
 };
 
 class ThreadPool {

@@ -359,6 +359,7 @@ class ServiceHost {
     for (unsigned i = 0; i < clients; ++i) {
       if (i == clients_.size()) {
         ClientOptions options;
+        options.share_thread = true;
         options.journal = options_.journal;
         options.tls = tls_of("client");
         ASSIGN_OR_RETURN(std::unique_ptr<Client> client, Client::open(std::move(options)));

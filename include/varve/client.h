@@ -10,9 +10,9 @@
 // that one. Each transaction takes effect once, in the order of submission:
 // docs/programming/clients.md.
 //
-// A client keeps one connection to each replica, for transactions and queries. The first eight
-// clients of a process have a thread "varve-client" each, and further ones share those threads. So
-// a completion should be short, and should neither wait for a client nor destroy one.
+// A client keeps one connection to each replica, for transactions and queries. It has its own
+// thread "varve-client", so a completion that blocks delays no other client. From the ninth client
+// on, the soft limit of open files grows by five for that thread.
 #pragma once
 
 #include <chrono>
@@ -58,6 +58,9 @@ struct ClientOptions {
   std::vector<std::string> replicas;
   // Of transactions without an answer. Above it submit() blocks.
   std::uint64_t queue_bytes_max = 8ull << 20;
+  // The clients of a process that set this share eight threads, which saves descriptors and time.
+  // Their completions must not block, wait for a client, or destroy one.
+  bool share_thread = false;
 
   // The journal and the certificates of a profile, such as `varve cluster init` writes.
   // kInvalidArgument names the line; kIo: the file cannot be read.

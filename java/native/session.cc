@@ -52,6 +52,7 @@ Result<void> Session::open_client(std::string_view options, SharedObject peer) {
   peer_ = std::move(peer);
   all.log = log();
   all.stores = stores();
+  all.share_thread = true;  // the completions only add to the queue of events
   ASSIGN_OR_RETURN(client_, Client::open(std::move(all)));
   return ok();
 }

@@ -5,12 +5,14 @@
 #include <algorithm>
 #include <chrono>
 #include <cstddef>
+#include <cstdint>
 #include <mutex>
 #include <string_view>
 #include <utility>
 #include <vector>
 
 #include "base/check.h"
+#include "base/real/descriptors.h"
 #include "base/result.h"
 
 namespace varve {
@@ -18,6 +20,7 @@ namespace varve {
 struct ClientLoop::Shared {
   const pid_t process = ::getpid();    // a forked child inherits the object, but no thread
   std::vector<const LogSink*> logs;    // of the loop's clients; used only on the loop
+  std::shared_ptr<void> counted;       // see count_client_loop()
   std::unique_ptr<LoopThread> thread;  // destroyed first
 };
 
@@ -27,14 +30,31 @@ using SharedLoop = std::shared_ptr<ClientLoop::Shared>;
 
 constexpr std::size_t kClientLoopsMax = 8;
 
+// A program sets its limit of open files for the connections of its clients. The descriptors of
+// many loops must not take their room. The loop counts until the result is dropped.
+std::shared_ptr<void> count_client_loop() {
+  constexpr std::uint32_t kDescriptorsOfLoop = 5;
+  static std::mutex mutex;
+  static const auto& token = *new std::shared_ptr<void>(std::make_shared<char>());
+  static std::size_t loops_with_room = kClientLoopsMax;
+  const std::scoped_lock lock(mutex);
+  if (std::cmp_greater(token.use_count(), loops_with_room)) {
+    ++loops_with_room;
+    allow_more_descriptors(kDescriptorsOfLoop);
+  }
+  return token;
+}
+
 Result<SharedLoop> start_client_loop(const StoreOpener& stores) {
   auto shared = std::make_shared<ClientLoop::Shared>();
+  shared->counted = count_client_loop();
   LoopThread::Options options{.name = "varve-client", .seams = {}, .tls = {}};
   // The loop itself logs only about host names, which concern all of its clients.
   options.seams.log = [&logs = shared->logs](LogLevel level, std::string_view line) {
     for (const LogSink* log : logs) (*log)(level, line);
   };
   options.seams.stores = stores;
+  options.seams.starts_without_threads = true;
   options.seams.longest_spin = std::chrono::nanoseconds(0);
   ASSIGN_OR_RETURN(shared->thread, LoopThread::start(std::move(options)));
   return shared;
@@ -65,8 +85,9 @@ Result<SharedLoop> share_client_loop() {
 }  // namespace
 
 Result<std::unique_ptr<ClientLoop>> ClientLoop::open(const ClientOptions& options) {
-  ASSIGN_OR_RETURN(SharedLoop shared,
-                   options.stores ? start_client_loop(options.stores) : share_client_loop());
+  ASSIGN_OR_RETURN(SharedLoop shared, options.share_thread && !options.stores
+                                          ? share_client_loop()
+                                          : start_client_loop(options.stores));
   auto loop = std::make_unique<ClientLoop>(std::move(shared), options.log);
   TRY(loop->thread().ask<void>(
       [&]() -> kj::Promise<Result<void>> { return loop->attach(options.tls); }));

@@ -1,8 +1,8 @@
 // The event loop of one Client, with that client's own log and certificates.
 //
-// The first eight clients of a process get a thread each. Further ones share those threads, so a
-// thousand clients do not need thousands of threads. A thread ends with its last client. A client
-// with its own stores gets its own thread, because stores belong to a loop.
+// Completions run on the loop and may block, so each client has a loop of its own. Clients with
+// ClientOptions::share_thread use eight loops together, and a loop ends with its last client. A
+// client with its own stores shares none, because stores belong to a loop.
 //
 // Threads: any, unless a function says otherwise.
 #pragma once

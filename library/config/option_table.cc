@@ -278,6 +278,8 @@ std::vector<OptionRow> make_option_table() {
 
       // A client.
       {{FIELD(client.patience)}, time_range(1, kDayMs), "Timeout of one transaction."},
+      {{FIELD(client.share_thread)}, kTrueOrFalse,
+       "Such clients share eight threads, so their completions must not block. Java always shares."},
       {{FIELD(client.queue_bytes_max)}, {"bytes"},
        "When this many bytes have no answer yet, submit() blocks, and try_submit() refuses."},
   };
