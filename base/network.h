@@ -9,6 +9,8 @@
 
 namespace varve {
 
+class DialTurns;
+
 // Who is at the other end, by the certificate that it showed.
 class PeerIdentity {
  public:
@@ -41,6 +43,9 @@ class Network {
   virtual std::uint64_t certificate_end_s() const { return 0; }
   // How often the certificate or the trusted authorities have been replaced.
   virtual std::uint64_t certificate_changes() const { return 0; }
+  // Null: a caller may connect at once. Otherwise it takes a turn first, and starts its timers
+  // then.
+  virtual DialTurns* dial_turns() { return nullptr; }
 };
 
 }  // namespace varve

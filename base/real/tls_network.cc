@@ -11,6 +11,7 @@
 #include <system_error>
 #include <utility>
 
+#include "base/dial_turns.h"
 #include "base/host_port.h"
 #include "base/kj_error.h"
 #include "base/patience.h"
@@ -273,6 +274,11 @@ kj::Promise<void> TlsNetwork::too_late() const {
 
 kj::Promise<kj::Own<kj::AsyncIoStream>> TlsNetwork::connect(std::string address) {
   return dial(address, false);
+}
+
+DialTurns* TlsNetwork::dial_turns() {
+  static auto* const of_process = new DialTurns();  // clients may outlive main()
+  return is_client_ ? of_process : nullptr;
 }
 
 Trust TlsNetwork::trust() const {

@@ -91,6 +91,8 @@ class TlsNetwork final : public Network {
     return static_cast<std::uint64_t>(findings_.end_s);
   }
   std::uint64_t certificate_changes() const override { return changes_; }
+  // All clients of the process share them. Members and replicas need none.
+  DialTurns* dial_turns() override;
 
   // The contents of the files.
   struct Texts {

@@ -10,6 +10,7 @@
 #include "base/backoff.h"
 #include "base/check.h"
 #include "base/deadline.h"
+#include "base/dial_turns.h"
 #include "base/host_port.h"
 #include "base/kj_error.h"
 #include "base/result.h"
@@ -272,6 +273,9 @@ Task<void> ReplicaConnections::keep(Line& line) {
 Task<Result<void>> ReplicaConnections::converse(Line& line) {
   using Connected = Result<kj::Own<kj::AsyncIoStream>>;
   const std::string doing = "connecting to " + line.address;
+  DialTurns::Turn turn;
+  if (DialTurns* turns = seams_.network.dial_turns())
+    turn = co_await turns->take(seams_, line.address);
   kj::Promise<Connected> connecting =
       kj::evalNow(line.connect)
           .then([](kj::Own<kj::AsyncIoStream> stream) -> Connected { return kj::mv(stream); },
@@ -281,6 +285,7 @@ Task<Result<void>> ReplicaConnections::converse(Line& line) {
   const std::chrono::nanoseconds timeout = patience_under(election_timeout_, kReplicaSilenceMax);
   CO_ASSIGN_OR_RETURN(kj::Own<kj::AsyncIoStream> stream,
                       co_await within(seams_.clock, timeout, kj::mv(connecting), doing));
+  turn = nullptr;
   line.channel = kj::heap<StreamChannel>(kj::mv(stream), line.address, submit_wire::kToSubmitter);
   line.connection = ++connections_;
   if (line.purpose == Purpose::kSubmit)

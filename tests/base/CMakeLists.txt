@@ -9,6 +9,7 @@ varve_test(base
     bytes_test.cc
     check_test.cc
     crash_walker_test.cc
+    dial_turns_test.cc
     digest_test.cc
     drop_guard_test.cc
     error_test.cc
