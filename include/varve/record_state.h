@@ -63,12 +63,15 @@ class RecordMaps : public StateMachine {
   void reclaim();
 
  private:
+  friend class RecordOverrides;
   friend class RecordSection;
   friend class ResidueRule;
 
   const capnp::StructSchema transaction_;
   std::vector<RecordSection*> maps_;  // members of the derived class
   bool is_loading_ = false;           // between load() and finish_load()
+  bool record_base_was_reset_ = false;
+  bool record_base_was_finished_ = false;
 };
 
 // The part of a RecordState that answers queries.

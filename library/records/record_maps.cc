@@ -7,6 +7,7 @@
 
 #include "base/check.h"
 #include "base/result.h"
+#include "library/records/record_overrides.h"
 #include "varve/record_state.h"
 
 namespace varve {
@@ -58,8 +59,7 @@ void RecordMaps::save(std::shared_ptr<const StateView> view, ImageSink& sink) co
 
 // By their names: the ids follow from the order of the members, which a later program may change.
 Result<void> RecordMaps::load(ImageSource& source) {
-  RecordMaps::reset();
-  reset();
+  RecordOverrides::reset(*this);
   is_loading_ = true;
   std::vector<const RecordSection*> taken;
   for (const ImageSource::Section& section : source.sections()) {
@@ -78,14 +78,15 @@ Result<void> RecordMaps::load(ImageSource& source) {
   return ok();
 }
 
-// The engine calls it before an override, which may call it again.
 Result<void> RecordMaps::finish_load() {
+  record_base_was_finished_ = true;
   if (!std::exchange(is_loading_, false)) return ok();
   for (RecordSection* map : maps_) TRY(map->finish_load());
   return ok();
 }
 
 void RecordMaps::reset() {
+  record_base_was_reset_ = true;
   for (RecordSection* map : maps_) map->clear();
   reclaim();
 }

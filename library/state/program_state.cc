@@ -12,6 +12,7 @@
 #include "base/result.h"
 #include "fsimage/own_sections.h"
 #include "fsimage/section_plan.h"
+#include "library/records/record_overrides.h"
 #include "varve/record_state.h"
 
 namespace varve {
@@ -27,12 +28,13 @@ SchemaInfo schema_of_machine(const StateMachine& machine) {
 }
 
 void reset_state_of(StateMachine& machine) {
-  if (auto* records = dynamic_cast<RecordMaps*>(&machine)) records->RecordMaps::reset();
+  if (auto* records = dynamic_cast<RecordMaps*>(&machine)) return RecordOverrides::reset(*records);
   machine.reset();
 }
 
 Result<void> finish_load_of(StateMachine& machine) {
-  if (auto* records = dynamic_cast<RecordMaps*>(&machine)) TRY(records->RecordMaps::finish_load());
+  if (auto* records = dynamic_cast<RecordMaps*>(&machine))
+    return RecordOverrides::finish_load(*records);
   return machine.finish_load();
 }
 
