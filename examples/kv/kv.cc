@@ -104,13 +104,12 @@ int main(int argc, char** argv) {  // NOLINT(bugprone-exception-escape): it ends
   const auto options =
       argc == 2 ? must(varve::ServiceOptions::read(argv[1])) : options_of_words(argc, argv);
   Store store;
-  const auto service = must(varve::Service::start(options, store));
-  const std::jthread clock([&](const std::stop_token& stop) {
+  const auto clock = [&](varve::Service& service, const std::stop_token& stop) {
     for (long count = 1; !stop.stop_requested(); ++count) {
-      tick(service->replica(), store, options.replica.name, count);
+      tick(service.replica(), store, options.replica.name, count);
       std::this_thread::sleep_for(std::chrono::seconds(1));
     }
-  });
-  const auto ended = argc == 2 ? service->run_until_signal() : service->wait();
+  };
+  const auto ended = varve::Service::run_as_main(options, store, clock);
   if (!ended) return std::cerr << "kv: " + ended.error().text() + "\n", EXIT_FAILURE;
 }

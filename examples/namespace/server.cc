@@ -7,8 +7,6 @@
 int main(int argc, char** argv) {
   if (argc != 2) return std::cerr << "usage: " << argv[0] << " CONFIGURATION\n", 2;
   Namespace state;
-  const auto service = varve::Service::start(argv[1], state);
-  if (!service) return std::cerr << service.error().text() << "\n", 1;
-  const auto ended = (*service)->run_until_signal();
+  const auto ended = varve::Service::run_as_main(argv[1], state);
   if (!ended) return std::cerr << ended.error().text() << "\n", 1;
 }

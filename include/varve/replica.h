@@ -33,6 +33,7 @@ namespace varve {
 
 class ReignDoor;
 class ReignHold;
+class View;
 
 // The time in which one replica is the active one. A copy may outlive the replica.
 class Reign {
@@ -63,6 +64,14 @@ class Reign {
   void submit(Bytes transaction, Engine::Completion done) const;
   std::future<Result<Committed>> submit(Bytes transaction) const;
   bool try_submit(Bytes transaction, Engine::Completion done) const;
+
+  // These two work in active() even before start() has returned. They wait for "varve-loop", and
+  // fail there with kInvalidArgument.
+  //
+  // The state with all that this replica has applied. kNotActive: this reign is over.
+  Result<View> view() const;
+  // As Replica::resign(). It does nothing when this reign is over.
+  Result<void> resign(const std::string& why) const;
 
  private:
   Epoch epoch_;

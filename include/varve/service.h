@@ -1,16 +1,16 @@
 // A whole replica from one file: its journal node, TLS, the log and the metrics.
 //
 //   MyState state;  // see varve/record_state.h
-//   auto service = varve::Service::start("/etc/varve/journalnode.toml", state);
-//   if (!service) { ... service.error().text() ... }
-//   varve::Result<void> ended = (*service)->run_until_signal();
+//   varve::Result<void> ended = varve::Service::run_as_main("/etc/varve/journalnode.toml", state);
 //
 // `varve cluster init` writes such a file for each host. docs/reference/configuration.md has every
 // key.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <optional>
+#include <stop_token>
 #include <string>
 #include <vector>
 
@@ -46,6 +46,16 @@ struct ServiceOptions {
 // All functions may be called on any thread but Varve's own.
 class Service {
  public:
+  // Runs on a thread of its own when the service has started. It must not throw, and must return
+  // when the token asks for that. The service is stopped meanwhile, so no call waits for ever.
+  using WorkBesideService = std::function<void(Service&, const std::stop_token&)>;
+
+  // For main(): takes the signals, and then does start() and run_until_signal(). So SIGTERM and
+  // SIGINT also end a start that waits, which is no error, and SIGHUP never ends the process.
+  static Result<void> run_as_main(const std::string& file, StateMachine& machine);
+  static Result<void> run_as_main(ServiceOptions options, StateMachine& machine,
+                                  const WorkBesideService& work = nullptr);
+
   // Starts the node and then the replica, and returns when that follows the log. By default a file
   // lets it wait for ever for the other nodes, and for a format, a move or a restore. Its node
   // serves meanwhile. On a file: journal it leads at once. `machine` must outlive the service. It
@@ -74,7 +84,7 @@ class Service {
   // Waits until another thread has called stop(), and returns the result of that.
   virtual Result<void> wait() = 0;
 
-  // For main(): the same, but SIGTERM and SIGINT call stop(), and SIGHUP calls reload(). It handles
+  // The same, but SIGTERM and SIGINT call stop(), and SIGHUP calls reload(). It handles
   // these three signals only until it returns. kBusy: another call in this process handles them.
   virtual Result<void> run_until_signal() = 0;
 };

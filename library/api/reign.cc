@@ -21,6 +21,10 @@
 
 namespace varve {
 
+Error reign_has_ended(Epoch reign) {
+  return {ErrorCode::kNotActive, fmt::format("the reign of epoch {} is over", reign.value)};
+}
+
 bool Reign::holds() const {
   return hold_ != nullptr && hold_->holds(time_since_boot());
 }
@@ -30,9 +34,7 @@ Result<void> Reign::wait_until_it_holds() const {
     return fail(ErrorCode::kInvalidArgument,
                 "on this journal nobody can tell whether a reign holds");
   while (!holds()) {
-    if (hold_->over())
-      return fail(ErrorCode::kNotActive,
-                  fmt::format("the reign of epoch {} is over", epoch_.value));
+    if (hold_->over()) return fail(reign_has_ended(epoch_));
     const auto rest = hold_->from() - time_since_boot();
     std::this_thread::sleep_for(
         std::max<std::chrono::nanoseconds>(rest, std::chrono::milliseconds(1)));
@@ -59,20 +61,47 @@ bool Reign::try_submit(Bytes transaction, Engine::Completion done) const {
   return true;
 }
 
+Result<View> Reign::view() const {
+  return door_ == nullptr ? fail(reign_has_ended(epoch_)) : door_->view(epoch_);
+}
+
+Result<void> Reign::resign(const std::string& why) const {
+  return door_ == nullptr ? ok() : door_->resign(epoch_, why);
+}
+
 bool ReignDoor::submit(Epoch reign, Bytes transaction, Engine::Completion& done, bool may_wait) {
-  std::unique_lock lock(mutex_);
-  if (is_shut_) {
-    lock.unlock();
+  if (!enter()) {
     done(fail(reign_is_over(reign)));
     return true;
   }
-  ++inside_;
-  lock.unlock();
-  const auto leave = kj::defer([this] {
-    const std::scoped_lock leaving(mutex_);
-    if (--inside_ == 0) left_.notify_all();
-  });
-  return submit_(reign, transaction, done, may_wait);
+  KJ_DEFER(leave());
+  return calls_.submit(reign, transaction, done, may_wait);
+}
+
+Result<View> ReignDoor::view(Epoch reign) {
+  if (!enter()) return fail(reign_has_ended(reign));
+  KJ_DEFER(leave());
+  Result<View> view = calls_.view(reign);
+  if (!view && view.error().code() == ErrorCode::kClosed) return fail(reign_has_ended(reign));
+  return view;
+}
+
+Result<void> ReignDoor::resign(Epoch reign, const std::string& why) {
+  if (!enter()) return ok();
+  KJ_DEFER(leave());
+  const Result<void> resigned = calls_.resign(reign, why);
+  return resigned || resigned.error().code() == ErrorCode::kClosed ? ok() : resigned;
+}
+
+bool ReignDoor::enter() {
+  const std::scoped_lock lock(mutex_);
+  if (!is_shut_) ++inside_;
+  return !is_shut_;
+}
+
+void ReignDoor::leave() {
+  const std::scoped_lock lock(mutex_);
+  if (--inside_ == 0) left_.notify_all();
 }
 
 // A later thread may get the id of the loop.

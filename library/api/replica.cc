@@ -31,6 +31,7 @@ namespace {
 
 // The loop may wait for a lock that the caller of the first view() holds.
 constexpr std::chrono::milliseconds kFirstViewPatience{1000};
+constexpr std::chrono::milliseconds kCancelLookInterval{50};
 
 class LoopReplica final : public LoopEngine<Replica> {
  public:
@@ -46,8 +47,10 @@ class LoopReplica final : public LoopEngine<Replica> {
   }
 
   Result<void> open(std::string image_path, JournalUrl url,
-                    std::function<void(const std::string&)> on_load) {
+                    std::function<void(const std::string&)> on_load,
+                    const std::stop_token& cancel) {
     on_load_ = std::move(on_load);
+    cancel_ = cancel;
     const bool far_away = kind_of(url).traits().far_away;
     return start(far_away, [this, image_path = std::move(image_path), url = std::move(url)](
                                Seams seams) { return open_replica(seams, image_path, url); });
@@ -100,7 +103,10 @@ class LoopReplica final : public LoopEngine<Replica> {
  private:
   Task<Result<kj::Own<EngineCore>>> open_replica(Seams seams, std::string image_path,
                                                  JournalUrl url) {
-    door_ = std::make_shared<ReignDoor>(std::bind_front(&LoopReplica::submit_in_reign, this));
+    door_ = std::make_shared<ReignDoor>(
+        ReignDoor::Calls{std::bind_front(&LoopReplica::submit_in_reign, this),
+                         std::bind_front(&LoopReplica::view_in_reign, this),
+                         std::bind_front(&LoopReplica::resign_in_reign, this)});
     RoleEvents events;
     events.active = [this](Epoch epoch, std::shared_ptr<const ReignHold> hold) {
       reign_ = Reign(epoch, std::move(hold), door_);
@@ -122,12 +128,35 @@ class LoopReplica final : public LoopEngine<Replica> {
                              threads.get(),
                              &leader_queue_,
                              on_load_};
-    CO_ASSIGN_OR_RETURN(StartedReplica started, co_await start_standby(seams, parts));
+    kj::Promise<Result<StartedReplica>> starting = start_standby(seams, parts);
+    if (cancel_.stop_possible()) starting = starting.exclusiveJoin(until_cancelled(seams.clock));
+    CO_ASSIGN_OR_RETURN(StartedReplica started, co_await kj::mv(starting));
     name_ = std::move(started.name);
     address_ = std::move(started.address);
     port_ = started.port;
     replica_ = started.replica;
     co_return started.core.attach(kj::mv(threads));
+  }
+
+  Task<Result<StartedReplica>> until_cancelled(Clock& clock) {
+    while (!cancel_.stop_requested()) co_await clock.after(kCancelLookInterval);
+    co_return fail(ErrorCode::kClosed, "the start is cancelled");
+  }
+
+  Result<View> view_in_reign(Epoch reign) {
+    return ask<View>("view", [this, reign]() -> kj::Promise<Result<View>> {
+      ReplicaCore& core = replica_->core();
+      std::optional<View> view;
+      if (core.reign() == reign && !core.unfit()) view = core.view_with(core.applied());
+      return view ? Result<View>(*std::move(view)) : fail(reign_has_ended(reign));
+    });
+  }
+
+  Result<void> resign_in_reign(Epoch reign, const std::string& why) {
+    return ask<void>("resign", [this, reign, why]() -> kj::Promise<Result<void>> {
+      if (replica_->core().reign() != reign) return ok();
+      return replica_->core().resign(why);
+    });
   }
 
   bool submit_in_reign(Epoch reign, Bytes transaction, Completion& done, bool may_wait) {
@@ -209,6 +238,7 @@ class LoopReplica final : public LoopEngine<Replica> {
 
   const ReplicaOptions roles_;
   std::function<void(const std::string&)> on_load_;
+  std::stop_token cancel_;  // ends the start
   // These three are set by open().
   std::string name_;  // in the elections
   std::string address_;
@@ -298,7 +328,8 @@ Result<std::unique_ptr<Replica>> Replica::start(Options options, ReplicaOptions 
 
 Result<std::unique_ptr<Replica>> start_replica(Options options, ReplicaOptions roles,
                                                StateMachine& machine,
-                                               std::function<void(const std::string&)> on_load) {
+                                               std::function<void(const std::string&)> on_load,
+                                               const std::stop_token& cancel) {
   if (options.writer_name.empty()) options.writer_name = roles.name;
   TRY(check_options(options));
   TRY(place_in_memory(options));
@@ -306,7 +337,7 @@ Result<std::unique_ptr<Replica>> start_replica(Options options, ReplicaOptions r
   TRY(check_replica_options(options, roles, url));
   ASSIGN_OR_RETURN(std::string images, image_path(options));
   auto replica = std::make_unique<LoopReplica>(std::move(options), std::move(roles), machine);
-  TRY(replica->open(std::move(images), std::move(url), std::move(on_load)));
+  TRY(replica->open(std::move(images), std::move(url), std::move(on_load), cancel));
   return replica;
 }
 

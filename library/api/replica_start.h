@@ -8,6 +8,7 @@
 #include <chrono>
 #include <functional>
 #include <memory>
+#include <stop_token>
 #include <string>
 #include <vector>
 
@@ -87,10 +88,11 @@ struct StartedReplica {
 };
 
 // As Replica::start(), and reports the progress of loading the state to `on_load` (see
-// LeaderConfig). May be called from any thread.
+// LeaderConfig). May be called from any thread. kClosed: `cancel` has ended the start.
 Result<std::unique_ptr<Replica>> start_replica(Options options, ReplicaOptions roles,
                                                StateMachine& machine,
-                                               std::function<void(const std::string&)> on_load);
+                                               std::function<void(const std::string&)> on_load,
+                                               const std::stop_token& cancel = {});
 
 // Resolves when the replica has loaded its state and follows the log as a standby. `parts` must
 // outlive the task.

@@ -7,8 +7,10 @@
 #include <pthread.h>
 #include <sys/stat.h>
 
+#include <atomic>
 #include <condition_variable>
 #include <filesystem>
+#include <future>
 #include <mutex>
 #include <system_error>
 #include <thread>
@@ -40,7 +42,7 @@ class WholeService final : public Service {
     if (!stopped) log(LogLevel::kError, stopped.error().within("stopping").text());
   }
 
-  Result<void> open(StateMachine& machine) {
+  Result<void> open(StateMachine& machine, const std::stop_token& cancel = {}) {
     ASSIGN_OR_RETURN(const KindTraits journal, traits_of_journal(options_.engine.journal));
     // Reading the names fails if the file has no certificate. That is no error here, because the
     // program may have set the certificates itself.
@@ -51,7 +53,7 @@ class WholeService final : public Service {
     // The keeper starts first: the replica's start may block until an operator adds its name to the
     // node's lists in the file.
     TRY(start_keeper());
-    TRY(open_replica(machine));
+    TRY(open_replica(machine, cancel));
     const bool by_leases = options_.replica.elector == ReplicaOptions::Elector::kLeases;
     if (by_leases && journal.own_directory)
       TRY(replica_->lead());
@@ -60,6 +62,7 @@ class WholeService final : public Service {
           "nobody leads until a program calls lead(): the journal's address "
           "lacks ?elect=yes");
     fetch_status();
+    is_open_ = true;
     announce();
     return ok();
   }
@@ -88,7 +91,7 @@ class WholeService final : public Service {
       pages_ = nullptr;
       set_under_mutex([&] {
         stopped_ = closed ? node_stopped : closed;
-        if (signals_) signals_->wake();
+        wake_signals();
       });
     });
     return wait();
@@ -106,7 +109,43 @@ class WholeService final : public Service {
       if (stopped_) return *stopped_;
       ASSIGN_OR_RETURN(signals_, StopSignals::take());
     }
+    wait_for_stop_signal();
+    return stop();
+  }
+
+  // The start runs on another thread, so that this one can wait for the signals.
+  Result<void> run(std::unique_ptr<StopSignals> signals, StateMachine& machine,
+                   const WorkBesideService& work) {
+    signals_ = std::move(signals);
+    std::promise<Result<void>> opening;
+    std::future<Result<void>> opened = opening.get_future();
+    const auto open_and_work = [&](const std::stop_token& cancel) {
+      const Result<void> result = open(machine, cancel);
+      const bool is_cancelled =
+          !result && cancel.stop_requested() && result.error().code() == ErrorCode::kClosed;
+      opening.set_value(is_cancelled ? ok() : result);
+      if (!result) set_under_mutex([this] { wake_signals(); });
+      if (result && work) work(*this, cancel);
+    };
+    std::jthread starter;
+    try {
+      starter = std::jthread(open_and_work);
+    } catch (const std::system_error& error) {
+      return fail(ErrorCode::kBusy, "starting a thread: " + error.code().message());
+    }
+    wait_for_stop_signal();
+    starter.request_stop();
+    TRY(opened.get());
+    return stop();
+  }
+
+ private:
+  void wait_for_stop_signal() {
     while (signals_->wait() == StopSignals::Event::kReload) {
+      if (!is_open_) {
+        log(LogLevel::kInfo, "still starting: changed certificates and names count within 5 s");
+        continue;
+      }
       const Result<void> reloaded = reload();
       log(reloaded ? LogLevel::kInfo : LogLevel::kError,
           reloaded ? "reloaded" : reloaded.error().within("reloading").text());
@@ -114,10 +153,13 @@ class WholeService final : public Service {
     // Restore the old handlers, so that a second signal during the stop has its old effect.
     set_under_mutex([this] { signals_ = nullptr; });
     log(LogLevel::kInfo, "stopping");
-    return stop();
   }
 
- private:
+  // Precondition: mutex_ is held.
+  void wake_signals() {
+    if (signals_) signals_->wake();
+  }
+
   void log(LogLevel level, const std::string& line) const { options_.engine.log(level, line); }
 
   template <typename Change>
@@ -161,7 +203,7 @@ class WholeService final : public Service {
     return ok();
   }
 
-  Result<void> open_replica(StateMachine& machine) {
+  Result<void> open_replica(StateMachine& machine, const std::stop_token& cancel) {
     // Without a node, nothing else creates the directory `dir` of the configuration. An error is
     // ignored here, because the replica reports it when it opens the images.
     const std::filesystem::path images = options_.engine.image_directory;
@@ -169,7 +211,7 @@ class WholeService final : public Service {
       ::mkdir(images.parent_path().c_str(), 0700);
     const auto on_load = [this](const std::string& progress) { mirror_.note_load(progress); };
     ASSIGN_OR_RETURN(auto started,
-                     start_replica(options_.engine, options_.replica, machine, on_load));
+                     start_replica(options_.engine, options_.replica, machine, on_load, cancel));
     const std::scoped_lock lock(naming_);
     set_under_mutex([&] { replica_ = std::move(started); });
     return names_ == ServiceNames::of(options_) ? ok() : give_names();
@@ -240,8 +282,9 @@ class WholeService final : public Service {
   std::condition_variable changed_;
   bool ending_ = false;
   std::optional<Result<void>> stopped_;
-  std::unique_ptr<StopSignals> signals_;  // changed only by the thread in run_until_signal()
+  std::unique_ptr<StopSignals> signals_;  // changed only by the thread that waits for them
 
+  std::atomic<bool> is_open_{false};
   std::once_flag stopping_;
   ReplicaMirror mirror_;
   std::unique_ptr<ReplicaPages> pages_;
@@ -251,6 +294,18 @@ class WholeService final : public Service {
 };
 
 }  // namespace
+
+Result<void> Service::run_as_main(const std::string& file, StateMachine& machine) {
+  ASSIGN_OR_RETURN(auto signals, StopSignals::take());
+  ASSIGN_OR_RETURN(ServiceOptions options, ServiceOptions::read(file));
+  return WholeService(std::move(options)).run(std::move(signals), machine, nullptr);
+}
+
+Result<void> Service::run_as_main(ServiceOptions options, StateMachine& machine,
+                                  const WorkBesideService& work) {
+  ASSIGN_OR_RETURN(auto signals, StopSignals::take());
+  return WholeService(std::move(options)).run(std::move(signals), machine, work);
+}
 
 Result<std::unique_ptr<Service>> Service::start(const std::string& file, StateMachine& machine) {
   ASSIGN_OR_RETURN(ServiceOptions options, ServiceOptions::read(file));

@@ -30,7 +30,7 @@ void note_signal(int number) {
 
 Result<std::unique_ptr<StopSignals>> StopSignals::take() {
   if (signals_are_taken.exchange(true))
-    return fail(ErrorCode::kBusy, "another call of run_until_signal() handles the signals");
+    return fail(ErrorCode::kBusy, "another Service handles the signals");
   return std::unique_ptr<StopSignals>(new StopSignals());
 }
 

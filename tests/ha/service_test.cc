@@ -207,6 +207,57 @@ TEST_F(ServiceTest, handles_signals_only_while_it_is_asked_to) {
   }
 }
 
+TEST_F(ServiceTest, a_start_that_waits_survives_sighup_and_ends_at_sigterm) {
+  ServiceOptions options = small("journal = 'file://@/journal'");
+  options.engine.create_if_missing = false;
+  bool has_heard_hangup = false;
+  options.engine.log = [&](LogLevel, std::string_view line) {
+    if (line.starts_with("waiting for the journal")) std::raise(SIGHUP);
+    if (line.starts_with("still starting")) has_heard_hangup = std::raise(SIGTERM) == 0;
+  };
+  const auto before = action_of(SIGTERM);
+  EXPECT_TRUE(Service::run_as_main(options, state_));
+  EXPECT_TRUE(has_heard_hangup);
+  EXPECT_EQ(action_of(SIGTERM), before);
+}
+
+TEST_F(ServiceTest, runs_work_beside_it_and_tells_why_a_start_fails) {
+  ServiceOptions options = small("journal = 'file://@/journal'");
+  int commits = 0;
+  const auto work = [&](Service& service, const std::stop_token& stop) {
+    if (service.replica().submit(as_bytes("one")).get()) ++commits;
+    std::raise(SIGINT);
+    while (!stop.stop_requested()) std::this_thread::yield();
+  };
+  EXPECT_TRUE(Service::run_as_main(options, state_, work));
+  options.http = "no address";
+  EXPECT_EQ(Service::run_as_main(options, state_, work).error().code(),
+            ErrorCode::kInvalidArgument);
+  EXPECT_EQ(commits, 1);
+}
+
+TEST_F(ServiceTest, active_reads_and_resigns_through_its_reign_and_no_later_one) {
+  ServiceOptions options = small("journal = 'file://@/journal'");
+  std::promise<Reign> resigned;
+  std::future<Reign> when_resigned = resigned.get_future();
+  options.replica.active = [&, is_first = true](const Reign& reign) mutable {
+    if (!std::exchange(is_first, false)) return;
+    const TxId written = reign.submit(as_bytes("one")).get().value().txid;
+    EXPECT_GE(reign.view().value().txid(), written);
+    EXPECT_TRUE(reign.resign("it cannot work"));
+    resigned.set_value(reign);
+  };
+  ASSERT_NO_FATAL_FAILURE(start(options));
+  const Reign old = when_resigned.get();
+  const Reign next = service_->replica().lead().value();
+  EXPECT_GT(next.epoch(), old.epoch());
+  EXPECT_TRUE(old.resign("too late"));
+  EXPECT_EQ(old.view().error().code(), ErrorCode::kNotActive);
+  EXPECT_TRUE(next.view());
+  service_ = nullptr;
+  EXPECT_EQ(next.view().error().code(), ErrorCode::kNotActive);
+}
+
 TEST_F(ServiceTest, reads_a_profile_with_paths_from_its_folder) {
   const auto read = [this](const std::string& text) {
     return ClientOptions::read(write(text, "profile.toml"));
