@@ -3,15 +3,23 @@
 #   "jobs.capnp.h"   the types, as Cap'n Proto generates them
 #   "jobs.schema.h"  varve::schemas::jobs(): the compiled schema, for SchemaInfo::compiled
 # A schema may import "/varve/varve.capnp", and others by names that begin at the current folder.
+# For an absolute path outside that folder, names begin at the folder of the schema.
 find_program(VARVE_CAPNP capnp REQUIRED)
 find_program(VARVE_CAPNPC_CXX capnpc-c++ REQUIRED)
 
 function(varve_embed_schema target)
   get_property(imports GLOBAL PROPERTY VARVE_SCHEMA_IMPORTS)
-  set(root ${CMAKE_CURRENT_SOURCE_DIR})
   set(output ${CMAKE_CURRENT_BINARY_DIR}/${target}.schemas)
   set(scripts ${CMAKE_CURRENT_FUNCTION_LIST_DIR})
   foreach(schema ${ARGN})
+    set(root ${CMAKE_CURRENT_SOURCE_DIR})
+    if(IS_ABSOLUTE ${schema})
+      cmake_path(IS_PREFIX root ${schema} NORMALIZE is_below)
+      if(NOT is_below)
+        get_filename_component(root ${schema} DIRECTORY)
+      endif()
+      file(RELATIVE_PATH schema ${root} ${schema})
+    endif()
     string(REGEX REPLACE "\\.capnp$" "" stem ${schema})
     get_filename_component(name ${stem} NAME)
     string(MAKE_C_IDENTIFIER ${name} function)
