@@ -214,7 +214,6 @@ final class Callbacks extends Peer {
   }
 
   void active(long epoch) throws VarveException {
-    session.hasSeenLeader = true;
     session.watch.ofListener.begin();
     try {
       if (listener != null) {

@@ -41,9 +41,13 @@ public interface Endpoint extends AutoCloseable {
    * Waits for what was submitted, completes every future, and frees all. Later calls fail with
    * {@link ErrorCode#CLOSED}. In a callback of any kind it only begins to close, and returns.
    *
-   * <p>The close waits for the callbacks, and one of them may be waiting for the caller. So after
-   * 5 s in one callback the call fails with {@link ErrorCode#BUSY}, and the close goes on. The
-   * thread that has opened this endpoint waits 60 s.
+   * <p>The call waits for the callbacks, and logs one that takes 5 s. If that callback joins the
+   * calling thread or needs its lock, the call fails with {@link ErrorCode#BUSY}, and the close
+   * goes on.
+   *
+   * <p>A callback that waits for a future, a latch or an executor may be waiting for the caller
+   * too. Then a thread that a callback has made gets {@code BUSY} after 5 s, and another one after
+   * 60 s. A shutdown hook and the thread that has opened this endpoint keep waiting.
    */
   @Override
   void close() throws VarveException;

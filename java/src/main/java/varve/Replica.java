@@ -134,21 +134,24 @@ public final class Replica implements Endpoint {
   }
 
   /**
-   * Waits until another thread has closed this replica, or until it fails.
+   * Waits until another thread has closed this replica. A failure does not end the wait: the
+   * journal node still serves, so that {@code varve ha skip} can let the replica resume.
    *
-   * <p>After a failure of the state machine the replica is still open, and its journal node serves.
-   * Another call waits on, so that {@code varve ha skip} can let it resume. A replica with a node
-   * does so at once when {@code apply} throws before any replica has led since its start. Another
-   * restart would not help then, and that command needs the node.
-   *
-   * @throws java.io.UncheckedIOException with a {@link VarveException}: the replica has failed, it
-   *     has closed by itself, or the close has failed
+   * @throws java.io.UncheckedIOException with a {@link VarveException}: the replica has closed by
+   *     itself, or the close has failed
    */
   public void await() throws InterruptedException {
-    session.await();
+    session.await(false);
   }
 
-  /** It also throws when the replica has failed, unless {@link #await} has told that. */
+  /**
+   * As {@link #await}, but it also throws when the replica fails, once for each failure. The
+   * replica is then still open. Keep it open if {@code varve ha skip} needs its journal node.
+   */
+  public void awaitCloseOrFailure() throws InterruptedException {
+    session.await(true);
+  }
+
   @Override
   public void close() throws VarveException {
     session.close();

@@ -83,9 +83,6 @@ final class Session {
   /** A replica has started. */
   volatile boolean isReplica;
 
-  /** Some replica has led since the start. */
-  volatile boolean hasSeenLeader;
-
   final Throwables refusals = new Throwables();
   final Watch watch = new Watch(this::failure, this::closeNative);
 
@@ -242,11 +239,11 @@ final class Session {
     return closing;
   }
 
-  void await() throws InterruptedException {
+  void await(boolean endsAtFailure) throws InterruptedException {
     if (isInCallback()) {
       throw new IllegalStateException("a callback waits for the close, which waits for it");
     }
-    watch.await();
+    watch.await(endsAtFailure);
   }
 
   void close() throws VarveException {
@@ -274,36 +271,19 @@ final class Session {
     try {
       Status status = new Status(new FieldReader(Native.status(handle.address)), thrown);
       if (status.role() != Status.Role.FAILED) {
-        hasSeenLeader = hasSeenLeader || Native.leader(handle.address) != null;
-      } else if (!needsSkip()) {
-        String why = "the replica has failed: " + status.failure();
-        return new VarveException(ErrorCode.CLOSED, why, thrown);
+        return null;
       }
-      return null;
-    } catch (VarveException noneLeads) {
+      String why = "the replica has failed: " + status.failure();
+      return new VarveException(ErrorCode.CLOSED, why, thrown);
+    } catch (VarveException noStatus) {
       return null;
     }
-  }
-
-  /**
-   * No replica has got past an exception of apply() since this one started. A restart would meet it
-   * again, and would take away a node that `varve ha skip` needs.
-   */
-  private boolean needsSkip() throws VarveException {
-    return !hasSeenLeader
-        && thrown != null
-        && !(thrown instanceof OutOfMemoryError)
-        && Native.hasNode(handle.address);
   }
 
   /** Returns the error, or null. */
   private VarveException closeNative() {
     try {
-      try {
-        watch.note(failure());
-      } finally {
-        Native.close(handle.address);
-      }
+      Native.close(handle.address);
       return null;
     } catch (VarveException e) {
       return withCause(e);
@@ -391,9 +371,6 @@ final class Session {
       queries.get(number).finish(result);
       queries.remove(number);
       return;
-    }
-    if (!hasSeenLeader && result instanceof Answer) {
-      hasSeenLeader = true;
     }
     Line line = lineOf(number);
     if (number != line.completed + 1) {

@@ -12,8 +12,7 @@ import java.util.function.Supplier;
  */
 final class Watch {
   private static final long INTERVAL_MS = 200;
-  private static final long CALLBACK_SECONDS_MAX = 5;
-  private static final long CALLBACK_SECONDS_MAX_OF_OWNER = 60;
+  private static final long UNKNOWN_WAIT_SECONDS_MAX = 60;
 
   final Callback ofFutures = new Callback("the callback of a future");
   final Callback ofListener = new Callback("the RoleListener");
@@ -22,14 +21,14 @@ final class Watch {
   private final Thread owner = Thread.currentThread(); // a callback seldom waits for this one
   private final Supplier<VarveException> failureNow;
   private final Supplier<VarveException> closeNative;
-  private boolean hasWarned; // belongs to the thread
 
   // All below are under this object's lock.
   private boolean isClosing;
   private boolean hasEnded;
   private VarveException failure; // of the replica; a skip record can end it
   private VarveException fatal; // the close has failed, or nobody has asked for it
-  private VarveException heard; // the last of the two that the program has got
+  private VarveException heardFailure;
+  private boolean hasHeardFatal;
 
   /** Both return an error, or null. */
   Watch(Supplier<VarveException> failureNow, Supplier<VarveException> closeNative) {
@@ -70,15 +69,18 @@ final class Watch {
     return !hasEnded;
   }
 
-  synchronized void await() throws InterruptedException {
-    VarveException known = heard;
-    while (!hasEnded && (failure == null || failure == known)) {
+  synchronized void await(boolean endsAtFailure) throws InterruptedException {
+    VarveException known = heardFailure;
+    while (!hasEnded) {
+      if (endsAtFailure && failure != null && failure != known) {
+        heardFailure = failure;
+        throw new UncheckedIOException(failure.getMessage(), failure);
+      }
       wait();
     }
-    VarveException why = fatal != null ? fatal : failure != known ? failure : null;
-    if (why != null) {
-      heard = why;
-      throw new UncheckedIOException(why.getMessage(), why);
+    if (fatal != null) {
+      hasHeardFatal = true;
+      throw new UncheckedIOException(fatal.getMessage(), fatal);
     }
   }
 
@@ -98,31 +100,57 @@ final class Watch {
         Thread.currentThread().interrupt();
       }
     }
-    VarveException why = fatal != null ? fatal : failure;
-    if (why != null && why != heard) {
-      heard = why;
-      throw why;
+    if (fatal != null && !hasHeardFatal) {
+      hasHeardFatal = true;
+      throw fatal;
     }
   }
 
   private void checkIsNotHeldUp(Callback callback, long waited) throws VarveException {
-    long most =
-        Thread.currentThread() == owner ? CALLBACK_SECONDS_MAX_OF_OWNER : CALLBACK_SECONDS_MAX;
-    if (Math.min(waited, callback.runsForSeconds()) >= most) {
+    long seconds = Math.min(waited, callback.runsForSeconds());
+    if (seconds < Callback.SLOW_SECONDS) {
+      return;
+    }
+    callback.logIfSlow("close() waits for it");
+    if (isDeadlock(callback, seconds)) {
       throw new VarveException(
           ErrorCode.BUSY,
           String.format(
               "closing: %s has not returned within %d s, and may be waiting for this thread. The"
                   + " close ends when it returns",
-              callback, most),
+              callback, seconds),
           callback.place());
+    }
+  }
+
+  /**
+   * A callback may block, and it may wait for the caller of close(). The JVM cannot always tell the
+   * two apart. In doubt a shutdown hook and the owner wait, because the JVM may end after them.
+   */
+  boolean isDeadlock(Callback callback, long seconds) {
+    Callback.Wait wait = callback.waits();
+    if (wait != Callback.Wait.FOR_AN_UNKNOWN_THREAD) {
+      return wait == Callback.Wait.FOR_THIS_THREAD;
+    }
+    return Thread.currentThread() != owner
+        && !isJvmEnding()
+        && (callback.hasMadeThisThread() || seconds >= UNKNOWN_WAIT_SECONDS_MAX);
+  }
+
+  private boolean isJvmEnding() {
+    try {
+      Runtime.getRuntime().removeShutdownHook(thread); // it is no hook, so this only asks
+      return false;
+    } catch (IllegalStateException | SecurityException e) {
+      return true;
     }
   }
 
   private void run() {
     while (restUnlessClosing()) {
       try {
-        look();
+        ofFutures.logIfSlow("all later futures wait for it. It must not wait for one of them");
+        note(failureNow.get());
       } catch (RuntimeException | OutOfMemoryError e) {
         continue; // the logger is broken, or the heap is full for a moment
       }
@@ -133,21 +161,8 @@ final class Watch {
     }
   }
 
-  private void look() {
-    boolean hangs = ofFutures.runsForSeconds() >= CALLBACK_SECONDS_MAX;
-    if (hangs && !hasWarned) {
-      Session.LOG.error(
-          "The callback of a future has run for {} s, and all later futures wait for it. It must"
-              + " not wait for one of them",
-          CALLBACK_SECONDS_MAX,
-          ofFutures.place());
-    }
-    hasWarned = hangs;
-    note(failureNow.get());
-  }
-
   /** Takes the replica's failure, or null. */
-  synchronized void note(VarveException now) {
+  private synchronized void note(VarveException now) {
     if ((now == null) != (failure == null)) {
       failure = now;
       notifyAll();

@@ -90,7 +90,7 @@ public class ChangedProgramTest extends World {
     Replica.Builder standby = Replica.builder(journal).name("old").imageDirectory(path("old"));
     Replica outdated = own(standby.option("build", "1").start(old));
     write(leader, "pause");
-    Exception failure = assertThrows(UncheckedIOException.class, outdated::await);
+    Exception failure = assertThrows(UncheckedIOException.class, outdated::awaitCloseOrFailure);
     expect("what is pause?", failure.getMessage());
     outdated.close();
     assertEquals(Arrays.asList("add"), old.notes);

@@ -1,8 +1,10 @@
 package varve;
 
 import static org.junit.Assert.assertEquals;
+import static org.junit.Assert.assertFalse;
 import static org.junit.Assert.assertSame;
 import static org.junit.Assert.assertThrows;
+import static org.junit.Assert.assertTrue;
 
 import java.io.UncheckedIOException;
 import java.util.LinkedList;
@@ -20,33 +22,46 @@ public class EndTest extends World {
   private final RuntimeException bug = new IllegalStateException("a bug");
 
   @Test
-  public void awaitThrowsOnceWhenApplyHasFailed() throws Exception {
+  public void awaitCloseOrFailureThrowsOnceWhenApplyHasFailed() throws Exception {
     Replica replica = start(new Notes().throwing("apply poison", bug));
     replica.submit(bytes("poison"));
-    assertSame(bug, assertThrows(UncheckedIOException.class, replica::await).getCause().getCause());
+    Exception failure = assertThrows(UncheckedIOException.class, replica::awaitCloseOrFailure);
+    assertSame(bug, failure.getCause().getCause());
     assertEquals(Status.Role.FAILED, replica.status().role());
     beside(replica::close);
-    replica.await();
+    replica.awaitCloseOrFailure();
   }
 
   @Test
-  public void closeThrowsWhenNobodyHasHeardOfTheFailure() throws Exception {
-    Replica replica = start(new Notes().throwing("apply poison", bug));
-    replica.submit(bytes("poison"));
-    until(() -> replica.status().role() == Status.Role.FAILED);
-    assertSame(bug, assertThrows(VarveException.class, replica::close).getCause());
-    replica.close();
+  public void inDoubtOnlyTheOwnerWaitsForACallbackWithoutALimit() throws Exception {
+    Watch watch = new Watch(() -> null, () -> null);
+    Callback callback = watch.ofListener;
+    CountDownLatch released = new CountDownLatch(1);
+    beside(
+        () -> {
+          callback.begin();
+          released.await();
+        });
+    until(() -> callback.runsForSeconds() > 0);
+    until(() -> callback.waits() == Callback.Wait.FOR_AN_UNKNOWN_THREAD);
+    assertFalse(watch.isDeadlock(callback, 3600));
+    beside(() -> assertFalse(watch.isDeadlock(callback, 59))).get();
+    beside(() -> assertTrue(watch.isDeadlock(callback, 60))).get();
+    released.countDown();
   }
 
   @Test
-  public void aRestartedReplicaWithANodeWaitsForTheSkip() throws Exception {
+  public void aReplicaWaitsForTheSkipBeforeAndAfterARestart() throws Exception {
     String node = "127.0.0.1:" + freePort();
     Replica.Builder builder = member("a", node, "quorum://" + node + "/notes");
     Replica first = own(builder.start(new Notes().throwing("apply poison", bug)));
     long poison = write(first, "a").txid() + 1;
     first.submit(bytes("poison"));
-    assertThrows(UncheckedIOException.class, first::await);
+    FutureTask<Void> waiting = beside(first::await);
+    assertThrows(UncheckedIOException.class, first::awaitCloseOrFailure);
+    assertFalse(waiting.isDone());
     first.close();
+    waiting.get();
 
     Replica second = own(builder.start(new Notes().throwing("apply poison", bug)));
     FutureTask<Void> main = beside(second::await);

@@ -45,7 +45,7 @@ public final class Ledger extends MapState {
         .option("checkpoint_transactions", Long.parseLong(args[1]))
         .option("extra_transactions_kept", Long.parseLong(args[1]))
         .start(new Ledger(Integer.parseInt(args[0])))
-        .await();
+        .awaitCloseOrFailure();
   }
 
   static long[] accountOf(byte[] bytes) {
