@@ -163,7 +163,7 @@ final class Callbacks extends Peer {
   synchronized Object save(int inForce) {
     try {
       enter(inForce);
-      return new Saving(machine);
+      return new Saving(machine, false);
     } catch (Throwable thrown) {
       Session.LOG.error("save() has thrown", thrown);
       throw thrown;

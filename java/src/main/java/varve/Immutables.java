@@ -10,7 +10,11 @@ final class Immutables {
       new ClassValue<Boolean>() {
         @Override
         protected Boolean computeValue(Class<?> type) {
-          return isImmutable(type, 0);
+          try {
+            return isImmutable(type, 0);
+          } catch (LinkageError | SecurityException e) {
+            return false; // a field may have the type of an optional library that is absent
+          }
         }
       };
 

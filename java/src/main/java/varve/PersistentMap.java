@@ -29,6 +29,9 @@ public final class PersistentMap<K, V> extends OrderedMap<K, V> {
   /** Saving.newest() when the map last changed, or handed out a value that can change. */
   private volatile long touchedAt;
 
+  /** Saving.newest() when the map last changed. */
+  private volatile long changedAt;
+
   /** Of the images that are being written. */
   private volatile List<WeakReference<Encoder>> encoders = Collections.emptyList();
 
@@ -60,7 +63,8 @@ public final class PersistentMap<K, V> extends OrderedMap<K, V> {
   /**
    * Returns the map as it is now, for {@link StateMachine#save}. Entries are encoded later, one at
    * a time. While Varve writes the image, the map encodes a value before it hands that value out.
-   * So a change in place does not reach the image.
+   * So a change in place does not reach the image. If that delays commits by 250 ms within a
+   * second, Varve logs a warning, and ends this protection for the image.
    */
   public Iterable<byte[]> records(BiFunction<? super K, ? super V, byte[]> encode) {
     Saving saving = Saving.ofThisThread();
@@ -86,13 +90,13 @@ public final class PersistentMap<K, V> extends OrderedMap<K, V> {
   @Override
   @SuppressWarnings("unchecked")
   public boolean containsKey(Object key) {
-    return key != null && checked(tree.get((K) key)) != null;
+    return key != null && lookedUp(tree.get((K) key)) != null;
   }
 
   @Override
   @SuppressWarnings("unchecked")
   public V get(Object key) {
-    return key == null ? null : handOut((K) key, checked(tree.get((K) key)));
+    return key == null ? null : handOut((K) key, lookedUp(tree.get((K) key)));
   }
 
   @Override
@@ -129,6 +133,9 @@ public final class PersistentMap<K, V> extends OrderedMap<K, V> {
       throw new UnsupportedOperationException("a frozen map cannot be changed");
     }
     touch();
+    if (changedAt != touchedAt) {
+      changedAt = touchedAt;
+    }
   }
 
   private void touch() {
@@ -138,11 +145,23 @@ public final class PersistentMap<K, V> extends OrderedMap<K, V> {
     }
   }
 
-  /** Follows each read. A change sets touchedAt first, so no change under way is missed. */
+  /** Follows a read of the whole map. A change sets changedAt first, so none is missed. */
   private <T> T checked(T read) {
     Saving saving = live == this ? Saving.ofThisThread() : null;
-    if (saving != null) {
-      saving.checkIsNotNewer(touchedAt);
+    if (saving != null && saving.isOlderThan(changedAt)) {
+      throw new IllegalStateException(
+          "the records of save() read a PersistentMap that apply() has changed since, so the image"
+              + " would be newer than its txid. Call records() or freeze() in save() itself, and"
+              + " not in a lambda that runs later");
+    }
+    return lookedUp(read);
+  }
+
+  /** Follows the read of one entry, which may be the same as at save(). */
+  private <T> T lookedUp(T read) {
+    Saving saving = live == this ? Saving.ofThisThread() : null;
+    if (saving != null && saving.isOlderThan(touchedAt)) {
+      saving.suspect("its records read a PersistentMap that apply() has used since save()");
     }
     return read;
   }

@@ -1,11 +1,20 @@
 package varve;
 
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import static java.util.concurrent.TimeUnit.SECONDS;
+
 import java.lang.ref.WeakReference;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collection;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Executor;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
@@ -17,24 +26,50 @@ import varve.internal.FieldWriter;
  * The records of one save(), on their way into an image. They must show the state as it was at that
  * call, though workers fetch them while apply() goes on. Where a later change can be seen, it is
  * kept out of the image, or the image fails.
+ *
+ * <p>For that the loop waits for the program's iterator() and for some calls of its encoders. Both
+ * may be slow or take a lock. So they run on the thread "varve-save", and the wait has a limit.
  */
 final class Saving {
   private static final int BATCH_BYTES = 64 << 10;
+  private static final int COPIED_BYTES_MAX = 16 << 20;
+  private static final long SLICE_MS = 10;
+  private static final int SLICES_PER_SECOND_MAX = 25;
   private static final AtomicLong NEWEST = new AtomicLong();
   private static final ThreadLocal<Saving> CURRENT = new ThreadLocal<>();
 
   private final Lock encoding = new ReentrantLock(true);
   private final List<WeakReference<?>> references = new ArrayList<>();
   private final FieldWriter batch = new FieldWriter();
-  private final Iterator<byte[]> records;
+  private final Executor helper =
+      new ThreadPoolExecutor(0, 1, 100, MILLISECONDS, new LinkedBlockingQueue<>(), Saving::daemon);
+  private final CompletableFuture<Iterator<byte[]>> records = new CompletableFuture<>();
+  private final boolean stopsOnSuspicion;
   private volatile long number = Long.MAX_VALUE; // until save() has returned
   private volatile Throwable failure;
+  private volatile boolean hasWarned;
   private boolean hasEnded;
 
-  /** Runs on the loop. It also makes the iterator, because an Iterable may read the state then. */
-  Saving(StateMachine machine) {
-    records = within(() -> iteratorOf(machine.save()));
+  // These belong to the loop.
+  private long secondBegan = System.nanoTime();
+  private int slicesWaited;
+  private boolean hasGivenUp;
+
+  /** Runs on the loop. It waits for the iterator, because an Iterable may read the state then. */
+  Saving(StateMachine machine, boolean stopsOnSuspicion) {
+    this.stopsOnSuspicion = stopsOnSuspicion;
+    Iterable<byte[]> saved =
+        Objects.requireNonNull(within(machine::save), "save() has returned null");
     number = NEWEST.incrementAndGet();
+    if (machine instanceof MapState || storesItsElements(saved)) { // no code of the program runs
+      records.complete(iteratorOf(saved));
+    } else if (!endsInTime(() -> records.complete(iteratorOf(saved)))) {
+      if (stopsOnSuspicion) {
+        records.join();
+      } else {
+        suspect("iterator() of the result of save() is slow, and may read the state too late");
+      }
+    }
   }
 
   /** The number of the last save() in this JVM. */
@@ -71,13 +106,19 @@ final class Saving {
     return reference;
   }
 
-  /** The program's code has read something that has last changed when newest() was `changedAt`. */
-  void checkIsNotNewer(long changedAt) {
-    if (changedAt >= number) {
-      throw new IllegalStateException(
-          "the records of save() read a PersistentMap that apply() has used since, so the image"
-              + " would be newer than its txid. Call records() or freeze() in save() itself, and"
-              + " not in a lambda that runs later");
+  /** Whether save() had returned when newest() had this value. */
+  boolean isOlderThan(long newestThen) {
+    return newestThen >= number;
+  }
+
+  /** Reports something that a correct program can cause too. */
+  void suspect(String reason) {
+    String text = "the image may be newer than its txid: " + reason;
+    if (stopsOnSuspicion) {
+      failure = new IllegalStateException(text);
+    } else if (!hasWarned) {
+      hasWarned = true;
+      Session.LOG.warn("Unless the result of save() never changes, {}", text);
     }
   }
 
@@ -91,20 +132,59 @@ final class Saving {
     }
   }
 
-  /** Runs an encoder within apply(). An exception fails the image, and not the transaction. */
+  /** Runs an encoder for apply(). An exception fails the image, and not the transaction. */
   void help(Supplier<?> encode) {
-    try {
-      if (failure == null) {
-        alone(() -> within(encode));
-      }
-    } catch (Throwable thrown) {
-      failure = thrown;
+    if (failure == null && !hasGivenUp && !endsInTime(() -> alone(encode))) {
+      hasGivenUp = true;
+      suspect("an encoder of records() is slow, so apply() gets values that are not encoded yet");
     }
   }
 
+  /** Counts the wait in slices, so that a pause of the whole JVM costs only one. */
+  private boolean endsInTime(Supplier<?> code) {
+    CountDownLatch ended = begin(code);
+    if (System.nanoTime() - secondBegan > SECONDS.toNanos(1)) {
+      secondBegan = System.nanoTime();
+      slicesWaited = 0;
+    }
+    for (; slicesWaited < SLICES_PER_SECOND_MAX; slicesWaited++) {
+      try {
+        if (ended.await(SLICE_MS, MILLISECONDS)) {
+          return true;
+        }
+      } catch (InterruptedException leftByTheProgram) {
+        continue;
+      }
+    }
+    return false;
+  }
+
+  private CountDownLatch begin(Supplier<?> code) {
+    CountDownLatch ended = new CountDownLatch(1);
+    helper.execute(
+        () -> {
+          try {
+            within(code);
+          } catch (Throwable thrown) {
+            failure = thrown;
+            records.complete(null);
+          } finally {
+            ended.countDown();
+          }
+        });
+    return ended;
+  }
+
+  private static Thread daemon(Runnable work) {
+    Thread thread = new Thread(work, "varve-save");
+    thread.setDaemon(true);
+    return thread;
+  }
+
   private boolean fill() {
-    while (batch.size() < BATCH_BYTES && records.hasNext()) {
-      batch.bytes(records.next());
+    Iterator<byte[]> rest = records.join();
+    while (failure == null && batch.size() < BATCH_BYTES && rest.hasNext()) {
+      batch.bytes(rest.next());
     }
     if (failure != null) {
       throw Throwables.unchecked(failure);
@@ -123,14 +203,41 @@ final class Saving {
 
   /** A collection may be the state itself, and so may its arrays. */
   static Iterator<byte[]> iteratorOf(Iterable<byte[]> saved) {
-    if (!(Objects.requireNonNull(saved, "save() has returned null") instanceof Collection)) {
-      return saved.iterator();
+    if (!storesItsElements(saved)) {
+      return saved instanceof Collection ? withCopiedStart(saved.iterator()) : saved.iterator();
     }
     List<byte[]> all = new ArrayList<>((Collection<byte[]>) saved);
     int[] checksums = all.stream().mapToInt(Bytes::crcOf).toArray();
     return IntStream.range(0, all.size())
         .mapToObj(i -> unchanged(all.get(i).clone(), checksums[i]))
         .iterator();
+  }
+
+  /** A wrapper or a class of the program may make each element on demand. */
+  private static boolean storesItsElements(Iterable<byte[]> saved) {
+    return saved instanceof Collection
+        && saved.getClass().getName().matches("java\\.util\\.(?!Collections|Abstract).*");
+  }
+
+  /** The records may share one array, and all of them together may exceed the heap. */
+  private static Iterator<byte[]> withCopiedStart(Iterator<byte[]> all) {
+    List<byte[]> start = new ArrayList<>();
+    for (long bytes = 0; bytes < COPIED_BYTES_MAX && all.hasNext(); ) {
+      byte[] record = all.next().clone();
+      start.add(record);
+      bytes += record.length + 32; // with the header of the array, and the reference
+    }
+    Saving saving = ofThisThread();
+    if (!all.hasNext()) {
+      return start.iterator();
+    } else if (saving != null && saving.stopsOnSuspicion) {
+      all.forEachRemaining(record -> start.add(record.clone()));
+      return start.iterator();
+    } else if (saving != null) {
+      saving.suspect("its collection is too large for a copy");
+    }
+    List<Iterable<byte[]>> parts = Arrays.asList(start::iterator, () -> all);
+    return StateMachines.join(parts).iterator();
   }
 
   private static byte[] unchanged(byte[] record, int checksum) {

@@ -30,10 +30,10 @@ public interface StateMachine {
    * Returns the state as it is now, as the records of an image. Equal states must give equal
    * records, in any order.
    *
-   * <p>Commits wait for this call and for {@code iterator()}, but not for the iteration. Other
-   * threads iterate later, while {@link #apply} goes on. So the result must never change. A small
-   * state may return a collection. A large one uses {@link PersistentMap#records}, which takes
-   * constant time, and {@link StateMachines#join} for several maps.
+   * <p>Commits wait for this call, and up to 250 ms for {@code iterator()}, but not for the
+   * iteration. Other threads iterate later, while {@link #apply} goes on. So the result must never
+   * change. A small state may return a collection. A large one uses {@link PersistentMap#records},
+   * which takes constant time, and {@link StateMachines#join} for several maps.
    *
    * <p>An exception fails this checkpoint alone.
    */

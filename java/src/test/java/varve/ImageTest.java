@@ -1,6 +1,7 @@
 package varve;
 
 import static java.util.Arrays.asList;
+import static java.util.Collections.nCopies;
 import static org.junit.Assert.assertEquals;
 import static org.junit.Assert.assertFalse;
 import static org.junit.Assert.assertThrows;
@@ -23,6 +24,7 @@ import varve.internal.FieldReader;
 /** The image of a plain StateMachine has the state of its txid, or it fails and says why. */
 public class ImageTest extends World {
   private final PersistentMap<String, int[]> apps = new PersistentMap<>();
+  private boolean stopsOnSuspicion = true;
 
   private static byte[] record(String id, int[] attempts) {
     return bytes(id + attempts[0]);
@@ -43,7 +45,8 @@ public class ImageTest extends World {
               public Iterable<byte[]> save() {
                 return save.get();
               }
-            });
+            },
+            stopsOnSuspicion);
     change.run();
     StringBuilder image = new StringBuilder();
     for (byte[] batch; (batch = saving.nextBatch()).length > 0; ) {
@@ -120,6 +123,36 @@ public class ImageTest extends World {
     Map<String, String> owners = new PersistentMap<>();
     Supplier<Iterable<byte[]>> joining = () -> apps.records((id, n) -> bytes(id + owners.get(id)));
     fails("newer than its txid", joining, () -> owners.put("b", "new"));
+  }
+
+  @Test
+  public void byDefaultOnlyAWalkOfAChangedMapFailsTheImage() {
+    stopsOnSuspicion = false;
+    Supplier<Iterable<byte[]>> late =
+        () -> Stream.of(apps).flatMap(map -> stream(map.records(ImageTest::record)))::iterator;
+    assertEquals("a1b1", imageOf(late, () -> apps.get("b")));
+    fails("newer than its txid", late, () -> apps.remove("b"));
+  }
+
+  private synchronized byte[] recordUnderLock(String id, int[] attempts) {
+    return record(id, attempts);
+  }
+
+  private synchronized void readUnderLock() {
+    apps.get("b");
+  }
+
+  @Test
+  public void anEncoderThatWaitsForApplyIsASuspicion() {
+    fails("is slow", () -> apps.records(this::recordUnderLock), this::readUnderLock);
+    stopsOnSuspicion = false;
+    assertEquals("a1b1", imageOf(() -> apps.records(this::recordUnderLock), this::readUnderLock));
+  }
+
+  @Test
+  public void aCollectionThatIsTooLargeForACopyIsComplete() {
+    stopsOnSuspicion = false;
+    assertEquals(600_000, imageOf(() -> nCopies(600_000, bytes("x")), () -> {}).length());
   }
 
   @Test

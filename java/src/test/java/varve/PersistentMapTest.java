@@ -4,6 +4,8 @@ import static org.junit.Assert.assertEquals;
 import static org.junit.Assert.assertThrows;
 import static org.junit.Assert.assertTrue;
 
+import java.net.URL;
+import java.net.URLClassLoader;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -59,6 +61,22 @@ public class PersistentMapTest {
       compared[0] = 0;
       map.get(key);
       assertTrue(compared[0] <= 22); // 1.44 times the logarithm of 30,000
+    }
+  }
+
+  /** A class loader without Varve's jar cannot find the type of its field. */
+  public static final class WithOptionalPart {
+    Reply part;
+  }
+
+  @Test
+  public void aValueMayHaveAFieldOfAnAbsentClass() throws Exception {
+    URL[] tests = {getClass().getProtectionDomain().getCodeSource().getLocation()};
+    try (URLClassLoader loader = new URLClassLoader(tests, null)) {
+      Class<?> type = loader.loadClass(WithOptionalPart.class.getName());
+      PersistentMap<String, Object> map = new PersistentMap<>();
+      map.put("a", type.getConstructor().newInstance());
+      assertEquals(type, map.get("a").getClass());
     }
   }
 
