@@ -11,6 +11,7 @@ import org.apache.hadoop.conf.Configuration;
 import org.apache.hadoop.fs.FileSystem;
 import org.apache.hadoop.fs.Path;
 import org.apache.hadoop.security.UserGroupInformation;
+import org.slf4j.LoggerFactory;
 
 /**
  * One NameNode behind an hdfs:// address. As in store/http/hadoop_conf.cc, a host of the address is
@@ -63,7 +64,7 @@ final class NameNodeAddress {
   }
 
   /** The directory need not be on the class path. The order of the files is Hadoop's. */
-  private static Configuration filesIn(String directory) throws VarveException {
+  static Configuration filesIn(String directory) throws VarveException {
     Configuration files = new Configuration(false);
     if (directory != null) {
       addFile(files, new File(directory, "core-site.xml"));
@@ -74,6 +75,10 @@ final class NameNodeAddress {
   }
 
   private static void addFile(Configuration files, File file) throws VarveException {
+    if (file.exists() && !file.canRead()) {
+      LoggerFactory.getLogger(NameNodeAddress.class).warn("Leaving out {}: it is unreadable", file);
+      return;
+    }
     try {
       files.addResource(new Path(file.toURI()));
       files.size(); // reads the file
