@@ -11,6 +11,7 @@
 
 #include "base/bytes.h"
 #include "base/result.h"
+#include "java/native/named_options.h"
 #include "java/native/native_methods.h"
 #include "java/native/session.h"
 
@@ -204,10 +205,10 @@ NATIVE(jbyteArray, leader, jlong handle) {
   });
 }
 
-NATIVE(jboolean, hasNode, jlong handle) {
+NATIVE(jboolean, stopsOnSuspicion, jbyteArray options) {
   return answer<jboolean>(env, [&]() -> Result<bool> {
-    ASSIGN_OR_RETURN(Service* const service, session_of(handle).service());
-    return service->node() != nullptr;
+    ASSIGN_OR_RETURN(const ServiceOptions all, service_options_of(from_java(env, options)));
+    return all.engine.stop_on_suspicion;
   });
 }
 

@@ -29,6 +29,7 @@ final class Callbacks extends Peer {
   private final RoleListener listener;
   private final Replica replica;
   private final Session session;
+  private final boolean stopsOnSuspicion;
   private final int oldest;
   private final int newest;
   private int version; // that the machine knows of
@@ -40,13 +41,15 @@ final class Callbacks extends Peer {
       RoleListener listener,
       Replica replica,
       Session session,
-      Path nativeDirectory) {
+      Path nativeDirectory,
+      boolean stopsOnSuspicion) {
     super(nativeDirectory);
     this.machine = machine;
     maps = machine instanceof MapState ? (MapState) machine : null;
     this.listener = listener;
     this.replica = replica;
     this.session = session;
+    this.stopsOnSuspicion = stopsOnSuspicion;
     oldest = machine.oldestVersion();
     newest = machine.newestVersion();
   }
@@ -163,7 +166,7 @@ final class Callbacks extends Peer {
   synchronized Object save(int inForce) {
     try {
       enter(inForce);
-      return new Saving(machine, false);
+      return new Saving(machine, stopsOnSuspicion);
     } catch (Throwable thrown) {
       Session.LOG.error("save() has thrown", thrown);
       throw thrown;

@@ -63,7 +63,8 @@ final class Native {
 
   static native byte[] leader(long handle) throws VarveException;
 
-  static native boolean hasNode(long handle) throws VarveException;
+  /** The option may come from a host's file, which only the native library reads. */
+  static native boolean stopsOnSuspicion(byte[] options) throws VarveException;
 
   /** Tells whether the native library has called the code that runs on this thread. */
   static native int inside();

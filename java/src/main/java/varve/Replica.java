@@ -241,8 +241,10 @@ public final class Replica implements Endpoint {
             if (machine instanceof MapState) {
               ((MapState) machine).belongTo(session.watch::isOpen);
             }
-            Callbacks calls = new Callbacks(machine, listener, replica, session, nativeDirectory);
             byte[] all = options.withDefault("build", Build.of(machine)).toBytes();
+            boolean stops = Native.stopsOnSuspicion(all);
+            Callbacks calls =
+                new Callbacks(machine, listener, replica, session, nativeDirectory, stops);
             Native.startReplica(handle, all, calls, calls.traits(), calls.exchange);
             calls.checkReset();
             session.isReplica = true;

@@ -13,7 +13,8 @@ import org.junit.Test;
 /** A second build that declares no version changes no acknowledged state. */
 public class ChangedProgramTest extends World {
   private Replica startBuild(String build, StateMachine machine) throws VarveException {
-    return own(file().option("build", build).start(machine));
+    boolean isPlain = !(machine instanceof MapState); // the checksums of maps are proof
+    return own(file().option("build", build).option("stop_on_suspicion", isPlain).start(machine));
   }
 
   private String refusalOf(String build, StateMachine machine) {
@@ -81,6 +82,14 @@ public class ChangedProgramTest extends World {
   }
 
   @Test
+  public void byDefaultABuildReplaysAnOperationThatItWouldRefuse() throws Exception {
+    Replica replica = startBuild("2", new Notes());
+    write(replica, "pause");
+    replica.close();
+    assertEquals("pause", read(own(file().option("build", "1").start(withoutPause()))));
+  }
+
+  @Test
   public void anOldStandbyStopsBeforeAnOperationThatItWouldRefuse() throws Exception {
     String node = "127.0.0.1:" + freePort();
     String journal = "quorum://" + node + "/notes";
@@ -88,6 +97,7 @@ public class ChangedProgramTest extends World {
     write(leader, "add");
     Notes old = withoutPause();
     Replica.Builder standby = Replica.builder(journal).name("old").imageDirectory(path("old"));
+    standby.option("stop_on_suspicion", true);
     Replica outdated = own(standby.option("build", "1").start(old));
     write(leader, "pause");
     Exception failure = assertThrows(UncheckedIOException.class, outdated::awaitCloseOrFailure);

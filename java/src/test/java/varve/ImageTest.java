@@ -173,6 +173,14 @@ public class ImageTest extends World {
   }
 
   @Test
+  public void theOptionLetsASuspicionFailTheCheckpoint() throws Exception {
+    Notes notes = new Notes().on("record", () -> Saving.ofThisThread().suspect("a doubt"));
+    Replica replica = own(file().option("stop_on_suspicion", true).start(notes));
+    write(replica, "a");
+    expect("a doubt", assertThrows(VarveException.class, replica::checkpoint).getMessage());
+  }
+
+  @Test
   public void aRestartHasWhatWasAcknowledgedDuringTheCheckpoint() throws Exception {
     CountDownLatch saving = new CountDownLatch(1);
     CountDownLatch written = new CountDownLatch(1);
