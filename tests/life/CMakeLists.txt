@@ -2,7 +2,7 @@ if(VARVE_SANITIZE OR NOT TARGET varve_history)
   return()
 endif()
 add_executable(bank bank.cc)
-varve_embed_schema(bank bank.capnp)
+varve_embed_schema(bank ${CMAKE_CURRENT_SOURCE_DIR}/bank.capnp)  # tests an absolute path
 target_link_libraries(bank PRIVATE varve_flags varve::history)
 varve_quick_to_compile(bank)
 add_dependencies(bank varve journalnode varve_store_back_ends)
