@@ -182,6 +182,7 @@ TEST_F(ListeningReplicas, three_hundred_clients_write_and_query_on_a_few_threads
   ASSERT_TRUE(start(0).lead());
   ClientOptions options;
   options.replicas = {address_of(*replicas_[0])};
+  options.share_thread = true;
   const auto threads = [] {
     return std::ranges::distance(std::filesystem::directory_iterator("/proc/self/task"));
   };
