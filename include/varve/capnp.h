@@ -14,10 +14,10 @@
 // The encoding. `varve log cat` and `varve image cat` read messages of one segment, without a
 // segment table before it, not packed: as MessageBytes makes them. Messages of
 // capnp::messageToFlatArray() and writeMessage() are different, and the viewers print believable
-// nonsense of them. MessageBytes gives the canonical form, and a copied struct keeps the fields that
-// this program does not know. A builder leaves old bytes behind when a union changes its member.
-// They look like such fields, so they are cleared only in apply(), and in the root of
-// make_message(). Apart from them, equal values have equal bytes.
+// nonsense of them. MessageBytes gives the canonical form, and a copied struct keeps the fields
+// that this program does not know. A builder leaves old bytes behind when a union changes its
+// member. They look like such fields, so they are cleared only in the root of make_message(), and
+// in apply() for the types of the state's schema. Apart from them, equal values have equal bytes.
 #pragma once
 
 #include <capnp/any.h>

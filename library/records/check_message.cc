@@ -15,7 +15,7 @@
 namespace varve {
 namespace {
 
-thread_local Residue residue_here = Residue::kUnsure;
+thread_local const ResidueScope* innermost_scope = nullptr;
 
 bool has_larger_root(capnp::StructSchema type, Bytes bytes) {
   if (bytes.size() < 8 || bytes.size() % 8 != 0) return false;
@@ -27,10 +27,18 @@ bool has_larger_root(capnp::StructSchema type, Bytes bytes) {
 
 }  // namespace
 
-ResidueScope::ResidueScope(Residue residue) : outer_(std::exchange(residue_here, residue)) {}
+ResidueScope::ResidueScope(Residue residue, const std::set<std::uint64_t>* types)
+    : residue_(residue), types_(types), outer_(std::exchange(innermost_scope, this)) {}
 
 ResidueScope::~ResidueScope() {
-  residue_here = outer_;
+  innermost_scope = outer_;
+}
+
+Residue ResidueScope::of(capnp::StructSchema type) {
+  const ResidueScope* scope = innermost_scope;
+  if (scope == nullptr) return Residue::kUnsure;
+  if (scope->residue_ != Residue::kCleared || scope->types_ == nullptr) return scope->residue_;
+  return scope->types_->contains(type.getProto().getId()) ? Residue::kCleared : Residue::kUnsure;
 }
 
 void MessageBytes::expect_type(capnp::StructSchema wanted) const {
@@ -62,9 +70,10 @@ Result<void> MessageCheck::operator()(Bytes bytes, UnknownFields unknown) const 
 }
 
 void MessageCheck::clear_residue(kj::Array<capnp::word>& message, bool has_new_root) const {
-  if (shape_ == nullptr || !shape_->can_have_residue() || residue_here == Residue::kKept) return;
-  const bool only_root = residue_here == Residue::kUnsure;
-  if (only_root && !has_new_root) return;
+  if (shape_ == nullptr || !shape_->can_have_residue()) return;
+  const Residue residue = ResidueScope::of(type_);
+  const bool only_root = residue == Residue::kUnsure;
+  if (residue == Residue::kKept || (only_root && !has_new_root)) return;
   kj::Array<capnp::word> cleared = shape_->without_residue(bytes_of_words(message), only_root);
   if (cleared.size() > 0) message = kj::mv(cleared);
 }

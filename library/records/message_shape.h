@@ -52,8 +52,8 @@ class MessageShape {
   std::string misfit_of(Bytes message) const;
 
   // The canonical message without what only other members of its unions use. Empty: there is
-  // nothing to clear, or the message is malformed. With `only_root` the message must be well formed,
-  // and its other structs stay as they are.
+  // nothing to clear, or the message is malformed. With `only_root` the message must be well
+  // formed, and its other structs stay as they are.
   kj::Array<capnp::word> without_residue(Bytes message, bool only_root = false) const;
   bool can_have_residue() const { return can_have_residue_; }
 

@@ -11,6 +11,9 @@ namespace varve {
 
 void ResidueRule::reset(StateMachine& machine, const SchemaInfo& own) {
   *this = {};
+  read_compiled(own.compiled, [this](capnp::schema::CodeGeneratorRequest::Reader request) {
+    for (const auto node : request.getNodes()) types_.insert(node.getId());
+  });
   records_ = dynamic_cast<RecordMaps*>(&machine);
   // A program that keeps unknown fields never clears residue, because it cannot tell the two apart.
   keeps_unknown_fields_ = machine.keeps_unknown_fields();

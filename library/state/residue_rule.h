@@ -9,6 +9,7 @@
 #pragma once
 
 #include <cstdint>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -41,8 +42,9 @@ class ResidueRule {
   bool matters() const { return !maps_.empty(); }
   bool clears() const { return clears_; }
   // What becomes of the residue in the messages that apply() builds.
-  Residue in_apply() const {
-    return keeps_unknown_fields_ || (matters() && !clears_) ? Residue::kKept : Residue::kCleared;
+  ResidueScope in_apply() const {
+    const bool keeps = keeps_unknown_fields_ || (matters() && !clears_);
+    return ResidueScope(keeps ? Residue::kKept : Residue::kCleared, &types_);
   }
   // Whether this state's digest can be compared with those of other replicas at the last checkpoint
   // record. False: their digests cover records with residue, and this state has cleared it.
@@ -59,7 +61,8 @@ class ResidueRule {
   };
 
   RecordMaps* records_ = nullptr;
-  std::vector<Map> maps_;  // the maps whose records can have residue
+  std::vector<Map> maps_;          // the maps whose records can have residue
+  std::set<std::uint64_t> types_;  // the ids in the program's schema
   bool keeps_unknown_fields_ = false;
   bool clears_ = false;
   bool is_due_ = false;

@@ -102,7 +102,7 @@ class SubmitSession final : public std::enable_shared_from_this<SubmitSession> {
   Signal heard_;
   Uuid submitter_;
   SubmitContext::Rounds* rounds_ = nullptr;  // null before Hello
-  std::uint64_t bytes_max_ = 0;             // of a transaction
+  std::uint64_t bytes_max_ = 0;              // of a transaction
   std::optional<Large> large_;
   std::size_t unanswered_ = 0;
   std::uint64_t ended_round_ = 0;  // the newest round that gets no more answers

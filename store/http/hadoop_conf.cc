@@ -39,7 +39,7 @@ std::string authority_of(std::string text) {
 struct ConfiguredNameNode {
   HostPort rpc;
   HostPort web;
-  bool has_own_web_key = false;  // else `web` is a guess
+  bool has_own_web_key = false;        // else `web` is a guess
   std::optional<Error> web_problem{};  // a key for `web` cannot be resolved
 
   bool has_rpc_address(const std::string& text) const {

@@ -12,7 +12,7 @@ namespace varve {
 struct NameNodeAddress {
   std::string web;  // HOST:PORT of WebHDFS
   bool tls = false;
-  std::string rpc;  // HOST:PORT; empty: not known
+  std::string rpc;        // HOST:PORT; empty: not known
   std::string warning{};  // names a part of the files that Varve does not understand
 
   bool operator==(const NameNodeAddress&) const = default;

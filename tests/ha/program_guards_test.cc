@@ -124,6 +124,16 @@ TEST_P(GuardedStart, R100_the_copy_of_an_older_client_keeps_a_new_field) {
   expect_balances(3002);
 }
 
+TEST_P(GuardedStart, R100_so_does_a_copy_in_apply_that_no_schema_has_checked) {
+  struct Echo final : FirstSum {
+    Reply apply(TxId, Bytes transaction) override {
+      return {.data = MessageBytes(MessageView(transaction).root<jobs::FirstChange>())};
+    }
+  };
+  restart(kBuildOf<Echo>);
+  EXPECT_EQ(a().submit(job_with_retries()).value().reply.data, job_with_retries());
+}
+
 TEST_P(GuardedStart, R100_the_leader_takes_residue_and_a_new_field_reads_zero) {
   restart(kBuildOf<FirstJobs>);
   commit(a(), make_message<jobs::FirstChange>([](auto root) {
