@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "java/native/java_call.h"
+#include "library/state/suspicions.h"
 #include "varve/state_machine.h"
 
 namespace varve::java {
@@ -25,7 +26,7 @@ struct JavaView final : StateView {
   const Result<SharedObject> object;
 };
 
-class JavaMachine final : public StateMachine {
+class JavaMachine final : public StateMachine, public SuspectingMachine {
  public:
   // `traits`: see Callbacks.traits(). `exchange`: the memory of a direct buffer of `callbacks`.
   JavaMachine(SharedObject callbacks, std::string_view traits, std::span<char> exchange);

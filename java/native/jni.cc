@@ -64,7 +64,10 @@ std::string status_of(Service* service) {
   out.number(status.applied.value).number(status.behind.transactions);
   out.number(status.program.version).number(status.lease.count());
   out.number(status.checkpoint.last_txid.value).bytes(status.checkpoint.last_error);
-  return out.number(service->replica().port()).number(service->http_port()).take();
+  out.number(service->replica().port()).number(service->http_port());
+  out.number(status.suspicions.size());
+  for (const std::string& text : status.suspicions) out.bytes(text);
+  return out.take();
 }
 
 }  // namespace
@@ -191,6 +194,13 @@ NATIVE(jlong, outcome, jlong handle, jbyteArray ticket) {
 NATIVE(void, reload, jlong handle) {
   answer(env, [&] {
     return session_of(handle).service().and_then([](Service* one) { return one->reload(); });
+  });
+}
+
+NATIVE(void, suspect, jlong handle, jbyteArray text) {
+  answer(env, [&] {
+    session_of(handle).suspect(from_java(env, text));
+    return ok();
   });
 }
 

@@ -16,8 +16,11 @@ void LiveState::open(Seams seams, const ApplyNotesOptions& options, const Journa
   skip_ = skip;
   program_.set_build(options.build);
   program_.suspicions()->set_stops(options.stops_on_suspicion);
-  if (checks_ == nullptr)
+  if (checks_ == nullptr) {
     checks_ = std::make_unique<WorkerChecks>(seams, machine_, program_.suspicions());
+    if (auto* binding = dynamic_cast<SuspectingMachine*>(&machine_))
+      binding->suspicions = program_.suspicions();
+  }
   notes_.open(seams, options, journal.namespace_id(), journal.lineage());
 }
 

@@ -9,6 +9,7 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <mutex>
 #include <string>
 #include <vector>
@@ -46,6 +47,11 @@ class Suspicions {
   mutable std::mutex mutex_;
   std::vector<std::string> texts_;  // under mutex_; one for each bit of kinds_
   std::size_t logged_ = 0;          // the event loop's
+};
+
+// A second base class for the state machine of a language binding that has checks of its own.
+struct SuspectingMachine {
+  std::shared_ptr<Suspicions> suspicions;  // set before the first load
 };
 
 }  // namespace varve

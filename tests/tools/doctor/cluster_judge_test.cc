@@ -4,14 +4,17 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <chrono>
 #include <cstdint>
+#include <nlohmann/json.hpp>
 #include <string>
 #include <vector>
 
 #include "journal/health/judge.h"
 #include "library/api/replica_pages.h"
 #include "tests/journalnode/status_samples.h"
+#include "tools/admin/replica_printer.h"
 
 namespace varve {
 namespace {
@@ -48,6 +51,20 @@ TEST(ClusterJudge, R93_counts_only_the_nodes_that_have_stored_something_since_th
       count_only_tried(voters_ending_at({6, 5, 9}), voters_ending_at({5, 5, 9}), "");
   EXPECT_THAT(tried.lagging, ::testing::ElementsAre("n2", "n3"));
   EXPECT_EQ(tried.found.redundancy().sound.size(), 1U);
+}
+
+TEST(ClusterJudge, R104_a_suspicion_is_a_warning_and_is_in_the_status) {
+  ClusterState state;
+  state.tried.found = voters_ending_at({5, 5, 5});
+  state.tried.found.replicas.emplace_back().info.program.suspicions = {"a doubt"};
+  Diagnosis diagnosis;
+  judge_cluster(state, diagnosis);
+  const auto found = std::ranges::find(diagnosis.findings(), "a doubt", &DoctorFinding::text);
+  ASSERT_NE(found, diagnosis.findings().end());
+  EXPECT_EQ(found->verdict, Severity::kWarning);
+  StringSink printed;
+  print_replicas_json(printed, state.tried.found);
+  EXPECT_EQ(nlohmann::json::parse(printed.text())["replicas"][0]["suspicions"][0], "a doubt");
 }
 
 TEST(ClusterJudge, calls_a_write_fine_only_when_a_majority_has_stored_one) {

@@ -166,7 +166,7 @@ final class Callbacks extends Peer {
   synchronized Object save(int inForce) {
     try {
       enter(inForce);
-      return new Saving(machine, stopsOnSuspicion);
+      return new Saving(machine, stopsOnSuspicion, session::suspect);
     } catch (Throwable thrown) {
       Session.LOG.error("save() has thrown", thrown);
       throw thrown;

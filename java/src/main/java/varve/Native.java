@@ -66,6 +66,8 @@ final class Native {
   /** The option may come from a host's file, which only the native library reads. */
   static native boolean stopsOnSuspicion(byte[] options) throws VarveException;
 
+  static native void suspect(long handle, byte[] text) throws VarveException;
+
   /** Tells whether the native library has called the code that runs on this thread. */
   static native int inside();
 

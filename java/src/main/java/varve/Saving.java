@@ -18,6 +18,7 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import varve.internal.FieldWriter;
@@ -45,6 +46,7 @@ final class Saving {
       new ThreadPoolExecutor(0, 1, 100, MILLISECONDS, new LinkedBlockingQueue<>(), Saving::daemon);
   private final CompletableFuture<Iterator<byte[]>> records = new CompletableFuture<>();
   private final boolean stopsOnSuspicion;
+  private final Consumer<String> report;
   private volatile long number = Long.MAX_VALUE; // until save() has returned
   private volatile Throwable failure;
   private volatile boolean hasWarned;
@@ -55,9 +57,14 @@ final class Saving {
   private int slicesWaited;
   private boolean hasGivenUp;
 
-  /** Runs on the loop. It waits for the iterator, because an Iterable may read the state then. */
   Saving(StateMachine machine, boolean stopsOnSuspicion) {
+    this(machine, stopsOnSuspicion, Session.LOG::warn);
+  }
+
+  /** Runs on the loop. It waits for the iterator, because an Iterable may read the state then. */
+  Saving(StateMachine machine, boolean stopsOnSuspicion, Consumer<String> report) {
     this.stopsOnSuspicion = stopsOnSuspicion;
+    this.report = report;
     Iterable<byte[]> saved =
         Objects.requireNonNull(within(machine::save), "save() has returned null");
     number = NEWEST.incrementAndGet();
@@ -118,7 +125,7 @@ final class Saving {
       failure = new IllegalStateException(text);
     } else if (!hasWarned) {
       hasWarned = true;
-      Session.LOG.warn("Unless the result of save() never changes, {}", text);
+      report.accept("unless the result of save() never changes, " + text);
     }
   }
 

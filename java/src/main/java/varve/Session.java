@@ -1,5 +1,6 @@
 package varve;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 
 import java.io.IOException;
@@ -154,6 +155,15 @@ final class Session {
           order.run(address);
           return null;
         });
+  }
+
+  /** Reports in the log, the status and the doctor. */
+  void suspect(String text) {
+    try {
+      run(address -> Native.suspect(address, text.getBytes(UTF_8)));
+    } catch (VarveException closed) {
+      LOG.warn(text);
+    }
   }
 
   VarveException withCause(VarveException error) {

@@ -1,6 +1,9 @@
 package varve;
 
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
 import java.util.Optional;
 import varve.internal.FieldReader;
 
@@ -30,6 +33,7 @@ public final class Status {
   private final int port;
   private final int httpPort;
   private final Throwable cause;
+  private final List<String> suspicions = new ArrayList<>();
 
   Status(FieldReader in, Throwable thrown) {
     role = Role.values()[in.integer()];
@@ -43,6 +47,9 @@ public final class Status {
     checkpointError = in.text();
     port = in.integer();
     httpPort = in.integer();
+    for (int count = in.integer(); count > 0; count--) {
+      suspicions.add(in.text());
+    }
     cause = role == Role.FAILED ? thrown : null;
   }
 
@@ -104,6 +111,11 @@ public final class Status {
   /** The port of /metrics, or 0. */
   public int httpPort() {
     return httpPort;
+  }
+
+  /** Signs of a mistake in the program: the first one of each kind. */
+  public List<String> suspicions() {
+    return Collections.unmodifiableList(suspicions);
   }
 
   @Override

@@ -173,6 +173,16 @@ public class ImageTest extends World {
   }
 
   @Test
+  public void aSuspicionIsInTheStatus() throws Exception {
+    Notes notes = new Notes().on("record", () -> Saving.ofThisThread().suspect("a doubt"));
+    Replica replica = own(file().start(notes));
+    write(replica, "a");
+    assertEquals(0, replica.status().suspicions().size());
+    replica.checkpoint();
+    assertEquals(1, replica.status().suspicions().size());
+  }
+
+  @Test
   public void theOptionLetsASuspicionFailTheCheckpoint() throws Exception {
     Notes notes = new Notes().on("record", () -> Saving.ofThisThread().suspect("a doubt"));
     Replica replica = own(file().option("stop_on_suspicion", true).start(notes));
