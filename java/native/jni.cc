@@ -197,8 +197,9 @@ NATIVE(void, reload, jlong handle) {
   });
 }
 
+// It waits for nothing, so the threads of the state machine may call it.
 NATIVE(void, suspect, jlong handle, jbyteArray text) {
-  answer(env, [&] {
+  answer_or_throw<void>(env, kVarveException, [&] {
     session_of(handle).suspect(from_java(env, text));
     return ok();
   });
