@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/out_of_memory.h"
 #include "base/result.h"
 
 namespace varve {
@@ -116,7 +117,7 @@ void ImageSaver::fill(const Part& part, Bench& bench) const {
   } catch (const std::exception& error) {
     bench.error.emplace(ErrorCode::kRefused,
                         fmt::format("a producer of section {} \"{}\" threw: {}", section.id,
-                                    section.name, error.what()));
+                                    section.name, text_of_exception(error)));
   }
 }
 

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/out_of_memory.h"
 #include "base/result.h"
 
 namespace varve {
@@ -69,9 +70,9 @@ void ImageScan::work(Lane& lane) const {
   try {
     lane.outcome = decode_and_consume(lane);
   } catch (const std::exception& error) {
-    const Error failed(ErrorCode::kRefused,
-                       fmt::format("loading the chunk at offset {} threw: {}",
-                                   image_.toc().chunks[lane.item.chunk].offset, error.what()));
+    const Error failed(ErrorCode::kRefused, fmt::format("loading the chunk at offset {} threw: {}",
+                                                        image_.toc().chunks[lane.item.chunk].offset,
+                                                        text_of_exception(error)));
     lane.outcome = fail(image_.named(failed));
   }
 }

@@ -5,6 +5,7 @@
 #include <system_error>
 
 #include "base/check.h"
+#include "base/out_of_memory.h"
 #include "base/real/open_seams.h"
 #include "base/result.h"
 
@@ -13,6 +14,7 @@ namespace varve {
 LoopThread::LoopThread(Options options) : options_(std::move(options)) {}
 
 Result<std::unique_ptr<LoopThread>> LoopThread::start(Options options) {
+  say_out_of_memory_at_terminate();
   std::promise<Result<void>> started;
   auto loop = std::make_unique<LoopThread>(std::move(options));
   try {

@@ -12,6 +12,7 @@
 
 #include "base/async_store.h"
 #include "base/clock.h"
+#include "base/out_of_memory.h"
 #include "base/real/loop_mailbox.h"
 
 namespace varve {
@@ -22,7 +23,8 @@ auto exception_as_error(const std::string& address, const Call& call) -> decltyp
   try {
     return call();
   } catch (const std::exception& error) {
-    return fail(ErrorCode::kIo, fmt::format("the store {} threw: {}", address, error.what()));
+    return fail(ErrorCode::kIo,
+                fmt::format("the store {} threw: {}", address, text_of_exception(error)));
   } catch (...) {
     return fail(ErrorCode::kIo, fmt::format("the store {} threw an exception", address));
   }

@@ -6,6 +6,7 @@
 
 #include "base/bytes.h"
 #include "base/check.h"
+#include "base/out_of_memory.h"
 #include "base/result.h"
 #include "java/native/fields.h"
 
@@ -17,6 +18,8 @@ constexpr std::uint32_t kRecordsSection = 1;
 // Some functions of a state machine can fail only by an exception.
 template <typename T>
 T or_throw(Result<T> result) {
+  if (!result && result.error().text().find("java.lang.OutOfMemoryError") != std::string::npos)
+    throw OutOfMemory(result.error().text());
   if (!result) throw std::runtime_error(result.error().text());
   return *std::move(result);
 }

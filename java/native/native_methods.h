@@ -17,6 +17,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/out_of_memory.h"
 #include "java/native/event_queue.h"
 #include "varve/error.h"
 
@@ -112,7 +113,7 @@ Java answer_or_throw(JNIEnv* env, const char* exception_class, auto call) {
     else if constexpr (!std::is_void_v<Java>)
       return to_java(env, *result);
   } catch (const std::exception& thrown) {
-    throw_in_java(env, exception_class, Error(ErrorCode::kIo, thrown.what()));
+    throw_in_java(env, exception_class, Error(ErrorCode::kIo, text_of_exception(thrown)));
   } catch (...) {
     throw_in_java(env, exception_class,
                   Error(ErrorCode::kIo, "the native library threw an unknown exception"));

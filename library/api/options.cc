@@ -9,6 +9,7 @@
 #include "base/digest.h"
 #include "base/real/build_id.h"
 #include "base/real/host_name.h"
+#include "base/real/memory_facts.h"
 #include "base/result.h"
 #include "journal/background_work.h"
 #include "journal/journal_url.h"
@@ -105,6 +106,8 @@ LeaderConfig leader_config(const Options& o, const JournalUrl& url, BackupStatus
     };
   if (const auto images = image_path(o)) config.unlogged_directory = *images + "/unlogged";
   config.notes.build = o.build.empty() ? build_id() : keyed_digest_of(as_bytes(o.build), 0);
+  config.notes.memory_limit_mib = memory_facts().limit_mib;
+  config.notes.memory_kills = memory_facts().kills;
   config.notes.stops_on_suspicion = o.stop_on_suspicion;
   config.notes.accepts_changed_replay = o.accept_changed_replay;
   if (const auto images = image_path(o); images && o.apply_notes)

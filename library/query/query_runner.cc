@@ -12,6 +12,7 @@
 
 #include "base/bytes.h"
 #include "base/check.h"
+#include "base/out_of_memory.h"
 #include "base/result.h"
 #include "base/signal.h"
 
@@ -46,7 +47,7 @@ Result<Reply> reply_of(const std::function<Result<Reply>()>& program, std::uint6
     if (reply) return reply;
     why = reply.error().text();
   } catch (const std::exception& error) {
-    why = error.what();
+    why = text_of_exception(error);
   } catch (...) {
     why = "an exception of unknown type";
   }

@@ -6,16 +6,22 @@
 #include <exception>
 
 #include "base/kj_error.h"
+#include "base/out_of_memory.h"
 
 namespace varve {
 
 ApplyFailure failure_of_apply(TxId txid) {
+  using enum ApplyFailure::Cause;
   try {
     throw;
   } catch (const kj::Exception& error) {
-    return {txid, cause_of(error)};
+    return {txid, cause_of(error),
+            reports_lack_of_memory(error.getDescription().cStr())
+                ? ApplyFailure::Cause::kOutOfMemory
+                : kThrew};
   } catch (const std::exception& error) {
-    return {txid, error.what()};
+    return {txid, error.what(),
+            is_lack_of_memory(error) ? ApplyFailure::Cause::kOutOfMemory : kThrew};
   } catch (...) {
     return {txid, "an exception of unknown type"};
   }
@@ -23,6 +29,10 @@ ApplyFailure failure_of_apply(TxId txid) {
 
 Error error_of(const ApplyFailure& failure, const StateMachine& machine) {
   const std::uint64_t txid = failure.txid.value;
+  if (failure.cause == ApplyFailure::Cause::kOutOfMemory)
+    return Error(ErrorCode::kRefused, fmt::format("out of memory at transaction {} ({}); nothing "
+                                                  "is lost: restart this process with more memory",
+                                                  txid, failure.thrown));
   const std::string name = machine.schema().name;
   if (failure.cause == ApplyFailure::Cause::kOutdated)
     return Error(ErrorCode::kRefused,

@@ -17,11 +17,13 @@ struct ApplyFailure {
     kDied,      // this build has ended there twice (R87)
     kChanged,   // the state after it is not the one that the last build had (R86)
     kMisreads,  // this program gives the bytes of the segment another meaning (R103)
+    kOutOfMemory,
   };
 
   // In the other cases the transaction is sound, and the program is the wrong one.
   bool may_be_skipped_as(TxId named) const {
-    return txid == named && (cause == Cause::kThrew || cause == Cause::kDied);
+    return txid == named &&
+           (cause == Cause::kThrew || cause == Cause::kDied || cause == Cause::kOutOfMemory);
   }
 
   TxId txid;

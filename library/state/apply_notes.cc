@@ -50,6 +50,15 @@ void ApplyNotes::open(Seams seams, const ApplyNotesOptions& options, Uuid namesp
 }
 
 void ApplyNotes::count_death() {
+  const std::uint32_t limit = std::exchange(page_->memory_limit_mib, options_.memory_limit_mib);
+  const std::uint32_t kills = std::exchange(page_->memory_kills, options_.memory_kills);
+  if (limit != 0 && kills < options_.memory_kills && page_->applying.value != 0) {
+    (*log_)(LogLevel::kWarning,
+            fmt::format("the last process was probably out of memory: it had {} MiB, and the "
+                        "kernel has killed a process for that reason; nothing is lost",
+                        limit));
+    page_->applying = TxId{0};
+  }
   if (const TxId txid = page_->applying; txid.value != 0) {
     page_->deaths = txid == page_->died_at ? page_->deaths + 1 : 1;
     page_->died_at = txid;
@@ -57,8 +66,9 @@ void ApplyNotes::count_death() {
     (*log_)(LogLevel::kWarning,
             fmt::format("the last process ended while it applied transaction {}", txid.value));
   }
-  // A new build may have fixed the crash, so it gets to try the transaction again.
-  if (page_->build != options_.build) page_->deaths = 0;
+  // A new build or more memory may cure the crash, so the transaction is tried again.
+  if (page_->build != options_.build || (limit != 0 && limit < options_.memory_limit_mib))
+    page_->deaths = 0;
   page_->build = options_.build;
 }
 

@@ -35,6 +35,9 @@ struct ApplyNotesOptions {
   std::uint64_t build = 0;  // see build_id()
   bool accepts_changed_replay = false;
   bool stops_on_suspicion = false;
+  // See MemoryFacts.
+  std::uint32_t memory_limit_mib = 0;
+  std::uint32_t memory_kills = 0;
 };
 
 struct ApplyNotesPage {
@@ -57,7 +60,8 @@ struct ApplyNotesPage {
   TxId applying;            // 0: the process is not in apply()
   TxId died_at;
   std::uint64_t deaths = 0;  // how often `build` has died at `died_at`
-  std::uint64_t reserved = 0;
+  std::uint32_t memory_limit_mib = 0;  // at the start of that process; 0: both are unknown
+  std::uint32_t memory_kills = 0;
   State state;
 };
 static_assert(sizeof(ApplyNotesPage) == 4096);

@@ -9,6 +9,7 @@
 
 #include "base/bytes.h"
 #include "base/check.h"
+#include "base/out_of_memory.h"
 #include "base/result.h"
 #include "fsimage/own_sections.h"
 #include "fsimage/section_plan.h"
@@ -61,7 +62,7 @@ std::optional<std::string> why_invalid(const StateMachine& machine, Bytes transa
     const Result<void> valid = machine.validate(transaction);
     return valid ? std::nullopt : std::optional(valid.error().text());
   } catch (const std::exception& error) {
-    return error.what();
+    return text_of_exception(error);
   } catch (...) {
     return "an exception of unknown type";
   }

@@ -23,7 +23,9 @@ class Peer {
   /** One line for the text of an error. */
   final byte[] describe(Throwable thrown) {
     String advice =
-        thrown instanceof OutOfMemoryError ? " (restart with a larger heap, and skip nothing)" : "";
+        thrown instanceof OutOfMemoryError
+            ? " (out of memory: restart with a larger heap, and skip nothing)"
+            : "";
     return (thrown.toString().replaceAll("\\R", " ") + advice).getBytes(UTF_8);
   }
 

@@ -63,7 +63,9 @@ public class ThrowTest extends World {
   public void errorsOfTheJvmInApplyEndOnlyTheReplica() throws Exception {
     expect("StackOverflowError", failureOfApply(new Notes().on("apply a", () -> deeper(0))));
     Notes greedy = new Notes().on("apply a", () -> ByteBuffer.allocate(Integer.MAX_VALUE - 9));
-    expect("larger heap, and skip nothing", failureOfApply(greedy));
+    String lack = failureOfApply(greedy);
+    expect("larger heap, and skip nothing", lack);
+    expect("out of memory at transaction", lack);
     Notes silent =
         new Notes() {
           @Override

@@ -1,0 +1,41 @@
+#include "base/out_of_memory.h"
+
+#include <unistd.h>
+
+#include <tuple>
+
+namespace varve {
+
+bool reports_lack_of_memory(std::string_view text_of_exception) {
+  return text_of_exception.find("std::bad_alloc") != std::string_view::npos ||
+         text_of_exception.find("Cannot allocate memory") != std::string_view::npos;
+}
+
+bool is_lack_of_memory(const std::exception& thrown) {
+  return dynamic_cast<const OutOfMemory*>(&thrown) != nullptr ||
+         reports_lack_of_memory(thrown.what());
+}
+
+const char* text_of_exception(const std::exception& thrown) {
+  return reports_lack_of_memory(thrown.what()) ? kOutOfMemory : thrown.what();
+}
+
+void say_out_of_memory() {
+  constexpr std::string_view kLine =
+      "varve: out of memory; nothing is lost: restart this process with more memory\n";
+  std::ignore = ::write(STDERR_FILENO, kLine.data(), kLine.size());
+}
+
+void say_out_of_memory_at_terminate() {
+  static const std::terminate_handler before = std::set_terminate([] {
+    try {
+      if (std::current_exception()) throw;
+    } catch (const std::exception& thrown) {
+      if (is_lack_of_memory(thrown)) say_out_of_memory();
+    } catch (...) {  // NOLINT(bugprone-empty-catch): the other handler reports it
+    }
+    before();
+  });
+}
+
+}  // namespace varve

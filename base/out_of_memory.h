@@ -1,0 +1,38 @@
+// Makes each thread say "out of memory" when memory runs out, whatever was thrown for it.
+#pragma once
+
+#include <exception>
+#include <new>
+#include <string>
+#include <string_view>
+#include <utility>
+
+namespace varve {
+
+inline constexpr const char* kOutOfMemory = "out of memory";
+
+// For the binding of a language that has a heap of its own.
+class OutOfMemory final : public std::bad_alloc {
+ public:
+  explicit OutOfMemory(std::string text) : text_(std::move(text)) {}
+  const char* what() const noexcept override { return text_.c_str(); }
+
+ private:
+  std::string text_;
+};
+
+// KJ turns each exception into a text, and Cap'n Proto reports a failed calloc() as one.
+bool reports_lack_of_memory(std::string_view text_of_exception);
+bool is_lack_of_memory(const std::exception& thrown);
+
+// As what(). It allocates nothing.
+const char* text_of_exception(const std::exception& thrown);
+
+// Writes one line to standard error, before the process ends. It allocates nothing.
+void say_out_of_memory();
+
+// From now on std::terminate() says that line if memory is its cause. It then calls the handler
+// that it had. A second call does nothing.
+void say_out_of_memory_at_terminate();
+
+}  // namespace varve
