@@ -89,6 +89,8 @@ std::string handshake_cause(const kj::Exception& error) {
   const std::string cause = cause_of(error);
   const bool speaks_tls =
       cause.find("certificate") != cause.npos || cause.find("alert") != cause.npos;
+  if (cause.starts_with("no TLS handshake within"))
+    return cause + ": the other side is frozen or busy, or large packets are lost (MTU)";
   return speaks_tls ? cause : cause + ": does the other side use certificates?";
 }
 

@@ -20,6 +20,9 @@ constexpr std::chrono::nanoseconds kQuickestCommit = std::chrono::milliseconds(1
 constexpr std::chrono::nanoseconds kRoundTripMax = std::chrono::milliseconds(300);
 // A node reports every 100 ms, and counts as silent after this time without a report.
 constexpr std::chrono::nanoseconds kNodeIsSilent = std::chrono::milliseconds(250);
+// A leader whose probes are lost falls silent after the first time, and again after the second.
+constexpr std::chrono::seconds kProbesAreLost{3};
+constexpr std::chrono::minutes kBetweenSilences{2};
 constexpr int kFarSlower = 100;
 constexpr int kFarSlowerAtWorst = 10;
 
@@ -150,6 +153,28 @@ bool ElectionAids::is_cut_off(const std::vector<std::string>& owing) {
   return std::ranges::any_of(standbys(), [&](const wire::ReplicaInfo& standby) {
     return is_majority(standby.reach.voters & ~slow_disks, links_.configuration());
   });
+}
+
+// The reports of the standbys may be lost too. So the leader stays only if it knows that none is
+// better off. Its silence has an end, because all hosts may have the same fault.
+bool ElectionAids::must_let_standby_try(Epoch epoch, bool is_heard) {
+  const std::chrono::nanoseconds now = clock_.now();
+  const bool passes = reaches_majority(reach(), arbiter_view(), links_.configuration());
+  if (std::exchange(probed_, epoch) != epoch || passes || !replaceable_) {
+    had_standby_ = had_standby_ || !standbys().empty();
+    silent_from_ = now + kProbesAreLost;
+    silent_until_ = {};
+    return false;
+  }
+  if (now < silent_until_) return true;
+  if (!is_heard) silent_from_ = std::max(silent_from_, now + kProbesAreLost);
+  if (now < silent_from_) return false;
+  const bool sees_standby = std::ranges::count(links_.replicas(), wire::ReplicaRole::kStandby,
+                                               &wire::ReplicaInfo::role) > 0;
+  if (sees_standby ? standbys().empty() : !had_standby_) return false;
+  silent_until_ = now + lease_of(links_.configuration()) + kProbesAreLost;
+  silent_from_ = silent_until_ + kBetweenSilences;
+  return true;
 }
 
 // A voter's higher promise ends the term (R14). A writer that is cut off sends no heartbeats, and

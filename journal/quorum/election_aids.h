@@ -71,6 +71,10 @@ class ElectionAids {
   // acknowledged the frame. True: the writer's own links are the cause, so the writer must stop its
   // heartbeats and let a standby take over (R69).
   bool is_cut_off(const std::vector<std::string>& owing);
+  // The writer calls this regularly. `is_heard`: a majority answers its heartbeats. True: only its
+  // small packets arrive, so it must fall silent and let a standby try, even while it is idle
+  // (R69).
+  bool must_let_standby_try(Epoch epoch, bool is_heard);
   // The writer calls this regularly. On an error the writer must end its term and its leader lease
   // in the same turn of the event loop, because the lease is then announced as released (R70).
   // `usual_wait`: see CommitWatch.
@@ -95,6 +99,12 @@ class ElectionAids {
   Epoch watched_;
   std::chrono::nanoseconds quick_at_{0};  // when the probes were last quick in the term watched_
   std::optional<Epoch> gave_way_;
+
+  // Of must_let_standby_try().
+  Epoch probed_;
+  bool had_standby_ = false;
+  std::chrono::nanoseconds silent_from_{0};
+  std::chrono::nanoseconds silent_until_{0};
 };
 
 }  // namespace varve

@@ -295,6 +295,16 @@ void QuorumWriter::help_late_frame() {
 void QuorumWriter::heed_election() {
   if (auto why = options_.aids->reason_to_give_way(epoch(), commits_.usual_wait()))
     return end_reign(*std::move(why));
+  const bool is_heard = seams_.clock.since_boot() - members_.heard_by_majority() < lease() / 2;
+  if (options_.aids->must_let_standby_try(epoch(), is_heard)) {
+    silent_behind_ = committed_.txid;
+    if (!std::exchange(said_cut_off_, true))
+      seams_.log(LogLevel::kWarning,
+                 fmt::format("journal {}: heartbeats reach a majority, and large probes do not; "
+                             "this leader lets a standby take over: check the MTU",
+                             journal_.name));
+    return;
+  }
   const TxId awaited = commits_.awaited();
   if (commits_.waited().count() == 0 || keeper_.could_go_alone(awaited) ||
       !options_.aids->is_cut_off(members_.owing(awaited))) {

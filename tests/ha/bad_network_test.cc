@@ -280,5 +280,20 @@ TEST_F(BadNetwork, R36_a_near_successor_waits_for_the_longer_hold_of_a_far_leade
   EXPECT_EQ(unheld_.count(), 0);
 }
 
+TEST_F(BadNetwork, R69_an_idle_leader_whose_large_packets_are_lost_is_replaced) {
+  rest(seconds(1));
+  lose_large_from(1);
+  rest(seconds(8));
+  EXPECT_EQ(reigns(), 2U);
+  EXPECT_FALSE(replica(1).leads());
+}
+
+TEST_F(BadNetwork, R69_a_leader_stays_when_all_lose_large_packets) {
+  transaction_bytes_ = 100;
+  for (const unsigned host : {1U, 2U, 3U}) lose_large_from(host);
+  EXPECT_LT(work(seconds(12)), milliseconds(100));
+  EXPECT_EQ(reigns(), 1U);
+}
+
 }  // namespace
 }  // namespace varve
