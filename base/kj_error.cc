@@ -64,4 +64,9 @@ kj::Exception disconnected(const std::string& why) {
   return {kj::Exception::Type::DISCONNECTED, __FILE__, __LINE__, kj::str(why.c_str())};
 }
 
+std::string failure_while(const std::string& doing, const kj::Exception& error) {
+  const std::string cause = cause_of(error);
+  return cause.starts_with(doing) ? cause : doing + ": " + cause;
+}
+
 }  // namespace varve

@@ -14,4 +14,7 @@ std::string cause_of(const kj::Exception& error);
 // A broken connection, as the network's seam throws it.
 kj::Exception disconnected(const std::string& why);
 
+// "DOING: cause", unless the cause says itself what was being done.
+std::string failure_while(const std::string& doing, const kj::Exception& error);
+
 }  // namespace varve

@@ -19,8 +19,7 @@ kj::Promise<Result<kj::Own<kj::AsyncIoStream>>> connect(Network& network, std::s
   return network.connect(address).then(
       [](kj::Own<kj::AsyncIoStream> stream) -> Connected { return kj::mv(stream); },
       [address](kj::Exception&& cause) -> Connected {
-        return fail(ErrorCode::kClosed,
-                    fmt::format("connecting to {}: {}", address, cause_of(cause)));
+        return fail(ErrorCode::kClosed, failure_while("connecting to " + address, cause));
       });
 }
 

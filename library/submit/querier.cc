@@ -123,6 +123,7 @@ void Querier::send() {
 void Querier::pause(std::uint64_t number) {
   open_.at(number).tried.clear();
   pausing_.insert(number);
+  lines_.try_other_replicas();
   if (std::exchange(pause_runs_, true)) return;
   tasks_.add(seams_.clock.after(pauses_.next()).then([this] {
     pause_runs_ = false;

@@ -213,10 +213,17 @@ std::chrono::nanoseconds ReplicaConnections::election_timeout() const {
   return patience_under(election_timeout_);
 }
 
+void ReplicaConnections::set_refusal(Error why) {
+  refusal_ = std::move(why);
+  refused_until_ = seams_.clock.now() + std::chrono::seconds(1);
+  news_.raise();
+}
+
 Error ReplicaConnections::why_none_serves(Purpose purpose) const {
+  if (lines_.empty() && refusal_ && seams_.clock.now() < refused_until_) return *refusal_;
   if (lines_.empty())
     return {ErrorCode::kBusy, "no replica is known that listens (ReplicaOptions::listen)"};
-  std::string text = purpose == Purpose::kSubmit ? "nobody leads" : "no replica answers";
+  std::string text = purpose == Purpose::kSubmit ? "no leader is reached" : "no replica answers";
   std::string reasons;
   bool denied = false;
   bool has_hope = false;
@@ -246,6 +253,26 @@ std::string ReplicaConnections::what_is_wrong(Purpose purpose) const {
 
 // --- One line ---
 
+// The address is not known to belong to the one replica that has answered there.
+bool ReplicaConnections::may_be_balancer(const Line& line) const {
+  if (!line.standing || line.is_self) return false;
+  if (!line.directory || line.directory->replicas.empty())
+    return std::ranges::count(lines_, line.address, &Line::address) == std::ssize(lines_);
+  return line.listed.size() > 1 || (line.given && line.listed.empty());
+}
+
+// Behind a balancer, only a new connection leads to another replica (U17).
+bool ReplicaConnections::needs_another_replica(const Line& line) {
+  if (!may_be_balancer(line)) return false;
+  const bool needs_leader = waits_since_[static_cast<std::size_t>(Waiter::kSubmitter)] ||
+                            waits_since_[static_cast<std::size_t>(Waiter::kLeaderSeeker)];
+  return !leader() && (line.wants_another || (needs_leader && line.is_for(Purpose::kSubmit)));
+}
+
+void ReplicaConnections::try_other_replicas() {
+  for (Line& line : lines_) line.wants_another = line.standing && line.is_for(Purpose::kQuery);
+}
+
 Task<void> ReplicaConnections::keep(Line& line) {
   Backoff pauses(seams_.random, kRedialMin, kRedialMax);
   while (true) {
@@ -255,7 +282,12 @@ Task<void> ReplicaConnections::keep(Line& line) {
     std::chrono::nanoseconds pause = pauses.next();
     if (line.channel.get() == nullptr && ended.code() == ErrorCode::kClosed)
       pause = std::min(pause, kRedialMaxAtClosedPort);
+    // The next attempt may well reach a leader that is known to exist.
+    if (ended.code() == ErrorCode::kNotActive &&
+        std::ranges::any_of(lines_, &Line::is_listed_as_active))
+      pause = kRedialMin;
     line.problem = ended;
+    line.wants_another = false;
     line.standing.reset();
     line.directory.reset();
     line.silent_for = std::chrono::nanoseconds(0);
@@ -280,7 +312,7 @@ Task<Result<void>> ReplicaConnections::converse(Line& line) {
       kj::evalNow(line.connect)
           .then([](kj::Own<kj::AsyncIoStream> stream) -> Connected { return kj::mv(stream); },
                 [&doing](kj::Exception&& cause) -> Connected {
-                  return fail(ErrorCode::kClosed, fmt::format("{}: {}", doing, cause_of(cause)));
+                  return fail(ErrorCode::kClosed, failure_while(doing, cause));
                 });
   const std::chrono::nanoseconds timeout = patience_under(election_timeout_, kReplicaSilenceMax);
   CO_ASSIGN_OR_RETURN(kj::Own<kj::AsyncIoStream> stream,
@@ -369,6 +401,8 @@ Task<Result<void>> ReplicaConnections::wait_for_silence(Line& line) {
     }
     const std::uint64_t received = line.channel->bytes_received();
     co_await seams_.clock.after(kSilenceStep);
+    if (needs_another_replica(line))
+      co_return fail(ErrorCode::kNotActive, line.address + " has led to a standby");
     const bool has_heard = line.channel->bytes_received() != received;
     const bool took_queries = line.silent_for < kSilenceMaxForQueries;
     line.silent_for = has_heard ? std::chrono::nanoseconds(0) : line.silent_for + kSilenceStep;

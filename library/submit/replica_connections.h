@@ -79,6 +79,11 @@ class ReplicaConnections {
   // A replica that no list names any more is forgotten once its connection has failed.
   void set_listed(const std::vector<wire::ReplicaInfo>& replicas);
 
+  // No connected replica can answer a query. A balancer's address is dialled again (U17).
+  void try_other_replicas();
+  // Each journal node refuses this client. For a second, that is why no replica serves it.
+  void set_refusal(Error why);
+
   // Of the replicas that claim to lead, returns the one with the newest term.
   std::optional<Leading> leader();
   // All replicas of the journal that take queries and are not silent.
@@ -133,6 +138,7 @@ class ReplicaConnections {
     std::optional<submit_wire::Directory> directory;
     std::chrono::nanoseconds silent_for{0};
 
+    bool wants_another = false;  // see try_other_replicas()
     Signal try_again;
     Tasks tasks;  // destroyed first
   };
@@ -146,6 +152,8 @@ class ReplicaConnections {
     return line.standing && line.standing->journal == journal_;
   }
 
+  bool may_be_balancer(const Line& line) const;
+  bool needs_another_replica(const Line& line);
   Task<void> keep(Line& line);
   Task<Result<void>> converse(Line& line);
   Task<Result<void>> hear_all(Line& line);
@@ -161,6 +169,8 @@ class ReplicaConnections {
   ReplicaListing listed_by_journal_;
   std::chrono::milliseconds election_timeout_{0};
   std::uint64_t connections_ = 0;
+  std::optional<Error> refusal_;
+  std::chrono::nanoseconds refused_until_{0};
   Signal waiting_;
   Signal news_;
   std::list<Line> lines_;  // destroyed first

@@ -164,7 +164,8 @@ Result<IssuedCertificate> issue_certificate(const Authority& authority,
       {{NID_basic_constraints, "critical,CA:FALSE"},
        {NID_key_usage, "critical,digitalSignature"},
        {NID_ext_key_usage, order.serves ? "serverAuth,clientAuth" : "clientAuth"},
-       {NID_subject_alt_name, "DNS:" + order.name}}};
+       {NID_subject_alt_name,
+        "DNS:" + order.name + (order.balancer.empty() ? "" : ",DNS:" + order.balancer)}}};
   ASSIGN_OR_RETURN(issued.text, signed_certificate(plan, issuer.get(), issuer_key.get()));
   return issued;
 }

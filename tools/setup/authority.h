@@ -16,10 +16,11 @@ struct Authority {
 };
 
 struct CertificateOrder {
-  std::string name;     // its one DNS name
+  std::string name;     // its DNS name
   std::string key;      // its private key
   bool serves = false;  // it is for a server too, and not only for a client
   std::chrono::seconds valid_for{0};
+  std::string balancer{};  // a second DNS name; empty: none
 };
 
 struct IssuedCertificate {

@@ -17,6 +17,7 @@ namespace varve {
 namespace {
 
 constexpr char kIssuedFile[] = "issued.pem";
+constexpr char kBalancerFile[] = ".balancer";  // no host or client can have this name
 
 std::filesystem::path without_last_slash(const std::filesystem::path& path) {
   return path.has_filename() ? path : path.parent_path();
@@ -71,6 +72,9 @@ Result<void> ClusterFolder::open() {
   ASSIGN_OR_RETURN(authority.certificate, contents_of(home / kAuthoritiesFile));
   ASSIGN_OR_RETURN(const Profile profile, read_profile(home / kProfileFile));
   done.journal = profile.journal;
+  if (is_there(home / kBalancerFile)) {
+    ASSIGN_OR_RETURN(balancer, contents_of(home / kBalancerFile));
+  }
   if (is_there(home / kIssuedFile)) {  // a folder of 0.3.0 has none
     ASSIGN_OR_RETURN(const std::string text, contents_of(home / kIssuedFile));
     issued = read_certificates(text);
@@ -105,6 +109,15 @@ Result<ClusterFiles> ClusterFolder::finish() {
   ASSIGN_OR_RETURN(done.written, drafts.keep());
   std::erase(done.written, (home / kIssuedFile).string());
   return done;
+}
+
+Result<void> ClusterFolder::take_balancer() {
+  if (order.balancer.empty()) return ok();
+  ASSIGN_OR_RETURN(const std::vector<std::string> names, typed_names({order.balancer}));
+  balancer = names.front();
+  if (std::ranges::count(all_names(), balancer) > 0)
+    return fail(wrong_host(balancer, "a balancer cannot have the name of a host or a client"));
+  return drafts.replacement(home / kBalancerFile, balancer);
 }
 
 bool ClusterFolder::is_host(const std::string& name) const {

@@ -3,6 +3,7 @@
 //   authority.key
 //   authorities.pem        the authority's certificate, and its revocation list
 //   authority.change       while the authority changes: the new key, its certificate, the old one
+//   .balancer              the name of the load balancer, if there is one
 //   issued.pem             the certificates that were issued, so that they can be revoked also when
 //                          their folder is gone
 //   profile.toml, operator.pem, operator.key
@@ -56,6 +57,7 @@ struct ClusterOrder {
   bool may_write = false;
   AuthorityStage stage = AuthorityStage::kTrust;
   bool new_keys = false;  // with the new authority
+  std::string balancer;   // as typed; empty: as the folder has it
 };
 
 struct ClusterFiles {
@@ -84,6 +86,8 @@ class ClusterFolder {
   // One of these two comes first. For create() the directory must be missing or empty.
   Result<void> create();
   Result<void> open();
+  // Takes the balancer of the order, and notes it for later certificates.
+  Result<void> take_balancer();
   // Replaces the files, and returns `done`.
   Result<ClusterFiles> finish();
 
@@ -105,6 +109,7 @@ class ClusterFolder {
   const Path home;
   kj::AutoCloseFd locked;  // it outlives the drafts
   Authority authority;
+  std::string balancer;  // a name in the certificate of each host; empty: none
   std::vector<IssuedCertificate> issued;
   std::vector<HostPort> hosts;
   std::vector<std::string> clients;

@@ -66,7 +66,8 @@ Result<std::string> write_lists(ClusterFolder& folder, const std::vector<std::st
 
 Result<std::string> issue_for(ClusterFolder& folder, const std::string& name,
                               const std::string& key) {
-  const CertificateOrder wanted{name, key, folder.is_host(name), folder.order.valid_for};
+  const CertificateOrder wanted{name, key, folder.is_host(name), folder.order.valid_for,
+                                folder.is_host(name) ? folder.balancer : ""};
   const auto issued = issue_certificate(folder.authority, wanted, folder.order.now_s);
   if (!issued) return fail(issued.error().within(folder.home.string()));
   folder.done.end_s = issued->end_s;
@@ -148,6 +149,7 @@ Result<std::vector<std::string>> revoke_certificates(ClusterFolder& folder,
     }
   }
   ASSIGN_OR_RETURN(const std::string authorities, write_lists(folder, revoked));
+  folder.authority.certificate = authorities;
   const auto is_accepted = [&authorities](const std::string& certificate) {
     return acceptance_of(certificate, authorities) == Acceptance::kAccepted;
   };
@@ -173,6 +175,7 @@ Result<ClusterFiles> renew_certificates(const ClusterOrder& order) {
   TRY(folder.open());
   ASSIGN_OR_RETURN(const std::vector<std::string> names,
                    choose_names(folder, order.hosts.empty() ? folder.all_names() : order.hosts));
+  TRY(folder.take_balancer());
   for (const std::string& name : names) TRY(renew_certificate(folder, name));
   return folder.finish();
 }

@@ -65,8 +65,29 @@ Result<void> refuse_removed(const ClusterFolder& folder, const std::string& name
                           (folder.home / name).string()));
 }
 
+// A host may have left without the step that revokes its key, and its folder may be deleted.
+// Precondition: the new hosts are not in `folder.hosts`.
+Result<void> revoke_keys_of_former_hosts(ClusterFolder& folder) {
+  std::vector<std::string> former;
+  for (const HostPort& host : folder.done.change.hosts) {
+    ASSIGN_OR_RETURN(const std::vector<std::string> old, certificates_of(folder, host.host));
+    const auto is_accepted = [&folder](const std::string& certificate) {
+      return acceptance_of(certificate, folder.authority.certificate) == Acceptance::kAccepted;
+    };
+    const bool has_left =
+        !is_there(folder.home / host.host) &&
+        changed_address(folder.done.journal, {.removed = {host.host}}) == folder.done.journal;
+    if (has_left && std::ranges::any_of(old, is_accepted)) former.push_back(host.host);
+  }
+  if (former.empty()) return ok();
+  folder.done.has_new_keys = true;
+  ASSIGN_OR_RETURN(folder.done.warnings, revoke_certificates(folder, former));
+  return ok();
+}
+
 Result<void> write_folder(ClusterFolder& folder, const std::string& name) {
   TRY(refuse_removed(folder, name));
+  if (name == folder.balancer) return fail(wrong_host(name, "the balancer has this name"));
   TRY(folder.drafts.folder(folder.home / name));
   TRY(write_first_key(folder, name));
   return folder.drafts.file(folder.home / name / kAuthoritiesFile, folder.authority.certificate);
@@ -141,6 +162,7 @@ Result<ClusterFiles> init_cluster(const ClusterOrder& order) {
   folder.done.journal = fmt::format("quorum://{}/{}", fmt::join(nodes, ","), order.journal_name);
   TRY(parse_journal_url(folder.done.journal));
   TRY(folder.create());
+  TRY(folder.take_balancer());
   ASSIGN_OR_RETURN(folder.authority, make_authority(order.now_s));
   TRY(folder.drafts.file(folder.home / kAuthorityKeyFile, folder.authority.key));
   TRY(folder.drafts.file(folder.home / kAuthoritiesFile, folder.authority.certificate));
@@ -166,6 +188,9 @@ Result<ClusterFiles> add_cluster_hosts(const ClusterOrder& order) {
                                   folder.hosts.end());
   if (folder.done.others.empty())
     return fail(ErrorCode::kNotFound, folder.home.string() + " has the folder of no host");
+  std::vector<HostPort> all = std::exchange(folder.hosts, folder.done.others);
+  TRY(revoke_keys_of_former_hosts(folder));
+  folder.hosts = std::move(all);
   ASSIGN_OR_RETURN(AllOptions shared,
                    read_host_config(folder.home / folder.hosts.front().host / kConfigFile));
   shared.engine.journal = folder.done.journal;

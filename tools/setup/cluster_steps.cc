@@ -55,7 +55,7 @@ class StepList {
 
   void start_hosts() {
     if (order_.program.empty()) {
-      say("If your program shall run the nodes, by Service::start(), start it in place of "
+      say("If your program shall run the nodes, by a Service, start it in place of "
           "journalnode.");
       say("If it runs beside journalnode, set `node = false` in [replica] of its file.");
     }
@@ -166,6 +166,7 @@ NextSteps steps_after_init(const ClusterOrder& order, const ClusterFiles& files)
 
 NextSteps steps_after_add(const ClusterOrder& order, const ClusterFiles& files) {
   StepList steps(order, files);
+  if (files.has_new_keys) steps.hand_out_revocations();
   steps.edit_on_hosts();
   steps.start_hosts();
   steps.wait_for_names();

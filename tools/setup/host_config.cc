@@ -44,7 +44,7 @@ std::string host_config_text(const HostPort& host, const std::vector<HostPort>& 
       local ? fmt::format("listen = \"{}:0\"", host.host)
             : fmt::format("listen = \"0.0.0.0:{1}\"\naddress = \"{0}:{1}\"", host.host, beside);
   return fmt::format(
-      R"(# {host}: for `journalnode --config`, and for varve::Service::start().
+      R"(# {host}: for `journalnode --config`, and for varve::Service.
 # reference/configuration.md has every key.
 name = "{name}"
 dir = {dir}

@@ -218,12 +218,18 @@ void add_valid_for(CLI::App& command, ClusterOrder& order) {
       ->type_name("SECONDS");
 }
 
+void add_balancer(CLI::App& command, ClusterOrder& order) {
+  command
+      .add_option("--balancer", order.balancer,
+                  "the DNS name of a load balancer, for the certificate of each host")
+      ->type_name("NAME");
+}
+
 void add_program(CLI::App& command, ClusterOrder& order) {
   command
-      .add_option(
-          "--program", order.program,
-          "for the steps: your program that runs the node, by Service::start(), in place of "
-          "journalnode; on other machines the name of its unit")
+      .add_option("--program", order.program,
+                  "for the steps: your program that runs the node, by a Service, in place of "
+                  "journalnode; on other machines the name of its unit")
       ->type_name("NAME");
 }
 
@@ -301,6 +307,7 @@ void add_cluster_commands(CLI::App& app, Command& chosen) {
       ->type_name("NAME");
   add_valid_for(init, first);
   add_program(init, first);
+  add_balancer(init, first);
 
   CLI::App& add = *group.add_subcommand("add", "Write the files of a further host");
   ClusterOrder& further = add_cluster_options(add, {add_cluster_hosts, steps_after_add}, chosen);
@@ -332,6 +339,7 @@ void add_cluster_commands(CLI::App& app, Command& chosen) {
   renew.add_option("HOST", again.hosts, "a host, a client, or operator; default: all")
       ->type_name("");
   add_valid_for(renew, again);
+  add_balancer(renew, again);
 
   CLI::App& revoke = *group.add_subcommand(
       "revoke", "Lock a lost or stolen key out for good, and issue a new one");
