@@ -17,6 +17,7 @@ namespace {
 std::string problem_of_member(const Member& member, const JournalCopyStatus& journal,
                               const NodeStatus& node) {
   if (member.disk == journal.disk) return problem_by_verdict(verdict_of(node, &journal));
+  if (std::ranges::count(node.unchecked, member.address) > 0) return "has not answered yet";
   const auto other = std::ranges::find(node.others, member.address, &OtherNode::address);
   if (other == node.others.end()) return "";
   if (!other->answers) return "does not answer";

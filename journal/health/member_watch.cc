@@ -8,6 +8,7 @@ namespace {
 
 constexpr std::chrono::seconds kPatience{2};
 constexpr std::chrono::milliseconds kBeforeSecondTry{500};  // one lost connection is not reported
+constexpr std::chrono::milliseconds kFreshAnswerWait{200};  // less than a StatusMirror waits
 constexpr std::chrono::seconds kPause{2};
 constexpr std::chrono::seconds kPauseWhenRefused{60};  // the other node logs each refusal
 
@@ -50,6 +51,20 @@ std::vector<OtherNode> MemberWatch::look(const NodeStatus& status) {
   return known;
 }
 
+Task<NodeStatus> MemberWatch::complete(NodeStatus status) {
+  const std::chrono::nanoseconds until = seams_.clock.now() + kFreshAnswerWait;
+  const auto is_old = [this](const auto& seen) {
+    return !seen.second.answers || seams_.clock.now() > seen.second.fresh_until;
+  };
+  look(status);
+  while (std::ranges::any_of(seen_, is_old) && seams_.clock.now() < until)
+    co_await answered_.wait().exclusiveJoin(seams_.clock.after(until - seams_.clock.now()));
+  status.others = look(status);
+  for (const auto& seen : seen_)
+    if (is_old(seen) && seen.second.answers != false) status.unchecked.push_back(seen.first);
+  co_return kj::mv(status);
+}
+
 Task<void> MemberWatch::ask(std::string address, std::string journal) {
   bool answers = false;
   bool refused = false;
@@ -57,8 +72,11 @@ Task<void> MemberWatch::ask(std::string address, std::string journal) {
   std::string verdict;
   std::optional<std::set<std::string>> journals;
   kj::Own<NodeConnection> connection = kj::mv(seen_[address].connection);
+  const std::chrono::nanoseconds began = seams_.clock.now();
+  const bool was_connected = connection.get() != nullptr;
+  const bool is_awaited = began > seen_[address].fresh_until;
   for (int attempt = 0; attempt < 2 && !answers; ++attempt) {
-    if (attempt > 0) co_await seams_.clock.after(kBeforeSecondTry);
+    if (attempt > 0 && !is_awaited) co_await seams_.clock.after(kBeforeSecondTry);
     if (connection.get() == nullptr) {
       wire::Open open;
       open.journal = journal;
@@ -90,7 +108,11 @@ Task<void> MemberWatch::ask(std::string address, std::string journal) {
   seen.connection = kj::mv(connection);
   seen.journals = std::move(journals);
   seen.ask_again_at = seams_.clock.now() + (refused ? kPauseWhenRefused : kPause);
+  // No reader waits long enough for a member that is far away, so its result counts for longer.
+  const bool is_far = answers && was_connected && seams_.clock.now() - began > kFreshAnswerWait;
+  seen.fresh_until = *seen.ask_again_at + (is_far ? kPauseWhenRefused : kPause);
   seen.asking = false;
+  answered_.raise();
 }
 
 }  // namespace varve

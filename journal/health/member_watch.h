@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "base/seams.h"
+#include "base/signal.h"
 #include "base/task.h"
 #include "base/tasks.h"
 #include "journal/node/copy/node_status.h"
@@ -27,6 +28,8 @@ class MemberWatch {
   // Returns the last results for the other members that `status` names. Members that were not asked
   // for some seconds are asked again; the next call returns the answers.
   std::vector<OtherNode> look(const NodeStatus& status);
+  // Fills in `others`. Where the last result is old, it waits briefly for a new one.
+  Task<NodeStatus> complete(NodeStatus status);
 
  private:
   struct Seen {
@@ -34,6 +37,7 @@ class MemberWatch {
     std::optional<std::chrono::nanoseconds> ask_again_at;  // nullopt: at once
     std::optional<bool> answers;                           // nullopt: not known yet
     std::uint64_t since_wall_us = 0;
+    std::chrono::nanoseconds fresh_until{0};
     std::string problem;
     std::string verdict;
     kj::Own<NodeConnection> connection;  // null: there is none, or a request is using it
@@ -47,6 +51,7 @@ class MemberWatch {
   Task<void> ask(std::string address, std::string journal);
 
   Seams seams_;
+  Signal answered_;
   std::map<std::string, Seen> seen_;  // by address
   Tasks tasks_;                       // last: they end before the members that they use
 };

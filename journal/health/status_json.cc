@@ -39,6 +39,7 @@ class StatusWriter {
     json_.texts("not_ready", reasons);
     json_.texts("unopened", status.unopened);
     write(status.others);
+    json_.texts("unchecked", status.unchecked);
     json_.begin_array("journals");
     for (const JournalCopyStatus& journal : status.journals) write(journal, status);
     json_.end_array();

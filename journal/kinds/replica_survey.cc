@@ -37,8 +37,8 @@ class NodeSurvey final : public ReplicaSurvey {
     while (findings().leader() == nullptr && !has_heard_all()) co_await when_news();
     const ReplicaFindings found = findings();
     if (found.leader() == nullptr)
-      co_return fail(found.why_nobody_leads().within(
-          "nobody leads, and only the active replica can do this; see `varve ha transfer`"));
+      co_return fail(
+          found.lack_of_leader().within("only the leader can do this (see `varve ha transfer`)"));
     co_return co_await pause_elections(seams_, name_, found.leader()->node, seconds);
   }
 

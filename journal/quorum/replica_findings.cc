@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 #include <string_view>
 #include <utility>
 
@@ -159,7 +160,29 @@ bool ReplicaFindings::can_take_over(const wire::ReplicaInfo& replica) const {
   return replica.can_take_over() && (nodes.empty() || !redundancy().why_it_stops());
 }
 
+std::string ReplicaFindings::full_name(const std::string& typed) const {
+  std::set<std::string> names;
+  for (const FoundReplica& replica : replicas) names.insert(replica.info.name);
+  for (const wire::ReplicaInfo& replica : gone) names.insert(replica.name);
+  if (names.contains(typed)) return typed;
+  std::erase_if(names, [&](const std::string& name) { return !name.starts_with(typed + "."); });
+  return names.size() == 1 ? *names.begin() : typed;
+}
+
+// A voter that does not answer the caller may still hear a leader.
+Error ReplicaFindings::lack_of_leader() const {
+  const Error why = why_nobody_leads();
+  const std::size_t voters = voters_of(configuration);
+  bool is_proved = voters > 0 && voters - (answering - hearing) < majority_of(configuration);
+  if (has_ballot(configuration) && answering < voters) is_proved = false;  // one may go on alone
+  if (no_leader)
+    is_proved = engine || why.code() == ErrorCode::kNotFound || why.code() == ErrorCode::kRefused ||
+                why.code() == ErrorCode::kNotActive;
+  return why.within(is_proved ? "nobody leads" : "cannot tell who leads");
+}
+
 Error ReplicaFindings::why_nobody_leads() const {
+  if (refusal) return *refusal;
   if (no_leader) return *no_leader;
   const std::size_t voters = voters_of(configuration);
   const std::size_t majority = majority_of(configuration);
@@ -188,8 +211,8 @@ Error ReplicaFindings::why_nobody_leads() const {
                              active->info.name, hearing, voters, majority));
   if (answering - hearing < majority)
     return Error(ErrorCode::kBusy,
-                 fmt::format("a writer is alive that is no active replica: {}; replicas stand "
-                             "when it has ended",
+                 fmt::format("the nodes hear the writer {}, and have no report of an active "
+                             "replica: it is an Engine, or a replica whose reports do not arrive",
                              writer));
   if (replicas.empty())
     return Error(ErrorCode::kNotFound, "no replica is connected to the journal nodes");
@@ -267,6 +290,10 @@ ReplicaFindings find_replicas(std::string journal, const std::deque<NodeRollCall
   ReplicaFindings findings;
   findings.journal = std::move(journal);
   const RollCalls calls = calls_of_one_journal(nodes, findings.problems);
+  for (const ErrorCode code : {ErrorCode::kPermission, ErrorCode::kNotFound})
+    if (calls.empty() && !nodes.empty() &&
+        std::ranges::count(nodes, code, &NodeRollCall::code) == std::ssize(nodes))
+      findings.refusal.emplace(code, nodes.front().problem);
   NewestMembers newest;
   for (const NodeRollCall* node : calls) newest.offer(node->said->copy);
   findings.configuration = newest.configuration();

@@ -19,6 +19,7 @@ struct NodeRollCall {
   std::string address;
   std::optional<wire::RollCall> said;  // nullopt: `problem` says why, or it was not asked yet
   std::string problem;
+  ErrorCode code = ErrorCode::kIo;  // of that problem
 };
 
 struct FoundReplica {
@@ -61,6 +62,8 @@ struct ReplicaFindings {
   std::optional<wire::ReplicaInfo> engine{};  // a writer that leaves notes, and is no replica
   // The first of `problems` about a node that answers with another member's disk; empty: none does.
   std::string swapped_disk{};
+  // Each node answers, and refuses the caller or has no journal of that name.
+  std::optional<Error> refusal{};
 
   // The active replica of the newest reign, when a majority of the voters hears it. nullptr: none
   // leads.
@@ -71,6 +74,10 @@ struct ReplicaFindings {
   bool can_take_over(const wire::ReplicaInfo& replica) const;
   // Precondition: there is no leader.
   Error why_nobody_leads() const;
+  // The same after "nobody leads", or after "cannot tell who leads" where proof is lacking.
+  Error lack_of_leader() const;
+  // "rm1" also stands for the one replica whose name begins with "rm1.".
+  std::string full_name(const std::string& typed) const;
   // Precondition: no writer lives, and there are replicas.
   Error why_none_stands() const;
   // How many transactions another replica has applied, or a member knows to be committed, and this

@@ -51,6 +51,7 @@ Task<void> ReplicaWatch::ask_on(NodeRollCall& node) {
     if (node.said) pause.reset();
     node.said.reset();
     node.problem = ended.text();
+    node.code = ended.code();
     news_.raise();
     co_await seams_.clock.after(pause.next());
   }

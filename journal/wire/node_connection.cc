@@ -32,7 +32,7 @@ Task<Result<OpenedConnection>> do_open(Seams seams, std::string address, wire::O
   if (!received && received.error().code() == ErrorCode::kClosed)
     co_return fail(ErrorCode::kClosed, received.error().text() +
                                            " before it answered: it may want a certificate or "
-                                           "another one, or have too many connections");
+                                           "another one (--profile), or have too many connections");
   CO_ASSIGN_OR_RETURN(const StreamMessage answer, std::move(received));
   if (answer.head.stream_kind() != StreamKind::kOpened)
     co_return fail(

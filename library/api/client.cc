@@ -121,8 +121,7 @@ Task<Result<FoundActive>> LoopClient::wait_for_leader(nanoseconds until,
       co_return FoundActive{found->info.address, found->info.epoch, found->info.applied};
     if (now >= until)
       co_return fail(ErrorCode::kBusy,
-                     found != nullptr ? "the patience is over"
-                                      : findings.why_nobody_leads().within("nobody leads").text());
+                     found != nullptr ? "the patience is over" : findings.lack_of_leader().text());
     const nanoseconds pause = found != nullptr ? std::min(same_again, until) - now : until - now;
     co_await watch->when_news().exclusiveJoin(clock.after(pause));
   }

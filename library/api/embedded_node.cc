@@ -167,8 +167,8 @@ class LoopNode final : public HostedNode {
     pages.hosts.push_back(host_name());
     const auto ask = [this] {
       return node_->status().then([this](NodeStatus status) {
-        status.others = members_->look(status);
-        return completed(std::move(status));
+        kj::Promise<NodeStatus> looked = members_->complete(std::move(status));
+        return looked.then([this](NodeStatus all) { return completed(std::move(all)); });
       });
     };
     ASSIGN_OR_RETURN(pages_,

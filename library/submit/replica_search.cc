@@ -73,6 +73,8 @@ Task<void> ReplicaSearch::ask_journal() {
     replicas.reserve(findings.replicas.size());
     for (const FoundReplica& found : findings.replicas) replicas.push_back(found.info);
     lines_.set_listed(replicas);
+    if (findings.refusal && findings.refusal->code() == ErrorCode::kPermission)
+      lines_.set_refusal(*findings.refusal);
     if (survey->has_heard_all()) follow_members();
   } while (!survey->has_heard_all() || is_needed());
 }

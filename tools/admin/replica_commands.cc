@@ -60,8 +60,7 @@ Task<void> ha_status(Viewer& console, JournalUrl journal, bool as_metrics) {
   if (findings.redundancy().split_brain())
     console.problem("both copies went on alone, so the journal has two histories");
   // First, so that it stands above the table.
-  if (findings.leader() == nullptr)
-    console.problem(findings.why_nobody_leads().within("nobody leads"));
+  if (findings.leader() == nullptr) console.problem(findings.lack_of_leader());
   if (console.options().json)
     print_replicas_json(console.out(), findings);
   else
@@ -74,10 +73,11 @@ Task<void> ha_transfer(Viewer& console, JournalUrl journal, std::string to) {
     co_await watch->when_news();
   const ReplicaFindings findings = watch->findings();
   const FoundReplica* leader = findings.leader();
+  to = findings.full_name(to);
   // While elections are paused nobody may lead: then the named one does when it is told to.
   const FoundReplica* asked = leader != nullptr ? leader : findings.find(to);
   if (asked == nullptr) {
-    console.problem(findings.why_nobody_leads().within("nobody leads"));
+    console.problem(findings.lack_of_leader());
     co_return;
   }
   if (leader != nullptr && leader->info.name == to) {
@@ -128,7 +128,7 @@ Task<void> ha_set_lease(Viewer& console, JournalUrl journal, std::chrono::millis
   const ReplicaFindings findings = watch->findings();
   const FoundReplica* leader = findings.leader();
   if (leader == nullptr) {
-    console.problem(findings.why_nobody_leads().within("nobody leads"));
+    console.problem(findings.lack_of_leader());
     co_return;
   }
   const std::string before = lease_text(lease_of(findings.configuration));
@@ -163,7 +163,7 @@ Task<void> ha_checkpoint(Viewer& console, JournalUrl journal) {
   const ReplicaFindings findings = watch->findings();
   const FoundReplica* leader = findings.leader();
   if (leader == nullptr)
-    console.problem(findings.why_nobody_leads().within("nobody leads"));
+    console.problem(findings.lack_of_leader());
   else if (!leader->info.program.is_told())
     console.problem(
         fmt::format("{} or the journal nodes have a version of Varve before 0.3.0, "
@@ -181,7 +181,7 @@ Task<void> ha_finalize_upgrade(Viewer& console, JournalUrl journal, bool force) 
   const ReplicaFindings findings = watch->findings();
   const FoundReplica* leader = findings.leader();
   if (leader == nullptr) {
-    console.problem(findings.why_nobody_leads().within("nobody leads"));
+    console.problem(findings.lack_of_leader());
     co_return;
   }
   // An active replica of version 0.3.0 does not look for this itself.
@@ -223,8 +223,9 @@ Task<void> ha_finalize_upgrade(Viewer& console, JournalUrl journal, bool force) 
     console.problem(done.error());
   else
     console.out().write(
-        fmt::format("the log has level {} now; versions before {} cannot read it any more\n", level,
-                    leader->info.version));
+        fmt::format("the log has level {} now; a version that reads only lower levels cannot read "
+                    "it any more\n",
+                    level));
 }
 
 Task<void> ha_wait_active(Viewer& console, JournalUrl journal, std::chrono::seconds timeout,
@@ -235,7 +236,7 @@ Task<void> ha_wait_active(Viewer& console, JournalUrl journal, std::chrono::seco
   while (true) {
     const ReplicaFindings findings = watch->findings();
     const FoundReplica* leader = findings.leader();
-    if (leader != nullptr && leader->info.name != other_than) {
+    if (leader != nullptr && leader->info.name != findings.full_name(other_than)) {
       const std::string address = escaped(leader->info.address);
       print_who_leads(
           console, leader->info,
@@ -245,9 +246,8 @@ Task<void> ha_wait_active(Viewer& console, JournalUrl journal, std::chrono::seco
     const std::chrono::nanoseconds now = clock.now();
     if (now >= until) {
       console.problem(fmt::format("waited {} s: {}", timeout.count(),
-                                  leader == nullptr
-                                      ? findings.why_nobody_leads().within("nobody leads").text()
-                                      : fmt::format("{} still leads", other_than)));
+                                  leader == nullptr ? findings.lack_of_leader().text()
+                                                    : fmt::format("{} still leads", other_than)));
       co_return;
     }
     co_await watch->when_news().exclusiveJoin(clock.after(until - now));

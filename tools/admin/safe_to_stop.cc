@@ -87,10 +87,10 @@ class PlannedStop {
 
  private:
   bool take(const std::string& name, const ReplicaFindings& findings) {
-    bool known =
-        findings.find(name) != nullptr ||
-        std::ranges::find(findings.gone, name, &wire::ReplicaInfo::name) != findings.gone.end();
-    if (known) replicas_.insert(name);
+    const std::string replica = findings.full_name(name);
+    bool known = findings.find(replica) != nullptr ||
+                 std::ranges::count(findings.gone, replica, &wire::ReplicaInfo::name) > 0;
+    if (known) replicas_.insert(replica);
     for (const FoundNode& node : findings.nodes) {
       if (!is_name_of(name, node)) continue;
       nodes_.insert(node.member.address);
@@ -106,7 +106,7 @@ class PlannedStop {
       return std::nullopt;
     }
     const FoundReplica* leader = findings.leader();
-    if (leader == nullptr) return findings.why_nobody_leads().within("nobody leads").text();
+    if (leader == nullptr) return findings.lack_of_leader().text();
     if (stops_leader(findings) && findings.configuration.pause_seconds > 0)
       return leader->info.name + " leads, and elections are paused: first run `varve ha transfer`";
     return std::nullopt;

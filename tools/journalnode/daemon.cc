@@ -35,6 +35,22 @@ PeerRoles roles_of(const EmbeddedNodeOptions& node) {
   return {node.tls.any(), node.writers, node.readers, node.admins};
 }
 
+// Each pair is a key and its address.
+Result<void> check_ports_differ(const std::vector<std::pair<std::string, std::string>>& all) {
+  for (auto one = all.begin(); one != all.end(); ++one) {
+    const HostPort first = parse_host_port(one->second).value_or(HostPort{});
+    for (auto other = one + 1; first.port != 0 && other != all.end(); ++other) {
+      const HostPort second = parse_host_port(other->second).value_or(HostPort{});
+      if (first.port == second.port && (is_same_address(one->second, other->second) ||
+                                        first.host == "0.0.0.0" || second.host == "0.0.0.0"))
+        return fail(ErrorCode::kInvalidArgument,
+                    fmt::format("{} and {} are both {}: give each its own port", one->first,
+                                other->first, one->second));
+    }
+  }
+  return ok();
+}
+
 // The daemon's main thread. The node serves on threads of its own. This thread waits for signals,
 // follows the lists of names in the file, and tells systemd the daemon's state.
 class Daemon {
@@ -140,11 +156,12 @@ Result<std::vector<std::string>> check_files(const AllOptions& config) {
   if (std::filesystem::exists(found) && !std::filesystem::is_directory(found))
     return fail(ErrorCode::kInvalidArgument,
                 fmt::format("dir {} is not a directory", config.node.directory));
-  const std::optional<HostPort> pages = parse_host_port(config.node.http);
-  if (pages && pages->port != 0 && is_same_address(config.node.http, config.node.listen))
-    return fail(
-        ErrorCode::kInvalidArgument,
-        fmt::format("http and listen are both {}: give each its own port", config.node.http));
+  TRY(check_ports_differ({{"http", config.node.http},
+                          {"listen", config.node.listen},
+                          {"replica.listen", config.replica.listen}}));
+  if (config.engine.transaction_bytes_max == 0)
+    return fail(ErrorCode::kInvalidArgument,
+                "replica.transaction_bytes_max is 0, which refuses each write: name a size");
   if (!config.engine.journal.empty()) TRY(parse_journal_url(config.engine.journal));
   if (!config.uses_tls()) return std::vector<std::string>();
   return TlsNetwork::check(config.node.tls, config.node.listen, wall_us());

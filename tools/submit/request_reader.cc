@@ -75,14 +75,12 @@ Result<std::string> RequestReader::bytes_of_fields(const Element& fields) const 
   CHECK(schema_ != nullptr);
   Result<std::string> bytes = build_record(type_, fields, RecordLayout::kCanonical, Nulls::kVoid);
   if (bytes) return bytes;
-  std::string names;
-  for (const capnp::StructSchema::Field field : type_.getFields())
-    names += fmt::format("{}{}", names.empty() ? "" : ", ", field.getProto().getName().cStr());
+
   const bool is_printed_line = fields.find("txid") != nullptr && fields.find(noun_) != nullptr;
   return fail(
       bytes.error().code(),
       fmt::format(
-          "{} (a {} has the fields {}){}", bytes.error().text(), noun_, names,
+          "{}{}", bytes.error().text(),
           is_printed_line ? "; of a line of `varve log cat`, give only its transaction" : ""));
 }
 

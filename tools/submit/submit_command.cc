@@ -273,6 +273,16 @@ Result<void> learn_query_schema(Client& client, RequestReader& reader, ReplyPrin
 }
 
 Result<JournalUrl> journal_of_replicas(const RequestOptions& options) {
+  const std::string& word = options.common.journal;
+  const bool is_place = word.starts_with('/') || word.starts_with('.') ||
+                        ::access(word.c_str(), F_OK) == 0 ||
+                        (word.find("://") != std::string::npos && !word.starts_with('{'));
+  if (!is_place)
+    return fail(
+        ErrorCode::kInvalidArgument,
+        fmt::format(
+            "no journal is named: {} is no address; use --journal, --profile or VARVE_PROFILE",
+            word));
   ASSIGN_OR_RETURN(JournalUrl url, typed_journal(options.common.journal));
   if (replicas_meet_at(url) || !options.replicas.empty()) return url;
   return fail(ErrorCode::kInvalidArgument,

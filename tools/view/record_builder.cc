@@ -169,8 +169,11 @@ Result<std::vector<GivenField>> fields_in_order(capnp::StructSchema type, const 
     KJ_IF_MAYBE (field, type.findFieldByName({child.name.c_str(), child.name.size()})) {
       given.push_back({*field, &child});
     } else {
+      std::vector<std::string_view> names;
+      for (const auto known : type.getFields()) names.push_back(view(known.getProto().getName()));
       return fail(ErrorCode::kInvalidArgument,
-                  child.name.substr(0, 100) + ": the schema has no such field");
+                  fmt::format("{}: the schema has no such field; here it has {}",
+                              child.name.substr(0, 100), fmt::join(names, ", ")));
     }
   }
   std::ranges::sort(given, {}, &GivenField::place);

@@ -168,7 +168,10 @@ Task<Result<Inventory>> read_backup(WorkContext& context, JournalUrl url, Backup
   }
   if (wanted.to_wall_us) {
     CO_ASSIGN_OR_RETURN(wanted.to, co_await txid_at_time(seams.disk, all, *wanted.to_wall_us));
-    if (!wanted.to) context.note("the backup has no transaction after that time");
+    if (!wanted.to)
+      context.note(fmt::format(
+          "the backup has no transaction after that time, {}; a time without a zone is UTC",
+          to_utc(*wanted.to_wall_us)));
   }
   if (remains) CO_TRY(co_await add_stored_images(context, *remains, wanted, all));
   if (remains || wanted.to) CO_TRY(co_await find_stops(context, all, wanted.to.value_or(TxId())));

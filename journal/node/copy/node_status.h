@@ -159,6 +159,7 @@ struct NodeStatus {
   // For how long the node has not answered the thread of its pages; 0: it answers.
   std::uint64_t silent_us = 0;
   std::vector<OtherNode> others;            // those that were asked
+  std::vector<std::string> unchecked{};     // members without a recent answer or failure
   std::vector<JournalCopyStatus> journals;  // by name
   // Journals that cannot be opened, with the reason; one line each.
   std::vector<std::string> unopened;
