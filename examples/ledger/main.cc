@@ -1,13 +1,11 @@
 // One replica of the ledger, in either version.   ledger JOURNAL DIRECTORY NAME [ARBITER]
 // It takes transactions from `varve submit` on this machine.
-#include <unistd.h>
-
 #include <chrono>
 #include <filesystem>
 #include <iostream>
 #include <string>
 
-#include "varve/replica.h"
+#include "varve/service.h"
 
 #include LEDGER_HEADER
 
@@ -28,12 +26,10 @@ int main(int argc, char** argv) {  // NOLINT(bugprone-exception-escape): it ends
   roles.start_patience = std::chrono::seconds(30);
 
   Ledger ledger;
-  const auto replica = varve::Replica::start(options, roles, ledger);
-  if (!replica) return std::cerr << "ledger: " << replica.error().text() << "\n", 1;
-  if (options.journal.starts_with("file:")) {  // it has no elections
-    const auto reign = (*replica)->lead();
-    if (!reign) return std::cerr << "ledger: " << reign.error().text() << "\n", 1;
-  }
-  std::cout << "started" << std::endl;
-  while (true) ::pause();
+  const auto announce = [](varve::Service&, const std::stop_token&) {
+    std::cout << "started" << std::endl;
+  };
+  const auto ended =
+      varve::Service::run_as_main({.engine = options, .replica = roles}, ledger, announce);
+  if (!ended) return std::cerr << "ledger: " << ended.error().text() << "\n", 1;
 }

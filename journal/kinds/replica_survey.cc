@@ -105,10 +105,16 @@ class HeartbeatSurvey final : public ReplicaSurvey {
     if (board_.notes().empty()) co_return fail(no_notes());
     if (seconds == 0) co_return co_await board_.remove(kPauseObject);
     const ElectionPause pause{seams_.random.next(), seconds};
-    CO_TRY(co_await board_.write(kPauseObject, encode(pause)));
-    // Wait until each replica has had time to read the pause.
-    co_await seams_.clock.after(longest_lease() / 2);
-    co_return ok();
+    // A replica may be about to remove an older pause, and no store removes on a condition.
+    for (bool replaces = board_.pause().seconds > 0;; replaces = true) {
+      const std::chrono::nanoseconds ends_at = seams_.clock.now() + std::chrono::seconds(seconds);
+      CO_TRY(co_await board_.write(kPauseObject, encode(pause)));
+      // Wait until each replica has had time to read the pause.
+      co_await seams_.clock.after(replaces ? longest_lease() : longest_lease() / 2);
+      for (int reads = 0; reads < 2; ++reads) co_await when_news();  // one was under way
+      if (problem_) co_return fail(*problem_);
+      if (board_.pause().seconds > 0 || seams_.clock.now() >= ends_at) co_return ok();
+    }
   }
 
  private:

@@ -141,6 +141,16 @@ std::optional<Error> ConfigurationChanges::objection(const Configuration& next, 
       next.members, [](const Member& m) { return m.role == MemberRole::kVoter; });
   if (voters == 0) return Error(ErrorCode::kRefused, "no voter would be left");
   const std::size_t live = members_.live_voters(next);
+  const auto is_connected = [this](const Member& member) {
+    const MemberReplication* one = members_.find(member.disk);
+    return member.role == MemberRole::kVoter && one != nullptr && one->certain() && !one->lost();
+  };
+  // After kBusy the operator's command asks again by itself.
+  const bool catches_up =
+      next.members.size() < members_.configuration().members.size() &&
+      std::cmp_greater_equal(std::ranges::count_if(next.members, is_connected), majority_of(next));
+  if (!force && live < majority_of(next) && catches_up)
+    return Error(ErrorCode::kBusy, "a voter that would be needed still catches up: try again");
   if (!force && live < majority_of(next))
     return Error(ErrorCode::kRefused,
                  fmt::format("only {} of the {} voters that would be left answer and keep up: no "

@@ -552,6 +552,17 @@ TEST_F(NotesInStore, old_notes_and_a_pause_that_is_over_are_removed) {
   EXPECT_THAT(all_.store().names("replicas/"), SizeIs(2));
 }
 
+TEST_F(NotesInStore, the_late_removal_of_an_old_pause_does_not_end_a_new_one) {
+  ASSERT_TRUE(world_.wait(survey()->pause(60)));
+  auto remover = survey();
+  auto setter = survey();
+  auto pausing = setter->pause(3600);
+  all_.rest(kNoteLease / 8);
+  auto removing = remover->pause(0);
+  ASSERT_TRUE(world_.wait(kj::mv(pausing)));
+  EXPECT_EQ(survey()->findings().configuration.pause_seconds, 3600U);
+}
+
 TEST_F(NotesInStore, namesakes_disturb_no_reign_and_are_reported) {
   all_[2].election.name = "rm0";
   ASSERT_TRUE(all_.start(2));
