@@ -103,8 +103,8 @@ Error JavaCall::take_exception() {
   if (env_->ExceptionCheck() == JNI_FALSE) return Error(ErrorCode::kRefused, bytes_of(text));
   env_->ExceptionClear();
   return Error(ErrorCode::kRefused,
-               "an exception that cannot be printed; if the heap is full, restart with a larger "
-               "one and skip nothing");
+               "an exception that cannot be printed, as after a java.lang.OutOfMemoryError; if the "
+               "JVM is out of memory, restart with a larger heap and skip nothing");
 }
 
 jobject JavaCall::own(jobject local) {

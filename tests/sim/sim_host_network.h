@@ -2,7 +2,9 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 
+#include "base/dial_turns.h"
 #include "base/known_addresses.h"
 #include "tests/sim/sim_network.h"
 
@@ -18,6 +20,10 @@ class SimHostNetwork final : public Network, public NetworkWithAddresses {
   kj::Promise<kj::Own<Listener>> listen(std::string address) override;
   std::uint64_t certificate_end_s() const override { return network_.certificate_end_of(host_); }
 
+  // As for a process with many clients.
+  void use_dial_turns() { turns_.emplace(); }
+  DialTurns* dial_turns() override { return turns_ ? &*turns_ : nullptr; }
+
   // With these, connect() looks the host's name up first. An address is the name of a host here.
   void set_known_addresses(std::unique_ptr<KnownAddresses> known) { known_ = std::move(known); }
   KnownAddresses* known_addresses() override { return known_.get(); }
@@ -27,6 +33,7 @@ class SimHostNetwork final : public Network, public NetworkWithAddresses {
 
   SimNetwork& network_;
   std::string host_;
+  std::optional<DialTurns> turns_;
   std::unique_ptr<KnownAddresses> known_;
 };
 

@@ -39,6 +39,8 @@ class SimMachine {
   // process must be gone before kill_connections() and power_on().
   void use_name_server(KnownAddresses::LookUp look_up);
 
+  void use_dial_turns() { network_.use_dial_turns(); }
+
   bool is_off() const { return off_; }
   void power_off();
   // Precondition: it is off.

@@ -95,6 +95,8 @@ Result<void> PastState::apply(const FrameHeader& header, const TransactionCursor
   }
   const bool is_data = header.frame_kind() == FrameKind::kData;
   if (is_data ? !live_.apply(transaction) : !live_.apply_record(header.frame_kind(), transaction)) {
+    if (live_.failure()->cause == ApplyFailure::Cause::kOutOfMemory)
+      return fail(error_of(*live_.failure(), live_.machine()));
     const bool threw = live_.failure()->cause == ApplyFailure::Cause::kThrew;
     return fail(
         ErrorCode::kRefused,

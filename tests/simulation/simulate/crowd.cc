@@ -27,14 +27,15 @@ constexpr int kCrowdMachines = 10;
 
 class Crowd {
  public:
-  Crowd(Stage& stage, Time handshake) : stage_(stage) {
-    for (int i = 0; i < kCrowdMachines; ++i) {
+  Crowd(Stage& stage, Time handshake, int machines = kCrowdMachines) : stage_(stage) {
+    for (int i = 0; i < machines; ++i) {
       machines_.push_back(&stage.world.add_machine(stage.new_name("crowd")));
       stage.world.network().set_handshake_time(machines_.back()->name(), handshake, true);
+      machines_.back()->use_dial_turns();
     }
     for (std::size_t i = 0; i < kCrowdClients; ++i)
       clients_.push_back(
-          std::make_unique<SimClient>(*machines_[i % kCrowdMachines], stage.site->url(), 1h));
+          std::make_unique<SimClient>(*machines_[i % machines_.size()], stage.site->url(), 1h));
   }
 
   // Each client writes once. All must have their answers within that time.
@@ -104,6 +105,15 @@ bool serve_a_crowd(Stage& stage) {
   fault(stage, *hosts.at(index));
   fault(stage, *stage.site->members.at(index));
   crowd.write(lease + 1s + (3 * stage.busy_time()) + (30 * handshake), "after the leader has gone");
+  return true;
+}
+
+// Together the handshakes of this one process take longer than the timeout of each.
+bool dial_all_at_once(Stage& stage) {
+  if (!stage.has("clients")) return false;
+  constexpr Time kHandshake = 30ms;
+  Crowd crowd(stage, kHandshake, 1);
+  crowd.write((7 * kCrowdClients * kHandshake) + 5s + (3 * stage.busy_time()), "from one process");
   return true;
 }
 

@@ -83,6 +83,7 @@ void begin_with_an_old_journal(Stage& stage);
 
 // crowd.cc
 bool serve_a_crowd(Stage& stage);
+bool dial_all_at_once(Stage& stage);
 
 // queries.cc
 void ask_queries(Stage& stage);

@@ -285,6 +285,22 @@ bool lose_large_packets_of_the_leader(Stage& stage) {
   return true;
 }
 
+// Protocol R69.
+bool lose_large_packets_of_an_idle_leader(Stage& stage) {
+  const Time lease = lease_in_force(stage);
+  const Host* old = stage.leader();
+  stage.writes = false;
+  stage.pass(1s + stage.busy_time());
+  each_way_from(stage, index_of(stage, old), [&stage](const auto& from, const auto& to) {
+    stage.world.network().lose_large(from, to, 1400);
+  });
+  const auto is_replaced = [&] { return stage.leader() != nullptr && stage.leader() != old; };
+  demand(stage.until(is_replaced, lease + 6s + (2 * stage.busy_time())),
+         "an idle leader whose large packets are lost keeps the lead");
+  stage.writes = true;
+  return true;
+}
+
 // Protocol R70.
 bool lose_many_packets_of_the_leader(Stage& stage) {
   const Time lease = lease_in_force(stage);
@@ -635,6 +651,8 @@ constexpr auto kTrials = std::to_array<Event>({
     {"leader-loses-large-packets", 4, kThreeNodes, lose_large_packets_of_the_leader},
     {"leader-loses-many-packets", 8, kThreeNodes, lose_many_packets_of_the_leader},
     {"hundred-clients", 2, kThreeNodes, serve_a_crowd, "clients"},
+    {"clients-dial-at-once", 2, kThreeNodes, dial_all_at_once, "clients"},
+    {"idle-leader-loses-large-packets", 4, kThreeNodes, lose_large_packets_of_an_idle_leader},
     {"no-name-server", 6, kThreeNodes, go_on_without_a_name_server},
     {"files-vanish", 4, 0, lose_files_under_processes},
     {"file-rots", 12, kOwnDirectory, rot_a_file},
