@@ -24,6 +24,7 @@ namespace {
 // and doubles up to the maximum.
 constexpr std::chrono::nanoseconds kQueryLookMin = std::chrono::milliseconds(1);
 constexpr std::chrono::nanoseconds kQueryLookMax = std::chrono::milliseconds(32);
+constexpr std::chrono::milliseconds kGatheringMax{10};
 // A query that no worker has begun after this time fails with kBusy.
 constexpr std::chrono::seconds kWorkerWaitMax{1};
 // The text of an error from the state machine is truncated to this length.
@@ -129,11 +130,7 @@ void QueryRunner::ask(std::vector<Query> queries) {
       query.done(fail(ErrorCode::kBusy,
                       fmt::format("{} queries have no answer yet (queries_max)", unanswered_)));
     } else {
-      if (made.empty() || !is_the_same(made.back().wanted, *query.wanted))
-        made.emplace_back().wanted = *query.wanted;
-      made.back().queries.push_back(std::move(query));
-      ++made.back().unanswered;
-      ++unanswered_;
+      add(std::move(query), made);
     }
   }
   while (!made.empty()) {
@@ -142,9 +139,30 @@ void QueryRunner::ask(std::vector<Query> queries) {
   }
 }
 
+void QueryRunner::add(Query query, Groups& made) {
+  const bool joins = gathering_ != nullptr && is_the_same(gathering_->wanted, *query.wanted);
+  if (!joins && (made.empty() || !is_the_same(made.back().wanted, *query.wanted)))
+    made.emplace_back().wanted = *query.wanted;
+  Group& group = joins ? *gathering_ : made.back();
+  group.queries.push_back(std::move(query));
+  ++group.unanswered;
+  ++unanswered_;
+}
+
 Task<void> QueryRunner::serve(Groups::iterator group) {
+  const bool asks_journal = std::holds_alternative<Latest>(group->wanted);
+  if (asks_journal && asking_ > 0 && gathering_ == nullptr) {
+    gathering_ = &*group;
+    co_await asked_.wait().exclusiveJoin(clock_.after(kGatheringMax));
+    gathering_ = nullptr;  // a group asks only after its last query has come (R44)
+  }
+  if (asks_journal) ++asking_;
   kj::Promise<Result<View>> viewing = views_(group->wanted);
   Result<View> view = co_await kj::mv(viewing);
+  if (asks_journal) {
+    --asking_;
+    asked_.raise();
+  }
   if (view) {
     group->work = std::make_shared<Work>(std::move(*view), group->queries.size());
     co_await run(*group);

@@ -18,6 +18,7 @@
 #include <vector>
 
 #include "base/clock.h"
+#include "base/signal.h"
 #include "base/task.h"
 #include "base/tasks.h"
 #include "base/workers.h"
@@ -46,8 +47,8 @@ class QueryRunner {
 
   const QueryLimits& limits() const { return limits_; }
 
-  // Consecutive queries that want the same freshness share one view. A completion may be called
-  // before ask() returns.
+  // Queries that come together and want the same freshness share one view. A completion may be
+  // called before ask() returns.
   void ask(std::vector<Query> queries);
   // Fails the queries without an answer, and all later ones, with kClosed.
   void close();
@@ -57,6 +58,7 @@ class QueryRunner {
   struct Group;
   using Groups = std::list<Group>;
 
+  void add(Query query, Groups& made);
   Task<void> serve(Groups::iterator group);
   Task<void> run(Group& group);
   void add_worker(Group& group);
@@ -73,6 +75,10 @@ class QueryRunner {
   std::size_t jobs_ = 0;  // the number of jobs in working_
   bool closed_ = false;
   Groups groups_;
+  // While a group waits for the journal, new Latest queries join the next one, if there is one.
+  std::size_t asking_ = 0;
+  Group* gathering_ = nullptr;
+  Signal asked_;
   Tasks working_;  // the workers' jobs, which may outlive their groups
   Tasks tasks_;    // destroyed first
 };
