@@ -59,9 +59,13 @@ Task<void> Querier::follow_lines() {
     const Replicas replicas = lines_.answering();
     for (auto open = open_.begin(); open != open_.end(); ++open) {
       const std::uint64_t connection = open->second.connection;
-      if (connection != 0 &&
-          std::ranges::count(replicas, connection, &ReplicaConnections::Leading::connection) == 0)
+      if (connection == 0) continue;
+      const auto asked =
+          std::ranges::find(replicas, connection, &ReplicaConnections::Leading::connection);
+      if (asked == replicas.end())
         take_back(open, "the connection has ended, or is silent");
+      else if (asked->standing.reign.value == 0)
+        lines_.use_standbys(ReplicaConnections::Waiter::kQuerier);
     }
     send();
   }
@@ -113,6 +117,10 @@ void Querier::send() {
       continue;
     }
     open.connection = replicas[*index].connection;
+    // choose() needs the standbys' heartbeats to learn how far they are.
+    if (replicas[*index].standing.reign.value == 0 ||
+        (open.query.wanted && std::holds_alternative<AtLeast>(*open.query.wanted)))
+      lines_.use_standbys(ReplicaConnections::Waiter::kQuerier);
     batches[*index].all.push_back({number, open.query.wanted, as_bytes(open.query.question)});
     bytes[*index] += open.query.question.size();
     if (bytes[*index] >= submit_wire::kPieceBytes) flush(*index);

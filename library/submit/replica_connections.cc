@@ -26,7 +26,7 @@ namespace {
 constexpr std::chrono::milliseconds kHeartbeatIsLate{1500};
 constexpr std::chrono::milliseconds kSilenceMaxForQueries{2500};
 constexpr std::chrono::seconds kReplicaSilenceMax{5};
-constexpr std::chrono::milliseconds kSilenceStep{250};
+constexpr std::chrono::milliseconds kSilenceStep{500};
 constexpr std::chrono::seconds kClientHeartbeatInterval{4};
 static_assert(2 * kClientHeartbeatInterval < submit_wire::kHeartbeatsFor);
 
@@ -155,7 +155,15 @@ void ReplicaConnections::learn_journal(const Line& line) {
 
 void ReplicaConnections::set_waiting(Waiter waiter, std::optional<std::chrono::nanoseconds> since) {
   waits_since_.at(static_cast<std::size_t>(waiter)) = since;
-  if (since) waiting_.raise();
+  if (since)
+    waiting_.raise();
+  else
+    uses_standbys_.reset(static_cast<std::size_t>(waiter));
+}
+
+void ReplicaConnections::use_standbys(Waiter waiter) {
+  if (uses_standbys_.none()) standbys_used_.raise();
+  uses_standbys_.set(static_cast<std::size_t>(waiter));
 }
 
 std::optional<std::chrono::nanoseconds> ReplicaConnections::waits_since() const {
@@ -389,6 +397,13 @@ void ReplicaConnections::hear(Line& line, submit_wire::Directory directory) {
   news_.raise();
 }
 
+// While the leader is heard, a standby that owes nothing costs no timer and no heartbeat. If the
+// list names another process at its address, the connection may be dead.
+bool ReplicaConnections::needs_watching(const Line& line) const {
+  return !is_of_journal(line) || line.standing->reign.value > 0 || uses_standbys_.any() ||
+         std::ranges::count(line.listed, line.standing->replica) == 0 || !knowledge().hears_leader;
+}
+
 // Resolves with an error when the replica has been silent for too long. Silence is counted in timer
 // steps, so that a pause of this process is not blamed on the replica. A replica of 0.3.0, which
 // sends no directory, sends heartbeats all the time and does not understand a client's heartbeat.
@@ -405,9 +420,19 @@ Task<Result<void>> ReplicaConnections::wait_for_silence(Line& line) {
       co_return fail(ErrorCode::kNotActive, line.address + " has led to a standby");
     const bool has_heard = line.channel->bytes_received() != received;
     const bool took_queries = line.silent_for < kSilenceMaxForQueries;
+    const bool was_on_time = line.silent_for < kHeartbeatIsLate;
     line.silent_for = has_heard ? std::chrono::nanoseconds(0) : line.silent_for + kSilenceStep;
-    if (took_queries != (line.silent_for < kSilenceMaxForQueries)) news_.raise();
-    if (has_heard && line.directory && !waits_since()) co_await waiting_.wait();
+    if (took_queries != (line.silent_for < kSilenceMaxForQueries) ||
+        was_on_time != (line.silent_for < kHeartbeatIsLate))
+      news_.raise();
+    while (has_heard && line.directory) {
+      if (!needs_watching(line))
+        co_await news_.wait().exclusiveJoin(standbys_used_.wait());
+      else if (!waits_since())
+        co_await waiting_.wait();
+      else
+        break;
+    }
   }
   co_return fail(ErrorCode::kIo,
                  fmt::format("{} has been silent for {} s", line.address,

@@ -16,6 +16,7 @@
 #include <kj/async-io.h>
 
 #include <array>
+#include <bitset>
 #include <chrono>
 #include <cstdint>
 #include <functional>
@@ -64,6 +65,8 @@ class ReplicaConnections {
   void use_for(Purpose purpose);
   // Records when the waiter's oldest unanswered request began; nullopt: the waiter has none.
   void set_waiting(Waiter waiter, std::optional<std::chrono::nanoseconds> since);
+  // Until the waiter has no request, standbys owe it answers too, and are watched (U12).
+  void use_standbys(Waiter waiter);
   // Returns when the oldest unanswered request of any waiter began.
   std::optional<std::chrono::nanoseconds> waits_since() const;
   // Resolves when a waiter begins to wait.
@@ -159,6 +162,7 @@ class ReplicaConnections {
   Task<Result<void>> hear_all(Line& line);
   void hear(Line& line, const submit_wire::Standing& standing);
   void hear(Line& line, submit_wire::Directory directory);
+  bool needs_watching(const Line& line) const;
   Task<Result<void>> wait_for_silence(Line& line);
 
   Seams seams_;
@@ -166,12 +170,14 @@ class ReplicaConnections {
   const Uuid submitter_;
   std::vector<Purpose> purposes_;  // in the order of use_for()
   std::array<std::optional<std::chrono::nanoseconds>, 3> waits_since_;
+  std::bitset<3> uses_standbys_;  // by waiter
   ReplicaListing listed_by_journal_;
   std::chrono::milliseconds election_timeout_{0};
   std::uint64_t connections_ = 0;
   std::optional<Error> refusal_;
   std::chrono::nanoseconds refused_until_{0};
   Signal waiting_;
+  Signal standbys_used_;
   Signal news_;
   std::list<Line> lines_;  // destroyed first
 };

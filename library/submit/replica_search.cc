@@ -15,6 +15,13 @@ constexpr std::chrono::milliseconds kSearchLook{100};
 constexpr std::chrono::milliseconds kAnswerIsLate{300};
 constexpr std::chrono::seconds kSearchPauseMax{2};
 
+std::vector<wire::ReplicaInfo> replicas_in(const ReplicaFindings& findings) {
+  std::vector<wire::ReplicaInfo> replicas;
+  replicas.reserve(findings.replicas.size());
+  for (const FoundReplica& found : findings.replicas) replicas.push_back(found.info);
+  return replicas;
+}
+
 }  // namespace
 
 ReplicaSearch::ReplicaSearch(Seams seams, JournalUrl journal, ReplicaConnections& lines)
@@ -47,19 +54,39 @@ void ReplicaSearch::follow_members() {
 
 Task<void> ReplicaSearch::run() {
   Backoff pauses(seams_.random, kSearchLook, kSearchPauseMax);
-  while (true) {
-    co_await ask_journal();
+  for (bool is_first = true;; is_first = false) {
+    kj::Promise<void> asking =
+        is_first && journal_.url().hosts.size() > 1 ? ask_one_node_first() : ask_journal();
+    co_await kj::mv(asking);
     const std::chrono::nanoseconds ended = seams_.clock.now();
     const std::chrono::nanoseconds next_at = ended + pauses.next();
     do {
       follow_members();
-      if (lines_.knowledge().hears_leader) problem_.clear();
+      if (lines_.knowledge().hears_leader) {
+        problem_.clear();
+        co_await lines_.when_news();
+        continue;
+      }
       kj::Promise<void> look =
           lines_.waits_since() ? seams_.clock.after(kSearchLook) : lines_.when_waiting();
       co_await lines_.when_news().exclusiveJoin(kj::mv(look));
     } while (!is_needed() || seams_.clock.now() < next_at);
     if (seams_.clock.now() > ended + 2 * kSearchPauseMax) pauses.reset();
   }
+}
+
+// Each node knows the replicas, and each question costs a handshake.
+Task<void> ReplicaSearch::ask_one_node_first() {
+  JournalUrl url = journal_.url();
+  url.hosts = std::vector(1, url.hosts[seams_.random.next() % url.hosts.size()]);
+  kj::Own<ReplicaSurvey> survey = survey_replicas(seams_, url, SurveyProof::kNotNeeded);
+  co_await survey->when_news().exclusiveJoin(seams_.clock.after(kAnswerIsLate));
+  const std::vector<wire::ReplicaInfo> replicas = replicas_in(survey->findings());
+  survey = nullptr;
+  if (std::ranges::count(replicas, wire::ReplicaRole::kActive, &wire::ReplicaInfo::role) == 0)
+    co_await ask_journal();
+  else
+    lines_.set_listed(replicas);
 }
 
 Task<void> ReplicaSearch::ask_journal() {
@@ -69,10 +96,7 @@ Task<void> ReplicaSearch::ask_journal() {
     co_await survey->when_news();
     const ReplicaFindings findings = survey->findings();
     problem_ = findings.leader() == nullptr ? findings.why_nobody_leads().text() : "";
-    std::vector<wire::ReplicaInfo> replicas;
-    replicas.reserve(findings.replicas.size());
-    for (const FoundReplica& found : findings.replicas) replicas.push_back(found.info);
-    lines_.set_listed(replicas);
+    lines_.set_listed(replicas_in(findings));
     if (findings.refusal && findings.refusal->code() == ErrorCode::kPermission)
       lines_.set_refusal(*findings.refusal);
     if (survey->has_heard_all()) follow_members();
