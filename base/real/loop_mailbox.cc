@@ -14,7 +14,7 @@ namespace varve {
 
 namespace {
 
-constexpr unsigned kEventsInARow = 64;  // before the loop looks outside, although more is ready
+constexpr unsigned kEventsInARow = 512;  // before the loop looks outside, although more is ready
 // Before it looks at what was posted, likewise.
 constexpr kj::Duration kReadyStretch = 1 * kj::MILLISECONDS;
 
@@ -47,7 +47,12 @@ void LoopMailbox::post(std::function<void()> function) {
     posts_.push_back(std::move(function));
     posts_waiting_.store(true, std::memory_order_release);
   }
-  if (wake) ring();
+  if (!wake) return;
+  // Events run during the sleep too. One of them can end it without a system call.
+  if (std::this_thread::get_id() == thread_ && woken_.get() != nullptr)
+    woken_->fulfill();
+  else
+    ring();
 }
 
 void LoopMailbox::ring() {

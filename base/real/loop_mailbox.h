@@ -18,6 +18,7 @@
 #include <atomic>
 #include <functional>
 #include <mutex>
+#include <thread>
 #include <vector>
 
 #include "base/real/spin.h"
@@ -64,6 +65,7 @@ class LoopMailbox {
 
   kj::UnixEventPort& port_;
   kj::WaitScope& scope_;
+  const std::thread::id thread_ = std::this_thread::get_id();  // the loop's
   kj::AutoCloseFd event_;
   kj::UnixEventPort::FdObserver observer_;
   SpinBudget spin_;

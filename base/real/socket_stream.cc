@@ -78,7 +78,7 @@ class Unsent {
 
 #pragma GCC diagnostic push
 #pragma GCC diagnostic ignored "-Wnon-virtual-dtor"  // kj::Own knows the whole type
-class SocketStream final : public kj::AsyncIoStream {
+class SocketStream final : public kj::AsyncIoStream, public DirectSocket {
  public:
   SocketStream(kj::UnixEventPort& port, kj::AutoCloseFd socket)
       : socket_(kj::mv(socket)),
@@ -113,23 +113,33 @@ class SocketStream final : public kj::AsyncIoStream {
     KJ_SYSCALL(::getpeername(socket_, address, length));
   }
 
+  kj::Promise<void> when_readable() override {
+    if (!readable_) return kj::READY_NOW;
+    return *std::exchange(readable_, std::nullopt);
+  }
+  std::optional<std::size_t> read_now(kj::ArrayPtr<kj::byte> room) override {
+    const ssize_t got = retry_eintr([&] { return ::recv(socket_, room.begin(), room.size(), 0); });
+    if (got == 0) return 0;
+    if (got < 0 && errno != EAGAIN) throw_broken(errno);
+    // The kernel tells of the end only once. It may have done so together with these bytes.
+    const bool may_be_at_end = observer_.atEndHint().orDefault(false);
+    if (got < 0 || (static_cast<std::size_t>(got) < room.size() && !may_be_at_end))
+      readable_ = behind_ready(observer_.whenBecomesReadable());
+    return got < 0 ? std::nullopt : std::optional(static_cast<std::size_t>(got));
+  }
+  std::size_t write_now(const void* bytes, std::size_t size) override {
+    return static_cast<std::size_t>(
+        std::max<ssize_t>(::send(socket_, bytes, size, MSG_NOSIGNAL), 0));
+  }
+
  private:
   Task<std::size_t> receive(kj::byte* out, std::size_t least, std::size_t most) {
     std::size_t done = 0;
     do {
-      if (readable_) {
-        kj::Promise<void> readable = *std::exchange(readable_, std::nullopt);
-        co_await kj::mv(readable);
-      }
-      const std::size_t room = most - done;
-      const ssize_t got = retry_eintr([&] { return ::recv(socket_, out + done, room, 0); });
-      if (got == 0) break;
-      if (got < 0 && errno != EAGAIN) throw_broken(errno);
-      if (got > 0) done += static_cast<std::size_t>(got);
-      // The kernel tells of the end only once. It may have done so together with these bytes.
-      const bool may_be_at_end = observer_.atEndHint().orDefault(false);
-      if (got < 0 || (static_cast<std::size_t>(got) < room && !may_be_at_end))
-        readable_ = behind_ready(observer_.whenBecomesReadable());
+      if (readable_) co_await when_readable();
+      const std::optional<std::size_t> got = read_now(kj::arrayPtr(out + done, most - done));
+      if (got == 0U) break;
+      done += got.value_or(0);
     } while (done < least);
     co_return done;
   }

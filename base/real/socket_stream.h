@@ -11,7 +11,24 @@
 #include <kj/async-io.h>
 #include <kj/async-unix.h>
 
+#include <cstddef>
+#include <optional>
+
 namespace varve {
+
+// A second base class of that stream, for a layer that needs a promise only when it must wait.
+// Precondition: no read, or no write, of the stream itself is under way.
+class DirectSocket {
+ public:
+  virtual kj::Promise<void> when_readable() = 0;
+  // 0: the stream has ended; nullopt: nothing has come.
+  virtual std::optional<std::size_t> read_now(kj::ArrayPtr<kj::byte> room) = 0;
+  // Returns how many bytes the kernel has taken. The next write of the stream reports an error.
+  virtual std::size_t write_now(const void* bytes, std::size_t size) = 0;
+
+ protected:
+  ~DirectSocket() = default;
+};
 
 // Takes the socket out of a stream on which no read and no write is under way. Gives the same
 // stream back when it has no socket, or when the process has no descriptor to spare. In the second

@@ -20,7 +20,9 @@
 #include "base/kj_error.h"
 #include "base/real/authorities.h"
 #include "base/real/certificates.h"
+#include "base/real/socket_stream.h"
 #include "base/real/tls_context.h"
+#include "base/signal.h"
 #include "base/task.h"
 
 namespace varve {
@@ -115,10 +117,32 @@ class RecordBuffers {
   // Resolves when there is input, or when the stream has ended.
   kj::Promise<void> receive() {
     if (has_input() || at_end_) return kj::READY_NOW;
+    if (reader_waits_) return reader_woke_.wait();
     if (!std::exchange(receiving_, true)) received_ = kj::Promise<void>(read_stream()).fork();
     return received_.addBranch();
   }
 
+  // A reader may use the next four in place of receive(). They need no task and no forked promise.
+  bool may_wait_directly() const { return socket_ != nullptr && !receiving_ && !has_input(); }
+  kj::Promise<void> begin_direct_wait() {
+    reader_waits_ = true;
+    return socket_->when_readable();
+  }
+  void end_direct_wait() {
+    reader_waits_ = false;
+    reader_woke_.raise();
+  }
+  void receive_now() {
+    if (const std::optional<std::size_t> got = socket_->read_now(room())) note_input(*got);
+  }
+
+  // True: no output is left. Otherwise send() must follow.
+  bool send_now() {
+    if (sending_ || socket_ == nullptr) return false;
+    const std::size_t sent = socket_->write_now(output_.data(), output_.size());
+    output_.erase(output_.begin(), output_.begin() + static_cast<std::ptrdiff_t>(sent));
+    return output_.empty();
+  }
   std::size_t unsent_bytes() const { return output_.size(); }
   bool sending() const { return sending_; }
   // Resolves when the stream has taken all output. The sending goes on without the promise.
@@ -159,14 +183,22 @@ class RecordBuffers {
     return 1;
   }
 
-  Task<void> read_stream() {
+  kj::ArrayPtr<kj::byte> room() {
     if (unread_.end() == input_.end() && input_.size() < kReceiveBytesMax) {  // it was full
       input_ = kj::heapArray<kj::byte>(2 * input_.size());
       unread_ = nullptr;
     }
-    const std::size_t got = co_await stream_.tryRead(input_.begin(), 1, input_.size());
+    return input_;
+  }
+
+  void note_input(std::size_t got) {
     unread_ = Piece(input_.begin(), got);
     at_end_ = got == 0;
+  }
+
+  Task<void> read_stream() {
+    kj::ArrayPtr<kj::byte> into = room();
+    note_input(co_await stream_.tryRead(into.begin(), 1, into.size()));
     receiving_ = false;
   }
 
@@ -181,6 +213,9 @@ class RecordBuffers {
   }
 
   kj::AsyncIoStream& stream_;
+  DirectSocket* const socket_ = dynamic_cast<DirectSocket*>(&stream_);  // may be null
+  bool reader_waits_ = false;
+  Signal reader_woke_;
   kj::Array<kj::byte> input_ = kj::heapArray<kj::byte>(kReceiveBytesMin);
   Piece unread_;  // in input_
   std::vector<char> output_;
@@ -262,10 +297,10 @@ class TlsStream final : public kj::AsyncIoStream {
     return read_some(static_cast<kj::byte*>(out), least, most);
   }
   kj::Promise<void> write(const void* bytes, std::size_t size) override {
-    return write_all(Plaintext(Piece(static_cast<const kj::byte*>(bytes), size)));
+    return write_at_once(Plaintext(Piece(static_cast<const kj::byte*>(bytes), size)));
   }
   kj::Promise<void> write(kj::ArrayPtr<const Piece> pieces) override {
-    return write_all(Plaintext(pieces));
+    return write_at_once(Plaintext(pieces));
   }
   void shutdownWrite() override {
     if (std::exchange(said_end_, true) || failure_) return;
@@ -349,15 +384,29 @@ class TlsStream final : public kj::AsyncIoStream {
     while (done < least) {
       throw_if_failed();
       if (heard_end_ || buffers_.at_end()) break;
-      co_await buffers_.receive();
+      if (buffers_.may_wait_directly()) {
+        KJ_DEFER(buffers_.end_direct_wait());
+        co_await buffers_.begin_direct_wait();
+        buffers_.receive_now();
+      } else {
+        co_await buffers_.receive();
+      }
       done += decrypt(out + done, most - done);
     }
     co_return done;
   }
 
+  // Most writes fit into the socket, and need no task.
+  kj::Promise<void> write_at_once(Plaintext rest) {
+    if (!said_end_ && !failure_ && !buffers_.sending() && encrypt(rest) && buffers_.send_now() &&
+        rest.empty())
+      return kj::READY_NOW;
+    return write_all(rest);
+  }
+
   Task<void> write_all(Plaintext rest) {
     if (said_end_) kj::throwFatalException(disconnected("a write after the end of the stream"));
-    if (buffers_.sending()) co_await buffers_.send();
+    if (buffers_.sending() || buffers_.unsent_bytes() > 0) co_await buffers_.send();
     while (!rest.empty()) {
       const bool needs_input = !encrypt(rest);
       throw_if_failed();
