@@ -29,11 +29,35 @@ struct AnswerHead {
 };
 static_assert(sizeof(AnswerHead) == 48);
 
-std::string record_of(const AnswerHead& head, std::string_view data) {
-  std::string record;
-  record.reserve(sizeof(head) + data.size());
-  record.append(as_text(bytes_of(head))).append(data);
-  return record;
+void write_record(const AnswerHead& head, std::string_view data, std::string& record) {
+  if (record.capacity() > 2 * (sizeof(head) + data.size())) std::string().swap(record);
+  record.assign(as_text(bytes_of(head))).append(data);
+}
+
+// Null: the ring does not have that answer.
+const std::string* record_in(const ClientTable::Ring& ring, std::uint64_t number) {
+  if (number > ring.last || ring.last - number >= ring.records.size()) return nullptr;
+  const std::string& record = ring.records[(number - 1) % kAnswersOfAClientMax];
+  return record.empty() ? nullptr : &record;
+}
+
+// Gives kPartRecords records, from the record `index` of the ring `at` on.
+RecordProducer part_from(ClientTable::Frozen rings, std::size_t at, std::size_t index) {
+  return [rings = std::move(rings), at, index, left = kPartRecords](RecordBuffer& chunk) mutable {
+    bool has_added = false;
+    for (; left > 0 && at < rings->size() && !(has_added && chunk.full()); --left) {
+      const ClientTable::Ring& ring = *(*rings)[at];
+      if (const std::string* record =
+              record_in(ring, ring.last - ring.records.size() + 1 + index)) {
+        std::ranges::copy(as_bytes(*record), chunk.add(record->size()).begin());
+        has_added = true;
+      }
+      if (++index < ring.records.size()) continue;
+      ++at;
+      index = 0;
+    }
+    return has_added;
+  };
 }
 
 Result<AnswerKey> key_of(Bytes record) {
@@ -65,21 +89,21 @@ Error out_of_order(const SubmissionId& id, std::uint64_t next) {
 
 std::uint64_t ClientTable::last_number(Uuid client) const {
   const auto known = clients_.find(client);
-  return known == clients_.end() ? 0 : known->second.last;
+  return known == clients_.end() ? 0 : known->second.ring->last;
 }
 
 std::optional<Result<Committed>> ClientTable::answer(const SubmissionId& id) const {
   const auto client = clients_.find(id.client.id);
   const bool is_known = client != clients_.end();
-  const std::uint64_t next = is_known ? client->second.last + 1 : 1;
+  const std::uint64_t next = is_known ? client->second.ring->last + 1 : 1;
   if (!is_known && id.client.born < floor_)
     return fail(ErrorCode::kExpired,
                 "not applied: its client has not submitted for so long that nobody knows whether "
                 "this transaction took effect; get a new identity");
   if (id.number == next) return std::nullopt;
   if (id.number > next) return fail(out_of_order(id, next));
-  if (const auto record = answers_.find({id.client.id, id.number})) {
-    ASSIGN_OR_RETURN(Committed first, answer_in(*record));
+  if (const std::string* record = is_known ? record_in(*client->second.ring, id.number) : nullptr) {
+    ASSIGN_OR_RETURN(Committed first, answer_in(as_bytes(*record)));
     return large_.complete(std::move(first));
   }
   return fail(ErrorCode::kExpired,
@@ -91,7 +115,10 @@ std::optional<Result<Committed>> ClientTable::answer(const SubmissionId& id) con
 void ClientTable::note(const SubmissionId& id, TxId txid, const Reply& reply) {
   const bool fits = reply.data.size() <= kRepeatedDataBytesMax;
   if (!fits) large_.put(txid, reply.data);
-  put(id, txid, 0, fits ? reply : Reply{reply.code, {}});
+  if (fits)
+    put(id, txid, 0, reply);
+  else
+    put(id, txid, 0, Reply{reply.code, {}});
 }
 
 void ClientTable::note_skipped(const SubmissionId& id, TxId txid) {
@@ -99,47 +126,68 @@ void ClientTable::note_skipped(const SubmissionId& id, TxId txid) {
 }
 
 void ClientTable::put(const SubmissionId& id, TxId txid, std::uint32_t flags, const Reply& reply) {
-  Client& client = clients_[id.client.id];
-  CHECK(id.number == client.last + 1 && client.txid < txid, id.number, client.last, txid.value);
-  by_age_.erase(client.txid);
-  client = {id.number, txid};
-  by_age_.emplace_hint(by_age_.end(), txid, id.client.id);
-  const std::string record = record_of({id.client.id, id.number, txid.value, reply.code,
-                                        static_cast<std::uint32_t>(reply.data.size()), flags},
-                                       reply.data);
-  answers_.put({id.client.id, id.number}, as_bytes(record));
+  const auto [found, is_new] = clients_.try_emplace(id.client.id);
+  Client& client = found->second;
+  CHECK(id.number == client.ring->last + 1 && client.txid < txid, id.number, client.ring->last,
+        txid.value);
+  if (is_new) client.age = by_age_.insert(by_age_.end(), id.client.id);
+  by_age_.splice(by_age_.end(), by_age_, client.age);
+  client.txid = txid;
+  if (std::exchange(client.is_frozen, false)) client.ring = std::make_shared<Ring>(*client.ring);
+  std::string& record = place_of(*client.ring, id.number);
+  write_record({id.client.id, id.number, txid.value, reply.code,
+                static_cast<std::uint32_t>(reply.data.size()), flags},
+               reply.data, record);
   bytes_ += record.size();
-  if (id.number > kAnswersOfAClientMax) erase({id.client.id, id.number - kAnswersOfAClientMax});
   while (clients_.size() > kClientsMax || bytes_ > kAnswerBytesMax) forget_oldest();
 }
 
-void ClientTable::erase(const AnswerKey& key) {
-  const bool was_there = answers_.erase(key, [this](Bytes record) {
-    large_.erase(TxId{load_as<AnswerHead>(record).txid});
-    bytes_ -= record.size();
-  });
-  CHECK(was_there, key.number);
+// Makes `number` the last one, and forgets the answer that has had its place.
+std::string& ClientTable::place_of(Ring& ring, std::uint64_t number) {
+  ring.last = number;
+  ring.records.resize(std::min(number, kAnswersOfAClientMax));
+  std::string& record = ring.records[(number - 1) % kAnswersOfAClientMax];
+  forget(record);
+  return record;
+}
+
+void ClientTable::forget(const std::string& record) {
+  if (!record.empty()) large_.erase(TxId{load_as<AnswerHead>(as_bytes(record)).txid});
+  bytes_ -= record.size();
 }
 
 // A client that comes back later is refused, since it was born below the floor.
 void ClientTable::forget_oldest() {
-  const auto [txid, id] = *by_age_.begin();
-  const std::uint64_t last = clients_.at(id).last;
-  const std::uint64_t kept = std::min(last, kAnswersOfAClientMax);
-  for (std::uint64_t number = last - kept + 1; number <= last; ++number) erase({id, number});
-  clients_.erase(id);
-  by_age_.erase(txid);
-  raise_floor(txid);
+  const auto oldest = clients_.find(by_age_.front());
+  for (const std::string& record : oldest->second.ring->records) forget(record);
+  floor_ = oldest->second.txid;
+  clients_.erase(oldest);
+  by_age_.pop_front();
 }
 
-void ClientTable::raise_floor(TxId txid) {
-  floor_ = txid;
-  answers_.put({}, as_bytes(record_of({.client = {}, .txid = txid.value}, {})));
+ClientTable::Frozen ClientTable::freeze() {
+  auto rings = std::make_shared<std::vector<std::shared_ptr<const Ring>>>();
+  if (floor_.value > 0) {
+    Ring floor{.last = 1};
+    write_record({.client = {}, .txid = floor_.value}, {}, floor.records.emplace_back());
+    rings->push_back(std::make_shared<Ring>(std::move(floor)));
+  }
+  for (auto& [id, client] : clients_) {
+    client.is_frozen = true;
+    rings->push_back(client.ring);
+  }
+  return rings;
 }
 
 void ClientTable::save(const Frozen& frozen, ImageSink& sink) {
-  if (!frozen.empty())
-    sink.add_section({.id = kSectionId, .name = kSectionName, .compress = true}, parts_of(frozen));
+  std::vector<RecordProducer> parts;
+  std::size_t before = 0;  // records in the earlier rings
+  for (std::size_t at = 0; at < frozen->size(); before += (*frozen)[at++]->records.size())
+    if (const std::size_t index = (parts.size() * kPartRecords) - before;
+        index < (*frozen)[at]->records.size())
+      parts.push_back(part_from(frozen, at, index));
+  if (!parts.empty())
+    sink.add_section({.id = kSectionId, .name = kSectionName, .compress = true}, std::move(parts));
 }
 
 void ClientTable::load(ImageSource& source) {
@@ -151,24 +199,26 @@ void ClientTable::load(ImageSource& source) {
 
 Result<void> ClientTable::finish_load() {
   TRY(large_.finish_load());
-  TRY(loader_.finish(answers_));
-  for (const auto& [key, record] : answers_) {
+  PersistentMap<AnswerKey, Bytes> answers;
+  TRY(loader_.finish(answers));
+  for (const auto& [key, record] : answers) {
     const TxId txid{load_as<AnswerHead>(record).txid};
-    if (key == AnswerKey()) {
+    if (key.number == 0) {
       floor_ = txid;
       continue;
     }
     Client& client = clients_[key.client];
-    by_age_.erase(client.txid);
-    client = {key.number, txid};
-    by_age_.emplace(txid, key.client);
+    client.txid = txid;
+    place_of(*client.ring, key.number) = as_text(record);
     bytes_ += record.size();
   }
+  std::multimap<TxId, Uuid> ages;
+  for (const auto& [id, client] : clients_) ages.emplace(client.txid, id);
+  for (const auto& [txid, id] : ages) clients_.at(id).age = by_age_.insert(by_age_.end(), id);
   return ok();
 }
 
 void ClientTable::reset() {
-  answers_.clear();
   loader_ = {};
   large_.reset();
   clients_.clear();

@@ -7,8 +7,12 @@
 #pragma once
 
 #include <cstdint>
+#include <list>
 #include <map>
+#include <memory>
 #include <optional>
+#include <string>
+#include <vector>
 
 #include "library/state/large_replies.h"
 #include "varve/engine.h"
@@ -36,7 +40,14 @@ Error out_of_order(const SubmissionId& id, std::uint64_t next);
 
 class ClientTable {
  public:
-  using Frozen = FrozenMap<AnswerKey, Bytes>;
+  // The records of one client's last answers. That of number n is at (n - 1) %
+  // kAnswersOfAClientMax.
+  struct Ring {
+    std::uint64_t last = 0;  // number
+    std::vector<std::string> records;
+  };
+  // In the order of the clients, after a ring with the floor.
+  using Frozen = std::shared_ptr<const std::vector<std::shared_ptr<const Ring>>>;
 
   // What the submitter hears without the state machine; nullopt: the transaction is its client's
   // next one, and takes effect.
@@ -54,7 +65,7 @@ class ClientTable {
   // Of a client that is younger nothing is forgotten.
   TxId floor() const { return floor_; }
 
-  Frozen freeze() { return answers_.freeze(); }
+  Frozen freeze();
   // As a section of an image; none when there is nothing to save.
   static void save(const Frozen& frozen, ImageSink& sink);
   LargeReplies& large_replies() { return large_; }
@@ -66,21 +77,21 @@ class ClientTable {
 
  private:
   struct Client {
-    std::uint64_t last = 0;  // number
-    TxId txid;               // of that
+    std::shared_ptr<Ring> ring = std::make_shared<Ring>();
+    bool is_frozen = false;  // the ring must be copied before a change
+    TxId txid;               // of its last transaction
+    std::list<Uuid>::iterator age;
   };
 
   void put(const SubmissionId& id, TxId txid, std::uint32_t flags, const Reply& reply);
-  void erase(const AnswerKey& key);
+  std::string& place_of(Ring& ring, std::uint64_t number);
+  void forget(const std::string& record);
   void forget_oldest();
-  void raise_floor(TxId txid);
 
-  PersistentMap<AnswerKey, Bytes> answers_;  // and the floor, first
   MapLoader<AnswerKey> loader_;              // between load() and finish_load()
   LargeReplies large_;
-  // These follow from answers_.
   std::map<Uuid, Client> clients_;
-  std::map<TxId, Uuid> by_age_;
+  std::list<Uuid> by_age_;  // the oldest first
   std::uint64_t bytes_ = 0;
   TxId floor_;
 };
