@@ -71,6 +71,30 @@ int select_protocol(SSL*, const unsigned char** selected, unsigned char* selecte
   return SSL_TLSEXT_ERR_OK;
 }
 
+// A server has read the first message of a client, in memory.
+struct Greeting {
+  explicit Greeting(SSL_CTX* context)
+      : client(::SSL_new(context), ::SSL_free), server(::SSL_new(context), ::SSL_free) {
+    BIO* client_end = nullptr;
+    BIO* server_end = nullptr;
+    is_made = client != nullptr && server != nullptr &&
+              ::BIO_new_bio_pair(&client_end, 0, &server_end, 0) == 1;
+    if (!is_made) return;
+    ::SSL_set_bio(client.get(), client_end, client_end);
+    ::SSL_set_bio(server.get(), server_end, server_end);
+    ::SSL_set_verify(client.get(), SSL_VERIFY_NONE, nullptr);
+    ::SSL_set_verify(server.get(), SSL_VERIFY_NONE, nullptr);
+    ::ERR_clear_error();
+    ::SSL_connect(client.get());
+    is_answered = ::SSL_get_error(server.get(), ::SSL_accept(server.get())) != SSL_ERROR_SSL;
+  }
+
+  const std::unique_ptr<SSL, void (*)(SSL*)> client;
+  const std::unique_ptr<SSL, void (*)(SSL*)> server;
+  bool is_made = false;
+  bool is_answered = false;
+};
+
 // The suites of TLS 1.3 that the machine's configuration allows, with the fastest one in front.
 std::string suites_by_speed(const SSL_CTX* context) {
   const STACK_OF(SSL_CIPHER)* allowed = ::SSL_CTX_get_ciphers(context);
@@ -85,8 +109,41 @@ std::string suites_by_speed(const SSL_CTX* context) {
   return suites;
 }
 
+// The groups that the machine's configuration allows, with X25519 in front. Empty: their order
+// stays, because it has no X25519, or begins with a post-quantum group. OpenSSL shows the list only
+// to a peer.
+std::string groups_by_speed() {
+  const std::shared_ptr<SSL_CTX> context(::SSL_CTX_new(::TLS_method()), ::SSL_CTX_free);
+  const Greeting greeting(context.get());
+  ::ERR_clear_error();
+  if (!greeting.is_made) return "";
+  std::vector<int> allowed(
+      static_cast<std::size_t>(SSL_get1_groups(greeting.server.get(), nullptr)));
+  SSL_get1_groups(greeting.server.get(), allowed.data());
+  if (std::ranges::count(allowed, NID_X25519) == 0) return "";
+  std::string groups = "X25519";
+  for (const int group : allowed) {
+    const char* name = ::SSL_group_to_name(greeting.server.get(), group);
+    if (name == nullptr || (group == allowed.front() && (group & TLSEXT_nid_unknown) != 0))
+      return "";
+    if (group != NID_X25519) groups += std::string(":") + name;
+  }
+  return groups;
+}
+
+// OpenSSL would complete a lone certificate from the authorities at each handshake, and send the
+// root too. The peer must have that one anyway.
+void complete_chain_once(SSL_CTX* context) {
+  if (SSL_CTX_build_cert_chain(context, SSL_BUILD_CHAIN_FLAG_NO_ROOT) == 1)
+    SSL_CTX_set_mode(context, SSL_MODE_NO_AUTO_CHAIN);
+  ::ERR_clear_error();
+}
+
 bool set_rules(SSL_CTX* context) {
   ::SSL_CTX_set_verify(context, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, nullptr);
+  static const std::string& groups = *new std::string(groups_by_speed());  // outlives main()
+  if (!groups.empty() && SSL_CTX_set1_groups_list(context, groups.c_str()) != 1)
+    ::ERR_clear_error();
   keep_refusals(*context);
   ::SSL_CTX_set_alpn_select_cb(context, select_protocol, nullptr);
   ::SSL_CTX_set_options(
@@ -129,25 +186,15 @@ Result<std::shared_ptr<SSL_CTX>> make_tls_context(const TlsFiles& files,
   if (context == nullptr || !set_rules(context.get()) || !show(context.get(), chain, secret.get()))
     return wrong_file(files.certificate, "a certificate that can be used");
   TRY(trust(context.get(), files.authorities, authorities));
+  if (chain.size() == 1) complete_chain_once(context.get());
   return context;
 }
 
 Result<void> try_handshake(SSL_CTX& context, const TlsFiles& files) {
-  const std::unique_ptr<SSL, void (*)(SSL*)> client(::SSL_new(&context), ::SSL_free);
-  const std::unique_ptr<SSL, void (*)(SSL*)> server(::SSL_new(&context), ::SSL_free);
-  BIO* client_end = nullptr;
-  BIO* server_end = nullptr;
-  if (client == nullptr || server == nullptr ||
-      ::BIO_new_bio_pair(&client_end, 0, &server_end, 0) != 1)
-    return fail(ssl_error("trying a handshake"));
-  ::SSL_set_bio(client.get(), client_end, client_end);
-  ::SSL_set_bio(server.get(), server_end, server_end);
-  ::SSL_set_verify(client.get(), SSL_VERIFY_NONE, nullptr);
-  ::SSL_set_verify(server.get(), SSL_VERIFY_NONE, nullptr);
-  ::ERR_clear_error();
+  const Greeting greeting(&context);
+  if (!greeting.is_made) return fail(ssl_error("trying a handshake"));
   // The server chooses a signature for its key when it answers the client's first message.
-  ::SSL_connect(client.get());
-  if (::SSL_get_error(server.get(), ::SSL_accept(server.get())) != SSL_ERROR_SSL) return ok();
+  if (greeting.is_answered) return ok();
   return wrong_file(files.key, "a key that TLS can use, such as P-256, Ed25519 or RSA");
 }
 

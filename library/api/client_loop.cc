@@ -3,9 +3,11 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <mutex>
 #include <string_view>
 #include <utility>
@@ -17,7 +19,19 @@
 
 namespace varve {
 
+struct ClientLoop::Certificates {
+  ~Certificates() noexcept {}  // NOLINT(modernize-use-equals-default): its members may throw
+
+  std::vector<const LogSink*> logs;  // of its clients
+  const LogSink log = [this](LogLevel level, std::string_view line) {
+    for (const LogSink* one : logs) (*one)(level, line);
+  };
+  kj::Own<TlsNetwork> network;
+};
+
 struct ClientLoop::Shared {
+  std::map<std::array<std::string, 3>, std::weak_ptr<Certificates>>
+      tls;                             // by the files; the loop's
   const pid_t process = ::getpid();    // a forked child inherits the object, but no thread
   std::vector<const LogSink*> logs;    // of the loop's clients; used only on the loop
   std::shared_ptr<void> counted;       // see count_client_loop()
@@ -99,7 +113,9 @@ ClientLoop::ClientLoop(std::shared_ptr<Shared> shared, LogSink log)
 
 ClientLoop::~ClientLoop() noexcept {
   (void)thread().ask<void>([this]() -> kj::Promise<Result<void>> {
+    if (tls_ != nullptr) std::erase(tls_->logs, &log_);
     tls_ = nullptr;
+    std::erase_if(shared_->tls, [](const auto& one) { return one.second.expired(); });
     std::erase(shared_->logs, &log_);
     return ok();
   });
@@ -108,9 +124,15 @@ ClientLoop::~ClientLoop() noexcept {
 Result<void> ClientLoop::attach(const TlsFiles& tls) {
   shared_->logs.push_back(&log_);
   if (!tls.any()) return ok();
+  std::weak_ptr<Certificates>& known = shared_->tls[{tls.certificate, tls.key, tls.authorities}];
+  tls_ = known.lock();
+  if (tls_ == nullptr) known = tls_ = std::make_shared<Certificates>();
+  tls_->logs.push_back(&log_);
+  if (tls_->network.get() != nullptr) return ok();
   const Seams plain = thread().seams();
-  ASSIGN_OR_RETURN(tls_, TlsNetwork::open(plain.network, plain.clock, tls, kTlsHandshakeMax, log_,
-                                          TlsNetwork::User::kClient));
+  ASSIGN_OR_RETURN(tls_->network,
+                   TlsNetwork::open(plain.network, plain.clock, tls, kTlsHandshakeMax, tls_->log,
+                                    TlsNetwork::User::kClient));
   return ok();
 }
 
@@ -120,7 +142,7 @@ LoopThread& ClientLoop::thread() const {
 
 Seams ClientLoop::seams() {
   const Seams shared = thread().seams();
-  Network& network = tls_.get() == nullptr ? shared.network : *tls_;
+  Network& network = tls_ == nullptr ? shared.network : *tls_->network;
   return {shared.clock, shared.disk, network, shared.random, shared.workers, log_, shared.stores};
 }
 

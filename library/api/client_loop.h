@@ -1,8 +1,9 @@
 // The event loop of one Client, with that client's own log and certificates.
 //
 // Completions run on the loop and may block, so each client has a loop of its own. Clients with
-// ClientOptions::share_thread use eight loops together, and a loop ends with its last client. A
-// client with its own stores shares none, because stores belong to a loop.
+// ClientOptions::share_thread use eight loops together, and a loop ends with its last client. Those
+// with the same files share their TLS. A client with its own stores shares none, because stores
+// belong to a loop.
 //
 // Threads: any, unless a function says otherwise.
 #pragma once
@@ -19,6 +20,7 @@ namespace varve {
 class ClientLoop {
  public:
   struct Shared;
+  struct Certificates;
 
   // Errors: those of starting a thread, and of reading the certificates.
   static Result<std::unique_ptr<ClientLoop>> open(const ClientOptions& options);
@@ -37,7 +39,8 @@ class ClientLoop {
 
   const std::shared_ptr<Shared> shared_;
   const LogSink log_;
-  kj::Own<TlsNetwork> tls_;  // used only on the loop; null: the client has no certificates
+  std::shared_ptr<Certificates>
+      tls_;  // used only on the loop; null: the client has no certificates
 };
 
 }  // namespace varve
