@@ -12,6 +12,7 @@
 
 #include "base/clock.h"
 #include "base/task.h"
+#include "base/tick.h"
 
 namespace varve {
 
@@ -58,7 +59,7 @@ class Patience {
 inline Task<void> run_out(Clock& clock, std::chrono::nanoseconds time) {
   Patience patience(clock, time);
   do {
-    co_await clock.after(patience.step());
+    co_await at_tick_within(clock, patience.step());
   } while (!patience.is_over());
 }
 

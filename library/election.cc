@@ -7,6 +7,7 @@
 
 #include "base/check.h"
 #include "base/result.h"
+#include "base/tick.h"
 #include "editlog/format/log_level.h"
 #include "journal/quorum/election_aids.h"
 #include "varve/version.h"
@@ -309,7 +310,7 @@ Task<void> Election::run() {
   while (true) {
     kj::Promise<void> stopped = core_.teller().when_stopped().then([this] { links_->tell(); });
     co_await links_->when_news()
-        .exclusiveJoin(seams_.clock.after(std::exchange(pause, kLookInterval)))
+        .exclusiveJoin(at_tick_within(seams_.clock, std::exchange(pause, kLookInterval)))
         .exclusiveJoin(kj::mv(stopped));
     look();
     if (!may_stand()) {

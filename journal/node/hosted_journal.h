@@ -91,6 +91,8 @@ class HostedJournal {
   AppendSession* reigning_writer() const;
 
   // Whether a writer lives.
+  // By the newest configuration in this copy.
+  std::chrono::nanoseconds lease_time();
   WriterLease& lease() { return lease_; }
   ReplicaTable& replicas() { return replicas_; }
   // JournalCopy::promise(), and the candidate's lease.
@@ -119,8 +121,6 @@ class HostedJournal {
   void note_end_of_connection(Epoch epoch);
   // lease_.lives() is another now.
   void note_life();
-  // By the newest configuration in this copy.
-  std::chrono::nanoseconds lease_time();
   bool is_present(Epoch epoch) const {
     return std::ranges::find(present_, epoch) != present_.end();
   }

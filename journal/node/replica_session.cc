@@ -6,13 +6,13 @@
 
 #include "base/patience.h"
 #include "base/result.h"
+#include "base/tick.h"
 #include "journal/lease_times.h"
 #include "journal/wire/node_connection.h"
 
 namespace varve {
 namespace {
 
-constexpr std::chrono::nanoseconds kNewsInterval = std::chrono::milliseconds(100);
 constexpr std::chrono::nanoseconds kNewsPause = std::chrono::milliseconds(1);
 constexpr std::chrono::nanoseconds kConditionsInterval = std::chrono::milliseconds(500);
 constexpr std::uint64_t kNewsBytesMax = 256u << 10;
@@ -25,6 +25,7 @@ ReplicaSession::ReplicaSession(Seams seams, HostedJournal& journal, kj::Own<Stre
       journal_(journal),
       channel_(kj::mv(channel)),
       questions_(*channel_, fmt::format("the replica {}", replica.name)),
+      is_old_(replica.level < kSlowReportsLevel),
       row_(journal.replicas(), std::move(replica), questions_),
       would_take_(std::move(would_take)) {}
 
@@ -43,7 +44,7 @@ Task<Error> ReplicaSession::run() {
 Task<Error> ReplicaSession::watch_conditions() {
   const auto look = [this] { return std::pair(would_take_(), certificate_state(seams_)); };
   for (auto seen = look();;) {
-    co_await seams_.clock.after(kConditionsInterval);
+    co_await at_tick_within(seams_.clock, kConditionsInterval);
     if (const auto now = look(); std::exchange(seen, now) != now) ++changes_;
   }
 }
@@ -71,15 +72,18 @@ Result<void> ReplicaSession::take(const StreamMessage& message) {
 }
 
 Task<Error> ReplicaSession::send_all() {
+  std::uint64_t news = 0;
   while (true) {
-    const std::uint64_t news = journal_.news();
+    const bool has_news = std::exchange(news, journal_.news()) != journal_.news();
     wire::RollCall call = journal_.roll_call();
     call.try_number = changes_ + journal_.asked_for_tries();
     channel_->send(control_head(StreamKind::kRollCall), wire::encode(call));
     co_await channel_->when_unsent_below(kNewsBytesMax);
-    co_await seams_.clock.after(kNewsPause);
+    if (has_news) co_await seams_.clock.after(kNewsPause);
+    const std::chrono::nanoseconds interval =
+        report_interval(is_old_ ? std::chrono::nanoseconds(0) : journal_.lease_time());
     if (journal_.news() == news)
-      co_await journal_.when_news().exclusiveJoin(seams_.clock.after(kNewsInterval));
+      co_await journal_.when_news().exclusiveJoin(at_tick_within(seams_.clock, interval));
   }
 }
 

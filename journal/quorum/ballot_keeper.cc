@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "base/check.h"
+#include "base/tick.h"
 #include "editlog/format/log_level.h"
 #include "journal/directory_member.h"
 #include "journal/lease_setting.h"
@@ -37,7 +38,7 @@ Task<void> BallotKeeper::run() {
   while (!log_.over()) {
     const std::chrono::nanoseconds before = std::exchange(looked, seams_.clock.now());
     look(std::min(looked - before, kKeeperStep));
-    kj::Promise<void> news = wake_.wait().exclusiveJoin(seams_.clock.after(kKeeperStep));
+    kj::Promise<void> news = wake_.wait().exclusiveJoin(at_tick_within(seams_.clock, kKeeperStep));
     if (arbiter_ != nullptr) news = news.exclusiveJoin(arbiter_->when_news());
     co_await kj::mv(news);
   }

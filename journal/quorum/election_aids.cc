@@ -18,8 +18,8 @@ namespace {
 // sync too.
 constexpr std::chrono::nanoseconds kQuickestCommit = std::chrono::milliseconds(1);
 constexpr std::chrono::nanoseconds kRoundTripMax = std::chrono::milliseconds(300);
-// A node reports every 100 ms, and counts as silent after this time without a report.
-constexpr std::chrono::nanoseconds kNodeIsSilent = std::chrono::milliseconds(250);
+// A node counts as silent when its report is this late.
+constexpr std::chrono::nanoseconds kReportIsLate = std::chrono::milliseconds(150);
 // A leader whose probes are lost falls silent after the first time, and again after the second.
 constexpr std::chrono::seconds kProbesAreLost{3};
 constexpr std::chrono::minutes kBetweenSilences{2};
@@ -130,7 +130,8 @@ bool ElectionAids::avoids(const std::string& address) const {
 bool ElectionAids::is_silent(const std::string& address) const {
   ElectionLink* link = links_.find(address);
   return link != nullptr &&
-         (!link->probe().passes() || link->heard_within(kNodeIsSilent) == nullptr);
+         (!link->probe().passes() ||
+          link->heard_within(report_interval(links_.lease()) + kReportIsLate) == nullptr);
 }
 
 bool ElectionAids::is_slow(const std::string& address) const {

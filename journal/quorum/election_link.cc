@@ -7,6 +7,7 @@
 #include "base/backoff.h"
 #include "base/patience.h"
 #include "base/result.h"
+#include "base/tick.h"
 #include "journal/lease_times.h"
 #include "journal/quorum/candidacy.h"
 #include "journal/wire/node_connection.h"
@@ -14,7 +15,6 @@
 namespace varve {
 namespace {
 
-constexpr std::chrono::nanoseconds kTellInterval = std::chrono::milliseconds(100);
 constexpr std::chrono::nanoseconds kRetryMin = std::chrono::milliseconds(20);
 constexpr std::chrono::nanoseconds kRetryMax = std::chrono::seconds(1);
 constexpr std::uint64_t kUntoldBytesMax = 64u << 10;
@@ -174,13 +174,14 @@ void ElectionLink::hear(wire::RollCall call) {
 
 Task<Error> ElectionLink::tell_all(StreamChannel& channel) {
   while (true) {
-    co_await tell_.wait().exclusiveJoin(seams_.clock.after(kTellInterval));
+    co_await tell_.wait().exclusiveJoin(
+        at_tick_within(seams_.clock, report_interval(links_.lease())));
     channel.send(control_head(StreamKind::kReplica), wire::encode(voice_.self()));
     co_await channel.when_unsent_below(kUntoldBytesMax);
   }
 }
 
-// A node tells something every tenth of a second.
+// A node tells something at each report_interval().
 Task<Error> ElectionLink::when_silent() {
   std::chrono::nanoseconds before{0};
   do {

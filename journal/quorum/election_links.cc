@@ -14,8 +14,6 @@
 namespace varve {
 namespace {
 
-// A node says something every tenth of a second.
-constexpr std::chrono::nanoseconds kJustNow = std::chrono::milliseconds(200);
 constexpr std::chrono::nanoseconds kEver = std::chrono::nanoseconds::max();
 
 }  // namespace
@@ -142,7 +140,7 @@ NewestMembers ElectionLinks::newest_members() const {
   NewestMembers of_all;
   NewestMembers of_certain;
   for (const auto& link : links_) {
-    const wire::RollCall* said = link->heard_within(is_pair ? kJustNow : kEver);
+    const wire::RollCall* said = link->heard_within(is_pair ? just_now() : kEver);
     if (said == nullptr || said->copy.holed) continue;
     (is_pair && said->copy.tail_certain ? of_certain : of_all).offer(said->copy);
   }
@@ -189,7 +187,7 @@ bool ElectionLinks::nobody_writes() const {
   for (const Member& member : members_.members) {
     if (member.role == MemberRole::kLearner) continue;
     for (const auto& link : links_) {
-      const wire::RollCall* said = link->heard_within(kJustNow);
+      const wire::RollCall* said = link->heard_within(just_now());
       if (said != nullptr && said->copy.disk == member.disk && said->copy.writer_alive.empty()) {
         ++silent;
         break;
@@ -206,7 +204,7 @@ bool ElectionLinks::nobody_writes() const {
 
 const wire::CopyState* ElectionLinks::said_just_now(Uuid disk) const {
   for (const auto& link : links_) {
-    const wire::RollCall* said = link->heard_within(kJustNow);
+    const wire::RollCall* said = link->heard_within(just_now());
     if (said != nullptr && said->copy.disk == disk) return &said->copy;
   }
   return nullptr;
@@ -215,7 +213,7 @@ const wire::CopyState* ElectionLinks::said_just_now(Uuid disk) const {
 std::vector<std::string> ElectionLinks::members_ahead_of(TxId txid) const {
   std::vector<std::string> ahead;
   for (const auto& link : links_) {
-    const wire::RollCall* said = link->heard_within(kJustNow);
+    const wire::RollCall* said = link->heard_within(just_now());
     if (said != nullptr && said->copy.committed.txid > txid) ahead.push_back(link->address());
   }
   return ahead;

@@ -18,6 +18,7 @@
 #include "journal/journal.h"
 #include "journal/journal_identity.h"
 #include "journal/lease_setting.h"
+#include "journal/lease_times.h"
 #include "journal/quorum/election_aids.h"
 #include "journal/quorum/election_link.h"
 #include "journal/wire/newest_members.h"
@@ -71,6 +72,10 @@ class ElectionLinks final : public ReplicaLinks {
   std::string_view meeting_place() const override { return "the journal nodes"; }
 
  private:
+  // The age of the oldest report that is still current.
+  std::chrono::nanoseconds just_now() const {
+    return report_interval(lease()) + std::chrono::milliseconds(100);
+  }
   // The last tries at all voters.
   struct Tries {
     wire::Readiness::AsWriter verdict = wire::Readiness::AsWriter::kPending;

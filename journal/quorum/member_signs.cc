@@ -6,6 +6,7 @@
 
 #include "base/backoff.h"
 #include "base/patience.h"
+#include "base/tick.h"
 #include "journal/lease_times.h"
 #include "journal/wire/node_connection.h"
 
@@ -45,13 +46,18 @@ Task<void> MemberSigns::connect() {
 
 Task<void> MemberSigns::send_all(StreamChannel& channel) {
   while (true) {
+    // A longer interval would keep the next leader from its lease for more than a third of a
+    // second.
+    const std::chrono::nanoseconds interval =
+        (log_.lease() < kLease ? 1 : 2) * options_.sign_interval;
     if (!signs_.too_many() && !log_.silent_behind()) {
       StreamHead sign = control_head(StreamKind::kSign, signs_.add(seams_.clock.since_boot()));
       // The hold must last until the next answers come.
-      sign.committed = (2 * round_trip_ + 3 * kSignInterval) / std::chrono::milliseconds(1);
+      sign.committed = std::max(2 * round_trip_ + 2 * kSignInterval + interval, 3 * interval) /
+                       std::chrono::milliseconds(1);
       channel.send(sign);
     }
-    co_await seams_.clock.after(options_.sign_interval);
+    co_await at_tick_within(seams_.clock, interval);
   }
 }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/tick.h"
 #include "journal/quorum/candidacy.h"
 
 namespace varve {
@@ -10,7 +11,7 @@ namespace {
 
 constexpr std::uint32_t kProbeBytes = 9000;  // more than one packet, also with jumbo frames
 constexpr std::size_t kProbesKept = 5;
-constexpr std::chrono::nanoseconds kProbePause = std::chrono::milliseconds(500);
+constexpr std::chrono::nanoseconds kProbePause = std::chrono::milliseconds(600);
 constexpr std::chrono::nanoseconds kProbeStep = std::chrono::milliseconds(20);
 constexpr std::chrono::nanoseconds kProbeSlack = std::chrono::milliseconds(100);
 constexpr std::chrono::nanoseconds kProbePatience = std::chrono::seconds(2);
@@ -57,7 +58,7 @@ Task<void> NodeProbe::run() {
     if (answered || waited_ >= kProbePatience) times_.push_back(waited_);
     if (times_.size() > kProbesKept) times_.pop_front();
     waited_ = std::chrono::nanoseconds(0);
-    co_await hurry_.wait().exclusiveJoin(seams_.clock.after(kProbePause));
+    co_await hurry_.wait().exclusiveJoin(at_tick_within(seams_.clock, kProbePause));
   }
 }
 

@@ -1,4 +1,4 @@
-// Measures the round trip to one node. Twice a second the probe sends the node 9,000 bytes and gets
+// Measures the round trip to one node. Every 600 ms the probe sends the node 9,000 bytes and gets
 // an answer of that size (R68), so it also detects a link that loses only large packets. The last
 // five round trips are kept. The probe has its own connection, because a lost packet delays all
 // data behind it.

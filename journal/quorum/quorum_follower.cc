@@ -4,6 +4,7 @@
 #include <chrono>
 
 #include "base/result.h"
+#include "base/tick.h"
 #include "editlog/format/configuration_history.h"
 #include "journal/directory_member.h"
 #include "journal/wire/newest_members.h"
@@ -78,7 +79,7 @@ Task<Result<std::vector<FrameView>>> QuorumFollower::do_next() {
 Task<std::string> QuorumFollower::when_left_behind() {
   bool was_behind = false;
   while (true) {
-    co_await seams_.clock.after(kLagInterval);
+    co_await at_tick_within(seams_.clock, kLagInterval);
     const std::vector<std::string> ahead = ahead_(reader_->position().txid);
     const bool is_behind = !ahead.empty() && std::ranges::count(ahead, reader_->source()) == 0;
     if (is_behind && was_behind) co_return ahead.front();

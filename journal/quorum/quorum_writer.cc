@@ -9,6 +9,7 @@
 #include "base/check.h"
 #include "base/patience.h"
 #include "base/result.h"
+#include "base/tick.h"
 #include "editlog/format/segment_format.h"
 #include "editlog/format/txid_limit.h"
 #include "journal/lease_times.h"
@@ -259,7 +260,11 @@ Task<void> QuorumWriter::watch() {
   std::chrono::nanoseconds allowed = options_.commit_patience;
   while (!over_) {
     const std::chrono::nanoseconds step = std::min(kWatchInterval, patience.step());
-    co_await seams_.clock.after(step);
+    kj::Promise<void> look =
+        pending_.empty()
+            ? at_tick_within(seams_.clock, std::max(step, report_interval(lease()) / 2))
+            : seams_.clock.after(step);
+    co_await kj::mv(look);
     commits_.look(step, pending_.empty() ? TxId{0} : pending_.front().frame->header().last());
     if (commits_.waited().count() == 0) {
       allowed = patience_under(lease(), options_.commit_patience);
