@@ -65,7 +65,7 @@ Task<Result<SavedImage>> StandbyImages::await(wire::ReplicaInfo maker, TxId txid
   nanoseconds pause = kLookFirst;
   while (true) {
     co_await seams_.clock.after(pause);
-    pause = std::min(2 * pause, kLookMax);
+    pause = std::min(pause + pause / 32, kLookMax);
     const std::vector<wire::ReplicaInfo> others = others_();
     const auto now = std::ranges::find(others, maker.id, &wire::ReplicaInfo::id);
     const bool is_there = now != others.end() && now->role == wire::ReplicaRole::kStandby;

@@ -12,6 +12,6 @@ namespace varve {
 // Called before each piece of at most kGiveWayBytes; the piece waits for the promise. Empty: there
 // is no log on the disk, and pieces are large.
 using GiveWay = std::function<kj::Promise<void>()>;
-inline constexpr std::size_t kGiveWayBytes = 128u << 10;
+inline constexpr std::size_t kGiveWayBytes = 512u << 10;
 
 }  // namespace varve

@@ -6,9 +6,8 @@
 namespace varve {
 namespace {
 
-constexpr int kRestsForWork = 3;
-// Under load a piece mostly waits behind the log, and a long rest would multiply that wait.
-constexpr std::chrono::nanoseconds kLongestRest = std::chrono::milliseconds(1);
+constexpr std::chrono::nanoseconds kWorkBetweenRests = std::chrono::milliseconds(4);
+constexpr std::chrono::nanoseconds kRest = std::chrono::milliseconds(1);
 
 }  // namespace
 
@@ -16,12 +15,11 @@ Pace beside_log(Clock& clock, std::function<std::uint64_t()> log_progress) {
   return [&clock, log_progress = std::move(log_progress), resumed = clock.now(),
           seen = std::uint64_t{0}]() mutable -> std::chrono::nanoseconds {
     const auto now = clock.now();
+    if (now < resumed + kWorkBetweenRests) return std::chrono::nanoseconds::zero();
     const std::uint64_t progress = log_progress();
     const bool busy = progress != seen;
     seen = progress;
-    const std::chrono::nanoseconds rest =
-        busy ? std::min(kRestsForWork * (std::max(now, resumed) - resumed), kLongestRest)
-             : std::chrono::nanoseconds::zero();
+    const std::chrono::nanoseconds rest = busy ? kRest : std::chrono::nanoseconds::zero();
     resumed = now + rest;
     return rest;
   };

@@ -9,9 +9,9 @@
 
 namespace varve {
 
-// While the log is busy the work on an image rests after each piece: three times as long as the
-// piece took, and at most a millisecond. `log_progress` gives a number that changes whenever the
-// log has done something. The clock outlives the pace.
+// While the log is busy the work on an image rests for a millisecond after each four.
+// `log_progress` gives a number that changes whenever the log has done something. The clock
+// outlives the pace.
 Pace beside_log(Clock& clock, std::function<std::uint64_t()> log_progress);
 
 }  // namespace varve
