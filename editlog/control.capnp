@@ -49,6 +49,27 @@ struct Configuration @0xf7b8d2e3a4c51933 {
   aloneSinceUs @12 :UInt64;      # the wall clock of that record's writer, for people
 }
 
+# Timers of one set that are due. Needs level 5.
+struct Expiry @0xd1c7a35be08f6249 {
+  set @0 :Text;
+  timers @1 :List(Due);
+
+  struct Due @0xa96e04d7f3b25c81 {
+    key @0 :Text;
+    setBy @1 :UInt64;            # it has no effect unless this txid has set the timer
+  }
+}
+
+# A record of the section SET_timers in an image.
+struct Timer @0xe4820fb6c95d713a {
+  key @0 :Text;
+  setBy @1 :UInt64;              # a txid
+  union {
+    leaseMs @2 :UInt64;
+    deadlineUs @3 :UInt64;       # since 1970
+  }
+}
+
 struct Member @0x8c3d5e7f9a1b2c44 {
   diskLow @0 :UInt64;            # identity of the member's disk
   diskHigh @1 :UInt64;

@@ -129,6 +129,13 @@ Result<ProgramVersion> value_of(schema::ProgramVersion::Reader reader) {
   return ProgramVersion{reader.getVersion(), reader.getBefore()};
 }
 
+Result<Expiry> value_of(schema::Expiry::Reader reader) {
+  Expiry expiry{reader.getSet(), {}};
+  for (const auto due : reader.getTimers())
+    expiry.timers.push_back({{due.getKey().begin(), due.getKey().size()}, TxId{due.getSetBy()}});
+  return expiry;
+}
+
 // One message of type Schema in canonical form: a single segment, no segment table, nothing behind
 // it.
 template <typename Schema, typename Value>
@@ -230,6 +237,18 @@ std::string encode(const ProgramVersion& version) {
   return canonical(builder.asReader());
 }
 
+std::string encode(const Expiry& expiry) {
+  capnp::MallocMessageBuilder message;
+  auto builder = message.initRoot<schema::Expiry>();
+  builder.setSet(expiry.set);
+  auto timers = builder.initTimers(static_cast<unsigned>(expiry.timers.size()));
+  for (unsigned i = 0; i < timers.size(); ++i) {
+    timers[i].setKey({expiry.timers[i].key.c_str(), expiry.timers[i].key.size()});
+    timers[i].setSetBy(expiry.timers[i].set_by.value);
+  }
+  return canonical(builder.asReader());
+}
+
 Result<Configuration> decode_configuration(Bytes bytes) {
   return decode<schema::Configuration, Configuration>(bytes, "configuration");
 }
@@ -247,6 +266,9 @@ Result<CheckpointMark> decode_checkpoint_mark(Bytes bytes) {
 }
 Result<ProgramVersion> decode_program_version(Bytes bytes) {
   return decode<schema::ProgramVersion, ProgramVersion>(bytes, "program version");
+}
+Result<Expiry> decode_expiry(Bytes bytes) {
+  return decode<schema::Expiry, Expiry>(bytes, "timer expiry");
 }
 
 }  // namespace varve

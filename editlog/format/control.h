@@ -82,6 +82,18 @@ struct ProgramVersion {
   bool operator==(const ProgramVersion&) const = default;
 };
 
+// Each replica removes these timers, and calls the function of their set (R109). Needs level 5.
+struct Expiry {
+  struct Due {
+    std::string key;
+    TxId set_by;
+    bool operator==(const Due&) const = default;
+  };
+  std::string set;
+  std::vector<Due> timers;
+  bool operator==(const Expiry&) const = default;
+};
+
 // The same value gives the same bytes, a multiple of 8 of them.
 std::string encode(const Configuration& configuration);
 std::string encode(const SegmentStart& start);
@@ -89,6 +101,7 @@ std::string encode(const EpochStart& start);
 std::string encode(const Skip& skip);
 std::string encode(const CheckpointMark& mark);
 std::string encode(const ProgramVersion& version);
+std::string encode(const Expiry& expiry);
 
 // kDamaged when the bytes are not one canonical message, or have an unknown role. Fields of a later
 // version are ignored. `bytes` need not be aligned.
@@ -98,5 +111,6 @@ Result<EpochStart> decode_epoch_start(Bytes bytes);
 Result<Skip> decode_skip(Bytes bytes);
 Result<CheckpointMark> decode_checkpoint_mark(Bytes bytes);
 Result<ProgramVersion> decode_program_version(Bytes bytes);
+Result<Expiry> decode_expiry(Bytes bytes);
 
 }  // namespace varve

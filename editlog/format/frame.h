@@ -34,7 +34,14 @@ enum class FrameKind : std::uint8_t {
   kSkip = 5,            // a transaction that no replica applies (control.capnp)
   kCheckpointMark = 6,  // where all replicas compare their states (control.capnp)
   kProgramVersion = 7,  // level 4: the user's program changes its rules (control.capnp)
+  kExpiry = 8,          // level 5: timers of the program are due (control.capnp)
 };
+
+// The user's code runs for such a frame.
+constexpr bool changes_state(FrameKind kind) {
+  return kind == FrameKind::kData || kind == FrameKind::kProgramVersion ||
+         kind == FrameKind::kExpiry;
+}
 
 inline constexpr std::uint8_t kFrameFlagRoll = 1;         // opens a new segment
 inline constexpr std::uint32_t kTransactionNumbered = 1;  // a flag of one transaction
@@ -54,7 +61,7 @@ struct FrameHeader {
   std::uint64_t first_txid = 0;
   // Durable mark: the last txid that was committed when this frame was sealed.
   std::uint64_t committed = 0;
-  std::uint64_t wall_us = 0;  // the writer's clock; information only
+  std::uint64_t wall_us = 0;  // the writer's clock: see transaction_time()
   std::uint64_t lineage = 0;
   Uuid namespace_id;
   // The previous frame's `self`; of the first frame: the digest of the log's start.
@@ -100,7 +107,10 @@ class TransactionCursor {
  public:
   // `body` as it stands behind `header`.
   TransactionCursor(const FrameHeader& header, Bytes body)
-      : rest_(body), txid_(header.first().previous()) {
+      : rest_(body),
+        txid_(header.first().previous()),
+        wall_us_(header.wall_us),
+        kind_(header.frame_kind()) {
     if (header.mask != 0) take_mask_off(header.mask);
   }
   bool next() {
@@ -119,6 +129,9 @@ class TransactionCursor {
   Bytes bytes() const { return bytes_; }
   const std::optional<SubmissionId>& id() const { return id_; }
   bool at_end() const { return rest_.empty(); }
+  // Of the frame.
+  std::uint64_t wall_us() const { return wall_us_; }
+  FrameKind kind() const { return kind_; }
 
  private:
   bool take_id() {
@@ -133,6 +146,8 @@ class TransactionCursor {
   Bytes bytes_;
   std::optional<SubmissionId> id_;
   TxId txid_;
+  std::uint64_t wall_us_;
+  FrameKind kind_;
   std::shared_ptr<const AlignedBuffer> unmasked_;
 };
 

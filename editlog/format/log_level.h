@@ -17,6 +17,8 @@ namespace varve {
 inline constexpr std::uint32_t kBallotLevel = 3;
 // The same for a quorum's log with a version of the user's program (R85).
 inline constexpr std::uint32_t kProgramLevel = 4;
+// The same with an expiry. Only a leader whose state has a timer raises a log to this level.
+inline constexpr std::uint32_t kTimersLevel = 5;
 
 // The highest that this version reads.
 std::uint32_t newest_level();

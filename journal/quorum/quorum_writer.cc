@@ -128,7 +128,8 @@ kj::Promise<Result<FramePtr>> QuorumWriter::enqueue(FrameBuilder&& transactions,
   if (over_) return Result<FramePtr>(fail(*over_));
   // Protocol R96: a frame cannot be taken back, so the rest of the segment is kept for the records
   // that cannot wait. The leader makes the image itself when it gets no mark.
-  if (kind == FrameKind::kData || kind == FrameKind::kCheckpointMark) {
+  if (kind == FrameKind::kData || kind == FrameKind::kCheckpointMark ||
+      kind == FrameKind::kExpiry) {
     if (!refusal_) {
       refusal_ = want_of_room();
       if (refusal_) tasks_.add(kj::evalLast([this] { refusal_.reset(); }));

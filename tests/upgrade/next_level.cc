@@ -4,7 +4,7 @@
 namespace varve {
 
 std::uint32_t newest_level() {
-  return 5;
+  return 6;
 }
 
 }  // namespace varve

@@ -190,14 +190,16 @@ Task<void> ha_finalize_upgrade(Viewer& console, JournalUrl journal, bool force) 
     co_return;
   }
   const wire::ProgramInfo& program = leader->info.program;
+  // A log without timers stays readable for 0.4.0.
+  const std::uint32_t level =
+      leader->info.level == kTimersLevel ? kProgramLevel : leader->info.level;
   Result<std::string> finalized = std::string();
   // An earlier run may have ended before the image of the version in force.
   if (awaits_upgrade(program) || program.version > 1) {
     const wire::ReplicaOrder order{wire::ReplicaOrder::Kind::kFinalizeUpgrade, force};
     finalized = co_await give_order(console, *watch, *leader, order);
     // The active replica raises the level for a new version.
-    if (!finalized || (program.newest > program.version && leader->info.level == kProgramLevel))
-      co_return;
+    if (!finalized || (program.newest > program.version && level == kProgramLevel)) co_return;
   }
   if (!has_level && finalized->empty()) {
     console.out().write(
@@ -205,9 +207,8 @@ Task<void> ha_finalize_upgrade(Viewer& console, JournalUrl journal, bool force) 
                     escaped(leader->info.name)));
   }
   if (!has_level) co_return;
-  const std::uint32_t level = leader->info.level;
   if (level <= level_of(findings.configuration)) {
-    console.out().write(fmt::format("the log has level {}, the newest that version {} knows\n",
+    console.out().write(fmt::format("the log has level {}, the newest that version {} needs\n",
                                     level_of(findings.configuration), leader->info.version));
     co_return;
   }

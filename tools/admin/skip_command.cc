@@ -122,7 +122,7 @@ class SkipRun {
           fmt::format("the log has the transactions {} to {}, and not {}",
                       opened_.journal->start().txid.next().value, read_.txid.value, txid.value));
     const FrameKind kind = found->second.frame.header->frame_kind();
-    if (kind == FrameKind::kData || kind == FrameKind::kProgramVersion) return ok();
+    if (changes_state(kind)) return ok();
     return fail(ErrorCode::kInvalidArgument,
                 fmt::format("transaction {} is a record of Varve's own, which no program applies",
                             txid.value));

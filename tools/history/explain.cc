@@ -178,6 +178,19 @@ void print_for_people(const Json& line, TextSink& out) {
   }
 }
 
+// "expiry of workers: w1, w2"
+std::string cause_in_record(FrameKind kind, Bytes record) {
+  if (kind != FrameKind::kExpiry) return std::string(kind_name(kind));
+  constexpr std::size_t kKeysShown = 3;
+  const Expiry expiry = decode_expiry(record).value_or(Expiry());
+  std::string text = "expiry of " + expiry.set;
+  for (std::size_t i = 0; i < std::min(kKeysShown, expiry.timers.size()); ++i)
+    text += (i == 0 ? ": " : ", ") + expiry.timers[i].key;
+  if (expiry.timers.size() > kKeysShown)
+    text += fmt::format(" and {} more", expiry.timers.size() - kKeysShown);
+  return text;
+}
+
 const char* verb_of(const RecordChange& change) {
   if (!change.frame) return "present";
   if (!change.after) return "removed";
@@ -201,7 +214,7 @@ void ChangePrinter::print(const RecordChange& change) {
     line["time"] = to_utc(change.frame->wall_us);
     line["writer"] = index_.writer_of(Epoch{change.frame->epoch});
     line["operations"] = kind == FrameKind::kData ? schema_.operations_of(change.transaction)
-                                                  : std::string(kind_name(kind));
+                                                  : cause_in_record(kind, change.transaction);
   }
   add_record(schema_, change, options_.secrets, line);
   if (!options_.json) return print_for_people(line, out_);

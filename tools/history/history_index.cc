@@ -44,6 +44,7 @@ Result<void> HistoryIndex::add_frame(const FrameHeader& header, TransactionCurso
     case FrameKind::kConfiguration:
     case FrameKind::kCheckpointMark:
     case FrameKind::kProgramVersion:
+    case FrameKind::kExpiry:
       break;  // PastState applies these in their order
   }
   return ok();

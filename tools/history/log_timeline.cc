@@ -129,6 +129,10 @@ void LogTimeline::add_record(const FrameHeader& header, Bytes record) {
               fmt::format("The replicas compare their states, and {} makes an image.",
                           mark->maker));
       return;
+    case FrameKind::kExpiry:
+      if (const auto expiry = decode_expiry(record))
+        operations_["expiry of " + expiry->set].add({expiry->timers.size(), record.size()});
+      return;
     case FrameKind::kProgramVersion:
       if (const auto version = decode_program_version(record))
         event({"busy", "■", "program version"},

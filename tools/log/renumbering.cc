@@ -55,6 +55,13 @@ Result<void> Renumbering::apply(FrameKind kind, std::string& transaction) const 
       if (skipped != skip.txid) transaction = encode(Skip{skipped, skip.reason});
       break;
     }
+    case FrameKind::kExpiry: {
+      ASSIGN_OR_RETURN(const Expiry old, decode_expiry(as_bytes(transaction)));
+      Expiry expiry = old;
+      for (Expiry::Due& due : expiry.timers) due.set_by = at_or_before(due.set_by);
+      if (expiry != old) transaction = encode(expiry);
+      break;
+    }
     case FrameKind::kData:
     case FrameKind::kEpochStart:
     case FrameKind::kCheckpointMark:

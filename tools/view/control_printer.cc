@@ -75,6 +75,20 @@ void print(const ProgramVersion& version, JsonWriter& json) {
   json.end_object();
 }
 
+void print(const Expiry& expiry, JsonWriter& json) {
+  json.begin_object();
+  json.field("set", expiry.set);
+  json.begin_array("timers");
+  for (const Expiry::Due& due : expiry.timers) {
+    json.begin_object();
+    json.field("key", due.key);
+    json.field("set_by", due.set_by.value);
+    json.end_object();
+  }
+  json.end_array();
+  json.end_object();
+}
+
 template <typename T>
 void print_or_bytes(const Result<T>& decoded, Bytes transaction, JsonWriter& json) {
   if (decoded) {
@@ -102,6 +116,8 @@ std::string_view kind_name(FrameKind kind) {
       return "checkpoint_mark";
     case FrameKind::kProgramVersion:
       return "program_version";
+    case FrameKind::kExpiry:
+      return "expiry";
   }
   return "unknown";
 }
@@ -120,6 +136,8 @@ void print_control(FrameKind kind, Bytes transaction, JsonWriter& json) {
       return print_or_bytes(decode_checkpoint_mark(transaction), transaction, json);
     case FrameKind::kProgramVersion:
       return print_or_bytes(decode_program_version(transaction), transaction, json);
+    case FrameKind::kExpiry:
+      return print_or_bytes(decode_expiry(transaction), transaction, json);
     case FrameKind::kData:
       break;
   }

@@ -39,7 +39,8 @@ void add_to_runs(std::vector<FrameRun>& runs, const FrameRun& like, std::uint64_
   run.end_offset = offset + header.frame_bytes();
   run.last = header.position();
   run.wall_us_max = std::max(run.wall_us_max, header.wall_us);
-  run.has_transactions |= header.frame_kind() == FrameKind::kData;
+  run.has_transactions |=
+      header.frame_kind() == FrameKind::kData || header.frame_kind() == FrameKind::kExpiry;
   run.committed = std::max(run.committed, TxId{header.committed});
 
   if (header.frame_kind() == FrameKind::kConfiguration)

@@ -42,8 +42,7 @@ Task<Result<bool>> is_undamaged(File& file, SegmentPlace place) {
 void note_damaged_frame(const FrameHeader& header, SegmentRemains& found) {
   found.traces.push_back(header.position());
   const FrameKind kind = header.frame_kind();
-  if (kind != FrameKind::kData && kind != FrameKind::kSkip && kind != FrameKind::kProgramVersion)
-    found.idle.push_back(header.first());
+  if (!changes_state(kind) && kind != FrameKind::kSkip) found.idle.push_back(header.first());
 }
 
 // Needs only the preallocation record and the table. The header may be damaged.
