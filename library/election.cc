@@ -100,6 +100,7 @@ wire::ReplicaInfo Election::self() const {
   if (const auto own = core_.problem(); own && own->effect == ReplicaProblem::Effect::kBehind)
     problem = problem.value_or(own->why);
   if (!problem) problem = refusal();
+  if (!problem) problem = core_.problem_of_timers();
   if (core_.reign()) self.role = wire::ReplicaRole::kActive;
   if (problem) {
     if (!core_.reign()) self.role = wire::ReplicaRole::kUnfit;

@@ -24,6 +24,8 @@ class EngineCore {
   // See ProgramUpgrade::finalize().
   virtual kj::Promise<Result<std::string>> finalize_upgrade(bool force) = 0;
   virtual Status status() const = 0;
+  // See TermTimers::advance().
+  virtual kj::Promise<Result<void>> advance_timers(std::chrono::nanoseconds by) = 0;
   // Calls `read` when the state machine may be looked at: at once, unless an image is being loaded.
   virtual kj::Promise<void> inspect(std::function<void()> read) {
     read();

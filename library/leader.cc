@@ -8,9 +8,11 @@
 #include "base/check.h"
 #include "base/patience.h"
 #include "base/result.h"
+#include "editlog/format/log_level.h"
 #include "journal/wire/reported_commits.h"
 #include "library/state/state_recovery.h"
 #include "library/state/unlogged_state.h"
+#include "library/timers/term_timers.h"
 
 namespace varve {
 namespace {
@@ -128,7 +130,43 @@ Task<Result<void>> Leader::recover() {
   if (start_.rescue) start_.rescue->note(*journal_);
   if (start_.until_lost)
     audits_.add(start_.until_lost(true).then([this](Error&& lost) { end(lost); }));
-  co_return co_await upgrade_.begin();
+  CO_TRY(co_await upgrade_.begin());
+  begin_timers();
+  co_return ok();
+}
+
+void Leader::begin_timers() {
+  if (failure_ || detail::MachineHooks::of(state_.machine()).timers == nullptr) return;
+  timers_ = std::make_unique<TermTimers>(
+      seams_, state_.machine(),
+      TermTimers::Term{.hold = hold(),
+                       .allow_expiries = [this] { return allow_expiries(); },
+                       .commit =
+                           [this](std::string record) {
+                             return apply_record(FrameKind::kExpiry, std::move(record));
+                           },
+                       .calls = [this] { return owner_.call_load(); },
+                       .election_timeout = [this] { return owner_.election_timeout(); }});
+}
+
+// Members and replicas that are down do not count, because they would hold up each expiry.
+kj::Promise<Result<void>> Leader::allow_expiries() {
+  for (const wire::ReplicaInfo& other : owner_.others())
+    if (other.level < kTimersLevel && other.role != wire::ReplicaRole::kUnfit)
+      return Result<void>(
+          fail(ErrorCode::kRefused,
+               fmt::format("the replica {} has a version of Varve before 0.5.0", other.name)));
+  return writer_->need_level(kTimersLevel, true);
+}
+
+kj::Promise<Result<void>> Leader::advance_timers(std::chrono::nanoseconds by) {
+  if (timers_ == nullptr) return ok();
+  return until_cancelled<void>(asked_, timers_->advance(by), ErrorCode::kNotActive,
+                               "the term is over");
+}
+
+std::optional<Error> Leader::problem_of_timers() const {
+  return timers_ == nullptr ? std::nullopt : timers_->problem();
 }
 
 // A candidate whose log does not arrive gives up only if a standby has applied more than it has.
@@ -173,6 +211,7 @@ void Leader::end(const Error& error) {
   if (start_.rescue && start_.rescue->hear(error)) rescues_.add(rescue_state());
   if (failure_) return;
   failure_ = error;
+  if (timers_ != nullptr) timers_->stop();
   // A fence says by itself that it has ended the term.
   const std::string over = fmt::format("the reign of epoch {} is over", writer_->epoch().value);
   seams_.log(LogLevel::kError,
@@ -236,6 +275,7 @@ Task<Result<void>> Leader::leave() {
 
 Task<void> Leader::tell_all() {
   closing_ = true;
+  if (timers_ != nullptr) timers_->stop();
   checkpoints_.refuse_more();
   // The closed queue refuses this submission, and answers it after all earlier ones.
   auto told = kj::newPromiseAndFulfiller<void>();
@@ -266,7 +306,10 @@ Status Leader::status() const {
   status.role = closed_    ? Status::Role::kClosed
                 : failure_ ? Status::Role::kFailed
                            : Status::Role::kActive;
-  if (failure_) status.failure = failure_->text();
+  if (const std::optional<Error> why = failure_ ? failure_ : problem_of_timers())
+    status.failure = why->text();
+  status.timers.count = detail::TimerSet::timers_of(state_.machine());
+  if (timers_ != nullptr) timers_->report(status.timers);
   status.epoch = writer_->epoch();
   status.last_submitted = writer_->end().txid;
   status.committed = writer_->committed().txid;

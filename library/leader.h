@@ -32,6 +32,8 @@
 
 namespace varve {
 
+class TermTimers;
+
 class Leader final : public EngineCore,
                      private CommitPipeline::Listener,
                      private ProgramUpgrade::Log {
@@ -69,6 +71,8 @@ class Leader final : public EngineCore,
   // As Journal's. kBusy also when the term is over.
   kj::Promise<Result<LogPosition>> newest_end() override;
   Status status() const override;
+  kj::Promise<Result<void>> advance_timers(std::chrono::nanoseconds by) override;
+  std::optional<Error> problem_of_timers() const;
   std::vector<BackgroundWork> background() const { return checkpoints_.background(); }
   Task<Result<void>> close() override;
   // As close(), but an image that is being written is given up: nobody waits for it.
@@ -78,6 +82,8 @@ class Leader final : public EngineCore,
   Task<Result<void>> recover();
   Task<Result<void>> until_stalled();
   Task<void> rescue_state();
+  void begin_timers();
+  kj::Promise<Result<void>> allow_expiries();
   Task<void> tell_all();
   Task<Result<void>> seal();
 
@@ -105,6 +111,7 @@ class Leader final : public EngineCore,
   LeaderCheckpoints checkpoints_;
   CommitPipeline commits_;
   ProgramUpgrade upgrade_;
+  std::unique_ptr<TermTimers> timers_;  // null: the program has none
 
   std::optional<Error> failure_;
   bool closing_ = false;

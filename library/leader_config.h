@@ -20,6 +20,7 @@
 #include "library/state/apply_queue.h"
 #include "library/state/live_state.h"
 #include "library/state/state_rescue.h"
+#include "library/timers/lease_clock.h"
 
 namespace varve {
 
@@ -55,6 +56,8 @@ class LeaderOwner {
   virtual std::vector<wire::ReplicaInfo> others() const { return {}; }
   // nullopt: too few nodes have answered yet.
   virtual std::optional<KnownReplicas> replicas_of_last_day() const { return KnownReplicas(); }
+  virtual std::chrono::nanoseconds election_timeout() const { return {}; }
+  virtual CallLoad call_load() const { return {}; }
   // Completes the claim before the leader campaigns. See ReplicaLinks::stand().
   virtual std::shared_ptr<const void> on_claim(WriterClaim& /*claim*/) { return nullptr; }
   // The leader has sealed the log.

@@ -9,6 +9,7 @@
 #include "base/result.h"
 #include "journal/background_work.h"
 #include "journal/cursor.h"
+#include "library/state/timer_set.h"
 
 namespace varve {
 namespace {
@@ -337,6 +338,11 @@ kj::Promise<Result<std::string>> ReplicaCore::finalize_upgrade(bool force) {
            "finalizing the upgrade: this replica is a standby; ask the active one"));
 }
 
+kj::Promise<Result<void>> ReplicaCore::advance_timers(std::chrono::nanoseconds by) {
+  if (leader_.get() != nullptr) return leader_->advance_timers(by);
+  return Result<void>(fail(ErrorCode::kNotActive, "only the leader counts timers"));
+}
+
 kj::Promise<Result<Outcome>> ReplicaCore::outcome(Ticket ticket) {
   return leader_.get() != nullptr ? leader_->outcome(ticket) : standby_.outcome(ticket);
 }
@@ -382,6 +388,7 @@ Status ReplicaCore::status() const {
   status.program = status_of(state_.program());
   status.suspicions = state_.suspicions();
   status.background = background();
+  if (state_.is_good()) status.timers.count = detail::TimerSet::timers_of(state_.machine());
   status.queue_bytes = queue_.held_bytes();
   standby_.report(status);
   return status;

@@ -84,6 +84,10 @@ class ReplicaCore final : public LeaderOwner {
 
   // The epoch of its term; nullopt: it does not lead.
   std::optional<Epoch> reign() const;
+  void set_call_load(std::function<CallLoad()> calls) { calls_ = std::move(calls); }
+  std::optional<Error> problem_of_timers() const {
+    return reign() ? leader_->problem_of_timers() : std::nullopt;
+  }
   RoleTeller& teller() { return teller_; }
   // The worst problem of this replica. Its status, its reads and the elections all ask this.
   std::optional<ReplicaProblem> problem() const;
@@ -129,6 +133,7 @@ class ReplicaCore final : public LeaderOwner {
   kj::Promise<Result<std::string>> finalize_upgrade(bool force);
   kj::Promise<Result<Outcome>> outcome(Ticket ticket);
   Status status() const;
+  kj::Promise<Result<void>> advance_timers(std::chrono::nanoseconds by);
   kj::Promise<void> inspect(std::function<void()> read);
   Task<Result<void>> close();
   // See Leader's.
@@ -137,6 +142,10 @@ class ReplicaCore final : public LeaderOwner {
   // LeaderOwner
   bool is_replica() const override { return true; }
   std::vector<wire::ReplicaInfo> others() const override;
+  std::chrono::nanoseconds election_timeout() const override {
+    return links_ == nullptr ? std::chrono::nanoseconds(0) : links_->lease();
+  }
+  CallLoad call_load() const override { return calls_ ? calls_() : CallLoad(); }
   std::optional<KnownReplicas> replicas_of_last_day() const override;
   std::shared_ptr<const void> on_claim(WriterClaim& claim) override {
     return links_ == nullptr ? nullptr : links_->stand(claim);
@@ -174,6 +183,7 @@ class ReplicaCore final : public LeaderOwner {
   Uuid namespace_id_;
   ReplicaLinks* links_ = nullptr;  // null: replicas do not meet at this journal
   Uuid id_;
+  std::function<CallLoad()> calls_;
 
   Turns roles_;  // held while the role changes, and while the state is being loaded
   Standby standby_;

@@ -77,6 +77,9 @@ class ServingReplica final : public EngineCore {
     return core_.finalize_upgrade(force);
   }
   Status status() const override;
+  kj::Promise<Result<void>> advance_timers(std::chrono::nanoseconds by) override {
+    return core_.advance_timers(by);
+  }
   kj::Promise<void> inspect(std::function<void()> read) override {
     return core_.inspect(std::move(read));
   }

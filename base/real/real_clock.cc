@@ -22,7 +22,8 @@ std::chrono::nanoseconds RealClock::now() const {
 std::uint64_t RealClock::wall_us() const {
   auto since_1970 = std::chrono::system_clock::now().time_since_epoch();
   return static_cast<std::uint64_t>(
-      std::chrono::duration_cast<std::chrono::microseconds>(since_1970).count());
+      std::chrono::duration_cast<std::chrono::microseconds>(since_1970).count() +
+      wall_ahead_.load().count());
 }
 
 // Counts from now(), not from timer_.now(), which stands still while the loop works.

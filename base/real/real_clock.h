@@ -3,6 +3,8 @@
 
 #include <kj/timer.h>
 
+#include <atomic>
+
 #include "base/clock.h"
 #include "base/real/loop_mailbox.h"
 
@@ -19,10 +21,13 @@ class RealClock final : public Clock {
   std::chrono::nanoseconds since_boot() const override { return time_since_boot(); }
   std::uint64_t wall_us() const override;
   kj::Promise<void> after(std::chrono::nanoseconds delay) override;
+  // For a user's test: wall_us() is this far ahead from now on.
+  void set_wall_ahead(std::chrono::microseconds ahead) { wall_ahead_ = ahead; }
 
  private:
   LoopMailbox& mailbox_;
   kj::Timer& timer_;
+  std::atomic<std::chrono::microseconds> wall_ahead_{};
 };
 
 }  // namespace varve

@@ -254,6 +254,14 @@ struct Status {
 
   // Signs of a mistake in the program: the first one of each kind. See Options::stop_on_suspicion.
   std::vector<std::string> suspicions{};
+
+  // See varve/timers.h.
+  struct Timing {
+    std::uint64_t count = 0;  // in the state
+    // Of this term: how many have expired, and how long after its time the last expiry was applied.
+    std::uint64_t expired = 0;
+    std::chrono::microseconds late{0};
+  } timers{};
 };
 
 class Engine {
@@ -340,6 +348,13 @@ class Engine {
   // or a journal node, could not follow, or a replica is newer; kNotActive: this is a standby.
   virtual Result<void> finalize_upgrade() {
     return fail(ErrorCode::kInvalidArgument, "this engine cannot finalize an upgrade");
+  }
+
+  // For a test on a "memory:" journal: moves its clock ahead by up to ten years, and returns when
+  // the timers that are due by then have expired. Real time counts too. kNotActive: this is a
+  // standby.
+  virtual Result<void> advance_test_clock(std::chrono::milliseconds /*by*/) {
+    return fail(ErrorCode::kInvalidArgument, "this engine has no clock");
   }
 };
 

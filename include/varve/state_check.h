@@ -25,6 +25,7 @@ using MachineMaker = std::function<std::unique_ptr<StateMachine>()>;
 // - the records or the answers of a frozen view change with later transactions;
 // - reset() leaves something behind, or a function throws.
 //
+// After the last transaction each timer expires, with the same checks.
 // It runs the newest version, and leaves out what validate() refuses. It fails when that is all.
 // The time grows with the number of transactions times the size of the state, so give it some
 // hundreds. `make` gives a new machine at each call. Each view gets all `questions`.

@@ -61,6 +61,28 @@ enum class ImageCheck : std::uint8_t {
   kNone,  // for a view that shares nothing with the state that apply() could change
 };
 
+class StateMachine;
+
+namespace detail {
+
+class CallHook;
+class SubmitterHook;
+class TimerSet;
+
+// The members of a state machine that Varve calls (varve/timers.h, varve/calls.h), and what they
+// know of the transaction that is being applied.
+struct MachineHooks {
+  static MachineHooks& of(const StateMachine& machine);
+
+  TimerSet* timers = nullptr;  // the first of a list
+  const CallHook* calls = nullptr;
+  const SubmitterHook* submitters = nullptr;
+  TxId txid;
+  std::uint64_t wall_us = 0;
+};
+
+}  // namespace detail
+
 // Threads: one thread, named "varve-loop", calls everything but validate() and query(). The
 // producers that save() gives away run on worker threads while apply() goes on, so they may read
 // nothing but the view. The consumers that load() gives away run on worker threads between load()
@@ -154,10 +176,16 @@ class StateMachine {
 
  private:
   friend class ProgramState;
+  friend struct detail::MachineHooks;
   // For the binding of a language that keeps a copy of version(). It must not throw.
   virtual void version_has_changed() {}
 
   mutable std::uint32_t version_in_force_ = 1;
+  mutable detail::MachineHooks hooks_of_varve_;
 };
+
+inline detail::MachineHooks& detail::MachineHooks::of(const StateMachine& machine) {
+  return machine.hooks_of_varve_;
+}
 
 }  // namespace varve

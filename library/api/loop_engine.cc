@@ -6,8 +6,10 @@
 
 #include "base/check.h"
 #include "base/own_future.h"
+#include "base/real/real_clock.h"
 #include "base/result.h"
 #include "library/api/backup_thread.h"
+#include "library/api/memory_journal.h"
 #include "library/api/options.h"
 #include "library/api/validation.h"
 #include "varve/replica.h"
@@ -93,6 +95,7 @@ void LoopEngine<Interface>::pump() {
 template <typename Interface>
 Task<Result<void>> LoopEngine<Interface>::open_core(CoreOpener open) {
   const Seams seams = loop_->seams();
+  move_wall_clock({});
   CO_ASSIGN_OR_RETURN(core_, co_await open(seams));
   co_return ok();
 }
@@ -239,6 +242,27 @@ Result<void> LoopEngine<Interface>::close() {
     if (backup_) backup_->finish(backs_up);
   }
   return *closed_;
+}
+
+template <typename Interface>
+bool LoopEngine<Interface>::move_wall_clock(std::chrono::milliseconds by) {
+  const std::optional<std::chrono::microseconds> ahead = move_clock_in_memory(options_.journal, by);
+  if (ahead) dynamic_cast<RealClock&>(loop_->seams().clock).set_wall_ahead(*ahead);
+  return ahead.has_value();
+}
+
+template <typename Interface>
+Result<void> LoopEngine<Interface>::advance_test_clock(std::chrono::milliseconds by) {
+  if (by.count() < 0 || by > std::chrono::years(10))
+    return fail(ErrorCode::kInvalidArgument,
+                fmt::format("moving the clock by {} ms: expected 0 to ten years", by.count()));
+  return ask<void>("advance_test_clock", [this, by]() -> kj::Promise<Result<void>> {
+    if (core_->status().role != Status::Role::kActive)
+      return Result<void>(fail(ErrorCode::kNotActive, "only the leader counts timers"));
+    if (move_wall_clock(by)) return core_->advance_timers(by);
+    return Result<void>(
+        fail(ErrorCode::kInvalidArgument, "only the clock of a memory: journal can be moved"));
+  });
 }
 
 template class LoopEngine<Engine>;

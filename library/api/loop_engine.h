@@ -47,6 +47,7 @@ class LoopEngine : public Interface {
   Result<void> reload_certificates() override;
   Result<void> close() override;
   Result<void> finalize_upgrade() override;
+  Result<void> advance_test_clock(std::chrono::milliseconds by) override;
 
  protected:
   using CoreOpener = std::function<Task<Result<kj::Own<EngineCore>>>(Seams)>;
@@ -91,6 +92,8 @@ class LoopEngine : public Interface {
 
   // --- The loop's ---
   void pump();
+  // False: the journal is not in memory.
+  bool move_wall_clock(std::chrono::milliseconds by);
   Task<Result<void>> open_core(CoreOpener open);
   Task<Result<void>> end_core();
   Status status_here() const;

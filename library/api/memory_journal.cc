@@ -9,6 +9,8 @@
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
+#include <map>
+#include <mutex>
 #include <sstream>
 #include <string>
 #include <string_view>
@@ -100,6 +102,15 @@ Result<void> place_in_memory(Options& options) {
   options.direct_io = false;
   options.create_if_missing = true;  // no command can make it
   return ok();
+}
+
+std::optional<std::chrono::microseconds> move_clock_in_memory(const std::string& journal,
+                                                              std::chrono::microseconds by) {
+  if (!journal.starts_with(fmt::format("file://{}/{}", kMemory, kPrefix))) return std::nullopt;
+  static std::mutex mutex;
+  static std::map<std::string, std::chrono::microseconds> ahead;
+  const std::scoped_lock lock(mutex);
+  return ahead[journal] += by;
 }
 
 }  // namespace varve

@@ -13,4 +13,9 @@ namespace varve {
 // same place for as long as this process lives, so a test can open an engine again.
 Result<void> place_in_memory(Options& options);
 
+// Moves the wall clock of a journal that place_in_memory() has named, and returns how far it is
+// ahead. nullopt: it is another journal.
+std::optional<std::chrono::microseconds> move_clock_in_memory(const std::string& journal,
+                                                              std::chrono::microseconds by);
+
 }  // namespace varve

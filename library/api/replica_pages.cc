@@ -113,6 +113,10 @@ std::string replica_metrics(const Status& status, std::chrono::duration<double> 
   put("image_txid", status.checkpoint.last_txid.value, "Last transaction in the newest image.");
   put("checkpoints_total", status.checkpoint.succeeded, "Checkpoints that have succeeded.");
   put("failed_checkpoints_total", status.checkpoint.failed, "Checkpoints that have failed.");
+  put("timers", status.timers.count, "Leases and deadlines in the state.");
+  put("expired_timers_total", status.timers.expired, "Timers that have expired in this term.");
+  put("expiry_late_seconds", Seconds(status.timers.late).count(),
+      "How long after its time the last expiry was applied.");
   out.family("varve_replica_background", "gauge",
              "Always 1; the label state says how the work of the label work gets done here.");
   for (const BackgroundWork& work : status.background)

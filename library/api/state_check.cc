@@ -16,6 +16,7 @@
 #include "library/state/apply_failure.h"
 #include "library/state/program_state.h"
 #include "library/state/record_tap.h"
+#include "library/state/timer_set.h"
 
 namespace varve {
 namespace {
@@ -147,15 +148,17 @@ class MachineCheck {
       const AlignedCopy bytes = aligned_copy(as_bytes(transaction));
       if (refusal_of(*first_, bytes) || (program.gate() && program.gate()->refusal_of(bytes)))
         continue;
-      TRY(step(bytes));
+      TRY(step([&](StateMachine& machine) { return machine.apply(txid_, bytes); }));
     }
     if (txid_.value == 0) return fail(ErrorCode::kRefused, "no transaction has passed validate()");
+    TRY(expire_all());
     const auto loaded = started();
     return load_first_into(*loaded, "load() does not restore what save() gave");
   }
 
  private:
   using Facts = std::vector<std::string>;
+  using Change = std::function<Reply(StateMachine&)>;
 
   std::unique_ptr<StateMachine> started() const {
     std::unique_ptr<StateMachine> machine = make_();
@@ -166,7 +169,36 @@ class MachineCheck {
     return machine;
   }
 
-  Result<void> step(Bytes transaction) {
+  // The second round takes the timers that expiries have set. A periodic one would never end.
+  Result<void> expire_all() {
+    for (int round = 0; round < 2; ++round) {
+      std::vector<Expiry> expiries;
+      for (const detail::TimerSet* set : detail::TimerSet::all_of(*first_))
+        for (const schema::Timer::Reader timer : set->records())
+          expiries.push_back(
+              {set->name(), {{detail::whole_text(timer.getKey()), TxId{timer.getSetBy()}}}});
+      for (const Expiry& expiry : expiries) {
+        const Result<void> done = step([&expiry](StateMachine& machine) {
+          detail::TimerSet::find(machine, expiry.set)->expire(expiry, false);
+          return Reply();
+        });
+        if (!done)
+          return fail(done.error().within(
+              fmt::format("the expiry of {} {:?}", expiry.set, expiry.timers[0].key)));
+      }
+    }
+    return ok();
+  }
+
+  // Transactions are a second apart.
+  Reply apply_to(StateMachine& machine, const Change& change) const {
+    detail::MachineHooks& hooks = detail::MachineHooks::of(machine);
+    hooks.txid = txid_;
+    hooks.wall_us = (1'700'000'000 + txid_.value) * 1'000'000;
+    return change(machine);
+  }
+
+  Result<void> step(const Change& transaction) {
     const auto loaded = started();
     TRY(load_first_into(*loaded, "load() does not restore what save() gave"));
     reset_state_of(*reused_);
@@ -178,7 +210,7 @@ class MachineCheck {
     const auto view = first_->freeze();
     ASSIGN_OR_RETURN(const Facts frozen, facts_of(*first_, image_view, *view));
     txid_ = txid_.next();
-    const Reply reply = first_->apply(txid_, transaction);
+    const Reply reply = apply_to(*first_, transaction);
     ASSIGN_OR_RETURN(const Facts later, facts_of(*first_, image_view, *view));
     TRY(expect_same(frozen, later, "a frozen view changes with the state"));
 
@@ -196,9 +228,9 @@ class MachineCheck {
     return compare(machine, problem);
   }
 
-  Result<void> follow(StateMachine& machine, Bytes transaction, const Reply& reply,
+  Result<void> follow(StateMachine& machine, const Change& transaction, const Reply& reply,
                       const std::string& problem) {
-    TRY(expect_same({reply_line(reply)}, {reply_line(machine.apply(txid_, transaction))}, problem));
+    TRY(expect_same({reply_line(reply)}, {reply_line(apply_to(machine, transaction))}, problem));
     return compare(machine, problem);
   }
 

@@ -11,6 +11,7 @@
 #include "base/kj_error.h"
 #include "base/result.h"
 #include "library/state/program_state.h"
+#include "library/state/timer_set.h"
 
 namespace varve {
 namespace {
@@ -84,6 +85,12 @@ Result<void> check_program(const StateMachine& machine) {
                 fmt::format("the state machine runs the versions {} to {}; the oldest must be at "
                             "least 1, and at most the newest",
                             versions.oldest, versions.newest));
+  for (const detail::TimerSet* set : detail::TimerSet::all_of(machine))
+    if (set->name().size() > 57 ||
+        set->name().find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789_") != std::string::npos)
+      return fail(
+          ErrorCode::kInvalidArgument,
+          fmt::format("timers are named {:?}; expected up to 57 bytes of [a-z0-9_]", set->name()));
   return check_schema(machine.schema());
 }
 

@@ -29,6 +29,8 @@ class RecordOverrides {
     return finish_maps(state);
   }
 
+  static void reclaim(RecordMaps& state) { state.reclaim(); }
+
  private:
   // Does nothing if the maps are finished. It does not count as a call by the override.
   static Result<void> finish_maps(RecordMaps& state) {

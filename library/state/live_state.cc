@@ -7,6 +7,7 @@
 #include "base/result.h"
 #include "library/records/residue_scope.h"
 #include "library/state/image_proof.h"
+#include "library/state/timer_set.h"
 
 namespace varve {
 
@@ -91,7 +92,8 @@ void LiveState::stop_as_outdated(TxId txid, std::string why) {
 }
 
 // Before the user's code gets a transaction. False: it must not.
-bool LiveState::enter(TxId txid) {
+bool LiveState::enter(const TransactionCursor& transaction) {
+  const TxId txid = transaction.txid();
   if (notes_.kills(txid)) [[unlikely]] {
     failure_ = ApplyFailure{txid,
                             fmt::format("the process has ended there twice (to let this build try "
@@ -101,6 +103,9 @@ bool LiveState::enter(TxId txid) {
     return false;
   }
   notes_.enter(txid);
+  detail::MachineHooks& hooks = detail::MachineHooks::of(machine_);
+  hooks.txid = txid;
+  hooks.wall_us = transaction.wall_us();
   return true;
 }
 
@@ -121,7 +126,7 @@ std::optional<Result<Committed>> LiveState::apply(const TransactionCursor& trans
     stop_as_outdated(txid, *std::move(why));
     return std::nullopt;
   }
-  if (!enter(txid)) return std::nullopt;
+  if (!enter(transaction)) return std::nullopt;
   Committed done{txid, {}};
   const ResidueScope residue(program_.residue().in_apply());
   if (program_.follows_another_build() && !options_.accepts_changed_replay) [[unlikely]]
@@ -165,6 +170,7 @@ bool LiveState::apply_record(FrameKind kind, const TransactionCursor& record) {
     notes_.count_from(txid);
   }
   program_.residue().settle();
+  if (kind == FrameKind::kExpiry) return apply_expiry(record);
   if (kind != FrameKind::kProgramVersion) return true;
   const Result<ProgramVersion> version = decode_program_version(record.bytes());
   std::optional<std::string> why =
@@ -173,7 +179,7 @@ bool LiveState::apply_record(FrameKind kind, const TransactionCursor& record) {
     stop_as_outdated(txid, *std::move(why));
     return false;
   }
-  if (!enter(txid)) return false;
+  if (!enter(record)) return false;
   const ResidueScope residue(program_.residue().in_apply());
   changed_at_ = txid;
   try {
@@ -186,7 +192,37 @@ bool LiveState::apply_record(FrameKind kind, const TransactionCursor& record) {
   return is_good();
 }
 
+bool LiveState::apply_expiry(const TransactionCursor& record) {
+  const Result<Expiry> expiry = decode_expiry(record.bytes());
+  detail::TimerSet* const set = expiry ? detail::TimerSet::find(machine_, expiry->set) : nullptr;
+  if (set == nullptr) {
+    stop_as_outdated(
+        record.txid(),
+        !expiry
+            ? expiry.error().text()
+            : fmt::format(
+                  "it has no timers named \"{}\"; use the program that wrote it, or a newer one",
+                  expiry->set));
+    return false;
+  }
+  if (!enter(record)) return false;
+  const ResidueScope residue(program_.residue().in_apply());
+  changed_at_ = record.txid();
+  try {
+    set->expire(*expiry, false);
+  } catch (...) {
+    failure_ = failure_of_apply(record.txid());
+  }
+  notes_.leave();
+  return is_good();
+}
+
 void LiveState::skip(const TransactionCursor& transaction) {
+  if (transaction.kind() == FrameKind::kExpiry) {
+    const Expiry expiry = decode_expiry(transaction.bytes()).value_or(Expiry());
+    if (detail::TimerSet* set = detail::TimerSet::find(machine_, expiry.set))
+      set->expire(expiry, true);
+  }
   changed_at_ = transaction.txid();
   const std::optional<SubmissionId>& id = transaction.id();
   if (id && !clients_.answer(*id)) clients_.note_skipped(*id, transaction.txid());

@@ -116,7 +116,8 @@ class LiveState {
  private:
   static void nothing() {}
   void stop_as_outdated(TxId txid, std::string why);
-  bool enter(TxId txid);
+  bool enter(const TransactionCursor& transaction);
+  bool apply_expiry(const TransactionCursor& record);
   void apply_if_valid(TxId txid, Bytes transaction, Reply& reply);
 
   StateMachine& machine_;

@@ -1,0 +1,175 @@
+// Requests that reach the leader and are not logged, and who may submit what:
+// docs/programming/resource-manager.md. Both are members of the state machine, at most one of each.
+//
+//   varve::Calls<Heartbeat, Orders> calls{*this, [this](varve::Call& call, Heartbeat::Reader) {
+//     return varve::Reply{leases.renew(call, call.caller()) ? kFine : kUnknownWorker};
+//   }};
+//
+//   varve::Result<varve::Answer> orders = client->call_leader(heartbeat);
+#pragma once
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <type_traits>
+#include <typeindex>
+#include <utility>
+#include <vector>
+
+#include "varve/capnp.h"
+#include "varve/replica.h"
+
+namespace varve {
+namespace detail {
+
+// What the calls of one term share.
+struct CallTerm {
+  explicit CallTerm(Reign its_reign) : reign(std::move(its_reign)) {}
+
+  const Reign reign;
+  std::mutex mutex;
+  std::map<std::type_index, std::shared_ptr<void>> data;  // under mutex
+};
+
+}  // namespace detail
+
+// One call at the leader. It is valid until the program's function returns.
+class Call {
+ public:
+  Call(const std::string& caller, const View& view, detail::CallTerm& term)
+      : caller_(caller), view_(view), term_(term) {}
+
+  // The name in the caller's certificate, as the list `writers` has it. Empty without TLS.
+  const std::string& caller() const { return caller_; }
+  // It shows all that was acknowledged before the call was sent: jobs.in(call.view()).
+  const StateView& view() const { return *view_.state(); }
+  const Reign& reign() const { return term_.reign; }
+
+  // One T for all calls of this term; the next term gets a new one. Calls run at the same time, so
+  // give it a lock.
+  template <typename T>
+  T& term_data() const {
+    const std::scoped_lock lock(term_.mutex);
+    std::shared_ptr<void>& data = term_.data[typeid(T)];
+    if (data == nullptr) data = std::make_shared<T>();
+    return *static_cast<T*>(data.get());
+  }
+
+  // Drops the answer. The client sends the call again, to whichever replica leads by then.
+  void ask_again() { asks_again_ = true; }
+  bool asks_again() const { return asks_again_; }
+
+ private:
+  const std::string& caller_;
+  const View& view_;
+  detail::CallTerm& term_;
+  bool asks_again_ = false;
+};
+
+namespace detail {
+
+class CallHook {
+ public:
+  virtual Result<Reply> answer(Call& call, Bytes message) const = 0;
+  virtual SchemaInfo schema() const = 0;
+
+ protected:
+  explicit CallHook(StateMachine& machine);
+  ~CallHook() = default;
+};
+
+class SubmitterHook {
+ public:
+  virtual Result<void> check(const std::string& submitter, Bytes transaction) const = 0;
+
+ protected:
+  explicit SubmitterHook(StateMachine& machine);
+  ~SubmitterHook() = default;
+};
+
+// Gives checked bytes to a function that takes the Reader of `Message`, or Bytes for void.
+template <typename Message>
+struct Typed {
+  using Reader = typename Message::Reader;
+  template <typename Use>
+  static std::invoke_result_t<Use, Reader> pass(Bytes bytes, UnknownFields unknown,
+                                                const Use& use) {
+    if (Result<void> known = check_message<Message>(bytes, unknown); !known)
+      return fail(known.error());
+    MessageView message(bytes, MessageView::kUnlimited);
+    return use(message.root<Message>());
+  }
+};
+
+template <>
+struct Typed<void> {
+  using Reader = Bytes;
+  template <typename Use>
+  static auto pass(Bytes bytes, UnknownFields /*unknown*/, const Use& use) {
+    return use(bytes);
+  }
+};
+
+}  // namespace detail
+
+// Answers Client::call_leader(), `varve call` and POST /v1/call. A caller needs the right of a
+// writer. Message, and Answer in Reply::data: Cap'n Proto structs, or void for plain bytes.
+//
+// Threads: the function runs on worker threads, several at once. It reads the state only through
+//          the view. It may submit through the Reign, and wait for that.
+// Errors:  an error or an exception fails this call alone. A call may run twice after a failover.
+template <typename Message = void, typename Answer = void>
+class Calls final : private detail::CallHook {
+ public:
+  using Function = std::function<Result<Reply>(Call&, typename detail::Typed<Message>::Reader)>;
+
+  Calls(StateMachine& machine, Function function)
+      : CallHook(machine), function_(std::move(function)) {}
+  Calls(const Calls&) = delete;
+
+ private:
+  Result<Reply> answer(Call& call, Bytes message) const override {
+    return detail::Typed<Message>::pass(message, UnknownFields::kRefused,
+                                        [&](auto read) { return function_(call, read); });
+  }
+  SchemaInfo schema() const override {
+    if constexpr (std::is_void_v<Message>) {
+      return {};
+    } else if constexpr (std::is_void_v<Answer>) {
+      return schema_of<Message>();
+    } else {
+      SchemaInfo both = schema_of<Message, Answer>();
+      both.answer_type = capnp::typeId<Answer>();
+      return both;
+    }
+  }
+
+  const Function function_;
+};
+
+// Refuses a client's transaction by the name in its certificate, before the log. The name is empty
+// without TLS. The replica that has seen the certificate asks it after validate(), and it has the
+// threads and the duties of that function. What the replicas submit themselves always passes.
+template <typename Transaction = void>
+class SubmitterRule final : private detail::SubmitterHook {
+ public:
+  using Function = std::function<Result<void>(const std::string& submitter,
+                                              typename detail::Typed<Transaction>::Reader)>;
+
+  SubmitterRule(StateMachine& machine, Function function)
+      : SubmitterHook(machine), function_(std::move(function)) {}
+  SubmitterRule(const SubmitterRule&) = delete;
+
+ private:
+  Result<void> check(const std::string& submitter, Bytes transaction) const override {
+    return detail::Typed<Transaction>::pass(transaction, UnknownFields::kKept,
+                                            [&](auto read) { return function_(submitter, read); });
+  }
+
+  const Function function_;
+};
+
+}  // namespace varve

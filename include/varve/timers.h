@@ -1,0 +1,88 @@
+// Time and timers in the state: docs/programming/resource-manager.md.
+//
+//   varve::Timers leases{*this, "workers", [this](const std::string& worker) { lose(worker); }};
+//
+//   leases.set_lease(worker, 10s);  // in apply()
+//   leases.renew(call, worker);     // in a call (varve/calls.h); it is not logged
+//
+// apply() sets and cancels timers, and images hold them. Only the leader counts. When a timer is
+// due, the leader commits an expiry. Each replica then removes the timer, and calls the set's
+// function.
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <functional>
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "varve/record_state.h"
+
+namespace varve {
+
+class Call;
+
+using WallTime = std::chrono::sys_time<std::chrono::microseconds>;
+
+// For apply(), upgrade() and the function of a timer: the leader's wall clock when it wrote this
+// transaction. It is equal on each replica and at each replay. It can step, so use it for stamps,
+// and timers for durations.
+inline WallTime transaction_time(const StateMachine& machine) {
+  return WallTime(std::chrono::microseconds(detail::MachineHooks::of(machine).wall_us));
+}
+
+// A set of timers with one function. A key has at most one timer.
+//
+// Threads: the state machine's, but for renew().
+class Timers {
+ public:
+  // A text of any kind, also that of a record.
+  struct Key {
+    Key(const char* given) : text(given) {}
+    Key(const std::string& given) : text(given) {}
+    Key(std::string_view given) : text(given) {}
+    Key(capnp::Text::Reader given) : text(given.begin(), given.size()) {}
+    std::string_view text;
+  };
+  // It has the duties of apply(), and may set the timer again.
+  using OnExpiry = std::function<void(const std::string& key)>;
+
+  static constexpr std::size_t kKeyBytesMax = 1024;
+  static constexpr std::chrono::hours kLeaseMax{24 * 365};
+
+  // `name`: up to 57 bytes of [a-z0-9_]. Images and `explain` have the timers as the map
+  // NAME_timers.
+  Timers(RecordMaps& state, const std::string& name, OnExpiry on_expiry)
+      : Timers(state, state, name, std::move(on_expiry)) {}
+  // For a machine that has the maps as a member, and saves, loads and resets them with itself.
+  Timers(StateMachine& machine, RecordMaps& maps, const std::string& name, OnExpiry on_expiry);
+  Timers(const Timers&) = delete;
+  ~Timers();
+
+  // These two replace the key's timer. kInvalidArgument: the key, the duration or the time is out
+  // of range, and nothing has changed.
+  //
+  // A lease is due when a leader could take renewals for the whole duration, and got none. Time
+  // without a leader does not count: a new term gives it its duration and one election timeout.
+  Result<void> set_lease(Key key, std::chrono::milliseconds duration);
+  // A deadline is due when the leader's wall clock has passed it. A failover does not prolong it.
+  Result<void> set_at(Key key, WallTime deadline);
+  // False: the key has no timer.
+  bool cancel(Key key);
+
+  bool contains(Key key) const;
+  std::size_t size() const;
+
+  // If the caller gets the answer to this call, the lease lasts for its duration from when the call
+  // was sent, whatever fails. False: the key has no lease, or its expiry is under way.
+  bool renew(Call& call, Key key) const;
+  // The same for heartbeats that come in another way. Any thread. kNotFound: as false above.
+  // kNotActive: this replica does not lead, or Reign::holds() is false.
+  Result<void> renew(Key key) const;
+
+ private:
+  const std::unique_ptr<detail::TimerSet> set_;
+};
+
+}  // namespace varve

@@ -1,0 +1,145 @@
+#include "library/state/timer_set.h"
+
+#include <fmt/format.h>
+
+#include <utility>
+
+#include "base/check.h"
+#include "base/result.h"
+#include "library/records/record_overrides.h"
+#include "varve/calls.h"
+
+namespace varve {
+namespace detail {
+
+TimerSet::TimerSet(StateMachine& machine, RecordMaps& maps, const std::string& name,
+                   Timers::OnExpiry on_expiry)
+    : machine_(machine),
+      maps_(maps),
+      name_(name),
+      on_expiry_(std::move(on_expiry)),
+      next_(std::exchange(MachineHooks::of(machine).timers, this)),
+      map_(maps, name + "_timers") {}
+
+std::vector<TimerSet*> TimerSet::all_of(const StateMachine& machine) {
+  std::vector<TimerSet*> sets;
+  for (TimerSet* set = MachineHooks::of(machine).timers; set != nullptr; set = set->next_)
+    sets.push_back(set);
+  return sets;
+}
+
+TimerSet* TimerSet::find(const StateMachine& machine, const std::string& name) {
+  for (TimerSet* set : all_of(machine))
+    if (set->name_ == name) return set;
+  return nullptr;
+}
+
+std::uint64_t TimerSet::timers_of(const StateMachine& machine) {
+  std::uint64_t count = 0;
+  for (const TimerSet* set : all_of(machine)) count += set->map_.size();
+  return count;
+}
+
+std::shared_ptr<const TimerRecords> TimerSet::freeze() {
+  const std::shared_ptr<const StateView> view = maps_.RecordMaps::freeze();
+  return {view, &map_.in(*view)};
+}
+
+Result<void> TimerSet::set(std::string_view key,
+                           const std::function<void(schema::Timer::Builder)>& fill) {
+  if (key.size() > Timers::kKeyBytesMax)
+    return fail(ErrorCode::kInvalidArgument,
+                fmt::format("the key of a timer has {} bytes; the limit is {}", key.size(),
+                            Timers::kKeyBytesMax));
+  const std::string own(key);
+  const MessageBytes timer = make_message<schema::Timer>([&](schema::Timer::Builder made) {
+    made.setKey({own.c_str(), own.size()});
+    made.setSetBy(MachineHooks::of(machine_).txid.value);
+    fill(made);
+  });
+  map_.put(timer);
+  const std::scoped_lock lock(mutex_);
+  if (counter_ != nullptr) counter_->on_set(own, timer.root<schema::Timer>());
+  return ok();
+}
+
+bool TimerSet::remove(const std::string& key) {
+  if (!map_.erase(key)) return false;
+  const std::scoped_lock lock(mutex_);
+  if (counter_ != nullptr) counter_->on_removed(key);
+  return true;
+}
+
+void TimerSet::expire(const Expiry& expiry, bool is_skipped) {
+  for (const Expiry::Due& due : expiry.timers) {
+    const auto timer = map_.find(due.key);
+    if (!timer || timer->getSetBy() != due.set_by.value) continue;  // R109
+    remove(due.key);
+    if (!is_skipped && on_expiry_) on_expiry_(due.key);
+    RecordOverrides::reclaim(maps_);
+  }
+}
+
+Result<void> TimerSet::renew(const std::string& key) {
+  const std::scoped_lock lock(mutex_);
+  if (counter_ == nullptr)
+    return fail(ErrorCode::kNotActive, "not renewed: this replica does not lead");
+  return counter_->renew(key);
+}
+
+void TimerSet::set_counter(TimerCounter* counter) {
+  const std::scoped_lock lock(mutex_);
+  CHECK((counter_ == nullptr) != (counter == nullptr), name_);
+  counter_ = counter;
+}
+
+}  // namespace detail
+
+Timers::Timers(StateMachine& machine, RecordMaps& maps, const std::string& name, OnExpiry on_expiry)
+    : set_(std::make_unique<detail::TimerSet>(machine, maps, name, std::move(on_expiry))) {}
+
+Timers::~Timers() = default;
+
+Result<void> Timers::set_lease(Key key, std::chrono::milliseconds duration) {
+  if (duration.count() <= 0 || duration > kLeaseMax)
+    return fail(
+        ErrorCode::kInvalidArgument,
+        fmt::format("a lease of {} ms; it must last from 1 ms to 365 days", duration.count()));
+  return set_->set(key.text, [duration](schema::Timer::Builder timer) {
+    timer.setLeaseMs(static_cast<std::uint64_t>(duration.count()));
+  });
+}
+
+Result<void> Timers::set_at(Key key, WallTime deadline) {
+  const std::int64_t us = deadline.time_since_epoch().count();
+  if (us < 0) return fail(ErrorCode::kInvalidArgument, "a deadline before 1970");
+  return set_->set(key.text, [us](schema::Timer::Builder timer) {
+    timer.setDeadlineUs(static_cast<std::uint64_t>(us));
+  });
+}
+
+bool Timers::cancel(Key key) {
+  return set_->remove(std::string(key.text));
+}
+
+bool Timers::contains(Key key) const {
+  return set_->records().contains(key.text);
+}
+
+std::size_t Timers::size() const {
+  return set_->records().size();
+}
+
+// A replica that cannot renew must not make the program think that the lease is gone.
+bool Timers::renew(Call& call, Key key) const {
+  const Result<void> renewed = renew(key);
+  if (!renewed && renewed.error().code() == ErrorCode::kNotFound) return false;
+  if (!renewed) call.ask_again();
+  return true;
+}
+
+Result<void> Timers::renew(Key key) const {
+  return set_->renew(std::string(key.text));
+}
+
+}  // namespace varve

@@ -1,0 +1,69 @@
+// What stands behind varve::Timers: a map of the state, and the way to the leader's countdown.
+//
+// Threads: the event loop's, but for renew().
+#pragma once
+
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "editlog/control.capnp.h"
+#include "editlog/format/control.h"
+#include "varve/timers.h"
+
+namespace varve {
+
+using TimerRecords = Records<schema::Timer, &schema::Timer::Reader::getKey>;
+
+// Counts the timers of one set for one term. Each call holds TimerSet::mutex().
+class TimerCounter {
+ public:
+  virtual void on_set(const std::string& key, schema::Timer::Reader timer) = 0;
+  virtual void on_removed(const std::string& key) = 0;
+  // As Timers::renew().
+  virtual Result<void> renew(const std::string& key) = 0;
+
+ protected:
+  ~TimerCounter() = default;
+};
+
+class detail::TimerSet {
+ public:
+  TimerSet(StateMachine& machine, RecordMaps& maps, const std::string& name,
+           Timers::OnExpiry on_expiry);
+
+  static std::vector<TimerSet*> all_of(const StateMachine& machine);
+  // Null: the program has no such set.
+  static TimerSet* find(const StateMachine& machine, const std::string& name);
+  static std::uint64_t timers_of(const StateMachine& machine);
+
+  const std::string& name() const { return name_; }
+  const TimerRecords& records() const { return map_; }
+  std::shared_ptr<const TimerRecords> freeze();
+
+  // `fill` sets the duration or the time.
+  Result<void> set(std::string_view key, const std::function<void(schema::Timer::Builder)>& fill);
+  bool remove(const std::string& key);
+  // The set's function may throw. An expiry that an operator skips only removes its timers, which
+  // would otherwise be due again at once.
+  void expire(const Expiry& expiry, bool is_skipped);
+
+  Result<void> renew(const std::string& key);
+  // Null: this replica does not lead.
+  void set_counter(TimerCounter* counter);
+  std::mutex& mutex() { return mutex_; }
+
+ private:
+  const StateMachine& machine_;
+  RecordMaps& maps_;
+  const std::string name_;
+  const Timers::OnExpiry on_expiry_;
+  TimerSet* const next_;
+  RecordMap<schema::Timer, &schema::Timer::Reader::getKey> map_;
+  std::mutex mutex_;
+  TimerCounter* counter_ = nullptr;  // under mutex_
+};
+
+}  // namespace varve

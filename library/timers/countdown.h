@@ -1,0 +1,60 @@
+// Knows when each timer of one set is due, for one term. It learns the timers that the term has
+// inherited in slices, from a frozen map, so a term begins in constant time (protocol R112).
+//
+// Threads:   the event loop's. Renewals come through the set, on any thread.
+// Invariant: each timer of the set is in the table, or still to be read from the frozen map.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+
+#include "library/state/timer_set.h"
+#include "library/timers/lease_clock.h"
+
+namespace varve {
+
+class Countdown final : private TimerCounter {
+ public:
+  using Time = std::chrono::microseconds;
+  struct Batch {
+    Expiry expiry;
+    Time late{0};  // the most of any timer in it
+  };
+
+  // Both outlive it. It counts until stop().
+  Countdown(detail::TimerSet& set, LeaseClock& clock);
+  Countdown(const Countdown&) = delete;
+  ~Countdown();
+  void stop();
+
+  // Reads a slice of the inherited timers. False: none is left.
+  bool read_on();
+  // The timers of a batch are neither renewed nor taken again (R110). It may be empty although more
+  // are due. `leases_until`: see LeaseClock::look().
+  Batch take_due(std::optional<LeaseClock::Time> leases_until, Time wall);
+  // Until the next timer may be due.
+  Time rest(Time wall);
+
+ private:
+  struct Tables;
+
+  void on_set(const std::string& key, schema::Timer::Reader timer) override;
+  void on_removed(const std::string& key) override;
+  Result<void> renew(const std::string& key) override;
+  void add(const std::string& key, schema::Timer::Reader timer, LeaseClock::Reading from);
+
+  detail::TimerSet& set_;
+  LeaseClock& clock_;
+  bool is_stopped_ = false;
+  // Under the set's mutex.
+  const std::unique_ptr<Tables> tables_;
+  std::shared_ptr<const TimerRecords> inherited_;  // null: all are read
+  TimerRecords::Iterator unread_;
+  std::set<std::string> changed_;  // keys whose inherited timer is outdated
+};
+
+}  // namespace varve

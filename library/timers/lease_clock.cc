@@ -1,0 +1,55 @@
+#include "library/timers/lease_clock.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace varve {
+namespace {
+
+// With a longer time between two looks the process has stood still.
+constexpr LeaseClock::Time kLookGapMax = 4 * LeaseClock::kLookInterval;
+// A shorter interruption only stops the clock. If each one restarted it, long leases would never
+// end.
+constexpr LeaseClock::Time kRestartAfter = std::chrono::seconds(1);
+
+}  // namespace
+
+LeaseClock::Reading LeaseClock::read() {
+  const std::scoped_lock lock(mutex_);
+  return {counted_ + std::min(clock_.since_boot() - looked_at_, kLookGapMax), floor_.restarts};
+}
+
+std::optional<LeaseClock::Reading> LeaseClock::read_to_renew() {
+  if (holds()) return read();
+  const std::scoped_lock lock(mutex_);
+  has_held_ = false;
+  return std::nullopt;
+}
+
+std::optional<LeaseClock::Time> LeaseClock::look(const CallLoad& calls, Time election_timeout) {
+  const std::scoped_lock lock(mutex_);
+  const Time now = clock_.since_boot();
+  const Time gap = now - std::exchange(looked_at_, now);
+  const bool was_busy = std::exchange(turned_away_, calls.turned_away) != calls.turned_away;
+  const bool had_held = std::exchange(has_held_, holds());
+  if (had_held && has_held_ && gap <= kLookGapMax && !was_busy) {
+    interrupted_for_ = {};
+    // The loop has read its sockets since the last look, so the calls of that time have arrived.
+    return std::exchange(counted_, counted_ + gap) - calls.oldest_age;
+  }
+  interrupted_for_ += gap;
+  if (floor_.restarts == 0) {
+    // Clients have had the time before the leader lease to find this leader.
+    if (has_held_) floor_ = {counted_ + std::max(election_timeout - interrupted_for_, Time(0)), 1};
+  } else if (was_busy || interrupted_for_ >= kRestartAfter) {
+    floor_ = {counted_ + election_timeout, floor_.restarts + 1};
+  }
+  return std::nullopt;
+}
+
+void LeaseClock::advance(Time by) {
+  const std::scoped_lock lock(mutex_);
+  counted_ += by;
+}
+
+}  // namespace varve

@@ -1,0 +1,73 @@
+// Lets the timers of the state expire during one term (protocol R105 to R113). One expiry is in
+// flight at a time, so the clients' writes pass between the batches. A program without timers has
+// no such object.
+//
+// Threads: the event loop's.
+// Errors:  an expiry that cannot be written is tried again, and problem() says why.
+#pragma once
+
+#include <functional>
+#include <list>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "base/seams.h"
+#include "base/signal.h"
+#include "base/task.h"
+#include "base/tasks.h"
+#include "library/timers/countdown.h"
+#include "varve/engine.h"
+
+namespace varve {
+
+class TermTimers {
+ public:
+  // What the timers need of their leader.
+  struct Term {
+    std::shared_ptr<const ReignHold> hold;
+    // Raises the log's level, or says who could not read an expiry.
+    std::function<kj::Promise<Result<void>>()> allow_expiries;
+    // Resolves when the record is applied. It gets into the log in this term or never (R108).
+    std::function<kj::Promise<Result<TxId>>(std::string record)> commit;
+    std::function<CallLoad()> calls;
+    std::function<std::chrono::nanoseconds()> election_timeout;
+  };
+
+  // Precondition: the machine has the state of the whole log.
+  TermTimers(Seams seams, const StateMachine& machine, Term term);
+  ~TermTimers() noexcept {}  // NOLINT(modernize-use-equals-default): its members may throw
+  KJ_DISALLOW_COPY(TermTimers);
+
+  // The term is over: no lease is renewed, and no timer expires.
+  void stop();
+  // For Engine::advance_test_clock(). Resolves when all that is due has expired.
+  Task<Result<void>> advance(std::chrono::nanoseconds by);
+
+  const std::optional<Error>& problem() const { return problem_; }
+  void report(Status::Timing& timers) const;
+
+ private:
+  Task<void> run();
+  std::chrono::nanoseconds look();
+  Task<void> allow_expiries();
+  Task<void> commit(Countdown::Batch batch);
+  kj::Promise<void> pause_after(const Error& why);
+
+  Seams seams_;
+  const StateMachine& machine_;
+  const Term term_;
+  LeaseClock clock_;
+  std::list<Countdown> sets_;  // the next batch comes from the first one that has any
+  bool may_expire_ = false;
+  bool is_writing_ = false;
+  bool is_stopped_ = false;
+  std::optional<Error> problem_;
+  std::uint64_t expired_ = 0;
+  std::chrono::microseconds late_{0};
+  Signal written_;
+  Signal settled_;
+  Tasks tasks_;  // destroyed first
+};
+
+}  // namespace varve
