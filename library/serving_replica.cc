@@ -18,8 +18,14 @@ ServingReplica::ServingReplica(Seams seams, JournalOpener opener, LeaderConfig c
       users_queue_(queue),
       machine_(machine),
       queries_(
-          seams.clock, query_workers, machine,
+          seams.clock, query_workers,
+          [&machine](const View& view, const Query& one) {
+            return run_query(machine, view, as_bytes(one.question));
+          },
           [this](Freshness wanted) { return view_for_queries(wanted); }, options_.queries),
+      calls_(
+          seams.clock, options_.call_workers == nullptr ? query_workers : *options_.call_workers,
+          machine, [this](Freshness wanted) { return view_for_queries(wanted); }, options_.queries),
       ground_{.clock = seams.clock,
               .queue = choose_leader_queue(),
               .standing = [this] { return standing(); },
@@ -29,16 +35,21 @@ ServingReplica::ServingReplica(Seams seams, JournalOpener opener, LeaderConfig c
                     return own ? own : ground_.queue.refusal_at_gate(bytes);
                   },
               .remembered = [this](const SubmissionId& id) { return core_.clients().answer(id); },
-              .queries = queries_},
+              .queries = *this,
+              .machine = machine,
+              .named_replicas = options_.replicas},
       core_(seams, std::move(opener), std::move(config), machine, ground_.queue, published,
             with_own_events(std::move(events))),
-      election_(seams, core_, options_.election) {}
+      election_(seams, core_, options_.election) {
+  core_.set_call_load([this] { return calls_.runner().load(); });
+}
 
 RoleEvents ServingReplica::with_own_events(RoleEvents events) {
   RoleEvents both;
   both.active = [this, active = std::move(events.active)](Epoch epoch,
                                                           std::shared_ptr<const ReignHold> hold) {
     election_.on_active();
+    calls_.begin_term(Reign(epoch, hold, options_.door), hold);
     told_active_ = true;
     ground_.news.raise();
     active(epoch, std::move(hold));
@@ -46,6 +57,7 @@ RoleEvents ServingReplica::with_own_events(RoleEvents events) {
   both.standby = [this, standby = std::move(events.standby)](const Error& why,
                                                              RoleEvents::Stopped stopped) {
     election_.on_standby(why);
+    calls_.end_term();
     told_active_ = false;
     ground_.news.raise();
     standby(why, std::move(stopped));
@@ -92,6 +104,7 @@ void ServingReplica::begin_forwarding() {
   lines_ = kj::heap<ReplicaConnections>(seams_, journal_);
   submitter_ = kj::heap<Submitter>(seams_, users_queue_, *lines_, options_.patience,
                                    [this](TxId txid) { return core_.shows(txid); });
+  caller_ = kj::heap<Querier>(seams_, *lines_, options_.patience, true);
   lines_->add_self([this] { return service_->connect_here(); });
   for (const std::string& address : options_.replicas) lines_->add(address);
   tasks_.add(follow_state());
@@ -143,6 +156,27 @@ Task<Result<View>> ServingReplica::view_for_queries(Freshness wanted) {
   }
 }
 
+void ServingReplica::query(std::vector<Query> queries) {
+  for (const Query& query : queries)
+    if (!query.wanted)
+      query.done(schema_as_answer(
+          [&] { return query.is_call ? schema_of_calls(machine_) : machine_.query_schema(); }));
+  std::erase_if(queries, [](const Query& query) { return !query.wanted; });
+  calls_.ask(take_calls(queries));
+  queries_.ask(std::move(queries));
+}
+
+void ServingReplica::query_from_here(std::vector<Query> queries) {
+  if (caller_.get() != nullptr) caller_->ask(take_calls(queries));
+  query(std::move(queries));
+}
+
+void ServingReplica::close_requests() {
+  if (caller_.get() != nullptr) caller_->close();
+  calls_.runner().close();
+  queries_.close();
+}
+
 void ServingReplica::pump() {
   if (submitter_.get() != nullptr)
     submitter_->pump();
@@ -164,9 +198,10 @@ Status ServingReplica::status() const {
 Task<Result<void>> ServingReplica::close() {
   if (submitter_.get() != nullptr) co_await submitter_->close();
   tasks_.clear();
-  queries_.close();
+  close_requests();
   Result<void> closed = co_await core_.close();
   if (elects_) co_await election_.links().leave();
+  co_await calls_.runner().drain();  // a call may wait for this loop
   // Yield to the event loop, so that the service can send its last answers.
   if (service_.get() != nullptr) co_await seams_.clock.after(std::chrono::nanoseconds(0));
   co_return closed;

@@ -19,7 +19,9 @@
 #include "base/tasks.h"
 #include "library/election.h"
 #include "library/engine_core.h"
+#include "library/query/call_runner.h"
 #include "library/replica_core.h"
+#include "library/submit/querier.h"
 #include "library/submit/submit_service.h"
 #include "library/submit/submitter.h"
 
@@ -39,9 +41,11 @@ struct ServingOptions {
   // That caller must pump the core when the queue wakes. Null: the replica creates the queue.
   SubmitQueue* leader_queue = nullptr;
   ElectionOptions election{};
+  Workers* call_workers = nullptr;    // null: those of the queries
+  std::shared_ptr<ReignDoor> door{};  // for the Reign of a call
 };
 
-class ServingReplica final : public EngineCore {
+class ServingReplica final : public EngineCore, public QueryTaker {
  public:
   // The referenced objects must outlive the replica. The election is told of each change of role
   // before `events` is.
@@ -49,7 +53,7 @@ class ServingReplica final : public EngineCore {
                  SubmitQueue& queue, PublishedView& published, StateMachine& machine,
                  Workers& query_workers, RoleEvents events);
   // Pending queries wait on the core, so they are ended before the core is destroyed.
-  ~ServingReplica() noexcept(false) override { queries_.close(); }
+  ~ServingReplica() noexcept(false) override { close_requests(); }
 
   // Loads the state, and begins to follow the log. If the journal supports elections, the replica
   // takes part in them from then on.
@@ -68,7 +72,10 @@ class ServingReplica final : public EngineCore {
   // epoch of its term.
   SubmitQueue& leader_queue() { return ground_.queue; }
 
-  void query(std::vector<Query> queries) { queries_.ask(std::move(queries)); }
+  void query(std::vector<Query> queries) override;
+  const QueryLimits& query_limits() const override { return queries_.limits(); }
+  // The same for those of this process. A replica that forwards passes its calls to the leader.
+  void query_from_here(std::vector<Query> queries);
 
   void pump() override;
   kj::Promise<Result<TxId>> checkpoint() override { return core_.checkpoint(); }
@@ -90,6 +97,7 @@ class ServingReplica final : public EngineCore {
   SubmitQueue& choose_leader_queue();
   submit_wire::Standing standing();
   void begin_forwarding();
+  void close_requests();
   Task<void> follow_list();
   Task<void> follow_state();
   Task<Result<View>> view_for_queries(Freshness wanted);
@@ -101,6 +109,7 @@ class ServingReplica final : public EngineCore {
   std::optional<SubmitQueue> own_queue_;
   Tasks wakes_;  // the pending wake-ups of own_queue_
   QueryRunner queries_;
+  CallRunner calls_;
   SubmitContext ground_;
   Uuid journal_;
   bool told_active_ = false;
@@ -110,6 +119,7 @@ class ServingReplica final : public EngineCore {
   kj::Own<SubmitService> service_;
   kj::Own<ReplicaConnections> lines_;
   kj::Own<Submitter> submitter_;
+  kj::Own<Querier> caller_;
   Tasks tasks_;  // destroyed first
 };
 

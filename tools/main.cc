@@ -69,6 +69,7 @@ int main(int argc, char** argv) {
   varve::add_ha_commands(app, chosen);
   varve::add_submit_command(app, chosen);
   varve::add_query_command(app, chosen);
+  varve::add_call_command(app, chosen);
   varve::add_cluster_commands(app, chosen);
   varve::add_doctor_command(app, chosen);
   varve::add_repair_commands(app, chosen);

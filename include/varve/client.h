@@ -130,6 +130,15 @@ class Client {
     submit(transaction, std::move(done));
     return true;
   }
+
+  // As the three functions for queries, for the Calls of the leader (varve/calls.h). A call is not
+  // logged, and needs the right of a writer. It is sent again after a failover, so it may run
+  // twice.
+  virtual Result<Answer> call_leader(Bytes /*message*/) {
+    return fail(ErrorCode::kInvalidArgument, "a Client with a transport of your own cannot call");
+  }
+  virtual void call_leader(Bytes message, QueryCompletion done) { done(call_leader(message)); }
+  virtual Result<SchemaInfo> schema_of_leader_calls() { return SchemaInfo{}; }
 };
 
 }  // namespace varve

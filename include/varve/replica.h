@@ -261,6 +261,12 @@ class Replica : public Engine {
                                  const std::vector<std::string>& /*readers*/) {
     return fail(ErrorCode::kInvalidArgument, "this replica cannot change its lists of names");
   }
+
+  // As query(), for the Calls of the state machine (varve/calls.h), in the name of `caller`. A
+  // standby needs ReplicaOptions::forward, and otherwise fails with kNotActive.
+  virtual void call_leader(Bytes /*message*/, const std::string& /*caller*/, QueryCompletion done) {
+    done(fail(ErrorCode::kRefused, "this replica takes no calls"));
+  }
 };
 
 }  // namespace varve

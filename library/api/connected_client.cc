@@ -105,15 +105,25 @@ class ConnectedClient final : public Client {
   Result<Answer> query(Bytes question, Freshness wanted) override {
     return wait_for<Answer>([&](auto done) { inbox_.add(question, wanted, std::move(done)); });
   }
-  Result<SchemaInfo> query_schema() override {
-    ASSIGN_OR_RETURN(Answer answer, wait_for<Answer>([this](auto done) {
-                       inbox_.add({}, std::nullopt, std::move(done));
-                     }));
-    return SchemaInfo{std::move(answer.reply.data), answer.reply.code, "queries",
-                      answer.txid.value};
+  Result<SchemaInfo> query_schema() override { return ask_for_schema(false); }
+
+  void call_leader(Bytes message, QueryCompletion done) override {
+    inbox_.add(message, Latest(), std::move(done), true);
   }
+  Result<Answer> call_leader(Bytes message) override {
+    return wait_for<Answer>([&](auto done) { call_leader(message, std::move(done)); });
+  }
+  Result<SchemaInfo> schema_of_leader_calls() override { return ask_for_schema(true); }
 
  private:
+  Result<SchemaInfo> ask_for_schema(bool of_calls) {
+    ASSIGN_OR_RETURN(Answer answer, wait_for<Answer>([&](auto done) {
+                       inbox_.add({}, std::nullopt, std::move(done), of_calls);
+                     }));
+    return SchemaInfo{std::move(answer.reply.data), answer.reply.code,
+                      of_calls ? "calls" : "queries", answer.txid.value};
+  }
+
   Result<void> check_may_wait() const {
     if (!thread_->is_current()) return ok();
     return fail(ErrorCode::kInvalidArgument,
@@ -132,22 +142,27 @@ class ConnectedClient final : public Client {
   // --- Called only on the loop ---
   // The submitter and the querier are created on first use, because a client may have the
   // permission for only one of them. Whichever comes first also creates the connections (lines_).
-  template <typename User, typename... Arguments>
-  User& made(kj::Own<User>& user, Arguments&... arguments) {
+  template <typename User, typename... More>
+  User& made(kj::Own<User>& user, More... more) {
     if (user.get() != nullptr) return *user;
     const bool is_first = lines_.get() == nullptr;
     if (is_first) lines_ = kj::heap<ReplicaConnections>(loop_->seams(), Uuid{});
-    user = kj::heap<User>(loop_->seams(), arguments..., *lines_, options_.patience);
+    if constexpr (std::is_same_v<User, Submitter>)
+      user = kj::heap<User>(loop_->seams(), queue_, *lines_, options_.patience);
+    else
+      user = kj::heap<User>(loop_->seams(), *lines_, options_.patience, more...);
     if (!is_first) return *user;
     for (const std::string& address : options_.replicas) lines_->add(address);
     if (journal_) search_ = kj::heap<ReplicaSearch>(loop_->seams(), *journal_, *lines_);
     return *user;
   }
   void pump() {
-    if (!ended_) made(submitter_, queue_).pump();
+    if (!ended_) made(submitter_).pump();
   }
   void pass_queries_on() {
     std::vector<Query> queries = inbox_.take();
+    if (std::vector<Query> calls = take_calls(queries); !calls.empty())
+      made(caller_, true).ask(std::move(calls));
     if (!queries.empty()) made(querier_).ask(std::move(queries));
   }
   void refuse(const std::shared_ptr<DeadlineCompletion>& waiting, Engine::Completion& answer,
@@ -163,6 +178,7 @@ class ConnectedClient final : public Client {
   kj::Own<ReplicaConnections> lines_;
   kj::Own<Submitter> submitter_;
   kj::Own<Querier> querier_;
+  kj::Own<Querier> caller_;
   kj::Own<ReplicaSearch> search_;                    // null: only the options name the replicas
   std::multiset<std::chrono::nanoseconds> seekers_;  // when each active_address() began
   bool ended_ = false;
@@ -177,9 +193,11 @@ Task<Result<void>> ConnectedClient::end() {
     queue_.close(Error(ErrorCode::kClosed, "not submitted: closing"));
   inbox_.close();
   if (querier_.get() != nullptr) querier_->close();
+  if (caller_.get() != nullptr) caller_->close();
   ended_ = true;
   search_ = nullptr;
   querier_ = nullptr;
+  caller_ = nullptr;
   submitter_ = nullptr;
   lines_ = nullptr;
   while (queue_.tell_refused()) {
@@ -218,7 +236,7 @@ void ConnectedClient::submit(Bytes transaction, Within deadline, Engine::Complet
 }
 
 Task<Result<std::string>> ConnectedClient::wait_for_leader() {
-  made(submitter_, queue_);
+  made(submitter_);
   Clock& clock = loop_->seams().clock;
   const auto began = seekers_.insert(clock.now());
   const auto tell_waiting = [this] {

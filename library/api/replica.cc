@@ -92,6 +92,10 @@ class LoopReplica final : public LoopEngine<Replica> {
     inbox_.add(question, wanted, std::move(done));
   }
 
+  void call_leader(Bytes message, const std::string& caller, QueryCompletion done) override {
+    inbox_.add(message, Latest(), std::move(done), true, caller);
+  }
+
   Result<void> close() override {
     auto closed = LoopEngine::close();
     if (loop().is_current()) return closed;
@@ -116,6 +120,7 @@ class LoopReplica final : public LoopEngine<Replica> {
       callbacks_.post([this, why, stopped = std::move(stopped)] { call_standby(why, stopped); });
     };
     auto threads = kj::heap<QueryThreads>(loop().mailbox(), roles_.query_threads);
+    auto call_threads = kj::heap<QueryThreads>(loop().mailbox(), roles_.query_threads);
     const ReplicaParts parts{options(),
                              roles_,
                              std::move(url),
@@ -127,7 +132,9 @@ class LoopReplica final : public LoopEngine<Replica> {
                              [this] { return backup_status(); },
                              threads.get(),
                              &leader_queue_,
-                             on_load_};
+                             on_load_,
+                             call_threads.get(),
+                             door_};
     kj::Promise<Result<StartedReplica>> starting = start_standby(seams, parts);
     if (cancel_.stop_possible()) starting = starting.exclusiveJoin(until_cancelled(seams.clock));
     CO_ASSIGN_OR_RETURN(StartedReplica started, co_await kj::mv(starting));
@@ -135,7 +142,7 @@ class LoopReplica final : public LoopEngine<Replica> {
     address_ = std::move(started.address);
     port_ = started.port;
     replica_ = started.replica;
-    co_return started.core.attach(kj::mv(threads));
+    co_return started.core.attach(kj::mv(threads), kj::mv(call_threads));
   }
 
   Task<Result<StartedReplica>> until_cancelled(Clock& clock) {
@@ -260,7 +267,7 @@ class LoopReplica final : public LoopEngine<Replica> {
 
 void LoopReplica::pass_queries_on() {
   std::vector<Query> queries = inbox_.take();
-  if (has_core()) return replica_->query(std::move(queries));
+  if (has_core()) return replica_->query_from_here(std::move(queries));
   for (const Query& query : queries) query.done(fail(ErrorCode::kClosed, "the replica is closed"));
 }
 

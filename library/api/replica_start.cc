@@ -63,6 +63,8 @@ Task<Result<void>> start_core(Seams seams, const ReplicaParts& parts, kj::Own<Li
   config.replica_name = started.name;
   ServingOptions serving = serving_options(parts.options, roles);
   serving.leader_queue = parts.leader_queue;
+  serving.call_workers = parts.call_workers;
+  serving.door = parts.door;
   serving.election = {started.name, started.address, roles.priority,
                       roles.elector == ReplicaOptions::Elector::kLeases, listener.get() != nullptr};
   auto core = kj::heap<ServingReplica>(

@@ -77,6 +77,8 @@ struct ReplicaParts {
   Workers* query_workers = nullptr;                            // null: use Seams::workers
   SubmitQueue* leader_queue = nullptr;                         // see ServingOptions
   std::function<void(const std::string& progress)> on_load{};  // see LeaderConfig
+  Workers* call_workers = nullptr;                             // see ServingOptions
+  std::shared_ptr<ReignDoor> door{};
 };
 
 struct StartedReplica {

@@ -28,6 +28,14 @@ tl::unexpected<Error> not_asked() {
 
 }  // namespace
 
+std::vector<Query> take_calls(std::vector<Query>& queries) {
+  std::vector<Query> calls;
+  for (Query& query : queries)
+    if (query.is_call) calls.push_back(std::exchange(query, {.is_call = true}));
+  std::erase_if(queries, std::mem_fn(&Query::is_call));
+  return calls;
+}
+
 std::chrono::milliseconds within_of(const Freshness& wanted) {
   return std::visit([](const auto& one) { return one.within; }, wanted);
 }
@@ -39,7 +47,8 @@ Result<void> check_within(std::chrono::milliseconds within) {
                           kViewWaitMax.count()));
 }
 
-void QueryInbox::add(Bytes question, std::optional<Freshness> wanted, QueryCompletion done) {
+void QueryInbox::add(Bytes question, std::optional<Freshness> wanted, QueryCompletion done,
+                     bool is_call, std::string caller) {
   if (!done) done = [](const Result<Answer>&) {};
   Result<void> fit = check_query(question, wanted);
   const std::uint64_t bytes = question.size() + kQueryOverheadBytes;
@@ -65,7 +74,8 @@ void QueryInbox::add(Bytes question, std::optional<Freshness> wanted, QueryCompl
                           bytes_ -= bytes;
                         }
                         done(std::move(answer));
-                      }});
+                      },
+                      is_call, std::move(caller)});
 }
 
 std::vector<Query> QueryInbox::take() {

@@ -24,8 +24,12 @@ struct Query {
   // questions as its code, and the compiled schema as its data.
   std::optional<Freshness> wanted;
   QueryCompletion done;
+  bool is_call = false;  // see varve/calls.h
+  std::string caller{};
 };
 
+// Takes the calls out of the queries.
+std::vector<Query> take_calls(std::vector<Query>& queries);
 std::chrono::milliseconds within_of(const Freshness& wanted);
 // Checks the timeout for a view. kInvalidArgument: it is negative, or longer than an hour.
 Result<void> check_within(std::chrono::milliseconds within);
@@ -38,7 +42,8 @@ class QueryInbox {
       : bytes_max_(bytes_max), wake_(std::move(wake)) {}
   QueryInbox(const QueryInbox&) = delete;
 
-  void add(Bytes question, std::optional<Freshness> wanted, QueryCompletion done);
+  void add(Bytes question, std::optional<Freshness> wanted, QueryCompletion done,
+           bool is_call = false, std::string caller = {});
   // Returns the waiting queries. The inbox must outlive their completions, which refer to it.
   std::vector<Query> take();
   // Fails the waiting queries, and all later ones, with kClosed.

@@ -36,15 +36,13 @@ bool is_the_same(const Freshness& one, const Freshness& other) {
   return at_least == nullptr || at_least->txid == std::get<AtLeast>(other).txid;
 }
 
-// Runs the user's code. An error, an exception or too large an answer fails only this query (Q2).
-Result<Reply> reply_of(const std::function<Result<Reply>()>& program, std::uint64_t bytes_max) {
+}  // namespace
+
+Result<Reply> reply_of(const char* what, const std::function<Result<Reply>()>& program) {
   std::string why;
   try {
     Result<Reply> reply = program();
-    if (reply && reply->data.size() > bytes_max)
-      return fail(ErrorCode::kTooLarge,
-                  fmt::format("the answer has {} bytes; the limit is {} (answer_bytes_max)",
-                              reply->data.size(), bytes_max));
+
     if (reply) return reply;
     why = reply.error().text();
   } catch (const std::exception& error) {
@@ -52,39 +50,45 @@ Result<Reply> reply_of(const std::function<Result<Reply>()>& program, std::uint6
   } catch (...) {
     why = "an exception of unknown type";
   }
-  return fail(ErrorCode::kRefused,
-              "the state machine refuses the query: " + why.substr(0, kQueryErrorBytesMax));
+  return fail(ErrorCode::kRefused, fmt::format("the state machine refuses the {}: {}", what,
+                                               why.substr(0, kQueryErrorBytesMax)));
 }
 
-Result<Answer> schema_as_answer(const StateMachine& machine) {
+Result<Reply> run_query(const StateMachine& machine, const View& view, Bytes question) {
+  const auto query = [&] { return machine.query(*view.state(), question); };
+  return reply_of("query", std::cref(query));
+}
+
+Result<Answer> schema_as_answer(const std::function<SchemaInfo()>& schema_of_program) {
   TxId answer_type;  // this answer has no txid, and an older client ignores the field
   const auto ask = [&]() -> Result<Reply> {
-    SchemaInfo schema = machine.query_schema();
+    SchemaInfo schema = schema_of_program();
     answer_type.value = schema.answer_type;
     return Reply{schema.transaction_type, std::move(schema.compiled)};
   };
-  ASSIGN_OR_RETURN(Reply reply, reply_of(ask, INT32_MAX));
+  ASSIGN_OR_RETURN(Reply reply, reply_of("query", ask));
   return Answer{answer_type, std::move(reply)};
 }
-
-}  // namespace
 
 // What the loop shares with the workers.
 struct QueryRunner::Work {
   struct Item {
-    std::string question;
+    Query query;
     Result<Reply> reply;  // only the worker may touch it until `ended` is set
     std::atomic<bool> ended{false};
   };
 
   Work(View its_view, std::size_t size) : view(std::move(its_view)), items(size) {}
 
-  void answer_all(const StateMachine& machine, std::uint64_t bytes_max) {
+  void answer_all(const Program& program, std::uint64_t bytes_max) {
     ++workers;
     for (std::size_t index = next++; index < items.size(); index = next++) {
       Item& item = items[index];
-      item.reply = reply_of([&] { return machine.query(*view.state(), as_bytes(item.question)); },
-                            bytes_max);
+      item.reply = program(view, item.query);
+      if (item.reply && item.reply->data.size() > bytes_max)
+        item.reply = fail(ErrorCode::kTooLarge,
+                          fmt::format("the answer has {} bytes; the limit is {} (answer_bytes_max)",
+                                      item.reply->data.size(), bytes_max));
       item.ended = true;
     }
   }
@@ -99,6 +103,7 @@ struct QueryRunner::Group {
   ~Group() noexcept {}  // NOLINT(modernize-use-equals-default): its members may throw
 
   Freshness wanted;
+  std::chrono::nanoseconds since{0};
   std::vector<Query> queries;  // a query's `done` is null once it is answered
   std::size_t unanswered = 0;
   std::shared_ptr<Work> work;
@@ -108,11 +113,11 @@ struct QueryRunner::Group {
   std::shared_ptr<Signal> worker_ended = std::make_shared<Signal>();
 };
 
-QueryRunner::QueryRunner(Clock& clock, Workers& workers, const StateMachine& machine, Views views,
+QueryRunner::QueryRunner(Clock& clock, Workers& workers, Program program, Views views,
                          QueryLimits limits)
     : clock_(clock),
       workers_(workers),
-      machine_(machine),
+      program_(std::move(program)),
       views_(std::move(views)),
       limits_(limits) {}
 
@@ -123,9 +128,9 @@ void QueryRunner::ask(std::vector<Query> queries) {
   for (Query& query : queries) {
     if (closed_) {
       query.done(fail(ErrorCode::kClosed, "the replica is closed"));
-    } else if (!query.wanted) {
-      query.done(schema_as_answer(machine_));
+
     } else if (unanswered_ >= limits_.queries_max) {
+      ++turned_away_;
       // A replica has at most queries_max queries without an answer (Q4).
       query.done(fail(ErrorCode::kBusy,
                       fmt::format("{} queries have no answer yet (queries_max)", unanswered_)));
@@ -150,6 +155,7 @@ void QueryRunner::add(Query query, Groups& made) {
 }
 
 Task<void> QueryRunner::serve(Groups::iterator group) {
+  group->since = clock_.now();
   const bool asks_journal = std::holds_alternative<Latest>(group->wanted);
   if (asks_journal && asking_ > 0 && gathering_ == nullptr) {
     gathering_ = &*group;
@@ -175,7 +181,9 @@ Task<void> QueryRunner::serve(Groups::iterator group) {
 Task<void> QueryRunner::run(Group& group) {
   Work& work = *group.work;
   for (std::size_t index = 0; index < work.items.size(); ++index) {
-    std::string& question = work.items[index].question = std::move(group.queries[index].question);
+    work.items[index].query.caller = std::move(group.queries[index].caller);
+    std::string& question = work.items[index].query.question =
+        std::move(group.queries[index].question);
     CHECK(reinterpret_cast<std::uintptr_t>(question.data()) % 8 == 0);
   }
   const std::chrono::nanoseconds since = clock_.now();
@@ -195,9 +203,9 @@ void QueryRunner::add_worker(Group& group) {
   if (jobs_ >= limits_.queries_max + workers_.count()) return;
   ++jobs_;
   ++group.workers;
-  const auto answer = [work = std::weak_ptr(group.work), &machine = machine_,
+  const auto answer = [work = std::weak_ptr(group.work), &program = program_,
                        bytes_max = limits_.answer_bytes_max] {
-    if (const std::shared_ptr<Work> alive = work.lock()) alive->answer_all(machine, bytes_max);
+    if (const std::shared_ptr<Work> alive = work.lock()) alive->answer_all(program, bytes_max);
   };
   working_.add(workers_.run(answer).then([this, ended = group.worker_ended] {
     --jobs_;
@@ -233,6 +241,7 @@ void QueryRunner::look_at(Group& group, std::chrono::nanoseconds waited) {
 void QueryRunner::tell(Group& group, std::size_t index, Result<Answer> answer) {
   CHECK(group.unanswered > 0 && unanswered_ >= group.unanswered, unanswered_);
   --group.unanswered;
+  if (!answer && answer.error().code() == ErrorCode::kBusy) ++turned_away_;
   --unanswered_;
   std::exchange(group.queries[index].done, nullptr)(std::move(answer));
 }
@@ -250,6 +259,15 @@ void QueryRunner::close() {
     fail_rest(group, Error(ErrorCode::kClosed, "the replica is closed"));
   }
   groups_.clear();
+}
+
+Task<void> QueryRunner::drain() {
+  while (jobs_ > 0) co_await clock_.after(kQueryLookMin);
+}
+
+CallLoad QueryRunner::load() const {
+  return {groups_.empty() ? std::chrono::nanoseconds(0) : clock_.now() - groups_.back().since,
+          turned_away_};
 }
 
 }  // namespace varve

@@ -23,6 +23,7 @@
 #include "base/tasks.h"
 #include "base/workers.h"
 #include "library/query/query_inbox.h"
+#include "library/timers/lease_clock.h"
 #include "varve/replica.h"
 
 namespace varve {
@@ -34,13 +35,21 @@ struct QueryLimits {
   std::chrono::milliseconds time_max{10'000};
 };
 
+// Turns an error or an exception of the user's code into kRefused (Q2). `what`: "query" or "call".
+Result<Reply> reply_of(const char* what, const std::function<Result<Reply>()>& program);
+Result<Reply> run_query(const StateMachine& machine, const View& view, Bytes question);
+// The answer to a Query without `wanted`.
+Result<Answer> schema_as_answer(const std::function<SchemaInfo()>& schema_of_program);
+
 class QueryRunner {
  public:
   using Views = std::function<kj::Promise<Result<View>>(Freshness)>;
 
-  // The clock, the workers and the machine must outlive the runner.
-  QueryRunner(Clock& clock, Workers& workers, const StateMachine& machine, Views views,
-              QueryLimits limits);
+  // Runs the user's code on a worker. Only `question` and `caller` of the query are set.
+  using Program = std::function<Result<Reply>(const View&, const Query&)>;
+
+  // The clock and the workers must outlive the runner.
+  QueryRunner(Clock& clock, Workers& workers, Program program, Views views, QueryLimits limits);
   // Waits for the running queries, but calls no completion. Call close() first for that.
   ~QueryRunner() noexcept;
   KJ_DISALLOW_COPY(QueryRunner);
@@ -48,10 +57,13 @@ class QueryRunner {
   const QueryLimits& limits() const { return limits_; }
 
   // Queries that come together and want the same freshness share one view. A completion may be
-  // called before ask() returns.
+  // called before ask() returns. Precondition: each query has `wanted`.
   void ask(std::vector<Query> queries);
   // Fails the queries without an answer, and all later ones, with kClosed.
   void close();
+  // After close(): resolves when no worker runs the program any more.
+  Task<void> drain();
+  CallLoad load() const;
 
  private:
   struct Work;
@@ -68,12 +80,13 @@ class QueryRunner {
 
   Clock& clock_;
   Workers& workers_;
-  const StateMachine& machine_;
+  const Program program_;
   const Views views_;
   const QueryLimits limits_;
   std::size_t unanswered_ = 0;
   std::size_t jobs_ = 0;  // the number of jobs in working_
   bool closed_ = false;
+  std::uint64_t turned_away_ = 0;
   Groups groups_;
   // While a group waits for the journal, new Latest queries join the next one, if there is one.
   std::size_t asking_ = 0;

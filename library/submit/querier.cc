@@ -23,16 +23,16 @@ bool is_the_querys_own_fault(ErrorCode code) {
 
 }  // namespace
 
-Querier::Querier(Seams seams, ReplicaConnections& lines, std::chrono::nanoseconds patience)
+Querier::Querier(Seams seams, ReplicaConnections& lines, std::chrono::nanoseconds patience,
+                 bool is_for_calls)
     : seams_(seams),
       lines_(lines),
       patience_(patience),
+      is_for_calls_(is_for_calls),
       taste_(seams.random.uuid().low),
       pauses_(seams.random, kQueryPauseMin, kQueryPauseMax) {
-  lines_.use_for(ReplicaConnections::Purpose::kQuery);
-  lines_.on_query_answers = [this](submit_wire::QueryAnswers answers) {
-    on_answers(std::move(answers));
-  };
+  lines_.use_for(purpose_);
+  last_number_ = lines_.take_query_answers(waiter_, std::bind_front(&Querier::on_answers, this));
   tasks_.add(follow_lines());
 }
 
@@ -47,8 +47,14 @@ void Querier::ask(std::vector<Query> queries) {
   watch_patience();
 }
 
+Querier::Replicas Querier::able_replicas() const {
+  if (!is_for_calls_) return lines_.answering();
+  const std::optional<ReplicaConnections::Leading> leader = lines_.leader();
+  return leader && leader->has_calls_and_watches ? Replicas{*leader} : Replicas();
+}
+
 void Querier::tell_waiting() {
-  lines_.set_waiting(ReplicaConnections::Waiter::kQuerier,
+  lines_.set_waiting(waiter_,
                      open_.empty() ? std::nullopt : std::optional(open_.begin()->second.since));
 }
 
@@ -56,7 +62,7 @@ void Querier::tell_waiting() {
 Task<void> Querier::follow_lines() {
   while (true) {
     co_await lines_.when_news();
-    const Replicas replicas = lines_.answering();
+    const Replicas replicas = able_replicas();
     for (auto open = open_.begin(); open != open_.end(); ++open) {
       const std::uint64_t connection = open->second.connection;
       if (connection == 0) continue;
@@ -65,7 +71,7 @@ Task<void> Querier::follow_lines() {
       if (asked == replicas.end())
         take_back(open, "the connection has ended, or is silent");
       else if (asked->standing.reign.value == 0)
-        lines_.use_standbys(ReplicaConnections::Waiter::kQuerier);
+        lines_.use_standbys(waiter_);
     }
     send();
   }
@@ -93,10 +99,12 @@ std::optional<std::size_t> Querier::choose(const Replicas& replicas, const Open&
 
 void Querier::send() {
   if (unsent_.empty()) return;
-  const Replicas replicas = lines_.answering();
+  const Replicas replicas = able_replicas();
   if (replicas.empty()) {
-    const Error why = lines_.why_none_serves(ReplicaConnections::Purpose::kQuery);
-    while (why.code() == ErrorCode::kPermission && !unsent_.empty())
+    const Error why = is_for_calls_ && lines_.leader()
+                          ? Error(ErrorCode::kRefused, "calls need a leader with Varve 0.5.0")
+                          : lines_.why_none_serves(purpose_);
+    while (why.code() != ErrorCode::kBusy && !unsent_.empty())
       finish(open_.find(*unsent_.begin()), fail(why));
     return;
   }
@@ -120,8 +128,11 @@ void Querier::send() {
     // choose() needs the standbys' heartbeats to learn how far they are.
     if (replicas[*index].standing.reign.value == 0 ||
         (open.query.wanted && std::holds_alternative<AtLeast>(*open.query.wanted)))
-      lines_.use_standbys(ReplicaConnections::Waiter::kQuerier);
-    batches[*index].all.push_back({number, open.query.wanted, as_bytes(open.query.question)});
+      lines_.use_standbys(waiter_);
+    batches[*index].all.push_back(
+        {number, open.query.wanted, as_bytes(open.query.question),
+         is_for_calls_ ? submit_wire::Queries::Kind::kCall : submit_wire::Queries::Kind::kQuery, 0,
+         open.query.caller});
     bytes[*index] += open.query.question.size();
     if (bytes[*index] >= submit_wire::kPieceBytes) flush(*index);
   }
@@ -177,7 +188,8 @@ void Querier::watch_patience() {
     timer_runs_ = false;
     while (!open_.empty() && seams_.clock.now() >= open_.begin()->second.since + patience_)
       finish(open_.begin(),
-             fail(ErrorCode::kBusy, fmt::format("no answer to a query within {} ms: {}",
+             fail(ErrorCode::kBusy, fmt::format("no answer to a {} within {} ms: {}",
+                                                is_for_calls_ ? "call" : "query",
                                                 patience_ / std::chrono::milliseconds(1),
                                                 what_is_wrong(open_.begin()->second))));
     send();
@@ -186,9 +198,9 @@ void Querier::watch_patience() {
 }
 
 std::string Querier::what_is_wrong(const Open& open) const {
-  if (!lines_.answering().empty())
+  if (!able_replicas().empty())
     return open.problem.empty() ? "it is slow, or waits behind slow ones" : open.problem;
-  return lines_.what_is_wrong(ReplicaConnections::Purpose::kQuery);
+  return lines_.what_is_wrong(purpose_);
 }
 
 void Querier::close() {

@@ -27,8 +27,10 @@ namespace varve {
 
 class Querier {
  public:
-  // `lines` must outlive the querier. `patience` is the timeout of each query.
-  Querier(Seams seams, ReplicaConnections& lines, std::chrono::nanoseconds patience);
+  // `lines` must outlive the querier. `patience` is the timeout of each query. A querier for calls
+  // sends only to the leader.
+  Querier(Seams seams, ReplicaConnections& lines, std::chrono::nanoseconds patience,
+          bool is_for_calls = false);
   ~Querier() noexcept(false) {}  // NOLINT(modernize-use-equals-default): it may throw
   KJ_DISALLOW_COPY(Querier);
 
@@ -49,6 +51,7 @@ class Querier {
 
   Task<void> follow_lines();
   void send();
+  Replicas able_replicas() const;
   std::optional<std::size_t> choose(const Replicas& replicas, const Open& open) const;
   void pause(std::uint64_t number);
   void on_answers(submit_wire::QueryAnswers answers);
@@ -61,6 +64,11 @@ class Querier {
   Seams seams_;
   ReplicaConnections& lines_;
   const std::chrono::nanoseconds patience_;
+  const bool is_for_calls_;
+  const ReplicaConnections::Purpose purpose_ =
+      is_for_calls_ ? ReplicaConnections::Purpose::kSubmit : ReplicaConnections::Purpose::kQuery;
+  const ReplicaConnections::Waiter waiter_ =
+      is_for_calls_ ? ReplicaConnections::Waiter::kCaller : ReplicaConnections::Waiter::kQuerier;
   const std::uint64_t taste_;  // random; breaks ties, so clients spread over the standbys
 
   Opens open_;  // by number, so the oldest is first

@@ -21,21 +21,31 @@ constexpr std::uint64_t kUnreadBytesMax = 16U << 20;
 
 }  // namespace
 
-Task<void> QuerySession::take(const submit_wire::Queries& queries) {
-  while (unanswered_ + queries.all.size() > submit_wire::kQueryWindow) co_await answered_.wait();
+kj::Promise<void> QuerySession::take(const submit_wire::Queries& queries,
+                                     const std::string* caller) {
+  using Kind = submit_wire::Queries::Kind;
+  std::size_t wanted = unanswered_;
+  for (const submit_wire::Queries::One& query : queries.all) {
+    if (query.kind == Kind::kCall) window_ = 2 * submit_wire::kQueryWindow;
+    if (query.kind <= Kind::kCall) ++wanted;
+  }
+  auto again = [this, &queries, caller] { return take(queries, caller); };
+  if (wanted > window_) return answered_.wait().then(again);
+  auto start = [this, &queries, caller] { run(queries, caller); };
   if (channel_.unsent_bytes() > kUnreadBytesToPause)
-    co_await channel_.when_unsent_below(kUnreadBytesToPause);
-  run(queries);
+    return channel_.when_unsent_below(kUnreadBytesToPause).then(start);
+  start();
+  return kj::READY_NOW;
 }
 
-void QuerySession::run(const submit_wire::Queries& queries) {
+void QuerySession::run(const submit_wire::Queries& queries, const std::string* caller) {
   std::vector<Query> taken;
   taken.reserve(queries.all.size());
   for (const submit_wire::Queries::One& query : queries.all) {
     std::optional<Freshness> wanted = query.wanted;
     // The wait for a view is capped, so that the queries of a reader that has left do not count
     // against queries_max for up to an hour. A reader that is still there asks again.
-    const auto shorten = [most = runner_.limits().time_max](auto& one) {
+    const auto shorten = [most = runner_.query_limits().time_max](auto& one) {
       one.within = std::min(one.within, most);
     };
     if (wanted) std::visit(shorten, *wanted);
@@ -44,10 +54,13 @@ void QuerySession::run(const submit_wire::Queries& queries) {
                        if (const auto session = self.lock())
                          session->on_answer(number, std::move(answer));
                      }});
+    if (query.kind != submit_wire::Queries::Kind::kCall) continue;
+    taken.back().is_call = true;
+    taken.back().caller = caller == nullptr ? query.caller : *caller;
   }
   unanswered_ += taken.size();
-  CHECK(unanswered_ <= submit_wire::kQueryWindow, unanswered_);
-  runner_.ask(std::move(taken));
+  CHECK(unanswered_ <= window_, unanswered_);
+  runner_.query(std::move(taken));
 }
 
 // The answers of one turn of the loop go out together.

@@ -3,7 +3,8 @@
 // are in docs/internals/submission-protocol.md.
 //
 // Threads: the event loop's.
-// Bounds:  the session stops reading while kQueryWindow queries have no answer, or while the reader
+// Bounds:  the session stops reading while a window of queries and one of calls have no answer, or
+// while the reader
 //          does not read its answers (Q4).
 #pragma once
 
@@ -19,25 +20,37 @@
 
 namespace varve {
 
+// Where the queries, the calls and the watches of a replica's connections go.
+class QueryTaker {
+ public:
+  virtual void query(std::vector<Query> queries) = 0;
+  virtual const QueryLimits& query_limits() const = 0;
+
+ protected:
+  ~QueryTaker() = default;
+};
+
 class QuerySession final : public std::enable_shared_from_this<QuerySession> {
  public:
   // `runner` and `channel` must outlive the session.
-  QuerySession(QueryRunner& runner, StreamChannel& channel) : runner_(runner), channel_(channel) {}
+  QuerySession(QueryTaker& runner, StreamChannel& channel) : runner_(runner), channel_(channel) {}
   ~QuerySession() noexcept {}  // NOLINT(modernize-use-equals-default): its members may throw
   KJ_DISALLOW_COPY(QuerySession);
 
   // Waits until there is room for the queries, and starts them. `queries` must outlive the task.
-  Task<void> take(const submit_wire::Queries& queries);
+  // `caller`: the peer's name; null: the peer is a replica, and names the callers.
+  kj::Promise<void> take(const submit_wire::Queries& queries, const std::string* caller);
   bool owes_answers() const { return unanswered_ > 0; }
 
  private:
-  void run(const submit_wire::Queries& queries);
+  void run(const submit_wire::Queries& queries, const std::string* caller);
   void on_answer(std::uint64_t number, Result<Answer> answer);
   void send_answers();
 
-  QueryRunner& runner_;
+  QueryTaker& runner_;
   StreamChannel& channel_;
   std::size_t unanswered_ = 0;
+  std::size_t window_ = submit_wire::kQueryWindow;  // twice that from the first call on
   submit_wire::QueryAnswers answers_;  // not sent yet
   std::uint64_t answer_bytes_ = 0;     // the bytes of reply data in answers_
   Signal answered_;

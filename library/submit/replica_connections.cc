@@ -30,6 +30,8 @@ constexpr std::chrono::milliseconds kSilenceStep{500};
 constexpr std::chrono::seconds kClientHeartbeatInterval{4};
 static_assert(2 * kClientHeartbeatInterval < submit_wire::kHeartbeatsFor);
 
+constexpr unsigned kWaiterShift = 56;  // the highest byte of a query's number names its waiter
+
 // The backoff before a reconnect. An attempt at a closed port costs the replica nothing, so the
 // client retries such a port more often.
 constexpr std::chrono::nanoseconds kRedialMin = std::chrono::milliseconds(5);
@@ -49,7 +51,7 @@ ReplicaListing listing_of(const std::vector<wire::ReplicaInfo>& replicas) {
 // --- Which lines there are ---
 
 void ReplicaConnections::use_for(Purpose purpose) {
-  CHECK(std::ranges::count(purposes_, purpose) == 0);
+  if (std::ranges::count(purposes_, purpose) > 0) return;
   purposes_.push_back(purpose);
   for (Line& line : lines_) match_twin(line);
 }
@@ -96,6 +98,7 @@ void ReplicaConnections::add(const std::string& address, Connect connect) {
 }
 
 void ReplicaConnections::add_self(Connect connect) {
+  is_replica_ = true;
   Line& line = line_to("this replica", std::move(connect));
   line.given = line.is_self = true;
 }
@@ -180,7 +183,8 @@ std::optional<ReplicaConnections::Leading> ReplicaConnections::leader() {
     if (line.standing->reign > (best == nullptr ? Epoch{0} : best->standing->reign)) best = &line;
   }
   if (best == nullptr) return std::nullopt;
-  return Leading{best->address, *best->channel, *best->standing, best->connection};
+  return Leading{best->address, *best->channel, *best->standing, best->connection,
+                 best->has_calls_and_watches};
 }
 
 std::vector<ReplicaConnections::Leading> ReplicaConnections::answering() {
@@ -188,7 +192,8 @@ std::vector<ReplicaConnections::Leading> ReplicaConnections::answering() {
   for (Line& line : lines_)
     if (is_of_journal(line) && line.is_for(Purpose::kQuery) &&
         line.silent_for < kSilenceMaxForQueries)
-      all.push_back({line.address, *line.channel, *line.standing, line.connection});
+      all.push_back({line.address, *line.channel, *line.standing, line.connection,
+                     line.has_calls_and_watches});
   return all;
 }
 
@@ -219,6 +224,12 @@ std::vector<std::string> ReplicaConnections::nodes() const {
 
 std::chrono::nanoseconds ReplicaConnections::election_timeout() const {
   return patience_under(election_timeout_);
+}
+
+bool ReplicaConnections::all_are_old() const {
+  return !lines_.empty() && std::ranges::all_of(lines_, [](const Line& line) {
+    return line.standing && !line.has_calls_and_watches;
+  });
 }
 
 void ReplicaConnections::set_refusal(Error why) {
@@ -273,6 +284,7 @@ bool ReplicaConnections::may_be_balancer(const Line& line) const {
 bool ReplicaConnections::needs_another_replica(const Line& line) {
   if (!may_be_balancer(line)) return false;
   const bool needs_leader = waits_since_[static_cast<std::size_t>(Waiter::kSubmitter)] ||
+                            waits_since_[static_cast<std::size_t>(Waiter::kCaller)] ||
                             waits_since_[static_cast<std::size_t>(Waiter::kLeaderSeeker)];
   return !leader() && (line.wants_another || (needs_leader && line.is_for(Purpose::kSubmit)));
 }
@@ -295,7 +307,7 @@ Task<void> ReplicaConnections::keep(Line& line) {
         std::ranges::any_of(lines_, &Line::is_listed_as_active))
       pause = kRedialMin;
     line.problem = ended;
-    line.wants_another = false;
+    line.wants_another = line.has_calls_and_watches = false;
     line.standing.reset();
     line.directory.reset();
     line.silent_for = std::chrono::nanoseconds(0);
@@ -329,7 +341,7 @@ Task<Result<void>> ReplicaConnections::converse(Line& line) {
   line.channel = kj::heap<StreamChannel>(kj::mv(stream), line.address, submit_wire::kToSubmitter);
   line.connection = ++connections_;
   if (line.purpose == Purpose::kSubmit)
-    submit_wire::greet(*line.channel, submit_wire::Hello{submitter_});
+    submit_wire::greet(*line.channel, submit_wire::Hello{submitter_}, is_replica_);
   else
     submit_wire::greet(*line.channel, submit_wire::QueryHello{});
   kj::Promise<Result<void>> hearing = hear_all(line);
@@ -354,11 +366,12 @@ Task<Result<void>> ReplicaConnections::hear_all(Line& line) {
     if (answers != nullptr && on_answers) {
       answers->is_full = received.head.says_full();
       on_answers(std::move(*answers));
-    } else if (query_answers != nullptr && on_query_answers) {
-      on_query_answers(std::move(*query_answers));
+    } else if (query_answers != nullptr) {
+      hear(std::move(*query_answers));
     } else if (const auto* standing = std::get_if<submit_wire::Standing>(&*message)) {
       hear(line, *standing);
     } else if (auto* directory = std::get_if<submit_wire::Directory>(&*message)) {
+      line.has_calls_and_watches = submit_wire::offers_calls_and_watches(received);
       hear(line, std::move(*directory));
     } else if (const auto* refusal = std::get_if<submit_wire::Refusal>(&*message)) {
       // Any refusal of the greeting but kBusy may concern just this purpose. A replica that has too
@@ -370,6 +383,22 @@ Task<Result<void>> ReplicaConnections::hear_all(Line& line) {
       co_return fail(ErrorCode::kDamaged, line.address + " has sent a message out of place");
     }
   }
+}
+
+std::uint64_t ReplicaConnections::take_query_answers(
+    Waiter waiter, std::function<void(submit_wire::QueryAnswers)> take) {
+  query_answers_.at(static_cast<std::size_t>(waiter)) = std::move(take);
+  return static_cast<std::uint64_t>(waiter) << kWaiterShift;
+}
+
+void ReplicaConnections::hear(submit_wire::QueryAnswers answers) {
+  std::array<submit_wire::QueryAnswers, kWaiters> by_waiter;
+  for (auto& one : answers.all)
+    if (const std::uint64_t waiter = one.number >> kWaiterShift; waiter < kWaiters)
+      by_waiter[waiter].all.push_back(std::move(one));
+  for (std::size_t waiter = 0; waiter < kWaiters; ++waiter)
+    if (!by_waiter[waiter].all.empty() && query_answers_[waiter])
+      query_answers_[waiter](std::move(by_waiter[waiter]));
 }
 
 void ReplicaConnections::hear(Line& line, const submit_wire::Standing& standing) {

@@ -42,7 +42,8 @@ class ReplicaConnections {
   using Connect = std::function<kj::Promise<kj::Own<kj::AsyncIoStream>>()>;
 
   enum class Purpose : std::uint8_t { kSubmit, kQuery };
-  enum class Waiter : std::uint8_t { kSubmitter, kQuerier, kLeaderSeeker };
+  enum class Waiter : std::uint8_t { kSubmitter, kQuerier, kLeaderSeeker, kCaller, kWatcher };
+  static constexpr std::size_t kWaiters = 5;
 
   // A connected replica, which need not be the leader. The references are valid until the next turn
   // of the loop.
@@ -51,6 +52,7 @@ class ReplicaConnections {
     StreamChannel& channel;
     const submit_wire::Standing& standing;
     std::uint64_t connection;  // a number that no other connection has
+    bool has_calls_and_watches = false;
   };
 
   // `journal` is the namespace of the journal. If it is nil, the namespace is taken from the first
@@ -91,6 +93,8 @@ class ReplicaConnections {
   std::optional<Leading> leader();
   // All replicas of the journal that take queries and are not silent.
   std::vector<Leading> answering();
+  // Each known replica is connected, and is older than 0.5.0.
+  bool all_are_old() const;
   // Why no replica serves the purpose. kPermission: the replicas refuse this client, and waiting
   // will not help.
   Error why_none_serves(Purpose purpose) const;
@@ -113,7 +117,9 @@ class ReplicaConnections {
   std::chrono::nanoseconds election_timeout() const;
 
   std::function<void(submit_wire::Answers)> on_answers;
-  std::function<void(submit_wire::QueryAnswers)> on_query_answers;
+  // The waiter numbers its queries from the result on, and gets the answers to those.
+  std::uint64_t take_query_answers(Waiter waiter,
+                                   std::function<void(submit_wire::QueryAnswers)> take);
   // Supplies more text for what_is_wrong(), such as why no replica is known. May be empty.
   std::function<std::string()> explain;
 
@@ -142,6 +148,7 @@ class ReplicaConnections {
     std::chrono::nanoseconds silent_for{0};
 
     bool wants_another = false;  // see try_other_replicas()
+    bool has_calls_and_watches = false;
     Signal try_again;
     Tasks tasks;  // destroyed first
   };
@@ -161,6 +168,7 @@ class ReplicaConnections {
   Task<Result<void>> converse(Line& line);
   Task<Result<void>> hear_all(Line& line);
   void hear(Line& line, const submit_wire::Standing& standing);
+  void hear(submit_wire::QueryAnswers answers);
   void hear(Line& line, submit_wire::Directory directory);
   bool needs_watching(const Line& line) const;
   Task<Result<void>> wait_for_silence(Line& line);
@@ -169,8 +177,10 @@ class ReplicaConnections {
   Uuid journal_;
   const Uuid submitter_;
   std::vector<Purpose> purposes_;  // in the order of use_for()
-  std::array<std::optional<std::chrono::nanoseconds>, 3> waits_since_;
-  std::bitset<3> uses_standbys_;  // by waiter
+  std::array<std::optional<std::chrono::nanoseconds>, kWaiters> waits_since_;
+  std::bitset<kWaiters> uses_standbys_;  // by waiter
+  std::array<std::function<void(submit_wire::QueryAnswers)>, kWaiters> query_answers_;
+  bool is_replica_ = false;
   ReplicaListing listed_by_journal_;
   std::chrono::milliseconds election_timeout_{0};
   std::uint64_t connections_ = 0;

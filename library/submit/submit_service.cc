@@ -19,7 +19,7 @@ constexpr std::chrono::seconds kRefusalPatience{1};
 
 kj::Own<kj::AsyncIoStream> SubmitService::connect_here() {
   kj::TwoWayPipe pipe = kj::newTwoWayPipe();
-  tasks_.add(serve(kj::mv(pipe.ends[0]), "this replica", PeerRights()));
+  tasks_.add(serve(kj::mv(pipe.ends[0]), "this replica", PeerRights(), [] { return true; }));
   return kj::mv(pipe.ends[1]);
 }
 
@@ -53,7 +53,10 @@ void SubmitService::admit(Accepted accepted) {
       kj::mv(accepted.stream), peer, standing,
       [this, identity, rights] { return roles_.of(identity->get()).includes(rights); });
   if (rights.name.empty() && identity->get() != nullptr) peer += " with " + (*identity)->title();
-  if (stream.get() != nullptr) return tasks_.add(serve(kj::mv(stream), peer, rights));
+  const auto is_known = [this, identity] {
+    return identity->get() == nullptr || is_replica(**identity);
+  };
+  if (stream.get() != nullptr) return tasks_.add(serve(kj::mv(stream), peer, rights, is_known));
   Error why(ErrorCode::kBusy,
             fmt::format("{} connections are open (connections_max)", limits_.open()));
   warn(fmt::format("the submitter {} is refused: {}", peer, why.text()));
@@ -61,10 +64,13 @@ void SubmitService::admit(Accepted accepted) {
 }
 
 bool SubmitService::is_replica(const PeerIdentity& peer) const {
-  return std::ranges::any_of(ground_.directory.replicas, [&peer](const auto& replica) {
-    const std::optional<HostPort> address = parse_host_port(replica.address);
+  const auto is_at = [&peer](const std::string& replica) {
+    const std::optional<HostPort> address = parse_host_port(replica);
     return address && peer.has_name(address->host);
-  });
+  };
+  return std::ranges::any_of(ground_.directory.replicas, is_at,
+                             &submit_wire::Directory::Replica::address) ||
+         std::ranges::any_of(ground_.named_replicas, is_at);
 }
 
 // Reads the greeting before it sends the refusal. Closing a socket with unread bytes causes a TCP
@@ -81,9 +87,9 @@ Task<void> SubmitService::refuse(kj::Own<kj::AsyncIoStream> stream, Error why) {
 }
 
 Task<void> SubmitService::serve(kj::Own<kj::AsyncIoStream> stream, std::string peer,
-                                PeerRights rights) {
+                                PeerRights rights, std::function<bool()> is_replica) {
   const auto session = std::make_shared<SubmitSession>(ground_, kj::mv(stream));
-  const Error ended = co_await session->run(std::move(rights));
+  const Error ended = co_await session->run(std::move(rights), std::move(is_replica));
   if (ended.code() != ErrorCode::kClosed && !session->is_probe())
     warn(fmt::format("the submitter {} is refused: {}", peer, ended.text()));
 }

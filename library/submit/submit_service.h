@@ -48,7 +48,8 @@ class SubmitService {
   void admit(Accepted accepted);
   bool is_replica(const PeerIdentity& peer) const;
   Task<void> refuse(kj::Own<kj::AsyncIoStream> stream, Error why);
-  Task<void> serve(kj::Own<kj::AsyncIoStream> stream, std::string peer, PeerRights rights);
+  Task<void> serve(kj::Own<kj::AsyncIoStream> stream, std::string peer, PeerRights rights,
+                   std::function<bool()> is_replica);
   // Logs at most one line a second, and drops the others.
   void warn(const std::string& line);
 

@@ -12,6 +12,7 @@
 #include "base/flag.h"
 #include "base/result.h"
 #include "journal/wire/stall_guard.h"
+#include "library/query/call_runner.h"
 
 namespace varve {
 namespace {
@@ -36,7 +37,9 @@ SubmitSession::~SubmitSession() noexcept {
   if (rounds_ != nullptr && --rounds_->sessions == 0) ground_.submitters.erase(submitter_);
 }
 
-Task<Error> SubmitSession::run(PeerRights rights) {
+Task<Error> SubmitSession::run(PeerRights rights, std::function<bool()> is_replica) {
+  rights_ = rights;
+  is_replica_ = std::move(is_replica);
   Result<void> ended = co_await greet(rights);
   if (ended) {
     tasks_.add(tell_standing());
@@ -74,7 +77,8 @@ Task<Result<void>> SubmitSession::greet(const PeerRights& rights) {
   knows_directory_ = submit_wire::is_from_greet(first);
   // One connection serves both purposes if the peer is new enough and has both permissions (U16).
   serves_both_ = knows_directory_ && rights.read && rights.write;
-  if (is_reader || serves_both_)
+  claims_to_be_replica_ = submit_wire::claims_to_be_replica(first);
+  if (is_reader || knows_directory_)
     queries_ = std::make_shared<QuerySession>(ground_.queries, channel_);
   if (hello != nullptr) begin_submitting(*hello);
   co_return ok();
@@ -103,7 +107,9 @@ Task<void> SubmitSession::tell_standing() {
       submit_wire::send(channel_, std::move(directory));
     }
     const submit_wire::Standing standing = ground_.standing();
-    if (std::exchange(told, standing.reign) != standing.reign || channel_.unsent_bytes() == 0)
+    // An acknowledgement shows as much as a heartbeat.
+    const bool is_heard = std::exchange(has_answered_, false) || channel_.unsent_bytes() > 0;
+    if (std::exchange(told, standing.reign) != standing.reign || !is_heard)
       submit_wire::send(channel_, standing);
     const bool has_spoken = channel_.bytes_received() != received;
     received = channel_.bytes_received();
@@ -118,6 +124,31 @@ bool SubmitSession::owes_answers() const {
   return is_taking_ || unanswered_ > 0 || (queries_ && queries_->owes_answers());
 }
 
+// A replica has checked the certificates of its own clients, and speaks for them (Q8).
+bool SubmitSession::is_trusted() {
+  is_trusted_ = is_trusted_ || (claims_to_be_replica_ && is_replica_());
+  return is_trusted_;
+}
+
+Result<void> SubmitSession::check_rights(const submit_wire::Message& message) {
+  bool needs_name = std::holds_alternative<submit_wire::Batch>(message) &&
+                    detail::MachineHooks::of(ground_.machine).submitters != nullptr;
+  if (const auto* queries = std::get_if<submit_wire::Queries>(&message);
+      queries != nullptr && queries_) {
+    for (const submit_wire::Queries::One& query : queries->all) {
+      const bool is_call = query.kind == submit_wire::Queries::Kind::kCall;
+      if (!(is_call ? rights_.write : rights_.read))
+        return fail(ErrorCode::kPermission,
+                    fmt::format("{} is not among the replica's `{}`", rights_.name,
+                                is_call ? "writers" : "readers"));
+      needs_name = needs_name || is_call;
+    }
+  }
+  if (needs_name && claims_to_be_replica_ && !is_trusted())
+    return fail(ErrorCode::kBusy, rights_.name + " is not known as a replica here");
+  return ok();
+}
+
 Task<Result<void>> SubmitSession::take_all() {
   while (true) {
     kj::Promise<Result<StreamMessage>> receiving = channel_.receive();
@@ -127,6 +158,7 @@ Task<Result<void>> SubmitSession::take_all() {
     CO_ASSIGN_OR_RETURN(const StreamMessage received, co_await kj::mv(receiving));
     CO_ASSIGN_OR_RETURN(const submit_wire::Message message,
                         submit_wire::decode(received.control()));
+    CO_TRY(check_rights(message));
     heard_.raise();
     const Flag taking(is_taking_);
     const auto* batch = std::get_if<submit_wire::Batch>(&message);
@@ -139,7 +171,7 @@ Task<Result<void>> SubmitSession::take_all() {
     } else if (piece != nullptr && rounds_ != nullptr) {
       CO_TRY(co_await take(*piece));
     } else if (queries != nullptr && queries_) {
-      co_await queries_->take(*queries);
+      co_await queries_->take(*queries, is_trusted_ ? nullptr : &rights_.name);
     } else if (hello != nullptr && serves_both_ && rounds_ == nullptr) {
       begin_submitting(*hello);
     } else if (!std::holds_alternative<submit_wire::Heartbeat>(message)) {
@@ -223,6 +255,8 @@ bool SubmitSession::submit(const submit_wire::Batch& batch, const submit_wire::E
   CHECK(batch.round >= rounds_->lowest && batch.round > ended_round_, batch.round);
   std::optional<Error> unfit = entry.size > bytes_max_ ? too_large(entry.size, bytes_max_)
                                                        : ground_.objection(entry.id, entry.bytes);
+  if (!unfit && !is_trusted_)
+    unfit = refusal_of_submitter(ground_.machine, rights_.name, entry.bytes);
   const bool is_unfit = unfit.has_value();
   Engine::Completion done;
   if (is_unfit) {
@@ -255,6 +289,7 @@ void SubmitSession::on_done(Epoch reign, std::uint64_t round, const SubmissionId
   --unanswered_;
   answered_.raise();
   if (round <= ended_round_) return;
+  has_answered_ = done && knows_directory_;
   if (done) return answers_of(round).results.push_back(std::move(done));
   const ErrorCode code = done.error().code();
   // The leader reports a full journal only if the transaction has had no effect (U13). While the

@@ -42,7 +42,9 @@ struct SubmitContext {
   std::function<std::optional<Error>(const SubmissionId&, Bytes)> objection;
   // As ClientTable::answer(). Precondition: the replica leads.
   std::function<std::optional<Result<Committed>>(const SubmissionId&)> remembered;
-  QueryRunner& queries;
+  QueryTaker& queries;
+  const StateMachine& machine;
+  std::vector<std::string> named_replicas{};  // beside those of the directory
 
   struct Rounds {
     std::uint64_t lowest = 0;  // the oldest round that the replica still accepts
@@ -64,7 +66,8 @@ class SubmitSession final : public std::enable_shared_from_this<SubmitSession> {
   KJ_DISALLOW_COPY(SubmitSession);
 
   // Serves the connection, and returns why it ended. kClosed: the submitter has left.
-  Task<Error> run(PeerRights rights);
+  // `is_replica` says whether the certificate is that of a replica that is known now.
+  Task<Error> run(PeerRights rights, std::function<bool()> is_replica);
   bool is_probe() const { return is_probe_; }
 
  private:
@@ -78,6 +81,8 @@ class SubmitSession final : public std::enable_shared_from_this<SubmitSession> {
   Task<Result<void>> greet(const PeerRights& rights);
   void begin_submitting(const submit_wire::Hello& hello);
   Task<Result<void>> take_all();
+  bool is_trusted();
+  Result<void> check_rights(const submit_wire::Message& message);
   Task<Result<void>> take(submit_wire::Piece piece);
   Task<Result<void>> take(const submit_wire::Batch& batch);
   bool is_current(const submit_wire::Batch& batch) const;
@@ -96,6 +101,10 @@ class SubmitSession final : public std::enable_shared_from_this<SubmitSession> {
   StreamChannel channel_;
   std::shared_ptr<QuerySession> queries_;  // null: the connection carries no queries
   bool is_probe_ = false;
+  PeerRights rights_;
+  std::function<bool()> is_replica_;
+  bool claims_to_be_replica_ = false;
+  bool is_trusted_ = false;
   bool knows_directory_ = false;  // the peer is of 0.4.0 or newer
   bool serves_both_ = false;
   bool is_taking_ = false;  // a received message is being handled, or waits for room
@@ -105,6 +114,7 @@ class SubmitSession final : public std::enable_shared_from_this<SubmitSession> {
   std::uint64_t bytes_max_ = 0;              // of a transaction
   std::optional<Large> large_;
   std::size_t unanswered_ = 0;
+  bool has_answered_ = false;      // since the last heartbeat
   std::uint64_t ended_round_ = 0;  // the newest round that gets no more answers
   std::optional<submit_wire::Answers> answers_;
   Signal answered_;

@@ -15,6 +15,8 @@ namespace {
 constexpr std::uint32_t kMagic = 0x42555356;  // "VSUB"
 constexpr std::uint16_t kVersion = 1;
 constexpr std::uint64_t kGreetingLevel = 1;  // in the number of the first message's head
+constexpr std::uint64_t kGreetingOfReplica = 2;  // a further bit there
+constexpr std::uint64_t kOfferLevel = 1;         // in the number of the head of a Directory
 constexpr std::size_t kWord = 8;
 constexpr std::uint32_t kNoError = UINT32_MAX;
 
@@ -65,11 +67,12 @@ struct ResultHead {
   std::uint32_t error = kNoError;
   std::uint32_t size = 0;
 };
-// The question follows.
+// The question follows, and then the caller of a call, or the tag of a watch.
 struct QueryHead {
-  enum class Form : std::uint64_t { kLatest, kAtLeast, kSchema };
+  enum class Form : std::uint32_t { kLatest, kAtLeast, kSchema };
   std::uint64_t number = 0;
   Form form = Form::kSchema;
+  Queries::Kind kind = Queries::Kind::kQuery;
   TxId at_least;
   std::uint32_t within_ms = 0;
   std::uint32_t size = 0;
@@ -92,6 +95,8 @@ static_assert(sizeof(AnswersHead) == 24 && sizeof(ResultHead) == 24);
 
 class MessageWriter {
  public:
+  MessageWriter() { out_.reserve(kSectorBytes); }
+
   template <typename Layout>
   void put(const Layout& layout) {
     out_ += as_text(bytes_of(layout));
@@ -130,6 +135,7 @@ class MessageWriter {
     put(std::uint64_t{queries.all.size()});
     for (const Queries::One& query : queries.all) {
       QueryHead head{.number = query.number,
+                     .kind = query.kind,
                      .size = static_cast<std::uint32_t>(query.question.size())};
       if (query.wanted) {
         const auto* at_least = std::get_if<AtLeast>(&*query.wanted);
@@ -139,6 +145,8 @@ class MessageWriter {
       }
       put(head);
       put_padded(as_text(query.question));
+      if (query.kind == Queries::Kind::kCall) put_text(query.caller);
+      if (query.kind == Queries::Kind::kWatch) put(query.tag);
     }
   }
   void operator()(const QueryAnswers& answers) {
@@ -240,7 +248,9 @@ class MessageReader {
     while (is_good() && queries.all.size() < count) {
       const auto head = take<QueryHead>();
       const std::chrono::milliseconds within(head.within_ms);
-      require(head.form <= Form::kSchema, "a query has an unknown form");
+      require(head.form <= Form::kSchema && head.kind <= Queries::Kind::kUnwatch &&
+                  (head.kind != Queries::Kind::kWatch || head.form != Form::kSchema),
+              "a query has an unknown form");
       require(head.size <= kQuestionBytesMax, "a question is too large");
       require((head.form == Form::kAtLeast || head.at_least.value == 0) &&
                   (head.form != Form::kSchema || head.within_ms == 0),
@@ -248,7 +258,11 @@ class MessageReader {
       std::optional<Freshness> wanted;
       if (head.form == Form::kLatest) wanted = Latest{within};
       if (head.form == Form::kAtLeast) wanted = AtLeast{head.at_least, within};
-      queries.all.push_back({head.number, wanted, take_padded(head.size)});
+      Queries::One one{head.number, wanted, take_padded(head.size), head.kind};
+      if (one.kind == Queries::Kind::kCall)
+        one.caller = as_text(take_padded(take<std::uint64_t>()));
+      if (one.kind == Queries::Kind::kWatch) one.tag = take<std::uint64_t>();
+      queries.all.push_back(one);
     }
     return queries;
   }
@@ -373,15 +387,23 @@ Result<Message> decode(Bytes bytes) {
 }
 
 void send(StreamChannel& channel, const Message& message) {
-  send_numbered(channel, message, 0);
+  send_numbered(channel, message, std::holds_alternative<Directory>(message) ? kOfferLevel : 0);
 }
 
-void greet(StreamChannel& channel, const Message& hello) {
-  send_numbered(channel, hello, kGreetingLevel);
+void greet(StreamChannel& channel, const Message& hello, bool is_replica) {
+  send_numbered(channel, hello, kGreetingLevel | (is_replica ? kGreetingOfReplica : 0));
 }
 
 bool is_from_greet(const StreamMessage& first) {
   return first.head.number >= kGreetingLevel;
+}
+
+bool claims_to_be_replica(const StreamMessage& first) {
+  return (first.head.number & kGreetingOfReplica) != 0;
+}
+
+bool offers_calls_and_watches(const StreamMessage& directory) {
+  return directory.head.number >= kOfferLevel;
 }
 
 }  // namespace varve::submit_wire

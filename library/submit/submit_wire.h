@@ -98,10 +98,20 @@ inline constexpr std::size_t kQueryWindow = 256;
 struct QueryHello {};
 
 struct Queries {
+  // All but the first need a replica of 0.5.0.
+  enum class Kind : std::uint32_t {
+    kQuery,
+    kCall,
+    kWatch,    // is answered when the answer has another tag; it does not count against the window
+    kUnwatch,  // ends the watch of that number, and gets no answer
+  };
   struct One {
     std::uint64_t number = 0;
     std::optional<Freshness> wanted;  // nullopt: the query asks for the schema of the questions
     Bytes question;
+    Kind kind = Kind::kQuery;
+    std::uint64_t tag = 0;      // of a watch: see tag_of()
+    std::string_view caller{};  // of a call that a replica passes on
   };
   std::vector<One> all;  // at most kQueryWindow
 };
@@ -151,7 +161,10 @@ Result<Message> decode(Bytes bytes);
 void send(StreamChannel& channel, const Message& message);
 // Sends a Hello or a QueryHello, and says in the message's head that the sender knows Directory and
 // Heartbeat. An older replica does not look there.
-void greet(StreamChannel& channel, const Message& hello);
+void greet(StreamChannel& channel, const Message& hello, bool is_replica = false);
 bool is_from_greet(const StreamMessage& first);
+bool claims_to_be_replica(const StreamMessage& first);
+// A replica of 0.5.0 says so in the head of each Directory.
+bool offers_calls_and_watches(const StreamMessage& directory);
 
 }  // namespace varve::submit_wire

@@ -17,7 +17,7 @@ inline constexpr CommandTask kCommandTasks[] = {
     {"Look at edit logs and images", " log image "},
     {"Look at the past", " explain replay report serve "},
     {"Operate journals and replicas", " journal ha "},
-    {"Send requests", " submit query "},
+    {"Send requests", " submit query call "},
     {"Set up and check", " cluster doctor "},
     {"Back up, repair and migrate", " recover backup restore rm "},
     {"Try and measure", " demo bench "},

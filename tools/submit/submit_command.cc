@@ -219,9 +219,17 @@ Examples:
   varve query quorum://h1:8485,h2:8485,h3:8485/kv '{"get":"a"}'
   varve query --profile cluster/profile.toml --at-least 7 --json < questions.jsonl)";
 
-// Of both commands.
+constexpr char kCallFooter[] = R"(
+The leader answers, and the call is not logged. It needs the right of a writer, and
+may run twice after a failover. Each answer is one line, as that of `varve query`.
+Exit status: 0 all are answered; 1 not all; 2 wrong usage, and nothing was sent.
+
+Examples:
+  varve call --profile cluster/worker1/profile.toml '{}')";
+
+// Of the three commands.
 struct RequestOptions {
-  std::string noun;  // "transaction" or "question"
+  std::string noun;  // "transaction", "question" or "call"
   JournalOptions common;
   std::vector<std::string> requests;
   std::vector<std::string> replicas;
@@ -230,6 +238,7 @@ struct RequestOptions {
   bool text = false;
   bool hex = false;
   Freshness wanted = Latest{};
+  bool calls = false;
 
   RequestReader reader() const {
     if (text) return {noun, RequestForm::kText, limit};
@@ -266,8 +275,10 @@ Task<void> learn_log_schema(JournalConsole& console, const RequestOptions& optio
   }
 }
 
-Result<void> learn_query_schema(Client& client, RequestReader& reader, ReplyPrinter& printer) {
-  ASSIGN_OR_RETURN(const SchemaInfo schema, client.query_schema());
+Result<void> learn_query_schema(Client& client, bool of_calls, RequestReader& reader,
+                                ReplyPrinter& printer) {
+  ASSIGN_OR_RETURN(const SchemaInfo schema,
+                   of_calls ? client.schema_of_leader_calls() : client.query_schema());
   TRY(printer.use_schema(schema));
   return reader.use_schema(schema.compiled, schema.transaction_type);
 }
@@ -354,13 +365,17 @@ int run_query(const RequestOptions& options) {
   if (!client) return complain_of_usage(client.error().text());
   RequestReader reader = options.reader();
   const Result<void> learnt =
-      reader.needs_schema() ? learn_query_schema(**client, reader, printer) : ok();
+      reader.needs_schema() ? learn_query_schema(**client, options.calls, reader, printer) : ok();
   if (!learnt) {
-    printer.fail_behind(learnt.error().within("asking for the schema of questions"));
+    printer.fail_behind(
+        learnt.error().within(fmt::format("asking for the schema of {}s", options.noun)));
     return printer.finish();
   }
   return send_requests(options, reader, printer, [&](Bytes question, QueryCompletion done) {
-    (*client)->query(question, options.wanted, std::move(done));
+    if (options.calls)
+      (*client)->call_leader(question, std::move(done));
+    else
+      (*client)->query(question, options.wanted, std::move(done));
   });
 }
 
@@ -424,6 +439,17 @@ void add_query_command(CLI::App& app, Command& chosen) {
       ->add_option_function<std::string>(
           "--at-least", at_least, "a state that has this txid is new enough; default: linearizable")
       ->type_name("TXID");
+  command->final_callback(
+      [options, &chosen] { chosen = [options] { return run_query(*options); }; });
+}
+
+void add_call_command(CLI::App& app, Command& chosen) {
+  const auto options =
+      std::make_shared<RequestOptions>(RequestOptions{.noun = "call", .calls = true});
+  CLI::App* command = app.add_subcommand(
+      "call", "Send the leader a request that is not logged, such as a heartbeat");
+  command->footer(kCallFooter + 1);
+  add_request_options(*command, *options, "MESSAGE", "the program's schema of calls");
   command->final_callback(
       [options, &chosen] { chosen = [options] { return run_query(*options); }; });
 }

@@ -8,5 +8,6 @@ namespace varve {
 
 void add_submit_command(CLI::App& app, Command& chosen);
 void add_query_command(CLI::App& app, Command& chosen);
+void add_call_command(CLI::App& app, Command& chosen);
 
 }  // namespace varve

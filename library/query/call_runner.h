@@ -1,0 +1,53 @@
+// Answers calls at the leader (varve/calls.h). A call is a linearizable query that only the leader
+// answers, while it has its leader lease, and whose function also gets the term (Q7).
+//
+// Threads: the event loop's, but for refusal_of_submitter().
+// Errors:  after kBusy, kNotActive or kClosed the caller asks again.
+#pragma once
+
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "journal/reign_hold.h"
+#include "library/query/query_runner.h"
+
+namespace varve {
+namespace detail {
+struct CallTerm;
+}  // namespace detail
+
+// Asks the machine's SubmitterRule, if it has one. The bytes are 8-byte aligned.
+std::optional<Error> refusal_of_submitter(const StateMachine& machine, const std::string& submitter,
+                                          Bytes transaction);
+// Empty: the program takes no calls, or plain bytes.
+SchemaInfo schema_of_calls(const StateMachine& machine);
+
+class CallRunner {
+ public:
+  // The clock, the workers and the machine outlive it.
+  CallRunner(Clock& clock, Workers& workers, const StateMachine& machine, QueryRunner::Views views,
+             QueryLimits limits);
+
+  void begin_term(Reign reign, std::shared_ptr<const ReignHold> hold);
+  void end_term();
+
+  void ask(std::vector<Query> calls);
+  QueryRunner& runner() { return runner_; }
+
+ private:
+  Task<Result<View>> view_in_term(Freshness wanted);
+  Result<Reply> run(const View& view, const Query& query);
+
+  Clock& clock_;
+  const StateMachine& machine_;
+  const QueryRunner::Views views_;
+  std::shared_ptr<const ReignHold> hold_;
+  std::mutex mutex_;
+  std::shared_ptr<detail::CallTerm> term_;  // the loop changes it under mutex_; null: a standby
+  QueryRunner runner_;                      // destroyed first
+};
+
+}  // namespace varve
