@@ -18,10 +18,7 @@ ServingReplica::ServingReplica(Seams seams, JournalOpener opener, LeaderConfig c
       users_queue_(queue),
       machine_(machine),
       queries_(
-          seams.clock, query_workers,
-          [&machine](const View& view, const Query& one) {
-            return run_query(machine, view, as_bytes(one.question));
-          },
+          seams.clock, query_workers, std::bind_front(run_query, std::cref(machine)),
           [this](Freshness wanted) { return view_for_queries(wanted); }, options_.queries),
       calls_(
           seams.clock, options_.call_workers == nullptr ? query_workers : *options_.call_workers,

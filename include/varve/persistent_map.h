@@ -63,6 +63,8 @@ class MapView {
   Iterator at_rank(std::size_t rank) const { return Iterator::at_rank(root_, rank); }
 
  protected:
+  friend const detail::Node* root_of_map(const MapView& map) { return map.root_; }
+
   MapView() = default;
   explicit MapView(const detail::Node* root) : root_(root) {}
 

@@ -37,6 +37,7 @@
 #include "varve/image.h"
 #include "varve/map_section.h"
 #include "varve/persistent_map.h"
+#include "varve/record_range.h"
 #include "varve/record_section.h"
 #include "varve/state_machine.h"
 
@@ -46,6 +47,23 @@ namespace detail {
 template <typename Text, typename Key>
 concept TextFor = std::same_as<Key, std::string> &&
     (TextView<Text> || std::same_as<Text, capnp::Text::Builder>);
+// The key of a RecordValue.
+enum class OnlyKey : std::uint8_t {};
+
+// What a map asks of each of its indexes (varve/record_index.h). `All` is its Records.
+template <typename All>
+class MapIndex {
+ public:
+  // Null: there was no such record before, or there is none now.
+  virtual void update(const typename All::Key& key, const typename All::Reader* before,
+                      const typename All::Reader* now) = 0;
+  virtual void rebuild() = 0;
+  virtual std::unique_ptr<const FrozenSection> freeze(const All& records) = 0;
+
+ protected:
+  ~MapIndex() = default;
+};
+
 }  // namespace detail
 
 // What can be read of a map of records. A Reader is valid until apply() returns, or as long as the
@@ -103,20 +121,36 @@ class Records {
     std::default_sentinel_t end() const { return {}; }
   };
 
-  std::size_t size() const { return map_.size(); }
-  bool empty() const { return map_.empty(); }
-  bool contains(const Key& key) const { return map_.contains(key); }
+  std::size_t size() const { return read_all().size(); }
+  bool empty() const { return read_all().empty(); }
+  bool contains(const Key& key) const { return read_at(key).contains(key); }
   std::optional<Reader> find(const Key& key) const {
-    const std::optional<Bytes> record = map_.find(key);
+    const std::optional<Bytes> record = read_at(key).find(key);
     return record ? std::optional(read(*record)) : std::nullopt;
   }
 
   // In the order of the keys.
-  Iterator begin() const { return Iterator(map_.begin(), &map_, changes_); }
+  Iterator begin() const { return Iterator(read_all().begin(), &map_, changes_); }
   std::default_sentinel_t end() const { return {}; }
   // for (const Attempt::Reader attempt : attempts.from({job, 0})): begins at the first key that is
   // not smaller.
-  Range from(const Key& key) const { return {Iterator(map_.lower_bound(key), &map_, changes_)}; }
+  Range from(const Key& key) const {
+    if (detail::KeyRead* read = begin_read()) read->low = std::make_shared<Key>(key);
+    return {Iterator(map_.lower_bound(key), &map_, changes_)};
+  }
+
+  // Ranges with an end, and their pages: see varve/record_range.h.
+  using Ranged = RecordRange<Reader, Key, Bytes>;
+  Ranged all() const { return ranged(nullptr); }
+  // The records whose keys, which are pairs or tuples, begin with these parts:
+  // attempts.equal_to(job).
+  Ranged equal_to(const auto&... parts) const {
+    return ranged(detail::order_to<Key, false>(parts...));
+  }
+  // The same, but the last part is the beginning of a text: files.starting_with("/home/").
+  Ranged starting_with(const auto&... parts) const {
+    return ranged(detail::order_to<Key, true>(parts...));
+  }
 
   // The same for a text of a record or a transaction.
   bool contains(const detail::TextFor<Key> auto& key) const {
@@ -138,7 +172,20 @@ class Records {
     return capnp::readMessageUnchecked<Record>(reinterpret_cast<const capnp::word*>(record.data()));
   }
 
+  detail::KeySource source_;
+
  private:
+  detail::KeyRead* begin_read() const { return detail::begin_read(source_, detail::is_less<Key>); }
+  const MapView<Key, Bytes>& read_all() const { return begin_read(), map_; }
+  const MapView<Key, Bytes>& read_at(const Key& key) const {
+    if (detail::KeyRead* read = begin_read()) read->high = read->low = std::make_shared<Key>(key);
+    return map_;
+  }
+  Ranged ranged(typename Ranged::Order order) const {
+    return {map_, source_, changes_, [](const auto& at) { return read(at.value()); },
+            std::move(order)};
+  }
+
   const MapView<Key, Bytes>& map_;
   const std::uint64_t* const changes_;
 };
@@ -148,6 +195,7 @@ class RecordMap final : public Records<Record, key_of>, private RecordSection {
  public:
   using Reader = typename Record::Reader;
   using Builder = typename Record::Builder;
+  using All = Records<Record, key_of>;
   using Key = typename Records<Record, key_of>::Key;
 
   // `state`: the RecordState that has this map as a member. `name`: in images and for viewers, up
@@ -157,6 +205,7 @@ class RecordMap final : public Records<Record, key_of>, private RecordSection {
       : Records<Record, key_of>(map_, &changes_),
         RecordSection(state, std::move(name), capnp::Schema::from<Record>()) {
     map_.keep_old_values();
+    this->source_ = {this, 0, true};
   }
 
   // Inserts a copy of the record, or replaces the one with the same key.
@@ -165,7 +214,10 @@ class RecordMap final : public Records<Record, key_of>, private RecordSection {
     const MessageBytes message(record);
     ++changes_;
     checksum_ += record_checksum(message.bytes());
-    map_.put(key, message.bytes(), [this](Bytes old) { checksum_ -= record_checksum(old); });
+    std::optional<Bytes> old;
+    map_.put(key, message.bytes(), [&old](Bytes leaving) { old = leaving; });
+    if (old) checksum_ -= record_checksum(*old);
+    if (!indexes_.empty()) update_indexes(key, old, message.bytes());
   }
   // The same for the result of make_message<Record>().
   void put(const MessageBytes& record) { put(record.root<Record>()); }
@@ -198,7 +250,10 @@ class RecordMap final : public Records<Record, key_of>, private RecordSection {
   // False when there is none.
   bool erase(const Key& key) {
     ++changes_;
-    return map_.erase(key, [this](Bytes old) { checksum_ -= record_checksum(old); });
+    return map_.erase(key, [&](Bytes old) {
+      checksum_ -= record_checksum(old);
+      if (!indexes_.empty()) update_indexes(key, old, std::nullopt);
+    });
   }
   bool erase(const detail::TextFor<Key> auto& key) { return erase(detail::whole_text(key)); }
   void clear() override {
@@ -206,6 +261,7 @@ class RecordMap final : public Records<Record, key_of>, private RecordSection {
     checksum_ = 0;
     map_.clear();
     loader_ = {};
+    for (auto* index : indexes_) index->rebuild();
   }
 
   // The records as they were when the state was frozen. `view`: of this state machine, or of
@@ -215,12 +271,33 @@ class RecordMap final : public Records<Record, key_of>, private RecordSection {
   }
 
  private:
-  struct Frozen final : Records<Record, key_of>, FrozenSection {
-    explicit Frozen(FrozenMap<Key, Bytes> frozen)
-        : Records<Record, key_of>(map), map(std::move(frozen)) {}
+  template <typename, auto>
+  friend class RecordIndex;
+
+  struct Frozen final : All, FrozenSection {
+    explicit Frozen(RecordMap& live) : All(map), map(live.map_.freeze()) {
+      this->source_ = {&live};
+      for (auto* index : live.indexes_) indexes.push_back(index->freeze(*this));
+    }
     std::vector<RecordProducer> parts() const override { return parts_of(map); }
+    void each_key_changed_since(const FrozenSection& older,
+                                const ChangedKey& changed) const override {
+      const auto& before = static_cast<const Frozen&>(older);
+      detail::each_changed_key<Key, Bytes>(root_of_map(before.map), root_of_map(map),
+                                           [&](const Key& key) { changed(this->source_, &key); });
+      for (std::size_t i = 0; i < before.indexes.size(); ++i)
+        indexes[i]->each_key_changed_since(*before.indexes[i], changed);
+    }
     const FrozenMap<Key, Bytes> map;
+    std::vector<std::unique_ptr<const FrozenSection>> indexes;
   };
+
+  void update_indexes(const Key& key, std::optional<Bytes> old, std::optional<Bytes> record) {
+    const Reader before = old ? this->read(*old) : Reader();
+    const Reader now = record ? this->read(*record) : Reader();
+    for (auto* index : indexes_)
+      index->update(key, old ? &before : nullptr, record ? &now : nullptr);
+  }
 
   std::uint64_t checksum() const override { return checksum_; }
   void clear_residue() override {
@@ -232,9 +309,7 @@ class RecordMap final : public Records<Record, key_of>, private RecordSection {
     }
   }
 
-  std::unique_ptr<const FrozenSection> freeze() override {
-    return std::make_unique<Frozen>(map_.freeze());
-  }
+  std::unique_ptr<const FrozenSection> freeze() override { return std::make_unique<Frozen>(*this); }
   void load(ImageSource& source, const ImageSource::Section& section) override {
     loader_.consume(source, section, [this](Bytes record) -> Result<Key> {
       if (auto sound = check_record(record); !sound) return fail(sound.error());
@@ -247,19 +322,32 @@ class RecordMap final : public Records<Record, key_of>, private RecordSection {
       }
     });
   }
-  Result<void> finish_load() override { return loader_.finish(map_); }
+  Result<void> finish_load() override {
+    Result<void> loaded = loader_.finish(map_);
+    try {
+      for (auto* index : indexes_) index->rebuild();
+    } catch (const std::bad_alloc&) {
+      throw;
+    } catch (const std::exception& error) {
+      return fail(ErrorCode::kRefused, "an index of " + name() + " throws: " + error.what());
+    }
+    return loaded;
+  }
   void reclaim(std::size_t objects_max) override {
     map_.drop_old_values();
     map_.reclaim(objects_max);
   }
   std::optional<RecordLookup> lookup(std::string_view text) const override {
     Key wanted{};
-    if (!detail::read_key(text, wanted)) return std::nullopt;
+    if (!std::is_same_v<Key, detail::OnlyKey> &&
+        (text.data() == nullptr || !detail::read_key(text, wanted)))
+      return std::nullopt;
     return RecordLookup{capnp::typeId<Record>(), [this, wanted] { return map_.find(wanted); }};
   }
 
   PersistentMap<Key, Bytes> map_;
   MapLoader<Key> loader_;
+  std::vector<detail::MapIndex<All>*> indexes_;
   std::uint64_t changes_ = 0;
   std::uint64_t checksum_ = 0;
 };

@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "varve/detail/key_reads.h"
 #include "varve/error.h"
 #include "varve/image.h"
 #include "varve/record_finder.h"
@@ -25,6 +26,11 @@ class FrozenSection {
  public:
   virtual ~FrozenSection() = default;
   virtual std::vector<RecordProducer> parts() const = 0;
+  // Names each key of the map and of its indexes that has changed since an older freeze of that
+  // map.
+  using ChangedKey = std::function<void(const detail::KeySource&, const void* key)>;
+  virtual void each_key_changed_since(const FrozenSection& /*older*/,
+                                      const ChangedKey& /*changed*/) const {}
 };
 
 // A map as the state that it belongs to sees it, whatever its records and keys are.
@@ -45,7 +51,7 @@ class RecordSection {
   virtual void reclaim(std::size_t objects_max) = 0;
   // The sum of record_checksum() over its records.
   virtual std::uint64_t checksum() const = 0;
-  // nullopt: the text is no key of this map.
+  // nullopt: the text is no key of this map. A text without data names a RecordValue.
   virtual std::optional<RecordLookup> lookup(std::string_view key) const = 0;
 
  protected:

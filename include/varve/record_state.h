@@ -110,8 +110,8 @@ class RecordQueries : public RecordMaps {
 // queries.
 // Answer: the struct that query() puts into Reply::data. `varve query` prints it by its fields.
 //
-// Threads: as StateMachine says. Values that stand beside the maps in your class are in no image:
-//          make them anew from the maps in finish_load() and reset().
+// Threads: as StateMachine says. Only maps, values (varve/record_value.h) and timers are in the
+// image: make other members anew from them in finish_load() and reset().
 template <typename Transaction, typename Query = void, typename Answer = void>
 class RecordState
     : public std::conditional_t<std::is_void_v<Query>, RecordMaps, RecordQueries<Query, Answer>> {

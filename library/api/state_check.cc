@@ -12,6 +12,7 @@
 #include "base/result.h"
 #include "fsimage/section_plan.h"
 #include "library/api/validation.h"
+#include "library/records/query_scope.h"
 #include "library/records/residue_scope.h"
 #include "library/state/apply_failure.h"
 #include "library/state/program_state.h"
@@ -255,8 +256,10 @@ class MachineCheck {
                          const StateView& view) const {
     ASSIGN_OR_RETURN(const SavedState saved, SavedState::of(machine, image_view, txid_));
     Facts facts = saved.sorted_records();
+    QueryScope scope(&machine);
     for (std::size_t i = 0; i < questions_.size(); ++i)
       facts.push_back(fmt::format("answer {}: {}", i + 1, answer_of(machine, view, questions_[i])));
+    if (scope.mistake()) return fail(ErrorCode::kRefused, "a query is wrong: " + *scope.mistake());
     return facts;
   }
   static std::string answer_of(const StateMachine& machine, const StateView& view,

@@ -8,6 +8,7 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/result.h"
+#include "library/records/query_scope.h"
 #include "varve/calls.h"
 
 namespace varve {
@@ -104,8 +105,10 @@ Result<Reply> CallRunner::run(const View& view, const Query& query) {
   lock.unlock();
   if (term == nullptr) return not_called();
   Call call(query.caller, view, *term);
+  QueryScope scope(&machine_);
   const auto answer = [&] { return calls->answer(call, as_bytes(query.question)); };
   Result<Reply> reply = reply_of("call", std::cref(answer));
+  if (reply && scope.mistake()) return fail(ErrorCode::kRefused, *scope.mistake());
   if (call.asks_again()) return not_called();
   return reply;
 }

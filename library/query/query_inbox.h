@@ -18,6 +18,10 @@
 
 namespace varve {
 
+namespace detail {
+struct KeyRead;
+}  // namespace detail
+
 struct Query {
   std::string question;
   // nullopt: the query asks for StateMachine::query_schema(). The reply then has the type of the
@@ -26,6 +30,7 @@ struct Query {
   QueryCompletion done;
   bool is_call = false;  // see varve/calls.h
   std::string caller{};
+  std::shared_ptr<std::vector<detail::KeyRead>> reads{};  // gets those of a watch
 };
 
 // Takes the calls out of the queries.

@@ -15,6 +15,7 @@
 #include "base/out_of_memory.h"
 #include "base/result.h"
 #include "base/signal.h"
+#include "library/records/query_scope.h"
 
 namespace varve {
 namespace {
@@ -54,9 +55,14 @@ Result<Reply> reply_of(const char* what, const std::function<Result<Reply>()>& p
                                                why.substr(0, kQueryErrorBytesMax)));
 }
 
-Result<Reply> run_query(const StateMachine& machine, const View& view, Bytes question) {
-  const auto query = [&] { return machine.query(*view.state(), question); };
-  return reply_of("query", std::cref(query));
+Result<Reply> run_query(const StateMachine& machine, const View& view, const Query& query) {
+  const auto answer = [&]() -> Result<Reply> {
+    QueryScope scope(&machine, query.reads.get());
+    Result<Reply> reply = machine.query(*view.state(), as_bytes(query.question));
+    if (scope.mistake()) return fail(ErrorCode::kRefused, *scope.mistake());
+    return reply;
+  };
+  return reply_of("query", std::cref(answer));
 }
 
 Result<Answer> schema_as_answer(const std::function<SchemaInfo()>& schema_of_program) {
@@ -181,10 +187,9 @@ Task<void> QueryRunner::serve(Groups::iterator group) {
 Task<void> QueryRunner::run(Group& group) {
   Work& work = *group.work;
   for (std::size_t index = 0; index < work.items.size(); ++index) {
-    work.items[index].query.caller = std::move(group.queries[index].caller);
-    std::string& question = work.items[index].query.question =
-        std::move(group.queries[index].question);
-    CHECK(reinterpret_cast<std::uintptr_t>(question.data()) % 8 == 0);
+    Query& query = work.items[index].query = std::move(group.queries[index]);
+    group.queries[index].done = std::exchange(query.done, nullptr);
+    CHECK(reinterpret_cast<std::uintptr_t>(query.question.data()) % 8 == 0);
   }
   const std::chrono::nanoseconds since = clock_.now();
   for (auto pause = kQueryLookMin; group.unanswered > 0;

@@ -37,7 +37,7 @@ struct QueryLimits {
 
 // Turns an error or an exception of the user's code into kRefused (Q2). `what`: "query" or "call".
 Result<Reply> reply_of(const char* what, const std::function<Result<Reply>()>& program);
-Result<Reply> run_query(const StateMachine& machine, const View& view, Bytes question);
+Result<Reply> run_query(const StateMachine& machine, const View& view, const Query& query);
 // The answer to a Query without `wanted`.
 Result<Answer> schema_as_answer(const std::function<SchemaInfo()>& schema_of_program);
 
@@ -45,7 +45,7 @@ class QueryRunner {
  public:
   using Views = std::function<kj::Promise<Result<View>>(Freshness)>;
 
-  // Runs the user's code on a worker. Only `question` and `caller` of the query are set.
+  // Runs the user's code on a worker. The query has no `done`.
   using Program = std::function<Result<Reply>(const View&, const Query&)>;
 
   // The clock and the workers must outlive the runner.

@@ -7,6 +7,7 @@
 
 #include "base/check.h"
 #include "base/result.h"
+#include "library/records/query_scope.h"
 #include "library/records/record_overrides.h"
 #include "varve/record_state.h"
 
@@ -15,10 +16,6 @@ namespace {
 
 // Objects of each map freed with each transaction: few enough not to be felt.
 constexpr std::size_t kReclaimedPerTransaction = 16;
-
-struct FrozenMaps final : StateView {
-  std::vector<std::unique_ptr<const FrozenSection>> sections;  // as RecordMaps has them
-};
 
 }  // namespace
 
@@ -99,6 +96,8 @@ Result<RecordLookup> RecordMaps::find_record(std::string_view key) const {
   std::vector<std::string> names;
   for (const RecordSection* map : maps_) {
     names.push_back(map->name());
+    if (key == map->name())
+      if (auto value = map->lookup({})) return std::move(*value);
     if (!key.starts_with(map->name() + "/")) continue;
     if (auto lookup = map->lookup(key.substr(map->name().size() + 1))) return std::move(*lookup);
     return fail(ErrorCode::kInvalidArgument,

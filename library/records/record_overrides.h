@@ -29,6 +29,9 @@ class RecordOverrides {
     return finish_maps(state);
   }
 
+  static bool has_map(const RecordMaps& state, const RecordSection* map) {
+    return std::ranges::count(state.maps_, map) > 0;
+  }
   static void reclaim(RecordMaps& state) { state.reclaim(); }
 
  private:

@@ -13,6 +13,7 @@
 #include "base/result.h"
 #include "fsimage/own_sections.h"
 #include "fsimage/section_plan.h"
+#include "library/records/query_scope.h"
 #include "library/records/record_overrides.h"
 #include "varve/record_state.h"
 
@@ -58,6 +59,7 @@ std::vector<SectionInfo> sections_of(StateMachine& machine) {
 }
 
 std::optional<std::string> why_invalid(const StateMachine& machine, Bytes transaction) {
+  const QueryScope outside(nullptr);  // a call may submit, and validate() may read under a lock
   try {
     const Result<void> valid = machine.validate(transaction);
     return valid ? std::nullopt : std::optional(valid.error().text());

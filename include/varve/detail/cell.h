@@ -65,4 +65,25 @@ class Cell<std::span<const std::byte>> {
 };
 static_assert(sizeof(Cell<std::span<const std::byte>>) == 16);
 
+// For a map that is a set of keys. All of them share one cell.
+struct NoValue {};
+
+template <>
+class Cell<NoValue> {
+ public:
+  using Reference = NoValue;
+  using Found = bool;
+
+  static Cell* make(NoValue /*value*/, Generation /*born*/) {
+    static Cell only;
+    return &only;
+  }
+  static void destroy(const void* /*cell*/) {}
+  static bool overwrite(NoValue /*value*/) { return true; }
+  static NoValue value() { return {}; }
+  static bool found() { return true; }
+  static Generation born() { return kFirstGeneration; }
+  static std::size_t memory_bytes() { return 0; }
+};
+
 }  // namespace varve::detail

@@ -102,6 +102,26 @@ std::uint32_t values_below(const Node* node) {
   return sum;
 }
 
+// How many keys pass `is_early`, which holds for all keys up to some point.
+template <typename Key, typename Value, typename IsEarly>
+std::size_t rank_after(const Node* node, const IsEarly& is_early) {
+  if (node == nullptr) return 0;
+  const auto count_early = [&](const auto& keys, unsigned first) {
+    const auto end =
+        std::partition_point(keys.begin() + first, keys.begin() + node->count,
+                             [&](const NodeKey<Key>& key) { return is_early(key.get()); });
+    return static_cast<unsigned>(end - keys.begin()) - first;
+  };
+  std::size_t rank = 0;
+  while (!node->is_leaf) {
+    const auto* inner = as_inner<Key>(node);
+    const unsigned child = count_early(inner->keys, 1);
+    for (unsigned i = 0; i < child; i++) rank += inner->counts[i];
+    node = inner->children[child];
+  }
+  return rank + count_early(as_leaf<Key, Value>(node)->keys, 0);
+}
+
 template <typename Key, typename Value>
 std::size_t node_bytes(const Node* node) {
   return node->is_leaf ? sizeof(Leaf<Key, Value>) : sizeof(Inner<Key>);

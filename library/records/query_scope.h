@@ -1,0 +1,40 @@
+// Marks a thread while it runs a query or a call. Such a thread must not read the live maps of that
+// state machine, and its reads of frozen maps can be noted (varve/detail/key_reads.h).
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "varve/record_state.h"
+
+namespace varve {
+
+using KeyReads = std::vector<detail::KeyRead>;
+
+// The view of a RecordState.
+struct FrozenMaps final : StateView {
+  std::vector<std::unique_ptr<const FrozenSection>> sections;  // as RecordMaps has them
+};
+
+class QueryScope {
+ public:
+  // With a null `machine` the thread is an ordinary one again, until the end of this scope.
+  explicit QueryScope(const StateMachine* machine, KeyReads* reads = nullptr);
+  QueryScope(const QueryScope&) = delete;
+  ~QueryScope();
+
+  // Set after a read of the live state, also if the program has caught the exception.
+  const std::optional<std::string>& mistake() const { return mistake_; }
+
+  detail::KeyRead* begin_read(detail::KeyRead read);
+
+ private:
+  const StateMachine* const machine_;
+  KeyReads* const reads_;
+  QueryScope* const outer_;
+  std::optional<std::string> mistake_;
+};
+
+}  // namespace varve
