@@ -23,6 +23,10 @@ ServingReplica::ServingReplica(Seams seams, JournalOpener opener, LeaderConfig c
       calls_(
           seams.clock, options_.call_workers == nullptr ? query_workers : *options_.call_workers,
           machine, [this](Freshness wanted) { return view_for_queries(wanted); }, options_.queries),
+      changes_(seams.clock, query_workers,
+               {machine, [this](Freshness wanted) { return view_for_queries(wanted); },
+                [this] { return core_.applied(); }, [this] { return core_.when_applied(); }},
+               options_.queries),
       ground_{.clock = seams.clock,
               .queue = choose_leader_queue(),
               .standing = [this] { return standing(); },
@@ -171,6 +175,7 @@ void ServingReplica::query_from_here(std::vector<Query> queries) {
 void ServingReplica::close_requests() {
   if (caller_.get() != nullptr) caller_->close();
   calls_.runner().close();
+  changes_.close();
   queries_.close();
 }
 

@@ -20,6 +20,7 @@
 #include "library/election.h"
 #include "library/engine_core.h"
 #include "library/query/call_runner.h"
+#include "library/query/change_finder.h"
 #include "library/replica_core.h"
 #include "library/submit/querier.h"
 #include "library/submit/submit_service.h"
@@ -74,7 +75,8 @@ class ServingReplica final : public EngineCore, public QueryTaker {
 
   void query(std::vector<Query> queries) override;
   const QueryLimits& query_limits() const override { return queries_.limits(); }
-  // The same for those of this process. A replica that forwards passes its calls to the leader.
+  ChangeFinder& changes() override { return changes_; }
+  // As query(), for those of this process. A replica that forwards passes its calls to the leader.
   void query_from_here(std::vector<Query> queries);
 
   void pump() override;
@@ -110,6 +112,7 @@ class ServingReplica final : public EngineCore, public QueryTaker {
   Tasks wakes_;  // the pending wake-ups of own_queue_
   QueryRunner queries_;
   CallRunner calls_;
+  ChangeFinder changes_;
   SubmitContext ground_;
   Uuid journal_;
   bool told_active_ = false;

@@ -139,6 +139,13 @@ class Client {
   }
   virtual void call_leader(Bytes message, QueryCompletion done) { done(call_leader(message)); }
   virtual Result<SchemaInfo> schema_of_leader_calls() { return SchemaInfo{}; }
+
+  // See varve/watch.h. With `seen` the first answer is one that differs from that.
+  virtual QueryWatch watch_query(Bytes /*question*/, QueryCompletion on_answer,
+                                 SeenAnswer /*seen*/ = {}) {
+    on_answer(fail(ErrorCode::kRefused, "a Client with a transport of your own cannot watch"));
+    return {};
+  }
 };
 
 }  // namespace varve

@@ -43,4 +43,17 @@ struct Answer {
 // It must neither block nor throw.
 using QueryCompletion = std::function<void(Result<Answer>)>;
 
+// An answer that a watcher has already. The default stands for none.
+struct SeenAnswer {
+  TxId txid;
+  std::uint64_t tag = 0;  // equal replies have equal tags, and none has 0
+
+  static SeenAnswer of(const Answer& answer);
+};
+
+// A watch lasts until the last copy of this is dropped: see varve/watch.h.
+struct [[nodiscard]] QueryWatch {
+  std::shared_ptr<void> keeper;
+};
+
 }  // namespace varve

@@ -267,6 +267,13 @@ class Replica : public Engine {
   virtual void call_leader(Bytes /*message*/, const std::string& /*caller*/, QueryCompletion done) {
     done(fail(ErrorCode::kRefused, "this replica takes no calls"));
   }
+
+  // See varve/watch.h. With `seen` the first answer is one that differs from that.
+  virtual QueryWatch watch_query(Bytes /*question*/, QueryCompletion on_answer,
+                                 SeenAnswer /*seen*/ = {}) {
+    on_answer(fail(ErrorCode::kRefused, "this replica serves no watches"));
+    return {};
+  }
 };
 
 }  // namespace varve

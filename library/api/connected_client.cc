@@ -16,6 +16,7 @@
 #include "library/submit/querier.h"
 #include "library/submit/replica_search.h"
 #include "library/submit/submitter.h"
+#include "library/submit/watch_sender.h"
 
 namespace varve {
 namespace {
@@ -76,6 +77,10 @@ class ConnectedClient final : public Client {
   Result<void> start() {
     ASSIGN_OR_RETURN(loop_, ClientLoop::open(options_));
     thread_ = &loop_->thread();
+    watches_ = std::make_unique<Watches>(
+        thread_->seams().clock,
+        [this](std::function<void()> work) { thread_->post(std::move(work)); },
+        [this] { return &made(watch_sender_); });
     return ok();
   }
 
@@ -114,6 +119,10 @@ class ConnectedClient final : public Client {
     return wait_for<Answer>([&](auto done) { call_leader(message, std::move(done)); });
   }
   Result<SchemaInfo> schema_of_leader_calls() override { return ask_for_schema(true); }
+
+  QueryWatch watch_query(Bytes question, QueryCompletion on_answer, SeenAnswer seen) override {
+    return watches_->start(question, std::move(on_answer), seen);
+  }
 
  private:
   Result<SchemaInfo> ask_for_schema(bool of_calls) {
@@ -174,11 +183,13 @@ class ConnectedClient final : public Client {
   const std::optional<JournalUrl> journal_;
   SubmitQueue queue_;
   QueryInbox inbox_;
+  std::unique_ptr<Watches> watches_;  // set by start()
   // Used only on the loop.
   kj::Own<ReplicaConnections> lines_;
   kj::Own<Submitter> submitter_;
   kj::Own<Querier> querier_;
   kj::Own<Querier> caller_;
+  kj::Own<WatchSender> watch_sender_;
   kj::Own<ReplicaSearch> search_;                    // null: only the options name the replicas
   std::multiset<std::chrono::nanoseconds> seekers_;  // when each active_address() began
   bool ended_ = false;
@@ -192,12 +203,14 @@ Task<Result<void>> ConnectedClient::end() {
   else
     queue_.close(Error(ErrorCode::kClosed, "not submitted: closing"));
   inbox_.close();
+  watches_->close();
   if (querier_.get() != nullptr) querier_->close();
   if (caller_.get() != nullptr) caller_->close();
   ended_ = true;
   search_ = nullptr;
   querier_ = nullptr;
   caller_ = nullptr;
+  watch_sender_ = nullptr;
   submitter_ = nullptr;
   lines_ = nullptr;
   while (queue_.tell_refused()) {

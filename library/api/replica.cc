@@ -96,6 +96,10 @@ class LoopReplica final : public LoopEngine<Replica> {
     inbox_.add(message, Latest(), std::move(done), true, caller);
   }
 
+  QueryWatch watch_query(Bytes question, QueryCompletion on_answer, SeenAnswer seen) override {
+    return watches_->start(question, std::move(on_answer), seen);
+  }
+
   Result<void> close() override {
     auto closed = LoopEngine::close();
     if (loop().is_current()) return closed;
@@ -111,6 +115,11 @@ class LoopReplica final : public LoopEngine<Replica> {
         ReignDoor::Calls{std::bind_front(&LoopReplica::submit_in_reign, this),
                          std::bind_front(&LoopReplica::view_in_reign, this),
                          std::bind_front(&LoopReplica::resign_in_reign, this)});
+    watches_ = std::make_unique<Watches>(
+        seams.clock, [this](std::function<void()> work) { loop().post(std::move(work)); },
+        [this] {
+          return has_core() && !replica_->changes().is_closed() ? &replica_->changes() : nullptr;
+        });
     RoleEvents events;
     events.active = [this](Epoch epoch, std::shared_ptr<const ReignHold> hold) {
       reign_ = Reign(epoch, std::move(hold), door_);
@@ -178,6 +187,7 @@ class LoopReplica final : public LoopEngine<Replica> {
     [[maybe_unused]] const Result<void> closed = close();
     door_->shut();
     const auto told = loop().ask<void>([this]() -> kj::Promise<Result<void>> {
+      watches_->close();
       while (leader_queue_.tell_refused()) {
       }
       return ok();
@@ -258,6 +268,7 @@ class LoopReplica final : public LoopEngine<Replica> {
   SubmitQueue leader_queue_{queue_options(options()),
                             [this] { loop().post([this] { pump_leader_queue(); }); }};
   std::shared_ptr<ReignDoor> door_;  // set by open()
+  std::unique_ptr<Watches> watches_;  // the same
   // The loop's; to be used where LoopEngine says that there is one.
   ServingReplica* replica_ = nullptr;
   Reign reign_{Epoch{0}};        // the loop's: the last one

@@ -21,6 +21,10 @@ constexpr std::uint64_t kUnreadBytesMax = 16U << 20;
 
 }  // namespace
 
+QuerySession::~QuerySession() noexcept {
+  for (const auto& [number, own] : watches_) runner_.changes().remove(own);
+}
+
 kj::Promise<void> QuerySession::take(const submit_wire::Queries& queries,
                                      const std::string* caller) {
   using Kind = submit_wire::Queries::Kind;
@@ -49,6 +53,10 @@ void QuerySession::run(const submit_wire::Queries& queries, const std::string* c
       one.within = std::min(one.within, most);
     };
     if (wanted) std::visit(shorten, *wanted);
+    if (query.kind >= submit_wire::Queries::Kind::kWatch) {
+      watch(query, wanted);
+      continue;
+    }
     taken.push_back({std::string(as_text(query.question)), wanted,
                      [self = weak_from_this(), number = query.number](Result<Answer> answer) {
                        if (const auto session = self.lock())
@@ -63,11 +71,27 @@ void QuerySession::run(const submit_wire::Queries& queries, const std::string* c
   runner_.query(std::move(taken));
 }
 
-// The answers of one turn of the loop go out together.
+void QuerySession::watch(const submit_wire::Queries::One& request,
+                         std::optional<Freshness> wanted) {
+  if (const auto old = watches_.extract(request.number)) runner_.changes().remove(old.mapped());
+  if (request.kind == submit_wire::Queries::Kind::kUnwatch || !wanted) return;
+  const auto done = [this, number = request.number](Result<Answer> answer) {
+    watches_.erase(number);
+    add_answer(number, std::move(answer));
+  };
+  watches_[request.number] =
+      runner_.changes().add({std::string(as_text(request.question)), *wanted, request.tag, done});
+}
+
 void QuerySession::on_answer(std::uint64_t number, Result<Answer> answer) {
   CHECK(unanswered_ > 0, number);
   --unanswered_;
   answered_.raise();
+  add_answer(number, std::move(answer));
+}
+
+// The answers of one turn of the loop go out together.
+void QuerySession::add_answer(std::uint64_t number, Result<Answer> answer) {
   if (answer && channel_.unsent_bytes() > kUnreadBytesMax)
     answer = fail(ErrorCode::kBusy, "the answers before this one are not read yet");
   if (answers_.all.empty()) tasks_.add(kj::evalLater([this] { send_answers(); }));

@@ -10,12 +10,14 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <memory>
 
 #include "base/signal.h"
 #include "base/task.h"
 #include "base/tasks.h"
 #include "library/query/query_runner.h"
+#include "library/query/watches.h"
 #include "library/submit/submit_wire.h"
 
 namespace varve {
@@ -25,6 +27,7 @@ class QueryTaker {
  public:
   virtual void query(std::vector<Query> queries) = 0;
   virtual const QueryLimits& query_limits() const = 0;
+  virtual ChangeSource& changes() = 0;
 
  protected:
   ~QueryTaker() = default;
@@ -34,7 +37,7 @@ class QuerySession final : public std::enable_shared_from_this<QuerySession> {
  public:
   // `runner` and `channel` must outlive the session.
   QuerySession(QueryTaker& runner, StreamChannel& channel) : runner_(runner), channel_(channel) {}
-  ~QuerySession() noexcept {}  // NOLINT(modernize-use-equals-default): its members may throw
+  ~QuerySession() noexcept;
   KJ_DISALLOW_COPY(QuerySession);
 
   // Waits until there is room for the queries, and starts them. `queries` must outlive the task.
@@ -45,6 +48,8 @@ class QuerySession final : public std::enable_shared_from_this<QuerySession> {
  private:
   void run(const submit_wire::Queries& queries, const std::string* caller);
   void on_answer(std::uint64_t number, Result<Answer> answer);
+  void watch(const submit_wire::Queries::One& request, std::optional<Freshness> wanted);
+  void add_answer(std::uint64_t number, Result<Answer> answer);
   void send_answers();
 
   QueryTaker& runner_;
@@ -53,6 +58,7 @@ class QuerySession final : public std::enable_shared_from_this<QuerySession> {
   std::size_t window_ = submit_wire::kQueryWindow;  // twice that from the first call on
   submit_wire::QueryAnswers answers_;  // not sent yet
   std::uint64_t answer_bytes_ = 0;     // the bytes of reply data in answers_
+  std::map<std::uint64_t, std::uint64_t> watches_;  // from the peer's number to that of changes()
   Signal answered_;
   Tasks tasks_;  // destroyed first
 };

@@ -110,7 +110,7 @@ struct Queries {
     std::optional<Freshness> wanted;  // nullopt: the query asks for the schema of the questions
     Bytes question;
     Kind kind = Kind::kQuery;
-    std::uint64_t tag = 0;      // of a watch: see tag_of()
+    std::uint64_t tag = 0;      // of a watch: see SeenAnswer
     std::string_view caller{};  // of a call that a replica passes on
   };
   std::vector<One> all;  // at most kQueryWindow

@@ -55,6 +55,8 @@ class ReplyPrinter {
   // Waits for room. False: an earlier request has failed, and this one must not follow it. The lock
   // is held during `send`, so a client still refuses it when that failure is being told just now.
   bool send(const TypedRequest& request, const Send& send);
+  // Prints the answers of a watch, until it fails or nobody reads them.
+  void follow(Client& client, const TypedRequest& request, SeenAnswer seen);
   // Prints it behind all replies.
   void fail_behind(const Error& why);
   void say(std::string_view line);
@@ -137,6 +139,24 @@ void ReplyPrinter::take(Awaited& awaited, Result<Answer> result) {
   }
   if (awaited_.empty()) out_.flush();
   changed_.notify_all();
+}
+
+void ReplyPrinter::follow(Client& client, const TypedRequest& request, SeenAnswer seen) {
+  bool has_answer = false;
+  const QueryWatch watch = client.watch_query(
+      as_bytes(request.bytes),
+      [&](const Result<Answer>& answer) {
+        const Lock lock(mutex_);
+        if (!answer && has_answer && answer.error().code() == ErrorCode::kBusy)
+          return say(answer.error().within("still watching").text());
+        has_answer = true;
+        print(request.place, answer);
+        out_.flush();
+        changed_.notify_all();
+      },
+      seen);
+  Lock lock(mutex_);
+  changed_.wait(lock, [this] { return failed_ || out_.closed(); });
 }
 
 void ReplyPrinter::fail_behind(const Error& why) {
@@ -239,6 +259,7 @@ struct RequestOptions {
   bool hex = false;
   Freshness wanted = Latest{};
   bool calls = false;
+  bool watches = false;
 
   RequestReader reader() const {
     if (text) return {noun, RequestForm::kText, limit};
@@ -357,7 +378,18 @@ int run_submit(const RequestOptions& options) {
   });
 }
 
+int watch_request(const RequestOptions& options, const RequestReader& reader, Client& client,
+                  ReplyPrinter& printer) {
+  const auto given = reader.read_arguments(options.requests);
+  if (!given) return complain_of_usage(escaped(given.error().text()));
+  const auto* const at_least = std::get_if<AtLeast>(&options.wanted);
+  printer.follow(client, given->front(), {at_least == nullptr ? TxId() : at_least->txid});
+  return printer.finish();
+}
+
 int run_query(const RequestOptions& options) {
+  if (options.watches && options.requests.size() != 1)
+    return complain_of_usage("--watch takes one QUESTION as an argument");
   const Result<JournalUrl> url = journal_of_replicas(options);
   if (!url) return complain_of_usage(escaped(url.error().text()));
   ReplyPrinter printer(options.common.view.json);
@@ -371,6 +403,7 @@ int run_query(const RequestOptions& options) {
         learnt.error().within(fmt::format("asking for the schema of {}s", options.noun)));
     return printer.finish();
   }
+  if (options.watches) return watch_request(options, reader, **client, printer);
   return send_requests(options, reader, printer, [&](Bytes question, QueryCompletion done) {
     if (options.calls)
       (*client)->call_leader(question, std::move(done));
@@ -429,6 +462,8 @@ void add_query_command(CLI::App& app, Command& chosen) {
       app.add_subcommand("query", "Ask a replica about its state, and print the answers");
   command->footer(kQueryFooter + 1);
   add_request_options(*command, *options, "QUESTION", "the program's schema of questions");
+  command->add_flag("--watch", options->watches,
+                    "print the answer again whenever it changes, until interrupted");
   // The parser's own numbers would take 010 for eight, and -1 for the largest one.
   const auto at_least = [options](const std::string& digits) {
     const auto txid = number_from_text<std::uint64_t>(digits);

@@ -1,0 +1,230 @@
+#include "library/query/change_finder.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "varve/watch.h"
+
+namespace varve {
+namespace {
+
+// Each view makes apply() copy some nodes. So a round that has found nothing is followed by a
+// pause.
+constexpr int kPausesForRound = 20;
+constexpr std::chrono::nanoseconds kQuietPauseMax = std::chrono::milliseconds(20);
+// For a state that is no RecordState.
+constexpr std::chrono::nanoseconds kPollInterval = std::chrono::milliseconds(100);
+// A replica that is cut off must not keep its watches (W4).
+constexpr std::chrono::seconds kFreshnessInterval{1};
+constexpr std::chrono::seconds kFreshnessTimeout{3};
+constexpr std::uint32_t kWatchQueriesAtOnce = 256;
+
+const FrozenMaps* maps_in(const View& view) {
+  return dynamic_cast<const FrozenMaps*>(view.state().get());
+}
+
+}  // namespace
+
+ChangeFinder::ChangeFinder(Clock& clock, Workers& workers, State state, QueryLimits limits)
+    : clock_(clock),
+      workers_(workers),
+      state_(std::move(state)),
+      runner_(clock, workers, std::bind_front(run_query, std::cref(state_.machine)),
+              [this](Freshness) -> kj::Promise<Result<View>> { return Result<View>(view_); },
+              {kWatchQueriesAtOnce, limits.answer_bytes_max, limits.time_max}) {}
+
+std::uint64_t ChangeFinder::add(ChangeWait wait) {
+  const std::uint64_t number = ++added_;
+  Request& request = requests_[number] = {nullptr, wait.tag, std::move(wait.done)};
+  if (is_closed_ || requests_.size() > kWatchesMax || question_bytes_ > kWatchedQuestionBytesMax) {
+    const Error why =
+        is_closed_
+            ? Error(ErrorCode::kClosed, "the replica is closed")
+            : Error(ErrorCode::kNoSpace,
+                    fmt::format("too many watches: a replica takes {}, with {} MiB of questions",
+                                kWatchesMax, kWatchedQuestionBytesMax >> 20U));
+    tasks_.add(kj::evalLater([this, number, why] { finish(number, fail(why)); }));
+    return number;
+  }
+  const auto [entry, is_new] = topics_.try_emplace(std::move(wait.question));
+  Topic& topic = entry->second;
+  topic.question = &entry->first;
+  request.topic = &topic;
+  if (is_new) question_bytes_ += topic.question->size();
+  if (topic.requests++ == 0 && !is_new) --unused_;
+
+  const auto* const at_least = std::get_if<AtLeast>(&wait.wanted);
+  if (at_least != nullptr && at_least->txid <= view_.txid() && wait.tag == topic.tag &&
+      wait.tag != 0)
+    topic.parked.insert(number);
+  else
+    tasks_.add(admit(number, wait.wanted));
+  if (!std::exchange(has_rounds_, true))
+    tasks_.add(kj::Promise<void>(run_rounds()).exclusiveJoin(check_freshness()));
+  return number;
+}
+
+void ChangeFinder::remove(std::uint64_t number) {
+  const auto request = requests_.extract(number);
+  if (request.empty() || request.mapped().topic == nullptr) return;
+  Topic& topic = *request.mapped().topic;
+  topic.parked.erase(number);
+  if (--topic.requests == 0) ++unused_;
+}
+
+Task<void> ChangeFinder::admit(std::uint64_t number, Freshness wanted) {
+  kj::Promise<Result<View>> viewing = state_.views(wanted);
+  const Result<View> view = co_await kj::mv(viewing);
+  if (!view) co_return finish(number, fail(ErrorCode::kBusy, view.error().text()));
+  admitted_.push_back(number);
+  news_.raise();
+}
+
+// It ends with the last topic, so a replica without watches keeps no view and no timer for them.
+Task<void> ChangeFinder::run_rounds() {
+  while (!topics_.empty()) {
+    if (std::exchange(wants_sweep_, false)) {
+      drop_unused_topics();
+    } else if (admitted_.empty() &&
+               (view_.state() == nullptr || view_.txid() >= state_.applied())) {
+      co_await news_.wait().exclusiveJoin(state_.when_applied());
+    } else if (const std::chrono::nanoseconds pause = co_await round(); pause.count() > 0) {
+      co_await clock_.after(pause);
+    }
+  }
+  view_ = {};
+  has_rounds_ = false;
+}
+
+// Returns the pause before the next round.
+Task<std::chrono::nanoseconds> ChangeFinder::round() {
+  const std::chrono::nanoseconds began = clock_.now();
+  const std::vector<std::uint64_t> admitted = std::exchange(admitted_, {});
+  kj::Promise<Result<View>> viewing = state_.views(AtLeast{state_.applied()});
+  Result<View> view = co_await kj::mv(viewing);
+  if (!view) {
+    fail_all(view.error().with_code(ErrorCode::kBusy));
+    co_return kPollInterval;
+  }
+  View before = std::exchange(view_, *std::move(view));
+  const bool has_moved = before.txid() != view_.txid();
+  const std::vector<void*> changed = co_await changed_topics(std::move(before));
+
+  std::vector<Topic*> due;
+  const auto make_due = [&due](Topic& topic) {
+    if (topic.parked.empty())
+      topic.tag = 0;
+    else if (!std::exchange(topic.is_due, true))
+      due.push_back(&topic);
+  };
+  for (void* topic : changed) make_due(*static_cast<Topic*>(topic));
+  for (const std::uint64_t number : admitted) {
+    const auto request = requests_.find(number);
+    if (request == requests_.end()) continue;
+    Topic& topic = *request->second.topic;
+    topic.parked.insert(number);
+    if (topic.tag == 0 || topic.tag != request->second.tag) make_due(topic);
+  }
+  std::chrono::nanoseconds pause{0};
+  if (due.empty()) pause = std::min(kPausesForRound * (clock_.now() - began), kQuietPauseMax);
+  co_await run(std::move(due));
+  co_return has_moved&& maps_in(view_) == nullptr ? kPollInterval : pause;
+}
+
+Task<std::vector<void*>> ChangeFinder::changed_topics(View before) {
+  std::vector<void*> changed;
+  const bool has_new_rules =
+      std::exchange(version_, state_.machine.version()) != state_.machine.version();
+  if (before.state() == view_.state() && before.txid() == view_.txid() && !has_new_rules)
+    co_return changed;
+  if (maps_in(before) == nullptr || maps_in(view_) == nullptr || has_new_rules) {
+    for (auto& [question, topic] : topics_) changed.push_back(&topic);
+    co_return changed;
+  }
+  const std::function<void()> compare = [&] {
+    changed = index_.readers_of_changes(*maps_in(before), *maps_in(view_));
+  };
+  kj::Promise<void> comparing = workers_.run(compare);
+  co_await kj::mv(comparing);
+  co_return changed;
+}
+
+Task<void> ChangeFinder::run(std::vector<Topic*> due) {
+  for (auto next = due.begin(); next != due.end();) {
+    std::vector<Query> queries;
+    for (; next != due.end() && queries.size() < kWatchQueriesAtOnce; ++next) {
+      const auto reads = std::make_shared<KeyReads>();
+      queries.push_back(
+          {.question = *(*next)->question,
+           .wanted = AtLeast(),
+           .done = [this, topic = *next,
+                    reads](const Result<Answer>& answer) { take(*topic, *reads, answer); },
+           .reads = reads});
+    }
+    running_ = queries.size();
+    runner_.ask(std::move(queries));
+    while (running_ > 0) co_await ran_.wait();
+  }
+}
+
+// After an error the query may still run, and write to `reads`.
+void ChangeFinder::take(Topic& topic, KeyReads& reads, const Result<Answer>& answer) {
+  topic.is_due = false;
+  topic.tag = answer ? SeenAnswer::of(*answer).tag : 0;
+  index_.remove(topic.reads);
+  if (answer) topic.reads = index_.add(std::move(reads), &topic);
+  for (const std::uint64_t number : std::vector(topic.parked.begin(), topic.parked.end()))
+    if (const auto request = requests_.find(number);
+        request != requests_.end() && (!answer || request->second.tag != topic.tag))
+      finish(number, answer);
+  if (--running_ == 0) ran_.raise();
+}
+
+void ChangeFinder::finish(std::uint64_t number, Result<Answer> answer) {
+  const auto request = requests_.find(number);
+  if (request == requests_.end()) return;
+  const QueryCompletion done = std::move(request->second.done);
+  remove(number);
+  done(std::move(answer));
+}
+
+void ChangeFinder::fail_all(const Error& why) {
+  for (const std::uint64_t last = added_; !requests_.empty() && requests_.begin()->first <= last;)
+    finish(requests_.begin()->first, fail(why));
+}
+
+// A topic outlives its answer for a moment, so the next request of its watch needs no run.
+void ChangeFinder::drop_unused_topics() {
+  for (auto topic = topics_.begin(); unused_ > 0;) {
+    if (topic->second.requests > 0) {
+      ++topic;
+      continue;
+    }
+    index_.remove(topic->second.reads);
+    question_bytes_ -= topic->first.size();
+    topic = topics_.erase(topic);
+    --unused_;
+  }
+}
+
+Task<void> ChangeFinder::check_freshness() {
+  while (true) {
+    co_await clock_.after(kFreshnessInterval);
+    wants_sweep_ = 8 * unused_ >= topics_.size() || question_bytes_ > kWatchedQuestionBytesMax / 2;
+    news_.raise();
+    kj::Promise<Result<View>> viewing = state_.views(Latest{kFreshnessTimeout});
+    const Result<View> view = co_await kj::mv(viewing);
+    if (!view) fail_all(view.error().with_code(ErrorCode::kBusy));
+  }
+}
+
+void ChangeFinder::close() {
+  is_closed_ = true;
+  tasks_.clear();
+  runner_.close();
+  fail_all(Error(ErrorCode::kClosed, "the replica is closed"));
+}
+
+}  // namespace varve

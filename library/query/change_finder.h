@@ -1,0 +1,93 @@
+// Serves the watches at a replica, in rounds. A round takes a new view, lets a worker compare it
+// with that of the last round, and runs the questions again whose keys have changed (W1). So
+// apply() does no work for a watch. Watches with the same question share one run. The rules are in
+// docs/internals/submission-protocol.md.
+//
+// Threads:   the event loop's. Only a round changes the index of reads, which its worker reads.
+// Invariant: between two rounds, a topic with a tag has that answer in view_, and its reads are in
+// the
+//            index.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "library/query/query_runner.h"
+#include "library/query/read_index.h"
+#include "library/query/watches.h"
+
+namespace varve {
+
+class ChangeFinder final : public ChangeSource {
+ public:
+  struct State {
+    const StateMachine& machine;
+    QueryRunner::Views views;
+    std::function<TxId()> applied;
+    std::function<kj::Promise<void>()> when_applied;
+  };
+
+  // The clock and the workers outlive it.
+  ChangeFinder(Clock& clock, Workers& workers, State state, QueryLimits limits);
+  ~ChangeFinder() noexcept {}  // NOLINT(modernize-use-equals-default): its members may throw
+  KJ_DISALLOW_COPY(ChangeFinder);
+
+  std::uint64_t add(ChangeWait wait) override;
+  void remove(std::uint64_t number) override;
+  // Fails all requests with kClosed.
+  void close();
+  bool is_closed() const { return is_closed_; }
+
+ private:
+  struct Topic {
+    const std::string* question = nullptr;
+    std::uint64_t tag = 0;  // 0: not known
+    ReadIndex::Entries reads;
+    std::size_t requests = 0;
+    std::set<std::uint64_t> parked;  // those for which each later view is fresh enough
+    bool is_due = false;             // in this round
+  };
+  struct Request {
+    Topic* topic = nullptr;  // null: it is refused
+    std::uint64_t tag = 0;
+    QueryCompletion done;
+  };
+
+  Task<void> admit(std::uint64_t number, Freshness wanted);
+  Task<void> run_rounds();
+  Task<std::chrono::nanoseconds> round();
+  Task<std::vector<void*>> changed_topics(View before);
+  Task<void> run(std::vector<Topic*> due);
+  void take(Topic& topic, KeyReads& reads, const Result<Answer>& answer);
+  void finish(std::uint64_t number, Result<Answer> answer);
+  void fail_all(const Error& why);
+  void drop_unused_topics();
+  Task<void> check_freshness();
+
+  Clock& clock_;
+  Workers& workers_;
+  const State state_;
+  std::map<std::string, Topic> topics_;  // by question
+  std::size_t question_bytes_ = 0;
+  std::size_t unused_ = 0;  // topics without a request
+  std::map<std::uint64_t, Request> requests_;
+  std::uint64_t added_ = 0;
+  std::vector<std::uint64_t> admitted_;  // the next round parks them
+  ReadIndex index_;
+  View view_;
+  std::uint32_t version_ = 0;  // of the program, in view_
+  std::size_t running_ = 0;    // queries of this round
+  bool has_rounds_ = false;
+  bool wants_sweep_ = false;
+  bool is_closed_ = false;
+  Signal news_;
+  Signal ran_;
+  QueryRunner runner_;
+  Tasks tasks_;  // destroyed first
+};
+
+}  // namespace varve

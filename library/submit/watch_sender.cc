@@ -1,0 +1,172 @@
+#include "library/submit/watch_sender.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/bytes.h"
+
+namespace varve {
+namespace {
+
+constexpr ReplicaConnections::Waiter kWatcher = ReplicaConnections::Waiter::kWatcher;
+// After each replica was tried.
+constexpr std::chrono::milliseconds kWatchPause{200};
+// A replica that has not given a request back after this time has kept it.
+constexpr std::chrono::seconds kWatchIsKept{5};
+
+}  // namespace
+
+WatchSender::WatchSender(Seams seams, ReplicaConnections& lines, std::chrono::nanoseconds patience)
+    : seams_(seams),
+      lines_(lines),
+      patience_(patience),
+      last_number_(
+          lines.take_query_answers(kWatcher, std::bind_front(&WatchSender::on_answers, this))) {
+  lines_.use_for(ReplicaConnections::Purpose::kQuery);
+  tasks_.add(follow_lines());
+}
+
+std::uint64_t WatchSender::add(ChangeWait wait) {
+  open_.emplace_hint(open_.end(), ++last_number_, Open{std::move(wait), seams_.clock.now()});
+  unsent_.insert(unsent_.end(), last_number_);
+  send_soon();
+  return last_number_;
+}
+
+void WatchSender::remove(std::uint64_t number) {
+  const auto open = open_.extract(number);
+  if (open.empty()) return;
+  unsent_.erase(number);
+  pausing_.erase(number);
+  send_soon();
+  if (open.mapped().connection == 0) return;
+  for (const ReplicaConnections::Leading& replica : lines_.answering())
+    if (replica.connection == open.mapped().connection)
+      submit_wire::send(
+          replica.channel,
+          submit_wire::Queries{{{.number = number, .kind = submit_wire::Queries::Kind::kUnwatch}}});
+}
+
+Task<void> WatchSender::follow_lines() {
+  while (true) {
+    co_await lines_.when_news();
+    const Replicas replicas = lines_.answering();
+    for (const auto& [number, open] : open_) {
+      if (open.connection == 0) continue;
+      const auto at =
+          std::ranges::find(replicas, open.connection, &ReplicaConnections::Leading::connection);
+      if (at == replicas.end())
+        take_back(number, Error(ErrorCode::kBusy, "the connection has ended, or is silent"));
+      else if (at->standing.reign.value == 0)
+        lines_.use_standbys(kWatcher);
+    }
+    unsent_.merge(pausing_);
+    send();
+  }
+}
+
+void WatchSender::send_soon() {
+  if (!std::exchange(will_send_, true)) tasks_.add(kj::evalLater([this] { send(); }));
+}
+
+void WatchSender::send() {
+  will_send_ = false;
+  const std::chrono::nanoseconds now = seams_.clock.now();
+  const Replicas replicas = lines_.answering();
+  std::vector<submit_wire::Queries> batches(replicas.size());
+  std::size_t bytes = 0;
+  const auto flush = [&] {
+    for (std::size_t i = 0; i < replicas.size(); ++i)
+      if (!batches[i].all.empty())
+        submit_wire::send(replicas[i].channel, std::exchange(batches[i], {}));
+    bytes = 0;
+  };
+  std::vector<std::uint64_t> homeless;
+  for (const std::uint64_t number : std::exchange(unsent_, {})) {
+    Open& open = open_.at(number);
+    std::optional<std::size_t> best;
+    for (std::size_t i = 0; i < replicas.size(); ++i)
+      if (replicas[i].has_calls_and_watches &&
+          std::ranges::count(open.tried, replicas[i].connection) == 0 &&
+          (!best || replicas[i].standing.reign > replicas[*best].standing.reign))
+        best = i;
+    if (!best) {
+      homeless.push_back(number);
+      continue;
+    }
+    open.connection = replicas[*best].connection;
+    open.sent_at = now;
+    if (replicas[*best].standing.reign.value == 0) lines_.use_standbys(kWatcher);
+    batches[*best].all.push_back({number, open.wait.wanted, as_bytes(open.wait.question),
+                                  submit_wire::Queries::Kind::kWatch, open.wait.tag});
+    bytes += open.wait.question.size();
+    if (bytes >= submit_wire::kPieceBytes || batches[*best].all.size() == submit_wire::kQueryWindow)
+      flush();
+  }
+  flush();
+  for (const std::uint64_t number : homeless) pause(number);
+  // A request that a replica keeps is not late, however long it waits.
+  const std::chrono::nanoseconds since =
+      pausing_.empty() ? std::chrono::nanoseconds::max() : open_.at(*pausing_.begin()).since;
+  lines_.set_waiting(kWatcher, open_.empty() ? std::nullopt : std::optional(since));
+}
+
+void WatchSender::pause(std::uint64_t number) {
+  Open& open = open_.at(number);
+  if (std::optional<Error> why = why_to_give_up(open)) return finish(number, fail(*std::move(why)));
+  open.tried.clear();
+  pausing_.insert(number);
+  if (std::exchange(pause_runs_, true)) return;
+  lines_.try_other_replicas();
+  tasks_.add(seams_.clock.after(kWatchPause).then([this] {
+    pause_runs_ = false;
+    unsent_.merge(pausing_);
+    send();
+  }));
+}
+
+std::optional<Error> WatchSender::why_to_give_up(const Open& open) const {
+  constexpr auto kPurpose = ReplicaConnections::Purpose::kQuery;
+  constexpr const char* kTooOld = "watches need a replica with Varve 0.5.0";
+  if (lines_.all_are_old()) return Error(ErrorCode::kRefused, kTooOld);
+  if (open.problem && open.problem->code() == ErrorCode::kNoSpace) return open.problem;
+  if (Error why = lines_.why_none_serves(kPurpose); why.code() == ErrorCode::kPermission)
+    return why;
+  if (seams_.clock.now() < open.since + patience_) return std::nullopt;
+  if (lines_.answering().empty()) return Error(ErrorCode::kBusy, lines_.what_is_wrong(kPurpose));
+  return Error(ErrorCode::kBusy, open.problem ? open.problem->text() : kTooOld);
+}
+
+void WatchSender::on_answers(submit_wire::QueryAnswers answers) {
+  for (auto& [number, answer] : answers.all) {
+    const auto open = open_.find(number);
+    if (open == open_.end() || open->second.connection == 0) continue;
+    if (answer || answer.error().code() == ErrorCode::kRefused ||
+        answer.error().code() == ErrorCode::kTooLarge)
+      finish(number, std::move(answer));
+    else
+      take_back(number, answer.error());
+  }
+}
+
+void WatchSender::take_back(std::uint64_t number, Error why) {
+  Open& open = open_.at(number);
+  if (seams_.clock.now() > open.sent_at + kWatchIsKept) {
+    open.since = seams_.clock.now();
+    open.tried.clear();
+  }
+  open.tried.push_back(std::exchange(open.connection, 0));
+  open.problem = std::move(why);
+  unsent_.insert(number);
+  send_soon();
+}
+
+void WatchSender::finish(std::uint64_t number, Result<Answer> answer) {
+  Open& open = open_.at(number);
+  const QueryCompletion done = std::move(open.wait.done);
+  open.connection = 0;
+  remove(number);
+  done(std::move(answer));
+}
+
+}  // namespace varve
