@@ -29,7 +29,7 @@ list(APPEND CMAKE_BUILD_RPATH ${PROJECT_BINARY_DIR})
 
 # From the ground up: a folder includes only folders that stand before it.
 foreach(folder base store editlog fsimage journal journal/backup journal/health checkpointer
-               library/config library/records library library/rm)
+               library/config library/records library/json library library/rm)
   add_subdirectory(${folder})
 endforeach()
 include(VarveLibrary)

@@ -56,6 +56,8 @@ endif()
 if(VARVE_BUILD_TOOLS)
   varve_need_package(EXPAT libexpat1-dev)
   varve_need_package(nlohmann_json nlohmann-json3-dev)
+else()
+  find_package(nlohmann_json QUIET)  # without it the HTTP interface reads no JSON
 endif()
 if(VARVE_BUILD_TESTS)
   varve_need_package(GTest "libgtest-dev libgmock-dev")

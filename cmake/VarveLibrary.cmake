@@ -1,7 +1,7 @@
 # libvarve.so and libvarve.a, for users. Both are made of the object files of the folders' own
 # libraries, which the tools, the daemon and the tests link.
 set(parts base base_real base_tls editlog editlog_schema fsimage journal journal_schema backup
-          health checkpointer config ha records rm rm_schema store)
+          health checkpointer config ha json records rm rm_schema store)
 list(TRANSFORM parts REPLACE "(.+)" "$<TARGET_OBJECTS:varve_\\1>" OUTPUT_VARIABLE objects)
 
 # libvarve.so exports what the public headers declare.

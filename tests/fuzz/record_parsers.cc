@@ -4,6 +4,8 @@
 #include <nlohmann/json.hpp>
 
 #include "base/check.h"
+#include "library/json/compiled_schema.h"
+#include "library/json/record_printer.h"
 #include "library/records/message_shape.h"
 #include "library/rm/rm_schema.h"
 #include "library/rm/transaction_decoder.h"
@@ -11,8 +13,6 @@
 #include "tests/fuzz/entry_points.h"
 #include "tests/fuzz/exact_bytes.h"
 #include "tests/tools/observatory.h"
-#include "tools/view/compiled_schema.h"
-#include "tools/view/record_printer.h"
 
 namespace varve::fuzz {
 

@@ -10,6 +10,8 @@
 
 #include "base/result.h"
 #include "editlog/format/control.h"
+#include "library/json/json_element.h"
+#include "library/json/record_builder.h"
 #include "tests/support/crash_walker.h"
 #include "tests/tools/observatory_world.h"
 #include "tests/tools/view_in.h"
@@ -19,8 +21,6 @@
 #include "tools/log/log_importer.h"
 #include "tools/log/renumbering.h"
 #include "tools/view/import.h"
-#include "tools/view/json_element.h"
-#include "tools/view/record_builder.h"
 #include "tools/view/xml_sink.h"
 
 namespace varve {

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "base/bytes.h"
-#include "tools/view/compiled_schema.h"
+#include "library/json/compiled_schema.h"
 
 namespace varve::testing {
 

@@ -7,6 +7,7 @@
 #include "tools/view/control_printer.h"
 #include "tools/view/filter_check.h"
 #include "tools/view/frame_printer.h"
+#include "tools/view/record_values.h"
 
 namespace varve {
 
@@ -15,7 +16,7 @@ namespace {
 bool record_fits(const RecordPrinter* printer, Bytes record, const Filter& where) {
   if (where.empty()) return true;
   FilterSubject subject;
-  return printer != nullptr && printer->add_values(record, where, subject) &&
+  return printer != nullptr && add_values(*printer, record, where, subject) &&
          where.matches(subject);
 }
 

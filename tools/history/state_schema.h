@@ -8,7 +8,7 @@
 #include <string>
 
 #include "editlog/format/frame.h"
-#include "tools/view/record_printer.h"
+#include "library/json/record_printer.h"
 #include "varve/state_machine.h"
 
 namespace varve {

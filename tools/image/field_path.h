@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "tools/view/record_printer.h"
+#include "library/json/record_printer.h"
 
 namespace varve {
 

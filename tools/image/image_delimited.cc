@@ -5,9 +5,9 @@
 
 #include "base/result.h"
 #include "base/text/utf8.h"
+#include "library/json/element.h"
 #include "tools/image/commands.h"
 #include "tools/image/image_section.h"
-#include "tools/view/element.h"
 #include "tools/view/filter_check.h"
 
 namespace varve {

@@ -10,12 +10,12 @@
 #include "base/digest.h"
 #include "base/result.h"
 #include "base/text/utf8.h"
+#include "library/json/json_element.h"
+#include "library/json/record_printer.h"
 #include "tools/console/count_text.h"
 #include "tools/image/commands.h"
 #include "tools/image/key_table.h"
 #include "tools/view/filter_check.h"
-#include "tools/view/json_element.h"
-#include "tools/view/record_printer.h"
 
 namespace varve {
 namespace {

@@ -8,11 +8,11 @@
 #include "base/text/json_writer.h"
 #include "base/text/output.h"
 #include "base/text/utf8.h"
+#include "library/json/element.h"
 #include "tools/console/count_text.h"
 #include "tools/image/commands.h"
 #include "tools/image/histogram.h"
 #include "tools/image/image_section.h"
-#include "tools/view/element.h"
 #include "tools/view/filter_check.h"
 
 namespace varve {

@@ -4,6 +4,7 @@
 
 #include "base/text/json_writer.h"
 #include "tools/view/record_field.h"
+#include "tools/view/record_values.h"
 
 namespace varve {
 
@@ -41,7 +42,7 @@ bool SectionPrinter::fits(Bytes record, const Filter& where, Secrets secrets) co
   subject.add("txid", FilterNumber{image_.header().txid});
   subject.add("epoch", FilterNumber{image_.header().epoch});
   if (printer_ &&
-      !RecordPrinter(schema_.get(), printer_->type(), secrets).add_values(record, where, subject))
+      !add_values(RecordPrinter(schema_.get(), printer_->type(), secrets), record, where, subject))
     subject.fields.resize(3);
   return where.matches(subject);
 }

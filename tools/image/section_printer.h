@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "fsimage/image_reader.h"
-#include "tools/view/compiled_schema.h"
-#include "tools/view/record_printer.h"
+#include "library/json/compiled_schema.h"
+#include "library/json/record_printer.h"
 #include "tools/view/viewer.h"
 
 namespace varve {

@@ -12,7 +12,7 @@
 
 #include "base/kj_error.h"
 #include "base/result.h"
-#include "tools/console/kj_text.h"
+#include "base/text/kj_text.h"
 
 namespace varve {
 namespace {

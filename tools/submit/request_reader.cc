@@ -8,8 +8,8 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/result.h"
-#include "tools/view/json_element.h"
-#include "tools/view/record_builder.h"
+#include "library/json/json_element.h"
+#include "library/json/record_builder.h"
 
 namespace varve {
 

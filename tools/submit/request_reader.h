@@ -12,7 +12,7 @@
 #include <utility>
 #include <vector>
 
-#include "tools/view/compiled_schema.h"
+#include "library/json/compiled_schema.h"
 #include "tools/view/entry_reader.h"
 #include "varve/error.h"
 

@@ -7,7 +7,7 @@
 #include <string>
 #include <string_view>
 
-#include "tools/view/element.h"
+#include "library/json/element.h"
 #include "varve/error.h"
 
 namespace varve {

@@ -8,8 +8,8 @@
 #include <utility>
 
 #include "base/result.h"
+#include "base/text/kj_text.h"
 #include "base/text/nearest_word.h"
-#include "tools/console/kj_text.h"
 #include "tools/view/control_printer.h"
 #include "tools/view/filter_node.h"
 #include "tools/view/frame_printer.h"

@@ -13,8 +13,8 @@
 #include "base/seams.h"
 #include "base/task.h"
 #include "fsimage/image_reader.h"
+#include "library/json/record_printer.h"
 #include "tools/view/filter.h"
-#include "tools/view/record_printer.h"
 
 namespace varve {
 

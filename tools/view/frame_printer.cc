@@ -9,6 +9,7 @@
 #include "editlog/format/control.h"
 #include "tools/view/control_printer.h"
 #include "tools/view/record_field.h"
+#include "tools/view/record_values.h"
 
 namespace varve {
 
@@ -22,7 +23,7 @@ bool transaction_fits(const Filter& where, const RecordPrinter* records, const F
   subject.add("kind", std::string(kind_name(header.frame_kind())));
   if (records != nullptr && header.frame_kind() == FrameKind::kData) {
     // One that cannot be decoded has no fields.
-    auto added = records->add_values(transaction, where, subject);
+    auto added = add_values(*records, transaction, where, subject);
     if (added && where.asks_for("kind"))
       added = records->each_operation(transaction, [&](std::string_view name, std::uint64_t) {
         subject.add("kind", std::string(name));

@@ -13,8 +13,8 @@
 #include "base/text/json_writer.h"
 #include "editlog/format/repeat_finder.h"
 #include "editlog/segment/frame_reader.h"
-#include "tools/view/compiled_schema.h"
-#include "tools/view/record_printer.h"
+#include "library/json/compiled_schema.h"
+#include "library/json/record_printer.h"
 #include "tools/view/view_options.h"
 
 namespace varve {

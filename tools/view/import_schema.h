@@ -5,7 +5,7 @@
 #include <optional>
 #include <string>
 
-#include "tools/view/record_printer.h"
+#include "library/json/record_printer.h"
 
 namespace varve {
 

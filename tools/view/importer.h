@@ -6,7 +6,7 @@
 
 #include <kj/memory.h>
 
-#include "tools/view/element.h"
+#include "library/json/element.h"
 #include "tools/view/new_files.h"
 
 namespace varve {

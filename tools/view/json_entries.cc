@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "base/result.h"
-#include "tools/view/json_element.h"
+#include "library/json/json_element.h"
 
 namespace varve {
 

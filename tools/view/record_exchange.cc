@@ -6,9 +6,9 @@
 #include "base/check.h"
 #include "base/result.h"
 #include "editlog/control.capnp.h"
+#include "library/json/json_element.h"
+#include "library/json/record_builder.h"
 #include "tools/view/entry_fields.h"
-#include "tools/view/json_element.h"
-#include "tools/view/record_builder.h"
 
 namespace varve {
 

@@ -11,8 +11,8 @@
 #include <string>
 
 #include "editlog/format/frame.h"
-#include "tools/view/element.h"
-#include "tools/view/record_printer.h"
+#include "library/json/element.h"
+#include "library/json/record_printer.h"
 
 namespace varve {
 

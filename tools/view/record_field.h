@@ -3,7 +3,7 @@
 #pragma once
 
 #include "base/text/json_writer.h"
-#include "tools/view/record_printer.h"
+#include "library/json/record_printer.h"
 
 namespace varve {
 

@@ -8,8 +8,8 @@
 #include <string>
 #include <vector>
 
+#include "library/json/record_printer.h"
 #include "tools/view/filter.h"
-#include "tools/view/record_printer.h"
 #include "varve/types.h"
 
 namespace varve {

@@ -9,7 +9,7 @@
 
 #include "base/check.h"
 #include "base/text/utf8.h"
-#include "tools/view/json_element.h"
+#include "library/json/json_element.h"
 
 namespace varve {
 

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "tools/view/element.h"
+#include "library/json/element.h"
 
 namespace varve {
 

@@ -1,11 +1,11 @@
-#include "tools/view/compiled_schema.h"
+#include "library/json/compiled_schema.h"
 
 #include <gmock/gmock.h>
 
 #include "base/bytes.h"
+#include "library/json/record_printer.h"
 #include "tests/support/exhaustive_stride.h"
 #include "tests/tools/observatory.h"
-#include "tools/view/record_printer.h"
 
 namespace varve {
 namespace {

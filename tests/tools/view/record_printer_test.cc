@@ -1,4 +1,4 @@
-#include "tools/view/record_printer.h"
+#include "library/json/record_printer.h"
 
 #include <capnp/schema.capnp.h>
 #include <capnp/serialize.h>

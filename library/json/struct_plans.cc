@@ -1,6 +1,6 @@
-#include "tools/view/struct_plans.h"
+#include "library/json/struct_plans.h"
 
-#include "tools/console/kj_text.h"
+#include "base/text/kj_text.h"
 
 namespace varve {
 

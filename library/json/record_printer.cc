@@ -1,4 +1,4 @@
-#include "tools/view/record_printer.h"
+#include "library/json/record_printer.h"
 
 #include <capnp/any.h>
 #include <capnp/dynamic.h>
@@ -16,104 +16,10 @@
 #include "base/check.h"
 #include "base/kj_error.h"
 #include "base/result.h"
-#include "tools/console/kj_text.h"
-#include "tools/view/compiled_schema.h"
-#include "tools/view/filter.h"
+#include "base/text/kj_text.h"
+#include "library/json/compiled_schema.h"
 
 namespace varve {
-namespace {
-
-// The fields of a record, as a filter asks for them.
-
-constexpr unsigned kLevelsMax = 64;
-constexpr std::uint64_t kFieldsMax = 1u << 20;
-
-// The number that a viewer prints for a Float32: 0.1, and not 0.10000000149.
-double as_printed(float value) {
-  std::array<char, 64> digits{};
-  double wide = value;
-  std::from_chars(digits.data(),
-                  std::to_chars(digits.data(), digits.data() + digits.size(), value).ptr, wide);
-  return wide;
-}
-
-class ValueCollector {
- public:
-  ValueCollector(const Filter& filter, const CompiledSchema* secrets_of, FilterSubject& subject)
-      : filter_(filter), secrets_of_(secrets_of), subject_(subject) {}
-
-  void add_struct(capnp::DynamicStruct::Reader value, const std::string& path, unsigned level) {
-    KJ_REQUIRE(level < kLevelsMax, "values are nested too deeply");
-    const auto fields = value.getSchema().getNonUnionFields();
-    for (auto field : fields) add_field(value, field, path, level);
-    KJ_IF_MAYBE (chosen, value.which()) add_field(value, *chosen, path, level);
-  }
-
- private:
-  void add_field(capnp::DynamicStruct::Reader owner, capnp::StructSchema::Field field,
-                 const std::string& path, unsigned level) {
-    KJ_REQUIRE(++fields_ < kFieldsMax, "more values than a record can hold");
-    if (secrets_of_ != nullptr && secrets_of_->is_secret(field)) return;
-    const std::string_view name = view(field.getProto().getName());
-    const std::string own = path.empty() ? std::string(name) : path + "." + std::string(name);
-    const bool there = field.getProto().isGroup() || owner.has(field, capnp::HasMode::NON_NULL);
-    if (there) add_value(owner.get(field), field.getType(), own, filter_.asks_for(name), level);
-  }
-  void add_value(capnp::DynamicValue::Reader value, capnp::Type type, const std::string& path,
-                 bool wanted, unsigned level) {
-    switch (value.getType()) {
-      case capnp::DynamicValue::STRUCT:
-        if (wanted) subject_.add(path, true);
-        return add_struct(value.as<capnp::DynamicStruct>(), path, level + 1);
-      case capnp::DynamicValue::LIST:
-        for (auto element : value.as<capnp::DynamicList>())
-          add_value(element, type.asList().getElementType(), path, wanted, level + 1);
-        return;
-      default:
-        if (wanted && type.isFloat32()) return subject_.add(path, as_printed(value.as<float>()));
-        if (wanted) add_scalar(value, path);
-    }
-  }
-  void add_scalar(capnp::DynamicValue::Reader value, const std::string& path) {
-    switch (value.getType()) {
-      case capnp::DynamicValue::BOOL:
-        return subject_.add(path, value.as<bool>());
-      case capnp::DynamicValue::INT:
-        return subject_.add(path, FilterNumber{value.as<std::int64_t>()});
-      case capnp::DynamicValue::UINT:
-        return subject_.add(path, FilterNumber{value.as<std::uint64_t>()});
-      case capnp::DynamicValue::FLOAT:
-        return subject_.add(path, value.as<double>());
-      case capnp::DynamicValue::TEXT:
-        return subject_.add(path, std::string(view(value.as<capnp::Text>())));
-      case capnp::DynamicValue::ENUM: {
-        const auto chosen = value.as<capnp::DynamicEnum>();
-        KJ_IF_MAYBE (known, chosen.getEnumerant())
-          subject_.add(path, std::string(view(known->getProto().getName())));
-        else
-          subject_.add(path, FilterNumber{chosen.getRaw()});
-        return;
-      }
-      default:
-        return subject_.add(path, true);  // it is there
-    }
-  }
-
-  const Filter& filter_;
-  const CompiledSchema* secrets_of_;
-  FilterSubject& subject_;
-  std::uint64_t fields_ = 0;
-};
-
-// Adds those that the filter asks for. `secrets_of`: hides the fields that this schema marks;
-// nullptr: none. Throws kj::Exception when the record is not sound.
-void add_values(capnp::DynamicStruct::Reader record, const Filter& filter,
-                const CompiledSchema* secrets_of, FilterSubject& subject) {
-  ValueCollector(filter, secrets_of, subject).add_struct(record, "", 0);
-}
-
-}  // namespace
-
 namespace {
 
 // MessageView reads 64 levels. The printer also counts groups, and the values at the last level.
@@ -348,13 +254,6 @@ Result<void> RecordPrinter::each_operation(Bytes record, const OperationUse& use
       for (auto element : root.get(field.field).as<capnp::DynamicList>())
         take(element.as<capnp::DynamicStruct>());
     }
-  });
-}
-
-Result<void> RecordPrinter::add_values(Bytes record, const Filter& filter,
-                                       FilterSubject& subject) const {
-  return read(record, [&](capnp::DynamicStruct::Reader value) {
-    varve::add_values(value, filter, secrets_ == Secrets::kHide ? schema_ : nullptr, subject);
   });
 }
 

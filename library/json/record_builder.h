@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <string>
 
-#include "tools/view/element.h"
+#include "library/json/element.h"
 #include "varve/error.h"
 
 namespace varve {

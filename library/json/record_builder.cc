@@ -1,4 +1,4 @@
-#include "tools/view/record_builder.h"
+#include "library/json/record_builder.h"
 
 #include <capnp/any.h>
 #include <capnp/dynamic.h>
@@ -14,7 +14,7 @@
 
 #include "base/kj_error.h"
 #include "base/result.h"
-#include "tools/console/kj_text.h"
+#include "base/text/kj_text.h"
 
 namespace varve {
 

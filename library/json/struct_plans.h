@@ -13,7 +13,7 @@
 #include <unordered_map>
 #include <vector>
 
-#include "tools/view/compiled_schema.h"
+#include "library/json/compiled_schema.h"
 
 namespace varve {
 

@@ -3,7 +3,7 @@
 
 #include <string_view>
 
-#include "tools/view/element.h"
+#include "library/json/element.h"
 #include "varve/error.h"
 
 namespace varve {

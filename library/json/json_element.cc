@@ -1,11 +1,12 @@
-#include "tools/view/json_element.h"
-
-#include <nlohmann/json.hpp>
+#include "library/json/json_element.h"
 
 #include <algorithm>
 #include <utility>
 
 #include "base/text/utf8.h"
+
+#if __has_include(<nlohmann/json.hpp>)
+#include <nlohmann/json.hpp>
 
 namespace varve {
 
@@ -99,3 +100,8 @@ Result<Element> element_from_json(std::string_view text) {
 }
 
 }  // namespace varve
+#else
+varve::Result<varve::Element> varve::element_from_json(std::string_view /*text*/) {
+  return fail(ErrorCode::kInvalidArgument, "this Varve was built without nlohmann-json3-dev");
+}
+#endif

@@ -11,9 +11,8 @@
 #include <functional>
 
 #include "base/text/json_writer.h"
-#include "tools/view/compiled_schema.h"
-#include "tools/view/filter.h"
-#include "tools/view/struct_plans.h"
+#include "library/json/compiled_schema.h"
+#include "library/json/struct_plans.h"
 #include "varve/error.h"
 
 namespace varve {
@@ -39,8 +38,7 @@ class RecordPrinter {
 
   // Precondition: `record` is 8-byte aligned.
   Result<void> print(Bytes record, JsonWriter& json) const;
-  // Adds the fields that the filter asks for, but no secrets unless the user asked for them.
-  Result<void> add_values(Bytes record, const Filter& filter, FilterSubject& subject) const;
+
   // Calls `use` with the name and the size of each operation in a transaction. An operation is the
   // chosen member of a union: of the root, or else of the structs in the root's fields and lists.
   using OperationUse = std::function<void(std::string_view name, std::uint64_t bytes)>;

@@ -1,4 +1,4 @@
-#include "tools/view/element.h"
+#include "library/json/element.h"
 
 #include <fmt/format.h>
 

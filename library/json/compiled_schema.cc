@@ -1,4 +1,4 @@
-#include "tools/view/compiled_schema.h"
+#include "library/json/compiled_schema.h"
 
 #include <capnp/message.h>
 #include <capnp/schema.capnp.h>
@@ -10,8 +10,8 @@
 #include "base/bytes.h"
 #include "base/kj_error.h"
 #include "base/text/json_writer.h"
-#include "tools/console/kj_text.h"
-#include "tools/view/record_printer.h"
+#include "base/text/kj_text.h"
+#include "library/json/record_printer.h"
 
 namespace varve {
 
