@@ -38,6 +38,9 @@ struct ServiceOptions {
   // one of them has that right, and one that is removed has it no more, also on open connections.
   // Other keys need a restart. read() sets it; empty: no file is followed.
   std::string file;
+  // host:port of the HTTP interface (docs/reference/http.md), with the certificates, `writers` and
+  // `readers` of the replica. Port 0: any; empty: nowhere.
+  std::string api{};
 
   // Changes nothing on disk. kInvalidArgument names the line; kIo: the file cannot be read.
   static Result<ServiceOptions> read(const std::string& file);
@@ -87,6 +90,9 @@ class Service {
   // The same, but SIGTERM and SIGINT call stop(), and SIGHUP calls reload(). It handles
   // these three signals only until it returns. kBusy: another call in this process handles them.
   virtual Result<void> run_until_signal() = 0;
+
+  // Of ServiceOptions::api; 0: there is none.
+  virtual unsigned port_of_http_api() const { return 0; }
 };
 
 }  // namespace varve

@@ -100,6 +100,17 @@ class LoopReplica final : public LoopEngine<Replica> {
     return watches_->start(question, std::move(on_answer), seen);
   }
 
+  // A refusal must not wait behind the transactions of other peers.
+  bool try_submit_as(const std::string& peer, const SubmissionId* id, Bytes transaction,
+                     Completion& done) {
+    std::optional<Error> unfit = refusal_of(machine(), transaction);
+    if (!unfit) unfit = refusal_of_submitter(machine(), peer, transaction);
+    if (!unfit)
+      return queue().submit(transaction, done, SubmitQueue::Full::kRefuse, std::nullopt, id);
+    done(fail(*std::move(unfit)));
+    return true;
+  }
+
   Result<void> close() override {
     auto closed = LoopEngine::close();
     if (loop().is_current()) return closed;
@@ -338,6 +349,11 @@ Result<View> LoopReplica::view(AtLeast wanted) const {
 }
 
 }  // namespace
+
+bool try_submit_as(Replica& replica, const std::string& peer, const SubmissionId* id,
+                   Bytes transaction, Engine::Completion done) {
+  return dynamic_cast<LoopReplica&>(replica).try_submit_as(peer, id, transaction, done);
+}
 
 Result<std::unique_ptr<Replica>> Replica::start(Options options, ReplicaOptions roles,
                                                 StateMachine& machine) {

@@ -24,6 +24,7 @@
 #include "library/api/service_options.h"
 #include "library/api/stop_signals.h"
 #include "library/config/file_watch.h"
+#include "library/http/api_server.h"
 
 namespace varve {
 namespace {
@@ -49,6 +50,7 @@ class WholeService final : public Service {
     if (file_.can_be_read_again())
       names_of_file_ = ServiceNames::read(options_.file).value_or(ServiceNames());
     TRY(open_pages());
+    TRY(start_api());
     TRY(open_node());
     // The keeper starts first: the replica's start may block until an operator adds its name to the
     // node's lists in the file.
@@ -61,6 +63,7 @@ class WholeService final : public Service {
       log(LogLevel::kWarning,
           "nobody leads until a program calls lead(): the journal's address "
           "lacks ?elect=yes");
+    TRY(serve_api(machine));
     fetch_status();
     is_open_ = true;
     announce();
@@ -70,6 +73,7 @@ class WholeService final : public Service {
   Replica& replica() override { return *replica_; }
   EmbeddedNode* node() override { return node_.get(); }
   unsigned http_port() const override { return http_port_; }
+  unsigned port_of_http_api() const override { return api_port_; }
 
   Result<void> reload() override {
     Result<void> first = ok();
@@ -78,6 +82,7 @@ class WholeService final : public Service {
     };
     if (node_ && options_.node->tls.any()) note(node_->reload_certificates());
     if (options_.engine.tls.any()) note(replica_->reload_certificates());
+    if (api_) note(api_->reload_certificates());
     if (file_.can_be_read_again()) note(reload_names());
     return first;
   }
@@ -87,6 +92,7 @@ class WholeService final : public Service {
       set_under_mutex([this] { ending_ = true; });
       if (keeper_.joinable()) keeper_.join();
       const Result<void> closed = replica_ ? replica_->close() : ok();
+      if (api_) api_->stop();
       const Result<void> node_stopped = node_ ? node_->stop() : ok();
       pages_ = nullptr;
       set_under_mutex([&] {
@@ -180,6 +186,40 @@ class WholeService final : public Service {
     return ok();
   }
 
+  Result<void> start_api() {
+    if (options_.api.empty()) return ok();
+    const std::optional<HostPort> address = parse_host_port(options_.api);
+    if (!address ||
+        !(options_.engine.tls.any() || options_.replica.allow_insecure || address->is_loopback()))
+      return fail(ErrorCode::kInvalidArgument,
+                  fmt::format("option api is \"{}\"; it must be host:port, and on loopback without "
+                              "tls or allow_insecure",
+                              options_.api));
+    ASSIGN_OR_RETURN(
+        api_, ApiServer::start({options_.api, options_.engine.tls, options_.replica.connections_max,
+                                options_.engine.log}));
+    return ok();
+  }
+
+  // The port opens last, so a balancer sends nothing to a replica that is still starting.
+  Result<void> serve_api(const StateMachine& machine) {
+    if (!api_) return ok();
+    std::array<SchemaInfo, 3> schemas;
+    replica_->inspect([&] {
+      schemas = {schema_of_machine(machine), machine.query_schema(), schema_of_calls(machine)};
+    });
+    const std::scoped_lock lock(naming_);
+    ASSIGN_OR_RETURN(api_port_,
+                     api_->serve({*replica_, std::bind_front(try_submit_as, std::ref(*replica_))},
+                                 schemas, api_roles()));
+    return ok();
+  }
+
+  // Precondition: naming_ is held.
+  PeerRoles api_roles() const {
+    return {options_.engine.tls.any(), names_.writers, names_.readers, {}};
+  }
+
   Result<void> open_node() {
     if (!options_.node) return ok();
     EmbeddedNodeOptions own = *options_.node;
@@ -222,6 +262,7 @@ class WholeService final : public Service {
     if (node_) text += fmt::format(", node at port {}", node_->port());
     if (replica_->port() != 0) text += fmt::format(", replica at port {}", replica_->port());
     if (http_port_ != 0) text += fmt::format(", pages at port {}", http_port_);
+    if (api_port_ != 0) text += fmt::format(", HTTP at port {}", api_port_);
     log(LogLevel::kInfo, text);
   }
 
@@ -262,6 +303,7 @@ class WholeService final : public Service {
   Result<void> give_names() {
     if (node_ && options_.node->tls.any())
       TRY(node_->set_names(names_.node_writers, names_.node_readers, names_.node_admins));
+    if (api_) api_->set_roles(api_roles());
     return replica_ ? replica_->set_names(names_.writers, names_.readers) : ok();
   }
 
@@ -289,6 +331,8 @@ class WholeService final : public Service {
   ReplicaMirror mirror_;
   std::unique_ptr<ReplicaPages> pages_;
   std::unique_ptr<EmbeddedNode> node_;
+  std::unique_ptr<ApiServer> api_;  // outlives the replica
+  unsigned api_port_ = 0;
   std::unique_ptr<Replica> replica_;  // set once, under both mutexes
   std::thread keeper_;
 };

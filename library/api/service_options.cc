@@ -86,7 +86,8 @@ Result<ServiceOptions> ServiceOptions::read(const std::string& file) {
                          .replica = config.replica,
                          .http = config.service.http,
                          .http_hosts = config.service.http_hosts,
-                         .file = whole_path(file)};
+                         .file = whole_path(file),
+                         .api = config.service.api};
   options.engine.log = log_to(STDERR_FILENO, LogLevel::kInfo, microseconds_since_1970);
   if (has_node) options.node = config.node;
   return options;

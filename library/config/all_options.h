@@ -22,6 +22,7 @@ struct AllOptions {
   struct {
     std::string http;
     std::vector<std::string> http_hosts;
+    std::string api;
   } service;
 
   // False: a service does not use `node`, although its journal has nodes.

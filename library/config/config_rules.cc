@@ -25,6 +25,7 @@ class Rules {
   Result<void> check_service(bool has_node) const {
     if (has_node) TRY(check());
     TRY(check_certificate());
+    TRY(check_listener("replica.api", config_.service.api, config_.uses_tls()));
     TRY(check_listener("replica.listen", config_.replica.listen, config_.uses_tls()));
     TRY(check_listener(setting_of(settings_, "replica.http") == nullptr ? "http" : "replica.http",
                        config_.service.http, false));

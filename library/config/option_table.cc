@@ -195,6 +195,8 @@ std::vector<OptionRow> make_option_table() {
        "Address to which clients and the other replicas connect; port 0: any."},
       {{FIELD(replica.address)}, kAddress,
        "Where the others reach replica.listen. With TLS it has the certificate's name."},
+      {{FIELD(service.api)}, kAddressOrEmpty,
+       "Address of the HTTP interface for clients. Empty: there is none."},
       {{FIELD(service.http)}, kAddressOrEmpty,
        "Address of the replica's metrics alone. Not set: a file's http, if the journal has no "
        "nodes."},

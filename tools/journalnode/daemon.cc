@@ -158,7 +158,8 @@ Result<std::vector<std::string>> check_files(const AllOptions& config) {
                 fmt::format("dir {} is not a directory", config.node.directory));
   TRY(check_ports_differ({{"http", config.node.http},
                           {"listen", config.node.listen},
-                          {"replica.listen", config.replica.listen}}));
+                          {"replica.listen", config.replica.listen},
+                          {"replica.api", config.service.api}}));
   if (config.engine.transaction_bytes_max == 0)
     return fail(ErrorCode::kInvalidArgument,
                 "replica.transaction_bytes_max is 0, which refuses each write: name a size");

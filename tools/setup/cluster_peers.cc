@@ -168,6 +168,7 @@ Result<ClusterFiles> init_cluster(const ClusterOrder& order) {
   TRY(folder.drafts.file(folder.home / kAuthoritiesFile, folder.authority.certificate));
   TRY(write_first_key(folder, kOperatorName));
   AllOptions shared = changed_config({}, {.hosts = folder.hosts});
+  shared.service.api = "0.0.0.0:0";  // each host gets its own address
   shared.engine.journal = folder.done.journal;
   for (auto* list : {&shared.node.writers, &shared.node.readers, &shared.node.admins,
                      &shared.replica.writers, &shared.replica.readers})

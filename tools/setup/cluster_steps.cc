@@ -160,6 +160,12 @@ NextSteps steps_after_init(const ClusterOrder& order, const ClusterFiles& files)
   steps.run("varve journal format --timeout 1m");
   if (!order.program.empty()) steps.run("varve ha wait-active --timeout 1m");
   steps.run("varve doctor");
+  if (const unsigned port = api_port_of(files.hosts.front(), files.hosts); port != 0) {
+    steps.say("While your program runs, this shows its HTTP interface:");
+    steps.say(fmt::format("  curl --cacert {} --cert {} --key {} https://{}:{}/v1/openapi.json",
+                          steps.path(kAuthoritiesFile), steps.path("operator.pem"),
+                          steps.path("operator.key"), files.hosts.front().host, port));
+  }
   steps.say("Keep authority.key secret: it can make certificates with all rights.");
   return steps.take();
 }

@@ -27,6 +27,14 @@ void add_name(std::vector<std::string>& list, const std::string& name) {
 
 }  // namespace
 
+unsigned api_port_of(const HostPort& host, const std::vector<HostPort>& all) {
+  constexpr unsigned kEphemeralPortMin = 32'768;
+  const unsigned port = host.port + 2U;
+  if (!host.is_loopback())
+    return port > UINT16_MAX || port == kNodePort - kPagesBelow ? host.port - 2U : port;
+  return port < kEphemeralPortMin && std::ranges::count(all, port, &HostPort::port) == 0 ? port : 0;
+}
+
 std::string host_config_text(const HostPort& host, const std::vector<HostPort>& all,
                              const std::filesystem::path& folder, const AllOptions& shared) {
   const bool local = host.is_loopback();
@@ -40,9 +48,12 @@ std::string host_config_text(const HostPort& host, const std::vector<HostPort>& 
   // A firewall needs a fixed port. On loopback any will do, for the journal tells it to the others.
   const unsigned beside =
       host.port == 65'535 || host.port + 1U == pages ? host.port - 1U : host.port + 1U;
-  const std::string replica =
+  std::string replica =
       local ? fmt::format("listen = \"{}:0\"", host.host)
             : fmt::format("listen = \"0.0.0.0:{1}\"\naddress = \"{0}:{1}\"", host.host, beside);
+  if (!shared.service.api.empty())
+    replica +=
+        fmt::format("\napi = \"{}:{}\"", local ? host.host : "0.0.0.0", api_port_of(host, all));
   return fmt::format(
       R"(# {host}: for `journalnode --config`, and for varve::Service.
 # reference/configuration.md has every key.

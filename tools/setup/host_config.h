@@ -24,6 +24,8 @@ struct PeerChange {
 std::string host_config_text(const HostPort& host, const std::vector<HostPort>& all,
                              const std::filesystem::path& folder, const AllOptions& shared);
 
+// Of the HTTP interface. 0: any, because on loopback the usual one may be in use.
+unsigned api_port_of(const HostPort& host, const std::vector<HostPort>& all);
 // `stem` names the certificate and its key.
 std::string profile_text(const std::string& journal, const std::string& stem);
 

@@ -28,6 +28,7 @@
 #include "journal/kinds/replica_survey.h"
 #include "library/json/compiled_schema.h"
 #include "library/json/record_printer.h"
+#include "library/json/reply_json.h"
 #include "library/records/canonical_form.h"
 #include "tools/console/exit_status.h"
 #include "tools/submit/request_reader.h"
@@ -104,10 +105,7 @@ Result<void> ReplyPrinter::use_schema(const SchemaInfo& schema) {
 }
 
 bool ReplyPrinter::print_fields(const Reply& reply, JsonWriter& json) const {
-  if (!answers_) return false;
-  const Bytes data = as_bytes(reply.data);
-  const std::vector<std::byte> aligned(data.begin(), data.end());
-  return defect_of_form(aligned).empty() && answers_->print(aligned, json).has_value();
+  return answers_ && write_reply_fields(*answers_, reply, json);
 }
 
 bool ReplyPrinter::send(const TypedRequest& request, const Send& send) {
@@ -204,13 +202,7 @@ void ReplyPrinter::print_json(const Result<Answer>& done) {
   if (done) {
     json.field("txid", done->txid.value);
     json.field("code", done->reply.code);
-    std::string_view rest = done->reply.data;
-    while (!rest.empty() && utf8_length(rest) > 0) rest.remove_prefix(utf8_length(rest));
-    json.key(rest.empty() ? "data" : "data_hex");
-    if (rest.empty())
-      json.text(done->reply.data);
-    else
-      json.hex(as_bytes(done->reply.data));
+    write_reply_data(done->reply, json);
     if (JsonWriter fields; print_fields(done->reply, fields)) json.key("answer"), json.copy(fields);
   } else {
     json.field("error", to_string(done.error().code()));

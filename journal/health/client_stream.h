@@ -1,0 +1,70 @@
+// Makes KJ's HTTP server close a connection when its client expects that.
+#pragma once
+
+#include <kj/async-io.h>
+#include <kj/compat/http.h>
+
+#include <cctype>
+#include <string>
+#include <string_view>
+
+namespace varve {
+
+inline bool asks_to_close(const kj::HttpHeaders& headers) {
+  std::string options;
+  KJ_IF_MAYBE (value, headers.get(kj::HttpHeaderId::CONNECTION)) options = value->cStr();
+  for (char& c : options) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+  return options.find("close") != std::string::npos;
+}
+
+#pragma GCC diagnostic push
+#pragma GCC diagnostic ignored "-Wnon-virtual-dtor"  // as in page_service.h
+
+// A client's connection. KJ ignores a request's version and "Connection: close", and waits for the
+// next request. This stream then tells KJ that the client has ended, so KJ closes it.
+class ClientStream final : public kj::AsyncIoStream {
+ public:
+  explicit ClientStream(kj::Own<kj::AsyncIoStream> inner) : inner_(kj::mv(inner)) {}
+
+  void note_request(const kj::HttpHeaders& headers) {
+    ended_ = ended_ || line_end_.ends_with(kOldVersion) || asks_to_close(headers);
+  }
+
+  kj::Promise<std::size_t> tryRead(void* buffer, std::size_t least, std::size_t most) override {
+    if (ended_) return std::size_t{0};
+    return inner_->tryRead(buffer, least, most).then([this, buffer](std::size_t count) {
+      note_bytes({static_cast<const char*>(buffer), count});
+      return count;
+    });
+  }
+  kj::Promise<void> write(const void* buffer, std::size_t size) override {
+    return inner_->write(buffer, size);
+  }
+  kj::Promise<void> write(kj::ArrayPtr<const kj::ArrayPtr<const kj::byte>> pieces) override {
+    return inner_->write(pieces);
+  }
+  kj::Promise<void> whenWriteDisconnected() override { return inner_->whenWriteDisconnected(); }
+  void shutdownWrite() override { inner_->shutdownWrite(); }
+  void abortRead() override { inner_->abortRead(); }
+
+ private:
+  static constexpr std::string_view kOldVersion = "HTTP/1.0";
+
+  void note_bytes(std::string_view bytes) {
+    for (const char c : bytes) {
+      if (has_first_line_) return;
+      has_first_line_ = c == '\n' && !line_end_.empty();
+      if (c != '\r' && c != '\n') line_end_ += c;
+      if (line_end_.size() > kOldVersion.size()) line_end_.erase(0, 1);
+    }
+  }
+
+  kj::Own<kj::AsyncIoStream> inner_;
+  std::string line_end_;  // the last characters of the first line
+  bool has_first_line_ = false;
+  bool ended_ = false;
+};
+
+#pragma GCC diagnostic pop
+
+}  // namespace varve

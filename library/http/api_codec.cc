@@ -1,0 +1,159 @@
+#include "library/http/api_codec.h"
+
+#include <fmt/format.h>
+
+#include <charconv>
+#include <utility>
+
+#include "base/bytes.h"
+#include "base/digest.h"
+#include "base/result.h"
+#include "editlog/format/txid_limit.h"
+#include "library/http/open_api.h"
+#include "library/json/json_element.h"
+#include "library/json/record_builder.h"
+#include "library/json/reply_json.h"
+
+namespace varve {
+namespace {
+
+tl::unexpected<Error> bad_field(std::string_view name, std::string_view expected) {
+  return fail(ErrorCode::kInvalidArgument,
+              fmt::format("{}: expected {}", name.substr(0, 100), expected));
+}
+
+Result<void> take_parameter(std::string_view name, std::string_view value, ApiRequest& request) {
+  const std::optional<std::uint64_t> number = number_from_text<std::uint64_t>(value);
+  if (name == "at_least") {
+    if (!number) return bad_field(name, "a txid");
+    request.wanted = AtLeast{TxId{*number}};
+  } else if (name == "wait") {
+    if (!number || *number > kApiWaitSecondsMax)
+      return bad_field(name, fmt::format("0 to {} seconds", kApiWaitSecondsMax));
+    request.wait = std::chrono::seconds(*number);
+  } else if (name == "tag") {
+    const char* const end = value.data() + value.size();
+    if (value.size() != 16 || std::from_chars(value.begin(), end, request.tag, 16).ptr != end)
+      return bad_field(name, "the 16 hexadecimal digits of an earlier answer");
+  } else {
+    return bad_field(name, "one of the parameters at_least, tag and wait");
+  }
+  return ok();
+}
+
+// Each certificate has its own clients, so no peer can use up the numbers of another one. A request
+// does not say how old its client is, so a forgotten client counts as a new one.
+Result<SubmissionId> id_in(const ApiInput& input) {
+  if (!input.client || input.client->empty() || input.client->size() > kApiClientBytesMax)
+    return bad_field("Varve-Client", fmt::format("1 to {} characters", kApiClientBytesMax));
+  const std::uint64_t number =
+      number_from_text<std::uint64_t>(input.number.value_or("")).value_or(0);
+  if (number == 0) return bad_field("Varve-Number", "the number of this client's write, from 1");
+  const Digest client = digest_of(as_bytes(fmt::format("{}\n{}", input.peer, *input.client)));
+  return SubmissionId{{Uuid{client.low | 1U, client.high}, TxId{kTxidMax}}, number};
+}
+
+unsigned status_for(ErrorCode code) {
+  switch (code) {
+    case ErrorCode::kInvalidArgument:
+      return 400;
+    case ErrorCode::kPermission:
+      return 403;
+    case ErrorCode::kOutOfOrder:
+      return 409;
+    case ErrorCode::kExpired:
+      return 410;
+    case ErrorCode::kTooLarge:
+      return 413;
+    case ErrorCode::kRefused:
+      return 422;
+    case ErrorCode::kOutcomeUnknown:
+      return 504;
+    case ErrorCode::kNoSpace:
+      return 507;
+    default:
+      return 503;
+  }
+}
+
+}  // namespace
+
+ApiResponse api_error(const Error& error, unsigned status) {
+  JsonWriter json;
+  json.begin_object();
+  json.field("error", to_string(error.code()));
+  json.field("text", error.text());
+  json.flag("may_have_taken_effect",
+            error.code() == ErrorCode::kOutcomeUnknown || error.code() == ErrorCode::kExpired);
+  json.end_object();
+  return {status != 0 ? status : status_for(error.code()), json.whole() + "\n"};
+}
+
+std::string tag_text(const Answer& answer) {
+  return fmt::format("{:016x}", SeenAnswer::of(answer).tag);
+}
+
+Result<ApiCodec> ApiCodec::of(const std::array<SchemaInfo, 3>& schemas) {
+  ApiCodec codec;
+  for (std::size_t route = 0; route < schemas.size(); ++route) {
+    const SchemaInfo& info = schemas.at(route);
+    ApiTypes& types = codec.types_.at(route);
+    if (info.compiled.empty()) continue;
+    ASSIGN_OR_RETURN(types.schema, CompiledSchema::load(as_bytes(info.compiled)));
+    ASSIGN_OR_RETURN(types.request, types.schema->struct_type(info.transaction_type));
+    if (info.answer_type == 0) continue;
+    ASSIGN_OR_RETURN(const capnp::StructSchema answer, types.schema->struct_type(info.answer_type));
+    types.answer.emplace(types.schema.get(), answer, Secrets::kShow);  // as a Client gets them
+  }
+  codec.open_api_ = open_api_document(schemas.front().name, codec.types_);
+  return codec;
+}
+
+Result<ApiRequest> ApiCodec::decode(const ApiInput& input) const {
+  ApiRequest request;
+  for (std::string_view rest = input.parameters; !rest.empty();) {
+    const std::string_view pair = rest.substr(0, rest.find('&'));
+    rest.remove_prefix(std::min(rest.size(), pair.size() + 1));
+    const std::string_view name = pair.substr(0, pair.find('='));
+    if (input.route != ApiRoute::kQuery) return bad_field(name, "no parameter on this route");
+    TRY(take_parameter(name, pair.substr(std::min(pair.size(), name.size() + 1)), request));
+  }
+  if (input.route == ApiRoute::kSubmit && (input.client || input.number)) {
+    ASSIGN_OR_RETURN(request.id, id_in(input));
+  }
+  const ApiTypes& types = types_.at(static_cast<std::size_t>(input.route));
+  if (!types.request) {
+    request.bytes = input.body;
+    return request;
+  }
+  ASSIGN_OR_RETURN(const Element fields, element_from_json(input.body));
+  ASSIGN_OR_RETURN(request.bytes,
+                   build_record(*types.request, fields, RecordLayout::kCanonical, Nulls::kVoid));
+  return request;
+}
+
+ApiResponse ApiCodec::encode(ApiRoute route, Result<Answer> result) const {
+  if (!result) {
+    // Nobody knows whether the function of such a call has run.
+    const bool is_lost = route == ApiRoute::kCall && status_for(result.error().code()) == 503;
+    return api_error(is_lost ? result.error().with_code(ErrorCode::kOutcomeUnknown)
+                             : result.error());
+  }
+  const ApiTypes& types = types_.at(static_cast<std::size_t>(route));
+  if (!types.request) return {.body = result->reply.data, .plain = *std::move(result)};
+  JsonWriter json;
+  json.begin_object();
+  json.field("txid", result->txid.value);
+  json.field("code", result->reply.code);
+  if (JsonWriter fields; types.answer && write_reply_fields(*types.answer, result->reply, fields)) {
+    json.key("answer");
+    json.copy(fields);
+  } else {
+    write_reply_data(result->reply, json);
+  }
+  if (route == ApiRoute::kQuery) json.field("tag", tag_text(*result));
+  json.end_object();
+  return {.body = json.whole() + "\n"};
+}
+
+}  // namespace varve

@@ -1,0 +1,271 @@
+#include "library/http/open_api.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <functional>
+#include <limits>
+#include <vector>
+
+#include "base/text/json_writer.h"
+#include "base/text/kj_text.h"
+#include "varve/version.h"
+
+namespace varve {
+namespace {
+
+// A generic struct may name itself with ever new arguments.
+constexpr std::size_t kDescribedTypesMax = 10'000;
+
+class OpenApiWriter {
+ public:
+  std::string write(const std::string& program, const std::array<ApiTypes, 3>& routes) {
+    json_.begin_object();
+    json_.field("openapi", "3.1.0");
+    object("info", [&] {
+      json_.field("title", program.empty() ? "varve" : program);
+      json_.field("version", VARVE_VERSION);
+    });
+    object("paths", [&] {
+      route(ApiRoute::kSubmit, "Commit a transaction", routes[0]);
+      route(ApiRoute::kQuery, "Read the state, or wait until the answer changes", routes[1]);
+      route(ApiRoute::kCall, "Send the leader a request that is not logged", routes[2]);
+    });
+    object("components/schemas", [&] {
+      error_type();
+      // NOLINTNEXTLINE(modernize-loop-convert): each one may add others
+      for (std::size_t i = 0; i < named_.size(); ++i) {
+        const Named named = named_[i];
+        object(named.name, [&] { definition(named.type); });
+      }
+    });
+    json_.end_object();
+    return json_.whole() + "\n";
+  }
+
+ private:
+  using Fill = std::function<void()>;
+  struct Named {
+    capnp::Schema type;
+    std::string name;
+  };
+
+  void member(std::string_view key, const Fill& fill) {
+    json_.key(key);
+    json_.begin_object();
+    fill();
+    json_.end_object();
+  }
+  // Objects within each other: "a/b".
+  void object(std::string_view path, const Fill& fill) {
+    const std::size_t slash = path.find('/');
+    if (slash == std::string_view::npos) return member(path, fill);
+    member(path.substr(0, slash), [&] { object(path.substr(slash + 1), fill); });
+  }
+  void plain(std::string_view key, const char* type) {
+    member(key, [&] { json_.field("type", type); });
+  }
+
+  void content(bool is_json, const Fill& schema) {
+    object("content", [&] {
+      member(is_json ? "application/json" : "application/octet-stream", [&] {
+        object("schema", [&] {
+          if (is_json) return schema();
+          json_.field("type", "string");
+          json_.field("format", "binary");
+        });
+      });
+    });
+  }
+
+  void route(ApiRoute which, const char* summary, const ApiTypes& types) {
+    const std::string_view path = kApiPaths.at(static_cast<std::size_t>(which));
+    const Fill post = [&] {
+      json_.field("operationId", path.substr(path.rfind('/') + 1));
+      json_.field("summary", summary);
+      parameters(which);
+      object("requestBody", [&] {
+        json_.flag("required", true);
+        content(types.request.has_value(), [&] { reference(*types.request); });
+      });
+      object("responses", [&] { responses(which, types); });
+    };
+    member(path, [&] { object("post", post); });
+  }
+
+  void parameters(ApiRoute which) {
+    const auto parameter = [this](const char* name, const char* place, const char* text,
+                                  const Fill& schema) {
+      json_.begin_object();
+      json_.field("name", name);
+      json_.field("in", place);
+      json_.field("description", text);
+      object("schema", schema);
+      json_.end_object();
+    };
+    json_.begin_array("parameters");
+    if (which == ApiRoute::kSubmit) {
+      parameter("Varve-Client", "header", "A random name of this client.",
+                [&] { text(fmt::format("^.{{1,{}}}$", kApiClientBytesMax)); });
+      parameter("Varve-Number", "header", "Counts that client's writes. Each takes effect once.",
+                [&] { integer(1, kExactMax); });
+    } else if (which == ApiRoute::kQuery) {
+      parameter("at_least", "query", "A state with this txid is new enough.",
+                [&] { integer(0, kExactMax); });
+      parameter("tag", "query", "Wait until the answer has another tag.",
+                [&] { text("^[0-9a-fA-F]{16}$"); });
+      parameter("wait", "query", "With a tag: for at most so many seconds.",
+                [&] { integer(0, kApiWaitSecondsMax); });
+    }
+    json_.end_array();
+  }
+
+  void responses(ApiRoute which, const ApiTypes& types) {
+    const Fill properties = [&] {
+      for (const char* name : {"txid", "code"})
+        object(name, [&] { type_of(capnp::schema::Type::UINT64); });
+      if (types.answer) object("answer", [&] { reference(types.answer->type()); });
+      plain("data", "string");
+      plain("data_hex", "string");
+      if (which == ApiRoute::kQuery) plain("tag", "string");
+    };
+    object("200", [&] {
+      json_.field("description", "The program's reply");
+      content(types.request.has_value(), [&] {
+        json_.field("type", "object");
+        object("properties", properties);
+        json_.texts("required", {"txid", "code"});
+      });
+    });
+    object("default", [&] {
+      json_.field("description", "An error");
+      content(true, [&] { json_.field("$ref", "#/components/schemas/Varve_Error"); });
+    });
+  }
+
+  void error_type() {
+    object("Varve_Error", [&] {  // no type of Cap'n Proto has such a name
+      json_.field("type", "object");
+      object("properties", [&] {
+        plain("error", "string");
+        plain("text", "string");
+        plain("may_have_taken_effect", "boolean");
+      });
+      json_.texts("required", {"error", "text", "may_have_taken_effect"});
+    });
+  }
+
+  // Each route has its own copy of the schema, so a type is known by its id.
+  void reference(capnp::Schema type) {
+    auto known = std::ranges::find_if(named_, [&](const Named& one) {
+      return type.isBranded()
+                 ? one.type == type
+                 : !one.type.isBranded() && one.type.getProto().getId() == type.getProto().getId();
+    });
+    if (known == named_.end()) {
+      if (named_.size() == kDescribedTypesMax) return;
+      const std::string_view whole = view(type.getProto().getDisplayName());
+      std::string name(whole.substr(whole.rfind(':') + 1));
+      if (std::ranges::count(named_, name, &Named::name) > 0)
+        name += fmt::format("_{}", named_.size());
+      known = named_.insert(named_.end(), {type, std::move(name)});
+    }
+    json_.field("$ref", "#/components/schemas/" + known->name);
+  }
+
+  // Generators of clients make poor code of `oneOf`, so a union is a set of optional properties.
+  void definition(capnp::Schema type) {
+    std::vector<std::string> names;
+    if (type.getProto().isEnum()) {
+      for (const auto one : type.asEnum().getEnumerants())
+        names.emplace_back(one.getProto().getName());
+      json_.field("type", "string");
+      return json_.texts("enum", names);
+    }
+    const capnp::StructSchema fields = type.asStruct();
+    for (const auto one : fields.getUnionFields()) names.emplace_back(one.getProto().getName());
+    json_.field("type", "object");
+    json_.flag("additionalProperties", false);
+    if (!names.empty()) {
+      json_.field("description", fmt::format("Has exactly one of: {}.", fmt::join(names, ", ")));
+      json_.field("minProperties", 1);
+      json_.field("maxProperties", 1 + fields.getNonUnionFields().size());
+    }
+    object("properties", [&] {
+      for (const auto field : fields.getFields())
+        member(view(field.getProto().getName()), [&] { type_of(field.getType()); });
+    });
+  }
+
+  void type_of(capnp::Type type) {
+    using Kind = capnp::schema::Type;
+    switch (type.which()) {
+      case Kind::VOID:
+        return json_.field("type", "null");
+      case Kind::BOOL:
+        return json_.field("type", "boolean");
+      case Kind::INT8:
+        return integer(INT8_MIN, INT8_MAX);
+      case Kind::INT16:
+        return integer(INT16_MIN, INT16_MAX);
+      case Kind::INT32:
+        return integer(INT32_MIN, INT32_MAX);
+      case Kind::UINT8:
+        return integer(0, UINT8_MAX);
+      case Kind::UINT16:
+        return integer(0, UINT16_MAX);
+      case Kind::UINT32:
+        return integer(0, UINT32_MAX);
+      case Kind::INT64:
+        return number_or_text("integer", "^-?[0-9]+$");
+      case Kind::UINT64:
+        json_.field("minimum", std::uint64_t{0});
+        return number_or_text("integer", "^[0-9]+$");
+      case Kind::FLOAT32:
+      case Kind::FLOAT64:
+        return number_or_text("number", "^-?[A-Za-z]+$");
+      case Kind::TEXT:
+        return json_.field("type", "string");
+      case Kind::DATA:
+        return text("^([0-9a-fA-F]{2})*$");
+      case Kind::LIST:
+        json_.field("type", "array");
+        return object("items", [&] { type_of(type.asList().getElementType()); });
+      case Kind::ENUM:
+        return reference(type.asEnum());
+      case Kind::STRUCT:
+        return reference(type.asStruct());
+      default:
+        return;  // a pointer without a type
+    }
+  }
+
+  void integer(std::int64_t least, std::uint64_t most) {
+    json_.field("type", "integer");
+    json_.key("minimum");
+    json_.integer(least);
+    json_.field("maximum", most);
+  }
+  void text(std::string_view pattern) {
+    json_.field("type", "string");
+    json_.field("pattern", pattern);
+  }
+  // See JsonWriter for the numbers that are texts.
+  void number_or_text(const char* type, const char* pattern) {
+    json_.texts("type", {type, "string"});
+    json_.field("pattern", pattern);
+  }
+
+  static constexpr std::uint64_t kExactMax = (std::uint64_t{1} << 53U) - 1;
+
+  JsonWriter json_;
+  std::vector<Named> named_;
+};
+
+}  // namespace
+
+std::string open_api_document(const std::string& program, const std::array<ApiTypes, 3>& routes) {
+  return OpenApiWriter().write(program, routes);
+}
+
+}  // namespace varve
