@@ -1,0 +1,101 @@
+"""A client for the HTTP interface of any Varve service. It needs only the standard library.
+
+It retries at each server in turn, numbers its writes, and waits for changes. You may copy it.
+"""
+import http.client
+import json
+import socket
+import ssl
+import time
+import uuid
+from collections.abc import Iterator, Sequence
+from pathlib import Path
+from typing import Any
+
+Json = dict[str, Any]
+
+
+class Refused(Exception):
+    """Asking again would not help."""
+
+    def __init__(self, status: int, error: Json) -> None:
+        super().__init__(error["text"])
+        self.status, self.error = status, error
+
+
+class Client:
+    """For one thread. A request raises TimeoutError when no server answers within `patience_s`."""
+
+    def __init__(self, servers: Sequence[str], folder: Path, patience_s: float = 60,
+                 attempt_s: float = 5) -> None:
+        """`servers` are HOST:PORT, and `folder` is from `varve cluster client`."""
+        self.servers, self.patience_s, self.attempt_s = list(servers), patience_s, attempt_s
+        self.tls = ssl.create_default_context(cafile=folder / "authorities.pem")
+        self.tls.load_cert_chain(folder / "client.pem", folder / "client.key")
+        self.connection: http.client.HTTPConnection | None = None
+        self.name, self.number = uuid.uuid4().hex, 1
+
+    def submit(self, transaction: Json) -> Json:
+        """It takes effect once, however often it is sent."""
+        headers = {"Varve-Client": self.name, "Varve-Number": str(self.number)}
+        try:
+            reply = self.post("submit", transaction, headers)
+        except BaseException:
+            # The number may be used up, so it must not name another transaction.
+            self.name, self.number = uuid.uuid4().hex, 1
+            raise
+        self.number += 1
+        return reply
+
+    def query(self, question: Json) -> Json:
+        return self.post("query", question, {})
+
+    def call(self, message: Json) -> Json:
+        return self.post("call", message, {})
+
+    def watch(self, question: Json, wait_s: int = 20) -> Iterator[Json]:
+        """The answer now, and again whenever it changes."""
+        last = self.query(question)
+        yield last
+        while True:
+            reply = self.post(f"query?tag={last['tag']}&wait={wait_s}", question, {}, wait_s)
+            if reply["tag"] != last["tag"]:
+                yield reply
+            last = reply
+
+    def post(self, route: str, body: Json, headers: dict[str, str], wait_s: int = 0) -> Json:
+        end = time.monotonic() + self.patience_s + wait_s
+        while True:
+            try:
+                connection = self.connect()
+                connection.sock.settimeout(self.attempt_s + wait_s)
+                connection.request("POST", f"/v1/{route}", json.dumps(body).encode(), headers)
+                response = connection.getresponse()
+                reply: Json = json.load(response)
+                if response.status == 200:
+                    return reply
+                if response.status < 500 and response.status not in (408, 429):
+                    raise Refused(response.status, reply)
+                problem = reply["text"]
+            except (OSError, http.client.HTTPException) as error:
+                problem = repr(error)
+            self.close()
+            if time.monotonic() > end:
+                raise TimeoutError(f"{self.servers[0]}: {problem}")
+            self.servers.append(self.servers.pop(0))
+            time.sleep(0.1)
+
+    def connect(self) -> http.client.HTTPConnection:
+        if self.connection is None or self.connection.sock is None:
+            host, port = self.servers[0].rsplit(":", 1)
+            # Not each resolver knows the names below localhost.
+            address = "127.0.0.1" if host.endswith(".localhost") else host
+            plain = socket.create_connection((address, int(port)), self.attempt_s)
+            plain.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+            self.connection = http.client.HTTPConnection(host, int(port))
+            self.connection.sock = self.tls.wrap_socket(plain, server_hostname=host)
+        return self.connection
+
+    def close(self) -> None:
+        if self.connection:
+            self.connection.close()
