@@ -1,3 +1,12 @@
+set(quotes ${PROJECT_SOURCE_DIR}/tests/examples/guide_quotes_the_examples)
+add_test(NAME manual.the_page_on_resource_managers_quotes_its_example
+         COMMAND ${quotes} docs/programming/resource-manager.md
+                 examples/resource_manager/manager.h examples/resource_manager/test.cc
+         WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
+add_test(NAME manual.the_page_on_leadership_quotes_its_example
+         COMMAND ${quotes} docs/programming/leadership.md examples/scheduler/replicas.cc
+         WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
+
 # Real shells and groff read what the build has written.
 if(NOT TARGET varve_manuals)
   return()
@@ -30,6 +39,10 @@ if(TARGET kv)
     RESOURCE_LOCK usual_ports SKIP_RETURN_CODE 77 TIMEOUT 600)
 endif()
 if(NOT VARVE_SANITIZE)
+  add_test(NAME manual.the_page_on_clients_compiles
+           COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/clients_page_compiles ${PROJECT_BINARY_DIR}
+                   ${PROJECT_SOURCE_DIR})
+  set_tests_properties(manual.the_page_on_clients_compiles PROPERTIES TIMEOUT 300)
   add_test(NAME manual.the_example_of_the_readme_works_with_each_address
            COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/readme_example ${PROJECT_BINARY_DIR}
                    ${PROJECT_SOURCE_DIR})
