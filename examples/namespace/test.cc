@@ -8,6 +8,7 @@
 
 #include "namespace_v2.h"
 #include "varve/engine.h"
+#include "varve/state_check.h"
 
 namespace {
 
@@ -103,10 +104,17 @@ void version_2_replays_the_old_rule() {
   engine.reset();
 }
 
+void survives_images_and_replays() {
+  const auto add = varve::make_message<Edit>([](Edit::Builder edit) { edit.setMkdir("/a"); });
+  const auto drop = varve::make_message<Edit>([](Edit::Builder edit) { edit.setRemove("/a"); });
+  check(varve::check_state_machine<NamespaceV2>({add, add, drop, add}).has_value());
+}
+
 }  // namespace
 
 int main() {
   keeps_the_tree_whole();
   version_2_replays_the_old_rule();
+  survives_images_and_replays();
   std::cout << "all checks passed\n";
 }
