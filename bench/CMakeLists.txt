@@ -8,6 +8,8 @@ foreach(limit append append_io fanout)
   target_link_libraries(limit_${limit} PRIVATE PkgConfig::xxhash Threads::Threads)
 endforeach()
 target_link_libraries(limit_fanout PRIVATE OpenSSL::SSL)
+add_executable(limit_tls_echo limits/tls_echo.cc)
+target_link_libraries(limit_tls_echo PRIVATE varve_flags OpenSSL::SSL)
 add_library(limit_steps MODULE limits/steps.cpp)
 set_target_properties(limit_steps PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/bin)
 
@@ -23,10 +25,16 @@ pkg_check_modules(nghttp2 REQUIRED IMPORTED_TARGET libnghttp2)
 add_executable(peer_etcd peers/etcd_puts.cc peers/etcd_connection.cc)
 target_link_libraries(peer_etcd
   PRIVATE varve_flags PkgConfig::nghttp2 OpenSSL::SSL Threads::Threads)
+add_executable(peer_etcd_workers peers/etcd_workers.cc)
+target_link_libraries(peer_etcd_workers
+  PRIVATE varve_flags PkgConfig::nghttp2 OpenSSL::SSL Threads::Threads)
+add_executable(peer_http peers/http_posts.cc)
+target_link_libraries(peer_http PRIVATE varve_flags OpenSSL::SSL)
 find_library(VARVE_ZOOKEEPER zookeeper_mt REQUIRED)
 add_executable(peer_zookeeper peers/zookeeper_sets.cc)
 target_compile_definitions(peer_zookeeper PRIVATE THREADED)  # declares the synchronous calls
 target_link_libraries(peer_zookeeper PRIVATE varve_flags ${VARVE_ZOOKEEPER} Threads::Threads)
 # The precompiled headers would make them need KJ.
-set_target_properties(peer_leveldb peer_rocksdb peer_etcd peer_zookeeper
+set_target_properties(
+  limit_tls_echo peer_leveldb peer_rocksdb peer_etcd peer_etcd_workers peer_http peer_zookeeper
   PROPERTIES DISABLE_PRECOMPILE_HEADERS ON)

@@ -84,7 +84,7 @@ def scale_rows(bench: Any, varve: VarveService) -> Iterator[Row]:
     busy = under_load(varve, rate, checkpoint)
     peak_mib = max(process_status(pid, "VmHWM") for pid in varve.member_pids()) / 1024
     yield compared(f"a checkpoint beside {rate:,.0f} writes/s; at rest", "s", busy["work_s"],
-                   resting_s, 5)
+                   resting_s, 2.5)
     yield compared("p99 meanwhile; usual", "ms", busy["p99_us"] / 1000, usual_ms, 2)
     yield compared("a member's memory meanwhile; at rest", "MiB", peak_mib, state_mib, 1.3)
 
@@ -94,7 +94,7 @@ def scale_rows(bench: Any, varve: VarveService) -> Iterator[Row]:
     stays = varve.leader() == leader and varve.terms()[leader] == terms
     yield ("a host with an empty disk catches up", f"{busy['work_s']:,.2f} s", "", "",
            verdict("no election", stays))
-    yield compared("slowest write meanwhile; usual p99", "ms", busy["max_us"] / 1000, usual_ms, 20)
+    yield compared("slowest write meanwhile; usual p99", "ms", busy["max_us"] / 1000, usual_ms, 10)
 
 
 def scale(bench: Any) -> None:

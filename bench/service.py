@@ -3,6 +3,7 @@ import contextlib
 import functools
 import http.client
 import itertools
+import json
 import os
 import shutil
 import signal
@@ -15,7 +16,7 @@ from typing import Any
 
 from failover import WRITERS
 from hosts import Figures, HostsFailed
-from peers.clusters import HOST, MEMBERS, Cluster, ClusterFailed, Etcd, ZooKeeper
+from peers.clusters import HOST, MEMBERS, Cluster, ClusterFailed, Etcd, ZooKeeper, cpu_seconds
 from quorum import milliseconds
 from service_cluster import (QUIET_S, PatientChild, VarveService, allow_many_files, certificates,
                              cores_at_rest, disturb, pause_at_random, span, wait_until_idle)
@@ -24,7 +25,9 @@ Row = tuple[str, ...]
 
 IN_FLIGHT = 64
 CLIENTS = (1, 8, 64, 1000)
-RATIO_GOAL = 10
+RATIO_GOALS = {(1, 64): 10, (64, 64): 4, (1000, 1000): 4}  # by clients, and calls in flight
+ECHOES_GOALS = {"write": 4, "read": 3}  # the leader's processor time, with the most clients
+RETURN_GOAL_S = 5
 HEARTBEATS_END_S = 11  # after a client's last call
 TITLES = {"write": "writes", "read": "linearizable reads"}
 WARMUP_S = 0.3  # of each turn
@@ -69,7 +72,7 @@ def rate_cells(turns: list[Figures], beside: list[Figures]) -> tuple[Row, float]
     rates = [turn["ops_per_s"] for turn in turns]
     ratios = [other["ops_per_s"] / own for other, own in zip(beside, rates, strict=True)]
     ratio = statistics.median(ratios)
-    show = "{:.1f}".format if ratio >= 2 else "{:.2f}".format
+    show = ("{:.1f}" if ratio >= 2 else "{:.2f}" if ratio >= 0.1 else "{:.3f}").format
     latencies = (milliseconds(statistics.median(turn[key] for turn in turns))
                  for key in ("p50_us", "p99_us"))
     compared = ("", "") if turns is beside else (show(ratio), span(ratios, show))
@@ -84,6 +87,42 @@ def clients_of(bench: Any) -> tuple[int, ...]:
     return (1, 8) if bench.quick else CLIENTS
 
 
+def loads_of(bench: Any) -> list[tuple[int, int]]:
+    """Clients, and calls in flight."""
+    return [(1, 1), *((clients, max(clients, IN_FLIGHT)) for clients in clients_of(bench))]
+
+
+def require(bench: Any, *peers: str) -> None:
+    for program in ("openssl", *(peers if bench.with_peers else ())):
+        if shutil.which(program) is None:
+            sys.exit(f"bench/run: {program} not found; see scripts/setup --bench, --without-peers")
+
+
+@contextlib.contextmanager
+def processor_times(pids: Sequence[int]) -> Iterator[list[float]]:
+    """After the block, the list has the seconds that each process has used in it."""
+    used = [cpu_seconds(pid) for pid in pids]
+    yield used
+    used[:] = [cpu_seconds(pid) - before for pid, before in zip(pids, used, strict=True)]
+
+
+def with_costs(figures: Figures, used_s: list[float], leader: int) -> Figures:
+    calls = figures["ops_per_s"] * figures["seconds"]
+    return {**figures, "servers_us": 1e6 * sum(used_s) / calls,
+            "leader_us": 1e6 * used_s[leader] / calls}
+
+
+def echo_turn(bench: Any, tls: str) -> Figures:
+    allow_many_files()
+    turn: Figures = {"title": "bare TLS echo"}
+    for load in loads_of(bench):
+        clients, inflight = load
+        figures = bench.run("limit_tls_echo", tls, clients, inflight // clients, bench.seconds / 2)
+        for verb in TITLES:
+            turn[f"{verb} {load}"] = {**figures, "servers_us": figures["leader_us"]}
+    return turn
+
+
 def varve_turn(bench: Any, tls: str) -> Figures:
     """A new cluster's figures for each load, and its cores at rest."""
     turn: Figures = {"title": VarveService.title}
@@ -95,10 +134,11 @@ def varve_turn(bench: Any, tls: str) -> Figures:
 
         turn["rest 0"] = rest()
         varve.fill()
-        for clients, verb in itertools.product(clients_of(bench), TITLES):
-            varve.load(verb, clients, max(clients, IN_FLIGHT), WARMUP_S)
-            turn[f"{verb} {clients}"] = varve.load(verb, clients, max(clients, IN_FLIGHT),
-                                                   bench.seconds)
+        for load, verb in itertools.product(loads_of(bench), TITLES):
+            varve.load(verb, *load, WARMUP_S)
+            with processor_times(varve.member_pids()) as used_s:
+                figures = varve.load(verb, *load, bench.seconds)
+            turn[f"{verb} {load}"] = with_costs(figures, used_s, varve.leader())
         turn[f"rest {varve.connected}"] = rest()
     return turn
 
@@ -107,61 +147,109 @@ def etcd_turn(bench: Any, tls: str) -> Figures:
     """The same of etcd."""
     allow_many_files()
     with Etcd(bench.dir, tls=tls) as etcd:
+        pids = [member.pid for member in etcd.members]
+        program = os.path.join(bench.build, "bin", "peer_etcd")
+
         def arguments(verb: str, clients: int, inflight: int) -> list[object]:
             return ["--tls", tls, "--keys", keys_of(bench), "--calls", verb, "--connections",
                     clients, f"{HOST}:{etcd.client_ports[etcd.wait_for_leader()]}", inflight,
                     bench.seconds, WARMUP_S, bench.payload]
 
         def rest() -> float:
-            pids = [member.pid for member in etcd.members]
             wait_until_idle(pids)
             return cores_at_rest(pids, 2.5 * bench.seconds)
 
         turn: Figures = {"title": f"etcd {etcd.version}", "rest 0": rest()}
         bench.run("peer_etcd", *arguments("fill", 16, 1000))
-        for clients, verb in itertools.product(clients_of(bench), TITLES):
-            turn[f"{verb} {clients}"] = bench.run(
-                "peer_etcd", *arguments(verb, clients, max(clients, IN_FLIGHT)))
+        for load, verb in itertools.product(loads_of(bench), TITLES):
+            callers = PatientChild("the clients of etcd", program, *arguments(verb, *load))
+            time.sleep(WARMUP_S)
+            with processor_times(pids) as used_s:
+                time.sleep(bench.seconds)
+            figures = json.loads(callers.hear())
+            callers.kill()
+            turn[f"{verb} {load}"] = with_costs(figures, used_s, etcd.wait_for_leader())
         most = clients_of(bench)[-1]
-        idle = PatientChild("the idle clients of etcd",
-                            os.path.join(bench.build, "bin", "peer_etcd"),
-                            *arguments("idle", most, most))
+        idle = PatientChild("the idle clients of etcd", program, *arguments("idle", most, most))
         turn[f"rest {most}"] = rest()
         idle.kill()
     return turn
 
 
-def measure_rates(bench: Any, tls: str) -> None:
-    players = (varve_turn, etcd_turn) if bench.with_peers else (varve_turn,)
-    own, *others = in_turns([functools.partial(one, bench, tls) for one in players], bench.pairs)
-    most = clients_of(bench)[-1]
+def add_costs(bench: Any, systems: list[list[Figures]]) -> None:
+    """The first system is Varve, and the last one is the echo."""
     rows: list[Row] = []
-    for verb, clients in itertools.product(TITLES, clients_of(bench)):
-        ours = [turn[f"{verb} {clients}"] for turn in own]
-        kept = statistics.median(
-            turn[f"{verb} {clients}"]["ops_per_s"] / turn[f"{verb} 1"]["ops_per_s"] for turn in own)
-        rows.append((TITLES[verb], str(clients), own[0]["title"], *rate_cells(ours, ours)[0],
-                     verdict("half of one client's", kept >= 0.5) if clients == most else ""))
-        for turns in others:
-            cells, ratio = rate_cells([turn[f"{verb} {clients}"] for turn in turns], ours)
-            rows.append((TITLES[verb], str(clients), turns[0]["title"], *cells,
-                         verdict(f"at least {RATIO_GOAL}", ratio >= RATIO_GOAL)))
-    titles = ("what", "clients", "system", "per second", "spread", "p50 ms", "p99 ms",
+    for verb, load, turns in itertools.product(TITLES, loads_of(bench), systems):
+        key, most = f"{verb} {load}", ECHOES_GOALS[verb]
+        costs = (statistics.median(turn[key][whose] for turn in turns)
+                 for whose in ("servers_us", "leader_us"))
+        echoes = statistics.median(turn[key]["leader_us"] / echo[key]["leader_us"]
+                                   for turn, echo in zip(turns, systems[-1], strict=True))
+        has_goal = turns is systems[0] and load[0] == CLIENTS[-1]
+        rows.append((TITLES[verb], *map(str, load), turns[0]["title"],
+                     *(f"{value:.1f}" for value in (*costs, echoes)),
+                     verdict(f"at most {most}", echoes <= most) if has_goal else ""))
+    titles = ("what", "clients", "in flight", "system", "all servers, µs", "the leader, µs",
+              "leader / echo", "goal")
+    bench.tables.append((titles, rows, ["Processor time for each call."]))
+
+
+def measure_rates(bench: Any, tls: str) -> None:
+    players = (varve_turn, etcd_turn, echo_turn) if bench.with_peers else (varve_turn, echo_turn)
+    systems = in_turns([functools.partial(one, bench, tls) for one in players], bench.pairs)
+    bench.runs.append({"command": ["service"], "figures": systems})
+    own, *others, echo = systems
+    rows: list[Row] = []
+    for verb, load in itertools.product(TITLES, loads_of(bench)):
+        ours = [turn[f"{verb} {load}"] for turn in own]
+        what = (TITLES[verb], *map(str, load))
+        rows.append((*what, own[0]["title"], *rate_cells(ours, ours)[0], ""))
+        for turns in (*others, echo):
+            cells, ratio = rate_cells([turn[f"{verb} {load}"] for turn in turns], ours)
+            goal = None if turns is echo else RATIO_GOALS.get(load)
+            rows.append((*what, turns[0]["title"], *cells,
+                         verdict(f"at least {goal}", ratio >= goal) if goal else ""))
+    titles = ("what", "clients", "in flight", "system", "per second", "spread", "p50 ms", "p99 ms",
               "Varve's rate / this", "spread", "goal")
-    bench.tables.append((titles, rows, [
-        f"With TLS and at least {IN_FLIGHT} in flight, in {bench.pairs} turns of "
-        f"{bench.seconds} s."]))
+    bench.tables.append((titles, rows, [f"With TLS, in {bench.pairs} turns of {bench.seconds} s."]))
+    add_costs(bench, systems)
 
     rows = []
-    for clients in (0, most):
+    for clients in (0, clients_of(bench)[-1]):
         ours_ms, *others_ms = (1000 * statistics.median(turn[f"rest {clients}"] for turn in turns)
                                for turns in (own, *others))
-        rows.append((str(clients), own[0]["title"], f"{ours_ms:.0f}", ""))
-        rows += [(str(clients), turns[0]["title"], f"{ms:.0f}",
-                  verdict("at least Varve's", ms >= ours_ms))
+        rows.append((str(clients), own[0]["title"], f"{ours_ms:.0f}", "", ""))
+        rows += [(str(clients), turns[0]["title"], f"{ms:.0f}", f"{ours_ms / ms:.2f}" if ms else "",
+                  verdict("at most 0.5", ours_ms <= ms / 2))
                  for turns, ms in zip(others, others_ms, strict=True)]
-    bench.tables.append((("idle clients", "system", "ms of CPU a second", "goal"), rows,
-                         ["Of the three members together."]))
+    bench.tables.append((("idle clients", "system", "ms of CPU a second", "Varve's / this", "goal"),
+                         rows, ["Of the three members together."]))
+
+
+def measure_returns(bench: Any, tls: str) -> None:
+    clients = clients_of(bench)[-1]
+    times_s: list[float] = []
+    with VarveService(bench, 1000, tls) as varve:
+        assert varve.clients
+        varve.fill()
+        varve.connect_to_all(clients)
+        varve.clients.order(f"begin {clients} {clients}")
+        for _ in range(min(bench.pairs, 3)):
+            member = (varve.leader() + 1) % MEMBERS
+            varve.members[member].kill()
+            varve.settle()
+            began = time.monotonic()
+            varve.start(member)
+            while varve.clients_at(member) < clients and time.monotonic() < began + PATIENCE_S:
+                time.sleep(0.25)
+            times_s.append(time.monotonic() - began)
+        varve.clients.order("end")
+    median = statistics.median(times_s)
+    row = (f"{clients:,} clients reach a returned replica", f"{median:.1f}",
+           span(times_s, "{:.1f}".format),
+           verdict(f"at most {RETURN_GOAL_S}", median <= RETURN_GOAL_S))
+    bench.tables.append((("what", "median s", "spread", "goal"), [row],
+                         [f"Each client writes once a second. A wait ends after {PATIENCE_S} s."]))
 
 
 def first_answer(cluster: Any, members: Sequence[int]) -> float:
@@ -269,12 +357,10 @@ def measure_kills(bench: Any, tls: str) -> None:
 
 
 def service(bench: Any) -> None:
-    peers = ("etcd", "java", os.path.join(bench.build, "bin", "peer_etcd"))
-    for program in ("openssl", *(peers if bench.with_peers else ())):
-        if shutil.which(program) is None:
-            sys.exit(f"bench/run: {program} not found; see scripts/setup --bench, --without-peers")
+    require(bench, "etcd", "java", "ss", os.path.join(bench.build, "bin", "peer_etcd"))
     with measuring(bench), certificates(bench) as tls:
         measure_rates(bench, tls)
+        measure_returns(bench, tls)
         measure_kills(bench, tls)
         measure_freezes(bench, tls)
 

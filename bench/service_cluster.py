@@ -7,6 +7,7 @@ import concurrent.futures
 import contextlib
 import os
 import random
+import re
 import resource
 import signal
 import subprocess
@@ -128,8 +129,8 @@ class Service(abc.ABC):
         print(f"+ {self.title}, {'with' if self.tls else 'without'} TLS, timeout "
               f"{self.timeout_ms} ms", file=sys.stderr, flush=True)
         allow_many_files()
-        ports = free_ports(2 * MEMBERS)
-        self.member_ports, self.client_ports = ports[:MEMBERS], ports[MEMBERS:]
+        ports = free_ports(3 * MEMBERS)
+        self.member_ports, self.client_ports, self.api_ports = (ports[i::3] for i in range(3))
         try:
             self.start(*range(MEMBERS))
             self.clients = PatientChild(f"the clients of {self.title}", *self.command(None))
@@ -261,6 +262,17 @@ class VarveService(Service):
 
     def member_pids(self) -> list[int]:
         return [self.members[member].process.pid for member in range(MEMBERS)]
+
+    def connect(self, clients: int) -> None:
+        """Opens that many clients, and waits for the end of their handshakes."""
+        self.load("write", clients, clients, 0)
+        wait_until_idle(self.pids())
+
+    def clients_at(self, member: int) -> int:
+        """The connections to a replica whose peer has sent both of its flights of the handshake."""
+        listed = subprocess.check_output(["ss", "-Htni", "state", "established", "src",
+                                          f"127.0.0.1:{self.client_ports[member]}"], text=True)
+        return sum(int(count) >= 2 for count in re.findall(r"data_segs_in:(\d+)", listed))
 
     def connect_to_all(self, clients: int) -> None:
         """Writes until each client is connected to each member. An idle client does not redial."""

@@ -92,9 +92,9 @@ void add_log(CLI::App& group, Command& chosen) {
 }
 
 void add_store(CLI::App& group, Command& chosen) {
-  auto [command, bench] = add<StoreBench>(
-      group, "store", "Compare a journal on a store with the store's bare calls", run_store_bench,
-      chosen);
+  auto [command, bench] =
+      add<StoreBench>(group, "store", "Compare a journal on a store with the store's bare calls",
+                      run_store_bench, chosen);
   command->add_option("--server", bench->scheme, "The server to start on loopback")
       ->check(CLI::IsMember({"zk", "s3", "hdfs"}))
       ->required();
@@ -337,6 +337,8 @@ void add_service(CLI::App& app, Command& chosen) {
   command->add_option("--client-port", host->client_port);
   command->add_option("--backup", host->backup);
   command->add_flag("--short-log", host->short_log);
+  command->add_flag("--timers", host->has_timers);
+  command->add_option("--api-port", host->api_port);
   command->callback(
       [host, &chosen] { chosen = [host] { return exit_status_of(run_service_host(*host)); }; });
 }

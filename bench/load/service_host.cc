@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <array>
 #include <atomic>
 #include <chrono>
 #include <condition_variable>
@@ -22,40 +21,20 @@
 #include "bench/cluster/replica_service.h"
 #include "bench/load/bench_report.h"
 #include "bench/load/latency_histogram.h"
+#include "bench/load/service_state.h"
+#include "bench/load/service_workers.h"
+#include "bench/load/state_costs.h"
 #include "bench_load/service.capnp.h"
 #include "varve/client.h"
-#include "varve/record_state.h"
 #include "varve/service.h"
 
 namespace varve {
 namespace {
 
-constexpr std::size_t kServiceKeyBytes = 16;
-constexpr std::size_t kServiceValueBytes = 256;
 constexpr unsigned kEntriesOfAFill = 100;
 
-using kv_bench::Count;
 using kv_bench::Get;
 using kv_bench::Put;
-
-// A key and its value, which repeats the key. So a reader knows what it must get.
-class ServiceEntry {
- public:
-  explicit ServiceEntry(std::uint64_t number) {
-    fmt::format_to(text_.data(), "{:016x}", number);
-    for (std::size_t at = kServiceKeyBytes; at < kServiceValueBytes; at += kServiceKeyBytes)
-      std::memcpy(&text_[at], text_.data(), kServiceKeyBytes);
-  }
-
-  // The value ends with the key, and a zero follows.
-  capnp::Text::Reader key() const {
-    return {&text_[kServiceValueBytes - kServiceKeyBytes], kServiceKeyBytes};
-  }
-  std::string_view value() const { return {text_.data(), kServiceValueBytes}; }
-
- private:
-  std::array<char, kServiceValueBytes + 1> text_{};
-};
 
 MessageBytes put_of(std::uint64_t first, unsigned count, bool is_counted = false) {
   return make_message<Put>([&](Put::Builder put) {
@@ -70,10 +49,6 @@ MessageBytes put_of(std::uint64_t first, unsigned count, bool is_counted = false
   });
 }
 
-MessageBytes get_of(std::uint64_t number) {
-  return make_message<Get>([&](Get::Builder get) { get.setKey(ServiceEntry(number).key()); });
-}
-
 std::uint64_t scattered(std::uint64_t count, std::uint64_t keys) {
   return ((count * 0x9e3779b97f4a7c15) >> 32) % keys;
 }
@@ -83,31 +58,6 @@ std::optional<Error> fault_of(const Result<Answer>& answer, std::uint64_t number
   if (answer->reply.data == ServiceEntry(number).value()) return std::nullopt;
   return Error(ErrorCode::kDamaged, fmt::format("key {} has a wrong value", number));
 }
-
-class ServiceState final : public RecordState<Put, Get> {
- public:
-  using RecordState::apply;
-  Reply apply(TxId /*txid*/, Put::Reader put) override {
-    for (const kv_bench::Entry::Reader entry : put.getEntries()) entries_.put(entry);
-    if (put.getIsCounted())
-      counts_.put(counts_.find(0).value_or(Count::Reader()),
-                  [](Count::Builder count) { count.setPuts(count.getPuts() + 1); });
-    return {};
-  }
-  using RecordState::query;
-  Reply query(const StateView& view, Get::Reader get) const override {
-    if (get.getKey().size() == 0)
-      return {.code = counts_.in(view).find(0).value_or(Count::Reader()).getPuts()};
-    const auto entry = entries_.in(view).find(get.getKey());
-    if (!entry) return {};
-    const auto value = entry->getValue().asChars();
-    return {.data = std::string(value.begin(), value.size())};
-  }
-
- private:
-  RecordMap<kv_bench::Entry, &kv_bench::Entry::Reader::getKey> entries_{*this, "entries"};
-  RecordMap<Count, &Count::Reader::getId> counts_{*this, "counts"};
-};
 
 // A Client or a Replica. Its completions come one after the other.
 struct ServiceDoor {
@@ -129,7 +79,7 @@ struct ServiceDoor {
 class ServiceTurn {
  public:
   ServiceTurn(const std::string& verb, std::uint64_t keys)
-      : reads_(verb == "read"), fills_(verb == "fill"), keys_(keys) {}
+      : reads_(verb == "read"), fills_(verb == "fill"), varies_(verb == "vary"), keys_(keys) {}
 
   Result<void> take(std::vector<ServiceDoor> doors, unsigned inflight, double seconds) {
     const auto began = Steady::now();
@@ -158,11 +108,14 @@ class ServiceTurn {
     if (number >= keys_) return leave(std::nullopt);
     if (!reads_) {
       const auto entries = std::min<std::uint64_t>(fills_ ? kEntriesOfAFill : 1, keys_ - number);
-      return door.submit(put_of(number, static_cast<unsigned>(entries)).bytes(),
-                         [this, &door, began](const Result<Committed>& done) {
-                           if (!done) return leave(done.error());
-                           answered(door, began);
-                         });
+      const MessageBytes put =
+          varies_ ? put_of_kind(kv_bench::Kind::RECORD, number, 1, 0,
+                                ServiceEntry(began.time_since_epoch().count()).value())
+                  : put_of(number, static_cast<unsigned>(entries));
+      return door.submit(put.bytes(), [this, &door, began](const Result<Committed>& done) {
+        if (!done) return leave(done.error());
+        answered(door, began);
+      });
     }
     door.query(get_of(number).bytes(), [this, &door, began, number](const Result<Answer>& answer) {
       if (std::optional<Error> fault = fault_of(answer, number)) return leave(std::move(fault));
@@ -185,6 +138,7 @@ class ServiceTurn {
 
   const bool reads_;
   const bool fills_;
+  const bool varies_;  // each write has a new value, so the answer of a watch changes
   const std::uint64_t keys_;
   Steady::time_point end_;
   std::atomic<std::uint64_t> calls_{0};
@@ -277,6 +231,15 @@ class ServiceHost {
     if (verb == "checkpoint" && service_) return service_->replica().checkpoint().map([](TxId) {});
     if (verb == "count" && !clients_.empty()) return print_count();
     if (verb == "end" && pace_) return std::exchange(pace_, nullptr)->end();
+    if (workers_.obey(verb, words)) return ok();
+    if (verb == "unwatch") {
+      workers_.drop_watches();
+      return ok();
+    }
+    unsigned thousands = 0;
+    if (std::string what;
+        verb == "cost" && words >> what >> thousands && !options_.directory.empty())
+      return print_state_costs(what, thousands, options_.directory);
     unsigned clients = 0;
     if (double rate = 0; verb == "begin" && words >> clients >> rate && clients > 0 && rate > 0) {
       ASSIGN_OR_RETURN(std::vector<ServiceDoor> doors, open_doors(clients));
@@ -285,7 +248,7 @@ class ServiceHost {
     }
     unsigned inflight = 0;
     double seconds = 0;
-    if ((verb != "write" && verb != "read" && verb != "fill") ||
+    if ((verb != "write" && verb != "read" && verb != "fill" && verb != "vary") ||
         !(words >> clients >> inflight >> seconds) || (clients == 0 && !service_))
       return fail(ErrorCode::kInvalidArgument, fmt::format("\"{}\" is no command now", command));
     ASSIGN_OR_RETURN(std::vector<ServiceDoor> doors, open_doors(clients));
@@ -299,6 +262,7 @@ class ServiceHost {
     report.add("leads", status.role == Status::Role::kActive ? 1 : 0);
     report.add("applied", static_cast<double>(status.applied.value));
     report.add("terms", terms_);
+    if (timed_state_) report.add("expired", timed_state_->expired());
     report.add("lease_ms", static_cast<double>(status.lease.count()));
     report.add("backup_txid", static_cast<double>(status.backup.txid.value));
     report.print(true);
@@ -349,7 +313,9 @@ class ServiceHost {
       node.writers = node.admins = {"localhost"};
       node.readers = roles.writers = roles.readers = {"localhost", "client"};
     }
-    ASSIGN_OR_RETURN(service_, Service::start(std::move(all), state_));
+    if (options_.api_port != 0) all.api = fmt::format("127.0.0.1:{}", options_.api_port);
+    ServiceState& state = options_.has_timers ? timed_state_.emplace() : state_;
+    ASSIGN_OR_RETURN(service_, Service::start(std::move(all), state));
     return ok();
   }
 
@@ -373,9 +339,11 @@ class ServiceHost {
   const ServiceHostOptions& options_;
   std::atomic<unsigned> terms_{0};
   ServiceState state_;
+  std::optional<TimedServiceState> timed_state_;
   std::unique_ptr<Service> service_;
   std::vector<std::unique_ptr<Client>> clients_;
   std::unique_ptr<ServicePace> pace_;
+  ServiceWorkers workers_{clients_};
 };
 
 }  // namespace

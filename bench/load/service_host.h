@@ -20,6 +20,8 @@ struct ServiceHostOptions {
   unsigned client_port = 0;
   std::string backup;      // Options::backup
   bool short_log = false;  // each checkpoint purges the log
+  bool has_timers = false;
+  unsigned api_port = 0;  // of the HTTP interface; 0: none
 };
 
 Result<void> run_service_host(const ServiceHostOptions& options);

@@ -95,9 +95,9 @@ int main(int argc, char** argv) {
   Connections connections;
   for (unsigned number = 0; number < load.connections; ++number)
     connections.push_back(std::make_unique<EtcdConnection>(load, number, answered));
+  std::puts("connected");
+  std::fflush(stdout);
   if (load.calls == ClusterLoad::Calls::kIdle) {  // until its input ends
-    std::puts("connected");
-    std::fflush(stdout);
     std::getchar();
     return 0;
   }
