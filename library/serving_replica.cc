@@ -6,6 +6,7 @@
 #include <utility>
 #include <variant>
 
+#include "base/late_handshakes.h"
 #include "base/result.h"
 
 namespace varve {
@@ -42,7 +43,11 @@ ServingReplica::ServingReplica(Seams seams, JournalOpener opener, LeaderConfig c
       core_(seams, std::move(opener), std::move(config), machine, ground_.queue, published,
             with_own_events(std::move(events))),
       election_(seams, core_, options_.election) {
-  core_.set_call_load([this] { return calls_.runner().load(); });
+  core_.set_call_load([this] {
+    CallLoad load = calls_.runner().load();
+    load.turned_away += late_handshakes;
+    return load;
+  });
 }
 
 RoleEvents ServingReplica::with_own_events(RoleEvents events) {

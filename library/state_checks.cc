@@ -57,7 +57,6 @@ Task<void> StateChecks::check(bool makes_image, bool votes, FrozenState frozen,
 
 // What save() would return, without an image.
 Task<Result<SavedImage>> StateChecks::digest(FrozenState frozen) {
-  Pace pace = checkpoint_pace(seams_.clock, log_bytes_);
   CO_ASSIGN_OR_RETURN(const StateDigest state,
                       co_await digest_state(seams_, std::move(frozen.declare), {}));
   co_return SavedImage{.state = state.finish(), .sections = state.sections()};

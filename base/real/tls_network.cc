@@ -14,6 +14,7 @@
 #include "base/dial_turns.h"
 #include "base/host_port.h"
 #include "base/kj_error.h"
+#include "base/late_handshakes.h"
 #include "base/patience.h"
 #include "base/real/authorities.h"
 #include "base/real/certificates.h"
@@ -338,9 +339,14 @@ kj::Promise<kj::Own<kj::AsyncIoStream>> TlsNetwork::dial(const std::string& addr
 // of each one, so a client that has waited for half of the time is dropped.
 kj::Promise<Turns::Turn> TlsNetwork::turn_of_client() {
   kj::Promise<Turns::Turn> late =
-      clock_.after(handshake_max_ / 2).then([]() -> kj::Promise<Turns::Turn> {
-        return disconnected("too many clients with certificates connect at once");
-      });
+      clock_.after(handshake_max_ / 4)
+          .then([this] {
+            ++late_handshakes;
+            return clock_.after(handshake_max_ / 4);
+          })
+          .then([]() -> kj::Promise<Turns::Turn> {
+            return disconnected("too many clients with certificates connect at once");
+          });
   return clients_.take().exclusiveJoin(kj::mv(late));
 }
 
@@ -350,7 +356,8 @@ kj::Promise<Accepted> TlsNetwork::greet(kj::Own<kj::AsyncIoStream> stream) {
                     {.threads = threads_.get(),
                      .turn_of_client = [this] { return turn_of_client(); },
                      .peer_may_leave = true,
-                     .peers = peers_})
+                     .peers = peers_,
+                     .all_are_clients = all_are_clients_})
       .exclusiveJoin(kj::mv(late))
       .catch_([](kj::Exception&& cause) -> kj::Promise<Accepted> {
         return disconnected(handshake_cause(cause));

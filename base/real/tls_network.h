@@ -68,6 +68,8 @@ class TlsNetwork final : public Network {
   // heartbeat. Clients take turns there, and members and replicas wait for one of them at most.
   // Precondition: every promise of connect() ends before this object.
   Result<void> start_handshake_thread(LoopMailbox& mailbox);
+  // For a port whose clients cannot say that they are clients.
+  void take_all_peers_for_clients() { all_are_clients_ = true; }
 
   // Reads the files again. On failure all stays as it is. A certificate that is out of date is a
   // failure.
@@ -129,6 +131,7 @@ class TlsNetwork final : public Network {
   std::chrono::milliseconds handshake_max_;
   const LogSink& log_;
   bool is_client_ = false;
+  bool all_are_clients_ = false;
   std::unique_ptr<ThreadPool> threads_;  // null: handshakes run on the loop
   Turns clients_;
   std::shared_ptr<SSL_CTX> context_;

@@ -266,7 +266,9 @@ class TlsStream final : public kj::AsyncIoStream {
     ::SSL_set_accept_state(ssl_.get());
     co_await buffers_.receive();
     std::optional<Turns::Turn> turn;
-    if (manner.turn_of_client && buffers_.input().find(kClientProtocol) != std::string_view::npos) {
+    if (manner.turn_of_client &&
+        (manner.all_are_clients ||
+         buffers_.input().find(kClientProtocol) != std::string_view::npos)) {
       awaits_turn_ = true;
       turn.emplace(co_await manner.turn_of_client());
       awaits_turn_ = false;

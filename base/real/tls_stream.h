@@ -57,6 +57,8 @@ struct HandshakeManner {
   std::shared_ptr<TlsPeers> peers{};  // null: no revocation list counts
   // The connecting side only wants to read the server's authorities, up to kEndOfTrust.
   bool asks_for_trust = false;
+  // The accepting side lets each peer wait for a turn, also without that hint.
+  bool all_are_clients = false;
 };
 
 // The handshake of the connecting side. The server's certificate must be for `host`. It has no

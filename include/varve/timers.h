@@ -34,7 +34,7 @@ inline WallTime transaction_time(const StateMachine& machine) {
 
 // A set of timers with one function. A key has at most one timer.
 //
-// Threads: the state machine's, but for renew().
+// Threads: the state machine's, but for in() and renew().
 class Timers {
  public:
   // A text of any kind, also that of a record.
@@ -73,6 +73,14 @@ class Timers {
 
   bool contains(Key key) const;
   std::size_t size() const;
+  // The same two for a query or a call. It is valid as long as the view.
+  struct InView {
+    bool contains(Key key) const;
+    std::size_t size() const;
+    const detail::TimerSet& set;
+    const StateView& view;
+  };
+  InView in(const StateView& view) const { return {*set_, view}; }
 
   // If the caller gets the answer to this call, the lease lasts for its duration from when the call
   // was sent, whatever fails. False: the key has no lease, or its expiry is under way.

@@ -6,14 +6,11 @@
 //
 // A Client and a Replica have watch_query(). The first answer is linearizable. A watch may skip a
 // state, but never the newest one, and its txids never go back. It continues across failovers.
-//
 // Threads: the function is called as the completion of a query is. Dropping the watch waits for a
-// call
-//          on another thread, and no call follows. The function itself may drop it.
+//          call on another thread, and no call follows. The function itself may drop it.
 // Errors:  kBusy says once that no replica serves the watch now, and the watch goes on. Any other
-// error
-//          is the last call: those of a query, and kRefused when each replica is too old or has too
-//          many watches.
+//          error is the last call: those of a query, and kRefused when each replica is too old or
+//          has too many watches.
 #pragma once
 
 #include <chrono>

@@ -53,11 +53,12 @@ Task<void> MemberSigns::send_all(StreamChannel& channel) {
     if (!signs_.too_many() && !log_.silent_behind()) {
       StreamHead sign = control_head(StreamKind::kSign, signs_.add(seams_.clock.since_boot()));
       // The hold must last until the next answers come.
-      sign.committed = std::max(2 * round_trip_ + 2 * kSignInterval + interval, 3 * interval) /
+      sign.committed = std::max(2 * round_trip_ + kSignInterval + interval, 3 * interval) /
                        std::chrono::milliseconds(1);
       channel.send(sign);
     }
-    co_await at_tick_within(seams_.clock, interval);
+    const bool is_held = seams_.clock.since_boot() < held_until_;
+    co_await at_tick_within(seams_.clock, is_held ? interval : options_.sign_interval);
   }
 }
 

@@ -17,6 +17,7 @@
 #include <utility>
 
 #include "base/host_port.h"
+#include "base/real/descriptors.h"
 #include "base/result.h"
 #include "library/api/options.h"
 #include "library/api/replica_pages.h"
@@ -198,6 +199,8 @@ class WholeService final : public Service {
     ASSIGN_OR_RETURN(
         api_, ApiServer::start({options_.api, options_.engine.tls, options_.replica.connections_max,
                                 options_.engine.log}));
+    options_.replica.connections_max = connections_that_fit(
+        options_.replica.connections_max, DescriptorShare::kBesideHttp, options_.engine.log);
     return ok();
   }
 

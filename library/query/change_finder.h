@@ -5,8 +5,7 @@
 //
 // Threads:   the event loop's. Only a round changes the index of reads, which its worker reads.
 // Invariant: between two rounds, a topic with a tag has that answer in view_, and its reads are in
-// the
-//            index.
+//            the index.
 #pragma once
 
 #include <cstdint>

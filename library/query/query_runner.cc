@@ -134,7 +134,6 @@ void QueryRunner::ask(std::vector<Query> queries) {
   for (Query& query : queries) {
     if (closed_) {
       query.done(fail(ErrorCode::kClosed, "the replica is closed"));
-
     } else if (unanswered_ >= limits_.queries_max) {
       ++turned_away_;
       // A replica has at most queries_max queries without an answer (Q4).

@@ -130,6 +130,14 @@ std::size_t Timers::size() const {
   return set_->records().size();
 }
 
+bool Timers::InView::contains(Key key) const {
+  return set.in(view).contains(key.text);
+}
+
+std::size_t Timers::InView::size() const {
+  return set.in(view).size();
+}
+
 // A replica that cannot renew must not make the program think that the lease is gone.
 bool Timers::renew(Call& call, Key key) const {
   const Result<void> renewed = renew(key);

@@ -17,6 +17,9 @@ namespace varve {
 
 using TimerRecords = Records<schema::Timer, &schema::Timer::Reader::getKey>;
 
+// Begins a Status::failure with which the leader stays ready: a rolling upgrade is the cure.
+inline constexpr const char* kTimersCannotExpire = "timers are kept, but cannot expire";
+
 // Counts the timers of one set for one term. Each call holds TimerSet::mutex().
 class TimerCounter {
  public:
@@ -41,6 +44,7 @@ class detail::TimerSet {
 
   const std::string& name() const { return name_; }
   const TimerRecords& records() const { return map_; }
+  const TimerRecords& in(const StateView& view) const { return map_.in(view); }
   std::shared_ptr<const TimerRecords> freeze();
 
   // `fill` sets the duration or the time.

@@ -7,6 +7,7 @@ endif()
 
 add_library(varve_fuzz STATIC
   entry_points.cc
+  http_surface.cc
   image_parsers.cc
   inputs.cc
   log_parsers.cc
@@ -44,7 +45,7 @@ if(VARVE_BUILD_FUZZ)
   target_link_libraries(write_seeds PRIVATE varve_fuzz)
   add_custom_target(fuzzers DEPENDS write_seeds)
   foreach(entry frame segment slot version control image toc chunk schema record operations stream
-                node answers members stored submit)
+                node answers members stored submit http)
     add_executable(fuzz_${entry} libfuzzer_main.cc)
     target_compile_definitions(fuzz_${entry} PRIVATE VARVE_FUZZ_ENTRY="${entry}")
     target_link_libraries(fuzz_${entry} PRIVATE varve_fuzz)

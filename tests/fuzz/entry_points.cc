@@ -12,7 +12,7 @@ constexpr EntryPoint kEntryPoints[] = {
     {"toc", run_toc},         {"chunk", run_chunk},           {"schema", run_schema},
     {"record", run_record},   {"operations", run_operations}, {"stream", run_stream},
     {"node", run_node},       {"answers", run_answers},       {"members", run_members},
-    {"stored", run_stored},   {"submit", run_submit},
+    {"stored", run_stored},   {"submit", run_submit},         {"http", run_http},
 };
 
 }  // namespace

@@ -39,5 +39,6 @@ bool run_stream(Bytes input);   // messages between journal nodes: heads, contro
 bool run_node(Bytes input);     // the bytes of a connection to a journal node
 bool run_answers(Bytes input);  // the answers of a journal node, to all kinds of clients
 bool run_submit(Bytes input);   // a connection between a submitter and a replica, at both ends
+bool run_http(Bytes input);     // a request to the HTTP interface
 
 }  // namespace varve::fuzz

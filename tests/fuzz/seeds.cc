@@ -96,6 +96,7 @@ Seeds gather() {
   seeds["node"] = node_seeds();
   seeds["answers"] = answers_seeds();
   seeds["submit"] = submit_seeds();
+  seeds["http"] = http_seeds();
   seeds["schema"].push_back(testing::observatory_schema());
   seeds["record"].emplace_back(as_text(testing::make_full_night().bytes()));
   return seeds;

@@ -12,5 +12,6 @@ std::vector<std::string> seeds_of(std::string_view entry_point);
 
 // Those of the entry point "submit", which has no files.
 std::vector<std::string> submit_seeds();
+std::vector<std::string> http_seeds();
 
 }  // namespace varve::fuzz

@@ -12,6 +12,7 @@
 
 #include "base/check.h"
 #include "base/digest.h"
+#include "library/query/change_finder.h"
 #include "library/submit/querier.h"
 #include "library/submit/submit_session.h"
 #include "library/submit/submitter.h"
@@ -66,6 +67,30 @@ class FuzzedPeer {
   Tasks tasks_;
 };
 
+// It answers a call as a query.
+class FuzzedReplica final : public QueryTaker {
+ public:
+  FuzzedReplica(const StateMachine& state, const QueryRunner::Views& views)
+      : runner_(the_world().clock(), the_world().seams().workers,
+                std::bind_front(run_query, std::cref(state)), views,
+                {.queries_max = 4, .answer_bytes_max = 16}),
+        changes_(the_world().clock(), the_world().seams().workers,
+                 {state, views, [] { return TxId{4}; },
+                  []() -> kj::Promise<void> { return kj::NEVER_DONE; }},
+                 runner_.limits()) {}
+
+  void query(std::vector<Query> queries) override {
+    for (Query& one : queries) one.wanted = one.wanted.value_or(Latest());
+    runner_.ask(std::move(queries));
+  }
+  const QueryLimits& query_limits() const override { return runner_.limits(); }
+  ChangeSource& changes() override { return changes_; }
+
+ private:
+  QueryRunner runner_;
+  ChangeFinder changes_;
+};
+
 void play_submitter(Bytes bytes) {
   SubmitQueue queue({}, [] {});
   LedgerMachine state;
@@ -78,8 +103,7 @@ void play_submitter(Bytes bytes) {
       return Result<View>(fail(ErrorCode::kBusy, "not yet"));
     return Result<View>(View(TxId{4}, state.freeze()));
   };
-  QueryRunner runner(the_world().clock(), the_world().seams().workers, state, views,
-                     {.queries_max = 4, .answer_bytes_max = 16});
+  FuzzedReplica runner(state, views);
   SubmitContext ground{
       .clock = the_world().clock(),
       .queue = queue,
@@ -90,11 +114,13 @@ void play_submitter(Bytes bytes) {
         return Error(ErrorCode::kRefused, "it is bad");
       },
       .remembered = [](const SubmissionId&) { return std::nullopt; },
-      .queries = runner};
+      .queries = runner,
+      .machine = state};
   FuzzedPeer peer(bytes);
   auto session = std::make_shared<SubmitSession>(ground, peer.take_stream());
-  kj::Promise<void> running =
-      kj::Promise<Error>(session->run({})).ignoreResult().eagerlyEvaluate(nullptr);
+  kj::Promise<void> running = kj::Promise<Error>(session->run({}, [] { return false; }))
+                                  .ignoreResult()
+                                  .eagerlyEvaluate(nullptr);
   for (bool has_answered = true; has_answered;) {
     the_world().run_for(std::chrono::milliseconds(1));
     has_answered = queue.tell_refused();
@@ -205,6 +231,10 @@ std::vector<std::string> submit_seeds() {
                      QueryAnswers{{{2, Answer{TxId{4}, {1, "reply"}}},
                                    {1, fail(ErrorCode::kBusy, "not yet")}}},
                      QueryAnswers{{{3, fail(ErrorCode::kRefused, "it is bad")}}}}),
+      connection_of(
+          {QueryHello{}, Queries{{{1, Latest{}, as_bytes("a"), Queries::Kind::kWatch, 7},
+                                  {2, Latest{}, as_bytes("b"), Queries::Kind::kCall, 0, "ann"},
+                                  {1, std::nullopt, {}, Queries::Kind::kUnwatch}}}}),
       connection_of({Refusal{Error(ErrorCode::kPermission, "no")}})};
 }
 

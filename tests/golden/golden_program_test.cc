@@ -8,6 +8,7 @@
 
 #include "base/bytes.h"
 #include "tests/ha/books.h"
+#include "tests/ha/crew.h"
 #include "tests/ha/jobs.h"
 #include "tests/support/temp_directory.h"
 #include "tests/support/test_paths.h"
@@ -48,6 +49,19 @@ class GoldenProgram : public ::testing::Test {
   std::unique_ptr<Books> books_;
   std::unique_ptr<Engine> engine_;
 };
+
+TEST_F(GoldenProgram, level_5_keeps_timers_and_replays_expiries) {
+  copy("level5");
+  crew::Crew state;
+  const auto engine = Engine::open(options_, state).value();
+  engine->inspect([&state] {
+    EXPECT_EQ(crew::text_of(state.items), "early=1 late=1 ");
+    EXPECT_EQ(state.timers.size(), 3U);
+    for (const char* key : {"lease", "deadline", "logged"})
+      EXPECT_TRUE(state.timers.contains(key)) << key;
+  });
+  EXPECT_TRUE(state.timers.renew("lease"));
+}
 
 TEST_F(GoldenProgram, level_4_opens_whole_and_goes_on) {
   copy("level4");

@@ -40,7 +40,7 @@ varve_test(ha
   LINKS varve_ha varve_sim
   LABELS thread)
 
-varve_schema(tests_ha books1.capnp books2.capnp jobs.capnp)
+varve_schema(tests_ha books1.capnp books2.capnp crew.capnp jobs.capnp)
 
 # Hosts in the simulation, with one thread.
 varve_test(hosts
@@ -60,3 +60,10 @@ varve_test(hosts
   LINKS varve_ha varve_sim varve_tests_ha_schema
   LABELS simulation
   LONG ReplicasInAWeakStore.many_seeds)
+
+# Timers, calls, indexes and watches.
+varve_test(crew
+  SOURCES record_index_test.cc timer_rules_test.cc timers_test.cc watch_rules_test.cc
+  LINKS varve_ha varve_sim varve_tests_ha_schema
+  LABELS thread
+  LONG WatchedRecords.many_seeds)

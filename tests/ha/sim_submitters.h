@@ -14,6 +14,7 @@
 #include "library/api/replica_start.h"
 #include "library/submit/querier.h"
 #include "library/submit/replica_search.h"
+#include "library/submit/watch_sender.h"
 #include "tests/ha/ledger_machine.h"
 #include "tests/sim/sim_world.h"
 
@@ -73,6 +74,16 @@ class SimClient final : public SimSubmitter {
     if (querier_.get() == nullptr) querier_ = kj::heap<Querier>(seams_, lines_, patience);
     querier_->ask({std::move(query)});
   }
+  void call(const std::string& message, QueryCompletion done, const std::string& caller = "") {
+    if (caller_.get() == nullptr)
+      caller_ = kj::heap<Querier>(seams_, lines_, std::chrono::minutes(1), true);
+    caller_->ask({{message, Latest(), std::move(done), true, caller}});
+  }
+  ChangeSource& changes() {
+    if (watch_sender_.get() == nullptr)
+      watch_sender_ = kj::heap<WatchSender>(seams_, lines_, std::chrono::seconds(20));
+    return *watch_sender_;
+  }
 
  private:
   void pump() override { submitter_.pump(); }
@@ -81,7 +92,33 @@ class SimClient final : public SimSubmitter {
   ReplicaConnections lines_;
   Submitter submitter_;
   kj::Own<Querier> querier_;
+  kj::Own<Querier> caller_;
+  kj::Own<WatchSender> watch_sender_;
   kj::Own<ReplicaSearch> search_;
+};
+
+// The watches of a process with one thread. Its source must outlive it.
+class SimWatches {
+ public:
+  SimWatches(Clock& clock, ChangeSource& source)
+      : watches_(
+            clock,
+            [this](std::function<void()> work) { posts_.add(kj::evalLater(std::move(work))); },
+            [&source] { return &source; }) {}
+  ~SimWatches() {
+    kept.clear();
+    watches_.close();
+  }
+
+  void add(const std::string& question, QueryCompletion on_answer, SeenAnswer seen = {}) {
+    kept.push_back(watches_.start(as_bytes(question), std::move(on_answer), seen));
+  }
+
+  std::vector<QueryWatch> kept;
+
+ private:
+  Tasks posts_;
+  Watches watches_;
 };
 
 // A client that only queries.
@@ -121,17 +158,18 @@ class SimServer final : public SimSubmitter {
   }
   ~SimServer() noexcept override {}
 
-  // These three are read by start().
+  // These are read by start().
   Options options;
   ReplicaOptions roles;
   LedgerMachine ledger;
+  StateMachine* program = &ledger;
 
   Task<Result<void>> start() {
     RoleEvents events;
     events.active = [](Epoch, const std::shared_ptr<const ReignHold>&) {};
     events.standby = [](const Error&, const RoleEvents::Stopped& stopped) { stopped(); };
     const ReplicaParts parts{options, roles,      journal_, "/rm/images",
-                             queue(), published_, ledger,   std::move(events)};
+                             queue(), published_, *program, std::move(events)};
     CO_ASSIGN_OR_RETURN(started_, co_await start_standby(machine().seams(), parts));
     co_return ok();
   }

@@ -109,6 +109,7 @@ if(TARGET varve)
     simulate/program.cc
     simulate/program_changes.cc
     simulate/queries.cc
+    simulate/workers.cc
     simulate/site.cc
     simulate/stage.cc
     simulate/tally.cc

@@ -47,7 +47,7 @@ Task<Result<void>> save_old_state(Stage& stage, std::string folder, LogPosition 
   const StoredVersion journal = new_stored_version(stage.random());
   ImagePoint point{journal.namespace_id, 0, end, journal.start.configuration, empty.schema()};
   std::function<void(ImageSink&)> fill = [&](ImageSink& sink) {
-    empty.save(empty.freeze(), sink);
+    empty.save(empty.freeze_for_image(), sink);
     add_old_answers(sink, caller, end.txid);
   };
   CO_ASSIGN_OR_RETURN(kj::Own<Directory> directory, co_await seams.disk.open_directory(folder));

@@ -193,6 +193,8 @@ constexpr auto kAtTheEnd = std::to_array<Checker>({
     all_submitters_get_their_answers,
     tickets_have_true_outcomes,
     queries_are_answered,
+    due_timers_expire,
+    watchers_have_the_newest_answer,
     the_running_backup_catches_up,
     check_each_step,
     verify_finds_no_damage,

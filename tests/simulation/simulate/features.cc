@@ -207,6 +207,8 @@ constexpr auto kFeatures = std::to_array<Feature>({
     {"new-operations", 50, 0, nullptr, submit_new_operations},
     {"latest", 60, 0, read_latest},
     {"queries", 50, 0, nullptr, ask_queries},
+    {"watches", 40, 0, nullptr, begin_watches},
+    {"workers", 40, 0, nullptr, send_heartbeats},
     {"log-reader", 40, 0, read_the_log},
     {"running-backup", 40, 0, back_up_by_itself},
     {"early-replicas", 40, 0},

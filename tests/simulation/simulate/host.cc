@@ -220,7 +220,11 @@ Status Host::status() const {
 }
 
 void Host::ask(Query query) {
-  life_->started.replica->query({std::move(query)});
+  life_->started.replica->query_from_here({std::move(query)});
+}
+
+ChangeSource& Host::changes() {
+  return life_->started.replica->changes();
 }
 
 Tally& Host::state() const {
@@ -326,7 +330,12 @@ Task<Result<void>> Client::open() {
   co_return ok();
 }
 
+ChangeSource& Client::changes() {
+  return client_->changes();
+}
+
 void Client::ask(Query query) {
+  if (query.is_call) return client_->call(query.question, std::move(query.done));
   if (!reader_) {
     std::optional<JournalUrl> journal;
     if (stage().site->has(kElections)) journal = stage().site->url();

@@ -16,6 +16,7 @@
 namespace varve {
 class ServingReplica;
 class ReplicaCore;
+class ChangeSource;
 class SimClient;
 class SimReader;
 }  // namespace varve
@@ -44,6 +45,10 @@ class Sender : public Process {
   bool has_heard_all() const;
   // Precondition: it runs.
   virtual void ask(Query query) = 0;
+  virtual ChangeSource& changes() = 0;
+
+  // The last answer of its watch, while that runs.
+  std::weak_ptr<std::optional<Answer>> watched;
 
  protected:
   // `patient`: it sends each transaction again until it has an answer.
@@ -76,6 +81,7 @@ class Host final : public Sender {
   Status status() const;
   Tally& state() const;
   void ask(Query query) override;
+  ChangeSource& changes() override;
   // Asks it to lead, unless it has not answered the last such call.
   void lead();
   bool is_asked_to_lead() const;
@@ -111,6 +117,7 @@ class Client final : public Sender {
 
   bool may_submit() const override { return is_awake(); }
   void ask(Query query) override;
+  ChangeSource& changes() override;
 
  private:
   Task<Result<void>> open() override;

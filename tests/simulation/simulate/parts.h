@@ -88,6 +88,11 @@ bool dial_all_at_once(Stage& stage);
 // queries.cc
 void ask_queries(Stage& stage);
 void queries_are_answered(Stage& stage);
+void begin_watches(Stage& stage);
+void watchers_have_the_newest_answer(Stage& stage);
+// workers.cc
+void send_heartbeats(Stage& stage);
+void due_timers_expire(Stage& stage);
 
 // checkers.cc
 void check_each_tick(Stage& stage);

@@ -7,6 +7,7 @@
 #include "base/bytes.h"
 #include "tests/ha/books.h"
 #include "tests/simulation/simulate/stage.h"
+#include "tests/simulation/simulate/workers.h"
 
 namespace varve::sim {
 
@@ -32,7 +33,10 @@ Program::Program(Stage& stage, Host& host)
     : Tally(stage.history, host.name()),
       stage_(stage),
       host_(host),
-      build_(stage.programs.build_of(host.name())) {}
+      build_(stage.programs.build_of(host.name())),
+      roster_(stage.plan.is_on("workers") ? std::make_unique<Roster>(stage, *this) : nullptr) {}
+
+Program::~Program() = default;
 
 SchemaInfo Program::schema() const {
   static const SchemaInfo first = schema_of<books1::Operation>();
@@ -50,6 +54,7 @@ Reply Program::apply(TxId txid, Bytes transaction) {
     stage_.judge.broken(
         fmt::format("{} applies txid {}, whose operation it lacks", host_.name(), txid.value));
   Reply reply = Tally::apply(txid, as_bytes(text));
+  if (roster_) roster_->after_transaction(mark());
   const std::pair rules(version(), steps());
   if (version() > versions().newest ||
       stage_.programs.rules.emplace(mark().hash, rules).first->second != rules)
@@ -76,6 +81,53 @@ void Program::meet_poison(TxId txid, const std::string& text) {
 
 void Program::add_checksums(std::vector<PartChecksum>& parts) const {
   parts.push_back({"tally", mark().hash + steps()});
+}
+
+namespace {
+
+struct TallyAndTimers final : StateView {
+  std::shared_ptr<const StateView> tally;
+  std::shared_ptr<const StateView> timers;
+};
+
+struct AfterTheTally final : ImageSink {
+  explicit AfterTheTally(ImageSink& its_image) : image(its_image) {}
+  void add_section(SectionInfo info, std::vector<RecordProducer> parts) override {
+    ++info.id;
+    info.record_type = 0;  // the program's schema lacks it
+    image.add_section(std::move(info), std::move(parts));
+  }
+  ImageSink& image;
+};
+
+}  // namespace
+
+std::shared_ptr<const StateView> Program::freeze_for_image() {
+  auto both = std::make_shared<TallyAndTimers>();
+  both->tally = freeze();
+  if (roster_) both->timers = roster_->freeze();
+  return both;
+}
+
+void Program::save(std::shared_ptr<const StateView> view, ImageSink& sink) const {
+  const auto& both = dynamic_cast<const TallyAndTimers&>(*view);
+  Tally::save(both.tally, sink);
+  if (AfterTheTally rest(sink); roster_) roster_->save(both.timers, rest);
+}
+
+Result<void> Program::load(ImageSource& source) {
+  TRY(Tally::load(source));
+  return roster_ ? roster_->load(source) : ok();
+}
+
+Result<void> Program::finish_load() {
+  if (roster_) TRY(roster_->finish_load());
+  return Tally::finish_load();
+}
+
+void Program::reset() {
+  Tally::reset();
+  if (roster_) roster_->reset();
 }
 
 }  // namespace varve::sim

@@ -18,6 +18,7 @@
 namespace varve::sim {
 
 class Host;
+class Roster;
 class Stage;
 
 // The last one has the new schema too.
@@ -48,11 +49,18 @@ struct Programs {
 class Program final : public Tally {
  public:
   Program(Stage& stage, Host& host);
+  ~Program() override;
 
   SchemaInfo schema() const override;
   Versions versions() const override { return {1, build_ == Build::kTwoVersions ? 2U : 1U}; }
   Reply apply(TxId txid, Bytes transaction) override;
   void add_checksums(std::vector<PartChecksum>& parts) const override;
+  // These add the timers.
+  std::shared_ptr<const StateView> freeze_for_image() override;
+  void save(std::shared_ptr<const StateView> view, ImageSink& sink) const override;
+  Result<void> load(ImageSource& source) override;
+  Result<void> finish_load() override;
+  void reset() override;
 
  private:
   void meet_poison(TxId txid, const std::string& text);
@@ -60,6 +68,7 @@ class Program final : public Tally {
   Stage& stage_;
   Host& host_;
   const Build build_;
+  const std::unique_ptr<Roster> roster_;  // null: the seed has no workers
 };
 
 // program_changes.cc

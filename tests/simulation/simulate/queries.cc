@@ -1,4 +1,4 @@
-// Clients and replicas ask queries.
+// Clients and replicas ask queries, and watch.
 //
 // Checks: an answer is of the one history, at the txid that it names, and is as fresh as was asked.
 //         Only a bad query is refused. In the end each one who asks gets an answer.
@@ -9,6 +9,7 @@
 #include <string>
 #include <variant>
 
+#include "tests/ha/sim_submitters.h"
 #include "tests/simulation/simulate/stage.h"
 
 namespace varve::sim {
@@ -68,7 +69,43 @@ Task<void> ask_some_queries(Stage& stage, Sender& sender) {
   }
 }
 
+// A setback ends it, because the log may no longer reach its txid.
+Task<void> keep_watching(Stage& stage, Sender& sender) {
+  const auto last = std::make_shared<std::optional<Answer>>();
+  sender.watched = last;
+  AskedQuery asked{sender.name(), false, Latest(), stage.history.visible(),
+                   stage.history.setbacks()};
+  SimWatches watches(sender.machine().clock(), sender.changes());
+  const QueryCompletion hear = [&](const Result<Answer>& answer) {
+    check_answer(stage, asked, answer);
+    if (!answer) return;
+    stage.count("answers of watches");
+    *last = *answer;
+    asked.wanted = AtLeast{answer->txid};
+  };
+  watches.add("mark", hear);
+  while (stage.history.setbacks() == asked.setbacks) co_await sender.machine().clock().after(1s);
+}
+
 }  // namespace
+
+void begin_watches(Stage& stage) {
+  for (Sender* sender : stage.senders())
+    if (sender->is_awake() && sender->watched.expired())
+      sender->call(keep_watching(stage, *sender));
+}
+
+void watchers_have_the_newest_answer(Stage& stage) {
+  const bool wrote = std::exchange(stage.writes, false);
+  for (const Sender* sender : stage.senders())
+    stage.await("the watch of " + sender->name() + " lacks the newest answer", [&] {
+      const auto last = sender->watched.lock();
+      return last == nullptr ||
+             (*last && stage.leader() != nullptr &&
+              (*last)->reply.code == stage.leader()->state().mark().transactions);
+    });
+  stage.writes = wrote;
+}
 
 void ask_queries(Stage& stage) {
   for (Sender* sender : stage.senders())

@@ -1,0 +1,112 @@
+// A state with indexes, a value, timers and calls.
+#pragma once
+
+#include <fmt/format.h>
+
+#include <atomic>
+#include <stdexcept>
+#include <string>
+
+#include "tests_ha/crew.capnp.h"
+#include "varve/calls.h"
+#include "varve/record_index.h"
+#include "varve/record_value.h"
+#include "varve/timers.h"
+
+namespace varve::crew {
+
+inline MessageBytes request(const std::string& verb, const std::string& key,
+                            std::int64_t rank = 0) {
+  return make_message<Request>([&](Request::Builder made) {
+    made.setVerb(verb);
+    made.initItem().setKey(key);
+    made.getItem().setRank(rank);
+  });
+}
+
+std::string text_of(const auto& range) {
+  std::string text;
+  for (const Item::Reader item : range)
+    text += fmt::format("{}={} ", item.getKey().cStr(), item.getRank());
+  return text;
+}
+
+// It leaves out each third rank.
+inline auto sign_and_key(Item::Reader item) {
+  return item.getRank() % 3 == 0 ? std::nullopt
+                                 : std::optional(std::tuple(item.getRank() < 0, item.getKey()));
+}
+
+class Crew : public RecordState<Request, Request> {
+ public:
+  explicit Crew(const std::string& set = "crew")
+      : timers(*this, set, [this](const std::string& key) { expire(key); }) {}
+
+  RecordMap<Item, &Item::Reader::getKey> items{*this, "items"};
+  RecordIndex<decltype(items), &Item::Reader::getRank> by_rank{items};
+  RecordIndex<decltype(items), sign_and_key> by_sign{items};
+  RecordValue<Item> stamp{*this, "stamp"};  // the time of the last transaction
+  Timers timers;                            // an expiry raises the rank of its key
+  Calls<Request> calls{*this, std::bind_front(&Crew::answer, this)};
+  SubmitterRule<Request> rule{*this, check_name};
+  mutable std::atomic<int> queries{0};
+
+  std::int64_t rank_of(const std::string& key) const {
+    return items.find(key).value_or(Item::Reader()).getRank();
+  }
+
+  Reply apply(TxId /*txid*/, Request::Reader order) override {
+    const Item::Reader item = order.getItem();
+    const std::chrono::milliseconds time(item.getRank());
+    Result<void> done;
+    if (order.getVerb() == "put") items.put(item);
+    if (order.getVerb() == "erase") items.erase(item.getKey());
+    if (order.getVerb() == "lease") done = timers.set_lease(item.getKey(), time);
+    if (order.getVerb() == "deadline")
+      done = timers.set_at(item.getKey(), transaction_time(*this) + time);
+    if (order.getVerb() == "cancel") timers.cancel(item.getKey());
+    for (int i = 0; order.getVerb() == "leases" && i < 3000; ++i)
+      timers.set_lease(std::to_string(i), time);
+    stamp.change([this](Item::Builder last) {
+      last.setRank(transaction_time(*this).time_since_epoch().count());
+    });
+    return {.data = done ? "" : done.error().text()};
+  }
+
+  Reply query(const StateView& view, Request::Reader question) const override {
+    ++queries;
+    const Item::Reader item = question.getItem();
+    const auto verb = question.getVerb();
+    if (verb == "live") return {.code = items.size()};
+    if (verb == "live index") return {.code = by_rank.size()};
+    if (verb == "live value") return {.data = stamp.get().getKey()};
+    if (verb == "has") return {.code = items.in(view).contains(item.getKey()) ? 1U : 0U};
+    if (verb == "rank") return {.data = text_of(by_rank.in(view).equal_to(item.getRank()))};
+    const auto page = items.in(view).starting_with(item.getKey()).first(3);
+    return {page.has_more() ? 1U : 0U, text_of(page)};
+  }
+
+ private:
+  void expire(const std::string& key) {
+    if (key == "poison") throw std::domain_error(key);
+    items.put(request("", key, rank_of(key) + 1).root<Request>().getItem());
+  }
+
+  // The code says whether the lease is renewed. The data has the caller, and counts this term's
+  // calls.
+  Result<Reply> answer(Call& call, Request::Reader message) const {
+    if (message.getVerb() == "put")
+      return call.reign().submit(MessageBytes(message)).get().map([](const Committed& done) {
+        return done.reply;
+      });
+    return Reply{timers.renew(call, message.getItem().getKey()) ? 1U : 0U,
+                 fmt::format("{} {}", call.caller(), ++call.term_data<std::atomic<int>>())};
+  }
+
+  static Result<void> check_name(const std::string& submitter, Request::Reader order) {
+    if (order.getVerb() != "as" || order.getItem().getKey() == submitter.c_str()) return {};
+    return fail(ErrorCode::kRefused, "another name");
+  }
+};
+
+}  // namespace varve::crew
