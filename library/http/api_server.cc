@@ -14,22 +14,26 @@
 #include "journal/health/client_stream.h"
 #include "journal/health/clock_timer.h"
 #include "journal/node/connection_limits.h"
+#include "library/http/api_stream.h"
 
 namespace varve {
 namespace {
 
 constexpr std::uint32_t kApiConnectionsMax = 4096;
-constexpr std::size_t kApiRefusalsMax =
-    64;  // connections that wait to hear that there are too many
+// Connections that wait to hear that there are too many.
+constexpr std::size_t kApiRefusalsMax = 64;
+// Many clients read a refusal only after they have sent their whole body.
+constexpr std::size_t kApiDroppedBytesMax = 16 * kApiBodyBytesMax;
 // For the head of a request, for its body, and for each MiB of a response.
 constexpr std::chrono::seconds kApiTransferTimeout{10};
+constexpr std::string_view kApiContinue = "HTTP/1.1 100 Continue\r\n\r\n";
 
 kj::HttpServerSettings api_settings(kj::HttpServerErrorHandler& errors) {
   kj::HttpServerSettings settings;
   settings.errorHandler = errors;
   settings.headerTimeout = kApiTransferTimeout.count() * kj::SECONDS;
   settings.pipelineTimeout = 120 * kj::SECONDS;
-  settings.canceledUploadGraceBytes = 16 * kApiBodyBytesMax;  // or a reset may destroy the refusal
+  settings.canceledUploadGraceBytes = kApiDroppedBytesMax;
   return settings;
 }
 
@@ -65,7 +69,7 @@ std::optional<std::string_view> header_in(const kj::HttpHeaders& headers, kj::Ht
 
 #pragma GCC diagnostic push
 #pragma GCC diagnostic ignored "-Wnon-virtual-dtor"  // no object is destroyed through a base of KJ
-class ApiServer::Port final : private kj::HttpServerErrorHandler {
+class ApiServer::Port final {
  public:
   Port(LoopThread& loop, ApiReplica replica, ApiCodec codec, PeerRoles roles,
        std::uint32_t connections_max)
@@ -83,25 +87,57 @@ class ApiServer::Port final : private kj::HttpServerErrorHandler {
   }
 
  private:
-  struct Connection final : kj::HttpService {
+  struct Connection final : kj::HttpService, kj::HttpServerErrorHandler {
     Connection(Port& its_port, kj::Own<PeerIdentity> its_identity)
         : port(its_port), identity(kj::mv(its_identity)) {}
     ~Connection() noexcept {}  // NOLINT(modernize-use-equals-default): as above
     kj::Promise<void> request(kj::HttpMethod method, kj::StringPtr url,
                               const kj::HttpHeaders& headers, kj::AsyncInputStream& body,
                               Response& response) override {
-      stream->note_request(headers);
+      is_at_head = false;
+      const bool is_last = asks_to_close(headers);
       kj::Promise<ApiResponse> answering = port.answer(*this, method, view(url), headers, body);
-      return answering.then([this, &response](ApiResponse&& answer) {
+      return answering.then([this, is_last, &body, &response](ApiResponse&& answer) {
+        // This may end the input, so it must follow the body. `headers` is invalid by now.
+        kj::HttpHeaders noted(*port.table_);
+        if (is_last) noted.set(kj::HttpHeaderId::CONNECTION, "close");
+        closer->note_request(noted);
+        is_at_head = body.tryGetLength().orDefault(1) == 0;
         return port.send(std::move(answer), response);
       });
+    }
+
+    kj::Promise<void> handleClientProtocolError(kj::HttpHeaders::ProtocolError error,
+                                                Response& response) override {
+      return port.send(
+          api_error({ErrorCode::kInvalidArgument, "head: " + std::string(view(error.description))},
+                    error.statusCode < 500 ? error.statusCode : 400),
+          response);
+    }
+
+    // answer() returns its errors. So KJ has thrown this one, at a head that it cannot use.
+    kj::Promise<void> handleApplicationError(kj::Exception error,
+                                             kj::Maybe<Response&> response) override {
+      if (error.getType() == kj::Exception::Type::DISCONNECTED || cause_of(error) == kOutOfMemory)
+        return kj::READY_NOW;
+      ApiResponse refused = api_error({ErrorCode::kInvalidArgument, "head: " + cause_of(error)});
+      KJ_IF_MAYBE (open, response) return port.send(std::move(refused), *open);
+      if (is_at_head)  // KJ offers no response to a head that is too large
+        last_output = fmt::format(
+            "HTTP/1.1 400 Error\r\nConnection: close\r\nContent-Type: application/json\r\n"
+            "Content-Length: {}\r\n\r\n{}",
+            refused.body.size(), refused.body);
+      return kj::READY_NOW;
     }
 
     Port& port;
     kj::Own<PeerIdentity> identity;
     PeerRights used = port.roles_.of(identity.get());  // each right that it has had
     bool is_admitted = true;
-    ClientStream* stream = nullptr;
+    bool is_at_head = true;  // no rest of a body is unread
+    std::string last_output;
+    ApiStream* stream = nullptr;
+    ClientStream* closer = nullptr;
   };
 
   Task<void> accept_all(kj::Own<Listener> listener) {
@@ -126,10 +162,17 @@ class ApiServer::Port final : private kj::HttpServerErrorHandler {
     peer.is_admitted = admitted.get() != nullptr;
     if (!peer.is_admitted && refusing_ == kApiRefusalsMax) co_return;
     if (!peer.is_admitted) ++refusing_;
-    auto stream = kj::heap<ClientStream>(kj::mv(peer.is_admitted ? admitted : accepted.stream));
-    peer.stream = stream.get();
-    kj::HttpServer server(timer_, *table_, peer, api_settings(*this));
-    kj::Promise<void> serving = server.listenHttp(kj::mv(stream)).catch_([](kj::Exception&&) {});
+    ApiStream stream(kj::mv(peer.is_admitted ? admitted : accepted.stream));
+    auto closer = kj::heap<ClientStream>(kj::Own<ApiStream>(&stream, kj::NullDisposer::instance));
+    peer.stream = &stream;
+    peer.closer = closer.get();
+    kj::HttpServer server(timer_, *table_, peer, api_settings(peer));
+    const auto finish = [&] {
+      return clock_.after(kApiTransferTimeout)
+          .exclusiveJoin(stream.finish(std::move(peer.last_output), kApiDroppedBytesMax));
+    };
+    kj::Promise<void> serving =
+        server.listenHttp(kj::mv(closer)).then(kj::cp(finish)).catch_([](kj::Exception&&) {});
     if (!peer.is_admitted) serving = serving.exclusiveJoin(clock_.after(std::chrono::seconds(1)));
     co_await kj::mv(serving);
     if (!peer.is_admitted) --refusing_;
@@ -182,6 +225,8 @@ class ApiServer::Port final : private kj::HttpServerErrorHandler {
     const std::string parameters(url.substr(std::min(url.size(), path.size() + 1)));
     const std::optional<std::string> client(header_in(headers, client_));
     const std::optional<std::string> number(header_in(headers, number_));
+    if (header_in(headers, expect_) && body.tryGetLength().orDefault(0) <= kApiBodyBytesMax)
+      co_await peer.stream->write(kApiContinue.data(), kApiContinue.size());
     kj::Promise<Result<std::string>> late =
         clock_.after(kApiTransferTimeout).then([]() -> Result<std::string> {
           return fail(ErrorCode::kIo,
@@ -201,7 +246,12 @@ class ApiServer::Port final : private kj::HttpServerErrorHandler {
                           429);
     waiting_ += waits;
     KJ_DEFER(waiting_ -= waits);
-    Result<Answer> result = co_await requests_.run(route, *request, peer.used.name);
+    kj::Promise<Result<Answer>> running = requests_.run(route, *request, peer.used.name);
+    if (waits != 0)  // or a client that has left would keep its place for minutes
+      running = running.exclusiveJoin(peer.stream->when_input_ends().then([]() -> Result<Answer> {
+        return fail(ErrorCode::kBusy, "the wait has ended, because its connection closes");
+      }));
+    Result<Answer> result = co_await kj::mv(running);
     co_return codec_.encode(route, std::move(result));
   }
 
@@ -226,24 +276,6 @@ class ApiServer::Port final : private kj::HttpServerErrorHandler {
     return writing.attach(kj::mv(out), kj::mv(body)).exclusiveJoin(kj::mv(late));
   }
 
-  kj::Promise<void> handleClientProtocolError(kj::HttpHeaders::ProtocolError error,
-                                              kj::HttpService::Response& response) override {
-    return send(
-        api_error({ErrorCode::kInvalidArgument, "head: " + std::string(view(error.description))},
-                  error.statusCode < 500 ? error.statusCode : 400),
-        response);
-  }
-
-  // answer() returns its errors. So KJ has thrown this one, at a head that it cannot use.
-  kj::Promise<void> handleApplicationError(
-      kj::Exception error, kj::Maybe<kj::HttpService::Response&> response) override {
-    KJ_IF_MAYBE (open, response) {
-      if (error.getType() != kj::Exception::Type::DISCONNECTED && cause_of(error) != kOutOfMemory)
-        return send(api_error({ErrorCode::kInvalidArgument, "head: " + cause_of(error)}), *open);
-    }
-    return kj::READY_NOW;
-  }
-
   Clock& clock_;
   const ApiCodec codec_;
   ApiRequests requests_;
@@ -255,6 +287,7 @@ class ApiServer::Port final : private kj::HttpServerErrorHandler {
   const kj::HttpHeaderId client_ = names_.add("Varve-Client");
   const kj::HttpHeaderId number_ = names_.add("Varve-Number");
   const kj::HttpHeaderId origin_ = names_.add("Origin");
+  const kj::HttpHeaderId expect_ = names_.add("Expect");
   const kj::Own<kj::HttpHeaderTable> table_ = names_.build();
   std::size_t waiting_ = 0;
   std::size_t refusing_ = 0;
@@ -292,6 +325,7 @@ Result<unsigned> ApiServer::serve(ApiReplica replica, const std::array<SchemaInf
     return port;
   };
   return loop_->ask<unsigned>([&] {
+    if (loop_->tls() != nullptr) loop_->tls()->take_all_peers_for_clients();
     return loop_->seams()
         .network.listen(options_.listen)
         .then([&](kj::Own<Listener> listener) { return begin(kj::mv(listener)); },

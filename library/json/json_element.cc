@@ -75,7 +75,9 @@ class JsonEvents final : public nlohmann::json_sax<nlohmann::json> {
   bool open(Shape shape) {
     open_.push_back(&add());
     open_.back()->shape = shape;
-    if (open_.size() > kElementDepthMax) mistake_ = "the JSON is nested too deeply";
+    if (open_.size() > kElementDepthMax)
+      mistake_ = "the JSON is nested too deeply: more than " + std::to_string(kElementDepthMax) +
+                 " levels";
     return mistake_.empty();
   }
   bool close() {
@@ -96,6 +98,9 @@ Result<Element> element_from_json(std::string_view text) {
   JsonEvents events(text);
   if (!nlohmann::json::sax_parse(text, &events))
     return fail(ErrorCode::kInvalidArgument, events.mistake());
+  // The parser takes a zero byte for the end of its input.
+  if (const std::size_t zero = text.find('\0'); zero != std::string_view::npos)
+    return fail(ErrorCode::kInvalidArgument, malformed_at(text, zero + 1));
   return std::move(events.root());
 }
 
