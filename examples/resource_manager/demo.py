@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S python3 -B
 """Runs jobs on three servers and four workers, kills the leader and a worker, and checks it all."""
 import argparse
 import collections
@@ -23,15 +23,40 @@ CORES, MEMORY_MIB, LEASE_S = 128, 1 << 20, 6
 Task = tuple[int, int, float]  # cores, MiB, seconds
 
 
-def tasks_of(trace: Path | None, count: int) -> list[Task]:
+def task_of(row: dict[str, str], line: int) -> Task:
     """An hour of a trace takes a second, and no task takes more than two."""
+    def number(column: str, least: float = 0) -> float:
+        text = row.get(column, "")
+        with contextlib.suppress(ValueError):
+            if least <= float(text) < math.inf:
+                return float(text)
+        raise ValueError(f"line {line}: {column}: expected a number from {least:.0f}, not {text!r}")
+
+    if row.get("name", "").lower() == "total":
+        raise ValueError(f"line {line}: expected a task, not a total")
+    created = number("creation_time")
+    return (min(CORES, math.ceil(number("cpu_milli") / 1000)),
+            min(MEMORY_MIB, math.ceil(number("memory_mib"))),
+            min(2, (number("deletion_time", created) - created) / 3600))
+
+
+def tasks_of(trace: Path | None, count: int) -> list[Task]:
     if trace is None:
         return [(16 * (1 + i % 3), 1024, 0.2 * (i % 5)) for i in range(count)]
     with open(trace, newline="", encoding="utf-8-sig") as lines:
-        return [(min(CORES, math.ceil(int(row["cpu_milli"]) / 1000)),
-                 min(MEMORY_MIB, int(row["memory_mib"])),
-                 min(2, (int(row["deletion_time"]) - int(row["creation_time"])) / 3600))
-                for row in itertools.islice(csv.DictReader(lines), count)]
+        header = lines.readline()
+        rows = csv.reader(itertools.chain([header], lines), delimiter=max(",;\t", key=header.count))
+        names = [name.strip().lower() for name in next(rows)]
+        if missing := {"cpu_milli", "memory_mib", "creation_time", "deletion_time"} - set(names):
+            raise ValueError(f"line 1: expected the columns {', '.join(sorted(missing))}")
+        filled = (dict(zip(names, row, strict=False)) for row in rows if "".join(row).strip())
+        return [task_of(row, rows.line_num) for row in itertools.islice(filled, count)]
+
+
+def started_twice(cluster: LocalCluster, workers: list[str]) -> set[str]:
+    lines = "".join((cluster.home / f"{name}.out").read_text() for name in workers).splitlines()
+    starts = collections.Counter(line.split()[1] for line in lines)
+    return {job for job, count in starts.items() if count > 1}
 
 
 def show(cluster: LocalCluster, tasks: list[Task], failovers: int, outage_s: float) -> int:
@@ -60,17 +85,16 @@ def show(cluster: LocalCluster, tasks: list[Task], failovers: int, outage_s: flo
     states = (reply["answer"]["jobs"][0] for reply in ann.watch({"job": moved}))
     victim = next(job["worker"] for job in states if job["state"] == "running")
     print(f"kill -9 of {victim}, whose lease lasts {LEASE_S} s")
+    twice = started_twice(cluster, WORKERS)
     cluster.kill(victim)
     (cluster.home / "go").touch()
     for number in range(moved, last + 1):
         jobs.wait(ann, number)
 
     finished = [job["exitStatus"] for job in jobs.listed(ann, "ann", "finished")]
-    starts = collections.Counter(line.split()[1] for name in WORKERS if name != victim
-                                 for line in (cluster.home / f"{name}.out").open())
-    twice = sum(count > 1 for count in starts.values())
+    twice |= started_twice(cluster, [name for name in WORKERS if name != victim])
     print(f"{finished.count(0)} of {len(tasks) + 1} jobs have finished with status 0; "
-          f"live workers ran {twice} of them twice")
+          f"live workers ran {len(twice)} of them twice")
     if finished != [0] * (len(tasks) + 1) or twice:
         sys.exit("demo.py: that is wrong")
     return moved
@@ -86,8 +110,8 @@ def main() -> None:
     options = parser.parse_args()
     try:
         tasks = tasks_of(options.trace, options.jobs)
-    except (OSError, KeyError, TypeError, ValueError, csv.Error) as error:
-        parser.error(f"--trace: {error!r}")
+    except (OSError, ValueError, csv.Error) as error:
+        parser.error(f"--trace: {error}")
     if not 1 <= options.failovers <= len(tasks):
         parser.error("expected at least one failover, and a job for each")
     build = (options.build or TOP / "build/release").resolve()

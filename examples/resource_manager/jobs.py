@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S python3 -B
 """The user's command: submits a job, waits for its end, or lists jobs."""
 import argparse
 import json

@@ -1,4 +1,5 @@
 """Three servers with TLS, and their workers, on this machine."""
+import contextlib
 import json
 import os
 import signal
@@ -51,13 +52,13 @@ class LocalCluster:
         for host in hosts:
             self.launch(host, self.server, self.file_of(host))
 
-    def begin(self) -> None:
+    def begin(self, *format_options: str) -> None:
         self.start(*HOSTS)
-        self.varve("journal", "format", "--timeout", "1m")
+        self.varve("journal", "format", "--timeout", "1m", *format_options)
         self.leader()
 
     def start_worker(self, name: str, *options: object) -> None:
-        self.launch(name, sys.executable, Path(__file__).with_name("worker.py"),
+        self.launch(name, sys.executable, "-B", Path(__file__).with_name("worker.py"),
                     ",".join(self.servers), self.home / "cluster" / name, *options)
 
     def client(self, name: str) -> Client:
@@ -76,7 +77,8 @@ class LocalCluster:
     def kill(self, *names: str) -> None:
         """With their children, as when a machine dies."""
         for name in names:
-            os.killpg(self.processes[name].pid, signal.SIGKILL)
+            with contextlib.suppress(ProcessLookupError):
+                os.killpg(self.processes[name].pid, signal.SIGKILL)
             self.processes.pop(name).wait()
 
     def close(self) -> None:

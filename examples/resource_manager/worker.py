@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S python3 -B
 """A worker of the scheduler. It runs its jobs as child processes, also while no server answers."""
 import argparse
 import math
