@@ -1,0 +1,391 @@
+#!/usr/bin/env -S python3 -B
+"""docs/reference/http.md, with real servers: interface.py VARVE MANAGER PLAIN_SERVER [CASE]..."""
+import contextlib
+import importlib
+import json
+import re
+import select
+import shlex
+import shutil
+import socket
+import ssl
+import subprocess
+import sys
+import tempfile
+import unittest
+import uuid
+from pathlib import Path
+
+from harness import EXAMPLE, HOSTS, PATIENCE_S, ClusterTest, Link, eventually, head, main
+
+VARVE, MANAGER, PLAIN_SERVER = (Path(word).resolve() for word in sys.argv[1:4])
+MIB = 1 << 20
+NO_JOB = {"job": 0}
+
+
+def job(user="ann", **fields):
+    """No worker has room for it."""
+    return {"submit": {"user": user, "cores": 1000} | fields}
+
+
+def numbered(client, number):
+    return f"Varve-Client: {client}", f"Varve-Number: {number}"
+
+
+def chunks(*parts):
+    return b"".join(b"%x\r\n%s\r\n" % (len(part), part) for part in (*parts, b""))
+
+
+class WithSchema(ClusterTest):
+    @classmethod
+    def setUpClass(cls):
+        cls.prepare(VARVE, MANAGER, ["ann", "bob", "eve", "lost", "demoted", "worker1", "worker2"])
+        cls.cluster.varve("cluster", "client", "--read", "reader")
+        cls.cluster.varve("cluster", "client", "--write", "writer")
+        cls.begin()
+
+    def submit(self):
+        return int(self.ok(self.link().ask("submit", job()))["data"])
+
+    @contextlib.contextmanager
+    def new_jobs(self, count):
+        before = self.submit()
+        yield
+        self.assertEqual(self.submit() - before - 1, count)
+
+    @contextlib.contextmanager
+    def nothing_logged(self):
+        before = self.ok(self.link().ask("query", NO_JOB))["txid"]
+        yield
+        self.assertEqual(self.ok(self.link().ask("query", NO_JOB))["txid"], before)
+
+    def waiting(self, link, question):
+        tag = self.ok(link.ask("query", question))["tag"]
+        return link.send(f"query?tag={tag}&wait=300", question)
+
+    def test_the_printed_curl_line_works(self):
+        [line] = re.findall(r"(?m)^[# ]*(curl .*openapi.json)$", self.cluster.steps)
+        document = json.loads(self.cluster.run(*shlex.split(line), "-sS", "--noproxy", "*"))
+        self.assertEqual(set(document["paths"]), {"/v1/submit", "/v1/query", "/v1/call"})
+        self.assertEqual(set(document["components"]["schemas"]["Operation"]["properties"]),
+                         {"register", "submit", "finish"})
+
+    def test_each_replica_takes_each_route(self):
+        self.ok(self.link("worker1").ask(
+            "submit", {"register": {"name": "worker1", "leaseMs": 3_600_000}}))
+        links = [self.link(host=host) for host in HOSTS]
+        for host, link in zip(HOSTS, links, strict=True):
+            command = [host, 'zoë"\\\n\0😀']
+            done = self.ok(link.ask("submit", job(command=command, cores=0)))
+            for other in links:
+                for route in ("query", f"query?at_least={done['txid']}"):
+                    read = self.ok(other.ask(route, {"job": done["data"]}))  # 64 bits as a text
+                    self.assertEqual(read["answer"]["jobs"][0]["command"], command)
+                    self.assertGreaterEqual(read["txid"], done["txid"])
+            with self.nothing_logged():
+                orders = self.ok(self.link("worker1", host).ask("call", {}))
+                self.assertEqual(orders["answer"]["jobs"][-1]["command"], command)
+                self.assertEqual(self.ok(link.ask("call", {}))["code"], 1)  # ann has no lease
+            self.assertEqual(link.ask("openapi.json", b"", method="GET")["openapi"], "3.1.0")
+        printed = self.cluster.varve("call", "--json", "--profile", "cluster/worker1/profile.toml",
+                                     "--timeout", PATIENCE_S, "{}")
+        self.assertEqual(json.loads(printed)["answer"], orders["answer"])
+
+    def test_a_numbered_write_takes_effect_once(self):
+        client, links = uuid.uuid4(), [self.link(host=host) for host in HOSTS]
+        with self.new_jobs(5):
+            for number in (1, 2, 3, 4, 5, 2):
+                for link in links:
+                    link.send("submit", job(), *numbered(client, number))
+                self.assertEqual(len({self.ok(link.receive()).body for link in links}), 1)
+
+    def test_a_number_after_a_gap_or_a_forgotten_one_is_refused(self):
+        client, link = uuid.uuid4(), self.link()
+        with self.new_jobs(65):
+            for number in range(1, 66):
+                self.ok(link.ask("submit", job(), *numbered(client, number)))
+            for link in (self.link(host=host) for host in HOSTS):
+                self.refused(link.ask("submit", job(), *numbered(client, 67)), 409, "number 66")
+                self.refused(link.ask("submit", job(), *numbered(client, 1)), 410, "number 1 ")
+
+    def test_each_certificate_has_its_own_numbers(self):
+        with self.new_jobs(2):
+            for name in ("ann", "bob"):
+                self.ok(self.link(name).ask("submit", job(name), *numbered("same", 1)))
+
+    def test_a_wait_ends_at_a_change_of_its_own_answer(self):
+        number = self.submit() + 2
+        links = [self.waiting(self.link(host=host), {"job": number}) for host in HOSTS]
+        self.submit()
+        self.assertEqual(select.select([link.socket for link in links], [], [], 0.2)[0], [])
+        self.submit()
+        for link in links:
+            self.assertEqual(self.ok(link.receive())["answer"]["jobs"][0]["id"], number)
+
+    def test_a_wait_without_a_change_gives_the_same_answer(self):
+        link, question = self.link(), {"job": self.submit()}
+        first = self.ok(self.link(host=HOSTS[1]).ask("query", question))
+        tag = first["tag"]
+        for parameters in (f"tag={tag}&wait=0", f"tag={tag}&wait=1", f"tag={'1' * 16}&wait=300"):
+            self.assertEqual(link.ask(f"query?{parameters}", question).body, first.body)
+
+    def test_each_route_needs_its_right(self):
+        with self.nothing_logged():
+            for host in HOSTS:
+                reader, writer = self.link("reader", host), self.link("writer", host)
+                self.refused(reader.ask("submit", job("reader")), 403, "writers")
+                self.refused(reader.ask("call", {}), 403, "writers")
+                self.refused(writer.ask("query", NO_JOB), 403, "readers")
+                self.ok(reader.ask("query", NO_JOB))
+                self.ok(writer.ask("call", {}))
+
+    def test_a_client_needs_a_certificate(self):
+        tls = ssl.create_default_context(cafile=self.home / "cluster/authorities.pem")
+        name, port = self.cluster.servers[0].split(":")
+        plain = socket.create_connection(("127.0.0.1", int(port)), PATIENCE_S)
+        with (self.assertRaisesRegex(ssl.SSLError, "CERTIFICATE_REQUIRED"),
+              tls.wrap_socket(plain, server_hostname=name) as link):
+            link.recv(1)
+
+    def test_a_worker_cannot_act_as_another(self):
+        with self.nothing_logged():
+            for link in (self.link("worker2", host) for host in HOSTS):
+                for operation in ({"register": {"name": "worker1"}}, job(), job("worker2"),
+                                  {"register": {"name": "worker2\0"}},
+                                  {"finish": {"id": 1, "worker": "worker1"}}):
+                    for lines in ((), numbered("worker", 1)):
+                        self.refused(link.ask("submit", operation, *lines), 422, "themselves")
+
+    def test_a_lost_key_or_right_ends_open_connections(self):
+        shutil.copytree(self.home / "cluster/lost", self.home / "cluster/old-key")
+        question = {"job": self.submit() + 1}
+        peers = [(name, host) for name in ("old-key", "demoted") for host in HOSTS]
+        waiting = [self.waiting(self.link(*peer), question) for peer in peers]
+        idle, innocent = [self.link(*peer) for peer in peers], self.link()
+        for link in (*idle, innocent):
+            self.ok(link.ask("query", question))
+        self.cluster.varve("cluster", "revoke", "lost")
+        self.cluster.varve("cluster", "client", "--write", "demoted")
+        for link in idle:
+            link.socket.settimeout(PATIENCE_S / 2)  # each idle connection ends after 120 s
+            self.assertTrue(link.ends())
+        self.ok(innocent.ask("submit", job()))
+        for link in waiting:
+            self.assertTrue(link.ends())
+        with self.assertRaisesRegex(ssl.SSLError, "REVOKED"):
+            self.link("old-key").socket.recv(1)
+        self.refused(self.link("demoted").ask("query", question), 403, "readers")
+        self.ok(self.link("lost").ask("query", question))
+
+    def test_a_bad_body_is_refused_by_its_field(self):
+        link = self.link()
+        with self.nothing_logged():
+            for route, body, text in [
+                *(("submit", job(cores=bad), "cores") for bad in (-1, 1 << 32, 1.5, "1", None, [])),
+                *(("query", {"job": bad}, "job") for bad in (1 << 64, "", "1x", True, {})),
+                ("submit", job(colour=1), "colour"),
+                ("submit", job(user=7), "user"),
+                ("submit", job(state="asleep"), "state"),
+                ("submit", job(command="ls"), "command"),
+                ("submit", job(command=["ls", 1]), "command: item 2"),
+                ("submit", job() | {"finish": {}}, "finish"),
+                ("submit", {}, "register, submit, finish"),
+                ("submit", [], "object"),
+                ("submit", {"a" + "é" * 200: 1}, "aéé"),
+                ("submit", b'{"submit":{"user":"ann","user":"ann"}}', "user"),
+                ("submit", b'{"submit":{"user":"\xff"}}', "UTF-8"),
+                ("submit", b'{"submit":{"user":"ann"}}x', "character 26"),
+                ("submit", b'{"submit":{"user":"ann"}}\0x', "character 26"),
+                ("submit", b'{"submit":', "malformed"),
+                ("submit", b"", "malformed"),
+                ("submit", b"[" * MIB, "more than 100 levels"),
+                ("query", {"list": {"limit": 256}}, "list: limit"),
+                ("call", {"load": 1}, "load"),
+            ]:
+                with self.subTest(body=str(body)[:80]):
+                    self.refused(link.ask(route, body), 400, text)
+
+    def test_a_bad_head_is_refused_by_its_field(self):
+        link = self.link()
+        with self.nothing_logged():
+            for pair in ("wait=301", "wait=-1", "wait", "tag=12", f"tag={'g' * 16}", "at_least=x",
+                         "stale=1"):
+                self.refused(link.ask(f"query?{pair}", NO_JOB), 400, pair.split("=")[0])
+            for lines in (numbered("a", 0), numbered("a", "x"), numbered("a", 1)[:1]):
+                self.refused(link.ask("submit", job(), *lines), 400, "Varve-Number")
+            for lines in (numbered("", 1), numbered("a" * 129, 1), numbered("a", 1)[1:]):
+                self.refused(link.ask("submit", job(), *lines), 400, "Varve-Client")
+            self.refused(link.ask("query?\xff=1", NO_JOB), 400, "parameters")
+            self.refused(link.ask(f"query?at_least={1 << 60}", NO_JOB), 409, "at_least")
+            self.refused(link.ask("submit?wait=1", job()), 400, "wait")
+            self.refused(link.ask("submit", job(), "Origin: null"), 403, "Origin")
+            self.refused(link.ask("put", job()), 404, "path")
+            wrong = link.ask("submit", job(), method="PUT")
+            self.refused(wrong, 405, "method")
+            self.assertEqual(wrong.headers["Allow"], "POST")
+
+    def test_malformed_http_is_refused(self):
+        with self.nothing_logged():
+            for request, text in [
+                (b"hello\r\n\r\n", "head"),
+                (head("submit", "no colon"), "head"),
+                (head("submit", "Content-Length: many"), "Content-Length"),
+                (head("submit", "Transfer-Encoding: gzip"), "head"),
+                (head("submit", "Transfer-Encoding: chunked") + b"zz\r\n", "body"),
+                (head("submit", "Padding: " + "x" * 140_000), "head"),
+            ]:
+                with self.subTest(request=request[:80]):
+                    self.refused(self.link().write(request).receive(), 400, text)
+
+    def test_a_body_has_at_most_one_mib(self):
+        full = json.dumps(job()).encode().rjust(MIB)
+        chunked = head("submit", "Transfer-Encoding: chunked")
+        with self.new_jobs(2):
+            self.ok(self.link().ask("submit", full))
+            self.ok(self.link().write(chunked + chunks(full[:9], full[9:])).receive())
+            for link in (self.link().send("submit", full + b" "),
+                         self.link().send("submit", 8 * full, "Connection: close"),
+                         self.link().write(chunked + chunks(full, b" ")),
+                         self.link().write(head("submit", f"Content-Length: {1 << 40}"))):
+                self.refused(link.receive(), 413, str(MIB))
+
+    def test_the_last_request_of_a_connection_has_its_whole_body(self):
+        body = json.dumps(NO_JOB).encode().rjust(100_000)
+        for link in (self.link().send("query", body, "Connection: close"),
+                     self.link().send("query", body, version="1.0")):
+            self.ok(link.receive())
+            link.socket.settimeout(PATIENCE_S / 2)
+            self.assertTrue(link.ends())
+
+    def test_a_client_may_ask_before_it_sends_the_body(self):
+        link = self.link().write(head("call", "Content-Length: 2", "Expect: 100-continue"))
+        self.assertEqual(link.socket.recv(100), b"HTTP/1.1 100 Continue\r\n\r\n")
+        self.ok(link.write(b"{}").receive())
+
+    def test_a_slow_request_ends_and_delays_no_other(self):
+        body = json.dumps(job()).encode()
+        unfinished = head("submit", f"Content-Length: {len(body) + 1}") + body
+        with self.new_jobs(1):
+            self.link().write(unfinished).socket.close()
+            in_head, in_body = self.link().write(unfinished[:20]), self.link().write(unfinished)
+            self.submit()
+            self.refused(in_body.receive(), 408, "body: expected within 10 s")
+            in_head.socket.settimeout(PATIENCE_S / 2)
+            self.assertTrue(in_body.ends() and in_head.ends())
+
+    def test_sigterm_answers_waiting_queries(self):
+        leader, client = self.cluster.leader(), uuid.uuid4()
+        first = self.ok(self.link().ask("submit", job(), *numbered(client, 1)))
+        for host in (next(host for host in HOSTS if host != leader), leader):
+            links = [self.waiting(self.link(host=host), NO_JOB) for _ in range(5)]
+            self.ok(self.link(host=host).ask("query", NO_JOB))  # the waits have arrived by now
+            self.stop(host)
+            self.cluster.start(host)
+            self.cluster.leader()
+            for link in links:
+                self.refused(link.receive(), 503, "")
+        again = self.link(host=leader).ask("submit", job(), *numbered(client, 1))
+        self.assertEqual(again.body, first.body)
+
+    def test_the_users_command_submits_waits_and_lists(self):
+        def jobs(*words, status=0):
+            done = subprocess.run([sys.executable, "-B", EXAMPLE / "jobs.py",
+                                   ",".join(self.cluster.servers), self.home / "cluster/eve",
+                                   *words], capture_output=True, text=True, timeout=PATIENCE_S)
+            self.assertEqual(done.returncode, status, done.stderr)
+            return [json.loads(line) for line in done.stdout.splitlines()]
+
+        link = self.link("eve")
+        queued = [int(link.ask("submit", job("eve"))["data"]) for _ in range(101)]  # two pages
+        self.assertEqual([one["id"] for one in jobs("list", "queued")], queued)
+        [failing], [missing] = jobs("submit", "--", "sh", "-c", "exit 3"), jobs("submit", "./none")
+        self.cluster.start_worker("worker2", "--cores", 2)
+        jobs("wait", str(failing), status=3)
+        jobs("wait", str(missing), status=127)
+        jobs("wait", "0", status=1)
+        self.cluster.kill("worker2")
+        self.ok(self.link("worker2").ask(  # no lease may expire during another case
+            "submit", {"register": {"name": "worker2", "leaseMs": 3_600_000}}))
+
+
+class WithoutSchema(ClusterTest):
+    """The second host takes 16 connections, and the third one has no key `api`."""
+
+    @classmethod
+    def setUpClass(cls):
+        cls.prepare(VARVE, PLAIN_SERVER, ["ann", "bob"])
+        small, closed = map(cls.cluster.file_of, HOSTS[1:])
+        small.write_text(small.read_text().replace("[replica]", "[replica]\nconnections_max = 16"))
+        closed.write_text(re.sub(r"(?m)^api = .*", "", closed.read_text()))
+        cls.begin()
+
+    def test_each_route_takes_and_gives_bytes(self):
+        link, waiting = self.link(), self.link()
+        for data in (bytes(range(256)), b"x" * (128 << 10), b"{"):
+            tag = self.ok(link.ask("query", b"")).headers["Varve-Tag"]
+            waiting.send(f"query?tag={tag}&wait=300", b"")
+            done = self.ok(link.ask("submit", data))
+            self.assertEqual(int(done.headers["Varve-Code"]), len(data))
+            for read in (waiting.receive(), link.ask("query", b""), link.ask("call", data)):
+                self.assertEqual(self.ok(read).body, data)
+                self.assertEqual(read.headers["Content-Type"], "application/octet-stream")
+                self.assertEqual(read.headers["Varve-Txid"], done.headers["Varve-Txid"])
+        self.ok(link.ask("submit", bytes(MIB)))
+        self.assertEqual(link.ask("query", b"").body, bytes(MIB))
+        self.ok(link.ask("submit", b"short"))
+        for route in ("query", "call"):
+            self.refused(link.ask(route, bytes(MIB)), 413, str(128 << 10))
+        for path in link.ask("openapi.json", b"", method="GET")["paths"].values():
+            self.assertEqual([*path["post"]["requestBody"]["content"]],
+                             ["application/octet-stream"])
+
+    def test_the_port_is_closed_without_the_key(self):
+        self.assertRaises(ConnectionRefusedError, self.link, host=HOSTS[2])
+
+    def test_too_many_connections_of_one_name_are_refused(self):
+        def refusal():  # on a slow machine an idle connection makes room first
+            response = self.link("bob", HOSTS[1]).ask("query", b"")
+            return response if response.status != 200 else None
+
+        for _ in range(12):
+            self.assertIsNone(refusal())
+        response = eventually(refusal)
+        self.refused(response, 429, "connections: the limit is 16")
+        self.assertEqual(response.headers["Retry-After"], "1")
+        self.ok(self.link("ann", HOSTS[1]).ask("query", b""))
+
+    def test_too_many_waits_are_refused_until_their_clients_leave(self):
+        links = [self.link(host=HOSTS[1]) for _ in range(9)]
+        [tag] = {self.ok(link.ask("query", b"")).headers["Varve-Tag"] for link in links}
+        sockets = [link.send(f"query?tag={tag}&wait=300", b"").socket for link in links]
+        [answered] = select.select(sockets, [], [], PATIENCE_S)[0]
+        last = Link(answered)
+        self.refused(last.receive(), 429, "wait: the limit is 8")
+        self.ok(last.ask("query", b""))
+        leaving = next(one for one in sockets if one is not answered)
+        socket.socket.shutdown(leaving, socket.SHUT_WR)  # its own shutdown() would drop TLS
+        self.refused(Link(leaving).receive(), 503, "connection closes")
+        self.ok(last.ask(f"query?tag={tag}&wait=0", b""))
+
+
+class TraceOfTheDemo(unittest.TestCase):
+    TEXT = "name,cpu_milli,memory_mib,creation_time,deletion_time\none,1500,64,100,1900\n"
+
+    def read(self, text):
+        with tempfile.NamedTemporaryFile("w", encoding="utf-8") as file:
+            print(text, file=file, flush=True)
+            return importlib.import_module("demo").tasks_of(Path(file.name), 10)
+
+    def test_the_forms_of_spreadsheets_give_the_same_task(self):
+        for old, new in ((",", ";"), (",", "\t"), (",", ", "), ("\n", "\r\n,,,,\r\n"),
+                         ("1500", "1.5E+03"), ("cpu", "CPU")):
+            self.assertEqual(self.read(self.TEXT.replace(old, new)), [(2, 64, 0.5)])
+
+    def test_an_error_names_its_line_and_its_column(self):
+        for old, new, text in (("cpu", "gpu", "1: .*cpu_milli"), ("64", "NaN", "2: memory_mib"),
+                               ("1900", "9", "2: deletion_time"), ("one", "Total", "2: .*total")):
+            self.assertRaisesRegex(ValueError, text, self.read, self.TEXT.replace(old, new))
+
+
+if __name__ == "__main__":
+    main(sys.argv[4:])

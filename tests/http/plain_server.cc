@@ -1,0 +1,69 @@
+// A program without a schema. Its state is its last transaction, and a call gets its own bytes
+// back.
+#include <cstring>
+#include <iostream>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "varve/calls.h"
+#include "varve/service.h"
+
+namespace {
+
+std::string text_of(varve::Bytes bytes) {
+  return {reinterpret_cast<const char*>(bytes.data()), bytes.size()};
+}
+
+class LastTransaction : public varve::StateMachine {
+ public:
+  varve::SchemaInfo schema() const override { return {.name = "last"}; }
+  varve::Reply apply(varve::TxId /*txid*/, varve::Bytes transaction) override {
+    last_.bytes = text_of(transaction);
+    return {.code = transaction.size()};
+  }
+  varve::Result<varve::Reply> query(const varve::StateView& view,
+                                    varve::Bytes /*question*/) const override {
+    return varve::Reply{.data = static_cast<const Last&>(view).bytes};
+  }
+
+  std::shared_ptr<const varve::StateView> freeze() override {
+    return std::make_shared<Last>(last_);
+  }
+  void save(std::shared_ptr<const varve::StateView> view, varve::ImageSink& sink) const override {
+    const auto produce = [view, is_done = false](varve::RecordBuffer& chunk) mutable {
+      const std::string& bytes = static_cast<const Last&>(*view).bytes;
+      if (bytes.empty() || std::exchange(is_done, true)) return false;
+      std::memcpy(chunk.add(bytes.size()).data(), bytes.data(), bytes.size());
+      return true;
+    };
+    sink.add_section({.id = 1, .name = "last"}, {produce});
+  }
+  varve::Result<void> load(varve::ImageSource& source) override {
+    reset();
+    source.consume(1, [this](std::uint32_t /*chunk*/, const varve::RecordView& records) {
+      last_.bytes = text_of(records.record(0));
+      return varve::Result<void>();
+    });
+    return {};
+  }
+  varve::Result<void> finish_load() override { return {}; }
+  void reset() override { last_.bytes.clear(); }
+
+ private:
+  struct Last : varve::StateView {
+    std::string bytes;
+  };
+
+  Last last_;
+  varve::Calls<> echo_{*this, [](auto&, auto bytes) { return varve::Reply{0, text_of(bytes)}; }};
+};
+
+}  // namespace
+
+int main(int argc, char** argv) {  // NOLINT(bugprone-exception-escape): it ends the program
+  if (argc != 2) return std::cerr << "usage: plain-server CONFIGURATION\n", 2;
+  LastTransaction state;
+  const auto ended = varve::Service::run_as_main(argv[1], state);
+  if (!ended) return std::cerr << "plain-server: " << ended.error().text() << "\n", 1;
+}
