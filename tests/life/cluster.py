@@ -5,9 +5,11 @@ import os
 import re
 import shutil
 import socket
+import tomllib
 from pathlib import Path
 
 from checks import PATIENCE_S, Failure, Mismatch, Skip, eventually, expect, expect_equal
+from http_clients import HttpClient
 from ledger import ACCOUNTS, FOUNDER, Client, Ledger
 
 SMALL_LOG = '[log]\nsegment_bytes = "1MiB"\ndisk_reserve_bytes = "1MiB"\nprepared_segments = 1\n'
@@ -60,6 +62,7 @@ class Host:
         self.config = self.folder / "journalnode.toml"
         self.node = setting(self.config, "listen")
         self.http_port = int(setting(self.config, "http").split(":")[1])
+        self.api = tomllib.loads(self.config.read_text()).get("replica", {}).get("api")
         self.version = 1
         self.process = None
 
@@ -137,6 +140,8 @@ class Cluster:
 
     def start_clients(self):
         self.clients = [Client(name, self.processes, self.bank, self.ledger) for name in ACCOUNTS]
+        if self.hosts[0].api:  # the folder of an older release has no such key
+            self.clients += [HttpClient(name, self) for name in ACCOUNTS]
 
     def stop_clients(self):
         while self.clients:

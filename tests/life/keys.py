@@ -88,7 +88,8 @@ def servers(cluster):
     cluster.leader()
     [status] = eventually(cluster.varve.poll, "ha status")
     nodes = [] if cluster.store else [host.node for host in cluster.hosts]
-    return nodes + [replica["address"] for replica in status["replicas"]]
+    apis = [host.api for host in cluster.hosts if host.api]
+    return nodes + apis + [replica["address"] for replica in status["replicas"]]
 
 
 def wait_for_doctor(cluster, lagging=None):

@@ -56,39 +56,28 @@ class Ledger:
             del self.deposits[txid], self.versions[txid]
 
 
-class Client(threading.Thread):
-    """One process with one varve::Client. It deposits and reads its balance until it is stopped."""
+class Depositor(threading.Thread):
+    """It calls deposit() and balance() of its subclass in turn, until it is stopped."""
 
-    def __init__(self, name, processes, bank, ledger):
+    def __init__(self, name, account, ledger):
         super().__init__(name=name, daemon=True)
-        self.ledger = ledger
-        self.process = processes.start(name, *bank.words, "client", f"cluster/{name}/profile.toml",
-                                       stdin=subprocess.PIPE, stdout=subprocess.PIPE,
-                                       encoding="utf-8")
+        self.account, self.ledger = account, ledger
         self.stopping = threading.Event()
         self.last_txid = 0
         self.failure = None
-        self.start()
-
-    def ask(self, line):
-        print(line, file=self.process.stdin, flush=True)
-        answer = self.process.stdout.readline()
-        expect(answer[:1].isdigit(), f"`{line}` got: {answer or 'no answer'}")
-        return map(int, answer.split())
 
     def run(self):
-        account = ACCOUNTS[self.name]
         try:
             while not self.stopping.wait(0.25):
                 amount = self.last_txid + 1  # so a repeat differs from the next deposit
-                txid, version, balance = self.ask(f"deposit {account} {amount}")
+                txid, version, balance = self.deposit(amount)
                 expect(txid > self.last_txid, f"txid {txid} follows txid {self.last_txid}")
-                self.ledger.enter(account, amount, txid, version, balance)
+                self.ledger.enter(self.account, amount, txid, version, balance)
                 self.last_txid = txid
-                read_at, _, read = self.ask(f"balance {account}")
+                read_at, _, read = self.balance()
                 expect(read_at >= txid and read == balance,
                        f"txid {txid} left {balance}, and a query read {read} at txid {read_at}")
-        except (Failure, OSError) as failure:
+        except (Failure, OSError, LookupError, ValueError) as failure:
             self.failure = failure
 
     def check(self):
@@ -107,5 +96,31 @@ class Client(threading.Thread):
         self.join(PATIENCE_S)
         expect(not self.is_alive(), f"the client {self.name} gets no answer")
         self.check()
+
+
+class Client(Depositor):
+    """One process with one varve::Client."""
+
+    def __init__(self, name, processes, bank, ledger):
+        super().__init__(name, ACCOUNTS[name], ledger)
+        self.process = processes.start(name, *bank.words, "client", f"cluster/{name}/profile.toml",
+                                       stdin=subprocess.PIPE, stdout=subprocess.PIPE,
+                                       encoding="utf-8")
+        self.start()
+
+    def ask(self, line):
+        print(line, file=self.process.stdin, flush=True)
+        answer = self.process.stdout.readline()
+        expect(answer[:1].isdigit(), f"`{line}` got: {answer or 'no answer'}")
+        return map(int, answer.split())
+
+    def deposit(self, amount):
+        return self.ask(f"deposit {self.account} {amount}")
+
+    def balance(self):
+        return self.ask(f"balance {self.account}")
+
+    def stop(self):
+        super().stop()
         self.process.stdin.close()
         expect_equal(self.process.wait(PATIENCE_S), 0, f"the exit status of {self.name}")

@@ -140,9 +140,7 @@ def renew(cluster):
         renewed = ssl.PEM_cert_to_DER_cert(Path("cluster", name, "node.pem").read_text())
         expect(shown == renewed, f"{address} shows its old certificate")
 
-    [status] = eventually(cluster.varve.poll, "ha status")
-    nodes = [] if cluster.store else [host.node for host in cluster.hosts]
-    for address in nodes + [replica["address"] for replica in status["replicas"]]:
+    for address in keys.servers(cluster):
         eventually(shows_new_certificate, address)
 
 
