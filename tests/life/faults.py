@@ -186,7 +186,7 @@ def stay_calm(ward, seconds):
         expect(client.poll() is None, "the client has ended")
 
 
-def in_new_cluster(arguments, name, has_daemons, failures, test, *words):
+def in_new_cluster(arguments, name, has_daemons, failures, test, *words, kind=wards.Ward):
     began, processes = time.monotonic(), Processes()
     directory = Path(tempfile.mkdtemp(prefix="varve-faults-"))
     os.chdir(directory)
@@ -194,7 +194,7 @@ def in_new_cluster(arguments, name, has_daemons, failures, test, *words):
     failures.event = name
     try:
         with failures.going_on(name):
-            test(wards.Ward(arguments, processes, has_daemons), *words)
+            test(kind(arguments, processes, has_daemons), *words)
     finally:
         processes.close()
         for data in directory.glob("cluster/*/data"):
@@ -213,22 +213,43 @@ def in_new_cluster(arguments, name, has_daemons, failures, test, *words):
         shutil.rmtree(directory)
 
 
+def parser_of_programs(description):
+    def path(word):
+        return Path(word).resolve()
+    parser = argparse.ArgumentParser(description=description)
+    parser.add_argument("bin", type=path, help="the directory of varve and journalnode")
+    parser.add_argument("program", type=path, help="of the replicas, such as that of faulty.cc")
+    parser.add_argument("--keep", action="store_true", help="keep the files and the logs")
+    parser.add_argument("--inside", action="store_true", help=argparse.SUPPRESS)
+    return parser
+
+
 def parse_arguments():
-    parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("bin", type=Path, help="the directory of varve and journalnode")
-    parser.add_argument("faulty", type=Path, help="the program of faulty.cc")
+    parser = parser_of_programs(__doc__)
     parser.add_argument("--rows", default="", help="only those whose names match this pattern")
     parser.add_argument("--list", action="store_true", help="print the names of the rows")
     parser.add_argument("--calm", type=int, metavar="SECONDS",
                         help="no rows: look for false alarms under full load for this long")
-    parser.add_argument("--keep", action="store_true", help="keep the files and the logs")
-    parser.add_argument("--inside", action="store_true", help=argparse.SUPPRESS)
     arguments = parser.parse_args()
-    arguments.bin, arguments.faulty = arguments.bin.resolve(), arguments.faulty.resolve()
     arguments.rows = [name for name in ROWS if re.search(arguments.rows, name)]
     if not arguments.rows:
         parser.error("--rows matches no row")
     return arguments
+
+
+def isolate(is_inside):
+    """Runs the script again with --inside, and with its own mounts, ports and firewall."""
+    if not is_inside:
+        tools = all(map(shutil.which, ("unshare", "ip", "nft", "fsfreeze", "mkfs.ext4")))
+        if os.geteuid() != 0 or not tools or not Path("/dev/loop-control").exists():
+            print("Skipped\nit needs root, loop devices, iproute2, nftables and e2fsprogs")
+            sys.exit(77)
+        os.execvp("unshare", ["unshare", "-mn", sys.executable, "-B", *sys.argv, "--inside"])
+    run("ip", "link", "set", "lo", "up")
+    signal.signal(signal.SIGTERM, signal.default_int_handler)
+    resource.setrlimit(resource.RLIMIT_CORE, (0, 0))
+    for name in [name for name in os.environ if name.startswith("VARVE_")]:
+        del os.environ[name]
 
 
 def main():
@@ -236,17 +257,7 @@ def main():
     if arguments.list:
         print(*arguments.rows, sep="\n")
         return 0
-    if not arguments.inside:  # its mounts, its ports and its firewall are its own
-        tools = all(map(shutil.which, ("unshare", "ip", "nft", "fsfreeze", "mkfs.ext4")))
-        if os.geteuid() != 0 or not tools or not Path("/dev/loop-control").exists():
-            print("Skipped\nit needs root, loop devices, iproute2, nftables and e2fsprogs")
-            return 77
-        os.execvp("unshare", ["unshare", "-mn", sys.executable, "-B", *sys.argv, "--inside"])
-    run("ip", "link", "set", "lo", "up")
-    signal.signal(signal.SIGTERM, signal.default_int_handler)
-    resource.setrlimit(resource.RLIMIT_CORE, (0, 0))
-    for name in [name for name in os.environ if name.startswith("VARVE_")]:
-        del os.environ[name]
+    isolate(arguments.inside)
     failures = Failures()
     if arguments.calm:
         in_new_cluster(arguments, "calm", False, failures, stay_calm, arguments.calm)

@@ -32,7 +32,7 @@ class Host:
         replica_port = int(self.node.split(":")[1]) + 1
         text = self.config.read_text().replace(':0"', f':{replica_port}"') + SMALL_LOG
         self.config.write_text(text)
-        self.ports = re.findall(r'(?m)^listen = ".*:(\d+)"', text)
+        self.ports = re.findall(r'(?m)^(?:listen|api) = ".*:(\d+)"', text)
         self.node_page = self.replica_page = int(setting(self.config, "http").split(":")[1])
         if ward.has_daemons:
             self.replica_page += 1
@@ -63,8 +63,7 @@ class Host:
             self.daemon = start(f"{self.name}.node", self.ward.bin / "journalnode", "--config",
                                 self.config)
         if not runs(self.replica):
-            self.replica = start(self.name, self.ward.faulty, self.replica_config, self.folder,
-                                 self.version, *self.ward.backup)
+            self.replica = start(self.name, *self.ward.replica_command(self))
 
     def restart_replica(self):
         kill(self.replica)
@@ -89,13 +88,16 @@ class Ward:
     """One cluster in the working directory."""
 
     def __init__(self, arguments, processes, has_daemons):
-        self.bin, self.faulty, self.processes = arguments.bin, arguments.faulty, processes
+        self.bin, self.program, self.processes = arguments.bin, arguments.program, processes
         self.has_daemons = has_daemons
         self.backup = []
         names = [f"{letter}.localhost" for letter in "abc"]
         self.varve("cluster init", "--program", "counter", *names)
         os.environ["VARVE_PROFILE"] = str(Path("cluster/profile.toml").resolve())
         self.hosts = [Host(self, name, 61001 + i) for i, name in enumerate(names)]
+
+    def replica_command(self, host):
+        return [self.program, host.replica_config, host.folder, host.version, *self.backup]
 
     def varve(self, command, *arguments, status=0):
         output, _ = run(self.bin / "varve", *command.split(), "--json", *arguments, status=status)

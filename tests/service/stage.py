@@ -1,0 +1,133 @@
+"""The fixture of the quick tests. Their arguments: BIN MANAGER MANAGER_HISTORY [TEST]..."""
+import contextlib
+import json
+import os
+import signal
+import subprocess
+import sys
+import tempfile
+import unittest
+from pathlib import Path
+
+import formats
+from checks import PATIENCE_S, eventually, expect
+from cluster import SMALL_LOG, get, setting
+from programs import Processes
+
+HOSTS = ["a.localhost", "b.localhost", "c.localhost"]
+ADMIN = ["--profile", "cluster/profile.toml"]
+
+
+class Output:
+    """Of a command that has ended with `status`. A dict among the words stands for its JSON."""
+
+    def __init__(self, words, status=0):
+        words = [json.dumps(word) if isinstance(word, dict) else str(word) for word in words]
+        done = subprocess.run(words, input="", capture_output=True, text=True, timeout=PATIENCE_S)
+        self.text, self.errors = done.stdout, done.stderr
+        expect(done.returncode in (status if isinstance(status, tuple) else (status,)),
+               f"{words[1:]} ended with {done.returncode}: {self.errors or self.text}")
+
+    @property
+    def entries(self):
+        return formats.json_lines(self.text)
+
+
+def profile_of(client):
+    return ["--profile", f"cluster/{client}/profile.toml"]
+
+
+def file_of(host):
+    return Path("cluster", host, "journalnode.toml")
+
+
+def page_of(host, path):
+    code, body = get(int(setting(file_of(host), "http").split(":")[1]), path)
+    expect(code == 200, f"{path} of {host}: {code} {body}")
+    return body
+
+
+def metrics_of(host):
+    return {one["name"]: one["value"] for one in formats.metrics(page_of(host, "/metrics"))}
+
+
+def printed_entries(name, count):
+    """Waits until the process of Stage.follow() has printed this many lines."""
+    def read():
+        lines = Path(f"{name}.out").read_text().split("\n")[:-1]
+        expect(len(lines) >= count, f"{lines} {Path(f'{name}.log').read_text()}")
+        return [formats.json_value(line) for line in lines]
+    return eventually(read)
+
+
+class Stage(unittest.TestCase):
+    """Each test has an empty working directory, and its processes end with it."""
+    bin = manager = history = None
+
+    def setUp(self):
+        home = self.enterContext(tempfile.TemporaryDirectory(prefix="varve-service-"))
+        self.enterContext(contextlib.chdir(home))
+        self.addCleanup(self.print_logs)
+        self.processes = self.enterContext(contextlib.closing(Processes()))
+        self.hosts = {}
+
+    def run(self, result=None):
+        try:
+            return super().run(result)
+        finally:
+            self.doCleanups()  # unittest omits them after an interrupt
+
+    def print_logs(self):
+        """unittest shows this output only after a failure."""
+        for log in sorted(Path().glob("*.log")):
+            print(f"== the end of {log}", *log.read_text().splitlines()[-5:], sep="\n")
+
+    def varve(self, command, *words, status=0):
+        return Output([self.bin / "varve", *command.split(), "--json", *words], status)
+
+    def follow(self, name, command, *words, **options):
+        with open(f"{name}.out", "w") as out:
+            return self.processes.start(name, self.bin / "varve", *command.split(), "--json",
+                                        *words, stdout=out, **options)
+
+    def init(self, *options, hosts=HOSTS):
+        self.varve("cluster init", *options, *hosts)
+        self.varve("cluster client", "--read", "--write", "anna", "worker1", "worker2")
+        for host in hosts:
+            file_of(host).write_text(file_of(host).read_text() + SMALL_LOG)
+
+    def start(self, *hosts):
+        for host in hosts:
+            self.hosts[host] = self.processes.start(host, self.manager, file_of(host))
+
+    def kill(self, *hosts):
+        for host in hosts:
+            self.hosts[host].kill()
+            self.hosts.pop(host).wait()
+
+    def begin(self, hosts=HOSTS):
+        self.start(*hosts)
+        self.varve("journal format", *ADMIN, "--timeout", PATIENCE_S)
+        return self.leader()
+
+    def leader(self):
+        """Waits until each other host that runs can take over."""
+        def elected():
+            [status] = self.varve("ha status", *ADMIN).entries
+            standbys = sum(one["can_take_over"] for one in status["replicas"])
+            expect(standbys == len(self.hosts) - 1, status)
+            return status["leader"]
+        return eventually(elected)
+
+    def submit(self, client, transaction, *options):
+        [reply] = self.varve("submit", *profile_of(client), *options, transaction).entries
+        self.assertEqual(reply["code"], 0)
+        return reply
+
+
+def main():
+    Stage.bin, Stage.manager, Stage.history = (Path(word).resolve() for word in sys.argv[1:4])
+    for name in [name for name in os.environ if name.startswith("VARVE_")]:
+        del os.environ[name]
+    signal.signal(signal.SIGTERM, signal.default_int_handler)
+    unittest.main(argv=sys.argv[:1] + sys.argv[4:], verbosity=2, buffer=True)
