@@ -49,6 +49,7 @@ Task<JournalCopy::PromiseAnswer> HostedJournal::promise(Epoch epoch, Uuid writer
   if (copy_->fence() > before) {
     history_.end("was deposed while it led");
     lease_.expect();
+    lease_.holds().note_promise(epoch);
     tell_news();
   }
   JournalCopy::PromiseAnswer answer = co_await kj::mv(syncing);

@@ -37,6 +37,15 @@ class GivenHolds {
     until_ = std::chrono::nanoseconds(0);
     released_ = true;
   }
+  // A new promise counts above a higher epoch that was only heard. After a split brain that one
+  // may be of the other history, and no writer of this one would get an answer.
+  void note_promise(Epoch epoch) {
+    if (epoch >= epoch_) return;
+    older_until_ = std::max(older_until_, until_);
+    epoch_ = epoch;
+    released_ = false;
+  }
+
   bool is_released(Epoch epoch) const { return released_ && epoch == epoch_; }
   // To be asked after a promise was taken up: from then on no older writer is answered.
   std::chrono::nanoseconds rest() const {
