@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "base/result.h"
+#include "journal/wire/state_votes.h"
 
 namespace varve {
 namespace {
@@ -19,6 +20,7 @@ constexpr nanoseconds kLookMax = std::chrono::seconds(2);
 constexpr nanoseconds kBusyMax = std::chrono::hours(1);
 // For an image that its maker has saved and that no node has.
 constexpr nanoseconds kOnItsWayMin = std::chrono::seconds(5);
+constexpr nanoseconds kVotesWaitMax = std::chrono::milliseconds(500);
 constexpr std::uint64_t kTooFarBehind = 100'000;
 // A standby that was cut off may miss a mark, and then nobody says whether the states are equal. So
 // the active replica asks again before it makes an image of its own state.
@@ -74,6 +76,8 @@ Task<Result<SavedImage>> StandbyImages::await(wire::ReplicaInfo maker, TxId txid
       busy_until = time;
       continue;
     }
+    // The image may reach a node before the votes that refute it.
+    if (is_there && !all_have_voted(txid, others) && time - busy_until < kVotesWaitMax) continue;
     const std::vector<ImageInfo> held = co_await images_.held_elsewhere();
     for (const ImageInfo& image : held)
       if (image.txid == txid) co_return SavedImage{.txid = txid, .bytes = image.bytes};
