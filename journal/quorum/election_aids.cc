@@ -168,11 +168,11 @@ bool ElectionAids::must_let_standby_try(Epoch epoch, bool is_heard) {
     return false;
   }
   if (now < silent_until_) return true;
-  if (!is_heard) silent_from_ = std::max(silent_from_, now + kProbesAreLost);
-  if (now < silent_from_) return false;
   const bool sees_standby = std::ranges::count(links_.replicas(), wire::ReplicaRole::kStandby,
                                                &wire::ReplicaInfo::role) > 0;
-  if (sees_standby ? standbys().empty() : !had_standby_) return false;
+  if (!is_heard || (sees_standby ? standbys().empty() : !had_standby_))
+    silent_from_ = std::max(silent_from_, now + kProbesAreLost);
+  if (now < silent_from_) return false;
   silent_until_ = now + lease_of(links_.configuration()) + kProbesAreLost;
   silent_from_ = silent_until_ + kBetweenSilences;
   return true;

@@ -40,7 +40,7 @@ class FramePace {
   static constexpr int kFramesInRoundTrip = 16;
   // The number of samples in a span. Busy machines lengthen most round trips, so the shortest
   // sample of the last two spans counts.
-  static constexpr unsigned kSpan = 32;
+  static constexpr unsigned kSpan = 16;
   static constexpr unsigned kFirstSpan = 4;
 
   unsigned span_ = kFirstSpan;

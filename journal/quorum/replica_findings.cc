@@ -211,7 +211,7 @@ Error ReplicaFindings::why_nobody_leads() const {
                              active->info.name, hearing, voters, majority));
   if (answering - hearing < majority)
     return Error(ErrorCode::kBusy,
-                 fmt::format("the nodes hear the writer {}, and have no report of an active "
+                 fmt::format("the nodes hear a writer ({}), and have no report of an active "
                              "replica: it is an Engine, or a replica whose reports do not arrive",
                              writer));
   if (replicas.empty())

@@ -289,6 +289,7 @@ TEST_F(BadNetwork, R69_an_idle_leader_whose_large_packets_are_lost_is_replaced) 
 }
 
 TEST_F(BadNetwork, R69_a_leader_stays_when_all_lose_large_packets) {
+  pause_of_client_ = milliseconds(200);  // no segment begins, whose first frame is large
   transaction_bytes_ = 100;
   for (const unsigned host : {1U, 2U, 3U}) lose_large_from(host);
   EXPECT_LT(work(seconds(12)), milliseconds(100));
