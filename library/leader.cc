@@ -306,8 +306,7 @@ Status Leader::status() const {
   status.role = closed_    ? Status::Role::kClosed
                 : failure_ ? Status::Role::kFailed
                            : Status::Role::kActive;
-  if (const std::optional<Error> why = failure_ ? failure_ : problem_of_timers())
-    status.failure = why->text();
+  if (failure_) status.failure = failure_->text();
   status.timers.count = detail::TimerSet::timers_of(state_.machine());
   if (timers_ != nullptr) timers_->report(status.timers);
   status.epoch = writer_->epoch();

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "bench/load/service_state.h"
-#include "bench/load/worker_load.h"
+#include "bench/peers/worker_load.h"
 #include "varve/client.h"
 
 namespace varve {

@@ -11,8 +11,8 @@
 #include <sstream>
 #include <utility>
 
-#include "bench/load/worker_load.h"
 #include "bench/peers/tls_socket.h"
+#include "bench/peers/worker_load.h"
 
 namespace varve::peers {
 namespace {

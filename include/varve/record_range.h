@@ -43,7 +43,7 @@ template <typename Key, bool kIsPrefix, std::size_t kPart = 0, typename Given, t
 auto order_to(const Given& given, const Rest&... rest) {
   using Part = std::remove_cvref_t<decltype(part_of_key<kPart>(std::declval<const Key&>()))>;
   const auto wanted = static_cast<Part>(owned(std::decay_t<const Given&>(given)));
-  const auto order = [wanted](const Key& key) {
+  auto order = [wanted](const Key& key) {
     const Part& part = part_of_key<kPart>(key);
     if constexpr (kIsPrefix && sizeof...(Rest) == 0)
       return part.compare(0, wanted.size(), wanted);

@@ -96,13 +96,20 @@ jobject JavaCall::call(const JavaMethod& method, const jvalue* values) {
   return nullptr;
 }
 
+// kNoSpace: the JVM is out of memory.
 Error JavaCall::take_exception() {
   const jvalue thrown = value_of(own(env_->ExceptionOccurred()));
   env_->ExceptionClear();
-  jobject text = call({"describe", "(Ljava/lang/Throwable;)[B"}, &thrown);
-  if (env_->ExceptionCheck() == JNI_FALSE) return Error(ErrorCode::kRefused, bytes_of(text));
+  jclass lack = env_->FindClass("java/lang/OutOfMemoryError");
   env_->ExceptionClear();
-  return Error(ErrorCode::kRefused,
+  const ErrorCode code = lack == nullptr || env_->IsInstanceOf(thrown.l, lack) == JNI_TRUE
+                             ? ErrorCode::kNoSpace
+                             : ErrorCode::kRefused;
+  env_->DeleteLocalRef(lack);
+  jobject text = call({"describe", "(Ljava/lang/Throwable;)[B"}, &thrown);
+  if (env_->ExceptionCheck() == JNI_FALSE) return Error(code, bytes_of(text));
+  env_->ExceptionClear();
+  return Error(code,
                "an exception that cannot be printed, as after a java.lang.OutOfMemoryError; if the "
                "JVM is out of memory, restart with a larger heap and skip nothing");
 }

@@ -18,7 +18,7 @@ constexpr std::uint32_t kRecordsSection = 1;
 // Some functions of a state machine can fail only by an exception.
 template <typename T>
 T or_throw(Result<T> result) {
-  if (!result && result.error().text().find("java.lang.OutOfMemoryError") != std::string::npos)
+  if (!result && result.error().code() == ErrorCode::kNoSpace)
     throw OutOfMemory(result.error().text());
   if (!result) throw std::runtime_error(result.error().text());
   return *std::move(result);

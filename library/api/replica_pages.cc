@@ -14,7 +14,6 @@
 #include "journal/health/http_server.h"
 #include "journal/health/prometheus_writer.h"
 #include "journal/wire/work_findings.h"
-#include "library/state/timer_set.h"
 
 namespace varve {
 namespace {
@@ -151,7 +150,7 @@ OwnReplica ReplicaMirror::look(Time at) const {
   } else if (at - status_at_ >= kHangTime + seconds(1)) {
     own.problem = fmt::format("it has not answered for {} s: apply() or a disk call hangs",
                               (at - status_at_) / seconds(1));
-  } else if (!status_->failure.empty() && !status_->failure.starts_with(kTimersCannotExpire)) {
+  } else if (!status_->failure.empty()) {
     own.problem = status_->failure;
   } else if (status_->role == Status::Role::kClosed) {
     own.problem = "it is closed";

@@ -59,7 +59,7 @@ struct ApplyNotesPage {
   std::uint64_t build = 0;  // of the process that wrote the next three fields
   TxId applying;            // 0: the process is not in apply()
   TxId died_at;
-  std::uint64_t deaths = 0;  // how often `build` has died at `died_at`
+  std::uint64_t deaths = 0;            // how often `build` has died at `died_at`
   std::uint32_t memory_limit_mib = 0;  // at the start of that process; 0: both are unknown
   std::uint32_t memory_kills = 0;
   State state;

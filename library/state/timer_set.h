@@ -17,9 +17,6 @@ namespace varve {
 
 using TimerRecords = Records<schema::Timer, &schema::Timer::Reader::getKey>;
 
-// Begins a Status::failure with which the leader stays ready: a rolling upgrade is the cure.
-inline constexpr const char* kTimersCannotExpire = "timers are kept, but cannot expire";
-
 // Counts the timers of one set for one term. Each call holds TimerSet::mutex().
 class TimerCounter {
  public:

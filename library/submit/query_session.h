@@ -56,8 +56,8 @@ class QuerySession final : public std::enable_shared_from_this<QuerySession> {
   StreamChannel& channel_;
   std::size_t unanswered_ = 0;
   std::size_t window_ = submit_wire::kQueryWindow;  // twice that from the first call on
-  submit_wire::QueryAnswers answers_;  // not sent yet
-  std::uint64_t answer_bytes_ = 0;     // the bytes of reply data in answers_
+  submit_wire::QueryAnswers answers_;               // not sent yet
+  std::uint64_t answer_bytes_ = 0;                  // the bytes of reply data in answers_
   std::map<std::uint64_t, std::uint64_t> watches_;  // from the peer's number to that of changes()
   Signal answered_;
   Tasks tasks_;  // destroyed first

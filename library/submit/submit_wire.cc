@@ -14,7 +14,7 @@ namespace {
 
 constexpr std::uint32_t kMagic = 0x42555356;  // "VSUB"
 constexpr std::uint16_t kVersion = 1;
-constexpr std::uint64_t kGreetingLevel = 1;  // in the number of the first message's head
+constexpr std::uint64_t kGreetingLevel = 1;      // in the number of the first message's head
 constexpr std::uint64_t kGreetingOfReplica = 2;  // a further bit there
 constexpr std::uint64_t kOfferLevel = 1;         // in the number of the head of a Directory
 constexpr std::size_t kWord = 8;

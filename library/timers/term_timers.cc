@@ -87,7 +87,7 @@ Task<void> TermTimers::commit(Countdown::Batch batch) {
 // kBusy passes by itself.
 kj::Promise<void> TermTimers::pause_after(const Error& why) {
   if (why.code() != ErrorCode::kBusy && !is_stopped_) {
-    const Error problem = why.within(kTimersCannotExpire);
+    const Error problem = why.within("timers are kept, but cannot expire");
     if (!std::exchange(problem_, problem)) seams_.log(LogLevel::kError, problem.text());
     settled_.raise();
   }

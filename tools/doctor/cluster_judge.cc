@@ -23,11 +23,9 @@ const char* advice_for(const NodeFinding& node) {
     return "give it its disk back, or see \"Replace a disk\" in operating/failures.md";
   if (node.state) return kSeeTheNode;
   if (node.answers) return "see the node's log, and whether tls.readers has your name";
-  if (node.problem.find(" within ") != std::string::npos)
-    return "the node is silent: see whether its host is down or frozen, a firewall drops its "
-           "packets, or large packets are lost (MTU)";
   return "start journalnode there and open its port; if it runs, both ends need certificates "
-         "of one authority (--profile), or neither";
+         "of one authority (--profile), or neither; after a timeout, see whether its host is "
+         "frozen, or large packets are lost (MTU)";
 }
 
 void judge_node(const ClusterState& state, const NodeFinding& node, bool is_formatted,

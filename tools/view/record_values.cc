@@ -44,8 +44,8 @@ class ValueCollector {
     const bool there = field.getProto().isGroup() || owner.has(field, capnp::HasMode::NON_NULL);
     if (there) add_value(owner.get(field), field.getType(), own, filter_.asks_for(name), level);
   }
-  void add_value(capnp::DynamicValue::Reader value, capnp::Type type, const std::string& path,
-                 bool wanted, unsigned level) {
+  void add_value(const capnp::DynamicValue::Reader& value, capnp::Type type,
+                 const std::string& path, bool wanted, unsigned level) {
     switch (value.getType()) {
       case capnp::DynamicValue::STRUCT:
         if (wanted) subject_.add(path, true);
@@ -59,7 +59,7 @@ class ValueCollector {
         if (wanted) add_scalar(value, path);
     }
   }
-  void add_scalar(capnp::DynamicValue::Reader value, const std::string& path) {
+  void add_scalar(const capnp::DynamicValue::Reader& value, const std::string& path) {
     switch (value.getType()) {
       case capnp::DynamicValue::BOOL:
         return subject_.add(path, value.as<bool>());
