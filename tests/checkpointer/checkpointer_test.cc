@@ -194,7 +194,7 @@ TEST_F(CheckpointerTest, the_work_rests_only_while_it_is_far_ahead_of_the_log) {
   };
   EXPECT_EQ(rest_after(0), milliseconds(0));
   EXPECT_EQ(rest_after(1000), milliseconds(1));
-  EXPECT_EQ(rest_after(100'000), milliseconds(0));
+  EXPECT_EQ(rest_after(kGiveWayBytes * 3 / 4), milliseconds(0));
   for (int i = 0; i < 4; ++i) rest_after(1);
   EXPECT_EQ(rest_after(1), milliseconds(1));
 }

@@ -389,7 +389,7 @@ TEST_F(ImageDirectoryTest,
   EXPECT_EQ(written, paced->bytes);
   EXPECT_GE(read, paced->bytes);
   EXPECT_EQ(largest, kGiveWayBytes);
-  EXPECT_GE(asked, 2 * 24);
+  EXPECT_GE(asked, 2 * (paced->bytes / kGiveWayBytes));
   EXPECT_LE(pieces - asked, 8) << "only header, table and trailer go without a pause";
 }
 

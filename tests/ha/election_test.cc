@@ -240,7 +240,7 @@ TEST_F(ElectionTest, history_3_after_forged_resets_the_next_one_holds_when_the_o
   EXPECT_LT(now() - cut, milliseconds(60));
   EXPECT_TRUE(holds(*leader));
   EXPECT_FALSE(holds(*next));
-  pass(milliseconds(300));
+  pass(milliseconds(350));  // the hold of 300 ms, and one heartbeat
   EXPECT_FALSE(holds(*leader));
   EXPECT_TRUE(holds(*next));
 }

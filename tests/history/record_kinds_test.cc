@@ -118,12 +118,14 @@ TEST_F(EachKindOfRecord, has_its_place_in_the_report) {
   const nlohmann::json report = nlohmann::json::parse(json.whole());
   Names shown = kinds_in(report.at("events"));
   shown.insert({"data", "segment_start", "epoch_start"});  // these have tables of their own
+  for (const nlohmann::json& operation : report.at("operations"))
+    if (operation.at("name") == "expiry of workers") shown.insert("expiry");
   EXPECT_EQ(shown, all_kinds());
   for (const nlohmann::json& event : report.at("events")) {
     for (const char* key : {"tone", "sign", "name", "text"}) EXPECT_NE(event.at(key), "") << event;
     if (event.at("kind") != "configuration") continue;
     EXPECT_THAT(event.at("text").get<std::string>(),
-                ::testing::EndsWith(" The log has level 4. The lease is 1500 ms."));
+                ::testing::EndsWith(" The log has level 5. The lease is 1500 ms."));
   }
 }
 

@@ -123,9 +123,11 @@ TxId RmWorld::end_with_each_kind_of_record(TxId skipped) {
   append(FrameKind::kCheckpointMark, CheckpointMark{"rm9"});
   Configuration next = decode_configuration(as_bytes(journal->configuration())).value();
   next.txid = writer->end().txid.next();
-  next.level = 4;
+  next.level = kTimersLevel;
   next.lease_ms = 1500;
   append(FrameKind::kConfiguration, next);
+  append(FrameKind::kSkip,
+         Skip{append(FrameKind::kExpiry, Expiry{"workers", {{"w1", skipped}}}), "no such set"});
   const TxId upgrade = append(FrameKind::kProgramVersion, ProgramVersion{2, 1});
   const rm::Transaction stored = {rm::StoreApplication{application_of(2, "bert")}};
   const SubmissionId id{.client = {.id = {3, 4}}, .number = 1};

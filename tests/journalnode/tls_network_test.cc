@@ -239,7 +239,7 @@ TEST_F(TlsNetworkTest, waits_for_no_server_that_stalls) {
   auto silent = world_.wait(world_.network().listen(kAddress));
   EXPECT_FALSE(reaches_server(*client_));
   EXPECT_THAT(problem_,
-              HasSubstr("no TLS handshake within 5000 ms: does the other side use certificates?"));
+              HasSubstr("no TLS handshake within 5000 ms: the other side is frozen or busy"));
 }
 
 TEST_F(TlsNetworkTest, both_ends_say_what_is_wrong_when_only_the_node_has_certificates) {

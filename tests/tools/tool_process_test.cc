@@ -128,7 +128,8 @@ TEST_F(ToolProcessTest, commands_for_replicas_want_a_quorum_and_names) {
   for (const std::string what : {"status", "transfer --to rm2", "wait-active --timeout 1s"}) {
     const Ended ended = run("ha " + what + quorum);
     EXPECT_EQ(ended.exit_status, kExitFailed) << what;
-    EXPECT_THAT(ended.problems, HasSubstr("nobody leads: no journal node answers: connecting to "));
+    EXPECT_THAT(ended.problems,
+                HasSubstr("cannot tell who leads: no journal node answers: connecting to "));
     expect_one_line(ended);
   }
 }

@@ -70,10 +70,10 @@ class ReplicaCommandsTest : public ::testing::Test {
       return ha_wait_active(console, cluster_.url(), timeout, other_than);
     });
   }
-  void expect_nobody_leads(const std::string& reason) {
+  void expect_nobody_leads(const std::string& reason, const std::string& verdict = "nobody leads") {
     const Printed shown = status();
     EXPECT_EQ(shown.exit_status, kExitFailed);
-    EXPECT_THAT(shown.problems, AllOf(StartsWith("varve: nobody leads: "), HasSubstr(reason)));
+    EXPECT_THAT(shown.problems, AllOf(StartsWith("varve: " + verdict + ": "), HasSubstr(reason)));
     EXPECT_THAT(shown.out, Not(HasSubstr("can take over")));
     EXPECT_EQ(json::parse(status(true).out)["leader"], "");
   }
@@ -137,7 +137,7 @@ TEST_F(ReplicaCommandsTest, status_fails_with_the_reason_when_nobody_leads) {
   SimWriter writer(cluster_);
   ASSERT_TRUE(writer.open());
   ASSERT_TRUE(writer.reign());
-  expect_nobody_leads("a writer is alive that is no active replica: writer on host");
+  expect_nobody_leads("the nodes hear a writer (writer on host)", "cannot tell who leads");
 }
 
 TEST_F(ReplicaCommandsTest, an_active_replica_without_a_majority_does_not_lead) {
@@ -146,9 +146,9 @@ TEST_F(ReplicaCommandsTest, an_active_replica_without_a_majority_does_not_lead) 
   world().run_for(milliseconds(100));
   expect_nobody_leads("rm1 says that it is active, but 1 of 3 voters hear it");
   for (unsigned node : {2u, 3u}) cluster_.kill(node);
-  expect_nobody_leads("1 of 3 voters answer, a majority is 2");
+  expect_nobody_leads("1 of 3 voters answer, a majority is 2", "cannot tell who leads");
   cluster_.kill(1);
-  expect_nobody_leads("no journal node answers: ");
+  expect_nobody_leads("no journal node answers: ", "cannot tell who leads");
 }
 
 TEST_F(ReplicaCommandsTest, transfer_lets_the_named_replica_lead) {
