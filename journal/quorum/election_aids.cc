@@ -156,22 +156,20 @@ bool ElectionAids::is_cut_off(const std::vector<std::string>& owing) {
   });
 }
 
-// The reports of the standbys may be lost too. So the leader stays only if it knows that none is
-// better off. Its silence has an end, because all hosts may have the same fault.
+// The reports of the standbys may be lost too. So the leader judges by the last ones that it
+// saw. Its silence has an end, because all hosts may have the same fault.
 bool ElectionAids::must_let_standby_try(Epoch epoch, bool is_heard) {
   const std::chrono::nanoseconds now = clock_.now();
   const bool passes = reaches_majority(reach(), arbiter_view(), links_.configuration());
+  const auto follows = [](const auto& one) { return one.role != wire::ReplicaRole::kActive; };
+  if (std::ranges::any_of(links_.replicas(), follows)) had_standby_ = !standbys().empty();
   if (std::exchange(probed_, epoch) != epoch || passes || !replaceable_) {
-    had_standby_ = had_standby_ || !standbys().empty();
     silent_from_ = now + kProbesAreLost;
     silent_until_ = {};
     return false;
   }
   if (now < silent_until_) return true;
-  const bool sees_standby = std::ranges::count(links_.replicas(), wire::ReplicaRole::kStandby,
-                                               &wire::ReplicaInfo::role) > 0;
-  if (!is_heard || (sees_standby ? standbys().empty() : !had_standby_))
-    silent_from_ = std::max(silent_from_, now + kProbesAreLost);
+  if (!is_heard || !had_standby_) silent_from_ = std::max(silent_from_, now + kProbesAreLost);
   if (now < silent_from_) return false;
   silent_until_ = now + lease_of(links_.configuration()) + kProbesAreLost;
   silent_from_ = silent_until_ + kBetweenSilences;

@@ -3,8 +3,9 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "tests/sim/sim_world.h"
 #include "checkpointer/checkpoint_pace.h"
+#include "fsimage/give_way.h"
+#include "tests/sim/sim_world.h"
 
 namespace varve {
 namespace {

@@ -4,6 +4,7 @@
 
 #include "base/result.h"
 #include "base/tasks.h"
+#include "editlog/format/log_level.h"
 #include "journal/local/local_journal.h"
 #include "library/api/options.h"
 #include "library/leader.h"
