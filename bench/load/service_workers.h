@@ -6,8 +6,9 @@
 #include <string>
 #include <vector>
 
+#include "base/text/json_writer.h"
 #include "bench/load/service_state.h"
-#include "bench/peers/worker_load.h"
+#include "bench/load/worker_load.h"
 #include "varve/client.h"
 
 namespace varve {
@@ -20,6 +21,17 @@ class ServiceWorkers final : public WorkerLoad {
   void drop_watches() { held_.clear(); }
 
  private:
+  void print(Figure first, Figure second) override {
+    JsonWriter json;
+    json.begin_object();
+    for (const Figure& figure : {first, second}) {
+      json.key(figure.name);
+      json.number(figure.value);
+    }
+    json.end_object();
+    std::puts(json.whole().c_str());
+  }
+
   void connect(unsigned count) override {
     if (count > clients_.size()) abandon("too few clients are open; `write` opens them");
   }

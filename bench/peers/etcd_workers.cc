@@ -11,8 +11,8 @@
 #include <sstream>
 #include <utility>
 
+#include "bench/load/worker_load.h"
 #include "bench/peers/tls_socket.h"
-#include "bench/peers/worker_load.h"
 
 namespace varve::peers {
 namespace {
@@ -188,6 +188,10 @@ class EtcdWorkers final : public WorkerLoad {
             const std::string& message, GrpcChannel::OnMessage on_message) {
     const std::scoped_lock lock(channels_mutex_);
     channels_[client].send(path, kind, message, std::move(on_message));
+  }
+
+  void print(Figure first, Figure second) override {
+    std::printf("{\"%s\":%.1f,\"%s\":%.1f}\n", first.name, first.value, second.name, second.value);
   }
 
   void connect(unsigned count) override {

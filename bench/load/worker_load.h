@@ -53,6 +53,13 @@ class WorkerLoad {
   }
 
  protected:
+  struct Figure {
+    const char* name;
+    double value;
+  };
+
+  // As one line of JSON.
+  virtual void print(Figure first, Figure second) = 0;
   // Returns when the clients 0 .. count - 1 exist.
   virtual void connect(unsigned count) = 0;
   // Returns when all are set. `seconds` is the duration of a lease, or a deadline's Unix time.
@@ -110,9 +117,8 @@ class WorkerLoad {
     expect(inflight);
     for (unsigned i = 0; i < inflight; ++i) renew_next(i % clients);
     wait_for_answers();
-    std::printf("{\"ops_per_s\":%.1f,\"refused\":%u}\n",
-                static_cast<double>(renewals_) / Seconds(Clock::now() - began).count(),
-                refused_.load());
+    print({"ops_per_s", static_cast<double>(renewals_) / Seconds(Clock::now() - began).count()},
+          {"refused", static_cast<double>(refused_)});
   }
 
   void measure_changes(double seconds) {
@@ -128,8 +134,7 @@ class WorkerLoad {
       const std::scoped_lock lock(mutex_);
       latencies.add(watched_at_ - began);
     }
-    std::printf("{\"p50_us\":%.1f,\"p99_us\":%.1f}\n", latencies.quantile_us(0.5),
-                latencies.quantile_us(0.99));
+    print({"p50_us", latencies.quantile_us(0.5)}, {"p99_us", latencies.quantile_us(0.99)});
   }
 
   unsigned leases_ = 0;
