@@ -113,7 +113,10 @@ bool dial_all_at_once(Stage& stage) {
   if (!stage.has("clients")) return false;
   constexpr Time kHandshake = 30ms;
   Crowd crowd(stage, kHandshake, 1);
-  crowd.write((7 * kCrowdClients * kHandshake) + 5s + (3 * stage.busy_time()), "from one process");
+  // A client may ask one node, then all nodes, and then it connects to each replica.
+  const auto each = static_cast<int>(1 + stage.site->members.size() + stage.hosts().size());
+  crowd.write((each * kCrowdClients * kHandshake) + 5s + (3 * stage.busy_time()),
+              "from one process");
   return true;
 }
 
