@@ -96,20 +96,16 @@ jobject JavaCall::call(const JavaMethod& method, const jvalue* values) {
   return nullptr;
 }
 
-// kNoSpace: the JVM is out of memory.
 Error JavaCall::take_exception() {
   const jvalue thrown = value_of(own(env_->ExceptionOccurred()));
   env_->ExceptionClear();
-  jclass lack = env_->FindClass("java/lang/OutOfMemoryError");
+  jobject lack = call({"lackOfMemoryIn", "(Ljava/lang/Throwable;)Ljava/lang/Throwable;"}, &thrown);
+  lacks_memory_ = lack != nullptr || env_->ExceptionCheck() == JNI_TRUE;
   env_->ExceptionClear();
-  const ErrorCode code = lack == nullptr || env_->IsInstanceOf(thrown.l, lack) == JNI_TRUE
-                             ? ErrorCode::kNoSpace
-                             : ErrorCode::kRefused;
-  env_->DeleteLocalRef(lack);
   jobject text = call({"describe", "(Ljava/lang/Throwable;)[B"}, &thrown);
-  if (env_->ExceptionCheck() == JNI_FALSE) return Error(code, bytes_of(text));
+  if (env_->ExceptionCheck() == JNI_FALSE) return Error(ErrorCode::kRefused, bytes_of(text));
   env_->ExceptionClear();
-  return Error(code,
+  return Error(ErrorCode::kRefused,
                "an exception that cannot be printed, as after a java.lang.OutOfMemoryError; if the "
                "JVM is out of memory, restart with a larger heap and skip nothing");
 }

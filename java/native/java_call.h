@@ -61,6 +61,9 @@ class JavaCall {
     return invoke_with(method, values.data());
   }
 
+  // True: the exception of the last invoke() came from a full heap.
+  bool lacks_memory() const { return lacks_memory_; }
+
   // These two take the result of invoke(). Null gives no bytes, and no object.
   std::string bytes_of(jobject array) const;
   SharedObject keep(jobject object) const;
@@ -79,6 +82,7 @@ class JavaCall {
   JNIEnv* env_;
   jobject peer_;
   Inside before_;
+  bool lacks_memory_ = false;
   bool lacks_argument_ = false;  // then an OutOfMemoryError is pending
   std::array<jobject, 8> locals_{};
   std::size_t local_count_ = 0;

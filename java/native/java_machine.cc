@@ -17,9 +17,8 @@ constexpr std::uint32_t kRecordsSection = 1;
 
 // Some functions of a state machine can fail only by an exception.
 template <typename T>
-T or_throw(Result<T> result) {
-  if (!result && result.error().code() == ErrorCode::kNoSpace)
-    throw OutOfMemory(result.error().text());
+T or_throw(const JavaCall& call, Result<T> result) {
+  if (!result && call.lacks_memory()) throw OutOfMemory(result.error().text());
   if (!result) throw std::runtime_error(result.error().text());
   return *std::move(result);
 }
@@ -50,8 +49,8 @@ class JavaMachine::Producer {
  private:
   bool fetch() {
     JavaCall call(*machine_.callbacks_);
-    const SharedObject records = or_throw(records_);
-    batch_ = call.bytes_of(or_throw(call.invoke(machine_.next_records_, records->get())));
+    const SharedObject records = or_throw(call, records_);
+    batch_ = call.bytes_of(or_throw(call, call.invoke(machine_.next_records_, records->get())));
     unread_ = FieldReader(batch_);
     return unread_.has_more();
   }
@@ -85,15 +84,16 @@ Reply JavaMachine::apply(TxId txid, Bytes transaction) {
   const auto number = static_cast<jlong>(txid.value);
   const bool fits = bytes.size() <= exchange_.size();
   if (fits) std::ranges::copy(bytes, exchange_.begin());
-  jobject large_reply =
-      or_throw(fits ? call.invoke(apply_, version_now(), number, static_cast<jint>(bytes.size()))
-                    : call.invoke(apply_large_, version_now(), number, bytes));
+  jobject large_reply = or_throw(
+      call, fits ? call.invoke(apply_, version_now(), number, static_cast<jint>(bytes.size()))
+                 : call.invoke(apply_large_, version_now(), number, bytes));
   if (large_reply != nullptr) return reply_of(call.bytes_of(large_reply));
   return reply_of({exchange_.data(), exchange_.size()});
 }
 
 void JavaMachine::upgrade(std::uint32_t to) {
-  or_throw(JavaCall(*callbacks_).invoke(upgrade_, static_cast<jint>(to)));
+  JavaCall call(*callbacks_);
+  or_throw(call, call.invoke(upgrade_, static_cast<jint>(to)));
 }
 
 void JavaMachine::add_checksums(std::vector<PartChecksum>& parts) const {

@@ -20,10 +20,22 @@ class Peer {
 
   final void pulse() {}
 
+  /** The OutOfMemoryError among the causes, or null. The causes may form a cycle. */
+  final Throwable lackOfMemoryIn(Throwable thrown) {
+    Throwable cause = thrown;
+    for (int depth = 0; cause != null && depth < 32; depth++) {
+      if (cause instanceof OutOfMemoryError) {
+        return cause;
+      }
+      cause = cause.getCause();
+    }
+    return null;
+  }
+
   /** One line for the text of an error. */
   final byte[] describe(Throwable thrown) {
     String advice =
-        thrown instanceof OutOfMemoryError
+        lackOfMemoryIn(thrown) != null
             ? " (out of memory: restart with a larger heap, and skip nothing)"
             : "";
     return (thrown.toString().replaceAll("\\R", " ") + advice).getBytes(UTF_8);

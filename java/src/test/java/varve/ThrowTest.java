@@ -36,6 +36,18 @@ public class ThrowTest extends World {
   }
 
   @Test
+  public void aFullHeapAmongTheCausesAdvisesNoSkip() throws Exception {
+    RuntimeException wrapped = new IllegalStateException("a task failed", new OutOfMemoryError());
+    Replica replica = start(new Notes().throwing("apply large", wrapped));
+    failureOf(replica.submit(bytes("large")));
+    closeAll();
+    Notes again = new Notes().throwing("apply large", wrapped);
+    VarveException error = assertThrows(VarveException.class, () -> start(again));
+    expect(ErrorCode.REFUSED, "out of memory at transaction", error);
+    assertEquals("large", read(start(new Notes())));
+  }
+
+  @Test
   public void aTransactionAtWhichApplyHasThrownIsDurable() throws Exception {
     Replica replica = start(new Notes().throwing("apply poison", new IOException("unchecked")));
     VarveException error = failureOf(replica.submit(bytes("poison")));
