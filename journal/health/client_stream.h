@@ -8,6 +8,8 @@
 #include <string>
 #include <string_view>
 
+#include "base/forwarding_stream.h"
+
 namespace varve {
 
 inline bool asks_to_close(const kj::HttpHeaders& headers) {
@@ -22,9 +24,9 @@ inline bool asks_to_close(const kj::HttpHeaders& headers) {
 
 // A client's connection. KJ ignores a request's version and "Connection: close", and waits for the
 // next request. This stream then tells KJ that the client has ended, so KJ closes it.
-class ClientStream final : public kj::AsyncIoStream {
+class ClientStream final : public ForwardingStream {
  public:
-  explicit ClientStream(kj::Own<kj::AsyncIoStream> inner) : inner_(kj::mv(inner)) {}
+  using ForwardingStream::ForwardingStream;
 
   void note_request(const kj::HttpHeaders& headers) {
     ended_ = ended_ || line_end_.ends_with(kOldVersion) || asks_to_close(headers);
@@ -32,20 +34,11 @@ class ClientStream final : public kj::AsyncIoStream {
 
   kj::Promise<std::size_t> tryRead(void* buffer, std::size_t least, std::size_t most) override {
     if (ended_) return std::size_t{0};
-    return inner_->tryRead(buffer, least, most).then([this, buffer](std::size_t count) {
+    return inner().tryRead(buffer, least, most).then([this, buffer](std::size_t count) {
       note_bytes({static_cast<const char*>(buffer), count});
       return count;
     });
   }
-  kj::Promise<void> write(const void* buffer, std::size_t size) override {
-    return inner_->write(buffer, size);
-  }
-  kj::Promise<void> write(kj::ArrayPtr<const kj::ArrayPtr<const kj::byte>> pieces) override {
-    return inner_->write(pieces);
-  }
-  kj::Promise<void> whenWriteDisconnected() override { return inner_->whenWriteDisconnected(); }
-  void shutdownWrite() override { inner_->shutdownWrite(); }
-  void abortRead() override { inner_->abortRead(); }
 
  private:
   static constexpr std::string_view kOldVersion = "HTTP/1.0";
@@ -59,7 +52,6 @@ class ClientStream final : public kj::AsyncIoStream {
     }
   }
 
-  kj::Own<kj::AsyncIoStream> inner_;
   std::string line_end_;  // the last characters of the first line
   bool has_first_line_ = false;
   bool ended_ = false;

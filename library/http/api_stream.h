@@ -7,19 +7,20 @@
 #include <optional>
 #include <string>
 
+#include "base/forwarding_stream.h"
 #include "base/task.h"
 
 namespace varve {
 
 #pragma GCC diagnostic push
 #pragma GCC diagnostic ignored "-Wnon-virtual-dtor"  // no object is destroyed through a base of KJ
-class ApiStream final : public kj::AsyncIoStream {
+class ApiStream final : public ForwardingStream {
  public:
-  explicit ApiStream(kj::Own<kj::AsyncIoStream> inner) : inner_(kj::mv(inner)) {}
+  using ForwardingStream::ForwardingStream;
 
   // Reads one byte ahead, and resolves if the input ends instead. Precondition: no read is open.
   kj::Promise<void> when_input_ends() {
-    if (!ahead_) ahead_ = inner_->tryRead(&byte_ahead_, 1, 1).fork();
+    if (!ahead_) ahead_ = inner().tryRead(&byte_ahead_, 1, 1).fork();
     return ahead_->addBranch().then([](std::size_t count) -> kj::Promise<void> {
       if (count == 0) return kj::READY_NOW;
       return kj::NEVER_DONE;
@@ -39,7 +40,7 @@ class ApiStream final : public kj::AsyncIoStream {
   }
 
   kj::Promise<std::size_t> tryRead(void* buffer, std::size_t least, std::size_t most) override {
-    if (!ahead_ || most == 0) return inner_->tryRead(buffer, least, most);
+    if (!ahead_ || most == 0) return inner().tryRead(buffer, least, most);
     return ahead_->addBranch().then([=, this](std::size_t count) -> kj::Promise<std::size_t> {
       ahead_.reset();
       char* const bytes = static_cast<char*>(buffer);
@@ -50,18 +51,8 @@ class ApiStream final : public kj::AsyncIoStream {
       });
     });
   }
-  kj::Promise<void> write(const void* buffer, std::size_t size) override {
-    return inner_->write(buffer, size);
-  }
-  kj::Promise<void> write(kj::ArrayPtr<const kj::ArrayPtr<const kj::byte>> pieces) override {
-    return inner_->write(pieces);
-  }
-  kj::Promise<void> whenWriteDisconnected() override { return inner_->whenWriteDisconnected(); }
-  void shutdownWrite() override { inner_->shutdownWrite(); }
-  void abortRead() override { inner_->abortRead(); }
 
  private:
-  kj::Own<kj::AsyncIoStream> inner_;
   char byte_ahead_ = 0;
   std::optional<kj::ForkedPromise<std::size_t>> ahead_;
 };
