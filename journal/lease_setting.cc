@@ -23,7 +23,7 @@ std::chrono::milliseconds lease_of(const std::string& configuration) {
 Result<void> check_lease(std::chrono::milliseconds lease) {
   if (lease >= kLeaseMin && lease <= kLeaseMax) return ok();
   return fail(ErrorCode::kInvalidArgument,
-              fmt::format("a lease of {}: it must be from {} to {}", lease_text(lease),
+              fmt::format("an election timeout of {}: it must be from {} to {}", lease_text(lease),
                           lease_text(kLeaseMin), lease_text(kLeaseMax)));
 }
 

@@ -191,8 +191,8 @@ void Election::look_for_refusal() {
   const std::optional<Error> refused = refusal();
   if (std::exchange(was_refused_, refused.has_value()) == refused.has_value()) return;
   if (refused)
-    seams_.log(LogLevel::kWarning,
-               fmt::format("election: {} is unfit to lead: {}", options_.name, refused->text()));
+    seams_.log(LogLevel::kWarning, fmt::format("election: {} is ineligible to lead: {}",
+                                               options_.name, refused->text()));
   else
     seams_.log(LogLevel::kInfo, fmt::format("election: {} is refused no more", options_.name));
 }

@@ -24,7 +24,7 @@ constexpr std::chrono::milliseconds kSlowStop{100};
 // Another replica may answer, and this one may be fit again later.
 Error refusal_of_read(const Error& why) {
   if (why.code() == ErrorCode::kClosed) return why;
-  return {ErrorCode::kBusy, "this replica is not fit to answer: " + why.text()};
+  return {ErrorCode::kBusy, "this replica is not eligible to answer: " + why.text()};
 }
 
 }  // namespace

@@ -151,7 +151,7 @@ Task<Result<View>> ServingReplica::view_for_queries(Freshness wanted) {
   }
   while (true) {
     if (const std::optional<Error> why = core_.unfit())
-      co_return fail(why->within("this replica is not fit to answer"));
+      co_return fail(why->within("this replica is not eligible to answer"));
     if (std::optional<View> view = core_.view_with(needed)) co_return *std::move(view);
     if (seams_.clock.now() >= until)
       co_return fail(ErrorCode::kBusy,

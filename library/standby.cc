@@ -114,7 +114,8 @@ Task<Result<void>> Standby::prepare() {
   // transaction, and `varve ha skip` reaches the replica (R87).
   const bool has_died = state_.failure() && state_.failure()->cause == ApplyFailure::Cause::kDied;
   if (!begun && !has_died) co_return begun;
-  if (!begun) seams_.log(LogLevel::kError, begun.error().within("this replica is unfit").text());
+  if (!begun)
+    seams_.log(LogLevel::kError, begun.error().within("this replica is ineligible").text());
   checks_.note_made_anew(recovery.state().image);
   co_return ok();
 }

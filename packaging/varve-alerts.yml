@@ -11,7 +11,7 @@ groups:
         annotations:
           summary: "ONE COPY: a node of journal {{ $labels.journal }} goes on alone"
           description: >-
-            The loss of its disk loses what only it has. Start the other node, or mend the network.
+            The loss of its disk loses what only it has. Start the other node, or repair the network.
       - alert: VarveNoFailureSurvived
         # A journal that is meant to have one node is left out, and so is one with ONE COPY.
         expr: >-
@@ -21,7 +21,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Journal {{ $labels.journal }} would stop at the next failure of a node"
-          description: A voter or the arbiter is away. `varve journal status` says which one.
+          description: A voter or the arbiter is unreachable. `varve journal status` says which one.
       - alert: VarveNoWriter
         expr: max by (job, journal) (varve_journal_writer_connected) == 0
         for: 1m
@@ -47,7 +47,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "No replica of journal {{ $labels.journal }} can take over"
-          description: "`varve ha status` shows the replicas that are away or unfit."
+          description: "`varve ha status` shows the replicas that are unreachable or ineligible."
       - alert: VarveStandbyBehind
         # It has not applied what was committed a minute ago, whatever the rate is.
         expr: >-
@@ -136,7 +136,7 @@ groups:
         annotations:
           summary: "The copy of {{ $labels.journal }} on {{ $labels.instance }} stays damaged"
           description: >-
-            The node could not mend it from other members. See docs/operating/failures.md.
+            The node could not repair it from other members. See docs/operating/failures.md.
       - alert: VarveImageNotFetched
         expr: varve_journal_image_fetch_failing == 1
         for: 15m

@@ -109,7 +109,7 @@ std::vector<std::string> StoreFitness::problems() const {
     found.emplace_back(
         "two creates of one name have both won a race, so two writers could both commit; "
         "MinIO must have only one pool");
-  for (std::string& line : found) line = fmt::format("{} is not fit: {}", store_->address(), line);
+  for (std::string& line : found) line = fmt::format("{} is not safe: {}", store_->address(), line);
   return found;
 }
 

@@ -45,7 +45,8 @@ std::optional<std::string> missing_for_two_copies(const ReplicaFindings& finding
   const auto is_ready = [](const FoundReplica& replica) { return replica.info.can_take_over(); };
   if (std::ranges::none_of(findings.replicas, is_ready)) return "no replica can take over";
   for (const FoundNode& node : findings.nodes)
-    if (node.end < findings.configuration.txid) return node.member.address + " is away or behind";
+    if (node.end < findings.configuration.txid)
+      return node.member.address + " is unreachable or behind";
   return copies.why_no_voter_may_fail();
 }
 

@@ -482,7 +482,8 @@ Result<bool> run_store_demo(const DemoOptions& options) {
   fmt::print(
       "Varve demo: two resource managers, rm1 and rm2, keep the state of a cluster on\n{}\n"
       "The log and the images are in that store. Again and again the active one is disturbed, and\n"
-      "the other one takes over when the lease has run out. The demo compares its state with all\n"
+      "the other one takes over when the election timeout has run out. The demo compares its state "
+      "with all\n"
       "transactions that were acknowledged before.\n"
       "The local files are in {}\n\n",
       address, directory);

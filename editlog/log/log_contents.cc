@@ -74,7 +74,7 @@ std::vector<DamagedSegment> LogContents::damaged() const {
 Result<void> LogContents::may_grow() const {
   if (segments_.empty() || !segments_.newest().damage) return ok();
   return fail(ErrorCode::kDamaged,
-              "the newest segment must be mended first: " + segments_.newest().damage->what);
+              "the newest segment must be repaired first: " + segments_.newest().damage->what);
 }
 
 void LogContents::append(const std::vector<FramePtr>& frames, std::uint64_t offset) {

@@ -19,8 +19,8 @@ Task<Result<void>> LogRepair::mend(TxId first, kj::Own<FrameReader> good) {
   const auto range = std::ranges::find(all, first, &DamagedSegment::first);
   if (range == all.end() || mending_)
     co_return fail(ErrorCode::kRefused,
-                   fmt::format("mending txid {} of {}: {}", first.value, directory_.path(),
-                               mending_ ? "another segment is being mended"
+                   fmt::format("repairing txid {} of {}: {}", first.value, directory_.path(),
+                               mending_ ? "another segment is being repaired"
                                         : "no damaged segment begins there"));
   const Flag mending(mending_);
   const std::shared_ptr<LogSegment> segment = contents_.segments().find(first);
@@ -48,7 +48,7 @@ Task<Result<void>> LogRepair::replace(SegmentMender& mender, std::shared_ptr<Log
   if (segments.find(first) != damaged || pauses_ > 0 ||
       (!by_finalized && segments.finalized_behind(first)))
     co_return fail(ErrorCode::kRefused,
-                   fmt::format("mending txid {}: the log changed meanwhile", first.value));
+                   fmt::format("repairing txid {}: the log changed meanwhile", first.value));
   co_return co_await replace_files(mender, std::move(damaged));
 }
 
@@ -57,7 +57,7 @@ Task<Result<void>> LogRepair::replace_files(SegmentMender& mender,
                                             std::shared_ptr<LogSegment> damaged) {
   const Turns::Turn turn = replacing_.take_now();
   DropGuard change([this] {  // a file may be missing
-    health_.fail_with(Error(ErrorCode::kIo, "mending was dropped half way: reopen the log"));
+    health_.fail_with(Error(ErrorCode::kIo, "repairing was dropped half way: reopen the log"));
   });
   // When the newest is missing for a moment, the mark must tell.
   auto done = co_await marks_.mark(contents_.end());

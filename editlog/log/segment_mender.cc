@@ -22,7 +22,7 @@ std::string temporary_name(std::size_t number) {
 
 Error SegmentMender::refusal(std::string_view why) const {
   return Error(ErrorCode::kRefused,
-               fmt::format("mending txids {} to {} of {}: {}", range_.first.value,
+               fmt::format("repairing txids {} to {} of {}: {}", range_.first.value,
                            range_.last.txid.value, directory_.path(), why));
 }
 

@@ -93,7 +93,7 @@ class Recovery {
     added->bytes = range.bytes;
     added->durable_end = added->visible_end = kFramesOffset;
     added->damage = range.damage;
-    say(LogLevel::kError, fmt::format("txids {} to {} cannot be served until they are mended: {}",
+    say(LogLevel::kError, fmt::format("txids {} to {} cannot be served until they are repaired: {}",
                                       range.first.value, range.last.txid.value, range.damage.what));
     log_.segments.add(std::move(added));
   }

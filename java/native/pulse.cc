@@ -35,7 +35,7 @@ void Pulse::run(Replica& replica, const JavaObject& peer, EventQueue& events) {
     events.log(LogLevel::kWarning,
                fmt::format("the state machine was out of reach for {} ms: the JVM has paused, one "
                            "of its methods is slow, or it has loaded an image. A leader loses its "
-                           "role when that takes longer than the lease",
+                           "role when that takes longer than the election timeout",
                            took.count()));
   }
 }

@@ -86,16 +86,20 @@ Result<Configuration> with_planned_lease(Configuration configuration, const Form
   if (plan.lease.count() == 0) return configuration;
   for (const Host& host : hosts)
     if (host.level < kLeaseLevel)
-      return fail(ErrorCode::kRefused,
-                  fmt::format("formatting: the version at {} cannot keep a journal with a lease of "
-                              "its own: update it first",
-                              host.address));
+      return fail(
+          ErrorCode::kRefused,
+          fmt::format(
+              "formatting: the version at {} cannot keep a journal with an election timeout of "
+              "its own: update it first",
+              host.address));
   if (!begun) return with_lease(std::move(configuration), plan.lease);
   if (lease_of(configuration) == plan.lease) return configuration;
-  return fail(ErrorCode::kExists,
-              fmt::format("formatting: the journal was begun with a lease of {}; finish the format "
-                          "without a lease, and change it with `varve ha set`",
-                          lease_text(lease_of(configuration))));
+  return fail(
+      ErrorCode::kExists,
+      fmt::format(
+          "formatting: the journal was begun with an election timeout of {}; finish the format "
+          "without --lease, and change it with `varve ha set`",
+          lease_text(lease_of(configuration))));
 }
 
 }  // namespace

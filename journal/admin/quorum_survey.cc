@@ -126,7 +126,7 @@ void judge_member(const QuorumFindings& findings, NodeFinding& finding) {
     finding.problem = other_disk_text(findings, finding);
   else if (!finding.state->tail_certain)
     finding.problem =
-        "it may have lost the end of its log and does not vote until the writer has mended it";
+        "it may have lost the end of its log and does not vote until the writer has repaired it";
 }
 
 void put_in_order(QuorumFindings& findings, FoundByAddress found) {

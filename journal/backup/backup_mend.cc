@@ -134,7 +134,7 @@ class BackupMend {
     }
     if (newest.txid < purged()) co_return ok();  // the repair will copy no frame
     const Result<void> held = co_await check_in_source(source_, newest);
-    if (!held) co_return fail(held.error().within("mending " + log.address()));
+    if (!held) co_return fail(held.error().within("repairing " + log.address()));
     co_return ok();
   }
 

@@ -184,7 +184,7 @@ class DirectoryBackup final : private BackupLayout {
       const Result<std::vector<FrameView>> frames = co_await reader->next();
       if (!frames)
         co_return fail(frames.error().within(fmt::format(
-            "the newest state cannot be restored; mend {} with `varve recover --from`", path_)));
+            "the newest state cannot be restored; repair {} with `varve recover --from`", path_)));
       if (frames->empty()) co_return ok();
     }
   }

@@ -41,11 +41,11 @@ std::string one_copy_text(const Redundancy& journal, const Member& alone) {
                                  journal.is_sound(alone) ? "goes on" : "was",
                                  to_utc(configuration.alone_since_us).substr(0, 19),
                                  configuration.alone_since.value,
-                                 journal.is_sound(alone) ? "must not fail" : "is away");
+                                 journal.is_sound(alone) ? "must not fail" : "is unreachable");
   for (const Member& member : configuration.members)
     if (member.disk != alone.disk)
       line += fmt::format("; {} {}", member.address,
-                          journal.is_sound(member) ? "must catch up" : "is away");
+                          journal.is_sound(member) ? "must catch up" : "is unreachable");
   return line;
 }
 
@@ -120,7 +120,8 @@ std::string redundancy_text(const Redundancy& journal) {
   if (!journal.is_pair_with_arbiter()) return "";
   for (const Member& member : journal.configuration.members)
     if (member.role != MemberRole::kLearner && !journal.is_sound(member))
-      return fmt::format("ONE COPY: of two voters, {} is away or cannot vote", member.address);
+      return fmt::format("ONE COPY: of two voters, {} is unreachable or cannot vote",
+                         member.address);
   const std::optional<std::string> why = journal.why_no_voter_may_fail();
   return why ? "two copies, but NO NODE MAY FAIL now: " + *why
              : "two copies and an arbiter: either node may fail";

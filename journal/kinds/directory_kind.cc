@@ -136,8 +136,9 @@ Task<Result<void>> check_finished(Disk& disk, std::string path) {
 Task<Result<void>> DirectoryKind::format(Seams seams, JournalUrl url,
                                          std::chrono::milliseconds lease) const {
   if (lease.count() != 0)
-    co_return fail(ErrorCode::kInvalidArgument,
-                   "a journal in a directory keeps no lease: its replicas have store_lease");
+    co_return fail(
+        ErrorCode::kInvalidArgument,
+        "a journal in a directory keeps no election timeout: its replicas have store_lease");
   CO_ASSIGN_OR_RETURN(const bool exists, co_await holds_a_journal(seams.disk, url.path));
   if (exists) co_return fail(ErrorCode::kExists, url.path + " holds a journal already");
   Options small;  // the first writer prepares files of its own sizes

@@ -26,7 +26,7 @@ void HostedJournal::note_end_of_connection(Epoch epoch) {
 }
 
 void HostedJournal::note_life() {
-  if (!lease_.lives()) history_.end("was not heard for a whole lease", lease_time());
+  if (!lease_.lives()) history_.end("was not heard for a whole election timeout", lease_time());
   tell_news();
 }
 

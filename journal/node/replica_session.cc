@@ -93,7 +93,7 @@ Task<Error> ReplicaSession::when_silent() {
     heard_ = false;
     co_await run_out(seams_.clock, kLease);
   } while (heard_);
-  co_return Error(ErrorCode::kIo, "nothing heard for a whole lease");
+  co_return Error(ErrorCode::kIo, "nothing heard for a whole election timeout");
 }
 
 }  // namespace varve

@@ -188,7 +188,8 @@ Task<Error> ElectionLink::when_silent() {
     before = heard_at_;
     co_await run_out(seams_.clock, kLease);
   } while (heard_at_ != before);
-  co_return Error(ErrorCode::kIo, fmt::format("{} has said nothing for a whole lease", address_));
+  co_return Error(ErrorCode::kIo,
+                  fmt::format("{} has said nothing for a whole election timeout", address_));
 }
 
 }  // namespace varve

@@ -320,10 +320,11 @@ void QuorumWriter::heed_election() {
   CHECK(committed_.txid < awaited, committed_.txid.value, awaited.value);
   silent_behind_ = awaited;
   if (commits_.waited() < lease() / 2 || std::exchange(said_cut_off_, true)) return;
-  seams_.log(LogLevel::kWarning,
-             fmt::format("journal {}: txid {} does not reach {}; this writer lets its lease run "
-                         "out, so that another replica can lead",
-                         journal_.name, awaited.value, fmt::join(members_.owing(awaited), ", ")));
+  seams_.log(
+      LogLevel::kWarning,
+      fmt::format("journal {}: txid {} does not reach {}; this writer lets its leader lease run "
+                  "out, so that another replica can lead",
+                  journal_.name, awaited.value, fmt::join(members_.owing(awaited), ", ")));
 }
 
 void QuorumWriter::end_reign(Error error) {

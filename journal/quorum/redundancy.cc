@@ -137,7 +137,7 @@ std::optional<std::string> Redundancy::why_a_copy_waits() const {
   const std::optional<std::string> why =
       replicas.empty() ? "no replica has asked the arbiter" : why_it_stops();
   if (!why) return std::nullopt;
-  return fmt::format("{} is away and may have gone on alone ({}): {}", other.address, *why,
+  return fmt::format("{} is unreachable and may have gone on alone ({}): {}", other.address, *why,
                      kStartTheOtherCopy);
 }
 

@@ -197,7 +197,7 @@ Error ReplicaFindings::why_nobody_leads() const {
     if (const auto why = redundancy().why_a_copy_waits()) return Error(ErrorCode::kIo, *why);
     if (!redundancy().why_it_stops())
       return Error(ErrorCode::kNotActive,
-                   "one of two voters is away, and the other one does not go on alone yet");
+                   "one of two voters is unreachable, and the other one does not go on alone yet");
   }
   if (answering < majority)
     return Error(ErrorCode::kIo,
@@ -224,7 +224,7 @@ Error ReplicaFindings::why_none_stands() const {
     return replica.info.role == wire::ReplicaRole::kStandby;
   };
   if (std::ranges::none_of(replicas, is_fit))
-    return Error(ErrorCode::kRefused, "none of the replicas is fit to lead");
+    return Error(ErrorCode::kRefused, "none of the replicas is eligible to lead");
   if (configuration.pause_seconds > 0)
     return Error(ErrorCode::kNotActive,
                  "elections are paused: let one lead with `varve ha transfer --to NAME`, and then "

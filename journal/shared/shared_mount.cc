@@ -22,7 +22,7 @@ Task<Result<void>> refuse_new_journal_on_unfit_mount(Directory& home) {
     if (name == kVersionFile || name.starts_with("epoch_")) co_return ok();
   co_return fail(
       ErrorCode::kRefused,
-      fmt::format("making a shared journal in {}: its mount is unfit{}", home.path(), reasons));
+      fmt::format("making a shared journal in {}: its mount is unsafe{}", home.path(), reasons));
 }
 
 }  // namespace varve

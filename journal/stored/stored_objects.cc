@@ -69,7 +69,7 @@ Task<Result<StoreNames>> list_in_time(Clock& clock, AsyncStore& store, std::stri
   if (names && time_max && clock.since_boot() - sent > *time_max)
     co_return fail(ErrorCode::kIo,
                    fmt::format("listing {}: it takes more than {} ms; the store is too slow for "
-                               "this journal's lease",
+                               "this journal's election timeout",
                                address_of_object(store, folder), time_max->count() / 1'000'000));
   co_return std::move(names);
 }

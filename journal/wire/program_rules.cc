@@ -42,7 +42,7 @@ std::vector<std::string> who_cannot_follow(const wire::ProgramInfo& active,
       lines.push_back(fmt::format("{} {}", replica.name, why));
   for (const wire::ReplicaInfo& replica : away)
     if (const std::string why = why_left_behind(active, replica); !why.empty())
-      lines.push_back(fmt::format("{}, which is away, {}", replica.name, why));
+      lines.push_back(fmt::format("{}, which is unreachable, {}", replica.name, why));
   return lines;
 }
 
@@ -52,7 +52,7 @@ Result<void> check_none_is_newer(const wire::ProgramInfo& active, std::uint32_t 
   std::vector<std::string> lines;
   for (const auto* replicas : {&there, &away}) {
     for (const wire::ReplicaInfo& replica : *replicas) {
-      const std::string who = replica.name + (replicas == &away ? ", which is away," : "");
+      const std::string who = replica.name + (replicas == &away ? ", which is unreachable," : "");
       if (replica.program.newest > std::max<std::uint32_t>(active.newest, 1))
         lines.push_back(fmt::format("{} brings version {}", who, replica.program.newest));
       else if (replica.level > level)

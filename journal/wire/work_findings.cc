@@ -49,7 +49,8 @@ WorkFinding judge_undone(WorkKind kind, const std::string& leader, const Tellers
       if (const auto work = told_work(other, kind); work && work->state != WorkState::kOff)
         return {kind, WorkVerdict::kUnattended,
                 fmt::format("nobody makes it: {} leads without it in its options, and {}{} has it",
-                            leader, teller_name(other), others == &gone ? ", which is away," : "")};
+                            leader, teller_name(other),
+                            others == &gone ? ", which is unreachable," : "")};
   for (const wire::ReplicaInfo& other : there)
     if (!told_work(other, kind)) return untold_by(other, kind);
   return {kind, WorkVerdict::kOff, "no replica has it in its options"};

@@ -55,7 +55,7 @@ Error error_of(const ApplyFailure& failure, const StateMachine& machine) {
       ErrorCode::kRefused,
       fmt::format("the state machine \"{0}\" {1} while it applied transaction {2}: {3}; the "
                   "transaction is durable, so every start meets it again: print it with `varve log "
-                  "cat --from {2} --to {2} DIR` (of a quorum: `varve journal follow`), then mend "
+                  "cat --from {2} --to {2} DIR` (of a quorum: `varve journal follow`), then repair "
                   "apply(), or run `varve ha skip {2}`, or start once with "
                   "Options::skip_transaction = {2} (docs/operating/failures.md)",
                   name, failure.cause == ApplyFailure::Cause::kDied ? "died" : "threw", txid,

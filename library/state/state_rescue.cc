@@ -20,7 +20,7 @@ void StateRescue::note(const Journal& journal) {
 bool StateRescue::hear(const Error& error) {
   if (loss_ || point_.namespace_id.is_nil() || !is_journal_lost(error)) return false;
   loss_ = error;
-  seams_.log(LogLevel::kError, "this replica is unfit: " + error.text());
+  seams_.log(LogLevel::kError, "this replica is ineligible: " + error.text());
   return true;
 }
 
@@ -32,7 +32,7 @@ void StateRescue::hear_of_open(const Error& error) {
 
 void StateRescue::clear() {
   if (std::exchange(loss_, std::nullopt))
-    seams_.log(LogLevel::kWarning, "the journal is whole again, and this replica is fit");
+    seams_.log(LogLevel::kWarning, "the journal is whole again, and this replica is eligible");
 }
 
 Task<void> StateRescue::save() {

@@ -47,7 +47,7 @@ Task<void> compare_with_log(Journal& journal, LiveState& live, Error trouble) {
 Task<void> UnloggedKeeper::try_once() {
   CHECK(live_.unlogged().has_value());
   if (!std::exchange(said_, true))
-    seams_.log(LogLevel::kError, "this replica is unfit: " + live_.unlogged()->why.text());
+    seams_.log(LogLevel::kError, "this replica is ineligible: " + live_.unlogged()->why.text());
   if (!live_.is_good()) kept_ = true;  // apply() threw, and left nothing to keep
   if (kept_) co_return;
   const Result<void> saved =

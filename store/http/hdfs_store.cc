@@ -132,7 +132,8 @@ class HdfsStore final : public Store {
     ASSIGN_OR_RETURN(Names risks, call<Names>("asking for", "the DataNodes", find_stall_risks));
     if (nodes_.size() == 1)
       risks.emplace_back(
-          "the address names one NameNode, and commits stop while that is away; name an active "
+          "the address names one NameNode, and commits stop while that is unreachable; name an "
+          "active "
           "one and a standby");
     if (!conf_warning_.empty()) risks.push_back(conf_warning_);
     return risks;

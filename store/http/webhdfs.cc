@@ -54,7 +54,7 @@ HdfsError error_of_hdfs(const HttpAnswer& answer) {
   if (names("ParentNotDirectoryException"))
     return error(ErrorCode::kInvalidArgument, "a part of the path is a file");
   if (names("could only be written to") || names("Failed to find datanode"))
-    return error(ErrorCode::kIo, "all DataNodes are full or away");
+    return error(ErrorCode::kIo, "all DataNodes are full or unreachable");
   if (exception.empty()) return error(ErrorCode::kIo, "the answer is not one of WebHDFS");
   return error(ErrorCode::kIo, "HDFS cannot do that now");
 }

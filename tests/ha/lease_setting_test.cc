@@ -93,7 +93,7 @@ TEST_F(LeaseSetting, a_second_format_does_not_change_it) {
   const FormatPlan other{.lease = seconds(5)};
   const auto again = world().wait(format_quorum(cluster_.client(), cluster_.url(), other, kLease));
   ASSERT_FALSE(again);
-  EXPECT_THAT(again.error().text(), ::testing::HasSubstr("begun with a lease of 10 s"));
+  EXPECT_THAT(again.error().text(), ::testing::HasSubstr("begun with an election timeout of 10 s"));
 }
 
 }  // namespace

@@ -60,7 +60,8 @@ TEST_P(RollingUpgrade, R83_an_old_replica_that_is_away_counts_until_an_operator_
   c().kill();
   start(b(), kNewSchema);
   expect_new_things_refused(a());
-  EXPECT_THAT(text_of_error(a().finalize()), HasSubstr("rm3, which is away, has another schema"));
+  EXPECT_THAT(text_of_error(a().finalize()),
+              HasSubstr("rm3, which is unreachable, has another schema"));
   ASSERT_EQ(text_of_error(a().finalize(true)), "");
   commit(a(), books::bonus(50));
   expect_balances(150);

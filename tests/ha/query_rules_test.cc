@@ -143,7 +143,7 @@ TEST_F(QueryRules, Q1_an_unfit_replica_does_not_answer) {
   world().run_for(100ms);
   server(2).ask(query("?", AtLeast{}));
   wait_for(1);
-  EXPECT_THAT(told_, ElementsAre(HasSubstr("not fit")));
+  EXPECT_THAT(told_, ElementsAre(HasSubstr("not eligible")));
 }
 
 TEST_F(QueryRules, Q1_no_view_outlives_the_state_that_it_was_taken_of) {

@@ -125,7 +125,7 @@ TEST_F(EachKindOfRecord, has_its_place_in_the_report) {
     for (const char* key : {"tone", "sign", "name", "text"}) EXPECT_NE(event.at(key), "") << event;
     if (event.at("kind") != "configuration") continue;
     EXPECT_THAT(event.at("text").get<std::string>(),
-                ::testing::EndsWith(" The log has level 5. The lease is 1500 ms."));
+                ::testing::EndsWith(" The log has level 5. The election timeout is 1500 ms."));
   }
 }
 

@@ -218,7 +218,7 @@ TEST_P(WorkOnEachKind, a_backup_is_at_risk_and_then_ends_with_the_only_replica_t
   start(2);
   expect_state("backup", "at_risk", "a failover to rm2 would end it");
   kill(1);
-  expect_state("backup", "unattended", "rm1, which is away, has it");
+  expect_state("backup", "unattended", "rm1, which is unreachable, has it");
 }
 
 TEST_P(WorkOnEachKind, failing_checkpoints_are_shown_until_they_are_mended_and_warn_once) {
@@ -285,8 +285,8 @@ TEST_F(WorkWithArchive, stores_that_become_unfit_are_shown_until_they_are_mended
   for (const char* address : {kWatchedArchive, kWatchedVault})
     store(address).faults.announced = {"objects expire"};
   world().run_for(seconds(15));
-  expect_state("store_check", "failing", "store://archive/rm is not fit: objects expire");
-  expect_state("backup", "failing", "store://vault/rm is not fit: objects expire");
+  expect_state("store_check", "failing", "store://archive/rm is not safe: objects expire");
+  expect_state("backup", "failing", "store://vault/rm is not safe: objects expire");
   for (const char* address : {kWatchedArchive, kWatchedVault})
     store(address).faults.announced.clear();
   world().run_for(seconds(15));
@@ -313,7 +313,7 @@ TEST_F(WorkWithArchive, the_check_of_the_stores_is_ready_until_each_has_had_a_ra
 TEST_F(WorkWithArchive, the_doctor_races_each_store_although_no_replica_runs) {
   store(kWatchedArchive).faults.two_pools = true;
   EXPECT_THAT(doctor("store"), AllOf(::testing::StartsWith("ok each race had one winner"),
-                                     HasSubstr("problem store://archive/rm is not fit")));
+                                     HasSubstr("problem store://archive/rm is not safe")));
 }
 
 TEST(WorkThatHangs, is_failing_when_it_is_long_overdue) {

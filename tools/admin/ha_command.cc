@@ -152,7 +152,7 @@ void add_ha_resume(CLI::App& group, Command& chosen) {
 void add_ha_set(CLI::App& group, Command& chosen) {
   const auto options = std::make_shared<HaOptions>();
   CLI::App* command = add_ha_command(
-      group, "set", "Change the journal's lease while it runs", options,
+      group, "set", "Change the journal's election timeout while it runs", options,
       [](Viewer& console, const HaOptions& asked) {
         return ha_set_lease(console, asked.journal, asked.lease);
       },
@@ -169,9 +169,10 @@ void add_ha_finalize_upgrade(CLI::App& group, Command& chosen) {
         return ha_finalize_upgrade(console, asked.journal, asked.force);
       },
       chosen);
-  command->add_flag("--force", options->force,
-                    "finalize your program also when replicas or nodes are away; an old one cannot "
-                    "come back");
+  command->add_flag(
+      "--force", options->force,
+      "finalize your program also when replicas or nodes are unreachable; an old one cannot "
+      "come back");
 }
 
 void add_ha_checkpoint(CLI::App& group, Command& chosen) {
@@ -219,7 +220,8 @@ void add_ha_skip(CLI::App& group, Command& chosen) {
       ->type_name("")
       ->check(CLI::Range(std::uint64_t{1}, std::uint64_t{INT64_MAX}).description(""));
   command->add_flag("--yes", options->yes, "skip them without a question");
-  command->add_flag("--force", options->force, "also when a replica that is away has applied one");
+  command->add_flag("--force", options->force,
+                    "also when a replica that is unreachable has applied one");
   command
       ->add_option("--images", options->images,
                    "the images of a file:// journal, if they are not in \"images\" beside it")

@@ -181,7 +181,7 @@ void add_journal_commands(CLI::App& app, Command& chosen) {
   add_command(*group, "fence", "Take a new epoch, so that no older writer can go on",
               options_for(JournalsMeant::kOfManyMachines), journal_fence, chosen);
   add_members(*group, chosen);
-  add_command(*group, "check", "Test whether a store is fit for a journal, with 8 racing clients",
+  add_command(*group, "check", "Test whether a store is safe for a journal, with 8 racing clients",
               std::make_shared<JournalOptions>(), journal_check, chosen)
       ->get_option("JOURNAL")
       ->description("a zk://, s3:// or hdfs:// address, or /DIRECTORY");

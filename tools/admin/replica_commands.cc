@@ -118,7 +118,8 @@ Task<void> ha_pause(Viewer& console, JournalUrl journal, std::chrono::seconds ti
 Task<void> ha_set_lease(Viewer& console, JournalUrl journal, std::chrono::milliseconds lease) {
   if (!kind_of(journal).traits().has_nodes) {
     console.problem(
-        "only a quorum's lease can be changed while it runs; here the option store_lease sets it: "
+        "only a quorum's election timeout can be changed while it runs; here the option "
+        "store_lease sets it: "
         "in a store when the journal is made, in a shared directory when a replica starts");
     co_return;
   }
@@ -133,13 +134,13 @@ Task<void> ha_set_lease(Viewer& console, JournalUrl journal, std::chrono::millis
   }
   const std::string before = lease_text(lease_of(findings.configuration));
   if (lease == lease_of(findings.configuration)) {
-    console.out().write(fmt::format("the lease is {} already\n", before));
+    console.out().write(fmt::format("the election timeout is {} already\n", before));
     co_return;
   }
   const bool raises = level_of(findings.configuration) < kLeaseLevel;
   if (const auto unable = findings.who_cannot_read(kLeaseLevel); raises && !unable.empty()) {
     console.problem(
-        fmt::format("the lease stays {}: another one needs level {} of the log, and "
+        fmt::format("the election timeout stays {}: another one needs level {} of the log, and "
                     "not all could go on with it:",
                     before, kLeaseLevel));
     for (const std::string& line : unable) console.note(line);
@@ -150,7 +151,8 @@ Task<void> ha_set_lease(Viewer& console, JournalUrl journal, std::chrono::millis
     console.problem(done.error());
     co_return;
   }
-  console.out().write(fmt::format("the lease is {} instead of {}\n", lease_text(lease), before));
+  console.out().write(
+      fmt::format("the election timeout is {} instead of {}\n", lease_text(lease), before));
   if (raises)
     console.out().write(fmt::format(
         "the log has level {} now; versions without this setting cannot read it any more\n",

@@ -143,7 +143,8 @@ void print_replicas(TextSink& out, const ReplicaFindings& findings) {
     out.write(
         fmt::format("elections were paused for {} s: `varve ha resume` ends that\n", seconds));
   if (findings.configuration.lease_ms > 0)
-    out.write(fmt::format("the lease is {}\n", lease_text(lease_of(findings.configuration))));
+    out.write(
+        fmt::format("the election timeout is {}\n", lease_text(lease_of(findings.configuration))));
   if (!findings.replicas.empty()) print_table(out, findings);
   for (const FoundReplica& replica : findings.replicas)
     if (const std::string problem = problem_of(replica.info, leader); !problem.empty())
@@ -153,7 +154,8 @@ void print_replicas(TextSink& out, const ReplicaFindings& findings) {
       out.write(escaped(fmt::format("{}: arbiter: {}", replica.info.name, view.problem)) + "\n");
   print_work(out, findings);
   for (const wire::ReplicaInfo& gone : findings.gone)
-    out.write(fmt::format("{} has been away since {}{}{}\n", escaped(gone.name), since_text(gone),
+    out.write(fmt::format("{} has been unreachable since {}{}{}\n", escaped(gone.name),
+                          since_text(gone),
                           gone.problem.empty() ? "" : "; it said: ", escaped(gone.problem)));
   for (const std::string& problem : findings.problems) out.write(escaped(problem) + "\n");
 }

@@ -156,10 +156,11 @@ class SkipRun {
                                 replica.info.name, first.value));
     for (const wire::ReplicaInfo& away : findings.gone)
       if (away.applied >= first && !options_.force)
-        return fail(ErrorCode::kRefused,
-                    fmt::format("nothing was skipped: {}, which is away, has applied transaction "
-                                "{}; start it, or add --force",
-                                away.name, first.value));
+        return fail(
+            ErrorCode::kRefused,
+            fmt::format("nothing was skipped: {}, which is unreachable, has applied transaction "
+                        "{}; start it, or add --force",
+                        away.name, first.value));
     return ok();
   }
 

@@ -19,8 +19,8 @@ void print_stored_text(TextSink& out, const std::string& address, const StoredSt
                         address, to_hex(version.namespace_id), version.lineage));
   if (!version.archive.empty()) out.write("archive: " + escaped(version.archive) + "\n");
   if (!version.backup)
-    out.write(fmt::format("epoch {}, lease {} ms, reigns in this store: {}\n", status.epoch.value,
-                          version.lease.count(), status.reigns));
+    out.write(fmt::format("epoch {}, election timeout {} ms, reigns in this store: {}\n",
+                          status.epoch.value, version.lease.count(), status.reigns));
   out.write(fmt::format("txids {} to {}, {} bytes, segments: {}\n", status.log.first.value,
                         status.log.last.value, status.log.bytes, status.log.segments));
   for (const StoredImage& image : status.images)

@@ -102,13 +102,13 @@ Task<void> check_passive_store(Seams seams, StoreAddress address, Diagnosis& dia
   const std::vector<std::string> problems = fitness.problems();
   for (const std::string& problem : problems)
     diagnosis.problem("store", subject, problem,
-                      "mend the store, or move the journal: see operating/stores.md");
+                      "repair the store, or move the journal: see operating/stores.md");
   if (!examined) {
     diagnosis.unknown("store", subject, examined.error().text());
     co_return;
   }
   if (problems.empty() && address.scheme == "file")
-    diagnosis.fine("store", subject, "its mount has no option that is known to be unfit");
+    diagnosis.fine("store", subject, "its mount has no option that is known to be unsafe");
   else if (problems.empty())
     diagnosis.fine("store", subject, "each race had one winner; no probe shows whether it syncs");
 

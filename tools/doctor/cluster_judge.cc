@@ -62,7 +62,7 @@ void judge_details(const ClusterState& state, const NodeFinding& node, const Nod
     out.sync(node.address, Duration(sync.p50_us), Duration(sync.p99_us), state.lease());
   for (const CopyFinding& finding : judge_copy(details.copy))
     out.warning(std::string(finding.part), node.address, finding.text,
-                "the node mends that from the others; if it stays or recurs, see its disk");
+                "the node repairs that from the others; if it stays or recurs, see its disk");
   if (!details.replica_problem.empty())
     out.warning("service", node.address, "its replica does not serve: " + details.replica_problem,
                 "wait while it starts or loads; else its log tells more");
@@ -203,7 +203,8 @@ void judge_replicas(const ClusterState& state, Diagnosis& out) {
       out.warning("replica", info.name, info.problem, "`varve ha status` and its log tell more");
   }
   for (const wire::ReplicaInfo& gone : found.gone)
-    out.warning("replica", gone.name, "it is away: it has stopped, hangs, loads or is cut off",
+    out.warning("replica", gone.name,
+                "it is unreachable: it has stopped, hangs, loads or is cut off",
                 "see its log; the journal forgets it after a day");
 }
 

@@ -114,7 +114,7 @@ void Diagnosis::sync(const std::string& subject, Duration median, Duration slow,
   const std::string text =
       fmt::format("usually {}, slow ones {}", duration_in_words(median), duration_in_words(slow));
   const std::string advice = "give the log a disk of its own, best an SSD";
-  const std::string against = text + "; the lease is " + duration_in_words(lease);
+  const std::string against = text + "; the election timeout is " + duration_in_words(lease);
   if (2 * median > lease)
     problem("sync", subject, against, advice + ", or use " + longer_lease(slow));
   else if (4 * slow > lease)
@@ -126,8 +126,8 @@ void Diagnosis::sync(const std::string& subject, Duration median, Duration slow,
 }
 
 void Diagnosis::round_trip(const std::string& subject, Duration time, Duration lease) {
-  const std::string text =
-      fmt::format("{}; the lease is {}", duration_in_words(time), duration_in_words(lease));
+  const std::string text = fmt::format("{}; the election timeout is {}", duration_in_words(time),
+                                       duration_in_words(lease));
   const std::string advice = "if the replicas are as far away, use " + longer_lease(time);
   if (2 * time > lease)
     problem("round trip", subject, text, advice);
@@ -166,7 +166,7 @@ void Diagnosis::name(const std::string& host, const std::vector<std::string>& ad
             "let its node listen at 0.0.0.0, or correct /etc/hosts");
   else if (took > kSlowName)
     warning("name", host, text + ", after " + duration_in_words(took),
-            "mend the name server, or put the name into /etc/hosts");
+            "repair the name server, or put the name into /etc/hosts");
   else
     fine("name", host, text);
 }
@@ -209,7 +209,7 @@ void Diagnosis::background(const std::string& subject, const WorkFinding& work) 
                      "that has it");
     case WorkVerdict::kAtRisk:
       return warning(check, subject, work.text,
-                     "mend that standby, or give all replicas the same options");
+                     "repair that standby, or give all replicas the same options");
     case WorkVerdict::kOk:
       return fine(check, subject, work.text);
     case WorkVerdict::kUnknown:

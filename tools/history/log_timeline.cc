@@ -28,7 +28,7 @@ std::string configuration_in_words(const Configuration& configuration) {
   add(configuration.alone_since.value, " One copy is alone since txid {}.");
   add(configuration.min_copies, " A commit needs {} of the copies.");
   add(configuration.level, " The log has level {}.");
-  add(configuration.lease_ms, " The lease is {} ms.");
+  add(configuration.lease_ms, " The election timeout is {} ms.");
   add(configuration.pause_seconds, " Elections are paused for {} s.");
   return text;
 }

@@ -89,7 +89,7 @@ Task<Result<void>> print_rule(JournalConsole& console, JournalUrl url) {
     console.step(fmt::format("it keeps at least {} images and {} s of history", rule->images_kept,
                              rule->history.count()));
   for (const std::string& problem : objects.store().problems())
-    console.problem(fmt::format("{} is not fit: {}", objects.store().address(), problem));
+    console.problem(fmt::format("{} is not safe: {}", objects.store().address(), problem));
   co_return ok();
 }
 

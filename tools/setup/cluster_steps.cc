@@ -243,7 +243,7 @@ NextSteps steps_after_revoke(const ClusterOrder& order, const ClusterFiles& file
 
 NextSteps steps_after_stage(const ClusterOrder& order, const ClusterFiles& files) {
   StepList steps(order, files);
-  steps.say("Stop at a step that fails, mend the cause, and go on from there.");
+  steps.say("Stop at a step that fails, repair the cause, and go on from there.");
   steps.use_profile();
   if (order.stage == AuthorityStage::kTrust) {
     steps.say("Stage 1: all trust the old and the new authority.");

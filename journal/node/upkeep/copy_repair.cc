@@ -89,7 +89,7 @@ Task<void> CopyRepair::mend(DamagedSegment damaged) {
     auto mended = co_await mend_from(address, damaged);
     if (mended) {
       seams_.log(LogLevel::kInfo,
-                 fmt::format("journal {}: txids {} to {} were damaged and are mended from {}",
+                 fmt::format("journal {}: txids {} to {} were damaged and are repaired from {}",
                              copy_.name(), damaged.first.value, damaged.last.txid.value, address));
       co_return;
     }

@@ -65,7 +65,7 @@ TEST_F(NodeWriterStatus, each_reign_tells_why_the_one_before_it_ended) {
 
   pass(std::chrono::seconds(3));
   const ReignStatus after_silence = reign(7);
-  EXPECT_EQ(after_silence.reason, "writer was not heard for a whole lease");
+  EXPECT_EQ(after_silence.reason, "writer was not heard for a whole election timeout");
   EXPECT_NEAR(static_cast<double>(after_silence.pause_us), 3'000'000, 20'000);
 
   EXPECT_EQ(reign(8).reason, "writer was deposed while it led");

@@ -48,7 +48,7 @@ TEST_F(WeakStore, with_two_pools_gets_no_new_journal) {
 TEST_F(WeakStore, that_announces_a_loss_becomes_no_archive) {
   use_archive();
   archive_.faults.announced = {"objects expire"};
-  EXPECT_EQ(why_refused(), "store://archive/rm is not fit: objects expire");
+  EXPECT_EQ(why_refused(), "store://archive/rm is not safe: objects expire");
   EXPECT_THAT(store_.objects, IsEmpty());
 }
 
@@ -73,7 +73,7 @@ TEST_F(WeakStore, is_reported_when_it_becomes_unfit_under_a_running_journal) {
   EXPECT_THAT(*writer.journal->store_problems(), IsEmpty());
   archive_.faults.announced = {"objects expire"};
   rest();
-  EXPECT_EQ(warnings_of("store://archive/rm is not fit: objects expire"), 1);
+  EXPECT_EQ(warnings_of("store://archive/rm is not safe: objects expire"), 1);
   archive_.faults.announced.clear();
   EXPECT_THAT(*writer.journal->store_problems(), IsEmpty());
 

@@ -167,7 +167,7 @@ TEST_F(HealthTest, R92_a_standby_that_only_one_node_has_as_a_writer_is_unfit) {
   expect_unsafe({"rm1"}, "rm2: no majority of the voters takes its next connection");
   EXPECT_THAT(doctor(), HasSubstr("problem replica rm2"));
   EXPECT_THAT(replica(2).replica().status().failure, HasSubstr("not allowed to write"));
-  EXPECT_THAT(world().log_lines(), Contains(HasSubstr("rm2 is unfit to lead")));
+  EXPECT_THAT(world().log_lines(), Contains(HasSubstr("rm2 is ineligible to lead")));
   EXPECT_THAT(report_active(world().wait(cluster_.node(3).status()), "").lines,
               Contains(HasSubstr("nobody can take over")));
 }
@@ -175,7 +175,7 @@ TEST_F(HealthTest, R92_a_standby_that_only_one_node_has_as_a_writer_is_unfit) {
 TEST_F(HealthTest, R92_a_standby_that_no_node_has_as_a_writer_warns) {
   refuse("rm2", {"n1", "n2", "n3"});
   start_on_nodes(2);
-  EXPECT_THAT(world().log_lines(), Contains(HasSubstr("rm2 is unfit to lead")));
+  EXPECT_THAT(world().log_lines(), Contains(HasSubstr("rm2 is ineligible to lead")));
 }
 
 TEST_F(HealthTest, R92_old_connections_prove_nothing) {
@@ -245,7 +245,7 @@ TEST_F(HealthTest, R92_a_login_that_may_only_read_makes_a_standby_unfit) {
   };
   expect_unsafe({"rm1"}, "no other replica is ready");
   EXPECT_THAT(replica(2).replica().status().failure, HasSubstr("may only read"));
-  EXPECT_THAT(world().log_lines(), Contains(HasSubstr("rm2 is unfit to lead")));
+  EXPECT_THAT(world().log_lines(), Contains(HasSubstr("rm2 is ineligible to lead")));
 }
 
 TEST_F(HealthTest, R92_a_standby_whose_certificate_has_expired_is_elected_last) {

@@ -189,7 +189,7 @@ TEST_F(PairCommandsTest, one_copy_is_shown_with_its_time_until_the_other_is_back
   kill_machine(1);
   expect_status(kExitFine,
                 "ONE COPY: n2:8485 goes on alone since 20[-0-9]+T[:0-9]+Z \\(txid [0-9]+\\), and "
-                "must not fail; n1:8485 is away\n",
+                "must not fail; n1:8485 is unreachable\n",
                 false);
   const json shown = journal_json();
   EXPECT_EQ(shown["one_copy"], true);
@@ -207,12 +207,14 @@ TEST_F(PairCommandsTest, a_stale_copy_says_for_whom_it_waits) {
   write_at(1, "only at n1");
   kill_machine(1);
   cluster_.start(2);
-  expect_status(kExitFailed, "n1:8485 is away and may have gone on alone \\(no replica", false);
+  expect_status(kExitFailed, "n1:8485 is unreachable and may have gone on alone \\(no replica",
+                false);
   start_replica(2);
   expect_status(kExitFailed, "n1:8485 went on alone, .* start that node; .*--new-lineage", false);
   arbiter().objects.clear();
   start_replica(2);
-  expect_status(kExitFailed, "n1:8485 is away and may have gone on alone \\(rm2 does not", false);
+  expect_status(kExitFailed, "n1:8485 is unreachable and may have gone on alone \\(rm2 does not",
+                false);
 }
 
 TEST_F(PairCommandsTest, two_copies_that_both_went_on_alone_are_named_and_one_can_be_kept) {

@@ -118,7 +118,7 @@ TEST_P(ProgramCommands, R85_finalize_refuses_while_a_replica_is_newer_than_the_l
   EXPECT_THAT(text_of_error(a().finalize()), HasSubstr("rm2 brings version 2"));
   b().kill();
   rest();
-  EXPECT_THAT(finalize().problems, HasSubstr("rm2, which is away, brings version 2"));
+  EXPECT_THAT(finalize().problems, HasSubstr("rm2, which is unreachable, brings version 2"));
   EXPECT_TRUE(a().finalize(true));
   start(b(), {});
   EXPECT_EQ(finalize().exit_status, kExitFine);
@@ -204,7 +204,7 @@ TEST_P(ProgramCommands, R87_skip_refuses_what_a_replica_has_applied) {
   EXPECT_TRUE(c().core().reign());
   c().kill();
   rest();
-  EXPECT_THAT(skip(poison).problems, HasSubstr("rm3, which is away, has applied"));
+  EXPECT_THAT(skip(poison).problems, HasSubstr("rm3, which is unreachable, has applied"));
   EXPECT_EQ(skip(poison, "skip", true).problems, "");
   start(c(), {.is_mended = true});
   expect_balances(100);

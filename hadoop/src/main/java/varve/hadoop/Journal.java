@@ -131,7 +131,8 @@ final class Journal implements Closeable {
   }
 
   long leaseMs() throws IOException {
-    return await("reading the lease", worker.submit(() -> journal.ask(NativeJournal::leaseMs)));
+    return await(
+        "reading the election timeout", worker.submit(() -> journal.ask(NativeJournal::leaseMs)));
   }
 
   /** Returns all that is applied here. The caller may change it. */

@@ -131,7 +131,8 @@ final class NameNodes implements Closeable {
     List<String> risks = active.node.pages.stallRisks(active.files.getDefaultReplication(TOP));
     if (nodes.size() == 1 && active.node.address.kind != NameNodeAddress.Kind.NAME_SERVICE) {
       risks.add(
-          "the address names one NameNode, and commits stop while that is away; name an active one"
+          "the address names one NameNode, and commits stop while that is unreachable;"
+              + " name an active one"
               + " and a standby");
     }
     return risks;
