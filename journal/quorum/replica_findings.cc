@@ -12,6 +12,7 @@
 #include "base/uuid.h"
 #include "journal/directory_member.h"
 #include "journal/quorum/commit_rule.h"
+#include "journal/quorum/pair_rule.h"
 #include "journal/wire/newest_members.h"
 #include "journal/wire/program_rules.h"
 
