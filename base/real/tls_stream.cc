@@ -91,6 +91,8 @@ class Plaintext {
   kj::ArrayPtr<const Piece> later_;
 };
 
+thread_local kj::Array<kj::byte> spare_input;
+
 // Joins OpenSSL, which must never wait, to a stream of KJ. The reads and writes of that stream
 // belong to this object, so a caller that stops waiting loses no part of a record. After one of
 // them has failed, each later call for that direction fails too.
@@ -134,6 +136,15 @@ class RecordBuffers {
   }
   void receive_now() {
     if (const std::optional<std::size_t> got = socket_->read_now(room())) note_input(*got);
+  }
+
+  // Leaves a used-up input buffer to this thread's next reader. It is in the processor's cache, and
+  // the buffers of a thousand connections are not.
+  void pass_on_input() {
+    if (!may_wait_directly() || input_.size() != kReceiveBytesMin || unread_.end() == input_.end())
+      return;
+    unread_ = nullptr;
+    spare_input = kj::mv(input_);
   }
 
   // True: no output is left. Otherwise send() must follow.
@@ -184,6 +195,9 @@ class RecordBuffers {
   }
 
   kj::ArrayPtr<kj::byte> room() {
+    if (input_ == nullptr)
+      input_ =
+          spare_input == nullptr ? kj::heapArray<kj::byte>(kReceiveBytesMin) : kj::mv(spare_input);
     if (unread_.end() == input_.end() && input_.size() < kReceiveBytesMax) {  // it was full
       input_ = kj::heapArray<kj::byte>(2 * input_.size());
       unread_ = nullptr;
@@ -394,6 +408,7 @@ class TlsStream final : public kj::AsyncIoStream {
         co_await buffers_.receive();
       }
       done += decrypt(out + done, most - done);
+      buffers_.pass_on_input();
     }
     co_return done;
   }

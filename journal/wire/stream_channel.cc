@@ -157,41 +157,40 @@ void StreamChannel::enqueue(Outgoing&& outgoing) {
 void StreamChannel::flush() {
   if (writing_ || queue_.empty()) return;
   writing_ = true;
-  tasks_.add(write_queued());
+  batch_.swap(queue_);
+  pieces_.clear();
+  std::uint64_t bytes = 0;
+  for (const Outgoing& outgoing : batch_) {
+    pieces_.push_back(to_kj(bytes_of(outgoing.head)));
+    for (Bytes piece : outgoing.pieces) pieces_.push_back(to_kj(piece));
+    if (!outgoing.control.empty()) {
+      pieces_.push_back(to_kj(as_bytes(outgoing.control)));
+      if (const std::size_t padding = outgoing.bytes - outgoing.control.size(); padding > 0)
+        pieces_.push_back(to_kj(Bytes(kZeros, padding)));
+    }
+    bytes += kSectorBytes + outgoing.bytes;
+  }
+  const auto on_broken = [this, bytes](const kj::Exception&) {
+    broken_ = true;
+    on_written(bytes);
+  };
+  // No coroutine: its frame is too large for the allocator's quick path.
+  try {  // as in receive()
+    tasks_.add(stream_->write(kj::arrayPtr(pieces_.data(), pieces_.size()))
+                   .then([this, bytes] { on_written(bytes); }, kj::cp(on_broken)));
+  } catch (const kj::Exception& error) {
+    on_broken(error);
+  }
 }
 
-Task<void> StreamChannel::write_queued() {
-  while (!queue_.empty() && !broken_) {
-    batch_.swap(queue_);
-    kj::Vector<kj::ArrayPtr<const kj::byte>> pieces(3 * batch_.size());
-    std::uint64_t bytes = 0;
-    for (const Outgoing& outgoing : batch_) {
-      pieces.add(to_kj(bytes_of(outgoing.head)));
-      for (Bytes piece : outgoing.pieces) pieces.add(to_kj(piece));
-      if (!outgoing.control.empty()) {
-        pieces.add(to_kj(as_bytes(outgoing.control)));
-        if (const std::size_t padding = outgoing.bytes - outgoing.control.size(); padding > 0)
-          pieces.add(to_kj(Bytes(kZeros, padding)));
-      }
-      bytes += kSectorBytes + outgoing.bytes;
-    }
-    try {  // as in receive()
-      kj::Promise<void> writing = stream_->write(pieces.asPtr());
-      co_await kj::mv(writing);
-    } catch (const kj::Exception&) {
-      broken_ = true;
-    }
-    batch_.clear();
-    unsent_bytes_ -= bytes;
-    bytes_moved_ += bytes;
-    tell_waiting();
-  }
-  if (broken_) {
-    queue_.clear();
-    unsent_bytes_ = 0;
-    tell_waiting();
-  }
+void StreamChannel::on_written(std::uint64_t bytes) {
+  batch_.clear();
+  if (broken_) queue_.clear();
+  unsent_bytes_ = broken_ ? 0 : unsent_bytes_ - bytes;
+  bytes_moved_ += bytes;
   writing_ = false;
+  tell_waiting();
+  flush();
 }
 
 kj::Promise<void> StreamChannel::when_unsent_below(std::uint64_t bytes) {

@@ -106,7 +106,7 @@ class StreamChannel {
   std::size_t have() const { return buffer_.bytes().size(); }
   void enqueue(Outgoing&& outgoing);
   void flush();
-  Task<void> write_queued();
+  void on_written(std::uint64_t bytes);
   void tell_waiting();
 
   kj::Own<kj::AsyncIoStream> stream_;
@@ -119,6 +119,7 @@ class StreamChannel {
   std::uint64_t bytes_received_ = 0;
   std::vector<Outgoing> queue_;
   std::vector<Outgoing> batch_;  // being written
+  std::vector<kj::ArrayPtr<const kj::byte>> pieces_;  // of batch_
   std::uint64_t unsent_bytes_ = 0;
   bool gathering_ = false;  // in send_at_once()
   bool flush_planned_ = false;

@@ -77,7 +77,7 @@ void QuerySession::watch(const submit_wire::Queries::One& request,
   if (request.kind == submit_wire::Queries::Kind::kUnwatch || !wanted) return;
   const auto done = [this, number = request.number](Result<Answer> answer) {
     watches_.erase(number);
-    add_answer(number, std::move(answer));
+    add_answer(number, std::move(answer), watches_.empty());
   };
   watches_[request.number] =
       runner_.changes().add({std::string(as_text(request.question)), *wanted, request.tag, done});
@@ -87,17 +87,18 @@ void QuerySession::on_answer(std::uint64_t number, Result<Answer> answer) {
   CHECK(unanswered_ > 0, number);
   --unanswered_;
   answered_.raise();
-  add_answer(number, std::move(answer));
+  add_answer(number, std::move(answer), unanswered_ == 0);
 }
 
-// The answers of one turn of the loop go out together.
-void QuerySession::add_answer(std::uint64_t number, Result<Answer> answer) {
+// The answers of one turn of the loop go out together. The last one that is owed waits for none.
+void QuerySession::add_answer(std::uint64_t number, Result<Answer> answer, bool is_last) {
   if (answer && channel_.unsent_bytes() > kUnreadBytesMax)
     answer = fail(ErrorCode::kBusy, "the answers before this one are not read yet");
-  if (answers_.all.empty()) tasks_.add(kj::evalLater([this] { send_answers(); }));
+  if (answers_.all.empty() && !is_last) tasks_.add(kj::evalLater([this] { send_answers(); }));
   if (answer) answer_bytes_ += answer->reply.data.size();
   answers_.all.push_back({number, std::move(answer)});
-  if (answers_.all.size() == submit_wire::kQueryWindow || answer_bytes_ >= submit_wire::kPieceBytes)
+  if (is_last || answers_.all.size() == submit_wire::kQueryWindow ||
+      answer_bytes_ >= submit_wire::kPieceBytes)
     send_answers();
 }
 

@@ -49,7 +49,7 @@ class QuerySession final : public std::enable_shared_from_this<QuerySession> {
   void run(const submit_wire::Queries& queries, const std::string* caller);
   void on_answer(std::uint64_t number, Result<Answer> answer);
   void watch(const submit_wire::Queries::One& request, std::optional<Freshness> wanted);
-  void add_answer(std::uint64_t number, Result<Answer> answer);
+  void add_answer(std::uint64_t number, Result<Answer> answer, bool is_last);
   void send_answers();
 
   QueryTaker& runner_;

@@ -290,6 +290,11 @@ void SubmitSession::on_done(Epoch reign, std::uint64_t round, const SubmissionId
   answered_.raise();
   if (round <= ended_round_) return;
   has_answered_ = done && knows_directory_;
+  if (done && unanswered_ == 0 && !answers_) {  // no other answer can join this one
+    answers_.emplace().round = round;
+    answers_->results.push_back(std::move(done));
+    return send_answers();
+  }
   if (done) return answers_of(round).results.push_back(std::move(done));
   const ErrorCode code = done.error().code();
   // The leader reports a full journal only if the transaction has had no effect (U13). While the
