@@ -127,13 +127,23 @@ Task<Result<void>> ImagePublisher::write_pieces(std::string name, ImagePieces pi
                                                 GiveWay give_way) {
   CO_ASSIGN_OR_RETURN(kj::Own<File> file, co_await create(name));
   std::uint64_t offset = 0;
-  while (true) {
-    CO_ASSIGN_OR_RETURN(const ImagePiece piece, co_await pieces());
-    if (piece.bytes.empty()) break;
+  for (bool is_at_end = false; !is_at_end;) {
+    // Small pieces share a write. On a busy machine each write waits for two threads to wake.
+    std::vector<Bytes> bytes;
+    std::vector<ImagePiece> kept;
+    std::size_t size = 0;
+    while (size < kGiveWayBytes) {
+      CO_ASSIGN_OR_RETURN(ImagePiece piece, co_await pieces());
+      is_at_end = piece.bytes.empty();
+      if (is_at_end) break;
+      size += piece.bytes.size();
+      bytes.push_back(piece.bytes);
+      kept.push_back(std::move(piece));
+    }
+    if (size == 0) break;
     if (give_way) co_await give_way();
-    std::vector<Bytes> bytes{piece.bytes};
     CO_TRY(co_await file->write(offset, std::move(bytes)));
-    offset += piece.bytes.size();
+    offset += size;
   }
   co_return co_await file->sync();
 }

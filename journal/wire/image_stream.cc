@@ -9,6 +9,7 @@
 
 #include "base/deadline.h"
 #include "base/result.h"
+#include "fsimage/give_way.h"
 #include "journal/wire/node_connection.h"
 #include "journal/wire/wire.h"
 
@@ -28,16 +29,17 @@ Task<Result<void>> send_file(Clock& clock, StreamChannel& channel, File& file, s
     if (rest > std::chrono::nanoseconds::zero()) co_await clock.after(rest);
     co_await channel.when_unsent_below(kUnsentImageBytesMax);
     const auto wanted =
-        static_cast<std::size_t>(std::min<std::uint64_t>(bytes - sent, kImagePieceBytes));
+        static_cast<std::size_t>(std::min<std::uint64_t>(bytes - sent, kGiveWayBytes));
     auto buffer = std::make_shared<AlignedBuffer>(wanted);
     CO_ASSIGN_OR_RETURN(const std::size_t got, co_await file.read(sent, buffer->span(0, wanted)));
     if (got < wanted)
       co_return fail(ErrorCode::kDamaged,
                      fmt::format("sending {}: it ends at offset {}, expected {}", file.path(),
                                  sent + got, bytes));
-    std::vector<Bytes> pieces{std::as_const(*buffer).span(0, wanted)};
-    std::vector<std::shared_ptr<const void>> keep{buffer};
-    channel.send_bytes(control_head(StreamKind::kImage), std::move(pieces), std::move(keep));
+    for (std::size_t at = 0; at < wanted; at += kImagePieceBytes) {
+      const Bytes piece = std::as_const(*buffer).span(at, std::min(wanted - at, kImagePieceBytes));
+      channel.send_bytes(control_head(StreamKind::kImage), {piece}, {buffer});
+    }
     sent += wanted;
   }
   co_await channel.when_unsent_below(0);
