@@ -1,5 +1,5 @@
 """The table of `bench/run --only scale`. bench/README.md has the method."""
-import shutil
+import os
 import statistics
 import time
 from collections.abc import Callable, Iterator
@@ -45,7 +45,8 @@ def replace_a_disk(varve: VarveService) -> None:
     leader = varve.leader()
     member = (leader + 1) % MEMBERS
     varve.members[member].kill()
-    shutil.rmtree(varve.directory_of(member))
+    # A removal would stall the syncs of the other members, which share this disk.
+    os.rename(varve.directory_of(member), varve.directory_of(member) + ".lost")
     varve.start(member)
     due = varve.members[leader].order("status")["applied"]
     while varve.members[member].order("status")["applied"] < due:
@@ -98,7 +99,7 @@ def scale_rows(bench: Any, varve: VarveService) -> Iterator[Row]:
 
 
 def scale(bench: Any) -> None:
-    records = 20_000 if bench.quick else records_that_fit()
+    records = bench.records or (20_000 if bench.quick else records_that_fit())
     with measuring(bench), certificates(bench) as tls, VarveService(bench, records, tls) as varve:
         rows = list(scale_rows(bench, varve))
     bench.tables.append((("what; beside what", "measured", "beside", "ratio", "goal"), rows,

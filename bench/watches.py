@@ -71,20 +71,21 @@ def stalled_reader(bench: Any, tls: str) -> Figures:
     count = watches_of(bench)
     with VarveService(bench, count, tls) as varve, \
             running("the reader", *varve.command(None)) as reader:
-        def peaks_mib(seconds: int) -> list[float]:
+        def peak_mib(seconds: int) -> float:
             samples = []
             for _ in range(seconds):
                 varve.load("vary", WRITERS, IN_FLIGHT, 1)
-                samples.append([process_status(pid, "RssAnon") for pid in varve.member_pids()])
-            return [max(member) / 1024 for member in zip(*samples, strict=True)]
+                samples.append(process_status(leader.process.pid, "RssAnon") / 1024)
+            return max(samples)
 
         varve.fill()
+        leader = varve.members[varve.leader()]  # it serves the watches
+        leader.order("checkpoint")  # the first one allocates buffers that stay
         reader.order(varve.next_write)
         reader.order(f"watch 1 {count} 0 {count}")
-        peaks_mib(stall_s(bench) // 6)  # the caches of the log fill
+        peak_mib(stall_s(bench) // 6)  # the caches of the log fill
         disturb(reader.process, signal.SIGSTOP)
-        first, _, last = (peaks_mib(stall_s(bench) // 3) for _ in range(3))
-    early, late = max(zip(first, last, strict=True), key=lambda pair: pair[1] / pair[0])
+        early, _, late = (peak_mib(stall_s(bench) // 3) for _ in range(3))
     return {"early": early, "late": late}
 
 
