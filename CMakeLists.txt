@@ -1,6 +1,7 @@
 cmake_minimum_required(VERSION 3.23)
 file(STRINGS include/varve/version.h version REGEX "^#define VARVE_VERSION ")
 string(REGEX REPLACE ".*\"(.*)\"" "\\1" version "${version}")
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS include/varve/version.h)
 project(varve VERSION ${version} LANGUAGES C CXX
         DESCRIPTION "Keeps the state of a resource manager alive: edit log, images, recovery")
 
