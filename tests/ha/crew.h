@@ -80,6 +80,9 @@ class Crew : public RecordState<Request, Request> {
     if (verb == "live") return {.code = items.size()};
     if (verb == "live index") return {.code = by_rank.size()};
     if (verb == "live value") return {.data = stamp.get().getKey()};
+    if (verb == "live, caught")
+      return {.code =
+                  kj::runCatchingExceptions([this] { (void)items.size(); }) == nullptr ? 0U : 1U};
     if (verb == "has") return {.code = items.in(view).contains(item.getKey()) ? 1U : 0U};
     if (verb == "rank") return {.data = text_of(by_rank.in(view).equal_to(item.getRank()))};
     const auto page = items.in(view).starting_with(item.getKey()).first(3);

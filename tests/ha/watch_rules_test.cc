@@ -133,7 +133,7 @@ TEST_F(WatchRules, R44_gathered_queries_share_a_view_that_is_requested_after_the
 }
 
 TEST_F(WatchRules, Q9_a_query_that_reads_the_live_state_fails) {
-  for (const char* verb : {"live", "live index", "live value"}) {
+  for (const char* verb : {"live", "live index", "live value", "live, caught"}) {
     const Result<Answer> answer = answer_of([&](QueryCompletion done) {
       client->ask({crew::request(verb, ""), Latest(), std::move(done)});
     });

@@ -339,6 +339,17 @@ class WithoutSchema(ClusterTest):
             self.assertEqual([*path["post"]["requestBody"]["content"]],
                              ["application/octet-stream"])
 
+    def test_a_write_without_a_majority_may_have_taken_effect(self):
+        link, client = self.link(), uuid.uuid4()
+        self.ok(link.ask("submit", b"first", *numbered(client, 1)))
+        self.cluster.kill(*HOSTS[1:])
+        unknown = link.ask("submit", b"second", *numbered(client, 2))
+        self.cluster.start(*HOSTS[1:])
+        self.cluster.leader()
+        self.assertEqual((unknown.status, unknown["may_have_taken_effect"]), (504, True))
+        self.ok(self.link().ask("submit", b"second", *numbered(client, 2)))
+        self.assertEqual(self.link().ask("query", b"").body, b"second")
+
     def test_the_port_is_closed_without_the_key(self):
         self.assertRaises(ConnectionRefusedError, self.link, host=HOSTS[2])
 

@@ -136,6 +136,26 @@ TEST_F(MemberChangeTest, a_learner_that_cannot_reach_the_others_is_waited_for_wi
   EXPECT_TRUE(add(4));
 }
 
+TEST_F(MemberChangeTest, a_removal_waits_for_a_needed_voter_that_catches_up) {
+  QuorumOptions options;
+  options.writer.retained_bytes = 4U << 10;
+  ASSERT_TRUE(rm_.open(options));
+  ASSERT_TRUE(rm_.reign());
+  cluster_.kill(2);
+  rm_.append_many(50, 1000);
+  SimWorld& world = cluster_.world();
+  for (const char* other : {"n1", "n3"}) world.network().cut("n2", other);
+  cluster_.start(2);
+  world.run_for(std::chrono::seconds(3));
+  const auto healing = world.clock()
+                           .after(std::chrono::seconds(2))
+                           .then([&world] { world.network().heal_all(); })
+                           .eagerlyEvaluate(nullptr);
+  const Result<void> removed = remove(3);
+  ASSERT_TRUE(removed) << removed.error().text();
+  EXPECT_EQ(members(), "n1:8485 (voter), n2:8485 (voter)");
+}
+
 TEST_F(MemberChangeTest, a_learner_that_takes_long_for_one_segment_is_waited_for) {
   QuorumOptions options;
   options.writer.retained_bytes = 4u << 10;

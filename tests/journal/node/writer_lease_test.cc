@@ -96,6 +96,14 @@ class GivenHoldsTest : public ::testing::Test {
   GivenHolds holds_{world_.clock()};
 };
 
+TEST_F(GivenHoldsTest, a_promise_counts_above_an_epoch_that_was_only_heard) {
+  ASSERT_TRUE(holds_.give(Epoch{9}));
+  holds_.note_promise(Epoch{4});
+  EXPECT_TRUE(holds_.give(Epoch{4}));
+  holds_.release(Epoch{4});
+  EXPECT_EQ(holds_.rest(), longest(kHold)) << "the other writer keeps what it was given";
+}
+
 TEST_F(GivenHoldsTest, a_start_assumes_the_longest_hold) {
   EXPECT_EQ(GivenHolds(world_.clock()).rest(), longest(kHoldMax));
   EXPECT_EQ(holds_.rest().count(), 0);
