@@ -59,7 +59,8 @@ def started_twice(cluster: LocalCluster, workers: list[str]) -> set[str]:
     return {job for job, count in starts.items() if count > 1}
 
 
-def show(cluster: LocalCluster, tasks: list[Task], failovers: int, outage_s: float) -> int:
+def show(cluster: LocalCluster, tasks: list[Task], failovers: int, outage_s: float,
+         pause_s: float) -> int:
     """Returns the number of a job that has moved to another worker."""
     cluster.begin()
     for name in WORKERS:
@@ -71,6 +72,7 @@ def show(cluster: LocalCluster, tasks: list[Task], failovers: int, outage_s: flo
     for turn in range(failovers):
         for cores, memory_mib, seconds in tasks[turn::failovers]:
             last = jobs.submit(ann, "ann", ["sleep", f"{seconds:.3f}"], cores, memory_mib)
+            time.sleep(pause_s)
         leader = cluster.leader()
         print(f"{last} jobs are submitted; kill -9 of the leader {leader}")
         cluster.kill(leader)
@@ -107,6 +109,8 @@ def main() -> None:
     parser.add_argument("--trace", type=Path, help="a CSV file, as `varve demo --trace` takes it")
     parser.add_argument("--failovers", type=int, default=1)
     parser.add_argument("--outage-s", type=float, default=0, help="also stop all servers")
+    parser.add_argument("--pause-s", type=float, default=0, help="between two submissions")
+    parser.add_argument("--report", type=Path, help="write the page of `varve report` there")
     options = parser.parse_args()
     try:
         tasks = tasks_of(options.trace, options.jobs)
@@ -114,6 +118,8 @@ def main() -> None:
         parser.error(f"--trace: {error}")
     if not 1 <= options.failovers <= len(tasks):
         parser.error("expected at least one failover, and a job for each")
+    if min(options.outage_s, options.pause_s) < 0:
+        parser.error("expected no negative time")
     build = (options.build or TOP / "build/release").resolve()
     if not options.build:
         for step in ("scripts/setup", "cmake --preset release --log-level=WARNING",
@@ -124,9 +130,11 @@ def main() -> None:
     home = Path(tempfile.mkdtemp(prefix="varve-manager-"))
     cluster = LocalCluster(build / "bin/varve", programs / "manager", home, ["ann", *WORKERS])
     with contextlib.closing(cluster):
-        moved = show(cluster, tasks, options.failovers, options.outage_s)
+        moved = show(cluster, tasks, options.failovers, options.outage_s, options.pause_s)
         print(f"\n$ manager-history explain jobs/{moved}")
         print(cluster.run(programs / "manager-history", "explain", f"jobs/{moved}"), end="")
+        if options.report:
+            cluster.varve("report", "--output", options.report.resolve())
     shutil.rmtree(home)
 
 
