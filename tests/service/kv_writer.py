@@ -1,0 +1,44 @@
+"""Writes to `varve-kv` over HTTP twice a second, and checks at the end that nothing is lost."""
+import threading
+from concurrent.futures import ThreadPoolExecutor
+
+from checks import PATIENCE_S, eventually, expect, expect_equal
+from varve_client import Client
+
+
+class KvWriter:
+    """It writes during a `with` block. `folder` is from `varve cluster client`."""
+
+    def __init__(self, servers, folder):
+        self.servers, self.folder = servers, folder
+        self.acknowledged, self.is_over = 0, threading.Event()
+
+    def __enter__(self):
+        self.writing = ThreadPoolExecutor(1).submit(self.write)
+        return self
+
+    def __exit__(self, failure, *_):
+        self.is_over.set()
+        if failure:
+            return
+        self.writing.result()
+        for server in self.servers:
+            reader = Client([server], self.folder, PATIENCE_S)
+            for key in map(str, range(self.acknowledged)):
+                expect_equal(reader.query({"get": key})["data"], f"é{key}", f"{key} at {server}")
+            reader.close()
+        print(f"each host has all {self.acknowledged} acknowledged writes", flush=True)
+
+    def write(self):
+        client = Client(self.servers, self.folder, PATIENCE_S)
+        while not self.is_over.wait(0.5):
+            key = str(self.acknowledged)
+            client.submit({"put": {"key": key, "value": f"é{key}"}})
+            self.acknowledged += 1
+        client.close()
+
+    def goes_on(self):
+        wanted = self.acknowledged + 3
+        eventually(lambda: expect(self.acknowledged >= wanted or self.writing.done(), "no write"))
+        if self.writing.done():
+            self.writing.result()
