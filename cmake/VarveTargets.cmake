@@ -14,7 +14,7 @@ if(VARVE_CCACHE AND PROJECT_IS_TOP_LEVEL)
 endif()
 # The tests are some thirty large programs, and mold links them several times as fast as ld.
 find_program(VARVE_MOLD mold)
-if(VARVE_MOLD AND VARVE_BUILD_TESTS)
+if(VARVE_MOLD AND VARVE_BUILD_TESTS AND NOT CMAKE_CROSSCOMPILING)
   string(APPEND CMAKE_EXE_LINKER_FLAGS " -fuse-ld=mold")
 endif()
 # In another project these variables reach only Varve's folders, and what the project sets wins.

@@ -80,6 +80,7 @@ capnp::StructSchema control_type(FrameKind kind) {
       break;
   }
   CHECK(false, "data is not a control transaction");
+  return {};
 }
 
 }  // namespace
