@@ -31,7 +31,10 @@ Task<Result<Answer>> ApiRequests::await(std::chrono::seconds timeout, ErrorCode 
       loop_.seams().clock.after(timeout).then([timeout, late]() -> Result<Answer> {
         return fail(late, fmt::format("no answer within {} s", timeout.count()));
       });
-  co_return co_await result.promise.exclusiveJoin(kj::mv(expiry));
+  Result<Answer> answer = co_await result.promise.exclusiveJoin(kj::mv(expiry));
+  if (answer || answer.error().code() != ErrorCode::kPermission) co_return answer;
+  // The client has its rights, so it shall try another replica.
+  co_return fail(ErrorCode::kBusy, "the leader refuses this replica: " + answer.error().text());
 }
 
 kj::Promise<Result<Answer>> ApiRequests::run(ApiRoute route, const ApiRequest& request,

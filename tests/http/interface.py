@@ -350,6 +350,20 @@ class WithoutSchema(ClusterTest):
         self.ok(self.link().ask("submit", b"second", *numbered(client, 2)))
         self.assertEqual(self.link().ask("query", b"").body, b"second")
 
+    def test_a_replica_that_the_leader_refuses_does_not_blame_its_client(self):
+        leader = self.cluster.leader()
+        standby, file = next(host for host in HOSTS if host != leader), self.cluster.file_of(leader)
+        text, link = file.read_text(), self.link(host=standby)
+        node, title, replica = text.partition("[replica]")
+        file.write_text(node + title + replica.replace(f'"{standby}", ', ""))
+        try:
+            eventually(lambda: link.ask("submit", b"x").status not in (200, 504))
+            self.refused(link.ask("submit", b"x"), 503, "the leader refuses this replica")
+            self.assertEqual(link.ask("call", b"x").status, 504)
+        finally:
+            file.write_text(text)
+            eventually(lambda: link.ask("submit", b"x").status == 200)
+
     def test_the_port_is_closed_without_the_key(self):
         self.assertRaises(ConnectionRefusedError, self.link, host=HOSTS[2])
 
