@@ -16,7 +16,7 @@
 namespace varve {
 namespace {
 
-// Of an image, waiting for the line.
+// The channel counts progress after each batch, so a large batch on a slow link looks like a stall.
 constexpr std::uint64_t kUnsentImageBytesMax = 2 * kImagePieceBytes;
 
 }  // namespace
@@ -27,7 +27,6 @@ Task<Result<void>> send_file(Clock& clock, StreamChannel& channel, File& file, s
   while (sent < bytes) {
     const std::chrono::nanoseconds rest = pace ? pace() : std::chrono::nanoseconds::zero();
     if (rest > std::chrono::nanoseconds::zero()) co_await clock.after(rest);
-    co_await channel.when_unsent_below(kUnsentImageBytesMax);
     const auto wanted =
         static_cast<std::size_t>(std::min<std::uint64_t>(bytes - sent, kGiveWayBytes));
     auto buffer = std::make_shared<AlignedBuffer>(wanted);
@@ -37,6 +36,7 @@ Task<Result<void>> send_file(Clock& clock, StreamChannel& channel, File& file, s
                      fmt::format("sending {}: it ends at offset {}, expected {}", file.path(),
                                  sent + got, bytes));
     for (std::size_t at = 0; at < wanted; at += kImagePieceBytes) {
+      co_await channel.when_unsent_below(kUnsentImageBytesMax);
       const Bytes piece = std::as_const(*buffer).span(at, std::min(wanted - at, kImagePieceBytes));
       channel.send_bytes(control_head(StreamKind::kImage), {piece}, {buffer});
     }

@@ -45,6 +45,7 @@ varve_test(journal
     shared/shared_verifier_test.cc
     wire/broken_stream_test.cc
     wire/receive_buffer_test.cc
+    wire/image_stream_test.cc
     wire/stall_guard_test.cc
     wire/stream_channel_test.cc
     wire/stream_head_test.cc
