@@ -48,8 +48,9 @@ class JavaMachine::Producer {
 
  private:
   bool fetch() {
+    if (!records_) throw std::runtime_error(records_.error().text());
+    const SharedObject& records = *records_;
     JavaCall call(*machine_.callbacks_);
-    const SharedObject records = or_throw(call, records_);
     batch_ = call.bytes_of(or_throw(call, call.invoke(machine_.next_records_, records->get())));
     unread_ = FieldReader(batch_);
     return unread_.has_more();
