@@ -133,8 +133,7 @@ class HdfsStore final : public Store {
     if (nodes_.size() == 1)
       risks.emplace_back(
           "the address names one NameNode, and commits stop while that is unreachable; name an "
-          "active "
-          "one and a standby");
+          "active one and a standby");
     if (!conf_warning_.empty()) risks.push_back(conf_warning_);
     return risks;
   }

@@ -119,8 +119,8 @@ Task<void> ha_set_lease(Viewer& console, JournalUrl journal, std::chrono::millis
   if (!kind_of(journal).traits().has_nodes) {
     console.problem(
         "only a quorum's election timeout can be changed while it runs; here the option "
-        "store_lease sets it: "
-        "in a store when the journal is made, in a shared directory when a replica starts");
+        "store_lease sets it: in a store when the journal is made, in a shared directory when a "
+        "replica starts");
     co_return;
   }
   const std::string name = journal.name;
