@@ -334,6 +334,7 @@ def measure_freezes(bench: Any, tls: str) -> None:
 def measure_kills(bench: Any, tls: str) -> None:
     clients, count = clients_of(bench)[-1], 1 if bench.quick else 5
     ours_ms: list[float] = []
+    early_ms: list[float] = []
     elections = 0
     with VarveService(bench, keys_of(bench), tls) as varve:
         varve.load("write", clients, clients, 0)
@@ -344,8 +345,17 @@ def measure_kills(bench: Any, tls: str) -> None:
             terms[varve.leader()] = 0
             ours_ms.append(varve.fail_over(signal.SIGKILL))
             elections += sum(varve.terms()) - sum(terms)
+        for _ in range(min(count, 3)):
+            varve.connect_to_all(clients)
+            next_in_line = min(set(range(MEMBERS)) - {varve.leader()},
+                               key=lambda member: str(varve.client_ports[member]))
+            varve.members[next_in_line].kill()
+            varve.start(next_in_line)
+            early_ms.append(varve.fail_over(signal.SIGKILL))
     rows: list[Row] = [(varve.title, f"all of {clients:,}", *time_cells(ours_ms, ours_ms),
-                        verdict(f"one election each: {elections}", elections == count))]
+                        verdict(f"one election each: {elections}", elections == count)),
+                       (f"{varve.title}, after a standby's restart", f"all of {clients:,}",
+                        *time_cells(early_ms, ours_ms), "")]
     if bench.with_peers:
         with Etcd(bench.dir) as etcd:
             times_ms = [disturb_peer(etcd, signal.SIGKILL) for _ in range(count)]

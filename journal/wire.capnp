@@ -86,6 +86,7 @@ struct Readiness @0xe7b4a2c95d16f083 {
   listens @2 :Bool;             # for submissions, at its address
   certificateEndS @3 :UInt64;   # since 1970; 0: it has no certificate
   arbiterTriedUs @4 :UInt64;    # when the last look at its arbiter began that was answered
+  clients @5 :UInt32;           # open connections at its address; 0 before 0.5.0
 
   struct Voter @0x9c35d8e07a41b6f2 {
     disk @0 :Id;

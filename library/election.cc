@@ -39,6 +39,8 @@ constexpr nanoseconds kNewsAgeMax = std::chrono::seconds(4);
 constexpr nanoseconds kStallMin = std::chrono::seconds(1);
 // A replica that is further behind than the others does not stand while one of them can.
 constexpr std::uint64_t kFarBehind = 10'000;
+// So many clients may come or go between two reports, and their handshakes take little time.
+constexpr std::uint64_t kFewClients = 16;
 
 constexpr nanoseconds kPenaltyMin = std::chrono::seconds(1);
 constexpr nanoseconds kPenaltyMax = std::chrono::minutes(5);
@@ -58,6 +60,11 @@ bool is_no_fault(ErrorCode code) {
 // The cause may be the network or the journal, and may be gone at any moment.
 bool is_failed_commit(ErrorCode code) {
   return code == ErrorCode::kIo || code == ErrorCode::kOutcomeUnknown;
+}
+
+bool has_far_more_clients(const wire::ReplicaInfo& one, const wire::ReplicaInfo& other) {
+  const std::uint64_t fewer = other.readiness.clients;
+  return one.readiness.clients > fewer + fewer / 16 + kFewClients;
 }
 
 }  // namespace
@@ -117,7 +124,8 @@ wire::ReplicaInfo Election::self() const {
 wire::Readiness Election::readiness() const {
   return {.as_writer = wire::Readiness::AsWriter::kPending,
           .listens = options_.listens,
-          .certificate_end_s = seams_.network.certificate_end_s()};
+          .certificate_end_s = seams_.network.certificate_end_s(),
+          .clients = static_cast<std::uint32_t>(count_clients_ ? count_clients_() : 0)};
 }
 
 bool Election::is_shut_off_from_clients() const {
@@ -280,6 +288,11 @@ nanoseconds Election::turn() const {
     if (is_last || (is_before && !is_slow(rival)))
       wait += kTurn + std::max(links_->round_trip(), its_round_trip) + 2 * its_round_trip;
   }
+  // Clients need new handshakes with a replica that has restarted.
+  const auto serves_sooner = [&](const wire::ReplicaInfo& rival) {
+    return rival.priority == own.priority && has_far_more_clients(rival, own);
+  };
+  if (std::ranges::any_of(all, serves_sooner)) wait += links_->lease() / 10;
   return wait;
 }
 

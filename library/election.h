@@ -7,8 +7,10 @@
 #include <kj/memory.h>
 
 #include <chrono>
+#include <functional>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "base/seams.h"
@@ -41,6 +43,7 @@ class Election final : private ElectionVoice {
   ReplicaLinks& links() { return *links_; }
   const ReplicaLinks& links() const { return *links_; }
   Uuid id() const { return id_; }
+  void count_clients_with(std::function<std::size_t()> count) { count_clients_ = std::move(count); }
 
   // The core's role has changed.
   void on_active();
@@ -102,6 +105,7 @@ class Election final : private ElectionVoice {
   const ElectionOptions options_;
   const Uuid id_;
   kj::Own<ReplicaLinks> links_;
+  std::function<std::size_t()> count_clients_;  // empty until it listens
 
   std::uint64_t since_wall_us_;            // it has had its role
   std::chrono::nanoseconds active_at_{0};  // when its last reign began

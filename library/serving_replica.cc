@@ -83,6 +83,7 @@ void ServingReplica::listen(kj::Own<Listener> listener) {
   journal_ = core_.namespace_id();
   service_ = kj::heap<SubmitService>(seams_, ground_, options_.roles, options_.connections_max);
   service_->begin(kj::mv(listener));
+  election_.count_clients_with([this] { return service_->open_connections(); });
   if (options_.forward) begin_forwarding();
   if (elects_) tasks_.add(follow_list());
 }

@@ -11,7 +11,8 @@ groups:
         annotations:
           summary: "ONE COPY: a node of journal {{ $labels.journal }} goes on alone"
           description: >-
-            The loss of its disk loses what only it has. Start the other node, or repair the network.
+            The loss of its disk loses what only it has. Start the other node, or repair the
+            network.
       - alert: VarveNoFailureSurvived
         # A journal that is meant to have one node is left out, and so is one with ONE COPY.
         expr: >-

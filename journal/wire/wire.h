@@ -165,6 +165,7 @@ struct Readiness {
   bool listens = false;                 // for submissions, at its address
   std::uint64_t certificate_end_s = 0;  // since 1970; 0: it has no certificate
   std::uint64_t arbiter_tried_us = 0;   // when the last look began that its arbiter has answered
+  std::uint32_t clients = 0;            // open connections at its address; 0 before 0.5.0
 
   // False: the replica, or a node that has passed its words on, is older than 0.3.0.
   bool is_told() const { return as_writer != AsWriter::kUntold; }

@@ -241,6 +241,7 @@ void put_readiness(schema::Readiness::Builder out, const Readiness& readiness) {
   out.setListens(readiness.listens);
   out.setCertificateEndS(readiness.certificate_end_s);
   out.setArbiterTriedUs(readiness.arbiter_tried_us);
+  out.setClients(readiness.clients);
 }
 Readiness get_readiness(schema::Readiness::Reader in) {
   using AsWriter = Readiness::AsWriter;
@@ -254,6 +255,7 @@ Readiness get_readiness(schema::Readiness::Reader in) {
   readiness.listens = in.getListens();
   readiness.certificate_end_s = in.getCertificateEndS();
   readiness.arbiter_tried_us = in.getArbiterTriedUs();
+  readiness.clients = in.getClients();
   return readiness;
 }
 

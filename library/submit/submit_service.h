@@ -37,6 +37,7 @@ class SubmitService {
   void begin(kj::Own<Listener> listener) { tasks_.add(accept_all(kj::mv(listener))); }
   // A connection in memory, for this replica's own submissions.
   kj::Own<kj::AsyncIoStream> connect_here();
+  std::size_t open_connections() const { return limits_.open(); }
   // Replaces the permissions. A peer that loses a permission also loses its open connections (Q5).
   void set_roles(PeerRoles roles) {
     roles_ = std::move(roles);

@@ -99,6 +99,58 @@ TEST_F(ConnectionRules, a_resting_cluster_and_its_clients_make_no_connection) {
   EXPECT_EQ(connections_made(), before);
 }
 
+// rm2 has restarted a second ago, and most clients still wait for their handshakes with it.
+class RestartedStandby : public ConnectionRules {
+ protected:
+  void restart_beside(int clients, std::uint32_t priority = 0) {
+    for (const char* host : {"rm1", "rm2", "rm3"}) start(host);
+    for (int i = 0; i < clients; ++i) {
+      clients_.push_back(std::make_unique<SimClient>(world().machine("rm4"), cluster_.url()));
+      clients_.back()->submit("a");
+    }
+    world().run_for(20s);
+    kill("rm2");
+    world().run_for(5s);
+    network().set_handshake_time("rm4", 100ms, true);
+    adapt_ = [priority](SimServer& one) { one.roles.priority = priority; };
+    start("rm2");
+  }
+  void kill(const std::string& host) {
+    servers_.erase(host);
+    world().machine(host).kill_connections();
+  }
+  std::string leader_after_a_kill(std::chrono::nanoseconds time) {
+    kill("rm1");
+    world().run_for(time);
+    for (const auto& [host, one] : servers_)
+      if (one->leads()) return host;
+    return "nobody";
+  }
+
+  std::vector<std::unique_ptr<SimClient>> clients_;
+};
+
+TEST_F(RestartedStandby, R71_lets_the_standby_with_the_clients_lead) {
+  restart_beside(40);
+  EXPECT_EQ(leader_after_a_kill(100ms), "rm3");
+}
+
+TEST_F(RestartedStandby, R71_keeps_its_turn_beside_few_clients) {
+  restart_beside(8);
+  EXPECT_EQ(leader_after_a_kill(100ms), "rm2");
+}
+
+TEST_F(RestartedStandby, R71_keeps_a_higher_priority) {
+  restart_beside(40, 1);
+  EXPECT_EQ(leader_after_a_kill(100ms), "rm2");
+}
+
+TEST_F(RestartedStandby, R71_waits_a_tenth_of_the_timeout_for_a_silent_standby) {
+  restart_beside(40);
+  for (const char* node : {"n1", "n2", "n3"}) network().stall("rm3", node);
+  EXPECT_EQ(leader_after_a_kill(300ms), "rm2");
+}
+
 TEST_F(ConnectionRules, U12_an_idle_connection_gets_heartbeats_only_when_it_asks) {
   start("rm1");
   const auto hand = connect();
