@@ -34,7 +34,6 @@ inline SSL_CTX* tls_context(const std::string& directory, const std::string& own
        "reading the certificates");
   SSL_CTX_set_verify(context, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, nullptr);
   SSL_CTX_set_ciphersuites(context, "TLS_AES_128_GCM_SHA256");
-  SSL_CTX_set_read_ahead(context, 1);                // one system call for a record
   SSL_CTX_clear_mode(context, SSL_MODE_AUTO_RETRY);  // a read returns after a session ticket
   return context;
 }
@@ -50,14 +49,10 @@ class TlsSocket {
     const int made = socket(AF_INET, SOCK_STREAM, 0);
     const sockaddr_in at = loopback(port);
     need(connect(made, reinterpret_cast<const sockaddr*>(&at), sizeof at) == 0, "connecting");
-    const TlsSocket client(context, made);
-    need(SSL_connect(client.tls_) == 1, "a handshake");
-    return client;
+        return {context, made, SSL_connect};
   }
   static TlsSocket accept_at(SSL_CTX* context, int listener) {
-    const TlsSocket server(context, accept(listener, nullptr, nullptr));
-    need(SSL_accept(server.tls_) == 1, "a handshake");
-    return server;
+        return {context, accept(listener, nullptr, nullptr), SSL_accept};
   }
 
   int descriptor() const { return SSL_get_fd(tls_); }
@@ -75,10 +70,13 @@ class TlsSocket {
   }
 
  private:
-  TlsSocket(SSL_CTX* context, int connected) : tls_(SSL_new(context)) {
+  TlsSocket(SSL_CTX* context, int connected, int (*shake_hands)(SSL*)) : tls_(SSL_new(context)) {
     const int on = 1;
     setsockopt(connected, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
     SSL_set_fd(tls_, connected);
+    need(shake_hands(tls_) == 1, "a handshake");
+    // A record now takes one system call. In the handshake this would hide a request from epoll.
+    SSL_set_read_ahead(tls_, 1);
   }
 
   SSL* tls_;
