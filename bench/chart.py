@@ -16,7 +16,7 @@ set multiplot layout 1,2
 set logscale xy
 set border 3
 set grid ytics
-set key below
+set key top right
 set xlabel "clients"
 set ylabel "calls a second"
 set xrange [0.8:1250]
