@@ -1,6 +1,7 @@
 """Public clients and checkers use the scheduler's HTTP interface. public_tools starts this."""
 import concurrent.futures
 import json
+import os
 import subprocess
 import sys
 from pathlib import Path
@@ -92,7 +93,9 @@ class PublicTools(ClusterTest):
              "--checks", "not_a_server_error,status_code_conformance,content_type_conformance,"
              "response_schema_conformance", "--phases", "coverage,fuzzing", "--max-examples", "100",
              "--request-timeout", str(PATIENCE_S), "--suppress-health-check", "too_slow",
-             "--no-color", "--report-junit-path", "junit.xml"], cwd=self.home, check=True)
+             "--no-color", "--report-junit-path", "junit.xml"], cwd=self.home, check=True,
+            env={**os.environ, "SCHEMATHESIS_HOOKS": "short_waits", "PYTHONDONTWRITEBYTECODE": "1",
+                 "PYTHONPATH": str(Path(__file__).resolve().parent)})
         cases = ElementTree.parse(self.home / "junit.xml").iter("testcase")
         self.assertEqual({case.get("name") for case in cases if len(case) == 0},
                          {f"POST {path}" for path in self.document["paths"]})
