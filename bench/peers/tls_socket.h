@@ -49,10 +49,10 @@ class TlsSocket {
     const int made = socket(AF_INET, SOCK_STREAM, 0);
     const sockaddr_in at = loopback(port);
     need(connect(made, reinterpret_cast<const sockaddr*>(&at), sizeof at) == 0, "connecting");
-        return {context, made, SSL_connect};
+    return {context, made, SSL_connect};
   }
   static TlsSocket accept_at(SSL_CTX* context, int listener) {
-        return {context, accept(listener, nullptr, nullptr), SSL_accept};
+    return {context, accept(listener, nullptr, nullptr), SSL_accept};
   }
 
   int descriptor() const { return SSL_get_fd(tls_); }
