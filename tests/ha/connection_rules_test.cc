@@ -176,6 +176,17 @@ TEST_F(ConnectionRules, U12_a_client_that_waits_for_long_keeps_its_connections_t
   EXPECT_EQ(connections_made(), before);
 }
 
+TEST_F(ConnectionRules, U12_a_waiting_client_asks_for_heartbeats) {
+  client_ = std::make_unique<SimClient>(world().machine("rm4"), std::nullopt);
+  kj::Own<Listener> listener = world().wait(world().machine("rm1").network().listen("rm1:1"));
+  client_->lines().add("rm1:1");
+  HandEnd replica(world(), world().wait(listener->accept()).stream);
+  replica.send(submit_wire::Directory{.serves_both = true});
+  replica.send(submit_wire::Standing{{1, 1}, {}, Epoch{1}, TxId{9}, 1000});
+  client_->submit("a");
+  EXPECT_TRUE(replica.next<submit_wire::Heartbeat>(4800ms));
+}
+
 TEST_F(ConnectionRules, U12_a_client_replaces_a_connection_that_died_while_it_rested) {
   start_with_client();
   world().run_for(20s);

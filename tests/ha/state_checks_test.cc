@@ -155,6 +155,23 @@ class ContestedImage : public StateChecksTest {
   }
 };
 
+TEST_F(ContestedImage, R42_stays_on_the_node_that_got_it) {
+  checkpoint();
+  commit(leader(), 100);
+  SimLink slow;  // the votes arrive before a node hears of the image
+  slow.delay = {std::chrono::milliseconds(50), std::chrono::milliseconds(50)};
+  for (const char* from : {"n1", "n2", "n3"})
+    for (const char* to : {"n1", "n2", "n3"}) world().network().set_link(from, to, slow);
+  machine_of(other_standby()).suspend();
+  maker().ledger().damage_memory();
+  const TxId contested = world().wait(leader().core().checkpoint()).value();
+  pass(std::chrono::milliseconds(1500));
+  std::vector<std::string> held;
+  for (unsigned node = 1; node <= 3; ++node)
+    std::ranges::copy(images_on_node(node), std::back_inserter(held));
+  EXPECT_THAT(held, Contains(image(contested)).Times(1));
+}
+
 TEST_F(ContestedImage, R42_makes_way_for_the_next_one) {
   expect_that_the_right_image_stays(std::chrono::nanoseconds(0));
 }

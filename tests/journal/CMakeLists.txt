@@ -58,6 +58,7 @@ varve_test(journal
     quorum/full_member_test.cc
     shared/shared_nfs_test.cc
     quorum/election_links_test.cc
+    node/node_election_test.cc
   LINKS varve_backup varve_base_real varve_sim rapidcheck)
 
 varve_test(stored

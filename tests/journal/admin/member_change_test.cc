@@ -144,12 +144,13 @@ TEST_F(MemberChangeTest, a_removal_waits_for_a_needed_voter_that_catches_up) {
   cluster_.kill(2);
   rm_.append_many(50, 1000);
   SimWorld& world = cluster_.world();
-  for (const char* other : {"n1", "n3"}) world.network().cut("n2", other);
   cluster_.start(2);
-  world.run_for(std::chrono::seconds(3));
+  SimDisk& slow = cluster_.machine(2).disk();
+  slow.set_latency({.sync = std::chrono::milliseconds(900)});
+  world.run_for(std::chrono::milliseconds(500));
   const auto healing = world.clock()
                            .after(std::chrono::seconds(2))
-                           .then([&world] { world.network().heal_all(); })
+                           .then([&slow] { slow.set_latency({}); })
                            .eagerlyEvaluate(nullptr);
   const Result<void> removed = remove(3);
   ASSERT_TRUE(removed) << removed.error().text();

@@ -71,11 +71,12 @@ class HealthTest : public ::testing::Test {
     url_ = parse_journal_url("store://log/rm").value();
     return stores_.at("store://log/rm");
   }
-  void start(unsigned number, std::uint32_t priority = 0) {
+  void start(unsigned number, std::uint32_t priority = 0, bool stands = true) {
     SimServer& server = *(replicas_[number] = std::make_unique<SimServer>(machine(number), url_));
     server.options.store_lease = seconds(2);
     if (!listens_) server.roles = {};
     server.roles.priority = priority;
+    if (!stands) server.roles.elector = ReplicaOptions::Elector::kCaller;
     const Result<void> started = world().wait(server.start());
     ASSERT_TRUE(started) << started.error().text();
     world().run_for(seconds(3));
@@ -258,6 +259,22 @@ TEST_F(HealthTest, R92_a_standby_whose_certificate_has_expired_is_elected_last) 
   replicas_.erase(1);
   while (!replica(2).leads() && !replica(3).leads()) world().run_for(milliseconds(1));
   EXPECT_TRUE(replica(3).leads());
+}
+
+TEST_F(HealthTest, R92_a_standby_whose_certificate_has_expired_leaves_the_others_time) {
+  use_store();
+  start(1);
+  start(2, 9);
+  start(3, 0, false);
+  network().end_certificate("rm2");
+  world().run_for(seconds(1));
+  replicas_.erase(1);
+  const Election& election = *replica(2).replica().election();
+  while (!election.sees_nobody_write() && !replica(2).leads()) world().run_for(milliseconds(1));
+  world().run_for(milliseconds(240));
+  EXPECT_FALSE(replica(2).leads() || replica(3).leads());
+  world().run_for(seconds(2));
+  EXPECT_TRUE(replica(3).leads()) << "rm2 has won, and has handed over (R94)";
 }
 
 TEST_F(HealthTest, R93_a_try_from_before_the_command_does_not_count) {
