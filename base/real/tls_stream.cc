@@ -20,7 +20,7 @@
 #include "base/kj_error.h"
 #include "base/real/authorities.h"
 #include "base/real/certificates.h"
-#include "base/real/record_buffers.h"
+#include "base/real/tls_buffers.h"
 #include "base/real/tls_context.h"
 #include "base/task.h"
 
@@ -338,7 +338,7 @@ class TlsStream final : public kj::AsyncIoStream {
   const std::shared_ptr<TlsPeers> peers_;
   std::shared_ptr<const Authorities> authorities_of_handshake_;  // another thread may read them
   kj::Own<kj::AsyncIoStream> stream_;
-  RecordBuffers buffers_;
+  TlsBuffers buffers_;
   const std::unique_ptr<SSL, void (*)(SSL*)> ssl_;
   const std::uint64_t records_per_key_;
   std::uint64_t records_ = 0;  // written with the present key

@@ -20,10 +20,10 @@ namespace varve {
 // Joins OpenSSL, which must never wait, to a stream of KJ. The reads and writes of that stream
 // belong to this object, so a caller that stops waiting loses no part of a record. After one of
 // them has failed, each later call for that direction fails too.
-class RecordBuffers {
+class TlsBuffers {
  public:
-  explicit RecordBuffers(kj::AsyncIoStream& stream) : stream_(stream) {}
-  KJ_DISALLOW_COPY(RecordBuffers);
+  explicit TlsBuffers(kj::AsyncIoStream& stream) : stream_(stream) {}
+  KJ_DISALLOW_COPY(TlsBuffers);
 
   // OpenSSL's end of the buffers. It must be freed before them.
   BIO* new_bio() {
@@ -110,7 +110,7 @@ class RecordBuffers {
   }
 
   static int give_input(BIO* bio, char* out, std::size_t most, std::size_t* given) {
-    Piece& unread = static_cast<RecordBuffers*>(::BIO_get_data(bio))->unread_;
+    Piece& unread = static_cast<TlsBuffers*>(::BIO_get_data(bio))->unread_;
     *given = std::min(most, unread.size());
     BIO_clear_retry_flags(bio);
     if (*given == 0) {
@@ -123,7 +123,7 @@ class RecordBuffers {
   }
 
   static int take_output(BIO* bio, const char* bytes, std::size_t size, std::size_t* taken) {
-    std::vector<char>& output = static_cast<RecordBuffers*>(::BIO_get_data(bio))->output_;
+    std::vector<char>& output = static_cast<TlsBuffers*>(::BIO_get_data(bio))->output_;
     output.insert(output.end(), bytes, bytes + size);
     *taken = size;
     return 1;
