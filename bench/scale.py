@@ -63,6 +63,8 @@ def scale_rows(bench: Any, varve: VarveService) -> Iterator[Row]:
         varve.members[varve.leader()].order("checkpoint")
 
     def checkpoint_at_rest() -> float:
+        # A call joins a checkpoint that the filling has begun, and would time only a part of it.
+        checkpoint()
         varve.load("write", 1, 1, 0)
         wait_until_idle(varve.pids(), 600)
         seconds = seconds_of(checkpoint)
