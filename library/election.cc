@@ -3,6 +3,8 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <set>
+#include <tuple>
 #include <utility>
 
 #include "base/check.h"
@@ -39,7 +41,7 @@ constexpr nanoseconds kNewsAgeMax = std::chrono::seconds(4);
 constexpr nanoseconds kStallMin = std::chrono::seconds(1);
 // A replica that is further behind than the others does not stand while one of them can.
 constexpr std::uint64_t kFarBehind = 10'000;
-// So many clients may come or go between two reports, and their handshakes take little time.
+// A difference of this many clients does not count, because their handshakes take little time.
 constexpr std::uint64_t kFewClients = 16;
 
 constexpr nanoseconds kPenaltyMin = std::chrono::seconds(1);
@@ -65,6 +67,19 @@ bool is_failed_commit(ErrorCode code) {
 bool has_far_more_clients(const wire::ReplicaInfo& one, const wire::ReplicaInfo& other) {
   const std::uint64_t fewer = other.readiness.clients;
   return one.readiness.clients > fewer + fewer / 16 + kFewClients;
+}
+
+// The standbys that have far fewer clients than another one of their priority, as after a restart.
+// All replicas must find the same ones, and a release below kTimersLevel counts no clients.
+std::set<Uuid> short_of_clients(std::vector<wire::ReplicaInfo> table) {
+  std::erase_if(table, [](const auto& one) { return one.role != wire::ReplicaRole::kStandby; });
+  if (std::ranges::any_of(table, [](const auto& one) { return one.level < kTimersLevel; }))
+    return {};
+  std::set<Uuid> found;
+  for (const wire::ReplicaInfo& one : table)
+    for (const wire::ReplicaInfo& other : table)
+      if (other.priority == one.priority && has_far_more_clients(other, one)) found.insert(one.id);
+  return found;
 }
 
 }  // namespace
@@ -276,23 +291,23 @@ nanoseconds Election::turn() const {
     };
     return outdoes(own) || std::ranges::any_of(all, outdoes);
   };
+  const std::set<Uuid> later = short_of_clients(links_->replicas());
+  const auto rank = [&](const wire::ReplicaInfo& replica) {
+    return std::tuple(-std::int64_t{replica.priority}, later.contains(replica.id), replica.name);
+  };
   const bool is_last = could_not_commit_ || core_.trouble() || refusal() ||
                        !links_->could_commit(own) || is_slow(own);
   nanoseconds wait = is_last && !all.empty() ? kBeforeTheLast : nanoseconds(0);
   if (!all.empty() && !links_->could_commit(own)) wait = kBeforeTheCutOff;
   for (const wire::ReplicaInfo& rival : all) {
     const bool far_behind = own.applied.value + kFarBehind < rival.applied.value;
-    const bool is_before = far_behind || rival.priority > own.priority ||
-                           (rival.priority == own.priority && rival.name < own.name);
+    const bool is_before = far_behind || rank(rival) < rank(own);
     const nanoseconds its_round_trip = bounded_round_trip(rival.reach);
     if (is_last || (is_before && !is_slow(rival)))
       wait += kTurn + std::max(links_->round_trip(), its_round_trip) + 2 * its_round_trip;
   }
-  // Clients need new handshakes with a replica that has restarted.
-  const auto serves_sooner = [&](const wire::ReplicaInfo& rival) {
-    return rival.priority == own.priority && has_far_more_clients(rival, own);
-  };
-  if (std::ranges::any_of(all, serves_sooner)) wait += links_->lease() / 10;
+  // The handshakes of those clients can slow the first candidate down by more than a turn.
+  if (later.contains(id_) && !all.empty()) wait = std::max(wait, links_->lease() / 10);
   return wait;
 }
 

@@ -14,6 +14,7 @@
 #include "tests/ha/hand_end.h"
 #include "tests/ha/sim_submitters.h"
 #include "tests/journal/sim_cluster.h"
+#include "tests/support/sim_store.h"
 
 namespace varve {
 namespace {
@@ -39,7 +40,7 @@ class ConnectionRules : public ::testing::Test {
       cluster_.start_all();
       cluster_.format();
     }
-    servers_[host] = std::make_unique<SimServer>(world().machine(host), cluster_.url());
+    servers_[host] = std::make_unique<SimServer>(world().machine(host), url_);
     if (adapt_) adapt_(server(host));
     ASSERT_TRUE(world().wait(server(host).start()));
     world().run_for(1s);
@@ -85,6 +86,8 @@ class ConnectionRules : public ::testing::Test {
   }
 
   SimCluster cluster_{1, 3, 4};
+  SimStores stores_{world()};
+  JournalUrl url_ = cluster_.url();
   std::function<void(SimServer&)> adapt_;
   std::map<std::string, std::unique_ptr<SimServer>> servers_;
   std::unique_ptr<SimClient> client_;
@@ -103,16 +106,20 @@ TEST_F(ConnectionRules, a_resting_cluster_and_its_clients_make_no_connection) {
 class RestartedStandby : public ConnectionRules {
  protected:
   void restart_beside(int clients, std::uint32_t priority = 0) {
+    adapt_ = [](SimServer& one) { one.options.store_lease = 2s; };
     for (const char* host : {"rm1", "rm2", "rm3"}) start(host);
     for (int i = 0; i < clients; ++i) {
-      clients_.push_back(std::make_unique<SimClient>(world().machine("rm4"), cluster_.url()));
+      clients_.push_back(std::make_unique<SimClient>(world().machine("rm4"), url_));
       clients_.back()->submit("a");
     }
     world().run_for(20s);
     kill("rm2");
     world().run_for(5s);
     network().set_handshake_time("rm4", 100ms, true);
-    adapt_ = [priority](SimServer& one) { one.roles.priority = priority; };
+    adapt_ = [priority](SimServer& one) {
+      one.options.store_lease = 2s;
+      one.roles.priority = priority;
+    };
     start("rm2");
   }
   void kill(const std::string& host) {
@@ -135,6 +142,22 @@ TEST_F(RestartedStandby, R71_lets_the_standby_with_the_clients_lead) {
   EXPECT_EQ(leader_after_a_kill(100ms), "rm3");
 }
 
+// One turn takes more than a tenth of the timeout there.
+TEST_F(RestartedStandby, R71_lets_the_standby_with_the_clients_lead_in_a_store) {
+  for (const char* host : {"rm1", "rm2", "rm3", "rm4"}) stores_.attach(world().machine(host));
+  url_ = parse_journal_url("store://log/rm").value();
+  restart_beside(80);
+  ASSERT_TRUE(server("rm1").leads());
+  EXPECT_EQ(leader_after_a_kill(5s), "rm3");
+}
+
+TEST_F(RestartedStandby, R71_lets_the_standby_with_the_clients_lead_on_a_slow_network) {
+  network().set_delay({50ms, 51ms});
+  restart_beside(80);
+  ASSERT_TRUE(server("rm1").leads());
+  EXPECT_EQ(leader_after_a_kill(5s), "rm3");
+}
+
 TEST_F(RestartedStandby, R71_keeps_its_turn_beside_few_clients) {
   restart_beside(8);
   EXPECT_EQ(leader_after_a_kill(100ms), "rm2");
@@ -148,7 +171,9 @@ TEST_F(RestartedStandby, R71_keeps_a_higher_priority) {
 TEST_F(RestartedStandby, R71_waits_a_tenth_of_the_timeout_for_a_silent_standby) {
   restart_beside(40);
   for (const char* node : {"n1", "n2", "n3"}) network().stall("rm3", node);
-  EXPECT_EQ(leader_after_a_kill(300ms), "rm2");
+  EXPECT_EQ(leader_after_a_kill(180ms), "nobody");
+  world().run_for(120ms);
+  EXPECT_TRUE(server("rm2").leads());
 }
 
 TEST_F(ConnectionRules, U12_an_idle_connection_gets_heartbeats_only_when_it_asks) {
