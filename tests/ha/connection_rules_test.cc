@@ -159,7 +159,7 @@ TEST_F(RestartedStandby, R71_lets_the_standby_with_the_clients_lead_on_a_slow_ne
 }
 
 TEST_F(RestartedStandby, R71_keeps_its_turn_beside_few_clients) {
-  restart_beside(8);
+  restart_beside(16);
   EXPECT_EQ(leader_after_a_kill(100ms), "rm2");
 }
 
