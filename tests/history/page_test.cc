@@ -123,7 +123,7 @@ TEST_F(HistoryPageTest, the_report_and_the_browser_show_each_kind_of_record) {
                                 HasSubstr("|configuration|The members are"),
                                 HasSubstr("|program version|The rules of version 2")));
   EXPECT_THAT(text_at(url_ + "#view=log"),
-              AllOf(HasSubstr("|program_version|version=2 before=1|"), HasSubstr("level=4")));
+              AllOf(HasSubstr("|program_version|version=2 before=1|"), HasSubstr("level=5")));
 }
 
 TEST_F(HistoryPageTest, the_report_names_damage_and_counts_the_rest) {
