@@ -83,7 +83,7 @@ std::vector<std::string> DataNodes::avoided() {
 std::optional<DataNodes::Upload> DataNodes::accepted_upload(const std::string& object) {
   const std::lock_guard lock(mutex_);
   for (const Transfer* transfer : transfers_) {
-    if (transfer->object_ != object || !transfer->is_accepted_) continue;
+    if (!transfer->object_.starts_with(object) || !transfer->is_accepted_) continue;
     const auto waited = std::chrono::steady_clock::now() - transfer->began_;
     return Upload{transfer->node_, std::chrono::floor<std::chrono::seconds>(waited),
                   transfer->is_slow_upload()};

@@ -65,7 +65,7 @@ class DataNodes {
 
   // Those that have failed, or do not accept a slow transfer. The worst case comes first.
   std::vector<std::string> avoided();
-  // The newest accepted one of that object.
+  // The newest accepted one whose object begins with this text.
   std::optional<Upload> accepted_upload(const std::string& object);
   bool has_slow_uploads();
   // True when an upload has waited for longer than a busy HDFS needs.

@@ -309,12 +309,20 @@ class HdfsStore final : public Store {
     return "tmp/" + draft_prefix(std::time(nullptr)) + random_object_name();
   }
 
+  // A replica gives up on a heartbeat after an election timeout, and sends the next one. These
+  // would pile up in the DataNodes, and leave no thread for a commit.
+  static bool follows_a_stalled_overwrite(NameNodeClient& node, const std::string& path) {
+    const std::optional<DataNodes::Upload> last = node.accepted_upload(path + " OVERWRITE ");
+    return last && last->is_slow && is_held_up_like_any(node, *last);
+  }
+
   // Each upload that waits blocks a thread of a healthy DataNode. So a call does not upload while
   // its twin waits for a silent DataNode that each upload needs. It does not fail either while its
   // twin goes on, because Varve would begin anew.
   // False: a twin has written the object, or has found its name taken.
   HdfsResult<bool> write_draft(NameNodeClient& node, std::string& draft, Bytes bytes,
-                               const std::string& object, const TwinWrites::Twins& twins) {
+                               const std::string& path, const std::string& object,
+                               const TwinWrites::Twins& twins) {
     std::optional<HdfsError> failure;
     for (int tries = 0;;) {
       const std::optional<DataNodes::Upload> twin = node.accepted_upload(object);
@@ -324,6 +332,10 @@ class HdfsStore final : public Store {
       if (stage == Stage::kDecided) return false;
       if (waits) continue;
       if (failure) return tl::unexpected(*failure);
+      if (follows_a_stalled_overwrite(node, path)) {
+        twin_writes_.await(twins, std::chrono::seconds(1));  // the caller tries again at once
+        return fail(Cause::kDataNode, ErrorCode::kIo, "its last write waits for a silent DataNode");
+      }
       // The races of a probe would take all threads of the DataNodes for many minutes.
       std::unique_lock probing(probing_, std::defer_lock);
       if (object.starts_with(path_of("probe/")) && !probing.try_lock() &&
@@ -352,7 +364,7 @@ class HdfsStore final : public Store {
     const std::string object =
         fmt::format("{} {} {}", path, rename_option, to_hex(digest_of(bytes)));
     const TwinWrites::Twins twins = twin_writes_.join(object);
-    const HdfsResult<bool> has_draft = write_draft(node, draft, bytes, object, twins);
+    const HdfsResult<bool> has_draft = write_draft(node, draft, bytes, path, object, twins);
     TRY_HDFS(has_draft);
     if (!*has_draft && rename_option == "OVERWRITE") return {};
     if (!*has_draft) return fail(ErrorCode::kExists, "the file exists");

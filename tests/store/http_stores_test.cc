@@ -642,9 +642,12 @@ TEST_F(ScriptedHdfs, avoids_a_data_node_that_is_silent_also_if_the_name_node_nam
 class SlowPipeline : public ScriptedHdfs {
  protected:
   void begin(int status) {
+    begin(status, [this] { return create(); });
+  }
+  void begin(int status, const std::function<std::string()>& call) {
     healthy_.answer({{.status = status, .is_held = true, .is_accepted = true}});
     first_.answer({{}, {}, {}, listing(""), send_to(healthy_)});
-    slow_.emplace(store_, [this] { return create(); });
+    slow_.emplace(store_, call);
     healthy_.await_requests(1);
     store_->reroute();
     // The DataNode is avoided until the client has read its 100.
@@ -726,6 +729,18 @@ TEST_F(SlowPipeline, takes_one_probe_at_a_time_when_it_stalls) {
               is_store_error("io", "probes take turns"));
   first_.answer({send_to(first_), {201}, {}});
   EXPECT_TRUE(store_->create("t/2", as_bytes("2")));
+}
+
+TEST_F(SlowPipeline, gets_one_heartbeat_at_a_time_unless_the_next_may_be_quicker) {
+  const auto beat = [this](const char* text) {
+    return outcome_text(store_->overwrite("t/1", as_bytes(text)));
+  };
+  begin(201, [beat] { return beat("1"); });
+  first_.answer({data_nodes(2), copies(2), heartbeats(0, 90)});
+  EXPECT_THAT(beat("2"), is_store_error("io", "waits for a silent DataNode"));
+  EXPECT_EQ(store_->reconnects(), 0);
+  first_.answer({data_nodes(3), copies(2), send_to(first_), {201}, {}});
+  EXPECT_EQ(beat("3"), "ok");
 }
 
 TEST_F(SlowPipeline, gets_a_second_draft_if_that_may_be_quicker) {
