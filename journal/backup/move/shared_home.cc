@@ -91,6 +91,8 @@ class SharedHome final : public OldHome, private JournalSource {
     CO_ASSIGN_OR_RETURN(kj::Own<SharedReign> taken, co_await takeover.run());
     auto owner = std::make_shared<kj::Own<SharedReign>>(kj::mv(taken));
     reign_ = std::shared_ptr<SharedReign>(owner, owner->get());
+    // Since open() another writer may have dropped the uncommitted record of an earlier run.
+    CO_ASSIGN_OR_RETURN(view_, co_await view_shared(*shared_));
     CO_ASSIGN_OR_RETURN(SegmentStart start, co_await newest_schema());
     CO_ASSIGN_OR_RETURN(start.configuration,
                         decode_configuration(as_bytes(view_.configuration.bytes)));
