@@ -2,6 +2,8 @@
 #include <fmt/format.h>
 #include <gmock/gmock.h>
 
+#include "base/result.h"
+#include "journal/backup/move/journal_ends.h"
 #include "journal/local/local_journal.h"
 #include "journal/shared/shared_journal.h"
 #include "tests/journal/admin/journal_moves.h"
@@ -18,17 +20,16 @@ class SharedMoves : public JournalMoves {
   using JournalMoves::JournalMoves;
   ~SharedMoves() noexcept {}
 
-  Result<void> reign() {
-    auto journal =
-        world().wait(SharedJournal::open(cluster.client(), "/shared", options_.log, RollPolicy()));
-    if (!journal) return fail(journal.error());
-    shared_ = kj::mv(*journal);
-    auto writer = world().wait(shared_->become_writer(
-        {"rm", "host", SchemaInfo{.compiled = "", .transaction_type = 7, .name = "letters"}}));
-    if (!writer) return fail(writer.error());
-    writer_ = kj::mv(*writer);
-    return {};
+  const TransferOptions& options() const { return options_; }
+  Task<Result<void>> become_writer() {
+    CO_ASSIGN_OR_RETURN(shared_, co_await SharedJournal::open(cluster.client(), "/shared",
+                                                              options_.log, RollPolicy()));
+    const WriterClaim claim{"rm", "host",
+                            SchemaInfo{.compiled = "", .transaction_type = 7, .name = "letters"}};
+    CO_ASSIGN_OR_RETURN(writer_, co_await shared_->become_writer(claim));
+    co_return ok();
   }
+  Result<void> reign() { return world().wait(become_writer()); }
   Result<FramePtr> append(const std::string& text) {
     FrameBuilder builder(transaction_space(text.size()));
     builder.add(as_bytes(text));
@@ -161,6 +162,44 @@ TEST(SharedMove, whose_process_is_killed_at_any_moment_is_finished_by_the_next) 
         ASSERT_EQ(moving.texts_in_quorum(), moving.written);
       });
   EXPECT_GT(interrupted, 5u);
+}
+
+// A leader claims its epoch just before the first run writes its record, so that record is never
+// committed. The second run still sees it, and the leader drops it before that run fences.
+TEST(SharedMove, closes_its_source_when_a_leader_drops_the_record_of_an_earlier_run) {
+  using std::chrono::seconds;
+  SharedMoves moving;
+  moving.write();
+  SimWorld& world = moving.world();
+  SimDisk& disk = moving.machine().disk();
+  const auto delay_next_folder = [&disk](const std::string& part, seconds time) {
+    disk.inject({.op = SimOp::kCreateDirectory, .path_part = part, .error = 0, .delay = time});
+  };
+  const Move first{moving.cluster.client(), moving.home(), kDirectory, moving.options(),
+                   moving.watcher};
+  kj::Own<OldHome> home = world.wait(open_old_home(first)).value();
+  kj::Own<JournalTarget> target =
+      world
+          .wait(open_target(first.seams, kDirectory, history_of(home->source()), first.options,
+                            moving.watcher))
+          .value();
+  const LogPosition end = world.wait(home->fence(*target)).value();
+  delay_next_folder("/epoch_", seconds(2));
+  auto reigning = kj::Promise<Result<void>>(moving.become_writer()).eagerlyEvaluate(nullptr);
+  world.run_for(seconds(1));
+  ASSERT_FALSE(world.wait(home->leave_for(*target, end, {})));
+  target = nullptr;
+  home = nullptr;
+
+  delay_next_folder("/home", seconds(3));
+  const auto second = moving.move(kDirectory);
+  ASSERT_TRUE(world.wait(kj::mv(reigning)));
+  ASSERT_TRUE(second) << second.error().text();
+  moving.die();
+  const auto refused = moving.reign();
+  ASSERT_FALSE(refused);
+  EXPECT_EQ(refused.error().code(), ErrorCode::kRefused);
+  EXPECT_EQ(moving.texts_in("/home"), moving.written);
 }
 
 // The disk has both the directory that the journal leaves and the one that it goes to.
