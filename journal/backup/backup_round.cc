@@ -29,7 +29,7 @@ Task<Result<void>> BackupRound::secure_start() {
   CO_ASSIGN_OR_RETURN(const bool has_image, co_await layout_.has_image_from(needed, gap));
   if (!has_image) {
     if (!gap) CO_TRY(co_await check_in_source(source_, log.end));
-    const Result<void> copied = co_await copy_image(needed);
+    const Result<void> copied = co_await copy_image(needed, true);
     if (!copied && !gap) layout_.on_image_lost();
     if (!copied) co_return fail(needs_image(copied.error(), needed));
   }
@@ -41,14 +41,15 @@ Task<Result<void>> BackupRound::secure_start() {
 }
 
 Task<Result<void>> BackupRound::add_new_image() {
-  const Result<void> copied = co_await copy_image(layout_.newest_image().next());
+  const Result<void> copied = co_await copy_image(layout_.newest_image().next(), false);
   co_return !copied && copied.error().code() == ErrorCode::kNotFound ? ok() : copied;
 }
 
 // A backup takes only an image whose bytes are good, and whose frame is in the journal's log (B3).
-Task<Result<void>> BackupRound::copy_image(TxId least) {
+Task<Result<void>> BackupRound::copy_image(TxId least, bool is_needed) {
   ImageSearch search = images_;
   search.least = least;
+  search.is_needed = is_needed;
   CO_ASSIGN_OR_RETURN(const SourceImage image, co_await newest_good_image(seams_, source_, search));
   co_return co_await layout_.add_image(image);
 }

@@ -62,7 +62,7 @@ class BackupRound {
 
  private:
   Task<Result<void>> secure_start();
-  Task<Result<void>> copy_image(TxId least);
+  Task<Result<void>> copy_image(TxId least, bool is_needed);
 
   Seams seams_;
   JournalSource& source_;

@@ -14,13 +14,33 @@ bool is_same_state(const wire::CheckedState& a, const wire::CheckedState& b) {
   return a.state == b.state || (!a.sections.empty() && a.sections == b.sections);
 }
 
+bool may_still_vote(const wire::ReplicaInfo& replica, TxId txid) {
+  // One that has passed the transaction and is not busy with it has begun behind it.
+  return replica.role != wire::ReplicaRole::kUnfit && replica.checked.txid < txid &&
+         (replica.applied < txid || replica.checked.pending == txid);
+}
+
 }  // namespace
 
 bool all_have_voted(TxId txid, const std::vector<wire::ReplicaInfo>& all) {
-  return std::ranges::all_of(all, [txid](const wire::ReplicaInfo& replica) {
-    // One that has passed the transaction and is not busy with it has begun behind it.
-    return replica.role == wire::ReplicaRole::kUnfit || replica.checked.txid >= txid ||
-           (replica.applied >= txid && replica.checked.pending != txid);
+  return std::ranges::none_of(all, [txid](const auto& one) { return may_still_vote(one, txid); });
+}
+
+bool is_undecided(TxId txid, const std::vector<wire::ReplicaInfo>& all) {
+  std::size_t missing = 0;
+  bool is_reached = false;
+  bool is_compared = false;
+  for (const wire::ReplicaInfo& replica : all) {
+    missing += may_still_vote(replica, txid) ? 1 : 0;
+    is_reached = is_reached || replica.applied >= txid;
+    is_compared = is_compared || replica.checked.txid == txid || replica.checked.pending == txid;
+  }
+  // Replicas vote only at a checkpoint record. The leader may make an image at any txid.
+  if (missing == 0 || (is_reached && !is_compared)) return false;
+  return std::ranges::none_of(all, [&](const wire::ReplicaInfo& replica) {
+    if (replica.checked.txid != txid) return false;
+    const StateVotes votes = count_votes(txid, replica.checked.state, all);
+    return votes.same > votes.other + missing;
   });
 }
 

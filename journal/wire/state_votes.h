@@ -19,6 +19,8 @@ struct StateVotes {
 };
 // No replica that could still say something of the state at that transaction is missing.
 bool all_have_voted(TxId txid, const std::vector<wire::ReplicaInfo>& all);
+// The missing votes could still decide which state is right at that transaction.
+bool is_undecided(TxId txid, const std::vector<wire::ReplicaInfo>& all);
 // Two programs with the same maps in another order have other digests, and the same `sections`.
 // Without these, those of a replica with that digest count.
 StateVotes count_votes(TxId txid, const Digest& state, const std::vector<wire::ReplicaInfo>& all,

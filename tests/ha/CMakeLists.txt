@@ -57,6 +57,7 @@ varve_test(hosts
     full_disk_test.cc
     connection_rules_test.cc
     out_of_memory_test.cc
+    copied_images_test.cc
   LINKS varve_ha varve_sim varve_tests_ha_schema
   LABELS simulation
   LONG ReplicasInAWeakStore.many_seeds)

@@ -384,6 +384,24 @@ TEST(StateVotesTest, R42_a_vote_counts_after_its_replica_has_gone_on) {
   EXPECT_FALSE(is_disputed(image, with_earlier_votes({all[0]}, two))) << "it has left";
 }
 
+TEST(StateVotesTest, B12_a_state_is_undecided_while_the_missing_votes_could_change_the_result) {
+  const TxId mark{5};
+  const wire::ReplicaInfo late;
+  wire::ReplicaInfo passed;
+  passed.applied = mark;
+  wire::ReplicaInfo busy = passed;
+  busy.checked.pending = mark;
+  EXPECT_FALSE(is_undecided(mark, {}));
+  EXPECT_FALSE(is_undecided(mark, {voting(1, mark, 1), voting(2, mark, 2)}));
+  EXPECT_TRUE(is_undecided(mark, {voting(1, mark, 1), late}));
+  EXPECT_TRUE(is_undecided(mark, {voting(1, mark, 1), voting(2, mark, 2), late}));
+  EXPECT_FALSE(is_undecided(mark, {voting(1, mark, 1), voting(2, mark, 1), late}));
+  EXPECT_TRUE(is_undecided(mark, {voting(1, mark, 1), voting(2, mark, 1), late, busy}));
+  EXPECT_TRUE(is_undecided(mark, {late})) << "its report may be old";
+  EXPECT_TRUE(is_undecided(mark, {passed, busy}));
+  EXPECT_FALSE(is_undecided(mark, {passed, late})) << "no checkpoint record has that txid";
+}
+
 TEST(StateVotesTest, only_the_last_votes_of_a_replica_are_kept) {
   std::vector<wire::ReplicaInfo> heard;
   for (std::uint64_t mark = 1; mark <= 20; ++mark)

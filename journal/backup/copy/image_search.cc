@@ -3,16 +3,59 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <map>
+#include <chrono>
+#include <utility>
+#include <vector>
 
 #include "base/result.h"
 #include "fsimage/image_names.h"
 #include "fsimage/image_verifier.h"
 #include "journal/backup/copy/history_copy.h"
 #include "journal/kinds/journal_kind.h"
+#include "journal/kinds/replica_survey.h"
+#include "journal/wire/state_votes.h"
 
 namespace varve {
 namespace {
+
+constexpr std::chrono::seconds kImageVotesWaitMax{2};
+
+using Votes = std::vector<wire::ReplicaInfo>;
+
+struct OfferedImage {
+  TxId txid;
+  Directory* directory = nullptr;
+};
+
+// Returns what the running replicas say of their states. Waits briefly while the state at `txid` is
+// undecided.
+Task<Votes> ask_for_votes(Seams seams, JournalUrl url, TxId txid) {
+  const KindTraits traits = kind_of(url).traits();
+  if (traits.own_directory) co_return Votes();
+  // The replicas of a shared directory may elect although the operator's address does not say so.
+  url.elects = traits.has_files;
+  // Nodes list only connected replicas. A note in a store outlasts its replica.
+  const SurveyProof proof = traits.has_nodes ? SurveyProof::kNotNeeded : SurveyProof::kNeeded;
+  kj::Own<ReplicaSurvey> survey = survey_replicas(seams, std::move(url), proof);
+  const std::chrono::nanoseconds until = seams.clock.now() + kImageVotesWaitMax;
+  while (true) {
+    Votes votes;
+    for (FoundReplica& replica : survey->findings().replicas)
+      votes.push_back(std::move(replica.info));
+    const bool waits = is_undecided(txid, votes) && seams.clock.now() < until;
+    if (survey->has_heard_all() && !waits) co_return votes;
+    co_await survey->when_news();
+  }
+}
+
+// A replica tells only its newest vote.
+bool are_votes_replaced(TxId txid, const Votes& votes) {
+  return std::ranges::any_of(votes, [txid](const auto& one) { return one.checked.txid > txid; });
+}
+
+wire::HeldImage as_held(const SourceImage& image) {
+  return {image.position(), image.reader->file_bytes(), image.reader->point().state};
+}
 
 Task<Result<SourceImage>> open_if_good(Seams seams, Directory& directory, TxId txid,
                                        JournalSource& source) {
@@ -50,20 +93,41 @@ Task<Result<SourceImage>> newest_good_image(Seams seams, JournalSource& source,
   if (!search.folder.empty()) in_folder = co_await find_image_files(seams.disk, search.folder);
   Result<FoundFiles> in_journal = co_await kind_of(search.url).find_images(seams, search.url);
 
-  std::multimap<TxId, Directory*, std::greater<>> offers;
+  std::vector<OfferedImage> offers;
   const auto add = [&](Result<FoundFiles>& found) {
     if (!found) return note(found.error());
     for (const std::string& name : found->names) {
       const std::optional<TxId> txid = parse_image_name(name);
       if (!txid || *txid < least || *txid > most) continue;
-      for (std::size_t copy = 0; copy < found->copies; ++copy)
-        offers.emplace(*txid, found->directory.get());
+      offers.insert(offers.end(), found->copies, {*txid, found->directory.get()});
     }
   };
   add(in_folder);
   add(in_journal);
-  for (const auto& offer : offers) {
-    Result<SourceImage> image = co_await open_if_good(seams, *offer.second, offer.first, source);
+  if (offers.empty()) co_return fail(problem);
+  std::ranges::stable_sort(offers, std::ranges::greater(), &OfferedImage::txid);
+
+  // Ask before the download, which may last until the next checkpoint replaces the votes.
+  const Votes votes = co_await ask_for_votes(seams, search.url, offers.front().txid);
+  // A journal keeps no image that earlier votes have refuted. The folder of its maker may keep it.
+  const auto is_decided = [&](OfferedImage offer) {
+    const bool is_in_journal =
+        in_journal && std::ranges::count(in_journal->names, image_name(offer.txid)) > 0;
+    return !is_undecided(offer.txid, votes) &&
+           (is_in_journal || !are_votes_replaced(offer.txid, votes));
+  };
+  const auto undecided = std::ranges::stable_partition(offers, is_decided);
+  if (!search.is_needed) offers.erase(undecided.begin(), undecided.end());
+  for (const OfferedImage& offer : offers) {
+    Result<SourceImage> image = co_await open_if_good(seams, *offer.directory, offer.txid, source);
+    if (image && is_contested(as_held(*image), votes)) {
+      const std::string why = image->file->path() + " is not of the state that the replicas have";
+      if (problem.code() == ErrorCode::kNotFound) problem = Error(ErrorCode::kNotFound, why);
+      continue;
+    }
+    if (image && !is_decided(offer))
+      seams.log(LogLevel::kWarning,
+                image->file->path() + " is the only image, and the replicas have not confirmed it");
     if (image && problem.code() != ErrorCode::kNotFound)
       seams.log(LogLevel::kWarning, problem.within("an image is passed over").text());
     if (image) co_return kj::mv(image);

@@ -16,9 +16,13 @@ struct ImageSearch {
   // Also accepts an image whose txid is in the log but not yet known to be committed. A move sets
   // this, because it fences the journal only after the search.
   bool before_fence = false;
+  // The caller cannot do without an image. If there is no other, the search accepts one that still
+  // lacks the votes of some replicas, and warns.
+  bool is_needed = false;
 };
 
-// Returns the newest image that passes verification, and whose frame is in the log of `source`.
+// Returns the newest image that passes verification, whose frame is in the log of `source`, and
+// whose state the running replicas do not contest. It waits briefly for their votes (B12).
 // Errors: kNotFound: there is no such image; otherwise the reason why the newest one is unusable.
 Task<Result<SourceImage>> newest_good_image(Seams seams, JournalSource& source, ImageSearch search);
 

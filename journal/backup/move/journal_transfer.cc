@@ -76,7 +76,8 @@ Task<Result<kj::Own<JournalTarget>>> open_new_home(Seams seams, JournalSource& s
   const bool beside = options.images.empty() && kind_of(from).traits().has_files;
   const ImageSearch search{.url = from,
                            .folder = beside ? images_beside(from.path) : options.images,
-                           .before_fence = true};
+                           .before_fence = true,
+                           .is_needed = source.start().position.txid != TxId()};
   CopiedHistory history = history_with_image(seams, source, search);
   if (traits.has_nodes) {
     CO_ASSIGN_OR_RETURN(history.start.position.epoch, co_await epoch_of_start(source));
