@@ -109,22 +109,28 @@ Task<Result<Transferred>> try_to_move(Seams seams, JournalUrl from, JournalUrl t
   CO_ASSIGN_OR_RETURN(kj::Own<JournalTarget> target,
                       co_await open_new_home(seams, home->source(), from, to, options, watcher));
   CO_ASSIGN_OR_RETURN(const std::optional<MoveEnd> earlier, home->end_of_earlier_run(*target));
-  if (earlier && target->has_arrived(*earlier)) {
+  const auto done_already = [&]() -> Result<Transferred> {
+    if (!earlier)
+      return fail(ErrorCode::kExists, "the nodes hold this journal already, with a longer log");
     Transferred before = result_of(home->source(), home->source().end());
     before.moved_before = true;
-    co_return before;
-  }
+    return before;
+  };
+  if (earlier && target->has_arrived(*earlier)) co_return done_already();
   CO_ASSIGN_OR_RETURN(const LogPosition end, co_await home->fence(*target));
   // A restore makes its source anew, while the last frames of a killed run may still be on their
   // way. Once the nodes have them, a replica may lead, and other last frames would replace its log.
   const MoveEnd beyond{end.txid, {end.txid.next(), end.epoch, {}}};
-  if (!earlier && kind_of(to).traits().has_nodes && target->has_arrived(beyond))
-    co_return fail(ErrorCode::kExists, "the nodes hold this journal already, with a longer log");
+  const auto lives_on_nodes = [&] {
+    return kind_of(to).traits().has_nodes && target->has_arrived(earlier.value_or(beyond));
+  };
+  if (lives_on_nodes()) co_return done_already();
   JournalSource& source = home->source();
   const MoveTerm term{Epoch{std::max(source.highest_epoch(), target->highest_epoch()).value + 1},
                       seams.random.uuid()};
   CO_ASSIGN_OR_RETURN(const LogPosition begun,
                       co_await target->begin(term.epoch, term.writer, end));
+  if (lives_on_nodes()) co_return done_already();  // a replica has led there just before begin()
   watcher.step(fmt::format("copying txids {} to {}", begun.txid.value + 1, end.txid.value));
   CO_TRY(co_await fill_target(move, source, *target, begun, end.txid));
   // The old home is closed before the new one opens, so two never take writers at once (R47).

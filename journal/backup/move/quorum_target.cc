@@ -11,6 +11,7 @@
 #include "journal/backup/move/journal_target.h"
 #include "journal/directory_member.h"
 #include "journal/wire/append_client.h"
+#include "journal/wire/node_connection.h"
 
 namespace varve {
 namespace {
@@ -72,6 +73,10 @@ class QuorumTarget final : public JournalTarget {
       CO_ASSIGN_OR_RETURN(
           kj::Own<AppendClient> client,
           co_await AppendClient::open(seams_, copy.address, journal_, open, patience_));
+      // Until this fence a replica could lead here, if an earlier run had sent its last frames.
+      kj::Own<NodeConnection> asking;
+      CO_ASSIGN_OR_RETURN(
+          copy.state, co_await ask_for_state(seams_, copy.address, journal_, asking, patience_));
       if (copy.state.committed.txid < start_.position.txid) {
         CO_TRY(co_await client->restart(start_));
         copy.state.committed = start_.position;

@@ -4,6 +4,7 @@
 
 #include "journal/lease_times.h"
 #include "tests/journal/admin/directory_moves.h"
+#include "tests/support/sim_store.h"
 
 namespace varve {
 namespace {
@@ -95,6 +96,67 @@ TEST(JournalTransfer, what_a_resource_manager_wrote_on_an_unfinished_move_stays)
         ASSERT_EQ(moving.texts_in_quorum(), expected);
       });
   EXPECT_GT(started, 0u);
+}
+
+// The first run is killed when the nodes have its last frames, but do not know them as committed.
+// A candidate has its promises when the second run reads the nodes, and it commits just afterwards.
+TEST(JournalTransfer, a_second_run_notices_a_writer_that_came_after_it_has_read_the_nodes) {
+  const JournalUrl from = parse_journal_url("store://old/rm").value();
+  DirectoryMoves moving(1);
+  SimWorld& world = moving.world();
+  const SimStores stores(world);
+  moving.write("/journal", 20);
+  ASSERT_TRUE(moving.move(moving.directory("/journal"), from));
+  moving.slow_down_network();
+  const auto run_until = [&world](kj::Promise<void>& work, const std::function<bool()>& reached) {
+    work = work.eagerlyEvaluate(nullptr);
+    for (int i = 0; i < 500'000 && !reached(); ++i) world.run_for(std::chrono::microseconds(20));
+    EXPECT_TRUE(reached());
+  };
+  Result<Transferred> moved;
+  const auto move_until = [&](const std::string& step, const std::function<bool()>& reached) {
+    moving.watcher = {};
+    kj::Promise<Result<Transferred>> run =
+        move_journal(moving.cluster.client(), from, moving.cluster.url(), {}, moving.watcher);
+    kj::Promise<void> work = run.then([&moved](Result<Transferred>&& end) { moved = end; });
+    run_until(work,
+              [&] { return moving.watcher.steps.find(step) != std::string::npos && reached(); });
+    return work;
+  };
+  const auto log = [&moving] { return moving.cluster.copy(3).log(); };
+  kj::Promise<void> run =
+      move_until("copying", [&] { return log()->configuration().txid > log()->committed().txid; });
+  run = nullptr;
+  moving.machine().kill_connections();
+  world.run_for(std::chrono::milliseconds(100));
+
+  SimWriter rm(moving.cluster, 2);
+  ASSERT_TRUE(rm.open());
+  const Epoch of_move = log()->promised();
+  kj::Own<JournalWriter> writer;
+  kj::Promise<void> standing =
+      rm.journal()
+          .become_writer({"writer", "host", {}})
+          .then([&writer](Result<kj::Own<JournalWriter>>&& won) { writer = kj::mv(won.value()); });
+  run_until(standing, [&] { return log()->promised() > of_move; });
+  world.machine("rm2").suspend();
+  run = move_until("holds a copy", [] { return true; });
+  moving.machine().suspend();
+  world.machine("rm2").resume();
+  world.wait(kj::mv(standing));
+  FrameBuilder more(transaction_space(4));
+  more.add(as_bytes("more"));
+  ASSERT_TRUE(world.wait(writer->append(kj::mv(more), RunOn::kDiskThread)));
+  writer = nullptr;
+  rm.die();
+  moving.machine().resume();
+  world.wait(kj::mv(run));
+
+  ASSERT_TRUE(moved) << moved.error().text();
+  EXPECT_TRUE(moved->moved_before);
+  std::vector<std::string> expected = moving.written();
+  expected.emplace_back("more");
+  EXPECT_EQ(moving.texts_in_quorum(), expected);
 }
 
 // The source of a restore that runs again is such a copy.
