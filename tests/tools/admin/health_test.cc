@@ -360,6 +360,17 @@ TEST_F(HealthTest, R93_any_standby_that_could_be_elected_must_answer_clients) {
   EXPECT_THAT(doctor(), AllOf(HasSubstr("problem client rm3"), HasSubstr("ok client rm2")));
 }
 
+// The log of n2 still has room in its segment, so n2 takes the tries of rm2.
+TEST_F(HealthTest, R93_any_standby_that_could_be_elected_must_have_enough_ready_nodes) {
+  refuse("rm2", {"n1"});
+  start_on_nodes(3);
+  expect_safe({"rm1"});
+  cluster_.machine(2).disk().set_capacity(1);
+  world().run_for(seconds(2));
+  expect_unsafe({"rm1"}, "rm2 could be elected with the vote of a node that is not ready");
+  expect_safe({"rm1", "rm2"});
+}
+
 TEST_F(HealthTest, R93_a_machine_that_reaches_no_replica_calls_no_stop_safe) {
   start_on_nodes(2);
   network().cut("rm4", "rm1");
