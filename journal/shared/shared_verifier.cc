@@ -121,10 +121,17 @@ class SharedVerifier {
     co_return ok();
   }
 
+  static bool is_whole(Bytes bytes) {
+    return bytes.size() == kEpochFileBytes &&
+           as_text(bytes.first(kEpochSlotBytes)) == as_text(bytes.last(kEpochSlotBytes)) &&
+           all_zero(bytes.subspan(kEpochSlotBytes, kEpochSlotDistance - kEpochSlotBytes));
+  }
+
   // A power loss during the first write of the second slot may leave any bytes after the first one.
+  // Only a move begins with an active record, and it writes VERSION after both slots.
   static bool has_only_grown(Bytes bytes) {
     const auto first = decode_epoch_slot(bytes.first(kEpochSlotBytes));
-    return first && first->sequence == 1;
+    return first && first->sequence == 1 && !first->record.active() && !is_whole(bytes);
   }
 
   // A short file: its writer died before it had written both slots, and so before its reign began.

@@ -6,6 +6,7 @@
 #include "journal/backup/move/journal_ends.h"
 #include "journal/local/local_journal.h"
 #include "journal/shared/shared_journal.h"
+#include "journal/shared/shared_verifier.h"
 #include "tests/journal/admin/journal_moves.h"
 #include "tests/support/nfs_mounts.h"
 
@@ -113,6 +114,24 @@ TEST(SharedMove, leaves_an_unfit_mount_and_goes_to_none) {
   ASSERT_FALSE(refused);
   EXPECT_THAT(refused.error().text(), HasSubstr("actimeo=0"));
   EXPECT_EQ(moving.texts_in_quorum(), moving.written);
+}
+
+// A move writes each of its epoch files only once, as does a writer that dies after its claim.
+TEST(SharedMove, makes_epoch_files_that_the_verifier_checks) {
+  SharedMoves moving;
+  moving.write();
+  ASSERT_TRUE(moving.move(kDirectory));
+  ASSERT_TRUE(moving.JournalMoves::move(kDirectory, JournalMoves::shared_directory("/other")));
+  const auto verify = [&moving] {
+    return moving.world().wait(verify_shared(moving.cluster.client(), "/other")).value();
+  };
+  EXPECT_EQ(verify().findings.all().size(), 0u);
+
+  auto shared =
+      moving.world().wait(SharedDirectory::open_existing(moving.cluster.client(), "/other"));
+  const Epoch newest = moving.world().wait(shared.value()->epochs().list()).value().back();
+  moving.machine().disk().flip_bits("/other/epochs/" + epoch_name(newest), kEpochSlotDistance);
+  EXPECT_TRUE(verify().damaged());
 }
 
 TEST(SharedMove, fences_the_writer_and_leaves_a_directory_that_takes_no_other) {
