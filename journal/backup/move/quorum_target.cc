@@ -10,6 +10,7 @@
 #include "journal/backup/copy/image_transfer.h"
 #include "journal/backup/move/journal_target.h"
 #include "journal/directory_member.h"
+#include "journal/log_membership.h"
 #include "journal/wire/append_client.h"
 #include "journal/wire/node_connection.h"
 
@@ -64,7 +65,18 @@ class QuorumTarget final : public JournalTarget {
   LocalLog* log() override { return nullptr; }
 
  private:
+  // A node may have missed that the journal has left, so only the newest configuration counts.
+  bool is_home() const {
+    const auto txid = [](const HostedCopy& copy) { return copy.state.configuration.txid; };
+    const wire::CopyState& newest = std::ranges::max_element(copies_, {}, txid)->state;
+    const auto configuration = decode_configuration(as_bytes(newest.configuration.bytes));
+    return configuration && !gone_to(*configuration) &&
+           names_disk(newest.configuration.bytes, newest.disk) &&
+           newest.configuration.txid <= newest.committed.txid;
+  }
+
   Task<Result<LogPosition>> do_begin(Epoch epoch, Uuid writer, LogPosition source_end) {
+    if (is_home()) co_return fail(ErrorCode::kExists, "the nodes hold this journal already");
     wire::OpenAppend open;
     open.epoch = epoch;
     open.writer = writer;
@@ -73,7 +85,9 @@ class QuorumTarget final : public JournalTarget {
       CO_ASSIGN_OR_RETURN(
           kj::Own<AppendClient> client,
           co_await AppendClient::open(seams_, copy.address, journal_, open, patience_));
-      // Until this fence a replica could lead here, if an earlier run had sent its last frames.
+      // Only an append fences a node. Until then a replica could lead here, if an earlier run had
+      // sent its last frames.
+      CO_TRY(co_await client->append(copy.state.committed, {}, copy.state.committed.txid));
       kj::Own<NodeConnection> asking;
       CO_ASSIGN_OR_RETURN(
           copy.state, co_await ask_for_state(seams_, copy.address, journal_, asking, patience_));

@@ -99,8 +99,9 @@ TEST(JournalTransfer, what_a_resource_manager_wrote_on_an_unfinished_move_stays)
 }
 
 // The first run is killed when the nodes have its last frames, but do not know them as committed.
-// A candidate has its promises when the second run reads the nodes, and it commits just afterwards.
-TEST(JournalTransfer, a_second_run_notices_a_writer_that_came_after_it_has_read_the_nodes) {
+// A candidate has its promises when the second run reads the nodes. That run stands still `delay`
+// later, and the candidate goes on. Sets `wrote` if the candidate could commit then.
+void race_a_second_run_with_a_candidate(std::chrono::nanoseconds delay, bool& wrote) {
   const JournalUrl from = parse_journal_url("store://old/rm").value();
   DirectoryMoves moving(1);
   SimWorld& world = moving.world();
@@ -134,33 +135,53 @@ TEST(JournalTransfer, a_second_run_notices_a_writer_that_came_after_it_has_read_
   ASSERT_TRUE(rm.open());
   const Epoch of_move = log()->promised();
   kj::Own<JournalWriter> writer;
-  kj::Promise<void> standing =
-      rm.journal()
-          .become_writer({"writer", "host", {}})
-          .then([&writer](Result<kj::Own<JournalWriter>>&& won) { writer = kj::mv(won.value()); });
+  kj::Promise<void> standing = rm.journal()
+                                   .become_writer({"writer", "host", {}})
+                                   .then([&writer](Result<kj::Own<JournalWriter>>&& won) {
+                                     if (won) writer = kj::mv(*won);
+                                   });
   run_until(standing, [&] { return log()->promised() > of_move; });
   world.machine("rm2").suspend();
   run = move_until("holds a copy", [] { return true; });
+  SimDelay slow;  // so that each message of the run is on its way at some `delay`
+  slow.shortest = slow.longest = std::chrono::milliseconds(1);
+  world.network().set_delay(slow);
+  world.run_for(delay);
   moving.machine().suspend();
   world.machine("rm2").resume();
   world.wait(kj::mv(standing));
   FrameBuilder more(transaction_space(4));
   more.add(as_bytes("more"));
-  ASSERT_TRUE(world.wait(writer->append(kj::mv(more), RunOn::kDiskThread)));
+  wrote = writer.get() != nullptr && world.wait(writer->append(kj::mv(more), RunOn::kDiskThread));
   writer = nullptr;
   rm.die();
   moving.machine().resume();
   world.wait(kj::mv(run));
 
   ASSERT_TRUE(moved) << moved.error().text();
-  EXPECT_TRUE(moved->moved_before);
+  EXPECT_TRUE(moved->moved_before || !wrote);
   std::vector<std::string> expected = moving.written();
-  expected.emplace_back("more");
+  if (wrote) expected.emplace_back("more");
   EXPECT_EQ(moving.texts_in_quorum(), expected);
 }
 
-// The source of a restore that runs again is such a copy.
-TEST(JournalTransfer, an_older_copy_of_the_source_deposes_no_writer_at_the_new_home) {
+TEST(JournalTransfer, a_second_run_notices_a_writer_that_came_after_it_has_read_the_nodes) {
+  bool wrote = false;
+  race_a_second_run_with_a_candidate({}, wrote);
+  EXPECT_TRUE(wrote);
+}
+
+TEST(JournalTransfer, a_second_run_notices_or_fences_a_writer_that_comes_at_any_moment) {
+  bool wrote = true;
+  for (std::chrono::milliseconds delay{0}; wrote && !HasFailure(); ++delay) {
+    SCOPED_TRACE(delay.count());
+    ASSERT_LT(delay.count(), 500) << "the second run never fences the candidate";
+    race_a_second_run_with_a_candidate(delay, wrote);
+  }
+}
+
+// The copy is made before the move, and gets `more` transactions of its own afterwards.
+void expect_a_copy_of_the_source_to_depose_no_writer(unsigned more) {
   DirectoryMoves moving(1);
   moving.write("/journal", 20);
   SimDisk& disk = moving.machine().disk();
@@ -168,6 +189,7 @@ TEST(JournalTransfer, an_older_copy_of_the_source_deposes_no_writer_at_the_new_h
   for (const std::string& name : disk.list("/journal"))
     disk.write_all("/copy/" + name, disk.read_all("/journal/" + name));
   ASSERT_TRUE(moving.move(moving.directory("/journal"), moving.cluster.url()));
+  if (more > 0) moving.write("/copy", more);
   SimWriter rm(moving.cluster, 2);
   ASSERT_TRUE(rm.open() && rm.reign());
 
@@ -175,6 +197,15 @@ TEST(JournalTransfer, an_older_copy_of_the_source_deposes_no_writer_at_the_new_h
   ASSERT_FALSE(again);
   EXPECT_EQ(again.error().code(), ErrorCode::kExists) << again.error().text();
   EXPECT_TRUE(rm.append_and_wait("more"));
+}
+
+// The source of a restore that runs again is such a copy.
+TEST(JournalTransfer, an_older_copy_of_the_source_deposes_no_writer_at_the_new_home) {
+  expect_a_copy_of_the_source_to_depose_no_writer(0);
+}
+
+TEST(JournalTransfer, a_longer_copy_of_the_source_deposes_no_writer_at_the_new_home) {
+  expect_a_copy_of_the_source_to_depose_no_writer(20);
 }
 
 TEST(JournalTransfer, a_move_to_a_directory_survives_a_crash_at_any_step) {
