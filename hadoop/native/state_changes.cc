@@ -79,7 +79,7 @@ class ChangeList {
 
   template <typename Record>
   void add(RecordKind kind, Presence presence, Bytes record) {
-    MessageView message(record, record.size() + 64);
+    MessageView message(record, detail::record_words_max(record.size()));
     write_record(message.root<Record>(), out_.number(kind).number(presence));
     if (out_.size() >= kPieceBytes) pieces_.push_back(out_.take());
   }

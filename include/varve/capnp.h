@@ -35,6 +35,7 @@
 #include <utility>
 #include <vector>
 
+#include "varve/detail/message_limits.h"
 #include "varve/error.h"
 #include "varve/state_machine.h"
 #include "varve/types.h"
@@ -123,17 +124,19 @@ class MessageView {
   // For any other one. A reader that follows more words than this takes the message for an attack,
   // and throws. It is enough to read the whole message several times.
   static constexpr std::uint64_t words_read_max(std::size_t bytes) {
-    return std::max<std::uint64_t>(8u << 20, bytes);
+    return detail::request_words_max(bytes);
   }
 
   // Precondition: the bytes are 8-byte aligned, as those of apply() and of images are, and a whole
-  // number of words. A message as MessageBytes gives it has no limit.
+  // number of words. A message as MessageBytes gives it may be read any number of times.
   explicit MessageView(Bytes bytes);
   MessageView(Bytes bytes, std::uint64_t words_read_max)
       : segment_{kj::arrayPtr(reinterpret_cast<const capnp::word*>(bytes.data()),
                               bytes.size() / sizeof(capnp::word))},
         message_(kj::arrayPtr(segment_, 1),
-                 {.traversalLimitInWords = words_read_max, .nestingLimit = 64}) {}
+                 {.traversalLimitInWords = words_read_max,
+                  .nestingLimit = words_read_max == kUnlimited ? detail::kRecordLevelsMax
+                                                               : detail::kRequestLevelsMax}) {}
 
   // Throws kj::Exception, as the readers that come from it do, when the bytes are malformed.
   template <typename T>

@@ -126,7 +126,7 @@ Result<ApiRequest> ApiCodec::decode(const ApiInput& input) const {
     request.bytes = input.body;
     return request;
   }
-  ASSIGN_OR_RETURN(const Element fields, element_from_json(input.body));
+  ASSIGN_OR_RETURN(const Element fields, element_from_json(input.body, kApiBodyLevelsMax));
   ASSIGN_OR_RETURN(request.bytes,
                    build_record(*types.request, fields, RecordLayout::kCanonical, Nulls::kVoid));
   return request;

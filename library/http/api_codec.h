@@ -23,6 +23,7 @@ enum class ApiRoute : std::uint8_t { kSubmit, kQuery, kCall, kOpenApi };
 inline constexpr std::array<std::string_view, 4> kApiPaths{"/v1/submit", "/v1/query", "/v1/call",
                                                            "/v1/openapi.json"};
 inline constexpr std::size_t kApiBodyBytesMax = 1U << 20;
+inline constexpr std::size_t kApiBodyLevelsMax = 100;
 inline constexpr std::size_t kApiClientBytesMax = 128;
 inline constexpr std::uint32_t kApiWaitSeconds = 30;
 inline constexpr std::uint32_t kApiWaitSecondsMax = 300;

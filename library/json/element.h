@@ -9,10 +9,12 @@
 #include <string_view>
 #include <vector>
 
+#include "varve/detail/message_limits.h"
+
 namespace varve {
 
 // A reader refuses elements that are nested deeper.
-inline constexpr std::size_t kElementDepthMax = 100;
+inline constexpr std::size_t kElementDepthMax = detail::kRecursionLevelsMax / 2;
 inline constexpr std::string_view kItemName = "item";
 // The name of the element that a whole line of JSON becomes.
 inline constexpr std::string_view kEntryName = "entry";

@@ -25,7 +25,8 @@ std::string malformed_at(std::string_view text, std::size_t at) {
 
 class JsonEvents final : public nlohmann::json_sax<nlohmann::json> {
  public:
-  explicit JsonEvents(std::string_view text) : text_(text) {}
+  JsonEvents(std::string_view text, std::size_t levels_max)
+      : text_(text), levels_max_(levels_max) {}
 
   Element& root() { return root_; }
   const std::string& mistake() const { return mistake_; }
@@ -75,8 +76,8 @@ class JsonEvents final : public nlohmann::json_sax<nlohmann::json> {
   bool open(Shape shape) {
     open_.push_back(&add());
     open_.back()->shape = shape;
-    if (open_.size() > kElementDepthMax)
-      mistake_ = "the JSON is nested too deeply: more than " + std::to_string(kElementDepthMax) +
+    if (open_.size() > levels_max_)
+      mistake_ = "the JSON is nested too deeply: more than " + std::to_string(levels_max_) +
                  " levels";
     return mistake_.empty();
   }
@@ -86,6 +87,7 @@ class JsonEvents final : public nlohmann::json_sax<nlohmann::json> {
   }
 
   std::string_view text_;
+  std::size_t levels_max_;
   Element root_;
   std::vector<Element*> open_;
   std::string next_name_{kEntryName};
@@ -94,8 +96,8 @@ class JsonEvents final : public nlohmann::json_sax<nlohmann::json> {
 
 }  // namespace
 
-Result<Element> element_from_json(std::string_view text) {
-  JsonEvents events(text);
+Result<Element> element_from_json(std::string_view text, std::size_t levels_max) {
+  JsonEvents events(text, levels_max);
   if (!nlohmann::json::sax_parse(text, &events))
     return fail(ErrorCode::kInvalidArgument, events.mistake());
   // The parser takes a zero byte for the end of its input.
@@ -106,7 +108,8 @@ Result<Element> element_from_json(std::string_view text) {
 
 }  // namespace varve
 #else
-varve::Result<varve::Element> varve::element_from_json(std::string_view /*text*/) {
+varve::Result<varve::Element> varve::element_from_json(std::string_view /*text*/,
+                                                       std::size_t /*levels_max*/) {
   return fail(ErrorCode::kInvalidArgument, "this Varve was built without nlohmann-json3-dev");
 }
 #endif

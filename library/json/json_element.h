@@ -9,6 +9,6 @@
 namespace varve {
 
 // The element is named kEntryName. Errors: kInvalidArgument.
-Result<Element> element_from_json(std::string_view text);
+Result<Element> element_from_json(std::string_view text, std::size_t levels_max = kElementDepthMax);
 
 }  // namespace varve

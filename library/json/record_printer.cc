@@ -1,5 +1,6 @@
 #include "library/json/record_printer.h"
 
+#include <boost/container/small_vector.hpp>
 #include <capnp/any.h>
 #include <capnp/dynamic.h>
 #include <capnp/message.h>
@@ -9,6 +10,7 @@
 #include <algorithm>
 #include <array>
 #include <charconv>
+#include <new>
 #include <string>
 #include <utility>
 
@@ -18,21 +20,10 @@
 #include "base/result.h"
 #include "base/text/kj_text.h"
 #include "library/json/compiled_schema.h"
+#include "varve/detail/message_limits.h"
 
 namespace varve {
 namespace {
-
-// MessageView reads 64 levels. The printer also counts groups, and the values at the last level.
-constexpr unsigned kDepthMax = 80;
-
-// At most this many values are printed for a record of this size. A hostile schema can nest groups
-// without end, or declare huge lists of empty elements.
-std::uint64_t values_max(std::size_t record_bytes) {
-  return (64u << 10) + 64 * static_cast<std::uint64_t>(record_bytes);
-}
-
-// The text is held in memory, and a hostile schema can have names of any length.
-constexpr std::uint64_t kValueBytesMean = 256;
 
 // A field behind the end of a struct's data is 0.
 std::uint64_t unsigned_in(capnp::AnyStruct::Reader owner, std::uint64_t offset,
@@ -56,73 +47,98 @@ const FieldPlan* chosen_member(capnp::AnyStruct::Reader value, const StructPlan&
   return chosen < plan.members.size() ? &plan.members[chosen] : nullptr;
 }
 
-// Prints one record once. Throws kj::Exception.
+// Prints one record once. It keeps its own stack, because a record may be deeper than a thread's
+// stack allows. Throws kj::Exception.
 class ValuePrinter {
  public:
-  ValuePrinter(StructPlans& plans, std::uint64_t values_left, JsonWriter& json)
-      : plans_(plans),
-        values_left_(values_left),
-        bytes_max_(json.size() + kValueBytesMean * values_left),
-        json_(json) {}
+  ValuePrinter(StructPlans& plans, std::size_t record_bytes, JsonWriter& json)
+      : plans_(plans), record_bytes_(record_bytes), bytes_before_(json.size()), json_(json) {}
 
-  void print_struct(capnp::DynamicStruct::Reader value, unsigned depth);
-  void print_value(capnp::DynamicValue::Reader value, capnp::Type type, unsigned depth);
+  void print(const capnp::DynamicValue::Reader& value, capnp::Type type);
 
  private:
-  void print_field(const capnp::DynamicStruct::Reader& owner, const FieldPlan& field,
-                   unsigned depth);
-  void print_list(capnp::DynamicList::Reader value, unsigned depth);
+  // A struct or a list whose closing bracket is still to come.
+  struct Open {
+    capnp::DynamicStruct::Reader owner;
+    capnp::DynamicList::Reader list;
+    const StructPlan* plan = nullptr;  // nullptr: it is a list
+    unsigned next = 0;
+    unsigned groups = 0;  // between it and the nearest real struct
+  };
+
+  void step_in_struct(Open& open);
+  void step_in_list(Open& open);
+  void begin_field(const Open& open, const FieldPlan& field);
+  void begin_value(const capnp::DynamicValue::Reader& value, capnp::Type type, unsigned groups = 0);
+  void print_empty_elements(capnp::DynamicList::Reader list);
   void print_enum(capnp::DynamicEnum value);
   void print_hidden(capnp::DynamicValue::Reader value);
-  void count(unsigned depth) {
-    KJ_REQUIRE(depth < kDepthMax, "values are nested too deeply");
-    KJ_REQUIRE(values_left_-- > 0, "more values than a record of this size can hold");
-    KJ_REQUIRE(json_.size() < bytes_max_, "more text than a record of this size can give");
+  void check_room(std::uint64_t more_bytes) const {
+    const bool has_room = json_.size() - bytes_before_ + more_bytes <
+                          detail::record_text_bytes_max(record_bytes_, empty_elements_);
+    KJ_REQUIRE(has_room, "more text than a record of this size can give");
   }
 
   StructPlans& plans_;
-  std::uint64_t values_left_;
-  const std::uint64_t bytes_max_;
+  const std::size_t record_bytes_;
+  const std::size_t bytes_before_;
+  std::uint64_t empty_elements_ = 0;
+  boost::container::small_vector<Open, 8> open_;
   JsonWriter& json_;
 };
 
-void ValuePrinter::print_struct(capnp::DynamicStruct::Reader value, unsigned depth) {
-  count(depth);
-  const StructPlan& plan = plans_.of(value.getSchema());
-  const auto bare = value.as<capnp::AnyStruct>();
-  json_.begin_object();
-  for (const FieldPlan& field : plan.fields) {
-    if (has_value(bare, field)) print_field(value, field, depth);
+void ValuePrinter::print(const capnp::DynamicValue::Reader& value, capnp::Type type) {
+  begin_value(value, type);
+  while (!open_.empty()) {
+    check_room(0);
+    Open& open = open_.back();
+    open.plan != nullptr ? step_in_struct(open) : step_in_list(open);
   }
-  const FieldPlan* const chosen = chosen_member(bare, plan);
-  if (chosen == nullptr) {
-    if (!plan.members.empty()) json_.field("unknownUnionMember", "<not in this schema>");
+}
+
+// The steps are the fields, the member of the union, and the closing bracket.
+void ValuePrinter::step_in_struct(Open& open) {
+  const StructPlan& plan = *open.plan;
+  const auto bare = open.owner.as<capnp::AnyStruct>();
+  const unsigned step = open.next++;
+  if (step < plan.fields.size()) {
+    if (has_value(bare, plan.fields[step])) begin_field(open, plan.fields[step]);
+  } else if (step > plan.fields.size() || plan.members.empty()) {
+    json_.end_object();
+    open_.pop_back();
+  } else if (const FieldPlan* const chosen = chosen_member(bare, plan); chosen == nullptr) {
+    json_.field("unknownUnionMember", "<not in this schema>");
   } else if (has_value(bare, *chosen)) {
-    print_field(value, *chosen, depth);
+    begin_field(open, *chosen);
   } else {
     json_.key(chosen->name);  // the name of the union's member is information too
     json_.null();
   }
-  json_.end_object();
 }
 
-void ValuePrinter::print_field(const capnp::DynamicStruct::Reader& owner, const FieldPlan& field,
-                               unsigned depth) {
+void ValuePrinter::step_in_list(Open& open) {
+  if (open.next == 0 && has_empty_elements(open.list))
+    print_empty_elements(open.list);
+  else if (open.next < open.list.size())
+    return begin_value(open.list[open.next++], open.list.getSchema().getElementType());
+  json_.end_array();
+  open_.pop_back();
+}
+
+void ValuePrinter::begin_field(const Open& open, const FieldPlan& field) {
   json_.key(field.name);
   if (field.hidden) {
-    print_hidden(owner.get(field.field));
+    print_hidden(open.owner.get(field.field));
   } else if (field.unsigned_bytes > 0) {
-    count(depth);
-    json_.unsigned_integer(
-        unsigned_in(owner.as<capnp::AnyStruct>(), field.unsigned_offset, field.unsigned_bytes));
+    json_.unsigned_integer(unsigned_in(open.owner.as<capnp::AnyStruct>(), field.unsigned_offset,
+                                       field.unsigned_bytes));
   } else {
-    print_value(owner.get(field.field), field.type, depth + 1);
+    begin_value(open.owner.get(field.field), field.type, field.pointer ? 0 : open.groups + 1);
   }
 }
 
-void ValuePrinter::print_value(capnp::DynamicValue::Reader value, capnp::Type type,
-                               unsigned depth) {
-  count(depth);
+void ValuePrinter::begin_value(const capnp::DynamicValue::Reader& value, capnp::Type type,
+                               unsigned groups) {
   switch (value.getType()) {
     case capnp::DynamicValue::VOID:
       json_.null();
@@ -147,13 +163,18 @@ void ValuePrinter::print_value(capnp::DynamicValue::Reader value, capnp::Type ty
           std::span(value.as<capnp::Data>().begin(), value.as<capnp::Data>().size())));
       break;
     case capnp::DynamicValue::LIST:
-      print_list(value.as<capnp::DynamicList>(), depth);
+      json_.begin_array();
+      open_.push_back({.list = value.as<capnp::DynamicList>()});
       break;
     case capnp::DynamicValue::ENUM:
       print_enum(value.as<capnp::DynamicEnum>());
       break;
     case capnp::DynamicValue::STRUCT:
-      print_struct(value.as<capnp::DynamicStruct>(), depth);
+      KJ_REQUIRE(groups <= detail::kGroupLevelsMax, "groups are nested too deeply");
+      json_.begin_object();
+      open_.push_back({.owner = value.as<capnp::DynamicStruct>(),
+                       .plan = &plans_.of(type.asStruct()),
+                       .groups = groups});
       break;
     case capnp::DynamicValue::CAPABILITY:
       json_.text("<capability>");
@@ -167,11 +188,13 @@ void ValuePrinter::print_value(capnp::DynamicValue::Reader value, capnp::Type ty
   }
 }
 
-void ValuePrinter::print_list(capnp::DynamicList::Reader value, unsigned depth) {
-  const capnp::Type element = value.getSchema().getElementType();
-  json_.begin_array();
-  for (unsigned i = 0; i < value.size(); ++i) print_value(value[i], element, depth + 1);
-  json_.end_array();
+// All elements have one text, so a list that is too long fails before it takes any memory.
+void ValuePrinter::print_empty_elements(capnp::DynamicList::Reader list) {
+  JsonWriter element;
+  ValuePrinter(plans_, 0, element).print(list[0], list.getSchema().getElementType());
+  empty_elements_ += list.size();
+  check_room(std::uint64_t{list.size()} * (element.size() + 1));
+  for (unsigned i = 0; i < list.size(); ++i) json_.copy(element);
 }
 
 void ValuePrinter::print_enum(capnp::DynamicEnum value) {
@@ -206,6 +229,14 @@ void ValuePrinter::print_hidden(capnp::DynamicValue::Reader value) {
 
 }  // namespace
 
+bool has_empty_elements(capnp::DynamicList::Reader list) {
+  if (list.size() == 0) return false;
+  const capnp::Type type = list.getSchema().getElementType();
+  if (!type.isStruct()) return type.isVoid();
+  const auto first = list[0].as<capnp::DynamicStruct>().as<capnp::AnyStruct>();
+  return first.getDataSection().size() == 0 && first.getPointerSection().size() == 0;
+}
+
 Result<void> RecordPrinter::read(
     Bytes record, const std::function<void(capnp::DynamicStruct::Reader)>& use) const {
   CHECK(reinterpret_cast<std::uintptr_t>(record.data()) % sizeof(capnp::word) == 0);
@@ -216,12 +247,17 @@ Result<void> RecordPrinter::read(
   const kj::ArrayPtr<const capnp::word> words(reinterpret_cast<const capnp::word*>(record.data()),
                                               record.size() / sizeof(capnp::word));
   const kj::ArrayPtr<const capnp::word> segments[] = {words};
+  // Only a record with a cycle has more than two levels for each word.
+  const auto levels = std::min<std::size_t>(2 * words.size(), detail::kRecordLevelsMax);
   try {
     capnp::SegmentArrayMessageReader message(
-        segments, {.traversalLimitInWords = 8 * words.size() + 1024, .nestingLimit = kDepthMax});
+        segments, {.traversalLimitInWords = detail::record_words_max(record.size()),
+                   .nestingLimit = static_cast<int>(levels)});
     use(message.getRoot<capnp::DynamicStruct>(type_));
   } catch (const kj::Exception& error) {
     return fail(ErrorCode::kDamaged, cause_of(error));
+  } catch (const std::bad_alloc&) {
+    return fail(ErrorCode::kTooLarge, "the text of the record does not fit into the memory");
   }
   return ok();
 }
@@ -229,14 +265,14 @@ Result<void> RecordPrinter::read(
 Result<void> RecordPrinter::print(Bytes record, JsonWriter& json) const {
   return read(record, [&](capnp::DynamicStruct::Reader value) {
     JsonWriter fields;
-    ValuePrinter(plans_, values_max(record.size()), fields).print_struct(value, 0);
+    ValuePrinter(plans_, record.size(), fields).print(value, type_);
     json.copy(fields);
   });
 }
 
 void RecordPrinter::print_part(Bytes record, capnp::DynamicValue::Reader value, capnp::Type type,
                                JsonWriter& json) const {
-  ValuePrinter(plans_, values_max(record.size()), json).print_value(value, type, 0);
+  ValuePrinter(plans_, record.size(), json).print(value, type);
 }
 
 Result<void> RecordPrinter::each_operation(Bytes record, const OperationUse& use) const {
@@ -259,8 +295,8 @@ Result<void> RecordPrinter::each_operation(Bytes record, const OperationUse& use
 
 void print_struct(capnp::DynamicStruct::Reader value, JsonWriter& json) {
   StructPlans plans(nullptr);
-  ValuePrinter(plans, values_max(value.totalSize().wordCount * sizeof(capnp::word)), json)
-      .print_struct(value, 0);
+  ValuePrinter(plans, value.totalSize().wordCount * sizeof(capnp::word), json)
+      .print(value, value.getSchema());
 }
 
 }  // namespace varve

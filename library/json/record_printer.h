@@ -21,7 +21,7 @@ enum class Secrets : std::uint8_t { kHide, kShow };
 
 // Threads: one at a time.
 // Errors: record and schema are not trusted. A record that cannot be printed gives an error, within
-//         time and memory bounded by the record's size. Then print() has written nothing.
+//         the bounds of varve/detail/message_limits.h. Then print() has written nothing.
 class RecordPrinter {
  public:
   // `schema` must outlive the printer; nullptr: no field is secret.
@@ -56,6 +56,9 @@ class RecordPrinter {
   Secrets secrets_;
   mutable StructPlans plans_;
 };
+
+// Whether the list has elements of size zero. Those are all equal.
+bool has_empty_elements(capnp::DynamicList::Reader list);
 
 // Prints one value of a type of Varve's own, including secrets. Throws kj::Exception.
 void print_struct(capnp::DynamicStruct::Reader value, JsonWriter& json);

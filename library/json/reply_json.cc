@@ -21,7 +21,7 @@ void write_reply_data(const Reply& reply, JsonWriter& json) {
 bool write_reply_fields(const RecordPrinter& type, const Reply& reply, JsonWriter& json) {
   const Bytes data = as_bytes(reply.data);
   const std::vector<std::byte> aligned(data.begin(), data.end());
-  return defect_of_form(aligned).empty() && type.print(aligned, json).has_value();
+  return canonical_form_of(aligned) && type.print(aligned, json).has_value();
 }
 
 }  // namespace varve

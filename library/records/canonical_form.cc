@@ -1,8 +1,10 @@
 #include "library/records/canonical_form.h"
 
+#include <boost/container/small_vector.hpp>
 #include <capnp/any.h>
 #include <kj/exception.h>
 
+#include <algorithm>
 #include <cstdint>
 #include <cstring>
 
@@ -11,21 +13,40 @@
 namespace varve {
 namespace {
 
-// Below the limits of a MessageView.
-constexpr unsigned kPlainDepthMax = 62;
-constexpr std::uint64_t kEmptyElementsMax = 1U << 20;
-
 // Positions count words. Each object must begin at `next_`, so each word is read once.
 class CanonicalWalk {
  public:
   explicit CanonicalWalk(Bytes message) : message_(message), words_(message.size() / 8) {}
 
-  bool run() {
-    return message_.size() % 8 == 0 && take(1) && (word(0) & 3) == 0 && follow(0, 0) &&
-           next_ == words_;
+  std::optional<CanonicalForm> run() {
+    if (message_.size() % 8 != 0 || !take(1) || (word(0) & 3) != 0 || !follow(0, 0))
+      return std::nullopt;
+    while (!unread_.empty()) {
+      Pointers& last = unread_.back();
+      const std::uint64_t from = last.at++;
+      const std::uint64_t depth = last.depth;
+      if (last.at == last.end) {
+        unread_.pop_back();
+      } else if (--last.left_in_struct == 0) {
+        last.at += last.data_words;
+        last.left_in_struct = last.per_struct;
+      }
+      if (!follow(from, depth)) return std::nullopt;
+    }
+    return next_ == words_ ? std::optional(form_) : std::nullopt;
   }
 
  private:
+  // The pointers of a struct or a list that the walk has yet to follow.
+  struct Pointers {
+    std::uint64_t at;
+    std::uint64_t end;
+    std::uint64_t depth;
+    std::uint16_t data_words = 0;
+    std::uint16_t per_struct = 1;
+    std::uint16_t left_in_struct = per_struct;
+  };
+
   std::uint64_t word(std::uint64_t at) const {
     std::uint64_t value = 0;
     std::memcpy(&value, message_.data() + 8 * at, 8);
@@ -37,15 +58,16 @@ class CanonicalWalk {
     return true;
   }
   bool take_empty(std::uint64_t elements) {
-    empty_elements_ += elements;
-    return empty_elements_ <= kEmptyElementsMax;
+    form_.empty_elements += elements;
+    return true;
   }
 
-  bool follow(std::uint64_t from, unsigned depth) {
+  bool follow(std::uint64_t from, std::uint64_t depth) {
     constexpr std::uint64_t kEmptyStruct = 0xfffffffc;  // it points at itself
     const std::uint64_t pointer = word(from);
     if (pointer == 0) return true;
-    if ((pointer & 2) != 0 || depth >= kPlainDepthMax) return false;
+    if ((pointer & 2) != 0) return false;
+    form_.levels = std::max(form_.levels, depth + 1);
     if (pointer == kEmptyStruct) return true;
     const std::int64_t offset = static_cast<std::int32_t>(pointer) >> 2;
     if (from + 1 + static_cast<std::uint64_t>(offset) != next_) return false;
@@ -53,7 +75,7 @@ class CanonicalWalk {
   }
 
   // Some struct must need its last word of data, and some struct its last pointer.
-  bool pass_structs(std::uint64_t count, std::uint64_t sizes, unsigned depth) {
+  bool pass_structs(std::uint64_t count, std::uint64_t sizes, std::uint64_t depth) {
     const std::uint64_t data = sizes >> 32 & 0xffff;
     const std::uint64_t size = data + (sizes >> 48);
     const std::uint64_t first = next_;
@@ -63,23 +85,23 @@ class CanonicalWalk {
     for (std::uint64_t at = first; at < first + count * size; at += size) {
       needs_data = needs_data || word(at + data - 1) != 0;
       needs_pointers = needs_pointers || word(at + size - 1) != 0;
-      if (!follow_all(at + data, size - data, depth)) return false;
     }
-    return needs_data && needs_pointers;
-  }
-
-  bool follow_all(std::uint64_t first, std::uint64_t count, unsigned depth) {
-    for (std::uint64_t at = first; at < first + count; ++at)
-      if (!follow(at, depth)) return false;
+    if (!needs_data || !needs_pointers) return false;
+    if (data < size)
+      unread_.push_back({first + data, next_, depth, static_cast<std::uint16_t>(data),
+                         static_cast<std::uint16_t>(size - data)});
     return true;
   }
 
-  bool pass_list(std::uint64_t pointer, unsigned depth) {
+  bool pass_list(std::uint64_t pointer, std::uint64_t depth) {
     const unsigned encoding = pointer >> 32 & 7;
     const std::uint64_t count = pointer >> 35;
     const std::uint64_t first = next_;
     if (encoding == 0) return take_empty(count);
-    if (encoding == 6) return take(count) && follow_all(first, count, depth);
+    if (encoding == 6) {
+      if (count > 0) unread_.push_back({first, first + count, depth});
+      return take(count);
+    }
     if (encoding < 6) {
       const std::uint64_t bits = encoding == 1 ? count : count << (encoding + 1);
       return take((bits + 63) / 64) && (bits % 64 == 0 || word(next_ - 1) >> (bits % 64) == 0);
@@ -95,7 +117,8 @@ class CanonicalWalk {
   const Bytes message_;
   const std::uint64_t words_;
   std::uint64_t next_ = 0;
-  std::uint64_t empty_elements_ = 0;
+  CanonicalForm form_;
+  boost::container::small_vector<Pointers, 16> unread_;
 };
 
 std::string defect_of_message(Bytes message, bool must_be_canonical) {
@@ -118,8 +141,14 @@ std::string defect_of_message(Bytes message, bool must_be_canonical) {
 
 }  // namespace
 
-bool is_plainly_canonical(Bytes message) {
+std::optional<CanonicalForm> canonical_form_of(Bytes message) {
   return CanonicalWalk(message).run();
+}
+
+bool is_plainly_canonical(Bytes message) {
+  const std::optional<CanonicalForm> form = canonical_form_of(message);
+  return form && form->levels + 2 <= detail::kRequestLevelsMax &&
+         form->empty_elements <= detail::request_words_max(0) / 8;
 }
 
 std::string defect_of_form(Bytes message) {

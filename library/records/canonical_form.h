@@ -5,17 +5,25 @@
 // Errors:  the bytes are not trusted, and may have any alignment.
 #pragma once
 
+#include <cstdint>
+#include <optional>
 #include <string>
 
 #include "varve/types.h"
 
 namespace varve {
 
-// A quick test. It also says no to a canonical message that is very deep, or that has over a
-// million elements of size zero.
+struct CanonicalForm {
+  std::uint64_t levels = 0;          // as varve/detail/message_limits.h counts them
+  std::uint64_t empty_elements = 0;  // of size zero
+};
+// nullopt: the bytes are no canonical struct. The message's size alone bounds time and memory.
+std::optional<CanonicalForm> canonical_form_of(Bytes message);
+
+// A quick test of a request. It also says no to a canonical message that is near a limit.
 bool is_plainly_canonical(Bytes message);
 
-// Why the bytes are no canonical struct that a MessageView can read. Empty: they are one.
+// Why the bytes are no canonical struct within the limits of a request. Empty: they are one.
 std::string defect_of_form(Bytes message);
 // Whether a MessageView can read all of the bytes as a struct, canonical or not.
 bool is_readable(Bytes message);

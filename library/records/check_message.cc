@@ -25,6 +25,13 @@ bool has_larger_root(capnp::StructSchema type, Bytes bytes) {
          ((root >> 32 & 0xffff) > known.getDataWordCount() || root >> 48 > known.getPointerCount());
 }
 
+std::uint64_t words_allowed_in(Bytes message) {
+  const std::optional<CanonicalForm> form = canonical_form_of(message);
+  return form && form->empty_elements <= detail::record_words_max(message.size())
+             ? MessageView::kUnlimited
+             : MessageView::words_read_max(message.size());
+}
+
 }  // namespace
 
 ResidueScope::ResidueScope(Residue residue, const std::set<std::uint64_t>* types)
@@ -46,8 +53,7 @@ void MessageBytes::expect_type(capnp::StructSchema wanted) const {
              type_.getShortDisplayName(), wanted.getShortDisplayName());
 }
 
-MessageView::MessageView(Bytes bytes)
-    : MessageView(bytes, is_plainly_canonical(bytes) ? kUnlimited : words_read_max(bytes.size())) {}
+MessageView::MessageView(Bytes bytes) : MessageView(bytes, words_allowed_in(bytes)) {}
 
 namespace detail {
 

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "base/digest.h"
+#include "varve/capnp.h"
 
 namespace varve {
 namespace {
@@ -339,13 +340,10 @@ kj::Array<capnp::word> MessageShape::without_residue(Bytes message, bool only_ro
   auto copy = kj::heapArray<capnp::word>(message.size() / sizeof(capnp::word));
   std::memcpy(copy.asBytes().begin(), message.data(), message.size());
   ShapeWalk(table_, message, nullptr, copy.asBytes().begin(), only_root).run();
-  // The walk has shown that no two parts overlap. The element of a list counts as a level here.
-  const kj::ArrayPtr<const capnp::word> segment = copy;
-  capnp::SegmentArrayMessageReader cleared(
-      kj::arrayPtr(&segment, 1),
-      {.traversalLimitInWords = UINT64_MAX, .nestingLimit = 2 * kShapeDepthMax + 2});
+  // The walk has shown that no two parts overlap.
+  MessageView cleared(bytes_of_words(copy), MessageView::kUnlimited);
   try {
-    return cleared.getRoot<capnp::AnyStruct>().canonicalize();
+    return cleared.root<capnp::AnyStruct>().canonicalize();
   } catch (const kj::Exception&) {
     return nullptr;
   }

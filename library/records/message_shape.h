@@ -15,11 +15,12 @@
 #include <string_view>
 
 #include "library/records/shape_table.h"
+#include "varve/detail/message_limits.h"
 #include "varve/types.h"
 
 namespace varve {
 
-inline constexpr unsigned kShapeDepthMax = 1000;
+inline constexpr unsigned kShapeDepthMax = detail::kRecursionLevelsMax;
 
 // From good to bad. A message has the worst value of all its parts.
 enum class Fit : std::uint8_t {

@@ -11,6 +11,8 @@
 #include <tuple>
 #include <utility>
 
+#include "varve/detail/message_limits.h"
+
 namespace varve {
 namespace {
 
@@ -22,7 +24,6 @@ using SchemaType = capnp::schema::Type;
 // A step is a field, or a word of a table.
 constexpr std::uint64_t kTableStepsMax = 1u << 20;
 constexpr std::uint64_t kSchemaWordsReadMax = 32u << 20;
-constexpr unsigned kGroupDepthMax = 64;
 // A generic struct may name itself with ever new arguments. Beyond this number of structs,
 // parameters stand for anything.
 constexpr std::size_t kBoundStructsMax = 4096;
@@ -246,7 +247,7 @@ class TableMaker {
     FieldSpace space;
     if (field.isGroup()) {
       const auto node = nodes_.find(field.getGroup().getTypeId());
-      good_ = good_ && node != nodes_.end() && node->second.isStruct() && depth < kGroupDepthMax;
+      good_ = good_ && node != nodes_.end() && node->second.isStruct() && depth < detail::kGroupLevelsMax;
       if (good_) space = add_fields(node->second, arguments, group, depth + 1);
       spend(space.size());
       return space;

@@ -22,7 +22,7 @@ std::string document_transaction(std::string_view name, std::string_view summary
 std::string original_of_document(const RmView& view, const std::string& name) {
   const auto record = view.documents.find(name);
   if (!record) return "";
-  MessageView message(*record, record->size() + 64);
+  MessageView message(*record);
   const auto original = message.root<schema::rm::Document>().getOriginal().asChars();
   return {original.begin(), original.size()};
 }

@@ -13,9 +13,6 @@
 namespace varve {
 namespace {
 
-// At most this many words of a record are read to find its key. The rest of it is not checked here.
-constexpr std::uint64_t kKeyWordsMax = 1 << 20;
-
 template <typename Reader>
 RmMeta::Record record_of(Reader reader) {
   const auto words = capnp::canonicalize(reader);
@@ -35,7 +32,7 @@ Result<Key> key_in(Bytes record) {
   if (record.empty() || record.size() % sizeof(capnp::word) != 0)
     return fail(ErrorCode::kDamaged, "is not a whole number of words");
   try {
-    MessageView message(record, kKeyWordsMax);
+    MessageView message(record, detail::record_words_max(record.size()));
     return key_of(message.root<T>());
   } catch (const kj::Exception& error) {
     return fail(ErrorCode::kDamaged, fmt::format("is malformed: {}", cause_of(error)));
@@ -86,7 +83,7 @@ Result<void> ImageLoader::take_meta(const RecordView& records) {
   if (bytes.empty() || bytes.size() % sizeof(capnp::word) != 0)
     return damaged_meta(txid_, "is not a whole number of words");
   try {
-    MessageView message(bytes, bytes.size());
+    MessageView message(bytes);
     const auto meta = message.root<schema::rm::Meta>();
     if (meta.hasVersion())
       meta_.version = rm::Version{meta.getVersion().getMajor(), meta.getVersion().getMinor()};

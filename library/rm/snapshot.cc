@@ -166,7 +166,7 @@ rm::ProxyCa decode(wire::ProxyCa::Reader from) {
 template <typename T, typename Take>
 Result<void> take_record(Bytes record, const char* kind, std::size_t rank, Take take) {
   try {
-    MessageView message(record, record.size() + 64);
+    MessageView message(record, detail::record_words_max(record.size()));
     take(message.root<T>());
     return ok();
   } catch (const kj::Exception& error) {

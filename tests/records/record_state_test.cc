@@ -310,5 +310,24 @@ TEST(RecordMapKeys, a_zero_byte_does_not_end_a_text) {
   EXPECT_TRUE(state.shelves.contains("anna"));
 }
 
+TEST(RecordState, loads_a_list_whose_elements_all_have_their_defaults) {
+  for (const unsigned count : {100U, 2'000'000U}) {
+    Warehouse state;
+    state.submit([&](Change::Builder change) { change.initPutItem().initLabels(count); });
+    Warehouse again;
+    const Result<void> loaded = load(again, save(state));
+    ASSERT_TRUE(loaded) << loaded.error().text();
+    EXPECT_EQ(again.items.find(0).value().getLabels().size(), count);
+  }
+}
+
+TEST(RecordState, checks_a_record_of_any_depth) {
+  constexpr std::uint64_t kOnePointer = std::uint64_t{1} << 48;
+  std::vector<std::uint64_t> chain(1'000'000, kOnePointer);
+  EXPECT_FALSE(check_record(std::as_bytes(std::span(chain))));
+  chain.push_back(0xfffffffc);  // an empty struct
+  EXPECT_TRUE(check_record(std::as_bytes(std::span(chain))));
+}
+
 }  // namespace
 }  // namespace varve

@@ -51,7 +51,7 @@ std::string changed_fields(const RecordPrinter& old_schema, Bytes old_record,
                            const RecordPrinter& new_schema, Bytes new_record) {
   BothValues all;
   if (!note_record(old_schema, old_record, 0, all) || !note_record(new_schema, new_record, 1, all))
-    return "the record does not fit the schema";
+    return "the record does not fit the schema, or is nested too deeply to name the fields";
   std::string text;
   for (const auto& [path, values] : all) {
     if (values[0] == values[1]) continue;

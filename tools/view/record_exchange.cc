@@ -9,15 +9,11 @@
 #include "library/json/json_element.h"
 #include "library/json/record_builder.h"
 #include "tools/view/entry_fields.h"
+#include "tools/view/entry_parser.h"
 
 namespace varve {
 
 namespace {
-
-Result<Element> printed_fields(const RecordPrinter& schema, Bytes record, JsonWriter& printed) {
-  TRY(schema.print(record, printed));
-  return element_from_json(printed.whole());
-}
 
 // The items of a list have one name, so they keep their order.
 void sort_by_names(Element& element) {
@@ -35,7 +31,8 @@ bool has_these_fields(const RecordPrinter& schema, const std::string& record, El
   std::vector<std::byte> aligned(record.size());
   std::ranges::copy(as_bytes(record), aligned.begin());
   JsonWriter printed;
-  Result<Element> own = printed_fields(schema, aligned, printed);
+  if (!schema.print(aligned, printed)) return false;
+  Result<Element> own = element_from_json(printed.whole());
   if (!own) return false;
   sort_by_names(*own);
   sort_by_names(fields);
@@ -43,21 +40,35 @@ bool has_these_fields(const RecordPrinter& schema, const std::string& record, El
   return says_the_same(fields, *own);
 }
 
+// Whether an import with the default limit takes these fields, and so many bytes beside them.
+bool fits_an_entry(std::string_view fields, std::size_t more_bytes) {
+  constexpr std::size_t kRestOfEntry = 1024;
+  const auto values =
+      std::ranges::count_if(fields, [](char c) { return c == ',' || c == '{' || c == '['; });
+  return EntryLimit()
+      .check(fields.size() + more_bytes + kRestOfEntry, values + kRestOfEntry)
+      .has_value();
+}
+
 // Returns true when the fields give the record's bytes.
 bool export_fields(const RecordPrinter& schema, Bytes record, JsonWriter& json) {
+  constexpr std::size_t kMoreLevelsOfXml = 3;  // its root, the entry, and the values
   JsonWriter printed;
-  const Result<Element> fields = printed_fields(schema, record, printed);
+  if (!schema.print(record, printed) || !fits_an_entry(printed.whole(), 0)) return false;
+  const Result<Element> fields =
+      element_from_json(printed.whole(), kElementDepthMax - kMoreLevelsOfXml);
   if (!fields) return false;
-  json.key("record");
-  json.copy(printed);
   const auto comes_back = [&](RecordLayout layout) {
     const Result<std::string> built = build_record(schema.type(), *fields, layout);
     return built && *built == as_text(record);
   };
-  if (comes_back(RecordLayout::kCanonical)) return true;
-  if (!comes_back(RecordLayout::kPlain)) return false;
-  json.field("layout", "plain");
-  return true;
+  const bool is_canonical = comes_back(RecordLayout::kCanonical);
+  const bool is_exact = is_canonical || comes_back(RecordLayout::kPlain);
+  if (!is_exact && !fits_an_entry(printed.whole(), 2 * record.size())) return false;
+  json.key("record");
+  json.copy(printed);
+  if (is_exact && !is_canonical) json.field("layout", "plain");
+  return is_exact;
 }
 
 capnp::StructSchema control_type(FrameKind kind) {

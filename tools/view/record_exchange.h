@@ -5,7 +5,7 @@
 //   "record":{...},"bytes":"..."       the fields do not give the bytes; these count until the
 //   fields
 //                                      are edited
-//   "bytes":"..."                      no schema fits the record
+//   "bytes":"..."                      no schema fits the record, or no import takes its fields
 #pragma once
 
 #include <string>

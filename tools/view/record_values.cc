@@ -4,14 +4,15 @@
 
 #include <array>
 #include <charconv>
+#include <string>
+#include <utility>
+#include <vector>
 
 #include "base/text/kj_text.h"
+#include "varve/detail/message_limits.h"
 
 namespace varve {
 namespace {
-
-constexpr unsigned kLevelsMax = 64;
-constexpr std::uint64_t kFieldsMax = 1u << 20;
 
 // The number that a viewer prints for a Float32: 0.1, and not 0.10000000149.
 double as_printed(float value) {
@@ -24,36 +25,53 @@ double as_printed(float value) {
 
 class ValueCollector {
  public:
-  ValueCollector(const Filter& filter, const RecordPrinter& printer, FilterSubject& subject)
-      : filter_(filter), printer_(printer), subject_(subject) {}
+  ValueCollector(const Filter& filter, const RecordPrinter& printer, FilterSubject& subject,
+                 std::size_t record_bytes)
+      : filter_(filter),
+        printer_(printer),
+        subject_(subject),
+        bytes_left_(detail::record_text_bytes_max(record_bytes, 0)) {}
 
-  void add_struct(capnp::DynamicStruct::Reader value, const std::string& path, unsigned level) {
-    KJ_REQUIRE(level < kLevelsMax, "values are nested too deeply");
-    const auto fields = value.getSchema().getNonUnionFields();
-    for (auto field : fields) add_field(value, field, path, level);
-    KJ_IF_MAYBE (chosen, value.which()) add_field(value, *chosen, path, level);
+  void add_record(capnp::DynamicStruct::Reader root) {
+    unread_.emplace_back(root, "");
+    while (!unread_.empty()) {
+      const auto [value, path] = std::move(unread_.back());
+      unread_.pop_back();
+      for (auto field : value.getSchema().getNonUnionFields()) add_field(value, field, path);
+      KJ_IF_MAYBE (chosen, value.which()) add_field(value, *chosen, path);
+    }
   }
 
  private:
+  void count(std::size_t bytes) {
+    KJ_REQUIRE(bytes < bytes_left_, "more values than a record of this size can hold");
+    bytes_left_ -= bytes + 1;
+  }
   void add_field(capnp::DynamicStruct::Reader owner, capnp::StructSchema::Field field,
-                 const std::string& path, unsigned level) {
-    KJ_REQUIRE(++fields_ < kFieldsMax, "more values than a record can hold");
-    if (printer_.hides(field)) return;
+                 const std::string& path) {
     const std::string_view name = view(field.getProto().getName());
-    const std::string own = path.empty() ? std::string(name) : path + "." + std::string(name);
-    const bool there = field.getProto().isGroup() || owner.has(field, capnp::HasMode::NON_NULL);
-    if (there) add_value(owner.get(field), field.getType(), own, filter_.asks_for(name), level);
+    count(name.size());
+    const capnp::Type type = field.getType();
+    const bool wanted = filter_.asks_for(name);
+    if (printer_.hides(field) || !(wanted || type.isStruct() || type.isList())) return;
+    if (!field.getProto().isGroup() && !owner.has(field, capnp::HasMode::NON_NULL)) return;
+    add_value(owner.get(field), type, path + (path.empty() ? "" : ".") + std::string(name), wanted);
+  }
+  void add_list(capnp::DynamicList::Reader list, const std::string& path, bool wanted) {
+    const unsigned distinct = has_empty_elements(list) ? 1 : list.size();
+    for (unsigned i = 0; i < distinct; ++i)
+      add_value(list[i], list.getSchema().getElementType(), path, wanted);
   }
   void add_value(const capnp::DynamicValue::Reader& value, capnp::Type type,
-                 const std::string& path, bool wanted, unsigned level) {
+                 const std::string& path, bool wanted) {
+    count(wanted || type.isStruct() ? path.size() : 0);
     switch (value.getType()) {
       case capnp::DynamicValue::STRUCT:
         if (wanted) subject_.add(path, true);
-        return add_struct(value.as<capnp::DynamicStruct>(), path, level + 1);
-      case capnp::DynamicValue::LIST:
-        for (auto element : value.as<capnp::DynamicList>())
-          add_value(element, type.asList().getElementType(), path, wanted, level + 1);
+        unread_.emplace_back(value.as<capnp::DynamicStruct>(), path);
         return;
+      case capnp::DynamicValue::LIST:
+        return add_list(value.as<capnp::DynamicList>(), path, wanted);
       default:
         if (wanted && type.isFloat32()) return subject_.add(path, as_printed(value.as<float>()));
         if (wanted) add_scalar(value, path);
@@ -87,7 +105,8 @@ class ValueCollector {
   const Filter& filter_;
   const RecordPrinter& printer_;
   FilterSubject& subject_;
-  std::uint64_t fields_ = 0;
+  std::uint64_t bytes_left_;
+  std::vector<std::pair<capnp::DynamicStruct::Reader, std::string>> unread_;  // with their paths
 };
 
 }  // namespace
@@ -95,7 +114,7 @@ class ValueCollector {
 Result<void> add_values(const RecordPrinter& printer, Bytes record, const Filter& filter,
                         FilterSubject& subject) {
   return printer.read(record, [&](capnp::DynamicStruct::Reader value) {
-    ValueCollector(filter, printer, subject).add_struct(value, "", 0);
+    ValueCollector(filter, printer, subject, record.size()).add_record(value);
   });
 }
 

@@ -1,15 +1,17 @@
 #include "tools/view/xml_sink.h"
 
 #include <fmt/format.h>
+#include <nlohmann/json.hpp>
 
 #include <algorithm>
 #include <cctype>
 #include <cstdint>
 #include <utility>
+#include <vector>
 
 #include "base/check.h"
 #include "base/text/utf8.h"
-#include "library/json/json_element.h"
+#include "library/json/element.h"
 
 namespace varve {
 
@@ -49,23 +51,60 @@ void append_escaped(std::string_view text, std::string& xml) {
   }
 }
 
-void append_element(const Element& element, std::string& xml) {
-  const std::string name = xml_name(element.name);
-  xml.append("<").append(name);
-  if (element.is_null) {
-    xml += R"( null="true"/>)";
-    return;
+// Writes one line of JSON as XML while it is parsed, so a record may have any depth.
+class JsonAsXml final : public nlohmann::json_sax<nlohmann::json> {
+ public:
+  explicit JsonAsXml(std::string& xml) : xml_(xml) {}
+
+  bool null() override {
+    open(R"( null="true"/>)");
+    open_.pop_back();
+    return true;
   }
-  if (xml_can_hold(element.text)) {
-    xml += '>';
-    append_escaped(element.text, xml);
-  } else {
-    xml += R"( hex="true">)";
-    for (const unsigned char byte : element.text) xml += fmt::format("{:02x}", byte);
+  bool boolean(bool value) override { return leaf(value ? "true" : "false"); }
+  bool number_integer(number_integer_t value) override { return leaf(std::to_string(value)); }
+  bool number_unsigned(number_unsigned_t value) override { return leaf(std::to_string(value)); }
+  bool number_float(number_float_t, const string_t& digits) override { return leaf(digits); }
+  bool string(string_t& value) override { return leaf(value); }
+  bool binary(binary_t&) override { return false; }
+  bool key(string_t& name) override {
+    next_name_ = xml_name(name);
+    return true;
   }
-  for (const Element& child : element.children) append_element(child, xml);
-  xml.append("</").append(name).append(">");
-}
+  bool start_object(std::size_t) override { return open(">"); }
+  bool end_object() override { return close(); }
+  bool start_array(std::size_t) override { return open(">"); }
+  bool end_array() override { return close(); }
+  bool parse_error(std::size_t, const std::string&, const nlohmann::json::exception&) override {
+    return false;
+  }
+
+ private:
+  bool open(std::string_view end_of_tag) {
+    open_.push_back(std::exchange(next_name_, kItemName));
+    xml_.append("<").append(open_.back()).append(end_of_tag);
+    return true;
+  }
+  bool close() {
+    xml_.append("</").append(open_.back()).append(">");
+    open_.pop_back();
+    return true;
+  }
+  bool leaf(std::string_view text) {
+    if (xml_can_hold(text)) {
+      open(">");
+      append_escaped(text, xml_);
+    } else {
+      open(R"( hex="true">)");
+      for (const unsigned char byte : text) xml_ += fmt::format("{:02x}", byte);
+    }
+    return close();
+  }
+
+  std::string& xml_;
+  std::vector<std::string> open_;
+  std::string next_name_{kEntryName};
+};
 
 }  // namespace
 
@@ -73,11 +112,10 @@ void XmlSink::write(std::string_view text) {
   for (auto end = text.find('\n'); end != text.npos; end = text.find('\n')) {
     line_ += text.substr(0, end);
     text.remove_prefix(end + 1);
-    const Result<Element> entry = element_from_json(line_);
-    CHECK(entry.has_value(), entry.error().text());
-    line_.clear();
     std::string xml;
-    append_element(*entry, xml);
+    JsonAsXml events(xml);
+    CHECK(nlohmann::json::sax_parse(line_, &events), line_.size());
+    line_.clear();
     begin();
     out_.write(xml += '\n');
   }

@@ -119,13 +119,42 @@ TEST_F(RecordPrinterTest, prints_as_deep_as_a_state_machine_reads) {
   EXPECT_THAT(print(night.bytes()), HasSubstr("47.5"));
 }
 
-TEST_F(RecordPrinterTest, ends_at_a_record_that_contains_itself) {
+TEST_F(RecordPrinterTest, prints_a_record_that_is_deeper_than_any_transaction) {
   const auto night = make_night([](capnp::DynamicStruct::Builder builder) {
-    auto exposure =
-        builder.init("exposures", 1).as<capnp::DynamicList>()[0].as<capnp::DynamicStruct>();
-    for (int i = 0; i < 80; ++i) exposure = exposure.init("next").as<capnp::DynamicStruct>();
+    auto exposure = builder.init("vault").as<capnp::DynamicStruct>();
+    for (int i = 0; i < 9000; ++i) exposure = exposure.init("next").as<capnp::DynamicStruct>();
+    exposure.set("seconds", 47.5);
   });
-  EXPECT_THAT(print(night.bytes()), HasSubstr("error: "));
+  const nlohmann::json all = parse(night.bytes(), Secrets::kShow);
+  const nlohmann::json* exposure = &all.at("vault");
+  for (int i = 0; i < 9000; ++i) exposure = &exposure->at("next");
+  EXPECT_EQ(exposure->at("seconds"), 47.5);
+  EXPECT_TRUE(parse(night.bytes()).at("vault").is_string());
+}
+
+// A night with a list of exposures, which has this tag and these words.
+std::vector<std::uint64_t> night_of_words(std::uint64_t tag, std::vector<std::uint64_t> words) {
+  words.insert(words.begin(), {2ULL << 48, 0, 1 | 7ULL << 32 | words.size() << 35, tag});
+  return words;
+}
+
+TEST_F(RecordPrinterTest, prints_a_long_list_of_structs_that_have_their_defaults) {
+  const auto night = night_of_words(20'000 << 2, {});
+  const nlohmann::json exposures = parse(std::as_bytes(std::span(night))).at("exposures");
+  ASSERT_EQ(exposures.size(), 20'000U);
+  EXPECT_EQ(exposures.back().at("filter"), "red");
+}
+
+TEST_F(RecordPrinterTest, refuses_a_list_whose_text_would_fill_the_memory) {
+  for (const std::uint64_t count : {30'000'000U, 500'000'000U}) {
+    const auto night = night_of_words(count << 2, {});
+    EXPECT_TRUE(print(std::as_bytes(std::span(night))).starts_with("error: "));
+  }
+}
+
+TEST_F(RecordPrinterTest, ends_at_a_record_that_contains_itself) {
+  const auto night = night_of_words(1 << 2 | 1ULL << 48, {0xfffffffc | 1ULL << 48});
+  EXPECT_THAT(print(std::as_bytes(std::span(night))), HasSubstr("cycles"));
 }
 
 // In this schema a group contains groups of its own type. Their names begin with `name`.
