@@ -210,6 +210,7 @@ class RecordMap final : public Records<Record, key_of>, private RecordSection {
 
   // Inserts a copy of the record, or replaces the one with the same key.
   void put(Reader record) {
+    begin_use();
     const Key key = this->key(record);
     const MessageBytes message(record);
     ++changes_;
@@ -249,6 +250,7 @@ class RecordMap final : public Records<Record, key_of>, private RecordSection {
 
   // False when there is none.
   bool erase(const Key& key) {
+    begin_use();
     ++changes_;
     return map_.erase(key, [&](Bytes old) {
       checksum_ -= record_checksum(old);
@@ -257,10 +259,13 @@ class RecordMap final : public Records<Record, key_of>, private RecordSection {
   }
   bool erase(const detail::TextFor<Key> auto& key) { return erase(detail::whole_text(key)); }
   void clear() override {
+    begin_use();
+    loader_ = {};
+    loaded_checksum_ = 0;
+    if (map_.empty()) return;
     ++changes_;
     checksum_ = 0;
     map_.clear();
-    loader_ = {};
     for (auto* index : indexes_) index->rebuild();
   }
 
@@ -299,7 +304,7 @@ class RecordMap final : public Records<Record, key_of>, private RecordSection {
       index->update(key, old ? &before : nullptr, record ? &now : nullptr);
   }
 
-  std::uint64_t checksum() const override { return checksum_; }
+  std::uint64_t checksum() const override { return begin_use(), checksum_; }
   void clear_residue() override {
     for (const Reader record : *this) {
       const kj::Array<capnp::word> stored = capnp::canonicalize(record);
@@ -309,11 +314,14 @@ class RecordMap final : public Records<Record, key_of>, private RecordSection {
     }
   }
 
-  std::unique_ptr<const FrozenSection> freeze() override { return std::make_unique<Frozen>(*this); }
+  std::unique_ptr<const FrozenSection> freeze() override {
+    begin_use();
+    return std::make_unique<Frozen>(*this);
+  }
   void load(ImageSource& source, const ImageSource::Section& section) override {
     loader_.consume(source, section, [this](Bytes record) -> Result<Key> {
       if (auto sound = check_record(record); !sound) return fail(sound.error());
-      std::atomic_ref(checksum_).fetch_add(record_checksum(record), std::memory_order_relaxed);
+      loaded_checksum_.fetch_add(record_checksum(record), std::memory_order_relaxed);
       try {
         return Records<Record, key_of>::key(Records<Record, key_of>::read(record));
       } catch (const kj::Exception& error) {
@@ -324,6 +332,8 @@ class RecordMap final : public Records<Record, key_of>, private RecordSection {
   }
   Result<void> finish_load() override {
     Result<void> loaded = loader_.finish(map_);
+    ++changes_;
+    checksum_ = loaded_checksum_.exchange(0);
     try {
       for (auto* index : indexes_) index->rebuild();
     } catch (const std::bad_alloc&) {
@@ -350,6 +360,7 @@ class RecordMap final : public Records<Record, key_of>, private RecordSection {
   std::vector<detail::MapIndex<All>*> indexes_;
   std::uint64_t changes_ = 0;
   std::uint64_t checksum_ = 0;
+  std::atomic<std::uint64_t> loaded_checksum_ = 0;  // of the records in loader_
 };
 
 }  // namespace varve

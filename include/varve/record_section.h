@@ -54,11 +54,15 @@ class RecordSection {
   // nullopt: the text is no key of this map. A text without data names a RecordValue.
   virtual std::optional<RecordLookup> lookup(std::string_view key) const = 0;
 
+  // Comes before each read and each change of the live map.
+  void begin_use() const;
+
  protected:
   ~RecordSection() = default;
   const FrozenSection& frozen_in(const StateView& view) const;
 
  private:
+  RecordMaps& state_;
   const std::string name_;
   const capnp::StructSchema type_;
   const std::size_t index_;  // among the maps of the state

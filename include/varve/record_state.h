@@ -22,10 +22,13 @@
 
 #include <capnp/schema.h>
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <initializer_list>
 #include <memory>
+#include <mutex>
+#include <string>
 #include <type_traits>
 #include <vector>
 
@@ -69,9 +72,13 @@ class RecordMaps : public StateMachine {
 
   const capnp::StructSchema transaction_;
   std::vector<RecordSection*> maps_;  // members of the derived class
-  bool is_loading_ = false;           // between load() and finish_load()
-  bool record_base_was_reset_ = false;
-  bool record_base_was_finished_ = false;
+  // See library/records/record_overrides.h.
+  enum class RecordMapsPhase : std::uint8_t { kCurrent, kStale, kStaleAndUsed, kLoading, kLoaded };
+  std::atomic<RecordMapsPhase> record_maps_phase_ = RecordMapsPhase::kCurrent;
+  std::recursive_mutex record_maps_mutex_;  // for the next two
+  bool record_maps_finish_now_ = false;
+  Result<void> record_maps_loaded_;
+  std::vector<std::string> record_maps_with_new_sums_;
 };
 
 // The part of a RecordState that answers queries.
@@ -111,7 +118,8 @@ class RecordQueries : public RecordMaps {
 // Answer: the struct that query() puts into Reply::data. `varve query` prints it by its fields.
 //
 // Threads: as StateMachine says. Only maps, values (varve/record_value.h) and timers are in the
-// image: make other members anew from them in finish_load() and reset().
+// image: make other members anew from them in finish_load() and reset(). Each override may call its
+// base class at any point, or not at all. Varve may call reset() twice in a row.
 template <typename Transaction, typename Query = void, typename Answer = void>
 class RecordState
     : public std::conditional_t<std::is_void_v<Query>, RecordMaps, RecordQueries<Query, Answer>> {

@@ -49,7 +49,10 @@ detail::KeyRead* QueryScope::begin_read(detail::KeyRead read) {
 
 detail::KeyRead* detail::begin_read(const KeySource& source,
                                     bool (*less)(const void*, const void*)) {
-  return innermost_query == nullptr ? nullptr : innermost_query->begin_read({source, less});
+  KeyRead* const read =
+      innermost_query == nullptr ? nullptr : innermost_query->begin_read({source, less});
+  if (source.is_live) source.map->begin_use();
+  return read;
 }
 
 void detail::drop_shared_nodes(std::vector<const Node*>& one, std::vector<const Node*>& other) {

@@ -20,7 +20,7 @@ constexpr std::size_t kReclaimedPerTransaction = 16;
 }  // namespace
 
 RecordSection::RecordSection(RecordMaps& state, std::string name, capnp::StructSchema type)
-    : name_(std::move(name)), type_(type), index_(state.maps_.size()) {
+    : state_(state), name_(std::move(name)), type_(type), index_(state.maps_.size()) {
   for (const RecordSection* other : state.maps_) CHECK(other->name() != name_, name_);
   state.maps_.push_back(this);
 }
@@ -57,7 +57,7 @@ void RecordMaps::save(std::shared_ptr<const StateView> view, ImageSink& sink) co
 // By their names: the ids follow from the order of the members, which a later program may change.
 Result<void> RecordMaps::load(ImageSource& source) {
   RecordOverrides::reset(*this);
-  is_loading_ = true;
+  record_maps_phase_ = RecordMapsPhase::kLoading;
   std::vector<const RecordSection*> taken;
   for (const ImageSource::Section& section : source.sections()) {
     const auto map = std::find_if(maps_.begin(), maps_.end(), [&](const RecordSection* known) {
@@ -73,19 +73,6 @@ Result<void> RecordMaps::load(ImageSource& source) {
     (*map)->load(source, section);
   }
   return ok();
-}
-
-Result<void> RecordMaps::finish_load() {
-  record_base_was_finished_ = true;
-  if (!std::exchange(is_loading_, false)) return ok();
-  for (RecordSection* map : maps_) TRY(map->finish_load());
-  return ok();
-}
-
-void RecordMaps::reset() {
-  record_base_was_reset_ = true;
-  for (RecordSection* map : maps_) map->clear();
-  reclaim();
 }
 
 void RecordMaps::add_checksums(std::vector<PartChecksum>& parts) const {

@@ -1,48 +1,32 @@
-// Calls reset() and finish_load() of a RecordState. An override may omit the function of the base
-// class, and then Varve calls that. Or it may call that under a lock of its own, and then Varve
-// must not change the maps outside this lock.
+// Calls reset() and finish_load() of a RecordState. An override may call the function of the base
+// class first, last or never, and must see the new state in each case. It may also call that under
+// a lock of its own, so Varve does not change the maps before the override runs.
 //
-// Threads: the state machine's.
+// Threads: the state machine's. An override may use the maps on threads of its own.
 #pragma once
 
-#include "base/result.h"
+#include <algorithm>
+#include <string_view>
+
 #include "varve/record_state.h"
 
 namespace varve {
 
-// NOLINTBEGIN(bugprone-parent-virtual-call)
 class RecordOverrides {
  public:
-  static void reset(RecordMaps& state) {
-    state.record_base_was_reset_ = false;
-    state.reset();
-    if (state.record_base_was_reset_) return;
-    state.RecordMaps::reset();
-    state.reset();  // it may read the maps
-  }
+  // Calls the override again on empty maps, unless it has emptied them before their first use.
+  static void reset(RecordMaps& state);
+  // The maps get the loaded records at their first use, or after the override.
+  static Result<void> finish_load(RecordMaps& state);
 
-  // An override that omits the base class needs the loaded maps. Only the first load shows which
-  // kind it is, so that load finishes the maps before it.
-  static Result<void> finish_load(RecordMaps& state) {
-    if (!state.record_base_was_finished_) TRY(finish_maps(state));
-    TRY(state.finish_load());
-    return finish_maps(state);
+  // Whether release 0.5.0 can have had a wrong checksum for this map.
+  static bool has_new_checksum(const RecordMaps& state, std::string_view map) {
+    return std::ranges::count(state.record_maps_with_new_sums_, map) > 0;
   }
-
   static bool has_map(const RecordMaps& state, const RecordSection* map) {
     return std::ranges::count(state.maps_, map) > 0;
   }
   static void reclaim(RecordMaps& state) { state.reclaim(); }
-
- private:
-  // Does nothing if the maps are finished. It does not count as a call by the override.
-  static Result<void> finish_maps(RecordMaps& state) {
-    const bool calls_base = state.record_base_was_finished_;
-    Result<void> finished = state.RecordMaps::finish_load();
-    state.record_base_was_finished_ = calls_base;
-    return finished;
-  }
 };
-// NOLINTEND(bugprone-parent-virtual-call)
 
 }  // namespace varve

@@ -15,7 +15,7 @@ namespace {
 constexpr std::size_t kReplyBasesMax = 8;
 
 std::uint64_t digest_of_name(std::string_view name, const ProgramState& program) {
-  return keyed_digest_of(as_bytes(name), program.residue().form_of(name));
+  return keyed_digest_of(as_bytes(name), program.form_of_checksum(name));
 }
 
 // Precondition: `part_count` is within the array.

@@ -30,6 +30,9 @@ SchemaInfo schema_of_machine(const StateMachine& machine) {
 }
 
 void reset_state_of(StateMachine& machine) {
+  // A timer that reset() sets must not name the last transaction of the old state.
+  detail::MachineHooks::of(machine).txid = TxId();
+  detail::MachineHooks::of(machine).wall_us = 0;
   if (auto* records = dynamic_cast<RecordMaps*>(&machine)) return RecordOverrides::reset(*records);
   machine.reset();
 }
@@ -51,6 +54,11 @@ void ProgramState::add_checksums(std::vector<PartChecksum>& parts) const {
   parts.erase(std::remove_if(parts.begin() + of_maps, parts.end(), is_repeat), parts.end());
 }
 // NOLINTEND(bugprone-parent-virtual-call)
+
+std::uint64_t ProgramState::form_of_checksum(std::string_view part) const {
+  const bool is_new = records_ != nullptr && RecordOverrides::has_new_checksum(*records_, part);
+  return residue_.form_of(part) + (is_new ? 2 : 0);
+}
 
 std::vector<SectionInfo> sections_of(StateMachine& machine) {
   SectionPlan declared;

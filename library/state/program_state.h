@@ -105,6 +105,8 @@ class ProgramState {
   // Calls the machine's add_checksums(). For a RecordState the result has the checksums of its
   // maps, even if the user's class overrides that function.
   void add_checksums(std::vector<PartChecksum>& parts) const;
+  // Two checksums of a part are comparable only if their forms are equal.
+  std::uint64_t form_of_checksum(std::string_view part) const;
   // The check that submitted transactions must pass. Null: the program has no schema.
   const std::shared_ptr<const SubmissionGate>& gate() const { return gate_; }
   const std::shared_ptr<Suspicions>& suspicions() const { return suspicions_; }

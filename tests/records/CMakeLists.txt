@@ -6,6 +6,7 @@ varve_test(records
     persistent_map_test.cc
     random_schema_test.cc
     record_lifetime_test.cc
+    record_overrides_test.cc
     record_state_test.cc
     schema_change_test.cc
     schema_of_test.cc
