@@ -68,7 +68,7 @@ target_compile_options(varve_flags INTERFACE
 target_compile_options(varve_flags INTERFACE
   $<$<AND:$<CXX_COMPILER_ID:GNU>,$<NOT:$<CONFIG:Debug>>>:-fno-semantic-interposition>)
 # With strict aliasing g++ 14.2 can free the text of an Error twice; see
-# tests/consumer/moved_result.cc. Users' programs get the flag too.
+# tests/platforms/consumer/moved_result.cc. Users' programs get the flag too.
 target_compile_options(varve_flags INTERFACE -fno-strict-aliasing)
 # No object file holds the path of the clone, so the compiler's cache serves every clone.
 target_compile_options(varve_flags INTERFACE -ffile-prefix-map=${PROJECT_SOURCE_DIR}/=)

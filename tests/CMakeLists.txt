@@ -11,35 +11,37 @@ endfunction()
 # The seams' simulated forms: one seed, one thread, repeatable to the byte.
 varve_library(sim
   SOURCES
-    sim/late_disk.cc
-    sim/paged_bytes.cc
-    sim/sim_clock.cc
-    sim/sim_connection.cc
-    sim/sim_crash.cc
-    sim/sim_directory.cc
-    sim/sim_disk.cc
-    sim/sim_disk_state.cc
-    sim/sim_fault.cc
-    sim/sim_file.cc
-    sim/sim_host_network.cc
-    sim/sim_inode.cc
-    sim/sim_listener.cc
-    sim/sim_machine.cc
-    sim/sim_machine_clock.cc
-    sim/sim_names.cc
-    sim/sim_network.cc
-    sim/sim_operation.cc
-    sim/sim_pipe.cc
-    sim/sim_port.cc
-    sim/sim_random.cc
-    sim/sim_route.cc
-    sim/sim_stream.cc
-    sim/sim_trace.cc
-    sim/sim_workers.cc
-    sim/sim_world.cc
+    support/sim/late_disk.cc
+    support/sim/paged_bytes.cc
+    support/sim/sim_clock.cc
+    support/sim/sim_connection.cc
+    support/sim/sim_crash.cc
+    support/sim/sim_directory.cc
+    support/sim/sim_disk.cc
+    support/sim/sim_disk_state.cc
+    support/sim/sim_fault.cc
+    support/sim/sim_file.cc
+    support/sim/sim_host_network.cc
+    support/sim/sim_inode.cc
+    support/sim/sim_listener.cc
+    support/sim/sim_machine.cc
+    support/sim/sim_machine_clock.cc
+    support/sim/sim_names.cc
+    support/sim/sim_network.cc
+    support/sim/sim_operation.cc
+    support/sim/sim_pipe.cc
+    support/sim/sim_port.cc
+    support/sim/sim_random.cc
+    support/sim/sim_route.cc
+    support/sim/sim_stream.cc
+    support/sim/sim_trace.cc
+    support/sim/sim_workers.cc
+    support/sim/sim_world.cc
   LINKS varve_base)
 
-file(GLOB test_folders RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*/CMakeLists.txt)
+# This file adds the folders of both levels, so one that lacks a tool does not hide those below it.
+file(GLOB test_folders RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} CONFIGURE_DEPENDS
+  */CMakeLists.txt */*/CMakeLists.txt)
 foreach(list ${test_folders})
   get_filename_component(folder ${list} DIRECTORY)
   add_subdirectory(${folder})
@@ -49,6 +51,7 @@ endforeach()
 # The directory of `varve` stands for all programs in it.
 foreach(list ${test_folders})
   get_filename_component(folder ${list} DIRECTORY)
+  string(REPLACE / _ folder ${folder})
   file(READ ${list} text)
   string(REPLACE "TARGET_FILE_DIR:varve>" "TARGET_FILE:varve TARGET_FILE:journalnode TARGET_FILE:kv
     TARGET_FILE:varve-demo TARGET_FILE:varve-bench TARGET_FILE:varve_manuals" text "${text}")

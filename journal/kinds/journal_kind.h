@@ -5,7 +5,7 @@
 //
 // A new kind needs a class with this interface, a row in the table of journal_kind.cc, and its
 // scheme in the address parser. It also needs a source and a target for moves in
-// journal/backup/move/journal_ends.cc, and a fixture in tests/ha/journal_kinds_test.cc.
+// journal/backup/move/journal_ends.cc, and a fixture in tests/library/journal_kinds_test.cc.
 //
 // Owns:    nothing: a kind has no state.
 // Threads: the event loop's. The table and the traits may be read from any thread.

@@ -7,7 +7,7 @@
 
 #include "base/kj_error.h"
 #include "base/real/real_network.h"
-#include "tests/sim/sim_world.h"
+#include "tests/support/sim/sim_world.h"
 
 namespace varve {
 namespace {

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "base/tasks.h"
-#include "tests/sim/sim_world.h"
+#include "tests/support/sim/sim_world.h"
 
 namespace varve {
 namespace {

@@ -5,7 +5,7 @@
 #include <set>
 
 #include "base/bytes.h"
-#include "tests/sim/sim_random.h"
+#include "tests/support/sim/sim_random.h"
 
 namespace varve {
 namespace {

@@ -10,7 +10,7 @@
 #include <stdexcept>
 
 #include "base/real/real_seams.h"
-#include "tests/sim/sim_world.h"
+#include "tests/support/sim/sim_world.h"
 #include "tests/support/temp_directory.h"
 
 namespace varve {

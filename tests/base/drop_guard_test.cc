@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "base/flag.h"
-#include "tests/sim/sim_world.h"
+#include "tests/support/sim/sim_world.h"
 #include "base/task.h"
 
 namespace varve {

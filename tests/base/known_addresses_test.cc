@@ -3,7 +3,7 @@
 
 #include <gmock/gmock.h>
 
-#include "tests/sim/sim_world.h"
+#include "tests/support/sim/sim_world.h"
 
 namespace varve {
 namespace {

@@ -1,10 +1,10 @@
-#include "tests/sim/paged_bytes.h"
+#include "tests/support/sim/paged_bytes.h"
 
 #include <gtest/gtest.h>
 
 #include <string>
 
-#include "tests/sim/sim_random.h"
+#include "tests/support/sim/sim_random.h"
 
 namespace varve {
 namespace {

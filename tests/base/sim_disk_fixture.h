@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
-#include "tests/sim/sim_disk.h"
-#include "tests/sim/sim_world.h"
+#include "tests/support/sim/sim_disk.h"
+#include "tests/support/sim/sim_world.h"
 
 namespace varve {
 

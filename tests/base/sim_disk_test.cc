@@ -1,4 +1,4 @@
-#include "tests/sim/sim_disk.h"
+#include "tests/support/sim/sim_disk.h"
 
 #include <gmock/gmock.h>
 

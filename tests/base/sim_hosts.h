@@ -7,7 +7,7 @@
 #include <string>
 #include <string_view>
 
-#include "tests/sim/sim_world.h"
+#include "tests/support/sim/sim_world.h"
 
 namespace varve {
 

@@ -1,4 +1,4 @@
-#include "tests/sim/sim_machine.h"
+#include "tests/support/sim/sim_machine.h"
 
 #include <gmock/gmock.h>
 

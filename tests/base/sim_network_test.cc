@@ -1,8 +1,8 @@
-#include "tests/sim/sim_network.h"
+#include "tests/support/sim/sim_network.h"
 
 #include <gtest/gtest.h>
 
-#include "tests/sim/sim_world.h"
+#include "tests/support/sim/sim_world.h"
 
 namespace varve {
 namespace {

@@ -1,4 +1,4 @@
-#include "tests/sim/sim_trace.h"
+#include "tests/support/sim/sim_trace.h"
 
 #include <map>
 #include <set>

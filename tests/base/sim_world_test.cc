@@ -1,4 +1,4 @@
-#include "tests/sim/sim_world.h"
+#include "tests/support/sim/sim_world.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

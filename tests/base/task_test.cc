@@ -5,7 +5,7 @@
 #include <stdexcept>
 
 #include "base/result.h"
-#include "tests/sim/sim_world.h"
+#include "tests/support/sim/sim_world.h"
 
 namespace varve {
 namespace {

@@ -5,7 +5,7 @@
 
 #include "checkpointer/checkpoint_pace.h"
 #include "fsimage/give_way.h"
-#include "tests/sim/sim_world.h"
+#include "tests/support/sim/sim_world.h"
 
 namespace varve {
 namespace {

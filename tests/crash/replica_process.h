@@ -16,7 +16,7 @@
 #include "library/state/submit_queue.h"
 #include "tests/crash/digest_ledger.h"
 #include "tests/crash/submission_record.h"
-#include "tests/sim/sim_world.h"
+#include "tests/support/sim/sim_world.h"
 #include "varve/engine.h"
 
 namespace varve {

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "tests/sim/sim_world.h"
+#include "tests/support/sim/sim_world.h"
 #include "editlog/format/segment_names.h"
 #include "editlog/segment/prepared_segment.h"
 #include "editlog/segment/segment_file.h"

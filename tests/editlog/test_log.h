@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "base/digest.h"
-#include "tests/sim/sim_world.h"
+#include "tests/support/sim/sim_world.h"
 #include "editlog/log/local_log.h"
 #include "tests/editlog/frame_source.h"
 

@@ -7,7 +7,7 @@
 #include <string>
 
 #include "base/result.h"
-#include "tests/sim/sim_world.h"
+#include "tests/support/sim/sim_world.h"
 #include "fsimage/image_directory.h"
 #include "fsimage/image_format.h"
 #include "fsimage/image_names.h"

@@ -1,8 +1,8 @@
 // Images that are received from another directory, as pieces of a file.
 #include <algorithm>
 
-#include "tests/sim/sim_fault.h"
 #include "tests/fsimage/image_fixture.h"
+#include "tests/support/sim/sim_fault.h"
 
 namespace varve {
 namespace {

@@ -21,7 +21,7 @@
 #include "tests/fuzz/reseal.h"
 #include "tests/fuzz/seeds.h"
 #include "tests/fuzz/the_world.h"
-#include "tests/ha/ledger_machine.h"
+#include "tests/library/ledger_machine.h"
 
 namespace varve::fuzz {
 namespace {

@@ -1,7 +1,7 @@
 // One simulated machine for all inputs: a thread has one event loop.
 #pragma once
 
-#include "tests/sim/sim_world.h"
+#include "tests/support/sim/sim_world.h"
 
 namespace varve::fuzz {
 

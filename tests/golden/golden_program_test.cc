@@ -7,9 +7,9 @@
 #include <vector>
 
 #include "base/bytes.h"
-#include "tests/ha/books.h"
-#include "tests/ha/crew.h"
-#include "tests/ha/jobs.h"
+#include "tests/library/books.h"
+#include "tests/library/crew.h"
+#include "tests/library/jobs.h"
 #include "tests/support/temp_directory.h"
 #include "tests/support/test_paths.h"
 #include "tests/tools/observatory_world.h"

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "base/deadline.h"
-#include "tests/sim/sim_world.h"
+#include "tests/support/sim/sim_world.h"
 #include "journal/node/journal_node.h"
 #include "journal/wire/node_connection.h"
 #include "tests/editlog/frame_source.h"

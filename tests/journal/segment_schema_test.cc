@@ -6,7 +6,7 @@
 
 #include <functional>
 
-#include "tests/sim/sim_world.h"
+#include "tests/support/sim/sim_world.h"
 #include "editlog/format/control.h"
 #include "journal/local/local_journal.h"
 #include "journal/shared/shared_journal.h"

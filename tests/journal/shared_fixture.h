@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "tests/sim/sim_world.h"
+#include "tests/support/sim/sim_world.h"
 #include "journal/shared/shared_journal.h"
 
 namespace varve {

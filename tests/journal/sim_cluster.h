@@ -11,7 +11,7 @@
 #include <utility>
 #include <vector>
 
-#include "tests/sim/sim_world.h"
+#include "tests/support/sim/sim_world.h"
 #include "journal/admin/quorum_format.h"
 #include "journal/node/journal_node.h"
 #include "journal/quorum/quorum_journal.h"

@@ -15,7 +15,7 @@
 #include <vector>
 
 #include "base/result.h"
-#include "tests/sim/sim_world.h"
+#include "tests/support/sim/sim_world.h"
 #include "fsimage/image_directory.h"
 #include "journal/node/copy/copy_images.h"
 #include "journal/node/copy/journal_copy.h"

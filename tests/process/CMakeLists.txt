@@ -26,7 +26,7 @@ add_library(hanging_disk_calls MODULE hanging_disk_calls.cc)
 
 varve_test(process
   SOURCES
-    ../upgrade/upgrade_test.cc
+    upgrade/upgrade_test.cc
     cluster_disks.cc
     journal_daemon.cc
     log_directories.cc

@@ -6,7 +6,7 @@
 #include <cstring>
 
 #include "base/bytes.h"
-#include "tests/sim/sim_random.h"
+#include "tests/support/sim/sim_random.h"
 
 namespace varve {
 

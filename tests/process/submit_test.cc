@@ -15,7 +15,7 @@
 #include <vector>
 
 #include "bench/cluster/cuttable_network.h"
-#include "tests/ha/ledger_machine.h"
+#include "tests/library/ledger_machine.h"
 #include "tests/process/child_process.h"
 #include "tests/support/temp_directory.h"
 #include "tests/support/test_paths.h"

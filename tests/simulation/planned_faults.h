@@ -7,9 +7,9 @@
 #include <utility>
 #include <vector>
 
-#include "tests/sim/sim_disk.h"
-#include "tests/sim/sim_random.h"
 #include "tests/simulation/fault_kinds.h"
+#include "tests/support/sim/sim_disk.h"
+#include "tests/support/sim/sim_random.h"
 
 namespace varve {
 

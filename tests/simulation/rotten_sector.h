@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "tests/sim/sim_disk.h"
+#include "tests/support/sim/sim_disk.h"
 
 namespace varve {
 

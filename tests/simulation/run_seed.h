@@ -6,8 +6,8 @@
 
 #include <cstdint>
 
-#include "tests/sim/sim_world.h"
 #include "tests/simulation/violation.h"
+#include "tests/support/sim/sim_world.h"
 
 namespace varve {
 

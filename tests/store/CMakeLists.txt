@@ -6,7 +6,7 @@ endif()
 
 if(TARGET varve_store_zk)
   target_sources(store_test PRIVATE refusing_zookeeper_test.cc zk_sessions_test.cc
-                                    ../zookeeper/name_service.cc)
+                                    zk/name_service.cc)
   add_dependencies(store_test varve_store_zk)
 endif()
 if(TARGET varve_http_objects)

@@ -15,8 +15,8 @@
 #include "store/store_address.h"
 #include "tests/store/fake_zookeeper.h"
 #include "tests/store/store_fixtures.h"
+#include "tests/store/zk/name_service.h"
 #include "tests/support/temp_directory.h"
-#include "tests/zookeeper/name_service.h"
 
 namespace varve {
 namespace {

@@ -4,7 +4,7 @@
 
 #include <vector>
 
-#include "tests/sim/sim_crash.h"
+#include "tests/support/sim/sim_crash.h"
 
 namespace varve {
 

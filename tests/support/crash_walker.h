@@ -15,9 +15,9 @@
 #include <string>
 #include <vector>
 
-#include "tests/sim/sim_world.h"
 #include "tests/support/crash_outcomes.h"
 #include "tests/support/exhaustive_stride.h"
+#include "tests/support/sim/sim_world.h"
 
 namespace varve {
 

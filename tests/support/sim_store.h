@@ -18,7 +18,7 @@
 #include "base/signal.h"
 #include "base/tasks.h"
 #include "store/store.h"
-#include "tests/sim/sim_world.h"
+#include "tests/support/sim/sim_world.h"
 
 namespace varve {
 

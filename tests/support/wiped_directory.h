@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "tests/sim/sim_disk.h"
+#include "tests/support/sim/sim_disk.h"
 
 namespace varve {
 

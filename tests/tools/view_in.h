@@ -3,7 +3,7 @@
 
 #include <functional>
 
-#include "tests/sim/sim_world.h"
+#include "tests/support/sim/sim_world.h"
 #include "tests/tools/printed.h"
 #include "tools/view/viewer.h"
 

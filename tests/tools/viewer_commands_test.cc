@@ -4,9 +4,9 @@
 #include <fstream>
 
 #include "base/check.h"
-#include "tests/journalnode/certificates.h"
-#include "tests/rm/samples.h"
+#include "tests/library/rm/samples.h"
 #include "tests/support/test_paths.h"
+#include "tests/tools/journalnode/certificates.h"
 #include "tests/tools/night_log.h"
 #include "tools/admin/replica_printer.h"
 #include "varve/embedded_node.h"

@@ -3,9 +3,9 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "tests/sim/sim_random.h"
 #include "tests/editlog/frame_source.h"
 #include "tests/support/forged_frames.h"
+#include "tests/support/sim/sim_random.h"
 
 namespace varve {
 namespace {

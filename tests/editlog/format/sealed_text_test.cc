@@ -4,7 +4,7 @@
 
 #include <string>
 
-#include "tests/sim/sim_world.h"
+#include "tests/support/sim/sim_world.h"
 
 namespace varve {
 namespace {

@@ -4,7 +4,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "tests/sim/sim_world.h"
+#include "tests/support/sim/sim_world.h"
 #include "editlog/format/control.h"
 
 namespace varve {

@@ -2,8 +2,8 @@
 // lives, and honest writers go on.
 #include <fmt/format.h>
 
-#include "tests/sim/sim_random.h"
 #include "tests/journal/node_fixture.h"
+#include "tests/support/sim/sim_random.h"
 
 namespace varve {
 namespace {

@@ -2,8 +2,8 @@
 
 #include <gtest/gtest.h>
 
-#include "tests/sim/sim_world.h"
 #include "tests/support/formats_document.h"
+#include "tests/support/sim/sim_world.h"
 
 namespace varve {
 namespace {

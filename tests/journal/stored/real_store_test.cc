@@ -7,7 +7,7 @@
 #include <random>
 
 #include "base/check.h"
-#include "tests/ha/ledger_machine.h"
+#include "tests/library/ledger_machine.h"
 #include "tests/process/child_process.h"
 #include "tests/store/real_store.h"
 #include "tests/support/temp_directory.h"

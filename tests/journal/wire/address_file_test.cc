@@ -8,8 +8,8 @@
 #include "base/known_addresses.h"
 #include "editlog/format/sealed_text.h"
 #include "journal/wire/node_connection.h"
-#include "tests/sim/sim_world.h"
 #include "tests/support/formats_document.h"
+#include "tests/support/sim/sim_world.h"
 #include "tests/support/test_paths.h"
 
 namespace varve {

@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 #include <kj/debug.h>
 
-#include "tests/sim/sim_world.h"
+#include "tests/support/sim/sim_world.h"
 #include "journal/wire/node_connection.h"
 
 namespace varve {

@@ -4,10 +4,10 @@
 // After gtest.
 #include <rapidcheck/gtest.h>
 
-#include "tests/sim/sim_world.h"
 #include "tests/editlog/frame_source.h"
 #include "tests/journal/raw_messages.h"
 #include "tests/journal/wire/recording_stream.h"
+#include "tests/support/sim/sim_world.h"
 
 namespace varve {
 namespace {

@@ -8,12 +8,12 @@
 #include <chrono>
 #include <string>
 
-#include "tests/sim/sim_world.h"
 #include "tests/simulation/cluster/cluster_checks.h"
 #include "tests/simulation/cluster/cluster_damage.h"
 #include "tests/simulation/cluster/cluster_machines.h"
 #include "tests/simulation/cluster/cluster_members.h"
 #include "tests/simulation/cluster/cluster_record.h"
+#include "tests/support/sim/sim_world.h"
 
 namespace varve {
 

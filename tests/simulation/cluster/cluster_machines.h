@@ -10,10 +10,10 @@
 #include <string>
 #include <vector>
 
-#include "tests/sim/sim_world.h"
 #include "tests/simulation/cluster/cluster_node.h"
 #include "tests/simulation/cluster/cluster_record.h"
 #include "tests/simulation/cluster/cluster_rm.h"
+#include "tests/support/sim/sim_world.h"
 
 namespace varve {
 

@@ -5,7 +5,7 @@
 #include <optional>
 #include <string>
 
-#include "tests/sim/sim_world.h"
+#include "tests/support/sim/sim_world.h"
 #include "base/tasks.h"
 #include "journal/node/journal_node.h"
 #include "tests/simulation/cluster/cluster_history.h"

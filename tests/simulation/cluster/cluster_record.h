@@ -7,9 +7,9 @@
 #include <cstddef>
 #include <string>
 
-#include "tests/sim/sim_world.h"
 #include "tests/simulation/cluster/cluster_history.h"
 #include "tests/simulation/cluster/cluster_simulation.h"
+#include "tests/support/sim/sim_world.h"
 
 namespace varve {
 

@@ -10,7 +10,7 @@
 #include <string>
 #include <utility>
 
-#include "tests/sim/sim_world.h"
+#include "tests/support/sim/sim_world.h"
 #include "base/tasks.h"
 #include "journal/quorum/quorum_journal.h"
 #include "journal/quorum/quorum_reader.h"

@@ -1,8 +1,8 @@
 // What a seed draws for the disks and processes of a simulated cluster.
 #pragma once
 
-#include "tests/sim/sim_disk.h"
-#include "tests/sim/sim_random.h"
+#include "tests/support/sim/sim_disk.h"
+#include "tests/support/sim/sim_random.h"
 #include "journal/node/journal_node.h"
 #include "journal/quorum/quorum_journal.h"
 

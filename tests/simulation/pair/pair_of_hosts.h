@@ -16,8 +16,8 @@
 #include <vector>
 
 #include "journal/admin/member_change.h"
-#include "tests/ha/sim_replica.h"
 #include "tests/journal/sim_cluster.h"
+#include "tests/library/sim_replica.h"
 #include "tests/support/sim_store.h"
 
 namespace varve {

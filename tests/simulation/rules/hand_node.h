@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "tests/sim/sim_world.h"
+#include "tests/support/sim/sim_world.h"
 #include "base/task.h"
 #include "base/tasks.h"
 #include "journal/wire/stream_channel.h"

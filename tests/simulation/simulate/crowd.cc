@@ -13,7 +13,7 @@
 #include <string>
 #include <vector>
 
-#include "tests/ha/sim_submitters.h"
+#include "tests/library/sim_submitters.h"
 #include "tests/simulation/simulate/faults.h"
 #include "tests/simulation/simulate/stage.h"
 

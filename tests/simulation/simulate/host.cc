@@ -10,7 +10,7 @@
 #include "library/api/options.h"
 #include "library/api/replica_start.h"
 #include "library/api/validation.h"
-#include "tests/ha/sim_submitters.h"
+#include "tests/library/sim_submitters.h"
 #include "tests/simulation/simulate/stage.h"
 
 namespace varve::sim {

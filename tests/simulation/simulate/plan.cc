@@ -5,8 +5,8 @@
 #include <map>
 
 #include "base/result.h"
-#include "tests/sim/sim_random.h"
 #include "tests/simulation/simulate/coverage.h"
+#include "tests/support/sim/sim_random.h"
 
 namespace varve::sim {
 namespace {

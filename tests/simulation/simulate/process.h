@@ -18,8 +18,8 @@
 
 #include "base/task.h"
 #include "base/tasks.h"
-#include "tests/sim/late_disk.h"
-#include "tests/sim/sim_machine.h"
+#include "tests/support/sim/late_disk.h"
+#include "tests/support/sim/sim_machine.h"
 #include "tests/support/sim_pages.h"
 
 namespace varve::sim {

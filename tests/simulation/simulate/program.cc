@@ -5,7 +5,7 @@
 #include <stdexcept>
 
 #include "base/bytes.h"
-#include "tests/ha/books.h"
+#include "tests/library/books.h"
 #include "tests/simulation/simulate/stage.h"
 #include "tests/simulation/simulate/workers.h"
 

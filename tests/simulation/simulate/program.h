@@ -1,5 +1,5 @@
 // The builds of the user's program, and which one each host has. They use the schemas of
-// tests/ha/books.h. A transaction is a text, but one of the new operation is a message.
+// tests/library/books.h. A transaction is a text, but one of the new operation is a message.
 //
 // Checks: no build applies an operation that it lacks, and all apply a transaction by one version.
 #pragma once

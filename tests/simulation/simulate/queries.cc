@@ -9,7 +9,7 @@
 #include <string>
 #include <variant>
 
-#include "tests/ha/sim_submitters.h"
+#include "tests/library/sim_submitters.h"
 #include "tests/simulation/simulate/stage.h"
 
 namespace varve::sim {

@@ -17,13 +17,13 @@
 #include <vector>
 
 #include "base/signal.h"
-#include "tests/sim/sim_world.h"
 #include "tests/simulation/simulate/coverage.h"
 #include "tests/simulation/simulate/history.h"
 #include "tests/simulation/simulate/host.h"
 #include "tests/simulation/simulate/plan.h"
 #include "tests/simulation/simulate/program.h"
 #include "tests/simulation/simulate/site.h"
+#include "tests/support/sim/sim_world.h"
 #include "tests/support/sim_store.h"
 
 namespace varve::sim {

@@ -17,8 +17,8 @@
 
 #include "journal/health/active_page.h"
 #include "journal/kinds/replica_survey.h"
-#include "tests/ha/sim_submitters.h"
 #include "tests/journal/sim_cluster.h"
+#include "tests/library/sim_submitters.h"
 #include "tests/support/sim_store.h"
 #include "tests/tools/printed.h"
 #include "tools/admin/client_way.h"

@@ -14,8 +14,8 @@
 #include <vector>
 
 #include "editlog/format/log_level.h"
-#include "tests/ha/sim_replica.h"
 #include "tests/journal/sim_cluster.h"
+#include "tests/library/sim_replica.h"
 #include "tests/support/sim_store.h"
 #include "tests/support/test_paths.h"
 #include "tests/tools/printed.h"

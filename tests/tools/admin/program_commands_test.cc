@@ -1,5 +1,5 @@
 // The commands of `varve ha` for a user's program, on each kind of journal in the simulation.
-#include "tests/ha/books_replicas.h"
+#include "tests/library/books_replicas.h"
 #include "tests/tools/printed.h"
 #include "tools/admin/commands.h"
 #include "tools/admin/skip_command.h"

@@ -9,8 +9,8 @@
 #include <string>
 
 #include "base/tasks.h"
-#include "tests/ha/sim_replica.h"
 #include "tests/journal/sim_cluster.h"
+#include "tests/library/sim_replica.h"
 #include "tests/tools/printed.h"
 #include "tools/admin/commands.h"
 

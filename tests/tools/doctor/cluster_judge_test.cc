@@ -13,7 +13,7 @@
 
 #include "journal/health/judge.h"
 #include "library/api/replica_pages.h"
-#include "tests/journalnode/status_samples.h"
+#include "tests/tools/journalnode/status_samples.h"
 #include "tools/admin/replica_printer.h"
 
 namespace varve {

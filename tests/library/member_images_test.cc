@@ -1,0 +1,179 @@
+// Resource managers whose images are on the journal nodes too.
+#include <gtest/gtest.h>
+
+#include "journal/wire/image_client.h"
+#include "library/state/state_recovery.h"
+#include "tests/library/sim_quorum_rm.h"
+
+namespace varve {
+namespace {
+
+using std::chrono::seconds;
+
+// The first node. It is asked once in the moment between two of its images.
+class HolderBetweenImages final : public ImageHolders {
+ public:
+  HolderBetweenImages(Seams seams, const Journal& journal)
+      : seams_(seams), journal_{SimCluster::kJournal, journal.namespace_id(), journal.lineage()} {}
+
+  Task<Result<std::vector<Offer>>> offers(bool /*needed*/) override {
+    std::vector<Offer> offers;
+    if (!std::exchange(was_asked_, true)) co_return offers;
+    CO_ASSIGN_OR_RETURN(const std::vector<wire::HeldImage> held,
+                        co_await ask_for_images(seams_, node_, journal_, TxId{0}, seconds(5)));
+    offers.push_back({held.front().position, node_, held.front().bytes});
+    co_return offers;
+  }
+  Task<Result<void>> send(ImageDirectory&, ImagePoint, std::uint64_t) override { co_return ok(); }
+  Task<Result<void>> fetch(Offer offer, ImageDirectory& into) override {
+    CO_ASSIGN_OR_RETURN(
+        kj::Own<ImageDownload> download,
+        co_await ImageDownload::open(seams_, node_, journal_, offer.position.txid, seconds(5)));
+    CO_TRY(co_await into.receive(offer.position, download->pieces(), {}));
+    co_return ok();
+  }
+
+ private:
+  Seams seams_;
+  const JournalIdentity journal_;
+  const std::string node_ = SimCluster::address_of(1);
+  bool was_asked_ = false;
+};
+
+class MemberImagesTest : public ::testing::Test {
+ protected:
+  void SetUp() override {
+    cluster_.start_all();
+    cluster_.format();
+    for (SimQuorumRm* rm : {&rm_, &other_}) {
+      rm->options.segment_bytes_max = 64u << 10;
+      rm->options.extra_transactions_kept = 0;
+    }
+  }
+  void pass(std::chrono::nanoseconds time) { cluster_.world().run_for(time); }
+  void start(SimQuorumRm& rm) {
+    const auto started = rm.start();
+    ASSERT_TRUE(started) << started.error().text();
+  }
+  // Until the log does not go back to its first transaction any more.
+  void live_for_long(SimQuorumRm& rm) {
+    for (int i = 0; i < 4; ++i) {
+      rm.submit_many(300, 500);
+      rm.settle();
+      ASSERT_TRUE(rm.checkpoint());
+      pass(seconds(3));  // until every node has the image
+    }
+    for (unsigned node = 1; node <= 3; ++node)
+      ASSERT_GT(cluster_.copy(node).log()->start().position.txid, TxId{0}) << node;
+  }
+  std::vector<std::string> images_of(unsigned rm) {
+    return cluster_.world().machine("rm" + std::to_string(rm)).disk().list("/rm/images");
+  }
+  // An empty machine opens the journal, and loads an image of the directory that `make` gives.
+  template <typename Make>
+  std::string outcome_of_loading_from(const Make& make) {
+    SimWorld& world = cluster_.world();
+    const Seams seams = cluster_.client(2);
+    auto journal = world.wait(QuorumJournal::open(seams, cluster_.url(), {})).value();
+    auto directory = world.wait(seams.disk.create_directory("/rm/images")).value();
+    auto own = world.wait(ImageDirectory::open(seams, kj::mv(directory), journal->namespace_id()));
+    auto images = make(seams, kj::mv(own).value(), *journal);
+    LedgerMachine ledger;
+    LiveState state(ledger);
+    const SkippedTransactions none;
+    const auto loaded = world.wait(load_newest_image(seams, images, *journal, state, none));
+    return loaded ? "loaded" : std::string(to_string(loaded.error().code()));
+  }
+  // The same with the images of the nodes, after `meanwhile`.
+  std::string outcome_of_loading(const std::function<void()>& meanwhile) {
+    return outcome_of_loading_from([&](Seams seams, kj::Own<ImageDirectory> own, Journal& journal) {
+      meanwhile();
+      return MemberImages(seams, kj::mv(own), journal, SimCluster::kJournal);
+    });
+  }
+
+  SimCluster cluster_;
+  SimQuorumRm rm_{cluster_};
+  SimQuorumRm other_{cluster_, 2};
+};
+
+TEST_F(MemberImagesTest, an_empty_machine_takes_over_with_an_image_of_a_node) {
+  start(rm_);
+  live_for_long(rm_);
+  const std::vector<std::string> left = rm_.state();
+  rm_.kill();
+  start(other_);
+  EXPECT_EQ(other_.state(), left);
+  EXPECT_EQ(images_of(2).size(), 1u);
+}
+
+TEST_F(MemberImagesTest, silent_nodes_do_not_mean_that_the_image_is_lost) {
+  start(rm_);
+  live_for_long(rm_);
+  EXPECT_EQ(outcome_of_loading([this] { cluster_.stop_all(); }), "io");
+}
+
+TEST_F(MemberImagesTest, newer_images_do_not_mean_that_the_image_is_lost) {
+  start(rm_);
+  live_for_long(rm_);
+  EXPECT_EQ(outcome_of_loading([this] { live_for_long(rm_); }), "loaded");
+}
+
+TEST_F(MemberImagesTest, an_image_that_comes_during_the_search_is_loaded) {
+  start(rm_);
+  live_for_long(rm_);
+  const auto between_images = [](Seams seams, kj::Own<ImageDirectory> own, Journal& journal) {
+    return CachedImages(seams, kj::mv(own), journal, kj::heap<HolderBetweenImages>(seams, journal),
+                        {});
+  };
+  EXPECT_EQ(outcome_of_loading_from(between_images), "loaded");
+}
+
+TEST_F(MemberImagesTest, a_machine_that_was_away_for_long_takes_over_too) {
+  start(other_);
+  other_.submit_many(10);
+  other_.settle();
+  ASSERT_TRUE(other_.checkpoint());
+  other_.kill();
+  start(rm_);
+  live_for_long(rm_);
+  const std::vector<std::string> left = rm_.state();
+  rm_.kill();
+  start(other_);
+  EXPECT_EQ(other_.state(), left);
+  EXPECT_EQ(images_of(2).size(), 1u) << "the log does not go on from the old one any more";
+}
+
+TEST_F(MemberImagesTest, rotten_images_are_replaced_by_those_of_the_nodes) {
+  start(rm_);
+  live_for_long(rm_);
+  const std::vector<std::string> left = rm_.state();
+  rm_.kill();
+  for (const std::string& name : images_of(1))
+    cluster_.world().machine("rm1").disk().flip_bits("/rm/images/" + name, 10'000);
+  start(rm_);
+  EXPECT_EQ(rm_.state(), left);
+}
+
+// As after an upgrade from a version that kept images on the resource managers only.
+TEST_F(MemberImagesTest, what_a_last_life_has_not_sent_is_sent_by_the_next) {
+  start(rm_);
+  rm_.submit_many(100);
+  rm_.settle();
+  for (unsigned node = 1; node <= 3; ++node)
+    cluster_.machine(node).disk().set_capacity(1);  // no room for images
+  ASSERT_TRUE(rm_.checkpoint());
+  pass(seconds(1));
+  rm_.kill();
+  for (unsigned node = 1; node <= 3; ++node) {
+    EXPECT_TRUE(cluster_.copy(node).images().all().empty()) << node;
+    cluster_.machine(node).disk().set_capacity(std::nullopt);
+  }
+  start(rm_);
+  pass(seconds(5));
+  for (unsigned node = 1; node <= 3; ++node)
+    EXPECT_EQ(cluster_.copy(node).images().all().size(), 1u) << node;
+}
+
+}  // namespace
+}  // namespace varve

@@ -1,0 +1,289 @@
+// A service from its file, and a client from its profile.
+#include "varve/service.h"
+
+#include <fmt/format.h>
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <csignal>
+#include <filesystem>
+#include <fstream>
+#include <future>
+#include <sstream>
+#include <thread>
+
+#include "base/bytes.h"
+#include "base/real/real_seams.h"
+#include "library/api/replica_pages.h"
+#include "tests/library/ledger_machine.h"
+#include "tests/support/page_client.h"
+#include "tests/support/temp_directory.h"
+#include "tests/support/test_paths.h"
+#include "tests/tools/journalnode/certificates.h"
+#include "varve/client.h"
+
+namespace varve {
+namespace {
+
+using ::testing::ElementsAre;
+using ::testing::HasSubstr;
+
+class ServiceTest : public ::testing::Test {
+ protected:
+  // In `text` the sign @ stands for the test's directory.
+  std::string write(std::string text, const std::string& name = "service.toml") const {
+    for (std::size_t at = 0; (at = text.find('@', at)) != text.npos; at += directory_.path().size())
+      text.replace(at, 1, directory_.path());
+    std::ofstream(directory_.path(name)) << text;
+    return directory_.path(name);
+  }
+  std::string refusal(const std::string& text) const {
+    const auto options = ServiceOptions::read(write(text));
+    return options ? "taken" : options.error().text();
+  }
+  ServiceOptions small(const std::string& text) const {
+    ServiceOptions options =
+        ServiceOptions::read(
+            write(text + "\n[log]\nsegment_bytes = '1MiB'\ndisk_reserve_bytes = 0"))
+            .value();
+    options.engine.log = nullptr;
+    return options;
+  }
+  void start(const ServiceOptions& options) {
+    auto started = Service::start(options, state_);
+    ASSERT_TRUE(started) << started.error().text();
+    service_ = std::move(*started);
+  }
+  std::string metrics() const {
+    RealSeams real;
+    return testing::fetch_page(real, fmt::format("127.0.0.1:{}", service_->http_port()), "/metrics",
+                               std::chrono::seconds(10));
+  }
+  static auto action_of(int number) {
+    struct sigaction action {};
+    ::sigaction(number, nullptr, &action);
+    return action.sa_handler;
+  }
+
+  TempDirectory directory_;
+  LedgerMachine state_;
+  std::unique_ptr<Service> service_;
+};
+
+TEST_F(ServiceTest, names_the_line_of_what_is_wrong) {
+  EXPECT_THAT(refusal("journal = 'memory:a'\n[replica]\nwritters = []"),
+              HasSubstr("service.toml:3: unknown key 'replica.writters'; the nearest known is "
+                        "replica.writers"));
+  EXPECT_THAT(refusal("\njournal = 'qourum://a:1/b'"), HasSubstr("service.toml:2: journal: "));
+  EXPECT_THAT(refusal("journal = 'memory:a'\nreplica.listen = '0.0.0.0:1'"),
+              HasSubstr(":2: replica.listen: expected a loopback address"));
+  EXPECT_THAT(refusal("journal = 'memory:a'\nhttp = '0.0.0.0:1'"),
+              HasSubstr(":2: http: expected a loopback address"));
+  EXPECT_THAT(refusal("journal = 'memory:a'\nreplica.readers = ['a']"), HasSubstr("need TLS"));
+  EXPECT_THAT(refusal("dir = 'a'"), HasSubstr("journal (not set)"));
+  EXPECT_THAT(refusal("journal = 'quorum://a:1/b'"), HasSubstr("dir (not set)"));
+  EXPECT_THAT(refusal("journal = 'shared:///a'"), HasSubstr("replica.images (not set)"));
+  EXPECT_EQ(ServiceOptions::read(directory_.path("absent")).error().code(), ErrorCode::kIo);
+}
+
+TEST_F(ServiceTest, has_a_node_only_where_one_is_needed) {
+  const ServiceOptions quorum = small(
+      "dir = '/d'\nname = 'one'\njournal = 'quorum://a:1/b'\nlimits.connections_max = 9\n"
+      "scrub.interval_h = 2\nreplica.listen = 'localhost:0'");
+  ASSERT_TRUE(quorum.node);
+  EXPECT_EQ(quorum.node->connections_max, 9U);
+  EXPECT_EQ(quorum.node->scrub_interval, std::chrono::hours(2));
+  EXPECT_EQ(quorum.engine.image_directory, "/d/.images");
+  EXPECT_EQ(quorum.replica.name, "one");
+  EXPECT_TRUE(quorum.replica.forward);
+  EXPECT_FALSE(small("dir = '/d'\njournal = 'quorum://a:1/b'\nreplica.node = false").node);
+  for (const char* journal :
+       {"file:///j", "shared:///j", "zk://a:1/j", "s3://bucket/j", "memory:j"})
+    EXPECT_FALSE(small(fmt::format("dir = '/d'\njournal = '{}'", journal)).node) << journal;
+}
+
+TEST_F(ServiceTest, takes_checkpoints_and_retention_from_its_file) {
+  const ServiceOptions options = small(
+      "journal = 'file://@/journal'\n[replica]\ncheckpoint_transactions = 3\nimages_kept = 5\n"
+      "checkpoint_interval_ms = '10m'\nextra_bytes_kept = '2GiB'\nbackup_history_s = '30d'\n"
+      "listen = '127.0.0.1:0'\nreplicas = ['127.0.0.1:1']\nforward = false");
+  EXPECT_EQ(options.engine.images_kept, 5U);
+  EXPECT_EQ(options.engine.checkpoint_interval, std::chrono::minutes(10));
+  EXPECT_EQ(options.engine.extra_bytes_kept, 2ULL << 30);
+  EXPECT_TRUE(options.engine.backup_history == std::chrono::days(30));
+  EXPECT_FALSE(options.replica.forward);
+  ASSERT_NO_FATAL_FAILURE(start(options));
+  for (int i = 0; i < 3; ++i) EXPECT_TRUE(service_->replica().submit(as_bytes("one")).get());
+  const auto image = [this] { return service_->replica().status().checkpoint.succeeded; };
+  for (int i = 0; i < 6000 && image() == 0; ++i)
+    std::this_thread::sleep_for(std::chrono::milliseconds(10));
+  EXPECT_GT(image(), 0U);
+}
+
+TEST_F(ServiceTest, leads_at_once_on_a_directory_and_serves_metrics_without_a_node) {
+  start(small("journal = 'file://@/journal'\nhttp = '127.0.0.1:0'"));
+  EXPECT_EQ(service_->node(), nullptr);
+  EXPECT_TRUE(service_->replica().submit(as_bytes("one")).get());
+  EXPECT_THAT(metrics(), HasSubstr("\nvarve_replica_active 1\n"));
+  EXPECT_TRUE(service_->reload());
+  EXPECT_TRUE(service_->stop());
+  EXPECT_TRUE(service_->wait());
+  EXPECT_THAT(state_.entries(), ElementsAre("one"));
+}
+
+TEST_F(ServiceTest, takes_a_client_of_a_profile_on_a_shared_directory) {
+  const std::string journal = "journal = 'shared://@/journal?elect=yes'\n";
+  start(small(journal + "dir = '@/own'\nreplica.listen = '127.0.0.1:0'"));
+  const auto client = Client::from_profile(write(journal, "profile.toml"));
+  ASSERT_TRUE(client) << client.error().text();
+  EXPECT_EQ((*client)->submit(as_bytes("one")).value().reply.code, 1U);
+}
+
+TEST_F(ServiceTest, releases_its_node_when_the_replica_cannot_start) {
+  ServiceOptions options =
+      small("dir = '@/node'\nlisten = '127.0.0.1:0'\nhttp = ''\njournal = 'quorum://a:1/b'");
+  options.replica.listen = "nowhere";
+  EXPECT_THAT(Service::start(options, state_).error().text(), HasSubstr("nowhere"));
+  const auto other = EmbeddedNode::start(*options.node);
+  ASSERT_TRUE(other);
+  EXPECT_THAT(Service::start(options, state_).error().text(), HasSubstr("set node = false"));
+}
+
+TEST_F(ServiceTest, follows_the_names_in_its_file_and_keeps_those_of_the_program) {
+  const testing::Certificates certificates;
+  certificates.make("localhost", "localhost", "ca");
+  const TlsFiles own = certificates.files("localhost");
+  const auto with_writers = [&](const char* names) {
+    return fmt::format(
+        "journal = 'file://@/journal'\n[tls]\ncertificate = '{}'\nkey = '{}'\nauthorities = '{}'\n"
+        "[replica]\nlisten = 'localhost:0'\nwriters = [{}]",
+        own.certificate, own.key, own.authorities, names);
+  };
+  const auto may_submit = [&](const char* name) {
+    ClientOptions options;
+    options.tls = certificates.files(name);
+    options.replicas = {fmt::format("localhost:{}", service_->replica().port())};
+    const auto done = Client::open(options).value()->submit(as_bytes("one"));
+    if (!done) {
+      EXPECT_EQ(done.error().code(), ErrorCode::kPermission) << done.error().text();
+    }
+    return done.has_value();
+  };
+  ServiceOptions options = small(with_writers("'localhost'"));
+  options.replica.writers.emplace_back("j1");
+  start(options);
+  EXPECT_FALSE(may_submit("rm1"));
+
+  write(with_writers("'rm1'"));
+  EXPECT_TRUE(service_->reload());
+  EXPECT_TRUE(may_submit("rm1"));
+  EXPECT_TRUE(may_submit("j1"));
+  EXPECT_FALSE(may_submit("localhost"));
+
+  for (const std::string& wrong : {with_writers("1"), std::string()}) {
+    write(wrong);
+    EXPECT_FALSE(service_->reload());
+    EXPECT_TRUE(may_submit("rm1"));
+  }
+}
+
+TEST_F(ServiceTest, handles_signals_only_while_it_is_asked_to) {
+  const auto before = action_of(SIGTERM);
+  for (const bool by_signal : {true, false}) {
+    start(small("journal = 'memory:service'"));
+    EXPECT_EQ(action_of(SIGTERM), before);
+    const auto of_hangup = action_of(SIGHUP);
+    auto running = std::async(std::launch::async, [this] { return service_->run_until_signal(); });
+    while (action_of(SIGHUP) == of_hangup) std::this_thread::yield();
+    EXPECT_EQ(service_->run_until_signal().error().code(), ErrorCode::kBusy);
+    std::raise(SIGHUP);
+    EXPECT_TRUE(service_->replica().submit(as_bytes("one")).get());
+    EXPECT_TRUE(by_signal ? std::raise(SIGTERM) == 0 : service_->stop().has_value());
+    EXPECT_TRUE(running.get());
+    EXPECT_EQ(service_->replica().status().role, Status::Role::kClosed);
+    EXPECT_EQ(action_of(SIGTERM), before);
+    service_ = nullptr;
+    state_.reset();
+  }
+}
+
+TEST_F(ServiceTest, a_start_that_waits_survives_sighup_and_ends_at_sigterm) {
+  ServiceOptions options = small("journal = 'file://@/journal'");
+  options.engine.create_if_missing = false;
+  bool has_heard_hangup = false;
+  options.engine.log = [&](LogLevel, std::string_view line) {
+    if (line.starts_with("waiting for the journal")) std::raise(SIGHUP);
+    if (line.starts_with("still starting")) has_heard_hangup = std::raise(SIGTERM) == 0;
+  };
+  const auto before = action_of(SIGTERM);
+  EXPECT_TRUE(Service::run_as_main(options, state_));
+  EXPECT_TRUE(has_heard_hangup);
+  EXPECT_EQ(action_of(SIGTERM), before);
+}
+
+TEST_F(ServiceTest, runs_work_beside_it_and_tells_why_a_start_fails) {
+  ServiceOptions options = small("journal = 'file://@/journal'");
+  int commits = 0;
+  const auto work = [&](Service& service, const std::stop_token& stop) {
+    if (service.replica().submit(as_bytes("one")).get()) ++commits;
+    std::raise(SIGINT);
+    while (!stop.stop_requested()) std::this_thread::yield();
+  };
+  EXPECT_TRUE(Service::run_as_main(options, state_, work));
+  options.http = "no address";
+  EXPECT_EQ(Service::run_as_main(options, state_, work).error().code(),
+            ErrorCode::kInvalidArgument);
+  EXPECT_EQ(commits, 1);
+}
+
+TEST_F(ServiceTest, active_reads_and_resigns_through_its_reign_and_no_later_one) {
+  ServiceOptions options = small("journal = 'file://@/journal'");
+  std::promise<Reign> resigned;
+  std::future<Reign> when_resigned = resigned.get_future();
+  options.replica.active = [&, is_first = true](const Reign& reign) mutable {
+    if (!std::exchange(is_first, false)) return;
+    const TxId written = reign.submit(as_bytes("one")).get().value().txid;
+    EXPECT_GE(reign.view().value().txid(), written);
+    EXPECT_TRUE(reign.resign("it cannot work"));
+    resigned.set_value(reign);
+  };
+  ASSERT_NO_FATAL_FAILURE(start(options));
+  const Reign old = when_resigned.get();
+  const Reign next = service_->replica().lead().value();
+  EXPECT_GT(next.epoch(), old.epoch());
+  EXPECT_TRUE(old.resign("too late"));
+  EXPECT_EQ(old.view().error().code(), ErrorCode::kNotActive);
+  EXPECT_TRUE(next.view());
+  service_ = nullptr;
+  EXPECT_EQ(next.view().error().code(), ErrorCode::kNotActive);
+}
+
+TEST_F(ServiceTest, reads_a_profile_with_paths_from_its_folder) {
+  const auto read = [this](const std::string& text) {
+    return ClientOptions::read(write(text, "profile.toml"));
+  };
+  EXPECT_EQ(read("tls.key = 'my.key'").value().tls.key, directory_.path("my.key"));
+  EXPECT_THAT(read("\njornal = 'x'").error().text(), HasSubstr("profile.toml:2: unknown key"));
+  std::string key = "a";
+  for (int i = 0; i < 30'000; ++i) key += ".a";
+  EXPECT_THAT(read(key + " = 1").error().text(), HasSubstr("profile.toml:1: expected at most 256"));
+  EXPECT_EQ(ClientOptions::read(directory_.path("absent")).error().code(), ErrorCode::kIo);
+}
+
+TEST(ReplicaMetrics, stand_in_the_document) {
+  std::ostringstream document;
+  document << std::ifstream(source_path("docs/reference/metrics.md")).rdbuf();
+  std::istringstream lines(replica_metrics({}, {}));
+  int families = 0;
+  for (std::string line; std::getline(lines, line);) {
+    if (!line.starts_with("# HELP ")) continue;
+    const std::size_t end = line.find(' ', 7);
+    EXPECT_THAT(document.str(), HasSubstr("| `" + line.substr(7, end - 7) + "` |"));
+    EXPECT_THAT(document.str(), HasSubstr("|" + line.substr(end) + " |"));
+    ++families;
+  }
+  EXPECT_GT(families, 10);
+}
+
+}  // namespace
+}  // namespace varve

@@ -1,0 +1,238 @@
+// The rules of timers (docs/internals/protocol.md) and of calls (submission-protocol.md), by name.
+#include "base/late_handshakes.h"
+#include "editlog/format/log_level.h"
+#include "journal/kinds/replica_survey.h"
+#include "library/timers/countdown.h"
+#include "tests/library/crew_hosts.h"
+
+namespace varve {
+namespace {
+
+using namespace std::chrono_literals;
+
+class TimerRules : public ::testing::Test, public CrewHosts {
+ protected:
+  Result<Answer> heartbeat(const std::string& key, const std::string& claims = "") {
+    return answer_of([&](QueryCompletion done) {
+      client->call(crew::request("", key), std::move(done), claims);
+    });
+  }
+  bool renews(const std::string& key) { return heartbeat(key).value().reply.code == 1; }
+  Time until_expired(const std::string& key) {
+    return until([&] { return state().rank_of(key) > 0; });
+  }
+  void slow_down_commits() {
+    for (const unsigned node : {1U, 2U, 3U})
+      cluster.machine(node).disk().set_latency({.sync = 400ms});
+  }
+};
+
+TEST_F(TimerRules, R105_a_renewal_keeps_the_lease_and_is_not_logged) {
+  commit("lease", "w", 3000);
+  pass(1s);
+  const TxId before = servers.at(leader())->replica().core().applied();
+  for (int i = 0; i < 5; ++i) {
+    pass(1500ms);
+    EXPECT_TRUE(renews("w"));
+  }
+  EXPECT_EQ(servers.at(leader())->replica().core().applied(), before);
+  EXPECT_GE(until_expired("w"), 2998ms);
+  EXPECT_FALSE(renews("w"));
+}
+
+TEST_F(TimerRules, R105_a_leader_without_its_lease_renews_nothing) {
+  commit("lease", "w", 3000);
+  cut_from_nodes(leader());
+  pass(500ms);
+  EXPECT_FALSE(state().timers.renew("w"));
+  EXPECT_TRUE(renews("w")) << "at the next leader";
+}
+
+TEST_F(TimerRules, R106_a_new_term_gives_the_duration_and_one_election_timeout) {
+  commit("lease", "w", 3000);
+  pass(2s);
+  for (const std::size_t host : {0U, 1U, 2U}) kill(host);
+  pass(12s);
+  start(0);
+  leader();
+  EXPECT_NEAR(until_expired("w") / 1ms, 5050, 51);
+}
+
+TEST_F(TimerRules, R107_a_leader_that_was_frozen_begins_again) {
+  commit("lease", "w", 3000);
+  pass(2s);
+  SimMachine& frozen = machine(leader());
+  frozen.suspend();
+  pass(1500ms);
+  frozen.resume();
+  EXPECT_NEAR(until_expired("w") / 1ms, 5100, 150);
+}
+
+TEST_F(TimerRules, R107_calls_that_wait_or_are_turned_away_hold_the_clock_back) {
+  LeaseClock clock(world().clock(), nullptr);
+  for (int i = 0; i < 20; ++i, pass(50ms)) clock.look({}, 2s);
+  EXPECT_EQ(clock.look({.oldest_age = 700ms}, 2s), 250ms);
+  EXPECT_EQ(clock.look({.turned_away = 1}, 2s), std::nullopt);
+  EXPECT_EQ(clock.floor().time, 3s);
+}
+
+TEST_F(TimerRules, R107_no_lease_expires_while_clients_wait_for_handshakes) {
+  commit("lease", "w", 1000);
+  for (int i = 0; i < 5; ++i, pass(1s)) ++late_handshakes;
+  EXPECT_TRUE(renews("w"));
+}
+
+TEST_F(TimerRules, R108_the_timers_of_a_term_end_with_it) {
+  commit("lease", "w", 1000);
+  pass(850ms);
+  const std::size_t old = leader();
+  cut_from_nodes(old);  // its leader lease lasts until it has framed the expiry
+  for (int i = 0; i < 8; ++i, pass(500ms)) {
+    EXPECT_TRUE(renews("w"));
+    world().network().heal_all(SimHeal::kDeliver);
+  }
+  EXPECT_NE(leader(), old);
+  EXPECT_EQ(states.at(old)->rank_of("w"), 0);
+
+  const std::size_t next = leader();
+  slow_down_commits();
+  servers.at(next)->submit(crew::request("put", "x"));
+  pass(10ms);
+  const auto leaving = servers.at(next)->replica().core().step_down();
+  pass(10ms);
+  EXPECT_FALSE(states.at(next)->timers.renew("w"));
+  pass(5s);
+}
+
+TEST_F(TimerRules, R109_an_expiry_misses_a_timer_that_was_set_again) {
+  commit("lease", "w", 1000);
+  pass(800ms);
+  slow_down_commits();
+  commit("lease", "w", 60'000);
+  pass(3s);
+  EXPECT_EQ(servers.at(leader())->replica().status().timers.expired, 1U);
+  EXPECT_TRUE(renews("w"));
+}
+
+TEST_F(TimerRules, R110_no_renewal_follows_a_submitted_expiry) {
+  commit("lease", "w", 1000);
+  pass(800ms);
+  slow_down_commits();
+  pass(350ms);
+  EXPECT_TRUE(state().timers.contains("w"));
+  EXPECT_FALSE(state().timers.renew("w"));
+}
+
+TEST_F(TimerRules, R111_a_deadline_expires_once_in_spite_of_failovers) {
+  commit("deadline", "d", 4500);
+  for (int second = 1; second <= 8; ++second) {
+    start(leader());
+    pass(1s);
+    EXPECT_EQ(state().rank_of("d"), second < 5 ? 0 : 1) << second;
+  }
+  for (const auto& one : states)
+    EXPECT_EQ(one->stamp.get().getRank(), state().stamp.get().getRank());
+}
+
+TEST_F(TimerRules, R112_writes_pass_between_batches_of_expiries) {
+  commit("leases", "", 1000);
+  kill(leader());
+  EXPECT_TRUE(renews("2999"));
+  until([this] { return state().timers.size() < 2900; });
+  commit("put", "x");
+  EXPECT_GT(state().timers.size(), 0U);
+  EXPECT_LT(until([this] { return state().items.size() == 3001; }), 100ms);
+}
+
+TEST_F(TimerRules, R112_a_term_renews_timers_that_it_has_not_read_yet) {
+  crew::Crew alone;
+  alone.apply(TxId{1}, crew::request("leases", "", 1000).root<crew::Request>());
+  LeaseClock clock(world().clock(), nullptr);
+  Countdown countdown(*detail::TimerSet::find(alone, "crew"), clock);
+  EXPECT_TRUE(countdown.read_on());
+  alone.timers.cancel("998");
+  EXPECT_FALSE(alone.timers.renew("998"));
+  EXPECT_TRUE(alone.timers.renew("999"));
+}
+
+TEST_F(TimerRules, R113_a_due_timer_is_committed_within_100_ms) {
+  for (const int ms : {1, 30, 777, 2500})
+    for (const std::string kind : {"lease", "deadline"}) {
+      commit(kind, kind + std::to_string(ms), ms);
+      EXPECT_NEAR(until_expired(kind + std::to_string(ms)) / 1ms, ms + 45, 55) << kind;
+    }
+}
+
+TEST_F(TimerRules, only_a_timer_raises_the_level_of_the_log) {
+  const auto level = [this] {
+    auto survey = survey_replicas(world().machine("rm4").seams(), cluster.url());
+    pass(1s);
+    return level_of(survey->findings().configuration);
+  };
+  commit("put", "x");
+  EXPECT_LT(level(), kTimersLevel);
+  commit("lease", "w", 9000);
+  EXPECT_EQ(level(), kTimersLevel);
+}
+
+TEST_F(TimerRules, a_program_without_the_set_stops_as_outdated) {
+  const std::size_t other = (leader() + 1) % 3;
+  start(other, "another");
+  commit("lease", "w", 10);
+  pass(2s);
+  EXPECT_THAT(servers.at(other)->replica().status().failure,
+              ::testing::ContainsRegex("outdated.*no timers named \"crew\""));
+}
+
+TEST_F(TimerRules, Q7_a_call_reaches_the_leader_and_its_data_ends_with_the_term) {
+  EXPECT_EQ(heartbeat("w")->reply.data, "rm4 1");
+  ServingReplica& standby = servers.at((leader() + 1) % 3)->replica();
+  EXPECT_EQ(
+      answer_of([&](QueryCompletion done) {
+        standby.query_from_here({{crew::request("", "w"), Latest(), std::move(done), true, "ann"}});
+      })->reply.data,
+      "ann 2");
+  for (const std::size_t host : {1U, 2U}) kill((leader() + host) % 3);
+  ASSERT_TRUE(world().wait(servers.at(leader())->replica().core().step_down()));
+  EXPECT_EQ(heartbeat("w")->reply.data, "rm4 1");
+}
+
+TEST_F(TimerRules, Q8_a_client_speaks_only_for_itself) {
+  EXPECT_EQ(heartbeat("w", "ann")->reply.data, "rm4 1");
+  EXPECT_TRUE(commit("as", "rm4"));
+  EXPECT_FALSE(commit("as", "ann"));
+  SimServer& standby = *servers.at((leader() + 1) % 3);
+  standby.submit(crew::request("as", "ann"));
+  pass(1s);
+  EXPECT_TRUE(standby.results.at(0));
+}
+
+TEST_F(TimerRules, Q5_a_call_needs_the_right_of_a_writer_and_no_other) {
+  for (const auto& server : servers) server->set_roles({true, {"rm4"}, {}, {}});
+  EXPECT_TRUE(heartbeat("w"));
+  for (const auto& server : servers) server->set_roles({true, {}, {"rm4"}, {}});
+  EXPECT_EQ(heartbeat("w").error().code(), ErrorCode::kPermission);
+}
+
+TEST_F(TimerRules, U17_a_client_finds_the_leader_behind_a_round_robin) {
+  SimMachine& own = world().machine("rm4");
+  client = nullptr;
+  client = std::make_unique<SimClient>(own, std::nullopt);
+  for (const char* direct : {"rm1:7000", "rm2:7000", "rm3:7000"})
+    client->lines().add(direct,
+                        []() -> kj::Promise<kj::Own<kj::AsyncIoStream>> { return kj::NEVER_DONE; });
+  client->lines().add("lb:7000", [&own, next = leader()]() mutable {
+    return own.network().connect(name_of(++next % 3) + ":7000");
+  });
+  for (int turn = 0; turn < 3; ++turn) {
+    const Time began = now();
+    EXPECT_TRUE(turn == 1 ? heartbeat("w").has_value() : commit("put", "x").has_value());
+    EXPECT_LT(now() - began, 2s);
+    pass(1s);
+    ASSERT_TRUE(world().wait(
+        servers.at(leader())->replica().election()->transfer_to(name_of((leader() + 2) % 3))));
+  }
+}
+
+}  // namespace
+}  // namespace varve

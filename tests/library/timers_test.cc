@@ -1,0 +1,123 @@
+// Timers, calls and watches through the public interface, with its threads.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <thread>
+
+#include "tests/library/crew.h"
+#include "varve/client.h"
+#include "varve/state_check.h"
+#include "varve/watch.h"
+
+namespace varve {
+namespace {
+
+using namespace std::chrono_literals;
+
+std::int64_t expiries_of(Engine& engine, const crew::Crew& state, const std::string& key) {
+  std::int64_t count = 0;
+  engine.inspect([&] { count = state.rank_of(key); });
+  return count;
+}
+
+TEST(TimersInAnEngine, follow_the_clock_of_a_test_through_an_image_and_a_restart) {
+  crew::Crew state;
+  auto engine = Engine::open({.journal = "memory:timers"}, state).value();
+  for (const char* verb : {"lease", "deadline"})
+    ASSERT_TRUE(engine->submit(crew::request(verb, verb, 1h / 1ms)).get());
+  ASSERT_TRUE(engine->advance_test_clock(40min));
+  ASSERT_TRUE(engine->checkpoint());
+  engine = nullptr;
+  engine = Engine::open({.journal = "memory:timers"}, state).value();
+  EXPECT_EQ(engine->status().timers.count, 2U);
+  ASSERT_TRUE(engine->advance_test_clock(40min));
+  EXPECT_EQ(expiries_of(*engine, state, "deadline"), 1);
+  EXPECT_TRUE(state.timers.renew("lease"));
+  ASSERT_TRUE(engine->advance_test_clock(50min));
+  EXPECT_EQ(expiries_of(*engine, state, "lease"), 0);
+  ASSERT_TRUE(engine->advance_test_clock(10min));
+  EXPECT_EQ(expiries_of(*engine, state, "lease"), 1);
+  EXPECT_FALSE(engine->advance_test_clock(-1s));
+}
+
+TEST(TimersInAnEngine, bad_input_changes_nothing) {
+  crew::Crew state;
+  for (const auto& refused : {state.timers.set_lease("w", -1s),
+                              state.timers.set_lease("w", std::chrono::milliseconds::max()),
+                              state.timers.set_lease(std::string(1025, 'w'), 1s),
+                              state.timers.set_at("w", WallTime(-1s))})
+    EXPECT_EQ(refused.error().code(), ErrorCode::kInvalidArgument);
+  EXPECT_EQ(state.timers.size(), 0U);
+  crew::Crew misnamed("My Timers");
+  EXPECT_EQ(Engine::open({.journal = "memory:misnamed"}, misnamed).error().code(),
+            ErrorCode::kInvalidArgument);
+}
+
+TEST(TimersInAnEngine, a_skipped_expiry_does_not_come_again) {
+  crew::Crew state;
+  auto engine = Engine::open({.journal = "memory:poison_timer"}, state).value();
+  ASSERT_TRUE(engine->submit(crew::request("lease", "poison", 1h / 1ms)).get());
+  EXPECT_FALSE(engine->advance_test_clock(2h));
+  const TxId expiry = engine->status().committed;
+  engine = nullptr;
+  engine =
+      Engine::open({.journal = "memory:poison_timer", .skip_transaction = expiry}, state).value();
+  EXPECT_EQ(engine->status().timers.count, 0U);
+}
+
+TEST(TimersInAView, stay_as_they_were) {
+  crew::Crew state;
+  state.timers.set_lease("w", 1s);
+  const auto view = state.freeze();
+  state.timers.cancel("w");
+  EXPECT_TRUE(state.timers.in(*view).contains("w"));
+  EXPECT_EQ(state.timers.in(*view).size(), 1U);
+}
+
+TEST(StateCheck, covers_expiries_and_reads_of_the_live_state) {
+  EXPECT_TRUE(check_state_machine<crew::Crew>({crew::request("lease", "w", 5)},
+                                              {crew::request("page", "")}));
+  EXPECT_FALSE(check_state_machine<crew::Crew>({crew::request("lease", "poison", 5)}));
+  EXPECT_FALSE(
+      check_state_machine<crew::Crew>({crew::request("put", "a")}, {crew::request("live", "")}));
+}
+
+TEST(CallsAndWatches, work_on_many_threads_and_end_with_their_owners) {
+  crew::Crew state;
+  auto replica =
+      Replica::start({.journal = "memory:calls"}, {.listen = "127.0.0.1:0"}, state).value();
+  ASSERT_TRUE(replica->lead());
+  auto client = Client::open({.replicas = {fmt::format("127.0.0.1:{}", replica->port())}}).value();
+  ASSERT_TRUE(client->submit(crew::request("lease", "w", 1h / 1ms)));
+  const auto work = [&](const std::string& key) {
+    const MessageBytes question = crew::request("page", key);
+    Answer last = client->query(question).value();
+    EXPECT_EQ(wait_for_change(*client, question, last, 5ms).value().has_value(), false);
+    for (int rank = 1; rank <= 20; ++rank) {
+      EXPECT_EQ(client->call_leader(crew::request("", "w")).value().reply.code, 1U);
+      client->call_leader(crew::request("put", key, rank), nullptr);
+      last = (rank % 2 == 0 ? wait_for_change(*client, question, last, 1min)
+                            : wait_for_change(*replica, question, last, 1min))
+                 .value()
+                 .value_or(Answer());
+      EXPECT_EQ(last.reply.data, fmt::format("{}={} ", key, rank));
+    }
+  };
+  {
+    const std::array threads{std::jthread(work, "a"), std::jthread(work, "b"),
+                             std::jthread(work, "c")};
+  }
+  std::atomic<int> ended = 0;
+  const auto count_end = [&ended](const Result<Answer>& answer) {
+    ended += !answer && answer.error().code() == ErrorCode::kClosed ? 1 : 0;
+  };
+  const std::array watches{client->watch_query(crew::request("has", "a"), count_end),
+                           replica->watch_query(crew::request("has", "a"), count_end)};
+  for (int i = 0; i < 50; ++i) replica->call_leader(crew::request("put", "z"), "", nullptr);
+  replica = nullptr;
+  client = nullptr;
+  EXPECT_EQ(ended, 2);
+}
+
+}  // namespace
+}  // namespace varve

@@ -1,0 +1,24 @@
+# The example resource manager and the tools, as real processes.
+if(VARVE_SANITIZE OR NOT TARGET manager-history)
+  return()
+endif()
+set(modules ${PROJECT_SOURCE_DIR}/tests/process/life:${PROJECT_SOURCE_DIR}/examples/resource_manager)
+set(programs $<TARGET_FILE_DIR:varve> $<TARGET_FILE:manager>)
+set(common ENVIRONMENT PYTHONPATH=${modules} SKIP_RETURN_CODE 77 TIMEOUT 900)
+
+function(varve_service_test script class)
+  string(TOLOWER service.${class} name)
+  add_test(NAME ${name}
+    COMMAND ${PROJECT_SOURCE_DIR}/tests/manual/own_ports ${CMAKE_CURRENT_SOURCE_DIR}/${script}
+            ${programs} $<TARGET_FILE:manager-history> ${class})
+  set_tests_properties(${name} PROPERTIES ${common} RESOURCE_LOCK usual_ports)
+endfunction()
+varve_service_test(timers.py Requests)
+varve_service_test(timers.py Expiries)
+varve_service_test(timers.py Copies)
+varve_service_test(operators.py Operators)
+
+foreach(name workers silent_hosts)
+  add_test(NAME service.${name} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/${name}.py ${programs})
+  set_tests_properties(service.${name} PROPERTIES ${common} LABELS long RUN_SERIAL TRUE)
+endforeach()

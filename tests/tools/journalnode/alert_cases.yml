@@ -1,0 +1,113 @@
+# For `promtool test rules`. Each case lists all alerts that fire at one time.
+rule_files: [../../../packaging/varve-alerts.yml]
+tests:
+  - name: a pair loses one machine in minute 10, and has it back in minute 20
+    interval: 1m
+    input_series:
+      - series: varve_journal_one_copy{instance="a",journal="rm"}
+        values: 0x9 1x9 0x9
+      - series: varve_journal_voters{instance="a",journal="rm"}
+        values: 2x9 1x9 2x9
+      - series: varve_journal_survives_failure{instance="a",journal="rm"}
+        values: 1x9 0x9 1x9
+      - series: varve_journal_replica_fit{instance="a",journal="rm",replica="rm1"}
+        values: 1x29
+      - series: varve_journal_replica_fit{instance="a",journal="rm",replica="rm2"}
+        values: 1x9 stale _x9 1x9
+    promql_expr_test:
+      - {expr: &firing 'count by (alertname) (ALERTS{alertstate="firing"})', eval_time: 9m}
+      - expr: *firing
+        eval_time: 17m
+        exp_samples:
+          - {labels: '{alertname="VarveOneCopy"}', value: 1}
+          - {labels: '{alertname="VarveNoStandby"}', value: 1}
+      - {expr: *firing, eval_time: 25m}
+
+  - name: the arbiter is away, and a journal of one node is no news
+    interval: 1m
+    input_series:
+      - {series: 'varve_journal_one_copy{journal="rm"}', values: 0x10}
+      - {series: 'varve_journal_voters{journal="rm"}', values: 2x10}
+      - {series: 'varve_journal_survives_failure{journal="rm"}', values: 0x10}
+      - {series: 'varve_journal_voters{journal="single"}', values: 1x10}
+      - {series: 'varve_journal_survives_failure{journal="single"}', values: 0x10}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 8m
+        exp_samples: [{labels: '{alertname="VarveNoFailureSurvived"}', value: 1}]
+
+  - name: of two busy standbys one stands still
+    interval: 1m
+    input_series:
+      - {series: 'varve_journal_committed_txid{journal="rm"}', values: 1000+1000x10}
+      - {series: 'varve_journal_end_txid{journal="rm"}', values: 1010+1000x10}
+      - {series: 'varve_journal_replica_applied_txid{journal="rm",replica="rm2"}', values: 900+1000x10}
+      - {series: 'varve_journal_replica_applied_txid{journal="rm",replica="rm3"}', values: 900x10}
+    promql_expr_test:
+      - expr: count by (alertname, replica) (ALERTS{alertstate="firing"})
+        eval_time: 8m
+        exp_samples: [{labels: '{alertname="VarveStandbyBehind",replica="rm3"}', value: 1}]
+
+  - name: work in the background fails, is left undone, or is not told
+    interval: 1m
+    input_series:
+      - {series: 'varve_journal_background{journal="a",work="backup",state="failing"}', values: 1x40}
+      - {series: 'varve_journal_background{journal="a",work="checkpoint",state="at_risk"}', values: 1x40}
+      - {series: 'varve_journal_background{journal="b",work="backup",state="unattended"}', values: 1x40}
+      - {series: 'varve_journal_background{journal="b",work="archive",state="failing"}', values: _x31 1x2 stale}
+      - {series: 'varve_journal_background{journal="c",work="backup",state="unknown"}', values: 1x40}
+      - {series: 'varve_journal_background{journal="c",work="checkpoint",state="ready"}', values: 1x40}
+      - {series: 'varve_journal_background{journal="d",work="backup",state="off"}', values: 1x40}
+      - {series: 'varve_journal_background{journal="d",work="checkpoint",state="ok"}', values: 1x40}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 4m}
+      - expr: count by (alertname, journal, work) (ALERTS{alertstate="firing"})
+        eval_time: 38m
+        exp_samples:
+          - {labels: '{alertname="VarveBackgroundWorkFails",journal="a",work="backup"}', value: 1}
+          - {labels: '{alertname="VarveBackgroundWorkAtRisk",journal="a",work="checkpoint"}', value: 1}
+          - {labels: '{alertname="VarveBackgroundWorkUnattended",journal="b",work="backup"}', value: 1}
+
+  - name: of three commands that back up, one has died and one fails at an image
+    interval: 1m
+    input_series:
+      - {series: 'varve_backup_complete_timestamp_seconds{instance="dead"}', values: 60x30}
+      - {series: 'varve_backup_complete_timestamp_seconds{instance="image"}', values: 0+60x30}
+      - {series: 'varve_backup_failures_total{instance="image"}', values: 0+1x30}
+      - {series: 'varve_backup_complete_timestamp_seconds{instance="once"}', values: 0+60x30}
+      - {series: 'varve_backup_failures_total{instance="once"}', values: 0x17 1x12}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 25m
+        exp_samples:
+          - {labels: '{alertname="VarveBackupOld",instance="dead"}', value: 1}
+          - {labels: '{alertname="VarveBackupRoundsFail",instance="image"}', value: 1}
+
+  - name: everything else is wrong at once
+    interval: 1m
+    input_series:
+      - {series: 'varve_journal_writer_connected{journal="rm"}', values: 0x30}
+      - {series: 'varve_journal_committed_txid{journal="rm"}', values: 5x30}
+      - {series: 'varve_journal_end_txid{journal="rm"}', values: 7x30}
+      - {series: 'varve_journal_last_writer_epoch{journal="rm"}', values: 1+300x30}
+      - {series: 'varve_journal_damage{journal="rm"}', values: 1x30}
+      - {series: 'varve_journal_image_fetch_failing{journal="rm"}', values: 1x30}
+      - {series: varve_journal_node_ready, values: 0x30}
+      - {series: varve_journal_node_silent_members, values: 1x30}
+      - {series: varve_journal_node_disk_free_bytes, values: 9000-100x30}
+      - {series: varve_journal_node_disk_reserve_bytes, values: 100x30}
+      - {series: 'varve_journal_node_certificate_end_timestamp_seconds{instance="a"}', values: 86400x30}
+      - {series: 'varve_journal_node_certificate_end_timestamp_seconds{instance="plain"}', values: 0x30}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 25m
+        exp_samples:
+          - {labels: '{alertname="VarveNoWriter"}', value: 1}
+          - {labels: '{alertname="VarveCommitsStandStill"}', value: 1}
+          - {labels: '{alertname="VarveLeaderChangesOften"}', value: 1}
+          - {labels: '{alertname="VarveCopyDamaged"}', value: 1}
+          - {labels: '{alertname="VarveImageNotFetched"}', value: 1}
+          - {labels: '{alertname="VarveNodeNotReady"}', value: 1}
+          - {labels: '{alertname="VarveMemberSilent"}', value: 1}
+          - {labels: '{alertname="VarveDiskNearlyFull"}', value: 1}
+          - {labels: '{alertname="VarveCertificateEnds"}', value: 1}
