@@ -58,7 +58,7 @@ Task<Result<SavedImage>> ImagePublisher::publish(ImagePoint point, SectionPlan& 
   Result<SavedImage> saved = co_await write(tmp, point, plan, std::move(options));
   Result<void> written;
   if (saved) {
-    const Result<LoadedImage> found = co_await read_back(tmp, give_way);
+    const Result<LoadedImage> found = co_await read_back(tmp, give_way, plan.sections());
     written = found ? check_digest(*found, *saved) : Result<void>(fail(found.error()));
   } else {
     written = fail(saved.error());
@@ -150,10 +150,11 @@ Task<Result<void>> ImagePublisher::write_pieces(std::string name, ImagePieces pi
 
 // Opened afresh and past the page cache: what is verified is what stands on the disk, under the
 // name that a later start finds.
-Task<Result<LoadedImage>> ImagePublisher::read_back(std::string name, GiveWay give_way) {
+Task<Result<LoadedImage>> ImagePublisher::read_back(std::string name, GiveWay give_way,
+                                                    std::span<const SectionInfo> checked) {
   CO_ASSIGN_OR_RETURN(kj::Own<File> file, co_await directory_.open(name, OpenMode{.direct = true}));
   CO_ASSIGN_OR_RETURN(kj::Own<ImageReader> image, co_await ImageReader::open(kj::mv(file)));
-  CO_TRY(co_await verify_image(*image, seams_.workers, std::move(give_way)));
+  CO_TRY(co_await verify_image(*image, seams_.workers, std::move(give_way), checked));
   co_return LoadedImage{
       .point = image->point(), .bytes = image->file_bytes(), .digest = image->trailer().whole};
 }

@@ -46,7 +46,8 @@ class ImagePublisher {
   Task<Result<SavedImage>> write(std::string name, const ImagePoint& point, SectionPlan& plan,
                                  SaveOptions options);
   Task<Result<void>> write_pieces(std::string name, ImagePieces pieces, GiveWay give_way);
-  Task<Result<LoadedImage>> read_back(std::string name, GiveWay give_way);
+  Task<Result<LoadedImage>> read_back(std::string name, GiveWay give_way,
+                                      std::span<const SectionInfo> checked = {});
   Task<Result<void>> finish(TxId txid, Result<void> written, bool replaces);
   Task<Result<void>> publish_name(TxId txid, bool replaces);
   Task<void> discard(std::string name);

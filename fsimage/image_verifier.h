@@ -1,6 +1,8 @@
 // Reads a whole image and checks every byte of it, every record's place too, on the workers.
 #pragma once
 
+#include <span>
+
 #include "base/task.h"
 #include "base/workers.h"
 #include "fsimage/give_way.h"
@@ -9,7 +11,9 @@
 
 namespace varve {
 
-// `image` must outlive the task. Errors name the file and the offset.
-Task<Result<void>> verify_image(ImageReader& image, Workers& workers, GiveWay give_way = {});
+// A section in `checked` must also pass its SectionInfo::check. `image` and `checked` must outlive
+// the task. Errors name the file and the offset.
+Task<Result<void>> verify_image(ImageReader& image, Workers& workers, GiveWay give_way = {},
+                                std::span<const SectionInfo> checked = {});
 
 }  // namespace varve

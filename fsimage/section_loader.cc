@@ -15,6 +15,10 @@ SectionLoader::SectionLoader(ImageReader& image) : image_(image) {
 
 Task<Result<LoadedImage>> SectionLoader::run(Workers& workers) {
   CO_TRY(check_required());
+  co_return co_await run_in_part(workers);
+}
+
+Task<Result<LoadedImage>> SectionLoader::run_in_part(Workers& workers) {
   ImageScan scan(image_, workers);
   for (const SectionEntry& section : image_.toc().sections) {
     const auto consumer = consumers_.find(section.id);

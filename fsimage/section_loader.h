@@ -28,6 +28,8 @@ class SectionLoader final : public ImageSource {
 
   // Gives the records to the declared consumers. Sections without one are not read.
   Task<Result<LoadedImage>> run(Workers& workers);
+  // The same, but a required section may lack a consumer.
+  Task<Result<LoadedImage>> run_in_part(Workers& workers);
 
  private:
   Result<void> check_required() const;

@@ -126,7 +126,8 @@ SectionEntry section_entry(const SectionInfo& info) {
   CHECK(section_defect(info).empty(), section_defect(info));
   SectionEntry entry;
   entry.id = info.id;
-  entry.flags = (info.required ? kSectionRequired : 0) | (info.compress ? kSectionCompressed : 0);
+  entry.flags = (info.required ? kSectionRequired : 0) | (info.compress ? kSectionCompressed : 0) |
+                (info.canonical ? kSectionCanonical : 0);
   entry.record_type = info.record_type;
   std::copy(info.name.begin(), info.name.end(), entry.name.begin());
   return entry;
@@ -138,7 +139,8 @@ SectionInfo SectionEntry::info() const {
                      .name = std::string(name.begin(), end),
                      .record_type = record_type,
                      .required = (flags & kSectionRequired) != 0,
-                     .compress = (flags & kSectionCompressed) != 0};
+                     .compress = (flags & kSectionCompressed) != 0,
+                     .canonical = (flags & kSectionCanonical) != 0};
 }
 
 const SectionEntry& TableOfContents::section_of(std::size_t index) const {

@@ -37,6 +37,7 @@ static_assert(sizeof(TocHeader) == 48);
 
 inline constexpr std::uint32_t kSectionRequired = 1;
 inline constexpr std::uint32_t kSectionCompressed = 2;
+inline constexpr std::uint32_t kSectionCanonical = 4;
 inline constexpr std::size_t kSectionNameBytesMax = 64;
 inline constexpr std::uint32_t kSectionIdMax = 65535;
 

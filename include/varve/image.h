@@ -31,25 +31,6 @@ class RecordBuffer {
 // a time, but not always on the same thread.
 using RecordProducer = std::function<bool(RecordBuffer&)>;
 
-struct SectionInfo {
-  std::uint32_t id = 0;  // unique within the image, 1..65534; 65535 is Varve's own
-  std::string name;      // for viewers, up to 64 bytes of [a-z0-9_]
-  // Cap'n Proto type id of each record, for viewers; 0: opaque bytes.
-  std::uint64_t record_type = 0;
-  // A reader that does not know the id must refuse the image; false: it may skip the section.
-  bool required = true;
-  bool compress = false;  // zstd, chunk by chunk
-};
-
-// Collects what is to be saved. Several threads produce the parts of a section at once; they are
-// written in the order given here. The division into parts must follow from the state alone, never
-// from the number of threads.
-class ImageSink {
- public:
-  virtual ~ImageSink() = default;
-  virtual void add_section(SectionInfo info, std::vector<RecordProducer> parts) = 0;
-};
-
 // One chunk's records, in order. Valid during the call that gave it.
 class RecordView {
  public:
@@ -61,6 +42,30 @@ class RecordView {
 // Takes one chunk of a section; `chunk` counts from 0 in the order of the records. Called once for
 // each chunk, by several threads at once and in any order. An error ends the load.
 using ChunkConsumer = std::function<Result<void>(std::uint32_t chunk, const RecordView&)>;
+
+struct SectionInfo {
+  std::uint32_t id = 0;  // unique within the image, 1..65534; 65535 is Varve's own
+  std::string name;      // for viewers, up to 64 bytes of [a-z0-9_]
+  // Cap'n Proto type id of each record, for viewers; 0: opaque bytes.
+  std::uint64_t record_type = 0;
+  // A reader that does not know the id must refuse the image; false: it may skip the section.
+  bool required = true;
+  bool compress = false;  // zstd, chunk by chunk
+  // The loader takes only Cap'n Proto structs in canonical form, so the tools refuse others too.
+  bool canonical = false;
+  // Gets each chunk when a new image is read back, while apply() goes on. Let it refuse what your
+  // load() would refuse: then the checkpoint fails, and the log stays. See MapLoader::check().
+  ChunkConsumer check{};
+};
+
+// Collects what is to be saved. Several threads produce the parts of a section at once; they are
+// written in the order given here. The division into parts must follow from the state alone, never
+// from the number of threads.
+class ImageSink {
+ public:
+  virtual ~ImageSink() = default;
+  virtual void add_section(SectionInfo info, std::vector<RecordProducer> parts) = 0;
+};
 
 // An image that is about to be loaded. Every chunk is verified before a consumer gets it.
 class ImageSource {

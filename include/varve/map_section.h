@@ -9,10 +9,15 @@
 #include <algorithm>
 #include <cstdint>
 #include <functional>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "varve/detail/key_text.h"
 #include "varve/detail/owned_key.h"
 #include "varve/error.h"
 #include "varve/image.h"
@@ -43,6 +48,9 @@ std::vector<RecordProducer> parts_of(const FrozenMap<Key, Bytes>& map) {
   return parts;
 }
 
+// Records may come in any order, as after an import. A key that is there twice is an error. Of the
+// records whose keys are equal and have a NaN the last one stays, because 0.5.0 could store several.
+//
 // Errors:  kDamaged, with the image's txid, the section, and the record where there is one.
 // Threads: consume() and finish() on the state machine's; the image's chunks come on several
 //          between them.
@@ -58,7 +66,9 @@ class MapLoader {
   // Takes the section. The loader must stay where it is until the image is loaded.
   void consume(ImageSource& source, const ImageSource::Section& section, KeyOf key_of) {
     runs_.clear();
-    runs_.resize(section.chunks);
+    chunks_.clear();
+    chunks_.resize(section.chunks);
+    dropped_records_ = false;
     section_ = section.info.name;
     txid_ = source.txid();
     source.consume(section.info.id, [this, key_of = std::move(key_of)](std::uint32_t chunk,
@@ -69,21 +79,96 @@ class MapLoader {
 
   // Gives the map what was taken: nothing, when the image had no such section.
   Result<void> finish(PersistentMap<Key, Bytes>& map) {
+    if (Result<void> ordered = put_in_order(); !ordered) return ordered;
     if (map.adopt(std::exchange(runs_, {}))) return {};
-    return damaged("a chunk of section " + section_ +
-                   " begins before the end of the one before it");
+    return damaged("the keys of section " + section_ + " have no strict order");
+  }
+
+  // The part of finish() that can fail.
+  Result<void> put_in_order() {
+    for (std::vector<Run>& chunk : std::exchange(chunks_, {}))
+      for (Run& run : chunk) runs_.push_back(std::move(run));
+    return Run::ascend(runs_) ? Result<void>() : sort();
+  }
+  bool has_dropped_records() const { return dropped_records_; }
+
+  // For SectionInfo::check, once for each image. It keeps only the first and the last key of each
+  // chunk, so it wants ascending keys, as parts_of() gives them.
+  static ChunkConsumer check(KeyOf key_of) {
+    return [key_of = std::move(key_of), ends = std::make_shared<ChunkEnds>()](
+               std::uint32_t chunk, const RecordView& records) -> Result<void> {
+      std::optional<Key> first;
+      std::optional<Key> last;
+      for (std::size_t i = 0; i < records.count(); i++) {
+        Result<Key> key = key_of(records.record(i));
+        if (!key || (last && !detail::key_less(*last, *key)))
+          return fail(ErrorCode::kDamaged,
+                      place(i, chunk) + " " + (key ? "is out of order" : key.error().text()));
+        last = *std::move(key);
+        if (!first) first = last;
+      }
+      if (!first || ends->add(chunk, *first, *last)) return {};
+      return fail(ErrorCode::kDamaged, "chunk " + std::to_string(chunk) + " is out of order");
+    };
   }
 
  private:
+  using Run = typename PersistentMap<Key, Bytes>::Run;
+
+  struct ChunkEnds {
+    // False: the chunk overlaps a neighbour.
+    bool add(std::uint32_t chunk, const Key& first, const Key& last) {
+      const std::scoped_lock lock(mutex);
+      const auto at = keys.try_emplace(chunk, first, last).first;
+      return (at == keys.begin() || detail::key_less(std::prev(at)->second.second, first)) &&
+             (std::next(at) == keys.end() || detail::key_less(last, std::next(at)->second.first));
+    }
+    std::mutex mutex;
+    std::map<std::uint32_t, std::pair<Key, Key>> keys;
+  };
+
+  static std::string place(std::size_t record, std::uint32_t chunk) {
+    return "record " + std::to_string(record) + " in chunk " + std::to_string(chunk);
+  }
+
   Result<void> take(std::uint32_t chunk, const RecordView& records, const KeyOf& key_of) {
+    std::vector<Run>& runs = chunks_.at(chunk);
     for (std::size_t i = 0; i < records.count(); i++) {
       const Bytes record = records.record(i);
       const Result<Key> key = key_of(record);
-      if (key && runs_.at(chunk).append(*key, record)) continue;
-      return damaged("record " + std::to_string(i) + " in chunk " + std::to_string(chunk) +
-                     " of section " + section_ + " " +
-                     (key ? "is out of order" : key.error().text()));
+      if (!key)
+        return damaged(place(i, chunk) + " of section " + section_ + " " + key.error().text());
+      while (runs.empty() || !runs.back().append(*key, record)) runs.emplace_back();
     }
+    return {};
+  }
+
+  Result<void> sort() {
+    struct Taken {
+      Bytes record;
+      std::size_t rank;
+    };
+    const auto less = [](const Key* one, const Key* other) {
+      return detail::key_less(*one, *other);
+    };
+    std::map<const Key*, Taken, decltype(less)> by_key;
+    Result<void> result;
+    std::size_t rank = 0;
+    const auto add = [&](const Key& key, Bytes record) {
+      const auto [at, is_new] = by_key.try_emplace(&key);
+      if (!is_new && result && !detail::has_nan(key))
+        result = damaged("section " + section_ + " has the key \"" +
+                         detail::key_as_text(key).substr(0, 200) + "\" twice, in its records " +
+                         std::to_string(at->second.rank) + " and " + std::to_string(rank));
+      at->second = {record, rank++};
+    };
+    for (const Run& run : runs_) run.each(add);
+    if (!result) return result;
+    dropped_records_ = by_key.size() < rank;
+    std::vector<Run> sorted(1);
+    for (const auto& [key, taken] : by_key)
+      while (!sorted.back().append(*key, taken.record)) sorted.emplace_back();
+    runs_ = std::move(sorted);
     return {};
   }
 
@@ -92,7 +177,9 @@ class MapLoader {
                                          ": " + what + "; load an older image");
   }
 
-  std::vector<typename PersistentMap<Key, Bytes>::Run> runs_;  // one for each chunk
+  std::vector<std::vector<Run>> chunks_;  // a chunk in the order of its keys is one run
+  std::vector<Run> runs_;
+  bool dropped_records_ = false;
   std::string section_;
   TxId txid_;
 };

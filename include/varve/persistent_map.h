@@ -40,8 +40,8 @@ namespace varve {
 // What can be read of a map, frozen or not. All that it returns is valid until the map's next
 // change, or as long as a copy of the frozen map is there.
 //
-// Key: copied, default constructible, ordered by <. Value: any type that can be moved. A map of
-// Bytes keeps copies of them, 8-byte aligned.
+// Key: copied, default constructible, ordered by <, with NaN last (varve/detail/key_order.h).
+// Value: any type that can be moved. A map of Bytes keeps copies of them, 8-byte aligned.
 template <typename Key, typename Value>
 class MapView {
  public:
@@ -182,7 +182,7 @@ typename detail::Cell<Value>::Found MapView<Key, Value>::find(const Key& key) co
   }
   const auto* leaf = detail::as_leaf<Key, Value>(node);
   const unsigned index = detail::lower_bound(leaf->keys, leaf->count, key);
-  if (index == leaf->count || key < leaf->keys[index].get()) return {};
+  if (index == leaf->count || detail::key_less(key, leaf->keys[index].get())) return {};
   return leaf->cells[index]->found();
 }
 

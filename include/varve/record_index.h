@@ -17,9 +17,11 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <stdexcept>
 #include <utility>
 #include <vector>
 
+#include "varve/detail/key_order.h"
 #include "varve/record_map.h"
 
 namespace varve {
@@ -132,21 +134,23 @@ class RecordIndex final : public IndexedRecords<Map, key_of>,
   void update(const typename Map::Key& id, const Reader* before, const Reader* now) override {
     std::optional<Key> old_key = key(before);
     std::optional<Key> new_key = key(now);
-    if (!(old_key < new_key) && !(new_key < old_key)) return;
+    if (old_key && new_key && !detail::key_less(*old_key, *new_key) && !detail::key_less(*new_key, *old_key)) return;
     if (old_key) entries_.erase({*std::move(old_key), id});
     if (new_key) entries_.put({*std::move(new_key), id}, {});
   }
 
   // The map gives the records of each key in their order, so only the keys need sorting.
   void rebuild() override {
-    std::map<Key, std::vector<typename Map::Key>> by_key;
+    std::map<Key, std::vector<typename Map::Key>, detail::KeyLess> by_key;
     for (const auto& [id, bytes] : map_.map_) {
       const Reader record = Map::read(bytes);
       if (std::optional<Key> own = key(&record)) by_key[*std::move(own)].push_back(id);
     }
     std::vector<typename Entries::Run> runs(1);
     for (auto& [own, ids] : by_key)
-      for (auto& id : ids) runs[0].append({own, std::move(id)}, {});
+      for (auto& id : ids)
+        if (!runs[0].append({own, std::move(id)}, {}))
+          throw std::logic_error("the operator< of its keys is no strict order");
     entries_.adopt(std::move(runs));
   }
 

@@ -72,7 +72,8 @@ class MapIndex {
 //
 // key_of gives a record's key: a member function of its Reader, or a function of your own that
 // takes the Reader. Keys are ordered by <. Text is a std::string as a key, also in a pair or a
-// tuple, with all its bytes: a zero byte does not end it.
+// tuple, with all its bytes: a zero byte does not end it. All NaN are one key, above all numbers.
+// A struct with a float needs an operator<=>, because < alone hides its NaN.
 template <typename Record, auto key_of>
 class Records {
  public:
@@ -97,7 +98,7 @@ class Records {
       if (changes_ == nullptr || *changes_ == changes_seen_) return ++at_, arrive();
       const Key last = key(read(record_));
       at_ = map_->lower_bound(last);
-      if (!at_.at_end() && !(last < at_.key())) ++at_;
+      if (!at_.at_end() && !detail::key_less(last, at_.key())) ++at_;
       return arrive();
     }
     bool operator==(std::default_sentinel_t) const { return at_.at_end(); }
@@ -239,7 +240,7 @@ class RecordMap final : public Records<Record, key_of>, private RecordSection {
     put(*record, [&](Builder copy) {
       change(copy);
       const Key changed = this->key(copy.asReader());
-      if (key < changed || changed < key) erase(key);
+      if (detail::key_less(key, changed) || detail::key_less(changed, key)) erase(key);
     });
     return true;
   }
@@ -318,22 +319,31 @@ class RecordMap final : public Records<Record, key_of>, private RecordSection {
     begin_use();
     return std::make_unique<Frozen>(*this);
   }
+  static Result<Key> key_of_stored(Bytes record) {
+    if (auto sound = check_record(record); !sound) return fail(sound.error());
+    try {
+      return All::key(All::read(record));
+    } catch (const kj::Exception& error) {
+      return fail(ErrorCode::kDamaged, std::string("has no key: ") + error.getDescription().cStr());
+    }
+  }
+  ChunkConsumer read_back_check() const override { return MapLoader<Key>::check(key_of_stored); }
+  bool has_float_keys() const override { return detail::MayHaveNan<Key>; }
   void load(ImageSource& source, const ImageSource::Section& section) override {
-    loader_.consume(source, section, [this](Bytes record) -> Result<Key> {
-      if (auto sound = check_record(record); !sound) return fail(sound.error());
+    loader_.consume(source, section, [this](Bytes record) {
       loaded_checksum_.fetch_add(record_checksum(record), std::memory_order_relaxed);
-      try {
-        return Records<Record, key_of>::key(Records<Record, key_of>::read(record));
-      } catch (const kj::Exception& error) {
-        return fail(ErrorCode::kDamaged,
-                    std::string("has no key: ") + error.getDescription().cStr());
-      }
+      return key_of_stored(record);
     });
   }
+  Result<void> order_loaded_records() override { return loader_.put_in_order(); }
   Result<void> finish_load() override {
     Result<void> loaded = loader_.finish(map_);
     ++changes_;
     checksum_ = loaded_checksum_.exchange(0);
+    if (loader_.has_dropped_records()) {
+      checksum_ = 0;
+      for (const auto& entry : map_) checksum_ += record_checksum(entry.value);
+    }
     try {
       for (auto* index : indexes_) index->rebuild();
     } catch (const std::bad_alloc&) {

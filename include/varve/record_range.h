@@ -48,7 +48,7 @@ auto order_to(const Given& given, const Rest&... rest) {
     if constexpr (kIsPrefix && sizeof...(Rest) == 0)
       return part.compare(0, wanted.size(), wanted);
     else
-      return static_cast<int>(wanted < part) - static_cast<int>(part < wanted);
+      return static_cast<int>(detail::key_less(wanted, part)) - static_cast<int>(detail::key_less(part, wanted));
   };
   if constexpr (sizeof...(Rest) == 0) {
     return order;
@@ -140,7 +140,7 @@ class RecordRange {
     std::optional<Key> after{};
 
     bool is_early(const Key& key) const {
-      return (after && !(*after < key)) || (order && order(key) < 0);
+      return (after && !detail::key_less(*after, key)) || (order && order(key) < 0);
     }
     bool is_late(const Key& key) const { return order && order(key) > 0; }
   };

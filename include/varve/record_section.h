@@ -53,6 +53,11 @@ class RecordSection {
   virtual std::uint64_t checksum() const = 0;
   // nullopt: the text is no key of this map. A text without data names a RecordValue.
   virtual std::optional<RecordLookup> lookup(std::string_view key) const = 0;
+  // The part of finish_load() that does not change the map.
+  virtual Result<void> order_loaded_records() { return {}; }
+  // For SectionInfo::check.
+  virtual ChunkConsumer read_back_check() const { return {}; }
+  virtual bool has_float_keys() const { return false; }
 
   // Comes before each read and each change of the live map.
   void begin_use() const;

@@ -29,6 +29,12 @@ Reply reply_of(std::string_view fields) {
   return {code, std::string(in.bytes())};
 }
 
+std::string fields_of(const RecordView& records) {
+  FieldWriter fields;
+  for (std::size_t i = 0; i < records.count(); ++i) fields.bytes(as_text(records.record(i)));
+  return fields.take();
+}
+
 }  // namespace
 
 // Fetches the records from Java in batches.
@@ -70,6 +76,7 @@ JavaMachine::JavaMachine(SharedObject callbacks, std::string_view traits, std::s
   versions_.newest = static_cast<std::uint32_t>(in.number());
   validates_ = in.number() != 0;
   has_views_ = in.number() != 0;
+  has_maps_ = in.number() != 0;
   checksum_names_ = in.texts();
   CHECK(in.is_complete(), traits.size());
 }
@@ -135,7 +142,14 @@ Result<Reply> JavaMachine::query(const StateView& view, Bytes question) const {
 
 void JavaMachine::save(std::shared_ptr<const StateView> view, ImageSink& sink) const {
   auto producer = std::make_shared<Producer>(*this, static_cast<const JavaView&>(*view).object);
-  sink.add_section({.id = kRecordsSection, .name = "records"},
+  SectionInfo info{.id = kRecordsSection, .name = "records"};
+  if (has_maps_)
+    info.check = [this](std::uint32_t, const RecordView& records) -> Result<void> {
+      const std::string fields = fields_of(records);
+      TRY(JavaCall(*callbacks_).invoke(check_, std::string_view(fields)));
+      return ok();
+    };
+  sink.add_section(std::move(info),
                    {[producer](RecordBuffer& chunk) { return producer->produce(chunk); }});
 }
 
@@ -157,10 +171,9 @@ Result<void> JavaMachine::load(ImageSource& source) {
 }
 
 Result<void> JavaMachine::take_chunk(std::uint32_t chunk, const RecordView& records) {
-  FieldWriter fields;
-  for (std::size_t i = 0; i < records.count(); ++i) fields.bytes(as_text(records.record(i)));
+  std::string fields = fields_of(records);
   const std::lock_guard lock(loading_);
-  early_chunks_.emplace(chunk, fields.take());
+  early_chunks_.emplace(chunk, std::move(fields));
   while (const auto next = early_chunks_.extract(next_chunk_)) {
     TRY(JavaCall(*callbacks_).invoke(load_, std::string_view(next.mapped())));
     ++next_chunk_;

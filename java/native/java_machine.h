@@ -63,6 +63,7 @@ class JavaMachine final : public StateMachine, public SuspectingMachine {
   // The optional methods that the program has. The others need no call.
   bool validates_ = false;
   bool has_views_ = false;
+  bool has_maps_ = false;
   std::vector<std::string> checksum_names_;
 
   std::mutex loading_;
@@ -80,6 +81,7 @@ class JavaMachine final : public StateMachine, public SuspectingMachine {
   const JavaMethod save_{"save", "(I)Ljava/lang/Object;"};
   const JavaMethod next_records_{"nextRecords", "(Ljava/lang/Object;)[B"};
   const JavaMethod reset_{"reset", "(I)V"};
+  const JavaMethod check_{"check", "([B)V"};
   const JavaMethod load_{"load", "([B)V"};
   const JavaMethod finish_load_{"finishLoad", "()V"};
 };

@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "base/seams.h"
+#include "fsimage/image_verifier.h"
 #include "varve/types.h"
 
 namespace varve {
@@ -35,6 +36,10 @@ class UnheardWork final : public WorkWatcher {
 class WorkContext : public WorkWatcher {
  public:
   virtual Seams seams() const = 0;
+  // Reads each byte. A command also makes the loader's checks, which this layer does not know.
+  virtual Task<Result<void>> check_image(ImageReader& image) {
+    return verify_image(image, seams().workers);
+  }
 };
 
 }  // namespace varve

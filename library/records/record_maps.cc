@@ -49,7 +49,9 @@ void RecordMaps::save(std::shared_ptr<const StateView> view, ImageSink& sink) co
     SectionInfo info{.id = static_cast<std::uint32_t>(i + 1),
                      .name = maps_[i]->name(),
                      .record_type = maps_[i]->type().getProto().getId(),
-                     .required = !parts.empty()};
+                     .required = !parts.empty(),
+                     .canonical = true,
+                     .check = maps_[i]->read_back_check()};
     sink.add_section(std::move(info), std::move(parts));
   }
 }

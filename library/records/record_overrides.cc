@@ -17,11 +17,12 @@ void RecordOverrides::reset(RecordMaps& state) {
   }
   state.record_maps_with_new_sums_.clear();
   for (const RecordSection* map : state.maps_)
-    if (map->checksum() != 0) state.record_maps_with_new_sums_.push_back(map->name());
+    if (map->checksum() != 0 || map->has_float_keys()) state.record_maps_with_new_sums_.push_back(map->name());
 }
 
 Result<void> RecordOverrides::finish_load(RecordMaps& state) {
   using Phase = RecordMaps::RecordMapsPhase;
+  for (RecordSection* map : state.maps_) TRY(map->order_loaded_records());
   if (state.record_maps_phase_ == Phase::kLoading) state.record_maps_phase_ = Phase::kLoaded;
   const Result<void> finished = state.finish_load();
   TRY(state.RecordMaps::finish_load());

@@ -41,40 +41,49 @@ Result<Key> key_in(Bytes record) {
 
 }  // namespace
 
+template <typename Take>
+void ImageLoader::with_map(std::uint32_t section, const Take& take) {
+  switch (section) {
+    case kApplicationsSection:
+      take(applications_, key_in<schema::rm::Application, ApplicationKey>);
+      break;
+    case kAttemptsSection:
+      take(attempts_, key_in<schema::rm::Attempt, AttemptKey>);
+      break;
+    case kTokensSection:
+      take(tokens_, key_in<schema::rm::DelegationToken, TokenKey>);
+      break;
+    case kMasterKeysSection:
+      take(master_keys_, key_in<schema::rm::MasterKey, MasterKeyKey>);
+      break;
+    case kReservationsSection:
+      take(reservations_, key_in<schema::rm::Reservation, ReservationKey>);
+      break;
+    case kDocumentsSection:
+      take(documents_, key_in<schema::rm::Document, DocumentKey>);
+      break;
+    default:
+      break;  // the source refuses it when it is required
+  }
+}
+
 void ImageLoader::declare(ImageSource& source) {
   txid_ = source.txid();
   for (const ImageSource::Section& section : source.sections()) {
-    const auto take = [&]<typename Key>(MapLoader<Key>& loader, auto key) {
-      loader.consume(source, section, key);
-    };
-    switch (section.info.id) {
-      case kMetaSection:
-        source.consume(kMetaSection, [this](std::uint32_t, const RecordView& records) {
-          return take_meta(records);
-        });
-        break;
-      case kApplicationsSection:
-        take(applications_, key_in<schema::rm::Application, ApplicationKey>);
-        break;
-      case kAttemptsSection:
-        take(attempts_, key_in<schema::rm::Attempt, AttemptKey>);
-        break;
-      case kTokensSection:
-        take(tokens_, key_in<schema::rm::DelegationToken, TokenKey>);
-        break;
-      case kMasterKeysSection:
-        take(master_keys_, key_in<schema::rm::MasterKey, MasterKeyKey>);
-        break;
-      case kReservationsSection:
-        take(reservations_, key_in<schema::rm::Reservation, ReservationKey>);
-        break;
-      case kDocumentsSection:
-        take(documents_, key_in<schema::rm::Document, DocumentKey>);
-        break;
-      default:
-        break;  // the source refuses it when it is required
-    }
+    if (section.info.id == kMetaSection)
+      source.consume(kMetaSection, [this](std::uint32_t, const RecordView& records) {
+        return take_meta(records);
+      });
+    with_map(section.info.id, [&](auto& map, auto key) { map.consume(source, section, key); });
   }
+}
+
+ChunkConsumer ImageLoader::check_of(std::uint32_t section) {
+  ChunkConsumer check;
+  if (section == kMetaSection)
+    check = [](std::uint32_t, const RecordView& all) { return ImageLoader().take_meta(all); };
+  ImageLoader().with_map(section, [&](auto& map, auto key) { check = map.check(key); });
+  return check;
 }
 
 Result<void> ImageLoader::take_meta(const RecordView& records) {

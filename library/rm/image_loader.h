@@ -15,10 +15,15 @@ class ImageLoader {
   // The source must have a section of meta; other sections that it lacks are empty. The consumers
   // refer to this loader.
   void declare(ImageSource& source);
-  // kDamaged when the records were not in order.
+  // kDamaged when a key is there twice.
   Result<void> finish(RmTables& tables);
+  // For SectionInfo::check. Empty: there is no such section.
+  static ChunkConsumer check_of(std::uint32_t section);
 
  private:
+  // Calls take(loader, function that reads a key), if the section is that of a map.
+  template <typename Take>
+  void with_map(std::uint32_t section, const Take& take);
   Result<void> take_meta(const RecordView& records);
 
   TxId txid_;

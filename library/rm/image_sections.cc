@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <span>
 
+#include "library/rm/image_loader.h"
 #include "rm/rm.capnp.h"
 #include "varve/capnp.h"
 #include "varve/map_section.h"
@@ -13,7 +14,11 @@ namespace {
 template <typename T, typename Key>
 void save_section(ImageSink& sink, std::uint32_t id, const char* name,
                   const FrozenMap<Key, Bytes>& records) {
-  sink.add_section({.id = id, .name = name, .record_type = capnp::typeId<T>()}, parts_of(records));
+  sink.add_section({.id = id,
+                    .name = name,
+                    .record_type = capnp::typeId<T>(),
+                    .check = ImageLoader::check_of(id)},
+                   parts_of(records));
 }
 
 kj::Array<capnp::word> meta_record(const RmMeta& meta) {
@@ -50,9 +55,11 @@ RecordProducer meta_part(std::shared_ptr<const RmView> view) {
 }  // namespace
 
 void save_sections(std::shared_ptr<const RmView> view, ImageSink& sink) {
-  sink.add_section(
-      {.id = kMetaSection, .name = "meta", .record_type = capnp::typeId<schema::rm::Meta>()},
-      {meta_part(view)});
+  sink.add_section({.id = kMetaSection,
+                    .name = "meta",
+                    .record_type = capnp::typeId<schema::rm::Meta>(),
+                    .check = ImageLoader::check_of(kMetaSection)},
+                   {meta_part(view)});
   save_section<schema::rm::Application>(sink, kApplicationsSection, "applications",
                                         view->applications);
   save_section<schema::rm::Attempt>(sink, kAttemptsSection, "attempts", view->attempts);

@@ -187,7 +187,11 @@ void ClientTable::save(const Frozen& frozen, ImageSink& sink) {
         index < (*frozen)[at]->records.size())
       parts.push_back(part_from(frozen, at, index));
   if (!parts.empty())
-    sink.add_section({.id = kSectionId, .name = kSectionName, .compress = true}, std::move(parts));
+    sink.add_section({.id = kSectionId,
+                      .name = kSectionName,
+                      .compress = true,
+                      .check = MapLoader<AnswerKey>::check(key_of)},
+                     std::move(parts));
 }
 
 void ClientTable::load(ImageSource& source) {

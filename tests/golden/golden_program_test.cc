@@ -63,6 +63,17 @@ TEST_F(GoldenProgram, level_5_keeps_timers_and_replays_expiries) {
   EXPECT_TRUE(state.timers.renew("lease"));
 }
 
+TEST_F(GoldenProgram, canonical_1_starts_from_its_image) {
+  copy("canonical1");
+  crew::Crew state;
+  const auto engine = Engine::open(options_, state).value();
+  EXPECT_EQ(engine->status().checkpoint.last_txid, TxId{4});
+  engine->inspect([&state] {
+    EXPECT_EQ(crew::text_of(state.items), "a=1 ");
+    EXPECT_TRUE(state.timers.contains("b"));
+  });
+}
+
 TEST_F(GoldenProgram, level_4_opens_whole_and_goes_on) {
   copy("level4");
   ASSERT_EQ(open({.new_schema = true, .versions = {2, 2}}), "");

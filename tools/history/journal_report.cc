@@ -5,11 +5,11 @@
 #include "base/result.h"
 #include "editlog/verify/recovery_record.h"
 #include "fsimage/image_names.h"
-#include "fsimage/image_verifier.h"
 #include "journal/kinds/place.h"
 #include "tools/history/log_timeline.h"
 #include "tools/history/page_html.h"
 #include "tools/log/commands.h"
+#include "tools/view/load_checks.h"
 #include "varve/version.h"
 
 namespace varve {
@@ -35,7 +35,7 @@ Task<void> print_checked_image(KeptHistory& history, std::string name, JsonWrite
   json.begin_object();
   if (image) {
     print_contents(**image, history.index(), json);
-    const Result<void> good = co_await verify_image(**image, viewer.seams().workers);
+    const Result<void> good = co_await check_loadable(viewer, **image);
     if (!good) {
       viewer.problem(good.error());
       json.field("damage", good.error().text());

@@ -72,12 +72,14 @@ class ImageImporter final : public Importer {
   Result<void> declare(const Element& section) {
     EntryFields fields(section);
     fields.expect_only({"id", "name", "record_type", "flags"});
-    const std::uint64_t flags = fields.number("flags", kSectionRequired | kSectionCompressed);
+    const std::uint64_t flags =
+        fields.number("flags", kSectionRequired | kSectionCompressed | kSectionCanonical);
     const SectionInfo info{.id = static_cast<std::uint32_t>(fields.number("id", kSectionIdMax)),
                            .name = fields.text("name"),
                            .record_type = fields.number("record_type"),
                            .required = (flags & kSectionRequired) != 0,
-                           .compress = (flags & kSectionCompressed) != 0};
+                           .compress = (flags & kSectionCompressed) != 0,
+                           .canonical = (flags & kSectionCanonical) != 0};
     fields.expect(index_of(info.id) == sections_.size(), "id", "another one for each section");
     TRY(fields.result());
     if (const std::string defect = section_defect(info); !defect.empty())

@@ -2,10 +2,10 @@
 
 #include "base/result.h"
 #include "base/text/json_writer.h"
-#include "fsimage/image_verifier.h"
 #include "tools/console/count_text.h"
 #include "tools/image/commands.h"
 #include "tools/view/image_view.h"
+#include "tools/view/load_checks.h"
 
 namespace varve {
 
@@ -38,7 +38,7 @@ void report(Viewer& viewer, const std::string& path, const Result<std::uint64_t>
 Task<Result<std::uint64_t>> verify_one(Viewer& viewer, Directory& directory, std::string name) {
   CO_ASSIGN_OR_RETURN(auto image, co_await open_image(directory, name));
   viewer.progress(fmt::format("{}: verifying {} MiB", image->path(), image->file_bytes() >> 20));
-  CO_TRY(co_await verify_image(*image, viewer.seams().workers));
+  CO_TRY(co_await check_loadable(viewer, *image));
   viewer.progress("");
   co_return image->file_bytes();
 }

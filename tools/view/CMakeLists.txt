@@ -2,4 +2,4 @@
 varve_library(view
   SOURCES *.cc
   LINKS varve_json varve_journal varve_base_tls CapnProto::capnp CLI11::CLI11 EXPAT::EXPAT
-        nlohmann_json::nlohmann_json)
+        nlohmann_json::nlohmann_json varve_rm)

@@ -8,6 +8,7 @@
 #include "journal/admin/work_watcher.h"
 #include "journal/kinds/place.h"
 #include "tools/view/journal_options.h"
+#include "tools/view/load_checks.h"
 #include "tools/view/viewer.h"
 
 namespace varve {
@@ -22,6 +23,9 @@ class JournalConsole final : public Viewer, public WorkContext {
   bool json() const { return asked_.view.json; }
 
   Seams seams() const override { return Viewer::seams(); }
+  Task<Result<void>> check_image(ImageReader& image) override {
+    return check_loadable(*this, image);
+  }
   void note(std::string_view text) override { Viewer::note(text); }
   void progress(std::string_view text) override { Viewer::progress(text); }
   // Prints a line, or {"step":...}, at once.

@@ -2,6 +2,7 @@
 // Threads: the event loop's.
 #pragma once
 
+#include <set>
 #include <string>
 #include <string_view>
 
@@ -32,6 +33,9 @@ class Viewer {
   void problem(std::string_view text);
   // Prints one line of information, which is no failure.
   void note(std::string_view text);
+  void note_once(const std::string& text) {
+    if (noted_.insert(text).second) note(text);
+  }
   // Shows the progress of long work in a line that is rewritten in place. Prints nothing when
   // standard error is not a terminal. An empty text removes the line.
   void progress(std::string_view text);
@@ -46,6 +50,7 @@ class Viewer {
   StandardOutput& out_;
   StandardOutput& problems_;
   TextSink* sink_ = &out_;
+  std::set<std::string> noted_;
   bool failed_ = false;
   bool shows_progress_ = false;
 };

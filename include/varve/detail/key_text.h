@@ -1,6 +1,7 @@
-// Reads the key of a map from a text that a person has typed.
+// Reads the key of a map from a text that a person has typed, and writes such a text.
 #pragma once
 
+#include <array>
 #include <charconv>
 #include <string>
 #include <string_view>
@@ -31,6 +32,24 @@ bool read_key(std::string_view text, Key& key) {
     return std::apply([&](auto&... parts) { return (read_part(parts) && ...); }, key);
   } else {
     return false;
+  }
+}
+
+// The inverse of read_key(). A part of another type is "?".
+template <typename Key>
+std::string key_as_text(const Key& key) {
+  if constexpr (std::is_same_v<Key, std::string>) {
+    return key;
+  } else if constexpr (std::is_arithmetic_v<Key> && sizeof(Key) <= sizeof(double)) {
+    std::array<char, 32> digits{};
+    return {digits.data(), std::to_chars(digits.data(), digits.data() + digits.size(), +key).ptr};
+  } else if constexpr (requires { std::tuple_size<Key>::value, std::get<0>(key); }) {
+    const auto join = [](const auto&... parts) { return (... + (detail::key_as_text(parts) + '/')); };
+    std::string text = std::apply(join, key);
+    text.pop_back();
+    return text;
+  } else {
+    return "?";
   }
 }
 

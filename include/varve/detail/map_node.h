@@ -8,6 +8,7 @@
 #include <cstdint>
 
 #include "varve/detail/cell.h"
+#include "varve/detail/key_order.h"
 #include "varve/detail/node_key.h"
 
 namespace varve::detail {
@@ -72,7 +73,7 @@ unsigned lower_bound(const std::array<NodeKey<Key>, kFanout>& keys, unsigned cou
   unsigned first = 0;
   while (count > 0) {
     const unsigned half = count / 2;
-    const bool smaller = keys[first + half].get() < key;
+    const bool smaller = detail::key_less(keys[first + half].get(), key);
     first = smaller ? first + half + 1 : first;
     count = smaller ? count - half - 1 : half;
   }
@@ -86,7 +87,7 @@ unsigned child_of(const Inner<Key>& inner, const Key& key) {
   unsigned count = inner.count - 1u;
   while (count > 0) {
     const unsigned half = count / 2;
-    const bool right = !(key < inner.keys[first + half].get());
+    const bool right = !detail::key_less(key, inner.keys[first + half].get());
     first = right ? first + half + 1 : first;
     count = right ? count - half - 1 : half;
   }

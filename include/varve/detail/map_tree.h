@@ -126,7 +126,7 @@ void MapTree<Key, Value>::put(const Key& key, Value value, const Leaves& leaves)
   Path path = own_path(key);
   Leaf& leaf = *path.leaf;
   const unsigned index = lower_bound(leaf.keys, leaf.count, key);
-  if (index < leaf.count && !(key < leaf.keys[index].get())) {
+  if (index < leaf.count && !detail::key_less(key, leaf.keys[index].get())) {
     leaves(leaf.cells[index]->value());
     return replace(leaf.cells[index], std::move(value));
   }
@@ -315,7 +315,7 @@ std::uint32_t MapTree<Key, Value>::check_node(const Node* node, const Key*& prev
   if (node->is_leaf) {
     const auto* leaf = as_leaf<Key, Value>(node);
     for (unsigned i = 0; i < leaf->count; i++) {
-      hold(previous == nullptr || *previous < leaf->keys[i].get(), "keys ascend");
+      hold(previous == nullptr || detail::key_less(*previous, leaf->keys[i].get()), "keys ascend");
       hold(leaf->cells[i]->born() <= generations_.current(),
            "a value was made in a generation that has begun");
       previous = &leaf->keys[i].get();
@@ -325,11 +325,11 @@ std::uint32_t MapTree<Key, Value>::check_node(const Node* node, const Key*& prev
   const auto* inner = as_inner<Key>(node);
   std::uint32_t sum = 0;
   for (unsigned i = 0; i < inner->count; i++) {
-    hold(i == 0 || *previous < inner->keys[i].get(),
+    hold(i == 0 || detail::key_less(*previous, inner->keys[i].get()),
          "a child's first key is above the child before it");
     const std::uint32_t below = check_node(inner->children[i], previous);
     hold(below == inner->counts[i], "counts are those of the values below");
-    hold(i == 0 || !(*previous < inner->keys[i].get()),
+    hold(i == 0 || !detail::key_less(*previous, inner->keys[i].get()),
          "a child's first key is not above its keys");
     sum += below;
   }

@@ -15,6 +15,14 @@ class SortedRun {
  public:
   // False, and nothing is taken, when `key` is not above the last one.
   bool append(const Key& key, Value value);
+  // Calls visit(key, value) in their order.
+  template <typename Visit>
+  void each(const Visit& visit) const {
+    for (const Owned& leaf : leaves_)
+      for (unsigned i = 0; i < leaf->count; i++) visit(leaf->keys[i].get(), leaf->cells[i]->value());
+  }
+  // Whether each run begins above the end of the one before it.
+  static bool ascend(const std::vector<SortedRun>& runs);
 
   // Puts the runs one behind the other and builds the tree above them; null when there is no value.
   // `ascending` is set to false, and nothing is built, when a run does not begin above the end of
@@ -41,7 +49,7 @@ class SortedRun {
 
 template <typename Key, typename Value>
 bool SortedRun<Key, Value>::append(const Key& key, Value value) {
-  if (!leaves_.empty() && !(last_key(*leaves_.back()) < key)) return false;
+  if (!leaves_.empty() && !detail::key_less(last_key(*leaves_.back()), key)) return false;
   if (leaves_.empty() || leaves_.back()->count == kFanout)
     leaves_.push_back(Owned(new Leaf(kFirstGeneration)));
   Leaf& leaf = *leaves_.back();
@@ -52,13 +60,23 @@ bool SortedRun<Key, Value>::append(const Key& key, Value value) {
 }
 
 template <typename Key, typename Value>
+bool SortedRun<Key, Value>::ascend(const std::vector<SortedRun>& runs) {
+  const Key* last = nullptr;
+  for (const SortedRun& run : runs) {
+    if (run.leaves_.empty()) continue;
+    if (last != nullptr && !detail::key_less(*last, run.leaves_.front()->keys[0].get()))
+      return false;
+    last = &last_key(*run.leaves_.back());
+  }
+  return true;
+}
+
+template <typename Key, typename Value>
 Node* SortedRun<Key, Value>::assemble(std::vector<SortedRun> runs, bool& ascending) {
   std::vector<Leaf*> leaves;
   for (const SortedRun& run : runs)
     for (const Owned& leaf : run.leaves_) leaves.push_back(leaf.get());
-  ascending = true;
-  for (std::size_t i = 1; i < leaves.size(); i++)
-    ascending = ascending && last_key(*leaves[i - 1]) < leaves[i]->keys[0].get();
+  ascending = ascend(runs);
   if (!ascending || leaves.empty()) return nullptr;
   std::vector<Subtree> level;
   for (Leaf* leaf : leaves) level.push_back({&leaf->keys[0].get(), leaf, leaf->count});

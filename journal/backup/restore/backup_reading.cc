@@ -122,7 +122,7 @@ Task<Result<void>> add_stored_images(WorkContext& context, StoredRemains& remain
     const FilePath path{all.folders.images, offer.first};
     context.progress("reading " + path.text());
     CO_ASSIGN_OR_RETURN(const FoundImage image,
-                        co_await examine_image(context.seams(), path, all.id, offer.second));
+                        co_await examine_image(context, path, all.id, offer.second));
     all.images.push_back(image);
     if (!image.point) continue;
     if (const auto members = decode_configuration(as_bytes(image.point->configuration)))

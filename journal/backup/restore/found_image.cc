@@ -7,7 +7,6 @@
 #include "base/result.h"
 #include "fsimage/image_names.h"
 #include "fsimage/image_reader.h"
-#include "fsimage/image_verifier.h"
 
 namespace varve {
 namespace {
@@ -19,9 +18,9 @@ kj::Promise<Result<kj::Own<File>>> open_found(Disk& disk, const FoundImage& imag
   return open_to_read(disk, image.file);
 }
 
-Task<Result<ImagePoint>> verified_point(kj::Own<File> file, Workers& workers) {
+Task<Result<ImagePoint>> verified_point(kj::Own<File> file, WorkContext& context) {
   CO_ASSIGN_OR_RETURN(auto image, co_await ImageReader::open(kj::mv(file)));
-  CO_TRY(co_await verify_image(*image, workers));
+  CO_TRY(co_await context.check_image(*image));
   co_return image->point();
 }
 
@@ -51,15 +50,15 @@ ImageTrailer trailer_for(const ImageReader& image, const ImageHeader& header) {
 
 }  // namespace
 
-Task<Result<FoundImage>> examine_image(Seams seams, FilePath path, LineageId id,
+Task<Result<FoundImage>> examine_image(WorkContext& context, FilePath path, LineageId id,
                                        Directory* remote) {
   FoundImage found;
   found.file = path;
   found.remote = remote;
-  CO_ASSIGN_OR_RETURN(auto file, co_await open_found(seams.disk, found));
+  CO_ASSIGN_OR_RETURN(auto file, co_await open_found(context.seams().disk, found));
   const Result<std::uint64_t> bytes = co_await file->size();
   found.bytes = bytes.value_or(0);
-  const auto point = co_await verified_point(kj::mv(file), seams.workers);
+  const auto point = co_await verified_point(kj::mv(file), context);
   if (!point && !blames_the_file(point.error())) co_return fail(point.error());
   if (!point) {
     found.defect = point.error().text();

@@ -6,6 +6,7 @@
 
 #include "base/seams.h"
 #include "fsimage/image_directory.h"
+#include "journal/admin/work_watcher.h"
 #include "journal/backup/restore/small_files.h"
 
 namespace varve {
@@ -20,8 +21,8 @@ struct FoundImage {
   std::string defect;               // why it cannot stay where it is; empty: it can
 };
 
-// Verifies every byte.
-Task<Result<FoundImage>> examine_image(Seams seams, FilePath path, LineageId id,
+// Checks it by WorkContext::check_image().
+Task<Result<FoundImage>> examine_image(WorkContext& context, FilePath path, LineageId id,
                                        Directory* remote = nullptr);
 
 // Writes an image with the records of `from`, and with the identity, position and configuration of

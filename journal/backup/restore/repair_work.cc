@@ -255,7 +255,7 @@ class RepairWork {
     CO_TRY(co_await copy_image(seams_.disk, image, point, *file));
     const FilePath staged = swap_.last_staged();
     CO_ASSIGN_OR_RETURN(const FoundImage written,
-                        co_await examine_image(seams_, staged, lineage_of(point)));
+                        co_await examine_image(context_, staged, lineage_of(point)));
     if (!written.point) co_return fail(ErrorCode::kDamaged, written.defect);
     if (plan_.target.shared && plan_.founder && plan_.chain.start.txid > TxId())
       CO_TRY(co_await share_image(staged));

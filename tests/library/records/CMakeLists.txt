@@ -2,6 +2,7 @@ varve_schema(tests_records warehouse.capnp)
 pkg_check_modules(capnpc REQUIRED IMPORTED_TARGET capnpc)
 varve_test(records
   SOURCES
+    key_order_test.cc
     message_shape_test.cc
     persistent_map_test.cc
     random_schema_test.cc

@@ -242,16 +242,20 @@ TEST_F(RecordImageTest, with_two_sections_of_one_name_is_refused) {
   EXPECT_THAT(load_error(), HasSubstr("it has two sections items"));
 }
 
-TEST_F(RecordImageTest, with_records_out_of_order_is_refused) {
+TEST_F(RecordImageTest, with_records_and_chunks_out_of_order_is_sorted) {
+  const MemoryImage sorted = image;
   std::swap(chunks()[1].records[0], chunks()[1].records[1]);
-  EXPECT_EQ(load_error(),
-            "loading the image of txid 7: record 1 in chunk 1 of section items is out of order; "
-            "load an older image");
+  std::swap(chunks()[1], chunks()[2]);
+  Warehouse state;
+  ASSERT_TRUE(load(state, image));
+  EXPECT_EQ(save(state), sorted);
 }
 
-TEST_F(RecordImageTest, with_chunks_out_of_order_is_refused) {
-  std::swap(chunks()[1], chunks()[2]);
-  EXPECT_THAT(load_error(), HasSubstr("begins before the end of the one before it"));
+TEST_F(RecordImageTest, with_a_key_twice_is_refused) {
+  chunks().back().records.back() = chunks()[0].records[3];
+  EXPECT_EQ(load_error(),
+            "loading the image of txid 7: section items has the key \"3\" twice, in its records 3 "
+            "and 499; load an older image");
 }
 
 TEST_F(RecordImageTest, can_be_loaded_after_a_damaged_one) {

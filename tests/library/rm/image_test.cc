@@ -41,6 +41,25 @@ TEST(RmImage, gives_back_all_that_was_saved) {
   EXPECT_EQ(save(loaded), image);
 }
 
+TEST(RmImage, gives_back_edge_values) {
+  Application defaults;
+  defaults.timeouts.resize(100'000);
+  Application odd{.id = {UINT64_MAX, UINT32_MAX}};
+  odd.context.tags = {"", std::string("a\0b", 3), "\xff\xc0"};
+  const Reservation long_key{.id = {std::string(9U << 20, '\0'), UINT64_MAX, UINT64_MAX}};
+  RmState state;
+  submit(state, {StoreApplication{defaults}, StoreApplication{odd}, StoreAttempt{}, StoreToken{},
+                 StoreReservation{}, StoreReservation{long_key}});
+  RmState loaded;
+  ASSERT_TRUE(load(loaded, save(state)));
+  const Result<Snapshot> all = snapshot_of(*loaded.view());
+  ASSERT_TRUE(all) << all.error().text();
+  ASSERT_EQ(all->applications.size(), 2U);
+  EXPECT_TRUE(all->applications.at(defaults.id) == defaults);
+  EXPECT_TRUE(all->applications.at(odd.id) == odd);
+  EXPECT_TRUE(all->reservations.contains(long_key.id.plan));
+}
+
 TEST(RmImage, of_an_empty_state_has_the_record_of_meta) {
   RmState state;
   const MemoryImage image = save(state);
@@ -172,16 +191,20 @@ class DamagedRmImageTest : public testing::Test {
   MemoryImage image;
 };
 
-TEST_F(DamagedRmImageTest, with_chunks_swapped_is_refused) {
+TEST_F(DamagedRmImageTest, with_chunks_and_records_swapped_is_sorted) {
+  const MemoryImage sorted = image;
   auto& chunks = image.at(kApplicationsSection).chunks;
   ASSERT_GT(chunks.size(), 2u);
   std::swap(chunks[1], chunks[2]);
-  EXPECT_EQ(load_error(), ErrorCode::kDamaged);
+  std::swap(chunks[0].records[0], chunks[0].records[1]);
+  RmState state;
+  ASSERT_TRUE(load(state, image));
+  EXPECT_EQ(save(state), sorted);
 }
 
-TEST_F(DamagedRmImageTest, with_records_swapped_is_refused) {
+TEST_F(DamagedRmImageTest, with_a_record_twice_is_refused) {
   auto& records = image.at(kApplicationsSection).chunks[0].records;
-  std::swap(records[0], records[1]);
+  records[0] = records[1];
   EXPECT_EQ(load_error(), ErrorCode::kDamaged);
 }
 

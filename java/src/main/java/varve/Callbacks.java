@@ -62,6 +62,7 @@ final class Callbacks extends Peer {
         .number(Math.max(newest, 0))
         .flag(maps != null ? maps.validates() : overrides("validate", ByteBuffer.class))
         .flag(overrides("view"))
+        .flag(maps != null)
         .list(maps != null ? maps.names() : ofPlain, out::text)
         .toBytes();
   }
@@ -193,6 +194,14 @@ final class Callbacks extends Peer {
       failedReset = thrown;
       stopped("reset()", thrown);
       throw thrown;
+    }
+  }
+
+  /** Reads a chunk of a new image of a MapState back, while apply() goes on. */
+  void check(byte[] records) {
+    for (FieldReader in = new FieldReader(records); in.hasMore(); ) {
+      MapRecord entry = new MapRecord(in.bytes());
+      maps.mapOfEntry(entry).check(entry);
     }
   }
 

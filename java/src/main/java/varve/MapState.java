@@ -141,6 +141,10 @@ public abstract class MapState implements StateMachine {
   @Override
   public final void load(ByteBuffer record) {
     MapRecord entry = new MapRecord(Bytes.of(record));
+    mapOfEntry(entry).load(entry);
+  }
+
+  StateMap<?, ?> mapOfEntry(MapRecord entry) {
     StateMap<?, ?> map = maps.get(entry.map);
     if (map == null) {
       throw new IllegalArgumentException(
@@ -149,7 +153,7 @@ public abstract class MapState implements StateMachine {
                   + " map, or use the program that wrote the image",
               entry.map, maps.keySet()));
     }
-    map.load(entry);
+    return map;
   }
 
   @Override

@@ -155,8 +155,16 @@ public final class StateMap<K, V> extends OrderedMap<K, V> {
     return tree.walk(null, (key, value) -> MapRecord.encode(nameBytes, key, value));
   }
 
-  /** Bytes that the codecs cannot read fail the load, and not a later transaction. */
   void load(MapRecord record) {
+    check(record);
+    if (store(record.key, record.value) != null) {
+      throw new IllegalArgumentException(
+          "the image has the key \"" + decode(keys, record.key) + "\" of \"" + name + "\" twice");
+    }
+  }
+
+  /** Bytes that the codecs cannot read fail the checkpoint or the load. Any thread may call it. */
+  void check(MapRecord record) {
     try {
       decode(keys, record.key);
       decode(values, record.value);
@@ -164,7 +172,6 @@ public final class StateMap<K, V> extends OrderedMap<K, V> {
       throw new IllegalArgumentException(
           "the codecs of the map \"" + name + "\" cannot decode an entry of the image: " + e, e);
     }
-    store(record.key, record.value);
   }
 
   private StateMap<K, V> visible() {

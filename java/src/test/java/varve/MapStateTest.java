@@ -83,6 +83,80 @@ public class MapStateTest extends World {
     assertEquals(Reply.of(6, "a2c2d1"), start(new Apps()).query(bytes("")).get().reply());
   }
 
+  /** Each transaction stores all edge values. */
+  static class Edges extends MapState {
+    final StateMap<String, Long> texts = map("texts", Codec.STRING, Codec.LONG);
+    final StateMap<Long, String> numbers = map("numbers", Codec.LONG, Codec.STRING);
+    final StateMap<byte[], byte[]> arrays = map("arrays", Codec.BYTES, Codec.BYTES);
+
+    @Override
+    protected Reply apply(long txid, byte[] transaction) {
+      String[] odd = {"", "\0", "a\0b", "\ud800", "\udbff\udfff"};
+      long[] extreme = {Long.MIN_VALUE, -1, 0, 1, Long.MAX_VALUE};
+      for (int i = 0; i < odd.length; i++) {
+        texts.put(odd[i], extreme[i]);
+        numbers.put(extreme[i], odd[i]);
+      }
+      arrays.put(new byte[0], new byte[3 << 20]);
+      arrays.put(new byte[3 << 20], new byte[0]);
+      arrays.put(new byte[] {-1}, new byte[] {0});
+      return Reply.OK;
+    }
+  }
+
+  @Test
+  public void edgeValuesComeBackFromAnImage() throws Exception {
+    Replica replica = start(new Edges());
+    write(replica, "all");
+    replica.checkpoint();
+    replica.close();
+    Edges loaded =
+        new Edges() {
+          @Override
+          protected Reply apply(long txid, byte[] transaction) {
+            throw new AssertionError("the image has it");
+          }
+        };
+    start(loaded).close();
+    Edges expected = new Edges();
+    expected.apply(1, new byte[0]);
+    assertEquals(13, recordsOf(loaded).size());
+    assertEquals(expected.texts, loaded.texts);
+    assertEquals(expected.numbers, loaded.numbers);
+    assertEquals(expected.checksum(), loaded.checksum());
+  }
+
+  @Test
+  public void aValueThatItsCodecCannotDecodeFailsTheCheckpoint() throws Exception {
+    Codec<String> lopsided =
+        Codec.of(text -> bytes(text), stored -> "" + Integer.parseInt(new String(stored, UTF_8)));
+    Replica replica =
+        start(
+            new MapState() {
+              final StateMap<Long, String> texts = map("texts", Codec.LONG, lopsided);
+
+              @Override
+              protected Reply apply(long txid, byte[] transaction) {
+                texts.put(txid, new String(transaction, UTF_8));
+                return Reply.OK;
+              }
+            });
+    write(replica, "7");
+    replica.checkpoint();
+    write(replica, "seven");
+    assertThrows(VarveException.class, replica::checkpoint);
+  }
+
+  @Test
+  public void aLoadNamesAKeyThatIsThereTwice() {
+    Apps state = new Apps();
+    ByteBuffer record = ByteBuffer.wrap(MapRecord.encode(bytes("apps"), bytes("a"), bytes("1")));
+    state.load(record);
+    assertEquals(
+        "the image has the key \"a\" of \"apps\" twice",
+        assertThrows(IllegalArgumentException.class, () -> state.load(record)).getMessage());
+  }
+
   @Test
   public void imagesAndViewsKeepTheirStateAndTheChecksumFollowsTheEntries() {
     List<byte[]> story = new ArrayList<>();

@@ -1,0 +1,17 @@
+// Makes those checks of a load that need no code of the program, with the loader's own functions.
+//
+// Threads: the event loop's; the checks run on the workers.
+// Memory:  some chunks and the table of clients. Only an RmStore's image that is out of order is
+//          loaded whole.
+#pragma once
+
+#include "base/task.h"
+#include "fsimage/image_reader.h"
+#include "tools/view/viewer.h"
+
+namespace varve {
+
+// Also verifies each byte, and notes what it cannot check. kDamaged: no program would load it.
+Task<Result<void>> check_loadable(Viewer& viewer, ImageReader& image);
+
+}  // namespace varve
