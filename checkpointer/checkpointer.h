@@ -87,6 +87,9 @@ class Checkpointer {
   kj::Promise<void> stop();
 
   CheckpointerStatus status() const;
+  // After a failure.
+  bool is_backing_off() const { return seams_.clock.now() < not_before_; }
+  Pace pace() const;
   // It also fails while the image has not reached the journal, and while nothing can be purged.
   BackgroundWork background() const;
 
@@ -97,7 +100,6 @@ class Checkpointer {
   Task<void> purge(const CheckpointPolicy& policy);
   Task<Result<void>> try_to_purge(const CheckpointPolicy& policy);
   Task<Result<SavedImage>> make_image();
-  Pace pace() const;
   Task<Result<SavedImage>> save();
   Task<void> note_images_elsewhere();
   TxId oldest_kept(const std::vector<ImageInfo>& own, std::size_t count) const;

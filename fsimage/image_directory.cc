@@ -51,6 +51,9 @@ class LocalImageDirectory final : public ImageDirectory {
   kj::Promise<Result<void>> verify(TxId txid, Pace pace) override {
     return do_verify(txid, std::move(pace));
   }
+  kj::Promise<Result<bool>> probe(TxId least, std::uint64_t read_bytes_max, Pace pace) override {
+    return do_probe(least, read_bytes_max, std::move(pace));
+  }
   kj::Promise<Result<void>> set_aside(TxId txid) override { return do_set_aside(txid); }
   kj::Promise<Result<std::vector<ImageInfo>>> retain(std::size_t keep) override {
     return do_retain(keep);
@@ -63,6 +66,7 @@ class LocalImageDirectory final : public ImageDirectory {
   Task<Result<ImagePoint>> do_peek(TxId txid);
   Task<Result<LoadedImage>> do_load(TxId txid, std::function<Result<void>(ImageSource&)> declare);
   Task<Result<void>> do_verify(TxId txid, Pace pace);
+  Task<Result<bool>> do_probe(TxId least, std::uint64_t read_bytes_max, Pace pace);
   Task<Result<void>> do_set_aside(TxId txid);
   Task<Result<std::vector<ImageInfo>>> do_retain(std::size_t keep);
 
@@ -251,11 +255,20 @@ Task<Result<void>> LocalImageDirectory::do_verify(TxId txid, Pace pace) {
   co_return co_await verify_image(*image, seams_.workers, std::move(give_way));
 }
 
+Task<Result<bool>> LocalImageDirectory::do_probe(TxId least, std::uint64_t read_bytes_max,
+                                                 Pace pace) {
+  if (images_.empty() || images_.front().txid < least) co_return fail(no_image_for(least));
+  if (images_.front().bytes > read_bytes_max) co_return false;
+  CO_TRY(co_await do_verify(images_.front().txid, std::move(pace)));
+  co_return true;
+}
+
 Task<Result<void>> LocalImageDirectory::do_set_aside(TxId txid) {
   CO_ASSIGN_OR_RETURN(const std::vector<std::string> names, co_await directory_->list());
   const std::set<std::string> taken(names.begin(), names.end());
   unsigned n = 1;
   while (taken.contains(image_damaged_name(txid, n))) ++n;
+  if (!taken.contains(image_name(txid))) forget(txid);  // somebody has deleted it
   CO_TRY(co_await directory_->rename(image_name(txid), image_damaged_name(txid, n)));
   forget(txid);
   co_return co_await directory_->sync();
@@ -289,6 +302,12 @@ Task<Result<std::vector<ImageInfo>>> LocalImageDirectory::do_retain(std::size_t 
 }
 
 }  // namespace
+
+Error no_image_for(TxId log_start) {
+  return {ErrorCode::kNotFound,
+          fmt::format("the log begins after txid {}, and no good image reaches there",
+                      log_start.value)};
+}
 
 Task<Result<kj::Own<ImageDirectory>>> ImageDirectory::open(Seams seams,
                                                            kj::Own<Directory> directory,

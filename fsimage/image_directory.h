@@ -78,6 +78,8 @@ struct ImagePiece {
 // Gives a file's pieces in order, then an empty one.
 using ImagePieces = std::function<kj::Promise<Result<ImagePiece>>()>;
 
+Error no_image_for(TxId log_start);
+
 class ImageDirectory {
  public:
   // Reads the names, removes what a crash left half written (*.tmp). kForeign when an image in it
@@ -129,6 +131,13 @@ class ImageDirectory {
 
   // Reads the whole image past the page cache and checks every byte, as after save().
   virtual kj::Promise<Result<void>> verify(TxId txid, Pace pace) = 0;
+
+  // Looks at the newest image that a new process would get. Reads it if it has at most
+  // `read_bytes_max` and no node checks it, and then resolves with true.
+  // kNotFound: there is none at or above `least`. kDamaged: it is corrupt.
+  virtual kj::Promise<Result<bool>> probe(TxId /*least*/, std::uint64_t /*read_bytes_max*/, Pace) {
+    return Result<bool>(false);
+  }
 
   // Moves a damaged image aside, to fsimage_<txid>.damaged: never loaded again, never deleted by
   // Varve.

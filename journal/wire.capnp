@@ -100,6 +100,7 @@ struct BackgroundWork @0xd83b5e1c92a7f640 {
   state @1 :UInt8;              # BackgroundWork::State; the same
   problem @2 :Text;             # why it is failing
   agePlusOneS @3 :UInt32;       # of its last result; 0: not known
+  imageIsLost @4 :Bool;
 }
 
 # The user's program in one replica.
@@ -129,6 +130,7 @@ struct RollCall @0xc6746153971de55b {
   gone @2 :List(Replica);       # those that were connected within the last day, each with the time when it left
   tryNumber @3 :UInt64;         # a change asks the replica for a new try as a writer; 0: the node never asks
   verdict @4 :Text;             # why the node cannot store; empty: it can; absent: it does not tell
+  lacksImage @5 :Bool;          # its log is purged, and it has no good image that reaches there
 }
 
 # The first message on each connection.

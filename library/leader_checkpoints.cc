@@ -19,6 +19,8 @@ void LeaderCheckpoints::begin(ApplyQueue& applier, const RecoveredState& recover
   checkpointer_ = kj::heap<Checkpointer>(
       seams_, images_, journal_, config_.checkpoint, config_.image_chunk_bytes,
       [this] { return freeze(); }, [this] { return state_.changed_at(); }, std::move(elsewhere));
+  probe_ = kj::heap<ImageProbe>(seams_, images_, journal_, *checkpointer_,
+                                recovered.images_passed_over > 0);
   const std::vector<ImageInfo>& images = images_.images();
   const TxId last = std::max(last_mark, images.empty() ? TxId{0} : images.front().txid);
   if (hot && last.value > 0)
@@ -91,6 +93,7 @@ Task<Result<TxId>> LeaderCheckpoints::see_to_image_of_version() {
 }
 
 kj::Promise<void> LeaderCheckpoints::stop() {
+  probe_ = nullptr;
   if (checkpointer_.get() == nullptr) return kj::READY_NOW;
   return checkpointer_->stop();
 }
@@ -114,6 +117,9 @@ std::vector<BackgroundWork> LeaderCheckpoints::background() const {
     BackgroundWork work = checkpointer_->background();
     if (const CheckpointerStatus last = checkpointer_->status(); last.succeeded > 0)
       work.age = std::chrono::floor<std::chrono::seconds>(last.since.time);
+    work.image_is_lost = probe_.get() != nullptr && !probe_->loss().empty();
+    if (work.image_is_lost && work.problem.empty()) work.problem = probe_->loss();
+    if (work.image_is_lost) work.state = BackgroundWork::State::kFailing;
     return all_work(std::move(work), config_, &journal_);
   }
   const bool is_on = checkpoints_by_itself(config_.checkpoint, &journal_);

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "checkpointer/checkpointer.h"
+#include "checkpointer/image_probe.h"
 #include "checkpointer/standby_images.h"
 #include "library/leader_config.h"
 #include "library/state/state_recovery.h"
@@ -52,7 +53,10 @@ class LeaderCheckpoints {
   // Begins no more checkpoints, and resolves when the current one has ended.
   kj::Promise<void> stop();
   // Drops the current checkpoint, and begins no more.
-  void abandon() { checkpointer_ = nullptr; }
+  void abandon() {
+    probe_ = nullptr;
+    checkpointer_ = nullptr;
+  }
 
   std::vector<BackgroundWork> background() const;
   void report(Status& status) const;
@@ -70,6 +74,7 @@ class LeaderCheckpoints {
   bool closing_ = false;
   StandbyImages standby_images_;
   kj::Own<Checkpointer> checkpointer_;  // null before begin() and after abandon()
+  kj::Own<ImageProbe> probe_;           // also after stop()
 };
 
 }  // namespace varve

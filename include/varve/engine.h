@@ -167,6 +167,8 @@ struct BackgroundWork {
   std::string problem;  // why it is failing
   // Of the last checkpoint that this process has seen, and of the backup. nullopt: not known.
   std::optional<std::chrono::seconds> age{};
+  // Of kCheckpoint: the log is purged, and the newest image is corrupt or gone.
+  bool image_is_lost = false;
 
   bool operator==(const BackgroundWork&) const = default;
 };

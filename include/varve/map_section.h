@@ -49,7 +49,8 @@ std::vector<RecordProducer> parts_of(const FrozenMap<Key, Bytes>& map) {
 }
 
 // Records may come in any order, as after an import. A key that is there twice is an error. Of the
-// records whose keys are equal and have a NaN the last one stays, because 0.5.0 could store several.
+// records whose keys are equal and have a NaN the last one stays, because 0.5.0 could store
+// several.
 //
 // Errors:  kDamaged, with the image's txid, the section, and the record where there is one.
 // Threads: consume() and finish() on the state machine's; the image's chunks come on several

@@ -134,7 +134,9 @@ class RecordIndex final : public IndexedRecords<Map, key_of>,
   void update(const typename Map::Key& id, const Reader* before, const Reader* now) override {
     std::optional<Key> old_key = key(before);
     std::optional<Key> new_key = key(now);
-    if (old_key && new_key && !detail::key_less(*old_key, *new_key) && !detail::key_less(*new_key, *old_key)) return;
+    if (old_key && new_key && !detail::key_less(*old_key, *new_key) &&
+        !detail::key_less(*new_key, *old_key))
+      return;
     if (old_key) entries_.erase({*std::move(old_key), id});
     if (new_key) entries_.put({*std::move(new_key), id}, {});
   }

@@ -48,7 +48,8 @@ auto order_to(const Given& given, const Rest&... rest) {
     if constexpr (kIsPrefix && sizeof...(Rest) == 0)
       return part.compare(0, wanted.size(), wanted);
     else
-      return static_cast<int>(detail::key_less(wanted, part)) - static_cast<int>(detail::key_less(part, wanted));
+      return static_cast<int>(detail::key_less(wanted, part)) -
+             static_cast<int>(detail::key_less(part, wanted));
   };
   if constexpr (sizeof...(Rest) == 0) {
     return order;

@@ -190,6 +190,7 @@ Task<wire::Answer> ControlSession::roll_call(HostedJournal& journal, wire::Repli
     disk.write(request.of_client && !request.of_node ? kPauseForClients : DiskProbe::kPause);
   }
   wire::RollCall call = journal.roll_call();
+  call.lacks_image = journal.images().lacks_image();
   call.verdict = verdict_of(node_.status(request.of_node ? std::string() : journal_));
   co_return wire::Answer(std::move(call));
 }

@@ -33,21 +33,24 @@ Task<void> ImageSession::serve(wire::OpenReadImage request) {
     if (held.position.txid == request.txid) image = held;
   auto file = co_await copy_.images().open_file(request.txid);
   if (!file) {
+    if (image.bytes > 0) keeper_.check_images();
     channel_->send(control_head(StreamKind::kOpened), opened(wire::Refusal::of(file.error())));
     co_await when_told();
     co_return;
   }
   channel_->send(control_head(StreamKind::kOpened), opened(image));
-  auto sent = co_await send(**file, image.bytes);
+  DigestStream digest;
+  auto sent = co_await send(**file, image.bytes, digest);
+  if (!copy_.images().has_come_with(request.txid, digest.finish())) keeper_.check_images();
   if (sent) co_return;
   channel_->send(control_head(StreamKind::kRefused), wire::encode(wire::Refusal::of(sent.error())));
   co_await when_told();
 }
 
-Task<Result<void>> ImageSession::send(File& file, std::uint64_t bytes) {
+Task<Result<void>> ImageSession::send(File& file, std::uint64_t bytes, DigestStream& digest) {
   Pace pace = beside_log(seams_.clock, [this] { return copy_.counts().batches; });
   kj::Promise<Result<void>> sending =
-      send_file(seams_.clock, *channel_, file, bytes, std::move(pace));
+      send_file(seams_.clock, *channel_, file, bytes, std::move(pace), &digest);
   kj::Promise<Result<void>> gone = when_gone().then([]() -> Result<void> { return ok(); });
   kj::Promise<Result<void>> stalled =
       kj::Promise<Error>(when_stalled(seams_.clock, *channel_, patience_))

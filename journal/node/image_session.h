@@ -29,7 +29,7 @@ class ImageSession {
   Task<void> take(wire::OpenWriteImage request);
 
  private:
-  Task<Result<void>> send(File& file, std::uint64_t bytes);
+  Task<Result<void>> send(File& file, std::uint64_t bytes, DigestStream& digest);
   Task<Result<void>> receive(wire::HeldImage image);
   Task<void> say_alive();
   kj::Promise<void> when_gone();

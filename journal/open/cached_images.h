@@ -45,6 +45,10 @@ class ImageHolders {
   // Succeeds when a holder has this image, or a newer one.
   virtual Task<Result<void>> send(ImageDirectory& from, ImagePoint point, std::uint64_t bytes) = 0;
   virtual Task<Result<void>> fetch(Offer offer, ImageDirectory& into) = 0;
+  // As ImageDirectory::probe().
+  virtual Task<Result<bool>> probe(TxId /*least*/, std::uint64_t /*read_bytes_max*/) {
+    co_return false;
+  }
 };
 
 struct CachedImagesOptions {
@@ -82,6 +86,9 @@ class CachedImages : public ImageDirectory {
   }
   kj::Promise<Result<void>> verify(TxId txid, Pace pace) override {
     return own_->verify(txid, std::move(pace));
+  }
+  kj::Promise<Result<bool>> probe(TxId least, std::uint64_t read_bytes_max, Pace) override {
+    return holders_->probe(least, read_bytes_max);
   }
   kj::Promise<Result<void>> set_aside(TxId txid) override { return own_->set_aside(txid); }
   kj::Promise<Result<std::vector<ImageInfo>>> retain(std::size_t keep) override {

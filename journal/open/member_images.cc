@@ -21,11 +21,13 @@ class MemberHolders final : public ImageHolders {
   Task<Result<std::vector<Offer>>> offers(bool needed) override;
   Task<Result<void>> send(ImageDirectory& from, ImagePoint point, std::uint64_t bytes) override;
   Task<Result<void>> fetch(Offer offer, ImageDirectory& into) override;
+  Task<Result<bool>> probe(TxId least, std::uint64_t read_bytes_max) override;
 
  private:
   struct Asked {
     std::vector<Offer> offers;    // newest first
     std::optional<Error> silent;  // of a member that has not answered
+    bool is_answered = false;
   };
 
   Task<Asked> ask_all(TxId newest, std::chrono::nanoseconds patience);
@@ -50,6 +52,7 @@ Task<MemberHolders::Asked> MemberHolders::ask_all(TxId newest, std::chrono::nano
   const kj::Array<Result<std::vector<wire::HeldImage>>> answers = co_await kj::mv(all);
   Asked asked;
   for (std::size_t i = 0; i < answers.size(); ++i) {
+    asked.is_answered = asked.is_answered || answers[i].has_value();
     if (!answers[i]) asked.silent = answers[i].error();
     for (const wire::HeldImage& image : answers[i].value_or(std::vector<wire::HeldImage>()))
       asked.offers.push_back({image.position, addresses[i], image.bytes});
@@ -70,6 +73,14 @@ Task<Result<std::vector<ImageHolders::Offer>>> MemberHolders::offers(bool needed
                    fmt::format("no journal node that answers has an image at or above txid {}: {}",
                                start.value, asked.silent->text()));
   co_return std::move(asked.offers);
+}
+
+// The image of a silent member helps no start.
+Task<Result<bool>> MemberHolders::probe(TxId least, std::uint64_t /*read_bytes_max*/) {
+  const Asked asked = co_await ask_all(TxId{0}, options_.patience);
+  if (asked.is_answered && (asked.offers.empty() || asked.offers.front().position.txid < least))
+    co_return fail(no_image_for(least));
+  co_return false;
 }
 
 Task<Result<void>> MemberHolders::send(ImageDirectory& from, ImagePoint point,

@@ -47,6 +47,10 @@ class StoreAsHolder final : public ImageHolders {
     co_return ok();
   }
 
+  Task<Result<bool>> probe(TxId least, std::uint64_t read_bytes_max) override {
+    return images_.probe(least, read_bytes_max);
+  }
+
  private:
   static constexpr std::chrono::milliseconds kVotesLookInterval{20};
 

@@ -76,6 +76,7 @@ void note_members(ReplicaFindings& findings, const RollCalls& calls) {
     found.problem = problem_by_verdict(verdict.value_or(""));
     if (found.problem.empty() && (!copy.tail_certain || copy.holed)) found.problem = "is damaged";
     if (!found.problem.empty()) findings.problems.push_back(member.address + " " + found.problem);
+    found.lacks_image = (*call)->said->lacks_image;
     found.alone = as_lone_copy(copy);
     found.hears_writer = !copy.writer_alive.empty();
     if (!copy.branches.empty()) found.end = copy.end().txid;
@@ -239,6 +240,19 @@ std::uint64_t ReplicaFindings::behind(const wire::ReplicaInfo& replica) const {
   TxId furthest = std::max(committed, replica.applied);
   for (const FoundReplica& other : replicas) furthest = std::max(furthest, other.info.applied);
   return furthest.value - replica.applied.value;
+}
+
+std::optional<std::string> ReplicaFindings::why_no_host_starts() const {
+  const auto has_image = [](const FoundNode& node) { return node.answers && !node.lacks_image; };
+  if (std::ranges::any_of(nodes, has_image)) return std::nullopt;
+  if (std::ranges::any_of(nodes, &FoundNode::lacks_image))
+    return "a host could not start: the log is purged, and no node that answers has a good image";
+  const wire::ReplicaInfo* writer = engine ? &*engine : nullptr;
+  if (leader() != nullptr) writer = &leader()->info;
+  if (writer != nullptr && std::ranges::any_of(writer->background, &BackgroundWork::image_is_lost))
+    return "a host could not start from the newest image: it is corrupt or gone, and the log is "
+           "purged";
+  return std::nullopt;
 }
 
 Redundancy ReplicaFindings::redundancy() const {

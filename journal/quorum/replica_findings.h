@@ -38,6 +38,7 @@ struct FoundNode {
   bool hears_writer = false;
   TxId end{};
   std::optional<LoneCopy> alone{};
+  bool lacks_image = false;
 };
 
 // A member, or a replica that was there within the last day.
@@ -83,6 +84,8 @@ struct ReplicaFindings {
   // How many transactions another replica has applied, or a member knows to be committed, and this
   // replica has not applied.
   std::uint64_t behind(const wire::ReplicaInfo& replica) const;
+  // Protocol R114. nullopt: no loss of an image is known.
+  std::optional<std::string> why_no_host_starts() const;
   Redundancy redundancy() const;
   std::vector<WorkFinding> background() const;
   // Those that could not go on with a log of that level; one line each.

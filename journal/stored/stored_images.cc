@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <memory>
+#include <utility>
 
 #include "base/check.h"
 #include "base/result.h"
@@ -79,6 +80,11 @@ Task<Result<void>> StoredImages::put(ImageDirectory& from, TxId txid, Pace pace)
   // The file may have been corrupted since it was saved, and the log below the image will be
   // purged.
   CO_TRY(co_await from.verify(txid, pace));
+  if (to_replace_ == txid) {
+    CO_TRY(co_await objects_.remove(StoreNames(1, image_object(txid))));
+    CO_TRY(co_await objects_.remove_parts(kStoredImagesFolder, txid, txid.previous()));
+    damaged_.erase(std::exchange(to_replace_, TxId()));
+  }
   CO_ASSIGN_OR_RETURN(const ImagePoint point, co_await from.peek(txid));
   CO_ASSIGN_OR_RETURN(kj::Own<File> file, co_await from.open_file(txid));
   CO_ASSIGN_OR_RETURN(const std::uint64_t bytes, co_await file->size());
@@ -157,6 +163,22 @@ Task<Result<bool>> StoredImages::counts(TxId txid) {
   else
     note_damage(txid, whole.error());
   co_return whole.has_value();
+}
+
+Task<Result<bool>> StoredImages::probe(TxId least, std::uint64_t read_bytes_max) {
+  CO_ASSIGN_OR_RETURN(const std::vector<StoredImage> images, co_await list());
+  const TxId newest = images.empty() ? TxId() : images.front().position.txid;
+  if (newest < least) co_return fail(no_image_for(least));
+  if (images.front().bytes > read_bytes_max) co_return false;
+  const Result<ObjectHead> head = co_await objects_.get_head(image_object(newest));
+  Result<void> whole = head ? ok() : fail(head.error());
+  if (head) whole = co_await objects_.verify(*head);
+  if (whole) co_return true;
+  if (is_lost_object(whole.error())) {
+    note_damage(newest, whole.error().with_code(ErrorCode::kDamaged));
+    to_replace_ = newest;
+  }
+  co_return fail(whole.error());
 }
 
 Task<Result<void>> StoredImages::retain(std::size_t keep) {

@@ -4,7 +4,8 @@
 // use the images at once, and none of them needs a term.
 //
 // Threads:   the event loop's.
-// Invariant: an image is removed only when a newer one counts.
+// Invariant: an image is removed only when a newer one counts, or when it is corrupt and a
+//            verified one of its txid follows.
 // Errors:    those of StoredObjects; kNotFound: the image was removed meanwhile.
 #pragma once
 
@@ -35,6 +36,9 @@ class StoredImages {
   Task<Result<SavedImage>> fetch(TxId txid, ImageDirectory& into, Pace pace = {});
   // The bytes of an image, as ImageDirectory::receive() takes them.
   Task<Result<ImagePieces>> pieces(TxId txid);
+  // As ImageDirectory::probe(). The next put() of that txid replaces an image that it finds
+  // corrupt.
+  Task<Result<bool>> probe(TxId least, std::uint64_t read_bytes_max);
   // Removes the images below the newest `keep` that count. Precondition: keep >= 1.
   Task<Result<void>> retain(std::size_t keep);
   // The newest images that count, at most `wanted`, newest first.
@@ -55,6 +59,7 @@ class StoredImages {
   std::map<TxId, ObjectHead> heads_;
   std::set<TxId> counted_;
   std::set<TxId> damaged_;
+  TxId to_replace_;
 };
 
 }  // namespace varve

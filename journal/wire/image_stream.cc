@@ -22,7 +22,7 @@ constexpr std::uint64_t kUnsentImageBytesMax = 2 * kImagePieceBytes;
 }  // namespace
 
 Task<Result<void>> send_file(Clock& clock, StreamChannel& channel, File& file, std::uint64_t bytes,
-                             Pace pace) {
+                             Pace pace, DigestStream* digest) {
   std::uint64_t sent = 0;
   while (sent < bytes) {
     const std::chrono::nanoseconds rest = pace ? pace() : std::chrono::nanoseconds::zero();
@@ -38,6 +38,7 @@ Task<Result<void>> send_file(Clock& clock, StreamChannel& channel, File& file, s
     for (std::size_t at = 0; at < wanted; at += kImagePieceBytes) {
       co_await channel.when_unsent_below(kUnsentImageBytesMax);
       const Bytes piece = std::as_const(*buffer).span(at, std::min(wanted - at, kImagePieceBytes));
+      if (digest != nullptr) digest->add(piece);
       channel.send_bytes(control_head(StreamKind::kImage), {piece}, {buffer});
     }
     sent += wanted;

@@ -6,6 +6,7 @@
 #include <cstdint>
 
 #include "base/clock.h"
+#include "base/digest.h"
 #include "base/disk.h"
 #include "base/task.h"
 #include "fsimage/image_directory.h"
@@ -20,9 +21,9 @@ inline constexpr ChannelLimits kImageLimits{.frames_bytes_max = kImagePieceBytes
 
 // Sends the first `bytes` bytes of `file`. Resolves when all was handed to the system. A peer that
 // is gone is no error here: the caller listens to the channel meanwhile. kDamaged: the file has
-// become shorter.
+// become shorter. `digest` gets the bytes too.
 Task<Result<void>> send_file(Clock& clock, StreamChannel& channel, File& file, std::uint64_t bytes,
-                             Pace pace);
+                             Pace pace, DigestStream* digest = nullptr);
 
 class ImageStream {
  public:

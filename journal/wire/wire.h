@@ -221,6 +221,7 @@ struct RollCall {
   // Why the node cannot store (protocol R99); empty: it can. nullopt: the node is older than 0.4.0,
   // or the roll call is for a replica.
   std::optional<std::string> verdict{};
+  bool lacks_image = false;  // its log is purged, and it has no good image that reaches there
 };
 
 struct OpenControl {};

@@ -209,6 +209,7 @@ void put_background(schema::Replica::Builder replica, const std::vector<Backgrou
   for (unsigned i = 0; i < out.size(); ++i) {
     out[i].setKind(static_cast<std::uint8_t>(all[i].kind));
     out[i].setState(static_cast<std::uint8_t>(all[i].state));
+    out[i].setImageIsLost(all[i].image_is_lost);
     if (all[i].age) out[i].setAgePlusOneS(static_cast<std::uint32_t>(all[i].age->count() + 1));
     if (!all[i].problem.empty())
       out[i].setProblem(text_of(all[i].problem.substr(0, kReplicaProblemMax)));
@@ -224,6 +225,7 @@ std::vector<BackgroundWork> get_background(capnp::List<schema::BackgroundWork>::
       continue;
     if (std::ranges::count(all, kind, &BackgroundWork::kind) > 0) continue;
     all.push_back({kind, state, get(work.getProblem()).substr(0, kReplicaProblemMax)});
+    all.back().image_is_lost = work.getImageIsLost();
     if (const std::uint32_t age = work.getAgePlusOneS(); age > 0)
       all.back().age = std::chrono::seconds(age - 1);
   }
@@ -365,6 +367,7 @@ void put(schema::RollCall::Builder out, const RollCall& call) {
   put_all(out.initReplicas(count_of(call.replicas)), call.replicas);
   put_all(out.initGone(count_of(call.gone)), call.gone);
   out.setTryNumber(call.try_number);
+  out.setLacksImage(call.lacks_image);
   if (call.verdict) out.setVerdict(text_of(call.verdict->substr(0, kReplicaProblemMax)));
 }
 RollCall get(schema::RollCall::Reader in) {
@@ -373,6 +376,7 @@ RollCall get(schema::RollCall::Reader in) {
   call.replicas = get_all(in.getReplicas());
   call.gone = get_all(in.getGone());
   call.try_number = in.getTryNumber();
+  call.lacks_image = in.getLacksImage();
   if (in.hasVerdict()) call.verdict = get(in.getVerdict()).substr(0, kReplicaProblemMax);
   return call;
 }

@@ -77,8 +77,8 @@ class JsonEvents final : public nlohmann::json_sax<nlohmann::json> {
     open_.push_back(&add());
     open_.back()->shape = shape;
     if (open_.size() > levels_max_)
-      mistake_ = "the JSON is nested too deeply: more than " + std::to_string(levels_max_) +
-                 " levels";
+      mistake_ =
+          "the JSON is nested too deeply: more than " + std::to_string(levels_max_) + " levels";
     return mistake_.empty();
   }
   bool close() {

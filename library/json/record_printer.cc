@@ -1,11 +1,11 @@
 #include "library/json/record_printer.h"
 
-#include <boost/container/small_vector.hpp>
 #include <capnp/any.h>
 #include <capnp/dynamic.h>
 #include <capnp/message.h>
 #include <fmt/format.h>
 #include <kj/debug.h>
+#include <boost/container/small_vector.hpp>
 
 #include <algorithm>
 #include <array>

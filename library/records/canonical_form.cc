@@ -1,8 +1,8 @@
 #include "library/records/canonical_form.h"
 
-#include <boost/container/small_vector.hpp>
 #include <capnp/any.h>
 #include <kj/exception.h>
+#include <boost/container/small_vector.hpp>
 
 #include <algorithm>
 #include <cstdint>

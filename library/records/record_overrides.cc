@@ -17,7 +17,8 @@ void RecordOverrides::reset(RecordMaps& state) {
   }
   state.record_maps_with_new_sums_.clear();
   for (const RecordSection* map : state.maps_)
-    if (map->checksum() != 0 || map->has_float_keys()) state.record_maps_with_new_sums_.push_back(map->name());
+    if (map->checksum() != 0 || map->has_float_keys())
+      state.record_maps_with_new_sums_.push_back(map->name());
 }
 
 Result<void> RecordOverrides::finish_load(RecordMaps& state) {

@@ -247,7 +247,8 @@ class TableMaker {
     FieldSpace space;
     if (field.isGroup()) {
       const auto node = nodes_.find(field.getGroup().getTypeId());
-      good_ = good_ && node != nodes_.end() && node->second.isStruct() && depth < detail::kGroupLevelsMax;
+      good_ = good_ && node != nodes_.end() && node->second.isStruct() &&
+              depth < detail::kGroupLevelsMax;
       if (good_) space = add_fields(node->second, arguments, group, depth + 1);
       spend(space.size());
       return space;

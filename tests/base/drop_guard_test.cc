@@ -3,8 +3,8 @@
 #include <gtest/gtest.h>
 
 #include "base/flag.h"
-#include "tests/support/sim/sim_world.h"
 #include "base/task.h"
+#include "tests/support/sim/sim_world.h"
 
 namespace varve {
 namespace {

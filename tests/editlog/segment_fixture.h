@@ -7,13 +7,13 @@
 #include <string>
 #include <vector>
 
-#include "tests/support/sim/sim_world.h"
 #include "editlog/format/segment_names.h"
 #include "editlog/segment/prepared_segment.h"
 #include "editlog/segment/segment_file.h"
 #include "editlog/segment/segment_reader.h"
 #include "editlog/segment/segment_writer.h"
 #include "tests/editlog/frame_source.h"
+#include "tests/support/sim/sim_world.h"
 
 namespace varve {
 

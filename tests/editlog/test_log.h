@@ -7,9 +7,9 @@
 #include <vector>
 
 #include "base/digest.h"
-#include "tests/support/sim/sim_world.h"
 #include "editlog/log/local_log.h"
 #include "tests/editlog/frame_source.h"
+#include "tests/support/sim/sim_world.h"
 
 namespace varve {
 

@@ -7,11 +7,11 @@
 #include <string>
 
 #include "base/result.h"
-#include "tests/support/sim/sim_world.h"
 #include "fsimage/image_directory.h"
 #include "fsimage/image_format.h"
 #include "fsimage/image_names.h"
 #include "tests/fsimage/sample_state.h"
+#include "tests/support/sim/sim_world.h"
 
 namespace varve {
 

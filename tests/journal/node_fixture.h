@@ -10,11 +10,11 @@
 #include <vector>
 
 #include "base/deadline.h"
-#include "tests/support/sim/sim_world.h"
 #include "journal/node/journal_node.h"
 #include "journal/wire/node_connection.h"
 #include "tests/editlog/frame_source.h"
 #include "tests/journal/raw_messages.h"
+#include "tests/support/sim/sim_world.h"
 
 namespace varve {
 

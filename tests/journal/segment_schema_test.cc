@@ -6,11 +6,11 @@
 
 #include <functional>
 
-#include "tests/support/sim/sim_world.h"
 #include "editlog/format/control.h"
 #include "journal/local/local_journal.h"
 #include "journal/shared/shared_journal.h"
 #include "tests/journal/sim_cluster.h"
+#include "tests/support/sim/sim_world.h"
 
 namespace varve {
 namespace {

@@ -9,8 +9,8 @@
 #include <string>
 #include <vector>
 
-#include "tests/support/sim/sim_world.h"
 #include "journal/shared/shared_journal.h"
+#include "tests/support/sim/sim_world.h"
 
 namespace varve {
 

@@ -11,11 +11,11 @@
 #include <utility>
 #include <vector>
 
-#include "tests/support/sim/sim_world.h"
 #include "journal/admin/quorum_format.h"
 #include "journal/node/journal_node.h"
 #include "journal/quorum/quorum_journal.h"
 #include "tests/journal/test_image.h"
+#include "tests/support/sim/sim_world.h"
 
 namespace varve {
 

@@ -15,11 +15,11 @@
 #include <vector>
 
 #include "base/result.h"
-#include "tests/support/sim/sim_world.h"
 #include "fsimage/image_directory.h"
 #include "journal/node/copy/copy_images.h"
 #include "journal/node/copy/journal_copy.h"
 #include "journal/wire/image_client.h"
+#include "tests/support/sim/sim_world.h"
 
 namespace varve {
 

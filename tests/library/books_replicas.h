@@ -1,5 +1,5 @@
-// Three replicas of tests/library/books.h in the simulation, each of a build of its own. The parameter
-// is the kind of journal. The test says who leads.
+// Three replicas of tests/library/books.h in the simulation, each of a build of its own. The
+// parameter is the kind of journal. The test says who leads.
 #pragma once
 
 #include <gmock/gmock.h>

@@ -46,6 +46,7 @@ class PlannedStop {
       return findings.why_nobody_leads().text();
     for (const std::string& name : names_)
       if (!take(name, findings)) return fmt::format("no replica and no node has the name {}", name);
+    if (auto why = findings.why_no_host_starts()) return why;
     if (auto why = objection_of_replicas(findings)) return why;
     if (auto why = objection_of_nodes(findings)) return why;
     if (findings.leader() == nullptr) return std::nullopt;

@@ -121,6 +121,10 @@ void judge_write(const ClusterState& state, Diagnosis& out) {
 }
 
 void judge_newest_image(const ClusterState& state, Diagnosis& out) {
+  if (const std::optional<std::string> why = state.tried.found.why_no_host_starts())
+    return out.problem("image", state.subject, *why,
+                       "stop no replica; the leader makes a new image, and `varve ha checkpoint` "
+                       "does so at once");
   TxId newest;
   for (const NodeDetails& details : state.details) newest = std::max(newest, details.copy.image);
   if (newest.value > 0)

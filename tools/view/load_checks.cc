@@ -66,7 +66,8 @@ bool has_one_rm_meta(const ImageSource& image) {
 Task<Result<void>> check_loadable(Viewer& viewer, ImageReader& image) {
   Workers& workers = viewer.seams().workers;
   SectionLoader source(image);
-  const bool is_rm = image.toc().schema.transaction_type == capnp::typeId<schema::rm::Transaction>();
+  const bool is_rm =
+      image.toc().schema.transaction_type == capnp::typeId<schema::rm::Transaction>();
   std::atomic<bool> loads_rm = is_rm && !has_one_rm_meta(source);
   std::vector<SectionInfo> sections;
   for (const ImageSource::Section& section : source.sections()) {

@@ -88,8 +88,10 @@ void each_changed_key(const Node* before, const Node* after, const Changed& chan
   for (Cursor old{leaves[0]}, now{leaves[1]}; !old.at_end() || !now.at_end();) {
     const bool has_both = !old.at_end() && !now.at_end();
     const bool shares_key = has_both && &old.key() == &now.key();
-    const bool is_erased = has_both ? !shares_key && detail::key_less(old.key(), now.key()) : now.at_end();
-    const bool is_new = has_both ? !shares_key && detail::key_less(now.key(), old.key()) : old.at_end();
+    const bool is_erased =
+        has_both ? !shares_key && detail::key_less(old.key(), now.key()) : now.at_end();
+    const bool is_new =
+        has_both ? !shares_key && detail::key_less(now.key(), old.key()) : old.at_end();
     if (is_erased || is_new || old.cell() != now.cell()) changed(is_erased ? old.key() : now.key());
     if (!is_new) old.step();
     if (!is_erased) now.step();

@@ -44,7 +44,9 @@ std::string key_as_text(const Key& key) {
     std::array<char, 32> digits{};
     return {digits.data(), std::to_chars(digits.data(), digits.data() + digits.size(), +key).ptr};
   } else if constexpr (requires { std::tuple_size<Key>::value, std::get<0>(key); }) {
-    const auto join = [](const auto&... parts) { return (... + (detail::key_as_text(parts) + '/')); };
+    const auto join = [](const auto&... parts) {
+      return (... + (detail::key_as_text(parts) + '/'));
+    };
     std::string text = std::apply(join, key);
     text.pop_back();
     return text;

@@ -12,21 +12,24 @@ namespace varve::detail {
 template <typename Derived>
 struct AnyBaseOf {
   template <typename T>
-    requires(std::is_base_of_v<T, Derived> && !std::is_same_v<T, Derived>)
-  operator T() const;
+  requires(std::is_base_of_v<T, Derived> && !std::is_same_v<T, Derived>) operator T() const;
 };
 
 // 0: the members cannot be counted safely. Parentheses, unlike braces, do not reach into an array.
 template <typename T, typename... Before>
 constexpr std::size_t member_count() {
-  constexpr bool kIsPlain =
-      std::is_class_v<T> && std::is_aggregate_v<T> && !requires { T{AnyBaseOf<T>()}; };
+  constexpr bool kIsPlain = std::is_class_v<T> && std::is_aggregate_v<T> && !requires {
+    T{AnyBaseOf<T>()};
+  };
   if constexpr (!kIsPlain || sizeof...(Before) > 6)
     return 0;
   else if constexpr (requires { T{Before()..., {}}; })
     return member_count<T, Before..., AnyMember>();
   else
-    return requires { T(Before()...); } ? sizeof...(Before) : 0;
+    return requires {
+      T(Before()...);
+    }
+  ? sizeof...(Before) : 0;
 }
 
 // Returns nothing unless the struct has two to six members.

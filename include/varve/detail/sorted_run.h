@@ -19,7 +19,8 @@ class SortedRun {
   template <typename Visit>
   void each(const Visit& visit) const {
     for (const Owned& leaf : leaves_)
-      for (unsigned i = 0; i < leaf->count; i++) visit(leaf->keys[i].get(), leaf->cells[i]->value());
+      for (unsigned i = 0; i < leaf->count; i++)
+        visit(leaf->keys[i].get(), leaf->cells[i]->value());
   }
   // Whether each run begins above the end of the one before it.
   static bool ascend(const std::vector<SortedRun>& runs);

@@ -268,8 +268,7 @@ class Stocktaking {
       if (!parse_image_name(name)) continue;
       const FilePath path{folder, name};
       context_.progress("reading " + path.text());
-      CO_ASSIGN_OR_RETURN(FoundImage image,
-                          co_await examine_image(context_, path, all_.id));
+      CO_ASSIGN_OR_RETURN(FoundImage image, co_await examine_image(context_, path, all_.id));
       image.own = own;
       if (image.point) note_configuration(image.point->configuration);
       all_.images.push_back(std::move(image));

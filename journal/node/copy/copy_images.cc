@@ -77,6 +77,7 @@ Task<Result<void>> CopyImages::do_take_in(wire::HeldImage image, ImagePieces pie
       const SavedImage saved,
       co_await directory_->receive(image.position, std::move(checked), std::move(counted)));
   count({image.position, saved.bytes, saved.state});
+  last_come_ = {image.position.txid, arrival.file.finish()};
   ++counts_.images_stored;
   auto kept = co_await keep_newest(kImagesKept, log_start());
   if (!kept) seams_.log(LogLevel::kWarning, kept.error().within("removing old images").text());
@@ -91,6 +92,7 @@ Task<Result<ImagePiece>> CopyImages::next_piece(Arrival& arrival) {
   }
   CO_ASSIGN_OR_RETURN(const ImagePiece piece, co_await arrival.pieces());
   arrival.bytes_left -= std::min<std::uint64_t>(arrival.bytes_left, piece.bytes.size());
+  arrival.file.add(piece.bytes);
   arrival.bytes_since_look += piece.bytes.size();
   incoming_.bytes_come = incoming_.bytes - arrival.bytes_left;
   co_return piece;
@@ -148,6 +150,7 @@ Task<void> CopyImages::scrub(Pace pace) {
   if (directory_.get() == nullptr) co_return;
   const std::vector<ImageInfo> images = directory_->images();
   for (const ImageInfo& image : images) {
+    const std::uint64_t stored_before = counts_.images_stored;
     Result<void> verified = co_await directory_->verify(image.txid, pace);
     // A disk that cannot read a sector says so each time.
     if (!verified && verified.error().code() == ErrorCode::kIo)
@@ -156,12 +159,16 @@ Task<void> CopyImages::scrub(Pace pace) {
     const bool here = std::ranges::any_of(
         directory_->images(), [&](const ImageInfo& other) { return other.txid == image.txid; });
     if (!here) continue;  // removed meanwhile
+    // Another scrub may have had it replaced by a good one.
+    if (!verified && counts_.images_stored != stored_before)
+      verified = co_await directory_->verify(image.txid, nullptr);
     if (!verified && verified.error().code() == ErrorCode::kIo) {
       // The file keeps its name: the disk may read it again, and nothing else may cover the log.
       leave_out(image.txid, verified.error());
       continue;
     }
-    if (!verified && verified.error().code() == ErrorCode::kDamaged) {
+    if (!verified && (verified.error().code() == ErrorCode::kDamaged ||
+                      verified.error().code() == ErrorCode::kNotFound)) {
       co_await set_aside(image.txid, verified.error());
       continue;
     }

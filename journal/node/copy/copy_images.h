@@ -14,8 +14,10 @@
 #include <cstdint>
 #include <functional>
 #include <string>
+#include <utility>
 #include <vector>
 
+#include "base/digest.h"
 #include "base/seams.h"
 #include "base/task.h"
 #include "base/turns.h"
@@ -48,6 +50,8 @@ class CopyImages {
   // goes on from.
   TxId purge_limit(TxId log_start) const;
   bool holds(const LogPosition& position) const;
+  // Whether this is the last image that has come, and the digest that of its whole file.
+  bool has_come_with(TxId txid, Digest file) const { return last_come_ == std::pair(txid, file); }
   const wire::IncomingImage& incoming() const { return incoming_; }
 
   // Stores the file of an image, one at a time, and removes older ones that it makes unnecessary.
@@ -81,6 +85,7 @@ class CopyImages {
     std::function<TxId()> log_start;
     std::uint64_t bytes_left = 0;
     std::uint64_t bytes_since_look = 0;  // at the free space
+    DigestStream file{};
   };
   Task<Result<ImagePiece>> next_piece(Arrival& arrival);
   Task<Result<void>> make_room(std::uint64_t bytes, TxId log_start);
@@ -100,6 +105,7 @@ class CopyImages {
   kj::Own<ImageDirectory> directory_;
   std::vector<wire::HeldImage> images_;  // newest first
   wire::IncomingImage incoming_;
+  std::pair<TxId, Digest> last_come_;
   Turns turns_;                          // of what changes the folder
 };
 

@@ -149,6 +149,21 @@ Task<Result<void>> ImageKeeper::take_in(wire::HeldImage image, ImagePieces piece
   co_return ok();
 }
 
+void ImageKeeper::check_images() {
+  is_check_asked_ = true;
+  if (!std::exchange(is_checking_, true)) tasks_.add(check_while_asked());
+}
+
+Task<void> ImageKeeper::check_while_asked() {
+  while (std::exchange(is_check_asked_, false)) {
+    const std::uint64_t damaged = copy_.counts().images_damaged;
+    Pace pace = beside_log(seams_.clock, [this] { return copy_.counts().batches; });
+    co_await copy_.images().scrub(std::move(pace));
+    if (copy_.counts().images_damaged != damaged) wake();
+  }
+  is_checking_ = false;
+}
+
 // --- Disputed images ---
 
 void ImageKeeper::hear_of_states(std::vector<wire::ReplicaInfo> replicas) {

@@ -57,6 +57,10 @@ class ImageKeeper {
   // error an image at or above that place is here. The fetch goes on when the promise is dropped.
   kj::Promise<Result<void>> cover(LogStart start);
 
+  // A reader may have met corruption. Reads all images, and replaces a corrupt one (protocol R41).
+  void check_images();
+  bool lacks_image() const;
+
   // Why the last look at the others failed; empty: it did not.
   const std::string& problem() const { return problem_; }
 
@@ -64,7 +68,7 @@ class ImageKeeper {
   Task<void> look_again_and_again();
   kj::Promise<void> when_due();
   void wake();
-  bool lacks_image() const;
+  Task<void> check_while_asked();
   Task<Result<void>> look();
   Task<Result<void>> take_newer_from(std::string address);
   Task<void> look_for_disputes();
@@ -83,6 +87,8 @@ class ImageKeeper {
   std::string writers_configuration_;  // empty: no writer has named one
   std::string problem_;
   bool woken_;
+  bool is_check_asked_ = false;
+  bool is_checking_ = false;
   kj::Own<kj::PromiseFulfiller<void>> waiting_;
   Tasks tasks_;  // destroyed first
 };

@@ -4,8 +4,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "tests/support/sim/sim_world.h"
 #include "editlog/format/control.h"
+#include "tests/support/sim/sim_world.h"
 
 namespace varve {
 namespace {

@@ -3,8 +3,8 @@
 #include <gtest/gtest.h>
 #include <kj/debug.h>
 
-#include "tests/support/sim/sim_world.h"
 #include "journal/wire/node_connection.h"
+#include "tests/support/sim/sim_world.h"
 
 namespace varve {
 namespace {

@@ -5,9 +5,9 @@
 #include "base/bytes.h"
 #include "base/deadline.h"
 #include "base/real/real_seams.h"
-#include "tests/support/sim/sim_world.h"
 #include "base/tasks.h"
 #include "journal/wire/node_connection.h"
+#include "tests/support/sim/sim_world.h"
 
 namespace varve {
 namespace {

@@ -5,12 +5,12 @@
 #include <optional>
 #include <string>
 
-#include "tests/support/sim/sim_world.h"
 #include "base/tasks.h"
 #include "journal/node/journal_node.h"
 #include "tests/simulation/cluster/cluster_history.h"
 #include "tests/simulation/planned_faults.h"
 #include "tests/simulation/rotten_sector.h"
+#include "tests/support/sim/sim_world.h"
 
 namespace varve {
 

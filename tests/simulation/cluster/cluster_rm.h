@@ -10,12 +10,12 @@
 #include <string>
 #include <utility>
 
-#include "tests/support/sim/sim_world.h"
 #include "base/tasks.h"
 #include "journal/quorum/quorum_journal.h"
 #include "journal/quorum/quorum_reader.h"
 #include "tests/simulation/cluster/cluster_history.h"
 #include "tests/simulation/cluster/state_images.h"
+#include "tests/support/sim/sim_world.h"
 
 namespace varve {
 

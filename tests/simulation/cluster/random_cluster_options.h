@@ -1,10 +1,10 @@
 // What a seed draws for the disks and processes of a simulated cluster.
 #pragma once
 
-#include "tests/support/sim/sim_disk.h"
-#include "tests/support/sim/sim_random.h"
 #include "journal/node/journal_node.h"
 #include "journal/quorum/quorum_journal.h"
+#include "tests/support/sim/sim_disk.h"
+#include "tests/support/sim/sim_random.h"
 
 namespace varve {
 

@@ -6,11 +6,11 @@
 #include <string>
 #include <vector>
 
-#include "tests/support/sim/sim_world.h"
 #include "base/task.h"
 #include "base/tasks.h"
 #include "journal/wire/stream_channel.h"
 #include "journal/wire/wire.h"
+#include "tests/support/sim/sim_world.h"
 
 namespace varve {
 

@@ -1,0 +1,61 @@
+#include "checkpointer/image_probe.h"
+
+#include <cstdint>
+
+namespace varve {
+namespace {
+
+// So a small image is read at each probe, and one of 1 GiB every five hours.
+constexpr std::uint64_t kProbedBytesPerSecond = 64U << 10;
+constexpr std::chrono::hours kUnreadMax{24};
+
+}  // namespace
+
+ImageProbe::ImageProbe(Seams seams, ImageDirectory& images, const Journal& journal,
+                       Checkpointer& checkpointer, bool is_suspected)
+    : seams_(seams),
+      images_(images),
+      journal_(journal),
+      checkpointer_(checkpointer),
+      unread_for_(is_suspected ? kUnreadMax : std::chrono::hours(0)) {
+  tasks_.add(run());
+}
+
+Task<void> ImageProbe::run() {
+  while (true) {
+    co_await seams_.clock.after(kInterval);
+    unread_for_ += kInterval;
+    if (journal_.start().txid == TxId() || checkpointer_.status().running) continue;
+    co_await probe();
+    if (!loss_.empty() && !checkpointer_.is_backing_off()) co_await replace();
+  }
+}
+
+Task<void> ImageProbe::probe() {
+  const std::uint64_t read_bytes_max =
+      unread_for_ >= kUnreadMax
+          ? UINT64_MAX
+          : kProbedBytesPerSecond * static_cast<std::uint64_t>(unread_for_.count());
+  const std::uint64_t checkpoints = checkpointer_.status().succeeded;
+  const Pace pace = checkpointer_.pace();
+  const Result<bool> was_read = co_await images_.probe(journal_.start().txid, read_bytes_max, pace);
+  if (was_read) {
+    if (*was_read) unread_for_ = {};
+    loss_.clear();
+    co_return;
+  }
+  const ErrorCode code = was_read.error().code();
+  if (code != ErrorCode::kNotFound && code != ErrorCode::kDamaged) co_return;
+  // A checkpoint removes images too.
+  if (checkpointer_.status().running || checkpointer_.status().succeeded != checkpoints) co_return;
+  if (loss_.empty())
+    seams_.log(LogLevel::kError, was_read.error().text() + "; a new image is made");
+  loss_ = was_read.error().text();
+}
+
+Task<void> ImageProbe::replace() {
+  const Result<TxId> made = co_await checkpointer_.run_next();
+  if (made) loss_.clear();
+}
+
+}  // namespace varve
