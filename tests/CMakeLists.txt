@@ -8,6 +8,15 @@ function(varve_skipped_test name reason)
   set_tests_properties(${name} PROPERTIES SKIP_RETURN_CODE 77)
 endfunction()
 
+# Of the copies of a template, the linker keeps that of the first file on its command line. The code
+# of tests is not optimized, and its copies would make the seeds take twice as long. So these
+# libraries stand before it. The program must link them anyway.
+function(varve_optimized_templates program)
+  foreach(library ha backup journal fsimage editlog store sim base)
+    target_link_options(${program} PRIVATE $<TARGET_FILE:varve_${library}>)
+  endforeach()
+endfunction()
+
 # The seams' simulated forms: one seed, one thread, repeatable to the byte.
 varve_library(sim
   SOURCES

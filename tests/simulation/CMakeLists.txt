@@ -32,15 +32,6 @@ add_library(varve_simulation STATIC
 target_link_libraries(varve_simulation PUBLIC varve_flags varve_ha varve_sim GTest::gmock)
 set_target_properties(varve_simulation PROPERTIES VARVE_READS_NO_BYTES ON)
 
-# Of the copies of a template, the linker keeps that of the first file on its command line. The code
-# of tests is not optimized, and its copies would make the seeds take twice as long. So these
-# libraries stand before it. The program must link them anyway.
-function(varve_optimized_templates program)
-  foreach(library ha backup journal fsimage editlog store sim base)
-    target_link_options(${program} PRIVATE $<TARGET_FILE:varve_${library}>)
-  endforeach()
-endfunction()
-
 # A cluster of journal nodes. --seed N replays one seed.
 add_executable(cluster_simulation cluster/main.cc)
 target_link_libraries(cluster_simulation PRIVATE varve_simulation varve_seed_program)

@@ -1,0 +1,101 @@
+// What a Program must contain, in containers of the standard library.
+#pragma once
+
+#include <array>
+#include <cmath>
+#include <set>
+
+#include "tests/library/any_data/program.h"
+
+namespace varve::any_data {
+
+class Model {
+ public:
+  explicit Model(bool has_root) {
+    if (has_root) put(0, {}, [](auto) {});
+  }
+
+  void apply(Operation::Reader operation) {
+    using Verb = Operation::Verb;
+    const Verb verb = operation.getVerb();
+    const unsigned map = operation.getMap();
+    const Record::Reader record = operation.getRecord();
+    if (verb == Verb::PUT) put(map, record, [](auto) {});
+    if (verb == Verb::GROW) put(map, record, [&](auto copy) { grow(copy, operation); });
+    if (verb == Verb::ERASE) maps_.at(map).erase(key_of(map, record));
+    if (verb == Verb::MOVE)
+      if (const auto old = maps_.at(map).extract(key_of(map, record)))
+        put(map, old.mapped().root<Record>(), move_on);
+    if (verb == Verb::CLEAR) maps_.at(map).clear();
+    if (verb == Verb::VALUE) value_ = MessageBytes(record);
+    const std::string name(record.getName().begin(), record.getName().size());
+    if (name.size() > Timers::kKeyBytesMax) return;
+    if (verb == Verb::LEASE) timers_.insert(name);
+    if (verb == Verb::CANCEL || verb == Verb::EXPIRE) timers_.erase(name);
+    if (verb == Verb::EXPIRE) maps_[1].erase(key_of(1, record));
+  }
+
+  std::vector<std::string> timer_keys() const { return {timers_.begin(), timers_.end()}; }
+
+  Contents contents() const {
+    Contents all{{"by_share", ids_ordered_as(2)},
+                 {"by_weight", ids_ordered_as(3)},
+                 {"value", {value_}},
+                 {"count", {std::to_string(maps_[0].size())}},
+                 {"timers", {std::to_string(timers_.size())}}};
+    for (const std::string& key : timers_) all["timers"].push_back(key);
+    for (unsigned map = 0; const char* name : {"ids", "names", "shares", "tuples"}) {
+      std::vector<std::string>& records = all[name];
+      std::uint64_t sum = 0;
+      for (const auto& [key, record] : maps_.at(map++)) {
+        records.emplace_back(record);
+        sum += record_checksum(record);
+      }
+      all["checksums"].push_back(std::to_string(sum));
+    }
+    return all;
+  }
+
+  Reply answer() const {
+    Reply reply{.data = maps_[0].empty() ? "" : ids_ordered_as(2).front()};
+    for (const auto& [key, record] : maps_[0])
+      if (std::isnan(record.root<Record>().getShare())) ++reply.code;
+    return reply;
+  }
+
+ private:
+  // Whether the float is a NaN, and else its value; the name; the id.
+  using Key = std::tuple<bool, double, std::string, std::int64_t>;
+
+  static Key key_of(unsigned map, Record::Reader record) {
+    const double number =
+        std::array<double, 4>{0, 0, record.getShare(), record.getWeight()}.at(map);
+    const std::string name(record.getName().begin(), map % 2 == 1 ? record.getName().size() : 0);
+    return {std::isnan(number), std::isnan(number) ? 0 : number, name,
+            map % 3 == 0 ? record.getId() : 0};
+  }
+
+  void put(unsigned map, Record::Reader record, const std::function<void(Record::Builder)>& edit) {
+    capnp::MallocMessageBuilder copy;
+    copy.setRoot(record);
+    const Record::Builder root = copy.getRoot<Record>();
+    edit(root);
+    maps_.at(map).insert_or_assign(key_of(map, root), MessageBytes(root));
+  }
+
+  std::vector<std::string> ids_ordered_as(unsigned map) const {
+    std::multimap<Key, std::string> sorted;
+    for (const auto& [id, record] : maps_[0])
+      sorted.emplace(key_of(map, record.root<Record>()), record);
+    std::vector<std::string> records;
+    records.reserve(sorted.size());
+    for (auto& [key, record] : sorted) records.push_back(std::move(record));
+    return records;
+  }
+
+  std::array<std::map<Key, MessageBytes>, 4> maps_;
+  std::string value_ = MessageBytes(Record::Reader());
+  std::set<std::string> timers_;
+};
+
+}  // namespace varve::any_data

@@ -1,0 +1,138 @@
+// A state with keys of each kind, indexes, a value and timers. Its overrides vary.
+#pragma once
+
+#include <chrono>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "base/result.h"
+#include "tests_any_data/any_data.capnp.h"
+#include "varve/record_index.h"
+#include "varve/record_value.h"
+#include "varve/timers.h"
+
+namespace varve::any_data {
+
+// When an override calls its base class.
+enum class BaseCall : std::uint8_t { kFirst, kLast, kNever };
+struct Overrides {
+  BaseCall reset = BaseCall::kFirst;
+  BaseCall finish_load = BaseCall::kFirst;
+  bool has_root = false;  // reset() puts a record
+};
+
+// By the name of a map, an index or a member.
+using Contents = std::map<std::string, std::vector<std::string>>;
+
+inline auto key_of_parts(Record::Reader record) {
+  return std::tuple(record.getWeight(), record.getName(), record.getId());
+}
+inline auto weight_and_name(Record::Reader record) {
+  return std::pair(record.getWeight(), record.getName());
+}
+
+inline void grow(Record::Builder record, Operation::Reader by) {
+  Link::Builder link = record.initChain();
+  for (unsigned i = 0; i < by.getLevels(); ++i) link = link.initNext();
+  record.initData(by.getBytes());
+  record.initParts(by.getElements());
+}
+// Gives it another key in each map.
+inline void move_on(Record::Builder record) {
+  record.setId(record.getId() ^ 1);
+  record.setName("moved");
+  record.setShare(record.getWeight());
+}
+
+class Program : public RecordState<Operation, Nothing, Record> {
+ public:
+  explicit Program(Overrides overrides = {}) : overrides_(overrides) {}
+
+  RecordMap<Record, &Record::Reader::getId> ids{*this, "ids"};
+  RecordMap<Record, &Record::Reader::getName> names{*this, "names"};
+  RecordMap<Record, &Record::Reader::getShare> shares{*this, "shares"};
+  RecordMap<Record, key_of_parts> tuples{*this, "tuples"};
+  RecordIndex<decltype(ids), &Record::Reader::getShare> by_share{ids};
+  RecordIndex<decltype(ids), weight_and_name> by_weight{ids};
+  RecordValue<Record> value{*this, "value"};
+  Timers timers{*this, "names", [this](const std::string& key) { names.erase(key); }};
+
+  void reset() override {
+    if (overrides_.reset == BaseCall::kFirst) RecordState::reset();
+    count_ = ids.size();
+    if (overrides_.reset == BaseCall::kLast) RecordState::reset();
+    if (!overrides_.has_root) return;
+    ids.put(Record::Reader());
+    ++count_;
+  }
+  Result<void> finish_load() override {
+    if (overrides_.finish_load == BaseCall::kFirst) TRY(RecordState::finish_load());
+    count_ = by_share.size();
+    return overrides_.finish_load == BaseCall::kLast ? RecordState::finish_load() : ok();
+  }
+
+  Reply apply(TxId /*txid*/, Operation::Reader operation) override {
+    const Record::Reader record = operation.getRecord();
+    count_ -= ids.size();
+    if (operation.getMap() == 0) change(ids, record.getId(), operation);
+    if (operation.getMap() == 1) change(names, record.getName(), operation);
+    if (operation.getMap() == 2) change(shares, record.getShare(), operation);
+    if (operation.getMap() == 3) change(tuples, detail::owned(key_of_parts(record)), operation);
+    count_ += ids.size();
+    if (operation.getVerb() == Verb::VALUE) value.set(record);
+    if (operation.getVerb() == Verb::LEASE) timers.set_lease(record.getName(), Timers::kLeaseMax);
+    if (operation.getVerb() == Verb::CANCEL) timers.cancel(record.getName());
+    if (operation.getVerb() == Verb::EXPIRE) timers.set_at(record.getName(), WallTime());
+    return {};
+  }
+
+  // The record with the lowest share, and the number of those whose share is NaN.
+  Reply query(const StateView& view, Nothing::Reader /*question*/) const override {
+    Reply reply{by_share.in(view).equal_to(std::numeric_limits<double>::quiet_NaN()).size(), ""};
+    for (const Record::Reader record : by_share.in(view).all().first(1))
+      reply.data = MessageBytes(record);
+    return reply;
+  }
+
+  Contents contents(const std::vector<std::string>& timer_keys) const {
+    Contents all{{"ids", bytes_in(ids)},
+                 {"names", bytes_in(names)},
+                 {"shares", bytes_in(shares)},
+                 {"tuples", bytes_in(tuples)},
+                 {"by_share", bytes_in(by_share)},
+                 {"by_weight", bytes_in(by_weight)},
+                 {"value", {MessageBytes(value.get())}},
+                 {"count", {std::to_string(count_)}},
+                 {"timers", {std::to_string(timers.size())}}};
+    for (const std::string& key : timer_keys)
+      if (timers.contains(key)) all["timers"].push_back(key);
+    std::vector<PartChecksum> parts;
+    add_checksums(parts);
+    for (unsigned map = 0; map < 4; ++map)
+      all["checksums"].push_back(std::to_string(parts.at(map).value));
+    return all;
+  }
+
+ private:
+  using Verb = Operation::Verb;
+
+  static void change(auto& map, const auto& key, Operation::Reader operation) {
+    if (operation.getVerb() == Verb::PUT) map.put(operation.getRecord());
+    if (operation.getVerb() == Verb::ERASE) map.erase(key);
+    if (operation.getVerb() == Verb::GROW)
+      map.put(operation.getRecord(), [&](Record::Builder copy) { grow(copy, operation); });
+    if (operation.getVerb() == Verb::MOVE) map.change(key, move_on);
+    if (operation.getVerb() == Verb::CLEAR) map.clear();
+  }
+  static std::vector<std::string> bytes_in(const auto& records) {
+    std::vector<std::string> all;
+    for (const Record::Reader record : records) all.emplace_back(MessageBytes(record));
+    return all;
+  }
+
+  const Overrides overrides_;
+  std::size_t count_ = 0;  // of `ids`; no image has it
+};
+
+}  // namespace varve::any_data
