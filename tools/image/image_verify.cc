@@ -1,4 +1,8 @@
 #include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <set>
+#include <string>
 
 #include "base/result.h"
 #include "base/text/json_writer.h"
@@ -15,6 +19,7 @@ struct Summary {
   std::uint64_t images = 0;
   std::uint64_t bytes = 0;  // in good images
   std::uint64_t damaged = 0;
+  std::set<std::string> not_checked;
 };
 
 void report(Viewer& viewer, const std::string& path, const Result<std::uint64_t>& bytes) {
@@ -35,17 +40,20 @@ void report(Viewer& viewer, const std::string& path, const Result<std::uint64_t>
   json.end_line();
 }
 
-Task<Result<std::uint64_t>> verify_one(Viewer& viewer, Directory& directory, std::string name) {
+Task<Result<std::uint64_t>> verify_one(Viewer& viewer, Directory& directory, std::string name,
+                                       Summary& summary) {
   CO_ASSIGN_OR_RETURN(auto image, co_await open_image(directory, name));
   viewer.progress(fmt::format("{}: verifying {} MiB", image->path(), image->file_bytes() >> 20));
-  CO_TRY(co_await check_loadable(viewer, *image));
+  CO_ASSIGN_OR_RETURN(const std::string rest,
+                      co_await check_loadable(viewer.seams().workers, *image));
+  if (!rest.empty()) summary.not_checked.insert(rest);
   viewer.progress("");
   co_return image->file_bytes();
 }
 
 Task<void> verify_found(Viewer& viewer, FoundFiles& found, Summary& summary) {
   for (const std::string& name : found.names) {
-    const auto bytes = co_await verify_one(viewer, *found.directory, name);
+    const auto bytes = co_await verify_one(viewer, *found.directory, name, summary);
     ++summary.images;
     if (bytes) {
       summary.bytes += *bytes;
@@ -65,7 +73,10 @@ Task<Result<void>> verify(Viewer& viewer, std::string path, Summary& summary) {
 }
 
 void print(Viewer& viewer, const Summary& summary) {
+  const std::string rest = fmt::to_string(fmt::join(summary.not_checked, "; "));
   if (!viewer.options().json) {
+    if (!rest.empty())
+      viewer.out().write("not checked, because only the program can: " + rest + "\n");
     viewer.out().write(fmt::format("{}, {} good, {} damaged\n", count_text(summary.images, "image"),
                                    count_text(summary.bytes, "byte"), summary.damaged));
     return;
@@ -75,6 +86,7 @@ void print(Viewer& viewer, const Summary& summary) {
   json.field("images", summary.images);
   json.field("bytes", summary.bytes);
   json.field("damaged", summary.damaged);
+  if (!rest.empty()) json.field("not_checked", rest);
   json.end_object();
   json.end_line();
 }

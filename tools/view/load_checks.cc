@@ -64,7 +64,13 @@ bool has_one_rm_meta(const ImageSource& image) {
 }  // namespace
 
 Task<Result<void>> check_loadable(Viewer& viewer, ImageReader& image) {
-  Workers& workers = viewer.seams().workers;
+  CO_ASSIGN_OR_RETURN(const std::string rest,
+                      co_await check_loadable(viewer.seams().workers, image));
+  if (!rest.empty()) viewer.note_once("not checked, because only the program can: " + rest);
+  co_return ok();
+}
+
+Task<Result<std::string>> check_loadable(Workers& workers, ImageReader& image) {
   SectionLoader source(image);
   const bool is_rm =
       image.toc().schema.transaction_type == capnp::typeId<schema::rm::Transaction>();
@@ -92,13 +98,11 @@ Task<Result<void>> check_loadable(Viewer& viewer, ImageReader& image) {
   if (sound) sound = clients.finish_load();
   if (sound && loads_rm) sound = rm.finish(tables);
   if (!sound) co_return fail(image.named(sound.error()));
-  if (is_rm) co_return ok();
-  viewer.note_once(std::ranges::any_of(sections, &SectionInfo::canonical)
-                       ? "not checked, because only the program can: that the records of a map "
-                         "have distinct keys, and its own finish_load()"
-                       : "not checked, because only the program can: that its load() takes the "
-                         "records of an image");
-  co_return ok();
+  if (is_rm) co_return std::string();
+  co_return std::string(
+      std::ranges::any_of(sections, &SectionInfo::canonical)
+          ? "that the records of a map have distinct keys, and its own finish_load()"
+          : "that its load() takes the records of an image");
 }
 
 }  // namespace varve

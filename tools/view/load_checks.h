@@ -5,6 +5,8 @@
 //          loaded whole.
 #pragma once
 
+#include <string>
+
 #include "base/task.h"
 #include "fsimage/image_reader.h"
 #include "tools/view/viewer.h"
@@ -13,5 +15,7 @@ namespace varve {
 
 // Also verifies each byte, and notes what it cannot check. kDamaged: no program would load it.
 Task<Result<void>> check_loadable(Viewer& viewer, ImageReader& image);
+// The same without the note. It returns what only the program can check, which may be nothing.
+Task<Result<std::string>> check_loadable(Workers& workers, ImageReader& image);
 
 }  // namespace varve

@@ -81,7 +81,7 @@ TEST_F(EditedImage, whose_keys_are_out_of_order_loads) {
 
 TEST_F(EditedImage, with_a_key_twice_is_beyond_the_tools_and_the_loader_names_the_key) {
   edit({{"record", {{"id", 2}}}});
-  EXPECT_THAT(site_.run(verify_images, "/edited/images").problems, HasSubstr("distinct keys"));
+  EXPECT_THAT(site_.run(verify_images, "/edited/images").out, HasSubstr("distinct keys"));
   EXPECT_THAT(site_.restore("/edited", txid_).problems, HasSubstr("distinct keys"));
   EXPECT_THAT([&] { site_.open_restored(state_); },
               ::testing::ThrowsMessage<std::runtime_error>(HasSubstr("the key \"2\" twice")));
