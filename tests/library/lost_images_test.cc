@@ -17,7 +17,7 @@ class LostImages : public BooksReplicas {
     start(a(), {});
     lead(a());
     for (int round = 0; round < 4; ++round) {
-      for (int i = 0; i < 5; ++i) commit(a(), deposit(1));
+      for (int i = 0; i < 5; ++i) commit(a(), books::deposit(1));
       ASSERT_TRUE(a().checkpoint());
       rest();
     }
@@ -28,7 +28,7 @@ class LostImages : public BooksReplicas {
     return name.find("image") != std::string::npos && bytes.size() > 4200;
   }
   void rot_below(SimDisk& disk, const std::string& folder) {
-    for (const std::string& name : disk.list(folder.empty() ? "/" : folder)) {
+    for (const std::string& name : disk.list(folder)) {
       const std::string path = fmt::format("{}/{}", folder, name);
       if (world().wait(disk.open_directory(path)))
         rot_below(disk, path);
@@ -38,16 +38,19 @@ class LostImages : public BooksReplicas {
   }
   // Only a reader tells a node.
   void rot_all_images() {
-    rot_below(world().disk(), "");
+    rot_below(world().disk(), "/rm");
     for (auto& [name, bytes] : stores_.at("store://a/rm").objects)
       if (is_image(name, bytes)) bytes[4200] ^= std::byte{1};
     if (GetParam() != "quorum") return;
-    for (unsigned node = 1; node <= 3; ++node) rot_below(cluster_.machine(node).disk(), "");
+    for (unsigned node = 1; node <= 3; ++node) rot_below(cluster_.machine(node).disk(), "/journal");
     ASSERT_FALSE(try_start(b(), {}));
   }
   std::optional<std::string> why_no_host_starts() {
     stores_.attach(world().machine("rm4"));
-    const auto survey = survey_replicas(world().machine("rm4").seams(), url());
+    const Seams own = world().machine("rm4").seams();
+    const auto survey = survey_replicas(
+        {own.clock, world().disk(), own.network, own.random, own.workers, own.log, own.stores},
+        url());
     rest();
     return survey->findings().why_no_host_starts();
   }
@@ -74,7 +77,7 @@ TEST_P(LostImages, R114_the_loss_is_told_while_no_checkpoint_succeeds) {
   world().run_for(30s);
   EXPECT_TRUE(a().core().status().background.at(0).image_is_lost);
   EXPECT_TRUE(!has_survey || why_no_host_starts());
-  commit(a(), deposit(1));
+  commit(a(), books::deposit(1));
   world().run_for(2min);
   EXPECT_FALSE(has_survey && why_no_host_starts());
 }

@@ -123,7 +123,7 @@ TEST_F(NodeImages, a_rotten_image_does_not_count_until_another_members_has_come)
   EXPECT_EQ(disk(2).read_all(file_of(at)), disk(1).read_all(file_of(at)));
 }
 
-TEST_F(NodeImages, a_damaged_image_is_fetched_less_and_less_often) {
+TEST_F(NodeImages, an_image_that_cannot_be_stored_is_fetched_less_and_less_often) {
   unsigned fetches = 0;
   disk(2).observe([&](std::uint64_t, const SimOperation& operation) {
     if (operation.op == SimOp::kCreate && operation.path.ends_with(".tmp")) ++fetches;
@@ -132,13 +132,14 @@ TEST_F(NodeImages, a_damaged_image_is_fetched_less_and_less_often) {
   cluster_.world().network().cut("n1", "n2");
   cluster_.world().network().cut("n1", "n3");
   ASSERT_TRUE(image(100'000).bring_to(SimCluster::address_of(1)));
-  disk(1).flip_bits(file_of(at), 50'000);
+  disk(2).inject(
+      {.op = SimOp::kWrite, .path_part = "fsimage", .times = SimFault::kForever, .error = ENOSPC});
   cluster_.world().network().heal_all();
   pass(minutes(5));
   EXPECT_GE(fetches, 3u);
   EXPECT_LE(fetches, 9u);
   EXPECT_FALSE(images(2).holds(at));
-  disk(1).flip_bits(file_of(at), 50'000);
+  disk(2).clear_faults();
   pass(minutes(12));
   EXPECT_TRUE(images(2).holds(at));
   disk(2).observe({});
