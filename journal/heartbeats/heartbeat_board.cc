@@ -53,7 +53,22 @@ Task<Result<void>> HeartbeatBoard::connect() {
 Task<Result<void>> HeartbeatBoard::write(std::string name, std::string text) {
   CHECK(name.starts_with(kNotesFolder), name);  // no object of the log is ever replaced
   CO_TRY(co_await connect());
-  co_return co_await in_time(store_->overwrite(std::move(name), as_bytes(text)));
+  co_return co_await in_time(overwrite_in_turn(std::move(name), std::move(text)));
+}
+
+// The store goes on with a write whose caller has given up. Further ones beside it would pile up
+// there, and could arrive in the wrong order. So they wait for it.
+Task<Result<void>> HeartbeatBoard::overwrite_in_turn(std::string name, std::string text) {
+  Turns::Turn turn = co_await writing_.take();
+  co_return co_await writes_.see_through<Result<void>>(
+      overwrite(std::move(name), std::move(text), kj::mv(turn)));
+}
+
+Task<Result<void>> HeartbeatBoard::overwrite(std::string name, std::string text, Turns::Turn turn) {
+  constexpr std::chrono::minutes kLostAfter{1};
+  const Turns::Turn held = kj::mv(turn);
+  kj::Promise<Result<void>> writing = store_->overwrite(std::move(name), as_bytes(text));
+  co_return co_await within(seams_.clock, kLostAfter, kj::mv(writing), store_->address());
 }
 
 Task<Result<void>> HeartbeatBoard::write_own(HeartbeatObject note) {

@@ -16,6 +16,7 @@
 #include <string>
 #include <vector>
 
+#include "base/tasks.h"
 #include "base/turns.h"
 #include "journal/heartbeats/heartbeat_object.h"
 #include "store/store.h"
@@ -80,6 +81,8 @@ class HeartbeatBoard {
  private:
   kj::Promise<Result<void>> in_time(kj::Promise<Result<void>> call);
   Task<Result<void>> connect();
+  Task<Result<void>> overwrite_in_turn(std::string name, std::string text);
+  Task<Result<void>> overwrite(std::string name, std::string text, Turns::Turn turn);
   Task<Result<void>> read_folder();
   Task<Result<void>> read_object(std::string name);
   Task<Result<void>> read_epochs();
@@ -95,6 +98,8 @@ class HeartbeatBoard {
   Epoch claimed_;
   ElectionPause pause_;
   std::optional<OperatorRequest> wish_;
+  Turns writing_;
+  Tasks writes_;  // destroyed first
 };
 
 }  // namespace varve

@@ -5,8 +5,11 @@
 #include <fstream>
 #include <iterator>
 
+#include "journal/heartbeats/heartbeat_board.h"
 #include "journal/heartbeats/heartbeat_object.h"
 #include "journal/kinds/replica_survey.h"
+#include "store/store_address.h"
+#include "tests/journal/sim_cluster.h"
 #include "tests/library/accidents.h"
 #include "tests/library/note_replicas.h"
 #include "tests/support/test_paths.h"
@@ -634,6 +637,29 @@ TEST(ReplicasInAWeakStore, few_seeds) {
 
 TEST(ReplicasInAWeakStore, many_seeds) {
   shake_replicas_in_a_store(6, 200);
+}
+
+TEST(HeartbeatWrites, none_is_sent_beside_an_abandoned_one) {
+  SimCluster cluster;
+  SimWorld& world = cluster.world();
+  SimStores stores(world);
+  stores.attach(world.machine("rm1"));
+  SimStore& store = stores.at("store://a/rm");
+  store.traits.lease = std::chrono::minutes(1);
+  std::set<std::string> arrived;
+  store.before = [&](const SimStoreCall& call) -> kj::Promise<Result<void>> {
+    arrived.insert(call.name);
+    if (call.name != "replicas/a") return ok();
+    return world.clock().after(std::chrono::seconds(30)).then([] { return ok(); });
+  };
+  HeartbeatBoard board(
+      world.machine("rm1").seams(),
+      {.store = parse_store_address("store://a/rm").value(), .lease = std::chrono::seconds(2)});
+  for (const char* name : {"replicas/a", "replicas/b"})
+    EXPECT_FALSE(world.wait(board.write(name, "old")));
+  world.run_for(std::chrono::seconds(30));
+  EXPECT_TRUE(world.wait(board.write("replicas/c", "new")));
+  EXPECT_EQ(arrived, (std::set<std::string>{"replicas/a", "replicas/c"}));
 }
 
 }  // namespace
