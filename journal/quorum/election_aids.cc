@@ -212,4 +212,28 @@ std::optional<Error> ElectionAids::reason_to_give_way(Epoch epoch,
   return std::nullopt;
 }
 
+// The standby may find its own voters full, and give the lead back. So this happens only once a
+// minute.
+std::optional<Error> ElectionAids::reason_to_give_way_for_room(
+    Epoch epoch, const std::vector<std::string>& full) {
+  const auto since = std::exchange(others_have_room_since_, std::nullopt).value_or(clock_.now());
+  if (full.empty() || !replaceable_ || clock_.now() < keeps_lead_until_) return std::nullopt;
+  std::uint64_t with_room = 0;
+  for (const Voter& voter : voters())
+    if (std::ranges::count(full, voter.member->address) == 0) with_room |= voter.bit;
+  for (const wire::ReplicaInfo& standby : standbys()) {
+    if (!is_majority(standby.reach.voters & with_room, links_.configuration())) continue;
+    if (clock_.now() - since < 2 * lease_of(links_.configuration())) {
+      others_have_room_since_ = since;
+      break;
+    }
+    gave_way_ = epoch;
+    keeps_lead_until_ = clock_.now() + std::chrono::minutes(1);
+    return Error(ErrorCode::kIo,
+                 fmt::format("the disk is full at {}, and {} reaches a majority without it",
+                             full.front(), standby.name));
+  }
+  return std::nullopt;
+}
+
 }  // namespace varve

@@ -79,6 +79,9 @@ class ElectionAids {
   // in the same turn of the event loop, because the lease is then announced as released (R70).
   // `usual_wait`: see CommitWatch.
   std::optional<Error> reason_to_give_way(Epoch epoch, std::chrono::nanoseconds usual_wait);
+  // The same for a writer whose majority needs these full voters; none: it has room (R96).
+  std::optional<Error> reason_to_give_way_for_room(Epoch epoch,
+                                                   const std::vector<std::string>& full);
   bool gave_way(Epoch epoch) const { return gave_way_ == epoch; }
 
  private:
@@ -99,6 +102,8 @@ class ElectionAids {
   Epoch watched_;
   std::chrono::nanoseconds quick_at_{0};  // when the probes were last quick in the term watched_
   std::optional<Epoch> gave_way_;
+  std::optional<std::chrono::nanoseconds> others_have_room_since_;
+  std::chrono::nanoseconds keeps_lead_until_{0};
 
   // Of must_let_standby_try().
   Epoch probed_;

@@ -301,6 +301,9 @@ void QuorumWriter::help_late_frame() {
 void QuorumWriter::heed_election() {
   if (auto why = options_.aids->reason_to_give_way(epoch(), commits_.usual_wait()))
     return end_reign(*std::move(why));
+  const auto full = want_of_room() ? members_.room().full : std::vector<std::string>();
+  if (auto why = options_.aids->reason_to_give_way_for_room(epoch(), full))
+    return end_reign(*std::move(why));
   const bool is_heard = seams_.clock.since_boot() - members_.heard_by_majority() < lease() / 2;
   if (options_.aids->must_let_standby_try(epoch(), is_heard)) {
     silent_behind_ = committed_.txid;

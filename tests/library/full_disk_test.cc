@@ -133,6 +133,18 @@ TEST_P(FullNodes, R96_one_full_node_refuses_nothing_until_another_one_is_down) {
   EXPECT_EQ(core().reign(), reign_);
 }
 
+TEST_P(FullNodes, R96_a_standby_that_reaches_room_takes_over) {
+  SimServer standby(world().machine("rm2"), cluster_.url());
+  ASSERT_TRUE(world().wait(standby.start()));
+  client_->lines().add("rm2:7000");
+  fill(*disks()[0]);
+  for (int i = 0; i < 500; ++i) ASSERT_EQ(write(), "committed");
+  world().network().block("rm1", "n2");
+  for (int i = 0; i < 20; ++i, world().run_for(std::chrono::seconds(1))) write();
+  EXPECT_TRUE(standby.leads());
+  EXPECT_EQ(write(), "committed");
+}
+
 TEST_P(FullNodes, R97_a_full_node_gives_up_its_older_image) {
   ASSERT_TRUE(checkpoint());
   for (int i = 0; i < 600; ++i) ASSERT_EQ(write(), "committed");
