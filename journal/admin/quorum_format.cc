@@ -57,6 +57,18 @@ Task<Result<std::vector<Host>>> reach_all(Seams seams, JournalUrl url,
   co_return kj::mv(hosts);
 }
 
+// A format cannot fill them, because they may have lost a promise.
+std::string advice_for_empty_hosts(const std::vector<Host>& hosts) {
+  std::string advice;
+  for (const Host& host : hosts)
+    if (!host.copy)
+      advice += fmt::format(
+          "; {0} has no copy: if it is a member, run `varve journal remove JOURNAL {0}`, and then "
+          "`varve journal add JOURNAL {0}`",
+          host.address);
+  return advice;
+}
+
 // What an earlier run, which did not finish, began with; nullopt: there was none.
 Result<std::optional<wire::CopyState>> begun_before(const std::vector<Host>& hosts,
                                                     const JournalUrl& url) {
@@ -65,10 +77,11 @@ Result<std::optional<wire::CopyState>> begun_before(const std::vector<Host>& hos
     if (!host.copy) continue;
     const wire::CopyState& copy = *host.copy;
     if (copy.end() != copy.start.position || copy.promised.value > 0)
-      return fail(ErrorCode::kExists, fmt::format("formatting: {} holds a journal {} that was used "
-                                                  "already (namespace {}, up to txid {})",
-                                                  host.address, url.name, to_hex(copy.namespace_id),
-                                                  copy.end().txid.value));
+      return fail(ErrorCode::kExists,
+                  fmt::format("formatting: {} holds a journal {} that was used "
+                              "already (namespace {}, up to txid {}){}",
+                              host.address, url.name, to_hex(copy.namespace_id),
+                              copy.end().txid.value, advice_for_empty_hosts(hosts)));
     if (begun && (begun->namespace_id != copy.namespace_id ||
                   begun->start.configuration != copy.start.configuration))
       return fail(ErrorCode::kExists,
@@ -161,10 +174,10 @@ bool begins_like(const wire::CopyState& copy, const wire::CopyState& like) {
   // The source of an unfinished move may have purged its log since the last run.
   if (copy.start.position.txid < like.start.position.txid)
     return !copy.removed && !names_disk(copy.configuration.bytes, copy.disk);
-  // The epoch of a start may be an estimate, so only the frame is compared.
+  // The epoch of a start may be an estimate, and a shared directory keeps no older configuration.
+  // So only the frame is compared.
   return copy.start.position.txid == like.start.position.txid &&
-         copy.start.position.digest == like.start.position.digest &&
-         copy.start.configuration == like.start.configuration;
+         copy.start.position.digest == like.start.position.digest;
 }
 
 bool is_unused(const wire::CopyState& copy) {
