@@ -286,6 +286,7 @@ Task<Result<void>> plan_and_repair(JournalConsole& console, const RecoverOptions
   if (plan.founder) CO_TRY(co_await check_majority_is_lost(console.seams(), all));
   const std::vector<std::string> lines = plan_lines(all, plan);
   for (const std::string& line : lines) console.step(line);
+  if (plan.founder && options.choices.epoch_above == Epoch()) console.note(note_on_epochs(plan));
   CO_TRY(co_await preview_dropped(console, all, plan));
   CO_TRY(confirm(console, options,
                  plan.founder ? fmt::format("lineage {}", plan.slots.lineage) : "recover"));

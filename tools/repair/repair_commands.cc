@@ -79,6 +79,17 @@ void add_image_folder(CLI::App& command, std::string& folder, const std::string&
   command.add_option("--images", parse, description)->type_name("DIR");
 }
 
+void add_epoch_above(CLI::App& command, Epoch& above) {
+  // JSON has exact numbers up to 53 bits, and later elections need room.
+  const auto parse = [&above](const CLI::results_t& words) {
+    above.value = parse_decimal<std::uint64_t>(words.back()).value_or(UINT64_MAX);
+    return above.value <= std::uint64_t{1} << 52;
+  };
+  command
+      .add_option("--epoch-above", parse, "the highest epoch that the lost journal can have used")
+      ->type_name("N");
+}
+
 void add_recover(CLI::App& app, Command& chosen) {
   CLI::App& command = *app.add_subcommand(
       "recover", "Repair a journal that does not start: show a plan, ask, and keep the originals");
@@ -111,6 +122,7 @@ void add_recover(CLI::App& app, Command& chosen) {
       ->excludes(dry_run);
   command.add_flag("--skip-lost", options.choices.skip_lost,
                    "keep the transactions behind lost ones, although they may depend on them");
+  add_epoch_above(command, options.choices.epoch_above);
   CLI::Option* reset =
       command.add_flag("--new-lineage", options.choices.new_lineage,
                        "a majority of the nodes is lost for good: make this copy the only member");
@@ -256,6 +268,7 @@ void add_restore(CLI::App& app, Command& chosen) {
                   "end with the last frame that has no txid above this one, or with the state at a "
                   "time such as 2026-03-01T08:00:30 (UTC)")
       ->type_name("TXID|TIME");
+  add_epoch_above(command, options.epoch_above);
   command.add_option("--archived", options.archived, "which journal, if the archive has several")
       ->type_name("ID");
   add_tls_options(command, line.console);

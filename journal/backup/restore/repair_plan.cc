@@ -290,6 +290,7 @@ Result<RepairPlan> plan_recovery(const Inventory& all, const RecoveryChoices& ch
     return fail(ErrorCode::kDamaged,
                 plan.error().text() +
                     "; name the folder of the images with --images, or another copy with --from");
+  plan->slots.promised = std::max(plan->slots.promised, choices.epoch_above);
   if (rules.one_of_several) {
     stay_a_copy(all, *plan);
   } else if (choices.new_lineage || plan->lost_upto || end_is_unknown(all) ||
@@ -304,6 +305,13 @@ Result<RepairPlan> plan_recovery(const Inventory& all, const RecoveryChoices& ch
   }
   choose_files(all, *plan);
   return plan;
+}
+
+std::string note_on_epochs(const RepairPlan& plan) {
+  return fmt::format(
+      "epochs continue above {}, and the lost journal may have used higher ones; if they are your "
+      "fencing tokens, give the highest one to --epoch-above",
+      plan.slots.promised.value);
 }
 
 Result<RepairPlan> plan_restore(const Inventory& all, const RestoreTarget& target,
@@ -325,6 +333,7 @@ Result<RepairPlan> plan_restore(const Inventory& all, const RestoreTarget& targe
                             "it: restore that state with --to {1}",
                             all.folders.home, end.value));
   plan.lost_upto.reset();
+  plan.slots.promised = std::max(plan.slots.promised, target.epoch_above);
   plan.target = target.folders;
   plan.repeatable = target.beyond.has_value();
   const Vacancy place = target.beyond.value_or(Vacancy());

@@ -41,10 +41,15 @@ struct RepairPlan {
   std::string adapted(const std::string& configuration) const;
 };
 
+// For a plan with a founder: which epochs follow, and what to do if the lost journal had higher
+// ones.
+std::string note_on_epochs(const RepairPlan& plan);
+
 struct RecoveryChoices {
   bool skip_lost = false;
   bool new_lineage = false;
   std::string address;  // of the node in its new lineage; empty: the one that it had
+  Epoch epoch_above{};
 };
 
 Result<RepairPlan> plan_recovery(const Inventory& all, const RecoveryChoices& choices,
@@ -53,6 +58,7 @@ Result<RepairPlan> plan_recovery(const Inventory& all, const RecoveryChoices& ch
 struct RestoreTarget {
   JournalFolders folders;
   std::optional<Vacancy> beyond;  // the journal moves on from the folders, to nodes or a store
+  Epoch epoch_above{};
 };
 
 // Without `to` it refuses a backup that has lost transactions, or may have.

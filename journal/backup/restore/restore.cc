@@ -78,6 +78,7 @@ Task<Result<void>> restore_into(WorkContext& context, const RestoreOptions& opti
     context.step("finished the interrupted run, which " + lines.front());
     co_return ok();
   }
+  if (options.epoch_above == Epoch()) context.note(note_on_epochs(plan));
   CO_TRY(co_await carry_out(context, all, plan, options.by, lines));
   context.step(lines.front());
   if (place.beyond)
@@ -97,7 +98,7 @@ Task<Result<void>> restore_into_directory(WorkContext& context, const RestoreOpt
   if (kind_of(from).traits().has_files) CO_TRY(co_await find_folders(disk, from, ""));
   CO_ASSIGN_OR_RETURN(auto home, co_await disk.create_directory(to.path));
   CO_ASSIGN_OR_RETURN(const auto lock, co_await home->lock());
-  RestoreTarget target{.beyond = std::move(beyond)};
+  RestoreTarget target{.beyond = std::move(beyond), .epoch_above = options.epoch_above};
   CO_ASSIGN_OR_RETURN(target.folders, co_await find_folders(disk, to, options.images));
   co_return co_await restore_into(context, options, from, target);
 }

@@ -21,6 +21,7 @@ struct RestoreOptions {
   // Gives an empty directory, through which a journal goes to nodes or to a store.
   std::function<Result<std::string>()> scratch;
   std::string archived;  // which of the journals of an archive, by the id of its store
+  Epoch epoch_above{};
 };
 
 Task<Result<void>> restore_journal(WorkContext& context, RestoreOptions options);
