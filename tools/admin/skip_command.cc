@@ -10,9 +10,12 @@
 
 #include "base/real/host_name.h"
 #include "base/result.h"
+#include "journal/admin/reign_transfer.h"
 #include "journal/cursor.h"
 #include "journal/kinds/journal_kind.h"
 #include "journal/kinds/replica_survey.h"
+#include "journal/lease_times.h"
+#include "journal/member_addresses.h"
 #include "tools/view/frame_printer.h"
 
 namespace varve {
@@ -73,7 +76,20 @@ class SkipRun {
     }
     CO_TRY(co_await become_writer());
     for (const TxId txid : options_.txids) CO_TRY(co_await record(txid));
+    if (kind_of(url_).traits().has_nodes) co_await make_commit_durable();
     co_return ok();
+  }
+
+  // A node that restarts knows a commit only from a later frame. No replica would write that one,
+  // because it leads only after it has read the skip (R87).
+  Task<void> make_commit_durable() {
+    const std::vector<std::string> nodes = member_addresses(opened_.journal->configuration());
+    for (const std::string& node : nodes) {
+      const Result<void> committed =
+          co_await commit_test_record(console_.seams(), url_.name, node, true, kWriterPatience);
+      if (committed) co_return;
+    }
+    console_.note("if all nodes restart before a replica leads, run this command again");
   }
 
   // Goes on to the end of what is known to be committed. A purged transaction is in an image, so
@@ -133,7 +149,9 @@ class SkipRun {
     Clock& clock = console_.seams().clock;
     kj::Own<ReplicaSurvey> watch = survey_replicas(console_.seams(), url_);
     while (!watch->has_heard_all()) co_await watch->when_news();
-    const std::chrono::nanoseconds until = clock.now() + kWriterPatience;
+    // A node that has just started assumes a writer for one election timeout.
+    const std::chrono::nanoseconds until =
+        clock.now() + kWriterPatience + lease_of(watch->findings().configuration);
     while (true) {
       const ReplicaFindings findings = watch->findings();
       CO_TRY(check_nobody_has_applied(findings));
@@ -197,6 +215,8 @@ class SkipRun {
       if (found.segment_start.header != nullptr)
         static_cast<void>(printer.begin_segment(found.segment_start));
       printer.print(found.frame);
+      if (found.frame.header->frame_kind() == FrameKind::kExpiry)
+        console_.note("a skip removes each timer of this expiry, and does not call its function");
     }
   }
 

@@ -30,6 +30,15 @@ bool transaction_fits(const Filter& where, const RecordPrinter* records, const F
       });
     if (!added) subject.fields.resize(4);
   }
+  if (header.frame_kind() == FrameKind::kExpiry) {
+    const Expiry expiry = decode_expiry(transaction).value_or(Expiry());
+    subject.add("set", expiry.set);
+    subject.add("timers", true);
+    for (const Expiry::Due& due : expiry.timers) {
+      subject.add("timers.key", due.key);
+      subject.add("timers.set_by", FilterNumber{due.set_by.value});
+    }
+  }
   return where.matches(subject);
 }
 
