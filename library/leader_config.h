@@ -41,6 +41,8 @@ struct LeaderConfig {
   std::function<BackgroundWork()> backup;  // gives the backup's status; empty: there is no backup
   // Hears each second how far a replica is with the load of its state. May be empty.
   std::function<void(const std::string& progress)> on_load;
+  // A journal node would end with this process, so a poison transaction does not fail the start.
+  bool has_node_beside = false;
 
   bool is_far_away() const { return ahead_bytes != UINT64_MAX; }
 };

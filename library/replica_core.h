@@ -93,6 +93,10 @@ class ReplicaCore final : public LeaderOwner {
   std::optional<ReplicaProblem> problem() const;
   // Why it cannot lead: it is closed, or its problem is at least kStopped.
   std::optional<Error> unfit() const;
+  // It has applied a transaction of another build that its validate() refuses (R101).
+  bool may_be_outdated() const {
+    return state_.program().suspicions()->has(Suspicion::kInvalidTransaction);
+  }
   // Why it does not follow the journal now. It may still try to lead.
   std::optional<Error> trouble() const;
   // See Standby::watch(). Logs a warning when the standby stalls.

@@ -29,6 +29,8 @@ struct RoleEvents {
   // `hold`: see JournalWriter.
   std::function<void(Epoch, std::shared_ptr<const ReignHold> hold)> active;
   std::function<void(const Error& why, Stopped stopped)> standby;
+  // Runs the program's code on the thread of its standby(). Any thread may call it.
+  std::function<void(std::function<void()>)> beside_standby = [](const auto& work) { work(); };
 };
 
 // Who asks a replica to lead. Its own functions cannot wait for standby(): it has the same thread.

@@ -31,11 +31,8 @@ ServingReplica::ServingReplica(Seams seams, JournalOpener opener, LeaderConfig c
       ground_{.clock = seams.clock,
               .queue = choose_leader_queue(),
               .standing = [this] { return standing(); },
-              .objection =
-                  [this](const SubmissionId& id, Bytes bytes) {
-                    const std::optional<Error> own = options_.objection(machine_, id, bytes);
-                    return own ? own : ground_.queue.refusal_at_gate(bytes);
-                  },
+              .objection = [this](const SubmissionId& id,
+                                  Bytes bytes) { return options_.objection(machine_, id, bytes); },
               .remembered = [this](const SubmissionId& id) { return core_.clients().answer(id); },
               .queries = *this,
               .machine = machine,
@@ -52,10 +49,10 @@ ServingReplica::ServingReplica(Seams seams, JournalOpener opener, LeaderConfig c
 
 RoleEvents ServingReplica::with_own_events(RoleEvents events) {
   RoleEvents both;
-  both.active = [this, active = std::move(events.active)](Epoch epoch,
-                                                          std::shared_ptr<const ReignHold> hold) {
+  both.active = [this, active = std::move(events.active), beside = events.beside_standby](
+                    Epoch epoch, std::shared_ptr<const ReignHold> hold) {
     election_.on_active();
-    calls_.begin_term(Reign(epoch, hold, options_.door), hold);
+    calls_.begin_term(Reign(epoch, hold, options_.door), hold, beside);
     told_active_ = true;
     ground_.news.raise();
     active(epoch, std::move(hold));

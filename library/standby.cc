@@ -111,9 +111,13 @@ Task<Result<void>> Standby::prepare() {
   const Result<void> begun = co_await recovery.begin();
   reporting = nullptr;
   // A replica whose process died of a transaction stays up. So the operator's tools hear of that
-  // transaction, and `varve ha skip` reaches the replica (R87).
-  const bool has_died = state_.failure() && state_.failure()->cause == ApplyFailure::Cause::kDied;
-  if (!begun && !has_died) co_return begun;
+  // transaction, and `varve ha skip` reaches the replica (R87). So does one with a node beside it,
+  // which the skip needs.
+  const std::optional<ApplyFailure>& failure = state_.failure();
+  const bool stays_up =
+      failure && (failure->cause == ApplyFailure::Cause::kDied ||
+                  (config_.has_node_beside && failure->may_be_skipped_as(failure->txid)));
+  if (!begun && !stays_up) co_return begun;
   if (!begun)
     seams_.log(LogLevel::kError, begun.error().within("this replica is ineligible").text());
   checks_.note_made_anew(recovery.state().image);

@@ -49,7 +49,7 @@ class Call {
   const Reign& reign() const { return term_.reign; }
 
   // One T for all calls of this term; the next term gets a new one. Calls run at the same time, so
-  // give it a lock.
+  // give it a lock. It is destroyed on the thread of standby(), when its last call has ended.
   template <typename T>
   T& term_data() const {
     const std::scoped_lock lock(term_.mutex);
@@ -119,7 +119,7 @@ struct Typed<void> {
 // writer. Message, and Answer in Reply::data: Cap'n Proto structs, or void for plain bytes.
 //
 // Threads: the function runs on worker threads, several at once. It reads the state only through
-//          the view. It may submit through the Reign, and wait for that.
+//          the view, and a change fails. It may submit through the Reign, and wait for that.
 // Errors:  an error or an exception fails this call alone. A call may run twice after a failover.
 template <typename Message = void, typename Answer = void>
 class Calls final : private detail::CallHook {

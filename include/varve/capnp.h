@@ -51,6 +51,7 @@ class MessageCheck {
  public:
   explicit MessageCheck(capnp::StructSchema type);
   Result<void> operator()(Bytes bytes, UnknownFields unknown) const;
+  bool fits_exactly(Bytes bytes) const;
   void clear_residue(kj::Array<capnp::word>& message, bool has_new_root) const;
 
  private:
@@ -88,6 +89,9 @@ class MessageBytes {
     return capnp::readMessageUnchecked<T>(words_.begin());
   }
 
+  // Its schema describes all of it, so no union has old bytes.
+  bool fits_exactly() const { return check_->fits_exactly(bytes()); }
+
  private:
   template <typename T, typename Fill>
   friend MessageBytes make_message(Fill&& fill);
@@ -96,13 +100,15 @@ class MessageBytes {
   MessageBytes(Root root, bool has_new_root) : type_(capnp::Schema::from<capnp::FromAny<Root>>()) {
     using Struct = capnp::FromAny<Root>;
     words_ = capnp::canonicalize(typename Struct::Reader(root));
-    detail::check_of<Struct>().clear_residue(words_, has_new_root);
+    check_ = &detail::check_of<Struct>();
+    check_->clear_residue(words_, has_new_root);
   }
 
   void expect_type(capnp::StructSchema wanted) const;
 
   capnp::StructSchema type_;
   kj::Array<capnp::word> words_;
+  const detail::MessageCheck* check_ = nullptr;
 };
 
 // Fills a new message: fill(T::Builder).

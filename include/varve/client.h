@@ -16,6 +16,7 @@
 #pragma once
 
 #include <chrono>
+#include <concepts>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -30,6 +31,8 @@
 #include "varve/tls_files.h"
 
 namespace varve {
+
+class MessageBytes;
 
 struct ClientOptions {
   std::string journal;  // of the resource manager; not a file:// journal
@@ -59,7 +62,8 @@ struct ClientOptions {
   // Of transactions without an answer. Above it submit() blocks.
   std::uint64_t queue_bytes_max = 8ull << 20;
   // The clients of a process that set this share eight threads, which saves descriptors and time.
-  // Their completions must not block, wait for a client, or destroy one.
+  // Their completions must not block, wait for a client, or destroy one. Other clients share them
+  // too when a thread for each would take two fifths of the hard limit of open files.
   bool share_thread = false;
 
   // The journal and the certificates of a profile, such as `varve cluster init` writes.
@@ -146,6 +150,34 @@ class Client {
     on_answer(fail(ErrorCode::kRefused, "a Client with a transport of your own cannot watch"));
     return {};
   }
+
+  // A MessageBytes knows its schema, so these can tell the leader that no union has old bytes. An
+  // older leader then refuses a new field, which it would take for such bytes.
+  template <std::same_as<MessageBytes> Message>
+  Result<Committed> submit(const Message& message) {
+    return sender_of_messages_that(message.fits_exactly()).submit(message.bytes());
+  }
+  template <std::same_as<MessageBytes> Message>
+  void submit(const Message& message, Engine::Completion done) {
+    sender_of_messages_that(message.fits_exactly()).submit(message.bytes(), std::move(done));
+  }
+  template <std::same_as<MessageBytes> Message>
+  Result<Committed> submit(const Message& message, Within deadline) {
+    return sender_of_messages_that(message.fits_exactly()).submit(message.bytes(), deadline);
+  }
+  template <std::same_as<MessageBytes> Message>
+  void submit(const Message& message, Within deadline, Engine::Completion done) {
+    sender_of_messages_that(message.fits_exactly())
+        .submit(message.bytes(), deadline, std::move(done));
+  }
+  template <std::same_as<MessageBytes> Message>
+  bool try_submit(const Message& message, Engine::Completion done) {
+    return sender_of_messages_that(message.fits_exactly())
+        .try_submit(message.bytes(), std::move(done));
+  }
+
+ private:
+  virtual Client& sender_of_messages_that(bool /*fit_exactly*/) { return *this; }
 };
 
 }  // namespace varve

@@ -142,6 +142,7 @@ class PersistentMap : public MapView<Key, Value> {
 
   // Frees at most `objects_max` of the nodes and values that no frozen map sees any more.
   void reclaim(std::size_t objects_max = SIZE_MAX) { tree_->generations().reclaim(objects_max); }
+  // These two differ between replicas, so apply() must not depend on them.
   // Of nodes, since the last clear() or adopt(), because a frozen map saw the original.
   std::uint64_t copied_bytes() const { return tree_->generations().copied_bytes(); }
   // Of nodes and values that are not in the map any more.

@@ -114,8 +114,9 @@ class RecordIndex final : public IndexedRecords<Map, key_of>,
 
  private:
   struct Frozen final : Indexed, FrozenSection {
-    Frozen(RecordIndex& live, const typename Map::All& records)
-        : Indexed(entries, records, {live.source_.map, live.source_.index}, nullptr),
+    Frozen(RecordIndex& live, const typename Map::All& records, detail::StrayReads& strays)
+        : Indexed(entries, records, {live.source_.map, live.source_.index, false, &strays},
+                  nullptr),
           entries(live.entries_.freeze()) {}
     std::vector<RecordProducer> parts() const override { return {}; }
     void each_key_changed_since(const FrozenSection& older,
@@ -156,8 +157,9 @@ class RecordIndex final : public IndexedRecords<Map, key_of>,
     entries_.adopt(std::move(runs));
   }
 
-  std::unique_ptr<const FrozenSection> freeze(const typename Map::All& records) override {
-    return std::make_unique<Frozen>(*this, records);
+  std::unique_ptr<const FrozenSection> freeze(const typename Map::All& records,
+                                              detail::StrayReads& strays) override {
+    return std::make_unique<Frozen>(*this, records, strays);
   }
 
   const Map& map_;

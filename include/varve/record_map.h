@@ -58,7 +58,8 @@ class MapIndex {
   virtual void update(const typename All::Key& key, const typename All::Reader* before,
                       const typename All::Reader* now) = 0;
   virtual void rebuild() = 0;
-  virtual std::unique_ptr<const FrozenSection> freeze(const All& records) = 0;
+  // Null: no view reads it, and it is the only index.
+  virtual std::unique_ptr<const FrozenSection> freeze(const All& records, StrayReads& strays) = 0;
 
  protected:
   ~MapIndex() = default;
@@ -211,7 +212,7 @@ class RecordMap final : public Records<Record, key_of>, private RecordSection {
 
   // Inserts a copy of the record, or replaces the one with the same key.
   void put(Reader record) {
-    begin_use();
+    begin_change();
     const Key key = this->key(record);
     const MessageBytes message(record);
     ++changes_;
@@ -235,6 +236,7 @@ class RecordMap final : public Records<Record, key_of>, private RecordSection {
   // Changes the record with this key; when its key changes, it moves. False when there is none.
   template <std::invocable<Builder> Change>
   bool change(const Key& key, Change&& change) {
+    begin_change();
     const auto record = this->find(key);
     if (!record) return false;
     put(*record, [&](Builder copy) {
@@ -251,7 +253,7 @@ class RecordMap final : public Records<Record, key_of>, private RecordSection {
 
   // False when there is none.
   bool erase(const Key& key) {
-    begin_use();
+    begin_change();
     ++changes_;
     return map_.erase(key, [&](Bytes old) {
       checksum_ -= record_checksum(old);
@@ -260,7 +262,7 @@ class RecordMap final : public Records<Record, key_of>, private RecordSection {
   }
   bool erase(const detail::TextFor<Key> auto& key) { return erase(detail::whole_text(key)); }
   void clear() override {
-    begin_use();
+    begin_change();
     loader_ = {};
     loaded_checksum_ = 0;
     if (map_.empty()) return;
@@ -279,11 +281,16 @@ class RecordMap final : public Records<Record, key_of>, private RecordSection {
  private:
   template <typename, auto>
   friend class RecordIndex;
+  template <typename>
+  friend class RecordValue;
+  friend class detail::TimerSet;
 
   struct Frozen final : All, FrozenSection {
     explicit Frozen(RecordMap& live) : All(map), map(live.map_.freeze()) {
-      this->source_ = {&live};
-      for (auto* index : live.indexes_) indexes.push_back(index->freeze(*this));
+      this->source_ = {.map = &live, .strays = &strays};
+      strays.of_all_keys = {{&live}, detail::is_less<Key>};
+      for (auto* index : live.indexes_)
+        if (auto frozen = index->freeze(*this, strays)) indexes.push_back(std::move(frozen));
     }
     std::vector<RecordProducer> parts() const override { return parts_of(map); }
     void each_key_changed_since(const FrozenSection& older,
@@ -294,6 +301,8 @@ class RecordMap final : public Records<Record, key_of>, private RecordSection {
       for (std::size_t i = 0; i < before.indexes.size(); ++i)
         indexes[i]->each_key_changed_since(*before.indexes[i], changed);
     }
+    detail::StrayReads* stray_reads() const override { return &strays; }
+    mutable detail::StrayReads strays;
     const FrozenMap<Key, Bytes> map;
     std::vector<std::unique_ptr<const FrozenSection>> indexes;
   };

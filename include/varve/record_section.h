@@ -31,6 +31,8 @@ class FrozenSection {
   using ChangedKey = std::function<void(const detail::KeySource&, const void* key)>;
   virtual void each_key_changed_since(const FrozenSection& /*older*/,
                                       const ChangedKey& /*changed*/) const {}
+  // Of the map and its indexes. Null: it is no map.
+  virtual detail::StrayReads* stray_reads() const { return nullptr; }
 };
 
 // A map as the state that it belongs to sees it, whatever its records and keys are.
@@ -59,8 +61,10 @@ class RecordSection {
   virtual ChunkConsumer read_back_check() const { return {}; }
   virtual bool has_float_keys() const { return false; }
 
-  // Comes before each read and each change of the live map.
+  // Comes before each read of the live map.
   void begin_use() const;
+  // The same for a change. Throws std::logic_error in a query or a call of its own state.
+  void begin_change() const;
 
  protected:
   ~RecordSection() = default;

@@ -31,6 +31,7 @@ class RecordValue {
   void set(Reader record) { map_.put(record); }
   template <std::invocable<typename Record::Builder> Change>
   void change(Change&& change) {
+    map_.begin_change();
     map_.put(get(), std::forward<Change>(change));
   }
 

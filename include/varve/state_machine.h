@@ -79,6 +79,9 @@ struct MachineHooks {
   const SubmitterHook* submitters = nullptr;
   TxId txid;
   std::uint64_t wall_us = 0;
+  // See library/state/apply_scope.h.
+  std::uint64_t applying_txid = 0;
+  std::uint64_t applying_thread = 0;
 };
 
 }  // namespace detail

@@ -67,6 +67,7 @@ class Timers {
   // without a leader does not count: a new term gives it its duration and one election timeout.
   Result<void> set_lease(Key key, std::chrono::milliseconds duration);
   // A deadline is due when the leader's wall clock has passed it. A failover does not prolong it.
+  // The deadlines of all sets expire in the order of their times.
   Result<void> set_at(Key key, WallTime deadline);
   // False: the key has no timer.
   bool cancel(Key key);
@@ -87,6 +88,9 @@ class Timers {
   bool renew(Call& call, Key key) const;
   // The same for heartbeats that come in another way. Any thread. kNotFound: as false above.
   // kNotActive: this replica does not lead, or Reign::holds() is false.
+  //
+  // In apply() the state alone decides: it succeeds on each replica if the key has a lease. The
+  // leader renews that lease, but cannot stop an expiry that is under way. set_lease() can.
   Result<void> renew(Key key) const;
 
  private:

@@ -6,6 +6,7 @@
 //
 // A Client and a Replica have watch_query(). The first answer is linearizable. A watch may skip a
 // state, but never the newest one, and its txids never go back. It continues across failovers.
+// It ends with kRefused when a restore or a recovery would give it an older txid.
 // Threads: the function is called as the completion of a query is. Dropping the watch waits for a
 //          call on another thread, and no call follows. The function itself may drop it.
 // Errors:  kBusy says once that no replica serves the watch now, and the watch goes on. Any other

@@ -94,6 +94,12 @@ std::vector<std::string> reasons_not_serving(const NodeStatus& node) {
   std::vector<std::string> reasons = reasons_not_ready(node);
   if (node.replica && !node.replica->problem.empty() && !waits_for_operator(*node.replica, node))
     reasons.push_back("the replica does not serve: " + node.replica->problem);
+  if (node.replica && node.replica->found_member_without_copy &&
+      std::ranges::count(node.journals, node.replica->journal, &JournalCopyStatus::name) == 0)
+    reasons.push_back(fmt::format(
+        "the other members have the journal {}, and {} has no copy: mount its volume and restart, "
+        "or replace the disk",
+        node.replica->journal, node.directory));
   return reasons;
 }
 

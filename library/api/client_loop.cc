@@ -1,5 +1,6 @@
 #include "library/api/client_loop.h"
 
+#include <sys/resource.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -43,13 +44,26 @@ namespace {
 using SharedLoop = std::shared_ptr<ClientLoop::Shared>;
 
 constexpr std::size_t kClientLoopsMax = 8;
+constexpr std::uint32_t kDescriptorsOfLoop = 5;
+
+// Each loop has a copy.
+const std::shared_ptr<void>& token_of_loops() {
+  static const auto& token = *new std::shared_ptr<void>(std::make_shared<char>());
+  return token;
+}
+
+// The loops get two fifths of the hard limit of open files.
+bool has_descriptors_for_loop() {
+  rlimit limit{};
+  return ::getrlimit(RLIMIT_NOFILE, &limit) != 0 ||
+         std::cmp_less(token_of_loops().use_count() * kDescriptorsOfLoop, limit.rlim_max / 5 * 2);
+}
 
 // A program sets its limit of open files for the connections of its clients. The descriptors of
 // many loops must not take their room. The loop counts until the result is dropped.
 std::shared_ptr<void> count_client_loop() {
-  constexpr std::uint32_t kDescriptorsOfLoop = 5;
   static std::mutex mutex;
-  static const auto& token = *new std::shared_ptr<void>(std::make_shared<char>());
+  const std::shared_ptr<void>& token = token_of_loops();
   static std::size_t loops_with_room = kClientLoopsMax;
   const std::scoped_lock lock(mutex);
   if (std::cmp_greater(token.use_count(), loops_with_room)) {
@@ -99,7 +113,8 @@ Result<SharedLoop> share_client_loop() {
 }  // namespace
 
 Result<std::unique_ptr<ClientLoop>> ClientLoop::open(const ClientOptions& options) {
-  ASSIGN_OR_RETURN(SharedLoop shared, options.share_thread && !options.stores
+  const bool shares = options.share_thread || !has_descriptors_for_loop();
+  ASSIGN_OR_RETURN(SharedLoop shared, shares && !options.stores
                                           ? share_client_loop()
                                           : start_client_loop(options.stores));
   auto loop = std::make_unique<ClientLoop>(std::move(shared), options.log);

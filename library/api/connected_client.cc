@@ -85,18 +85,17 @@ class ConnectedClient final : public Client {
   }
 
   void submit(Bytes transaction, Engine::Completion done) override {
-    queue_.submit(transaction, done,
-                  thread_->is_current() ? SubmitQueue::Full::kPass : SubmitQueue::Full::kBlock);
+    plain_.submit(transaction, std::move(done));
   }
   bool try_submit(Bytes transaction, Engine::Completion done) override {
-    return queue_.submit(transaction, done, SubmitQueue::Full::kRefuse);
+    return plain_.try_submit(transaction, std::move(done));
   }
-  void submit(Bytes transaction, Within deadline, Engine::Completion done) override;
-  Result<Committed> submit(Bytes transaction) override {
-    return wait_for<Committed>([&](auto done) { submit(transaction, std::move(done)); });
+  void submit(Bytes transaction, Within deadline, Engine::Completion done) override {
+    plain_.submit(transaction, deadline, std::move(done));
   }
+  Result<Committed> submit(Bytes transaction) override { return plain_.submit(transaction); }
   Result<Committed> submit(Bytes transaction, Within deadline) override {
-    return wait_for<Committed>([&](auto done) { submit(transaction, deadline, std::move(done)); });
+    return plain_.submit(transaction, deadline);
   }
 
   Result<std::string> active_address() override {
@@ -125,6 +124,45 @@ class ConnectedClient final : public Client {
   }
 
  private:
+  // The forms of submit(), for transactions that are known to have no residue or for the others.
+  class Sender final : public Client {
+   public:
+    Sender(ConnectedClient& client, bool is_exact) : client_(client), is_exact_(is_exact) {}
+
+    void submit(Bytes transaction, Engine::Completion done) override {
+      add(transaction, done, client_.thread_->is_current() ? Full::kPass : Full::kBlock);
+    }
+    bool try_submit(Bytes transaction, Engine::Completion done) override {
+      return add(transaction, done, Full::kRefuse);
+    }
+    void submit(Bytes transaction, Within deadline, Engine::Completion done) override {
+      client_.submit_within(*this, transaction, deadline, std::move(done));
+    }
+    Result<Committed> submit(Bytes transaction) override {
+      return client_.wait_for<Committed>([&](auto done) { submit(transaction, std::move(done)); });
+    }
+    Result<Committed> submit(Bytes transaction, Within deadline) override {
+      return client_.wait_for<Committed>(
+          [&](auto done) { submit(transaction, deadline, std::move(done)); });
+    }
+    Result<std::string> active_address() override { return client_.active_address(); }
+
+   private:
+    using Full = SubmitQueue::Full;
+    bool add(Bytes transaction, Engine::Completion& done, Full full) {
+      return client_.queue_.submit(transaction, done, full, std::nullopt, nullptr, Epoch(),
+                                   is_exact_);
+    }
+
+    ConnectedClient& client_;
+    const bool is_exact_;
+  };
+
+  Client& sender_of_messages_that(bool fit_exactly) override {
+    return fit_exactly ? exact_ : plain_;
+  }
+  void submit_within(Sender& sender, Bytes transaction, Within deadline, Engine::Completion done);
+
   Result<SchemaInfo> ask_for_schema(bool of_calls) {
     ASSIGN_OR_RETURN(Answer answer, wait_for<Answer>([&](auto done) {
                        inbox_.add({}, std::nullopt, std::move(done), of_calls);
@@ -181,6 +219,8 @@ class ConnectedClient final : public Client {
 
   const ClientOptions options_;
   const std::optional<JournalUrl> journal_;
+  Sender plain_{*this, false};
+  Sender exact_{*this, true};
   SubmitQueue queue_;
   QueryInbox inbox_;
   std::unique_ptr<Watches> watches_;  // set by start()
@@ -227,7 +267,8 @@ void ConnectedClient::refuse(const std::shared_ptr<DeadlineCompletion>& waiting,
     thread_->post([waiting, why] { waiting->answer(fail(why)); });
 }
 
-void ConnectedClient::submit(Bytes transaction, Within deadline, Engine::Completion done) {
+void ConnectedClient::submit_within(Sender& sender, Bytes transaction, Within deadline,
+                                    Engine::Completion done) {
   const auto waiting = std::make_shared<DeadlineCompletion>(std::move(done));
   Engine::Completion answer = [waiting](Result<Committed> result) {
     waiting->answer(std::move(result));
@@ -240,7 +281,7 @@ void ConnectedClient::submit(Bytes transaction, Within deadline, Engine::Complet
     return Error(ErrorCode::kOutcomeUnknown,
                  fmt::format("no answer within {} ms; it may still take effect", time.count()));
   };
-  if (!queue_.submit(transaction, answer, SubmitQueue::Full::kRefuse)) {
+  if (!sender.try_submit(transaction, answer)) {
     late = [] { return Error(ErrorCode::kBusy, "not sent: the queue is full (queue_bytes_max)"); };
     refuse(waiting, answer, late());
   }

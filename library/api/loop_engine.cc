@@ -8,6 +8,7 @@
 #include "base/own_future.h"
 #include "base/real/real_clock.h"
 #include "base/result.h"
+#include "library/api/apply_watchdog.h"
 #include "library/api/backup_thread.h"
 #include "library/api/memory_journal.h"
 #include "library/api/options.h"
@@ -27,7 +28,7 @@ LoopEngine<Interface>::LoopEngine(Options options, StateMachine& machine)
       machine_(machine),
       queue_(queue_options(options_), [this] { wake(); }) {
   if (!options_.log) options_.log = [](LogLevel, std::string_view) {};
-  if (!options_.backup.empty()) options_.log = one_line_at_a_time(std::move(options_.log));
+  options_.log = one_line_at_a_time(std::move(options_.log));
 }
 
 template <typename Interface>
@@ -66,6 +67,7 @@ Result<void> LoopEngine<Interface>::start(bool far_away, CoreOpener open) {
     ASSIGN_OR_RETURN(backup_, BackupThread::start(options_));
   }
   ASSIGN_OR_RETURN(loop_, LoopThread::start(std::move(loop)));
+  ASSIGN_OR_RETURN(watchdog_, start_apply_watchdog(machine_, options_.log));
   TRY(loop_->ask<void>([this, open = std::move(open)] { return open_core(open); }));
   if (backup_)
     backup_->begin([this] { return LoopEngine::status().role == Status::Role::kActive; });
@@ -107,6 +109,7 @@ Task<Result<void>> LoopEngine<Interface>::end_core() {
   questions_.clear();
   last_status_ = core_->status();
   core_ = nullptr;
+  watchdog_ = {};  // the machine may go after close()
   co_return closed;
 }
 

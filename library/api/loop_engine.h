@@ -12,6 +12,7 @@
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <thread>
 #include <utility>
 
 #include "base/real/loop_thread.h"
@@ -103,6 +104,7 @@ class LoopEngine : public Interface {
   SubmitQueue queue_;
 
   std::unique_ptr<BackupThread> backup_;  // null without Options::backup
+  std::jthread watchdog_;
 
   mutable std::mutex closing_;          // held by the caller who closes
   std::optional<Result<void>> closed_;  // under closing_

@@ -46,10 +46,9 @@ class LoopReplica final : public LoopEngine<Replica> {
     end();
   }
 
-  Result<void> open(std::string image_path, JournalUrl url,
-                    std::function<void(const std::string&)> on_load,
+  Result<void> open(std::string image_path, JournalUrl url, ServiceHooks host,
                     const std::stop_token& cancel) {
-    on_load_ = std::move(on_load);
+    host_ = std::move(host);
     cancel_ = cancel;
     const bool far_away = kind_of(url).traits().far_away;
     return start(far_away, [this, image_path = std::move(image_path), url = std::move(url)](
@@ -139,6 +138,9 @@ class LoopReplica final : public LoopEngine<Replica> {
     events.standby = [this](const Error& why, RoleEvents::Stopped stopped) {
       callbacks_.post([this, why, stopped = std::move(stopped)] { call_standby(why, stopped); });
     };
+    events.beside_standby = [this](std::function<void()> work) {
+      callbacks_.post(std::move(work));
+    };
     auto threads = kj::heap<QueryThreads>(loop().mailbox(), roles_.query_threads);
     auto call_threads = kj::heap<QueryThreads>(loop().mailbox(), roles_.query_threads);
     const ReplicaParts parts{options(),
@@ -152,7 +154,7 @@ class LoopReplica final : public LoopEngine<Replica> {
                              [this] { return backup_status(); },
                              threads.get(),
                              &leader_queue_,
-                             on_load_,
+                             host_,
                              call_threads.get(),
                              door_};
     kj::Promise<Result<StartedReplica>> starting = start_standby(seams, parts);
@@ -265,7 +267,7 @@ class LoopReplica final : public LoopEngine<Replica> {
   }
 
   const ReplicaOptions roles_;
-  std::function<void(const std::string&)> on_load_;
+  ServiceHooks host_;
   std::stop_token cancel_;  // ends the start
   // These three are set by open().
   std::string name_;  // in the elections
@@ -357,12 +359,11 @@ bool try_submit_as(Replica& replica, const std::string& peer, const SubmissionId
 
 Result<std::unique_ptr<Replica>> Replica::start(Options options, ReplicaOptions roles,
                                                 StateMachine& machine) {
-  return start_replica(std::move(options), std::move(roles), machine, nullptr);
+  return start_replica(std::move(options), std::move(roles), machine, {});
 }
 
 Result<std::unique_ptr<Replica>> start_replica(Options options, ReplicaOptions roles,
-                                               StateMachine& machine,
-                                               std::function<void(const std::string&)> on_load,
+                                               StateMachine& machine, ServiceHooks host,
                                                const std::stop_token& cancel) {
   if (options.writer_name.empty()) options.writer_name = roles.name;
   TRY(check_options(options));
@@ -371,7 +372,7 @@ Result<std::unique_ptr<Replica>> start_replica(Options options, ReplicaOptions r
   TRY(check_replica_options(options, roles, url));
   ASSIGN_OR_RETURN(std::string images, image_path(options));
   auto replica = std::make_unique<LoopReplica>(std::move(options), std::move(roles), machine);
-  TRY(replica->open(std::move(images), std::move(url), std::move(on_load), cancel));
+  TRY(replica->open(std::move(images), std::move(url), std::move(host), cancel));
   return replica;
 }
 

@@ -144,12 +144,17 @@ OwnReplica ReplicaMirror::look(Time at) const {
   using std::chrono::seconds;
   const std::scoped_lock lock(mutex_);
   OwnReplica own;
+  const TxId applying = applying_();
   if (!status_) {
     own.problem = load_progress_.empty() ? "it waits for the journal" : load_progress_;
+    if (applying.value != 0)
+      own.problem = fmt::format("its start applies transaction {}", applying.value);
     own.waits_for_journal = load_progress_.empty() && at - began_ >= kHangTime;
   } else if (at - status_at_ >= kHangTime + seconds(1)) {
-    own.problem = fmt::format("it has not answered for {} s: apply() or a disk call hangs",
-                              (at - status_at_) / seconds(1));
+    own.problem = fmt::format("it has not answered for {} s: {}", (at - status_at_) / seconds(1),
+                              applying.value == 0
+                                  ? "apply() or a disk call hangs"
+                                  : fmt::format("apply() hangs at transaction {}", applying.value));
   } else if (!status_->failure.empty()) {
     own.problem = status_->failure;
   } else if (status_->role == Status::Role::kClosed) {

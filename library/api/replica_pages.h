@@ -29,6 +29,8 @@ class ReplicaMirror {
 
   explicit ReplicaMirror(Time began = now()) : began_(began) {}
 
+  // `applying` gives the transaction that is in apply(), or 0. Call it before all others.
+  void watch_applies(std::function<TxId()> applying) { applying_ = std::move(applying); }
   // Records the progress of the load, before the replica has started.
   void note_load(const std::string& progress);
   // Records a status. Called once a second after the replica has started.
@@ -40,6 +42,7 @@ class ReplicaMirror {
 
  private:
   const Time began_;
+  std::function<TxId()> applying_ = [] { return TxId(); };
   mutable std::mutex mutex_;
   std::string load_progress_;  // this and all below: under mutex_
   std::optional<Status> status_;

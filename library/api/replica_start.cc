@@ -58,7 +58,8 @@ Task<Result<void>> start_core(Seams seams, const ReplicaParts& parts, kj::Own<Li
   JournalOpener opener = journal_opener(seams, parts.url, parts.options, parts.images);
   const ReplicaOptions& roles = parts.roles;
   LeaderConfig config = leader_config(parts.options, parts.url, parts.backup);
-  config.on_load = parts.on_load;
+  config.on_load = parts.host.on_load;
+  config.has_node_beside = parts.host.has_node;
   started.name = roles.name.empty() ? config.writer_name : roles.name;
   config.replica_name = started.name;
   ServingOptions serving = serving_options(parts.options, roles);
@@ -76,6 +77,13 @@ Task<Result<void>> start_core(Seams seams, const ReplicaParts& parts, kj::Own<Li
   if (listener.get() != nullptr) core->listen(kj::mv(listener));
   started.core = kj::mv(core);
   co_return ok();
+}
+
+Task<void> look_for_member_without_copy(Seams seams, const ReplicaParts& parts) {
+  const QuorumFindings found = co_await survey_quorum(seams, parts.url, kEmptyQuestionPatience);
+  const auto lacks_copy = [](const NodeFinding& node) { return node.member && node.has_none; };
+  if (found.end.txid.value > 0 && std::ranges::any_of(found.nodes, lacks_copy))
+    parts.host.on_member_without_copy();
 }
 
 }  // namespace
@@ -256,6 +264,7 @@ Task<Result<StartedReplica>> start_standby(Seams seams, const ReplicaParts& part
   StartAttempts attempts(seams, parts.url, parts.options, roles, parts.images);
   while (true) {
     CO_TRY(co_await attempts.prepare());
+    if (parts.host.on_member_without_copy) co_await look_for_member_without_copy(seams, parts);
     const Result<void> attempt = co_await start_core(seams, parts, listener, started);
     if (attempt) co_return kj::mv(started);
     CO_TRY(co_await attempts.pause_after(attempt.error()));

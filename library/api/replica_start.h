@@ -63,6 +63,14 @@ class StartAttempts {
   std::string said_;
 };
 
+// What a Service tells its replica, and hears of its start.
+struct ServiceHooks {
+  std::function<void(const std::string& progress)> on_load;  // see LeaderConfig
+  bool has_node = false;
+  // Is called if the journal is in use, and one of its members has no copy. Empty: nobody asks.
+  std::function<void()> on_member_without_copy;
+};
+
 // The referenced objects must outlive the replica.
 struct ReplicaParts {
   const Options& options;
@@ -74,10 +82,10 @@ struct ReplicaParts {
   StateMachine& machine;
   RoleEvents events;
   BackupStatus backup{};
-  Workers* query_workers = nullptr;                            // null: use Seams::workers
-  SubmitQueue* leader_queue = nullptr;                         // see ServingOptions
-  std::function<void(const std::string& progress)> on_load{};  // see LeaderConfig
-  Workers* call_workers = nullptr;                             // see ServingOptions
+  Workers* query_workers = nullptr;     // null: use Seams::workers
+  SubmitQueue* leader_queue = nullptr;  // see ServingOptions
+  ServiceHooks host{};
+  Workers* call_workers = nullptr;  // see ServingOptions
   std::shared_ptr<ReignDoor> door{};
 };
 
@@ -89,11 +97,9 @@ struct StartedReplica {
   unsigned port = 0;  // 0: the replica does not listen
 };
 
-// As Replica::start(), and reports the progress of loading the state to `on_load` (see
-// LeaderConfig). May be called from any thread. kClosed: `cancel` has ended the start.
+// As Replica::start(), for a Service. `cancel` ends the start with kClosed.
 Result<std::unique_ptr<Replica>> start_replica(Options options, ReplicaOptions roles,
-                                               StateMachine& machine,
-                                               std::function<void(const std::string&)> on_load,
+                                               StateMachine& machine, ServiceHooks host,
                                                const std::stop_token& cancel = {});
 
 // Resolves when the replica has loaded its state and follows the log as a standby. `parts` must

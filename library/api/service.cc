@@ -19,6 +19,7 @@
 #include "base/host_port.h"
 #include "base/real/descriptors.h"
 #include "base/result.h"
+#include "journal/kinds/journal_kind.h"
 #include "library/api/options.h"
 #include "library/api/replica_pages.h"
 #include "library/api/replica_start.h"
@@ -26,6 +27,7 @@
 #include "library/api/stop_signals.h"
 #include "library/config/file_watch.h"
 #include "library/http/api_server.h"
+#include "library/state/apply_scope.h"
 
 namespace varve {
 namespace {
@@ -50,6 +52,7 @@ class WholeService final : public Service {
     // program may have set the certificates itself.
     if (file_.can_be_read_again())
       names_of_file_ = ServiceNames::read(options_.file).value_or(ServiceNames());
+    mirror_.watch_applies([&machine] { return ApplyScope::txid_of(machine); });
     TRY(open_pages());
     TRY(start_api());
     TRY(open_node());
@@ -235,6 +238,7 @@ class WholeService final : public Service {
     auto started = start_node_beside(std::move(own), [this, journal] {
       OwnReplica replica = mirror_.look();
       replica.journal = journal;
+      replica.found_member_without_copy = lacks_copy_;
       return replica;
     });
     if (!started && started.error().code() == ErrorCode::kLocked)
@@ -252,21 +256,32 @@ class WholeService final : public Service {
     const std::filesystem::path images = options_.engine.image_directory;
     if (!node_ && images.filename() == kImagesOfService)
       ::mkdir(images.parent_path().c_str(), 0700);
-    const auto on_load = [this](const std::string& progress) { mirror_.note_load(progress); };
+    ServiceHooks host{.has_node = node_ != nullptr};
+    host.on_load = [this](const std::string& progress) { mirror_.note_load(progress); };
+    if (has_node_without_copy()) host.on_member_without_copy = [this] { lacks_copy_ = true; };
     ASSIGN_OR_RETURN(auto started,
-                     start_replica(options_.engine, options_.replica, machine, on_load, cancel));
+                     start_replica(options_.engine, options_.replica, machine, host, cancel));
     const std::scoped_lock lock(naming_);
     set_under_mutex([&] { replica_ = std::move(started); });
     return names_ == ServiceNames::of(options_) ? ok() : give_names();
   }
 
+  bool has_node_without_copy() const {
+    const Result<JournalUrl> url = parse_journal_url(options_.engine.journal);
+    std::error_code unknown;
+    return options_.node && url && kind_of(*url).traits().has_nodes &&
+           !std::filesystem::exists(options_.node->directory + "/" + url->name, unknown);
+  }
+
   void announce() const {
-    std::string text = fmt::format("ready: {}", options_.engine.tls.any() ? "TLS" : "plain");
+    const bool is_ready = !lacks_copy_ || !has_node_without_copy();
+    std::string text = fmt::format("{}: {}", is_ready ? "ready" : "its node lacks the journal",
+                                   options_.engine.tls.any() ? "TLS" : "plain");
     if (node_) text += fmt::format(", node at port {}", node_->port());
     if (replica_->port() != 0) text += fmt::format(", replica at port {}", replica_->port());
     if (http_port_ != 0) text += fmt::format(", pages at port {}", http_port_);
     if (api_port_ != 0) text += fmt::format(", HTTP at port {}", api_port_);
-    log(LogLevel::kInfo, text);
+    log(is_ready ? LogLevel::kInfo : LogLevel::kError, text);
   }
 
   Result<void> start_keeper() {
@@ -330,6 +345,7 @@ class WholeService final : public Service {
   std::unique_ptr<StopSignals> signals_;  // changed only by the thread that waits for them
 
   std::atomic<bool> is_open_{false};
+  std::atomic<bool> lacks_copy_{false};
   std::once_flag stopping_;
   ReplicaMirror mirror_;
   std::unique_ptr<ReplicaPages> pages_;

@@ -15,6 +15,7 @@
 #include "library/records/query_scope.h"
 #include "library/records/residue_scope.h"
 #include "library/state/apply_failure.h"
+#include "library/state/apply_scope.h"
 #include "library/state/program_state.h"
 #include "library/state/record_tap.h"
 #include "library/state/timer_set.h"
@@ -149,7 +150,10 @@ class MachineCheck {
       const AlignedCopy bytes = aligned_copy(as_bytes(transaction));
       if (refusal_of(*first_, bytes) || (program.gate() && program.gate()->refusal_of(bytes)))
         continue;
-      TRY(step([&](StateMachine& machine) { return machine.apply(txid_, bytes); }));
+      TRY(step([&](StateMachine& machine) {
+        const ApplyScope applying(machine, txid_);
+        return machine.apply(txid_, bytes);
+      }));
     }
     if (txid_.value == 0) return fail(ErrorCode::kRefused, "no transaction has passed validate()");
     TRY(expire_all());
@@ -179,8 +183,9 @@ class MachineCheck {
           expiries.push_back(
               {set->name(), {{detail::whole_text(timer.getKey()), TxId{timer.getSetBy()}}}});
       for (const Expiry& expiry : expiries) {
-        const Result<void> done = step([&expiry](StateMachine& machine) {
-          detail::TimerSet::find(machine, expiry.set)->expire(expiry, false);
+        const Result<void> done = step([&](StateMachine& machine) {
+          const ApplyScope applying(machine, txid_);
+          detail::TimerSet::find(machine, expiry.set)->expire(expiry.timers.front(), false);
           return Reply();
         });
         if (!done)

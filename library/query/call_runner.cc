@@ -65,10 +65,13 @@ CallRunner::CallRunner(Clock& clock, Workers& workers, const StateMachine& machi
           clock, workers, std::bind_front(&CallRunner::run, this),
           [this](Freshness wanted) { return view_in_term(wanted); }, limits_of_calls(limits)) {}
 
-void CallRunner::begin_term(Reign reign, std::shared_ptr<const ReignHold> hold) {
+void CallRunner::begin_term(Reign reign, std::shared_ptr<const ReignHold> hold,
+                            const std::function<void(std::function<void()>)>& beside) {
   hold_ = std::move(hold);
   const std::scoped_lock lock(mutex_);
-  term_ = std::make_shared<detail::CallTerm>(std::move(reign));
+  term_.reset(new detail::CallTerm(std::move(reign)), [beside](detail::CallTerm* term) {
+    beside([owned = std::shared_ptr<detail::CallTerm>(term)] { owned->data.clear(); });
+  });
 }
 
 void CallRunner::end_term() {

@@ -31,7 +31,9 @@ class CallRunner {
   CallRunner(Clock& clock, Workers& workers, const StateMachine& machine, QueryRunner::Views views,
              QueryLimits limits);
 
-  void begin_term(Reign reign, std::shared_ptr<const ReignHold> hold);
+  // `beside` gets the work of destroying the term's data, which may wait for the loop.
+  void begin_term(Reign reign, std::shared_ptr<const ReignHold> hold,
+                  const std::function<void(std::function<void()>)>& beside);
   void end_term();
 
   void ask(std::vector<Query> calls);

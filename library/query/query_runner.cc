@@ -57,7 +57,7 @@ Result<Reply> reply_of(const char* what, const std::function<Result<Reply>()>& p
 
 Result<Reply> run_query(const StateMachine& machine, const View& view, const Query& query) {
   const auto answer = [&]() -> Result<Reply> {
-    QueryScope scope(&machine, query.reads.get());
+    QueryScope scope(&machine, *view.state(), query.reads.get());
     Result<Reply> reply = machine.query(*view.state(), as_bytes(query.question));
     if (scope.mistake()) return fail(ErrorCode::kRefused, *scope.mistake());
     return reply;

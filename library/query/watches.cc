@@ -89,7 +89,8 @@ QueryWatch Watches::start(Bytes question, QueryCompletion on_answer, SeenAnswer 
   return {std::shared_ptr<void>(watch.get(), drop)};
 }
 
-// Each request names the txid of the last answer, so no replica gives an older one (W2).
+// Each request names the txid of the last answer, so no replica gives an older one (W2). A restored
+// journal may never reach that txid, so after a failure the watch asks for the latest state.
 void Watches::ask(const std::shared_ptr<One>& watch) {
   if (!all_.contains(watch->number)) return;
   if (watch->question.size() > kQuestionBytesMax)
@@ -98,14 +99,20 @@ void Watches::ask(const std::shared_ptr<One>& watch) {
                                                        watch->question.size(), kQuestionBytesMax)));
   ChangeSource* const source = source_();
   if (source == nullptr) return take(watch, watch_is_closed());
-  const Freshness wanted =
-      watch->seen.txid.value == 0 ? Freshness(Latest()) : AtLeast{watch->seen.txid};
+  const Freshness wanted = watch->seen.txid.value == 0 || watch->is_busy
+                               ? Freshness(Latest())
+                               : AtLeast{watch->seen.txid};
   watch->wait = source->add(
       {watch->question, wanted, watch->seen.tag, std::bind_front(&Watches::take, this, watch)});
 }
 
 void Watches::take(const std::shared_ptr<One>& watch, Result<Answer> answer) {
   watch->wait = 0;
+  if (answer && answer->txid < watch->seen.txid)
+    answer = fail(ErrorCode::kRefused,
+                  fmt::format("the watch has seen txid {}, and the journal ends at txid {}: it was "
+                              "restored or recovered; begin a new watch",
+                              watch->seen.txid.value, answer->txid.value));
   if (answer) {
     watch->seen = SeenAnswer::of(*answer);
     watch->is_busy = false;

@@ -75,6 +75,10 @@ Result<void> MessageCheck::operator()(Bytes bytes, UnknownFields unknown) const 
                           bytes.size(), type_.getShortDisplayName().cStr(), why));
 }
 
+bool MessageCheck::fits_exactly(Bytes bytes) const {
+  return shape_ != nullptr && shape_->fit_of(bytes) == Fit::kFits;
+}
+
 void MessageCheck::clear_residue(kj::Array<capnp::word>& message, bool has_new_root) const {
   if (shape_ == nullptr || !shape_->can_have_residue()) return;
   const Residue residue = ResidueScope::of(type_);

@@ -19,18 +19,55 @@ thread_local QueryScope* innermost_query = nullptr;
 
 }  // namespace
 
-QueryScope::QueryScope(const StateMachine* machine, KeyReads* reads)
-    : machine_(machine), reads_(reads), outer_(std::exchange(innermost_query, this)) {}
+QueryScope::QueryScope(const StateMachine* machine)
+    : machine_(machine), outer_(std::exchange(innermost_query, this)) {}
+
+QueryScope::QueryScope(const StateMachine* machine, const StateView& view, KeyReads* reads)
+    : QueryScope(machine) {
+  reads_ = reads;
+  const auto* const maps = reads == nullptr ? nullptr : dynamic_cast<const FrozenMaps*>(&view);
+  if (maps == nullptr) return;
+  for (const auto& section : maps->sections)
+    if (detail::StrayReads* const strays = section->stray_reads()) {
+      strays_.emplace_back(strays, strays->count);
+      ++strays->queries;
+    }
+}
 
 QueryScope::~QueryScope() {
   innermost_query = outer_;
+  for (const auto& [strays, before] : strays_) {
+    --strays->queries;
+    if (strays->count != before) reads_->push_back(strays->of_all_keys);
+  }
+}
+
+bool QueryScope::has_map(const RecordSection* map) const {
+  const auto* const state = dynamic_cast<const RecordMaps*>(machine_);
+  return state != nullptr && RecordOverrides::has_map(*state, map);
+}
+
+void QueryScope::refuse_change(const RecordSection& map) {
+  if (innermost_query != nullptr && innermost_query->has_map(&map))
+    refuse_change(*innermost_query->machine_, map.name());
+}
+
+void QueryScope::refuse_change(const StateMachine& owner, const std::string& part) {
+  if (innermost_query == nullptr || innermost_query->machine_ != &owner) return;
+  throw std::logic_error(innermost_query->mistake_.emplace(fmt::format(
+      "it would change \"{}\" outside the log: submit a transaction, and let apply() change it",
+      part)));
+}
+
+void RecordSection::begin_change() const {
+  QueryScope::refuse_change(*this);
+  begin_use();
 }
 
 detail::KeyRead* QueryScope::begin_read(detail::KeyRead read) {
   const detail::KeySource source = read.source;
   if (source.is_live) {
-    const auto* const state = dynamic_cast<const RecordMaps*>(machine_);
-    if (state == nullptr || !RecordOverrides::has_map(*state, source.map)) return nullptr;
+    if (!has_map(source.map)) return nullptr;
     mistake_ = fmt::format(
         "it reads {}the live \"{}\", which apply() changes meanwhile: read maps, indexes and "
         "values with .in(view)",
@@ -52,6 +89,8 @@ detail::KeyRead* detail::begin_read(const KeySource& source,
   KeyRead* const read =
       innermost_query == nullptr ? nullptr : innermost_query->begin_read({source, less});
   if (source.is_live) source.map->begin_use();
+  if (innermost_query == nullptr && source.strays != nullptr && source.strays->queries > 0)
+    ++source.strays->count;
   return read;
 }
 

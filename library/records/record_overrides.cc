@@ -15,6 +15,7 @@ void RecordOverrides::reset(RecordMaps& state) {
     state.RecordMaps::reset();
     state.reset();
   }
+  state.reclaim();
   state.record_maps_with_new_sums_.clear();
   for (const RecordSection* map : state.maps_)
     if (map->checksum() != 0 || map->has_float_keys())
@@ -25,7 +26,7 @@ Result<void> RecordOverrides::finish_load(RecordMaps& state) {
   using Phase = RecordMaps::RecordMapsPhase;
   for (RecordSection* map : state.maps_) TRY(map->order_loaded_records());
   if (state.record_maps_phase_ == Phase::kLoading) state.record_maps_phase_ = Phase::kLoaded;
-  const Result<void> finished = state.finish_load();
+  Result<void> finished = state.finish_load();
   TRY(state.RecordMaps::finish_load());
   return finished;
 }
@@ -55,7 +56,6 @@ void RecordMaps::reset() {
   if (record_maps_phase_ != RecordMapsPhase::kStaleAndUsed)
     record_maps_phase_ = RecordMapsPhase::kCurrent;
   for (RecordSection* map : maps_) map->clear();
-  reclaim();
 }
 
 }  // namespace varve

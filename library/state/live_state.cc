@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/result.h"
 #include "library/records/residue_scope.h"
+#include "library/state/apply_scope.h"
 #include "library/state/image_proof.h"
 #include "library/state/timer_set.h"
 
@@ -127,6 +128,7 @@ std::optional<Result<Committed>> LiveState::apply(const TransactionCursor& trans
     return std::nullopt;
   }
   if (!enter(transaction)) return std::nullopt;
+  const ApplyScope applying(machine_, txid);
   Committed done{txid, {}};
   const ResidueScope residue(program_.residue().in_apply());
   if (program_.follows_another_build() && !options_.accepts_changed_replay) [[unlikely]]
@@ -181,6 +183,7 @@ bool LiveState::apply_record(FrameKind kind, const TransactionCursor& record) {
   }
   if (!enter(record)) return false;
   const ResidueScope residue(program_.residue().in_apply());
+  const ApplyScope applying(machine_, txid);
   changed_at_ = txid;
   try {
     program_.take(*version);
@@ -207,11 +210,17 @@ bool LiveState::apply_expiry(const TransactionCursor& record) {
   }
   if (!enter(record)) return false;
   const ResidueScope residue(program_.residue().in_apply());
+  const ApplyScope applying(machine_, record.txid());
   changed_at_ = record.txid();
-  try {
-    set->expire(*expiry, false);
-  } catch (...) {
-    failure_ = failure_of_apply(record.txid());
+  for (const Expiry::Due& due : expiry->timers) {
+    try {
+      set->expire(due, false);
+    } catch (...) {
+      failure_ = failure_of_apply(record.txid());
+      failure_->thrown +=
+          fmt::format(" (at the expiry of {:?} in {})", due.key.substr(0, 100), expiry->set);
+      break;
+    }
   }
   notes_.leave();
   return is_good();
@@ -221,7 +230,7 @@ void LiveState::skip(const TransactionCursor& transaction) {
   if (transaction.kind() == FrameKind::kExpiry) {
     const Expiry expiry = decode_expiry(transaction.bytes()).value_or(Expiry());
     if (detail::TimerSet* set = detail::TimerSet::find(machine_, expiry.set))
-      set->expire(expiry, true);
+      for (const Expiry::Due& due : expiry.timers) set->expire(due, true);
   }
   changed_at_ = transaction.txid();
   const std::optional<SubmissionId>& id = transaction.id();

@@ -18,7 +18,7 @@ bool could_be_segment_table(Bytes bytes) {
 
 }  // namespace
 
-std::optional<Error> SubmissionGate::refusal_of(Bytes transaction) const {
+std::optional<Error> SubmissionGate::refusal_of(Bytes transaction, bool is_exact) const {
   if (needs_messages_ && !is_plainly_canonical(transaction)) {
     const std::string defect = defect_of_form(transaction);
     if (!defect.empty() &&
@@ -38,7 +38,7 @@ std::optional<Error> SubmissionGate::refusal_of(Bytes transaction) const {
   const Fit fit = own_->fit_of(transaction);
   if (fit == Fit::kMalformed) return std::nullopt;
   const bool has_residue = fit > Fit::kFits && allowed_ == Fit::kResidueInGroup;
-  if (fit > allowed_ || (has_residue && suspicions_->stops())) {
+  if (fit > allowed_ || (has_residue && (is_exact || suspicions_->stops()))) {
     if (!needs_messages_ && could_be_segment_table(transaction) &&
         own_->fit_of(transaction.subspan(8)) <= allowed_)
       return std::nullopt;

@@ -29,7 +29,8 @@ class SubmissionGate {
 
   // Returns a kRefused error, or nullopt if the transaction passes. Without `needs_messages`, bytes
   // in another encoding than that of varve/capnp.h pass, and are left to validate().
-  std::optional<Error> refusal_of(Bytes transaction) const;
+  // `is_exact`: the sender knows that it has no residue (U18).
+  std::optional<Error> refusal_of(Bytes transaction, bool is_exact = false) const;
   // For a replica that forwards the transaction. It refuses a new field that a leader with the
   // schema in force would take for residue.
   std::optional<Error> refusal_to_forward(Bytes transaction) const;

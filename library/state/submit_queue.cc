@@ -71,7 +71,8 @@ std::optional<Error> SubmitQueue::objection(std::uint64_t transaction_bytes,
 }
 
 bool SubmitQueue::submit(Bytes transaction, Engine::Completion& done, Full full,
-                         std::optional<Error> unfit, const SubmissionId* id, Epoch reign) {
+                         std::optional<Error> unfit, const SubmissionId* id, Epoch reign,
+                         bool is_exact) {
   const std::uint64_t bytes = bytes_with_id(transaction, id);
   const std::uint64_t space = transaction_space(bytes);
   bool wake = false;
@@ -106,6 +107,7 @@ bool SubmitQueue::submit(Bytes transaction, Engine::Completion& done, Full full,
       pauses = full == Full::kBlock && !closed_ && broken_rounds_ >= kBrokenRoundsMax;
     } else {
       add(transaction, id, done);
+      if (is_exact) batches_.back().exact.push_back(batches_.back().completions.size() - 1);
     }
     std::swap(wake, wake_wanted_);
   }
@@ -120,10 +122,11 @@ void SubmitQueue::set_gate(std::shared_ptr<const SubmissionGate> gate, bool forw
   if (gate_.exchange(gate.get()) != gate.get()) gates_.push_back(std::move(gate));
 }
 
-std::optional<Error> SubmitQueue::refusal_at_gate(Bytes transaction) const {
+std::optional<Error> SubmitQueue::refusal_at_gate(Bytes transaction, bool is_exact) const {
   const SubmissionGate* const gate = gate_;
   if (gate == nullptr) return std::nullopt;
-  return forwards_ ? gate->refusal_to_forward(transaction) : gate->refusal_of(transaction);
+  return forwards_ ? gate->refusal_to_forward(transaction)
+                   : gate->refusal_of(transaction, is_exact);
 }
 
 // The wait has a limit, because a completion may need a lock that the submitter holds.

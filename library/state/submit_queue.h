@@ -61,6 +61,7 @@ class SubmitQueue {
     bool breaks_line = false;                 // some were refused by break_line()
     // The transactions that have an id, by their index.
     std::vector<std::pair<std::size_t, SubmissionId>> numbered{};
+    std::vector<std::size_t> exact{};  // the indexes of those that fit their schema exactly
   };
   enum class Full : std::uint8_t { kBlock, kRefuse, kPass };
 
@@ -73,12 +74,12 @@ class SubmitQueue {
   // itself. `id`: of a numbered one. `reign`, unless it is 0: only that reign may take it (R95).
   bool submit(Bytes transaction, Engine::Completion& done, Full full,
               std::optional<Error> unfit = std::nullopt, const SubmissionId* id = nullptr,
-              Epoch reign = Epoch{0});
+              Epoch reign = Epoch{0}, bool is_exact = false);
 
   // Later submissions must pass this gate; null: none.
   void set_gate(std::shared_ptr<const SubmissionGate> gate, bool forwards = false);
   // What submit() would hear of that gate. Any thread.
-  std::optional<Error> refusal_at_gate(Bytes transaction) const;
+  std::optional<Error> refusal_at_gate(Bytes transaction, bool is_exact = false) const;
 
   // The oldest batch to be appended, or nothing: the queue is empty, and wake() is called for the
   // next transaction, or a refused one stands before the rest and waits for tell_refused().

@@ -6,7 +6,9 @@
 
 #include "base/check.h"
 #include "base/result.h"
+#include "library/records/query_scope.h"
 #include "library/records/record_overrides.h"
+#include "library/state/apply_scope.h"
 #include "varve/calls.h"
 
 namespace varve {
@@ -19,7 +21,9 @@ TimerSet::TimerSet(StateMachine& machine, RecordMaps& maps, const std::string& n
       name_(name),
       on_expiry_(std::move(on_expiry)),
       next_(std::exchange(MachineHooks::of(machine).timers, this)),
-      map_(maps, name + "_timers") {}
+      map_(maps, name + "_timers") {
+  map_.indexes_.push_back(this);
+}
 
 std::vector<TimerSet*> TimerSet::all_of(const StateMachine& machine) {
   std::vector<TimerSet*> sets;
@@ -47,6 +51,7 @@ std::shared_ptr<const TimerRecords> TimerSet::freeze() {
 
 Result<void> TimerSet::set(std::string_view key,
                            const std::function<void(schema::Timer::Builder)>& fill) {
+  QueryScope::refuse_change(machine_, name_);
   if (key.size() > Timers::kKeyBytesMax)
     return fail(ErrorCode::kInvalidArgument,
                 fmt::format("the key of a timer has {} bytes; the limit is {}", key.size(),
@@ -58,33 +63,49 @@ Result<void> TimerSet::set(std::string_view key,
     fill(made);
   });
   map_.put(timer);
-  const std::scoped_lock lock(mutex_);
-  if (counter_ != nullptr) counter_->on_set(own, timer.root<schema::Timer>());
   return ok();
 }
 
 bool TimerSet::remove(const std::string& key) {
-  if (!map_.erase(key)) return false;
-  const std::scoped_lock lock(mutex_);
-  if (counter_ != nullptr) counter_->on_removed(key);
-  return true;
+  QueryScope::refuse_change(machine_, name_);
+  return map_.erase(key);
 }
 
-void TimerSet::expire(const Expiry& expiry, bool is_skipped) {
-  for (const Expiry::Due& due : expiry.timers) {
-    const auto timer = map_.find(due.key);
-    if (!timer || timer->getSetBy() != due.set_by.value) continue;  // R109
-    remove(due.key);
-    if (!is_skipped && on_expiry_) on_expiry_(due.key);
-    RecordOverrides::reclaim(maps_);
-  }
+void TimerSet::update(const std::string& key, const schema::Timer::Reader* /*before*/,
+                      const schema::Timer::Reader* now) {
+  const std::scoped_lock lock(mutex_);
+  if (counter_ != nullptr) counter_->on_change(key, now);
+}
+
+// No image is loaded during a term, so the map was cleared.
+void TimerSet::rebuild() {
+  const std::scoped_lock lock(mutex_);
+  if (counter_ != nullptr) counter_->on_clear();
+}
+
+std::unique_ptr<const FrozenSection> TimerSet::freeze(const TimerRecords& /*records*/,
+                                                      StrayReads& /*strays*/) {
+  return nullptr;
+}
+
+void TimerSet::expire(const Expiry::Due& due, bool is_skipped) {
+  const auto timer = map_.find(due.key);
+  if (!timer || timer->getSetBy() != due.set_by.value) return;  // R109
+  remove(due.key);
+  if (!is_skipped && on_expiry_) on_expiry_(due.key);
+  RecordOverrides::reclaim(maps_);
 }
 
 Result<void> TimerSet::renew(const std::string& key) {
-  const std::scoped_lock lock(mutex_);
-  if (counter_ == nullptr)
-    return fail(ErrorCode::kNotActive, "not renewed: this replica does not lead");
-  return counter_->renew(key);
+  std::unique_lock lock(mutex_);
+  Result<void> renewed =
+      counter_ != nullptr ? counter_->renew(key)
+                          : fail(ErrorCode::kNotActive, "not renewed: this replica does not lead");
+  lock.unlock();
+  if (!ApplyScope::is_on_this_thread(machine_)) return renewed;
+  const auto timer = map_.find(key);  // R117
+  if (timer && timer->isLeaseMs()) return ok();
+  return fail(ErrorCode::kNotFound, "not renewed: there is no such lease");
 }
 
 void TimerSet::set_counter(TimerCounter* counter) {

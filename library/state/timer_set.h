@@ -20,8 +20,9 @@ using TimerRecords = Records<schema::Timer, &schema::Timer::Reader::getKey>;
 // Counts the timers of one set for one term. Each call holds TimerSet::mutex().
 class TimerCounter {
  public:
-  virtual void on_set(const std::string& key, schema::Timer::Reader timer) = 0;
-  virtual void on_removed(const std::string& key) = 0;
+  // Null: the timer is removed.
+  virtual void on_change(const std::string& key, const schema::Timer::Reader* timer) = 0;
+  virtual void on_clear() = 0;
   // As Timers::renew().
   virtual Result<void> renew(const std::string& key) = 0;
 
@@ -29,7 +30,8 @@ class TimerCounter {
   ~TimerCounter() = default;
 };
 
-class detail::TimerSet {
+// It follows its map as an index does, so the counter hears each change.
+class detail::TimerSet final : private MapIndex<TimerRecords> {
  public:
   TimerSet(StateMachine& machine, RecordMaps& maps, const std::string& name,
            Timers::OnExpiry on_expiry);
@@ -47,9 +49,9 @@ class detail::TimerSet {
   // `fill` sets the duration or the time.
   Result<void> set(std::string_view key, const std::function<void(schema::Timer::Builder)>& fill);
   bool remove(const std::string& key);
-  // The set's function may throw. An expiry that an operator skips only removes its timers, which
+  // The set's function may throw. An expiry that an operator skips only removes its timer, which
   // would otherwise be due again at once.
-  void expire(const Expiry& expiry, bool is_skipped);
+  void expire(const Expiry::Due& due, bool is_skipped);
 
   Result<void> renew(const std::string& key);
   // Null: this replica does not lead.
@@ -57,6 +59,12 @@ class detail::TimerSet {
   std::mutex& mutex() { return mutex_; }
 
  private:
+  void update(const std::string& key, const schema::Timer::Reader* before,
+              const schema::Timer::Reader* now) override;
+  void rebuild() override;
+  std::unique_ptr<const FrozenSection> freeze(const TimerRecords& records,
+                                              StrayReads& strays) override;
+
   const StateMachine& machine_;
   RecordMaps& maps_;
   const std::string name_;

@@ -157,7 +157,7 @@ Task<Result<void>> SubmitSession::take_all() {
                          "the rest of a large transaction");
     CO_ASSIGN_OR_RETURN(const StreamMessage received, co_await kj::mv(receiving));
     CO_ASSIGN_OR_RETURN(const submit_wire::Message message,
-                        submit_wire::decode(received.control()));
+                        submit_wire::decode_with_head(received));
     CO_TRY(check_rights(message));
     heard_.raise();
     const Flag taking(is_taking_);
@@ -255,6 +255,7 @@ bool SubmitSession::submit(const submit_wire::Batch& batch, const submit_wire::E
   CHECK(batch.round >= rounds_->lowest && batch.round > ended_round_, batch.round);
   std::optional<Error> unfit = entry.size > bytes_max_ ? too_large(entry.size, bytes_max_)
                                                        : ground_.objection(entry.id, entry.bytes);
+  if (!unfit) unfit = ground_.queue.refusal_at_gate(entry.bytes, entry.is_exact);
   if (!unfit && !is_trusted_)
     unfit = refusal_of_submitter(ground_.machine, rights_.name, entry.bytes);
   const bool is_unfit = unfit.has_value();

@@ -336,6 +336,9 @@ void send_numbered(StreamChannel& channel, const Message& message, std::uint64_t
   StreamHead head;
   head.kind = static_cast<std::uint16_t>(asks ? StreamKind::kRequest : StreamKind::kAnswer);
   head.number = number;
+  if (const auto* batch = std::get_if<Batch>(&message))
+    for (std::size_t i = 0; i < std::min(batch->entries.size(), kWindow); ++i)
+      if (batch->entries[i].is_exact) head.number |= std::uint64_t{1} << i;
   if (const auto* answers = std::get_if<Answers>(&message)) head.say_full(answers->is_full);
   channel.send_at_once([&] { channel.send(head, encode(message)); });
 }
@@ -384,6 +387,15 @@ Result<Message> decode(Bytes bytes) {
   }
   return fail(ErrorCode::kDamaged,
               fmt::format("a message of the unknown kind {}", static_cast<unsigned>(tag.kind)));
+}
+
+Result<Message> decode_with_head(const StreamMessage& received) {
+  static_assert(kWindow <= 8 * sizeof(received.head.number));
+  Result<Message> message = decode(received.control());
+  if (auto* batch = message ? std::get_if<Batch>(&*message) : nullptr)
+    for (std::size_t i = 0; i < batch->entries.size(); ++i)
+      batch->entries[i].is_exact = (received.head.number >> i & 1) != 0;
+  return message;
 }
 
 void send(StreamChannel& channel, const Message& message) {

@@ -53,6 +53,8 @@ struct Entry {
   Form form = Form::kWhole;
   std::uint32_t size = 0;
   Bytes bytes;  // empty unless the form is kWhole
+  // It has no residue (U18). The flag travels in the StreamHead, where older replicas ignore it.
+  bool is_exact = false;
 };
 
 struct Batch {
@@ -156,6 +158,8 @@ using Message = std::variant<Hello, Piece, Batch, Standing, Answers, Refusal, Qu
 std::string encode(const Message& message);
 // Transactions, pieces and questions point into `bytes`.
 Result<Message> decode(Bytes bytes);
+// The same, with the flags of a Batch.
+Result<Message> decode_with_head(const StreamMessage& received);
 
 // Sends without waiting for the end of the loop's turn.
 void send(StreamChannel& channel, const Message& message);

@@ -76,6 +76,7 @@ void Submitter::take() {
     if (!batch) return;
     const auto read = std::make_shared<ReadBatch>(std::move(batch->builder));
     const std::chrono::nanoseconds now = seams_.clock.now();
+    const std::size_t first = open_.size();
     for (UserCompletion& done : batch->completions) {
       TransactionCursor& cursor = read->cursor;
       CHECK(cursor.next());
@@ -83,6 +84,7 @@ void Submitter::take() {
           transaction_space(cursor.bytes().size() + (cursor.id() ? sizeof(SubmissionId) : 0));
       open_.push_back({{std::move(done), bytes, now}, cursor.bytes(), read, cursor.id()});
     }
+    for (const std::size_t index : batch->exact) open_[first + index].is_exact = true;
   }
 }
 
@@ -137,7 +139,7 @@ void Submitter::send_batch(const ReplicaConnections::Leading& leader) {
     }
     batch.entries.push_back({open.id ? *open.id : SubmissionId{next_->client, number_++}, form,
                              static_cast<std::uint32_t>(size),
-                             form == Form::kWhole ? open.transaction : Bytes()});
+                             form == Form::kWhole ? open.transaction : Bytes(), open.is_exact});
     ++open.sends;
     bytes += size;
   }

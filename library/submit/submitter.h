@@ -60,6 +60,7 @@ class Submitter {
     std::shared_ptr<const void> keep;
     std::optional<SubmissionId> id;  // set if the user has numbered the transaction
     std::uint64_t sends = 0;
+    bool is_exact = false;
   };
   struct Answered {
     Taken taken;

@@ -97,8 +97,11 @@ void WatchSender::send() {
     open.connection = replicas[*best].connection;
     open.sent_at = now;
     if (replicas[*best].standing.reign.value == 0) lines_.use_standbys(kWatcher);
-    batches[*best].all.push_back({number, open.wait.wanted, as_bytes(open.wait.question),
-                                  submit_wire::Queries::Kind::kWatch, open.wait.tag});
+    // After a failure the leader may be that of a restored journal, which lacks the wanted txid.
+    const bool asks_anew = open.problem && replicas[*best].standing.reign.value != 0;
+    batches[*best].all.push_back({number, asks_anew ? Latest() : open.wait.wanted,
+                                  as_bytes(open.wait.question), submit_wire::Queries::Kind::kWatch,
+                                  open.wait.tag});
     bytes += open.wait.question.size();
     if (bytes >= submit_wire::kPieceBytes || batches[*best].all.size() == submit_wire::kQueryWindow)
       flush();

@@ -13,9 +13,8 @@
 namespace varve {
 namespace {
 
-// The work of one turn of the loop, and the size of one expiry.
+// The work of one turn of the loop.
 constexpr std::size_t kTimersInSlice = 512;
-constexpr std::size_t kExpiryKeyBytesMax = 16U << 10;
 
 struct CountedTimer {
   std::string key;
@@ -39,6 +38,15 @@ void count_from(LeaseClock::Reading from, CountedTimer& lease) {
 
 Countdown::Time first_due(const TimerTable& table) {
   return table.empty() ? kExpiring : table.get<1>().begin()->due;
+}
+
+Countdown::Taken take_first(const detail::TimerSet& set, TimerTable& table, Countdown::Time now) {
+  const auto first = table.get<1>().begin();
+  const auto timer = set.records().find(first->key);
+  CHECK(timer.has_value() && first->due <= now, set.name(), first->key);
+  Countdown::Taken taken{{set.name(), {{first->key, TxId{timer->getSetBy()}}}}, now - first->due};
+  table.get<1>().modify(first, [](CountedTimer& one) { one.due = kExpiring; });
+  return taken;
 }
 
 }  // namespace
@@ -89,15 +97,17 @@ bool Countdown::read_on() {
   return false;
 }
 
-void Countdown::on_set(const std::string& key, schema::Timer::Reader timer) {
-  on_removed(key);
-  add(key, timer, clock_.read());
-}
-
-void Countdown::on_removed(const std::string& key) {
+void Countdown::on_change(const std::string& key, const schema::Timer::Reader* timer) {
   tables_->leases.erase(key);
   tables_->deadlines.erase(key);
   if (inherited_ != nullptr) changed_.insert(key);
+  if (timer != nullptr) add(key, *timer, clock_.read());
+}
+
+void Countdown::on_clear() {
+  *tables_ = {};
+  inherited_ = nullptr;
+  changed_.clear();
 }
 
 Result<void> Countdown::renew(const std::string& key) {
@@ -112,31 +122,26 @@ Result<void> Countdown::renew(const std::string& key) {
   return ok();
 }
 
-Countdown::Batch Countdown::take_due(std::optional<LeaseClock::Time> leases_until, Time wall) {
+void Countdown::take_leases(LeaseClock::Time until, std::size_t count, std::vector<Taken>& taken) {
   const std::scoped_lock lock(set_.mutex());
-  Batch batch{{set_.name(), {}}};
-  std::size_t key_bytes = 0;
-  const auto take = [&](TimerTable& table, Time until) {
-    auto& by_due = table.get<1>();
-    for (std::size_t steps = 0;
-         steps < kTimersInSlice && key_bytes < kExpiryKeyBytesMax && first_due(table) <= until;
-         ++steps) {
-      const auto first = by_due.begin();
-      if (&table == &tables_->leases && first->restarts != clock_.floor().restarts) {
-        by_due.modify(first, [this](CountedTimer& one) { count_from(clock_.floor(), one); });
-        continue;
-      }
-      const auto timer = set_.records().find(first->key);
-      CHECK(timer.has_value(), set_.name(), first->key);
-      batch.expiry.timers.push_back({first->key, TxId{timer->getSetBy()}});
-      batch.late = std::max(batch.late, until - first->due);
-      key_bytes += first->key.size();
-      by_due.modify(first, [](CountedTimer& one) { one.due = kExpiring; });
-    }
-  };
-  if (leases_until) take(tables_->leases, std::chrono::floor<Time>(*leases_until));
-  take(tables_->deadlines, wall);
-  return batch;
+  const Time now = std::chrono::floor<Time>(until);
+  auto& by_due = tables_->leases.get<1>();
+  for (; count > 0 && first_due(tables_->leases) <= now; --count) {
+    if (by_due.begin()->restarts != clock_.floor().restarts)
+      by_due.modify(by_due.begin(), [this](CountedTimer& one) { count_from(clock_.floor(), one); });
+    else
+      taken.push_back(take_first(set_, tables_->leases, now));
+  }
+}
+
+Countdown::Time Countdown::first_deadline() const {
+  const std::scoped_lock lock(set_.mutex());
+  return first_due(tables_->deadlines);
+}
+
+Countdown::Taken Countdown::take_first_deadline(Time wall) {
+  const std::scoped_lock lock(set_.mutex());
+  return take_first(set_, tables_->deadlines, wall);
 }
 
 Countdown::Time Countdown::rest(Time wall) {

@@ -11,6 +11,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "library/state/timer_set.h"
 #include "library/timers/lease_clock.h"
@@ -20,9 +21,9 @@ namespace varve {
 class Countdown final : private TimerCounter {
  public:
   using Time = std::chrono::microseconds;
-  struct Batch {
-    Expiry expiry;
-    Time late{0};  // the most of any timer in it
+  struct Taken {
+    Expiry expiry;  // of one timer
+    Time late{0};
   };
 
   // Both outlive it. It counts until stop().
@@ -33,17 +34,20 @@ class Countdown final : private TimerCounter {
 
   // Reads a slice of the inherited timers. False: none is left.
   bool read_on();
-  // The timers of a batch are neither renewed nor taken again (R110). It may be empty although more
-  // are due. `leases_until`: see LeaseClock::look().
-  Batch take_due(std::optional<LeaseClock::Time> leases_until, Time wall);
+  // A timer that is taken is neither renewed nor taken again (R110). Each call adds at most `count`
+  // leases, and may add none although more are due. `until`: see LeaseClock::look().
+  void take_leases(LeaseClock::Time until, std::size_t count, std::vector<Taken>& taken);
+  // Time::max(): there is none.
+  Time first_deadline() const;
+  Taken take_first_deadline(Time wall);
   // Until the next timer may be due.
   Time rest(Time wall);
 
  private:
   struct Tables;
 
-  void on_set(const std::string& key, schema::Timer::Reader timer) override;
-  void on_removed(const std::string& key) override;
+  void on_change(const std::string& key, const schema::Timer::Reader* timer) override;
+  void on_clear() override;
   Result<void> renew(const std::string& key) override;
   void add(const std::string& key, schema::Timer::Reader timer, LeaseClock::Reading from);
 

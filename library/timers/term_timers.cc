@@ -11,6 +11,8 @@ namespace {
 
 constexpr std::chrono::milliseconds kTimerLookMin{1};
 constexpr std::chrono::milliseconds kExpiryRetryPause{200};
+// Of the leases of each set, and of all deadlines.
+constexpr std::size_t kExpiriesInBatch = 256;
 
 }  // namespace
 
@@ -42,10 +44,12 @@ std::chrono::nanoseconds TermTimers::look() {
     tasks_.add(allow_expiries());
   bool reads = false;
   for (Countdown& set : sets_) reads = set.read_on() || reads;
-  for (std::size_t tried = 0; may_expire_ && !is_writing_ && tried < sets_.size(); ++tried) {
-    Countdown::Batch batch = sets_.front().take_due(until, wall);
-    sets_.splice(sets_.end(), sets_, sets_.begin());
-    if (!batch.expiry.timers.empty()) tasks_.add(commit(std::move(batch)));
+  if (may_expire_ && !is_writing_) {
+    std::vector<Countdown::Taken> batch;
+    if (until)
+      for (Countdown& set : sets_) set.take_leases(*until, kExpiriesInBatch, batch);
+    if (!reads) take_deadlines(wall, batch);  // an unread deadline may be the earliest (R111)
+    if (!batch.empty()) tasks_.add(commit(std::move(batch)));
   }
   if (reads) return std::chrono::nanoseconds(0);
   auto rest = std::chrono::floor<Countdown::Time>(LeaseClock::kLookInterval);
@@ -67,19 +71,39 @@ Task<void> TermTimers::allow_expiries() {
   written_.raise();
 }
 
-Task<void> TermTimers::commit(Countdown::Batch batch) {
+void TermTimers::take_deadlines(Countdown::Time wall, std::vector<Countdown::Taken>& batch) {
+  for (std::size_t count = 0; count < kExpiriesInBatch; ++count) {
+    Countdown& set = *std::ranges::min_element(sets_, {}, &Countdown::first_deadline);
+    if (set.first_deadline() > wall) return;
+    batch.push_back(set.take_first_deadline(wall));
+  }
+}
+
+// Each timer has a record of its own, so a skip costs no other timer (R118). The records share
+// their writes and syncs.
+Task<void> TermTimers::commit(std::vector<Countdown::Taken> batch) {
   is_writing_ = true;
   const std::chrono::nanoseconds began = seams_.clock.now();
-  while (true) {
-    kj::Promise<Result<TxId>> committing = term_.commit(encode(batch.expiry));
-    const Result<TxId> committed = co_await kj::mv(committing);
-    if (is_stopped_) co_return;
-    if (committed) break;
-    co_await pause_after(committed.error());
+  const Countdown::Time late = std::ranges::max_element(batch, {}, &Countdown::Taken::late)->late;
+  while (!batch.empty()) {
+    std::vector<kj::Promise<Result<TxId>>> commits;
+    commits.reserve(batch.size());
+    for (const Countdown::Taken& one : batch) commits.push_back(term_.commit(encode(one.expiry)));
+    std::vector<Countdown::Taken> failed;
+    std::optional<Error> why;
+    for (std::size_t i = 0; i < batch.size(); ++i) {
+      const Result<TxId> committed = co_await kj::mv(commits[i]);
+      if (is_stopped_) co_return;
+      if (committed) continue;
+      why = committed.error();
+      failed.push_back(std::move(batch[i]));
+    }
+    expired_ += batch.size() - failed.size();
+    batch = std::move(failed);
+    if (why) co_await pause_after(*why);
   }
   problem_.reset();
-  expired_ += batch.expiry.timers.size();
-  late_ = batch.late + std::chrono::floor<Countdown::Time>(seams_.clock.now() - began);
+  late_ = late + std::chrono::floor<Countdown::Time>(seams_.clock.now() - began);
   is_writing_ = false;
   written_.raise();
 }

@@ -1,6 +1,6 @@
-// Lets the timers of the state expire during one term (protocol R105 to R113). One expiry is in
-// flight at a time, so the clients' writes pass between the batches. A program without timers has
-// no such object.
+// Lets the timers of the state expire during one term (protocol R105 to R113). One batch of
+// expiries is in flight at a time, so the clients' writes pass between the batches. A program
+// without timers has no such object.
 //
 // Threads: the event loop's.
 // Errors:  an expiry that cannot be written is tried again, and problem() says why.
@@ -51,14 +51,15 @@ class TermTimers {
   Task<void> run();
   std::chrono::nanoseconds look();
   Task<void> allow_expiries();
-  Task<void> commit(Countdown::Batch batch);
+  void take_deadlines(Countdown::Time wall, std::vector<Countdown::Taken>& batch);
+  Task<void> commit(std::vector<Countdown::Taken> batch);
   kj::Promise<void> pause_after(const Error& why);
 
   Seams seams_;
   const StateMachine& machine_;
   const Term term_;
   LeaseClock clock_;
-  std::list<Countdown> sets_;  // the next batch comes from the first one that has any
+  std::list<Countdown> sets_;
   bool may_expire_ = false;
   bool is_writing_ = false;
   bool is_stopped_ = false;

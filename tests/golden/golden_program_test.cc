@@ -63,6 +63,14 @@ TEST_F(GoldenProgram, level_5_keeps_timers_and_replays_expiries) {
   EXPECT_TRUE(state.timers.renew("lease"));
 }
 
+TEST_F(GoldenProgram, a_skip_by_0_5_0_removes_all_timers_of_its_expiry) {
+  copy("skipped_expiry");
+  crew::Crew state;
+  const auto engine = Engine::open(options_, state).value();
+  EXPECT_GE(engine->status().applied, TxId{9});
+  engine->inspect([&state] { EXPECT_EQ(state.items.size() + state.timers.size(), 0U); });
+}
+
 TEST_F(GoldenProgram, canonical_1_starts_from_its_image) {
   copy("canonical1");
   crew::Crew state;

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <atomic>
+#include <functional>
 #include <stdexcept>
 #include <string>
 
@@ -50,6 +51,7 @@ class Crew : public RecordState<Request, Request> {
   Calls<Request> calls{*this, std::bind_front(&Crew::answer, this)};
   SubmitterRule<Request> rule{*this, check_name};
   mutable std::atomic<int> queries{0};
+  std::function<std::uint64_t(const StateView&)> on_read;  // answers a query or a call "hook"
 
   std::int64_t rank_of(const std::string& key) const {
     return items.find(key).value_or(Item::Reader()).getRank();
@@ -65,6 +67,9 @@ class Crew : public RecordState<Request, Request> {
     if (order.getVerb() == "deadline")
       done = timers.set_at(item.getKey(), transaction_time(*this) + time);
     if (order.getVerb() == "cancel") timers.cancel(item.getKey());
+    if (order.getVerb() == "renew") done = timers.renew(item.getKey());
+    if (order.getVerb() == "renew" && done) items.put(item);
+    if (order.getVerb() == "reset") reset();
     for (int i = 0; order.getVerb() == "leases" && i < 3000; ++i)
       timers.set_lease(std::to_string(i), time);
     stamp.change([this](Item::Builder last) {
@@ -77,6 +82,7 @@ class Crew : public RecordState<Request, Request> {
     ++queries;
     const Item::Reader item = question.getItem();
     const auto verb = question.getVerb();
+    if (verb == "hook") return {.code = on_read(view)};
     if (verb == "live") return {.code = items.size()};
     if (verb == "live index") return {.code = by_rank.size()};
     if (verb == "live value") return {.data = stamp.get().getKey()};
@@ -98,6 +104,7 @@ class Crew : public RecordState<Request, Request> {
   // The code says whether the lease is renewed. The data has the caller, and counts this term's
   // calls.
   Result<Reply> answer(Call& call, Request::Reader message) const {
+    if (message.getVerb() == "hook") return Reply{.code = on_read(call.view())};
     if (message.getVerb() == "put")
       return call.reign().submit(MessageBytes(message)).get().map([](const Committed& done) {
         return done.reply;

@@ -4,6 +4,7 @@
 #include "library/state/record_tap.h"
 #include "tests/library/books_replicas.h"
 #include "tests/library/jobs.h"
+#include "tests/library/sim_submitters.h"
 #include "varve/state_check.h"
 
 namespace varve {
@@ -276,6 +277,34 @@ TEST_P(GuardedUpgrade, R101_an_old_build_stops_before_an_operation_that_it_refus
   }
   for (BooksReplica* one : {&b(), &c()}) start(*one, kBuildOf<DoublingSum>);
   expect_balances(42);
+}
+
+TEST(OutdatedBuild, R101_it_leads_only_when_no_other_replica_can) {
+  SimCluster cluster(1, 3, 4);
+  SimWorld& world = cluster.world();
+  cluster.start_all();
+  cluster.format();
+  const auto start = [&](const char* host, StateMachine& program, bool is_old) {
+    auto server = std::make_unique<SimServer>(world.machine(host), cluster.url());
+    server->program = &program;
+    server->options.build = is_old ? "old" : "new";
+    server->roles.priority = is_old ? 10 : 1;
+    EXPECT_TRUE(world.wait(server->start()));
+    world.run_for(std::chrono::seconds(8));
+    return server;
+  };
+  std::array<DoublingSum, 2> newer;
+  FirstSum older;
+  auto first = start("rm1", newer[0], false);
+  first->submit("double");
+  const auto outdated = start("rm2", older, true);
+  auto second = start("rm3", newer[1], false);
+  first = nullptr;
+  world.run_for(std::chrono::seconds(8));
+  EXPECT_TRUE(second->leads());
+  second = nullptr;
+  world.run_for(std::chrono::seconds(8));
+  EXPECT_TRUE(outdated->leads());
 }
 
 TEST_P(GuardedStart, R101_a_build_does_not_validate_its_own_log) {

@@ -163,6 +163,56 @@ TEST_F(TimerRules, R113_a_due_timer_is_committed_within_100_ms) {
     }
 }
 
+TEST_F(TimerRules, R116_a_call_or_a_query_changes_nothing) {
+  commit("put", "a", 1);
+  commit("lease", "w", 60'000);
+  crew::Crew& live = state();
+  const std::vector<std::function<void()>> changes{
+      [&] { live.items.put(crew::Item::Reader()); },
+      [&] { live.items.erase("a"); },
+      [&] { live.items.change("a", [](auto item) { item.setRank(2); }); },
+      [&] { live.items.clear(); },
+      [&] { live.stamp.set({}); },
+      [&] { live.stamp.change([](auto item) { item.setRank(2); }); },
+      [&] { live.timers.set_lease("x", 1s); },
+      [&] { live.timers.set_at("x", WallTime()); },
+      [&] { live.timers.cancel("w"); },
+      [&] { live.reset(); }};
+  for (const auto& change : changes) {
+    live.on_read = [&change](const StateView&) {
+      return kj::runCatchingExceptions(change) == nullptr ? 0U : 1U;
+    };
+    const std::string hook = crew::request("hook", "");
+    for (const Result<Answer>& answer :
+         {answer_of([&](QueryCompletion done) { client->call(hook, std::move(done)); }),
+          answer_of([&](QueryCompletion done) {
+            servers.at(leader())->ask({hook, Latest(), std::move(done)});
+          })}) {
+      ASSERT_FALSE(answer);
+      EXPECT_THAT(answer.error().text(), ::testing::HasSubstr("submit a transaction"));
+    }
+  }
+  EXPECT_EQ(crew::text_of(live.items), "a=1 ");
+  EXPECT_GT(live.stamp.get().getRank(), 2);
+  EXPECT_EQ(live.timers.size(), 1U);
+}
+
+TEST_F(TimerRules, R117_a_renewal_in_apply_has_one_result_on_all_replicas) {
+  commit("lease", "w", 3000);
+  commit("deadline", "d", 60'000);
+  for (int i = 0; i < 5; ++i, pass(2s))
+    for (const char* key : {"w", "d", "none"}) commit("renew", key, 7);
+  for (const auto& one : states) EXPECT_EQ(crew::text_of(one->items), "w=7 ");
+}
+
+TEST_F(TimerRules, a_reset_in_apply_removes_the_timers_from_the_countdown) {
+  for (const char* verb : {"lease", "deadline", "reset"}) commit(verb, verb, 1000);
+  EXPECT_FALSE(renews("lease"));
+  commit("lease", "later", 3000);
+  until_expired("later");
+  EXPECT_EQ(crew::text_of(state().items), "later=1 ");
+}
+
 TEST_F(TimerRules, only_a_timer_raises_the_level_of_the_log) {
   const auto level = [this] {
     auto survey = survey_replicas(world().machine("rm4").seams(), cluster.url());

@@ -65,6 +65,38 @@ TEST(TimersInAnEngine, a_skipped_expiry_does_not_come_again) {
   EXPECT_EQ(engine->status().timers.count, 0U);
 }
 
+TEST(TimersInAnEngine, R118_the_error_names_the_key_and_a_skip_costs_no_other_timer) {
+  crew::Crew state;
+  Options options{.journal = "memory:poison_among_others"};
+  auto engine = Engine::open(options, state).value();
+  for (const char* key : {"before", "poison", "after"})
+    ASSERT_TRUE(engine->submit(crew::request("deadline", key, 1h / 1ms)).get());
+  EXPECT_FALSE(engine->advance_test_clock(2h));
+  EXPECT_THAT(engine->status().failure, ::testing::HasSubstr(R"(expiry of "poison" in crew)"));
+  options.skip_transaction = engine->status().applied.next();
+  engine = nullptr;
+  engine = Engine::open(options, state).value();
+  ASSERT_TRUE(engine->advance_test_clock(2h));
+  engine->inspect([&state] { EXPECT_EQ(crew::text_of(state.items), "after=1 before=1 "); });
+}
+
+TEST(TimersInAnEngine, R111_deadlines_of_two_sets_expire_in_order_after_an_outage) {
+  struct TwoSets final : RecordState<crew::Request> {
+    std::vector<int> expired;
+    Timers even{*this, "even", [this](auto& key) { expired.push_back(std::stoi(key)); }};
+    Timers odd{*this, "odd", [this](auto& key) { expired.push_back(std::stoi(key)); }};
+    Reply apply(TxId /*txid*/, crew::Request::Reader /*order*/) override { return {}; }
+    // So the first term inherits deadlines that have passed.
+    void reset() override {
+      for (int i = 0; i < 3000; ++i)
+        (i % 2 == 0 ? even : odd).set_at(std::to_string(i), WallTime(i * 1s));
+    }
+  } state;
+  ASSERT_TRUE(Engine::open({.journal = "memory:in_order"}, state).value()->advance_test_clock(1s));
+  EXPECT_EQ(state.expired.size(), 3000U);
+  EXPECT_TRUE(std::ranges::is_sorted(state.expired));
+}
+
 TEST(TimersInAView, stay_as_they_were) {
   crew::Crew state;
   state.timers.set_lease("w", 1s);
@@ -117,6 +149,46 @@ TEST(CallsAndWatches, work_on_many_threads_and_end_with_their_owners) {
   replica = nullptr;
   client = nullptr;
   EXPECT_EQ(ended, 2);
+}
+
+TEST(CallsAndWatches, Q7_the_data_of_a_term_may_wait_for_the_replica_at_its_end) {
+  std::promise<Status::Role> role;
+  struct Keeper final : RecordState<crew::Request> {
+    std::function<void(void*)> at_end;
+    Calls<crew::Request> calls{*this, [this](Call& call, auto) {
+                                 call.term_data<std::shared_ptr<void>>().reset(this, at_end);
+                                 return Reply();
+                               }};
+    Reply apply(TxId /*txid*/, crew::Request::Reader /*order*/) override { return {}; }
+  } state;
+  const auto replica =
+      Replica::start({.journal = "memory:term_data"}, {.listen = "127.0.0.1:0"}, state).value();
+  state.at_end = [&](void*) {
+    role.set_value(std::async([&] { return replica->status(); }).get().role);
+  };
+  ASSERT_TRUE(replica->lead());
+  auto client = Client::open({.replicas = {fmt::format("127.0.0.1:{}", replica->port())}}).value();
+  ASSERT_TRUE(client->call_leader(crew::request("", "")));
+  ASSERT_TRUE(replica->step_down());
+  EXPECT_NE(role.get_future().get(), Status::Role::kClosed);
+}
+
+TEST(CallsAndWatches, W1_a_watch_sees_what_another_thread_reads_for_its_query) {
+  crew::Crew state;
+  state.on_read = [&state](const StateView& view) {
+    return std::async(std::launch::async, [&] { return state.by_rank.in(view).size(); }).get();
+  };
+  const auto replica = Replica::start({.journal = "memory:helper_thread"}, {}, state).value();
+  ASSERT_TRUE(replica->lead());
+  std::array<std::promise<void>, 3> heard;
+  const QueryWatch watch = replica->watch_query(
+      crew::request("hook", ""),
+      [&heard](const Result<Answer>& answer) { heard.at(answer.value().reply.code).set_value(); });
+  for (std::size_t count = 0; count < heard.size(); ++count) {
+    if (count > 0) replica->submit(crew::request("put", std::to_string(count))).get().value();
+    ASSERT_EQ(heard.at(count).get_future().wait_for(20s), std::future_status::ready);
+    std::this_thread::sleep_for(50ms);  // lets the next request arrive before the change
+  }
 }
 
 }  // namespace

@@ -60,6 +60,13 @@ TEST_F(WatchRules, W2_no_answer_is_older_than_the_last_one) {
   EXPECT_THAT(heard_, ElementsAre("b=2 "));
 }
 
+TEST_F(WatchRules, W2_a_watch_ends_when_the_journal_has_gone_back) {
+  watch("page", "b", {TxId{commit("put", "b", 1)->txid.value + 1000}, 1});
+  pass(1min);
+  std::erase(heard_, "busy");
+  EXPECT_THAT(heard_, ElementsAre("refused"));
+}
+
 TEST_F(WatchRules, W3_a_slow_reader_gets_the_newest_answer_and_no_equal_one) {
   watch("page", "b");
   world().machine("rm4").suspend();

@@ -3,7 +3,9 @@
 #pragma once
 
 #include <algorithm>
+#include <atomic>
 #include <cstddef>
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <utility>
@@ -17,11 +19,14 @@ class RecordSection;
 
 namespace detail {
 
+struct StrayReads;
+
 // A map, or one of its indexes.
 struct KeySource {
   const RecordSection* map = nullptr;
   std::size_t index = 0;  // from 1; 0: the map itself
   bool is_live = false;
+  StrayReads* strays = nullptr;  // of a frozen one
 };
 
 // The keys from `low` to `high`, both inclusive, that pass `includes`. A null part is no bound.
@@ -31,6 +36,14 @@ struct KeyRead {
   std::shared_ptr<const void> low{};
   std::shared_ptr<const void> high{};
   std::function<bool(const void*)> includes{};
+};
+
+// Counts the reads of a frozen map by threads that run no query, while the query of a watch runs.
+// That query may have started those threads.
+struct StrayReads {
+  KeyRead of_all_keys;
+  std::atomic<std::uint32_t> queries = 0;
+  std::atomic<std::uint64_t> count = 0;
 };
 
 template <typename Key>

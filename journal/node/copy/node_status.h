@@ -139,6 +139,7 @@ struct OwnReplica {
   std::string journal;  // its name
   std::string problem;  // why it does not serve; empty: it leads, or follows closely
   bool waits_for_journal = false;  // its start has not got as far as an image for some seconds
+  bool found_member_without_copy = false;  // at its start, when this node had none
 };
 
 struct NodeStatus {

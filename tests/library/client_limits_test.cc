@@ -1,0 +1,72 @@
+// A Client that is newer than its leader, and one of very many in its process.
+#include <fmt/format.h>
+#include <gtest/gtest.h>
+#include <sys/resource.h>
+
+#include <cstdlib>
+#include <future>
+
+#include "tests/library/jobs.h"
+#include "varve/client.h"
+#include "varve/replica.h"
+
+namespace varve {
+namespace {
+
+struct LeaderOfFirstJobs {
+  explicit LeaderOfFirstJobs(const std::string& journal)
+      : replica(Replica::start({.journal = journal}, {.listen = "127.0.0.1:0"}, state).value()) {
+    replica->lead().value();
+  }
+  std::unique_ptr<Client> connect() const {
+    return Client::open({.replicas = {fmt::format("127.0.0.1:{}", replica->port())}}).value();
+  }
+
+  FirstJobs state;
+  std::unique_ptr<Replica> replica;
+};
+
+MessageBytes job_with_retries(std::uint16_t retries) {
+  return make_message<jobs::ChangeWithRetries>([retries](auto root) {
+    root.initChange().initPut().getState().initDone().setRetries(retries);
+  });
+}
+
+TEST(NewerClient, U18_an_older_leader_refuses_a_new_field_of_a_union) {
+  LeaderOfFirstJobs leader("memory:newer_client");
+  const auto client = leader.connect();
+  const MessageBytes newer = job_with_retries(3);
+  std::vector<std::promise<bool>> taken(300);
+  for (std::size_t i = 0; i < taken.size(); ++i) {
+    const auto done = [&taken, i](const Result<Committed>& result) {
+      taken[i].set_value(result.has_value());
+    };
+    if (i % 3 == 0) client->submit(newer, done);
+    if (i % 3 == 1) client->submit(job_with_retries(0), done);
+    if (i % 3 == 2) client->submit(newer.bytes(), done);  // plain bytes prove nothing
+  }
+  for (std::size_t i = 0; i < taken.size(); ++i)
+    EXPECT_EQ(taken[i].get_future().get(), i % 3 != 0) << i;
+  const Result<Committed> refused = client->submit(newer, Within{std::chrono::minutes(1)});
+  ASSERT_FALSE(refused);
+  EXPECT_EQ(refused.error().code(), ErrorCode::kRefused);
+}
+
+// A process cannot raise its hard limit again.
+[[noreturn]] void serve_many_clients_and_exit() {
+  const rlimit limit{512, 512};
+  bool all_commit = ::setrlimit(RLIMIT_NOFILE, &limit) == 0;
+  LeaderOfFirstJobs leader("memory:many_clients");
+  std::vector<std::unique_ptr<Client>> clients;
+  while (all_commit && clients.size() < 100)
+    all_commit = clients.emplace_back(leader.connect())->submit(job_with_retries(0)).has_value();
+  std::_Exit(all_commit ? 0 : 1);
+}
+
+TEST(ManyClients, share_threads_below_a_hard_limit_of_files) {
+  GTEST_FLAG_SET(death_test_style, "threadsafe");
+  EXPECT_EXIT(serve_many_clients_and_exit(), ::testing::ExitedWithCode(0), "");
+}
+
+}  // namespace
+}  // namespace varve
