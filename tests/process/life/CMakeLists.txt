@@ -18,6 +18,21 @@ foreach(name quorum pair zk keys)
     RESOURCE_LOCK usual_ports SKIP_RETURN_CODE 77 TIMEOUT 1800 LABELS long)
 endforeach()
 
+add_executable(crew_service crew_service.cc)
+target_include_directories(crew_service PRIVATE ${PROJECT_SOURCE_DIR})
+target_link_libraries(crew_service PRIVATE varve_flags varve_ha varve_tests_ha_schema)
+varve_quick_to_compile(crew_service)
+add_dependencies(crew_service varve)
+foreach(class Remedies Volumes)
+  string(TOLOWER life.${class} name)
+  add_test(NAME ${name}
+    COMMAND ${PROJECT_SOURCE_DIR}/tests/manual/own_ports ${CMAKE_CURRENT_SOURCE_DIR}/remedies.py
+            $<TARGET_FILE_DIR:varve> $<TARGET_FILE:crew_service> unused ${class})
+  set_tests_properties(${name} PROPERTIES
+    ENVIRONMENT PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/process/service
+    RESOURCE_LOCK usual_ports SKIP_RETURN_CODE 77 TIMEOUT 900)
+endforeach()
+
 add_executable(faulty faulty.cc)
 target_link_libraries(faulty PRIVATE varve_flags varve::history)
 varve_quick_to_compile(faulty)
