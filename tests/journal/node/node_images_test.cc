@@ -132,8 +132,11 @@ TEST_F(NodeImages, an_image_that_cannot_be_stored_is_fetched_less_and_less_often
   cluster_.world().network().cut("n1", "n2");
   cluster_.world().network().cut("n1", "n3");
   ASSERT_TRUE(image(100'000).bring_to(SimCluster::address_of(1)));
-  disk(2).inject(
-      {.op = SimOp::kWrite, .path_part = "fsimage", .times = SimFault::kForever, .error = ENOSPC});
+  for (const unsigned node : {2U, 3U})
+    disk(node).inject({.op = SimOp::kWrite,
+                       .path_part = "fsimage",
+                       .times = SimFault::kForever,
+                       .error = ENOSPC});
   cluster_.world().network().heal_all();
   pass(minutes(5));
   EXPECT_GE(fetches, 3u);
