@@ -139,8 +139,8 @@ TEST_P(FullNodes, R96_a_standby_that_reaches_room_takes_over) {
   client_->lines().add("rm2:7000");
   fill(*disks()[0]);
   for (int i = 0; i < 500; ++i) ASSERT_EQ(write(), "committed");
-  world().network().block("rm1", "n2");
-  for (int i = 0; i < 20; ++i, world().run_for(std::chrono::seconds(1))) write();
+  world().network().cut("rm1", "n2");
+  world().run_for(std::chrono::seconds(10));
   EXPECT_TRUE(standby.leads());
   EXPECT_EQ(write(), "committed");
 }
