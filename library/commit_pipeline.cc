@@ -100,8 +100,8 @@ bool CommitPipeline::partial_frame_may_go() {
 
 void CommitPipeline::append(SubmitQueue::Batch batch) {
   if (!repeats_.filter(batch)) {
-    // A gap in a client's numbers may mean that a newer leader has committed the missing ones. So
-    // the refusal waits until the journal has said who leads, and holds up the queue (R89).
+    // A newer leader may have committed a refused number, or the missing ones before it. So the
+    // refusal waits until the journal has said who leads, and holds up the queue (R89).
     if (!batch.numbered.empty()) {
       ++in_flight_;
       appends_.add(

@@ -94,7 +94,7 @@ class CommitPipeline final : private ApplyQueue::Listener {
   Listener& listener_;
   JournalWriter* writer_ = nullptr;  // set by begin()
   ApplyQueue apply_;
-  RepeatFilter repeats_{state_.clients()};
+  RepeatFilter repeats_{state_.clients(), queue_};
   std::uint64_t appends_begun_ = 0;
   std::uint64_t appends_ended_ = 0;
   std::uint64_t in_flight_ = 0;  // frames that the writer has

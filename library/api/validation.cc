@@ -11,6 +11,7 @@
 #include "base/kj_error.h"
 #include "base/result.h"
 #include "library/state/program_state.h"
+#include "library/state/submit_queue.h"
 #include "library/state/timer_set.h"
 
 namespace varve {
@@ -95,7 +96,7 @@ Result<void> check_program(const StateMachine& machine) {
 }
 
 std::optional<Error> refusal_of(const SubmissionId& id) {
-  if (id.number > 0 && !id.client.id.is_nil()) return std::nullopt;
+  if (is_valid(id)) return std::nullopt;
   return Error(ErrorCode::kInvalidArgument,
                "not submitted: a numbered transaction needs a client from new_client(), and a "
                "number from 1 on");

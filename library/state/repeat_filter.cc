@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "base/check.h"
+#include "base/flag.h"
 
 namespace varve {
 namespace {
@@ -25,14 +26,16 @@ struct RepeatFilter::Left {
   SubmissionId id;
   std::optional<Result<Committed>> answer;  // nullopt: the first copy is still in flight
   std::weak_ptr<const Table> table;
+  SubmitQueue* queue;
   std::optional<UserCompletion> done{};
 
-  bool is_after_gap() const {
-    return answer && !*answer && answer->error().code() == ErrorCode::kOutOfOrder;
+  bool is_refused() const {
+    return answer && !*answer && answer->error().code() != ErrorCode::kExpired;
   }
   void tell() {
     if (const auto there = table.lock(); there != nullptr && !answer)
       answer = there->clients.answer(id);
+    const Flag repeat(queue->tells_repeat);
     if (answer) return complete_with(*done, *std::move(answer));
     (*done)(fail(ErrorCode::kOutcomeUnknown,
                  "it was submitted before, and that copy is not applied; submit it again"));
@@ -45,14 +48,21 @@ struct RepeatFilter::Left {
   }
 };
 
-bool RepeatFilter::leaves_out(const SubmissionId& id, std::optional<Result<Committed>>& answer) {
+bool RepeatFilter::leaves_out(const SubmissionId& id, const Error* unfit,
+                              std::optional<Result<Committed>>& answer) {
   const auto framed = framed_.find(id.client.id);
   if (framed == framed_.end()) {
     answer = table_->clients.answer(id);
+    const bool is_unused = !answer || (!*answer && answer->error().code() != ErrorCode::kExpired);
+    if (unfit != nullptr && is_unused) answer = fail(*unfit);
     if (!answer) framed_.emplace(id.client.id, id.number);
     return answer.has_value();
   }
   const std::uint64_t next = framed->second + 1;
+  if (unfit != nullptr) {
+    if (id.number >= next) answer = fail(*unfit);
+    return true;
+  }
   if (id.number > next) answer = fail(out_of_order(id, next));
   if (id.number == next) framed->second = next;
   return id.number != next;
@@ -68,9 +78,11 @@ bool RepeatFilter::filter(SubmitQueue::Batch& batch) {
   if (batch.numbered.empty()) return true;
   if (framed_.size() > kFramedClientsKept) forget_applied();
   const auto left = std::make_shared<std::vector<Left>>();
-  for (const auto& [index, id] : batch.numbered)
-    if (std::optional<Result<Committed>> answer; leaves_out(id, answer))
-      left->push_back({index, id, std::move(answer), table_});
+  for (const auto& [index, id] : batch.numbered) {
+    const Error* const unfit = batch.unfit.contains(index) ? &batch.unfit.at(index) : nullptr;
+    if (std::optional<Result<Committed>> answer; leaves_out(id, unfit, answer))
+      left->push_back({index, id, std::move(answer), table_, &queue_});
+  }
   if (left->empty()) return true;
 
   batch.numbered.clear();
@@ -78,7 +90,7 @@ bool RepeatFilter::filter(SubmitQueue::Batch& batch) {
   for (Left& one : *left) one.done = std::move(all[one.index]);
   if (left->size() == all.size()) {
     for (std::size_t i = 0; i < all.size(); ++i) {
-      if ((*left)[i].is_after_gap()) batch.numbered.emplace_back(i, (*left)[i].id);
+      if ((*left)[i].is_refused()) batch.numbered.emplace_back(i, (*left)[i].id);
       batch.completions.emplace_back([left, i](const Result<Committed>& result) {
         if (result.error().code() == ErrorCode::kExists) return (*left)[i].tell();
         (*left)[i].tell_beside(result);

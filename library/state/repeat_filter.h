@@ -1,7 +1,7 @@
-// Keeps numbered transactions that would have no effect out of the log: repeats, and those after a
-// gap in their client's numbers (protocol R89). So a reader of the log gets each effect once,
-// wherever it begins. The filter judges by the client table, and by its own note of each client's
-// last framed number, because the table lacks the frames in flight.
+// Keeps numbered transactions that would have no effect out of the log: repeats, unfit ones, and
+// those after a gap in their client's numbers (protocol R89). So a reader of the log gets each
+// effect once, wherever it begins. The filter judges by the client table, and by its own note of
+// each client's last framed number, because the table lacks the frames in flight.
 //
 // Threads:   the event loop's.
 // Invariant: completions keep their order. The completion of a removed transaction is called
@@ -21,10 +21,11 @@ namespace varve {
 class RepeatFilter {
  public:
   // `table` must outlive the filter, and must reflect all that earlier writers have framed.
-  explicit RepeatFilter(const ClientTable& table) : table_(std::make_shared<Table>(Table{table})) {}
+  RepeatFilter(const ClientTable& table, SubmitQueue& queue)
+      : table_(std::make_shared<Table>(Table{table})), queue_(queue) {}
 
   // Filters the next batch before it is framed. Returns false if no transaction is left to frame;
-  // `batch.numbered` then lists the transactions that come after a gap. In that case call the
+  // `batch.numbered` then lists the transactions that are refused. In that case call the
   // batch's completions with an error, after those of all earlier frames. With kExists each one
   // gives its transaction's own answer, and with any other error each one fails.
   bool filter(SubmitQueue::Batch& batch);
@@ -39,10 +40,12 @@ class RepeatFilter {
 
   // Returns true if the transaction must be left out, and sets `answer` if that is known already.
   // Otherwise the transaction counts as framed from now on.
-  bool leaves_out(const SubmissionId& id, std::optional<Result<Committed>>& answer);
+  bool leaves_out(const SubmissionId& id, const Error* unfit,
+                  std::optional<Result<Committed>>& answer);
   void forget_applied();
 
   const std::shared_ptr<const Table> table_;  // a completion may outlive the filter
+  SubmitQueue& queue_;
   // The last framed number of each client that may have a transaction in flight.
   std::map<Uuid, std::uint64_t> framed_;
 };

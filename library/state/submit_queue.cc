@@ -57,14 +57,17 @@ SubmitQueue::Batch& SubmitQueue::last_batch_for(std::uint64_t transaction_bytes)
   return batches_.back();
 }
 
-std::optional<Error> SubmitQueue::objection(std::uint64_t transaction_bytes,
-                                            std::uint64_t breaks) const {
+std::optional<Error> SubmitQueue::refusal_of_size(std::uint64_t transaction_bytes) const {
   if (transaction_bytes > options_.transaction_bytes_max)
     return Error(
         ErrorCode::kTooLarge,
         fmt::format(
             "submitting a transaction of {} bytes: the limit is {} bytes (transaction_bytes_max)",
             transaction_bytes, options_.transaction_bytes_max));
+  return std::nullopt;
+}
+
+std::optional<Error> SubmitQueue::objection(std::uint64_t breaks) const {
   if (closed_) return closed_;
   if (line_is_broken() || breaks_ != breaks) return broken_by_;
   return std::nullopt;
@@ -73,17 +76,19 @@ std::optional<Error> SubmitQueue::objection(std::uint64_t transaction_bytes,
 bool SubmitQueue::submit(Bytes transaction, Engine::Completion& done, Full full,
                          std::optional<Error> unfit, const SubmissionId* id, Epoch reign,
                          bool is_exact) {
-  const std::uint64_t bytes = bytes_with_id(transaction, id);
-  const std::uint64_t space = transaction_space(bytes);
   bool wake = false;
   bool pauses = false;
   const SubmissionGate* const gate = gate_;
   if (!unfit) unfit = refusal_at_gate(transaction);
+  if (!unfit) unfit = refusal_of_size(bytes_with_id(transaction, id));
+  const bool may_be_repeat = id != nullptr && is_valid(*id);
+  if (unfit) transaction = transaction.first(0);
+  const std::uint64_t space = transaction_space(bytes_with_id(transaction, id));
   {
     std::unique_lock lock(mutex_);
     const std::uint64_t breaks = breaks_;
     const auto is_late = [&] { return reign.value != 0 && (closed_ || reign != reign_); };
-    std::optional<Error> refused = unfit ? std::move(unfit) : objection(bytes, breaks);
+    std::optional<Error> refused = unfit && !may_be_repeat ? unfit : objection(breaks);
     if (!refused && !is_late()) {
       const auto has_room = [&] {
         return held_bytes_ == 0 || held_bytes_ + space <= options_.queue_bytes_max;
@@ -92,10 +97,11 @@ bool SubmitQueue::submit(Bytes transaction, Engine::Completion& done, Full full,
       if (full == Full::kBlock && !has_room()) {
         room_.wait(lock, [&] { return has_room() || closed_ || breaks_ != breaks || is_late(); });
         // The line may have been broken and whole again: the submitter could not know.
-        refused = objection(bytes, breaks);
+        refused = objection(breaks);
       }
     }
-    if (!refused && gate_ != gate) refused = refusal_at_gate(transaction);
+    if (!refused && !unfit && gate_ != gate)
+      (may_be_repeat ? unfit : refused) = refusal_at_gate(transaction);
     if (is_late()) refused = reign_is_over(reign);
     if (refused) {
       const auto may_add = [&] { return untold_ < kUntoldMax; };
@@ -107,7 +113,9 @@ bool SubmitQueue::submit(Bytes transaction, Engine::Completion& done, Full full,
       pauses = full == Full::kBlock && !closed_ && broken_rounds_ >= kBrokenRoundsMax;
     } else {
       add(transaction, id, done);
-      if (is_exact) batches_.back().exact.push_back(batches_.back().completions.size() - 1);
+      Batch& batch = batches_.back();
+      if (is_exact) batch.exact.push_back(batch.completions.size() - 1);
+      if (unfit) batch.unfit.emplace(batch.completions.size() - 1, *std::move(unfit));
     }
     std::swap(wake, wake_wanted_);
   }

@@ -24,6 +24,7 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <map>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -40,6 +41,9 @@ namespace varve {
 
 // The transaction is unfit in itself, and those behind it are not.
 bool concerns_one(ErrorCode code);
+inline bool is_valid(const SubmissionId& id) {
+  return id.number > 0 && !id.client.id.is_nil();
+}
 // The answer to a transaction that was for this reign only.
 Error reign_is_over(Epoch reign);
 
@@ -62,6 +66,8 @@ class SubmitQueue {
     // The transactions that have an id, by their index.
     std::vector<std::pair<std::size_t, SubmissionId>> numbered{};
     std::vector<std::size_t> exact{};  // the indexes of those that fit their schema exactly
+    // Numbered ones that must not be framed, and why. Each still needs the leader's answer (U5).
+    std::map<std::size_t, Error> unfit{};
   };
   enum class Full : std::uint8_t { kBlock, kRefuse, kPass };
 
@@ -72,6 +78,7 @@ class SubmitQueue {
   // False: it is full and `full` is kRefuse; `done` is left alone. Else `done` is called later, on
   // the loop, also when the transaction is refused. `unfit`: what is wrong with the transaction in
   // itself. `id`: of a numbered one. `reign`, unless it is 0: only that reign may take it (R95).
+  // An unfit transaction with a valid id may be a repeat, so it is queued without its bytes.
   bool submit(Bytes transaction, Engine::Completion& done, Full full,
               std::optional<Error> unfit = std::nullopt, const SubmissionId* id = nullptr,
               Epoch reign = Epoch{0}, bool is_exact = false);
@@ -116,6 +123,10 @@ class SubmitQueue {
   // there is more to do.
   bool tell_refused();
 
+  // True within the completion of a transaction that an earlier submission has committed (U19).
+  // Whoever calls the completion sets it. Committed has no such field, because programs unpack it.
+  bool tells_repeat = false;
+
  private:
   void wait_for_whole_line();
   Batch pop();
@@ -125,7 +136,8 @@ class SubmitQueue {
   void note_break(Batch& batch);
   // Why a transaction is refused whose submission began when the line had been broken `breaks`
   // times.
-  std::optional<Error> objection(std::uint64_t transaction_bytes, std::uint64_t breaks) const;
+  std::optional<Error> objection(std::uint64_t breaks) const;
+  std::optional<Error> refusal_of_size(std::uint64_t transaction_bytes) const;
   bool line_is_broken() const {
     return broken_batches_ > 0 && teller_ != std::this_thread::get_id();
   }

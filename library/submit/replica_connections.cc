@@ -359,7 +359,7 @@ Task<Result<void>> ReplicaConnections::converse(Line& line) {
 Task<Result<void>> ReplicaConnections::hear_all(Line& line) {
   while (true) {
     CO_ASSIGN_OR_RETURN(const StreamMessage received, co_await line.channel->receive());
-    Result<submit_wire::Message> message = submit_wire::decode(received.control());
+    Result<submit_wire::Message> message = submit_wire::decode_with_head(received);
     if (!message) co_return fail(message.error().within("from " + line.address));
     auto* answers = std::get_if<submit_wire::Answers>(&*message);
     auto* query_answers = std::get_if<submit_wire::QueryAnswers>(&*message);

@@ -57,6 +57,7 @@ void SubmitService::admit(Accepted accepted) {
     return identity->get() == nullptr || is_replica(**identity);
   };
   if (stream.get() != nullptr) return tasks_.add(serve(kj::mv(stream), peer, rights, is_known));
+  ++refused_;
   Error why(ErrorCode::kBusy,
             fmt::format("{} connections are open (connections_max)", limits_.open()));
   warn(fmt::format("the submitter {} is refused: {}", peer, why.text()));

@@ -38,6 +38,7 @@ class SubmitService {
   // A connection in memory, for this replica's own submissions.
   kj::Own<kj::AsyncIoStream> connect_here();
   std::size_t open_connections() const { return limits_.open(); }
+  std::uint64_t refused() const { return refused_; }
   // Replaces the permissions. A peer that loses a permission also loses its open connections (Q5).
   void set_roles(PeerRoles roles) {
     roles_ = std::move(roles);
@@ -59,6 +60,7 @@ class SubmitService {
   PeerRoles roles_;
   ConnectionLimits limits_;
   std::size_t refusing_ = 0;  // connections that wait for their refusal
+  std::uint64_t refused_ = 0;
   std::optional<std::chrono::nanoseconds> warned_at_;
   Tasks tasks_;  // destroyed first
 };

@@ -259,18 +259,11 @@ bool SubmitSession::submit(const submit_wire::Batch& batch, const submit_wire::E
   if (!unfit && !is_trusted_)
     unfit = refusal_of_submitter(ground_.machine, rights_.name, entry.bytes);
   const bool is_unfit = unfit.has_value();
-  Engine::Completion done;
-  if (is_unfit) {
-    done = [self = weak_from_this(), reign = batch.reign, round = batch.round,
-            id = entry.id](const Result<Committed>& refused) {
-      if (const auto session = self.lock()) session->on_unfit(reign, round, id, refused.error());
-    };
-  } else {
-    done = [self = weak_from_this(), reign = batch.reign, round = batch.round,
-            id = entry.id](Result<Committed> result) {
-      if (const auto session = self.lock()) session->on_done(reign, round, id, std::move(result));
-    };
-  }
+  Engine::Completion done = [self = weak_from_this(), reign = batch.reign, round = batch.round,
+                             id = entry.id, is_unfit](Result<Committed> result) {
+    if (const auto session = self.lock())
+      session->on_done(reign, round, id, is_unfit, std::move(result));
+  };
   if (!ground_.queue.submit(entry.bytes, done, SubmitQueue::Full::kRefuse, std::move(unfit),
                             &entry.id))
     return false;
@@ -283,7 +276,7 @@ bool SubmitSession::submit(const submit_wire::Batch& batch, const submit_wire::E
   return true;
 }
 
-void SubmitSession::on_done(Epoch reign, std::uint64_t round, const SubmissionId& id,
+void SubmitSession::on_done(Epoch reign, std::uint64_t round, const SubmissionId& id, bool is_unfit,
                             Result<Committed> done) {
   using Rest = submit_wire::Answers::Rest;
   CHECK(unanswered_ > 0, round);
@@ -291,46 +284,33 @@ void SubmitSession::on_done(Epoch reign, std::uint64_t round, const SubmissionId
   answered_.raise();
   if (round <= ended_round_) return;
   has_answered_ = done && knows_directory_;
-  if (done && unanswered_ == 0 && !answers_) {  // no other answer can join this one
-    answers_.emplace().round = round;
-    answers_->results.push_back(std::move(done));
-    return send_answers();
+  const auto answer = [&](Result<Committed> result, bool is_repeat) {
+    submit_wire::Answers& answers = answers_of(round);
+    if (is_repeat) answers.repeats |= std::uint64_t{1} << answers.results.size();
+    const bool ends_round = is_unfit || !result;  // U5
+    answers.results.push_back(std::move(result));
+    if (ends_round) end_round(round, Rest::kSendAgain);
+  };
+  if (done) {
+    const bool is_alone = unanswered_ == 0 && !answers_;  // no other answer can join this one
+    if (is_alone) answers_.emplace().round = round;
+    answer(std::move(done), ground_.queue.tells_repeat);
+    if (is_alone) send_answers();
+    return;
   }
-  if (done) return answers_of(round).results.push_back(std::move(done));
   const ErrorCode code = done.error().code();
   // The leader reports a full journal only if the transaction has had no effect (U13). While the
   // term lasts, all earlier submissions are applied by now, so the client table shows whether an
   // earlier copy took effect.
   if (code == ErrorCode::kNoSpace && ground_.standing().reign == reign) {
     std::optional<Result<Committed>> before = ground_.remembered(id);
-    if (before && *before) return answers_of(round).results.push_back(*std::move(before));
+    if (before && *before) return answer(*std::move(before), true);
     answers_of(round).is_full = !before;
   }
-  if (code != ErrorCode::kExpired && code != ErrorCode::kOutOfOrder)
+  if (code != ErrorCode::kExpired && code != ErrorCode::kOutOfOrder &&
+      !(is_unfit && concerns_one(code) && ground_.standing().reign == reign))
     return end_round(round, Rest::kSendLater, done.error().text());
-  answers_of(round).results.push_back(std::move(done));
-  end_round(round, Rest::kSendAgain);
-}
-
-// Answers a refused transaction, and ends its round. A replica with other limits may have committed
-// the transaction before, so the client table is checked first (U5). The table is complete only
-// while the term lasts: all earlier submissions are then applied.
-void SubmitSession::on_unfit(Epoch reign, std::uint64_t round, const SubmissionId& id,
-                             const Error& why) {
-  using Rest = submit_wire::Answers::Rest;
-  CHECK(unanswered_ > 0, round);
-  --unanswered_;
-  answered_.raise();
-  if (round <= ended_round_) return;
-  if (ground_.standing().reign != reign)
-    return end_round(round, Rest::kSendLater, "the reign is over");
-  std::optional<Result<Committed>> before;
-  if (why.code() != ErrorCode::kInvalidArgument) before = ground_.remembered(id);
-  if (before && (*before || before->error().code() == ErrorCode::kExpired))
-    answers_of(round).results.push_back(*std::move(before));
-  else
-    answers_of(round).results.emplace_back(fail(why));
-  end_round(round, Rest::kSendAgain);
+  answer(std::move(done), false);
 }
 
 void SubmitSession::end_round(std::uint64_t round, submit_wire::Answers::Rest rest,

@@ -89,8 +89,8 @@ class SubmitSession final : public std::enable_shared_from_this<SubmitSession> {
   bool has_room() const;
   Task<void> wait_for_room(std::optional<Turns::Turn>& turn);
   bool submit(const submit_wire::Batch& batch, const submit_wire::Entry& entry);
-  void on_done(Epoch reign, std::uint64_t round, const SubmissionId& id, Result<Committed> done);
-  void on_unfit(Epoch reign, std::uint64_t round, const SubmissionId& id, const Error& why);
+  void on_done(Epoch reign, std::uint64_t round, const SubmissionId& id, bool is_unfit,
+               Result<Committed> done);
   void end_round(std::uint64_t round, submit_wire::Answers::Rest rest, std::string why = {});
   submit_wire::Answers& answers_of(std::uint64_t round);
   void send_answers();

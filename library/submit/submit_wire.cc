@@ -339,7 +339,10 @@ void send_numbered(StreamChannel& channel, const Message& message, std::uint64_t
   if (const auto* batch = std::get_if<Batch>(&message))
     for (std::size_t i = 0; i < std::min(batch->entries.size(), kWindow); ++i)
       if (batch->entries[i].is_exact) head.number |= std::uint64_t{1} << i;
-  if (const auto* answers = std::get_if<Answers>(&message)) head.say_full(answers->is_full);
+  if (const auto* answers = std::get_if<Answers>(&message)) {
+    head.say_full(answers->is_full);
+    head.number = answers->repeats;
+  }
   channel.send_at_once([&] { channel.send(head, encode(message)); });
 }
 
@@ -395,6 +398,8 @@ Result<Message> decode_with_head(const StreamMessage& received) {
   if (auto* batch = message ? std::get_if<Batch>(&*message) : nullptr)
     for (std::size_t i = 0; i < batch->entries.size(); ++i)
       batch->entries[i].is_exact = (received.head.number >> i & 1) != 0;
+  if (auto* answers = message ? std::get_if<Answers>(&*message) : nullptr)
+    answers->repeats = received.head.number;
   return message;
 }
 

@@ -47,7 +47,7 @@ struct Entry {
   enum class Form : std::uint32_t {
     kWhole,
     kInPieces,
-    kLeftOut,  // too large to send; it may have taken effect before, so it needs an answer (U5)
+    kLeftOut,  // too large, or unfit; it may have taken effect before, so it needs an answer (U5)
   };
   SubmissionId id;
   Form form = Form::kWhole;
@@ -84,6 +84,7 @@ struct Answers {
   // Set with kSendLater if the journal is full, and the first transaction without an answer has had
   // no effect (U13). The flag travels in the StreamHead, where older submitters ignore it.
   bool is_full = false;
+  std::uint64_t repeats = 0;  // one bit for each result (U19); also in the StreamHead
 };
 
 // The last message of a connection.
@@ -158,7 +159,7 @@ using Message = std::variant<Hello, Piece, Batch, Standing, Answers, Refusal, Qu
 std::string encode(const Message& message);
 // Transactions, pieces and questions point into `bytes`.
 Result<Message> decode(Bytes bytes);
-// The same, with the flags of a Batch.
+// The same, with the flags of a Batch or of Answers.
 Result<Message> decode_with_head(const StreamMessage& received);
 
 // Sends without waiting for the end of the loop's turn.

@@ -85,6 +85,7 @@ void Submitter::take() {
       open_.push_back({{std::move(done), bytes, now}, cursor.bytes(), read, cursor.id()});
     }
     for (const std::size_t index : batch->exact) open_[first + index].is_exact = true;
+    for (auto& [index, why] : batch->unfit) open_[first + index].unfit = std::move(why);
   }
 }
 
@@ -112,6 +113,7 @@ bool Submitter::begin_round(const ReplicaConnections::Leading& leader) {
   if (open_.front().sends > 0 && reign < reign_) return false;
   if (pauses_ && reign == reign_) return false;
   if (!next_) next_ = SubmissionId{{seams_.random.uuid(), leader.standing.applied}, 1};
+  if (reign != reign_) committed_ = {};  // a restore may have taken the log back
   ++round_;
   in_round_ = true;
   reign_ = reign;
@@ -129,7 +131,8 @@ void Submitter::send_batch(const ReplicaConnections::Leading& leader) {
   batch.entries.reserve(end - sent_);
   for (std::size_t bytes = 0; sent_ < end && bytes < kPieceBytes; ++sent_) {
     Open& open = open_[sent_];
-    const std::size_t size = open.transaction.size();
+    // A leader of any release answers a transaction of this size only from its client table.
+    const std::size_t size = open.unfit ? UINT32_MAX : open.transaction.size();
     Form form = size > kPieceBytes ? Form::kInPieces : Form::kWhole;
     if (size > leader.standing.transaction_bytes_max) form = Form::kLeftOut;
     if (form == Form::kInPieces && !batch.entries.empty()) break;
@@ -140,7 +143,7 @@ void Submitter::send_batch(const ReplicaConnections::Leading& leader) {
     batch.entries.push_back({open.id ? *open.id : SubmissionId{next_->client, number_++}, form,
                              static_cast<std::uint32_t>(size),
                              form == Form::kWhole ? open.transaction : Bytes(), open.is_exact});
-    ++open.sends;
+    if (open.sends++ == 0) open.sent_after = std::max(committed_, leader.standing.applied);
     bytes += size;
   }
   submit_wire::send(leader.channel, std::move(batch));
@@ -151,8 +154,8 @@ void Submitter::send_batch(const ReplicaConnections::Leading& leader) {
 void Submitter::on_answers(submit_wire::Answers answers) {
   using Rest = submit_wire::Answers::Rest;
   if (!in_round_ || answers.round != round_) return;
-  for (Result<Committed>& result : answers.results)
-    if (in_round_ && sent_ > 0) on_result(std::move(result));
+  for (std::size_t i = 0; i < answers.results.size() && in_round_ && sent_ > 0; ++i)
+    on_result(std::move(answers.results[i]), (answers.repeats >> i & 1) != 0);
   if (answers.rest != Rest::kWait) in_round_ = false;
   problem_ = std::move(answers.why);
   if (answers.is_full && !open_.empty() &&
@@ -167,15 +170,20 @@ void Submitter::on_answers(submit_wire::Answers answers) {
   pump();
 }
 
-void Submitter::on_result(Result<Committed> result) {
+void Submitter::on_result(Result<Committed> result, bool is_marked) {
   Open& first = open_.front();
   std::optional<Error> lost_count;
+  // The leader also marks what this submitter has sent twice by itself (U19).
+  const bool is_repeat = result && (first.unfit || result->txid <= first.sent_after ||
+                                    (is_marked && first.sends == 1));
   if (result) {
+    committed_ = std::max(committed_, result->txid);
     if (!first.id) ++next_->number;
   } else {
     // A refusal ends the round, and the next transaction gets the refused one's number (U5).
     in_round_ = false;
     const ErrorCode code = result.error().code();
+    if (first.unfit && code == ErrorCode::kTooLarge) result = fail(*first.unfit);
     if (!first.id && (code == ErrorCode::kExpired || code == ErrorCode::kOutOfOrder)) {
       next_.reset();
       // kExpired means that the replicas have forgotten this idle submitter, which takes a new
@@ -185,7 +193,7 @@ void Submitter::on_result(Result<Committed> result) {
       lost_count = result.error();
     }
   }
-  answered_.push_back({std::move(first.taken), std::move(result)});
+  answered_.push_back({std::move(first.taken), std::move(result), is_repeat});
   open_.pop_front();
   --sent_;
   round_pauses_.reset();
@@ -205,11 +213,13 @@ void Submitter::tell_answered() {
                                       first.result->txid.value));
     }
     bytes += first.taken.bytes;
+    queue_.tells_repeat = first.is_repeat;
     if (first.result)
       first.taken.done(std::move(*first.result));
     else
       first.taken.done(fail(first.result.error()));
   }
+  queue_.tells_repeat = false;
   if (bytes > 0) queue_.release(bytes);
 }
 

@@ -61,10 +61,13 @@ class Submitter {
     std::optional<SubmissionId> id;  // set if the user has numbered the transaction
     std::uint64_t sends = 0;
     bool is_exact = false;
+    std::optional<Error> unfit{};  // its answer, unless it is a repeat (U5)
+    TxId sent_after{};             // was committed when it was first sent
   };
   struct Answered {
     Taken taken;
     Result<Committed> result;
+    bool is_repeat = false;
   };
 
   Task<void> follow_lines();
@@ -73,7 +76,7 @@ class Submitter {
   bool begin_round(const ReplicaConnections::Leading& leader);
   void send_batch(const ReplicaConnections::Leading& leader);
   void on_answers(submit_wire::Answers answers);
-  void on_result(Result<Committed> result);
+  void on_result(Result<Committed> result, bool is_marked);
   void tell_answered();
   void watch_patience();
   void give_up(const Error& why, bool first_is_refused = false);
@@ -88,6 +91,7 @@ class Submitter {
   std::deque<Answered> answered_;     // their completions are not called yet
   std::deque<Open> open_;             // without an answer; all are later than answered_
   std::optional<SubmissionId> next_;  // nullopt: a new identity is needed
+  TxId committed_;                    // as far as this submitter has heard
 
   // The current round.
   std::uint64_t round_ = 0;

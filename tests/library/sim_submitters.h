@@ -36,10 +36,21 @@ class SimSubmitter {
   void submit(const std::string& transaction) {
     submit(transaction, [this](Result<Committed> done) { results.push_back(std::move(done)); });
   }
+  // As a Replica does for a number of its user. Then `repeats` gets the mark of the result.
+  void submit_as(const SubmissionId& id, const std::string& transaction, bool is_unfit = false) {
+    Engine::Completion done = [this](Result<Committed> result) {
+      repeats.push_back(result && queue_.tells_repeat);
+      results.push_back(std::move(result));
+    };
+    std::optional<Error> unfit;
+    if (is_unfit) unfit.emplace(ErrorCode::kRefused, "not now");
+    queue_.submit(as_bytes(transaction), done, SubmitQueue::Full::kPass, std::move(unfit), &id);
+  }
   // Whether a reader here sees the transaction.
   virtual bool shows(TxId /*txid*/) { return true; }
 
   std::vector<Result<Committed>> results;
+  std::vector<bool> repeats;
 
  protected:
   SubmitQueue& queue() { return queue_; }

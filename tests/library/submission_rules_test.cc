@@ -194,6 +194,58 @@ TEST_F(SubmissionRules, U5_a_replica_does_not_refuse_what_has_taken_effect_befor
   EXPECT_THAT(outcomes(*client_), ElementsAre("1", "2", "3"));
 }
 
+TEST_F(SubmissionRules, U5_a_refused_repeat_gets_its_first_reply_at_a_standby_that_lags) {
+  start();
+  for (const char* node : {"n1", "n2", "n3"}) network().block(node, "rm2");
+  server(1).submit_as({{kByHand, {}}, 1}, "a");
+  wait_for(server(1), 1);
+  server(2).submit_as({{kByHand, {}}, 1}, "a", true);
+  server(2).submit_as({{kByHand, {}}, 2}, "b", true);
+  server(2).submit_as({{kByHand, {}}, 2}, "c");
+  world().run_for(100ms);
+  ASSERT_THAT(server(2).ledger.entries(), IsEmpty());
+  network().heal_all(SimHeal::kDeliver);
+  wait_for(server(2), 3);
+  EXPECT_THAT(outcomes(server(2)), ElementsAre("1", "refused", "2"));
+  EXPECT_THAT(server(2).ledger.entries(), ElementsAre("a", "c"));
+}
+
+TEST_F(SubmissionRules, U5_a_refused_repeat_waits_for_its_first_copy) {
+  adapt_ = [](std::size_t, SimServer& server) { server.roles.forward = false; };
+  start();
+  server(1).submit_as({{kByHand, {}}, 1}, "a");
+  server(1).submit_as({{kByHand, {}}, 1}, "a", true);
+  server(1).submit_as({{kByHand, {}}, 2}, "b", true);
+  wait_for(server(1), 3);
+  EXPECT_THAT(outcomes(server(1)), ElementsAre("1", "1", "refused"));
+  EXPECT_THAT(server(1).repeats, ElementsAre(false, true, false));
+  EXPECT_THAT(server(1).ledger.entries(), ElementsAre("a"));
+}
+
+TEST_F(SubmissionRules, U5_a_leader_that_is_cut_off_refuses_no_number) {
+  start();
+  for (const char* node : {"n1", "n2", "n3"}) network().block("rm1", node);
+  server(1).submit_as({{kByHand, {}}, 1}, "a", true);
+  world().run_for(100ms);
+  EXPECT_THAT(server(1).results, IsEmpty());
+}
+
+TEST_F(SubmissionRules, U19_only_the_second_of_two_submissions_is_marked) {
+  start();
+  server(1).submit_as({{kByHand, {}}, 1}, "a");
+  server(2).submit_as({{kByHand, {}}, 1}, "b");
+  wait_for(server(2), 1);
+  EXPECT_THAT(server(1).repeats, ElementsAre(false));
+  EXPECT_THAT(server(2).repeats, ElementsAre(true));
+}
+
+TEST_F(SubmissionRules, U19_what_a_submitter_sends_again_by_itself_is_not_marked) {
+  start();
+  client_->submit_as({{kByHand, {}}, 1}, "a");
+  lose_answers_of({"b"});
+  EXPECT_THAT(client_->repeats, ElementsAre(false));
+}
+
 TEST_F(SubmissionRules, U6_a_client_leaves_a_silent_replica_as_soon_as_another_one_leads) {
   start();
   world().machine("rm1").suspend();
