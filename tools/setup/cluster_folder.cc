@@ -25,6 +25,12 @@ std::filesystem::path without_last_slash(const std::filesystem::path& path) {
 
 }  // namespace
 
+std::string only_certificates(const std::string& authorities) {
+  std::string text;
+  for (const IssuedCertificate& one : read_certificates(authorities)) text += one.text;
+  return text;
+}
+
 bool is_there(const std::filesystem::path& path) {
   std::error_code unknown;
   return std::filesystem::exists(path, unknown);
@@ -97,8 +103,8 @@ Result<void> ClusterFolder::open() {
   return ok();
 }
 
-// Like the kept copies of old certificates, issued.pem is not among the files that the operator is
-// told of.
+// Like the kept copies of old certificates, issued.pem and ca.pem are not among the files that the
+// operator is told of.
 Result<ClusterFiles> ClusterFolder::finish() {
   if (done.end_s != 0) {
     std::string text;
@@ -108,6 +114,7 @@ Result<ClusterFiles> ClusterFolder::finish() {
   }
   ASSIGN_OR_RETURN(done.written, drafts.keep());
   std::erase(done.written, (home / kIssuedFile).string());
+  std::erase_if(done.written, [](const Path& path) { return path.filename() == kCaFile; });
   return done;
 }
 
@@ -160,6 +167,17 @@ Result<void> ClusterFolder::edit_file(
   ASSIGN_OR_RETURN(const std::string text, contents_of(path));
   ASSIGN_OR_RETURN(const std::string edited, edit(text));
   return edited == text ? ok() : drafts.replacement(path, edited);
+}
+
+Result<void> ClusterFolder::edit_authorities(
+    const std::string& name, const std::function<std::string(const std::string&)>& edit) {
+  std::string edited;
+  TRY(edit_file(folder_of(name) / kAuthoritiesFile,
+                [&](const std::string& text) { return edited = edit(text); }));
+  if (!is_client(name)) return ok();
+  const std::string certificates = only_certificates(edited);
+  const Path path = folder_of(name) / kCaFile;
+  return contents_of(path) == certificates ? ok() : drafts.replacement(path, certificates);
 }
 
 }  // namespace varve

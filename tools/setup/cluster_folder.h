@@ -9,6 +9,7 @@
 //   profile.toml, operator.pem, operator.key
 //   HOST/journalnode.toml, node.pem, node.key, authorities.pem
 //   CLIENT/profile.toml, client.pem, client.key, authorities.pem
+//   CLIENT/ca.pem          authorities.pem without the lists, which Java cannot read
 //   NAME/removed           this host or client belongs to the cluster no more
 //
 // Owns:    a lock on the folder, and the files that the command has written.
@@ -38,6 +39,7 @@ namespace varve {
 
 inline constexpr char kAuthoritiesFile[] = "authorities.pem";
 inline constexpr char kAuthorityKeyFile[] = "authority.key";
+inline constexpr char kCaFile[] = "ca.pem";
 inline constexpr char kChangeFile[] = "authority.change";
 inline constexpr char kConfigFile[] = "journalnode.toml";
 inline constexpr char kProfileFile[] = "profile.toml";
@@ -73,6 +75,7 @@ struct ClusterFiles {
   std::vector<std::string> warnings;
 };
 
+std::string only_certificates(const std::string& authorities);
 bool is_there(const std::filesystem::path& path);
 Result<AllOptions> read_host_config(const std::filesystem::path& path);
 
@@ -104,6 +107,9 @@ class ClusterFolder {
   // Replaces the file by what `edit` makes of its text, if that is another one.
   Result<void> edit_file(const Path& path,
                          const std::function<Result<std::string>(const std::string&)>& edit);
+  // The same for the authorities.pem of this name. A client's ca.pem follows it.
+  Result<void> edit_authorities(const std::string& name,
+                                const std::function<std::string(const std::string&)>& edit);
 
   const ClusterOrder& order;
   const Path home;

@@ -59,8 +59,7 @@ Result<std::string> write_lists(ClusterFolder& folder, const std::vector<std::st
       if (!list.empty()) text = with_revocation_list(text, signer, list);
     return text;
   };
-  for (const std::string& name : folder.all_names())
-    TRY(folder.edit_file(folder.folder_of(name) / kAuthoritiesFile, with_lists));
+  for (const std::string& name : folder.all_names()) TRY(folder.edit_authorities(name, with_lists));
   return with_lists(folder.authority.certificate);
 }
 

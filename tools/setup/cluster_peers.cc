@@ -95,6 +95,8 @@ Result<void> write_folder(ClusterFolder& folder, const std::string& name) {
 
 Result<void> write_client(ClusterFolder& folder, const std::string& name) {
   TRY(write_folder(folder, name));
+  TRY(folder.drafts.file(folder.home / name / kCaFile,
+                         only_certificates(folder.authority.certificate)));
   return folder.drafts.file(folder.home / name / kProfileFile,
                             profile_text(folder.done.journal, "client"));
 }

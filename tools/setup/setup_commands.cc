@@ -81,7 +81,7 @@ Result<AuthorityChange> resume_change(ClusterFolder& folder) {
 
 Result<void> trust(ClusterFolder& folder, const AuthorityChange& change) {
   for (const std::string& name : folder.all_names())
-    TRY(folder.edit_file(folder.folder_of(name) / kAuthoritiesFile, [&](const std::string& text) {
+    TRY(folder.edit_authorities(name, [&](const std::string& text) {
       return with_certificate(text, change.next.certificate);
     }));
   return ok();
@@ -112,7 +112,7 @@ Result<void> drop_old_authority(ClusterFolder& folder, const AuthorityChange& ch
     if (!is_signed_by(certificate, change.next.certificate))
       return too_early("the new authority has not signed " + folder.file_of(name, ".pem").string(),
                        "sign");
-    TRY(folder.edit_file(folder.folder_of(name) / kAuthoritiesFile, [&](const std::string& text) {
+    TRY(folder.edit_authorities(name, [&](const std::string& text) {
       const std::string rest = with_revocation_list(text, change.old_certificate, "");
       return without_certificate(with_certificate(rest, change.next.certificate),
                                  change.old_certificate);
