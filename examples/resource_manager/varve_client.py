@@ -2,8 +2,11 @@
 
 It retries at each server in turn, numbers its writes, and waits for changes. You may copy it.
 """
+import base64
+import contextlib
 import http.client
 import json
+import re
 import socket
 import ssl
 import time
@@ -23,6 +26,29 @@ class Refused(Exception):
         self.status, self.error = status, error
 
 
+def parts(der: bytes, tag: int = 0x30) -> list[bytes]:
+    """The contents of the DER values with this tag. The default is that of a sequence."""
+    found, at = [], 0
+    while at < len(der):
+        begin, size = at + 2, der[at + 1]
+        if size > 0x80:
+            begin += size - 0x80
+            size = int.from_bytes(der[at + 2:begin], "big")
+        if der[at] == tag:
+            found.append(der[begin:begin + size])
+        at = begin + size
+    return found
+
+
+def revoked_in(authorities: bytes) -> set[tuple[bytes, bytes]]:
+    """Issuers and serial numbers. VERIFY_CRL_CHECK_LEAF would refuse each CA that has no list."""
+    revoked = set()
+    for text in re.findall(rb"-----BEGIN X509 CRL-----([^-]+)-----END", authorities):
+        _, issuer, *entries = parts(parts(parts(base64.b64decode(text))[0])[0])
+        revoked |= {(issuer, parts(entry, 2)[0]) for entry in parts(b"".join(entries))}
+    return revoked
+
+
 class Client:
     """For one thread. A request raises TimeoutError when no server answers within `patience_s`."""
 
@@ -32,8 +58,11 @@ class Client:
         self.servers, self.patience_s, self.attempt_s = list(servers), patience_s, attempt_s
         self.tls = ssl.create_default_context(cafile=folder / "authorities.pem")
         self.tls.load_cert_chain(folder / "client.pem", folder / "client.key")
+        self.authorities, self.read_at = folder / "authorities.pem", 0
+        self.revoked: set[tuple[bytes, bytes]] = set()
         self.connection: http.client.HTTPConnection | None = None
         self.name, self.number = uuid.uuid4().hex, 1
+        self.read_revocations()
 
     def submit(self, transaction: Json) -> Json:
         """It takes effect once, however often it is sent."""
@@ -86,6 +115,7 @@ class Client:
             time.sleep(0.1)
 
     def connect(self) -> http.client.HTTPConnection:
+        self.read_revocations()
         if self.connection is None or self.connection.sock is None:
             host, port = self.servers[0].rsplit(":", 1)
             # Not each resolver knows the names below localhost.
@@ -94,7 +124,18 @@ class Client:
             plain.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
             self.connection = http.client.HTTPConnection(host, int(port))
             self.connection.sock = self.tls.wrap_socket(plain, server_hostname=host)
+            fields = parts(parts(self.connection.sock.getpeercert(binary_form=True) or b"")[0])[0]
+            if (parts(fields)[1], parts(fields, 2)[0]) in self.revoked:
+                self.close()
+                raise ssl.SSLCertVerificationError(f"the certificate of {host} is revoked")
         return self.connection
+
+    def read_revocations(self) -> None:
+        """A new list also ends the open connection. The old one stays while the file is missing."""
+        with contextlib.suppress(FileNotFoundError):
+            if (changed_at := self.authorities.stat().st_ctime_ns) != self.read_at:
+                self.revoked, self.read_at = revoked_in(self.authorities.read_bytes()), changed_at
+                self.close()
 
     def close(self) -> None:
         if self.connection:
