@@ -166,6 +166,7 @@ void ServingReplica::query(std::vector<Query> queries) {
       query.done(schema_as_answer(
           [&] { return query.is_call ? schema_of_calls(machine_) : machine_.query_schema(); }));
   std::erase_if(queries, [](const Query& query) { return !query.wanted; });
+  for (const Query& query : queries) ++(query.is_call ? counts_.calls : counts_.queries);
   calls_.ask(take_calls(queries));
   queries_.ask(std::move(queries));
 }
@@ -173,6 +174,13 @@ void ServingReplica::query(std::vector<Query> queries) {
 void ServingReplica::query_from_here(std::vector<Query> queries) {
   if (caller_.get() != nullptr) caller_->ask(take_calls(queries));
   query(std::move(queries));
+}
+
+RequestCounts ServingReplica::counts() const {
+  RequestCounts counts = counts_;
+  counts.watches = changes_.added();
+  if (service_.get() != nullptr) counts.refused_connections = service_->refused();
+  return counts;
 }
 
 void ServingReplica::close_requests() {

@@ -22,6 +22,7 @@
 #include "library/query/call_runner.h"
 #include "library/query/change_finder.h"
 #include "library/replica_core.h"
+#include "library/request_counts.h"
 #include "library/submit/querier.h"
 #include "library/submit/submit_service.h"
 #include "library/submit/submitter.h"
@@ -78,6 +79,7 @@ class ServingReplica final : public EngineCore, public QueryTaker {
   ChangeFinder& changes() override { return changes_; }
   // As query(), for those of this process. A replica that forwards passes its calls to the leader.
   void query_from_here(std::vector<Query> queries);
+  RequestCounts counts() const;
 
   void pump() override;
   kj::Promise<Result<TxId>> checkpoint() override { return core_.checkpoint(); }
@@ -115,6 +117,7 @@ class ServingReplica final : public EngineCore, public QueryTaker {
   ChangeFinder changes_;
   SubmitContext ground_;
   Uuid journal_;
+  RequestCounts counts_;
   bool told_active_ = false;
   ReplicaCore core_;
   Election election_;

@@ -16,6 +16,7 @@
 
 #include <openssl/types.h>
 
+#include <atomic>
 #include <chrono>
 #include <memory>
 #include <optional>
@@ -85,7 +86,7 @@ class TlsNetwork final : public Network {
   Trust trust() const;
   kj::Promise<Result<std::optional<Trust>>> trust_of(const std::string& address);
 
-  // Incoming connections that failed in the handshake.
+  // Incoming connections that failed in the handshake. Any thread.
   std::uint64_t refused() const { return refused_; }
   // Of the certificate in use.
   const CertificateFindings& findings() const { return findings_; }
@@ -137,7 +138,7 @@ class TlsNetwork final : public Network {
   std::shared_ptr<SSL_CTX> context_;
   std::shared_ptr<TlsPeers> peers_;
   std::uint64_t changes_ = 0;
-  std::uint64_t refused_ = 0;
+  std::atomic<std::uint64_t> refused_{0};
   std::uint64_t unlogged_ = 0;
   std::chrono::nanoseconds logged_at_ = std::chrono::nanoseconds::min();
   Texts texts_;       // those of context_

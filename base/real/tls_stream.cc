@@ -168,7 +168,10 @@ class TlsStream final : public kj::AsyncIoStream {
     if (std::exchange(said_end_, true) || failure_) return;
     ::SSL_shutdown(ssl_.get());
     ::ERR_clear_error();
-    std::ignore = buffers_.send();
+    // Some clients notice only the end of TCP (RFC 9112, 9.6). A peer that has gone needs none.
+    ending_ = buffers_.send()
+                  .then([this] { stream_->shutdownWrite(); })
+                  .eagerlyEvaluate([](kj::Exception&&) {});
   }
 
   kj::Promise<void> whenWriteDisconnected() override { return stream_->whenWriteDisconnected(); }
@@ -347,6 +350,7 @@ class TlsStream final : public kj::AsyncIoStream {
   std::optional<std::string> failure_;
   bool awaits_turn_ = false;
   bool has_left_ = false;  // the peer, during the handshake
+  kj::Promise<void> ending_ = nullptr;
 };
 #pragma GCC diagnostic pop
 

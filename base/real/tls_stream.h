@@ -7,7 +7,7 @@
 // Cancelling: as on a socket, a cancelled write has sent some first part of its bytes, and a
 //             cancelled read keeps the bytes that it has got. The connection stays usable.
 // End:        a read ends early after the peer's close_notify, and also at an end without one.
-//             Only shutdownWrite() sends close_notify.
+//             Only shutdownWrite() sends close_notify, and then ends the stream below.
 // Errors:     KJ exceptions of type DISCONNECTED. An error of TLS is final for both directions. A
 //             failed write to the stream below stops no read, so the peer's alert can be read.
 // Bounds:     the buffers do not grow with the size of a write, or when the peer does not read.

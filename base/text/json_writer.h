@@ -44,6 +44,8 @@ class JsonWriter {
   void number(double value);
   void number(float value);
   void boolean(bool value) { token(value ? "true" : "false"); }
+  // Many readers take "-0" for an integer, and lose its sign.
+  void negative_zero() { token("-0.0"); }
   void null() { token("null"); }
   // Repeats the value that another writer has made.
   void copy(const JsonWriter& other);

@@ -33,12 +33,13 @@ std::size_t all_but_a_quarter(std::size_t places) {
 class ConnectionLimits::Place final : public kj::AsyncIoStream {
  public:
   Place(ConnectionLimits& limits, kj::Own<kj::AsyncIoStream> stream, std::string peer,
-        Standing standing, std::function<bool()> keeps_rights)
+        Standing standing, std::function<bool()> keeps_rights, const bool* is_busy)
       : limits_(limits),
         stream_(kj::mv(stream)),
         peer_(std::move(peer)),
         standing_(standing),
-        keeps_rights_(std::move(keeps_rights)) {
+        keeps_rights_(std::move(keeps_rights)),
+        is_busy_(is_busy) {
     limits_.places_.push_back(this);
   }
   ~Place() noexcept(false) { std::erase(limits_.places_, this); }
@@ -53,7 +54,11 @@ class ConnectionLimits::Place final : public kj::AsyncIoStream {
   }
   // Looks since the last read or write. A peer that has sent nothing yet is the idlest of all: its
   // first read is still under way.
-  unsigned idleness() const { return moves_ <= 1 ? ~0u : quiet_; }
+  unsigned idleness() const {
+    if (is_busy_ != nullptr && *is_busy_) return 0;
+    if (moves_ <= 1) return ~0u;
+    return moves_ == seen_ ? quiet_ : 0;
+  }
   bool leaves() const { return leaves_; }
   // As if the peer had closed the connection: its session finishes the work under way, and ends.
   void leave() {
@@ -94,6 +99,7 @@ class ConnectionLimits::Place final : public kj::AsyncIoStream {
   const std::string peer_;
   const Standing standing_;
   const std::function<bool()> keeps_rights_;
+  const bool* const is_busy_;
   std::uint64_t moves_ = 0;  // reads and writes begun
   std::uint64_t seen_ = 0;   // of these, at the last look
   unsigned quiet_ = 0;       // looks
@@ -138,10 +144,11 @@ bool ConnectionLimits::make_room(const std::string& peer, Standing standing) {
 
 kj::Own<kj::AsyncIoStream> ConnectionLimits::admit(kj::Own<kj::AsyncIoStream>&& stream,
                                                    std::string peer, Standing standing,
-                                                   std::function<bool()> keeps_rights) {
+                                                   std::function<bool()> keeps_rights,
+                                                   const bool* is_busy) {
   if (!make_room(peer, standing)) return {};
-  kj::Own<kj::AsyncIoStream> placed =
-      kj::heap<Place>(*this, kj::mv(stream), std::move(peer), standing, std::move(keeps_rights));
+  kj::Own<kj::AsyncIoStream> placed = kj::heap<Place>(*this, kj::mv(stream), std::move(peer),
+                                                      standing, std::move(keeps_rights), is_busy);
   if (!watching_ && places_.size() > most_ / 2) {
     watching_ = true;
     tasks_.add(watch());

@@ -38,9 +38,11 @@ class ConnectionLimits {
   KJ_DISALLOW_COPY(ConnectionLimits);
 
   // Returns the stream with its place; null when there is no place for it, and then `stream` is
-  // left to the caller. `peer` names the other end; empty: unknown.
+  // left to the caller. `peer` names the other end; empty: unknown. While `*is_busy` holds, the
+  // connection is not idle.
   kj::Own<kj::AsyncIoStream> admit(kj::Own<kj::AsyncIoStream>&& stream, std::string peer,
-                                   Standing standing, std::function<bool()> keeps_rights = {});
+                                   Standing standing, std::function<bool()> keeps_rights = {},
+                                   const bool* is_busy = nullptr);
   // Breaks each connection whose `keeps_rights` returns false. Its session sees a failed read or
   // write, and ends as after any broken connection.
   void review_rights();

@@ -1,6 +1,7 @@
 // The public library's Replica: a core that follows and leads, a view for readers, and a thread for
 // the user's functions.
 #include "varve/replica.h"
+#include "library/peer_requests.h"
 
 #include <fmt/format.h>
 
@@ -99,15 +100,27 @@ class LoopReplica final : public LoopEngine<Replica> {
     return watches_->start(question, std::move(on_answer), seen);
   }
 
-  // A refusal must not wait behind the transactions of other peers.
-  bool try_submit_as(const std::string& peer, const SubmissionId* id, Bytes transaction,
-                     Completion& done) {
-    std::optional<Error> unfit = refusal_of(machine(), transaction);
-    if (!unfit) unfit = refusal_of_submitter(machine(), peer, transaction);
-    if (!unfit)
-      return queue().submit(transaction, done, SubmitQueue::Full::kRefuse, std::nullopt, id);
-    done(fail(*std::move(unfit)));
-    return true;
+  bool try_submit_as(PeerWrite write) {
+    std::optional<Error>& unfit = write.unfit;
+    if (!unfit) unfit = refusal_of(machine(), write.transaction);
+    if (!unfit) unfit = refusal_of_submitter(machine(), write.peer, write.transaction);
+    if (unfit && write.id == nullptr) {  // it need not wait behind the writes of other peers
+      write.done(fail(*std::move(unfit)), false);
+      return true;
+    }
+    Completion done = [this, tell = std::move(write.done)](Result<Committed> result) {
+      tell(std::move(result), queue().tells_repeat);
+    };
+    return queue().submit(write.transaction, done, SubmitQueue::Full::kRefuse, std::move(unfit),
+                          write.id);
+  }
+
+  Result<RequestCounts> request_counts() const {
+    return ask<RequestCounts>("request_counts", [this]() -> kj::Promise<Result<RequestCounts>> {
+      RequestCounts counts = replica_->counts();
+      if (loop().tls() != nullptr) counts.refused_connections += loop().tls()->refused();
+      return Result<RequestCounts>(counts);
+    });
   }
 
   Result<void> close() override {
@@ -352,9 +365,12 @@ Result<View> LoopReplica::view(AtLeast wanted) const {
 
 }  // namespace
 
-bool try_submit_as(Replica& replica, const std::string& peer, const SubmissionId* id,
-                   Bytes transaction, Engine::Completion done) {
-  return dynamic_cast<LoopReplica&>(replica).try_submit_as(peer, id, transaction, done);
+bool try_submit_as(Replica& replica, PeerWrite write) {
+  return dynamic_cast<LoopReplica&>(replica).try_submit_as(std::move(write));
+}
+
+RequestCounts request_counts_of(const Replica& replica) {
+  return dynamic_cast<const LoopReplica&>(replica).request_counts().value_or(RequestCounts());
 }
 
 Result<std::unique_ptr<Replica>> Replica::start(Options options, ReplicaOptions roles,

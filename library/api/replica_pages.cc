@@ -140,6 +140,21 @@ void ReplicaMirror::note(Status status, Time at) {
   status_at_ = at;
 }
 
+void ReplicaMirror::note_requests(const RequestCounts& counts, const std::string& of_http) {
+  PrometheusWriter out;
+  const auto put = [&out](const std::string& name, std::uint64_t value, std::string_view help) {
+    out.family("varve_replica_" + name + "_total", "counter", help);
+    out.sample({}, value);
+  };
+  put("queries", counts.queries, "Queries that this replica was asked to answer.");
+  put("calls", counts.calls, "Calls that this replica was asked to answer.");
+  put("watches", counts.watches, "Requests for the next answer of a watched query.");
+  put("refused_connections", counts.refused_connections,
+      "Connections at replica.listen that failed in the handshake, or found no room.");
+  const std::scoped_lock lock(mutex_);
+  request_metrics_ = out.text() + of_http;
+}
+
 OwnReplica ReplicaMirror::look(Time at) const {
   using std::chrono::seconds;
   const std::scoped_lock lock(mutex_);
@@ -171,7 +186,8 @@ std::string ReplicaMirror::metrics() const {
   out.family("varve_replica_ready", "gauge", "1 while this replica leads, or follows closely.");
   out.sample({}, std::uint64_t{look().problem.empty()});
   const std::scoped_lock lock(mutex_);
-  return out.text() + (status_ ? replica_metrics(*status_, now() - status_at_) : "");
+  return out.text() + (status_ ? replica_metrics(*status_, now() - status_at_) : "") +
+         request_metrics_;
 }
 
 Result<std::unique_ptr<ReplicaPages>> ReplicaPages::start(const std::string& address,

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "journal/node/copy/node_status.h"
+#include "library/request_counts.h"
 #include "varve/embedded_node.h"
 #include "varve/engine.h"
 
@@ -35,6 +36,8 @@ class ReplicaMirror {
   void note_load(const std::string& progress);
   // Records a status. Called once a second after the replica has started.
   void note(Status status, Time at = now());
+  // `of_http` has the metrics of the HTTP interface, as text.
+  void note_requests(const RequestCounts& counts, const std::string& of_http);
 
   // Returns the replica's health. The field `journal` is left empty, for the caller to fill in.
   OwnReplica look(Time at = now()) const;
@@ -47,6 +50,7 @@ class ReplicaMirror {
   std::string load_progress_;  // this and all below: under mutex_
   std::optional<Status> status_;
   Time status_at_;
+  std::string request_metrics_;
   bool has_caught_up_ = false;  // at least once since the replica started
 };
 

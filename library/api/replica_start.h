@@ -106,8 +106,4 @@ Result<std::unique_ptr<Replica>> start_replica(Options options, ReplicaOptions r
 // outlive the task.
 Task<Result<StartedReplica>> start_standby(Seams seams, const ReplicaParts& parts);
 
-// For a replica of start_replica(): see ApiReplica.
-bool try_submit_as(Replica& replica, const std::string& peer, const SubmissionId* id,
-                   Bytes transaction, Engine::Completion done);
-
 }  // namespace varve

@@ -2,6 +2,7 @@
 // The keeper watches the configuration file for changed lists of names, and fetches the replica's
 // status for the metrics.
 #include "varve/service.h"
+#include "library/peer_requests.h"
 
 #include <fmt/format.h>
 #include <pthread.h>
@@ -215,9 +216,7 @@ class WholeService final : public Service {
       schemas = {schema_of_machine(machine), machine.query_schema(), schema_of_calls(machine)};
     });
     const std::scoped_lock lock(naming_);
-    ASSIGN_OR_RETURN(api_port_,
-                     api_->serve({*replica_, std::bind_front(try_submit_as, std::ref(*replica_))},
-                                 schemas, api_roles()));
+    ASSIGN_OR_RETURN(api_port_, api_->serve(*replica_, schemas, api_roles()));
     return ok();
   }
 
@@ -326,7 +325,9 @@ class WholeService final : public Service {
   }
 
   void fetch_status() {
-    if (replica_is_watched()) mirror_.note(replica_->status());
+    if (!replica_is_watched()) return;
+    mirror_.note(replica_->status());
+    mirror_.note_requests(request_counts_of(*replica_), api_ ? api_->metrics() : "");
   }
   bool replica_is_watched() const { return http_port_ != 0 || options_.node; }
 

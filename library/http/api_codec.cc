@@ -76,21 +76,36 @@ unsigned status_for(ErrorCode code) {
   }
 }
 
+std::string tag_text(const Answer& answer) {
+  return fmt::format("{:016x}", SeenAnswer::of(answer).tag);
+}
+
+Result<std::string> message_of(const ApiTypes& types, std::string_view body) {
+  if (!types.request) return std::string(body);
+  ASSIGN_OR_RETURN(const Element fields, element_from_json(body, kApiBodyLevelsMax));
+  return build_request(types.schema.get(), *types.request, fields, kApiMessageBytesMax);
+}
+
+// Only the leader's refusal proves that no earlier attempt has used a number (U5). The function of
+// a call may have run, and may have submitted.
+ApiResponse failure_of(ApiRoute route, const Error& error, bool is_numbered) {
+  const unsigned status = error.text() == kApiQueueIsFull ? 429 : status_for(error.code());
+  if (route == ApiRoute::kCall)
+    return api_error(status == 503 ? error.with_code(ErrorCode::kOutcomeUnknown) : error, 0, true);
+  return api_error(error, status, is_numbered && status >= 429);
+}
+
 }  // namespace
 
-ApiResponse api_error(const Error& error, unsigned status) {
+ApiResponse api_error(const Error& error, unsigned status, bool is_in_doubt) {
   JsonWriter json;
   json.begin_object();
   json.field("error", to_string(error.code()));
   json.field("text", error.text());
-  json.flag("may_have_taken_effect",
-            error.code() == ErrorCode::kOutcomeUnknown || error.code() == ErrorCode::kExpired);
+  json.flag("may_have_taken_effect", is_in_doubt || error.code() == ErrorCode::kOutcomeUnknown ||
+                                         error.code() == ErrorCode::kExpired);
   json.end_object();
   return {status != 0 ? status : status_for(error.code()), json.whole() + "\n"};
-}
-
-std::string tag_text(const Answer& answer) {
-  return fmt::format("{:016x}", SeenAnswer::of(answer).tag);
 }
 
 Result<ApiCodec> ApiCodec::of(const std::array<SchemaInfo, 3>& schemas) {
@@ -103,7 +118,7 @@ Result<ApiCodec> ApiCodec::of(const std::array<SchemaInfo, 3>& schemas) {
     ASSIGN_OR_RETURN(types.request, types.schema->struct_type(info.transaction_type));
     if (info.answer_type == 0) continue;
     ASSIGN_OR_RETURN(const capnp::StructSchema answer, types.schema->struct_type(info.answer_type));
-    types.answer.emplace(types.schema.get(), answer, Secrets::kShow);  // as a Client gets them
+    types.answer.emplace(RecordPrinter::of_answers(answer));
   }
   codec.open_api_ = open_api_document(schemas.front().name, codec.types_);
   return codec;
@@ -121,26 +136,28 @@ Result<ApiRequest> ApiCodec::decode(const ApiInput& input) const {
   if (input.route == ApiRoute::kSubmit && (input.client || input.number)) {
     ASSIGN_OR_RETURN(request.id, id_in(input));
   }
-  const ApiTypes& types = types_.at(static_cast<std::size_t>(input.route));
-  if (!types.request) {
-    request.bytes = input.body;
-    return request;
-  }
-  ASSIGN_OR_RETURN(const Element fields, element_from_json(input.body, kApiBodyLevelsMax));
-  ASSIGN_OR_RETURN(request.bytes,
-                   build_record(*types.request, fields, RecordLayout::kCanonical, Nulls::kVoid));
+  Result<std::string> message =
+      message_of(types_.at(static_cast<std::size_t>(input.route)), input.body);
+  if (!message && !request.id) return fail(message.error());
+  if (message)
+    request.bytes = std::move(*message);
+  else
+    request.unfit = message.error();
+  if (input.route != ApiRoute::kSubmit && request.bytes.size() > kQuestionBytesMax)
+    return fail(ErrorCode::kTooLarge, fmt::format("body: its message has {} bytes; the limit is {}",
+                                                  request.bytes.size(), kQuestionBytesMax));
   return request;
 }
 
-ApiResponse ApiCodec::encode(ApiRoute route, Result<Answer> result) const {
-  if (!result) {
-    // Nobody knows whether the function of such a call has run.
-    const bool is_lost = route == ApiRoute::kCall && status_for(result.error().code()) == 503;
-    return api_error(is_lost ? result.error().with_code(ErrorCode::kOutcomeUnknown)
-                             : result.error());
-  }
+ApiResponse ApiCodec::encode(ApiRoute route, Result<ApiAnswer> result, bool is_numbered) const {
+  if (!result) return failure_of(route, result.error(), is_numbered);
+  std::string headers = result->is_repeat ? "Varve-Repeat: true\r\n" : "";
   const ApiTypes& types = types_.at(static_cast<std::size_t>(route));
-  if (!types.request) return {.body = result->reply.data, .plain = *std::move(result)};
+  if (!types.request) {
+    headers += fmt::format("Varve-Txid: {}\r\nVarve-Code: {}\r\nVarve-Tag: {}\r\n",
+                           result->txid.value, result->reply.code, tag_text(*result));
+    return {.body = std::move(result->reply.data), .is_json = false, .headers = std::move(headers)};
+  }
   JsonWriter json;
   json.begin_object();
   json.field("txid", result->txid.value);
@@ -153,7 +170,7 @@ ApiResponse ApiCodec::encode(ApiRoute route, Result<Answer> result) const {
   }
   if (route == ApiRoute::kQuery) json.field("tag", tag_text(*result));
   json.end_object();
-  return {.body = json.whole() + "\n"};
+  return {.body = json.whole() + "\n", .headers = std::move(headers)};
 }
 
 }  // namespace varve

@@ -18,12 +18,16 @@
 
 namespace varve {
 
-enum class ApiRoute : std::uint8_t { kSubmit, kQuery, kCall, kOpenApi };
+enum class ApiRoute : std::uint8_t { kSubmit, kQuery, kCall, kOpenApi, kUnknown };
 
 inline constexpr std::array<std::string_view, 4> kApiPaths{"/v1/submit", "/v1/query", "/v1/call",
                                                            "/v1/openapi.json"};
 inline constexpr std::size_t kApiBodyBytesMax = 1U << 20;
 inline constexpr std::size_t kApiBodyLevelsMax = 100;
+// Of the message that a body becomes. Three bytes of JSON can stand for a struct of any size.
+inline constexpr std::size_t kApiMessageBytesMax = 16U << 20;
+inline constexpr std::string_view kApiQueueIsFull =
+    "not submitted: the queue is full (queue_bytes_max)";
 inline constexpr std::size_t kApiClientBytesMax = 128;
 inline constexpr std::uint32_t kApiWaitSeconds = 30;
 inline constexpr std::uint32_t kApiWaitSecondsMax = 300;
@@ -47,30 +51,38 @@ struct ApiInput {
 struct ApiRequest {
   std::string bytes;
   std::optional<SubmissionId> id;
+  std::optional<Error> unfit;  // of a numbered write's body; a repeat gets its reply all the same
   Freshness wanted;
   std::uint64_t tag = 0;  // 0: it does not wait
   std::chrono::seconds wait{kApiWaitSeconds};
 };
 
+struct ApiAnswer : Answer {
+  // NOLINTNEXTLINE(google-explicit-constructor): most answers are no more than that
+  ApiAnswer(Answer answer = {}, bool repeats = false) : Answer(std::move(answer)), is_repeat(repeats) {}
+  bool is_repeat;
+};
+
 struct ApiResponse {
   unsigned status = 200;
   std::string body;
-  std::optional<Answer> plain{};  // the body is its data, and headers have the rest
-  const char* allowed = nullptr;  // the right method
+  bool is_json = true;
+  std::string headers{};  // further ones, each with its line end
 };
 
-// With the status that fits the error's code, unless one is given.
-ApiResponse api_error(const Error& error, unsigned status = 0);
-std::string tag_text(const Answer& answer);
+// With the status that fits the error's code, unless one is given. `is_in_doubt`: the request may
+// have taken effect, whatever the error is.
+ApiResponse api_error(const Error& error, unsigned status = 0, bool is_in_doubt = false);
 
 class ApiCodec {
  public:
   // The schemas of transactions, queries and calls.
   static Result<ApiCodec> of(const std::array<SchemaInfo, 3>& schemas);
 
-  // Precondition of both: the route is not kOpenApi. Errors: kInvalidArgument names the field.
+  // Precondition of both: the route takes a body. Errors: kInvalidArgument names the field;
+  // kTooLarge.
   Result<ApiRequest> decode(const ApiInput& input) const;
-  ApiResponse encode(ApiRoute route, Result<Answer> result) const;
+  ApiResponse encode(ApiRoute route, Result<ApiAnswer> result, bool is_numbered = false) const;
   const std::string& open_api() const { return open_api_; }
 
  private:

@@ -6,8 +6,11 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <memory>
+#include <mutex>
 #include <string>
+#include <utility>
 
 #include "journal/node/peer_roles.h"
 #include "library/http/api_requests.h"
@@ -30,18 +33,26 @@ class ApiServer {
   KJ_DISALLOW_COPY(ApiServer);
 
   // Returns the port. kIo: the address cannot be bound.
-  Result<unsigned> serve(ApiReplica replica, const std::array<SchemaInfo, 3>& schemas,
+  Result<unsigned> serve(Replica& replica, const std::array<SchemaInfo, 3>& schemas,
                          PeerRoles roles);
   // A peer that loses a right loses its connections.
   void set_roles(PeerRoles roles);
   Result<void> reload_certificates();
+  // In the text format of Prometheus.
+  std::string metrics() const;
   // Closes the port and all connections.
   void stop();
 
  private:
   class Port;
+  struct Counts {
+    std::mutex mutex;
+    std::map<std::pair<ApiRoute, unsigned>, std::uint64_t> responses;  // by route and status
+    std::uint64_t refused_connections = 0;
+  };
 
   const Options options_;
+  mutable Counts counts_;
   const std::unique_ptr<LoopThread> loop_;
   std::unique_ptr<Port> port_;  // the loop's
 };

@@ -1,61 +1,81 @@
-// A connection of the HTTP interface, with what KJ's server lacks: it notices a client that leaves
-// during a request, and it closes without a reset.
+// The messages of one connection of the HTTP interface, as RFC 9112 frames them. KJ parses the
+// head. Its server is not used, because that knows no trailers, and cannot end a connection in
+// order.
+//
+// Threads: the event loop's.
+// Errors:  a broken connection throws. A read that fails returns kInvalidArgument, kTooLarge, or
+//          kBusy when the memory is taken; then only one response may follow.
 #pragma once
 
 #include <kj/async-io.h>
+#include <kj/compat/http.h>
 
+#include <array>
+#include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 
-#include "base/forwarding_stream.h"
 #include "base/task.h"
+#include "library/http/api_codec.h"
+#include "library/http/memory_share.h"
 
 namespace varve {
 
-#pragma GCC diagnostic push
-#pragma GCC diagnostic ignored "-Wnon-virtual-dtor"  // no object is destroyed through a base of KJ
-class ApiStream final : public ForwardingStream {
+Error too_many_bytes_under_way();
+
+struct ApiHead {
+  kj::HttpMethod method = kj::HttpMethod::GET;
+  std::string path;
+  std::string parameters;
+  std::optional<std::string> client;
+  std::optional<std::string> number;
+  bool has_origin = false;
+  bool awaits_continue = false;
+  bool is_last = false;
+  std::optional<std::uint64_t> body_bytes;  // nullopt: it comes in chunks
+};
+
+class ApiStream {
  public:
-  using ForwardingStream::ForwardingStream;
+  explicit ApiStream(kj::Own<kj::AsyncIoStream> stream) : stream_(kj::mv(stream)) {}
 
-  // Reads one byte ahead, and resolves if the input ends instead. Precondition: no read is open.
-  kj::Promise<void> when_input_ends() {
-    if (!ahead_) ahead_ = inner().tryRead(&byte_ahead_, 1, 1).fork();
-    return ahead_->addBranch().then([](std::size_t count) -> kj::Promise<void> {
-      if (count == 0) return kj::READY_NOW;
-      return kj::NEVER_DONE;
-    });
+  // Resolves when a byte is there. False: the input has ended instead.
+  kj::Promise<bool> when_request_begins();
+  Task<Result<ApiHead>> read_head(MemoryShare& share);
+  // Without a share the body is dropped.
+  Task<Result<std::string>> read_body(const ApiHead& head, MemoryShare* share);
+  // These two tell whether such a read would end without a wait.
+  bool has_head() const { return end_of_head(0) != 0; }
+  bool has_body(const ApiHead& head) const {
+    return !head.awaits_continue && head.body_bytes && *head.body_bytes <= input_.size();
   }
+  // Reads ahead, and resolves if the input ends instead.
+  kj::Promise<void> when_input_ends();
 
+  // No request can follow the current one.
+  bool is_at_end() const { return is_last_ || is_in_request_; }
+  void end_after_response() { is_last_ = true; }
+  kj::Promise<void> send(ApiResponse response);
   // Ends the output, and drops input until the client closes. Unread input would cause a reset,
   // which may destroy the last response.
-  Task<void> finish(std::string last_output, std::size_t dropped_bytes_max) {
-    if (!last_output.empty()) co_await write(last_output.data(), last_output.size());
-    shutdownWrite();
-    std::string room(16U << 10, '\0');
-    for (std::size_t dropped = 0; dropped < dropped_bytes_max; dropped += room.size()) {
-      const std::size_t count = co_await tryRead(room.data(), room.size(), room.size());
-      if (count < room.size()) break;
-    }
-  }
-
-  kj::Promise<std::size_t> tryRead(void* buffer, std::size_t least, std::size_t most) override {
-    if (!ahead_ || most == 0) return inner().tryRead(buffer, least, most);
-    return ahead_->addBranch().then([=, this](std::size_t count) -> kj::Promise<std::size_t> {
-      ahead_.reset();
-      char* const bytes = static_cast<char*>(buffer);
-      *bytes = byte_ahead_;
-      if (count == 0 || least <= 1) return count;
-      return tryRead(bytes + 1, least - 1, most - 1).then([](std::size_t rest) {
-        return rest + 1;
-      });
-    });
-  }
+  Task<void> finish();
 
  private:
-  char byte_ahead_ = 0;
-  std::optional<kj::ForkedPromise<std::size_t>> ahead_;
+  kj::Promise<bool> read_more();
+  bool take(std::size_t count);
+  std::size_t end_of_head(std::size_t from) const;
+  Task<Result<std::string>> read_line();
+  Task<Result<void>> read_bytes(std::uint64_t count, std::string* into);
+  Task<Result<void>> read_chunks(std::string& body, MemoryShare* share);
+
+  kj::Own<kj::AsyncIoStream> stream_;
+  std::array<char, 2048> room_{};
+  std::string input_;  // received, and not used yet
+  bool is_in_request_ = false;
+  bool is_last_ = false;
+  bool omits_body_ = false;
+  std::optional<kj::ForkedPromise<std::size_t>> ahead_;  // a read into room_
 };
-#pragma GCC diagnostic pop
 
 }  // namespace varve

@@ -131,6 +131,12 @@ class OpenApiWriter {
     };
     object("200", [&] {
       json_.field("description", "The program's reply");
+      if (which == ApiRoute::kSubmit)
+        object("headers/Varve-Repeat", [&] {
+          json_.field("description",
+                      "An earlier request has used this number, and got this reply.");
+          plain("schema", "boolean");
+        });
       content(types.request.has_value(), [&] {
         json_.field("type", "object");
         object("properties", properties);
@@ -193,12 +199,55 @@ class OpenApiWriter {
     }
     object("properties", [&] {
       for (const auto field : fields.getFields())
-        member(view(field.getProto().getName()), [&] { type_of(field.getType()); });
+        member(view(field.getProto().getName()), [&] { property(field); });
     });
+    names.clear();
+    for (const auto field : fields.getNonUnionFields())
+      if (has_union(field)) names.emplace_back(field.getProto().getName());
+    if (!names.empty()) json_.texts("required", names);
   }
 
-  void type_of(capnp::Type type) {
+  // A request cannot leave such a group out.
+  static bool has_union(capnp::StructSchema::Field field) {
+    if (!field.getProto().isGroup()) return false;
+    const capnp::StructSchema group = field.getType().asStruct();
+    bool found = group.getUnionFields().size() > 0;
+    for (const auto inner : group.getNonUnionFields()) found = found || has_union(inner);
+    return found;
+  }
+
+  // A generated client sends each default, so the members of a union get none. Generators refuse a
+  // default beside `anyOf`.
+  void property(capnp::StructSchema::Field field) {
+    const auto about = field.getProto();
+    const capnp::Type type = field.getType();
+    const bool has_default = about.isSlot() && about.getSlot().getHadExplicitDefault() &&
+                             about.getDiscriminantValue() == capnp::schema::Field::NO_DISCRIMINANT;
+    if (type.isStruct() && about.isSlot() && !has_default) return struct_or_null(type.asStruct());
+    type_of(type, true);
+    if (!has_default) return;
+    const capnp::StructSchema owner = field.getContainingStruct();
+    json_.key("default");
+    RecordPrinter::of_answers(owner).print_part(
+        {}, capnp::AnyStruct::Reader().as<capnp::DynamicStruct>(owner).get(field), type, json_);
+  }
+
+  void struct_or_null(capnp::StructSchema type) {
+    json_.begin_array("anyOf");
+    json_.begin_object();
+    reference(type);
+    json_.end_object();
+    json_.begin_object();
+    json_.field("type", "null");
+    json_.end_object();
+    json_.end_array();
+  }
+
+  void type_of(capnp::Type type, bool is_field = false) {
     using Kind = capnp::schema::Type;
+    const auto pointer = [&](const char* name) {
+      is_field ? json_.texts("type", {name, "null"}) : json_.field("type", name);
+    };
     switch (type.which()) {
       case Kind::VOID:
         return json_.field("type", "null");
@@ -225,11 +274,12 @@ class OpenApiWriter {
       case Kind::FLOAT64:
         return number_or_text("number", "^-?[A-Za-z]+$");
       case Kind::TEXT:
-        return json_.field("type", "string");
+        return pointer("string");
       case Kind::DATA:
-        return text("^([0-9a-fA-F]{2})*$");
+        pointer("string");
+        return json_.field("pattern", "^([0-9a-fA-F]{2})*$");
       case Kind::LIST:
-        json_.field("type", "array");
+        pointer("array");
         return object("items", [&] { type_of(type.asList().getElementType()); });
       case Kind::ENUM:
         return reference(type.asEnum());

@@ -29,6 +29,21 @@ const Element* Element::find(std::string_view child) const {
   return found == children.end() ? nullptr : &*found;
 }
 
+std::string digits_of_integer(std::string_view number) {
+  const std::string sign = number.starts_with('-') ? "-" : "";
+  const std::size_t mark = std::min(number.size(), number.find_first_of("eE"));
+  std::string_view exponent = mark == number.size() ? "0" : number.substr(mark + 1);
+  if (exponent.starts_with('+')) exponent.remove_prefix(1);
+  std::int64_t zeros = number_from_text<std::int32_t>(exponent).value_or(INT32_MAX);
+  std::string digits(number.substr(sign.size(), mark - sign.size()));
+  if (const std::size_t point = digits.find('.'); point != std::string::npos)
+    zeros -= static_cast<std::int64_t>(digits.erase(point, 1).size() - point);
+  for (; digits.ends_with('0'); ++zeros) digits.pop_back();
+  if (digits.empty()) return "0";
+  if (zeros < 0 || zeros > 20) return {};
+  return sign + digits.append(static_cast<std::size_t>(zeros), '0');
+}
+
 std::optional<std::string> bytes_from_hex(std::string_view digits) {
   if (digits.size() % 2 != 0) return std::nullopt;
   std::string bytes;

@@ -28,6 +28,7 @@ struct Element {
   std::vector<Element> children;
   bool is_null = false;
   Shape shape = Shape::kUnsaid;
+  bool is_negative_zero = false;  // JSON has "-0", and the text is "0"
 
   // Of XML: true when its text and its children allow it.
   bool may_be(Shape wanted) const;
@@ -45,6 +46,10 @@ std::optional<Number> number_from_text(std::string_view text) {
   if (error != std::errc() || end != text.data() + text.size()) return std::nullopt;
   return number;
 }
+
+// "40" for a number of JSON such as "40.0" or "4e1"; empty if it is no integer of 20 digits or
+// less.
+std::string digits_of_integer(std::string_view number);
 
 // nullopt unless the text is pairs of hexadecimal digits.
 std::optional<std::string> bytes_from_hex(std::string_view digits);

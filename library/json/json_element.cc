@@ -1,7 +1,9 @@
 #include "library/json/json_element.h"
 
 #include <algorithm>
+#include <new>
 #include <utility>
+#include <vector>
 
 #include "base/text/utf8.h"
 
@@ -23,6 +25,28 @@ std::string malformed_at(std::string_view text, std::size_t at) {
   return text.empty() ? mistake : mistake + "; it is not in UTF-8";
 }
 
+// The number of children of each list and object, in the order of their beginnings. A vector that
+// grows would take three times their memory.
+std::vector<std::uint32_t> child_counts(std::string_view text) {
+  std::vector<std::uint32_t> counts;
+  std::vector<std::size_t> open;
+  bool is_quoted = false;
+  for (std::size_t at = 0; at < text.size() && open.size() <= kElementDepthMax; ++at) {
+    const char c = text[at];
+    if (c == '\\') ++at;
+    if (c == '"') is_quoted = !is_quoted;
+    if (is_quoted) continue;
+    if (c == '[' || c == '{') {
+      open.push_back(counts.size());
+      counts.push_back(1);
+    }
+    if (open.empty()) continue;
+    if (c == ',' && text[at - 1] != ',') ++counts[open.back()];
+    if (c == ']' || c == '}') open.pop_back();
+  }
+  return counts;
+}
+
 class JsonEvents final : public nlohmann::json_sax<nlohmann::json> {
  public:
   JsonEvents(std::string_view text, std::size_t levels_max)
@@ -37,13 +61,19 @@ class JsonEvents final : public nlohmann::json_sax<nlohmann::json> {
   }
   bool boolean(bool value) override { return add_text(Shape::kTruth, value ? "true" : "false"); }
   bool number_integer(number_integer_t value) override {
-    return add_text(Shape::kNumber, std::to_string(value));
+    add_text(Shape::kNumber, std::to_string(value));
+    // The parser calls this only for a number with a sign.
+    (open_.empty() ? root_ : open_.back()->children.back()).is_negative_zero = value == 0;
+    return true;
   }
   bool number_unsigned(number_unsigned_t value) override {
     return add_text(Shape::kNumber, std::to_string(value));
   }
   bool number_float(number_float_t, const string_t& digits) override {
-    return add_text(Shape::kNumber, digits);
+    std::string text = digits;  // with the decimal point of the locale
+    if (const auto point = text.find_first_not_of("0123456789+-eE"); point != std::string::npos)
+      text[point] = '.';
+    return add_text(Shape::kNumber, std::move(text));
   }
   bool string(string_t& value) override { return add_text(Shape::kText, std::move(value)); }
   bool binary(binary_t&) override { return false; }
@@ -76,6 +106,9 @@ class JsonEvents final : public nlohmann::json_sax<nlohmann::json> {
   bool open(Shape shape) {
     open_.push_back(&add());
     open_.back()->shape = shape;
+    if (opened_ < counts_.size() && counts_[opened_] > 1)
+      open_.back()->children.reserve(counts_[opened_]);
+    ++opened_;
     if (open_.size() > levels_max_)
       mistake_ =
           "the JSON is nested too deeply: more than " + std::to_string(levels_max_) + " levels";
@@ -88,6 +121,8 @@ class JsonEvents final : public nlohmann::json_sax<nlohmann::json> {
 
   std::string_view text_;
   std::size_t levels_max_;
+  std::vector<std::uint32_t> counts_ = child_counts(text_);
+  std::size_t opened_ = 0;
   Element root_;
   std::vector<Element*> open_;
   std::string next_name_{kEntryName};
@@ -96,7 +131,7 @@ class JsonEvents final : public nlohmann::json_sax<nlohmann::json> {
 
 }  // namespace
 
-Result<Element> element_from_json(std::string_view text, std::size_t levels_max) {
+Result<Element> element_from_json(std::string_view text, std::size_t levels_max) try {
   JsonEvents events(text, levels_max);
   if (!nlohmann::json::sax_parse(text, &events))
     return fail(ErrorCode::kInvalidArgument, events.mistake());
@@ -104,6 +139,8 @@ Result<Element> element_from_json(std::string_view text, std::size_t levels_max)
   if (const std::size_t zero = text.find('\0'); zero != std::string_view::npos)
     return fail(ErrorCode::kInvalidArgument, malformed_at(text, zero + 1));
   return std::move(events.root());
+} catch (const std::bad_alloc&) {
+  return fail(ErrorCode::kTooLarge, "the JSON does not fit into the memory");
 }
 
 }  // namespace varve

@@ -12,9 +12,13 @@
 #include <type_traits>
 #include <vector>
 
+#include "base/bytes.h"
 #include "base/kj_error.h"
+#include "base/out_of_memory.h"
 #include "base/result.h"
 #include "base/text/kj_text.h"
+#include "library/json/any_bytes.h"
+#include "library/records/canonical_form.h"
 
 namespace varve {
 
@@ -23,6 +27,30 @@ namespace {
 using Dynamic = capnp::DynamicValue;
 
 constexpr unsigned kOmittedGroupsMax = 500;
+
+// What all parts of one record share.
+struct Building {
+  bool is_request = false;
+  const CompiledSchema* secrets_of = nullptr;
+  std::uint64_t bytes_max = UINT64_MAX;
+  std::uint64_t bytes = 0;
+
+  Result<void> add(std::uint64_t more) {
+    bytes += (more + 7) / 8 * 8;
+    if (bytes <= bytes_max) return ok();
+    return fail(ErrorCode::kTooLarge,
+                fmt::format("the message would have more than {} bytes", bytes_max));
+  }
+};
+
+// In a list; at most.
+std::uint64_t bytes_of_element(capnp::Type type) {
+  if (type.isStruct()) {
+    const auto size = type.asStruct().getProto().getStruct();
+    return sizeof(capnp::word) * (size.getDataWordCount() + size.getPointerCount());
+  }
+  return type.isVoid() || type.isBool() || type.isInt8() || type.isUInt8() ? 1 : 8;
+}
 
 tl::unexpected<Error> not_a(std::string_view expected, const Element& value) {
   return fail(ErrorCode::kInvalidArgument,
@@ -37,8 +65,15 @@ bool may_stand_in_quotes(Number number) {
 }
 
 template <typename Number>
-Result<void> take_number(const Element& value, Dynamic::Reader& number) {
+std::optional<Number> number_of_element(const Element& value) {
   const auto parsed = number_from_text<Number>(value.text);
+  if (parsed || !std::is_integral_v<Number> || value.shape != Shape::kNumber) return parsed;
+  return number_from_text<Number>(digits_of_integer(value.text));
+}
+
+template <typename Number>
+Result<void> take_number(const Element& value, Dynamic::Reader& number) {
+  const auto parsed = number_of_element<Number>(value);
   if (!parsed || !(value.may_be(Shape::kNumber) || may_stand_in_quotes(*parsed)))
     return not_a("a number that fits the field", value);
   number = *parsed;
@@ -47,7 +82,7 @@ Result<void> take_number(const Element& value, Dynamic::Reader& number) {
 
 Result<void> take_enumerant(capnp::EnumSchema type, const Element& value, Dynamic::Reader& leaf) {
   std::optional<std::uint16_t> number;
-  if (value.may_be(Shape::kNumber)) number = number_from_text<std::uint16_t>(value.text);
+  if (value.may_be(Shape::kNumber)) number = number_of_element<std::uint16_t>(value);
   KJ_IF_MAYBE (known, type.findEnumerantByName({value.text.c_str(), value.text.size()})) {
     if (value.may_be(Shape::kText)) number = known->getOrdinal();
   }
@@ -107,8 +142,9 @@ Result<void> take_leaf(capnp::Type type, const Element& value, std::optional<std
   }
 }
 
-Result<void> fill_struct(capnp::DynamicStruct::Builder target, const Element& value, Nulls nulls);
-Result<void> fill_list(capnp::DynamicList::Builder target, const Element& value, Nulls nulls);
+Result<void> fill_struct(capnp::DynamicStruct::Builder target, const Element& value,
+                         Building& whole);
+Result<void> fill_list(capnp::DynamicList::Builder target, const Element& value, Building& whole);
 
 Dynamic::Builder struct_at(capnp::DynamicStruct::Builder owner, capnp::StructSchema::Field field) {
   return owner.init(field);
@@ -117,36 +153,67 @@ Dynamic::Builder struct_at(capnp::DynamicList::Builder owner, unsigned index) {
   return owner[index];
 }
 
+// The inverse of message_with(). A canonical message cannot grow when it is copied.
+template <typename Set>
+Result<void> take_any_pointer(const Element& value, const Set& set) {
+  const std::string bytes =
+      value.may_be(Shape::kText) ? bytes_from_hex(value.text).value_or("") : "";
+  const std::vector<std::byte> aligned(as_bytes(bytes).begin(), as_bytes(bytes).end());
+  if (!is_plainly_canonical(aligned))
+    return not_a("a pointer without a type as an answer has it, in hexadecimal digits", value);
+  const kj::ArrayPtr<const capnp::word> segment(
+      reinterpret_cast<const capnp::word*>(aligned.data()), aligned.size() / sizeof(capnp::word));
+  capnp::SegmentArrayMessageReader message(kj::arrayPtr(&segment, 1));
+  const auto box = message.getRoot<capnp::AnyStruct>();
+  if (box.getPointerSection().size() != 1 || box.getDataSection().size() != 0)
+    return not_a("a struct with one pointer", value);
+  set(box.getPointerSection()[0]);
+  return ok();
+}
+
 // Sets a field of a struct, or an element of a list.
 template <typename Owner, typename Slot>
 Result<void> fill_slot(Owner owner, Slot slot, capnp::Type type, const Element& value,
-                       Nulls nulls) {
+                       Building& whole) {
   if (type.isStruct())
-    return fill_struct(struct_at(owner, slot).template as<capnp::DynamicStruct>(), value, nulls);
+    return fill_struct(struct_at(owner, slot).template as<capnp::DynamicStruct>(), value, whole);
   if (type.isList()) {
     if (!value.may_be(Shape::kList)) return not_a("a list", value);
+    TRY(whole.add(8 + (value.children.size() * bytes_of_element(type.asList().getElementType()))));
     Dynamic::Builder list = owner.init(slot, static_cast<unsigned>(value.children.size()));
-    return fill_list(list.as<capnp::DynamicList>(), value, nulls);
+    return fill_list(list.as<capnp::DynamicList>(), value, whole);
   }
-  // What the viewers print in place of a secret. An export never has it.
-  if (nulls == Nulls::kVoid && value.text.starts_with("<hidden, ") &&
-      value.text.ends_with(" bytes>"))
-    return fail(ErrorCode::kInvalidArgument,
-                "expected a value, found a hidden secret: print it with --secrets");
+  if (value.shape == Shape::kText) TRY(whole.add(value.text.size() + 1));
+  if (whole.is_request && type.isAnyPointer())
+    return take_any_pointer(value, [&](capnp::AnyPointer::Reader any) { owner.set(slot, any); });
   std::optional<std::string> bytes;
   Dynamic::Reader leaf;
   TRY(take_leaf(type, value, bytes, leaf));
+  // An export has the record's bytes for these two, as the imports of all releases expect.
+  if (whole.is_request && value.is_negative_zero && leaf.getType() == Dynamic::FLOAT) leaf = -0.0;
+  if (whole.is_request && type.isText() && needs_byte_escapes(value.text)) {
+    bytes = without_byte_escapes(value.text);
+    leaf = capnp::Text::Reader(bytes->c_str(), bytes->size());
+  }
   owner.set(slot, leaf);
   return ok();
 }
 
-Result<void> fill_list(capnp::DynamicList::Builder target, const Element& value, Nulls nulls) {
+Result<void> fill_list(capnp::DynamicList::Builder target, const Element& value, Building& whole) {
   const capnp::Type type = target.getSchema().getElementType();
+  const bool takes_null = whole.is_request && (type.isText() || type.isData() || type.isList());
   for (unsigned i = 0; i < target.size(); ++i) {
-    const Result<void> filled = fill_slot(target, i, type, value.children[i], nulls);
+    if (takes_null && value.children[i].is_null) continue;
+    const Result<void> filled = fill_slot(target, i, type, value.children[i], whole);
     if (!filled) return fail(filled.error().within(fmt::format("item {}", i + 1)));
   }
   return ok();
+}
+
+bool is_pointer_field(capnp::StructSchema::Field field) {
+  const capnp::Type type = field.getType();
+  return type.isText() || type.isData() || type.isList() || type.isAnyPointer() ||
+         type.isInterface() || (type.isStruct() && !field.getProto().isGroup());
 }
 
 struct GivenField {
@@ -176,6 +243,14 @@ Result<std::vector<GivenField>> fields_in_order(capnp::StructSchema type, const 
                               child.name.substr(0, 100), fmt::join(names, ", ")));
     }
   }
+  // A client with one struct for a whole union sends null for the other members.
+  const auto is_member = [&](const GivenField& one) {
+    return one.place() == type.getFields().size();
+  };
+  if (std::ranges::any_of(given, [&](auto& one) { return !one.value->is_null && is_member(one); }))
+    std::erase_if(given, [&](const GivenField& one) {
+      return one.value->is_null && is_member(one) && !one.field.getType().isVoid();
+    });
   std::ranges::sort(given, {}, &GivenField::place);
   const auto twice = std::ranges::adjacent_find(given, {}, &GivenField::place);
   if (twice == given.end()) return given;
@@ -210,23 +285,30 @@ Result<void> check_unions(capnp::StructSchema type, const Element& value, unsign
   return ok();
 }
 
-bool is_pointer_field(capnp::StructSchema::Field field) {
-  const capnp::Type type = field.getType();
-  return type.isText() || type.isData() || type.isList() || type.isAnyPointer() ||
-         type.isInterface() || (type.isStruct() && !field.getProto().isGroup());
+// What the viewers print in place of a secret. An export never has it.
+bool is_hidden_secret(const CompiledSchema* schema, const GivenField& given) {
+  return schema != nullptr && given.value->text.starts_with("<hidden, ") &&
+         given.value->text.ends_with(" bytes>") && schema->is_secret(given.field);
 }
 
-Result<void> fill_struct(capnp::DynamicStruct::Builder target, const Element& value, Nulls nulls) {
+Result<void> fill_struct(capnp::DynamicStruct::Builder target, const Element& value,
+                         Building& whole) {
   if (!value.may_be(Shape::kObject)) return not_a("an object", value);
   ASSIGN_OR_RETURN(const auto given, fields_in_order(target.getSchema(), value));
   unsigned groups_left = kOmittedGroupsMax;
   TRY(check_unions(target.getSchema(), value, groups_left));
   for (const auto& [field, child] : given) {
-    if (child->is_null && nulls == Nulls::kVoidOrUnsetPointer && is_pointer_field(field)) {
+    if (child->is_null && is_pointer_field(field)) {
       target.clear(field);  // this also chooses the member of a union
       continue;
     }
-    const Result<void> filled = fill_slot(target, field, field.getType(), *child, nulls);
+    if (is_hidden_secret(whole.secrets_of, {field, child}))
+      return fail(
+          ErrorCode::kInvalidArgument,
+          child->name + ": expected a value, found a hidden secret: print it with --secrets");
+    if (child->shape == Shape::kObject && is_pointer_field(field))
+      TRY(whole.add(bytes_of_element(field.getType())));
+    const Result<void> filled = fill_slot(target, field, field.getType(), *child, whole);
     if (!filled) return fail(filled.error().within(child->name));
   }
   return ok();
@@ -236,26 +318,37 @@ std::string string_of(kj::ArrayPtr<const capnp::word> words) {
   return {words.asChars().begin(), words.asChars().size()};
 }
 
-}  // namespace
-
-Result<std::string> build_record(capnp::StructSchema type, const Element& fields,
-                                 RecordLayout layout, Nulls nulls) {
+Result<std::string> build_message(capnp::StructSchema type, const Element& fields,
+                                  RecordLayout layout, Building whole) {
   try {
     capnp::MallocMessageBuilder message;
     const auto root = message.initRoot<capnp::DynamicStruct>(type);
-    TRY(fill_struct(root, fields, nulls));
+    TRY(fill_struct(root, fields, whole));
     if (layout == RecordLayout::kCanonical)
       return string_of(root.asReader().as<capnp::AnyStruct>().canonicalize());
     if (message.getSegmentsForOutput().size() == 1)
       return string_of(message.getSegmentsForOutput()[0]);
     capnp::MallocMessageBuilder in_one_segment(static_cast<unsigned>(message.sizeInWords()));
-    TRY(fill_struct(in_one_segment.initRoot<capnp::DynamicStruct>(type), fields, nulls));
+    TRY(fill_struct(in_one_segment.initRoot<capnp::DynamicStruct>(type), fields, whole));
     return string_of(in_one_segment.getSegmentsForOutput()[0]);
   } catch (const kj::Exception& error) {
-    return fail(ErrorCode::kInvalidArgument, cause_of(error));
+    const std::string cause = cause_of(error);
+    return fail(cause == kOutOfMemory ? ErrorCode::kTooLarge : ErrorCode::kInvalidArgument, cause);
   } catch (const std::bad_alloc&) {
     return fail(ErrorCode::kTooLarge, "the record does not fit into the memory");
   }
+}
+
+}  // namespace
+
+Result<std::string> build_record(capnp::StructSchema type, const Element& fields,
+                                 RecordLayout layout) {
+  return build_message(type, fields, layout, {});
+}
+
+Result<std::string> build_request(const CompiledSchema* schema, capnp::StructSchema type,
+                                  const Element& fields, std::uint64_t bytes_max) {
+  return build_message(type, fields, RecordLayout::kCanonical, {true, schema, bytes_max});
 }
 
 }  // namespace varve

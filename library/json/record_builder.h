@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <string>
 
+#include "library/json/compiled_schema.h"
 #include "library/json/element.h"
 #include "varve/error.h"
 
@@ -17,13 +18,16 @@ enum class RecordLayout : std::uint8_t {
   kPlain,  // as a builder leaves it that sets the fields in their order
 };
 
-// What null stands for. An export also has it for the member of a union whose pointer is not set.
-enum class Nulls : std::uint8_t { kVoid, kVoidOrUnsetPointer };
-
 // One segment without a segment table. Each value must have the shape that RecordPrinter gives to
 // its type, and each union needs its member. Other fields that are left out have their defaults.
 // Errors: kInvalidArgument with the path of the field; kTooLarge.
 Result<std::string> build_record(capnp::StructSchema type, const Element& fields,
-                                 RecordLayout layout, Nulls nulls = Nulls::kVoidOrUnsetPointer);
+                                 RecordLayout layout);
+
+// The same in canonical form, for what a client sends: the inverse of RecordPrinter::of_answers().
+// It also takes 4.0 for an integer, and null for each pointer. It computes the size of each part
+// before it builds that, and stops at `bytes_max`. `schema` knows the secret fields, or is null.
+Result<std::string> build_request(const CompiledSchema* schema, capnp::StructSchema type,
+                                  const Element& fields, std::uint64_t bytes_max = UINT64_MAX);
 
 }  // namespace varve

@@ -10,6 +10,7 @@
 #include <algorithm>
 #include <array>
 #include <charconv>
+#include <cmath>
 #include <new>
 #include <string>
 #include <utility>
@@ -19,6 +20,7 @@
 #include "base/kj_error.h"
 #include "base/result.h"
 #include "base/text/kj_text.h"
+#include "library/json/any_bytes.h"
 #include "library/json/compiled_schema.h"
 #include "varve/detail/message_limits.h"
 
@@ -64,10 +66,13 @@ class ValuePrinter {
     const StructPlan* plan = nullptr;  // nullptr: it is a list
     unsigned next = 0;
     unsigned groups = 0;  // between it and the nearest real struct
+    const FieldPlan* in_default = nullptr;  // its field whose default is being printed
   };
 
   void step_in_struct(Open& open);
   void step_in_list(Open& open);
+  bool shows(Open& open, const FieldPlan& field);
+  bool print_for_answer(const capnp::DynamicValue::Reader& value);
   void begin_field(const Open& open, const FieldPlan& field);
   void begin_value(const capnp::DynamicValue::Reader& value, capnp::Type type, unsigned groups = 0);
   void print_empty_elements(capnp::DynamicList::Reader list);
@@ -84,6 +89,7 @@ class ValuePrinter {
   const std::size_t bytes_before_;
   std::uint64_t empty_elements_ = 0;
   boost::container::small_vector<Open, 8> open_;
+  const ValuePrinter* outer_ = nullptr;  // of the list whose element this one prints
   JsonWriter& json_;
 };
 
@@ -102,18 +108,49 @@ void ValuePrinter::step_in_struct(Open& open) {
   const auto bare = open.owner.as<capnp::AnyStruct>();
   const unsigned step = open.next++;
   if (step < plan.fields.size()) {
-    if (has_value(bare, plan.fields[step])) begin_field(open, plan.fields[step]);
+    if (shows(open, plan.fields[step])) begin_field(open, plan.fields[step]);
   } else if (step > plan.fields.size() || plan.members.empty()) {
     json_.end_object();
     open_.pop_back();
   } else if (const FieldPlan* const chosen = chosen_member(bare, plan); chosen == nullptr) {
     json_.field("unknownUnionMember", "<not in this schema>");
-  } else if (has_value(bare, *chosen)) {
+  } else if (shows(open, *chosen)) {
     begin_field(open, *chosen);
   } else {
     json_.key(chosen->name);  // the name of the union's member is information too
     json_.null();
   }
+}
+
+// A default may hold the same field again, and would then have no end.
+bool ValuePrinter::shows(Open& open, const FieldPlan& field) {
+  open.in_default = nullptr;
+  if (has_value(open.owner.as<capnp::AnyStruct>(), field)) return true;
+  if (!field.has_default || !plans_.are_of_answers()) return false;
+  const auto is_same = [&field](const Open& outer) {
+    return outer.in_default != nullptr && outer.in_default->name.data() == field.name.data();
+  };
+  for (const ValuePrinter* printer = this; printer != nullptr; printer = printer->outer_)
+    if (std::ranges::any_of(printer->open_, is_same)) return false;
+  open.in_default = &field;
+  return true;
+}
+
+// False: the value has its usual form.
+bool ValuePrinter::print_for_answer(const capnp::DynamicValue::Reader& value) {
+  using Value = capnp::DynamicValue;
+  if (value.getType() == Value::TEXT && needs_byte_escapes(view(value.as<capnp::Text>()))) {
+    json_.text(with_byte_escapes(view(value.as<capnp::Text>())));
+  } else if (value.getType() == Value::ANY_POINTER) {
+    const kj::Array<capnp::word> words = message_with(value.as<capnp::AnyPointer>());
+    json_.hex(std::as_bytes(std::span(words.begin(), words.size())));
+  } else if (value.getType() == Value::FLOAT && value.as<double>() == 0 &&
+             std::signbit(value.as<double>())) {
+    json_.negative_zero();
+  } else {
+    return false;
+  }
+  return true;
 }
 
 void ValuePrinter::step_in_list(Open& open) {
@@ -139,6 +176,7 @@ void ValuePrinter::begin_field(const Open& open, const FieldPlan& field) {
 
 void ValuePrinter::begin_value(const capnp::DynamicValue::Reader& value, capnp::Type type,
                                unsigned groups) {
+  if (plans_.are_of_answers() && print_for_answer(value)) return;
   switch (value.getType()) {
     case capnp::DynamicValue::VOID:
       json_.null();
@@ -191,7 +229,9 @@ void ValuePrinter::begin_value(const capnp::DynamicValue::Reader& value, capnp::
 // All elements have one text, so a list that is too long fails before it takes any memory.
 void ValuePrinter::print_empty_elements(capnp::DynamicList::Reader list) {
   JsonWriter element;
-  ValuePrinter(plans_, 0, element).print(list[0], list.getSchema().getElementType());
+  ValuePrinter inner(plans_, 0, element);
+  inner.outer_ = this;
+  inner.print(list[0], list.getSchema().getElementType());
   empty_elements_ += list.size();
   check_room(std::uint64_t{list.size()} * (element.size() + 1));
   for (unsigned i = 0; i < list.size(); ++i) json_.copy(element);

@@ -31,6 +31,14 @@ class RecordPrinter {
         secrets_(secrets),
         plans_(secrets == Secrets::kHide ? schema : nullptr) {}
 
+  // Prints what a program would read, so that build_request() gives the same values again: with
+  // secrets, with the declared defaults of pointers, and with the forms of any_bytes.h.
+  static RecordPrinter of_answers(capnp::StructSchema type) {
+    RecordPrinter printer(nullptr, type, Secrets::kShow);
+    printer.plans_ = StructPlans(nullptr, true);
+    return printer;
+  }
+
   capnp::StructSchema type() const { return type_; }
   bool hides(capnp::StructSchema::Field field) const {
     return secrets_ == Secrets::kHide && schema_ != nullptr && schema_->is_secret(field);

@@ -25,6 +25,7 @@ FieldPlan StructPlans::plan_field(capnp::StructSchema::Field field) const {
   if (type.isText() || type.isData() || type.isList() || type.isStruct() || type.isInterface() ||
       type.isAnyPointer())
     plan.pointer = slot.getOffset();
+  plan.has_default = plan.pointer && slot.getHadExplicitDefault();
   const auto preset = slot.getDefaultValue();
   if (type.isUInt32() && preset.isUint32() && preset.getUint32() == 0) plan.unsigned_bytes = 4;
   if (type.isUInt64() && preset.isUint64() && preset.getUint64() == 0) plan.unsigned_bytes = 8;

@@ -23,6 +23,7 @@ struct FieldPlan {
   std::string_view name;
   bool hidden = false;
   std::optional<std::uint32_t> pointer;  // its place among the struct's pointers
+  bool has_default = false;              // a pointer whose schema declares one
   // Of an unsigned integer whose default is 0: its bytes in the struct's data. Else both are 0.
   std::uint64_t unsigned_offset = 0;
   std::uint64_t unsigned_bytes = 0;
@@ -37,7 +38,11 @@ struct StructPlan {
 class StructPlans {
  public:
   // Hides the fields that this schema marks as secret; nullptr: none.
-  explicit StructPlans(const CompiledSchema* secrets_of) : secrets_of_(secrets_of) {}
+  explicit StructPlans(const CompiledSchema* secrets_of, bool of_answers = false)
+      : secrets_of_(secrets_of), of_answers_(of_answers) {}
+
+  // See RecordPrinter::of_answers().
+  bool are_of_answers() const { return of_answers_; }
 
   // The plan lives as long as this object.
   const StructPlan& of(capnp::StructSchema type);
@@ -49,6 +54,7 @@ class StructPlans {
   FieldPlan plan_field(capnp::StructSchema::Field field) const;
 
   const CompiledSchema* secrets_of_;
+  bool of_answers_;
   std::unordered_map<capnp::StructSchema, StructPlan, Hash> plans_;
 };
 

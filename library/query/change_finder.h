@@ -40,6 +40,7 @@ class ChangeFinder final : public ChangeSource {
   // Fails all requests with kClosed.
   void close();
   bool is_closed() const { return is_closed_; }
+  std::uint64_t added() const { return added_; }
 
  private:
   struct Topic {

@@ -32,11 +32,12 @@ bool run_http(Bytes input) {
   const ApiRoute route = parameters.empty() ? ApiRoute::kSubmit : ApiRoute::kQuery;
   const Result<ApiRequest> request =
       codec.decode({route, parameters, next_line(), next_line(), "ann", rest});
-  const ApiResponse response = request ? codec.encode(route, Answer{TxId{1}, {0, request->bytes}})
-                                       : api_error(request.error());
-  CHECK(response.status == (request ? 200 : 400) && nlohmann::json::accept(response.body),
-        response.body);
-  return request.has_value();
+  const bool is_good = request && !request->unfit;
+  const ApiResponse response = is_good ? codec.encode(route, Answer{TxId{1}, {0, request->bytes}})
+                                       : api_error(request ? *request->unfit : request.error());
+  CHECK(is_good ? response.status == 200 : response.status == 400 || response.status == 413);
+  CHECK(nlohmann::json::accept(response.body), response.body);
+  return is_good;
 }
 
 std::vector<std::string> http_seeds() {

@@ -203,45 +203,49 @@ TEST(Exchange, an_entry_of_another_shape_is_refused) {
   }
 }
 
-std::string outcome_of_building(capnp::StructSchema type, const std::string& fields, Nulls nulls) {
+std::string outcome_of_building(capnp::StructSchema type, const std::string& fields,
+                                const CompiledSchema* request_of = nullptr) {
   const Element object = element_from_json("{" + fields + "}").value();
-  const auto built = build_record(type, object, RecordLayout::kCanonical, nulls);
+  const auto built = request_of == nullptr ? build_record(type, object, RecordLayout::kCanonical)
+                                           : build_request(request_of, type, object);
   return built ? "built" : built.error().text();
 }
 
 TEST(RecordBuilder, guesses_no_member_of_a_named_union_that_is_left_out) {
   // Cap'n Proto's own schema has one.
   const auto field = capnp::Schema::from<capnp::schema::Field>();
-  EXPECT_EQ(outcome_of_building(field, R"("group":{})", Nulls::kVoid),
+  EXPECT_EQ(outcome_of_building(field, R"("group":{})"),
             "ordinal: expected one of implicit, explicit");
-  EXPECT_EQ(outcome_of_building(field, R"("group":{},"ordinal":{"explicit":1})", Nulls::kVoid),
-            "built");
+  EXPECT_EQ(outcome_of_building(field, R"("group":{},"ordinal":{"explicit":1})"), "built");
 }
 
 TEST(RecordBuilder, takes_only_the_shapes_that_the_printer_writes) {
   const auto schema = CompiledSchema::load(as_bytes(testing::observatory_schema())).value();
-  const auto night = [&](const std::string& fields, Nulls nulls = Nulls::kVoid) {
-    return outcome_of_building(schema->struct_type(testing::kNightType).value(), fields, nulls);
+  const auto night = [&](const std::string& fields, bool is_request = true) {
+    return outcome_of_building(schema->struct_type(testing::kNightType).value(), fields,
+                               is_request ? schema.get() : nullptr);
   };
   EXPECT_EQ(night(R"("closed":null,"moon":"-inf","counts":[1,"18446744073709551615"],"raw":"00",)"
                   R"("exposures":[{},{"filter":"blue","shift":"-5"},{"filter":9}])"),
             "built");
   EXPECT_EQ(night(""), "expected one of dome, closed, fault");
   EXPECT_EQ(night(R"("fault":"a","fault":"b")"), "fault: expected this field only once");
-  EXPECT_THAT(night(R"("fault":"<hidden, 11 bytes>")"), HasSubstr("--secrets"));
-  EXPECT_EQ(night(R"("fault":null)"), "fault: expected a text, found null");
-  EXPECT_EQ(night(R"("fault":null)", Nulls::kVoidOrUnsetPointer), "built");
-  for (const Nulls nulls : {Nulls::kVoid, Nulls::kVoidOrUnsetPointer}) {
+  EXPECT_THAT(night(R"("closed":null,"password":"<hidden, 11 bytes>")"), HasSubstr("--secrets"));
+  EXPECT_EQ(night(R"("fault":"<hidden, 11 bytes>")"), "built");
+  EXPECT_EQ(night(R"("closed":null,"shelf":[null])"), "built");
+  EXPECT_THAT(night(R"("closed":null,"shelf":[null])", false), HasSubstr(", found "));
+  for (const bool is_request : {true, false}) {
+    EXPECT_EQ(night(R"("fault":null)", is_request), "built");
     for (const char* member :
          {R"("dome":"")", R"("dome":[])", R"("dome":null)", R"("closed":"")", R"("closed":{})",
           R"("closed":false)", R"("fault":1)", R"("fault":true)", R"("fault":{})", R"("fault":[])"})
-      EXPECT_THAT(night(member, nulls), HasSubstr(", found ")) << member;
+      EXPECT_THAT(night(member, is_request), HasSubstr(", found ")) << member;
     for (const std::string field :
          {R"("moon":"1")", R"("moon":null)", R"("pin":"1")", R"("pin":1.5)", R"("clear":"true")",
           R"("raw":12)", R"("counts":{})", R"("counts":{"item":1})", R"("counts":"")",
-          R"("shelf":[null])", R"("exposures":[null])", R"("exposures":[{"filter":"1"}])",
+          R"("exposures":[null])", R"("exposures":[{"filter":"1"}])",
           R"("exposures":[{"filter":"red\u0000x"}])"})
-      EXPECT_THAT(night(R"("closed":null,)" + field, nulls), HasSubstr(", found ")) << field;
+      EXPECT_THAT(night(R"("closed":null,)" + field, is_request), HasSubstr(", found ")) << field;
   }
 }
 

@@ -73,7 +73,7 @@ Result<std::string> RequestReader::bytes_of_entry(Element entry) const {
 
 Result<std::string> RequestReader::bytes_of_fields(const Element& fields) const {
   CHECK(schema_ != nullptr);
-  Result<std::string> bytes = build_record(type_, fields, RecordLayout::kCanonical, Nulls::kVoid);
+  Result<std::string> bytes = build_request(&*schema_, type_, fields);
   if (bytes) return bytes;
 
   const bool is_printed_line = fields.find("txid") != nullptr && fields.find(noun_) != nullptr;

@@ -100,7 +100,7 @@ Result<void> ReplyPrinter::use_schema(const SchemaInfo& schema) {
   if (schema.answer_type == 0) return ok();
   ASSIGN_OR_RETURN(schema_, CompiledSchema::load(as_bytes(schema.compiled)));
   ASSIGN_OR_RETURN(const capnp::StructSchema type, schema_->struct_type(schema.answer_type));
-  answers_.emplace(schema_.get(), type, Secrets::kShow);  // as the bytes would show them
+  answers_.emplace(RecordPrinter::of_answers(type));
   return ok();
 }
 

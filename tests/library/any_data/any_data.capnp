@@ -55,3 +55,14 @@ struct Operation {
   bytes @4 :UInt32;
   elements @5 :UInt32;
 }
+
+# Declared defaults of each kind. Two of them hold their own field again.
+struct Preset {
+  queue @0 :Text = "batch";
+  part @1 :Part = (colour = green, name = "p");
+  codes @2 :List(Int32) = [1, 2];
+  next @3 :Preset = (queue = "next");
+  others @4 :List(Preset) = [()];
+  priority @5 :UInt32 = 5;
+  place :union { host @6 :Text = "here"; rack @7 :UInt32; }
+}

@@ -5,6 +5,8 @@
 
 #include <nlohmann/json.hpp>
 
+#include <fstream>
+
 #include "library/http/api_codec.h"
 #include "library/records/canonical_form.h"
 #include "tests/library/any_data/generator.h"
@@ -49,12 +51,52 @@ bool shows(const Json& json, const capnp::DynamicValue::Reader& value, capnp::Ty
   if (type.isData()) return text == kj::encodeHex(value.as<capnp::Data>()).cStr();
   if (type.isText()) {
     const Json own = detail::whole_text(value.as<capnp::Text>());
-    return json == Json::parse(own.dump(-1, ' ', false, Json::error_handler_t::replace));
+    const bool is_utf8 =
+        own == Json::parse(own.dump(-1, ' ', false, Json::error_handler_t::replace));
+    return is_utf8 ? json == own : text.find("\uFFFD") != std::string::npos;
   }
   if (!type.isFloat32() && !type.isFloat64()) return text == kj::str(value).cStr();
   const double shown =
       type.isFloat32() ? std::strtof(text.c_str(), nullptr) : std::strtod(text.c_str(), nullptr);
   return std::isnan(shown) ? std::isnan(value.as<double>()) : shown == value.as<double>();
+}
+
+// What a program reads. A pointer that is set to its declared default equals one that is not set.
+bool reads_alike(const capnp::DynamicValue::Reader& one, const capnp::DynamicValue::Reader& other) {
+  using Value = capnp::DynamicValue;
+  bool all = true;
+  if (one.getType() == Value::STRUCT) {
+    const auto left = one.as<capnp::DynamicStruct>();
+    const auto right = other.as<capnp::DynamicStruct>();
+    for (const auto field : left.getSchema().getFields()) {
+      const auto about = field.getProto();
+      const bool has_default = about.isSlot() && about.getSlot().getHadExplicitDefault();
+      if (!has_default && left.has(field) != right.has(field)) return false;
+      if (has_default || left.has(field))
+        all = all && reads_alike(left.get(field), right.get(field));
+    }
+    return all;
+  }
+  if (one.getType() == Value::LIST) {
+    const auto left = one.as<capnp::DynamicList>();
+    const auto right = other.as<capnp::DynamicList>();
+    all = left.size() == right.size();
+    for (unsigned i = 0; all && i < left.size(); ++i) all = reads_alike(left[i], right[i]);
+    return all;
+  }
+  if (one.getType() == Value::ANY_POINTER)
+    return one.as<capnp::AnyPointer>().equals(other.as<capnp::AnyPointer>()) ==
+           capnp::Equality::EQUAL;
+  return kj::str(one) == kj::str(other);
+}
+
+// tests/library/http/public_tools.py reads the file: the document, and then one answer on each
+// line.
+void keep_sample(const ApiCodec& codec, const std::string& answer) {
+  static const char* const path = std::getenv("VARVE_ANSWERS");  // NOLINT(concurrency-mt-unsafe)
+  if (path == nullptr) return;
+  static std::ofstream file = std::ofstream(path) << codec.open_api();
+  file << answer;
 }
 
 void check_json_answer(const std::string& record) {
@@ -63,8 +105,16 @@ void check_json_answer(const std::string& record) {
   const ApiResponse response = codec.encode(ApiRoute::kQuery, Answer{TxId{1}, {0, record}});
   const std::vector<std::byte> aligned(as_bytes(record).begin(), as_bytes(record).end());
   MessageView message(aligned);
-  demand(shows_fields(Json::parse(response.body).at("answer"), message.root<Record>()),
+  const Json answer = Json::parse(response.body).at("answer");
+  demand(shows_fields(answer, message.root<Record>()),
          "the JSON differs: " + response.body.substr(0, 1000));
+  if (!defect_of_form(aligned).empty()) return;  // apply() has made it deeper than any request
+  keep_sample(codec, response.body);
+  const Result<ApiRequest> back = codec.decode({.body = answer.dump()});
+  demand(back.has_value(), back ? "" : "the answer is refused: " + back.error().text());
+  const std::vector<std::byte> written(as_bytes(back->bytes).begin(), as_bytes(back->bytes).end());
+  demand(reads_alike(message.root<Record>(), MessageView(written).root<Record>()),
+         "the record changes when it is written back: " + response.body.substr(0, 1000));
 }
 
 class Case {

@@ -27,4 +27,5 @@ varve_long_under_sanitizers(http.the_managers_demo_finishes_each_job)
 add_test(NAME http.public_tools
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/public_tools $<TARGET_FILE:varve> $<TARGET_FILE:manager>)
 set_tests_properties(http.public_tools PROPERTIES
-  RESOURCE_LOCK usual_ports SKIP_RETURN_CODE 77 TIMEOUT 1200 LABELS long)
+  RESOURCE_LOCK usual_ports SKIP_RETURN_CODE 77 TIMEOUT 1200 LABELS long
+  ENVIRONMENT ANY_DATA_TEST=$<TARGET_FILE:any_data_test>)

@@ -3,6 +3,7 @@
 import contextlib
 import importlib
 import json
+import os
 import re
 import select
 import shlex
@@ -12,11 +13,14 @@ import ssl
 import subprocess
 import sys
 import tempfile
+import time
+import tomllib
 import unittest
+import urllib.request
 import uuid
 from pathlib import Path
 
-from harness import EXAMPLE, HOSTS, PATIENCE_S, ClusterTest, Link, eventually, head, main
+from harness import EXAMPLE, HOSTS, PATIENCE_S, Client, ClusterTest, Link, eventually, head, main
 
 VARVE, MANAGER, PLAIN_SERVER = (Path(word).resolve() for word in sys.argv[1:4])
 MIB = 1 << 20
@@ -257,6 +261,95 @@ class WithSchema(ClusterTest):
             link.socket.settimeout(PATIENCE_S / 2)
             self.assertTrue(link.ends())
 
+    def test_a_connection_ends_with_a_header_and_then_with_tcp(self):
+        for link in (self.link().send("query", NO_JOB, "Connection: close"),
+                     self.link().send("query", NO_JOB, version="1.0"),
+                     self.link().write(b"hello\r\n\r\n"),
+                     self.link().write(head("submit", f"Content-Length: {1 << 40}")),
+                     self.link().write(head("call", "Content-Length: 1",
+                                            "Transfer-Encoding: chunked") + chunks(b"{}"))):
+            self.assertEqual(link.receive().headers["Connection"], "close")
+            self.assertTrue(link.ends())
+            with socket.socket(fileno=os.dup(link.socket.fileno())) as plain:
+                plain.settimeout(8)  # the server closes the socket after 10 s in any case
+                self.assertEqual(plain.recv(1), b"")
+
+    def test_each_form_of_a_request_gets_one_response(self):
+        link, usual = self.link(), head("call", "Content-Length: 2") + b"{}"
+        chunked = head("call", "Transfer-Encoding: Chunked ")
+        for request in (usual.replace(b" /v1", b" https://localhost:1/v1"), usual + b"\r\n",
+                        usual.replace(b"\r", b""), chunked + b'2 ;a="b"\r\n{}\r\n0;c\r\n\r\n',
+                        chunked + b"2\r\n{}\r\n0\r\nSum: 1\r\nOrigin: x\r\n\r\n"):
+            self.assertEqual(self.ok(link.write(request).receive())["code"], 1)
+            for byte in request:
+                link.write(bytes([byte]))
+            self.assertEqual(self.ok(link.receive())["code"], 1)
+        link.write(head("call", method="HEAD") + usual + head("call", "Connection: close"))
+        with link.socket.makefile("rb") as responses:
+            self.assertEqual(re.findall(rb"(?m)^HTTP/1.1 (\d+)", responses.read()),
+                             [b"405", b"200", b"400"])
+
+    def test_a_repeat_is_marked_whatever_its_body_is(self):
+        client = uuid.uuid4()
+        with self.new_jobs(1):
+            self.refused(self.link().ask("submit", b"{", *numbered(client, 1)), 400, "malformed")
+            first = self.ok(self.link().ask("submit", job(), *numbered(client, 1)))
+            self.assertIsNone(first.headers["Varve-Repeat"])
+            for host, body in zip(HOSTS, (job(cores=7), job("bob"), b"{"), strict=True):
+                again = self.link(host=host).ask("submit", body, *numbered(f"{client} ", "1 "))
+                self.assertEqual((again.body, again.headers["Varve-Repeat"]), (first.body, "true"))
+
+    def test_large_requests_share_a_bounded_memory(self):
+        large = head("query", f"Content-Length: {MIB}", "Expect: 100-continue")
+        links = [self.link() for _ in range(33)]
+        for link in links[:32]:
+            self.assertEqual(link.write(large).socket.recv(100), b"HTTP/1.1 100 Continue\r\n\r\n")
+        self.refused(links[32].write(large).receive(), 429, "large requests")
+        self.ok(self.link().ask("query", NO_JOB))
+        self.ok(self.link().ask("submit", json.dumps(job()).encode().rjust(MIB)))
+        for link in links:
+            link.socket.close()
+        eventually(lambda: self.link().ask("query", b'{"job":0}'.rjust(MIB)).status == 200)
+
+    def test_metrics_count_requests(self):
+        leader = self.cluster.leader()
+        port = tomllib.loads(self.cluster.file_of(leader).read_text())["http"].split(":")[1]
+        opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+
+        def counts():
+            with opener.open(f"http://127.0.0.1:{port}/metrics") as page:
+                pairs = (line.rsplit(" ", 1) for line in page.read().decode().splitlines())
+                return {name: float(value) for name, value in pairs if name[0] != "#"}
+
+        def have_grown():
+            now = counts()
+            return all(now.get(name, 0) > before.get(name, 0) for name in names)
+
+        names = [f"varve_replica_{name}" for name in (
+            "calls_total", "queries_total", "watches_total", "http_refused_connections_total",
+            'http_requests_total{route="/v1/call",status="200"}',
+            'http_requests_total{route="other",status="404"}')]
+        before, link = counts(), self.link(host=leader)
+        link.ask("call", {}), link.ask("none", {}), self.waiting(link, NO_JOB)
+        with socket.create_connection(link.socket.getpeername()) as plain:
+            plain.sendall(head("call"))
+            eventually(have_grown)
+
+    def test_the_python_client_refuses_a_revoked_host(self):
+        copy = self.home / "copy"  # the servers hear nothing of it
+        shutil.copytree(self.home / "cluster", copy, ignore=shutil.ignore_patterns("data"))
+        old, good = (Client([server], copy / "ann", 0) for server in self.cluster.servers[:2])
+        old.query(NO_JOB)
+        self.cluster.varve("cluster", "revoke", "--dir", copy, HOSTS[0])
+        for client in (old, Client(old.servers, copy / "ann", 0)):
+            self.assertRaisesRegex(TimeoutError, "revoked", client.query, NO_JOB)
+        good.query(NO_JOB)
+        good.close()
+        self.cluster.varve("cluster", "change-ca", "--dir", copy)
+        for name, lists in (("ca.pem", 0), ("authorities.pem", 1)):
+            store = ssl.create_default_context(cafile=copy / "ann" / name).cert_store_stats()
+            self.assertEqual((store["x509_ca"], store["crl"]), (2, lists))
+
     def test_a_client_may_ask_before_it_sends_the_body(self):
         link = self.link().write(head("call", "Content-Length: 2", "Expect: 100-continue"))
         self.assertEqual(link.socket.recv(100), b"HTTP/1.1 100 Continue\r\n\r\n")
@@ -339,6 +432,30 @@ class WithoutSchema(ClusterTest):
             self.assertEqual([*path["post"]["requestBody"]["content"]],
                              ["application/octet-stream"])
 
+    def test_a_retry_gets_its_first_reply_although_a_rule_refuses_it_now(self):
+        client = uuid.uuid4()
+        first = self.ok(self.link().ask("submit", b"first", *numbered(client, 1)))
+        (self.home / "paused").touch()
+        try:
+            for link in (self.link(host=host) for host in HOSTS[:2]):
+                again = self.ok(link.ask("submit", b"first", *numbered(client, 1)))
+                self.assertEqual(again.headers["Varve-Txid"], first.headers["Varve-Txid"])
+                self.refused(link.ask("submit", b"second", *numbered(client, 2)), 422, "paused")
+        finally:
+            (self.home / "paused").unlink()
+        self.ok(self.link().ask("submit", b"third", *numbered(client, 2)))
+        self.assertEqual(self.link().ask("query", b"").body, b"third")
+
+    def test_a_waiting_query_is_not_idle(self):
+        waiting = self.link("bob", HOSTS[1])
+        tag = self.ok(waiting.ask("query", b"")).headers["Varve-Tag"]
+        waiting.send(f"query?tag={tag}&wait=300", b"")
+        for _ in range(11):
+            self.ok(self.link("bob", HOSTS[1]).ask("query", b""))
+        time.sleep(5)  # now the others are idle
+        eventually(lambda: self.link("bob", HOSTS[1]).ask("submit", b"news").status == 200)
+        self.assertEqual(self.ok(waiting.receive()).body, b"news")
+
     def test_a_write_without_a_majority_may_have_taken_effect(self):
         link, client = self.link(), uuid.uuid4()
         self.ok(link.ask("submit", b"first", *numbered(client, 1)))
@@ -391,6 +508,16 @@ class WithoutSchema(ClusterTest):
         socket.socket.shutdown(leaving, socket.SHUT_WR)  # its own shutdown() would drop TLS
         self.refused(Link(leaving).receive(), 503, "connection closes")
         self.ok(last.ask(f"query?tag={tag}&wait=0", b""))
+
+
+class RecipeOfTheManual(unittest.TestCase):
+    def test_its_certificates_pass_the_strict_check(self):
+        page = (EXAMPLE / "../../docs/operating/tls.md").read_text()
+        with tempfile.TemporaryDirectory() as folder:
+            for line in (*re.findall(r"(?m)^    (openssl (?:req|x509) .*)", page),
+                         "openssl verify -x509_strict -CAfile authorities.pem node.pem"):
+                done = subprocess.run(shlex.split(line), cwd=folder, capture_output=True)
+                self.assertEqual(done.returncode, 0, done)
 
 
 class TraceOfTheDemo(unittest.TestCase):

@@ -1,6 +1,7 @@
 // A program without a schema. Its state is its last transaction, and a call gets its own bytes
-// back.
+// back. It refuses all writes while the file "paused" exists.
 #include <cstring>
+#include <filesystem>
 #include <iostream>
 #include <memory>
 #include <string>
@@ -56,6 +57,11 @@ class LastTransaction : public varve::StateMachine {
   };
 
   Last last_;
+  varve::SubmitterRule<> rule_{*this, [](auto&, auto) -> varve::Result<void> {
+                                 if (std::filesystem::exists("paused"))
+                                   return varve::fail(varve::ErrorCode::kBusy, "paused");
+                                 return {};
+                               }};
   varve::Calls<> echo_{*this, [](auto&, auto bytes) { return varve::Reply{0, text_of(bytes)}; }};
 };
 

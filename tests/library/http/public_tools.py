@@ -8,6 +8,7 @@ from pathlib import Path
 from urllib.parse import urlencode
 from xml.etree import ElementTree
 
+import jsonschema
 import openapi_spec_validator
 import requests
 from harness import PATIENCE_S, ClusterTest, main
@@ -85,6 +86,20 @@ class PublicTools(ClusterTest):
     def test_a_validator_accepts_the_document(self):
         validator = openapi_spec_validator.OpenAPIV31SpecValidator(self.document)
         self.assertEqual(list(validator.iter_errors()), [])
+
+    def test_a_validator_accepts_answers_with_any_data(self):
+        samples = self.home / "answers"
+        subprocess.run([os.environ["ANY_DATA_TEST"], "--gtest_filter=AnyData.gives_one_state*"],
+                       env={**os.environ, "VARVE_ANSWERS": str(samples)}, check=True)
+        document, *answers = map(json.loads, samples.read_bytes().splitlines())
+        openapi_spec_validator.validate(document)
+        response = document["paths"]["/v1/query"]["post"]["responses"]["200"]
+        validator = jsonschema.Draft202012Validator(
+            response["content"]["application/json"]["schema"] | document)
+        sys.setrecursionlimit(10_000)
+        self.assertGreater(len(answers), 100)
+        for answer in answers:
+            validator.validate(answer)
 
     def test_schemathesis_finds_no_5xx_and_no_undocumented_response(self):
         subprocess.run(

@@ -1,8 +1,9 @@
-// The program whose life the test tells. It uses only the public API of release 0.3.0.
+// The program whose life the test tells. It uses only the public API.
 //   bank serve CONFIGURATION VERSION   one host; VERSION is the newest one that it knows, 1 or 2
 //   bank client PROFILE                answers each line "deposit ACCOUNT AMOUNT" or
 //                                      "balance ACCOUNT" with "TXID CODE BALANCE" or "error TEXT"
 //   bank history COMMAND...            explain, replay, report and serve
+#include <atomic>
 #include <chrono>
 #include <cstdint>
 #include <cstdlib>
@@ -12,6 +13,7 @@
 #include <utility>
 
 #include "bank.capnp.h"
+#include "varve/calls.h"
 #include "varve/client.h"
 #include "varve/history.h"
 #include "varve/record_state.h"
@@ -49,7 +51,17 @@ class Bank : public varve::RecordState<Operation, Query> {
     return balance;
   }
 
+  // Refuses each second attempt of the HTTP clients, also a repeat.
+  varve::Result<void> by_turns(Operation::Reader operation) {
+    if (operation.isDeposit() && operation.getDeposit().getAccount().startsWith("web-") &&
+        attempts_++ % 2 == 0)
+      return varve::fail(varve::ErrorCode::kBusy, "not this time");
+    return {};
+  }
+
   const std::uint32_t newest_;
+  std::atomic<unsigned> attempts_{0};
+  varve::SubmitterRule<Operation> rule_{*this, [this](auto&, auto one) { return by_turns(one); }};
   varve::RecordMap<Account, &Account::Reader::getName> accounts_{*this, "accounts"};
 };
 

@@ -35,7 +35,7 @@ class HttpClient(Depositor):
             self.links[address] = link
         return self.links[address]
 
-    def post(self, route, text, headers):
+    def post(self, route, text, headers, may_be_refused=False):
         """Repeats the request until a host answers it. Returns the txid, the code and the data."""
         while True:
             hosts = list(self.cluster.hosts)
@@ -47,6 +47,9 @@ class HttpClient(Depositor):
                 body = response.read()
                 if response.status == 200:
                     break
+                if response.status == 422 and may_be_refused:  # bank.cc refuses by turns
+                    expect_equal(json.loads(body)["may_have_taken_effect"], False, "a refusal")
+                    continue
                 expect(response.status in (503, 504), f"{text} got {response.status}: {body}")
             except (OSError, http.client.HTTPException):
                 if broken := self.links.pop(address, None):
@@ -60,7 +63,7 @@ class HttpClient(Depositor):
     def deposit(self, amount):
         headers = {"Varve-Client": self.identity, "Varve-Number": next(self.numbers)}
         text = self.bank.deposit(self.account, amount)[-1]
-        reply = self.post("submit", text, headers)
+        reply = self.post("submit", text, headers, may_be_refused=True)
         expect_equal(self.post("submit", text, headers), reply, "the reply to a repeat")
         return reply
 

@@ -1,0 +1,257 @@
+#include "library/http/api_stream.h"
+
+#include <fmt/format.h>
+#include <strings.h>
+
+#include <algorithm>
+#include <charconv>
+#include <utility>
+
+#include "base/kj_error.h"
+#include "base/result.h"
+#include "base/text/kj_text.h"
+#include "journal/health/client_stream.h"
+#include "library/json/element.h"
+
+namespace varve {
+namespace {
+
+constexpr std::size_t kApiHeadBytesMax = 128U << 10;
+constexpr std::size_t kApiLineBytesMax = 4096;  // of a chunk's size, or of a trailer
+constexpr std::size_t kApiTrailersMax = 100;
+// Many clients read a refusal only after they have sent their whole body.
+constexpr std::size_t kApiDroppedBytesMax = 16 * kApiBodyBytesMax;
+constexpr std::string_view kApiContinue = "HTTP/1.1 100 Continue\r\n\r\n";
+
+tl::unexpected<Error> bad_message(std::string text) {
+  return fail(ErrorCode::kInvalidArgument, std::move(text));
+}
+
+tl::unexpected<Error> body_is_too_large() {
+  return fail(ErrorCode::kTooLarge,
+              fmt::format("body: expected at most {} bytes", kApiBodyBytesMax));
+}
+
+std::string_view without_last_blanks(std::string_view text) {
+  return text.substr(0, text.find_last_not_of(" \t\r") + 1);
+}
+
+struct ApiHeaderNames {
+  kj::HttpHeaderTable::Builder builder;
+  kj::HttpHeaderId client = builder.add("Varve-Client");
+  kj::HttpHeaderId number = builder.add("Varve-Number");
+  kj::HttpHeaderId origin = builder.add("Origin");
+  kj::HttpHeaderId expect = builder.add("Expect");
+  kj::Own<kj::HttpHeaderTable> table = builder.build();
+};
+
+void take_target(std::string_view target, ApiHead& head) {
+  const std::size_t mark = target.find('?');
+  if (mark != std::string_view::npos) head.parameters = target.substr(mark + 1);
+  target = target.substr(0, mark);
+  if (const std::size_t host = target.find("://"); host < target.find('/'))
+    target.remove_prefix(std::min(target.size(), target.find('/', host + 3)));
+  head.path = target;
+}
+
+// `text` ends with the line end of the last header. KJ writes into it.
+Result<ApiHead> parse_api_head(kj::ArrayPtr<char> text) {
+  static const auto& names = *new ApiHeaderNames();  // a Service may outlive main()
+  const std::string_view all(text.begin(), text.size());
+  const bool is_old = without_last_blanks(all.substr(0, all.find('\n'))).ends_with("HTTP/1.0");
+  kj::HttpHeaders headers(*names.table);
+  auto parsed = headers.tryParseRequest(text);
+  if (parsed.is<kj::HttpHeaders::ProtocolError>())
+    return bad_message(
+        fmt::format("head: {}", view(parsed.get<kj::HttpHeaders::ProtocolError>().description)));
+  const auto field = [&headers](kj::HttpHeaderId id) -> std::optional<std::string> {
+    KJ_IF_MAYBE (value, headers.get(id)) return std::string(without_last_blanks(view(*value)));
+    return std::nullopt;
+  };
+  ApiHead head;
+  head.method = parsed.get<kj::HttpHeaders::Request>().method;
+  take_target(view(parsed.get<kj::HttpHeaders::Request>().url), head);
+  head.client = field(names.client);
+  head.number = field(names.number);
+  head.has_origin = field(names.origin).has_value();
+  head.awaits_continue = !is_old && field(names.expect);
+  const auto length = field(kj::HttpHeaderId::CONTENT_LENGTH);
+  const auto coding = field(kj::HttpHeaderId::TRANSFER_ENCODING);
+  // With both of these a proxy may see another end of the request (RFC 9112, 6.1).
+  head.is_last = is_old || asks_to_close(headers) || (length && coding);
+  if (coding && ::strcasecmp(coding->c_str(), "chunked") == 0) return head;
+  if (coding && ::strcasecmp(coding->c_str(), "identity") != 0)
+    return bad_message("head: Transfer-Encoding: expected chunked");
+  head.body_bytes = number_from_text<std::uint64_t>(length.value_or("0"));
+  if (!head.body_bytes) return bad_message("head: Content-Length: expected one number");
+  return head;
+}
+
+}  // namespace
+
+Error too_many_bytes_under_way() {
+  return {ErrorCode::kBusy, fmt::format("too many large requests: all together may take {} bytes",
+                                        MemoryShare::kSumMax)};
+}
+
+bool ApiStream::take(std::size_t count) {
+  ahead_.reset();
+  input_.append(room_.data(), count);
+  return count > 0;
+}
+
+kj::Promise<bool> ApiStream::read_more() {
+  return (ahead_ ? ahead_->addBranch() : stream_->tryRead(room_.data(), 1, room_.size()))
+      .then([this](std::size_t count) { return take(count); });
+}
+
+kj::Promise<void> ApiStream::when_input_ends() {
+  if (!ahead_) ahead_ = stream_->tryRead(room_.data(), 1, room_.size()).fork();
+  return ahead_->addBranch().then([this](std::size_t count) -> kj::Promise<void> {
+    if (count > 0) return kj::NEVER_DONE;
+    is_last_ = is_last_ || input_.empty();
+    return kj::READY_NOW;
+  });
+}
+
+// Some clients send an empty line after a body (RFC 9112, 2.2).
+kj::Promise<bool> ApiStream::when_request_begins() {
+  input_.erase(0, input_.find_first_not_of("\r\n"));
+  if (input_.capacity() > 2 * room_.size()) input_.shrink_to_fit();
+  if (!input_.empty()) return true;
+  return read_more().then([this](bool has_more) -> kj::Promise<bool> {
+    if (!has_more) return false;
+    return when_request_begins();
+  });
+}
+
+// Where the empty line begins; 0: it has not come.
+std::size_t ApiStream::end_of_head(std::size_t from) const {
+  return std::min(input_.find("\n\r\n", from), input_.find("\n\n", from)) + 1;
+}
+
+Task<Result<ApiHead>> ApiStream::read_head(MemoryShare& share) {
+  is_in_request_ = true;
+  omits_body_ = false;
+  std::size_t end = end_of_head(0);
+  while (end == 0) {
+    const std::size_t seen = input_.size();
+    if (seen > kApiHeadBytesMax)
+      co_return bad_message(fmt::format("head: expected at most {} bytes", kApiHeadBytesMax));
+    if (!share.resize(2 * seen)) co_return fail(too_many_bytes_under_way());
+    const bool has_more = co_await read_more();
+    if (!has_more) co_return bad_message("head: the connection ends within it");
+    end = end_of_head(seen - std::min<std::size_t>(seen, 2));
+  }
+  Result<ApiHead> head;
+  try {
+    head = parse_api_head({input_.data(), end});
+  } catch (const kj::Exception& error) {
+    head = bad_message("head: " + cause_of(error));
+  }
+  if (!head) co_return head;
+  input_.erase(0, input_.find('\n', end) + 1);
+  is_last_ = is_last_ || head->is_last;
+  omits_body_ = head->method == kj::HttpMethod::HEAD;
+  is_in_request_ = head->body_bytes != 0U;
+  co_return head;
+}
+
+Task<Result<std::string>> ApiStream::read_line() {
+  while (input_.find('\n') == std::string::npos) {
+    if (input_.size() > kApiLineBytesMax) co_return bad_message("body: a line is too long");
+    const bool has_more = co_await read_more();
+    if (!has_more) co_return bad_message("body: the connection ends within it");
+  }
+  std::string line = input_.substr(0, input_.find('\n'));
+  input_.erase(0, line.size() + 1);
+  // A proxy may read another line end in another way, and pass on a hidden request.
+  if (line.empty() || line.find('\r') != line.size() - 1)
+    co_return bad_message("body: expected CRLF at the end of a line");
+  line.pop_back();
+  co_return line;
+}
+
+Task<Result<void>> ApiStream::read_bytes(std::uint64_t count, std::string* into) {
+  while (true) {
+    const std::size_t here = std::min<std::uint64_t>(count, input_.size());
+    if (into != nullptr) into->append(input_, 0, here);
+    input_.erase(0, here);
+    count -= here;
+    if (count == 0) co_return ok();
+    const bool has_more = co_await read_more();
+    if (!has_more) co_return bad_message("body: the connection ends within it");
+  }
+}
+
+// It ignores the extensions of a chunk, and the trailers.
+Task<Result<void>> ApiStream::read_chunks(std::string& body, MemoryShare* share) {
+  for (std::uint64_t all = 0;;) {
+    CO_ASSIGN_OR_RETURN(const std::string line, co_await read_line());
+    const auto digits = without_last_blanks(std::string_view(line).substr(0, line.find(';')));
+    std::uint64_t size = 0;
+    const auto read = std::from_chars(digits.begin(), digits.end(), size, 16);
+    if (read.ec != std::errc() || read.ptr != digits.end())
+      co_return bad_message("body: expected the size of a chunk");
+    if (size == 0) break;
+    if (size > kApiBodyBytesMax - all) co_return body_is_too_large();
+    all += size;
+    if (share != nullptr && !share->resize(2 * all)) co_return fail(too_many_bytes_under_way());
+    CO_TRY(co_await read_bytes(size, share == nullptr ? nullptr : &body));
+    CO_ASSIGN_OR_RETURN(const std::string rest, co_await read_line());
+    if (!rest.empty()) co_return bad_message("body: a chunk is longer than its size");
+  }
+  for (std::size_t count = 0; count <= kApiTrailersMax; ++count) {
+    CO_ASSIGN_OR_RETURN(const std::string trailer, co_await read_line());
+    if (trailer.empty()) co_return ok();
+  }
+  co_return bad_message("body: it has too many trailers");
+}
+
+Task<Result<std::string>> ApiStream::read_body(const ApiHead& head, MemoryShare* share) {
+  const std::uint64_t size = head.body_bytes.value_or(0);
+  if (size > kApiBodyBytesMax) co_return body_is_too_large();
+  if (share != nullptr && !share->resize(size)) co_return fail(too_many_bytes_under_way());
+  if (head.awaits_continue) co_await stream_->write(kApiContinue.data(), kApiContinue.size());
+  std::string body;
+  if (share != nullptr) body.reserve(size);
+  if (head.body_bytes) {
+    CO_TRY(co_await read_bytes(size, share == nullptr ? nullptr : &body));
+  } else {
+    CO_TRY(co_await read_chunks(body, share));
+  }
+  is_in_request_ = false;
+  co_return body;
+}
+
+kj::Promise<void> ApiStream::send(ApiResponse response) {
+  struct Output {
+    std::string head;
+    std::string body;
+    std::array<kj::ArrayPtr<const kj::byte>, 2> pieces;
+  };
+  auto out = kj::heap<Output>();
+  const unsigned status = response.status;
+  out->head = fmt::format(
+      "HTTP/1.1 {} {}\r\nContent-Length: {}\r\nContent-Type: application/{}\r\n{}{}{}\r\n", status,
+      status == 200 ? "OK" : "Error", response.body.size(),
+      response.is_json ? "json" : "octet-stream", response.headers,
+      status == 429 || status == 503 ? "Retry-After: 1\r\n" : "",
+      is_at_end() ? "Connection: close\r\n" : "");
+  if (!omits_body_) out->body = std::move(response.body);
+  out->pieces = {kj::arrayPtr(out->head.c_str(), out->head.size()).asBytes(),
+                 kj::arrayPtr(out->body.c_str(), out->body.size()).asBytes()};
+  kj::Promise<void> writing = stream_->write(kj::arrayPtr(out->pieces.data(), out->pieces.size()));
+  return writing.attach(kj::mv(out));
+}
+
+Task<void> ApiStream::finish() {
+  stream_->shutdownWrite();
+  for (std::size_t dropped = 0; dropped < kApiDroppedBytesMax; dropped += input_.size()) {
+    input_.clear();
+    const bool has_more = co_await read_more();
+    if (!has_more) break;
+  }
+}
+
+}  // namespace varve

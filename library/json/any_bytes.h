@@ -1,0 +1,20 @@
+// Lets an answer carry what JSON has no form for, so that a client can send it back unchanged.
+#pragma once
+
+#include <capnp/any.h>
+
+#include <string>
+#include <string_view>
+
+namespace varve {
+
+// A byte that is not UTF-8 becomes U+FFFD and two noncharacters: U+FDD0 plus each of its halves.
+// Unlike a lone surrogate, these pass through the strings of each language.
+bool needs_byte_escapes(std::string_view text);
+std::string with_byte_escapes(std::string_view text);
+std::string without_byte_escapes(std::string_view text);
+
+// The canonical message of a struct that has only this pointer. Throws kj::Exception.
+kj::Array<capnp::word> message_with(capnp::AnyPointer::Reader pointer);
+
+}  // namespace varve

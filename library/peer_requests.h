@@ -1,0 +1,30 @@
+// What a Service needs of its replica beyond the public interface.
+//
+// Threads: any but the replica's loop.
+#pragma once
+
+#include <functional>
+#include <optional>
+#include <string>
+
+#include "library/request_counts.h"
+#include "varve/replica.h"
+
+namespace varve {
+
+// A transaction in the name of a peer.
+struct PeerWrite {
+  const std::string& peer;
+  const SubmissionId* id;  // may be null
+  Bytes transaction;
+  std::optional<Error> unfit;  // what the caller has found wrong with it
+  std::function<void(Result<Committed>, bool is_repeat)> done;
+};
+
+// Precondition of all: the replica is from start_replica().
+
+// As Engine::try_submit().
+bool try_submit_as(Replica& replica, PeerWrite write);
+RequestCounts request_counts_of(const Replica& replica);
+
+}  // namespace varve
