@@ -27,4 +27,7 @@ std::string plain_host_name(std::string_view host);
 // True when two texts HOST:PORT differ only in their spelling. It looks no name up.
 bool is_same_address(std::string_view a, std::string_view b);
 
+// In a list of names, "below:example.com" stands for all names that end with ".example.com".
+inline constexpr char kBelow[] = "below:";
+
 }  // namespace varve

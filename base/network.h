@@ -6,6 +6,10 @@
 
 #include <cstdint>
 #include <string>
+#include <vector>
+
+#include "base/call_load.h"
+#include "base/descriptor_pool.h"
 
 namespace varve {
 
@@ -17,6 +21,8 @@ class PeerIdentity {
   virtual ~PeerIdentity() noexcept(false) {}
   // True when the verified certificate is for this name (a DNS name; case does not matter).
   virtual bool has_name(const std::string& name) const = 0;
+  // All such names, in lower case.
+  virtual std::vector<std::string> names() const = 0;
   // For a line of the log: "the certificate of j1, j1.example.com".
   virtual std::string title() const { return "a certificate"; }
 };
@@ -31,6 +37,12 @@ class Listener {
   virtual ~Listener() noexcept(false) {}
   virtual kj::Promise<Accepted> accept() = 0;
   virtual unsigned port() const = 0;
+  // Of the connections that accept() has not returned yet.
+  virtual CallLoad load() const { return {}; }
+  // Resolves when the loop has looked at each socket that is ready now. One call at a time.
+  virtual kj::Promise<void> when_caught_up() { return kj::READY_NOW; }
+  // Connections that wait for their handshake may use free places of the pool, which outlives this.
+  virtual void borrow_from(DescriptorPool& /*pool*/) {}
 };
 
 // Addresses are "host:port". Failures are KJ exceptions of type DISCONNECTED.

@@ -71,7 +71,12 @@ void CommitPipeline::pass_own_records() {
 void CommitPipeline::take_frames(bool partial) {
   if (pumping_) return;
   pumping_ = true;
-  while (in_flight_ == 0 || in_flight_bytes_ < kAheadBytesMax) {
+  // Reads and failovers wait for all that is in the log, so it gets only what is soon applied
+  // (R119).
+  const std::size_t soon = state_.cost().soon_applied();
+  queue_.soon_applied.store(soon, std::memory_order_relaxed);
+  while ((in_flight_ == 0 || in_flight_bytes_ < kAheadBytesMax) &&
+         (unapplied_ < soon || stopped_)) {
     auto batch =
         partial && partial_frame_may_go() ? queue_.take() : queue_.take_full(config_.ahead_bytes);
     if (!batch) break;
@@ -120,6 +125,7 @@ void CommitPipeline::append(SubmitQueue::Batch batch) {
   const RunOn where = alone && bytes <= kInlineBytesMax ? RunOn::kInline : RunOn::kDiskThread;
   ++in_flight_;
   in_flight_bytes_ += bytes;
+  unapplied_ += batch.completions.size();
   framed_at_ = seams_.clock.now();
   appends_.add(in_order(writer_->append(std::move(batch.builder), where))
                    .then([this, completions = std::move(batch.completions),
@@ -176,6 +182,7 @@ void CommitPipeline::on_appended(Result<FramePtr>&& frame,
     return;
   }
   repeats_.forget_framed();
+  unapplied_ -= completions.size();
   const Error& error = frame.error();
   give_back(std::move(completions), bytes, error);
   if (error.code() == ErrorCode::kNoSpace)
@@ -208,6 +215,7 @@ void CommitPipeline::on_slice() {
 }
 
 void CommitPipeline::on_applied(const FrameHeader& frame, std::uint64_t bytes) {
+  if (frame.frame_kind() == FrameKind::kData) unapplied_ -= frame.transactions;
   queue_.release(bytes);
   listener_.on_applied(frame);
   pump();
@@ -217,6 +225,7 @@ void CommitPipeline::on_idle() {
   if (apply_.broken()) {
     listener_.end(*apply_.broken());
     listener_.on_broken();
+    pump();
   }
   pass_own_records();
   tell_refused();

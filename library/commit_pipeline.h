@@ -99,6 +99,7 @@ class CommitPipeline final : private ApplyQueue::Listener {
   std::uint64_t appends_ended_ = 0;
   std::uint64_t in_flight_ = 0;  // frames that the writer has
   std::uint64_t in_flight_bytes_ = 0;
+  std::uint64_t unapplied_ = 0;            // transactions in those frames, and in the ApplyQueue
   std::chrono::nanoseconds framed_at_{0};  // of the newest one of these
   bool gap_is_timed_ = false;              // a timer calls pump() at the end of the writer's gap
   bool pumping_ = false;

@@ -25,6 +25,8 @@ struct PeerWrite {
 
 // As Engine::try_submit().
 bool try_submit_as(Replica& replica, PeerWrite write);
+// See ApplyCost.
+std::size_t soon_applied_by(Replica& replica);
 RequestCounts request_counts_of(const Replica& replica);
 
 }  // namespace varve

@@ -362,6 +362,24 @@ kj::Promise<Result<TxId>> ReplicaCore::latest(std::chrono::nanoseconds within,
   }));
 }
 
+// A leader acknowledges only what it has applied. So it is enough that no newer term has begun.
+Task<Result<TxId>> ReplicaCore::acknowledged_if_behind() {
+  constexpr std::chrono::milliseconds kPatience{200};
+  if (!state_.cost().complaint(seams_.clock.now())) co_await seams_.clock.after(kPatience);
+  if (const std::optional<Epoch> term = reign()) {
+    const Result<LogPosition> end = co_await newest_end();
+    if (end && end->epoch == *term && reign() == term) co_return applied();
+  }
+  co_return co_await kj::Promise<Result<TxId>>(kj::NEVER_DONE);
+}
+
+wire::ProgramInfo ReplicaCore::program() const {
+  wire::ProgramInfo info = info_of(state_.program());
+  if (std::optional<std::string> slow = state_.cost().complaint(seams_.clock.now()))
+    info.suspicions.insert(info.suspicions.begin(), *std::move(slow));
+  return info;
+}
+
 std::vector<BackgroundWork> ReplicaCore::background() const {
   if (reign()) {
     std::vector<BackgroundWork> all = leader_->background();

@@ -110,7 +110,8 @@ class ReplicaCore final : public LeaderOwner {
   const ClientTable& clients() const { return state_.clients(); }
   TxId suspect() const { return state_.suspect(); }
   const std::shared_ptr<const SubmissionGate>& gate() const { return state_.program().gate(); }
-  wire::ProgramInfo program() const { return info_of(state_.program()); }
+  wire::ProgramInfo program() const;
+  const ApplyCost& apply_cost() const { return state_.cost(); }
   std::vector<BackgroundWork> background() const;
   // Precondition: load() has succeeded, and nothing came after it.
   OpenedJournal& opened() { return standby_.opened(); }
@@ -124,6 +125,9 @@ class ReplicaCore final : public LeaderOwner {
   // call, or before `on_asking` is called. kBusy: not within this time, or it is unfit.
   kj::Promise<Result<TxId>> latest(std::chrono::nanoseconds within,
                                    std::function<void()> on_asking = {});
+  // For a leader's call that latest() keeps waiting for apply(): an applied txid that covers all
+  // acknowledged transactions (Q7). It may never resolve.
+  Task<Result<TxId>> acknowledged_if_behind();
   // Gives readers the state as it is now.
   void publish_view() { views_.publish(); }
   // These three are ViewPublisher's.

@@ -6,10 +6,16 @@
 #include <utility>
 #include <variant>
 
-#include "base/late_handshakes.h"
 #include "base/result.h"
+#include "base/tick.h"
 
 namespace varve {
+namespace {
+
+// A replica that has passed a call on expects more for this long.
+constexpr std::chrono::seconds kCallersStayFor{30};
+
+}  // namespace
 
 ServingReplica::ServingReplica(Seams seams, JournalOpener opener, LeaderConfig config,
                                ServingOptions options, SubmitQueue& queue, PublishedView& published,
@@ -23,7 +29,8 @@ ServingReplica::ServingReplica(Seams seams, JournalOpener opener, LeaderConfig c
           [this](Freshness wanted) { return view_for_queries(wanted); }, options_.queries),
       calls_(
           seams.clock, options_.call_workers == nullptr ? query_workers : *options_.call_workers,
-          machine, [this](Freshness wanted) { return view_for_queries(wanted); }, options_.queries),
+          machine, [this](Freshness wanted) { return view_for_queries(wanted, true); },
+          options_.queries),
       changes_(seams.clock, query_workers,
                {machine, [this](Freshness wanted) { return view_for_queries(wanted); },
                 [this] { return core_.applied(); }, [this] { return core_.when_applied(); }},
@@ -40,11 +47,44 @@ ServingReplica::ServingReplica(Seams seams, JournalOpener opener, LeaderConfig c
       core_(seams, std::move(opener), std::move(config), machine, ground_.queue, published,
             with_own_events(std::move(events))),
       election_(seams, core_, options_.election) {
-  core_.set_call_load([this] {
-    CallLoad load = calls_.runner().load();
-    load.turned_away += late_handshakes;
-    return load;
-  });
+  ground_.passes_calls = options_.forward;
+  core_.set_call_load([this] { return own_load() += ground_.standbys.read(seams_.clock.now()); });
+}
+
+// Each place at which this replica can keep a worker waiting (R107).
+CallLoad ServingReplica::own_load() {
+  using Waiter = ReplicaConnections::Waiter;
+  const std::chrono::nanoseconds now = seams_.clock.now();
+  CallLoad load = calls_.runner().load();
+  load.turned_away += calls_not_passed_;
+  if (service_.get() != nullptr) load += service_->load();
+  if (options_.http != nullptr) load += options_.http->load.read(now);
+  if (lines_.get() != nullptr)
+    for (const Waiter waiter : {Waiter::kCaller, Waiter::kSubmitter})
+      load += {now - lines_->waits_since(waiter).value_or(now)};
+  return load;
+}
+
+// A standby without callers sends nothing.
+Task<void> ServingReplica::report_load() {
+  std::uint64_t told = 0;
+  bool owes_report = false;
+  while (true) {
+    co_await at_tick_within(seams_.clock, submit_wire::kReportInterval);
+    const std::chrono::nanoseconds now = seams_.clock.now();
+    CallLoad load = own_load();
+    load.turned_away -= told;
+    const bool has_callers = now < has_callers_until_ || load.turned_away > 0 ||
+                             load.oldest_age >= submit_wire::kReportInterval;
+    const std::optional<ReplicaConnections::Leading> leader = lines_->leader();
+    lines_->set_waiting(ReplicaConnections::Waiter::kLeaderSeeker,
+                        has_callers ? std::optional(now) : std::nullopt);
+    if (!leader || !leader->has_calls_and_watches || leader->channel.unsent_bytes() > 0) continue;
+    told += load.turned_away;
+    if (std::exchange(owes_report, has_callers) || has_callers)
+      submit_wire::send(leader->channel,
+                        submit_wire::Heartbeat{submit_wire::Heartbeat::Report{load, has_callers}});
+  }
 }
 
 RoleEvents ServingReplica::with_own_events(RoleEvents events) {
@@ -78,7 +118,9 @@ Task<Result<void>> ServingReplica::start() {
 
 void ServingReplica::listen(kj::Own<Listener> listener) {
   journal_ = core_.namespace_id();
-  service_ = kj::heap<SubmitService>(seams_, ground_, options_.roles, options_.connections_max);
+  DescriptorPool* const pool = options_.http == nullptr ? nullptr : &options_.http->descriptors;
+  service_ =
+      kj::heap<SubmitService>(seams_, ground_, options_.roles, options_.connections_max, pool);
   service_->begin(kj::mv(listener));
   election_.count_clients_with([this] { return service_->open_connections(); });
   if (options_.forward) begin_forwarding();
@@ -112,6 +154,7 @@ void ServingReplica::begin_forwarding() {
   lines_->add_self([this] { return service_->connect_here(); });
   for (const std::string& address : options_.replicas) lines_->add(address);
   tasks_.add(follow_state());
+  if (detail::MachineHooks::of(machine_).timers != nullptr) tasks_.add(report_load());
 }
 
 Task<void> ServingReplica::follow_list() {
@@ -130,6 +173,7 @@ Task<void> ServingReplica::follow_list() {
 Task<void> ServingReplica::follow_state() {
   while (true) {
     users_queue_.set_gate(core_.gate(), true);
+    users_queue_.soon_applied = core_.apply_cost().soon_applied();
     co_await core_.when_applied();
     submitter_->pump();
   }
@@ -138,14 +182,16 @@ Task<void> ServingReplica::follow_state() {
 // Only an eligible replica answers, from a view as fresh as the query asks (Q1). AtLeast names the
 // txid that the view needs. Otherwise the view must have all that was acknowledged before the
 // query.
-Task<Result<View>> ServingReplica::view_for_queries(Freshness wanted) {
+Task<Result<View>> ServingReplica::view_for_queries(Freshness wanted, bool is_for_calls) {
   const std::chrono::milliseconds within = within_of(wanted);
   const std::chrono::nanoseconds until = seams_.clock.now() + within;
   TxId needed;
   if (const auto* at_least = std::get_if<AtLeast>(&wanted)) {
     needed = at_least->txid;
   } else if (!core_.unfit()) {
-    CO_ASSIGN_OR_RETURN(needed, co_await core_.latest(within));
+    kj::Promise<Result<TxId>> asking = core_.latest(within);
+    if (is_for_calls) asking = asking.exclusiveJoin(core_.acknowledged_if_behind());
+    CO_ASSIGN_OR_RETURN(needed, co_await kj::mv(asking));
   }
   while (true) {
     if (const std::optional<Error> why = core_.unfit())
@@ -167,12 +213,27 @@ void ServingReplica::query(std::vector<Query> queries) {
           [&] { return query.is_call ? schema_of_calls(machine_) : machine_.query_schema(); }));
   std::erase_if(queries, [](const Query& query) { return !query.wanted; });
   for (const Query& query : queries) ++(query.is_call ? counts_.calls : counts_.queries);
-  calls_.ask(take_calls(queries));
+  take_calls_of_peers(take_calls(queries));
   queries_.ask(std::move(queries));
 }
 
+// A standby passes the calls of a client on, but not those of a replica, so none goes in a circle.
+void ServingReplica::take_calls_of_peers(std::vector<Query> calls) {
+  if (calls.empty()) return;
+  if (!told_active_ && caller_.get() != nullptr && calls.front().is_of_client) {
+    has_callers_until_ = seams_.clock.now() + kCallersStayFor;
+    if (lines_->leader()) return caller_->ask(std::move(calls));
+    ++calls_not_passed_;
+    lines_->set_waiting(ReplicaConnections::Waiter::kLeaderSeeker, seams_.clock.now());
+  }
+  calls_.ask(std::move(calls));
+}
+
 void ServingReplica::query_from_here(std::vector<Query> queries) {
-  if (caller_.get() != nullptr) caller_->ask(take_calls(queries));
+  if (caller_.get() != nullptr && std::ranges::any_of(queries, &Query::is_call)) {
+    has_callers_until_ = seams_.clock.now() + kCallersStayFor;
+    caller_->ask(take_calls(queries));
+  }
   query(std::move(queries));
 }
 

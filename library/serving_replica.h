@@ -45,6 +45,7 @@ struct ServingOptions {
   ElectionOptions election{};
   Workers* call_workers = nullptr;    // null: those of the queries
   std::shared_ptr<ReignDoor> door{};  // for the Reign of a call
+  SharedWithHttp* http = nullptr;
 };
 
 class ServingReplica final : public EngineCore, public QueryTaker {
@@ -104,7 +105,10 @@ class ServingReplica final : public EngineCore, public QueryTaker {
   void close_requests();
   Task<void> follow_list();
   Task<void> follow_state();
-  Task<Result<View>> view_for_queries(Freshness wanted);
+  void take_calls_of_peers(std::vector<Query> calls);
+  CallLoad own_load();
+  Task<void> report_load();
+  Task<Result<View>> view_for_queries(Freshness wanted, bool is_for_calls = false);
 
   Seams seams_;
   const ServingOptions options_;
@@ -118,6 +122,8 @@ class ServingReplica final : public EngineCore, public QueryTaker {
   SubmitContext ground_;
   Uuid journal_;
   RequestCounts counts_;
+  std::optional<std::chrono::nanoseconds> has_callers_until_;
+  std::uint64_t calls_not_passed_ = 0;
   bool told_active_ = false;
   ReplicaCore core_;
   Election election_;

@@ -38,7 +38,7 @@ std::uint32_t connections_that_fit(std::uint32_t wanted, DescriptorShare share,
 }
 
 std::uint32_t handshakes_that_fit() {
-  return static_cast<std::uint32_t>(std::clamp<rlim_t>(eighth_of_descriptors(0) / 2, 64, 4096));
+  return static_cast<std::uint32_t>(std::clamp<rlim_t>(eighth_of_descriptors(0) / 3, 64, 4096));
 }
 
 void allow_more_descriptors(std::uint32_t count) {

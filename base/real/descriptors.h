@@ -1,8 +1,8 @@
 // Shares the file descriptors of the process, so that connections never take those of the log.
 //
 // The first 1,024 are for files and for the program. Of the rest, clients may take six eighths, the
-// connections of an embedded node one eighth, and the handshakes of two listeners one eighth. An
-// HTTP port takes as much as a node, and leaves four eighths to the other clients.
+// connections of an embedded node one eighth, and the handshakes of three listeners one eighth. A
+// replica's two ports share the clients' part by need.
 #pragma once
 
 #include <cstdint>
@@ -11,7 +11,7 @@
 
 namespace varve {
 
-enum class DescriptorShare : std::uint8_t { kEmbeddedNode = 1, kBesideHttp = 4, kMainListener = 6 };
+enum class DescriptorShare : std::uint8_t { kEmbeddedNode = 1, kMainListener = 6 };
 
 // How many of the `wanted` connections the process can have; at least 256 if as many are wanted. It
 // first raises the soft limit, if that is needed and the hard limit permits it. A smaller result

@@ -3,14 +3,17 @@
 #include <kj/debug.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
+#include <sys/eventfd.h>
 #include <sys/socket.h>
 
+#include <optional>
 #include <sstream>
 #include <vector>
 
 #include "base/kj_error.h"
 #include "base/known_addresses.h"
 #include "base/real/address_race.h"
+#include "base/real/behind_ready.h"
 #include "base/real/socket_stream.h"
 
 namespace varve {
@@ -19,7 +22,9 @@ namespace {
 
 // A peer whose machine is gone never closes its connections. So an idle connection is probed after
 // half a minute and given up half a minute later, and so is one on which no sent byte arrives.
-kj::Own<kj::AsyncIoStream> with_keepalive(kj::Own<kj::AsyncIoStream> stream) {
+// The connections of a listening socket inherit its options.
+template <typename Socket>
+kj::Own<Socket> with_keepalive(kj::Own<Socket> stream) {
   struct Option {
     int level, name, value;
   };
@@ -40,18 +45,34 @@ kj::Own<kj::AsyncIoStream> with_keepalive(kj::Own<kj::AsyncIoStream> stream) {
 class RealListener final : public Listener {
  public:
   RealListener(kj::UnixEventPort& port, kj::Own<kj::ConnectionReceiver> receiver)
-      : port_(port), receiver_(kj::mv(receiver)) {}
+      : port_(port), receiver_(with_keepalive(kj::mv(receiver))) {}
 
   // Out of descriptors KJ throws at once, before there is a promise.
   kj::Promise<Accepted> accept() override {
     return kj::evalNow([this] { return receiver_->accept(); })
         .then([&port = port_](kj::Own<kj::AsyncIoStream> stream) {
-          return Accepted{as_socket_stream(port, with_keepalive(kj::mv(stream))), {}};
+          return Accepted{as_socket_stream(port, kj::mv(stream)), {}};
         });
   }
   unsigned port() const override { return receiver_->getPort(); }
 
+  // The kernel reports descriptors in the order in which they became ready. A timer overtakes them.
+  kj::Promise<void> when_caught_up() override {
+    using Observer = kj::UnixEventPort::FdObserver;
+    if (!observer_) {
+      marker_ = kj::AutoCloseFd(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK));
+      if (marker_.get() < 0) return kj::READY_NOW;
+      observer_.emplace(port_, marker_.get(), Observer::OBSERVE_READ);
+    }
+    eventfd_t count = 0;
+    ::eventfd_read(marker_.get(), &count);
+    ::eventfd_write(marker_.get(), 1);
+    return behind_ready(observer_->whenBecomesReadable());
+  }
+
  private:
+  kj::AutoCloseFd marker_;
+  std::optional<kj::UnixEventPort::FdObserver> observer_;
   kj::UnixEventPort& port_;
   mutable kj::Own<kj::ConnectionReceiver> receiver_;
 };

@@ -65,10 +65,11 @@ class TlsBuffers {
   // Leaves a used-up input buffer to this thread's next reader. It is in the processor's cache, and
   // the buffers of a thousand connections are not.
   void pass_on_input() {
-    if (!may_wait_directly() || input_.size() != kReceiveBytesMin || unread_.end() == input_.end())
+    if (!may_wait_directly() || input_.size() > kReceiveBytesMin || unread_.end() == input_.end())
       return;
     unread_ = nullptr;
-    spare_input() = kj::mv(input_);
+    if (input_.size() == kReceiveBytesMin) spare_input() = kj::mv(input_);
+    input_ = nullptr;
   }
 
   // True: no output is left. Otherwise send() must follow.
@@ -91,6 +92,7 @@ class TlsBuffers {
   using Piece = kj::ArrayPtr<const kj::byte>;
 
   // The input buffer grows with what arrives at once.
+  static constexpr std::size_t kHandshakeBytes = 2048;
   static constexpr std::size_t kReceiveBytesMin = std::size_t{32} << 10;
   static constexpr std::size_t kReceiveBytesMax = std::size_t{512} << 10;
 
@@ -134,7 +136,7 @@ class TlsBuffers {
       input_ = spare_input() == nullptr ? kj::heapArray<kj::byte>(kReceiveBytesMin)
                                         : kj::mv(spare_input());
     if (unread_.end() == input_.end() && input_.size() < kReceiveBytesMax) {  // it was full
-      input_ = kj::heapArray<kj::byte>(2 * input_.size());
+      input_ = kj::heapArray<kj::byte>(std::max(2 * input_.size(), kReceiveBytesMin));
       unread_ = nullptr;
     }
     return input_;
@@ -165,7 +167,7 @@ class TlsBuffers {
   DirectSocket* const socket_ = dynamic_cast<DirectSocket*>(&stream_);  // may be null
   bool reader_waits_ = false;
   Signal reader_woke_;
-  kj::Array<kj::byte> input_ = kj::heapArray<kj::byte>(kReceiveBytesMin);
+  kj::Array<kj::byte> input_ = kj::heapArray<kj::byte>(kHandshakeBytes);
   Piece unread_;  // in input_
   std::vector<char> output_;
   bool at_end_ = false;

@@ -19,6 +19,10 @@ TlsListener::TlsListener(kj::Own<Listener> listener, TlsNetwork& network,
   tasks_.add(accept_all());
 }
 
+CallLoad TlsListener::load() const {
+  return network_.clients_.load() += {.turned_away = turned_away_};
+}
+
 kj::Promise<Accepted> TlsListener::accept() {
   if (!untaken_.empty()) {
     Accepted accepted = kj::mv(untaken_.front());
@@ -39,6 +43,8 @@ void TlsListener::hand_over(Accepted accepted) {
   // All handshakes may end in one turn of the loop, and a client that is dropped makes another.
   if (untaken_.size() < std::max(handshakes_max_, kUntakenMin))
     untaken_.push_back(kj::mv(accepted));
+  else
+    ++turned_away_;
 }
 
 Task<void> TlsListener::accept_all() {
@@ -50,13 +56,17 @@ Task<void> TlsListener::accept_all() {
       greet(kj::mv(connection.stream));
     } catch (const kj::Exception& error) {
       network_.refuse(error);
+      ++turned_away_;
     }
     if (!accepted) co_await network_.clock_.after(kAcceptPause);
   }
 }
 
 void TlsListener::greet(kj::Own<kj::AsyncIoStream> stream) {
-  if (ends_.size() >= handshakes_max_) {
+  // A client that is dropped comes back at once, so it is cheaper to let it wait.
+  const std::size_t borrowed = pool_ == nullptr ? 0 : pool_->room(pool_->most / 16);
+  while (ends_.size() >= handshakes_max_ + borrowed) {
+    ++turned_away_;
     // It removes itself from ends_ when it has its turn; the next one must not find it again.
     ends_.begin()->second->reject(
         KJ_EXCEPTION(DISCONNECTED, "too many handshakes at a time, and this is the oldest"));

@@ -23,6 +23,9 @@ class TlsListener final : public Listener {
 
   kj::Promise<Accepted> accept() override;
   unsigned port() const override { return listener_->port(); }
+  CallLoad load() const override;
+  kj::Promise<void> when_caught_up() override { return listener_->when_caught_up(); }
+  void borrow_from(DescriptorPool& pool) override { pool_ = &pool; }
 
  private:
   Task<void> accept_all();
@@ -32,6 +35,8 @@ class TlsListener final : public Listener {
   kj::Own<Listener> listener_;
   TlsNetwork& network_;
   const std::size_t handshakes_max_;
+  const DescriptorPool* pool_ = nullptr;  // no other listener borrows from it
+  std::uint64_t turned_away_ = 0;
   std::deque<Accepted> untaken_;
   std::deque<kj::Own<kj::PromiseFulfiller<Accepted>>> takers_;
   std::uint64_t next_ = 0;

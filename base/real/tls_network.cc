@@ -14,7 +14,6 @@
 #include "base/dial_turns.h"
 #include "base/host_port.h"
 #include "base/kj_error.h"
-#include "base/late_handshakes.h"
 #include "base/patience.h"
 #include "base/real/authorities.h"
 #include "base/real/certificates.h"
@@ -337,24 +336,11 @@ kj::Promise<kj::Own<kj::AsyncIoStream>> TlsNetwork::dial(const std::string& addr
 
 // A handshake that began just before its timeout would be wasted. Under overload that would be true
 // of each one, so a client that has waited for half of the time is dropped.
-kj::Promise<Turns::Turn> TlsNetwork::turn_of_client() {
-  kj::Promise<Turns::Turn> late =
-      clock_.after(handshake_max_ / 4)
-          .then([this] {
-            ++late_handshakes;
-            return clock_.after(handshake_max_ / 4);
-          })
-          .then([]() -> kj::Promise<Turns::Turn> {
-            return disconnected("too many clients with certificates connect at once");
-          });
-  return clients_.take().exclusiveJoin(kj::mv(late));
-}
-
 kj::Promise<Accepted> TlsNetwork::greet(kj::Own<kj::AsyncIoStream> stream) {
   auto late = too_late().then([]() -> Accepted { KJ_UNREACHABLE; });
   return accept_tls(*context_, kj::mv(stream),
                     {.threads = threads_.get(),
-                     .turn_of_client = [this] { return turn_of_client(); },
+                     .turn_of_client = [this] { return clients_.take(handshake_max_ / 2); },
                      .peer_may_leave = true,
                      .peers = peers_,
                      .all_are_clients = all_are_clients_})

@@ -26,9 +26,9 @@
 #include "base/clock.h"
 #include "base/network.h"
 #include "base/real/certificates.h"
+#include "base/real/handshake_line.h"
 #include "base/real/thread_pool.h"
 #include "base/real/trust.h"
-#include "base/turns.h"
 #include "varve/error.h"
 #include "varve/log_sink.h"
 #include "varve/tls_files.h"
@@ -66,7 +66,7 @@ class TlsNetwork final : public Network {
         log_(log) {}
 
   // From now on a thread of its own computes the handshakes, so that they delay no commit and no
-  // heartbeat. Clients take turns there, and members and replicas wait for one of them at most.
+  // heartbeat. Clients take turns there, and members and replicas wait for four of them at most.
   // Precondition: every promise of connect() ends before this object.
   Result<void> start_handshake_thread(LoopMailbox& mailbox);
   // For a port whose clients cannot say that they are clients.
@@ -122,7 +122,6 @@ class TlsNetwork final : public Network {
 
   kj::Promise<kj::Own<kj::AsyncIoStream>> dial(const std::string& address, bool asks_for_trust);
   kj::Promise<Accepted> greet(kj::Own<kj::AsyncIoStream> stream);
-  kj::Promise<Turns::Turn> turn_of_client();
   kj::Promise<void> too_late() const;
   void refuse(const kj::Exception& reason);
 
@@ -134,7 +133,7 @@ class TlsNetwork final : public Network {
   bool is_client_ = false;
   bool all_are_clients_ = false;
   std::unique_ptr<ThreadPool> threads_;  // null: handshakes run on the loop
-  Turns clients_;
+  HandshakeLine clients_{clock_};
   std::shared_ptr<SSL_CTX> context_;
   std::shared_ptr<TlsPeers> peers_;
   std::uint64_t changes_ = 0;

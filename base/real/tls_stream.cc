@@ -120,20 +120,24 @@ class TlsStream final : public kj::AsyncIoStream {
     if (host.empty() || SSL_set_tlsext_host_name(ssl_.get(), host.c_str()) != 1 ||
         ::X509_VERIFY_PARAM_set1_host(::SSL_get0_param(ssl_.get()), host.data(), host.size()) != 1)
       failure_ = "expected a host name";
-    return shake_hands(manner.threads, std::nullopt);
+    return shake_hands(manner.threads, nullptr);
   }
   Task<void> accept(HandshakeManner manner) {
     ::SSL_set_accept_state(ssl_.get());
     co_await buffers_.receive();
-    std::optional<Turns::Turn> turn;
-    if (manner.turn_of_client &&
+    std::shared_ptr<void> turn;
+    if (manner.turn_of_client && !buffers_.at_end() &&
         (manner.all_are_clients ||
          buffers_.input().find(kClientProtocol) != std::string_view::npos)) {
       awaits_turn_ = true;
-      turn.emplace(co_await manner.turn_of_client());
+      turn = co_await manner.turn_of_client();
       awaits_turn_ = false;
+      if (turn == nullptr) failure_ = "too many clients with certificates connect at once";
+      SSL_set_mode(ssl_.get(), SSL_MODE_RELEASE_BUFFERS);  // there may be very many of these
     }
     if (peer_has_closed(*stream_)) note_that_peer_has_left();
+    // A crowd has many of these, and an exception costs more than all else that they get.
+    if (has_left_ && manner.peer_may_leave) co_return;
     co_await shake_hands(manner.threads, std::move(turn));
     if (!is_for_trust() || peers_ == nullptr) co_return;
     const std::string answer = peers_->authorities->public_pem() + kEndOfTrust;
@@ -204,7 +208,7 @@ class TlsStream final : public kj::AsyncIoStream {
   }
 
   // `turn` ends after the first step. So handshakes that have begun go before new ones.
-  Task<void> shake_hands(ThreadPool* threads, std::optional<Turns::Turn> turn) {
+  Task<void> shake_hands(ThreadPool* threads, std::shared_ptr<void> turn) {
     while (!failure_) {
       bool is_complete = false;
       const std::function<void()> step = [&] { is_complete = handshake_step(); };
@@ -246,6 +250,7 @@ class TlsStream final : public kj::AsyncIoStream {
   // A failure behind enough good bytes is left for the next read.
   Task<std::size_t> read_some(kj::byte* out, std::size_t least, std::size_t most) {
     std::size_t done = decrypt(out, most);
+    buffers_.pass_on_input();
     while (done < least) {
       throw_if_failed();
       if (heard_end_ || buffers_.at_end()) break;
@@ -362,6 +367,7 @@ class CertificateIdentity final : public PeerIdentity {
   bool has_name(const std::string& name) const override {
     return std::ranges::count(names_, plain_host_name(name)) > 0;
   }
+  std::vector<std::string> names() const override { return names_; }
   std::string title() const override { return title_; }
 
  private:
@@ -397,7 +403,7 @@ kj::Promise<Accepted> accept_tls(SSL_CTX& context, kj::Own<kj::AsyncIoStream> st
   kj::Promise<void> handshake = tls->accept(std::move(manner));
   return handshake.then(
       [tls = kj::mv(tls)]() mutable {
-        if (tls->is_for_trust()) return Accepted();
+        if (tls->is_for_trust() || tls->peer_certificate() == nullptr) return Accepted();
         auto identity = kj::heap<CertificateIdentity>(*tls->peer_certificate());
         return Accepted{kj::mv(tls), kj::mv(identity)};
       },

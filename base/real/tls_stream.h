@@ -24,7 +24,6 @@
 
 #include "base/network.h"
 #include "base/real/thread_pool.h"
-#include "base/turns.h"
 
 namespace varve {
 
@@ -50,8 +49,9 @@ struct HandshakeManner {
   ThreadPool* threads = nullptr;  // for the arithmetic of keys and certificates; null: the loop
   // The connecting side says that it is a Client. That is only a hint, and gives no right.
   bool is_client = false;
-  // The accepting side waits for this before it spends anything on a Client. May be empty.
-  std::function<kj::Promise<Turns::Turn>()> turn_of_client{};
+  // The accepting side waits for this before it spends anything on a Client, and drops the client
+  // if the turn is null. May be empty.
+  std::function<kj::Promise<std::shared_ptr<void>>()> turn_of_client{};
   // The accepting side gets a null stream, and no error, when the peer merely leaves.
   bool peer_may_leave = false;
   std::shared_ptr<TlsPeers> peers{};  // null: no revocation list counts

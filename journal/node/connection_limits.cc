@@ -16,7 +16,7 @@ constexpr std::chrono::seconds kLook{1};
 constexpr unsigned kIdleLooks = 3;  // a peer that works sends a sign of life every half second
 
 kj::Exception rights_have_ended() {
-  return disconnected("the peer has lost a right");
+  return disconnected("the peer has lost a right, or its place");
 }
 
 std::size_t all_but_a_quarter(std::size_t places) {
@@ -40,9 +40,16 @@ class ConnectionLimits::Place final : public kj::AsyncIoStream {
         standing_(standing),
         keeps_rights_(std::move(keeps_rights)),
         is_busy_(is_busy) {
-    limits_.places_.push_back(this);
+    ++limits_.by_standing_[standing_];
+    ++limits_.by_peer_[peer_];
+    if (limits_.pool_ != nullptr) ++limits_.pool_->used;
   }
-  ~Place() noexcept(false) { std::erase(limits_.places_, this); }
+  ~Place() noexcept(false) {
+    limits_.places_.erase(entry_);
+    --limits_.by_standing_[standing_];
+    if (--limits_.by_peer_[peer_] == 0) limits_.by_peer_.erase(peer_);
+    if (limits_.pool_ != nullptr) --limits_.pool_->used;
+  }
   KJ_DISALLOW_COPY(Place);
 
   const std::string& peer() const { return peer_; }
@@ -67,10 +74,12 @@ class ConnectionLimits::Place final : public kj::AsyncIoStream {
     (void)failed;  // the peer has gone by itself
   }
   // leave() only wakes a read that waits: a socket still delivers what the peer sends after that.
-  void review_rights() {
-    if (is_cut_ || !keeps_rights_ || keeps_rights_()) return;
+  void cut() {
     is_cut_ = true;
     leave();
+  }
+  void review_rights() {
+    if (!is_cut_ && keeps_rights_ && !keeps_rights_()) cut();
   }
 
   kj::Promise<std::size_t> tryRead(void* buffer, std::size_t min_bytes,
@@ -100,6 +109,7 @@ class ConnectionLimits::Place final : public kj::AsyncIoStream {
   const Standing standing_;
   const std::function<bool()> keeps_rights_;
   const bool* const is_busy_;
+  const std::list<Place*>::iterator entry_ = limits_.places_.insert(limits_.places_.end(), this);
   std::uint64_t moves_ = 0;  // reads and writes begun
   std::uint64_t seen_ = 0;   // of these, at the last look
   unsigned quiet_ = 0;       // looks
@@ -110,46 +120,77 @@ class ConnectionLimits::Place final : public kj::AsyncIoStream {
 #pragma GCC diagnostic pop
 
 // True when this crowd has less than `most` connections, or its idlest one was told to leave now.
-// Up to `most` further connections may be leaving.
+// Up to `most` further connections may be leaving. The crowd has at most `count`.
 template <typename Crowd>
-bool ConnectionLimits::has_room(std::size_t most, const Crowd& is_of_crowd) {
-  if (places_.size() < most) return true;  // spares a walk over thousands of places
+bool ConnectionLimits::has_room(std::size_t count, std::size_t most, Standing comer,
+                                const Crowd& is_of_crowd) {
+  if (count < most) return true;  // spares a walk over thousands of places
   std::size_t there = 0;
   std::size_t leaving = 0;
+  std::size_t readers = 0;
   Place* idlest = nullptr;
+  Place* idlest_reader = nullptr;
+  const auto keep_idler = [](Place*& kept, Place* place) {
+    if (kept == nullptr || place->idleness() > kept->idleness()) kept = place;
+  };
   for (Place* place : places_) {
     if (!is_of_crowd(*place)) continue;
     ++(place->leaves() ? leaving : there);
     if (place->leaves()) continue;
-    if (idlest == nullptr || place->idleness() > idlest->idleness()) idlest = place;
+    keep_idler(idlest, place);
+    if (place->standing() != Standing::kReader) continue;
+    ++readers;
+    keep_idler(idlest_reader, place);
   }
   if (there + leaving >= 2 * most) return false;
   if (there < most) return true;
+  if (is_of_replica_ && comer > Standing::kReader && readers > most / 8) {
+    idlest_reader->cut();
+    return true;
+  }
+  if (is_of_replica_ && comer == Standing::kReader) idlest = idlest_reader;
   if (idlest == nullptr || idlest->idleness() < kIdleLooks) return false;
   idlest->leave();
   return true;
 }
 
+std::size_t ConnectionLimits::most() const {
+  if (pool_ == nullptr) return most_;
+  const std::size_t of_others = pool_->used - places_.size() + reserve_;
+  return std::min(most_, pool_->most - std::min(pool_->most, of_others));
+}
+
 bool ConnectionLimits::make_room(const std::string& peer, Standing standing) {
+  const std::size_t all = most();
+  const std::size_t strangers = by_standing_[Standing::kStranger];
   if (standing == Standing::kStranger)
-    return has_room(std::max<std::size_t>(most_ / 8, 1),
+    return has_room(strangers, std::max<std::size_t>(all / 8, 1), standing,
                     [](const Place& p) { return p.standing() == Standing::kStranger; });
   const auto is_known = [](const Place& p) { return p.standing() != Standing::kStranger; };
-  const auto is_reader = [](const Place& p) { return p.standing() == Standing::kReader; };
+  const auto is_client = [&](const Place& p) {
+    return is_known(p) && p.standing() != Standing::kNeeded;
+  };
   const auto is_peers = [&](const Place& p) { return is_known(p) && p.peer() == peer; };
-  if (!peer.empty() && !has_room(all_but_a_quarter(most_), is_peers)) return false;
-  if (standing == Standing::kReader && !has_room(all_but_a_quarter(most_), is_reader)) return false;
-  return has_room(most_, is_known);
+  const std::size_t known = places_.size() - strangers;
+  const std::size_t share = all_but_a_quarter(all);
+  if (!peer.empty() && by_peer_.contains(peer) &&
+      !has_room(by_peer_[peer], share, standing, is_peers))
+    return false;
+  if (standing != Standing::kNeeded &&
+      !has_room(known - by_standing_[Standing::kNeeded], share, standing, is_client))
+    return false;
+  return has_room(known, all, standing, is_known);
 }
 
 kj::Own<kj::AsyncIoStream> ConnectionLimits::admit(kj::Own<kj::AsyncIoStream>&& stream,
                                                    std::string peer, Standing standing,
                                                    std::function<bool()> keeps_rights,
                                                    const bool* is_busy) {
-  if (!make_room(peer, standing)) return {};
-  kj::Own<kj::AsyncIoStream> placed = kj::heap<Place>(*this, kj::mv(stream), std::move(peer),
-                                                      standing, std::move(keeps_rights), is_busy);
-  if (!watching_ && places_.size() > most_ / 2) {
+  kj::Own<kj::AsyncIoStream> placed;
+  if (make_room(peer, standing))
+    placed = kj::heap<Place>(*this, kj::mv(stream), std::move(peer), standing,
+                             std::move(keeps_rights), is_busy);
+  if (!watching_ && places_.size() > most() / 2) {
     watching_ = true;
     tasks_.add(watch());
   }
@@ -162,7 +203,7 @@ void ConnectionLimits::review_rights() {
 
 // Runs only while more than half of the places are taken, so that an idle node is not woken.
 Task<void> ConnectionLimits::watch() {
-  while (places_.size() > most_ / 2) {
+  while (places_.size() > most() / 2) {
     co_await clock_.after(kLook);
     for (Place* place : places_) place->look();
   }

@@ -8,6 +8,8 @@
 //            members.
 //          - When a share is used up, its idlest connection makes room for a new one. When none is
 //            idle, the new connection is refused.
+//          - At a replica no reader takes a writer's place. A writer takes that of a busy reader
+//            too, until the readers have only an eighth.
 //          - A connection ends when its peer loses a right that it had at the start.
 #pragma once
 
@@ -16,10 +18,12 @@
 
 #include <cstdint>
 #include <functional>
+#include <list>
+#include <map>
 #include <string>
-#include <vector>
 
 #include "base/clock.h"
+#include "base/descriptor_pool.h"
 #include "base/task.h"
 #include "base/tasks.h"
 
@@ -30,11 +34,20 @@ class ConnectionLimits {
   enum class Standing : std::uint8_t {
     kStranger,  // has no right, by its certificate
     kReader,
+    kWriter,  // a client of a replica; it counts among the readers' three quarters
     kNeeded,  // may write, or is a member
   };
 
   ConnectionLimits(Clock& clock, unsigned connections_max)
       : clock_(clock), most_(connections_max) {}
+  // Of a replica's port. `pool` may be null. The port leaves it `reserve` places for the other one.
+  ConnectionLimits(Clock& clock, unsigned connections_max, DescriptorPool* pool,
+                   std::size_t reserve)
+      : clock_(clock),
+        most_(connections_max),
+        is_of_replica_(true),
+        pool_(pool),
+        reserve_(reserve) {}
   KJ_DISALLOW_COPY(ConnectionLimits);
 
   // Returns the stream with its place; null when there is no place for it, and then `stream` is
@@ -49,18 +62,25 @@ class ConnectionLimits {
 
   // Connections that are open, those of strangers too.
   std::size_t open() const { return places_.size(); }
+  // As far as the pool has room now.
+  std::size_t most() const;
 
  private:
   class Place;
 
   template <typename Crowd>
-  bool has_room(std::size_t most, const Crowd& is_of_crowd);
+  bool has_room(std::size_t count, std::size_t most, Standing comer, const Crowd& is_of_crowd);
   bool make_room(const std::string& peer, Standing standing);
   Task<void> watch();
 
   Clock& clock_;
   const std::size_t most_;
-  std::vector<Place*> places_;  // oldest first
+  const bool is_of_replica_ = false;
+  DescriptorPool* const pool_ = nullptr;
+  const std::size_t reserve_ = 0;
+  std::list<Place*> places_;  // oldest first
+  std::map<Standing, std::size_t> by_standing_;
+  std::map<std::string, std::size_t> by_peer_;
   bool watching_ = false;
   Tasks tasks_;
 };

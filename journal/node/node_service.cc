@@ -124,7 +124,7 @@ bool NodeService::admit(Accepted accepted) {
   const PeerRights rights = options_.rights(identity);
   const std::string member = identity == nullptr || rights.write ? "" : member_name(*identity);
   Standing standing = Standing::kStranger;
-  if (rights.read || rights.admin) standing = Standing::kReader;
+  if (rights.any()) standing = Standing::kReader;
   if (rights.write || !member.empty()) standing = Standing::kNeeded;
   std::string peer = rights.name.empty() ? member : rights.name;
   if (identity == nullptr) peer = address_of_peer(*accepted.stream);

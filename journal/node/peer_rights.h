@@ -13,10 +13,12 @@ struct PeerRights {
   bool read = true;
   bool admin = true;
   std::string name;  // by which the certificate was found in a list; empty: in none
+  bool status = false;  // it may ask for the status and the replicas, as with each other right
 
-  bool any() const { return write || read || admin; }
+  bool any() const { return write || read || admin || status; }
   bool includes(const PeerRights& other) const {
-    return (write || !other.write) && (read || !other.read) && (admin || !other.admin);
+    return (write || !other.write) && (read || !other.read) && (admin || !other.admin) &&
+           (any() || !other.status);
   }
 };
 

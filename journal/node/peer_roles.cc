@@ -1,29 +1,65 @@
 #include "journal/node/peer_roles.h"
 
 #include <algorithm>
+#include <utility>
+
+#include "base/host_port.h"
 
 namespace varve {
 
 namespace {
 
-// True when the certificate has one of the names. `known_by` becomes that name if it was empty.
-bool has_one_of(const PeerIdentity& peer, const std::vector<std::string>& names,
-                std::string& known_by) {
-  const auto found = std::find_if(names.begin(), names.end(),
-                                  [&peer](const std::string& name) { return peer.has_name(name); });
-  if (found == names.end()) return false;
-  if (known_by.empty()) known_by = *found;
-  return true;
+// `known_by` becomes the name if it was empty.
+bool is_found(const std::string* name, std::string& known_by) {
+  if (name != nullptr && known_by.empty()) known_by = *name;
+  return name != nullptr;
 }
 
 }  // namespace
 
+PeerList::PeerList(std::vector<std::string> entries) : entries_(std::move(entries)) {
+  for (std::size_t i = 0; i < entries_.size(); ++i)
+    places_.emplace(plain_host_name(entries_[i]), i);
+}
+
+const std::string* PeerList::find(const std::vector<std::string>& names) const {
+  std::size_t first = entries_.size();
+  for (const std::string& name : names)
+    if (const auto found = places_.find(name); found != places_.end() && !name.starts_with(kBelow))
+      first = std::min(first, found->second);
+  return first == entries_.size() ? nullptr : &entries_[first];
+}
+
+const std::string* PeerList::find_below(const std::vector<std::string>& names) const {
+  for (const std::string& name : names) {
+    if (name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-_.") != name.npos) continue;
+    for (std::size_t dot = name.find('.'); dot != name.npos; dot = name.find('.', dot + 1))
+      if (places_.contains(kBelow + name.substr(dot + 1))) return &name;
+  }
+  return nullptr;
+}
+
 PeerRights PeerRoles::of(const PeerIdentity* peer) const {
   if (peer == nullptr) return {.write = !secured, .read = !secured, .admin = !secured, .name = {}};
+  const std::vector<std::string> names = peer->names();
   PeerRights rights;
-  rights.write = has_one_of(*peer, writers, rights.name);
-  rights.read = has_one_of(*peer, readers, rights.name);
-  rights.admin = has_one_of(*peer, admins, rights.name);
+  rights.write = is_found(writers.find(names), rights.name);
+  rights.read = is_found(readers.find(names), rights.name);
+  rights.admin = is_found(admins.find(names), rights.name);
+  for (const PeerList* list : {&writers, &readers, &admins})
+    rights.status = rights.status || is_found(list->find_below(names), rights.name);
+  return rights;
+}
+
+PeerRights PeerRoles::of_client(const PeerIdentity* peer) const {
+  PeerRights rights = of(peer);
+  if (!rights.status) return rights;
+  const std::vector<std::string> names = peer->names();
+  if (const std::string* writer = writers.find_below(names); writer != nullptr && !rights.write) {
+    rights.write = true;
+    rights.name = *writer;  // a client acts under the name that may write
+  }
+  rights.read = rights.read || readers.find_below(names) != nullptr;
   return rights;
 }
 

@@ -1,7 +1,9 @@
 // The lists of an operator: which names in a certificate give which right.
 #pragma once
 
+#include <initializer_list>
 #include <string>
+#include <unordered_map>
 #include <vector>
 
 #include "base/network.h"
@@ -9,16 +11,36 @@
 
 namespace varve {
 
+// Its entries are names, or "below:DOMAIN". A look-up costs the same for a list of any length.
+class PeerList {
+ public:
+  PeerList() = default;
+  PeerList(std::vector<std::string> entries);  // NOLINT(google-explicit-constructor)
+  PeerList(std::initializer_list<std::string> entries) : PeerList(std::vector(entries)) {}
+  bool operator==(const PeerList&) const = default;
+
+  // The first entry that is one of these names; null: none is.
+  const std::string* find(const std::vector<std::string>& names) const;
+  // The first of these names that is below a listed domain.
+  const std::string* find_below(const std::vector<std::string>& names) const;
+
+ private:
+  std::vector<std::string> entries_;
+  std::unordered_map<std::string, std::size_t> places_;  // by the entry in lower case
+};
+
 struct PeerRoles {
   bool secured = false;  // every peer must show a certificate
-  std::vector<std::string> writers;
-  std::vector<std::string> readers;
-  std::vector<std::string> admins;
+  PeerList writers;
+  PeerList readers;
+  PeerList admins;
   bool operator==(const PeerRoles&) const = default;
 
   // `peer` is null for a connection without a certificate. It may do everything when the node asks
-  // for no certificates, and nothing when it does.
+  // for no certificates, and nothing when it does. At a node a domain gives only `status`.
   PeerRights of(const PeerIdentity* peer) const;
+  // The same at a replica, where a domain gives the right of its list.
+  PeerRights of_client(const PeerIdentity* peer) const;
 };
 
 }  // namespace varve

@@ -115,6 +115,8 @@ class LoopReplica final : public LoopEngine<Replica> {
                           write.id);
   }
 
+  std::size_t soon_applied() { return queue().soon_applied; }
+
   Result<RequestCounts> request_counts() const {
     return ask<RequestCounts>("request_counts", [this]() -> kj::Promise<Result<RequestCounts>> {
       RequestCounts counts = replica_->counts();
@@ -367,6 +369,10 @@ Result<View> LoopReplica::view(AtLeast wanted) const {
 
 bool try_submit_as(Replica& replica, PeerWrite write) {
   return dynamic_cast<LoopReplica&>(replica).try_submit_as(std::move(write));
+}
+
+std::size_t soon_applied_by(Replica& replica) {
+  return dynamic_cast<LoopReplica&>(replica).soon_applied();
 }
 
 RequestCounts request_counts_of(const Replica& replica) {

@@ -66,6 +66,7 @@ Task<Result<void>> start_core(Seams seams, const ReplicaParts& parts, kj::Own<Li
   serving.leader_queue = parts.leader_queue;
   serving.call_workers = parts.call_workers;
   serving.door = parts.door;
+  serving.http = parts.host.http;
   serving.election = {started.name, started.address, roles.priority,
                       roles.elector == ReplicaOptions::Elector::kLeases, listener.get() != nullptr};
   auto core = kj::heap<ServingReplica>(

@@ -69,6 +69,7 @@ struct ServiceHooks {
   bool has_node = false;
   // Is called if the journal is in use, and one of its members has no copy. Empty: nobody asks.
   std::function<void()> on_member_without_copy;
+  SharedWithHttp* http = nullptr;  // outlives the replica
 };
 
 // The referenced objects must outlive the replica.

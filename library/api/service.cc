@@ -55,7 +55,7 @@ class WholeService final : public Service {
       names_of_file_ = ServiceNames::read(options_.file).value_or(ServiceNames());
     mirror_.watch_applies([&machine] { return ApplyScope::txid_of(machine); });
     TRY(open_pages());
-    TRY(start_api());
+    TRY(start_api(machine));
     TRY(open_node());
     // The keeper starts first: the replica's start may block until an operator adds its name to the
     // node's lists in the file.
@@ -191,7 +191,7 @@ class WholeService final : public Service {
     return ok();
   }
 
-  Result<void> start_api() {
+  Result<void> start_api(const StateMachine& machine) {
     if (options_.api.empty()) return ok();
     const std::optional<HostPort> address = parse_host_port(options_.api);
     if (!address ||
@@ -200,11 +200,16 @@ class WholeService final : public Service {
                   fmt::format("option api is \"{}\"; it must be host:port, and on loopback without "
                               "tls or allow_insecure",
                               options_.api));
+    // Each port may have 256 connections under any limit of open files.
+    std::uint32_t& most = options_.replica.connections_max;
+    if (most > 256)
+      with_http_.descriptors.most =
+          connections_that_fit(2 * most, DescriptorShare::kMainListener, {});
+    with_http_.descriptors.most = std::max<std::size_t>(with_http_.descriptors.most, 600);
+    most = connections_that_fit(most, DescriptorShare::kMainListener, options_.engine.log);
     ASSIGN_OR_RETURN(
-        api_, ApiServer::start({options_.api, options_.engine.tls, options_.replica.connections_max,
-                                options_.engine.log}));
-    options_.replica.connections_max = connections_that_fit(
-        options_.replica.connections_max, DescriptorShare::kBesideHttp, options_.engine.log);
+        api_, ApiServer::start({options_.api, options_.engine.tls, most, options_.engine.log,
+                                &with_http_, detail::MachineHooks::of(machine).timers != nullptr}));
     return ok();
   }
 
@@ -256,6 +261,7 @@ class WholeService final : public Service {
     if (!node_ && images.filename() == kImagesOfService)
       ::mkdir(images.parent_path().c_str(), 0700);
     ServiceHooks host{.has_node = node_ != nullptr};
+    if (api_) host.http = &with_http_;
     host.on_load = [this](const std::string& progress) { mirror_.note_load(progress); };
     if (has_node_without_copy()) host.on_member_without_copy = [this] { lacks_copy_ = true; };
     ASSIGN_OR_RETURN(auto started,
@@ -349,6 +355,7 @@ class WholeService final : public Service {
   std::atomic<bool> lacks_copy_{false};
   std::once_flag stopping_;
   ReplicaMirror mirror_;
+  SharedWithHttp with_http_;
   std::unique_ptr<ReplicaPages> pages_;
   std::unique_ptr<EmbeddedNode> node_;
   std::unique_ptr<ApiServer> api_;  // outlives the replica

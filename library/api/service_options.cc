@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <chrono>
 #include <filesystem>
+#include <set>
 
 #include "base/result.h"
 #include "base/text/log_output.h"
@@ -113,13 +114,14 @@ ServiceNames ServiceNames::changed(const ServiceNames& before, const ServiceName
   for (const auto list :
        {&ServiceNames::node_writers, &ServiceNames::node_readers, &ServiceNames::node_admins,
         &ServiceNames::writers, &ServiceNames::readers}) {
-    const auto has = [list](const ServiceNames& lists, const std::string& name) {
-      return std::ranges::count(lists.*list, name) > 0;
-    };
-    for (const std::string& name : before.*list)
-      if (!has(after, name)) std::erase(names.*list, name);
+    using Set = std::set<std::string>;
+    const Set old((before.*list).begin(), (before.*list).end());
+    const Set now((after.*list).begin(), (after.*list).end());
+    std::erase_if(names.*list,
+                  [&](auto& name) { return old.contains(name) && !now.contains(name); });
+    Set own((names.*list).begin(), (names.*list).end());
     for (const std::string& name : after.*list)
-      if (!has(before, name) && !has(names, name)) (names.*list).push_back(name);
+      if (!old.contains(name) && own.insert(name).second) (names.*list).push_back(name);
   }
   return names;
 }

@@ -56,12 +56,14 @@ void change_list(std::string& text, std::size_t at, const NameList& old, const N
   std::size_t end_of_kept = at;
   std::optional<std::size_t> comma_of_kept;
   bool has_names = false;
+  const std::set<std::string> before(old.begin(), old.end());
+  const std::set<std::string> wanted(names.begin(), names.end());
   for (const std::string& name : old) {
     const std::size_t begin = next_token(text, at);
     const std::size_t end = end_of_toml_string(text, begin);
     const std::size_t next = next_token(text, end);
     const bool has_comma = text[next] == ',';
-    if (std::ranges::count(names, name) > 0) {
+    if (wanted.contains(name)) {
       has_names = true;
       end_of_kept = end;
       comma_of_kept = next;
@@ -77,7 +79,7 @@ void change_list(std::string& text, std::size_t at, const NameList& old, const N
   }
   std::string added;
   for (const std::string& name : names)
-    if (std::ranges::count(old, name) == 0)
+    if (!before.contains(name))
       added += (std::exchange(has_names, true) ? ", " : "") + toml_text(name);
   text.insert(end_of_kept, added);
 }

@@ -46,6 +46,7 @@ bool is_node_name(std::string_view text) {
 }
 // A name that begins with a dot is refused: OpenSSL would accept all names below it.
 bool is_certificate_name(std::string_view text) {
+  if (text.starts_with(kBelow)) text.remove_prefix(std::string_view(kBelow).size());
   return is_word(text, 253) && text.front() != '.' && text.front() != '-';
 }
 bool is_elector(std::string_view text) {

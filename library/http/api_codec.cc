@@ -89,7 +89,9 @@ Result<std::string> message_of(const ApiTypes& types, std::string_view body) {
 // Only the leader's refusal proves that no earlier attempt has used a number (U5). The function of
 // a call may have run, and may have submitted.
 ApiResponse failure_of(ApiRoute route, const Error& error, bool is_numbered) {
-  const unsigned status = error.text() == kApiQueueIsFull ? 429 : status_for(error.code());
+  if (route == ApiRoute::kSubmit && error.code() == kApiNoRoom)
+    return api_error(error.with_code(ErrorCode::kBusy), 429, is_numbered);
+  const unsigned status = status_for(error.code());
   if (route == ApiRoute::kCall)
     return api_error(status == 503 ? error.with_code(ErrorCode::kOutcomeUnknown) : error, 0, true);
   return api_error(error, status, is_numbered && status >= 429);

@@ -26,8 +26,8 @@ inline constexpr std::size_t kApiBodyBytesMax = 1U << 20;
 inline constexpr std::size_t kApiBodyLevelsMax = 100;
 // Of the message that a body becomes. Three bytes of JSON can stand for a struct of any size.
 inline constexpr std::size_t kApiMessageBytesMax = 16U << 20;
-inline constexpr std::string_view kApiQueueIsFull =
-    "not submitted: the queue is full (queue_bytes_max)";
+// The code of a write that has found no room. The client gets kBusy, with the status 429.
+inline constexpr ErrorCode kApiNoRoom = ErrorCode::kLocked;
 inline constexpr std::size_t kApiClientBytesMax = 128;
 inline constexpr std::uint32_t kApiWaitSeconds = 30;
 inline constexpr std::uint32_t kApiWaitSecondsMax = 300;
@@ -59,7 +59,8 @@ struct ApiRequest {
 
 struct ApiAnswer : Answer {
   // NOLINTNEXTLINE(google-explicit-constructor): most answers are no more than that
-  ApiAnswer(Answer answer = {}, bool repeats = false) : Answer(std::move(answer)), is_repeat(repeats) {}
+  ApiAnswer(Answer answer = {}, bool repeats = false)
+      : Answer(std::move(answer)), is_repeat(repeats) {}
   bool is_repeat;
 };
 

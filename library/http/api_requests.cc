@@ -12,6 +12,7 @@ namespace varve {
 namespace {
 
 constexpr std::chrono::seconds kApiAnswerTimeout{30};
+constexpr std::chrono::seconds kApiAdmissionTimeout{1};
 
 }  // namespace
 
@@ -40,23 +41,46 @@ Task<Result<ApiAnswer>> ApiRequests::await(std::chrono::seconds timeout, ErrorCo
 
 kj::Promise<Result<ApiAnswer>> ApiRequests::run(ApiRoute route, const ApiRequest& request,
                                                 const std::string& peer) {
-  if (route == ApiRoute::kSubmit) return submit(request, peer);
+  if (route == ApiRoute::kSubmit && !line_.taken() && takes_write()) return submit(request, peer);
+  if (route == ApiRoute::kSubmit) return submit_later(request, peer);
   if (route == ApiRoute::kQuery) return read(request);
   return await(kApiAnswerTimeout, ErrorCode::kOutcomeUnknown, [&](Done done) {
     replica_.call_leader(as_bytes(request.bytes), peer, std::move(done));
   });
 }
 
+// Under overload a longer queue would hold only the writes of clients that have given up (U20).
+bool ApiRequests::takes_write() {
+  return *writes_ < 2 * soon_applied_by(replica_);
+}
+
+Task<bool> ApiRequests::wait_for_room() {
+  const Turns::Turn turn = co_await line_.take();
+  while (!takes_write()) co_await loop_.seams().clock.after(std::chrono::milliseconds(5));
+  co_return true;
+}
+
+Task<Result<ApiAnswer>> ApiRequests::submit_later(const ApiRequest& request,
+                                                  const std::string& peer) {
+  kj::Promise<bool> late =
+      loop_.seams().clock.after(kApiAdmissionTimeout).then([] { return false; });
+  const bool has_room = co_await late.exclusiveJoin(wait_for_room());
+  if (!has_room) co_return fail(kApiNoRoom, "not submitted: too many writes wait for apply()");
+  co_return co_await submit(request, peer);
+}
+
 kj::Promise<Result<ApiAnswer>> ApiRequests::submit(const ApiRequest& request,
                                                    const std::string& peer) {
   return await(kApiAnswerTimeout, ErrorCode::kOutcomeUnknown, [&](const Done& done) {
-    const auto answer = [done](Result<Committed> result, bool is_repeat) {
+    ++*writes_;
+    const auto answer = [done, writes = writes_](Result<Committed> result, bool is_repeat) {
+      --*writes;
       if (!result) return done(fail(result.error()));
       done(ApiAnswer({result->txid, std::move(result->reply)}, is_repeat));
     };
     if (!try_submit_as(replica_, {peer, request.id ? &*request.id : nullptr,
                                   as_bytes(request.bytes), request.unfit, answer}))
-      done(fail(ErrorCode::kBusy, std::string(kApiQueueIsFull)));
+      answer(fail(kApiNoRoom, "not submitted: the queue is full (queue_bytes_max)"), false);
   });
 }
 

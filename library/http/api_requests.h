@@ -4,6 +4,7 @@
 //          LoopThread must outlive the replica.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -12,6 +13,7 @@
 
 #include "base/real/loop_thread.h"
 #include "base/task.h"
+#include "base/turns.h"
 #include "library/http/api_codec.h"
 #include "varve/replica.h"
 
@@ -35,12 +37,19 @@ class ApiRequests {
   kj::Promise<Result<ApiAnswer>> query(const ApiRequest& request, Freshness wanted);
   kj::Promise<Result<ApiAnswer>> wait_for_change(const ApiRequest& request);
   kj::Promise<Result<ApiAnswer>> submit(const ApiRequest& request, const std::string& peer);
+  bool takes_write();
+  Task<bool> wait_for_room();
+  Task<Result<ApiAnswer>> submit_later(const ApiRequest& request, const std::string& peer);
   Task<Result<ApiAnswer>> read(const ApiRequest& request);
 
   LoopThread& loop_;
   Replica& replica_;
   const std::shared_ptr<Open> open_ = std::make_shared<Open>();
   std::uint64_t started_ = 0;
+  // That the replica has, also of clients that have left. It counts them down on its own thread.
+  const std::shared_ptr<std::atomic<std::size_t>> writes_ =
+      std::make_shared<std::atomic<std::size_t>>(0);
+  Turns line_;  // of the writes that wait for room
 };
 
 }  // namespace varve

@@ -7,8 +7,8 @@
 
 #include "base/flag.h"
 #include "base/kj_error.h"
-#include "base/real/descriptors.h"
 #include "base/result.h"
+#include "base/signal.h"
 #include "journal/health/prometheus_writer.h"
 #include "journal/node/connection_limits.h"
 #include "library/http/api_stream.h"
@@ -16,9 +16,9 @@
 namespace varve {
 namespace {
 
-constexpr std::uint32_t kApiConnectionsMax = 4096;
 // Connections that wait to hear that there are too many.
 constexpr std::size_t kApiRefusalsMax = 64;
+constexpr std::size_t kApiFleetConnections = 2000;
 // For the head of a request, for its body, and for each MiB of a response.
 constexpr std::chrono::seconds kApiTransferTimeout{10};
 constexpr std::chrono::seconds kApiIdleTimeout{120};
@@ -34,17 +34,22 @@ ApiResponse unread_request(const Error& error, bool is_numbered) {
 
 class ApiServer::Port final {
  public:
-  Port(LoopThread& loop, Replica& replica, ApiCodec codec, PeerRoles roles,
-       std::uint32_t connections_max, Counts& counts)
+  Port(LoopThread& loop, Replica& replica, ApiCodec codec, PeerRoles roles, const Options& options,
+       Counts& counts)
       : clock_(loop.seams().clock),
         codec_(std::move(codec)),
         requests_(loop, replica),
         roles_(std::move(roles)),
-        connections_max_(connections_max),
+        options_(options),
         counts_(counts) {}
   ~Port() noexcept {}  // NOLINT(modernize-use-equals-default): its members may throw
 
-  void begin(kj::Own<Listener> listener) { tasks_.add(accept_all(kj::mv(listener))); }
+  void begin(kj::Own<Listener> listener) {
+    listener_ = kj::mv(listener);
+    listener_->borrow_from(shared_.descriptors);
+    tasks_.add(accept_all());
+    if (options_.has_timers) tasks_.add(shared_.load.watch(clock_, *listener_));
+  }
   void set_roles(PeerRoles roles) {
     roles_ = std::move(roles);
     limits_.review_rights();
@@ -58,35 +63,38 @@ class ApiServer::Port final {
     bool is_busy = false;  // the replica has its request
   };
 
-  Task<void> accept_all(kj::Own<Listener> listener) {
+  Task<void> accept_all() {
     while (true) {
-      kj::Promise<void> accepting = listener->accept().then(
+      kj::Promise<void> accepting = listener_->accept().then(
           [this](Accepted&& accepted) -> kj::Promise<void> {
             tasks_.add(serve(kj::mv(accepted)));
             return kj::READY_NOW;
           },
-          [this](kj::Exception&&) { return clock_.after(std::chrono::milliseconds(10)); });
+          [this](kj::Exception&&) {
+            shared_.load.turn_away();
+            return clock_.after(std::chrono::milliseconds(10));
+          });
       co_await kj::mv(accepting);
     }
   }
 
   bool keeps_rights(Connection& peer) const {
-    const PeerRights before = std::exchange(peer.rights, roles_.of(peer.identity.get()));
+    const PeerRights before = std::exchange(peer.rights, roles_.of_client(peer.identity.get()));
     return peer.rights.includes(before);
   }
 
   Task<void> serve(Accepted accepted) {
     using Standing = ConnectionLimits::Standing;
     Connection peer{kj::mv(accepted.identity), {}};
-    peer.rights = roles_.of(peer.identity.get());
+    peer.rights = roles_.of_client(peer.identity.get());
+    const Standing of_others = peer.rights.read ? Standing::kReader : Standing::kStranger;
     kj::Own<kj::AsyncIoStream> admitted = limits_.admit(
         kj::mv(accepted.stream), peer.rights.name,
-        peer.rights.any() ? Standing::kNeeded : Standing::kStranger,
+        peer.rights.write ? Standing::kNeeded : of_others,
         [this, &peer] { return keeps_rights(peer); }, &peer.is_busy);
     peer.is_admitted = admitted.get() != nullptr;
     if (!peer.is_admitted) {
-      const std::scoped_lock lock(counts_.mutex);
-      ++counts_.refused_connections;
+      note_refusal(peer);
       if (refusing_ == kApiRefusalsMax) co_return;
       ++refusing_;
     }
@@ -97,6 +105,18 @@ class ApiServer::Port final {
     if (!peer.is_admitted) serving = serving.exclusiveJoin(clock_.after(std::chrono::seconds(1)));
     co_await kj::mv(serving);
     if (!peer.is_admitted) --refusing_;
+  }
+
+  void note_refusal(const Connection& peer) {
+    if (peer.rights.write) shared_.load.turn_away();
+    if (clock_.now() >= warns_at_) {
+      warns_at_ = clock_.now() + std::chrono::seconds(10);
+      options_.log(LogLevel::kWarning,
+                   fmt::format("HTTP refuses {:?}: {} of {} connections are open (connections_max)",
+                               peer.rights.name, limits_.open(), limits_.most()));
+    }
+    const std::scoped_lock lock(counts_.mutex);
+    ++counts_.refused_connections;
   }
 
   Task<void> converse(Connection& peer, ApiStream& stream) {
@@ -133,6 +153,9 @@ class ApiServer::Port final {
     } else {
       response = unread_request(head.error(), head.error().code() == ErrorCode::kBusy);
     }
+    if ((response.status == 429 || response.status == 504) && peer.rights.write &&
+        route != ApiRoute::kQuery)
+      shared_.load.turn_away();
     {
       const std::scoped_lock lock(counts_.mutex);
       ++counts_.responses[{route, response.status}];
@@ -154,7 +177,7 @@ class ApiServer::Port final {
           {ErrorCode::kBusy,
            fmt::format(
                "too many connections: the limit is {}, and three quarters of that for one name",
-               connections_max_)},
+               limits_.most())},
           is_numbered);
     if (route == ApiRoute::kUnknown)
       return api_error({ErrorCode::kNotFound,
@@ -207,27 +230,57 @@ class ApiServer::Port final {
     waiting_ += waits;
     KJ_DEFER(waiting_ -= waits);
     const Flag busy(peer.is_busy);
+    if (route == ApiRoute::kCall && limits_.open() > kApiFleetConnections) co_await next_tick();
     kj::Promise<Result<ApiAnswer>> running = requests_.run(route, *request, peer.rights.name);
     if (waits != 0)  // or a client that has left would keep its place for minutes
       running = running.exclusiveJoin(stream.when_input_ends().then([]() -> Result<ApiAnswer> {
         return fail(ErrorCode::kBusy, "the wait has ended, because its connection closes");
       }));
+    else if (limits_.open() > limits_.most() / 2)
+      running = running.exclusiveJoin(when_given_up(stream, route));
     Result<ApiAnswer> result = co_await kj::mv(running);
     if (!result && result.error().code() == ErrorCode::kClosed) stream.end_after_response();
     co_return codec_.encode(route, std::move(result), is_numbered);
+  }
+
+  // The calls of a fleet go on together, and share the wake-ups and the question to the journal.
+  kj::Promise<void> next_tick() {
+    constexpr std::chrono::milliseconds kTick{10};
+    if (!std::exchange(ticks_, true))
+      tasks_.add(clock_.after(kTick - (clock_.now() % kTick)).then([this] {
+        ticks_ = false;
+        tick_.raise();
+      }));
+    return tick_.wait();
+  }
+
+  // Clients that time out and connect again would fill a crowded port with their old connections.
+  Task<Result<ApiAnswer>> when_given_up(ApiStream& stream, ApiRoute route) {
+    co_await clock_.after(std::chrono::seconds(1));
+    co_await stream.when_input_ends();
+    co_return fail(route == ApiRoute::kQuery ? ErrorCode::kBusy : ErrorCode::kOutcomeUnknown,
+                   "the port is crowded, and this connection closes");
   }
 
   Clock& clock_;
   const ApiCodec codec_;
   ApiRequests requests_;
   PeerRoles roles_;
-  const std::uint32_t connections_max_;
+  const Options& options_;
+  SharedWithHttp& shared_ = *options_.shared;
+  const std::uint32_t connections_max_ = options_.connections_max;
   Counts& counts_;
-  ConnectionLimits limits_{clock_, connections_max_};
+  // The reserve is for the other replicas.
+  ConnectionLimits limits_{clock_, connections_max_, &shared_.descriptors,
+                           shared_.descriptors.most / 16};
+  kj::Own<Listener> listener_;
+  std::chrono::nanoseconds warns_at_{0};
   // The sums of the MemoryShares. Readers cannot take the memory of writers.
   std::size_t head_bytes_ = 0;
   std::size_t query_bytes_ = 0;
   std::size_t write_bytes_ = 0;
+  Signal tick_;
+  bool ticks_ = false;
   std::size_t waiting_ = 0;
   std::size_t refusing_ = 0;
   Tasks tasks_;  // destroyed first
@@ -238,9 +291,6 @@ Result<std::unique_ptr<ApiServer>> ApiServer::start(Options options) {
   thread.seams.starts_without_threads = true;
   thread.seams.longest_spin = std::chrono::nanoseconds(0);
   thread.seams.log = options.log;
-  options.connections_max =
-      connections_that_fit(std::min(options.connections_max, kApiConnectionsMax),
-                           DescriptorShare::kEmbeddedNode, options.log);
   ASSIGN_OR_RETURN(auto loop, LoopThread::start(std::move(thread)));
   return std::make_unique<ApiServer>(std::move(options), std::move(loop));
 }
@@ -257,8 +307,8 @@ Result<unsigned> ApiServer::serve(Replica& replica, const std::array<SchemaInfo,
   const auto begin = [&](kj::Own<Listener> listener) -> Result<unsigned> {
     ASSIGN_OR_RETURN(ApiCodec codec, ApiCodec::of(schemas));
     const unsigned port = listener->port();
-    port_ = std::make_unique<Port>(*loop_, replica, std::move(codec), std::move(roles),
-                                   options_.connections_max, counts_);
+    port_ = std::make_unique<Port>(*loop_, replica, std::move(codec), std::move(roles), options_,
+                                   counts_);
     port_->begin(kj::mv(listener));
     return port;
   };

@@ -14,6 +14,7 @@
 
 #include "journal/node/peer_roles.h"
 #include "library/http/api_requests.h"
+#include "library/state/port_load.h"
 
 namespace varve {
 
@@ -24,6 +25,8 @@ class ApiServer {
     TlsFiles tls;
     std::uint32_t connections_max = 0;
     LogSink log;
+    SharedWithHttp* shared = nullptr;  // must be set, and outlives the server
+    bool has_timers = false;
   };
 
   // Starts the thread. It does not listen before serve().

@@ -333,7 +333,9 @@ Result<std::string> build_message(capnp::StructSchema type, const Element& field
     return string_of(in_one_segment.getSegmentsForOutput()[0]);
   } catch (const kj::Exception& error) {
     const std::string cause = cause_of(error);
-    return fail(cause == kOutOfMemory ? ErrorCode::kTooLarge : ErrorCode::kInvalidArgument, cause);
+    return fail(reports_lack_of_memory(view(error.getDescription())) ? ErrorCode::kTooLarge
+                                                                     : ErrorCode::kInvalidArgument,
+                cause);
   } catch (const std::bad_alloc&) {
     return fail(ErrorCode::kTooLarge, "the record does not fit into the memory");
   }

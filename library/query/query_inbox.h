@@ -31,6 +31,7 @@ struct Query {
   bool is_call = false;  // see varve/calls.h
   std::string caller{};
   std::shared_ptr<std::vector<detail::KeyRead>> reads{};  // gets those of a watch
+  bool is_of_client = false;  // a call that a standby passes on once; the client repeats it
 };
 
 // Takes the calls out of the queries.

@@ -17,13 +17,13 @@
 #include <memory>
 #include <vector>
 
+#include "base/call_load.h"
 #include "base/clock.h"
 #include "base/signal.h"
 #include "base/task.h"
 #include "base/tasks.h"
 #include "base/workers.h"
 #include "library/query/query_inbox.h"
-#include "library/timers/lease_clock.h"
 #include "varve/replica.h"
 
 namespace varve {

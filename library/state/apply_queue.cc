@@ -53,14 +53,17 @@ Task<void> ApplyQueue::run() {
     const std::size_t all = to_apply(*frame.frame.header);
     std::size_t index = 0;
     const FrameKind kind = frame.frame.header->frame_kind();
-    if (!broken_ && kind != FrameKind::kData && cursor.next() && !state_.apply_record(kind, cursor))
-      note_failure();
+    if (!broken_ && kind != FrameKind::kData && cursor.next()) {
+      const auto began = seams_.clock.now();
+      if (!state_.apply_record(kind, cursor)) note_failure();
+      busy_for_ += seams_.clock.now() - began;
+    }
     while (!broken_) {
       apply_slice(frame, cursor, index);
       if (broken_ || index == all) break;
       listener_.on_slice();
       // The loop sees what the disk has done meanwhile.
-      co_await seams_.clock.after(std::chrono::nanoseconds(0));
+      co_await end_slice(!frame.completions.empty());
     }
     if (!broken_) state_.end_frame(frame.frame.header->position());
     if (!broken_ && state_.failure()) note_failure();
@@ -68,9 +71,20 @@ Task<void> ApplyQueue::run() {
       leave(frame, index);
     else
       finish(frame);
+    if (busy_for_ >= ApplyCost::kSlice && !broken_) co_await end_slice(!frame.completions.empty());
   }
   running_ = false;
   listener_.on_idle();
+}
+
+// One turn of the loop reads only a few sockets, so a long slice is followed by a pause. That of a
+// standby is shorter, because it must be able to catch up (R119).
+kj::Promise<void> ApplyQueue::end_slice(bool leads) {
+  constexpr std::chrono::nanoseconds kPauseMax = std::chrono::milliseconds(20);
+  const auto busy_for = std::exchange(busy_for_, {});
+  const bool is_slow = busy_for >= 5 * ApplyCost::kSlice;
+  return seams_.clock.after(is_slow ? std::min(busy_for / (leads ? 8 : 16), kPauseMax)
+                                    : std::chrono::nanoseconds(0));
 }
 
 void ApplyQueue::apply_slice(const Waiting& frame, TransactionCursor& cursor, std::size_t& index) {
@@ -79,7 +93,8 @@ void ApplyQueue::apply_slice(const Waiting& frame, TransactionCursor& cursor, st
   const std::size_t end = frame.at_once ? all : std::min(all, index + kSliceTransactions);
   if (begin == end) return;
   const auto began = seams_.clock.now();
-  for (; index < end; ++index) {
+  std::chrono::nanoseconds took{0};
+  for (; index < end && took < ApplyCost::kSlice; ++index, took = seams_.clock.now() - began) {
     CHECK(cursor.next());
     auto done = state_.apply(cursor);
     if (!done) return note_failure();
@@ -89,8 +104,9 @@ void ApplyQueue::apply_slice(const Waiting& frame, TransactionCursor& cursor, st
     else
       frame.completions[index](fail(done->error()));
   }
-  const auto took = static_cast<double>((seams_.clock.now() - began).count());
-  cost_ += (took / static_cast<double>(end - begin) - cost_) / 8;
+  busy_for_ += took;
+  state_.cost().note(seams_, index - begin, took);
+  cost_ += (static_cast<double>(took.count()) / static_cast<double>(index - begin) - cost_) / 8;
 }
 
 void ApplyQueue::note_failure() {

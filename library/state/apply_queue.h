@@ -61,8 +61,8 @@ class ApplyQueue {
   KJ_DISALLOW_COPY(ApplyQueue);
 
   // A frame that is committed, the next one of the log. `completions`: one for each transaction, or
-  // none. Nothing is applied before start(). True: all of it will be applied before start()
-  // returns.
+  // none. Nothing is applied before start(). True: all of it will likely be applied before
+  // start() returns.
   bool add(FrameView frame, std::vector<UserCompletion> completions, std::uint64_t bytes);
   void start();
 
@@ -88,6 +88,7 @@ class ApplyQueue {
   bool soon_applied() const;
   Task<void> run();
   void apply_slice(const Waiting& frame, TransactionCursor& cursor, std::size_t& index);
+  kj::Promise<void> end_slice(bool leads);
   void note_failure();
   void leave(const Waiting& frame, std::size_t index);
   void finish(const Waiting& frame);
@@ -100,6 +101,7 @@ class ApplyQueue {
   std::deque<Waiting> waiting_;
   bool running_ = false;
   double cost_ = 0;  // ns for each transaction, a moving average
+  std::chrono::nanoseconds busy_for_{0};  // since the last end of a slice
   std::optional<Error> broken_;
   std::vector<kj::Own<kj::PromiseFulfiller<Result<FrozenState>>>> freezing_;
   kj::Promise<void> task_ = nullptr;

@@ -18,6 +18,7 @@
 #include "editlog/format/frame.h"
 #include "fsimage/image_directory.h"
 #include "journal/journal.h"
+#include "library/state/apply_cost.h"
 #include "library/state/apply_failure.h"
 #include "library/state/apply_notes.h"
 #include "library/state/client_table.h"
@@ -90,6 +91,8 @@ class LiveState {
   // Machine and clients were given the state at `position`.
   void begin_at(LogPosition position);
 
+  ApplyCost& cost() { return cost_; }
+  const ApplyCost& cost() const { return cost_; }
   const ClientTable& clients() const { return clients_; }
   ProgramState& program() { return program_; }
   const ProgramState& program() const { return program_; }
@@ -124,6 +127,7 @@ class LiveState {
   ClientTable clients_;
   ProgramState program_;
   ApplyNotes notes_;
+  ApplyCost cost_;
   std::optional<ImageGate> image_;  // between load() and finish_load()
   std::uint64_t image_checksums_ = 0;  // of that image
   ApplyNotesOptions options_;

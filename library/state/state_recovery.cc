@@ -264,7 +264,13 @@ Task<Result<bool>> StateRecovery::replay() {
   while (true) {
     CO_ASSIGN_OR_RETURN(const std::vector<FrameView> frames, co_await reader->next());
     if (frames.empty()) co_return true;
+    auto began = seams_.clock.now();
     for (const FrameView& frame : frames) {
+      // A candidate must send its heartbeats meanwhile (R119).
+      if (seams_.clock.now() - began >= 25 * ApplyCost::kSlice) {
+        co_await seams_.clock.after(std::chrono::milliseconds(1));
+        began = seams_.clock.now();
+      }
       if (is_suspect(*frame.header)) co_return false;
       CO_ASSIGN_OR_RETURN(const bool taken, take(frame));
       if (!taken) co_return false;

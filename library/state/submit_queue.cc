@@ -50,6 +50,7 @@ FrameBuilder SubmitQueue::new_builder(std::uint64_t transaction_bytes) const {
 
 SubmitQueue::Batch& SubmitQueue::last_batch_for(std::uint64_t transaction_bytes) {
   if (batches_.empty() || !batches_.back().refused.empty() ||
+      batches_.back().completions.size() >= soon_applied ||
       !batches_.back().builder.fits(transaction_bytes)) {
     batches_.push_back(Batch{.builder = new_builder(transaction_bytes)});
     batches_.back().completions.reserve(last_taken_transactions_);
@@ -153,6 +154,7 @@ void SubmitQueue::add(Bytes transaction, const SubmissionId* id, Engine::Complet
   batch.completions.emplace_back(std::move(done));
   batch.bytes += space;
   waiting_bytes_ += space;
+  waiting_count_.store(waiting_count_ + 1, std::memory_order_relaxed);
   held_bytes_ += space;
 }
 
@@ -179,6 +181,7 @@ SubmitQueue::Batch SubmitQueue::pop() {
   Batch batch = std::move(batches_.front());
   batches_.pop_front();
   waiting_bytes_ -= batch.bytes;
+  waiting_count_ -= batch.completions.size();
   last_taken_bytes_ = batch.bytes;
   last_taken_transactions_ = batch.completions.size();
   return batch;
@@ -277,6 +280,7 @@ void SubmitQueue::break_line(const Error& why) {
       waiting_bytes_ -= batch.bytes;
       note_break(batch);
     }
+    waiting_count_ = 0;
   }
   room_.notify_all();
 }

@@ -126,6 +126,10 @@ class SubmitQueue {
   // True within the completion of a transaction that an earlier submission has committed (U19).
   // Whoever calls the completion sets it. Committed has no such field, because programs unpack it.
   bool tells_repeat = false;
+  // See ApplyCost. No new batch has more transactions.
+  std::atomic<std::size_t> soon_applied{UINT32_MAX};
+  // apply() needs over a second for what waits here.
+  bool is_backed_up() const { return waiting_count_ > 4 * soon_applied; }
 
  private:
   void wait_for_whole_line();
@@ -150,6 +154,7 @@ class SubmitQueue {
   std::condition_variable room_;
   std::deque<Batch> batches_;  // the last one is being filled
   std::uint64_t waiting_bytes_ = 0;
+  std::atomic<std::size_t> waiting_count_{0};
   std::uint64_t held_bytes_ = 0;
   // Guide the size of the next batch's memory.
   std::uint64_t last_taken_bytes_ = 0;

@@ -48,9 +48,7 @@ void Querier::ask(std::vector<Query> queries) {
 }
 
 Querier::Replicas Querier::able_replicas() const {
-  if (!is_for_calls_) return lines_.answering();
-  const std::optional<ReplicaConnections::Leading> leader = lines_.leader();
-  return leader && leader->has_calls_and_watches ? Replicas{*leader} : Replicas();
+  return is_for_calls_ ? lines_.taking_calls() : lines_.answering();
 }
 
 void Querier::tell_waiting() {
@@ -63,14 +61,17 @@ Task<void> Querier::follow_lines() {
   while (true) {
     co_await lines_.when_news();
     const Replicas replicas = able_replicas();
-    for (auto open = open_.begin(); open != open_.end(); ++open) {
+    for (auto next = open_.begin(); next != open_.end();) {
+      const auto open = next++;
       const std::uint64_t connection = open->second.connection;
       if (connection == 0) continue;
       const auto asked =
           std::ranges::find(replicas, connection, &ReplicaConnections::Leading::connection);
-      if (asked == replicas.end())
+      // Such a call stays when the leader appears, or it would run twice.
+      const bool is_passed_on = is_for_calls_ && lines_.passes_calls(connection);
+      if (!is_passed_on && asked == replicas.end())
         take_back(open, "the connection has ended, or is silent");
-      else if (asked->standing.reign.value == 0)
+      else if (is_passed_on || asked->standing.reign.value == 0)
         lines_.use_standbys(waiter_);
     }
     send();
@@ -116,7 +117,7 @@ void Querier::send() {
     bytes[index] = 0;
   };
   while (!unsent_.empty() &&
-         open_.size() - unsent_.size() - pausing_.size() < submit_wire::kQueryWindow) {
+         open_.size() - unsent_.size() - pausing_.size() < replicas.front().call_window) {
     const std::uint64_t number = unsent_.extract(unsent_.begin()).value();
     Open& open = open_.at(number);
     const std::optional<std::size_t> index = choose(replicas, open);
@@ -133,8 +134,10 @@ void Querier::send() {
         {number, open.query.wanted, as_bytes(open.query.question),
          is_for_calls_ ? submit_wire::Queries::Kind::kCall : submit_wire::Queries::Kind::kQuery, 0,
          open.query.caller});
-    bytes[*index] += open.query.question.size();
-    if (bytes[*index] >= submit_wire::kPieceBytes) flush(*index);
+    bytes[*index] += open.query.question.size() + open.query.caller.size();
+    if (bytes[*index] >= submit_wire::kPieceBytes ||
+        batches[*index].all.size() == submit_wire::kQueryWindow)
+      flush(*index);
   }
   for (std::size_t index = 0; index < replicas.size(); ++index) flush(index);
 }
@@ -165,6 +168,7 @@ void Querier::on_answers(submit_wire::QueryAnswers answers) {
 
 void Querier::take_back(Opens::iterator open, std::string problem) {
   CHECK(open->second.connection != 0, open->first);
+  if (open->second.query.is_of_client) return finish(open, fail(ErrorCode::kBusy, problem));
   open->second.tried.push_back(std::exchange(open->second.connection, 0));
   open->second.problem = std::move(problem);
   unsent_.insert(open->first);

@@ -28,7 +28,7 @@ namespace varve {
 class Querier {
  public:
   // `lines` must outlive the querier. `patience` is the timeout of each query. A querier for calls
-  // sends only to the leader.
+  // sends to the leader, or through a standby.
   Querier(Seams seams, ReplicaConnections& lines, std::chrono::nanoseconds patience,
           bool is_for_calls = false);
   ~Querier() noexcept(false) {}  // NOLINT(modernize-use-equals-default): it may throw

@@ -30,7 +30,9 @@ kj::Promise<void> QuerySession::take(const submit_wire::Queries& queries,
   using Kind = submit_wire::Queries::Kind;
   std::size_t wanted = unanswered_;
   for (const submit_wire::Queries::One& query : queries.all) {
-    if (query.kind == Kind::kCall) window_ = 2 * submit_wire::kQueryWindow;
+    if (query.kind == Kind::kCall)
+      window_ = submit_wire::kQueryWindow +
+                (caller == nullptr ? submit_wire::kReplicaCallWindow : submit_wire::kQueryWindow);
     if (query.kind <= Kind::kCall) ++wanted;
   }
   auto again = [this, &queries, caller] { return take(queries, caller); };
@@ -64,6 +66,7 @@ void QuerySession::run(const submit_wire::Queries& queries, const std::string* c
                      }});
     if (query.kind != submit_wire::Queries::Kind::kCall) continue;
     taken.back().is_call = true;
+    taken.back().is_of_client = caller != nullptr;
     taken.back().caller = caller == nullptr ? query.caller : *caller;
   }
   unanswered_ += taken.size();

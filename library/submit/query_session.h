@@ -4,8 +4,7 @@
 //
 // Threads: the event loop's.
 // Bounds:  the session stops reading while a window of queries and one of calls have no answer, or
-// while the reader
-//          does not read its answers (Q4).
+//          while the reader does not read its answers (Q4).
 #pragma once
 
 #include <cstddef>
@@ -55,7 +54,7 @@ class QuerySession final : public std::enable_shared_from_this<QuerySession> {
   QueryTaker& runner_;
   StreamChannel& channel_;
   std::size_t unanswered_ = 0;
-  std::size_t window_ = submit_wire::kQueryWindow;  // twice that from the first call on
+  std::size_t window_ = submit_wire::kQueryWindow;  // more from the first call on
   submit_wire::QueryAnswers answers_;               // not sent yet
   std::uint64_t answer_bytes_ = 0;                  // the bytes of reply data in answers_
   std::map<std::uint64_t, std::uint64_t> watches_;  // from the peer's number to that of changes()

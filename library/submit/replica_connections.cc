@@ -183,8 +183,32 @@ std::optional<ReplicaConnections::Leading> ReplicaConnections::leader() {
     if (line.standing->reign > (best == nullptr ? Epoch{0} : best->standing->reign)) best = &line;
   }
   if (best == nullptr) return std::nullopt;
-  return Leading{best->address, *best->channel, *best->standing, best->connection,
-                 best->has_calls_and_watches};
+  const bool takes_many = is_replica_ && best->directory && best->directory->takes_many_calls;
+  return Leading{best->address,
+                 *best->channel,
+                 *best->standing,
+                 best->connection,
+                 best->has_calls_and_watches,
+                 takes_many ? submit_wire::kReplicaCallWindow : submit_wire::kQueryWindow};
+}
+
+bool ReplicaConnections::passes_calls(std::uint64_t connection) const {
+  const auto line = std::ranges::find(lines_, connection, &Line::connection);
+  return !is_replica_ && line != lines_.end() && is_of_journal(*line) &&
+         line->is_for(Purpose::kSubmit) && line->directory && line->directory->passes_calls &&
+         line->standing->reign.value == 0 && line->silent_for < kSilenceMaxForQueries;
+}
+
+std::vector<ReplicaConnections::Leading> ReplicaConnections::taking_calls() {
+  const std::optional<Leading> leading = leader();
+  std::vector<Leading> all;
+  if (!leading || std::ranges::find(lines_, leading->connection, &Line::connection)->silent_for >=
+                      kSilenceMaxForQueries)
+    for (Line& line : lines_)
+      if (passes_calls(line.connection))
+        all.push_back({line.address, *line.channel, *line.standing, line.connection, true});
+  if (all.empty() && leading && leading->has_calls_and_watches) all.push_back(*leading);
+  return all;
 }
 
 std::vector<ReplicaConnections::Leading> ReplicaConnections::answering() {
@@ -284,7 +308,7 @@ bool ReplicaConnections::may_be_balancer(const Line& line) const {
 bool ReplicaConnections::needs_another_replica(const Line& line) {
   if (!may_be_balancer(line)) return false;
   const bool needs_leader = waits_since_[static_cast<std::size_t>(Waiter::kSubmitter)] ||
-                            waits_since_[static_cast<std::size_t>(Waiter::kCaller)] ||
+                            (waits_since(Waiter::kCaller) && !passes_calls(line.connection)) ||
                             waits_since_[static_cast<std::size_t>(Waiter::kLeaderSeeker)];
   return !leader() && (line.wants_another || (needs_leader && line.is_for(Purpose::kSubmit)));
 }

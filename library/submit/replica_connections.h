@@ -53,6 +53,7 @@ class ReplicaConnections {
     const submit_wire::Standing& standing;
     std::uint64_t connection;  // a number that no other connection has
     bool has_calls_and_watches = false;
+    std::size_t call_window = submit_wire::kQueryWindow;
   };
 
   // `journal` is the namespace of the journal. If it is nil, the namespace is taken from the first
@@ -71,6 +72,9 @@ class ReplicaConnections {
   void use_standbys(Waiter waiter);
   // Returns when the oldest unanswered request of any waiter began.
   std::optional<std::chrono::nanoseconds> waits_since() const;
+  std::optional<std::chrono::nanoseconds> waits_since(Waiter waiter) const {
+    return waits_since_.at(static_cast<std::size_t>(waiter));
+  }
   // Resolves when a waiter begins to wait.
   kj::Promise<void> when_waiting() { return waiting_.wait(); }
 
@@ -91,6 +95,10 @@ class ReplicaConnections {
 
   // Of the replicas that claim to lead, returns the one with the newest term.
   std::optional<Leading> leader();
+  // The leader. For a client that does not hear one, the standbys that pass calls on (Q10).
+  std::vector<Leading> taking_calls();
+  // Whether this connection leads to such a standby.
+  bool passes_calls(std::uint64_t connection) const;
   // All replicas of the journal that take queries and are not silent.
   std::vector<Leading> answering();
   // Each known replica is connected, and is older than 0.5.0.

@@ -23,15 +23,29 @@ kj::Own<kj::AsyncIoStream> SubmitService::connect_here() {
   return kj::mv(pipe.ends[1]);
 }
 
-Task<void> SubmitService::accept_all(kj::Own<Listener> listener) {
+void SubmitService::begin(kj::Own<Listener> listener) {
+  listener_ = kj::mv(listener);
+  tasks_.add(accept_all());
+  if (detail::MachineHooks::of(ground_.machine).timers != nullptr)
+    tasks_.add(load_.watch(seams_.clock, *listener_));
+}
+
+CallLoad SubmitService::load() const {
+  const std::chrono::nanoseconds now = seams_.clock.now();
+  const auto since = ground_.waits.empty() ? now : ground_.waits.front();
+  return load_.read(now) += {now - since, ground_.turned_away};
+}
+
+Task<void> SubmitService::accept_all() {
   while (true) {
-    const bool accepted = co_await listener->accept().then(
+    const bool accepted = co_await listener_->accept().then(
         [this](Accepted&& connection) {
           admit(kj::mv(connection));
           return true;
         },
         [this](kj::Exception&& cause) {
           warn(fmt::format("accepting a submitter: {}", cause_of(cause)));
+          load_.turn_away();
           return false;
         });
     // Pause after a failure such as a lack of descriptors, so that the loop does not spin.
@@ -41,9 +55,10 @@ Task<void> SubmitService::accept_all(kj::Own<Listener> listener) {
 
 void SubmitService::admit(Accepted accepted) {
   using Standing = ConnectionLimits::Standing;
-  const PeerRights rights = roles_.of(accepted.identity.get());
+  const PeerRights rights = roles_.of_client(accepted.identity.get());
   std::string peer = rights.name.empty() ? address_of_peer(*accepted.stream) : rights.name;
-  Standing standing = rights.write || rights.read ? Standing::kReader : Standing::kStranger;
+  Standing standing = rights.read ? Standing::kReader : Standing::kStranger;
+  if (rights.write) standing = Standing::kWriter;
   // Replicas may use the connections that are reserved. Without certificates a replica cannot be
   // told from a client, so every peer may.
   if (rights.write && (accepted.identity.get() == nullptr || is_replica(*accepted.identity)))
@@ -51,13 +66,14 @@ void SubmitService::admit(Accepted accepted) {
   const auto identity = std::make_shared<kj::Own<PeerIdentity>>(kj::mv(accepted.identity));
   kj::Own<kj::AsyncIoStream> stream = limits_.admit(
       kj::mv(accepted.stream), peer, standing,
-      [this, identity, rights] { return roles_.of(identity->get()).includes(rights); });
+      [this, identity, rights] { return roles_.of_client(identity->get()).includes(rights); });
   if (rights.name.empty() && identity->get() != nullptr) peer += " with " + (*identity)->title();
   const auto is_known = [this, identity] {
     return identity->get() == nullptr || is_replica(**identity);
   };
   if (stream.get() != nullptr) return tasks_.add(serve(kj::mv(stream), peer, rights, is_known));
   ++refused_;
+  if (rights.write) load_.turn_away();
   Error why(ErrorCode::kBusy,
             fmt::format("{} connections are open (connections_max)", limits_.open()));
   warn(fmt::format("the submitter {} is refused: {}", peer, why.text()));

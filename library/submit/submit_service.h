@@ -5,7 +5,7 @@
 // Owns:    the listener and the sessions.
 // Threads: the event loop's.
 // Bounds:  `connections_max` is shared out as at a journal node (journal/node/connection_limits.h).
-//          Clients count as readers there, so some connections stay reserved for other replicas.
+//          Some connections stay reserved for other replicas.
 #pragma once
 
 #include <kj/async-io.h>
@@ -19,6 +19,7 @@
 #include "base/tasks.h"
 #include "journal/node/connection_limits.h"
 #include "journal/node/peer_roles.h"
+#include "library/state/port_load.h"
 #include "library/submit/submit_session.h"
 
 namespace varve {
@@ -26,15 +27,18 @@ namespace varve {
 class SubmitService {
  public:
   // `ground` must outlive the service.
-  SubmitService(Seams seams, SubmitContext& ground, PeerRoles roles, unsigned connections_max)
+  SubmitService(Seams seams, SubmitContext& ground, PeerRoles roles, unsigned connections_max,
+                DescriptorPool* pool = nullptr)
       : seams_(seams),
         ground_(ground),
         roles_(std::move(roles)),
-        limits_(seams.clock, connections_max) {}
+        limits_(seams.clock, connections_max, pool, 0) {}
   ~SubmitService() noexcept(false) {}
   KJ_DISALLOW_COPY(SubmitService);
 
-  void begin(kj::Own<Listener> listener) { tasks_.add(accept_all(kj::mv(listener))); }
+  void begin(kj::Own<Listener> listener);
+  // Of this port and its sessions.
+  CallLoad load() const;
   // A connection in memory, for this replica's own submissions.
   kj::Own<kj::AsyncIoStream> connect_here();
   std::size_t open_connections() const { return limits_.open(); }
@@ -46,7 +50,7 @@ class SubmitService {
   }
 
  private:
-  Task<void> accept_all(kj::Own<Listener> listener);
+  Task<void> accept_all();
   void admit(Accepted accepted);
   bool is_replica(const PeerIdentity& peer) const;
   Task<void> refuse(kj::Own<kj::AsyncIoStream> stream, Error why);
@@ -59,6 +63,8 @@ class SubmitService {
   SubmitContext& ground_;
   PeerRoles roles_;
   ConnectionLimits limits_;
+  kj::Own<Listener> listener_;
+  PortLoad load_;
   std::size_t refusing_ = 0;  // connections that wait for their refusal
   std::uint64_t refused_ = 0;
   std::optional<std::chrono::nanoseconds> warned_at_;

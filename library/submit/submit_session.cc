@@ -34,6 +34,8 @@ Error too_large(std::uint64_t bytes, std::uint64_t bytes_max) {
 }  // namespace
 
 SubmitSession::~SubmitSession() noexcept {
+  ground_.standbys.lose(this);
+  if (wait_) ground_.waits.erase(*wait_);
   if (rounds_ != nullptr && --rounds_->sessions == 0) ground_.submitters.erase(submitter_);
 }
 
@@ -104,6 +106,8 @@ Task<void> SubmitSession::tell_standing() {
     if (knows_directory_ && told_directory != ground_.directory) {
       submit_wire::Directory directory = told_directory.emplace(ground_.directory);
       directory.serves_both = serves_both_;
+      directory.takes_many_calls = true;
+      directory.passes_calls = ground_.passes_calls;
       submit_wire::send(channel_, std::move(directory));
     }
     const submit_wire::Standing standing = ground_.standing();
@@ -174,7 +178,10 @@ Task<Result<void>> SubmitSession::take_all() {
       co_await queries_->take(*queries, is_trusted_ ? nullptr : &rights_.name);
     } else if (hello != nullptr && serves_both_ && rounds_ == nullptr) {
       begin_submitting(*hello);
-    } else if (!std::holds_alternative<submit_wire::Heartbeat>(message)) {
+    } else if (const auto* beat = std::get_if<submit_wire::Heartbeat>(&message)) {
+      if (beat->report && is_trusted())
+        ground_.standbys.hear(this, *beat->report, ground_.clock.now());
+    } else {
       co_return fail(ErrorCode::kDamaged, "a message is out of place on this connection");
     }
   }
@@ -214,6 +221,12 @@ Task<Result<void>> SubmitSession::take(const submit_wire::Batch& batch) {
         co_return fail(ErrorCode::kDamaged, "a batch does not fit the pieces before it");
       entry.bytes = as_bytes(large_->bytes);
     }
+    // Each client keeps one place in a queue that apply() cannot empty soon (U20).
+    if (is_open && unanswered_ > 0 && !claims_to_be_replica_ && ground_.queue.is_backed_up()) {
+      cut_round_ = batch.round;
+      rounds_->lowest = batch.round + 1;
+      is_open = false;
+    }
     while (is_open && !(has_room() && submit(batch, entry))) {
       co_await wait_for_room(turn);
       is_open = is_current(batch);
@@ -239,6 +252,7 @@ bool SubmitSession::has_room() const {
 // no more than one. A session that finds no room in its turn pauses, and goes to the end of the
 // line.
 Task<void> SubmitSession::wait_for_room(std::optional<Turns::Turn>& turn) {
+  if (unanswered_ == 0) ++ground_.turned_away;
   if (turn && has_room()) co_await ground_.clock.after(kFullQueuePause);
   turn.reset();
   if (channel_.unsent_bytes() > kUnsentAnswerBytesMax)
@@ -267,7 +281,7 @@ bool SubmitSession::submit(const submit_wire::Batch& batch, const submit_wire::E
   if (!ground_.queue.submit(entry.bytes, done, SubmitQueue::Full::kRefuse, std::move(unfit),
                             &entry.id))
     return false;
-  ++unanswered_;
+  if (++unanswered_ == 1) note_wait();
   // At most kWindow transactions are in flight, so that a repeat still finds its answer (U2).
   CHECK(unanswered_ <= submit_wire::kWindow, unanswered_);
   // A refused transaction does not use up its number. The rest of the round would come after a gap
@@ -282,6 +296,9 @@ void SubmitSession::on_done(Epoch reign, std::uint64_t round, const SubmissionId
   CHECK(unanswered_ > 0, round);
   --unanswered_;
   answered_.raise();
+  note_wait();
+  KJ_DEFER(if (unanswered_ == 0 && cut_round_ > ended_round_)
+               end_round(cut_round_, Rest::kSendAgain));
   if (round <= ended_round_) return;
   has_answered_ = done && knows_directory_;
   const auto answer = [&](Result<Committed> result, bool is_repeat) {
@@ -311,6 +328,15 @@ void SubmitSession::on_done(Epoch reign, std::uint64_t round, const SubmissionId
       !(is_unfit && concerns_one(code) && ground_.standing().reign == reign))
     return end_round(round, Rest::kSendLater, done.error().text());
   answer(std::move(done), false);
+}
+
+// A worker may send no heartbeat while its write waits (R107).
+void SubmitSession::note_wait() {
+  auto& waits = ground_.waits;
+  if (!wait_) wait_ = waits.emplace(waits.end());
+  if (unanswered_ == 0) return void(waits.erase(*std::exchange(wait_, std::nullopt)));
+  waits.splice(waits.end(), waits, *wait_);
+  waits.back() = ground_.clock.now();
 }
 
 void SubmitSession::end_round(std::uint64_t round, submit_wire::Answers::Rest rest,

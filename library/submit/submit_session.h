@@ -16,6 +16,7 @@
 #include <chrono>
 #include <cstdint>
 #include <functional>
+#include <list>
 #include <map>
 #include <memory>
 #include <optional>
@@ -29,6 +30,7 @@
 #include "journal/node/peer_rights.h"
 #include "library/state/submit_queue.h"
 #include "library/submit/query_session.h"
+#include "library/submit/standby_loads.h"
 #include "library/submit/submit_wire.h"
 
 namespace varve {
@@ -55,6 +57,10 @@ struct SubmitContext {
   Turns full_queue{};  // one session at a time polls the full queue for room
   submit_wire::Directory directory{};
   Signal news{};  // the role or the directory has changed
+  bool passes_calls = false;
+  StandbyLoads standbys{};
+  std::uint64_t turned_away = 0;                // writes that found the queue full
+  std::list<std::chrono::nanoseconds> waits{};  // since when each session owes answers to writes
 };
 
 class SubmitSession final : public std::enable_shared_from_this<SubmitSession> {
@@ -91,6 +97,7 @@ class SubmitSession final : public std::enable_shared_from_this<SubmitSession> {
   bool submit(const submit_wire::Batch& batch, const submit_wire::Entry& entry);
   void on_done(Epoch reign, std::uint64_t round, const SubmissionId& id, bool is_unfit,
                Result<Committed> done);
+  void note_wait();
   void end_round(std::uint64_t round, submit_wire::Answers::Rest rest, std::string why = {});
   submit_wire::Answers& answers_of(std::uint64_t round);
   void send_answers();
@@ -116,6 +123,8 @@ class SubmitSession final : public std::enable_shared_from_this<SubmitSession> {
   std::size_t unanswered_ = 0;
   bool has_answered_ = false;      // since the last heartbeat
   std::uint64_t ended_round_ = 0;  // the newest round that gets no more answers
+  std::uint64_t cut_round_ = 0;    // its rest must be sent again, after the last answer
+  std::optional<std::list<std::chrono::nanoseconds>::iterator> wait_;
   std::optional<submit_wire::Answers> answers_;
   Signal answered_;
   Tasks tasks_;  // destroyed first

@@ -17,6 +17,10 @@ constexpr std::uint16_t kVersion = 1;
 constexpr std::uint64_t kGreetingLevel = 1;      // in the number of the first message's head
 constexpr std::uint64_t kGreetingOfReplica = 2;  // a further bit there
 constexpr std::uint64_t kOfferLevel = 1;         // in the number of the head of a Directory
+constexpr std::uint64_t kOfManyCalls = 2;        // further bits there
+constexpr std::uint64_t kOfPassedCalls = 4;
+constexpr std::uint64_t kLastReport = 1;  // in the number of the head of a Heartbeat
+constexpr std::uint64_t kFurtherReport = 2;
 constexpr std::size_t kWord = 8;
 constexpr std::uint32_t kNoError = UINT32_MAX;
 
@@ -343,6 +347,15 @@ void send_numbered(StreamChannel& channel, const Message& message, std::uint64_t
     head.say_full(answers->is_full);
     head.number = answers->repeats;
   }
+  if (const auto* directory = std::get_if<Directory>(&message))
+    head.number |= (directory->takes_many_calls ? kOfManyCalls : 0) |
+                   (directory->passes_calls ? kOfPassedCalls : 0);
+  if (const auto* beat = std::get_if<Heartbeat>(&message); beat != nullptr && beat->report) {
+    head.number = beat->report->more_follows ? kFurtherReport : kLastReport;
+    head.txid =
+        static_cast<std::uint64_t>(beat->report->load.oldest_age / std::chrono::milliseconds(1));
+    head.committed = beat->report->load.turned_away;
+  }
   channel.send_at_once([&] { channel.send(head, encode(message)); });
 }
 
@@ -400,6 +413,15 @@ Result<Message> decode_with_head(const StreamMessage& received) {
       batch->entries[i].is_exact = (received.head.number >> i & 1) != 0;
   if (auto* answers = message ? std::get_if<Answers>(&*message) : nullptr)
     answers->repeats = received.head.number;
+  const StreamHead& head = received.head;
+  if (auto* directory = message ? std::get_if<Directory>(&*message) : nullptr) {
+    directory->takes_many_calls = (head.number & kOfManyCalls) != 0;
+    directory->passes_calls = (head.number & kOfPassedCalls) != 0;
+  }
+  if (auto* beat = message && head.number != 0 ? std::get_if<Heartbeat>(&*message) : nullptr)
+    beat->report =
+        Heartbeat::Report{{std::chrono::milliseconds(head.txid & UINT32_MAX), head.committed},
+                          head.number == kFurtherReport};
   return message;
 }
 

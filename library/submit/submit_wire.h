@@ -14,6 +14,7 @@
 #include <variant>
 #include <vector>
 
+#include "base/call_load.h"
 #include "journal/wire/stream_channel.h"
 #include "varve/engine.h"
 #include "varve/query.h"
@@ -96,6 +97,8 @@ struct Refusal {
 
 // A reader has at most this many queries in flight.
 inline constexpr std::size_t kQueryWindow = 256;
+// The same for the calls that a replica passes to a leader of 0.6.0.
+inline constexpr std::size_t kReplicaCallWindow = 8192;
 
 // The first message.
 struct QueryHello {};
@@ -144,13 +147,24 @@ struct Directory {
   // The peer has both rights, so this connection takes transactions and queries. After a QueryHello
   // the peer sends a Hello before its first transaction.
   bool serves_both = false;
+  // These two travel in the StreamHead.
+  bool takes_many_calls = false;  // see kReplicaCallWindow
+  bool passes_calls = false;      // to the leader
   bool operator==(const Directory&) const = default;
 };
 
 // Sent by a client that waits for answers. A replica sends its own heartbeats while it owes an
 // answer, and for kHeartbeatsFor after the client's last message. So an idle connection costs
 // nothing (U12).
-struct Heartbeat {};
+struct Heartbeat {
+  // From a standby to the leader (R107). It travels in the StreamHead, where 0.5.0 ignores it.
+  struct Report {
+    CallLoad load;              // `turned_away` counts since the last report
+    bool more_follows = false;  // within kReportInterval
+  };
+  std::optional<Report> report{};
+};
+inline constexpr std::chrono::milliseconds kReportInterval{100};
 inline constexpr std::chrono::seconds kHeartbeatsFor{10};
 
 using Message = std::variant<Hello, Piece, Batch, Standing, Answers, Refusal, QueryHello, Queries,
@@ -159,7 +173,7 @@ using Message = std::variant<Hello, Piece, Batch, Standing, Answers, Refusal, Qu
 std::string encode(const Message& message);
 // Transactions, pieces and questions point into `bytes`.
 Result<Message> decode(Bytes bytes);
-// The same, with the flags of a Batch or of Answers.
+// The same, with the fields that travel in the head.
 Result<Message> decode_with_head(const StreamMessage& received);
 
 // Sends without waiting for the end of the loop's turn.

@@ -21,6 +21,8 @@ struct CountedTimer {
   Countdown::Time due;
   Countdown::Time duration{0};  // of a lease
   std::uint32_t restarts = 0;   // of the clock, when `due` was set
+  std::uint32_t delay_us = 0;   // the part of `due` that waiting callers have added
+  bool is_inherited = false;    // and not yet renewed in this term
 };
 
 constexpr Countdown::Time kExpiring = Countdown::Time::max();
@@ -32,6 +34,7 @@ using TimerTable = boost::multi_index_container<
         boost::multi_index::ordered_non_unique<boost::multi_index::key<&CountedTimer::due>>>>;
 
 void count_from(LeaseClock::Reading from, CountedTimer& lease) {
+  lease.due -= Countdown::Time(std::exchange(lease.delay_us, 0));
   lease.due = std::max(lease.due, std::chrono::ceil<Countdown::Time>(from.time) + lease.duration);
   lease.restarts = from.restarts;
 }
@@ -81,6 +84,7 @@ void Countdown::add(const std::string& key, schema::Timer::Reader timer, LeaseCl
   }
   CountedTimer lease{key, Time(0), std::chrono::milliseconds(timer.getLeaseMs())};
   count_from(from, lease);
+  lease.is_inherited = inherited_ != nullptr && !changed_.contains(key);
   tables_->leases.insert(tables_->leases.end(), std::move(lease));
 }
 
@@ -118,7 +122,11 @@ Result<void> Countdown::renew(const std::string& key) {
   const auto lease = tables_->leases.find(key);
   if (lease == tables_->leases.end() || lease->due == kExpiring)
     return fail(ErrorCode::kNotFound, "not renewed: there is no such lease, or it has expired");
-  tables_->leases.modify(lease, [&now](CountedTimer& one) { count_from(*now, one); });
+  if (lease->is_inherited) clock_.note_return(lease->duration);
+  tables_->leases.modify(lease, [&now](CountedTimer& one) {
+    count_from(*now, one);
+    one.is_inherited = false;
+  });
   return ok();
 }
 
@@ -127,8 +135,16 @@ void Countdown::take_leases(LeaseClock::Time until, std::size_t count, std::vect
   const Time now = std::chrono::floor<Time>(until);
   auto& by_due = tables_->leases.get<1>();
   for (; count > 0 && first_due(tables_->leases) <= now; --count) {
+    const Time own = by_due.begin()->due - Time(by_due.begin()->delay_us);
+    const Time end = std::chrono::ceil<Time>(clock_.end_of(own, by_due.begin()->duration));
+    CHECK(end - own <= LeaseClock::kDelayMax, end.count(), own.count());
     if (by_due.begin()->restarts != clock_.floor().restarts)
       by_due.modify(by_due.begin(), [this](CountedTimer& one) { count_from(clock_.floor(), one); });
+    else if (end > by_due.begin()->due)
+      by_due.modify(by_due.begin(), [&](CountedTimer& one) {
+        one.due = end;
+        one.delay_us = static_cast<std::uint32_t>((end - own).count());
+      });
     else
       taken.push_back(take_first(set_, tables_->leases, now));
   }

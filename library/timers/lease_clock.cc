@@ -9,7 +9,7 @@ namespace {
 // With a longer time between two looks the process has stood still.
 constexpr LeaseClock::Time kLookGapMax = 4 * LeaseClock::kLookInterval;
 // A shorter interruption only stops the clock. If each one restarted it, long leases would never
-// end.
+// end. Likewise a shorter wait of a caller only delays the expiries.
 constexpr LeaseClock::Time kRestartAfter = std::chrono::seconds(1);
 
 }  // namespace
@@ -26,25 +26,42 @@ std::optional<LeaseClock::Reading> LeaseClock::read_to_renew() {
   return std::nullopt;
 }
 
+// A crowd can also queue where no replica sees it, as at a balancer. If one worker has nearly been
+// too late, others may still be on their way.
+void LeaseClock::note_return(Time duration) {
+  const std::scoped_lock lock(mutex_);
+  if (counted_ > floor_.time + (duration * 3 / 4)) has_late_return_ = true;
+}
+
 std::optional<LeaseClock::Time> LeaseClock::look(const CallLoad& calls, Time election_timeout) {
   const std::scoped_lock lock(mutex_);
   const Time now = clock_.since_boot();
   const Time gap = now - std::exchange(looked_at_, now);
-  const bool was_busy = std::exchange(turned_away_, calls.turned_away) != calls.turned_away;
+  const bool has_refused = std::exchange(has_late_return_, false) ||
+                           turned_away_.value_or(calls.turned_away) != calls.turned_away;
+  turned_away_ = calls.turned_away;
   const bool had_held = std::exchange(has_held_, holds());
-  if (had_held && has_held_ && gap <= kLookGapMax && !was_busy) {
+  const Time before = counted_;
+  if (had_held && has_held_) counted_ += std::min(gap, kLookGapMax);
+  if (has_refused || std::max(gap, calls.oldest_age) >= kRestartAfter)
+    free_since_ = counted_ + election_timeout;
+  if (had_held && has_held_) {
     interrupted_for_ = {};
     // The loop has read its sockets since the last look, so the calls of that time have arrived.
-    return std::exchange(counted_, counted_ + gap) - calls.oldest_age;
+    return before - std::min(calls.oldest_age, kRestartAfter);
   }
   interrupted_for_ += gap;
   if (floor_.restarts == 0) {
     // Clients have had the time before the leader lease to find this leader.
     if (has_held_) floor_ = {counted_ + std::max(election_timeout - interrupted_for_, Time(0)), 1};
-  } else if (was_busy || interrupted_for_ >= kRestartAfter) {
+  } else if (interrupted_for_ >= kRestartAfter) {
     floor_ = {counted_ + election_timeout, floor_.restarts + 1};
   }
   return std::nullopt;
+}
+
+LeaseClock::Time LeaseClock::end_of(Time due, Time duration) const {
+  return free_since_ ? std::clamp(*free_since_ + duration, due, due + kDelayMax) : due;
 }
 
 void LeaseClock::advance(Time by) {

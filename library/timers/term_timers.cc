@@ -39,6 +39,8 @@ Task<void> TermTimers::run() {
 std::chrono::nanoseconds TermTimers::look() {
   const std::optional<LeaseClock::Time> until =
       clock_.look(term_.calls(), term_.election_timeout());
+  if (!std::exchange(holds_leases_, clock_.keeps_callers_waiting()) && holds_leases_)
+    seams_.log(LogLevel::kInfo, "a replica keeps callers waiting, so leases end later");
   const Countdown::Time wall(seams_.clock.wall_us());
   if (!may_expire_ && !is_writing_ && detail::TimerSet::timers_of(machine_) > 0)
     tasks_.add(allow_expiries());

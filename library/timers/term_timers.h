@@ -63,6 +63,7 @@ class TermTimers {
   bool may_expire_ = false;
   bool is_writing_ = false;
   bool is_stopped_ = false;
+  bool holds_leases_ = false;  // as last logged
   std::optional<Error> problem_;
   std::uint64_t expired_ = 0;
   std::chrono::microseconds late_{0};

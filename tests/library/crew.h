@@ -52,6 +52,7 @@ class Crew : public RecordState<Request, Request> {
   SubmitterRule<Request> rule{*this, check_name};
   mutable std::atomic<int> queries{0};
   std::function<std::uint64_t(const StateView&)> on_read;  // answers a query or a call "hook"
+  std::function<void()> on_apply = [] {};
 
   std::int64_t rank_of(const std::string& key) const {
     return items.find(key).value_or(Item::Reader()).getRank();
@@ -61,6 +62,7 @@ class Crew : public RecordState<Request, Request> {
     const Item::Reader item = order.getItem();
     const std::chrono::milliseconds time(item.getRank());
     Result<void> done;
+    on_apply();
     if (order.getVerb() == "put") items.put(item);
     if (order.getVerb() == "erase") items.erase(item.getKey());
     if (order.getVerb() == "lease") done = timers.set_lease(item.getKey(), time);

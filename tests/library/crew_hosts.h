@@ -52,6 +52,8 @@ class CrewHosts {
     server.options.tls = {"node.pem", "node.key", "authorities.pem"};
     server.roles.writers = server.roles.readers = {"rm1", "rm2", "rm3", "rm4"};
     server.roles.start_patience = std::chrono::minutes(1);
+    server.http = &http.at(host);
+    http.at(host).descriptors.most = 100;
     EXPECT_TRUE(world().wait(server.start()));
   }
   void cut_from_nodes(std::size_t host) {
@@ -81,6 +83,7 @@ class CrewHosts {
   }
 
   SimCluster cluster;
+  std::array<SharedWithHttp, 3> http;
   std::array<std::unique_ptr<crew::Crew>, 3> states;
   std::array<std::unique_ptr<SimServer>, 3> servers;
   std::unique_ptr<SimClient> client;

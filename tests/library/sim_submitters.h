@@ -174,13 +174,15 @@ class SimServer final : public SimSubmitter {
   ReplicaOptions roles;
   LedgerMachine ledger;
   StateMachine* program = &ledger;
+  SharedWithHttp* http = nullptr;
 
   Task<Result<void>> start() {
     RoleEvents events;
     events.active = [](Epoch, const std::shared_ptr<const ReignHold>&) {};
     events.standby = [](const Error&, const RoleEvents::Stopped& stopped) { stopped(); };
-    const ReplicaParts parts{options, roles,      journal_, "/rm/images",
-                             queue(), published_, *program, std::move(events)};
+    ReplicaParts parts{options, roles,      journal_, "/rm/images",
+                       queue(), published_, *program, std::move(events)};
+    parts.host.http = http;
     CO_ASSIGN_OR_RETURN(started_, co_await start_standby(machine().seams(), parts));
     co_return ok();
   }

@@ -1,5 +1,4 @@
 // The rules of timers (docs/internals/protocol.md) and of calls (submission-protocol.md), by name.
-#include "base/late_handshakes.h"
 #include "editlog/format/log_level.h"
 #include "journal/kinds/replica_survey.h"
 #include "library/timers/countdown.h"
@@ -20,6 +19,11 @@ class TimerRules : public ::testing::Test, public CrewHosts {
   bool renews(const std::string& key) { return heartbeat(key).value().reply.code == 1; }
   Time until_expired(const std::string& key) {
     return until([&] { return state().rank_of(key) > 0; });
+  }
+  std::size_t standby() { return (leader() + 1) % 3; }
+  void slow_down_apply() {
+    for (const std::size_t host : {0U, 1U, 2U})
+      states.at(host)->on_apply = [this, host] { machine(host).compute_for(50ms); };
   }
   void slow_down_commits() {
     for (const unsigned node : {1U, 2U, 3U})
@@ -72,14 +76,90 @@ TEST_F(TimerRules, R107_calls_that_wait_or_are_turned_away_hold_the_clock_back) 
   LeaseClock clock(world().clock(), nullptr);
   for (int i = 0; i < 20; ++i, pass(50ms)) clock.look({}, 2s);
   EXPECT_EQ(clock.look({.oldest_age = 700ms}, 2s), 250ms);
-  EXPECT_EQ(clock.look({.turned_away = 1}, 2s), std::nullopt);
-  EXPECT_EQ(clock.floor().time, 3s);
+  EXPECT_EQ(clock.end_of(2s, 1s), 2s);
+  clock.look({.turned_away = 1}, 2s);
+  EXPECT_EQ(clock.end_of(2s, 1s), 4s);
+  pass(50ms);
+  clock.look({1s, 1}, 2s);
+  EXPECT_EQ(clock.end_of(2s, 1s), 4050ms);
 }
 
-TEST_F(TimerRules, R107_no_lease_expires_while_clients_wait_for_handshakes) {
+TEST_F(TimerRules, R107_no_lease_expires_while_any_replica_turns_callers_away) {
   commit("lease", "w", 1000);
-  for (int i = 0; i < 5; ++i, pass(1s)) ++late_handshakes;
+  for (SharedWithHttp& port : http) {
+    for (int i = 0; i < 5; ++i, pass(1s)) port.load.turn_away();
+    EXPECT_TRUE(renews("w"));
+  }
+  EXPECT_LT(until_expired("w"), 3s);
+}
+
+TEST_F(TimerRules, R107_a_fleet_that_returns_slowly_keeps_its_leases) {
+  commit("leases", "", 3000);
+  kill(leader());
+  for (int i = 0; i < 20; ++i, pass(500ms)) EXPECT_TRUE(renews(std::to_string(i)));
+  EXPECT_LT(until_expired("20"), 6s);
+}
+
+TEST_F(TimerRules, R107_a_dead_worker_expires_although_callers_always_wait) {
+  commit("lease", "w", 1000);
+  const Time began = now();
+  for (; state().rank_of("w") == 0 && now() < began + 3min; pass(1s)) http[0].load.turn_away();
+  EXPECT_NEAR((now() - began) / 1s, 122, 1);
+}
+
+TEST_F(TimerRules, R107_no_lease_expires_while_the_thread_of_a_port_is_busy) {
+  SimMachine& thread = world().add_machine("thread");
+  thread.clock().jump(machine(standby()).clock().now() - thread.clock().now());
+  kj::Own<Listener> listener = world().wait(thread.network().listen("thread:1"));
+  const auto watching = http.at(standby()).load.watch(thread.clock(), *listener);
+  commit("lease", "w", 1000);
+  thread.suspend();
+  pass(20s);
+  thread.resume();
   EXPECT_TRUE(renews("w"));
+}
+
+TEST_F(TimerRules, R107_no_lease_expires_while_a_standby_with_callers_is_frozen) {
+  commit("lease", "w", 1000);
+  ASSERT_TRUE(answer_of([&](QueryCompletion done) {
+    servers.at(standby())->replica().query_from_here(
+        {{crew::request("", "w"), Latest(), std::move(done), true}});
+  }));
+  pass(200ms);
+  machine(standby()).suspend();
+  EXPECT_NEAR(until_expired("w") / 1s, 13, 1);
+}
+
+TEST_F(TimerRules, R119_a_slow_apply_causes_no_election_and_calls_are_answered) {
+  commit("lease", "w", 3000);
+  ReplicaCore& core = servers.at(leader())->replica().core();
+  const std::optional<Epoch> term = core.reign();
+  slow_down_apply();
+  for (int i = 0; i < 200; ++i) client->submit(crew::request("put", "x"));
+  for (int i = 0; i < 12; ++i, pass(1s)) {
+    const Time began = now();
+    EXPECT_TRUE(renews("w"));
+    EXPECT_LT(now() - began, 600ms);
+  }
+  EXPECT_EQ(core.reign(), term);
+  EXPECT_EQ(client->results.size(), 201U);
+  EXPECT_THAT(core.program().suspicions, ::testing::ElementsAre(::testing::HasSubstr("50 ms")));
+  pass(61s);
+  EXPECT_TRUE(core.program().suspicions.empty());
+}
+
+TEST_F(TimerRules, R119_the_leader_takes_only_what_it_can_apply_soon) {
+  slow_down_apply();
+  for (int i = 0; i < 5; ++i) commit("put", "x");
+  SimServer& leading = *servers.at(leader());
+  for (int i = 0; i < 100; ++i) client->submit(crew::request("put", "x"));
+  pass(100ms);
+  const Status status = leading.replica().status();
+  EXPECT_LE(status.last_submitted.value - status.applied.value, 10U);
+  leading.submit(crew::request("put", "y"));
+  EXPECT_LT(until([&] { return !leading.results.empty(); }), 2s) << "U20";
+  until([&] { return client->results.size() == 101; });
+  EXPECT_TRUE(client->results.back());
 }
 
 TEST_F(TimerRules, R108_the_timers_of_a_term_end_with_it) {
@@ -108,7 +188,10 @@ TEST_F(TimerRules, R109_an_expiry_misses_a_timer_that_was_set_again) {
   commit("lease", "w", 1000);
   pass(800ms);
   slow_down_commits();
-  commit("lease", "w", 60'000);
+  // A client's write would delay the expiry (R107).
+  Engine::Completion done = [](const Result<Committed>&) {};
+  servers.at(leader())->replica().leader_queue().submit(crew::request("lease", "w", 60'000), done,
+                                                        SubmitQueue::Full::kPass);
   pass(3s);
   EXPECT_EQ(servers.at(leader())->replica().status().timers.expired, 1U);
   EXPECT_TRUE(renews("w"));
@@ -245,6 +328,15 @@ TEST_F(TimerRules, Q7_a_call_reaches_the_leader_and_its_data_ends_with_the_term)
   for (const std::size_t host : {1U, 2U}) kill((leader() + host) % 3);
   ASSERT_TRUE(world().wait(servers.at(leader())->replica().core().step_down()));
   EXPECT_EQ(heartbeat("w")->reply.data, "rm4 1");
+}
+
+TEST_F(TimerRules, Q10_the_call_of_a_client_passes_through_a_standby) {
+  world().network().block("rm4", name_of(leader()));
+  world().network().block(name_of(leader()), "rm4");
+  EXPECT_EQ(heartbeat("w", "ann").value().reply.data, "rm4 1");
+  const Time began = now();
+  EXPECT_EQ(heartbeat("w").value().reply.data, "rm4 2");
+  EXPECT_LT(now() - began, 10ms);
 }
 
 TEST_F(TimerRules, Q8_a_client_speaks_only_for_itself) {

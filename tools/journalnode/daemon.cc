@@ -131,7 +131,8 @@ class Daemon {
       return fail(ErrorCode::kInvalidArgument, "TLS ends only at a restart");
     const PeerRoles roles = roles_of(read.config.node);
     if (roles == roles_) return ok();
-    TRY(node_->set_names(roles.writers, roles.readers, roles.admins));
+    const EmbeddedNodeOptions& lists = read.config.node;
+    TRY(node_->set_names(lists.writers, lists.readers, lists.admins));
     roles_ = roles;
     log_(LogLevel::kInfo, "the changed lists of names are in use");
     return ok();

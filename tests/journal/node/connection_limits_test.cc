@@ -33,7 +33,7 @@ class ConnectionLimitsTest : public ::testing::Test {
     auto connection = std::make_unique<Connection>();
     auto pipe = kj::newTwoWayPipe();
     connection->far = kj::mv(pipe.ends[1]);
-    connection->near = limits_.admit(kj::mv(pipe.ends[0]), peer, standing);
+    connection->near = port_->admit(kj::mv(pipe.ends[0]), peer, standing);
     if (connection->near.get() == nullptr) return nullptr;
     read(*connection);
     return connection;
@@ -51,6 +51,10 @@ class ConnectionLimitsTest : public ::testing::Test {
 
   SimWorld world_;
   ConnectionLimits limits_{world_.clock(), 8};
+  DescriptorPool pool_{.most = 12};
+  ConnectionLimits one_{world_.clock(), 8, &pool_, 0};
+  ConnectionLimits other_{world_.clock(), 8, &pool_, 1};
+  ConnectionLimits* port_ = &limits_;
 };
 
 TEST_F(ConnectionLimitsTest, one_that_never_spoke_makes_room_first_and_the_oldest_of_those) {
@@ -96,6 +100,33 @@ TEST_F(ConnectionLimitsTest, readers_leave_a_quarter_to_writers_and_members) {
   for (const Held& reader : readers) speak(*reader);
   EXPECT_EQ(connect("reader", Standing::kReader), nullptr);
   EXPECT_NE(connect("writer", Standing::kNeeded), nullptr);
+}
+
+TEST_F(ConnectionLimitsTest, U15_a_writer_takes_the_place_of_a_reader_and_never_the_reverse) {
+  port_ = &one_;
+  std::vector<Held> all;
+  for (int i = 0; i < 12; ++i) {
+    all.push_back(connect(std::to_string(i), i < 6 ? Standing::kReader : Standing::kWriter));
+    ASSERT_NE(all.back(), nullptr) << i;
+    speak(*all.back());
+    if (i < 6) continue;
+    EXPECT_TRUE(was_told_to_leave(*all[i - 6]));
+    all[i - 6] = nullptr;
+  }
+  world_.run_for(std::chrono::seconds(10));
+  EXPECT_EQ(connect("reader", Standing::kReader), nullptr);
+}
+
+TEST_F(ConnectionLimitsTest, two_ports_share_their_descriptors_by_need) {
+  std::vector<Held> all;
+  for (ConnectionLimits* port : {&one_, &other_}) {
+    port_ = port;
+    while (Held next = connect("")) speak(*all.emplace_back(std::move(next)));
+  }
+  EXPECT_EQ(one_.open(), 8U);
+  EXPECT_EQ(other_.open(), 3U);
+  all.erase(all.begin(), all.begin() + 8);
+  EXPECT_EQ(other_.most(), 8U);
 }
 
 TEST_F(ConnectionLimitsTest, strangers_take_no_place_of_others) {

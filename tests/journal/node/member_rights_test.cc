@@ -18,6 +18,7 @@ class NamedPeer final : public PeerIdentity {
   explicit NamedPeer(std::string name) : name_(std::move(name)) {}
   ~NamedPeer() noexcept(false) override {}
   bool has_name(const std::string& name) const override { return name == name_; }
+  std::vector<std::string> names() const override { return {name_}; }
 
  private:
   std::string name_;

@@ -11,6 +11,7 @@ class Named final : public PeerIdentity {
  public:
   explicit Named(std::set<std::string> names) : names_(std::move(names)) {}
   bool has_name(const std::string& name) const override { return names_.contains(name); }
+  std::vector<std::string> names() const override { return {names_.begin(), names_.end()}; }
 
  private:
   std::set<std::string> names_;
@@ -45,6 +46,22 @@ TEST(PeerRoles, are_none_for_a_good_certificate_with_no_listed_name) {
 TEST(PeerRoles, without_certificates_are_all_or_nothing) {
   EXPECT_EQ(text(PeerRoles().of(nullptr)), "wra");
   EXPECT_EQ(text(secured().of(nullptr)), "---");
+}
+
+TEST(PeerDomains, give_their_rights_at_a_replica_and_only_the_status_at_a_node) {
+  const PeerRoles roles{true, {"below:Fleet.test"}, {"below:test"}, {"below:fleet.test"}};
+  for (const char* name : {"w.fleet.test", "w.rack.fleet.test"}) {
+    const Named peer({"other", name});
+    EXPECT_EQ(text(roles.of_client(&peer)), "wr-");
+    EXPECT_EQ(roles.of_client(&peer).name, name);
+    EXPECT_EQ(text(roles.of(&peer)), "---");
+    EXPECT_TRUE(roles.of(&peer).any());
+  }
+  for (const char* name :
+       {"fleet.test", "myfleet.test", "w.fleet.test.org", "*.fleet.test", "below:fleet.test"}) {
+    const Named peer({name});
+    EXPECT_FALSE(roles.of_client(&peer).write) << name;
+  }
 }
 
 }  // namespace

@@ -16,10 +16,12 @@
 #include "tools/view/xml_sink.h"
 
 namespace varve::any_data {
+
+using Json = nlohmann::json;
+
 namespace {
 
 using namespace std::chrono_literals;
-using Json = nlohmann::json;
 
 void demand(bool holds, const std::string& or_else) {
   if (!holds) throw std::runtime_error(or_else);

@@ -12,9 +12,10 @@
 #include "varve/capnp.h"
 
 namespace varve::any_data {
-namespace {
 
 using Json = nlohmann::json;
+
+namespace {
 
 template <typename Type>
 ApiCodec codec_of() {

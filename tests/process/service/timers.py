@@ -109,6 +109,10 @@ class Expiries(TimerStage):
 
         eventually(lambda: expect_equal([metrics_of(one)["varve_replica_timers"] for one in HOSTS],
                                         [1, 1, 1], "the timers"))
+        # An older copy of the metrics has one timer too.
+        eventually(lambda: expect_equal(
+            metrics_of(leader)["varve_replica_applied_txid"] >= max(kept, expiry["txid"]), True,
+            "the leader's metrics are new"))
         metrics = metrics_of(leader)
         if metrics["varve_replica_epoch"] == expiry["epoch"]:  # each term counts from zero
             self.assertEqual(metrics["varve_replica_expired_timers_total"], 1)

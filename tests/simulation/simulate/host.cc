@@ -185,6 +185,7 @@ Task<Result<void>> Host::open() {
   };
   ReplicaParts parts{launch.options, launch.roles,     stage().site->url(), images(),
                      life_->queue,   life_->published, *launch.state,       events};
+  parts.host.http = &http;
   parts.query_workers = &life_->query_workers.emplace(stage(), seams().clock);
   CO_ASSIGN_OR_RETURN(life_->started, co_await start_standby(seams(), parts));
   if (!launch.options.backup.empty()) begin_backup();

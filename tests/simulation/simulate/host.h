@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "library/query/query_inbox.h"
+#include "library/state/port_load.h"
 #include "tests/simulation/simulate/process.h"
 #include "tests/simulation/simulate/tally.h"
 #include "varve/replica.h"
@@ -94,6 +95,8 @@ class Host final : public Sender {
   bool is_closed() const;
 
   void let_standby_block(bool blocks);
+
+  SharedWithHttp http{.descriptors = {.most = 100'000}};  // the seed plays that port
 
  private:
   struct Life;

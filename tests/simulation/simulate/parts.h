@@ -93,6 +93,8 @@ void watchers_have_the_newest_answer(Stage& stage);
 // workers.cc
 void send_heartbeats(Stage& stage);
 void due_timers_expire(Stage& stage);
+bool turn_callers_away(Stage& stage);
+bool apply_slowly(Stage& stage);
 
 // checkers.cc
 void check_each_tick(Stage& stage);

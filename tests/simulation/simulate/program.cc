@@ -53,6 +53,8 @@ Reply Program::apply(TxId txid, Bytes transaction) {
   if (build_ == Build::kFirst && static_cast<Fitness>(text.front()) == Fitness::kNew)
     stage_.judge.broken(
         fmt::format("{} applies txid {}, whose operation it lacks", host_.name(), txid.value));
+  if (stage_.programs.apply_time.count() > 0)
+    host_.machine().compute_for(stage_.programs.apply_time);
   Reply reply = Tally::apply(txid, as_bytes(text));
   if (roster_) roster_->after_transaction(mark());
   const std::pair rules(version(), steps());

@@ -42,6 +42,8 @@ struct Programs {
   std::set<std::string> poisoned;  // hosts
   std::set<std::string> dead;      // these have died in apply() since the last tick
 
+  std::chrono::nanoseconds apply_time{0};
+
   // The version and the steps of upgrade(), by the hash of the state after a transaction.
   std::map<std::uint64_t, std::pair<std::uint32_t, std::uint64_t>> rules;
 };

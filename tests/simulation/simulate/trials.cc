@@ -652,6 +652,8 @@ constexpr auto kTrials = std::to_array<Event>({
     {"leader-loses-many-packets", 8, kThreeNodes, lose_many_packets_of_the_leader},
     {"hundred-clients", 2, kThreeNodes, serve_a_crowd, "clients"},
     {"clients-dial-at-once", 2, kThreeNodes, dial_all_at_once, "clients"},
+    {"callers-turned-away", 8, kThreeNodes, turn_callers_away, "workers"},
+    {"slow-apply", 4, kThreeNodes, apply_slowly},
     {"idle-leader-loses-large-packets", 4, kThreeNodes, lose_large_packets_of_an_idle_leader},
     {"no-name-server", 6, kThreeNodes, go_on_without_a_name_server},
     {"files-vanish", 4, 0, lose_files_under_processes},

@@ -6,6 +6,7 @@
 #include <memory>
 
 #include "library/state/timer_set.h"
+#include "tests/simulation/simulate/faults.h"
 #include "tests/simulation/simulate/stage.h"
 
 namespace varve::sim {
@@ -118,6 +119,42 @@ void due_timers_expire(Stage& stage) {
            timer_keys(stage.leader(), "deadlines").empty();
   });
   stage.writes = wrote;
+}
+
+// A standby refuses the workers for three times their lease. Without forwarding it has no callers,
+// and the leader refuses them.
+bool turn_callers_away(Stage& stage) {
+  if (!stage.has("workers")) return false;
+  Host* refuser = stage.leader();
+  for (Host* host : stage.hosts())
+    if (!host->leads() && host->may_submit()) refuser = host;
+  stage.count(refuser->leads() ? "refusals at a leader" : "refusals at a standby");
+  const auto refuse_for = [&](Time time) {
+    for (const Time end = stage.now() + time; stage.now() < end; stage.pass(500ms))
+      refuser->http.load.turn_away();
+  };
+  refuse_for(8s + stage.busy_time());  // the standby may have to replace a dead connection
+  const std::vector<std::string> leases = timer_keys(stage.leader(), "leases");
+  refuse_for(3 * kWorkerLease);
+  for (const std::string& key : leases)
+    demand(!story_of(stage, key).expired_at,
+           "the lease " + key + " ends while callers are refused");
+  return true;
+}
+
+// A slice of 32 such transactions would outlast the election timeout.
+bool apply_slowly(Stage& stage) {
+  const std::uint64_t reigns = stage.history.reigns();
+  const bool wrote = std::exchange(stage.writes, false);
+  Host& leader = *stage.leader();
+  stage.programs.apply_time = leader.status().lease / 25;
+  const auto left = std::make_shared<int>(64);
+  for (int i = *left; i > 0; --i) leader.submit(Fitness::kFit, 0, [left] { --*left; });
+  stage.until([&left] { return *left == 0; }, 100 * stage.programs.apply_time);
+  stage.pass(2 * std::exchange(stage.programs.apply_time, {}));
+  stage.writes = wrote;
+  demand(stage.history.reigns() == reigns, "a slow apply() causes an election");
+  return true;
 }
 
 }  // namespace varve::sim

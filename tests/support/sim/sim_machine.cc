@@ -88,6 +88,14 @@ void SimMachine::block(bool blocked) {
   blocked_ = true;
 }
 
+void SimMachine::compute_for(std::chrono::nanoseconds time) {
+  block(true);
+  computing_ = world_.clock()
+                   .after(clock_.spend(time))
+                   .then([this] { block(false); })
+                   .eagerlyEvaluate(nullptr);
+}
+
 void SimMachine::suspend() {
   blocked_ = false;
   clock_.suspend();

@@ -52,6 +52,8 @@ class SimMachine {
 
   void suspend();
   void resume();
+  // The current event takes this long. Meanwhile no timer fires, and no byte passes.
+  void compute_for(std::chrono::nanoseconds time);
 
  private:
   void follow_disk();
@@ -69,6 +71,7 @@ class SimMachine {
   KnownAddresses::LookUp look_up_;  // empty: names need no look-up
   bool off_ = false;
   bool blocked_ = false;  // it is suspended only for a write on its loop
+  kj::Promise<void> computing_ = nullptr;
   Tasks tasks_;
 };
 

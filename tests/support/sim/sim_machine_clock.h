@@ -2,6 +2,8 @@
 // world's, and its timers may fire late.
 #pragma once
 
+#include <algorithm>
+
 #include "base/clock.h"
 #include "tests/support/sim/sim_clock.h"
 
@@ -11,7 +13,9 @@ class SimMachineClock final : public Clock {
  public:
   SimMachineClock(SimClock& world, std::chrono::nanoseconds start) : world_(world), start_(start) {}
 
-  std::chrono::nanoseconds now() const override { return start_ + passed(); }
+  std::chrono::nanoseconds now() const override {
+    return start_ + std::max(passed(), spent_until_);
+  }
   std::uint64_t wall_us() const override;
   kj::Promise<void> after(std::chrono::nanoseconds delay) override;
 
@@ -22,6 +26,12 @@ class SimMachineClock final : public Clock {
   void set_timers_late(std::chrono::nanoseconds late) { timers_late_ = late; }
   // As if it had started so much earlier. Precondition: no timer runs.
   void jump(std::chrono::nanoseconds by) { start_ += by; }
+  // The clock goes ahead within one event, and then stands until the world has caught up. Returns
+  // how far it is ahead.
+  std::chrono::nanoseconds spend(std::chrono::nanoseconds time) {
+    spent_until_ = std::max(passed(), spent_until_) + time;
+    return spent_until_ - passed();
+  }
   void jump_wall(std::chrono::microseconds by) { wall_offset_ += by; }
   // As when the process is stopped: time goes on, and timers that are due wait for resume().
   void suspend();
@@ -35,6 +45,7 @@ class SimMachineClock final : public Clock {
 
   SimClock& world_;
   std::chrono::nanoseconds start_;
+  std::chrono::nanoseconds spent_until_{0};
   std::int64_t rate_ppm_ = 0;
   std::chrono::nanoseconds rate_since_{0};  // of the world's clock
   std::chrono::nanoseconds passed_then_{0};

@@ -28,6 +28,7 @@ class SimPeerName final : public PeerIdentity {
  public:
   explicit SimPeerName(std::string host) : host_(std::move(host)) {}
   bool has_name(const std::string& name) const override { return name == host_; }
+  std::vector<std::string> names() const override { return {host_}; }
 
  private:
   const std::string host_;

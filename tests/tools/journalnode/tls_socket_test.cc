@@ -10,6 +10,7 @@
 #include "base/real/tls_network.h"
 #include "base/real/tls_stream.h"
 #include "base/whole_file.h"
+#include "tests/support/sim/sim_world.h"
 #include "tests/tools/journalnode/certificates.h"
 
 namespace varve {
@@ -62,7 +63,7 @@ class TlsHandshakes : public ::testing::Test {
     return loop_.run_until(listener_->accept()).stream;
   }
   kj::Promise<std::string> accept(kj::Own<kj::AsyncIoStream> stream) {
-    const auto turn = [this] { return clients_.take(); };
+    const auto turn = [this] { return clients_.take(std::chrono::minutes(1)); };
     return accept_tls(*context_, kj::mv(stream), {.threads = &thread_, .turn_of_client = turn})
         .then([](Accepted&&) { return std::string("done"); },
               [](kj::Exception&& cause) { return cause_of(cause); })
@@ -79,7 +80,7 @@ class TlsHandshakes : public ::testing::Test {
   LoopMailbox& loop_ = real_.mailbox();
   Network& network_ = real_.seams().network;
   ThreadPool thread_{loop_, {.name = "test-"}};
-  Turns clients_;
+  HandshakeLine clients_{real_.seams().clock};
   kj::Own<Listener> listener_ = loop_.run_until(network_.listen("127.0.0.1:0"));
   std::vector<kj::Promise<kj::Own<kj::AsyncIoStream>>> connecting_;
 };
@@ -99,12 +100,30 @@ TEST_F(TlsHandshakes, run_on_their_thread_and_not_for_a_closed_connection) {
 }
 
 TEST_F(TlsHandshakes, of_members_pass_those_of_clients) {
-  Turns::Turn of_another_client = clients_.take_now();
+  std::array<HandshakeLine::Turn, 4> of_others;
+  for (auto& turn : of_others)
+    turn = loop_.run_until(kj::Promise<HandshakeLine::Turn>(clients_.take({})));
   kj::Promise<std::string> client = accept(begin_handshake(true));
   EXPECT_EQ(loop_.run_until(accept(begin_handshake(false))), "done");
   EXPECT_TRUE(waits(client));
-  of_another_client.end();
+  of_others[0] = nullptr;
   EXPECT_EQ(loop_.run_until(kj::mv(client)), "done");
+}
+
+TEST(HandshakeLine, R107_serves_the_newest_of_a_long_line_and_counts_those_that_it_drops) {
+  using namespace std::chrono_literals;
+  SimWorld world;
+  HandshakeLine line(world.clock());
+  std::vector<kj::Promise<HandshakeLine::Turn>> turns;
+  while (turns.size() < 7) turns.push_back(line.take(2s));
+  turns[0] = nullptr;
+  EXPECT_TRUE(turns[4].poll(world.scope()));
+  world.run_for(1s);
+  EXPECT_EQ(line.load().oldest_age, 1s);
+  turns[1] = nullptr;
+  EXPECT_TRUE(turns[6].poll(world.scope()));
+  EXPECT_EQ(world.wait(kj::mv(turns[5])), nullptr);
+  EXPECT_EQ(line.load().turned_away, 1U);
 }
 
 }  // namespace
