@@ -66,20 +66,22 @@ Result<std::string> signed_certificate(CertificatePlan plan, X509* issuer, EVP_P
   return to_pem([&](BIO* bio) { return ::PEM_write_bio_X509(bio, made.get()); });
 }
 
-}  // namespace
-
-Result<std::string> make_private_key() {
-  const Ssl<EVP_PKEY> key(::EVP_PKEY_Q_keygen(nullptr, nullptr, "EC", "P-256"));
+// A key on the curve P-256. Its text is not encrypted.
+Result<Ssl<EVP_PKEY>> make_private_key(std::string& text) {
+  Ssl<EVP_PKEY> key(::EVP_PKEY_Q_keygen(nullptr, nullptr, "EC", "P-256"));
   if (key == nullptr) return fail(ssl_error("making a key"));
-  return to_pem([&](BIO* bio) {
+  const auto write = [&](BIO* bio) {
     return ::PEM_write_bio_PrivateKey(bio, key.get(), nullptr, nullptr, 0, nullptr, nullptr);
-  });
+  };
+  ASSIGN_OR_RETURN(text, to_pem(write));
+  return key;
 }
+
+}  // namespace
 
 Result<Authority> make_authority(std::int64_t now_s) {
   Authority authority;
-  ASSIGN_OR_RETURN(authority.key, make_private_key());
-  ASSIGN_OR_RETURN(const auto key, from_pem(authority.key, ::PEM_read_bio_PrivateKey, "a new key"));
+  ASSIGN_OR_RETURN(const auto key, make_private_key(authority.key));
   const CertificatePlan plan{fmt::format("Varve authority {}", now_s),
                              key.get(),
                              now_s - kBackdatedS,
@@ -140,16 +142,15 @@ std::string without_certificate(std::string authorities, const std::string& cert
   return authorities;
 }
 
-Result<IssuedCertificate> issue_certificate(const Authority& authority,
+namespace {
+
+Result<IssuedCertificate> issue_certificate(const std::shared_ptr<X509>& issuer,
+                                            const std::shared_ptr<EVP_PKEY>& issuer_key,
                                             const CertificateOrder& order, std::int64_t now_s) {
-  ASSIGN_OR_RETURN(const std::string signing, signing_certificate(authority));
-  ASSIGN_OR_RETURN(const auto issuer,
-                   from_pem(signing, ::PEM_read_bio_X509, "the authority's certificate"));
-  ASSIGN_OR_RETURN(const auto issuer_key,
-                   from_pem(authority.key, ::PEM_read_bio_PrivateKey, "the authority's key"));
-  ASSIGN_OR_RETURN(const auto key,
-                   from_pem(order.key, ::PEM_read_bio_PrivateKey, "the key of " + order.name));
   IssuedCertificate issued;
+  ASSIGN_OR_RETURN(const auto key, !order.key ? make_private_key(issued.new_key)
+                                              : from_pem(*order.key, ::PEM_read_bio_PrivateKey,
+                                                         "the key of " + order.name));
   issued.names = {order.name};
   issued.end_s = std::min<std::int64_t>(now_s + order.valid_for.count(),
                                         seconds_of(::X509_get0_notAfter(issuer.get())));
@@ -168,6 +169,17 @@ Result<IssuedCertificate> issue_certificate(const Authority& authority,
         "DNS:" + order.name + (order.balancer.empty() ? "" : ",DNS:" + order.balancer)}}};
   ASSIGN_OR_RETURN(issued.text, signed_certificate(plan, issuer.get(), issuer_key.get()));
   return issued;
+}
+
+}  // namespace
+
+Result<Issuer> issuer_of(const Authority& authority) {
+  ASSIGN_OR_RETURN(const std::string signing, signing_certificate(authority));
+  ASSIGN_OR_RETURN(const std::shared_ptr<X509> issuer,
+                   from_pem(signing, ::PEM_read_bio_X509, "the authority's certificate"));
+  ASSIGN_OR_RETURN(const std::shared_ptr<EVP_PKEY> key,
+                   from_pem(authority.key, ::PEM_read_bio_PrivateKey, "the authority's key"));
+  return Issuer(std::bind_front(issue_certificate, issuer, key));
 }
 
 }  // namespace varve

@@ -3,6 +3,8 @@
 
 #include <chrono>
 #include <cstdint>
+#include <functional>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -16,9 +18,9 @@ struct Authority {
 };
 
 struct CertificateOrder {
-  std::string name;     // its DNS name
-  std::string key;      // its private key
-  bool serves = false;  // it is for a server too, and not only for a client
+  std::string name;                // its DNS name
+  std::optional<std::string> key;  // its private key; nullopt: a new one
+  bool serves = false;             // it is for a server too, and not only for a client
   std::chrono::seconds valid_for{0};
   std::string balancer{};  // a second DNS name; empty: none
 };
@@ -27,10 +29,8 @@ struct IssuedCertificate {
   std::string text;
   std::int64_t end_s = 0;  // since 1970
   std::vector<std::string> names;
+  std::string new_key{};  // if the order had none
 };
-
-// A key on the curve P-256, not encrypted.
-Result<std::string> make_private_key();
 
 // The authority signs only end certificates. It is valid for 20 years.
 Result<Authority> make_authority(std::int64_t now_s);
@@ -48,7 +48,9 @@ std::string without_certificate(std::string authorities, const std::string& cert
 // The certificate begins an hour before `now_s`, for clocks that are behind, and ends with its
 // authority at the latest.
 // Errors: kInvalidArgument when a text is damaged, or the authority has ended or has another key.
-Result<IssuedCertificate> issue_certificate(const Authority& authority,
-                                            const CertificateOrder& order, std::int64_t now_s);
+using Issuer =
+    std::function<Result<IssuedCertificate>(const CertificateOrder&, std::int64_t now_s)>;
+// It reads the authority once, which takes longer than a certificate.
+Result<Issuer> issuer_of(const Authority& authority);
 
 }  // namespace varve

@@ -9,6 +9,7 @@
 #include <system_error>
 
 #include "base/os_error.h"
+#include "base/real/openssl.h"
 #include "base/result.h"
 #include "library/config/config_file.h"
 #include "library/config/profile.h"
@@ -27,7 +28,8 @@ std::filesystem::path without_last_slash(const std::filesystem::path& path) {
 
 std::string only_certificates(const std::string& authorities) {
   std::string text;
-  for (const IssuedCertificate& one : read_certificates(authorities)) text += one.text;
+  for (const std::string& block : pem_blocks(authorities))
+    if (block.find("BEGIN CERTIFICATE") != std::string::npos) text += block;
   return text;
 }
 

@@ -25,6 +25,7 @@
 #include <cstdint>
 #include <filesystem>
 #include <functional>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -58,8 +59,9 @@ struct ClusterOrder {
   bool may_read = false;
   bool may_write = false;
   AuthorityStage stage = AuthorityStage::kTrust;
-  bool new_keys = false;  // with the new authority
-  std::string balancer;   // as typed; empty: as the folder has it
+  bool new_keys = false;              // with the new authority
+  std::string balancer;               // as typed; empty: as the folder has it
+  std::optional<std::string> domain;  // that gets the rights in place of the clients
 };
 
 struct ClusterFiles {
@@ -115,6 +117,7 @@ class ClusterFolder {
   const Path home;
   kj::AutoCloseFd locked;  // it outlives the drafts
   Authority authority;
+  std::map<std::string, Result<Issuer>> issuers;  // by the key
   std::string balancer;  // a name in the certificate of each host; empty: none
   std::vector<IssuedCertificate> issued;
   std::vector<HostPort> hosts;

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <filesystem>
 #include <map>
+#include <set>
 #include <system_error>
 
 #include "base/real/certificates.h"
@@ -43,10 +44,11 @@ Result<std::map<std::string, std::string>> signing_keys(const ClusterFolder& fol
 // Returns the new text of the operator's authorities.pem.
 Result<std::string> write_lists(ClusterFolder& folder, const std::vector<std::string>& revoked) {
   std::string older;  // a killed command may have changed only some of the files
+  std::set<std::string> seen;
   for (const std::string& name : folder.all_names()) {
     ASSIGN_OR_RETURN(const std::string text,
                      contents_of(folder.folder_of(name) / kAuthoritiesFile));
-    older += text;
+    if (seen.insert(text).second) older += text;
   }
   ASSIGN_OR_RETURN(const auto keys, signing_keys(folder));
   std::map<std::string, std::string> lists;  // by the signer's certificate
@@ -54,33 +56,41 @@ Result<std::string> write_lists(ClusterFolder& folder, const std::vector<std::st
     ASSIGN_OR_RETURN(lists[signer],
                      make_revocation_list({signer, key}, older, revoked, folder.order.now_s));
   }
-  const auto with_lists = [&lists](std::string text) {
+  std::map<std::string, std::string> edited;  // most files are equal
+  const auto with_lists = [&](const std::string& text) {
+    const auto [known, is_new] = edited.try_emplace(text, text);
     for (const auto& [signer, list] : lists)
-      if (!list.empty()) text = with_revocation_list(text, signer, list);
-    return text;
+      if (is_new && !list.empty())
+        known->second = with_revocation_list(known->second, signer, list);
+    return known->second;
   };
   for (const std::string& name : folder.all_names()) TRY(folder.edit_authorities(name, with_lists));
   return with_lists(folder.authority.certificate);
 }
 
-Result<std::string> issue_for(ClusterFolder& folder, const std::string& name,
-                              const std::string& key) {
+Result<IssuedCertificate> issue_for(ClusterFolder& folder, const std::string& name,
+                                    const std::optional<std::string>& key) {
   const CertificateOrder wanted{name, key, folder.is_host(name), folder.order.valid_for,
                                 folder.is_host(name) ? folder.balancer : ""};
-  const auto issued = issue_certificate(folder.authority, wanted, folder.order.now_s);
+  if (!folder.issuers.contains(folder.authority.key))
+    folder.issuers.emplace(folder.authority.key, issuer_of(folder.authority));
+  auto issued = folder.issuers.at(folder.authority.key).and_then([&](const Issuer& issue) {
+    return issue(wanted, folder.order.now_s);
+  });
   if (!issued) return fail(issued.error().within(folder.home.string()));
   folder.done.end_s = issued->end_s;
   folder.issued.push_back(*issued);
-  return issued->text;
+  return issued;
 }
 
 // Each name once. It notes the hosts and the clients among them in the result of the command.
 Result<std::vector<std::string>> choose_names(ClusterFolder& folder,
                                               const std::vector<std::string>& words) {
   std::vector<std::string> names;
+  const std::vector<std::string> all = folder.all_names();
   for (const std::string& typed : words) {
     const std::string name = plain_host_name(typed);
-    if (std::ranges::count(folder.all_names(), name) == 0) return fail(folder.unknown_name(typed));
+    if (std::ranges::count(all, name) == 0) return fail(folder.unknown_name(typed));
     if (std::ranges::count(names, name) > 0) continue;
     names.push_back(name);
     const auto host = std::ranges::find(folder.hosts, name, &HostPort::host);
@@ -93,17 +103,15 @@ Result<std::vector<std::string>> choose_names(ClusterFolder& folder,
 }  // namespace
 
 Result<void> write_first_key(ClusterFolder& folder, const std::string& name) {
-  ASSIGN_OR_RETURN(const std::string key, make_private_key());
-  ASSIGN_OR_RETURN(const std::string certificate, issue_for(folder, name, key));
-  TRY(folder.drafts.file(folder.file_of(name, ".key"), key));
-  return folder.drafts.file(folder.file_of(name, ".pem"), certificate);
+  ASSIGN_OR_RETURN(const IssuedCertificate made, issue_for(folder, name, std::nullopt));
+  TRY(folder.drafts.file(folder.file_of(name, ".key"), made.new_key));
+  return folder.drafts.file(folder.file_of(name, ".pem"), made.text);
 }
 
 Result<void> replace_key(ClusterFolder& folder, const std::string& name) {
-  ASSIGN_OR_RETURN(const std::string key, make_private_key());
-  ASSIGN_OR_RETURN(const std::string certificate, issue_for(folder, name, key));
-  TRY(folder.drafts.replacement(folder.file_of(name, ".key"), key));
-  return folder.drafts.replacement(folder.file_of(name, ".pem"), certificate, Drafts::Old::kKept);
+  ASSIGN_OR_RETURN(const IssuedCertificate made, issue_for(folder, name, std::nullopt));
+  TRY(folder.drafts.replacement(folder.file_of(name, ".key"), made.new_key));
+  return folder.drafts.replacement(folder.file_of(name, ".pem"), made.text, Drafts::Old::kKept);
 }
 
 // A revoked key may have come back with a backup. A new certificate would let it in again.
@@ -116,8 +124,8 @@ Result<void> renew_certificate(ClusterFolder& folder, const std::string& name) {
       return fail(ErrorCode::kRefused,
                   fmt::format("{} is revoked; `varve cluster revoke {}` issues a new key",
                               folder.file_of(name, ".key").string(), name));
-  ASSIGN_OR_RETURN(const std::string certificate, issue_for(folder, name, key));
-  return folder.drafts.replacement(folder.file_of(name, ".pem"), certificate, Drafts::Old::kKept);
+  ASSIGN_OR_RETURN(const IssuedCertificate made, issue_for(folder, name, key));
+  return folder.drafts.replacement(folder.file_of(name, ".pem"), made.text, Drafts::Old::kKept);
 }
 
 Result<std::vector<std::string>> certificates_of(const ClusterFolder& folder,

@@ -38,7 +38,7 @@ Result<void> spread_change(ClusterFolder& folder) {
     }));
   }
   for (const std::string& name : folder.all_names()) {
-    if (folder.is_host(name)) continue;
+    if (folder.is_host(name) || folder.order.domain) continue;
     const std::filesystem::path path = folder.folder_of(name) / kProfileFile;
     ASSIGN_OR_RETURN(const Profile profile, read_profile(path));
     const std::string address = changed_address(profile.journal, folder.done.change);
@@ -129,6 +129,36 @@ Result<void> write_host(ClusterFolder& folder, const HostPort& host, const AllOp
   return check_host(folder, host, place);
 }
 
+// The lists get the domain in place of the clients, and stay as they are if they have it.
+Result<void> grant_to_domain(ClusterFolder& folder, const std::string& typed) {
+  ASSIGN_OR_RETURN(const std::vector<std::string> domain, typed_names({typed}));
+  const std::vector<std::string> entry{kBelow + domain.front()};
+  for (const std::string& name : folder.done.clients)
+    if (!name.ends_with("." + domain.front()))
+      return fail(ErrorCode::kInvalidArgument,
+                  fmt::format("name \"{0}\": expected one below {1}, such as {0}.{1}", name,
+                              domain.front()));
+  PeerChange& change = folder.done.change;
+  std::erase_if(change.removed, [&](const std::string& name) { return !folder.is_client(name); });
+  if (!change.readers.empty()) change.readers = entry;
+  if (!change.writers.empty()) change.writers = entry;
+  folder.done.others.clear();
+  for (const HostPort& host : folder.hosts) {
+    const std::filesystem::path path = folder.home / host.host / kConfigFile;
+    ASSIGN_OR_RETURN(const AllOptions config, read_host_config(path));
+    const auto has = [&](const auto& list) { return std::ranges::count(list, entry.front()) > 0; };
+    if ((has(config.replica.readers) && change.readers.empty()) ||
+        (has(config.replica.writers) && change.writers.empty()))
+      return fail(ErrorCode::kInvalidArgument,
+                  fmt::format("{} gives all names below {} a further right; name that too, or "
+                              "choose another domain",
+                              path.string(), domain.front()));
+    ASSIGN_OR_RETURN(const std::string text, contents_of(path));
+    if (changed_config_text(text, path, change) != text) folder.done.others.push_back(host);
+  }
+  return ok();
+}
+
 // Takes the name out of the folder's hosts or clients. Its own folder may be gone.
 Result<void> mark_as_removed(ClusterFolder& folder, const std::string& name) {
   const std::filesystem::path place = folder.home / name;
@@ -217,10 +247,11 @@ Result<ClusterFiles> add_cluster_clients(const ClusterOrder& order) {
   for (const std::string& name : folder.done.clients)
     if (folder.is_host(name))
       return fail(wrong_host(name, "a client cannot have the name of a host"));
+  if (order.domain) TRY(grant_to_domain(folder, *order.domain));
   TRY(spread_change(folder));
   for (const std::string& name : folder.done.clients)
     if (!folder.is_client(name)) TRY(write_client(folder, name));
-  if (!order.may_read)
+  if (!order.may_read && !order.domain)
     folder.done.warnings.emplace_back(
         "a client finds the replicas at the nodes, so it can read the log there, though it "
         "cannot query");
@@ -250,9 +281,9 @@ Result<ClusterFiles> remove_from_cluster(const ClusterOrder& order) {
 
 Result<bool> edit_config(const ConfigOrder& order) {
   PeerChange change;
-  ASSIGN_OR_RETURN(change.removed, typed_names(order.removed));
-  ASSIGN_OR_RETURN(change.readers, typed_names(order.readers));
-  ASSIGN_OR_RETURN(change.writers, typed_names(order.writers));
+  ASSIGN_OR_RETURN(change.removed, typed_names(order.removed, true));
+  ASSIGN_OR_RETURN(change.readers, typed_names(order.readers, true));
+  ASSIGN_OR_RETURN(change.writers, typed_names(order.writers, true));
   TRY(add_typed_hosts(order.hosts, change.hosts));
   ASSIGN_OR_RETURN(const std::string text, read_config_text(order.file));
   ASSIGN_OR_RETURN(const std::string edited, changed_config_text(text, order.file, change));

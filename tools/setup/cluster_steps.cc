@@ -187,7 +187,13 @@ NextSteps steps_after_add(const ClusterOrder& order, const ClusterFiles& files) 
 NextSteps steps_after_client(const ClusterOrder& order, const ClusterFiles& files) {
   StepList steps(order, files);
   steps.edit_on_hosts();
-  steps.wait_for_names();
+  if (!files.others.empty()) steps.wait_for_names();
+  if (order.domain) {
+    steps.say("Give each client the folder with its name. Its profile works from any place:");
+    steps.run("varve ha wait-active --profile " +
+              steps.path(files.clients.at(0) + "/profile.toml"));
+    return steps.take();
+  }
   for (const std::string& name : files.clients) {
     steps.say(fmt::format("Give {} the folder {}. Its profile works from any place:", name,
                           steps.path(name)));

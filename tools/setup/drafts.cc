@@ -10,6 +10,7 @@
 #include <cerrno>
 #include <cstdio>
 #include <ranges>
+#include <utility>
 
 #include "base/os_error.h"
 #include "base/result.h"
@@ -81,13 +82,13 @@ Result<void> Drafts::folder(const Path& path, int depth) {
   } else {
     return fail(os_error(errno, "creating " + path.string()));
   }
-  if (std::ranges::count(folders_, path.parent_path()) == 0) {
+  if (!folders_.contains(path.parent_path())) {
     std::error_code failed;
     if (!std::filesystem::exists(mark, failed)) TRY(write(mark, "", {}));
-    TRY(sync_folder_of(mark));
-    folders_.push_back(path);
+    TRY(sync_name(mark));
+    folders_.insert(path);
   }
-  return sync_folder_of(path);
+  return sync_name(path);
 }
 
 Result<void> Drafts::file(const Path& path, std::string_view text) {
@@ -100,7 +101,7 @@ Result<void> Drafts::file(const Path& path, std::string_view text) {
     return fail(os_error(errno, "creating " + path.string()));
   made_.push_back(path);
   files_.push_back(path);
-  return sync_folder_of(path);
+  return sync_name(path);
 }
 
 Result<void> Drafts::replacement(const Path& path, std::string_view text, Old old) {
@@ -114,18 +115,21 @@ Result<void> Drafts::replacement(const Path& path, std::string_view text, Old ol
 }
 
 Result<std::vector<std::string>> Drafts::keep() {
+  TRY(sync_deferred());
   for (const Replacement& next : replacements_) {
     if (next.old == Old::kKept) TRY(keep_old_file(next.target));
     if (std::rename(next.draft.c_str(), next.target.c_str()) != 0)
       return fail(os_error(errno, "replacing " + next.named.string()));
-    TRY(sync_folder_of(next.target));
+    TRY(sync_name(next.target));
     files_.push_back(next.named);
   }
+  TRY(sync_deferred());
   for (const Path& folder : folders_) {
     const Path mark = folder / kUnfinishedFile;
     if (::unlink(mark.c_str()) != 0) return fail(os_error(errno, "removing " + mark.string()));
-    TRY(sync_folder_of(mark));
+    TRY(sync_name(mark));
   }
+  TRY(sync_deferred());
   folders_.clear();
   made_.clear();
   replacements_.clear();
@@ -142,7 +146,28 @@ Result<void> Drafts::write(const Path& path, std::string_view text, const Path& 
     text.remove_prefix(static_cast<std::size_t>(count));
   }
   if (!original.empty()) TRY(copy_file_access(original, path));
-  if (::fsync(file.get()) != 0) return fail(os_error(errno, "syncing " + path.string()));
+  if (!defers_sync_of(path.parent_path()) && ::fsync(file.get()) != 0)
+    return fail(os_error(errno, "syncing " + path.string()));
+  return ok();
+}
+
+bool Drafts::defers_sync_of(const Path& folder) {
+  struct stat about {};
+  if (++syncs_ <= 500 || ::stat(folder.c_str(), &about) != 0) return false;
+  deferred_.try_emplace(about.st_dev, folder);
+  return true;
+}
+
+Result<void> Drafts::sync_name(const Path& path) {
+  return defers_sync_of(path.parent_path()) ? ok() : sync_folder_of(path);
+}
+
+Result<void> Drafts::sync_deferred() {
+  for (const auto& [device, folder] : std::exchange(deferred_, {})) {
+    const kj::AutoCloseFd opened(::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+    if (opened.get() < 0 || ::syncfs(opened.get()) != 0)
+      return fail(os_error(errno, "syncing " + folder.string()));
+  }
   return ok();
 }
 

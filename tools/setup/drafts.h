@@ -6,7 +6,11 @@
 //          again. Each other file is whole, or missing.
 #pragma once
 
+#include <sys/types.h>
+
 #include <filesystem>
+#include <map>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -53,9 +57,15 @@ class Drafts {
   };
 
   Result<void> write(const Path& path, std::string_view text, const Path& original);
+  // After some hundred syncs, keep() syncs whole file systems instead. False: sync it now.
+  bool defers_sync_of(const Path& folder);
+  Result<void> sync_name(const Path& path);
+  Result<void> sync_deferred();
 
   std::vector<Path> made_;
-  std::vector<Path> folders_;  // that have the mark of an unfinished one
+  unsigned syncs_ = 0;
+  std::map<dev_t, Path> deferred_;
+  std::set<Path> folders_;  // that have the mark of an unfinished one
   std::vector<std::string> files_;
   std::vector<Replacement> replacements_;
 };

@@ -4,6 +4,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "base/result.h"
@@ -21,8 +22,16 @@ bool is_among(const std::vector<std::string>& names, const std::string& name) {
   return std::ranges::count(names, plain_host_name(name), plain_host_name) > 0;
 }
 
-void add_name(std::vector<std::string>& list, const std::string& name) {
-  if (!is_among(list, name)) list.push_back(name);
+std::set<std::string> plain_names(const std::vector<std::string>& names) {
+  std::set<std::string> plain;
+  for (const std::string& name : names) plain.insert(plain_host_name(name));
+  return plain;
+}
+
+void add_names(std::vector<std::string>& list, const std::vector<std::string>& names) {
+  std::set<std::string> there = plain_names(list);
+  for (const std::string& name : names)
+    if (there.insert(plain_host_name(name)).second) list.push_back(name);
 }
 
 }  // namespace
@@ -124,22 +133,19 @@ std::string changed_address(const std::string& journal, const PeerChange& change
 
 AllOptions changed_config(AllOptions config, const PeerChange& change) {
   config.engine.journal = changed_address(config.engine.journal, change);
-  const auto is_removed = [&](const std::string& name) { return is_among(change.removed, name); };
+  const std::set<std::string> removed = plain_names(change.removed);
+  const auto is_removed = [&](auto& name) { return removed.contains(plain_host_name(name)); };
   std::erase_if(config.node.admins, is_removed);
   for (auto* list : {&config.node.writers, &config.node.readers, &config.replica.writers,
                      &config.replica.readers}) {
     std::erase_if(*list, is_removed);
-    for (const HostPort& host : change.hosts) add_name(*list, host.host);
+    for (const HostPort& host : change.hosts) add_names(*list, {host.host});
   }
   // A client asks the nodes where the replicas are.
-  for (const std::string& name : change.readers) {
-    add_name(config.node.readers, name);
-    add_name(config.replica.readers, name);
-  }
-  for (const std::string& name : change.writers) {
-    add_name(config.node.readers, name);
-    add_name(config.replica.writers, name);
-  }
+  add_names(config.node.readers, change.readers);
+  add_names(config.node.readers, change.writers);
+  add_names(config.replica.readers, change.readers);
+  add_names(config.replica.writers, change.writers);
   return config;
 }
 
@@ -166,7 +172,7 @@ Result<std::string> changed_config_text(std::string text, const std::string& pat
     const auto names_in = [key](const AllOptions& config) {
       return std::get<std::vector<std::string>>(find_option(key)->fields.front().get(config));
     };
-    if (std::ranges::is_permutation(names_in(now), names_in(wanted))) continue;
+    if (plain_names(names_in(now)) == plain_names(names_in(wanted))) continue;
     TRY(take(with_names(text, key, names_in(wanted))));
     ASSIGN_OR_RETURN(now, read());
   }

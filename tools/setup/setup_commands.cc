@@ -324,6 +324,10 @@ void add_cluster_commands(CLI::App& app, Command& chosen) {
       ->type_name("");
   client.add_flag("--read", user.may_read, "it may query");
   client.add_flag("--write", user.may_write, "it may submit");
+  client
+      .add_option("--below", user.domain,
+                  "give these rights to all names below this domain; they cannot read the log")
+      ->type_name("DOMAIN");
   add_valid_for(client, user);
 
   CLI::App& remove = *group.add_subcommand(

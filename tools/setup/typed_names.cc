@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <optional>
+#include <set>
 
 #include "base/result.h"
 #include "tools/setup/host_config.h"
@@ -39,16 +40,19 @@ Error wrong_host(const std::string& typed, std::string_view why) {
   return {ErrorCode::kInvalidArgument, fmt::format("host \"{}\": {}", typed, why)};
 }
 
-Result<std::vector<std::string>> typed_names(const std::vector<std::string>& words) {
+Result<std::vector<std::string>> typed_names(const std::vector<std::string>& words,
+                                             bool is_of_rights) {
   std::vector<std::string> names;
+  std::set<std::string> seen;
   for (const std::string& typed : words) {
-    const Result<HostPort> host = typed_host(typed);
+    const std::string prefix = is_of_rights && typed.starts_with(kBelow) ? kBelow : "";
+    const Result<HostPort> host = typed_host(typed.substr(prefix.size()));
     if (!host || host->port != 0)
       return fail(ErrorCode::kInvalidArgument,
                   fmt::format("name \"{}\": expected a DNS name such as billing, without a port, "
                               "and not {}",
                               typed, kOperatorName));
-    if (std::ranges::count(names, host->host) == 0) names.push_back(host->host);
+    if (seen.insert(prefix + host->host).second) names.push_back(prefix + host->host);
   }
   return names;
 }

@@ -17,8 +17,9 @@ inline constexpr char kOperatorName[] = "operator";
 
 Error wrong_host(const std::string& typed, std::string_view why);
 
-// DNS names without ports, each one once.
-Result<std::vector<std::string>> typed_names(const std::vector<std::string>& words);
+// DNS names without ports, each one once. In a list of rights a name may begin with kBelow.
+Result<std::vector<std::string>> typed_names(const std::vector<std::string>& words,
+                                             bool is_of_rights = false);
 // Appends the typed hosts to `all`, each with a port.
 Result<void> add_typed_hosts(const std::vector<std::string>& words, std::vector<HostPort>& all);
 

@@ -181,6 +181,34 @@ class WithSchema(ClusterTest):
         self.refused(self.link("demoted").ask("query", question), 403, "readers")
         self.ok(self.link("lost").ask("query", question))
 
+    def test_a_worker_below_a_domain_needs_no_change_on_the_hosts(self):
+        def varve(*words):
+            return subprocess.run([VARVE, *words], cwd=self.home, capture_output=True,
+                                  timeout=PATIENCE_S).returncode
+
+        name, make = "worker9.fleet", ("cluster", "client", "--write", "--below", "Fleet")
+        self.cluster.varve(*make, "worker8.fleet")
+        for host in HOSTS:
+            eventually(lambda at=host: self.link("worker8.fleet", at).ask("call", {}).status == 200)
+        files = [self.cluster.file_of(host).read_text() for host in HOSTS]
+        self.cluster.varve(*make, name, *(f"w{i}.fleet" for i in range(60)))
+        self.cluster.varve(*make, name)
+        for bad in ((*make, "other"), (*make[:-1], "", name),
+                    (*make[:2], "--read", *make[3:], name)):
+            self.assertEqual(varve(*bad), 2, bad)
+        self.assertEqual([self.cluster.file_of(host).read_text() for host in HOSTS], files)
+        link, profile = self.link(name), ("--profile", f"cluster/{name}/profile.toml")
+        self.ok(link.ask("submit", {"finish": {"worker": name}}))
+        self.refused(link.ask("query", NO_JOB), 403, "readers")
+        printed = self.cluster.varve("call", "--json", *profile, "{}")
+        self.assertEqual(json.loads(printed)["code"], 1)
+        self.assertEqual(varve("ha", "wait-active", *profile), 0)
+        self.assertNotEqual(varve("log", "cat", *profile), 0)
+        self.cluster.varve("cluster", "remove", name)
+        link.socket.settimeout(PATIENCE_S / 2)
+        self.assertTrue(link.ends())
+        self.ok(self.link("w59.fleet").ask("call", {}))
+
     def test_a_bad_body_is_refused_by_its_field(self):
         link = self.link()
         with self.nothing_logged():
