@@ -17,6 +17,9 @@ inline auto user_and_state(Job::Reader job) {
 inline auto worker_if_running(Job::Reader job) {
   return job.getState() == State::RUNNING ? std::optional(job.getWorker()) : std::nullopt;
 }
+inline auto room_of(Worker::Reader worker) {
+  return std::pair(worker.getCores(), worker.getMemoryMib());
+}
 
 varve::Reply page_of(const auto& range) {
   return {.data = varve::make_message<Page>([&](Page::Builder page) {
@@ -35,12 +38,15 @@ class Manager : public varve::RecordState<Operation, Question, Page> {
   varve::RecordIndex<decltype(jobs), &Job::Reader::getState> by_state{jobs};
   varve::RecordIndex<decltype(jobs), user_and_state> by_user{jobs};
   varve::RecordIndex<decltype(jobs), worker_if_running> by_worker{jobs};
+  varve::RecordIndex<decltype(workers), room_of> by_room{workers};
 
   varve::Timers leases{*this, "workers", [this](const std::string& worker) { lose(worker); }};
   varve::Timers cleanups{*this, "jobs", [this](auto& id) { jobs.erase(std::stoull(id)); }};
 
   varve::Calls<Heartbeat, Page> heartbeats{*this, [this](auto& call, auto) { return hear(call); }};
   varve::SubmitterRule<Operation> only_for_oneself{*this, check_name};
+
+  varve::Versions versions() const override { return {.oldest = 1, .newest = 2}; }
 
   varve::Reply apply(varve::TxId /*txid*/, Operation::Reader operation) override {
     if (operation.isRegister()) return enrol(operation.getRegister());
@@ -118,25 +124,43 @@ class Manager : public varve::RecordState<Operation, Question, Page> {
     return {};
   }
 
-  // apply() must be quick, so only the oldest jobs get a try.
+  // apply() must be quick: only the oldest jobs get a try, and none that is like a failed one.
   void place_queued() {
-    for (const Job::Reader job : by_state.equal_to(State::QUEUED).first(1000)) place(job);
+    std::optional<Job::Reader> failed;
+    for (const Job::Reader job : by_state.equal_to(State::QUEUED).first(1000)) {
+      if ((failed && covers(job, *failed)) || place(job)) continue;
+      if (version() > 1 && by_room.all().after({{1, 0}, ""}).empty()) return;  // no core is free
+      failed = job;
+    }
   }
 
-  void place(Job::Reader job) {
-    for (const Worker::Reader worker : workers) {
-      if (worker.getCores() < job.getCores() || worker.getMemoryMib() < job.getMemoryMib())
-        continue;
-      workers.put(worker, [&](Worker::Builder rest) {
-        rest.setCores(worker.getCores() - job.getCores());
-        rest.setMemoryMib(worker.getMemoryMib() - job.getMemoryMib());
-      });
-      return jobs.put(job, [&](Job::Builder placed) {
-        placed.setState(State::RUNNING);
-        placed.setWorker(worker.getName());
-        placed.setAttempt(job.getAttempt() + 1);
-      });
-    }
+  static bool covers(auto room, Job::Reader job) {
+    return room.getCores() >= job.getCores() && room.getMemoryMib() >= job.getMemoryMib();
+  }
+
+  // The fullest worker with room. It takes one look for each number of free cores.
+  std::optional<Worker::Reader> worker_for(Job::Reader job, std::uint32_t cores) const {
+    if (version() == 1)  // old logs must replay as they were written
+      for (const Worker::Reader worker : workers)
+        if (covers(worker, job)) return worker;
+    for (const Worker::Reader worker : by_room.all().after({{cores, job.getMemoryMib()}, ""}))
+      return covers(worker, job) ? worker : worker_for(job, worker.getCores());
+    return std::nullopt;
+  }
+
+  bool place(Job::Reader job) {
+    const auto worker = worker_for(job, job.getCores());
+    if (!worker) return false;
+    workers.put(*worker, [&](Worker::Builder rest) {
+      rest.setCores(worker->getCores() - job.getCores());
+      rest.setMemoryMib(worker->getMemoryMib() - job.getMemoryMib());
+    });
+    jobs.put(job, [&](Job::Builder placed) {
+      placed.setState(State::RUNNING);
+      placed.setWorker(worker->getName());
+      placed.setAttempt(job.getAttempt() + 1);
+    });
+    return true;
   }
 };
 

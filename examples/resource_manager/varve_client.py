@@ -6,6 +6,7 @@ import base64
 import contextlib
 import http.client
 import json
+import random
 import re
 import socket
 import ssl
@@ -94,6 +95,7 @@ class Client:
 
     def post(self, route: str, body: Json, headers: dict[str, str], wait_s: int = 0) -> Json:
         end = time.monotonic() + self.patience_s + wait_s
+        pause_s = 0.1
         while True:
             try:
                 connection = self.connect()
@@ -112,7 +114,9 @@ class Client:
             if time.monotonic() > end:
                 raise TimeoutError(f"{self.servers[0]}: {problem}")
             self.servers.append(self.servers.pop(0))
-            time.sleep(0.1)
+            # A fleet that retries at once, and in step, keeps an overloaded server busy.
+            time.sleep(pause_s * random.uniform(0.5, 1))
+            pause_s = min(1.5 * pause_s, self.attempt_s / 2, 5)
 
     def connect(self) -> http.client.HTTPConnection:
         self.read_revocations()
