@@ -30,6 +30,9 @@ target_link_libraries(peer_etcd_workers
   PRIVATE varve_flags PkgConfig::nghttp2 OpenSSL::SSL Threads::Threads)
 add_executable(peer_http peers/http_posts.cc)
 target_link_libraries(peer_http PRIVATE varve_flags OpenSSL::SSL)
+add_executable(peer_fleet peers/fleet.cc)
+target_link_libraries(peer_fleet PRIVATE varve_flags OpenSSL::SSL fmt::fmt Threads::Threads)
+add_dependencies(peer_fleet fleet_manager)
 find_library(VARVE_ZOOKEEPER zookeeper_mt REQUIRED)
 add_executable(peer_zookeeper peers/zookeeper_sets.cc)
 target_compile_definitions(peer_zookeeper PRIVATE THREADED)  # declares the synchronous calls
@@ -37,4 +40,4 @@ target_link_libraries(peer_zookeeper PRIVATE varve_flags ${VARVE_ZOOKEEPER} Thre
 # The precompiled headers would make them need KJ.
 set_target_properties(
   limit_tls_echo peer_leveldb peer_rocksdb peer_etcd peer_etcd_workers peer_http peer_zookeeper
-  PROPERTIES DISABLE_PRECOMPILE_HEADERS ON)
+  peer_fleet PROPERTIES DISABLE_PRECOMPILE_HEADERS ON)
