@@ -74,10 +74,10 @@ Result<std::string> RequestReader::bytes_of_entry(Element entry) const {
 Result<std::string> RequestReader::bytes_of_fields(const Element& fields) const {
   CHECK(schema_ != nullptr);
   // In a script that is a slip, such as a key that jq has not found.
-  for (const auto operation : type_.getUnionFields()) {
-    const Element* const given = fields.find(operation.getProto().getName().cStr());
+  for (const auto field : type_.getFields()) {
+    const Element* const given = fields.find(field.getProto().getName().cStr());
     if (given != nullptr && given->is_null && fields.children.size() == 1 &&
-        !operation.getType().isVoid())
+        !field.getType().isVoid())
       return fail(ErrorCode::kInvalidArgument, given->name + ": expected a value, found null");
   }
   Result<std::string> bytes = build_request(&*schema_, type_, fields);
