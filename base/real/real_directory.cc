@@ -141,7 +141,7 @@ kj::Promise<Result<void>> RealFile::read_aside(Reading work) {
     const auto as_error = [&file](kj::Exception&& thrown) -> Result<void> {
       return fail(ErrorCode::kIo, "reading " + file->path() + ": " + cause_of(thrown));
     };
-    return work(blocking).catch_(as_error).wait(scope);
+    return work(blocking).catch_(kj::cp(as_error)).wait(scope);
   });
 }
 

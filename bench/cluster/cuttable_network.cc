@@ -180,7 +180,7 @@ class CuttableNetwork::Proxies {
     };
     kj::Promise<void> there = copy(*client, *node, connection);
     kj::Promise<void> back = copy(*node, *client, connection);
-    co_await there.then(close_half).exclusiveJoin(back.then(close_half));
+    co_await there.then(kj::cp(close_half)).exclusiveJoin(back.then(kj::cp(close_half)));
   }
 
   Task<void> copy(kj::AsyncIoStream& from, kj::AsyncIoStream& to, Connection& connection) {

@@ -36,10 +36,10 @@ kj::Promise<void> QuerySession::take(const submit_wire::Queries& queries,
     if (query.kind <= Kind::kCall) ++wanted;
   }
   auto again = [this, &queries, caller] { return take(queries, caller); };
-  if (wanted > window_) return answered_.wait().then(again);
+  if (wanted > window_) return answered_.wait().then(kj::mv(again));
   auto start = [this, &queries, caller] { run(queries, caller); };
   if (channel_.unsent_bytes() > kUnreadBytesToPause)
-    return channel_.when_unsent_below(kUnreadBytesToPause).then(start);
+    return channel_.when_unsent_below(kUnreadBytesToPause).then(kj::mv(start));
   start();
   return kj::READY_NOW;
 }

@@ -54,8 +54,9 @@ class FuzzedPeer {
  public:
   explicit FuzzedPeer(Bytes bytes) {
     const auto ignore = [](kj::Exception&&) {};
-    if (!bytes.empty()) tasks_.add(pipe_.ends[0]->write(bytes.data(), bytes.size()).catch_(ignore));
-    tasks_.add(kj::Promise<void>(drop_what_comes(*pipe_.ends[0])).catch_(ignore));
+    if (!bytes.empty())
+      tasks_.add(pipe_.ends[0]->write(bytes.data(), bytes.size()).catch_(kj::cp(ignore)));
+    tasks_.add(kj::Promise<void>(drop_what_comes(*pipe_.ends[0])).catch_(kj::cp(ignore)));
   }
   ~FuzzedPeer() noexcept {}
 

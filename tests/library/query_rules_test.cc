@@ -136,6 +136,29 @@ TEST_F(QueryRules, Q1_queries_share_a_view_only_when_they_want_the_same) {
   EXPECT_THAT(answered, ElementsAre(1));
 }
 
+// Small questions fill the window. Large ones give answers that the reader has not read yet.
+TEST_F(QueryRules, Q4_queries_that_wait_for_room_are_answered_later) {
+  start();
+  for (const std::size_t count : {submit_wire::kQueryWindow, std::size_t{1}}) {
+    const std::unique_ptr<HandEnd> hand = greet();
+    const std::string question(60'000 / count, '?');
+    std::uint64_t asked = 0;
+    for (int message = 0; message < (count == 1 ? 200 : 3); ++message) {
+      submit_wire::Queries queries;
+      while (queries.all.size() < count)
+        queries.all.push_back({++asked, Latest{}, as_bytes(question)});
+      hand->send(queries);
+      if (count == 1) world().run_for(5ms);
+    }
+    std::uint64_t answered = 0;
+    while (const auto answers = hand->next<submit_wire::QueryAnswers>())
+      for (const auto& one : answers->all)
+        if (const auto& [number, answer] = one; answer && answer->reply.data == question + "first")
+          ++answered;
+    EXPECT_EQ(answered, asked) << count;
+  }
+}
+
 TEST_F(QueryRules, Q1_an_unfit_replica_does_not_answer) {
   start();
   server(2).ledger.poison = "second";

@@ -34,6 +34,10 @@ add_test(NAME sources.only_the_json_writer_makes_json
 add_test(NAME sources.json_by_hand_is_found
   COMMAND ${here}/finds_json_by_hand ${here}/json_by_hand)
 
+add_test(NAME sources.each_promise_owns_its_continuation
+  COMMAND ${here}/continuations ${product} bench
+  WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
+
 add_test(NAME sources.no_code_branches_on_the_text_of_an_error
   COMMAND ${here}/error_texts ${product} bench/load examples
   WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
