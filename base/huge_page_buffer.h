@@ -16,6 +16,9 @@ namespace varve {
 
 inline constexpr std::size_t kHugePageBytes = 2u << 20;
 
+// Maps whole huge pages, aligned to one; munmap() frees them. Throws std::bad_alloc.
+MutableBytes map_aligned(std::size_t bytes, bool wants_huge_pages);
+
 class HugePageBuffer {
  public:
   // The bytes are aligned to a page, and not initialised.

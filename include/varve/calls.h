@@ -20,21 +20,10 @@
 #include <vector>
 
 #include "varve/capnp.h"
+#include "varve/detail/call_hooks.h"
 #include "varve/replica.h"
 
 namespace varve {
-namespace detail {
-
-// What the calls of one term share.
-struct CallTerm {
-  explicit CallTerm(Reign its_reign) : reign(std::move(its_reign)) {}
-
-  const Reign reign;
-  std::mutex mutex;
-  std::map<std::type_index, std::shared_ptr<void>> data;  // under mutex
-};
-
-}  // namespace detail
 
 // One call at the leader. It is valid until the program's function returns.
 class Call {
@@ -68,52 +57,6 @@ class Call {
   detail::CallTerm& term_;
   bool asks_again_ = false;
 };
-
-namespace detail {
-
-class CallHook {
- public:
-  virtual Result<Reply> answer(Call& call, Bytes message) const = 0;
-  virtual SchemaInfo schema() const = 0;
-
- protected:
-  explicit CallHook(StateMachine& machine);
-  ~CallHook() = default;
-};
-
-class SubmitterHook {
- public:
-  virtual Result<void> check(const std::string& submitter, Bytes transaction) const = 0;
-
- protected:
-  explicit SubmitterHook(StateMachine& machine);
-  ~SubmitterHook() = default;
-};
-
-// Gives checked bytes to a function that takes the Reader of `Message`, or Bytes for void.
-template <typename Message>
-struct Typed {
-  using Reader = typename Message::Reader;
-  template <typename Use>
-  static std::invoke_result_t<Use, Reader> pass(Bytes bytes, UnknownFields unknown,
-                                                const Use& use) {
-    if (Result<void> known = check_message<Message>(bytes, unknown); !known)
-      return fail(known.error());
-    MessageView message(bytes, MessageView::kUnlimited);
-    return use(message.root<Message>());
-  }
-};
-
-template <>
-struct Typed<void> {
-  using Reader = Bytes;
-  template <typename Use>
-  static auto pass(Bytes bytes, UnknownFields /*unknown*/, const Use& use) {
-    return use(bytes);
-  }
-};
-
-}  // namespace detail
 
 // Answers Client::call_leader(), `varve call` and POST /v1/call. A caller needs the right of a
 // writer. Message, and Answer in Reply::data: Cap'n Proto structs, or void for plain bytes.

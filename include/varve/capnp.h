@@ -35,6 +35,7 @@
 #include <utility>
 #include <vector>
 
+#include "varve/detail/message_check.h"
 #include "varve/detail/message_limits.h"
 #include "varve/error.h"
 #include "varve/state_machine.h"
@@ -44,28 +45,6 @@ namespace varve {
 
 // See StateMachine::keeps_unknown_fields().
 enum class UnknownFields : std::uint8_t { kRefused, kKept };
-
-class MessageShape;
-namespace detail {
-class MessageCheck {
- public:
-  explicit MessageCheck(capnp::StructSchema type);
-  Result<void> operator()(Bytes bytes, UnknownFields unknown) const;
-  bool fits_exactly(Bytes bytes) const;
-  void clear_residue(kj::Array<capnp::word>& message, bool has_new_root) const;
-
- private:
-  const capnp::StructSchema type_;
-  const std::shared_ptr<const MessageShape> shape_;
-};
-
-// It is never destroyed, because Varve's threads may outlive main().
-template <typename T>
-const MessageCheck& check_of() {
-  static const MessageCheck* const check = new MessageCheck(capnp::Schema::from<T>());
-  return *check;
-}
-}  // namespace detail
 
 // A struct as the bytes of a transaction, a record, a question or an answer. Owns the bytes.
 class MessageBytes {

@@ -52,10 +52,12 @@ std::vector<RecordProducer> parts_of(const FrozenMap<Key, Bytes>& map) {
 // records whose keys are equal and have a NaN the last one stays, because 0.5.0 could store
 // several.
 //
+// MapKey is the map's type of key, if Key only converts to it.
+//
 // Errors:  kDamaged, with the image's txid, the section, and the record where there is one.
 // Threads: consume() and finish() on the state machine's; the image's chunks come on several
 //          between them.
-template <typename Key>
+template <typename Key, typename MapKey = Key>
 class MapLoader {
   static_assert(!detail::AnyView<Key>,
                 "the key points into a chunk of the image, which it outlives: take a std::string");
@@ -64,22 +66,25 @@ class MapLoader {
   // The key of a record, or why the record cannot be read: "is malformed: ...".
   using KeyOf = std::function<Result<Key>(Bytes record)>;
 
-  // Takes the section. The loader must stay where it is until the image is loaded.
-  void consume(ImageSource& source, const ImageSource::Section& section, KeyOf key_of) {
+  // Takes the section. The loader must stay where it is until the image is loaded. `sees` gets
+  // each chunk too.
+  void consume(ImageSource& source, const ImageSource::Section& section, KeyOf key_of,
+               std::function<void(const RecordView&)> sees = {}) {
     runs_.clear();
     chunks_.clear();
     chunks_.resize(section.chunks);
     dropped_records_ = false;
     section_ = section.info.name;
     txid_ = source.txid();
-    source.consume(section.info.id, [this, key_of = std::move(key_of)](std::uint32_t chunk,
-                                                                       const RecordView& records) {
+    source.consume(section.info.id, [this, key_of = std::move(key_of), sees = std::move(sees)](
+                                        std::uint32_t chunk, const RecordView& records) {
+      if (sees) sees(records);
       return take(chunk, records, key_of);
     });
   }
 
   // Gives the map what was taken: nothing, when the image had no such section.
-  Result<void> finish(PersistentMap<Key, Bytes>& map) {
+  Result<void> finish(PersistentMap<MapKey, Bytes>& map) {
     if (Result<void> ordered = put_in_order(); !ordered) return ordered;
     if (map.adopt(std::exchange(runs_, {}))) return {};
     return damaged("the keys of section " + section_ + " have no strict order");
@@ -98,14 +103,17 @@ class MapLoader {
   static ChunkConsumer check(KeyOf key_of) {
     return [key_of = std::move(key_of), ends = std::make_shared<ChunkEnds>()](
                std::uint32_t chunk, const RecordView& records) -> Result<void> {
-      std::optional<Key> first;
-      std::optional<Key> last;
+      std::optional<Kept> first;
+      std::optional<Kept> last;
       for (std::size_t i = 0; i < records.count(); i++) {
         Result<Key> key = key_of(records.record(i));
-        if (!key || (last && !detail::key_less(*last, *key)))
+        if (!key || (last && !detail::key_less<Key>(*last, *key)))
           return fail(ErrorCode::kDamaged,
                       place(i, chunk) + " " + (key ? "is out of order" : key.error().text()));
-        last = *std::move(key);
+        if constexpr (std::is_same_v<Key, Kept>)
+          last = *std::move(key);
+        else
+          last = key->text();
         if (!first) first = last;
       }
       if (!first || ends->add(chunk, *first, *last)) return {};
@@ -114,18 +122,19 @@ class MapLoader {
   }
 
  private:
-  using Run = typename PersistentMap<Key, Bytes>::Run;
+  using Run = typename PersistentMap<MapKey, Bytes>::Run;
+  using Kept = std::decay_t<decltype(detail::given_key(std::declval<Key>()))>;
 
   struct ChunkEnds {
     // False: the chunk overlaps a neighbour.
-    bool add(std::uint32_t chunk, const Key& first, const Key& last) {
+    bool add(std::uint32_t chunk, const Kept& first, const Kept& last) {
       const std::scoped_lock lock(mutex);
       const auto at = keys.try_emplace(chunk, first, last).first;
       return (at == keys.begin() || detail::key_less(std::prev(at)->second.second, first)) &&
              (std::next(at) == keys.end() || detail::key_less(last, std::next(at)->second.first));
     }
     std::mutex mutex;
-    std::map<std::uint32_t, std::pair<Key, Key>> keys;
+    std::map<std::uint32_t, std::pair<Kept, Kept>> keys;
   };
 
   static std::string place(std::size_t record, std::uint32_t chunk) {
@@ -149,18 +158,19 @@ class MapLoader {
       Bytes record;
       std::size_t rank;
     };
-    const auto less = [](const Key* one, const Key* other) {
+    const auto less = [](const MapKey* one, const MapKey* other) {
       return detail::key_less(*one, *other);
     };
-    std::map<const Key*, Taken, decltype(less)> by_key;
+    std::map<const MapKey*, Taken, decltype(less)> by_key;
     Result<void> result;
     std::size_t rank = 0;
-    const auto add = [&](const Key& key, Bytes record) {
+    const auto add = [&](const MapKey& key, Bytes record) {
       const auto [at, is_new] = by_key.try_emplace(&key);
       if (!is_new && result && !detail::has_nan(key))
         result = damaged("section " + section_ + " has the key \"" +
-                         detail::key_as_text(key).substr(0, 200) + "\" twice, in its records " +
-                         std::to_string(at->second.rank) + " and " + std::to_string(rank));
+                         detail::key_as_text(detail::given_key(key)).substr(0, 200) +
+                         "\" twice, in its records " + std::to_string(at->second.rank) + " and " +
+                         std::to_string(rank));
       at->second = {record, rank++};
     };
     for (const Run& run : runs_) run.each(add);

@@ -25,18 +25,6 @@
 #include "varve/record_map.h"
 
 namespace varve {
-namespace detail {
-
-template <typename Given>
-std::optional<OwnedKey<Given>> key_in_index(const Given& given) {
-  return owned(given);
-}
-template <typename Given>
-std::optional<OwnedKey<Given>> key_in_index(const std::optional<Given>& given) {
-  return given ? key_in_index(*given) : std::nullopt;
-}
-
-}  // namespace detail
 
 // What can be read of an index. Records with equal keys come in the order of their map.
 //
@@ -135,9 +123,7 @@ class RecordIndex final : public IndexedRecords<Map, key_of>,
   void update(const typename Map::Key& id, const Reader* before, const Reader* now) override {
     std::optional<Key> old_key = key(before);
     std::optional<Key> new_key = key(now);
-    if (old_key && new_key && !detail::key_less(*old_key, *new_key) &&
-        !detail::key_less(*new_key, *old_key))
-      return;
+    if (old_key && new_key && detail::key_equal(*old_key, *new_key)) return;
     if (old_key) entries_.erase({*std::move(old_key), id});
     if (new_key) entries_.put({*std::move(new_key), id}, {});
   }
@@ -147,7 +133,8 @@ class RecordIndex final : public IndexedRecords<Map, key_of>,
     std::map<Key, std::vector<typename Map::Key>, detail::KeyLess> by_key;
     for (const auto& [id, bytes] : map_.map_) {
       const Reader record = Map::read(bytes);
-      if (std::optional<Key> own = key(&record)) by_key[*std::move(own)].push_back(id);
+      if (std::optional<Key> own = key(&record))
+        by_key[*std::move(own)].push_back(detail::given_key(id));
     }
     std::vector<typename Entries::Run> runs(1);
     for (auto& [own, ids] : by_key)

@@ -32,6 +32,7 @@
 
 #include "varve/capnp.h"
 #include "varve/detail/key_text.h"
+#include "varve/detail/map_index.h"
 #include "varve/detail/owned_key.h"
 #include "varve/error.h"
 #include "varve/image.h"
@@ -42,30 +43,6 @@
 #include "varve/state_machine.h"
 
 namespace varve {
-
-namespace detail {
-template <typename Text, typename Key>
-concept TextFor = std::same_as<Key, std::string> &&
-    (TextView<Text> || std::same_as<Text, capnp::Text::Builder>);
-// The key of a RecordValue.
-enum class OnlyKey : std::uint8_t {};
-
-// What a map asks of each of its indexes (varve/record_index.h). `All` is its Records.
-template <typename All>
-class MapIndex {
- public:
-  // Null: there was no such record before, or there is none now.
-  virtual void update(const typename All::Key& key, const typename All::Reader* before,
-                      const typename All::Reader* now) = 0;
-  virtual void rebuild() = 0;
-  // Null: no view reads it, and it is the only index.
-  virtual std::unique_ptr<const FrozenSection> freeze(const All& records, StrayReads& strays) = 0;
-
- protected:
-  ~MapIndex() = default;
-};
-
-}  // namespace detail
 
 // What can be read of a map of records. A Reader is valid until apply() returns, or as long as the
 // frozen state is there. It shows the record as it was found, also after a change of the map. A
@@ -85,11 +62,15 @@ class Records {
                 "the key points into its record, which it outlives: give it a std::string for each "
                 "text, and no pointer, span or Reader");
 
+ protected:
+  using Held = detail::TreeKey<Key>;
+
+ public:
   class Iterator {
    public:
     // `changes`: counts those of `map`; null: it has none.
-    explicit Iterator(typename MapView<Key, Bytes>::Iterator at,
-                      const MapView<Key, Bytes>* map = nullptr,
+    explicit Iterator(typename MapView<Held, Bytes>::Iterator at,
+                      const MapView<Held, Bytes>* map = nullptr,
                       const std::uint64_t* changes = nullptr)
         : at_(std::move(at)), map_(map), changes_(changes) {
       arrive();
@@ -99,7 +80,7 @@ class Records {
       if (changes_ == nullptr || *changes_ == changes_seen_) return ++at_, arrive();
       const Key last = key(read(record_));
       at_ = map_->lower_bound(last);
-      if (!at_.at_end() && !detail::key_less(last, at_.key())) ++at_;
+      if (!at_.at_end() && !detail::key_less<Held>(last, at_.key())) ++at_;
       return arrive();
     }
     bool operator==(std::default_sentinel_t) const { return at_.at_end(); }
@@ -111,8 +92,8 @@ class Records {
       return *this;
     }
 
-    typename MapView<Key, Bytes>::Iterator at_;
-    const MapView<Key, Bytes>* map_;
+    typename MapView<Held, Bytes>::Iterator at_;
+    const MapView<Held, Bytes>* map_;
     const std::uint64_t* changes_;
     std::uint64_t changes_seen_ = 0;
     Bytes record_;
@@ -164,7 +145,7 @@ class Records {
   Range from(const detail::TextFor<Key> auto& key) const { return from(detail::whole_text(key)); }
 
  protected:
-  explicit Records(const MapView<Key, Bytes>& map, const std::uint64_t* changes = nullptr)
+  explicit Records(const MapView<Held, Bytes>& map, const std::uint64_t* changes = nullptr)
       : map_(map), changes_(changes) {}
   Records(const Records&) = delete;
 
@@ -178,8 +159,8 @@ class Records {
 
  private:
   detail::KeyRead* begin_read() const { return detail::begin_read(source_, detail::is_less<Key>); }
-  const MapView<Key, Bytes>& read_all() const { return begin_read(), map_; }
-  const MapView<Key, Bytes>& read_at(const Key& key) const {
+  const MapView<Held, Bytes>& read_all() const { return begin_read(), map_; }
+  const MapView<Held, Bytes>& read_at(const Key& key) const {
     if (detail::KeyRead* read = begin_read()) read->high = read->low = std::make_shared<Key>(key);
     return map_;
   }
@@ -188,7 +169,7 @@ class Records {
             std::move(order)};
   }
 
-  const MapView<Key, Bytes>& map_;
+  const MapView<Held, Bytes>& map_;
   const std::uint64_t* const changes_;
 };
 
@@ -213,14 +194,14 @@ class RecordMap final : public Records<Record, key_of>, private RecordSection {
   // Inserts a copy of the record, or replaces the one with the same key.
   void put(Reader record) {
     begin_change();
-    const Key key = this->key(record);
     const MessageBytes message(record);
+    const auto key = held_key(this->read(message.bytes()));
     ++changes_;
     checksum_ += record_checksum(message.bytes());
     std::optional<Bytes> old;
     map_.put(key, message.bytes(), [&old](Bytes leaving) { old = leaving; });
     if (old) checksum_ -= record_checksum(*old);
-    if (!indexes_.empty()) update_indexes(key, old, message.bytes());
+    if (!indexes_.empty()) update_indexes(detail::given_key(key), old, message.bytes());
   }
   // The same for the result of make_message<Record>().
   void put(const MessageBytes& record) { put(record.root<Record>()); }
@@ -241,8 +222,7 @@ class RecordMap final : public Records<Record, key_of>, private RecordSection {
     if (!record) return false;
     put(*record, [&](Builder copy) {
       change(copy);
-      const Key changed = this->key(copy.asReader());
-      if (detail::key_less(key, changed) || detail::key_less(changed, key)) erase(key);
+      if (!detail::key_equal(key, this->key(copy.asReader()))) erase(key);
     });
     return true;
   }
@@ -285,6 +265,18 @@ class RecordMap final : public Records<Record, key_of>, private RecordSection {
   friend class RecordValue;
   friend class detail::TimerSet;
 
+  using Held = typename All::Held;
+  using HeldOrOwned = std::conditional_t<detail::TextView<typename All::KeyGiven>, Held, Key>;
+  using Loader = MapLoader<HeldOrOwned, Held>;
+
+  // If key_of returns a view of a text, the key points into that text.
+  static HeldOrOwned held_key(Reader record) {
+    if constexpr (detail::TextView<typename All::KeyGiven>)
+      return Held(std::invoke(key_of, record));
+    else
+      return All::key(record);
+  }
+
   struct Frozen final : All, FrozenSection {
     explicit Frozen(RecordMap& live) : All(map), map(live.map_.freeze()) {
       this->source_ = {.map = &live, .strays = &strays};
@@ -296,14 +288,17 @@ class RecordMap final : public Records<Record, key_of>, private RecordSection {
     void each_key_changed_since(const FrozenSection& older,
                                 const ChangedKey& changed) const override {
       const auto& before = static_cast<const Frozen&>(older);
-      detail::each_changed_key<Key, Bytes>(root_of_map(before.map), root_of_map(map),
-                                           [&](const Key& key) { changed(this->source_, &key); });
+      detail::each_changed_key<Held, Bytes>(root_of_map(before.map), root_of_map(map),
+                                            [&](const Held& held) {
+                                              const Key& key = detail::given_key(held);
+                                              changed(this->source_, &key);
+                                            });
       for (std::size_t i = 0; i < before.indexes.size(); ++i)
         indexes[i]->each_key_changed_since(*before.indexes[i], changed);
     }
     detail::StrayReads* stray_reads() const override { return &strays; }
     mutable detail::StrayReads strays;
-    const FrozenMap<Key, Bytes> map;
+    const FrozenMap<Held, Bytes> map;
     std::vector<std::unique_ptr<const FrozenSection>> indexes;
   };
 
@@ -328,20 +323,21 @@ class RecordMap final : public Records<Record, key_of>, private RecordSection {
     begin_use();
     return std::make_unique<Frozen>(*this);
   }
-  static Result<Key> key_of_stored(Bytes record) {
+  static Result<HeldOrOwned> key_of_stored(Bytes record) {
     if (auto sound = check_record(record); !sound) return fail(sound.error());
     try {
-      return All::key(All::read(record));
+      return held_key(All::read(record));
     } catch (const kj::Exception& error) {
       return fail(ErrorCode::kDamaged, std::string("has no key: ") + error.getDescription().cStr());
     }
   }
-  ChunkConsumer read_back_check() const override { return MapLoader<Key>::check(key_of_stored); }
+  ChunkConsumer read_back_check() const override { return Loader::check(key_of_stored); }
   bool has_float_keys() const override { return detail::MayHaveNan<Key>; }
   void load(ImageSource& source, const ImageSource::Section& section) override {
-    loader_.consume(source, section, [this](Bytes record) {
-      loaded_checksum_.fetch_add(record_checksum(record), std::memory_order_relaxed);
-      return key_of_stored(record);
+    loader_.consume(source, section, key_of_stored, [this](const RecordView& records) {
+      std::uint64_t sum = 0;
+      for (std::size_t i = 0; i < records.count(); ++i) sum += record_checksum(records.record(i));
+      loaded_checksum_ += sum;
     });
   }
   Result<void> order_loaded_records() override { return loader_.put_in_order(); }
@@ -374,8 +370,8 @@ class RecordMap final : public Records<Record, key_of>, private RecordSection {
     return RecordLookup{capnp::typeId<Record>(), [this, wanted] { return map_.find(wanted); }};
   }
 
-  PersistentMap<Key, Bytes> map_;
-  MapLoader<Key> loader_;
+  PersistentMap<Held, Bytes> map_;
+  Loader loader_;
   std::vector<detail::MapIndex<All>*> indexes_;
   std::uint64_t changes_ = 0;
   std::uint64_t checksum_ = 0;

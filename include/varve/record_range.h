@@ -19,56 +19,21 @@
 #include <tuple>
 #include <utility>
 
+#include "varve/detail/key_parts.h"
 #include "varve/detail/key_reads.h"
 #include "varve/detail/owned_key.h"
 #include "varve/persistent_map.h"
 
 namespace varve {
-namespace detail {
-
-// A key that is no pair and no tuple has one part.
-template <std::size_t kPart, typename Key>
-const auto& part_of_key(const Key& key) {
-  if constexpr (requires { std::tuple_size<Key>::value; }) {
-    return std::get<kPart>(key);
-  } else {
-    static_assert(kPart == 0, "the key has fewer parts");
-    return key;
-  }
-}
-
-// Returns a function that is negative for the keys before those with these leading parts, and
-// positive for the keys after them. With `kIsPrefix` the last part is the beginning of a text.
-template <typename Key, bool kIsPrefix, std::size_t kPart = 0, typename Given, typename... Rest>
-auto order_to(const Given& given, const Rest&... rest) {
-  using Part = std::remove_cvref_t<decltype(part_of_key<kPart>(std::declval<const Key&>()))>;
-  const auto wanted = static_cast<Part>(owned(std::decay_t<const Given&>(given)));
-  auto order = [wanted](const Key& key) {
-    const Part& part = part_of_key<kPart>(key);
-    if constexpr (kIsPrefix && sizeof...(Rest) == 0)
-      return part.compare(0, wanted.size(), wanted);
-    else
-      return static_cast<int>(detail::key_less(wanted, part)) -
-             static_cast<int>(detail::key_less(part, wanted));
-  };
-  if constexpr (sizeof...(Rest) == 0) {
-    return order;
-  } else {
-    return [order, later = order_to<Key, kIsPrefix, kPart + 1>(rest...)](const Key& key) {
-      const int first = order(key);
-      return first != 0 ? first : later(key);
-    };
-  }
-}
-
-}  // namespace detail
 
 template <typename Reader, typename Key, typename Value>
 class RecordRange {
+  using Held = detail::TreeKey<Key, Value>;
+
  public:
-  using Entries = MapView<Key, Value>;
+  using Entries = MapView<Held, Value>;
   using Read = std::function<Reader(const typename Entries::Iterator&)>;
-  using Order = std::function<int(const Key&)>;  // see detail::order_to(); empty: all keys
+  using Order = std::function<int(const Held&)>;  // see detail::order_to(); empty: all keys
 
   // `changes` counts those of a live map, and is null for a frozen one.
   RecordRange(const Entries& entries, detail::KeySource source, const std::uint64_t* changes,
@@ -124,7 +89,7 @@ class RecordRange {
       record_ = range_.read_(at_);
       if (range_.changes_ == nullptr) return;
       changes_seen_ = *range_.changes_;
-      range_.bounds_.after = at_.key();
+      range_.bounds_.after = detail::given_key(at_.key());
     }
 
     RecordRange range_;  // what is left of it
@@ -140,10 +105,10 @@ class RecordRange {
     Order order;
     std::optional<Key> after{};
 
-    bool is_early(const Key& key) const {
-      return (after && !detail::key_less(*after, key)) || (order && order(key) < 0);
+    bool is_early(const Held& key) const {
+      return (after && !detail::key_less<Held>(*after, key)) || (order && order(key) < 0);
     }
-    bool is_late(const Key& key) const { return order && order(key) > 0; }
+    bool is_late(const Held& key) const { return order && order(key) > 0; }
   };
   struct Found {
     std::size_t rank = 0;
@@ -154,15 +119,16 @@ class RecordRange {
   Found find() const {
     detail::KeyRead* const read = detail::begin_read(source_, detail::is_less<Key>);
     const detail::Node* const root = root_of_map(*entries_);
-    const std::size_t rank = detail::rank_after<Key, Value>(
-        root, [this](const Key& key) { return bounds_.is_early(key); });
-    const std::size_t end = detail::rank_after<Key, Value>(
-        root, [this](const Key& key) { return !bounds_.is_late(key); });
+    const std::size_t rank = detail::rank_after<Held, Value>(
+        root, [this](const Held& key) { return bounds_.is_early(key); });
+    const std::size_t end = detail::rank_after<Held, Value>(
+        root, [this](const Held& key) { return !bounds_.is_late(key); });
     const Found found{rank, std::max(rank, end) - rank};
     if (read == nullptr) return found;
-    if (rank > 0) read->low = std::make_shared<Key>(entries_->at_rank(rank - 1).key());
+    if (rank > 0)
+      read->low = std::make_shared<Key>(detail::given_key(entries_->at_rank(rank - 1).key()));
     if (const auto next = entries_->at_rank(rank + std::min(found.count, limit_)); !next.at_end())
-      read->high = std::make_shared<Key>(next.key());
+      read->high = std::make_shared<Key>(detail::given_key(next.key()));
     read->includes = [bounds = bounds_](const void* erased) {
       const Key& key = *static_cast<const Key*>(erased);
       return !bounds.is_early(key) && !bounds.is_late(key);

@@ -10,6 +10,7 @@
 #include <string_view>
 #include <vector>
 
+#include "varve/detail/machine_hooks.h"
 #include "varve/error.h"
 #include "varve/image.h"
 #include "varve/types.h"
@@ -60,31 +61,6 @@ enum class ImageCheck : std::uint8_t {
   kChecksums,
   kNone,  // for a view that shares nothing with the state that apply() could change
 };
-
-class StateMachine;
-
-namespace detail {
-
-class CallHook;
-class SubmitterHook;
-class TimerSet;
-
-// The members of a state machine that Varve calls (varve/timers.h, varve/calls.h), and what they
-// know of the transaction that is being applied.
-struct MachineHooks {
-  static MachineHooks& of(const StateMachine& machine);
-
-  TimerSet* timers = nullptr;  // the first of a list
-  const CallHook* calls = nullptr;
-  const SubmitterHook* submitters = nullptr;
-  TxId txid;
-  std::uint64_t wall_us = 0;
-  // See library/state/apply_scope.h.
-  std::uint64_t applying_txid = 0;
-  std::uint64_t applying_thread = 0;
-};
-
-}  // namespace detail
 
 // Threads: one thread, named "varve-loop", calls everything but validate() and query(). The
 // producers that save() gives away run on worker threads while apply() goes on, so they may read

@@ -1,6 +1,5 @@
 #include "varve/detail/cell.h"
 
-#include <cstdlib>
 #include <cstring>
 #include <limits>
 #include <new>
@@ -12,15 +11,14 @@ namespace varve::detail {
 
 Cell<Bytes>* Cell<Bytes>::make(Bytes bytes, Generation born) {
   CHECK(bytes.size() <= std::numeric_limits<std::uint32_t>::max() - sizeof(Cell), bytes.size());
-  void* memory = std::malloc(sizeof(Cell) + bytes.size());
-  if (memory == nullptr) throw std::bad_alloc();
+  void* memory = allocate_for_map(sizeof(Cell) + bytes.size());
   auto* cell = new (memory) Cell(static_cast<std::uint32_t>(bytes.size()), born);
   if (!bytes.empty()) std::memcpy(cell + 1, bytes.data(), bytes.size());
   return cell;
 }
 
 void Cell<Bytes>::destroy(const void* cell) {
-  std::free(const_cast<void*>(cell));
+  free_for_map(const_cast<void*>(cell), static_cast<const Cell*>(cell)->memory_bytes());
 }
 
 bool Cell<Bytes>::overwrite(Bytes bytes) {

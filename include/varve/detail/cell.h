@@ -9,11 +9,12 @@
 #include <utility>
 
 #include "varve/detail/generations.h"
+#include "varve/detail/map_memory.h"
 
 namespace varve::detail {
 
 template <typename Value>
-class Cell {
+class Cell : public InMapMemory {
  public:
   using Reference = const Value&;
   using Found = const Value*;

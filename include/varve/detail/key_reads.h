@@ -100,7 +100,8 @@ void each_changed_key(const Node* before, const Node* after, const Changed& chan
   const auto leaves = unshared_leaves<Key>({before, after});
   for (Cursor old{leaves[0]}, now{leaves[1]}; !old.at_end() || !now.at_end();) {
     const bool has_both = !old.at_end() && !now.at_end();
-    const bool shares_key = has_both && &old.key() == &now.key();
+    const bool shares_key = has_both && (std::is_same_v<Value, NoValue> ? &old.key() == &now.key()
+                                                                        : old.cell() == now.cell());
     const bool is_erased =
         has_both ? !shares_key && detail::key_less(old.key(), now.key()) : now.at_end();
     const bool is_new =

@@ -17,7 +17,7 @@ inline constexpr unsigned kFanout = 32;
 // Of inner nodes: merging keeps them at 8 children or more, but for the outermost.
 inline constexpr unsigned kHeightMax = 12;
 
-struct Node {
+struct Node : InMapMemory {
   Node(Generation generation, bool leaf) : born(generation), is_leaf(leaf) {}
   Generation born;
   std::uint16_t count = 0;

@@ -44,6 +44,7 @@ class MapTree {
   using Leaf = detail::Leaf<Key, Value>;
   using Inner = detail::Inner<Key>;
   using Cell = detail::Cell<Value>;
+  using Entry = LeafEntry<Key, Value>;
   // A node with fewer entries looks for a neighbour to merge with.
   static constexpr unsigned kFewEntries = kFanout / 4;
   // The two stay apart when they would have more entries together.
@@ -64,8 +65,8 @@ class MapTree {
   Node* own(Node*& slot);
   Path own_path(const Key& key);
 
-  void replace(Cell*& slot, Value value);
-  void insert(Path& path, unsigned index, const Key& key, Cell* cell);
+  void replace(Leaf& leaf, unsigned index, const Key& key, Value value);
+  void insert(Path& path, unsigned index, const Entry& entry);
   Leaf* split_leaf(Path& path, unsigned index);
   // Hangs `right` behind the child at path.steps[depth - 1], splitting nodes upwards as needed. The
   // parent takes `first` over.
@@ -128,13 +129,19 @@ void MapTree<Key, Value>::put(const Key& key, Value value, const Leaves& leaves)
   const unsigned index = lower_bound(leaf.keys, leaf.count, key);
   if (index < leaf.count && !detail::key_less(key, leaf.keys[index].get())) {
     leaves(leaf.cells[index]->value());
-    return replace(leaf.cells[index], std::move(value));
+    return replace(leaf, index, key, std::move(value));
   }
-  insert(path, index, key, Cell::make(std::move(value), generations_.current()));
+  insert(path, index, Entry(key, std::move(value), generations_.current()));
 }
 
 template <typename Key, typename Value>
-void MapTree<Key, Value>::replace(Cell*& slot, Value value) {
+void MapTree<Key, Value>::replace(Leaf& leaf, unsigned index, const Key& key, Value value) {
+  Cell*& slot = leaf.cells[index];
+  if constexpr (std::is_same_v<Key, TextKey>) {  // the old key may lie in the old value
+    const Entry entry(key, value, generations_.current());
+    std::exchange(leaf.keys[index], entry.key).retire(generations_);
+    return retire(std::exchange(slot, entry.cell));
+  }
   const bool is_unseen = !generations_.keeps_old_values() && !generations_.seen(slot->born());
   if (is_unseen && slot->overwrite(value)) return;
   const Cell* old = std::exchange(slot, Cell::make(std::move(value), generations_.current()));
@@ -142,7 +149,7 @@ void MapTree<Key, Value>::replace(Cell*& slot, Value value) {
 }
 
 template <typename Key, typename Value>
-void MapTree<Key, Value>::insert(Path& path, unsigned index, const Key& key, Cell* cell) {
+void MapTree<Key, Value>::insert(Path& path, unsigned index, const Entry& entry) {
   Leaf* right = path.leaf->count == kFanout ? split_leaf(path, index) : nullptr;
   const bool into_right = right != nullptr && index >= path.leaf->count &&
                           (index > path.leaf->count || right->count == 0);
@@ -150,8 +157,8 @@ void MapTree<Key, Value>::insert(Path& path, unsigned index, const Key& key, Cel
   if (into_right) index -= path.leaf->count;
   open_gap(leaf.keys, leaf.count, index);
   open_gap(leaf.cells, leaf.count, index);
-  leaf.keys[index] = NodeKey<Key>(key, generations_.current());
-  leaf.cells[index] = cell;
+  leaf.keys[index] = entry.key;
+  leaf.cells[index] = entry.cell;
   leaf.count++;
   for (unsigned i = 0; i < path.depth; i++) path.steps[i].node->counts[path.steps[i].index]++;
   if (right != nullptr)

@@ -54,8 +54,9 @@ bool SortedRun<Key, Value>::append(const Key& key, Value value) {
   if (leaves_.empty() || leaves_.back()->count == kFanout)
     leaves_.push_back(Owned(new Leaf(kFirstGeneration)));
   Leaf& leaf = *leaves_.back();
-  leaf.keys[leaf.count] = NodeKey<Key>(key, kFirstGeneration);
-  leaf.cells[leaf.count] = Cell<Value>::make(std::move(value), kFirstGeneration);
+  const LeafEntry<Key, Value> entry(key, std::move(value), kFirstGeneration);
+  leaf.keys[leaf.count] = entry.key;
+  leaf.cells[leaf.count] = entry.cell;
   leaf.count++;
   return true;
 }

@@ -3,6 +3,7 @@ pkg_check_modules(capnpc REQUIRED IMPORTED_TARGET capnpc)
 varve_test(records
   SOURCES
     key_order_test.cc
+    map_memory_test.cc
     message_shape_test.cc
     persistent_map_test.cc
     random_schema_test.cc
@@ -11,5 +12,6 @@ varve_test(records
     record_state_test.cc
     schema_change_test.cc
     schema_of_test.cc
+    text_key_test.cc
   LINKS varve_records varve_tests_records_schema PkgConfig::capnpc
   LABELS thread)

@@ -1,0 +1,48 @@
+// What a RecordMap shares with its indexes, and with RecordValue.
+#pragma once
+
+#include <capnp/blob.h>
+
+#include <concepts>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "varve/detail/key_reads.h"
+#include "varve/detail/owned_key.h"
+#include "varve/record_section.h"
+
+namespace varve::detail {
+
+template <typename Text, typename Key>
+concept TextFor = std::same_as<Key, std::string> &&
+    (TextView<Text> || std::same_as<Text, capnp::Text::Builder>);
+// The key of a RecordValue.
+enum class OnlyKey : std::uint8_t {};
+
+// What a map asks of each of its indexes (varve/record_index.h). `All` is its Records.
+template <typename All>
+class MapIndex {
+ public:
+  // Null: there was no such record before, or there is none now.
+  virtual void update(const typename All::Key& key, const typename All::Reader* before,
+                      const typename All::Reader* now) = 0;
+  virtual void rebuild() = 0;
+  // Null: no view reads it, and it is the only index.
+  virtual std::unique_ptr<const FrozenSection> freeze(const All& records, StrayReads& strays) = 0;
+
+ protected:
+  ~MapIndex() = default;
+};
+
+template <typename Given>
+std::optional<OwnedKey<Given>> key_in_index(const Given& given) {
+  return owned(given);
+}
+template <typename Given>
+std::optional<OwnedKey<Given>> key_in_index(const std::optional<Given>& given) {
+  return given ? key_in_index(*given) : std::nullopt;
+}
+
+}  // namespace varve::detail
