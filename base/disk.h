@@ -122,6 +122,12 @@ class Directory {
   virtual kj::Promise<Result<void>> rename_to_new(std::string from, std::string /*to*/) {
     return Result<void>(fail(ErrorCode::kReadOnly, path() + " cannot rename " + from));
   }
+  // Gives the file at the path `from` another name. Fails across file systems; kExists as above.
+  virtual kj::Promise<Result<void>> link(std::string from, std::string /*to*/) {
+    return Result<void>(fail(ErrorCode::kReadOnly, path() + " cannot link " + from));
+  }
+  // Whether the file has another name, in any directory. True also when the system does not tell.
+  virtual kj::Promise<bool> may_have_other_names(std::string /*name*/) { return false; }
   virtual kj::Promise<Result<void>> remove(std::string name) = 0;
   // Names of everything in it but "." and "..", sorted.
   virtual kj::Promise<Result<std::vector<std::string>>> list() = 0;

@@ -152,6 +152,19 @@ Result<void> PosixDirectory::rename_to_new(const std::string& from, const std::s
   return ok();
 }
 
+Result<void> PosixDirectory::link(const std::string& from, const std::string& to) const {
+  const std::string doing = fmt::format("linking {} as {}", from, path_of(to));
+  if (::linkat(AT_FDCWD, from.c_str(), fd_, to.c_str(), 0) != 0)
+    return fail(os_error(errno, doing));
+  return ok();
+}
+
+bool PosixDirectory::may_have_other_names(const std::string& name) const {
+  struct stat status {};
+  return ::fstatat(fd_, name.c_str(), &status, AT_SYMLINK_NOFOLLOW) != 0 || status.st_nlink > 1 ||
+         S_ISLNK(status.st_mode);
+}
+
 Result<void> PosixDirectory::remove(const std::string& name) const {
   std::string path = path_of(name);
   const auto changing = place_->changing();

@@ -40,6 +40,8 @@ class PosixDirectory {
                                                bool create) const;
   Result<void> rename(const std::string& from, const std::string& to) const;
   Result<void> rename_to_new(const std::string& from, const std::string& to) const;
+  Result<void> link(const std::string& from, const std::string& to) const;
+  bool may_have_other_names(const std::string& name) const;
   Result<void> remove(const std::string& name) const;
   Result<std::vector<std::string>> list() const;
   Result<void> sync() const;

@@ -197,6 +197,22 @@ kj::Promise<Result<void>> RealDirectory::rename_to_new(std::string from, std::st
                        });
 }
 
+kj::Promise<Result<void>> RealDirectory::link(std::string from, std::string to) {
+  return executor_.run(RunOn::kDiskThread,
+                       [directory = directory_, from = std::move(from), to = std::move(to)] {
+                         return directory->link(from, to);
+                       });
+}
+
+kj::Promise<bool> RealDirectory::may_have_other_names(std::string name) {
+  const auto ask = [directory = directory_, name = std::move(name)] {
+    return Result<bool>(directory->may_have_other_names(name));
+  };
+  return executor_.run(RunOn::kDiskThread, ask).then([](Result<bool>&& may) {
+    return may.value_or(true);
+  });
+}
+
 kj::Promise<Result<void>> RealDirectory::remove(std::string name) {
   return executor_.run(RunOn::kDiskThread, [directory = directory_, name = std::move(name)] {
     return directory->remove(name);

@@ -99,9 +99,26 @@ kj::Promise<Result<void>> SimDirectory::move(const std::string& from, const std:
   if (verdict.error == 0 && disk_.state_.has_directory(operation.to))
     verdict.error = replace ? EISDIR : EEXIST;
   if (verdict.error != 0) return disk_.complete<void>(verdict, fail(error(verdict, operation)));
+  if (disk_.state_.find(operation.path) == disk_.state_.find(operation.to))
+    return disk_.complete<void>(verdict, ok());  // POSIX keeps both names
   names().rename(from, to, disk_.state_.next_unit());
   open_names_->renamed(from, to);
   return disk_.complete<void>(verdict, ok());
+}
+
+kj::Promise<Result<void>> SimDirectory::link(std::string from, std::string to) {
+  SimOperation operation{.op = SimOp::kCreate, .path = path_of(to)};
+  SimDisk::Verdict verdict = disk_.begin(operation, generation_);
+  if (verdict.never) return kj::NEVER_DONE;
+  if (verdict.error == 0 && !disk_.exists(from)) verdict.error = ENOENT;
+  if (verdict.error == 0 && names().find(to) != 0) verdict.error = EEXIST;
+  if (verdict.error != 0) return disk_.complete<void>(verdict, fail(error(verdict, operation)));
+  disk_.state_.link(from, path_, to);
+  return disk_.complete<void>(verdict, ok());
+}
+
+kj::Promise<bool> SimDirectory::may_have_other_names(std::string name) {
+  return disk_.state_.names_of_file(path_of(name)) != 1;
 }
 
 kj::Promise<Result<void>> SimDirectory::remove(std::string name) {

@@ -17,6 +17,8 @@ class SimDirectory final : public Directory {
   kj::Promise<Result<kj::Own<File>>> create(std::string name, OpenMode mode) override;
   kj::Promise<Result<void>> rename(std::string from, std::string to) override;
   kj::Promise<Result<void>> rename_to_new(std::string from, std::string to) override;
+  kj::Promise<Result<void>> link(std::string from, std::string to) override;
+  kj::Promise<bool> may_have_other_names(std::string name) override;
   kj::Promise<Result<void>> remove(std::string name) override;
   kj::Promise<Result<std::vector<std::string>>> list() override;
   kj::Promise<Result<void>> sync() override;

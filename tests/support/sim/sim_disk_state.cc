@@ -25,17 +25,26 @@ SimNames* SimDiskState::names(const std::string& directory) {
 }
 
 SimInode& SimDiskState::inode(SimInodeNumber number) {
-  auto found = inodes_.find(number);
+  auto found = inodes_.find(file_of(number));
   CHECK(found != inodes_.end(), number);
   return found->second;
 }
 
-const SimInode* SimDiskState::find(std::string_view path) const {
+SimInodeNumber SimDiskState::file_of(SimInodeNumber number) const {
+  const auto link = links_.find(number);
+  return link == links_.end() ? number : link->second;
+}
+
+SimInodeNumber SimDiskState::file_at(std::string_view path) const {
   std::size_t slash = path.rfind('/');
-  if (slash == std::string_view::npos) return nullptr;
+  if (slash == std::string_view::npos) return 0;
   auto directory = directories_.find(path.substr(0, slash));
-  if (directory == directories_.end()) return nullptr;
-  SimInodeNumber number = directory->second.find(path.substr(slash + 1));
+  if (directory == directories_.end()) return 0;
+  return file_of(directory->second.find(path.substr(slash + 1)));
+}
+
+const SimInode* SimDiskState::find(std::string_view path) const {
+  const SimInodeNumber number = file_at(path);
   return number == 0 ? nullptr : &inodes_.at(number);
 }
 
@@ -50,16 +59,35 @@ SimInodeNumber SimDiskState::create(const std::string& directory, const std::str
   return number;
 }
 
+void SimDiskState::link(std::string_view from, const std::string& directory,
+                        const std::string& name) {
+  links_[next_inode_] = file_at(from);
+  directories_.at(directory).create(name, next_inode_++, next_unit_);
+}
+
+std::size_t SimDiskState::names_of_file(std::string_view path) const {
+  const SimInodeNumber file = file_at(path);
+  std::size_t count = 0;
+  for (const auto& [directory, names] : directories_)
+    for (const auto& [name, inode] : names.seen()) count += file_of(inode) == file;
+  return count;
+}
+
 std::uint64_t SimDiskState::used_bytes() const {
   std::uint64_t used = 0;
+  std::set<SimInodeNumber> counted;
   for (const auto& [path, names] : directories_)
-    for (const auto& [name, inode] : names.seen()) used += inodes_.at(inode).reserved_bytes();
+    for (const auto& [name, inode] : names.seen())
+      if (links_.empty() || counted.insert(file_of(inode)).second)
+        used += inodes_.at(file_of(inode)).reserved_bytes();
   return used;
 }
 
 std::set<SimInodeNumber> SimDiskState::reachable() const {
   std::set<SimInodeNumber> inodes;
   for (const auto& [path, names] : directories_) names.collect_inodes(inodes);
+  for (const auto& [link, file] : links_)
+    if (inodes.erase(link) > 0) inodes.insert(file);
   return inodes;
 }
 

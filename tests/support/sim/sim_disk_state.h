@@ -31,6 +31,10 @@ class SimDiskState {
   // Makes an empty file. Precondition: the directory exists, the name is free.
   SimInodeNumber create(const std::string& directory, const std::string& name);
 
+  // Precondition: the same, and `from` is a file's path.
+  void link(std::string_view from, const std::string& directory, const std::string& name);
+  std::size_t names_of_file(std::string_view path) const;
+
   std::uint64_t& next_unit() { return next_unit_; }
   std::uint64_t used_bytes() const;
 
@@ -39,6 +43,8 @@ class SimDiskState {
   void settle();                               // everything seen becomes durable
 
  private:
+  SimInodeNumber file_of(SimInodeNumber number) const;
+  SimInodeNumber file_at(std::string_view path) const;  // 0: none
   std::map<std::uint64_t, UnsyncedUnit> units() const;
   // Forgets files that have no name and never can have one again.
   void drop_unreachable();
@@ -46,6 +52,8 @@ class SimDiskState {
 
   std::map<std::string, SimNames, std::less<>> directories_;
   std::map<SimInodeNumber, SimInode> inodes_;
+  // A hard link has a number of its own, because SimNames gives each number one name.
+  std::map<SimInodeNumber, SimInodeNumber> links_;
   SimInodeNumber next_inode_ = 1;
   std::uint64_t next_unit_ = 1;
 };
