@@ -73,7 +73,7 @@ void Checkpointer::start_from(TxId image, std::uint64_t replayed_transactions,
   // Without the size of the log, each failover would put the next checkpoint off.
   if (replayed_bytes > 0 || replayed_transactions == 0)
     for (const ImageInfo& own : images_.images())
-      if (own.txid == image) image_bytes_ = own.bytes;
+      if (own.txid == image) image_bytes_ = std::max(own.bytes, own.raw_bytes);
   applied(replayed_transactions, replayed_bytes);
 }
 
@@ -223,7 +223,8 @@ Task<Result<SavedImage>> Checkpointer::save() {
 Task<Result<TxId>> Checkpointer::save_and_purge() {
   CO_ASSIGN_OR_RETURN(const SavedImage saved, co_await make_image());
   const TxId txid = saved.txid;
-  status_.last_bytes = image_bytes_ = saved.bytes;
+  status_.last_bytes = saved.bytes;
+  image_bytes_ = std::max(saved.bytes, saved.raw_bytes);  // the work does not shrink with the file
   status_.last_txid = txid;
   co_await purge(policy_);
   co_return txid;

@@ -80,7 +80,8 @@ Task<Result<SavedImage>> StandbyImages::await(wire::ReplicaInfo maker, TxId txid
     if (is_there && !all_have_voted(txid, others) && time - busy_until < kVotesWaitMax) continue;
     const std::vector<ImageInfo> held = co_await images_.held_elsewhere();
     for (const ImageInfo& image : held)
-      if (image.txid == txid) co_return SavedImage{.txid = txid, .bytes = image.bytes};
+      if (image.txid == txid)
+        co_return SavedImage{.txid = txid, .bytes = image.bytes, .raw_bytes = image.raw_bytes};
     if (!is_there || time - busy_until > kOnItsWayMin + 3 * (busy_until - began))
       co_return fail(ErrorCode::kBusy,
                      fmt::format("the standby {} {}", maker.name,

@@ -36,8 +36,7 @@ class ChunkEncoder {
   ChunkEncoder();
   ~ChunkEncoder();
 
-  // Takes the records out of `builder`. Stores them as they are when compression does not make them
-  // smaller.
+  // Takes the records out of `builder`. Stores them as they are when compression does not pay.
   Chunk encode(ChunkBuilder& builder, bool compress);
   // Gives back memory above this.
   void shrink_to(std::size_t bytes);
@@ -63,7 +62,11 @@ class ChunkDecoder {
   Result<Bytes> decode(Bytes stored, const ChunkEntry& entry, const SectionEntry& section,
                        std::uint32_t sequence, TxId txid);
 
-  // Of the chunk that was decoded last.
+  // The part of decode() that compares the digests.
+  Result<void> verify(Bytes stored, const ChunkEntry& entry, const SectionEntry& section,
+                      std::uint32_t sequence, TxId txid);
+
+  // Of the chunk that was verified last.
   const ChunkHeader& header() const { return header_; }
   // Gives back memory above this.
   void shrink_to(std::size_t bytes);

@@ -42,8 +42,8 @@ void ChunkDecoder::Free::operator()(ZSTD_DCtx_s* context) const {
   ZSTD_freeDCtx(context);
 }
 
-Result<Bytes> ChunkDecoder::decode(Bytes stored, const ChunkEntry& entry,
-                                   const SectionEntry& section, std::uint32_t sequence, TxId txid) {
+Result<void> ChunkDecoder::verify(Bytes stored, const ChunkEntry& entry,
+                                  const SectionEntry& section, std::uint32_t sequence, TxId txid) {
   if (const std::uint64_t expected = chunk_file_bytes(entry.stored_bytes);
       stored.size() != expected)
     return chunk_damaged(entry.offset,
@@ -59,6 +59,12 @@ Result<Bytes> ChunkDecoder::decode(Bytes stored, const ChunkEntry& entry,
                     stored.size() - sizeof(ChunkHeader), entry.offset + sizeof(ChunkHeader),
                     to_hex(payload), to_hex(header_.payload)));
   }
+  return ok();
+}
+
+Result<Bytes> ChunkDecoder::decode(Bytes stored, const ChunkEntry& entry,
+                                   const SectionEntry& section, std::uint32_t sequence, TxId txid) {
+  TRY(verify(stored, entry, section, sequence, txid));
   const Bytes payload = stored.subspan(sizeof(ChunkHeader), header_.stored_bytes);
   if (header_.chunk_codec() == ChunkCodec::kZstd) return decompress(payload, entry.offset);
   if (header_.chunk_codec() != ChunkCodec::kNone)

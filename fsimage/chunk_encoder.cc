@@ -13,6 +13,8 @@ namespace varve {
 namespace {
 
 constexpr int kZstdLevel = 1;
+// A large chunk is compressed only if a sample from its middle shrinks by a quarter.
+constexpr std::size_t kZstdSampleBytes = 16u << 10;
 
 // Zeros behind the payload up to a sector, and the digest of both.
 void pad_and_digest(Chunk& chunk) {
@@ -59,10 +61,17 @@ bool ChunkEncoder::try_compress(Chunk& chunk) {
   const std::size_t capacity =
       std::max(sizeof(ChunkHeader) + bound + kSectorBytes, chunk.buffer.capacity());
   if (spare_.capacity() < capacity) spare_ = AlignedBuffer(capacity);
-  const std::size_t stored = ZSTD_compressCCtx(context_.get(), spare_.data() + sizeof(ChunkHeader),
-                                               bound, chunk.buffer.data() + sizeof(ChunkHeader),
-                                               chunk.header.raw_bytes, kZstdLevel);
-  CHECK(!ZSTD_isError(stored), ZSTD_getErrorName(stored));
+  const auto compress = [&](std::size_t offset, std::size_t bytes) {
+    const std::size_t left =
+        ZSTD_compressCCtx(context_.get(), spare_.data() + sizeof(ChunkHeader), bound,
+                          chunk.buffer.data() + sizeof(ChunkHeader) + offset, bytes, kZstdLevel);
+    CHECK(!ZSTD_isError(left), ZSTD_getErrorName(left));
+    return left;
+  };
+  if (chunk.header.raw_bytes >= 8 * kZstdSampleBytes &&
+      compress(chunk.header.raw_bytes / 2, kZstdSampleBytes) > kZstdSampleBytes / 4 * 3)
+    return false;
+  const std::size_t stored = compress(0, chunk.header.raw_bytes);
   if (stored >= chunk.header.raw_bytes) return false;
   std::swap(chunk.buffer, spare_);
   chunk.header.codec = static_cast<std::uint8_t>(ChunkCodec::kZstd);

@@ -39,6 +39,15 @@ class LocalImageDirectory final : public ImageDirectory {
                                           Pace pace) override {
     return do_receive(position, std::move(pieces), std::move(pace));
   }
+  kj::Promise<Result<SavedImage>> adopt(LogPosition position, Digest state, std::string path,
+                                        Pace pace) override {
+    return do_adopt({namespace_id_, position, state}, std::move(path), std::move(pace));
+  }
+  kj::Promise<Result<void>> drop(TxId txid) override {
+    if (Result<void> idle = check_idle(path_of(image_name(txid))); !idle) return idle;
+    forget(txid);
+    return directory_->remove(image_name(txid));
+  }
   kj::Promise<Result<kj::Own<File>>> open_file(TxId txid) override {
     return lend(txid, OpenMode{.direct = true});
   }
@@ -63,6 +72,7 @@ class LocalImageDirectory final : public ImageDirectory {
   Task<Result<SavedImage>> do_save(ImagePoint point, std::function<void(ImageSink&)> declare,
                                    SaveOptions options);
   Task<Result<SavedImage>> do_receive(LogPosition position, ImagePieces pieces, Pace pace);
+  Task<Result<SavedImage>> do_adopt(ReceivedImage image, std::string path, Pace pace);
   Task<Result<ImagePoint>> do_peek(TxId txid);
   Task<Result<LoadedImage>> do_load(TxId txid, std::function<Result<void>(ImageSource&)> declare);
   Task<Result<void>> do_verify(TxId txid, Pace pace);
@@ -194,7 +204,7 @@ Task<Result<SavedImage>> LocalImageDirectory::do_save(ImagePoint point,
   CO_ASSIGN_OR_RETURN(
       const SavedImage saved,
       co_await publisher.publish(std::move(point), plan, std::move(options), has(txid)));
-  remember({.txid = txid, .bytes = saved.bytes});
+  remember({txid, saved.bytes, saved.raw_bytes});
   co_return saved;
 }
 
@@ -208,7 +218,19 @@ Task<Result<SavedImage>> LocalImageDirectory::do_receive(LogPosition position, I
   CO_ASSIGN_OR_RETURN(
       const SavedImage saved,
       co_await publisher.receive(image, std::move(pieces), std::move(pace), replaces));
-  remember({.txid = position.txid, .bytes = saved.bytes});
+  remember({saved.txid, saved.bytes, saved.raw_bytes});
+  co_return saved;
+}
+
+Task<Result<SavedImage>> LocalImageDirectory::do_adopt(ReceivedImage image, std::string path,
+                                                       Pace pace) {
+  CO_TRY(check_idle(path_of(image_name(image.position.txid))));
+  const Flag saving(saving_);
+  ImagePublisher publisher(seams_, *directory_);
+  const bool replaces = has(image.position.txid);
+  CO_ASSIGN_OR_RETURN(const SavedImage saved,
+                      co_await publisher.adopt(image, path, pace, replaces));
+  remember({saved.txid, saved.bytes, saved.raw_bytes});
   co_return saved;
 }
 
@@ -242,10 +264,9 @@ Task<Result<ImagePoint>> LocalImageDirectory::do_peek(TxId txid) {
 Task<Result<LoadedImage>> LocalImageDirectory::do_load(
     TxId txid, std::function<Result<void>(ImageSource&)> declare) {
   CO_ASSIGN_OR_RETURN(kj::Own<ImageReader> image, co_await open_image(txid, {}));
-  SectionLoader loader(*image);
-  if (const Result<void> declared = declare(loader); !declared)
-    co_return fail(image->named(declared.error()));
-  co_return co_await loader.run(seams_.workers);
+  for (ImageInfo& listed : images_)
+    if (listed.txid == txid) listed.raw_bytes = image->toc().raw_bytes();
+  co_return co_await load_sections(*image, seams_.workers, std::move(declare));
 }
 
 Task<Result<void>> LocalImageDirectory::do_verify(TxId txid, Pace pace) {
@@ -288,10 +309,11 @@ Task<Result<std::vector<ImageInfo>>> LocalImageDirectory::do_retain(std::size_t 
   }
   CO_TRY(co_await directory_->sync());  // whoever finds their names after a crash finds them whole
   for (const TxId txid : leaving) {
+    const bool is_shared = co_await directory_->may_have_other_names(image_tmp_name(txid));
     const auto lent = lent_.find(txid);
     const bool is_read = lent != lent_.end() && !lent->second.expired();
     Result<void> removed;
-    if (is_read)  // shortened step by step, it would break off for its reader
+    if (is_read || is_shared)  // shortened step by step, it would break off for its reader
       removed = co_await directory_->remove(image_tmp_name(txid));
     else
       removed = co_await remove_gradually(*directory_, image_tmp_name(txid), seams_.clock);

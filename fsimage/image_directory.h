@@ -34,11 +34,13 @@ struct ImagePoint {
   std::string configuration;  // Configuration (editlog/control.capnp) as of there; opaque here
   SchemaInfo schema;
   Digest state;  // of an image that was saved, see state_digest.h; zero: not known
+  std::uint64_t raw_bytes = 0;  // of an image that was saved: its records before compression
 };
 
 struct ImageInfo {
   TxId txid;
   std::uint64_t bytes = 0;  // of the file
+  std::uint64_t raw_bytes = 0;  // see ImagePoint; 0: not known
 };
 
 // Called now and then; returns how long to wait before more is written or read back (0: full
@@ -62,6 +64,7 @@ struct SavedImage {
   Digest digest;  // of the whole: the same state at the same position gives the same
   Digest state;   // see ImagePoint
   std::vector<SectionDigest> sections{};  // of save(): those with records
+  std::uint64_t raw_bytes = 0;            // see ImageInfo
 };
 
 struct LoadedImage {
@@ -103,6 +106,19 @@ class ImageDirectory {
   // An error of `pieces` is passed on.
   virtual kj::Promise<Result<SavedImage>> receive(LogPosition position, ImagePieces pieces,
                                                   Pace pace) = 0;
+
+  // As receive(), for a file on the same file system. That file gets a second name, and no copy.
+  // `state`: the digest that it must have, else kDamaged; zero: any.
+  virtual kj::Promise<Result<SavedImage>> adopt(LogPosition, Digest /*state*/, std::string path,
+                                                Pace) {
+    return Result<SavedImage>(fail(ErrorCode::kReadOnly, "cannot adopt " + std::move(path)));
+  }
+
+  // Removes the name of an image that somebody else keeps.
+  virtual kj::Promise<Result<void>> drop(TxId) { return Result<void>(); }
+
+  // Brings images() up to date, where it lists images that somebody else adds and removes.
+  virtual kj::Promise<void> refresh() { return kj::READY_NOW; }
 
   // Opens a published file past the page cache, to be sent elsewhere as it stands. It can be read
   // to its end also when retain() removes the image meanwhile.

@@ -19,4 +19,13 @@ std::string image_damaged_name(TxId txid, unsigned n);
 std::optional<TxId> parse_image_name(std::string_view name);
 std::optional<TxId> parse_image_tmp_name(std::string_view name);
 
+// The directory of a replica's images, where it lies in the directory of a node (protocol R120).
+// It cannot clash with a journal, because no journal's name begins with a dot.
+inline constexpr char kImagesOfService[] = ".images";
+// A short-lived second name of an image there. Each release removes it when it opens the directory.
+// Its number is far above the txids in use.
+inline std::string image_link_name(std::uint32_t link) {
+  return image_tmp_name(TxId{(1ULL << 63) + link});
+}
+
 }  // namespace varve

@@ -29,6 +29,8 @@ Result<void> check_point(const ImagePoint& found, const ReceivedImage& expected)
     return fail(ErrorCode::kForeign,
                 fmt::format("what came is of namespace {}, expected {}", to_hex(found.namespace_id),
                             to_hex(expected.namespace_id)));
+  if (expected.state != Digest{} && found.state != expected.state)
+    return fail(ErrorCode::kDamaged, "what came is an image of another state");
   if (found.position == expected.position) return ok();
   return fail(ErrorCode::kDamaged,
               fmt::format("what came is an image of txid {}, {}; expected txid {}, {}",
@@ -58,7 +60,7 @@ Task<Result<SavedImage>> ImagePublisher::publish(ImagePoint point, SectionPlan& 
   Result<SavedImage> saved = co_await write(tmp, point, plan, std::move(options));
   Result<void> written;
   if (saved) {
-    const Result<LoadedImage> found = co_await read_back(tmp, give_way, plan.sections());
+    const Result<LoadedImage> found = co_await read_back(tmp, give_way, &plan);
     written = found ? check_digest(*found, *saved) : Result<void>(fail(found.error()));
   } else {
     written = fail(saved.error());
@@ -69,17 +71,34 @@ Task<Result<SavedImage>> ImagePublisher::publish(ImagePoint point, SectionPlan& 
 
 Task<Result<SavedImage>> ImagePublisher::receive(ReceivedImage image, ImagePieces pieces, Pace pace,
                                                  bool replaces) {
+  const std::string tmp = image_tmp_name(image.position.txid);
+  const GiveWay give_way = give_way_at(seams_.clock, std::move(pace));
+  const Result<void> written = co_await write_pieces(tmp, std::move(pieces), give_way);
+  co_return co_await publish_copy(image, written, give_way, replaces);
+}
+
+Task<Result<SavedImage>> ImagePublisher::adopt(ReceivedImage image, std::string path, Pace pace,
+                                               bool replaces) {
+  const std::string tmp = image_tmp_name(image.position.txid);
+  const GiveWay give_way = give_way_at(seams_.clock, std::move(pace));
+  const Result<void> linked = co_await directory_.link(path, tmp);
+  Result<SavedImage> saved = co_await publish_copy(image, linked, give_way, replaces);
+  co_await discard(tmp);  // a rename between two names of one file keeps both
+  co_return saved;
+}
+
+Task<Result<SavedImage>> ImagePublisher::publish_copy(ReceivedImage image, Result<void> written,
+                                                      GiveWay give_way, bool replaces) {
   const TxId txid = image.position.txid;
   const std::string tmp = image_tmp_name(txid);
-  const GiveWay give_way = give_way_at(seams_.clock, std::move(pace));
   SavedImage saved{.txid = txid};
-  Result<void> written = co_await write_pieces(tmp, std::move(pieces), give_way);
   if (written) {
     const Result<LoadedImage> found = co_await read_back(tmp, give_way);
     written = found ? check_point(found->point, image) : Result<void>(fail(found.error()));
     if (found) saved.bytes = found->bytes;
     if (found) saved.digest = found->digest;
     if (found) saved.state = found->point.state;
+    if (found) saved.raw_bytes = found->point.raw_bytes;
   }
   CO_TRY(co_await finish(txid, std::move(written), replaces));
   co_return saved;
@@ -151,10 +170,13 @@ Task<Result<void>> ImagePublisher::write_pieces(std::string name, ImagePieces pi
 // Opened afresh and past the page cache: what is verified is what stands on the disk, under the
 // name that a later start finds.
 Task<Result<LoadedImage>> ImagePublisher::read_back(std::string name, GiveWay give_way,
-                                                    std::span<const SectionInfo> checked) {
+                                                    const SectionPlan* plan) {
   CO_ASSIGN_OR_RETURN(kj::Own<File> file, co_await directory_.open(name, OpenMode{.direct = true}));
   CO_ASSIGN_OR_RETURN(kj::Own<ImageReader> image, co_await ImageReader::open(kj::mv(file)));
-  CO_TRY(co_await verify_image(*image, seams_.workers, std::move(give_way), checked));
+  auto verifying = plan == nullptr
+                       ? verify_copy(*image, seams_.workers, give_way)
+                       : verify_image(*image, seams_.workers, give_way, plan->sections());
+  CO_TRY(co_await kj::mv(verifying));
   co_return LoadedImage{
       .point = image->point(), .bytes = image->file_bytes(), .digest = image->trailer().whole};
 }

@@ -24,6 +24,7 @@ namespace varve {
 struct ReceivedImage {
   Uuid namespace_id;  // nil: any
   LogPosition position;
+  Digest state{};  // zero: any
 };
 
 // Waits before each piece as long as `pace` says.
@@ -40,14 +41,19 @@ class ImagePublisher {
   // `pieces`: see ImageDirectory::receive().
   Task<Result<SavedImage>> receive(ReceivedImage image, ImagePieces pieces, Pace pace,
                                    bool replaces);
+  // `path`: see ImageDirectory::adopt().
+  Task<Result<SavedImage>> adopt(ReceivedImage image, std::string path, Pace pace, bool replaces);
 
  private:
+  Task<Result<SavedImage>> publish_copy(ReceivedImage image, Result<void> written, GiveWay give_way,
+                                        bool replaces);
   Task<Result<kj::Own<File>>> create(std::string name);
   Task<Result<SavedImage>> write(std::string name, const ImagePoint& point, SectionPlan& plan,
                                  SaveOptions options);
   Task<Result<void>> write_pieces(std::string name, ImagePieces pieces, GiveWay give_way);
+  // `plan`: of a new image; null for a copy.
   Task<Result<LoadedImage>> read_back(std::string name, GiveWay give_way,
-                                      std::span<const SectionInfo> checked = {});
+                                      const SectionPlan* plan = nullptr);
   Task<Result<void>> finish(TxId txid, Result<void> written, bool replaces);
   Task<Result<void>> publish_name(TxId txid, bool replaces);
   Task<void> discard(std::string name);

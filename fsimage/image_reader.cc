@@ -109,7 +109,8 @@ ImagePoint ImageReader::point() const {
                     .configuration = std::string(
                         as_text(Bytes(header_.configuration).first(header_.configuration_bytes))),
                     .schema = toc_.schema,
-                    .state = trailer_.state};
+                    .state = trailer_.state,
+                    .raw_bytes = toc_.raw_bytes()};
 }
 
 Task<Result<std::size_t>> ImageReader::read_chunk(std::size_t index, AlignedBuffer& buffer,

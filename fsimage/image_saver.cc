@@ -52,8 +52,8 @@ Task<Result<void>> ImageSaver::run() {
 }
 
 void ImageSaver::start_tasks() {
-  // A saver that gives way uses one core only.
-  const std::size_t tasks_max = resting_ ? 1 : benches_.size();
+  // A saver that gives way uses two cores at most. With one task a worker would wait for the loop.
+  const std::size_t tasks_max = resting_ ? 2 : benches_.size();
   while (!failure_ && tasks_under_way_ < tasks_max && !free_benches_.empty()) {
     const std::size_t index = next_to_start();
     if (index == parts_.size() || !may_start(index)) return;

@@ -25,10 +25,9 @@ void ImageScan::add(const SectionEntry& section, const ChunkConsumer* consumer) 
 Task<Result<void>> ImageScan::run() {
   std::sort(items_.begin(), items_.end(),
             [](const Item& a, const Item& b) { return a.chunk < b.chunk; });
-  // Two lanes for each worker: the next chunk is read while it works on one. A scan that gives way
-  // does one thing at a time.
+  // Two lanes for each worker: the next chunk is read while it works on one.
   const std::size_t lane_count =
-      std::min<std::size_t>(items_.size(), give_way_ ? 1 : 2 * workers_.count());
+      std::min<std::size_t>(items_.size(), give_way_ ? kLanesGivingWay : 2 * workers_.count());
   std::vector<std::unique_ptr<Lane>> lanes;
   auto running = kj::heapArrayBuilder<kj::Promise<void>>(lane_count);
   for (std::size_t i = 0; i < lane_count; ++i) {
@@ -57,7 +56,10 @@ Task<void> ImageScan::run_lane(Lane& lane) {
 }
 
 Task<void> ImageScan::pass(Lane& lane) {
+  Turns::Turn turn = co_await reading_.take();
+  if (!give_way_) turn.end();
   Result<std::size_t> read = co_await image_.read_chunk(lane.item.chunk, lane.stored, give_way_);
+  turn.end();
   if (!read) {
     lane.outcome = fail(read.error());
     co_return;
@@ -78,11 +80,18 @@ void ImageScan::work(Lane& lane) const {
 }
 
 Result<void> ImageScan::decode_and_consume(Lane& lane) const {
+  const ChunkEntry& entry = image_.toc().chunks[lane.item.chunk];
+  if (leaves_compressed_ && entry.stored_bytes < entry.raw_bytes) {
+    const Result<void> sound = lane.decoder.verify(lane.stored.span(0, lane.stored_bytes), entry,
+                                                   sections_[lane.item.section].entry,
+                                                   lane.item.sequence, TxId{image_.header().txid});
+    return sound ? sound : fail(image_.named(sound.error()));
+  }
   ASSIGN_OR_RETURN(
       const Bytes raw,
       image_.decode(lane.item.chunk, lane.stored.span(0, lane.stored_bytes), lane.decoder));
   const ChunkConsumer* const consumer = sections_[lane.item.section].consumer;
-  const std::uint64_t offset = image_.toc().chunks[lane.item.chunk].offset;
+  const std::uint64_t offset = entry.offset;
   if (!lane.records.assign(raw, lane.decoder.header().records)) {
     const auto damaged =
         image_damaged(fmt::format("the chunk at offset {} is not a sequence of {} records", offset,

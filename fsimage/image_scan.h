@@ -16,6 +16,7 @@
 
 #include "base/signal.h"
 #include "base/task.h"
+#include "base/turns.h"
 #include "base/workers.h"
 #include "fsimage/chunk_codec.h"
 #include "fsimage/chunk_records.h"
@@ -28,13 +29,16 @@ namespace varve {
 class ImageScan {
  public:
   static constexpr std::uint64_t kWindowBytes = 32u << 20;
+  static constexpr unsigned kLanesGivingWay = 3;
 
-  // With `give_way` chunks go one after the other, in small pieces.
+  // With `give_way` chunks are read one after the other, in small pieces.
   ImageScan(ImageReader& image, Workers& workers, GiveWay give_way = {});
 
   // Adds the chunks of a section, whose records go to `consumer`; nullptr: the chunks are only
   // verified.
   void add(const SectionEntry& section, const ChunkConsumer* consumer);
+  // Checks only the digests of compressed chunks. Precondition: there is no consumer.
+  void leave_compressed() { leaves_compressed_ = true; }
   Task<Result<void>> run();
 
  private:
@@ -70,11 +74,13 @@ class ImageScan {
   ImageReader& image_;
   Workers& workers_;
   GiveWay give_way_;
+  bool leaves_compressed_ = false;
   std::vector<Section> sections_;
   std::vector<Item> items_;
   std::size_t next_ = 0;  // item
   std::uint64_t outstanding_bytes_ = 0;
   Signal room_;
+  Turns reading_;
   std::optional<Error> failure_;
   std::size_t failed_chunk_ = 0;
 };

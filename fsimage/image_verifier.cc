@@ -27,4 +27,11 @@ Task<Result<void>> verify_image(ImageReader& image, Workers& workers, GiveWay gi
   co_return co_await scan.run();
 }
 
+Task<Result<void>> verify_copy(ImageReader& image, Workers& workers, GiveWay give_way) {
+  ImageScan scan(image, workers, std::move(give_way));
+  scan.leave_compressed();
+  for (const SectionEntry& section : image.toc().sections) scan.add(section, nullptr);
+  co_return co_await scan.run();
+}
+
 }  // namespace varve

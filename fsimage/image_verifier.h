@@ -16,4 +16,8 @@ namespace varve {
 Task<Result<void>> verify_image(ImageReader& image, Workers& workers, GiveWay give_way = {},
                                 std::span<const SectionInfo> checked = {});
 
+// For a copy of an image that has passed verify_image(). The digests prove that each byte is the
+// same, so nothing is decompressed.
+Task<Result<void>> verify_copy(ImageReader& image, Workers& workers, GiveWay give_way);
+
 }  // namespace varve

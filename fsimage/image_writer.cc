@@ -134,7 +134,8 @@ Task<Result<SavedImage>> ImageWriter::finish(Digest state) {
   co_return SavedImage{.txid = TxId{header_.txid},
                        .bytes = end_ + table.size() + sizeof(trailer),
                        .digest = trailer.whole,
-                       .state = state};
+                       .state = state,
+                       .raw_bytes = toc_.raw_bytes()};
 }
 
 }  // namespace varve

@@ -43,4 +43,12 @@ Result<void> SectionLoader::check_required() const {
   return ok();
 }
 
+Task<Result<LoadedImage>> load_sections(ImageReader& image, Workers& workers,
+                                        std::function<Result<void>(ImageSource&)> declare) {
+  SectionLoader loader(image);
+  if (const Result<void> declared = declare(loader); !declared)
+    co_return fail(image.named(declared.error()));
+  co_return co_await loader.run(workers);
+}
+
 }  // namespace varve

@@ -39,4 +39,8 @@ class SectionLoader final : public ImageSource {
   std::map<std::uint32_t, ChunkConsumer> consumers_;
 };
 
+// As ImageDirectory::load(), for an open image, which must outlive the task.
+Task<Result<LoadedImage>> load_sections(ImageReader& image, Workers& workers,
+                                        std::function<Result<void>(ImageSource&)> declare);
+
 }  // namespace varve

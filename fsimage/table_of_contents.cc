@@ -195,4 +195,10 @@ Result<TableOfContents> TableOfContents::decode(Bytes bytes, std::uint64_t chunk
   return toc;
 }
 
+std::uint64_t TableOfContents::raw_bytes() const {
+  std::uint64_t sum = 0;
+  for (const ChunkEntry& chunk : chunks) sum += chunk.raw_bytes;
+  return sum;
+}
+
 }  // namespace varve

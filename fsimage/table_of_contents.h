@@ -77,6 +77,8 @@ struct TableOfContents {
   std::vector<std::byte> encode() const;
   // The size of what encode() returns.
   std::uint64_t encoded_bytes() const;
+  // The size of all chunks before compression.
+  std::uint64_t raw_bytes() const;
 
   // Checks everything but the digest of `bytes`, which must hold. `chunks_end`: where the chunks
   // end and the table begins. Errors, without the file's name in their text: kDamaged.

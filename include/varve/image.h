@@ -50,7 +50,7 @@ struct SectionInfo {
   std::uint64_t record_type = 0;
   // A reader that does not know the id must refuse the image; false: it may skip the section.
   bool required = true;
-  bool compress = false;  // zstd, chunk by chunk
+  bool compress = false;  // zstd, for each chunk that shrinks enough
   // The loader takes only Cap'n Proto structs in canonical form, so the tools refuse others too.
   bool canonical = false;
   // Gets each chunk when a new image is read back, while apply() goes on. Let it refuse what your

@@ -142,7 +142,7 @@ Result<Reply> JavaMachine::query(const StateView& view, Bytes question) const {
 
 void JavaMachine::save(std::shared_ptr<const StateView> view, ImageSink& sink) const {
   auto producer = std::make_shared<Producer>(*this, static_cast<const JavaView&>(*view).object);
-  SectionInfo info{.id = kRecordsSection, .name = "records"};
+  SectionInfo info{.id = kRecordsSection, .name = "records", .compress = true};
   if (has_maps_)
     info.check = [this](std::uint32_t, const RecordView& records) -> Result<void> {
       const std::string fields = fields_of(records);

@@ -50,6 +50,7 @@ void RecordMaps::save(std::shared_ptr<const StateView> view, ImageSink& sink) co
                      .name = maps_[i]->name(),
                      .record_type = maps_[i]->type().getProto().getId(),
                      .required = !parts.empty(),
+                     .compress = true,
                      .canonical = true,
                      .check = maps_[i]->read_back_check()};
     sink.add_section(std::move(info), std::move(parts));

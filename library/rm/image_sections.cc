@@ -17,6 +17,7 @@ void save_section(ImageSink& sink, std::uint32_t id, const char* name,
   sink.add_section({.id = id,
                     .name = name,
                     .record_type = capnp::typeId<T>(),
+                    .compress = true,
                     .check = ImageLoader::check_of(id)},
                    parts_of(records));
 }

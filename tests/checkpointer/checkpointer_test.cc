@@ -30,7 +30,7 @@ class FakeImages final : public ImageDirectory {
             return fail(ErrorCode::kIo, "writing fsimage: the disk said no");
           }
           images_.insert(images_.begin(), ImageInfo{txid, 1000});
-          return SavedImage{txid, 1000, {}};
+          return SavedImage{.txid = txid, .bytes = 1000, .raw_bytes = 50'000};
         });
   }
   kj::Promise<Result<std::vector<ImageInfo>>> retain(std::size_t keep) override {
@@ -259,6 +259,17 @@ TEST_F(CheckpointerTest, an_empty_state_is_not_worth_an_image) {
   const auto refused = world_.wait(checkpointer_->run());
   ASSERT_FALSE(refused);
   EXPECT_EQ(refused.error().code(), ErrorCode::kInvalidArgument);
+}
+
+TEST_F(CheckpointerTest, the_log_must_outgrow_the_records_of_a_compressed_image) {
+  policy_.waits_for_growth = true;
+  start();
+  apply(100);
+  world_.run_for(seconds(2));
+  apply(499);
+  EXPECT_EQ(images_.saves, 1);
+  apply(1);
+  EXPECT_EQ(images_.saves, 2);
 }
 
 }  // namespace

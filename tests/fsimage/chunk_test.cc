@@ -45,6 +45,16 @@ class ChunkTest : public testing::TestWithParam<bool> {
   ChunkDecoder decoder_;
 };
 
+TEST_P(ChunkTest, of_the_usual_size_is_compressed_only_where_that_pays) {
+  for (const unsigned symbols : {16U, 128U, 256U}) {
+    std::string record(1U << 20, 0);
+    for (std::size_t i = 0; i < record.size(); ++i)
+      record[i] = static_cast<char>(keyed_digest_of(bytes_of(i), 0) % symbols);
+    const ChunkHeader header = encode({record}).header;
+    EXPECT_EQ(header.stored_bytes < header.raw_bytes, GetParam() && symbols == 16) << symbols;
+  }
+}
+
 TEST_P(ChunkTest, gives_back_its_records) {
   for (const std::size_t size : {0u, 1u, 7u, 8u, 9u, 500u, 4000u, 70'000u}) {
     const std::vector<std::string> records = sample_records(13, size);

@@ -40,7 +40,26 @@ class ImageCrashScenario : public CrashScenario {
     CO_TRY(co_await images->retain(2));
     CO_TRY(co_await save(*images, 7));  // replaces
     CO_TRY(co_await images->set_aside(TxId{5}));
-    co_return co_await save(*images, 9);
+    CO_TRY(co_await save(*images, 9));
+    co_return co_await take_over(world, *images, 11);
+  }
+  // As a node does from the replica beside it, and again after a lost answer (R120).
+  Task<Result<void>> take_over(SimWorld& world, ImageDirectory& images, std::uint64_t txid) {
+    CO_ASSIGN_OR_RETURN(auto directory, co_await world.disk().create_directory("/replica"));
+    CO_ASSIGN_OR_RETURN(
+        auto replica, co_await ImageDirectory::open(world.seams(), kj::mv(directory), kNamespace));
+    const ImagePoint point = point_at(txid);
+    const std::function<void(ImageSink&)> declare = [this](ImageSink& sink) {
+      state_.declare(sink);
+    };
+    const SaveOptions options;
+    CO_TRY(co_await replica->save(point, declare, options));
+    const std::string path = "/replica/" + image_name(TxId{txid});
+    for (int time = 0; time < 2; ++time) {
+      CO_TRY(co_await images.adopt(point.position, Digest{}, path, options.pace));
+      newest_ = txid;
+    }
+    co_return co_await replica->drop(TxId{txid});
   }
   Task<Result<void>> do_recover(SimWorld& world) {
     Result<kj::Own<ImageDirectory>> images = co_await open(world);
