@@ -128,28 +128,13 @@ class PlannedStop {
                        lives ? "had no answer from the arbiter" : "said nothing");
   }
 
-  // A node that is not ready may still vote, for example when its disk is full. A standby that wins
-  // with that vote may keep the lead, although only another standby could commit.
-  std::optional<std::string> objection_of_winners(const ReplicaFindings& findings) const {
-    for (const FoundReplica& other : findings.replicas) {
-      if (replicas_.contains(other.info.name) || !other.info.can_take_over()) continue;
-      Redundancy voting{findings.configuration, {}, {}};
-      voting.add(other.info);
-      for (const wire::Readiness::Voter& voter : other.info.readiness.voters)
-        voting.sound.push_back(voter.disk);
-      voting = without_stopping_nodes(std::move(voting), findings);
-      if (voting.why_it_stops()) continue;
-      const std::vector<Uuid> ready = findings.redundancy().sound;
-      std::erase_if(voting.sound, [&](Uuid disk) { return std::ranges::count(ready, disk) == 0; });
-      if (const std::optional<std::string> why = voting.why_it_stops())
-        return fmt::format("{} could be elected with the vote of a node that is not ready: {}",
-                           other.info.name, *why);
-    }
-    return std::nullopt;
-  }
-
   std::optional<std::string> objection_of_standbys(const ReplicaFindings& findings) {
-    if (auto why = objection_of_winners(findings)) return why;
+    const auto without_stopping = [&](Redundancy all) {
+      return without_stopping_nodes(std::move(all), findings);
+    };
+    for (const FoundReplica& other : findings.replicas)
+      if (!replicas_.contains(other.info.name))
+        if (auto why = why_winner_stalls(findings, other.info, without_stopping)) return why;
     std::string remarks;
     std::optional<std::string> untold;
     for (const FoundReplica& other : findings.replicas) {

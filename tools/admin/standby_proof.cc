@@ -74,4 +74,19 @@ StandbyProof::Verdict StandbyProof::judge(const ReplicaFindings& findings,
   return {End::kFailed, "of the nodes that take its next connection as a writer, " + *why};
 }
 
+std::optional<std::string> why_winner_stalls(const ReplicaFindings& findings,
+                                             const wire::ReplicaInfo& standby,
+                                             const std::function<Redundancy(Redundancy)>& rest_of) {
+  if (!standby.can_take_over()) return std::nullopt;
+  Redundancy voting{findings.configuration, {}, {}};
+  voting.add(standby);
+  for (const wire::Readiness::Voter& voter : standby.readiness.voters)
+    voting.sound.push_back(voter.disk);
+  voting = rest_of(std::move(voting));
+  const auto why = only_with(voting, findings.redundancy().sound).why_it_stops();
+  if (!why || voting.why_it_stops()) return std::nullopt;
+  return fmt::format("{} could be elected with the vote of a node that is not ready: {}",
+                     standby.name, *why);
+}
+
 }  // namespace varve

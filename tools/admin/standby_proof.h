@@ -4,7 +4,9 @@
 
 #include <chrono>
 #include <cstdint>
+#include <functional>
 #include <map>
+#include <optional>
 #include <string>
 
 #include "journal/quorum/arbiter.h"
@@ -47,5 +49,11 @@ class StandbyProof {
   TxId applied_;
   std::map<Uuid, std::uint64_t> first_told_us_;  // by the id of a replica, and by its clock
 };
+
+// A node that is not ready may still vote, for example when its disk is full. A standby that wins
+// with that vote may keep the lead, although only another standby could commit.
+std::optional<std::string> why_winner_stalls(const ReplicaFindings& findings,
+                                             const wire::ReplicaInfo& standby,
+                                             const std::function<Redundancy(Redundancy)>& rest_of);
 
 }  // namespace varve

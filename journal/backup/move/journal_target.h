@@ -45,6 +45,8 @@ class JournalTarget {
   virtual Epoch highest_epoch() const = 0;
   // True when an earlier run has finished the move that ends so.
   virtual bool has_arrived(const MoveEnd& end) const = 0;
+  // True when a replica may lead there. begin() would fence that leader.
+  virtual bool is_in_use(const MoveEnd& /*end*/) const { return false; }
   // Removes what an earlier run left above the source's end, and returns the frame behind which the
   // copy goes on. From now on only `epoch` appends.
   // Errors: kExists: the target holds more than the source, or another history.

@@ -110,8 +110,8 @@ Task<Result<Transferred>> try_to_move(Seams seams, JournalUrl from, JournalUrl t
                       co_await open_new_home(seams, home->source(), from, to, options, watcher));
   CO_ASSIGN_OR_RETURN(const std::optional<MoveEnd> earlier, home->end_of_earlier_run(*target));
   const auto done_already = [&]() -> Result<Transferred> {
-    if (!earlier)
-      return fail(ErrorCode::kExists, "the nodes hold this journal already, with a longer log");
+    if (!earlier || !target->has_arrived(*earlier))
+      return fail(ErrorCode::kExists, "the nodes hold this journal already");
     Transferred before = result_of(home->source(), home->source().end());
     before.moved_before = true;
     return before;
@@ -121,16 +121,14 @@ Task<Result<Transferred>> try_to_move(Seams seams, JournalUrl from, JournalUrl t
   // A restore makes its source anew, while the last frames of a killed run may still be on their
   // way. Once the nodes have them, a replica may lead, and other last frames would replace its log.
   const MoveEnd beyond{end.txid, {end.txid.next(), end.epoch, {}}};
-  const auto lives_on_nodes = [&] {
-    return kind_of(to).traits().has_nodes && target->has_arrived(earlier.value_or(beyond));
-  };
-  if (lives_on_nodes()) co_return done_already();
+  if (target->is_in_use(earlier.value_or(beyond))) co_return done_already();
   JournalSource& source = home->source();
   const MoveTerm term{Epoch{std::max(source.highest_epoch(), target->highest_epoch()).value + 1},
                       seams.random.uuid()};
   CO_ASSIGN_OR_RETURN(const LogPosition begun,
                       co_await target->begin(term.epoch, term.writer, end));
-  if (lives_on_nodes()) co_return done_already();  // a replica has led there just before begin()
+  // A replica may have led there just before begin().
+  if (target->is_in_use(earlier.value_or(beyond))) co_return done_already();
   watcher.step(fmt::format("copying txids {} to {}", begun.txid.value + 1, end.txid.value));
   CO_TRY(co_await fill_target(move, source, *target, begun, end.txid));
   // The old home is closed before the new one opens, so two never take writers at once (R47).

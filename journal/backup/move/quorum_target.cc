@@ -51,6 +51,7 @@ class QuorumTarget final : public JournalTarget {
              (end.txid > move.last.txid && end.epoch > move.last.epoch);
     });
   }
+  bool is_in_use(const MoveEnd& move) const override { return is_home() || has_arrived(move); }
   kj::Promise<Result<LogPosition>> begin(Epoch epoch, Uuid writer,
                                          LogPosition source_end) override {
     return do_begin(epoch, writer, source_end);
@@ -76,7 +77,6 @@ class QuorumTarget final : public JournalTarget {
   }
 
   Task<Result<LogPosition>> do_begin(Epoch epoch, Uuid writer, LogPosition source_end) {
-    if (is_home()) co_return fail(ErrorCode::kExists, "the nodes hold this journal already");
     wire::OpenAppend open;
     open.epoch = epoch;
     open.writer = writer;
