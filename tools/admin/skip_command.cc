@@ -57,6 +57,9 @@ class SkipRun {
   Task<Result<void>> skip() {
     CO_TRY(co_await read_log());
     if (options_.txids.empty()) co_return ok();
+    // A purged transaction may have been skipped, so nobody can be said to have applied it.
+    if (*options_.txids.begin() <= opened_.journal->start().txid)
+      CO_TRY(check_found(*options_.txids.begin()));
     CO_TRY(co_await check_replicas());
     // The writer may have died before anybody heard of the commit.
     if (*options_.txids.rbegin() > read_.txid) {
