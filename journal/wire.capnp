@@ -156,6 +156,7 @@ struct Open @0xa6d03f8e51c7b294 {
     writeImage :group {
       position @11 :Position;    # the frame whose state it is
       bytes @12 :UInt64;         # of the file
+      link @17 :UInt32;          # not 0: only for the node that finds this link on its disk (R120)
     }
     replica @14 :Replica;        # takes part in elections
     signs :group {               # of a writer's life, and nothing else
@@ -170,6 +171,7 @@ struct Image @0xb3f07a1d94ce6825 {
   position @0 :Position;        # the frame whose state it is
   bytes @1 :UInt64;             # of the file
   state @2 :Id;                 # digest of its records; zero: not known
+  rawBytes @3 :UInt64;          # of its records before compression; 0: not known
 }
 
 struct Opened @0x8e5b2a70c9d416f3 {

@@ -6,6 +6,7 @@
 #include "editlog/format/txid_limit.h"
 #include "journal/admin/quorum_survey.h"
 #include "journal/kinds/journal_kind.h"
+#include "journal/open/host_images.h"
 #include "journal/open/image_check.h"
 #include "journal/open/member_images.h"
 #include "journal/quorum/arbiter.h"
@@ -35,6 +36,7 @@ class QuorumKind final : public JournalKind {
   Task<Result<OpenedJournal>> open_any(Seams seams, JournalUrl url, const Options& options,
                                        std::string images) const override {
     QuorumOptions quorum = quorum_options(options);
+    const std::size_t images_kept = options.images_kept;
     quorum.members_directory = images;
     if (!options.arbiter.empty()) {
       CO_ASSIGN_OR_RETURN(quorum.arbiter, parse_arbiter_address(options.arbiter));
@@ -64,6 +66,7 @@ class QuorumKind final : public JournalKind {
     CO_ASSIGN_OR_RETURN(kj::Own<ImageDirectory> own, co_await kj::mv(opening));
     OpenedJournal opened;
     opened.journal = kj::mv(owned);
+    own = shared_with_node(seams, kj::mv(own), journal, {images, url.name, images_kept});
     opened.images = kj::heap<MemberImages>(seams, kj::mv(own), journal, url.name);
     opened.follow = [&journal](LogPosition after, MembersAhead ahead) {
       return follow_open_quorum(journal, after, std::move(ahead));

@@ -65,10 +65,13 @@ kj::Promise<void> ImageSession::when_gone() {
 }
 
 Task<void> ImageSession::take(wire::OpenWriteImage request) {
-  const wire::HeldImage image{request.position, request.bytes, {}};
+  const wire::HeldImage image{request.position, request.link == 0 ? request.bytes : 0, {}};
   // Before its bytes travel.
   Result<void> wanted = co_await check_place_of_image(copy_.log(), image.position);
-  if (wanted && copy_.images().holds(image.position))
+  Result<kj::Own<File>> offered;
+  if (request.link != 0) offered = co_await copy_.images().open_offered(request.link);
+  if (!offered) wanted = fail(offered.error());
+  if (wanted && request.link == 0 && copy_.images().holds(image.position))
     wanted = fail(ErrorCode::kExists,
                   fmt::format("the image of txid {} is here", image.position.txid.value));
   if (!wanted) {
@@ -78,7 +81,7 @@ Task<void> ImageSession::take(wire::OpenWriteImage request) {
   }
   channel_->send(control_head(StreamKind::kOpened), opened(image));
   channel_->set_limits(kImageLimits);
-  const Result<void> taken = co_await receive(image);
+  const Result<void> taken = co_await receive(image, offered->get());
   const wire::Answer answer =
       taken ? wire::Answer(wire::Done{}) : wire::Answer(wire::Refusal::of(taken.error()));
   if (!taken)
@@ -94,10 +97,10 @@ kj::Promise<void> ImageSession::when_told() {
   return channel_->when_unsent_below(0).exclusiveJoin(seams_.clock.after(patience_));
 }
 
-Task<Result<void>> ImageSession::receive(wire::HeldImage image) {
+Task<Result<void>> ImageSession::receive(wire::HeldImage image, File* offered) {
   const kj::Promise<void> alive = kj::Promise<void>(say_alive()).eagerlyEvaluate(nullptr);
   ImageStream stream(seams_.clock, *channel_, image.bytes, patience_);
-  co_return co_await keeper_.take_in(image, stream.pieces());
+  co_return co_await keeper_.take_in(image, stream.pieces(), offered);
 }
 
 // The image is read back when it has come, which takes its time.

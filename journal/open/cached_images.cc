@@ -73,6 +73,7 @@ Task<void> CachedImages::send_again_and_again() {
 
 Task<Result<void>> CachedImages::send_newest() {
   const Turns::Turn turn = co_await sending_.take();
+  CO_TRY(co_await own_->deliver());
   if (own_->images().empty()) co_return ok();
   const ImageInfo newest = own_->images().front();
   CO_ASSIGN_OR_RETURN(const ImagePoint point, co_await own_->peek(newest.txid));
@@ -107,7 +108,7 @@ Task<std::vector<ImageInfo>> CachedImages::do_held_elsewhere() {
   if (!held) co_return images;
   for (const Offer& offer : *held)
     if (images.empty() || images.back().txid != offer.position.txid)
-      images.push_back({offer.position.txid, offer.bytes});
+      images.push_back({offer.position.txid, offer.bytes, offer.raw_bytes});
   co_return images;
 }
 

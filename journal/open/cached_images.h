@@ -35,6 +35,7 @@ class ImageHolders {
     LogPosition position;
     std::string address;
     std::uint64_t bytes = 0;
+    std::uint64_t raw_bytes = 0;  // see ImageInfo
   };
 
   virtual ~ImageHolders() noexcept(false) = default;
@@ -78,6 +79,7 @@ class CachedImages : public ImageDirectory {
   kj::Promise<Result<bool>> fetch(TxId least, TxId most) override { return do_fetch(least, most); }
   kj::Promise<std::vector<ImageInfo>> held_elsewhere() override { return do_held_elsewhere(); }
   kj::Promise<Result<void>> deliver() override { return send_newest(); }
+  kj::Promise<void> refresh() override { return own_->refresh(); }
   std::string unsent() const override { return unsent_.text(); }
   kj::Promise<Result<ImagePoint>> peek(TxId txid) override { return own_->peek(txid); }
   kj::Promise<Result<LoadedImage>> load(

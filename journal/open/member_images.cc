@@ -55,7 +55,7 @@ Task<MemberHolders::Asked> MemberHolders::ask_all(TxId newest, std::chrono::nano
     asked.is_answered = asked.is_answered || answers[i].has_value();
     if (!answers[i]) asked.silent = answers[i].error();
     for (const wire::HeldImage& image : answers[i].value_or(std::vector<wire::HeldImage>()))
-      asked.offers.push_back({image.position, addresses[i], image.bytes});
+      asked.offers.push_back({image.position, addresses[i], image.bytes, image.raw_bytes});
   }
   std::ranges::stable_sort(asked.offers, std::ranges::greater(),
                            [](const Offer& offer) { return offer.position.txid; });

@@ -89,11 +89,12 @@ Task<Result<void>> upload_image(Seams seams, std::string address, JournalIdentit
                                 wire::OpenWriteImage image, File& file, Pace pace,
                                 std::chrono::nanoseconds patience) {
   wire::Open open = open_for_images(std::move(journal));
-  const std::uint64_t bytes = image.bytes;
   open.kind = image;
   CO_ASSIGN_OR_RETURN(
       OpenedConnection connection,
       co_await open_connection(seams, std::move(address), std::move(open), patience));
+  const auto* wanted = std::get_if<wire::HeldImage>(&connection.opened);
+  const std::uint64_t bytes = wanted != nullptr && wanted->bytes == 0 ? 0 : image.bytes;
   StreamChannel& channel = *connection.channel;
   kj::Promise<Result<void>> sending =
       when_sending_failed(send_file(seams.clock, channel, file, bytes, std::move(pace)));

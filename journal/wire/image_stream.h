@@ -14,6 +14,7 @@
 
 namespace varve {
 
+inline constexpr std::size_t kImagesKept = 2;  // by a node
 // What one message brings at most.
 inline constexpr std::size_t kImagePieceBytes = 128u << 10;
 inline constexpr ChannelLimits kImageLimits{.frames_bytes_max = kImagePieceBytes,

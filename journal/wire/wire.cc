@@ -154,6 +154,7 @@ std::string encode(const Open& open) {
                             auto group = out.initWriteImage();
                             put(group.initPosition(), write.position);
                             group.setBytes(write.bytes);
+                            group.setLink(write.link);
                           },
                           [&](const ReplicaInfo& replica) { put(out.initReplica(), replica); },
                           [&](const OpenSigns& signs) {
@@ -189,7 +190,7 @@ Result<Open> decode_open(Bytes bytes) {
             return open;
           case schema::Open::WRITE_IMAGE:
             open.kind = OpenWriteImage{get(in.getWriteImage().getPosition()),
-                                       in.getWriteImage().getBytes()};
+                                       in.getWriteImage().getBytes(), in.getWriteImage().getLink()};
             return open;
           case schema::Open::REPLICA:
             open.kind = get(in.getReplica());

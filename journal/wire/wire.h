@@ -236,6 +236,8 @@ struct OpenReadImage {
 struct OpenWriteImage {
   LogPosition position;  // the frame whose state it is
   std::uint64_t bytes = 0;
+  // Not 0: see image_link_name(). A node that finds this link asks for 0 bytes, and others refuse.
+  std::uint32_t link = 0;
 };
 struct Open {
   using Kind = std::variant<OpenControl, OpenAppend, OpenRead, OpenReadImage, OpenWriteImage,
@@ -263,6 +265,7 @@ struct HeldImage {
   LogPosition position;     // the frame whose state it is
   std::uint64_t bytes = 0;  // of the file
   Digest state;             // of its records; zero: not known
+  std::uint64_t raw_bytes = 0;  // of its records before compression; 0: not known
 };
 using Opened = std::variant<Refusal, CopyState, LogPosition, NodeFacts, HeldImage>;
 

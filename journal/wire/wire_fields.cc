@@ -173,12 +173,14 @@ void put(schema::Image::Builder out, const HeldImage& image) {
   put(out.initPosition(), image.position);
   out.setBytes(image.bytes);
   put(out.initState(), image.state);
+  out.setRawBytes(image.raw_bytes);
 }
 HeldImage get(schema::Image::Reader in) {
   HeldImage image;
   image.position = get(in.getPosition());
   image.bytes = in.getBytes();
   image.state = get_digest(in.getState());
+  image.raw_bytes = in.getRawBytes();
   return image;
 }
 

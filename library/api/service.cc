@@ -2,7 +2,6 @@
 // The keeper watches the configuration file for changed lists of names, and fetches the replica's
 // status for the metrics.
 #include "varve/service.h"
-#include "library/peer_requests.h"
 
 #include <fmt/format.h>
 #include <pthread.h>
@@ -20,6 +19,7 @@
 #include "base/host_port.h"
 #include "base/real/descriptors.h"
 #include "base/result.h"
+#include "fsimage/image_names.h"
 #include "journal/kinds/journal_kind.h"
 #include "library/api/options.h"
 #include "library/api/replica_pages.h"
@@ -28,6 +28,7 @@
 #include "library/api/stop_signals.h"
 #include "library/config/file_watch.h"
 #include "library/http/api_server.h"
+#include "library/peer_requests.h"
 #include "library/state/apply_scope.h"
 
 namespace varve {

@@ -11,6 +11,7 @@
 #include "base/result.h"
 #include "base/text/log_output.h"
 #include "base/text/printable.h"
+#include "fsimage/image_names.h"
 #include "journal/kinds/replica_survey.h"
 #include "library/config/config_file.h"
 #include "library/config/config_rules.h"

@@ -10,10 +10,6 @@
 
 namespace varve {
 
-// The default image directory, inside the node's directory. It cannot clash with a journal, because
-// no journal's name begins with a dot.
-inline constexpr char kImagesOfService[] = ".images";
-
 // Returns the traits of the journal at this address. A "memory:" journal counts as one with a
 // directory of its own.
 Result<KindTraits> traits_of_journal(const std::string& journal);

@@ -146,6 +146,10 @@ Task<Result<bool>> fetch_image(Seams seams, ImageDirectory& images, Journal& jou
 Task<Result<RecoveredState>> load_newest_image(Seams seams, ImageDirectory& images,
                                                Journal& journal, LiveState& live,
                                                const SkippedTransactions& skipped, TxId newest) {
+  // A standby's own image may be newer than the end of the log that its journal last looked up.
+  if (!images.images().empty() && images.images().front().txid > journal.status().last)
+    (void)co_await journal.refresh();
+  co_await images.refresh();
   const TxId start = journal.start().txid;
   const bool begins_here = std::ranges::any_of(images.images(), [&](const ImageInfo& image) {
     return image.txid >= start && image.txid <= newest;

@@ -58,6 +58,7 @@ varve_test(hosts
     connection_rules_test.cc
     out_of_memory_test.cc
     copied_images_test.cc
+    host_images_test.cc
     lost_images_test.cc
   LINKS varve_ha varve_sim varve_tests_ha_schema
   LABELS simulation

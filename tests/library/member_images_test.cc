@@ -119,6 +119,21 @@ TEST_F(MemberImagesTest, newer_images_do_not_mean_that_the_image_is_lost) {
   EXPECT_EQ(outcome_of_loading([this] { live_for_long(rm_); }), "loaded");
 }
 
+TEST_F(MemberImagesTest, an_own_image_above_a_stale_end_does_not_mean_that_the_log_is_lost) {
+  start(rm_);
+  const auto with_newer_image = [this](Seams seams, kj::Own<ImageDirectory> own, Journal& journal) {
+    rm_.submit_many(10);
+    rm_.settle();
+    EXPECT_TRUE(rm_.checkpoint());
+    pass(seconds(3));
+    HolderBetweenImages node(seams, journal);
+    EXPECT_TRUE(
+        cluster_.world().wait(node.fetch({cluster_.copy(1).images().all().at(0).position}, *own)));
+    return MemberImages(seams, kj::mv(own), journal, SimCluster::kJournal);
+  };
+  EXPECT_EQ(outcome_of_loading_from(with_newer_image), "loaded");
+}
+
 TEST_F(MemberImagesTest, an_image_that_comes_during_the_search_is_loaded) {
   start(rm_);
   live_for_long(rm_);

@@ -37,6 +37,7 @@ class SimRm {
   Options options;
   std::string poison;       // apply() throws at it
   std::size_t answers = 0;  // so many completions submit the next transaction
+  std::string image_directory = "/rm/images";
   // Called by each completion, before it answers.
   std::function<void(const Result<Committed>&)> on_reply;
 
@@ -59,7 +60,7 @@ class SimRm {
     state_.emplace(*machine_);
     auto journal = co_await open_journal();
     if (!journal) co_return fail(journal.error());
-    auto directory = co_await seams().disk.create_directory("/rm/images");
+    auto directory = co_await seams().disk.create_directory(image_directory);
     if (!directory) co_return fail(directory.error());
     auto images =
         co_await ImageDirectory::open(seams(), kj::mv(*directory), (*journal)->namespace_id());

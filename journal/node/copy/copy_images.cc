@@ -3,15 +3,30 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <filesystem>
 #include <utility>
 
 #include "base/result.h"
+#include "fsimage/image_names.h"
+#include "fsimage/image_publisher.h"
 
 namespace varve {
 namespace {
 
 // An image leaves this part of the reserve to the log, which needs it to begin a reign.
 constexpr std::uint64_t kReserveLeftDivisor = 8;
+
+Task<Result<Digest>> digest_of_whole_file(File& file, GiveWay give_way) {
+  DigestStream digest;
+  AlignedBuffer buffer(kGiveWayBytes);
+  for (std::uint64_t at = 0;; at += kGiveWayBytes) {
+    if (give_way) co_await give_way();
+    CO_ASSIGN_OR_RETURN(const std::size_t got,
+                        co_await file.read(at, buffer.span(0, kGiveWayBytes)));
+    digest.add(buffer.span(0, got));
+    if (got < kGiveWayBytes) co_return digest.finish();
+  }
+}
 
 }  // namespace
 
@@ -36,7 +51,7 @@ Task<Result<void>> CopyImages::open() {
   const std::vector<ImageInfo> found = directory_->images();
   for (const ImageInfo& image : found) {
     const Result<ImagePoint> point = co_await directory_->peek(image.txid);
-    if (point) count({point->position, image.bytes, point->state});
+    if (point) count({point->position, image.bytes, point->state, point->raw_bytes});
     if (!point && point.error().code() == ErrorCode::kDamaged)
       co_await set_aside(image.txid, point.error());
   }
@@ -76,12 +91,39 @@ Task<Result<void>> CopyImages::do_take_in(wire::HeldImage image, ImagePieces pie
   CO_ASSIGN_OR_RETURN(
       const SavedImage saved,
       co_await directory_->receive(image.position, std::move(checked), std::move(counted)));
-  count({image.position, saved.bytes, saved.state});
-  last_come_ = {image.position.txid, arrival.file.finish()};
-  ++counts_.images_stored;
-  auto kept = co_await keep_newest(kImagesKept, log_start());
-  if (!kept) seams_.log(LogLevel::kWarning, kept.error().within("removing old images").text());
+  co_await count_new(image.position, saved, arrival.file.finish(), log_start());
   co_return ok();
+}
+
+Task<Result<kj::Own<File>>> CopyImages::open_offered(std::uint32_t link) {
+  const std::string replica =
+      std::filesystem::path(path_).parent_path().parent_path() / kImagesOfService;
+  CO_ASSIGN_OR_RETURN(kj::Own<Directory> folder, co_await seams_.disk.open_directory(replica));
+  co_return co_await folder->open(image_link_name(link), OpenMode{.direct = true});
+}
+
+Task<Result<void>> CopyImages::adopt(LogPosition position, File& offered, Pace pace,
+                                     std::function<TxId()> log_start) {
+  const Turns::Turn turn = co_await turns_.take();
+  Digest state;
+  for (const wire::HeldImage& held : images_)
+    if (held.position.txid == position.txid) state = held.state;
+  const GiveWay give_way = give_way_at(seams_.clock, pace);
+  kj::Promise<Result<Digest>> digesting = digest_of_whole_file(offered, give_way);
+  CO_ASSIGN_OR_RETURN(const SavedImage saved,
+                      co_await directory_->adopt(position, state, offered.path(), pace));
+  const Result<Digest> file = co_await kj::mv(digesting);
+  co_await count_new(position, saved, file.value_or(Digest()), log_start());
+  co_return ok();
+}
+
+Task<void> CopyImages::count_new(LogPosition position, SavedImage saved, Digest file,
+                                 TxId log_start) {
+  count({position, saved.bytes, saved.state, saved.raw_bytes});
+  last_come_ = {position.txid, file};
+  ++counts_.images_stored;
+  auto kept = co_await keep_newest(kImagesKept, log_start);
+  if (!kept) seams_.log(LogLevel::kWarning, kept.error().within("removing old images").text());
 }
 
 // The log grows meanwhile. When the disk fills up the image is given up, so that appends go on.
@@ -176,7 +218,7 @@ Task<void> CopyImages::scrub(Pace pace) {
     // it.
     if (!verified) continue;
     const Result<ImagePoint> point = co_await directory_->peek(image.txid);
-    if (point) count({point->position, image.bytes, point->state});
+    if (point) count({point->position, image.bytes, point->state, point->raw_bytes});
   }
 }
 

@@ -23,11 +23,11 @@
 #include "base/turns.h"
 #include "fsimage/image_directory.h"
 #include "journal/node/copy/node_status.h"
+#include "journal/wire/image_stream.h"
 #include "journal/wire/wire.h"
 
 namespace varve {
 
-inline constexpr std::size_t kImagesKept = 2;
 // While an image comes, the free space is looked at again after this many bytes.
 inline constexpr std::uint64_t kRoomStepBytes = 64u << 20;
 
@@ -62,6 +62,13 @@ class CopyImages {
     return do_take_in(image, std::move(pieces), std::move(pace), std::move(log_start));
   }
 
+  // Opens a file that the replica on this disk offers (protocol R120).
+  Task<Result<kj::Own<File>>> open_offered(std::uint32_t link);
+  // As take_in(), without a copy. The file replaces an image of the same position and state.
+  // Precondition: open() has succeeded.
+  Task<Result<void>> adopt(LogPosition position, File& offered, Pace pace,
+                           std::function<TxId()> log_start);
+
   Task<Result<void>> keep_only_newest(TxId log_start);
 
   // The file, to be sent as it stands. A slow reader holds up neither newer images nor a purge: the
@@ -87,6 +94,7 @@ class CopyImages {
     std::uint64_t bytes_since_look = 0;  // at the free space
     DigestStream file{};
   };
+  Task<void> count_new(LogPosition position, SavedImage saved, Digest file, TxId log_start);
   Task<Result<ImagePiece>> next_piece(Arrival& arrival);
   Task<Result<void>> make_room(std::uint64_t bytes, TxId log_start);
   Task<Result<void>> keep_newest(std::size_t count, TxId log_start);

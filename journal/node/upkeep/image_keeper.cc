@@ -120,7 +120,7 @@ Task<Result<void>> ImageKeeper::fetch(std::string address, wire::HeldImage image
   co_return ok();
 }
 
-Task<Result<void>> ImageKeeper::store(wire::HeldImage image, ImagePieces pieces) {
+Task<Result<void>> ImageKeeper::store(wire::HeldImage image, ImagePieces pieces, File* offered) {
   // It pushes out the oldest image, which may be the last right one. So a contest ends now, also
   // while a vote is missing.
   const std::vector<wire::HeldImage> held = copy_.images().all();
@@ -129,6 +129,8 @@ Task<Result<void>> ImageKeeper::store(wire::HeldImage image, ImagePieces pieces)
       co_await copy_.images().dispute(older.position.txid);
   Pace pace = beside_log(seams_.clock, [this] { return copy_.counts().batches; });
   std::function<TxId()> log_start = [this] { return copy_.log()->start().position.txid; };
+  if (offered != nullptr)
+    co_return co_await copy_.images().adopt(image.position, *offered, pace, log_start);
   co_return co_await copy_.images().take_in(image, std::move(pieces), std::move(pace),
                                             std::move(log_start));
 }
@@ -140,10 +142,10 @@ std::vector<wire::HeldImage> ImageKeeper::offers(TxId newest) {
   return copy_.images().all();
 }
 
-Task<Result<void>> ImageKeeper::take_in(wire::HeldImage image, ImagePieces pieces) {
+Task<Result<void>> ImageKeeper::take_in(wire::HeldImage image, ImagePieces pieces, File* offered) {
   CO_TRY(co_await copy_.images().open());
   CO_TRY(co_await check_place_of_image(copy_.log(), image.position));
-  CO_TRY(co_await store(image, std::move(pieces)));
+  CO_TRY(co_await store(image, std::move(pieces), offered));
   co_await look_for_disputes();
   wake();
   co_return ok();

@@ -40,8 +40,9 @@ class ImageKeeper {
   std::vector<wire::HeldImage> offers(TxId newest);
 
   // Stores an image that somebody brings, if its frame is committed here. kBusy: it is not known to
-  // be; kForeign: another frame is.
-  Task<Result<void>> take_in(wire::HeldImage image, ImagePieces pieces);
+  // be; kForeign: another frame is. `offered` takes the place of the pieces: see
+  // CopyImages::adopt().
+  Task<Result<void>> take_in(wire::HeldImage image, ImagePieces pieces, File* offered = nullptr);
 
   // `configuration`: the newest that a writer knows. The members that the beginning of this log
   // names may have left.
@@ -76,7 +77,7 @@ class ImageKeeper {
   std::vector<std::string> members_for(const LogStart& start) const;
   Task<Result<void>> cover_from(std::string address, TxId least);
   Task<Result<void>> fetch(std::string address, wire::HeldImage image);
-  Task<Result<void>> store(wire::HeldImage image, ImagePieces pieces);
+  Task<Result<void>> store(wire::HeldImage image, ImagePieces pieces, File* offered = nullptr);
   JournalIdentity journal() const;
 
   Seams seams_;
