@@ -23,6 +23,7 @@ constexpr std::string_view kNoOwnFiles = "only a node and a file journal have fi
 
 constexpr auto kExclusions = std::to_array<Exclusion>({
     {"caller-elects", "take-over-in-time", kOnlyWithLeases},
+    {"caller-elects", "slow-apply", kOnlyWithLeases},
     {"caller-elects", "only-a-majority-works", kOnlyWithLeases},
     {"caller-elects", "leader-dies-in-a-ring", kOnlyWithLeases},
     {"caller-elects", "leader-loses-large-packets", kOnlyWithLeases},

@@ -147,6 +147,12 @@ bool take_over_beside_a_stalled_standby(Stage& stage) {
 
 // The second checkpoint compares what was made anew.
 bool damage_a_memory(Stage& stage) {
+  // An earlier checkpoint may have no standby left. Nobody votes on the leader's own image then.
+  const auto is_idle = [&] {
+    return stage.leader() != nullptr && !stage.leader()->status().checkpoint.running;
+  };
+  stage.until(is_idle, 30s);
+  if (!is_idle()) return false;
   Host& victim = *stage.one_of(stage.hosts());
   stage.say("a bit flips in the memory of " + victim.name());
   victim.state().damage();
