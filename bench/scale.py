@@ -1,18 +1,41 @@
-"""The table of `bench/run --only scale`. bench/README.md has the method."""
+"""The tables of `bench/run --only scale`. bench/README.md has the method."""
+import glob
 import os
+import signal
 import statistics
+import subprocess
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 from typing import Any
 
-from hosts import Figures
+from hosts import Figures, HostsFailed
 from peers.clusters import MEMBERS
-from service import IN_FLIGHT, Row, measuring, verdict
+from service import Row, measuring, verdict
 from service_cluster import VarveService, certificates, process_status, wait_until_idle
+from valkey_peer import Valkey
 
 RECORDS = 10_000_000
-RECORD_BYTES = 450  # in a member's memory
+RECORD_BYTES = 320  # in a member's memory
 CLIENTS = 8
+RATE = 5000  # writes a second, during a checkpoint and a catch-up
+
+DISK = "a host's disk for one checkpoint, MB"
+CHECKPOINT = "a checkpoint at rest, s"
+RESTART = "the slowest restart of one host, s"
+RESTART_ALL = "the restart of all three, s"
+MEMORY = "memory for a record, bytes"
+FAILOVER = "SIGKILL until the next write, ms"
+BUSY_CHECKPOINT = "a checkpoint under load, s"
+CHECKPOINT_P99 = "p99 of the writes during it, ms"
+CATCH_UP = "a host with an empty disk catches up, s"
+CATCH_UP_P99 = "p99 of the writes meanwhile, ms"
+
+# The highest ratios.
+BESIDE_PEER = {DISK: 0.6, CHECKPOINT: 0.7, RESTART: 0.4, RESTART_ALL: 1.2, MEMORY: 1.35}
+BESIDE_BUILD = {FAILOVER: 0.33, BUSY_CHECKPOINT: 0.5, CHECKPOINT_P99: 1, CATCH_UP: 0.5,
+                CATCH_UP_P99: 1}
+BESIDE_A_TENTH = dict.fromkeys((CHECKPOINT, RESTART, RESTART_ALL, FAILOVER, BUSY_CHECKPOINT,
+                                CATCH_UP), 12.0)
 
 
 def records_that_fit() -> int:
@@ -35,74 +58,146 @@ def under_load(varve: VarveService, rate: float, work: Callable[[], object]) -> 
     return {**varve.clients.order("end"), "work_s": seconds}
 
 
-def submit_seconds(varve: VarveService) -> float:
-    words = ("submit", "--journal", varve.journal(), '{"entries":[{"key":"submit"}]}')
-    return statistics.median(seconds_of(lambda: varve.run(*words)) for _ in range(5))
+class LargeService(VarveService):
+    """Its members may be of another build. Only the clients know the values."""
+    build = ""
 
+    def command(self, member: int | None) -> list[object]:
+        command = super().command(member)
+        if self.build and member is not None:
+            command[3] = os.path.join(self.build, "bin", "varve-bench")
+        return command
 
-def replace_a_disk(varve: VarveService) -> None:
-    """Returns when the member has all that was applied at its return."""
-    leader = varve.leader()
-    member = (leader + 1) % MEMBERS
-    varve.members[member].kill()
-    # A removal would stall the syncs of the other members, which share this disk.
-    os.rename(varve.directory_of(member), varve.directory_of(member) + ".lost")
-    varve.start(member)
-    due = varve.members[leader].order("status")["applied"]
-    while varve.members[member].order("status")["applied"] < due:
-        time.sleep(0.1)
+    def rest(self) -> None:
+        wait_until_idle(self.pids(), 600)
 
+    def checkpoint(self) -> None:
+        self.members[self.leader()].order("checkpoint")
 
-def compared(what: str, unit: str, value: float, beside: float, most: float) -> Row:
-    return (what, f"{value:,.2f} {unit}", f"{beside:,.2f} {unit}", f"{value / beside:.2f}",
-            verdict(f"at most {most:g}", value <= most * beside))
+    def newest_images(self, member: int) -> list[str]:
+        found = glob.glob(f"{self.directory_of(member)}/**/fsimage_*[0-9]", recursive=True,
+                          include_hidden=True)
+        return [path for path in found if path.endswith(max(map(os.path.basename, found)))]
 
+    def spread(self) -> None:
+        def has_spread() -> bool:
+            names = [{os.path.basename(path) for path in self.newest_images(member)
+                      if "/node/bench/" in path} for member in range(MEMBERS)]
+            return bool(set.intersection(*names))
 
-def scale_rows(bench: Any, varve: VarveService) -> Iterator[Row]:
-    def checkpoint() -> None:
-        varve.members[varve.leader()].order("checkpoint")
+        while not has_spread():
+            self.leader()  # it fails if a member has ended
+            time.sleep(0.05)
 
-    def checkpoint_at_rest() -> float:
+    def restart(self, *members: int, loses_disk: bool = False) -> float:
+        """The seconds until these members have all that was applied at their return."""
+        for member in members:
+            self.members[member].kill()
+            if loses_disk:  # a removal would stall the syncs of the other members
+                os.rename(self.directory_of(member), self.directory_of(member) + ".lost")
+        began = time.monotonic()
+        self.start(*members)
+        due = max(status["applied"] for status in self.statuses())
+        while any(status["applied"] < due for status in self.statuses()):
+            time.sleep(0.02)
+        return time.monotonic() - began
+
+    def memory(self, field: str) -> float:
+        return 1024 * max(process_status(pid, field) for pid in self.member_pids()) / self.keys
+
+    def at_rest(self) -> Figures:
         # A call joins a checkpoint that the filling has begun, and would time only a part of it.
-        checkpoint()
-        varve.load("write", 1, 1, 0)
-        wait_until_idle(varve.pids(), 600)
-        seconds = seconds_of(checkpoint)
-        wait_until_idle(varve.pids(), 600)
-        return seconds
+        self.checkpoint()
+        self.load("write", 1, 1, 0)
+        self.rest()
+        figures = {MEMORY: self.memory("VmRSS"), CHECKPOINT: seconds_of(self.checkpoint)}
+        figures["from then until all nodes have it, s"] = seconds_of(self.spread)
+        self.rest()
+        copy = ["dd", f"if={self.newest_images(0)[0]}", f"of={self.directory}/copy", "bs=4M",
+                "iflag=direct", "oflag=direct", "conv=fsync", "status=none"]
+        figures["a plain copy of the image, s"] = seconds_of(lambda: subprocess.check_call(copy))
+        figures[RESTART] = max(self.restart((self.leader() + i) % MEMBERS) for i in (1, 2))
+        figures[FAILOVER] = statistics.median(self.fail_over(signal.SIGKILL) for _ in range(3))
+        figures[RESTART_ALL] = self.restart(*range(MEMBERS))
+        self.rest()
+        figures[DISK] = max(sum(map(os.path.getsize, self.newest_images(member)))
+                            for member in range(MEMBERS)) / 1e6
+        return figures
 
-    varve.load("write", 1, 1, 0)
-    short_log_s = submit_seconds(varve)
-    varve.fill()
-    resting_s = checkpoint_at_rest()
-    yield compared("`varve submit`; with an empty log", "s", submit_seconds(varve), short_log_s,
-                   1.5)
+    def beside_writes(self) -> Figures:
+        self.connect(CLIENTS)
+        terms, leader = self.terms(), self.leader()
+        usual = under_load(self, RATE, lambda: time.sleep(self.bench.seconds))
+        busy = under_load(self, RATE, self.checkpoint)
+        peak = self.memory("VmHWM")
+        self.spread()
+        self.rest()
+        empty = under_load(self, RATE,
+                           lambda: self.restart((leader + 1) % MEMBERS, loses_disk=True))
+        if self.leader() != leader or self.terms()[leader] != terms[leader]:
+            raise HostsFailed("the load has caused an election")
+        return {"usual p99 of the writes, ms": usual["p99_us"] / 1000,
+                BUSY_CHECKPOINT: busy["work_s"], CHECKPOINT_P99: busy["p99_us"] / 1000,
+                "peak memory for a record, bytes": peak,
+                CATCH_UP: empty["work_s"], CATCH_UP_P99: empty["p99_us"] / 1000}
 
-    state_mib = max(process_status(pid, "VmRSS") for pid in varve.member_pids()) / 1024
-    rate = varve.load("write", CLIENTS, IN_FLIGHT, bench.seconds)["ops_per_s"] / 2
-    usual_ms = under_load(varve, rate, lambda: time.sleep(2 * bench.seconds))["p99_us"] / 1000
-    for pid in varve.member_pids():
-        with open(f"/proc/{pid}/clear_refs", "w", encoding="utf-8") as peak:
-            peak.write("5")  # VmHWM begins again
-    busy = under_load(varve, rate, checkpoint)
-    peak_mib = max(process_status(pid, "VmHWM") for pid in varve.member_pids()) / 1024
-    yield compared(f"a checkpoint beside {rate:,.0f} writes/s; at rest", "s", busy["work_s"],
-                   resting_s, 2.5)
-    yield compared("p99 meanwhile; usual", "ms", busy["p99_us"] / 1000, usual_ms, 2)
-    yield compared("a member's memory meanwhile; at rest", "MiB", peak_mib, state_mib, 1.3)
 
-    leader = varve.leader()
-    terms = varve.terms()[leader]
-    busy = under_load(varve, rate, lambda: replace_a_disk(varve))
-    stays = varve.leader() == leader and varve.terms()[leader] == terms
-    yield ("a host with an empty disk catches up", f"{busy['work_s']:,.2f} s", "", "",
-           verdict("no election", stays))
-    yield compared("slowest write meanwhile; usual p99", "ms", busy["max_us"] / 1000, usual_ms, 10)
+def life(bench: Any, records: int, values: str, build: str = "", sets: str = "") -> Figures:
+    """`sets`: a file that gets the same entries for the peer."""
+    with certificates(bench) as tls:
+        varve = LargeService(bench, records, tls)
+        varve.build = build
+        with varve:
+            assert varve.clients
+            varve.clients.order(values)
+            varve.fill()
+            figures = {**varve.at_rest(), **varve.beside_writes()}
+            if sets:
+                varve.clients.order(f"sets {sets}")
+    os.sync()
+    return figures
+
+
+def life_of_peer(peer: Valkey, records: int, sets: str) -> Figures:
+    with peer.running() as pid:
+        peer.ask("--pipe", sets)
+        figures = {MEMORY: 1024 * process_status(pid, "VmRSS") / records,
+                   CHECKPOINT: seconds_of(lambda: peer.ask("save")),
+                   DISK: os.path.getsize(f"{peer.directory}/dump.rdb") / 1e6}
+    began = time.monotonic()
+    with peer.running():
+        figures[RESTART] = figures[RESTART_ALL] = time.monotonic() - began
+        if peer.ask("dbsize") != str(records):
+            raise HostsFailed(f"{peer.title} lacks entries")
+    return figures
 
 
 def scale(bench: Any) -> None:
+    def table(ours: Figures, title: str, theirs: Figures, goals: Figures, note: str) -> None:
+        rows: list[Row] = []
+        for what, beside in theirs.items():
+            ratio, most = ours[what] / beside, goals.get(what)
+            rows.append((what, f"{ours[what]:,.2f}", f"{beside:,.2f}", f"{ratio:.2f}",
+                         verdict(f"at most {most:g}", ratio <= most) if most else ""))
+        bench.tables.append((("what", "Varve", title, "ratio", "goal"), rows, [note]))
+
     records = bench.records or (20_000 if bench.quick else records_that_fit())
-    with measuring(bench), certificates(bench) as tls, VarveService(bench, records, tls) as varve:
-        rows = list(scale_rows(bench, varve))
-    bench.tables.append((("what; beside what", "measured", "beside", "ratio", "goal"), rows,
-                         [f"Three members with TLS hold {records:,} records."]))
+    tenth = max(records // 10, 1)
+    holds = f"Three members with TLS hold {records:,} records."
+    with measuring(bench):
+        directory = bench.fresh("valkey")
+        os.makedirs(directory)
+        peer = Valkey(directory) if bench.with_peers else None
+        sets = f"{directory}/sets" if peer else ""
+        ours = life(bench, records, "digits", sets=sets)
+        if peer:
+            table(ours, peer.title, life_of_peer(peer, records, sets), BESIDE_PEER,
+                  f"{holds} {peer.title} is one process without replication.")
+        bench.drop("valkey")
+        table(ours, f"{tenth:,} records", life(bench, tenth, "digits"), BESIDE_A_TENTH, holds)
+        if bench.beside:
+            table(ours, "--beside", life(bench, records, "digits", bench.beside), BESIDE_BUILD,
+                  holds)
+            table(life(bench, tenth, "bytes"), "--beside",
+                  life(bench, tenth, "bytes", bench.beside), dict.fromkeys(BESIDE_BUILD, 1),
+                  f"{tenth:,} records have random bytes as values.")

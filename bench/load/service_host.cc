@@ -7,6 +7,7 @@
 #include <chrono>
 #include <condition_variable>
 #include <cstring>
+#include <fstream>
 #include <functional>
 #include <memory>
 #include <mutex>
@@ -35,16 +36,16 @@ constexpr unsigned kEntriesOfAFill = 100;
 
 using kv_bench::Get;
 using kv_bench::Put;
+using Values = ServiceEntry::Values;
 
-MessageBytes put_of(std::uint64_t first, unsigned count, bool is_counted = false) {
+MessageBytes put_of(Values values, std::uint64_t first, unsigned count, bool is_counted = false) {
   return make_message<Put>([&](Put::Builder put) {
     put.setIsCounted(is_counted);
     std::uint64_t number = first;
     for (kv_bench::Entry::Builder made : put.initEntries(count)) {
-      const ServiceEntry entry(number++);
+      const ServiceEntry entry(number++, values);
       made.setKey(entry.key());
-      std::memcpy(made.initValue(kServiceValueBytes).begin(), entry.value().data(),
-                  kServiceValueBytes);
+      made.setValue(kj::arrayPtr(entry.value().data(), entry.value().size()).asBytes());
     }
   });
 }
@@ -53,9 +54,9 @@ std::uint64_t scattered(std::uint64_t count, std::uint64_t keys) {
   return ((count * 0x9e3779b97f4a7c15) >> 32) % keys;
 }
 
-std::optional<Error> fault_of(const Result<Answer>& answer, std::uint64_t number) {
+std::optional<Error> fault_of(const Result<Answer>& answer, std::uint64_t number, Values values) {
   if (!answer) return answer.error();
-  if (answer->reply.data == ServiceEntry(number).value()) return std::nullopt;
+  if (answer->reply.data == ServiceEntry(number, values).value()) return std::nullopt;
   return Error(ErrorCode::kDamaged, fmt::format("key {} has a wrong value", number));
 }
 
@@ -78,8 +79,12 @@ struct ServiceDoor {
 // One measurement. Each answer starts the next call.
 class ServiceTurn {
  public:
-  ServiceTurn(const std::string& verb, std::uint64_t keys)
-      : reads_(verb == "read"), fills_(verb == "fill"), varies_(verb == "vary"), keys_(keys) {}
+  ServiceTurn(const std::string& verb, std::uint64_t keys, Values values)
+      : reads_(verb == "read"),
+        fills_(verb == "fill"),
+        varies_(verb == "vary"),
+        keys_(keys),
+        values_(values) {}
 
   Result<void> take(std::vector<ServiceDoor> doors, unsigned inflight, double seconds) {
     const auto began = Steady::now();
@@ -111,16 +116,18 @@ class ServiceTurn {
       const MessageBytes put =
           varies_ ? put_of_kind(kv_bench::Kind::RECORD, number, 1, 0,
                                 ServiceEntry(began.time_since_epoch().count()).value())
-                  : put_of(number, static_cast<unsigned>(entries));
+                  : put_of(values_, number, static_cast<unsigned>(entries));
       return door.submit(put.bytes(), [this, &door, began](const Result<Committed>& done) {
         if (!done) return leave(done.error());
         answered(door, began);
       });
     }
-    door.query(get_of(number).bytes(), [this, &door, began, number](const Result<Answer>& answer) {
-      if (std::optional<Error> fault = fault_of(answer, number)) return leave(std::move(fault));
-      answered(door, began);
-    });
+    door.query(get_of(number, values_).bytes(),
+               [this, &door, began, number](const Result<Answer>& answer) {
+                 if (std::optional<Error> fault = fault_of(answer, number, values_))
+                   return leave(std::move(fault));
+                 answered(door, began);
+               });
   }
 
   void answered(ServiceDoor& door, Steady::time_point began) {
@@ -140,6 +147,7 @@ class ServiceTurn {
   const bool fills_;
   const bool varies_;  // each write has a new value, so the answer of a watch changes
   const std::uint64_t keys_;
+  const Values values_;
   Steady::time_point end_;
   std::atomic<std::uint64_t> calls_{0};
   std::mutex mutex_;  // for the three below
@@ -152,8 +160,10 @@ class ServiceTurn {
 // when it is due.
 class ServicePace {
  public:
-  ServicePace(std::vector<ServiceDoor> doors, double rate, std::uint64_t keys)
-      : doors_(std::move(doors)), rate_(rate), keys_(keys), thread_([this] { run(); }) {}
+  ServicePace(std::vector<ServiceDoor> doors, double rate, std::uint64_t keys, Values values)
+      : doors_(std::move(doors)), rate_(rate), keys_(keys), values_(values), thread_([this] {
+          run();
+        }) {}
   ~ServicePace() { stop(); }
 
   // Waits for all answers, and prints the figures.
@@ -187,13 +197,14 @@ class ServicePace {
       const ServiceDoor& door = doors_[count % doors_.size()];
       const std::uint64_t number = scattered(count, keys_);
       ++under_way_;
-      door.submit(put_of(number, 1, true).bytes(), [this, due](const Result<Committed>& done) {
-        leave(done ? std::nullopt : std::optional(done.error()), due);
-      });
+      door.submit(put_of(values_, number, 1, true).bytes(),
+                  [this, due](const Result<Committed>& done) {
+                    leave(done ? std::nullopt : std::optional(done.error()), due);
+                  });
       if (count % 10 != 0) continue;
       ++under_way_;
-      door.query(get_of(number).bytes(), [this, number](const Result<Answer>& answer) {
-        leave(fault_of(answer, number), std::nullopt);
+      door.query(get_of(number, values_).bytes(), [this, number](const Result<Answer>& answer) {
+        leave(fault_of(answer, number, values_), std::nullopt);
       });
     }
   }
@@ -208,6 +219,7 @@ class ServicePace {
   const std::vector<ServiceDoor> doors_;
   const double rate_;
   const std::uint64_t keys_;
+  const Values values_;
   const Steady::time_point began_ = Steady::now();
   std::atomic<bool> is_over_{false};
   std::atomic<std::uint64_t> under_way_{0};
@@ -231,6 +243,12 @@ class ServiceHost {
     if (verb == "checkpoint" && service_) return service_->replica().checkpoint().map([](TxId) {});
     if (verb == "count" && !clients_.empty()) return print_count();
     if (verb == "end" && pace_) return std::exchange(pace_, nullptr)->end();
+    if (verb == "digits" || verb == "bytes") {
+      values_ = verb == "digits" ? Values::kDigits : Values::kBytes;
+      return ok();
+    }
+    if (std::string file; verb == "sets" && std::getline(words >> std::ws, file))
+      return write_sets(file);
     if (workers_.obey(verb, words)) return ok();
     if (verb == "unwatch") {
       workers_.drop_watches();
@@ -243,7 +261,7 @@ class ServiceHost {
     unsigned clients = 0;
     if (double rate = 0; verb == "begin" && words >> clients >> rate && clients > 0 && rate > 0) {
       ASSIGN_OR_RETURN(std::vector<ServiceDoor> doors, open_doors(clients));
-      pace_ = std::make_unique<ServicePace>(std::move(doors), rate, options_.keys);
+      pace_ = std::make_unique<ServicePace>(std::move(doors), rate, options_.keys, values_);
       return ok();
     }
     unsigned inflight = 0;
@@ -252,7 +270,7 @@ class ServiceHost {
         !(words >> clients >> inflight >> seconds) || (clients == 0 && !service_))
       return fail(ErrorCode::kInvalidArgument, fmt::format("\"{}\" is no command now", command));
     ASSIGN_OR_RETURN(std::vector<ServiceDoor> doors, open_doors(clients));
-    return ServiceTurn(verb, options_.keys).take(std::move(doors), inflight, seconds);
+    return ServiceTurn(verb, options_.keys, values_).take(std::move(doors), inflight, seconds);
   }
 
  private:
@@ -267,6 +285,17 @@ class ServiceHost {
     report.add("backup_txid", static_cast<double>(status.backup.txid.value));
     report.print(true);
     return ok();
+  }
+
+  // All entries as SET commands in the protocol of Valkey and Redis.
+  Result<void> write_sets(const std::string& file) const {
+    std::ofstream out(file, std::ios::binary);
+    for (std::uint64_t number = 0; number < options_.keys; ++number) {
+      const ServiceEntry entry(number, values_);
+      out << fmt::format("*3\r\n$3\r\nSET\r\n${}\r\n{}\r\n${}\r\n{}\r\n", entry.key().size(),
+                         entry.key().cStr(), entry.value().size(), entry.value());
+    }
+    return out.flush() ? ok() : fail(ErrorCode::kIo, "cannot write " + file);
   }
 
   Result<void> print_count() {
@@ -295,7 +324,7 @@ class ServiceHost {
     node.log = log_to(options_.directory + ".log");
     Options& engine = all.engine;
     engine.journal = options_.journal;
-    engine.image_directory = options_.directory + "/images";
+    engine.image_directory = node.directory + "/.images";
     engine.tls = node.tls;
     engine.log = node.log;
     engine.backup = options_.backup;
@@ -337,6 +366,7 @@ class ServiceHost {
   }
 
   const ServiceHostOptions& options_;
+  Values values_ = Values::kRepeated;
   std::atomic<unsigned> terms_{0};
   ServiceState state_;
   std::optional<TimedServiceState> timed_state_;

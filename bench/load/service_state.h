@@ -7,9 +7,12 @@
 #include <atomic>
 #include <chrono>
 #include <cstring>
+#include <span>
 #include <string>
 #include <string_view>
 
+#include "base/bytes.h"
+#include "base/digest.h"
 #include "bench_load/service.capnp.h"
 #include "varve/calls.h"
 #include "varve/record_state.h"
@@ -20,28 +23,41 @@ namespace varve {
 inline constexpr std::size_t kServiceKeyBytes = 16;
 inline constexpr std::size_t kServiceValueBytes = 256;
 
-// A key and its value, which repeats the key. So a reader knows what it must get.
+// A key and its value, which follows from the key. So a reader knows what it must get.
 class ServiceEntry {
  public:
-  explicit ServiceEntry(std::uint64_t number) {
-    fmt::format_to(text_.data(), "{:016x}", number);
-    for (std::size_t at = kServiceKeyBytes; at < kServiceValueBytes; at += kServiceKeyBytes)
-      std::memcpy(&text_[at], text_.data(), kServiceKeyBytes);
+  // A value repeats its key. Or a key has 34 bytes, and its value 96 random digits or bytes.
+  enum class Values : std::uint8_t { kRepeated, kDigits, kBytes };
+
+  explicit ServiceEntry(std::uint64_t number, Values values = Values::kRepeated) {
+    if (values == Values::kRepeated) {
+      fmt::format_to(key_.data(), "{:016x}", number);
+      for (std::size_t at = 0; at < kServiceValueBytes; at += kServiceKeyBytes)
+        std::memcpy(&value_[at], key_.data(), kServiceKeyBytes);
+      return;
+    }
+    fmt::format_to(key_.data(), "application_1700000000000_{:08}", number);
+    value_bytes_ = 96;
+    for (std::size_t at = 0; at < value_bytes_; at += 8) {
+      number = keyed_digest_of(bytes_of(number), at);
+      std::memcpy(&value_[at], &number, 8);
+    }
+    if (values == Values::kDigits)
+      for (char& one : std::span(value_).first(value_bytes_)) one = "0123456789abcdef"[one & 15];
   }
 
-  // The value ends with the key, and a zero follows.
-  capnp::Text::Reader key() const {
-    return {&text_[kServiceValueBytes - kServiceKeyBytes], kServiceKeyBytes};
-  }
-  std::string_view value() const { return {text_.data(), kServiceValueBytes}; }
+  capnp::Text::Reader key() const { return key_.data(); }
+  std::string_view value() const { return {value_.data(), value_bytes_}; }
 
  private:
-  std::array<char, kServiceValueBytes + 1> text_{};
+  std::array<char, 48> key_{};
+  std::array<char, kServiceValueBytes> value_{};
+  std::size_t value_bytes_ = kServiceValueBytes;
 };
 
-inline MessageBytes get_of(std::uint64_t number) {
+inline MessageBytes get_of(std::uint64_t number, ServiceEntry::Values values = {}) {
   return make_message<kv_bench::Get>(
-      [&](kv_bench::Get::Builder get) { get.setKey(ServiceEntry(number).key()); });
+      [&](kv_bench::Get::Builder get) { get.setKey(ServiceEntry(number, values).key()); });
 }
 
 inline MessageBytes put_of_kind(kv_bench::Kind kind, std::uint64_t first, unsigned count,
