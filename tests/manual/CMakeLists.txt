@@ -2,6 +2,7 @@ set(quotes ${PROJECT_SOURCE_DIR}/tests/examples/guide_quotes_the_examples)
 add_test(NAME manual.the_page_on_resource_managers_quotes_its_example
          COMMAND ${quotes} docs/programming/resource-manager.md
                  examples/resource_manager/manager.h examples/resource_manager/test.cc
+                 examples/planner/planner.cc
          WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
 add_test(NAME manual.the_page_on_leadership_quotes_its_example
          COMMAND ${quotes} docs/programming/leadership.md examples/scheduler/replicas.cc

@@ -1,0 +1,6 @@
+cmake_minimum_required(VERSION 3.23)
+project(planner LANGUAGES CXX)
+find_package(varve REQUIRED)
+add_executable(planner planner.cc)
+varve_embed_schema(planner planner.capnp)
+target_link_libraries(planner PRIVATE varve::varve)
