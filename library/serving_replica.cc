@@ -224,9 +224,19 @@ void ServingReplica::take_calls_of_peers(std::vector<Query> calls) {
     has_callers_until_ = seams_.clock.now() + kCallersStayFor;
     if (lines_->leader()) return caller_->ask(std::move(calls));
     ++calls_not_passed_;
-    lines_->set_waiting(ReplicaConnections::Waiter::kLeaderSeeker, seams_.clock.now());
+    seek_leader();
   }
   calls_.ask(std::move(calls));
+}
+
+// The search ends by itself, because only a program with timers runs report_load().
+void ServingReplica::seek_leader() {
+  constexpr auto kSeeker = ReplicaConnections::Waiter::kLeaderSeeker;
+  if (lines_->waits_since(kSeeker)) return;
+  lines_->set_waiting(kSeeker, seams_.clock.now());
+  tasks_.add(seams_.clock.after(kCallersStayFor).then([this] {
+    lines_->set_waiting(kSeeker, std::nullopt);
+  }));
 }
 
 void ServingReplica::query_from_here(std::vector<Query> queries) {

@@ -106,6 +106,7 @@ class ServingReplica final : public EngineCore, public QueryTaker {
   Task<void> follow_list();
   Task<void> follow_state();
   void take_calls_of_peers(std::vector<Query> calls);
+  void seek_leader();
   CallLoad own_load();
   Task<void> report_load();
   Task<Result<View>> view_for_queries(Freshness wanted, bool is_for_calls = false);

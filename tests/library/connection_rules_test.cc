@@ -102,6 +102,24 @@ TEST_F(ConnectionRules, a_resting_cluster_and_its_clients_make_no_connection) {
   EXPECT_EQ(connections_made(), before);
 }
 
+TEST_F(ConnectionRules, a_standby_that_has_refused_a_call_comes_to_rest_again) {
+  adapt_ = [](SimServer& one) { one.roles.replicas = {"rm3:7000"}; };  // nobody listens there
+  start("rm2");
+  network().cut("rm1", "rm2");
+  start("rm1");
+  const auto hand = connect();
+  submit_wire::greet(hand->channel(), submit_wire::Hello{{7, 7}});
+  hand->send(submit_wire::Queries{
+      {{.number = 1, .wanted = Latest(), .kind = submit_wire::Queries::Kind::kCall}}});
+  const auto answers = hand->next<submit_wire::QueryAnswers>();
+  ASSERT_EQ(answers.value().all.at(0).answer.error().code(), ErrorCode::kNotActive);
+  network().heal_all();
+  world().run_for(40s);
+  const std::uint64_t before = network().counts().connects_refused;
+  world().run_for(40s);
+  EXPECT_EQ(network().counts().connects_refused, before);
+}
+
 // rm2 has restarted a second ago, and most clients still wait for their handshakes with it.
 class RestartedStandby : public ConnectionRules {
  protected:
