@@ -1,5 +1,6 @@
 #include <fmt/format.h>
 
+#include "editlog/format/frame.h"
 #include "editlog/verify/recovery_record.h"
 #include "journal/admin/quorum_survey.h"
 #include "journal/backup/restore/file_swap.h"
@@ -74,6 +75,17 @@ TEST_P(Recover, goes_on_behind_lost_transactions_when_asked) {
   for (int number : {27, 28, 29, 58}) std::erase(rest, number);
   EXPECT_EQ(state(), rest);
   EXPECT_EQ(find(60).txid, txid);
+}
+
+TEST_P(Recover, continues_above_the_epoch_that_the_operator_names) {
+  rot(27);
+  ASSERT_THAT(recover({.choices = {.epoch_above = Epoch{7033}}, .yes = true}), Succeeds());
+  start();
+  write(27, 27);
+  stop();
+  const Spot spot = find(27);
+  const auto bytes = disk().read_all(spot.file);
+  EXPECT_GT(load_as<FrameHeader>(Bytes(bytes).subspan(spot.offset)).epoch, 7033U);
 }
 
 TEST_P(Recover, loses_no_state_for_damage_below_an_image) {
