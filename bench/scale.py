@@ -108,6 +108,7 @@ class LargeService(VarveService):
     def at_rest(self) -> Figures:
         # A call joins a checkpoint that the filling has begun, and would time only a part of it.
         self.checkpoint()
+        self.spread()  # a transfer waits for the disk, so it can look like rest
         self.load("write", 1, 1, 0)
         self.rest()
         figures = {MEMORY: self.memory("VmRSS"), CHECKPOINT: seconds_of(self.checkpoint)}
