@@ -34,6 +34,7 @@
 #include "varve/detail/key_text.h"
 #include "varve/detail/map_index.h"
 #include "varve/detail/owned_key.h"
+#include "varve/detail/record_entries.h"
 #include "varve/error.h"
 #include "varve/image.h"
 #include "varve/map_section.h"
@@ -62,38 +63,40 @@ class Records {
                 "the key points into its record, which it outlives: give it a std::string for each "
                 "text, and no pointer, span or Reader");
 
- protected:
-  using Held = detail::TreeKey<Key>;
-
- public:
   class Iterator {
+    using Entries = detail::RecordEntries<Key, Bytes>;
+
    public:
     // `changes`: counts those of `map`; null: it has none.
-    explicit Iterator(typename MapView<Held, Bytes>::Iterator at,
-                      const MapView<Held, Bytes>* map = nullptr,
+    explicit Iterator(typename MapView<Key, Bytes>::Iterator at,
+                      const MapView<Key, Bytes>* map = nullptr,
                       const std::uint64_t* changes = nullptr)
-        : at_(std::move(at)), map_(map), changes_(changes) {
-      arrive();
-    }
+        : Iterator(Entries(map), at, changes) {}
     Reader operator*() const { return read(record_); }
     Iterator& operator++() {
       if (changes_ == nullptr || *changes_ == changes_seen_) return ++at_, arrive();
       const Key last = key(read(record_));
-      at_ = map_->lower_bound(last);
-      if (!at_.at_end() && !detail::key_less<Held>(last, at_.key())) ++at_;
+      at_ = map_.lower_bound(last);
+      if (!at_.at_end() && !detail::key_less<typename Entries::Held>(last, at_.key())) ++at_;
       return arrive();
     }
     bool operator==(std::default_sentinel_t) const { return at_.at_end(); }
 
    private:
+    friend class Records;
+    Iterator(Entries map, const typename Entries::Iterator& at, const std::uint64_t* changes)
+        : at_(at), map_(map), changes_(changes) {
+      arrive();
+    }
+
     Iterator& arrive() {
       if (!at_.at_end()) record_ = at_.value();
       if (changes_ != nullptr) changes_seen_ = *changes_;
       return *this;
     }
 
-    typename MapView<Held, Bytes>::Iterator at_;
-    const MapView<Held, Bytes>* map_;
+    typename Entries::Iterator at_;
+    Entries map_;
     const std::uint64_t* changes_;
     std::uint64_t changes_seen_ = 0;
     Bytes record_;
@@ -106,20 +109,20 @@ class Records {
 
   std::size_t size() const { return read_all().size(); }
   bool empty() const { return read_all().empty(); }
-  bool contains(const Key& key) const { return read_at(key).contains(key); }
+  bool contains(const Key& key) const { return read_at(key).find(key).has_value(); }
   std::optional<Reader> find(const Key& key) const {
     const std::optional<Bytes> record = read_at(key).find(key);
     return record ? std::optional(read(*record)) : std::nullopt;
   }
 
   // In the order of the keys.
-  Iterator begin() const { return Iterator(read_all().begin(), &map_, changes_); }
+  Iterator begin() const { return Iterator(map_, read_all().at_rank(0), changes_); }
   std::default_sentinel_t end() const { return {}; }
   // for (const Attempt::Reader attempt : attempts.from({job, 0})): begins at the first key that is
   // not smaller.
   Range from(const Key& key) const {
     if (detail::KeyRead* read = begin_read()) read->low = std::make_shared<Key>(key);
-    return {Iterator(map_.lower_bound(key), &map_, changes_)};
+    return {Iterator(map_, map_.lower_bound(key), changes_)};
   }
 
   // Ranges with an end, and their pages: see varve/record_range.h.
@@ -145,7 +148,9 @@ class Records {
   Range from(const detail::TextFor<Key> auto& key) const { return from(detail::whole_text(key)); }
 
  protected:
-  explicit Records(const MapView<Held, Bytes>& map, const std::uint64_t* changes = nullptr)
+  explicit Records(const MapView<Key, Bytes>& map, const std::uint64_t* changes = nullptr)
+      : Records(detail::RecordEntries<Key, Bytes>(&map), changes) {}
+  Records(detail::RecordEntries<Key, Bytes> map, const std::uint64_t* changes)
       : map_(map), changes_(changes) {}
   Records(const Records&) = delete;
 
@@ -159,17 +164,17 @@ class Records {
 
  private:
   detail::KeyRead* begin_read() const { return detail::begin_read(source_, detail::is_less<Key>); }
-  const MapView<Held, Bytes>& read_all() const { return begin_read(), map_; }
-  const MapView<Held, Bytes>& read_at(const Key& key) const {
+  const detail::RecordEntries<Key, Bytes>& read_all() const { return begin_read(), map_; }
+  const detail::RecordEntries<Key, Bytes>& read_at(const Key& key) const {
     if (detail::KeyRead* read = begin_read()) read->high = read->low = std::make_shared<Key>(key);
     return map_;
   }
-  Ranged ranged(typename Ranged::Order order) const {
+  Ranged ranged(typename detail::RecordEntries<Key, Bytes>::Order order) const {
     return {map_, source_, changes_, [](const auto& at) { return read(at.value()); },
             std::move(order)};
   }
 
-  const MapView<Held, Bytes>& map_;
+  const detail::RecordEntries<Key, Bytes> map_;
   const std::uint64_t* const changes_;
 };
 
@@ -185,7 +190,7 @@ class RecordMap final : public Records<Record, key_of>, private RecordSection {
   // to 64 bytes of [a-z0-9_]. An image is loaded by the names of its maps, so a name stays as it
   // is. A new map is empty after the load of an older image.
   RecordMap(RecordMaps& state, std::string name)
-      : Records<Record, key_of>(map_, &changes_),
+      : Records<Record, key_of>(Entries(&map_), &changes_),
         RecordSection(state, std::move(name), capnp::Schema::from<Record>()) {
     map_.keep_old_values();
     this->source_ = {this, 0, true};
@@ -265,7 +270,8 @@ class RecordMap final : public Records<Record, key_of>, private RecordSection {
   friend class RecordValue;
   friend class detail::TimerSet;
 
-  using Held = typename All::Held;
+  using Entries = detail::RecordEntries<Key, Bytes>;
+  using Held = typename Entries::Held;
   using HeldOrOwned = std::conditional_t<detail::TextView<typename All::KeyGiven>, Held, Key>;
   using Loader = MapLoader<HeldOrOwned, Held>;
 
@@ -278,7 +284,7 @@ class RecordMap final : public Records<Record, key_of>, private RecordSection {
   }
 
   struct Frozen final : All, FrozenSection {
-    explicit Frozen(RecordMap& live) : All(map), map(live.map_.freeze()) {
+    explicit Frozen(RecordMap& live) : All(Entries(&map), nullptr), map(live.map_.freeze()) {
       this->source_ = {.map = &live, .strays = &strays};
       strays.of_all_keys = {{&live}, detail::is_less<Key>};
       for (auto* index : live.indexes_)

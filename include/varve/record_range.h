@@ -22,27 +22,27 @@
 #include "varve/detail/key_parts.h"
 #include "varve/detail/key_reads.h"
 #include "varve/detail/owned_key.h"
+#include "varve/detail/record_entries.h"
 #include "varve/persistent_map.h"
 
 namespace varve {
 
 template <typename Reader, typename Key, typename Value>
 class RecordRange {
-  using Held = detail::TreeKey<Key, Value>;
+  using AnyEntries = detail::RecordEntries<Key, Value>;
+  using HeldKey = typename AnyEntries::Held;
+  using ReadAny = std::function<Reader(const typename AnyEntries::Iterator&)>;
 
  public:
-  using Entries = MapView<Held, Value>;
+  using Entries = MapView<Key, Value>;
   using Read = std::function<Reader(const typename Entries::Iterator&)>;
-  using Order = std::function<int(const Held&)>;  // see detail::order_to(); empty: all keys
+  using Order = std::function<int(const Key&)>;  // see detail::order_to(); empty: all keys
 
   // `changes` counts those of a live map, and is null for a frozen one.
   RecordRange(const Entries& entries, detail::KeySource source, const std::uint64_t* changes,
               Read read, Order order)
-      : entries_(&entries),
-        source_(source),
-        changes_(changes),
-        read_(std::move(read)),
-        bounds_{std::move(order)} {}
+      : RecordRange(AnyEntries(&entries), source, changes, std::move(read),
+                    AnyEntries::order_of_held(std::move(order))) {}
 
   // Only the records after this key, which need not exist. The key of an index is a pair: its own
   // key, and that of the map.
@@ -66,7 +66,7 @@ class RecordRange {
   class Iterator {
    public:
     Iterator(const RecordRange& range, std::size_t rank)
-        : range_(range), at_(range.entries_->at_rank(rank)) {
+        : range_(range), at_(range.entries_.at_rank(rank)) {
       arrive();
     }
 
@@ -76,7 +76,7 @@ class RecordRange {
       if (range_.changes_ == nullptr || *range_.changes_ == changes_seen_)
         ++at_;
       else
-        at_ = range_.entries_->at_rank(range_.find().rank);
+        at_ = range_.entries_.at_rank(range_.find().rank);
       arrive();
       return *this;
     }
@@ -93,7 +93,7 @@ class RecordRange {
     }
 
     RecordRange range_;  // what is left of it
-    typename Entries::Iterator at_;
+    typename AnyEntries::Iterator at_;
     std::optional<Reader> record_;
     std::uint64_t changes_seen_ = 0;
   };
@@ -101,14 +101,24 @@ class RecordRange {
   std::default_sentinel_t end() const { return {}; }
 
  private:
+  template <typename, auto>
+  friend class Records;
+  RecordRange(AnyEntries entries, detail::KeySource source, const std::uint64_t* changes,
+              ReadAny read, typename AnyEntries::Order order)
+      : entries_(entries),
+        source_(source),
+        changes_(changes),
+        read_(std::move(read)),
+        bounds_{std::move(order)} {}
+
   struct Bounds {
-    Order order;
+    typename AnyEntries::Order order;
     std::optional<Key> after{};
 
-    bool is_early(const Held& key) const {
-      return (after && !detail::key_less<Held>(*after, key)) || (order && order(key) < 0);
+    bool is_early(const HeldKey& key) const {
+      return (after && !detail::key_less<HeldKey>(*after, key)) || (order && order(key) < 0);
     }
-    bool is_late(const Held& key) const { return order && order(key) > 0; }
+    bool is_late(const HeldKey& key) const { return order && order(key) > 0; }
   };
   struct Found {
     std::size_t rank = 0;
@@ -118,16 +128,15 @@ class RecordRange {
   // A watch notes the gaps at both ends too, because a new record may appear there.
   Found find() const {
     detail::KeyRead* const read = detail::begin_read(source_, detail::is_less<Key>);
-    const detail::Node* const root = root_of_map(*entries_);
-    const std::size_t rank = detail::rank_after<Held, Value>(
-        root, [this](const Held& key) { return bounds_.is_early(key); });
-    const std::size_t end = detail::rank_after<Held, Value>(
-        root, [this](const Held& key) { return !bounds_.is_late(key); });
+    const std::size_t rank =
+        entries_.rank_after([this](const HeldKey& key) { return bounds_.is_early(key); });
+    const std::size_t end =
+        entries_.rank_after([this](const HeldKey& key) { return !bounds_.is_late(key); });
     const Found found{rank, std::max(rank, end) - rank};
     if (read == nullptr) return found;
     if (rank > 0)
-      read->low = std::make_shared<Key>(detail::given_key(entries_->at_rank(rank - 1).key()));
-    if (const auto next = entries_->at_rank(rank + std::min(found.count, limit_)); !next.at_end())
+      read->low = std::make_shared<Key>(detail::given_key(entries_.at_rank(rank - 1).key()));
+    if (const auto next = entries_.at_rank(rank + std::min(found.count, limit_)); !next.at_end())
       read->high = std::make_shared<Key>(detail::given_key(next.key()));
     read->includes = [bounds = bounds_](const void* erased) {
       const Key& key = *static_cast<const Key*>(erased);
@@ -136,10 +145,10 @@ class RecordRange {
     return found;
   }
 
-  const Entries* entries_;
+  AnyEntries entries_;
   detail::KeySource source_;
   const std::uint64_t* changes_;
-  Read read_;
+  ReadAny read_;
   Bounds bounds_;
   std::size_t limit_ = SIZE_MAX;
 };

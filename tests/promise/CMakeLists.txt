@@ -1,7 +1,8 @@
-# One program for each release. They link the library as a user does.
+# One program for each release, from all its files. They link the library as a user does.
 varve_schema(tests_promise 0.3.0/jobs.capnp)
 foreach(release 0.3.0 0.4.0 0.5.0)
   string(MAKE_C_IDENTIFIER promise_${release} name)
-  varve_test(${name} SOURCES ${release}/programs.cc
+  file(GLOB sources CONFIGURE_DEPENDS ${release}/*.cc)
+  varve_test(${name} SOURCES ${sources}
     LINKS varve::varve varve_tests_promise_schema LABELS thread)
 endforeach()
