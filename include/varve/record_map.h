@@ -64,27 +64,27 @@ class Records {
                 "text, and no pointer, span or Reader");
 
   class Iterator {
-    using Entries = detail::RecordEntries<Key, Bytes>;
+    using AnyEntries = detail::RecordEntries<Key, Bytes>;
 
    public:
     // `changes`: counts those of `map`; null: it has none.
     explicit Iterator(typename MapView<Key, Bytes>::Iterator at,
                       const MapView<Key, Bytes>* map = nullptr,
                       const std::uint64_t* changes = nullptr)
-        : Iterator(Entries(map), at, changes) {}
+        : Iterator(AnyEntries(map), at, changes) {}
     Reader operator*() const { return read(record_); }
     Iterator& operator++() {
       if (changes_ == nullptr || *changes_ == changes_seen_) return ++at_, arrive();
       const Key last = key(read(record_));
       at_ = map_.lower_bound(last);
-      if (!at_.at_end() && !detail::key_less<typename Entries::Held>(last, at_.key())) ++at_;
+      if (!at_.at_end() && !detail::key_less<typename AnyEntries::Held>(last, at_.key())) ++at_;
       return arrive();
     }
     bool operator==(std::default_sentinel_t) const { return at_.at_end(); }
 
    private:
     friend class Records;
-    Iterator(Entries map, const typename Entries::Iterator& at, const std::uint64_t* changes)
+    Iterator(AnyEntries map, const typename AnyEntries::Iterator& at, const std::uint64_t* changes)
         : at_(at), map_(map), changes_(changes) {
       arrive();
     }
@@ -95,8 +95,8 @@ class Records {
       return *this;
     }
 
-    typename Entries::Iterator at_;
-    Entries map_;
+    typename AnyEntries::Iterator at_;
+    AnyEntries map_;
     const std::uint64_t* changes_;
     std::uint64_t changes_seen_ = 0;
     Bytes record_;

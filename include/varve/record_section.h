@@ -71,7 +71,7 @@ class RecordSection {
   const FrozenSection& frozen_in(const StateView& view) const;
 
  private:
-  RecordMaps& state_;
+  RecordMaps& owning_maps_;
   const std::string name_;
   const capnp::StructSchema type_;
   const std::size_t index_;  // among the maps of the state

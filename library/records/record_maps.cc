@@ -20,7 +20,7 @@ constexpr std::size_t kReclaimedPerTransaction = 16;
 }  // namespace
 
 RecordSection::RecordSection(RecordMaps& state, std::string name, capnp::StructSchema type)
-    : state_(state), name_(std::move(name)), type_(type), index_(state.maps_.size()) {
+    : owning_maps_(state), name_(std::move(name)), type_(type), index_(state.maps_.size()) {
   for (const RecordSection* other : state.maps_) CHECK(other->name() != name_, name_);
   state.maps_.push_back(this);
 }

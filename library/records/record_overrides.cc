@@ -33,11 +33,11 @@ Result<void> RecordOverrides::finish_load(RecordMaps& state) {
 
 void RecordSection::begin_use() const {
   using Phase = RecordMaps::RecordMapsPhase;
-  Phase phase = state_.record_maps_phase_;
+  Phase phase = owning_maps_.record_maps_phase_;
   if (phase == Phase::kStale)
-    state_.record_maps_phase_.compare_exchange_strong(phase, Phase::kStaleAndUsed);
+    owning_maps_.record_maps_phase_.compare_exchange_strong(phase, Phase::kStaleAndUsed);
   if (phase != Phase::kLoaded) return;
-  [[maybe_unused]] const Result<void> kept_for_later = state_.RecordMaps::finish_load();
+  [[maybe_unused]] const Result<void> kept_for_later = owning_maps_.RecordMaps::finish_load();
 }
 
 Result<void> RecordMaps::finish_load() {

@@ -2,7 +2,6 @@
 varve_schema(tests_promise 0.3.0/jobs.capnp)
 foreach(release 0.3.0 0.4.0 0.5.0)
   string(MAKE_C_IDENTIFIER promise_${release} name)
-  file(GLOB sources CONFIGURE_DEPENDS ${release}/*.cc)
-  varve_test(${name} SOURCES ${sources}
-    LINKS varve::varve varve_tests_promise_schema LABELS thread)
+  varve_test(${name} LINKS varve::varve varve_tests_promise_schema LABELS thread)
+  varve_sources(${name}_test ${release}/*.cc)
 endforeach()
