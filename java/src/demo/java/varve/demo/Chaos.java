@@ -45,7 +45,10 @@ public final class Chaos {
     for (String host : cluster.hosts) {
       restart(host, "upgrade of");
     }
-    dispensableLeader(); // so the last host is back
+    for (String host : cluster.hosts) {
+      cluster.transferTo(host); // so each replica is back
+    }
+    dispensableLeader();
     cluster.tool("ha", "finalize-upgrade");
     tell("the log has version 2");
     hurtTheLeader();

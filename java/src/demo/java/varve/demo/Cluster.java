@@ -130,6 +130,20 @@ final class Cluster {
     tool("ha", "safe-to-stop", host, "--timeout", "1m");
   }
 
+  /** Waits until a restarted host can lead, and lets it. Its node is back before its replica. */
+  void transferTo(String host) throws Exception {
+    for (long began = System.nanoTime(); ; Thread.sleep(200)) {
+      try {
+        tool("ha", "transfer", "--to", host);
+        return;
+      } catch (AssertionError refused) {
+        if (System.nanoTime() - began > SECONDS.toNanos(60)) {
+          throw refused;
+        }
+      }
+    }
+  }
+
   void kill(String host) throws InterruptedException {
     Process process = running.remove(host);
     check(process.isAlive(), host + " has ended by itself");

@@ -51,7 +51,8 @@ public final class Demo {
     }
     cluster.start(first, scheduler);
     cluster.awaitSafeToStop(cluster.leader("--not", first));
-    System.out.println(first + " follows again");
+    cluster.transferTo(first);
+    System.out.println(first + " is back, and leads again");
     cluster.finish();
     System.out.printf("All %d jobs are there, each once%n", JOBS);
   }
