@@ -45,7 +45,9 @@ class SkipRun {
     if (writer_.get() != nullptr) written = co_await writer_->close();
     const Result<void> closed = co_await opened_.journal->close();
     if (!skipped) co_return skipped;
-    co_return written ? closed : written;
+    // The records are committed, and a replica may lead as soon as it has read them.
+    if (!written && written.error().code() != ErrorCode::kFenced) co_return written;
+    co_return closed;
   }
 
  private:

@@ -69,6 +69,12 @@ class ProgramCommands : public BooksReplicas {
     expect_balances(2);
   }
 
+  Task<Result<Epoch>> lead_when_fit(BooksReplica& one) {
+    Clock& clock = cluster_.client(4).clock;
+    while (one.core().unfit()) co_await clock.after(std::chrono::milliseconds(1));
+    co_return co_await one.core().lead();
+  }
+
   static Task<void> checkpoint_for(JournalConsole& console, JournalUrl url, int milliseconds) {
     kj::Promise<void> end = console.seams().clock.after(std::chrono::milliseconds(milliseconds));
     co_await end.exclusiveJoin(ha_checkpoint(console, std::move(url)));
@@ -192,6 +198,26 @@ TEST_P(ProgramCommands, R87_skip_brings_unfit_replicas_back_without_a_restart) {
   lead(c());
   EXPECT_THAT(skip(poison).out, HasSubstr("is skipped already"));
   commit(c(), books::deposit(1));
+  expect_balances(101);
+}
+
+TEST_P(ProgramCommands, R87_skip_succeeds_when_a_replica_leads_before_the_command_ends) {
+  start_all({});
+  const TxId poison = submit_poison();
+  ASSERT_TRUE(b().core().unfit());
+  // In a shared directory, this makes the writer close slowly.
+  world().disk().inject({.op = SimOp::kWrite,
+                         .path_part = "/slots",
+                         .times = SimFault::kForever,
+                         .error = 0,
+                         .delay = std::chrono::seconds(5)});
+  kj::Promise<Result<Epoch>> led = lead_when_fit(b());
+  const Printed skipped = skip(poison);
+  EXPECT_EQ(skipped.problems, "");
+  EXPECT_EQ(skipped.exit_status, kExitFine);
+  world().disk().clear_faults();
+  ASSERT_EQ(text_of_error(world().wait(kj::mv(led))), "");
+  commit(b(), books::deposit(1));
   expect_balances(101);
 }
 
