@@ -275,12 +275,14 @@ class RecordMap final : public Records<Record, key_of>, private RecordSection {
   using HeldOrOwned = std::conditional_t<detail::TextView<typename All::KeyGiven>, Held, Key>;
   using Loader = MapLoader<HeldOrOwned, Held>;
 
-  // If key_of returns a view of a text, the key points into that text.
+  // If key_of returns a TextView, the key points into that text. Any other key is copied.
   static HeldOrOwned held_key(Reader record) {
-    if constexpr (detail::TextView<typename All::KeyGiven>)
-      return Held(std::invoke(key_of, record));
-    else
+    if constexpr (detail::TextView<typename All::KeyGiven>) {
+      const auto text = std::invoke(key_of, record);
+      return Held(std::to_address(text.begin()), text.size());
+    } else {
       return All::key(record);
+    }
   }
 
   struct Frozen final : All, FrozenSection {

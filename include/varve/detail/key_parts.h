@@ -27,7 +27,7 @@ const auto& part_of_key(const Key& key) {
 template <typename Key, bool kIsPrefix, std::size_t kPart = 0, typename Given, typename... Rest>
 auto order_to(const Given& given, const Rest&... rest) {
   using Part = std::remove_cvref_t<decltype(part_of_key<kPart>(std::declval<const Key&>()))>;
-  const auto wanted = static_cast<Part>(owned(std::decay_t<const Given&>(given)));
+  const auto wanted = static_cast<Part>(Owned<std::decay_t<const Given&>>::of(given));
   auto order = [wanted](const auto& key) {
     const auto& part = part_of_key<kPart>(key);
     using Held [[maybe_unused]] = std::remove_cvref_t<decltype(part)>;  // Part, or its TreeKey

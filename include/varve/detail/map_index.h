@@ -8,6 +8,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 
 #include "varve/detail/key_reads.h"
 #include "varve/detail/owned_key.h"
@@ -15,9 +16,12 @@
 
 namespace varve::detail {
 
+// Only the bytes of these texts are known to outlive them. A derived class may have a buffer.
+template <typename T>
+concept TextView = std::same_as<T, capnp::Text::Reader> || std::same_as<T, kj::StringPtr> ||
+    std::same_as<T, std::string_view>;
 template <typename Text, typename Key>
-concept TextFor = std::same_as<Key, std::string> &&
-    (TextView<Text> || std::same_as<Text, capnp::Text::Builder>);
+concept TextFor = std::same_as<Key, std::string> && AnyText<Text>;
 // The key of a RecordValue.
 enum class OnlyKey : std::uint8_t {};
 

@@ -2,7 +2,9 @@
 #pragma once
 
 #include <array>
+#include <concepts>
 #include <cstddef>
+#include <memory>
 #include <optional>
 #include <ranges>
 #include <string>
@@ -10,20 +12,36 @@
 #include <tuple>
 #include <type_traits>
 #include <utility>
+#include <variant>
 #include <vector>
+
+namespace kj {
+template <typename T>
+class ArrayPtr;
+}
 
 namespace varve::detail {
 
-// Cap'n Proto's Text::Reader, kj::StringPtr and std::string_view.
+// A text that becomes a std::string as a key: Text::Reader, kj::String, or a program's type like
+// them. It may own its bytes. A type with a destructor that can be copied is a key by itself.
 template <typename T>
-concept TextView = std::is_same_v<T, std::string_view> ||
-    (std::is_trivially_destructible_v<T>&& requires(const T& text) { text.cStr(); });
+concept AnyText = std::is_same_v<T, std::string_view> || requires(const T& text) {
+  text.cStr();
+  text.begin();
+  text.size();
+  requires std::is_trivially_destructible_v<T> || !std::is_copy_constructible_v<T>;
+};
 
-// Also a pointer, a span, and each reader of Cap'n Proto.
+// A pointer, a span, a std::string_view, or a reader or builder of Cap'n Proto.
 template <typename T>
-concept AnyView =
-    TextView<T> || std::is_pointer_v<T> || std::ranges::borrowed_range<T> || requires {
-  typename T::Reads;
+concept KnownView = std::is_pointer_v<T> || std::ranges::borrowed_range<T> ||
+    std::derived_from<T, typename T::Reads::Reader> ||
+    std::derived_from<T, typename T::Builds::Builder>;
+
+// A text without a destructor has its bytes within itself, or points to them.
+template <typename T>
+concept PlainText = std::is_trivially_destructible_v<T> && requires(const T& text) {
+  text.cStr();
 };
 
 // Cap'n Proto's own conversion to a std::string ends at the first zero byte.
@@ -38,7 +56,7 @@ struct Owned {
   using Type = T;
   static Type of(T value) { return value; }
 };
-template <TextView T>
+template <AnyText T>
 struct Owned<T> {
   using Type = std::string;
   static Type of(const T& text) { return whole_text(text); }
@@ -67,7 +85,8 @@ template <typename T, std::size_t kSize>
 struct Owned<std::array<T, kSize>> : OwnedParts<std::array<OwnedKey<T>, kSize>> {};
 
 // False when a view is found in T: in the containers below, or among the first members of a plain
-// struct. The members of a class with constructors cannot be seen.
+// struct. The members of a class with constructors cannot be seen, so a PlainText of that kind,
+// such as kj::StringPtr, is refused where Owned cannot replace it.
 template <typename T>
 constexpr bool owns_its_bytes();
 
@@ -98,7 +117,9 @@ constexpr bool has_view_member() {
 }
 
 template <typename T>
-struct PartsOwn : std::true_type {};
+struct PartsOwn : std::bool_constant<!PlainText<T>> {};
+template <typename T>
+struct PartsOwn<kj::ArrayPtr<T>> : std::false_type {};
 template <typename First, typename Second>
 struct PartsOwn<std::pair<First, Second>>
     : std::bool_constant<owns_its_bytes<First>() && owns_its_bytes<Second>()> {};
@@ -106,12 +127,17 @@ template <typename... Parts>
 struct PartsOwn<std::tuple<Parts...>> : std::bool_constant<(owns_its_bytes<Parts>() && ...)> {};
 template <typename T>
 struct PartsOwn<std::optional<T>> : std::bool_constant<owns_its_bytes<T>()> {};
-template <typename T>
-struct PartsOwn<std::vector<T>> : std::bool_constant<owns_its_bytes<T>()> {};
+template <typename... Parts>
+struct PartsOwn<std::variant<Parts...>> : PartsOwn<std::tuple<Parts...>> {};
+// A std::vector, std::deque or std::list.
+template <template <typename...> typename List, typename T>
+struct PartsOwn<List<T, std::allocator<T>>> : std::bool_constant<owns_its_bytes<T>()> {};
+template <template <typename...> typename Set, typename T, typename Less>
+struct PartsOwn<Set<T, Less, std::allocator<T>>> : std::bool_constant<owns_its_bytes<T>()> {};
 
 template <typename T>
 constexpr bool owns_its_bytes() {
-  if constexpr (AnyView<std::remove_cv_t<T>>) {
+  if constexpr (KnownView<std::remove_cv_t<T>>) {
     return false;
   } else if constexpr (std::is_class_v<T> && std::is_aggregate_v<T>) {
     return !has_view_member<T>();
@@ -119,5 +145,9 @@ constexpr bool owns_its_bytes() {
     return PartsOwn<std::remove_cv_t<T>>::value;
   }
 }
+
+// The type is a view as a whole.
+template <typename T>
+concept AnyView = KnownView<T> ||(PlainText<T> && !owns_its_bytes<T>());
 
 }  // namespace varve::detail

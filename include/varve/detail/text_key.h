@@ -5,12 +5,10 @@
 #include <compare>
 #include <cstddef>
 #include <cstdint>
-#include <memory>
 #include <string>
 #include <string_view>
 #include <type_traits>
 
-#include "varve/detail/owned_key.h"
 #include "varve/types.h"
 
 namespace varve::detail {
@@ -20,8 +18,7 @@ class TextKey {
  public:
   TextKey() = default;
   TextKey(const std::string& text) : TextKey(text.data(), text.size()) {}  // NOLINT(*-explicit-*)
-  TextKey(const TextView auto& text)                                       // NOLINT(*-explicit-*)
-      : TextKey(std::to_address(text.begin()), text.size()) {}
+  TextKey(std::string_view text) : TextKey(text.data(), text.size()) {}    // NOLINT(*-explicit-*)
   TextKey(const char* first, std::size_t size)
       : first_(first), size_(static_cast<std::uint32_t>(size)) {}
 

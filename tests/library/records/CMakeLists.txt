@@ -3,6 +3,7 @@ pkg_check_modules(capnpc REQUIRED IMPORTED_TARGET capnpc)
 varve_test(records
   SOURCES
     key_order_test.cc
+    key_function_test.cc
     map_memory_test.cc
     message_shape_test.cc
     persistent_map_test.cc

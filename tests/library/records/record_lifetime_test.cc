@@ -2,11 +2,14 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <deque>
 #include <functional>
+#include <set>
 #include <span>
 #include <string>
 #include <tuple>
 #include <utility>
+#include <variant>
 #include <vector>
 
 #include "tests/library/records/memory_image.h"
@@ -48,6 +51,14 @@ static_assert(!detail::owns_its_bytes<std::pair<int, Bytes>>());
 static_assert(!detail::owns_its_bytes<capnp::Data::Reader>());
 static_assert(!detail::owns_its_bytes<std::optional<capnp::Text::Reader>>());
 static_assert(!detail::owns_its_bytes<std::vector<std::string_view>>());
+static_assert(!detail::owns_its_bytes<std::deque<std::string_view>>());
+static_assert(!detail::owns_its_bytes<std::set<kj::StringPtr>>());
+static_assert(!detail::owns_its_bytes<std::variant<int, std::string_view>>());
+static_assert(!detail::owns_its_bytes<kj::ArrayPtr<const kj::byte>>());
+static_assert(!detail::owns_its_bytes<capnp::Data::Builder>());
+static_assert(!detail::owns_its_bytes<capnp::List<capnp::Text>::Reader>());
+static_assert(!detail::owns_its_bytes<Item::Reader>());
+static_assert(detail::owns_its_bytes<std::variant<int, std::set<std::string>>>());
 static_assert(detail::owns_its_bytes<KeyThatOwns>());
 
 // Runs a function as its apply().
