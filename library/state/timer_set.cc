@@ -14,6 +14,8 @@
 namespace varve {
 namespace detail {
 
+constexpr const char* kTimersSuffix = "_timers";
+
 TimerSet::TimerSet(StateMachine& machine, RecordMaps& maps, const std::string& name,
                    Timers::OnExpiry on_expiry)
     : machine_(machine),
@@ -21,7 +23,7 @@ TimerSet::TimerSet(StateMachine& machine, RecordMaps& maps, const std::string& n
       name_(name),
       on_expiry_(std::move(on_expiry)),
       next_(std::exchange(MachineHooks::of(machine).timers, this)),
-      map_(maps, name + "_timers") {
+      map_(maps, name + kTimersSuffix) {
   map_.indexes_.push_back(this);
 }
 
@@ -42,6 +44,16 @@ std::uint64_t TimerSet::timers_of(const StateMachine& machine) {
   std::uint64_t count = 0;
   for (const TimerSet* set : all_of(machine)) count += set->map_.size();
   return count;
+}
+
+// A map of the program may have such a name too.
+bool TimerSet::has_timers(const SectionInfo& section) {
+  return section.name.ends_with(kTimersSuffix) &&
+         section.record_type == capnp::typeId<schema::Timer>();
+}
+
+Result<TextKey> TimerSet::key_of_stored(Bytes timer) {
+  return decltype(map_)::key_of_stored(timer);
 }
 
 std::shared_ptr<const TimerRecords> TimerSet::freeze() {

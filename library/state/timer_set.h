@@ -41,6 +41,10 @@ class detail::TimerSet final : private MapIndex<TimerRecords> {
   static TimerSet* find(const StateMachine& machine, const std::string& name);
   static std::uint64_t timers_of(const StateMachine& machine);
 
+  // With these two, a MapLoader loads the timers of an image without their program.
+  static bool has_timers(const SectionInfo& section);
+  static Result<TextKey> key_of_stored(Bytes timer);
+
   const std::string& name() const { return name_; }
   const TimerRecords& records() const { return map_; }
   const TimerRecords& in(const StateView& view) const { return map_.in(view); }

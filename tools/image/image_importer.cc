@@ -5,10 +5,12 @@
 #include "base/result.h"
 #include "editlog/format/txid_limit.h"
 #include "fsimage/image_names.h"
+#include "fsimage/image_reader.h"
 #include "fsimage/image_writer.h"
 #include "fsimage/state_digest.h"
 #include "tools/view/entry_fields.h"
 #include "tools/view/import_schema.h"
+#include "tools/view/load_checks.h"
 #include "tools/view/record_exchange.h"
 
 namespace varve {
@@ -40,6 +42,12 @@ class ImageImporter final : public Importer {
     const Digest state = point_.state == Digest{} ? Digest{} : state_.finish();
     CO_ASSIGN_OR_RETURN(const SavedImage saved, co_await writer_->finish(state));
     co_return saved.digest;
+  }
+
+  Task<Result<void>> check(Workers& workers) override {
+    writer_ = nullptr;
+    CO_ASSIGN_OR_RETURN(auto image, co_await ImageReader::open(kj::mv(file_)));
+    co_return co_await check_own_sections(workers, *image);
   }
 
  private:

@@ -44,7 +44,7 @@ Result<Digest> exported_digest(const NumberedEntry& end, EntryReader& entries) {
 }
 
 // Returns true when the files have the digest of the exported ones.
-Task<Result<bool>> write_entries(EntryReader& entries, NewFiles& files,
+Task<Result<bool>> write_entries(Workers& workers, EntryReader& entries, NewFiles& files,
                                  const ImportOptions& options, MakeImporter make_importer) {
   auto importer = make_importer(files, options);
   CO_ASSIGN_OR_RETURN(NumberedEntry entry, next_entry(entries));
@@ -58,6 +58,7 @@ Task<Result<bool>> write_entries(EntryReader& entries, NewFiles& files,
   CO_TRY(at_line(entry, taken));
   CO_ASSIGN_OR_RETURN(const Digest exported, exported_digest(entry, entries));
   CO_ASSIGN_OR_RETURN(const Digest written, co_await importer->finish());
+  CO_TRY(co_await importer->check(workers));
   co_return written == exported;
 }
 
@@ -97,7 +98,8 @@ Task<Result<void>> import_files(Viewer& viewer, TextSource source, ImportOptions
       },
       options.limit);
   NewFiles files(*directory);
-  const Result<bool> same = co_await write_entries(entries, files, options, make_importer);
+  const Result<bool> same =
+      co_await write_entries(viewer.seams().workers, entries, files, options, make_importer);
   if (!same) {
     co_await files.discard();
     co_return fail(same.error().within("nothing was imported"));

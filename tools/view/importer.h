@@ -6,6 +6,8 @@
 
 #include <kj/memory.h>
 
+#include "base/result.h"
+#include "base/workers.h"
 #include "library/json/element.h"
 #include "tools/view/new_files.h"
 
@@ -20,6 +22,8 @@ class Importer {
   virtual Task<Result<void>> take(const Element& entry) = 0;
   // Syncs the files. Returns the digest that the last entry of an export of them would have.
   virtual Task<Result<Digest>> finish() = 0;
+  // Reads the finished files back, before they get their names.
+  virtual Task<Result<void>> check(Workers& /*workers*/) { co_return ok(); }
 };
 
 }  // namespace varve

@@ -90,15 +90,16 @@ class Site {
     return must(run(kind == "log" ? log_export : image_export, folder));
   }
   void import_into(const std::string& folder, const std::string& kind, std::string_view text) {
+    must(try_import({kind, folder}, text, kind == "log" ? log_importer : image_importer));
+  }
+  testing::Printed try_import(const ImportOptions& options, std::string_view text,
+                              MakeImporter importer) {
     const TextSource source = [&text]() -> Result<std::string> {
       std::string piece(text.substr(0, 1U << 16));
       text.remove_prefix(piece.size());
       return piece;
     };
-    must(run([&](Viewer& viewer) {
-      return import_files(viewer, source, {kind, folder},
-                          kind == "log" ? log_importer : image_importer);
-    }));
+    return run([&](Viewer& viewer) { return import_files(viewer, source, options, importer); });
   }
   void remove_files(const std::string& folder) {
     auto directory = world().wait(disk().open_directory(folder)).value();
