@@ -7,7 +7,6 @@
 
 #include "base/result.h"
 #include "fsimage/image_directory.h"
-#include "journal/wire/image_client.h"
 
 namespace varve {
 namespace {
@@ -42,20 +41,6 @@ Task<Result<std::optional<SourceImage>>> image_to_bring(const CopiedHistory& his
   co_return fail(image.error().within(fmt::format(
       "the log begins behind txid {}, so its new home needs an image from there or later",
       start.value)));
-}
-
-Task<Result<void>> bring_image(Seams seams, const CopiedHistory& history, JournalIdentity journal,
-                               std::vector<std::string> nodes, std::chrono::nanoseconds patience) {
-  CO_ASSIGN_OR_RETURN(const std::optional<SourceImage> found, co_await image_to_bring(history));
-  if (!found) co_return ok();
-  wire::OpenWriteImage image;
-  image.position = found->position();
-  image.bytes = found->reader->file_bytes();
-  for (const std::string& node : nodes) {
-    auto brought = co_await upload_image(seams, node, journal, image, *found->file, {}, patience);
-    if (!brought && brought.error().code() != ErrorCode::kExists) co_return fail(brought.error());
-  }
-  co_return ok();
 }
 
 Task<Result<void>> bring_image(Seams seams, const CopiedHistory& history, std::string folder) {

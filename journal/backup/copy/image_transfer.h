@@ -1,5 +1,5 @@
-// An image goes before the frames when a journal moves. If its log does not go back to the first
-// transaction, what is below it stands in images only (protocol R40).
+// An image goes before the frames when a journal moves. A purged log needs it (protocol R40). A
+// whole log gets it too, because a changed program may replay old transactions differently (B13).
 #pragma once
 
 #include <chrono>
@@ -43,9 +43,6 @@ CopiedHistory history_of(const JournalSource& source);
 // nullopt: there is no good image, and the log needs none.
 Task<Result<std::optional<SourceImage>>> image_to_bring(const CopiedHistory& history);
 
-// Sends that image to each of these nodes.
-Task<Result<void>> bring_image(Seams seams, const CopiedHistory& history, JournalIdentity journal,
-                               std::vector<std::string> nodes, std::chrono::nanoseconds patience);
 // Copies that image into the folder, unless it is there.
 Task<Result<void>> bring_image(Seams seams, const CopiedHistory& history, std::string folder);
 

@@ -12,6 +12,7 @@
 #include "journal/directory_member.h"
 #include "journal/log_membership.h"
 #include "journal/wire/append_client.h"
+#include "journal/wire/image_client.h"
 #include "journal/wire/node_connection.h"
 
 namespace varve {
@@ -22,17 +23,33 @@ namespace {
 // frames are there.
 class QuorumTarget final : public JournalTarget {
  public:
-  QuorumTarget(Seams seams, JournalIdentity journal, LogStart start, std::vector<HostedCopy> copies,
-               std::chrono::nanoseconds patience)
+  QuorumTarget(Seams seams, JournalIdentity journal, CopiedHistory history,
+               std::vector<HostedCopy> copies, std::chrono::nanoseconds patience)
       : seams_(seams),
         journal_(std::move(journal)),
-        start_(std::move(start)),
+        history_(std::move(history)),
         copies_(std::move(copies)),
         patience_(patience) {
     for (const HostedCopy& copy : copies_)
       members_.push_back(Member{copy.state.disk, copy.address, MemberRole::kVoter});
   }
   ~QuorumTarget() noexcept(false) override {}
+
+  // Sends the image before the source is fenced (B13). A node with frames from an earlier run, or
+  // from the time when it was a member, may refuse it until it knows that its txid is committed.
+  Task<Result<void>> prepare(WorkWatcher& watcher) {
+    if (is_home()) co_return ok();
+    CO_ASSIGN_OR_RETURN(const std::optional<SourceImage> image, co_await image_to_bring(history_));
+    if (!image) co_return ok();
+    watcher.step(
+        fmt::format("sending an image to the nodes: txid {}", image->position().txid.value));
+    for (const HostedCopy& copy : copies_) {
+      const Result<void> sent = co_await send_image(*image, copy.address);
+      if (!sent && sent.error().code() != ErrorCode::kBusy) co_return sent;
+      if (!sent) owes_image_ = true;
+    }
+    co_return ok();
+  }
 
   const std::vector<Member>& members() const override { return members_; }
   Epoch highest_epoch() const override {
@@ -91,9 +108,9 @@ class QuorumTarget final : public JournalTarget {
       kj::Own<NodeConnection> asking;
       CO_ASSIGN_OR_RETURN(
           copy.state, co_await ask_for_state(seams_, copy.address, journal_, asking, patience_));
-      if (copy.state.committed.txid < start_.position.txid) {
-        CO_TRY(co_await client->restart(start_));
-        copy.state.committed = start_.position;
+      if (copy.state.committed.txid < history_.start.position.txid) {
+        CO_TRY(co_await client->restart(history_.start));
+        copy.state.committed = history_.start.position;
       }
       if (clients_.empty() || copy.state.committed.txid < at_.txid) at_ = copy.state.committed;
       clients_.push_back(kj::mv(client));
@@ -105,6 +122,22 @@ class QuorumTarget final : public JournalTarget {
               "the destination's txid {} is not the source's: they are of different histories",
               source_end.txid.value));
     co_return at_;
+  }
+
+  Task<Result<void>> send_image(const SourceImage& image, std::string node) {
+    wire::OpenWriteImage request;
+    request.position = image.position();
+    request.bytes = image.reader->file_bytes();
+    const Result<void> sent =
+        co_await upload_image(seams_, node, journal_, request, *image.file, {}, patience_);
+    co_return !sent && sent.error().code() == ErrorCode::kExists ? ok() : sent;
+  }
+
+  Task<Result<void>> send_owed_image() {
+    CO_ASSIGN_OR_RETURN(const std::optional<SourceImage> image, co_await image_to_bring(history_));
+    if (!image) co_return ok();
+    for (const HostedCopy& copy : copies_) CO_TRY(co_await send_image(*image, copy.address));
+    co_return ok();
   }
 
   // To all copies at once.
@@ -126,6 +159,7 @@ class QuorumTarget final : public JournalTarget {
   }
 
   Task<Result<void>> do_finish(std::vector<FramePtr> frames) {
+    if (owes_image_) CO_TRY(co_await send_owed_image());
     const LogPosition end = frames.back()->header().position();
     CO_TRY(co_await send(at_, std::move(frames), at_.txid));
     at_ = end;
@@ -136,7 +170,8 @@ class QuorumTarget final : public JournalTarget {
 
   Seams seams_;
   JournalIdentity journal_;
-  LogStart start_;  // of the source
+  CopiedHistory history_;
+  bool owes_image_ = false;
   std::vector<HostedCopy> copies_;
   std::chrono::nanoseconds patience_;
   std::vector<Member> members_;
@@ -161,16 +196,9 @@ Task<Result<kj::Own<JournalTarget>>> open_quorum_target(Seams seams, JournalUrl 
   CO_ASSIGN_OR_RETURN(
       std::vector<HostedCopy> copies,
       co_await format_copies(seams, std::move(url), std::move(like), patience, watcher));
-  std::vector<std::string> empty;
-  for (const HostedCopy& copy : copies)
-    if (copy.state.committed.txid <= history.start.position.txid) empty.push_back(copy.address);
-  const TxId begins = history.start.position.txid;
-  if (begins.value > 0 && !empty.empty()) {
-    watcher.step("sending an image to the nodes");
-    CO_TRY(co_await bring_image(seams, history, journal, std::move(empty), patience));
-  }
-  co_return kj::Own<JournalTarget>(kj::heap<QuorumTarget>(seams, std::move(journal), history.start,
-                                                          std::move(copies), patience));
+  auto target = kj::heap<QuorumTarget>(seams, journal, history, std::move(copies), patience);
+  CO_TRY(co_await target->prepare(watcher));
+  co_return kj::Own<JournalTarget>(kj::mv(target));
 }
 
 Task<Result<Vacancy>> look_at_quorum_target(Seams seams, JournalUrl url) {

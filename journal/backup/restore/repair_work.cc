@@ -257,13 +257,12 @@ class RepairWork {
     CO_ASSIGN_OR_RETURN(const FoundImage written,
                         co_await examine_image(context_, staged, lineage_of(point)));
     if (!written.point) co_return fail(ErrorCode::kDamaged, written.defect);
-    if (plan_.target.shared && plan_.founder && plan_.chain.start.txid > TxId())
-      CO_TRY(co_await share_image(staged));
+    if (plan_.target.shared && plan_.founder) CO_TRY(co_await share_image(staged));
     co_return ok();
   }
 
-  // No other replica has an image of the new journal, and its log needs one. The parts count for
-  // nothing until the swap puts their head in place.
+  // No other replica has an image of the new journal (B13). The parts count for nothing until the
+  // swap puts their head in place.
   Task<Result<void>> share_image(FilePath path) {
     CO_ASSIGN_OR_RETURN(kj::Own<File> file, co_await open_to_read(seams_.disk, path));
     SourceImage image{.file = file.get()};
