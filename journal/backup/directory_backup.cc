@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/result.h"
 #include "journal/backup/backup_round.h"
+#include "journal/backup/copy/acknowledged_log.h"
 #include "journal/backup/move/journal_target.h"
 #include "journal/cursor.h"
 #include "journal/kinds/journal_folders.h"
@@ -43,12 +44,15 @@ class DirectoryBackup final : private BackupLayout {
     CO_TRY(closed);
     context_.step(fmt::format("{} has the state of txid {}; {} transactions are new", path_,
                               end.value, end.value - old_));
+    if (shortfall_) co_return fail(*shortfall_);
     co_return ok();
   }
 
  private:
   Task<Result<void>> add_what_is_new() {
-    CO_ASSIGN_OR_RETURN(source_, co_await open_source());
+    CO_ASSIGN_OR_RETURN(AcknowledgedLog found, co_await open_source());
+    source_ = kj::mv(found.source);
+    shortfall_ = found.shortfall;
     if (log_.get() == nullptr) CO_TRY(co_await open_log());
     CO_TRY(check_log());
     log_->set_committed(log_->end());
@@ -57,14 +61,14 @@ class DirectoryBackup final : private BackupLayout {
     co_return co_await round.add_new_image();
   }
 
-  Task<Result<kj::Own<JournalSource>>> open_source() {
+  Task<Result<AcknowledgedLog>> open_source() {
     if (kind_of(url_).traits().has_files) {
       CO_ASSIGN_OR_RETURN(const auto folders,
                           co_await find_folders(seams_.disk, url_, image_folder_));
       image_folder_ = folders.images;
       url_ = folders.url();
     }
-    co_return co_await kind_of(url_).describe(seams_, url_, context_);
+    co_return co_await describe_acknowledged(seams_, url_, context_);
   }
 
   // Its disk is no member, so no program starts on a backup by mistake.
@@ -210,6 +214,7 @@ class DirectoryBackup final : private BackupLayout {
   std::string image_folder_;
   std::string path_;
   kj::Own<JournalSource> source_;
+  std::optional<Error> shortfall_;  // of source_
   kj::Own<LocalLog> log_;
   kj::Own<ImageDirectory> images_;
   TxId newest_image_;

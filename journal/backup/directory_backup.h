@@ -20,7 +20,8 @@ namespace varve {
 inline constexpr std::string_view kEarlierLogPrefix = "journal_until_";
 
 // `images`: a folder to search for images, in addition to the journal's own; may be empty.
-// Errors: kExists: `path` holds something other than a backup of this journal.
+// Errors: kExists: `path` holds something other than a backup of this journal; kIo: also when
+// the backup is made, and acknowledged transactions may be missing (B14).
 Task<Result<void>> back_up_to_directory(WorkContext& context, JournalUrl journal,
                                         std::string images, std::string path);
 

@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/recurring_failure.h"
 #include "base/result.h"
+#include "journal/backup/copy/acknowledged_log.h"
 #include "journal/cursor.h"
 #include "journal/kinds/journal_kind.h"
 #include "journal/member_addresses.h"
@@ -128,6 +129,13 @@ Task<Result<void>> RunningBackup::copy_and_tidy() {
   BackupRound round(seams_, *source_, {journal_, plan_.images}, backup_,
                     plan_.watcher != nullptr ? *plan_.watcher : unheard);
   Result<void> copied = co_await round.run();
+  if (copied && shortfall_) {  // the backup is not current, so its age keeps growing (B14)
+    if (!ending_) {
+      copied = co_await round.add_new_image();
+      CO_TRY(co_await backup_.remove_old());
+    }
+    co_return fail(copied ? *shortfall_ : copied.error());
+  }
   if (copied) copied = co_await backup_.write_note(began_us);
   if (copied) {
     CHECK(!backup_.is_damaged() && backup_.end() >= source_->end().txid, source_->end().txid.value);
@@ -153,13 +161,15 @@ Task<Result<void>> RunningBackup::open_source() {
   const JournalKind& kind = kind_of(journal_);
   UnheardWork watcher;
   co_await recall_members(false);
-  Result<kj::Own<JournalSource>> found = co_await kind.describe(seams_, journal_, watcher);
-  if (!found) {
+  Result<AcknowledgedLog> found = co_await describe_acknowledged(seams_, journal_, watcher);
+  if (!found || found->shortfall) {
     const bool knows_more = co_await recall_members(true);
-    if (knows_more) found = co_await kind.describe(seams_, journal_, watcher);
+    if (knows_more) found = co_await describe_acknowledged(seams_, journal_, watcher);
   }
-  CO_ASSIGN_OR_RETURN(source_, kj::mv(found));
-  if (!kind.traits().has_nodes) co_return ok();
+  if (!found) co_return fail(found.error());
+  source_ = kj::mv(found->source);
+  shortfall_ = found->shortfall;
+  if (!kind.traits().has_nodes || shortfall_) co_return ok();
   journal_ = plan_.journal;
   add_hosts(journal_, member_addresses(encode(source_->configuration())));
   co_return ok();

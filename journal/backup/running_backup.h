@@ -2,7 +2,7 @@
 // opens the journal and the StoredBackup, runs a BackupRound, records its end in the backup, copies
 // the newest image, and removes old history. A round is retried when it has raced with a purge or
 // another process, or has found corruption to repair. The journal is read without a lock, so no
-// commit waits for the backup. The rules, B1 to B12, are in docs/internals/backup-protocol.md.
+// commit waits for the backup. The rules, B1 to B15, are in docs/internals/backup-protocol.md.
 //
 // Threads: the event loop's. One round at a time, which may be dropped at any step. Several
 //          processes may work on one backup.
@@ -45,7 +45,8 @@ class RunningBackup {
 
   // Copies new frames and the newest image, repairs lost objects, and removes old history.
   // Errors: kExists: the target is not a backup of this journal; kRefused: the journal has moved;
-  // kDamaged: the newest state cannot be restored.
+  // kDamaged: the newest state cannot be restored; kIo: also when acknowledged transactions may be
+  // missing (B14).
   Task<Result<void>> round();
   // A round that copies only what a restore needs, and removes nothing.
   Task<Result<void>> last_round();
@@ -69,6 +70,7 @@ class RunningBackup {
   bool lasts_ = false;             // keep() is running
   JournalUrl journal_;             // includes the members that were seen last
   kj::Own<JournalSource> source_;  // null: the next attempt opens the journal
+  std::optional<Error> shortfall_;  // of source_
   StoredBackup backup_;
 };
 

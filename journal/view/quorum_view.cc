@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <algorithm>
 #include <cstdlib>
 #include <map>
 #include <set>
@@ -11,6 +12,8 @@
 #include "base/uuid.h"
 #include "fsimage/image_names.h"
 #include "journal/admin/quorum_survey.h"
+#include "journal/quorum/commit_rule.h"
+#include "journal/quorum/log_choice.h"
 #include "journal/view/read_only_files.h"
 #include "journal/wire/frame_stream.h"
 #include "journal/wire/image_client.h"
@@ -23,6 +26,9 @@ namespace {
 constexpr std::chrono::seconds kViewPatience{5};
 // A follower waits less, because the answer only spares it old frames.
 constexpr std::chrono::seconds kSegmentPatience{1};
+// A live leader confirms its newest frames within this time.
+constexpr std::chrono::milliseconds kConfirmationTimeout{500};
+constexpr std::chrono::milliseconds kConfirmationPause{10};
 
 // A fetched file, under the name that it has on the nodes.
 class FetchedFile final : public ReadOnlyFile {
@@ -173,8 +179,88 @@ class QuorumFrames final : public FrameReader {
   kj::Own<FrameStream> stream_;
 };
 
-Result<RemoteLog> place_from(const QuorumFindings& findings, const std::string& address,
-                             const LogSink& log) {
+// Two logs with frames of one epoch are equal up to the lower of these frames (Lemma A).
+bool holds_frame(const wire::CopyState& copy, const LogPosition& frame) {
+  return copy.end() == frame || std::ranges::any_of(copy.branches, [&](const LogPosition& last) {
+           return last.epoch == frame.epoch && last.txid >= frame.txid;
+         });
+}
+
+// The writer's own rule (R18): a majority has stored the frame before it promised a later epoch.
+bool has_majority_in_its_term(const std::vector<PromiseAnswer>& answers,
+                              const Configuration& configuration, const LogPosition& frame) {
+  std::vector<Acknowledgement> stored;
+  for (const Member& member : configuration.members) {
+    const auto answer = std::ranges::find(answers, member.address, &PromiseAnswer::address);
+    if (answer != answers.end() && answer->state.disk == member.disk &&
+        answer->state.promised == frame.epoch && holds_frame(answer->state, frame))
+      stored.push_back({member.role, frame.txid});
+  }
+  return acknowledged_by_majority(configuration, stored) == frame.txid;
+}
+
+// A candidate has got promises and has written nothing. If all members have the same log and the
+// same promise, no candidate can choose another log, and no older writer can change one.
+bool is_the_only_log(const QuorumFindings& findings, const wire::CopyState& copy) {
+  return copy.configuration.txid <= findings.committed.txid &&
+         std::ranges::all_of(findings.nodes, [&](const NodeFinding& node) {
+           return !node.member ||
+                  (node.state && node.problem.empty() && node.state->end() == copy.end() &&
+                   node.state->promised == copy.promised);
+         });
+}
+
+Task<bool> is_confirmed_soon(Seams seams, JournalIdentity journal, QuorumTail tail) {
+  const std::chrono::nanoseconds until = seams.clock.now() + kConfirmationTimeout;
+  kj::Own<NodeConnection> connection;
+  while (true) {
+    const Result<wire::CopyState> state =
+        co_await ask_for_state(seams, tail.holders.front(), journal, connection, kViewPatience);
+    if (state && state->committed.txid >= tail.end.txid) co_return true;
+    if (!state || state->writer_alive.empty() || seams.clock.now() >= until) co_return false;
+    co_await seams.clock.after(kConfirmationPause);
+  }
+}
+
+Result<RemoteLog> place_from(Seams seams, const QuorumFindings& findings,
+                             const std::string& address) {
+  ASSIGN_OR_RETURN(RemoteLog place, log_of_copies(seams, findings, address));
+  if (place.copies.size() <= place.missing.size())
+    seams.log(
+        LogLevel::kWarning,
+        fmt::format("only {} of {} nodes give a copy; the journal may go on behind txid {}",
+                    place.copies.size(), findings.nodes.size(), place.committed().txid.value));
+  return place;
+}
+
+}  // namespace
+
+// Each majority gives a bound, and the one with the oldest logs gives the lowest.
+std::optional<QuorumTail> tail_of(const QuorumFindings& findings) {
+  std::vector<PromiseAnswer> answers;
+  for (const NodeFinding& node : findings.nodes)
+    if (node.state && node.problem.empty()) answers.push_back({node.address, *node.state});
+  std::ranges::stable_sort(answers, [](const PromiseAnswer& a, const PromiseAnswer& b) {
+    return is_better_log(b.state.end(), a.state.end());
+  });
+  std::vector<PromiseAnswer> oldest;
+  for (const PromiseAnswer& answer : answers) {
+    oldest.push_back(answer);
+    const std::optional<LogChoice> choice = choose_log(oldest).value_or(std::nullopt);
+    if (!choice) continue;
+    const wire::CopyState& chosen = oldest[choice->best].state;
+    QuorumTail tail{.end = chosen.end()};
+    for (const PromiseAnswer& one : answers)
+      if (holds_frame(one.state, tail.end)) tail.holders.push_back(one.address);
+    tail.stays = has_majority_in_its_term(answers, choice->configuration, tail.end) ||
+                 is_the_only_log(findings, chosen);
+    return tail;
+  }
+  return std::nullopt;
+}
+
+Result<RemoteLog> log_of_copies(Seams seams, const QuorumFindings& findings,
+                                const std::string& address) {
   RemoteLog place{.address = address};
   for (const NodeFinding& node : findings.nodes) {
     if (node.state && node.state->lineage >= place.journal.lineage)
@@ -193,22 +279,25 @@ Result<RemoteLog> place_from(const QuorumFindings& findings, const std::string& 
   if (place.copies.empty())
     return fail(ErrorCode::kIo, fmt::format("no node of {} gives a copy: {}", address,
                                             fmt::join(place.missing, "; ")));
-  if (place.copies.size() <= place.missing.size())
-    log(LogLevel::kWarning,
-        fmt::format("only {} of {} nodes give a copy; the journal may go on behind txid {}",
-                    place.copies.size(), findings.nodes.size(), place.committed().txid.value));
+  place.read = [seams](RemoteLog copies, TxId first) -> kj::Own<FrameReader> {
+    return kj::heap<QuorumFrames>(seams, std::move(copies), first);
+  };
   return place;
 }
-
-}  // namespace
 
 Task<Result<FoundLog>> view_quorum(Seams seams, JournalUrl url) {
   const std::string address = fmt::format("quorum://{}/{}", fmt::join(url.hosts, ","), url.name);
   const QuorumFindings findings = co_await survey_quorum(seams, url, kViewPatience);
-  CO_ASSIGN_OR_RETURN(RemoteLog place, place_from(findings, address, seams.log));
-  place.read = [seams](RemoteLog copies, TxId first) -> kj::Own<FrameReader> {
-    return kj::heap<QuorumFrames>(seams, std::move(copies), first);
-  };
+  CO_ASSIGN_OR_RETURN(RemoteLog place, place_from(seams, findings, address));
+  const TxId committed = place.committed().txid;
+  if (const auto tail = tail_of(findings); tail && tail->end.txid > committed) {
+    const bool is_confirmed = co_await is_confirmed_soon(seams, place.journal, *tail);
+    if (!is_confirmed)
+      seams.log(LogLevel::kWarning,
+                fmt::format("txids {} to {} may be acknowledged, and are not shown: no leader has "
+                            "confirmed them to the nodes",
+                            committed.next().value, tail->end.txid.value));
+  }
   FoundLog log;
   log.parts.emplace_back().files.directory = kj::heap<QuorumDirectory>(seams, place);
   log.remote = std::move(place);
@@ -217,7 +306,7 @@ Task<Result<FoundLog>> view_quorum(Seams seams, JournalUrl url) {
 
 Task<std::optional<LogPosition>> before_segment_of(Seams seams, JournalUrl url, TxId txid) {
   const QuorumFindings findings = co_await survey_quorum(seams, url, kSegmentPatience);
-  const Result<RemoteLog> place = place_from(findings, url.name, seams.log);
+  const Result<RemoteLog> place = place_from(seams, findings, url.name);
   if (!place) co_return std::nullopt;
   const RemoteLog& remote = *place;
   TxId before;

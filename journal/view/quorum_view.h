@@ -3,6 +3,8 @@
 #pragma once
 
 #include <optional>
+#include <string>
+#include <vector>
 
 #include "base/seams.h"
 #include "base/task.h"
@@ -11,12 +13,28 @@
 
 namespace varve {
 
+struct QuorumFindings;  // see journal/admin/quorum_survey.h
+
+// Everything that was acknowledged before a survey is at or below `end` (R44).
+struct QuorumTail {
+  LogPosition end;
+  std::vector<std::string> holders;  // the nodes that have this frame; at least one
+  bool stays = false;                // each later writer has this frame (B15)
+};
+// nullopt: the nodes that are certain of their logs are no majority.
+std::optional<QuorumTail> tail_of(const QuorumFindings& findings);
+
+// The frames that these nodes know to be committed. Errors: kIo: no node gives a copy.
+Result<RemoteLog> log_of_copies(Seams seams, const QuorumFindings& findings,
+                                const std::string& address);
+
 // The result has one part, whose read-only directory shows the images on the nodes. An image is
 // read from its end, but a node sends it from its beginning. So open() downloads the image into a
 // file in $TMPDIR or /tmp. That file is unlinked at once, so it vanishes when it is closed or the
 // process dies.
 //
-// Logs a warning when no majority answers. Errors: kIo: no node gives a copy.
+// Logs a warning when no majority answers, and when the log has a tail that no leader confirms.
+// Errors: kIo: no node gives a copy.
 Task<Result<FoundLog>> view_quorum(Seams seams, JournalUrl url);
 
 // Returns the position of the last frame before the segment that holds `txid`. A txid above the log

@@ -4,6 +4,7 @@
 #include "base/result.h"
 #include "base/text/json_writer.h"
 #include "journal/kinds/journal_kind.h"
+#include "journal/shared/shared_journal.h"
 #include "tools/admin/commands.h"
 
 namespace varve {
@@ -20,12 +21,38 @@ void print_json(JournalConsole& console, const Fenced& fenced) {
   json.end_line();
 }
 
+// Runs a term without transactions. Its first record commits all frames before it (R13).
+Task<Result<void>> commit_tail(Seams seams, JournalUrl url, Fenced& fenced) {
+  const KindTraits traits = kind_of(url).traits();
+  kj::Own<Journal> journal;
+  if (traits.has_nodes) {
+    const QuorumOptions options;
+    CO_ASSIGN_OR_RETURN(journal, co_await QuorumJournal::open(seams, url, options));
+  } else if (traits.has_files) {
+    const LocalLogOptions small{.segment_bytes = 1u << 20, .disk_reserve_bytes = 0};
+    const RollPolicy roll;
+    CO_ASSIGN_OR_RETURN(journal, co_await SharedJournal::open(seams, url.path, small, roll));
+  } else {
+    co_return ok();  // the fence of a store is such a term
+  }
+  WriterClaim claim;
+  claim.name = "varve journal fence";
+  claim.host = host_name();
+  CO_ASSIGN_OR_RETURN(kj::Own<JournalWriter> writer, co_await journal->become_writer(claim));
+  fenced.epoch = writer->epoch();
+  fenced.end = writer->committed();
+  const Result<void> closed = co_await writer->close();
+  if (!closed && closed.error().code() != ErrorCode::kFenced) co_return closed;
+  co_return co_await journal->close();
+}
+
 Task<Result<void>> fence(JournalConsole& console) {
   CO_ASSIGN_OR_RETURN(JournalUrl url, typed_journal_of_many(console.asked().journal));
   std::string host = host_name();
   CO_ASSIGN_OR_RETURN(
-      const Fenced fenced,
+      Fenced fenced,
       co_await kind_of(url).fence(console.seams(), url, "varve journal fence", std::move(host)));
+  if (console.asked().commit) CO_TRY(co_await commit_tail(console.seams(), url, fenced));
   if (console.json()) {
     print_json(console, fenced);
     co_return ok();

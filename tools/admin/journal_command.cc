@@ -178,8 +178,11 @@ void add_journal_commands(CLI::App& app, Command& chosen) {
       *group, "fetch", "Copy a journal into a directory for `varve log`; run it again to continue",
       options, journal_fetch, chosen);
   add_word(*fetch, options, "DIR", "a new or empty directory, or an earlier copy", check_directory);
-  add_command(*group, "fence", "Take a new epoch, so that no older writer can go on",
-              options_for(JournalsMeant::kOfManyMachines), journal_fence, chosen);
+  const SharedOptions fence = options_for(JournalsMeant::kOfManyMachines);
+  add_command(*group, "fence", "Take a new epoch, so that no older writer can go on", fence,
+              journal_fence, chosen)
+      ->add_flag("--commit", fence->commit,
+                 "also commit the end of the log, so that backups and viewers get all of it");
   add_members(*group, chosen);
   add_command(*group, "check", "Test whether a store is safe for a journal, with 8 racing clients",
               std::make_shared<JournalOptions>(), journal_check, chosen)

@@ -7,6 +7,7 @@
 #include "base/result.h"
 #include "base/text/json_writer.h"
 #include "base/text/wall_time.h"
+#include "journal/backup/copy/acknowledged_log.h"
 #include "journal/backup/copy/history_copy.h"
 #include "journal/backup/restore/backup_reading.h"
 #include "journal/backup/restore/repair_plan.h"
@@ -101,10 +102,12 @@ Task<Result<void>> compare_with_journal(JournalConsole& console, const Inventory
     CO_ASSIGN_OR_RETURN(const JournalFolders folders, co_await find_folders(disk, url, ""));
     url = folders.url();
   }
-  CO_ASSIGN_OR_RETURN(auto source, co_await kind_of(url).describe(console.seams(), url, console));
+  CO_ASSIGN_OR_RETURN(auto found, co_await describe_acknowledged(console.seams(), url, console));
+  kj::Own<JournalSource>& source = found.source;
   if (source->namespace_id() != all.id.namespace_id || source->lineage() != all.id.lineage)
     co_return fail(ErrorCode::kForeign, "it is of another namespace or lineage");
   if (const std::optional<Error> gone = source->departure()) co_return fail(*gone);
+  if (found.shortfall) console.note(found.shortfall->text());
   CO_TRY(co_await check_in_source(*source, end));
   console.step(fmt::format("it ends in the history of {}, which has {} more transactions", address,
                            source->end().txid.value - end.txid.value));

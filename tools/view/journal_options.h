@@ -35,6 +35,7 @@ struct JournalOptions {
   std::string tls_key;
   std::string tls_authorities;
   std::chrono::milliseconds lease{0};  // format; 0: it is not set
+  bool commit = false;                 // fence
 };
 
 }  // namespace varve

@@ -91,7 +91,13 @@ Task<Result<SourceImage>> newest_good_image(Seams seams, JournalSource& source,
   };
   Result<FoundFiles> in_folder;
   if (!search.folder.empty()) in_folder = co_await find_image_files(seams.disk, search.folder);
-  Result<FoundFiles> in_journal = co_await kind_of(search.url).find_images(seams, search.url);
+  // A viewer of nodes warns about the end of their log, but the caller knows more about that end.
+  static const LogSink kNoLog = [](LogLevel, std::string_view) {};
+  const JournalKind& kind = kind_of(search.url);
+  const LogSink& log = kind.traits().has_nodes ? kNoLog : seams.log;
+  const Seams viewer{seams.clock,   seams.disk, seams.network, seams.random,
+                     seams.workers, log,        seams.stores};
+  Result<FoundFiles> in_journal = co_await kind.find_images(viewer, search.url);
 
   std::vector<OfferedImage> offers;
   const auto add = [&](Result<FoundFiles>& found) {

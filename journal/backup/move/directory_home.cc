@@ -7,6 +7,7 @@
 
 #include "base/check.h"
 #include "base/result.h"
+#include "journal/backup/copy/acknowledged_log.h"
 #include "journal/backup/copy/history_copy.h"
 #include "journal/backup/move/old_home.h"
 #include "journal/cursor.h"
@@ -116,6 +117,8 @@ Task<Result<kj::Own<OldHome>>> open_directory_home(const Move& move,
     co_return fail(ErrorCode::kRefused,
                    "the source is a copy of a journal that lives elsewhere, not the journal "
                    "itself: move that one");
+  if (const auto lacks = shortfall_of(log, move.from.path); lacks && at_home)
+    co_return fail(ErrorCode::kRefused, lacks->within("nothing was moved").text());
   if (!at_home && !lives_at(log, members)) co_return fail(has_left(log));
   co_return kj::Own<OldHome>(kj::heap<DirectoryHome>(move, kj::mv(source)));
 }

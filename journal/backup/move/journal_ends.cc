@@ -36,13 +36,13 @@ Result<void> check_ends(const JournalUrl& from, const JournalUrl& to) {
               "directory instead, or change nodes with `varve journal replace`");
 }
 
-Task<Result<kj::Own<JournalSource>>> open_source(Seams seams, JournalUrl url,
-                                                 const TransferOptions& options,
-                                                 WorkWatcher& watcher) {
-  if (url.kind == EndKind::kFile) return open_directory_source(seams, url.path, options.log);
-  if (url.kind == EndKind::kQuorum)
-    return open_quorum_source(seams, std::move(url), options.quorum, std::nullopt, watcher);
-  return kind_of(url).describe(seams, url, watcher);
+Task<Result<AcknowledgedLog>> open_source(Seams seams, JournalUrl url,
+                                          const TransferOptions& options, WorkWatcher& watcher) {
+  if (url.kind != EndKind::kFile) co_return co_await describe_acknowledged(seams, url, watcher);
+  AcknowledgedLog found;
+  CO_ASSIGN_OR_RETURN(found.source, co_await open_directory_source(seams, url.path, options.log));
+  found.shortfall = shortfall_of(*found.source->log(), url.path);
+  co_return kj::mv(found);
 }
 
 Task<Result<kj::Own<OldHome>>> open_old_home(const Move& move) {

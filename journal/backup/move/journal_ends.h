@@ -4,6 +4,7 @@
 // Threads: the event loop's. The options and the watcher outlive each result.
 #pragma once
 
+#include "journal/backup/copy/acknowledged_log.h"
 #include "journal/backup/move/old_home.h"
 
 namespace varve {
@@ -11,10 +12,9 @@ namespace varve {
 // Errors: kInvalidArgument: no journal can move between these two.
 Result<void> check_ends(const JournalUrl& from, const JournalUrl& to);
 
-// Like JournalKind::describe(), but it locks a directory to learn that all frames are committed.
-Task<Result<kj::Own<JournalSource>>> open_source(Seams seams, JournalUrl url,
-                                                 const TransferOptions& options,
-                                                 WorkWatcher& watcher);
+// Like describe_acknowledged(), but it locks a directory to learn that all frames are committed.
+Task<Result<AcknowledgedLog>> open_source(Seams seams, JournalUrl url,
+                                          const TransferOptions& options, WorkWatcher& watcher);
 Task<Result<kj::Own<OldHome>>> open_old_home(const Move& move);
 Task<Result<kj::Own<JournalTarget>>> open_target(Seams seams, JournalUrl url, CopiedHistory history,
                                                  const TransferOptions& options,

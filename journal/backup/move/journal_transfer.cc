@@ -143,8 +143,8 @@ Task<Result<Transferred>> try_to_move(Seams seams, JournalUrl from, JournalUrl t
 
 Task<Result<Transferred>> fetch_journal(Seams seams, JournalUrl from, std::string directory,
                                         TransferOptions options, WorkWatcher& watcher) {
-  CO_ASSIGN_OR_RETURN(kj::Own<JournalSource> source,
-                      co_await open_source(seams, from, options, watcher));
+  CO_ASSIGN_OR_RETURN(AcknowledgedLog found, co_await open_source(seams, from, options, watcher));
+  kj::Own<JournalSource>& source = found.source;
   CO_ASSIGN_OR_RETURN(
       kj::Own<JournalTarget> target,
       co_await open_directory_target(seams, directory, history_of(*source), options.log));
@@ -159,6 +159,10 @@ Task<Result<Transferred>> fetch_journal(Seams seams, JournalUrl from, std::strin
   CO_TRY(co_await check_copy(*source, copy));
   CO_TRY(co_await copy_frames(*source, copy, source->end().txid, watcher, options.batch_bytes));
   CO_TRY(co_await target->close());
+  const std::string held = fmt::format("{} has the log up to txid {}", directory,
+                                       std::max(copy.end.txid, source->end().txid).value);
+  if (const std::optional<Error> gone = source->departure()) co_return fail(gone->within(held));
+  if (found.shortfall) co_return fail(found.shortfall->within(held));
   co_return result_of(*source, copy.end);
 }
 

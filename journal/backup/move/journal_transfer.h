@@ -44,7 +44,8 @@ struct Transferred {
 
 // Copies the committed frames of `from` into the directory; a quorum goes on meanwhile. The viewers
 // and LocalLog::open() take the copy. No resource manager can start on it, because its
-// configuration does not name it.
+// configuration does not name it. If acknowledged transactions may be missing, the call copies what
+// there is, and then fails (B14).
 Task<Result<Transferred>> fetch_journal(Seams seams, JournalUrl from, std::string directory,
                                         TransferOptions options, WorkWatcher& watcher);
 

@@ -5,9 +5,14 @@
 #include <chrono>
 #include <string>
 
+#include "base/result.h"
 #include "fsimage/image_names.h"
 #include "journal/kinds/journal_kind.h"
+#include "journal/local/local_journal.h"
+#include "journal/shared/shared_journal.h"
 #include "tests/journal/backup/backup_site.h"
+#include "tests/journal/sim_cluster.h"
+#include "tools/admin/commands.h"
 
 namespace varve {
 namespace {
@@ -112,6 +117,216 @@ TEST(FormerNodes, get_the_newest_image_when_the_journal_returns) {
   site.stop();
   ASSERT_THAT(site.move_to(nodes), Works());
   site.expect_start_from(site.image_at(away), nodes, 40);
+}
+
+// --- The last acknowledged transactions ---
+
+// Three nodes, or a directory on the operator's machine. The writer's last commit is not announced.
+struct TailSite {
+  explicit TailSite(const std::string& kind = "quorum", unsigned nodes = 3) {
+    world.machine("rm1").disk().add_directory("/tmp");
+    const LocalLogOptions small{.segment_bytes = 64U << 10, .disk_reserve_bytes = 0};
+    address = kind == "quorum" ? "quorum://n1:8485/rm" : kind + ":///journal";
+    if (kind == "quorum") {
+      cluster.start_all(nodes);
+      cluster.format(nodes);
+      journal = world.wait(QuorumJournal::open(cluster.client(), url(), {})).value();
+    } else if (kind == "shared") {
+      journal = world.wait(SharedJournal::open(cluster.client(), "/journal", small, {})).value();
+    } else {
+      journal = world.wait(LocalJournal::open(cluster.client(), "/journal", small, {})).value();
+    }
+    writer = world.wait(journal->become_writer({"rm", "host", {}})).value();
+    for (int i = 0; i < 3; ++i) EXPECT_THAT(world.wait(commit()), Works());
+  }
+  ~TailSite() noexcept {}  // NOLINT(modernize-use-equals-default): its members may throw
+
+  JournalUrl url() const { return parse_journal_url(address).value(); }
+  Task<Result<void>> commit() {
+    FrameBuilder builder(transaction_space(4));
+    builder.add(as_bytes(std::string_view("work")));
+    CO_ASSIGN_OR_RETURN(const FramePtr frame,
+                        co_await writer->append(kj::mv(builder), RunOn::kDiskThread));
+    acknowledged = frame->header().last();
+    co_return ok();
+  }
+  Task<Result<void>> keep_committing() {
+    while (true) {
+      CO_TRY(co_await commit());
+      co_await world.clock().after(std::chrono::milliseconds(2));
+    }
+  }
+  void crash() {
+    writer = nullptr;
+    journal = nullptr;
+    world.machine("rm1").kill_connections();
+    for (const unsigned node : {1, 2, 3}) {
+      if (!cluster.runs(node)) continue;
+      cluster.kill(node);
+      cluster.start(node);
+    }
+  }
+
+  testing::Printed fence(bool commits) {
+    return testing::run_command(journal_fence, cluster.client(),
+                                JournalOptions{.journal = address, .commit = commits},
+                                [&](Task<void> task) { world.wait(kj::mv(task)); });
+  }
+  testing::Printed back_up(BackupOptions asked = {.directory = "/backup"}) {
+    asked.place = address;
+    return testing::run_with_console<JournalConsole>(
+        [](JournalConsole& console) { return &console; }, cluster.client(), JournalOptions(),
+        [&](JournalConsole* console) {
+          const Result<void> done = world.wait(back_up_journal(*console, asked));
+          if (!done) console->problem(done.error());
+        });
+  }
+  Result<Transferred> fetch() {
+    const TransferOptions small{.log = {.segment_bytes = 64U << 10, .disk_reserve_bytes = 0}};
+    return world.wait(fetch_journal(cluster.client(), url(), "/copy", small, unheard));
+  }
+  TxId end_of(const std::string& path) {
+    const JournalUrl copy{.path = path};
+    return world.wait(kind_of(copy).describe(cluster.client(), copy, unheard)).value()->end().txid;
+  }
+  RunningBackup new_process() {
+    const BackupPlan plan{url(), "", parse_backup_address("/vault").value()};
+    return {cluster.client(), plan, nullptr};
+  }
+  std::string warnings_of_viewer() {
+    std::string lines;
+    const LogSink log = [&lines](LogLevel, std::string_view line) { lines += line; };
+    const Seams own = cluster.client();
+    const Seams seams{own.clock, own.disk, own.network, own.random, own.workers, log};
+    EXPECT_TRUE(world.wait(kind_of(url()).find_log(seams, url())));
+    return lines;
+  }
+
+  void expect_whole_backups() {
+    const TxId needed = acknowledged;
+    ASSERT_THAT(back_up(), Succeeds());
+    EXPECT_GE(end_of("/backup/journal"), needed);
+    EXPECT_THAT(back_up({.directory = "/backup", .verify = true}), Succeeds());
+    RunningBackup running = new_process();
+    EXPECT_THAT(world.wait(running.round()), Works());
+    EXPECT_GE(running.status().txid, needed);
+  }
+  void expect_shortfall(const std::string& txids) {
+    EXPECT_THAT(back_up(), FailsWith(txids));
+    EXPECT_GT(end_of("/backup/journal"), TxId());
+    EXPECT_THAT(fetch(), EndsWith(txids));
+    EXPECT_GT(end_of("/copy"), TxId());
+    RunningBackup running = new_process();
+    EXPECT_THAT(world.wait(running.round()), EndsWith(txids));
+    world.run_for(std::chrono::minutes(1));
+    EXPECT_THAT(world.wait(running.round()), EndsWith(txids));
+    EXPECT_GT(running.status().age, std::chrono::minutes(1));
+  }
+
+  SimCluster cluster;
+  SimWorld& world = cluster.world();
+  UnheardWork unheard;
+  std::string address;
+  TxId acknowledged;
+  kj::Own<Journal> journal;
+  kj::Own<JournalWriter> writer;
+};
+
+struct LastCommit : ::testing::TestWithParam<std::string>, TailSite {
+  LastCommit() : TailSite(GetParam()) {}
+};
+INSTANTIATE_TEST_SUITE_P(A, LastCommit, ::testing::Values("file", "shared", "quorum"),
+                         [](const auto& kind) { return kind.param; });
+
+TEST_P(LastCommit, is_copied_after_a_crash) {
+  crash();
+  expect_whole_backups();
+  expect_whole_backups();
+  ASSERT_THAT(fetch(), Works());
+  EXPECT_EQ(end_of("/copy"), acknowledged);
+}
+
+TEST_P(LastCommit, is_copied_beside_an_idle_writer) {
+  expect_whole_backups();
+  EXPECT_THAT(world.wait(commit()), Works());
+}
+
+TEST_P(LastCommit, is_copied_beside_a_busy_writer_with_a_node_down) {
+  cluster.kill(3);
+  const auto load = keep_committing();
+  expect_whole_backups();
+  EXPECT_EQ(warnings_of_viewer(), "");
+  const TxId before = acknowledged;
+  world.run_for(std::chrono::milliseconds(100));
+  EXPECT_GT(acknowledged, before);
+}
+
+TEST(UnconfirmedTail, is_named_by_a_viewer) {
+  TailSite site;
+  site.crash();
+  EXPECT_THAT(site.warnings_of_viewer(), HasSubstr("txids 5 to 5 may be acknowledged"));
+  ASSERT_THAT(site.fence(true), Succeeds());
+  EXPECT_EQ(site.warnings_of_viewer(), "");
+}
+
+TEST(UnconfirmedTail, is_copied_from_a_pair_also_after_a_fence) {
+  TailSite site("quorum", 2);
+  site.crash();
+  site.expect_whole_backups();
+  ASSERT_THAT(site.fence(false), Succeeds());
+  site.expect_whole_backups();
+}
+
+// The node that is down could have a frame of a later term at that txid.
+TEST(UnconfirmedTail, is_not_copied_from_a_majority_that_has_promised_a_later_epoch) {
+  TailSite site;
+  site.world.run_for(std::chrono::seconds(1));
+  site.crash();
+  site.cluster.kill(3);
+  ASSERT_THAT(site.fence(false), Succeeds());
+  site.expect_shortfall("txids 5 to 5");
+  ASSERT_THAT(site.fence(true), Succeeds());
+  site.expect_whole_backups();
+}
+
+TEST(UnconfirmedTail, is_not_copied_from_a_shared_directory_with_a_later_epoch) {
+  TailSite site("shared");
+  site.crash();
+  ASSERT_THAT(site.fence(false), Succeeds());
+  site.expect_shortfall(" to 5");
+  ASSERT_THAT(site.fence(true), Succeeds());
+  site.expect_whole_backups();
+}
+
+TEST(UnconfirmedTail, on_one_of_two_nodes_needs_the_third) {
+  TailSite site;
+  site.world.run_for(std::chrono::seconds(1));
+  site.cluster.kill(2);
+  ASSERT_THAT(site.world.wait(site.commit()), Works());
+  site.crash();
+  site.cluster.kill(3);
+  site.expect_shortfall("txids 6 and later");
+  site.cluster.start(2);
+  site.expect_shortfall("txids 6 to 6");
+  site.cluster.start(3);
+  site.expect_whole_backups();
+}
+
+TEST(DirectoryOfANode, may_lack_what_the_other_nodes_have) {
+  RepairSite site(Home::kNode);
+  site.live_and_stop();
+  site.stop_node(1);
+  EXPECT_THAT(site.back_up({.place = site.home, .directory = "/backup"}),
+              FailsWith("only one copy"));
+  EXPECT_THAT(site.restore({.place = "/new"}), Succeeds());
+  UnheardWork watcher;
+  const JournalUrl from{.path = site.home};
+  const JournalUrl to = parse_journal_url("shared:///moved").value();
+  const TransferOptions small{.log = log_options(site.options)};
+  EXPECT_THAT(site.world.wait(fetch_journal(site.seams(), from, "/copy", small, watcher)),
+              EndsWith("only one copy"));
+  EXPECT_THAT(site.world.wait(move_journal(site.seams(), from, to, small, watcher)),
+              EndsWith("nothing was moved"));
 }
 
 }  // namespace
