@@ -41,8 +41,7 @@ Task<Result<void>> BackupRound::secure_start() {
 }
 
 Task<Result<void>> BackupRound::add_new_image() {
-  const Result<void> copied = co_await copy_image(layout_.newest_image().next(), false);
-  co_return !copied && copied.error().code() == ErrorCode::kNotFound ? ok() : copied;
+  return copy_image(layout_.newest_image().next(), false);
 }
 
 // A backup takes only an image whose bytes are good, and whose frame is in the journal's log (B3).
@@ -50,8 +49,10 @@ Task<Result<void>> BackupRound::copy_image(TxId least, bool is_needed) {
   ImageSearch search = images_;
   search.least = least;
   search.is_needed = is_needed;
-  CO_ASSIGN_OR_RETURN(const SourceImage image, co_await newest_good_image(seams_, source_, search));
-  co_return co_await layout_.add_image(image);
+  const Result<SourceImage> image = co_await newest_good_image(seams_, source_, search);
+  if (image) co_return co_await layout_.add_image(*image);
+  if (is_needed || image.error().code() != ErrorCode::kNotFound) co_return fail(image.error());
+  co_return ok();
 }
 
 }  // namespace varve

@@ -2,7 +2,7 @@
 // opens the journal and the StoredBackup, runs a BackupRound, records its end in the backup, copies
 // the newest image, and removes old history. A round is retried when it has raced with a purge or
 // another process, or has found corruption to repair. The journal is read without a lock, so no
-// commit waits for the backup. The rules, B1 to B15, are in docs/internals/backup-protocol.md.
+// commit waits for the backup. The rules, B1 to B16, are in docs/internals/backup-protocol.md.
 //
 // Threads: the event loop's. One round at a time, which may be dropped at any step. Several
 //          processes may work on one backup.

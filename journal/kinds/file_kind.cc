@@ -72,7 +72,8 @@ class FileKind final : public DirectoryKind {
     DirectoryFollower follower(seams, url.path, now);
     const auto status = co_await follower.begin();
     const SlotState& slots = follower.slots();
-    if (!status && slots.namespace_id.is_nil() && blames_the_file(status.error()))
+    if (!status && slots.namespace_id.is_nil() && blames_the_file(status.error()) &&
+        status.error().code() != ErrorCode::kIo)
       co_return fail(ErrorCode::kNotFound,
                      url.path + " holds no journal, or its slots are damaged");
     if (!status) co_return fail(status.error());

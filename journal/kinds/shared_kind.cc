@@ -7,6 +7,7 @@
 #include "journal/cursor.h"
 #include "journal/heartbeats/heartbeat_links.h"
 #include "journal/kinds/directory_kind.h"
+#include "journal/kinds/journal_folders.h"
 #include "journal/lease_setting.h"
 #include "journal/open/store_images.h"
 #include "journal/shared/shared_claim.h"
@@ -164,6 +165,8 @@ class SharedKind final : public DirectoryKind {
   // Falls back to DirectoryKind, because older releases put no images into the shared directory.
   Task<Result<FoundFiles>> find_images(Seams seams, JournalUrl url) const override {
     const auto shared = co_await SharedDirectory::open_existing(seams, url.path);
+    if (!shared && (shared.error().code() == ErrorCode::kIo || !blames_the_file(shared.error())))
+      co_return fail(shared.error());
     if (shared) {
       const auto objects = shared_objects(seams, url.path, (*shared)->lineage());
       CO_ASSIGN_OR_RETURN(FoundFiles found, co_await stored_image_files(objects));

@@ -66,16 +66,17 @@ class QuorumDirectory final : public ReadOnlyDirectory {
  private:
   Task<Result<std::vector<std::string>>> ask_for_names() {
     std::set<std::string> names;
-    std::size_t failures = 0;
+    std::optional<Error> failure;
     for (const RemoteLog::Copy& copy : place_.copies) {
       const auto held =
           co_await ask_for_images(seams_, copy.node, place_.journal, TxId(), kViewPatience);
       if (held) {
         for (const wire::HeldImage& image : *held) names.insert(image_name(image.position.txid));
-      } else if (++failures == place_.copies.size()) {
-        co_return fail(held.error());
+      } else {
+        failure = held.error();
       }
     }
+    if (failure && names.empty()) co_return fail(ErrorCode::kIo, failure->text());
     co_return std::vector<std::string>(names.begin(), names.end());
   }
 
@@ -88,7 +89,13 @@ class QuorumDirectory final : public ReadOnlyDirectory {
     const std::size_t first = opened_[name]++;
     for (std::size_t i = 0; i < place_.copies.size(); ++i) {
       const RemoteLog::Copy& copy = place_.copies[(first + i) % place_.copies.size()];
-      CO_ASSIGN_OR_RETURN(auto file, co_await nameless_file(seams_));
+      Result<kj::Own<File>> made = co_await nameless_file(seams_);
+      // A caller would take kNotFound for a missing image.
+      if (!made)
+        co_return fail(ErrorCode::kIo,
+                       fmt::format("fetching {}: {}; set TMPDIR to a writable directory",
+                                   whole_name, made.error().text()));
+      kj::Own<File>& file = *made;
       const Result<void> fetched = co_await download(copy.node, *txid, *file);
       if (fetched) co_return kj::Own<File>(kj::heap<FetchedFile>(kj::mv(file), whole_name));
       refusals += (refusals.empty() ? ": " : "; ") + fetched.error().text();

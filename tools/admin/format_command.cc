@@ -48,6 +48,10 @@ Task<Result<void>> move_existing(JournalConsole& console) {
   options.writer_name = "varve journal format --from";
   options.host = host_name();
   options.images = console.asked().images;
+  if (!options.images.empty()) {
+    const auto folder = co_await console.seams().disk.open_directory(options.images);
+    if (!folder) console.note(folder.error().within("--images names no folder").text());
+  }
   CO_ASSIGN_OR_RETURN(const Transferred moved,
                       co_await move_journal(console.seams(), std::move(from), std::move(to),
                                             std::move(options), console));

@@ -97,6 +97,10 @@ Task<Result<void>> back_up_journal(JournalConsole& console, BackupOptions option
   if (traits.has_nodes || traits.has_files != traits.own_directory)
     co_return fail(ErrorCode::kInvalidArgument,
                    options.directory + " is not a directory, nor a store");
+  if (!options.images.empty()) {
+    const auto folder = co_await disk.open_directory(options.images);
+    if (!folder) console.note(folder.error().within("--images names no folder").text());
+  }
   if (!traits.has_files || options.follow || options.images_kept || options.history)
     co_return co_await back_up_to_store(console, url, to, options);
   co_return co_await back_up_to_directory(console, url, options.images, to.path);

@@ -57,13 +57,24 @@ wire::HeldImage as_held(const SourceImage& image) {
   return {image.position(), image.reader->file_bytes(), image.reader->point().state};
 }
 
+// A purge removes the name of an image before its parts. So an image that lacks a part, and still
+// has its name, is corrupt.
+Task<Error> why_unreadable(Directory& directory, TxId txid, Error failure) {
+  if (failure.code() != ErrorCode::kNotFound) co_return failure;
+  const OpenMode mode;
+  const Result<kj::Own<File>> again = co_await directory.open(image_name(txid), mode);
+  co_return again ? Error(ErrorCode::kDamaged, failure.text()) : again.error();
+}
+
 Task<Result<SourceImage>> open_if_good(Seams seams, Directory& directory, TxId txid,
                                        JournalSource& source) {
   const OpenMode mode;
   CO_ASSIGN_OR_RETURN(kj::Own<File> file, co_await directory.open(image_name(txid), mode));
   SourceImage image;
   image.file = file.get();
-  CO_ASSIGN_OR_RETURN(image.reader, co_await ImageReader::open(kj::mv(file)));
+  Result<kj::Own<ImageReader>> reader = co_await ImageReader::open(kj::mv(file));
+  if (!reader) co_return fail(co_await why_unreadable(directory, txid, reader.error()));
+  image.reader = kj::mv(*reader);
   const ImagePoint point = image.reader->point();
   if (point.namespace_id != source.namespace_id() || point.lineage != source.lineage() ||
       point.position.txid != txid)
@@ -72,7 +83,8 @@ Task<Result<SourceImage>> open_if_good(Seams seams, Directory& directory, TxId t
     const Result<void> in_log = co_await check_in_source(source, point.position);
     if (!in_log) co_return fail(in_log.error().within(image.file->path()));
   }
-  CO_TRY(co_await verify_image(*image.reader, seams.workers));
+  const Result<void> verified = co_await verify_image(*image.reader, seams.workers);
+  if (!verified) co_return fail(co_await why_unreadable(directory, txid, verified.error()));
   co_return kj::mv(image);
 }
 

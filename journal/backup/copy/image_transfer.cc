@@ -37,7 +37,9 @@ Task<Result<std::optional<SourceImage>>> image_to_bring(const CopiedHistory& his
   Result<SourceImage> image = co_await history.image();
   if (image) co_return std::optional<SourceImage>(kj::mv(*image));
   const TxId start = history.start.position.txid;
-  if (start == TxId()) co_return std::optional<SourceImage>();
+  if (start == TxId() && image.error().code() == ErrorCode::kNotFound)
+    co_return std::optional<SourceImage>();
+  if (start == TxId()) co_return fail(image.error().within("reading the newest image"));
   co_return fail(image.error().within(fmt::format(
       "the log begins behind txid {}, so its new home needs an image from there or later",
       start.value)));

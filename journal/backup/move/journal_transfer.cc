@@ -26,9 +26,18 @@ Transferred result_of(const JournalSource& source, LogPosition from) {
   return result;
 }
 
+// A whole log can move although all its images are corrupt.
+Task<Result<SourceImage>> image_for_move(Seams seams, JournalSource& source, ImageSearch search) {
+  Result<SourceImage> image = co_await newest_good_image(seams, source, search);
+  if (image || search.is_needed || image.error().code() != ErrorCode::kDamaged)
+    co_return kj::mv(image);
+  seams.log(LogLevel::kWarning, image.error().within("the journal moves without an image").text());
+  co_return fail(ErrorCode::kNotFound, image.error().text());
+}
+
 CopiedHistory history_with_image(Seams seams, JournalSource& source, const ImageSearch& search) {
   CopiedHistory history = history_of(source);
-  history.image = std::bind_front(newest_good_image, seams, std::ref(source), search);
+  history.image = std::bind_front(image_for_move, seams, std::ref(source), search);
   return history;
 }
 
@@ -93,10 +102,15 @@ Task<Result<kj::Own<JournalTarget>>> open_new_home(Seams seams, JournalSource& s
     history = history_with_image(seams, changing.newest(), search);
     brought = co_await bring_image(seams, history, folder);
   }
-  // A program may keep its images in any folder, so the move goes on without this one.
-  if (!brought)
-    watcher.step(fmt::format("{} gets no image, so the program must keep its image_directory: {}",
-                             folder, brought.error().text()));
+  if (brought) co_return kj::mv(target);
+  // A program may keep its images in any folder. So the move goes on when it knows no image, or
+  // when this folder is not the program's.
+  const ErrorCode code = brought.error().code();
+  if (code != ErrorCode::kNotFound && code != ErrorCode::kForeign &&
+      code != ErrorCode::kPermission && code != ErrorCode::kReadOnly)
+    co_return fail(brought.error().within("bringing the image to " + folder));
+  watcher.step(fmt::format("{} gets no image, so the program must keep its image_directory: {}",
+                           folder, brought.error().text()));
   co_return kj::mv(target);
 }
 

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <chrono>
+#include <cstdlib>
 #include <string>
 
 #include "base/result.h"
@@ -327,6 +328,41 @@ TEST(DirectoryOfANode, may_lack_what_the_other_nodes_have) {
               EndsWith("only one copy"));
   EXPECT_THAT(site.world.wait(move_journal(site.seams(), from, to, small, watcher)),
               EndsWith("nothing was moved"));
+}
+
+// --- An error does not mean that there is no image ---
+
+TEST(UnreadImage, without_a_temporary_directory_fails_backups_and_moves) {
+  UnpurgedSite site("quorum");
+  ::setenv("TMPDIR", "/missing", 1);  // NOLINT(concurrency-mt-unsafe)
+  EXPECT_THAT(site.back_up({.directory = "/second"}), FailsWith("set TMPDIR"));
+  EXPECT_THAT(site.back_up({.directory = StoreSite::kVault}), FailsWith("set TMPDIR"));
+  for (const char* kind : {"file", "shared", "store"})
+    EXPECT_THAT(site.move_to(site.address_of(kind)), EndsWith("set TMPDIR"));
+  ::unsetenv("TMPDIR");  // NOLINT(concurrency-mt-unsafe)
+  EXPECT_EQ(site.state(), numbers(1, 36));
+}
+
+TEST(UnreadImage, with_a_lost_part_fails_a_backup_and_lets_a_whole_log_move) {
+  UnpurgedSite site("store");
+  site.stores.at("store://store/rm").before = [](const SimStoreCall& call) -> Result<void> {
+    return call.name.starts_with("parts/images.") ? fail(ErrorCode::kNotFound, "lost") : ok();
+  };
+  EXPECT_THAT(site.back_up({.directory = "/second"}), FailsWith("is missing"));
+  EXPECT_THAT(site.move_to(site.address_of("file")), Works());
+}
+
+TEST(UnreadImage, in_a_mistyped_folder_is_reported) {
+  UnpurgedSite site("file");
+  EXPECT_THAT(site.back_up({.images = "/typo", .directory = "/backup"}).problems,
+              HasSubstr("/typo"));
+}
+
+TEST(UnstoredImage, fails_the_backup) {
+  UnpurgedSite site("file");
+  site.disk().inject(
+      {.op = SimOp::kRename, .path_part = "/second/images", .times = 9, .error = ENOENT});
+  EXPECT_THAT(site.back_up({.directory = "/second"}), FailsWith("copying the image"));
 }
 
 }  // namespace
