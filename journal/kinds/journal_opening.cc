@@ -88,16 +88,14 @@ Task<Result<OpenedJournal>> JournalKind::open(Seams seams, JournalUrl url, const
   Options allowed = options;
   allowed.create_if_missing = options.create_if_missing && used && !known;
   Result<OpenedJournal> opened = co_await open_any(seams, url, allowed, images);
-  // An open never creates a journal on nodes. The file `members` records such a journal, in place
-  // of `used_journal`.
-  const bool has_nodes = traits().has_nodes;
+  // An open never creates a journal on nodes.
   if (!opened && opened.error().code() == ErrorCode::kNotFound && !allowed.create_if_missing &&
-      !has_nodes)
+      !traits().has_nodes)
     co_return fail(not_made(opened.error(), used, images));
   if (!opened) co_return fail(opened.error());
   const UsedJournal found = used_journal_of(*opened->journal, options.journal);
   if (known) CO_TRY(check_is_used(found, *known, images));
-  if (!has_nodes) co_await remember_used(seams, images, found);
+  co_await remember_used(seams, images, found);
   co_return kj::mv(opened);
 }
 

@@ -49,8 +49,8 @@ class QuorumKind final : public JournalKind {
       quorum.newest_image = named->txid;
       opening = open_own_images(seams, images, named->namespace_id);
     } else {
-      // The journal may have moved here from a kind without nodes. Expect the journal that
-      // `used_journal` names, so that the open does not record another one in `members`.
+      // Expect the journal that `used_journal` names, so that the open does not record another one
+      // in `members`.
       const UsedJournal used =
           (co_await read_used_journal(seams.disk, images)).value_or(UsedJournal());
       quorum.namespace_id = used.namespace_id;

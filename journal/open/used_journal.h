@@ -1,7 +1,8 @@
 // Records in a replica's image directory which journal the replica has used. A replica that has
 // used a journal neither creates nor joins another one (S26).
 //
-// File: `used_journal` (docs/internals/formats.md). A replica of a quorum has `members` instead.
+// File: `used_journal` (docs/internals/formats.md). Up to 0.6.0 a replica of a quorum wrote only
+// `members`.
 #pragma once
 
 #include <cstdint>

@@ -95,6 +95,18 @@ TEST_F(UsedDirectory, a_file_that_cannot_be_written_keeps_no_journal_from_openin
   EXPECT_TRUE(world().log_contains("noting which journal is used"));
 }
 
+TEST_F(UsedDirectory, a_replica_that_has_only_followed_nodes_makes_no_other_journal) {
+  cluster_.start_all();
+  cluster_.format();
+  const JournalUrl nodes = cluster_.url();
+  ASSERT_TRUE(world().wait(kind_of(nodes).open(world().seams(), nodes, options_, "/images")));
+  for (const char* address : {"file:///other", "shared:///other?elect=yes"}) {
+    const auto mistaken = open(address);
+    ASSERT_FALSE(mistaken) << address;
+    EXPECT_EQ(mistaken.error().code(), ErrorCode::kForeign);
+  }
+}
+
 TEST_F(UsedDirectory, empty_nodes_are_formatted_only_by_a_replica_without_a_past) {
   cluster_.start_all();
   note({{1, 2}, 0, ""});
