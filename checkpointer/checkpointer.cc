@@ -47,7 +47,7 @@ bool checkpoints_by_itself(const CheckpointPolicy& policy, const Journal* journa
          (journal != nullptr && journal->checkpoint_bytes_max() != 0);
 }
 
-Checkpointer::Checkpointer(Seams seams, ImageDirectory& images, Journal& journal,
+Checkpointer::Checkpointer(Seams seams, HostImages& images, Journal& journal,
                            CheckpointPolicy policy, std::size_t chunk_bytes,
                            std::function<kj::Promise<Result<FrozenState>>()> freeze,
                            std::function<TxId()> changed_at,
@@ -67,14 +67,13 @@ Checkpointer::Checkpointer(Seams seams, ImageDirectory& images, Journal& journal
   });
 }
 
-void Checkpointer::start_from(TxId image, std::uint64_t replayed_transactions,
-                              std::uint64_t replayed_bytes) {
+void Checkpointer::start_from(TxId image, SinceCheckpoint since) {
+  const ImageInfo newest = images_.newest();
+  image_bytes_ = std::max(newest.bytes, newest.raw_bytes);
   status_.last_txid = image;
-  // Without the size of the log, each failover would put the next checkpoint off.
-  if (replayed_bytes > 0 || replayed_transactions == 0)
-    for (const ImageInfo& own : images_.images())
-      if (own.txid == image) image_bytes_ = std::max(own.bytes, own.raw_bytes);
-  applied(replayed_transactions, replayed_bytes);
+  status_.since = since;
+  last_success_ = seams_.clock.now() - since.time;
+  begin();
 }
 
 void Checkpointer::applied(std::uint64_t transactions, std::uint64_t bytes) {
@@ -96,15 +95,6 @@ bool Checkpointer::seems_saved() const {
   return failures_in_a_row_ == 0 && changed_at_() <= status_.last_txid;
 }
 
-Task<bool> Checkpointer::has_image_with(TxId txid) {
-  const auto has_it = [txid](const std::vector<ImageInfo>& images) {
-    return !images.empty() && images.front().txid >= txid;
-  };
-  if (txid.value == 0 || has_it(images_.images())) co_return true;
-  const std::vector<ImageInfo> held = co_await images_.held_elsewhere();
-  co_return has_it(held);
-}
-
 void Checkpointer::begin() {
   if (!is_due() || seems_saved()) return;
   auto joined = run();  // nobody waits for it: run() keeps it going by itself
@@ -116,9 +106,9 @@ Task<void> Checkpointer::watch_time() {
     co_await seams_.clock.after(kWatchPeriod);
     begin();
     if (!is_due()) continue;
-    const bool is_saved = co_await has_image_with(changed_at_());
+    const Result<TxId> newest = co_await images_.find_newest();
     if (!is_due() || !seems_saved()) continue;
-    if (is_saved) {
+    if (newest.value_or(TxId()) >= changed_at_()) {
       status_.since = {};
     } else {
       auto joined = run();
@@ -158,29 +148,38 @@ Task<Result<TxId>> Checkpointer::run_next() {
 
 Task<Result<TxId>> Checkpointer::checkpoint(Purpose purpose) {
   const auto began = began_ = seams_.clock.now();
-  const bool makes_room = purpose != Purpose::kRoutine && journal_.is_full();
+  const bool makes_room = journal_.is_full();
   if (makes_room) {
+    co_await note_images_elsewhere();
+    co_await images_.make_room(kAllRoom);
     co_await purge(policy_when_full_);
     co_await journal_.lend_reserve();
   }
   auto result = co_await save_and_purge();
   record(result, began);
+  // The extra log may occupy the space of the image.
+  if (!result && result.error().code() == ErrorCode::kNoSpace) co_await purge(policy_);
   if (!result || (!makes_room && purpose != Purpose::kDelivered)) co_return result;
   const Result<void> delivered = co_await images_.deliver();
   if (makes_room)
-    co_await make_room();
+    co_await keep_only(*result);
   else if (delivered)
     co_await purge(policy_);  // a node keeps its log until it has the image
   if (!delivered && purpose == Purpose::kDelivered) co_return fail(delivered.error());
   co_return result;
 }
 
-Task<void> Checkpointer::make_room() {
+// The first purge may free a segment's space, so a journal that is no longer full proves nothing.
+Task<void> Checkpointer::keep_only(TxId image) {
   const auto until = seams_.clock.now() + kRoomPatienceMin + 3 * status_.last_duration;
-  do {
+  bool has_older = true;
+  while ((has_older || journal_.is_full()) && !stopped_ && seams_.clock.now() < until) {
+    co_await images_.make_room(kAllRoom);
+    const Result<std::vector<ImageInfo>> held = co_await images_.held_elsewhere();
+    has_older = !held || (!held->empty() && held->back().txid < image);
     co_await purge(policy_when_full_);
     co_await seams_.clock.after(kRoomLookInterval);
-  } while (journal_.is_full() && !stopped_ && seams_.clock.now() < until);
+  }
 }
 
 Task<Result<SavedImage>> Checkpointer::make_image() {
@@ -238,12 +237,15 @@ Task<void> Checkpointer::purge(const CheckpointPolicy& policy) {
     seams_.log(LogLevel::kWarning, purged.error().text());
 }
 
-Task<Result<void>> Checkpointer::try_to_purge(const CheckpointPolicy& policy) {
-  auto kept = co_await images_.retain(policy.images_kept);
-  if (!kept) co_return fail(kept.error().within("removing old images"));
-  const TxId oldest = oldest_kept(*kept, policy.images_kept);
-  if (oldest.value == 0) co_return ok();
-  const TxId limit = purge_limit(policy, oldest, journal_.segments());
+Task<Result<void>> Checkpointer::try_to_purge(CheckpointPolicy policy) {
+  const Result<void> retained = co_await images_.retain(policy.images_kept);
+  if (!retained) co_return fail(retained.error().within("removing old images"));
+  const bool is_short = co_await images_.is_short_of_space();
+  if (is_short) policy.extra_transactions = 0;
+  const std::set<TxId> kept = newest_images(policy.images_kept);
+  // Until there are as many images as wanted, the log is the second copy, if the disk has room.
+  if (kept.empty() || (kept.size() < policy.images_kept && !is_short)) co_return ok();
+  const TxId limit = purge_limit(policy, *kept.begin(), journal_.segments());
   if (limit.value == 0) co_return ok();
   auto purged = co_await journal_.purge(limit);
   if (!purged) co_return fail(purged.error().within("purging the log behind the images"));
@@ -253,20 +255,20 @@ Task<Result<void>> Checkpointer::try_to_purge(const CheckpointPolicy& policy) {
 // A node lists only its two newest images. The older ones still count, because their makers keep as
 // many as the policy says.
 Task<void> Checkpointer::note_images_elsewhere() {
-  const std::vector<ImageInfo> held = co_await images_.held_elsewhere();
-  if (held.empty()) co_return;
-  images_elsewhere_.erase(images_elsewhere_.lower_bound(held.back().txid), images_elsewhere_.end());
-  for (const ImageInfo& image : held) images_elsewhere_.insert(image.txid);
+  const Result<std::vector<ImageInfo>> held = co_await images_.held_elsewhere();
+  if (!held || held->empty()) co_return;
+  std::erase_if(images_elsewhere_, [&](TxId txid) { return txid >= held->back().txid; });
+  for (const ImageInfo& image : *held) images_elsewhere_.insert(image.txid);
   while (images_elsewhere_.size() > policy_.images_kept)
     images_elsewhere_.erase(images_elsewhere_.begin());
 }
 
-// Txid 0 until there are as many images as wanted: the log is the second copy then, and stays whole.
-TxId Checkpointer::oldest_kept(const std::vector<ImageInfo>& own, std::size_t count) const {
+std::set<TxId> Checkpointer::newest_images(std::size_t count) const {
   std::set<TxId> all = images_elsewhere_;
-  for (const ImageInfo& image : own) all.insert(image.txid);
+  for (const ImageInfo& image : images_.images())
+    if (image.is_sound()) all.insert(image.txid);
   while (all.size() > count) all.erase(all.begin());
-  return all.empty() || all.size() < count ? TxId{0} : *all.begin();
+  return all;
 }
 
 void Checkpointer::record(const Result<TxId>& result, std::chrono::nanoseconds began) {

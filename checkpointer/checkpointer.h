@@ -27,8 +27,8 @@
 #include "base/seams.h"
 #include "base/task.h"
 #include "checkpointer/checkpoint_policy.h"
-#include "fsimage/image_directory.h"
 #include "journal/journal.h"
+#include "journal/open/host_images.h"
 #include "varve/image.h"
 
 namespace varve {
@@ -59,26 +59,24 @@ class Checkpointer {
   // or says why there is none to be saved. `changed_at`: an image of this txid or a later one has
   // the present state. `elsewhere`: lets somebody else make and keep the image; when that fails it
   // is made here. Empty: there is nobody.
-  Checkpointer(Seams seams, ImageDirectory& images, Journal& journal, CheckpointPolicy policy,
+  Checkpointer(Seams seams, HostImages& images, Journal& journal, CheckpointPolicy policy,
                std::size_t chunk_bytes, std::function<kj::Promise<Result<FrozenState>>()> freeze,
                std::function<TxId()> changed_at,
                std::function<kj::Promise<Result<SavedImage>>()> elsewhere = {});
   KJ_DISALLOW_COPY(Checkpointer);
 
-  // The newest image, and what was applied behind it. `replayed_bytes` is 0 when it is not known.
-  void start_from(TxId image, std::uint64_t replayed_transactions, std::uint64_t replayed_bytes);
+  // The newest image, and what was applied behind it.
+  void start_from(TxId image, SinceCheckpoint since);
 
   // Tells of one more applied frame; begins a checkpoint when one is due.
   void applied(std::uint64_t transactions, std::uint64_t bytes);
 
   enum class Purpose : std::uint8_t {
     kRoutine,
-    // On a full journal the image may use the reserve. Then only that image is kept, and no log
-    // below it (protocol R97).
-    kAsked,
-    kDelivered,  // the same, and it fails unless a node or the store has the image
+    kDelivered,  // it fails unless a node or the store has the image
   };
-  // A checkpoint now. Joins one that runs.
+  // A checkpoint now. Joins one that runs. On a full journal the image may use the reserve. Then
+  // only that image is kept, and no log below it (protocol R97).
   kj::Promise<Result<TxId>> run(Purpose purpose = Purpose::kRoutine);
   // A new one for kDelivered, behind the one that runs. So its image has all that is applied now.
   Task<Result<TxId>> run_next();
@@ -96,22 +94,21 @@ class Checkpointer {
  private:
   Task<Result<TxId>> checkpoint(Purpose purpose);
   Task<Result<TxId>> save_and_purge();
-  Task<void> make_room();
+  Task<void> keep_only(TxId image);
   Task<void> purge(const CheckpointPolicy& policy);
-  Task<Result<void>> try_to_purge(const CheckpointPolicy& policy);
+  Task<Result<void>> try_to_purge(CheckpointPolicy policy);
   Task<Result<SavedImage>> make_image();
   Task<Result<SavedImage>> save();
   Task<void> note_images_elsewhere();
-  TxId oldest_kept(const std::vector<ImageInfo>& own, std::size_t count) const;
+  std::set<TxId> newest_images(std::size_t count) const;
   Task<void> watch_time();
   bool is_due();
   bool seems_saved() const;
-  Task<bool> has_image_with(TxId txid);
   void begin();
   void record(const Result<TxId>& result, std::chrono::nanoseconds began);
 
   Seams seams_;
-  ImageDirectory& images_;
+  HostImages& images_;
   Journal& journal_;
   const CheckpointPolicy policy_;
   const CheckpointPolicy policy_when_full_;

@@ -8,10 +8,12 @@ namespace {
 // So a small image is read at each probe, and one of 1 GiB every five hours.
 constexpr std::uint64_t kProbedBytesPerSecond = 64U << 10;
 constexpr std::chrono::hours kUnreadMax{24};
+// No other host has the image or the state, and a look costs no request.
+constexpr std::chrono::seconds kIntervalOfOnlyCopy{2};
 
 }  // namespace
 
-ImageProbe::ImageProbe(Seams seams, ImageDirectory& images, const Journal& journal,
+ImageProbe::ImageProbe(Seams seams, HostImages& images, const Journal& journal,
                        Checkpointer& checkpointer, bool is_suspected)
     : seams_(seams),
       images_(images),
@@ -22,9 +24,10 @@ ImageProbe::ImageProbe(Seams seams, ImageDirectory& images, const Journal& journ
 }
 
 Task<void> ImageProbe::run() {
+  const std::chrono::seconds interval = images_.has_holders() ? kInterval : kIntervalOfOnlyCopy;
   while (true) {
-    co_await seams_.clock.after(kInterval);
-    unread_for_ += kInterval;
+    co_await seams_.clock.after(interval);
+    unread_for_ += interval;
     if (journal_.start().txid == TxId() || checkpointer_.status().running) continue;
     co_await probe();
     if (!loss_.empty() && !checkpointer_.is_backing_off()) co_await replace();

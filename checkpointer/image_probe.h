@@ -18,8 +18,8 @@ class ImageProbe {
   static constexpr std::chrono::seconds kInterval{10};
 
   // All outlive it. `is_suspected`: the start of this process has passed an image over.
-  ImageProbe(Seams seams, ImageDirectory& images, const Journal& journal,
-             Checkpointer& checkpointer, bool is_suspected);
+  ImageProbe(Seams seams, HostImages& images, const Journal& journal, Checkpointer& checkpointer,
+             bool is_suspected);
   ~ImageProbe() noexcept {}  // NOLINT(modernize-use-equals-default): its members may throw
   KJ_DISALLOW_COPY(ImageProbe);
 
@@ -32,7 +32,7 @@ class ImageProbe {
   Task<void> replace();
 
   Seams seams_;
-  ImageDirectory& images_;
+  HostImages& images_;
   const Journal& journal_;
   Checkpointer& checkpointer_;
   std::chrono::seconds unread_for_;

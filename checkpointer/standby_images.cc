@@ -78,8 +78,8 @@ Task<Result<SavedImage>> StandbyImages::await(wire::ReplicaInfo maker, TxId txid
     }
     // The image may reach a node before the votes that refute it.
     if (is_there && !all_have_voted(txid, others) && time - busy_until < kVotesWaitMax) continue;
-    const std::vector<ImageInfo> held = co_await images_.held_elsewhere();
-    for (const ImageInfo& image : held)
+    const Result<std::vector<ImageInfo>> held = co_await images_.held_elsewhere();
+    for (const ImageInfo& image : held.value_or(std::vector<ImageInfo>()))
       if (image.txid == txid)
         co_return SavedImage{.txid = txid, .bytes = image.bytes, .raw_bytes = image.raw_bytes};
     if (!is_there || time - busy_until > kOnItsWayMin + 3 * (busy_until - began))

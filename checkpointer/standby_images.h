@@ -14,7 +14,7 @@
 #include "base/seams.h"
 #include "base/task.h"
 #include "editlog/format/control.h"
-#include "fsimage/image_directory.h"
+#include "journal/open/host_images.h"
 #include "journal/wire/wire.h"
 
 namespace varve {
@@ -27,7 +27,7 @@ class StandbyImages {
   using Marker = std::function<kj::Promise<Result<TxId>>(CheckpointMark)>;
 
   // `images` outlives it.
-  StandbyImages(Seams seams, ImageDirectory& images, Others others, Marker marker)
+  StandbyImages(Seams seams, HostImages& images, Others others, Marker marker)
       : seams_(seams), images_(images), others_(std::move(others)), marker_(std::move(marker)) {}
 
   // Resolves when `images` finds the image elsewhere. kNotFound: no standby is fit to make it.
@@ -40,7 +40,7 @@ class StandbyImages {
   Task<Result<SavedImage>> await(wire::ReplicaInfo maker, TxId txid);
 
   Seams seams_;
-  ImageDirectory& images_;
+  HostImages& images_;
   const Others others_;
   const Marker marker_;
 };

@@ -258,6 +258,7 @@ struct Request @0xc7a15e8d3b92f604 {
   padding @21 :Data;            # only makes the message large
   ofClient @24 :Bool;           # beside `replicas`: the asker only looks for the leader, and needs no new tries
   ofNode @25 :Bool;             # beside `replicas`: another node asks for the verdict on all journals
+  roomBytes @26 :UInt64;        # beside `images`: the node first makes room for an image of this size (R97)
 }
 
 struct Answer @0x86d4b9f2e07c3a15 {

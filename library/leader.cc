@@ -52,7 +52,7 @@ constexpr const char* kCheckpointGivenUp = "checkpoint: given up, since the reig
 
 }  // namespace
 
-Leader::Leader(Seams seams, kj::Own<Journal> journal, kj::Own<ImageDirectory> images,
+Leader::Leader(Seams seams, kj::Own<Journal> journal, kj::Own<HostImages> images,
                LeaderConfig config, LiveState& state, SubmitQueue& queue, TermStart start)
     : seams_(seams),
       config_(std::move(config)),
@@ -74,7 +74,7 @@ Leader::Leader(Seams seams, kj::Own<Journal> journal, kj::Own<ImageDirectory> im
 Leader::~Leader() noexcept(false) {}
 
 Task<Result<kj::Own<Leader>>> Leader::open(Seams seams, kj::Own<Journal> journal,
-                                           kj::Own<ImageDirectory> images, LeaderConfig config,
+                                           kj::Own<HostImages> images, LeaderConfig config,
                                            LiveState& state, SubmitQueue& queue, TermStart start) {
   auto leader = kj::heap<Leader>(seams, kj::mv(journal), kj::mv(images), std::move(config), state,
                                  queue, std::move(start));

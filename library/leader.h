@@ -21,8 +21,8 @@
 #include "base/seams.h"
 #include "base/task.h"
 #include "base/tasks.h"
-#include "fsimage/image_directory.h"
 #include "journal/journal.h"
+#include "journal/open/host_images.h"
 #include "library/commit_pipeline.h"
 #include "library/engine_core.h"
 #include "library/leader_checkpoints.h"
@@ -42,11 +42,11 @@ class Leader final : public EngineCore,
   // kept it up to date, is only brought to the end of the log.
   // Errors: the journal is closed, and `state` is what state.is_good() says.
   static Task<Result<kj::Own<Leader>>> open(Seams seams, kj::Own<Journal> journal,
-                                            kj::Own<ImageDirectory> images, LeaderConfig config,
+                                            kj::Own<HostImages> images, LeaderConfig config,
                                             LiveState& state, SubmitQueue& queue,
                                             TermStart start = {});
 
-  Leader(Seams seams, kj::Own<Journal> journal, kj::Own<ImageDirectory> images, LeaderConfig config,
+  Leader(Seams seams, kj::Own<Journal> journal, kj::Own<HostImages> images, LeaderConfig config,
          LiveState& state, SubmitQueue& queue, TermStart start);
   ~Leader() noexcept(false) override;
   KJ_DISALLOW_COPY(Leader);
@@ -106,7 +106,7 @@ class Leader final : public EngineCore,
   LiveState& state_;
   SubmitQueue& queue_;
   kj::Own<Journal> journal_;
-  kj::Own<ImageDirectory> images_;
+  kj::Own<HostImages> images_;
   kj::Own<JournalWriter> writer_;
   LeaderCheckpoints checkpoints_;
   CommitPipeline commits_;

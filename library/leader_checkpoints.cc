@@ -21,16 +21,29 @@ void LeaderCheckpoints::begin(ApplyQueue& applier, const RecoveredState& recover
       [this] { return freeze(); }, [this] { return state_.changed_at(); }, std::move(elsewhere));
   probe_ = kj::heap<ImageProbe>(seams_, images_, journal_, *checkpointer_,
                                 recovered.images_passed_over > 0);
-  const std::vector<ImageInfo>& images = images_.images();
-  const TxId last = std::max(last_mark, images.empty() ? TxId{0} : images.front().txid);
-  if (hot && last.value > 0)
-    checkpointer_->start_from(last, state_.applied().value - last.value, 0);
-  else
-    checkpointer_->start_from(recovered.image, recovered.replayed, recovered.replayed_bytes);
+  const TxId last = std::max(last_mark, images_.newest().txid);
+  count_from(hot ? last : recovered.image);
+  if (hot && last > images_.newest().txid) tasks_.add(confirm_mark(last));
   if (std::max(state_.known_skip(), state_.upgraded_at()) <= last) return;
   // With a new image, no later start meets the skipped transaction or the old version. The promise
   // is dropped, because it would let the checkpoint outlive its checkpointer.
   auto joined = checkpointer_->run();
+}
+
+void LeaderCheckpoints::count_from(TxId image) {
+  checkpointer_->start_from(image,
+                            state_.growth().since(image, state_.applied(), seams_.clock.wall_us()));
+}
+
+// The term of the mark may have ended before its image was made. No takeover waits for this look.
+Task<void> LeaderCheckpoints::confirm_mark(TxId mark) {
+  Result<TxId> newest;
+  do {
+    co_await seams_.clock.after(std::chrono::seconds(1));
+    newest = co_await images_.find_newest();
+  } while (!newest);
+  const CheckpointerStatus now = checkpointer_->status();
+  if (*newest < mark && !now.running && now.succeeded == 0) count_from(*newest);
 }
 
 kj::Promise<Result<FrozenState>> LeaderCheckpoints::freeze() {
@@ -52,7 +65,7 @@ void LeaderCheckpoints::on_applied(const FrameHeader& frame) {
 
 kj::Promise<Result<TxId>> LeaderCheckpoints::run() {
   if (closing_) return Result<TxId>(fail(ErrorCode::kClosed, "checkpoint: the engine is closing"));
-  return checkpointer_->run(Checkpointer::Purpose::kAsked);
+  return checkpointer_->run();
 }
 
 kj::Promise<Result<TxId>> LeaderCheckpoints::run_next() {
@@ -80,19 +93,14 @@ Task<Result<std::string>> LeaderCheckpoints::run_and_describe() {
 }
 
 Task<Result<TxId>> LeaderCheckpoints::see_to_image_of_version() {
-  const auto has_version = [record = state_.upgraded_at()](const std::vector<ImageInfo>& images) {
-    return record.value == 0 || (!images.empty() && images.front().txid >= record);
-  };
-  if (has_version(images_.images())) {
-    CO_TRY(co_await images_.deliver());
-    co_return TxId{0};
-  }
-  const std::vector<ImageInfo> held = co_await images_.held_elsewhere();
-  if (has_version(held)) co_return TxId{0};
-  co_return co_await run_next();
+  const Result<TxId> newest = co_await images_.find_newest();
+  if (newest.value_or(TxId()) < state_.upgraded_at()) co_return co_await run_next();
+  CO_TRY(co_await images_.deliver());
+  co_return TxId{0};
 }
 
 kj::Promise<void> LeaderCheckpoints::stop() {
+  tasks_.clear();
   probe_ = nullptr;
   if (checkpointer_.get() == nullptr) return kj::READY_NOW;
   return checkpointer_->stop();

@@ -25,7 +25,7 @@ class LeaderCheckpoints {
  public:
   // All references outlive it.
   LeaderCheckpoints(Seams seams, const LeaderConfig& config, LeaderOwner& owner, Journal& journal,
-                    ImageDirectory& images, LiveState& state, StandbyImages::Marker marker)
+                    HostImages& images, LiveState& state, StandbyImages::Marker marker)
       : seams_(seams),
         config_(config),
         owner_(owner),
@@ -54,6 +54,7 @@ class LeaderCheckpoints {
   kj::Promise<void> stop();
   // Drops the current checkpoint, and begins no more.
   void abandon() {
+    tasks_.clear();
     probe_ = nullptr;
     checkpointer_ = nullptr;
   }
@@ -62,19 +63,22 @@ class LeaderCheckpoints {
   void report(Status& status) const;
 
  private:
+  void count_from(TxId image);
+  Task<void> confirm_mark(TxId mark);
   kj::Promise<Result<FrozenState>> freeze();
 
   Seams seams_;
   const LeaderConfig& config_;
   LeaderOwner& owner_;
   Journal& journal_;
-  ImageDirectory& images_;
+  HostImages& images_;
   LiveState& state_;
   ApplyQueue* applier_ = nullptr;  // set by begin()
   bool closing_ = false;
   StandbyImages standby_images_;
   kj::Own<Checkpointer> checkpointer_;  // null before begin() and after abandon()
   kj::Own<ImageProbe> probe_;           // also after stop()
+  Tasks tasks_;                         // destroyed first
 };
 
 }  // namespace varve

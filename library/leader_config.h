@@ -68,7 +68,7 @@ class LeaderOwner {
   // Only a replica gets these two. The first one resolves when an image of the state may be made.
   virtual kj::Promise<Result<void>> confirm_state() { return ok(); }
   // The leader has applied a checkpoint mark, and this is the state at that mark.
-  virtual void on_mark(FrozenState&& /*state*/, ImageDirectory& /*images*/) {}
+  virtual void on_mark(FrozenState&& /*state*/, HostImages& /*images*/) {}
 
  protected:
   ~LeaderOwner() = default;

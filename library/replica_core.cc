@@ -305,7 +305,7 @@ std::optional<KnownReplicas> ReplicaCore::replicas_of_last_day() const {
   return KnownReplicas{others(), *std::move(away)};
 }
 
-void ReplicaCore::on_mark(FrozenState&& state, ImageDirectory& images) {
+void ReplicaCore::on_mark(FrozenState&& state, HostImages& images) {
   checks_.begin(CheckpointMark(), std::move(state), images,
                 state_.program().residue().is_comparable());
 }

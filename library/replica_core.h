@@ -159,7 +159,7 @@ class ReplicaCore final : public LeaderOwner {
     return links_ == nullptr ? nullptr : links_->stand(claim);
   }
   kj::Promise<Result<void>> confirm_state() override { return checks_.confirm(); }
-  void on_mark(FrozenState&& state, ImageDirectory& images) override;
+  void on_mark(FrozenState&& state, HostImages& images) override;
 
  private:
   kj::Promise<Result<LogPosition>> newest_end();

@@ -141,10 +141,7 @@ Task<void> Standby::report_load() {
 // aside. The journal nodes have other ones.
 Task<Result<void>> Standby::forget_doubted_state() {
   state_.forget();
-  const std::vector<ImageInfo> images = opened_.images->images();
-  for (const ImageInfo& image : images)
-    if (image.txid > checks_.agreed()) CO_TRY(co_await opened_.images->set_aside(image.txid));
-  co_return ok();
+  return opened_.images->set_aside_above(checks_.agreed());
 }
 
 // Logs a problem only when its text differs from the last one.

@@ -23,7 +23,7 @@ constexpr unsigned kRemakesMax = 3;
 
 }  // namespace
 
-void StateChecks::begin(const CheckpointMark& mark, FrozenState frozen, ImageDirectory& images,
+void StateChecks::begin(const CheckpointMark& mark, FrozenState frozen, HostImages& images,
                         bool votes) {
   own_.pending = frozen.point.position.txid;
   votes_are_missing_ = votes;
@@ -32,7 +32,7 @@ void StateChecks::begin(const CheckpointMark& mark, FrozenState frozen, ImageDir
 }
 
 Task<void> StateChecks::check(bool makes_image, bool votes, FrozenState frozen,
-                              ImageDirectory& images) {
+                              HostImages& images) {
   const TxId txid = frozen.point.position.txid;
   // Not before: begin() may run within the loop that applies.
   co_await seams_.clock.after(std::chrono::nanoseconds(0));
@@ -62,7 +62,7 @@ Task<Result<SavedImage>> StateChecks::digest(FrozenState frozen) {
   co_return SavedImage{.state = state.finish(), .sections = state.sections()};
 }
 
-Task<Result<SavedImage>> StateChecks::save(FrozenState frozen, ImageDirectory& images) {
+Task<Result<SavedImage>> StateChecks::save(FrozenState frozen, HostImages& images) {
   SaveOptions options{.chunk_bytes = options_.chunk_bytes,
                       .pace = checkpoint_pace(seams_.clock, log_bytes_)};
   co_return co_await images.save(std::move(frozen.point), std::move(frozen.declare),

@@ -19,7 +19,7 @@
 #include "base/task.h"
 #include "checkpointer/checkpointer.h"
 #include "editlog/format/control.h"
-#include "fsimage/image_directory.h"
+#include "journal/open/host_images.h"
 #include "journal/wire/wire.h"
 
 namespace varve {
@@ -39,8 +39,7 @@ class StateChecks {
 
   // The state as of a mark. `images` outlives the work on it. Without `votes` this replica tells
   // no digest (R100).
-  void begin(const CheckpointMark& mark, FrozenState frozen, ImageDirectory& images,
-             bool votes = true);
+  void begin(const CheckpointMark& mark, FrozenState frozen, HostImages& images, bool votes = true);
   // Gives up the work that is under way.
   void stop() {
     work_ = nullptr;
@@ -70,9 +69,9 @@ class StateChecks {
   Task<Result<void>> confirm();
 
  private:
-  Task<void> check(bool makes_image, bool votes, FrozenState frozen, ImageDirectory& images);
+  Task<void> check(bool makes_image, bool votes, FrozenState frozen, HostImages& images);
   Task<Result<SavedImage>> digest(FrozenState frozen);
-  Task<Result<SavedImage>> save(FrozenState frozen, ImageDirectory& images);
+  Task<Result<SavedImage>> save(FrozenState frozen, HostImages& images);
   std::string differing_sections(const std::vector<wire::ReplicaInfo>& others) const;
 
   Seams seams_;

@@ -58,7 +58,6 @@ Task<Result<std::set<TxId>>> segments_in(Disk& disk, std::vector<std::string> fo
 Task<Result<std::string>> search_files(Disk& disk, const JournalUrl& url, const Journal& journal,
                                        const std::string& images, bool leads) {
   const std::vector<SegmentInfo> known = journal.segments();
-  const TxId start = journal.start().txid;
   const TxId committed = journal.status().last;
   CO_ASSIGN_OR_RETURN(const auto names, co_await names_in_folder(disk, url.path));
   if (std::ranges::count(names, kVersionFile) == 0)
@@ -66,11 +65,8 @@ Task<Result<std::string>> search_files(Disk& disk, const JournalUrl& url, const 
   if (!leads) co_return std::string();
   CO_ASSIGN_OR_RETURN(const JournalFolders folders, co_await find_folders(disk, url, images));
   CO_ASSIGN_OR_RETURN(const std::set<TxId> found, co_await segments_in(disk, folders.logs));
+  // A lost image ends no term, because the leader makes a new one (protocol R114).
   CO_ASSIGN_OR_RETURN(const TxId image, co_await newest_image_in(disk, images));
-  // A shared journal is exempt, because another replica may have the image.
-  if (!folders.shared && image < start)
-    co_return fmt::format("the log begins behind txid {}, and {} has no image there or later",
-                          start.value, images);
   for (const SegmentInfo& segment : known) {
     const TxId first = segment.name.first;
     if (first <= committed && segment.last > image && !found.contains(first))
@@ -167,8 +163,12 @@ Task<Result<OpenedJournal>> DirectoryKind::open_any(Seams seams, JournalUrl url,
     CO_TRY(co_await check_finished(seams.disk, url.path));
   CO_ASSIGN_OR_RETURN(opened.journal, kj::mv(found));
   Journal& journal = *opened.journal;
-  CO_ASSIGN_OR_RETURN(opened.images,
+  CO_ASSIGN_OR_RETURN(kj::Own<ImageDirectory> own,
                       co_await open_own_images(seams, images, journal.namespace_id()));
+  opened.images = kj::heap<HostImages>(seams, kj::mv(own), journal);
+  // A move or a restore puts its image there, because it does not know the program's folder.
+  if (traits().own_directory && images != images_beside(url.path))
+    opened.images->set_neighbour(images_beside(url.path));
   opened.follow = [&clock = seams.clock, &journal](LogPosition after, const MembersAhead&) {
     return poll_behind(clock, journal, after);
   };

@@ -6,9 +6,9 @@
 #include "editlog/format/txid_limit.h"
 #include "journal/admin/quorum_survey.h"
 #include "journal/kinds/journal_kind.h"
-#include "journal/open/host_images.h"
 #include "journal/open/image_check.h"
 #include "journal/open/member_images.h"
+#include "journal/open/own_node.h"
 #include "journal/quorum/arbiter.h"
 #include "journal/quorum/election_links.h"
 #include "journal/quorum/quorum_follower.h"
@@ -66,8 +66,9 @@ class QuorumKind final : public JournalKind {
     CO_ASSIGN_OR_RETURN(kj::Own<ImageDirectory> own, co_await kj::mv(opening));
     OpenedJournal opened;
     opened.journal = kj::mv(owned);
-    own = shared_with_node(seams, kj::mv(own), journal, {images, url.name, images_kept});
-    opened.images = kj::heap<MemberImages>(seams, kj::mv(own), journal, url.name);
+    opened.images = kj::heap<HostImages>(seams, kj::mv(own), journal);
+    share_with_own_node(seams, *opened.images, journal, {images, url.name, images_kept});
+    opened.images->set_holders(members_as_holders(seams, journal, url.name));
     opened.follow = [&journal](LogPosition after, MembersAhead ahead) {
       return follow_open_quorum(journal, after, std::move(ahead));
     };

@@ -54,8 +54,9 @@ class StoredKind final : public JournalKind {
       return audit.until_lost(leads);
     };
     opened.audit = [&audit] { return audit.audit_all(); };
-    CO_ASSIGN_OR_RETURN(opened.images,
+    CO_ASSIGN_OR_RETURN(kj::Own<ImageDirectory> own,
                         co_await open_own_images(seams, images, log.version().namespace_id));
+    opened.images = kj::heap<HostImages>(seams, kj::mv(own), *opened.journal);
     const StoredVersion& version = log.version();
     keep_images_in_store(seams, opened, log.images(),
                          {log.address(), options.images_kept, version.lease});

@@ -139,8 +139,10 @@ Task<wire::Answer> ControlSession::answer(wire::Request request) {
     if (!outcome) co_return refused(outcome.error());
     co_return wire::Answer(std::string(text_of(*outcome)));
   }
-  if (const auto* wanted = std::get_if<wire::ImagesRequest>(&request))
-    co_return wire::Answer(journal->images().offers(wanted->newest));
+  if (const auto* wanted = std::get_if<wire::ImagesRequest>(&request)) {
+    std::vector<wire::HeldImage> held = co_await journal->images().offers(*wanted);
+    co_return wire::Answer(std::move(held));
+  }
   if (const auto* wanted = std::get_if<wire::ReplicasRequest>(&request))
     co_return co_await roll_call(*journal, *wanted);
   if (std::holds_alternative<wire::ChangeRequest>(request)) {
@@ -185,7 +187,9 @@ Task<wire::Answer> ControlSession::roll_call(HostedJournal& journal, wire::Repli
   if (!request.of_client) journal.ask_for_tries();
   if (!request.of_client && !std::exchange(has_probed_, true)) {
     disk.write(std::chrono::seconds(0));
+    kj::Promise<void> listed = journal.images().refresh();
     co_await disk.when_done(kHangTime + 2 * DiskProbe::kQuickAnswer);
+    co_await kj::mv(listed);
   } else {
     disk.write(request.of_client && !request.of_node ? kPauseForClients : DiskProbe::kPause);
   }

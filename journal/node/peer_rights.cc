@@ -36,7 +36,9 @@ struct NeedOf {
   Need operator()(const wire::StatusRequest&) const { return {}; }
   Need operator()(const wire::SegmentsRequest&) const { return {}; }
   Need operator()(const wire::OutcomeRequest&) const { return {}; }
-  Need operator()(const wire::ImagesRequest&) const { return {}; }
+  Need operator()(const wire::ImagesRequest& request) const {
+    return request.room_bytes == 0 ? Need() : Need{&PeerRights::write, "write"};
+  }
   Need operator()(const wire::ReplicasRequest&) const { return {}; }
   Need operator()(const wire::TransferRequest&) const {
     return {&PeerRights::admin, "name another active replica"};

@@ -1,280 +1,273 @@
 #include "journal/open/host_images.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
-#include <chrono>
-#include <filesystem>
+#include <optional>
 #include <utility>
-#include <vector>
 
 #include "base/backoff.h"
 #include "base/result.h"
-#include "base/tasks.h"
-#include "base/turns.h"
-#include "fsimage/image_names.h"
-#include "fsimage/image_pace.h"
-#include "fsimage/image_publisher.h"
-#include "fsimage/image_verifier.h"
-#include "fsimage/section_loader.h"
-#include "journal/member_addresses.h"
-#include "journal/wire/image_client.h"
+#include "journal/wire/image_stream.h"
 
 namespace varve {
 namespace {
 
-constexpr std::chrono::seconds kHandoverPatience{5};
+constexpr std::chrono::seconds kDeliveryPauseMin{1};
+constexpr std::chrono::minutes kDeliveryPauseMax{1};
 // The attempts span about half an hour, because a new node takes no image before it has the log.
 constexpr unsigned kHandoverAttempts = 40;
 
-class HostImages final : public ImageDirectory {
- public:
-  HostImages(Seams seams, kj::Own<ImageDirectory> own, const Journal& journal,
-             HostImagesOptions options)
-      : seams_(seams),
-        own_(kj::mv(own)),
-        journal_(journal),
-        options_(std::move(options)),
-        node_path_(std::filesystem::path(options_.directory).parent_path() / options_.journal /
-                   "images") {
-    merge();
-  }
-
-  const std::vector<ImageInfo>& images() const override { return all_; }
-  kj::Promise<Result<SavedImage>> save(ImagePoint point, std::function<void(ImageSink&)> declare,
-                                       SaveOptions options) override {
-    return merged(own_->save(std::move(point), std::move(declare), std::move(options)));
-  }
-  kj::Promise<Result<SavedImage>> receive(LogPosition position, ImagePieces pieces,
-                                          Pace pace) override {
-    return merged(own_->receive(position, std::move(pieces), std::move(pace)));
-  }
-  kj::Promise<Result<void>> set_aside(TxId txid) override { return merged(own_->set_aside(txid)); }
-  kj::Promise<Result<bool>> fetch(TxId, TxId) override { return Result<bool>(false); }
-  kj::Promise<Result<kj::Own<File>>> open_file(TxId txid) override {
-    if (is_own(txid)) return own_->open_file(txid);
-    return open_at_node(txid, {.direct = true});
-  }
-  kj::Promise<Result<ImagePoint>> peek(TxId txid) override { return do_peek(txid); }
-  kj::Promise<Result<LoadedImage>> load(
-      TxId txid, std::function<Result<void>(ImageSource&)> declare) override {
-    return do_load(txid, std::move(declare));
-  }
-  kj::Promise<Result<void>> verify(TxId txid, Pace pace) override {
-    if (is_own(txid)) return own_->verify(txid, std::move(pace));
-    return verify_at_node(txid, give_way_at(seams_.clock, std::move(pace)));
-  }
-  kj::Promise<Result<std::vector<ImageInfo>>> retain(std::size_t keep) override {
-    return do_retain(keep);
-  }
-  kj::Promise<void> refresh() override { return do_refresh(); }
-  kj::Promise<Result<void>> deliver() override {
-    return kj::Promise<void>(hand_over()).then([this] {
-      hand_over_later();
-      return ok();
-    });
-  }
-
- private:
-  bool is_own(TxId txid) const {
-    return std::ranges::count(own_->images(), txid, &ImageInfo::txid) > 0;
-  }
-  JournalIdentity identity() const {
-    return {options_.journal, journal_.namespace_id(), journal_.lineage()};
-  }
-
-  void merge() {
-    all_ = own_->images();
-    for (const ImageInfo& image : at_node_)
-      if (!is_own(image.txid)) all_.push_back(image);
-    std::ranges::sort(all_, std::ranges::greater(), &ImageInfo::txid);
-  }
-  template <typename T>
-  kj::Promise<T> merged(kj::Promise<T> change) {
-    return change.then([this](T result) {
-      merge();
-      return result;
-    });
-  }
-
-  // --- Reading in the node's folder ---
-
-  Task<Result<kj::Own<File>>> open_at_node(TxId txid, OpenMode mode) {
-    CO_ASSIGN_OR_RETURN(kj::Own<Directory> folder, co_await seams_.disk.open_directory(node_path_));
-    co_return co_await folder->open(image_name(txid), mode);
-  }
-  Task<Result<kj::Own<ImageReader>>> read_at_node(TxId txid, OpenMode mode = {}) {
-    CO_ASSIGN_OR_RETURN(kj::Own<File> file, co_await open_at_node(txid, mode));
-    co_return co_await ImageReader::open(kj::mv(file));
-  }
-  Task<Result<void>> verify_at_node(TxId txid, GiveWay give_way) {
-    CO_ASSIGN_OR_RETURN(kj::Own<ImageReader> image,
-                        co_await read_at_node(txid, OpenMode{.direct = true}));
-    co_return co_await verify_image(*image, seams_.workers, give_way);
-  }
-  Task<Result<LoadedImage>> load_at_node(TxId txid,
-                                         std::function<Result<void>(ImageSource&)> declare) {
-    CO_ASSIGN_OR_RETURN(kj::Own<ImageReader> image, co_await read_at_node(txid));
-    co_return co_await load_sections(*image, seams_.workers, std::move(declare));
-  }
-
-  // The node may have another journal of this name, or know more of the log than this process.
-  Task<Result<std::vector<ImageInfo>>> list_at_node() {
-    CO_ASSIGN_OR_RETURN(kj::Own<Directory> folder, co_await seams_.disk.open_directory(node_path_));
-    CO_ASSIGN_OR_RETURN(const std::vector<std::string> names, co_await folder->list());
-    std::vector<ImageInfo> found;
-    for (const std::string& name : names) {
-      const TxId txid = parse_image_name(name).value_or(TxId{0});
-      if (txid.value == 0 || txid > journal_.status().last) continue;
-      const Result<kj::Own<ImageReader>> image = co_await read_at_node(txid);
-      if (!image) continue;
-      const ImageHeader& header = (*image)->header();
-      if (header.namespace_id == journal_.namespace_id() && header.lineage == journal_.lineage() &&
-          header.txid == txid.value)
-        found.push_back({txid, (*image)->file_bytes(), (*image)->toc().raw_bytes()});
-    }
-    co_return found;
-  }
-  Task<void> do_refresh() {
-    const Result<std::vector<ImageInfo>> listed = co_await list_at_node();
-    has_node_ = listed.has_value();
-    at_node_ = listed.value_or(std::vector<ImageInfo>());
-    merge();
-  }
-
-  Task<Result<ImagePoint>> do_peek(TxId txid) {
-    const Turns::Turn turn = co_await using_.take();
-    if (is_own(txid)) co_return co_await own_->peek(txid);
-    CO_ASSIGN_OR_RETURN(kj::Own<ImageReader> image, co_await read_at_node(txid));
-    co_return image->point();
-  }
-
-  Task<Result<LoadedImage>> do_load(TxId txid, std::function<Result<void>(ImageSource&)> declare) {
-    const Turns::Turn turn = co_await using_.take();
-    if (is_own(txid)) {
-      hand_over_later();
-      co_return co_await merged(own_->load(txid, declare));
-    }
-    // The node shortens no file that has a second name. If the link fails, the load goes on,
-    // and a purge at that moment makes it fail.
-    const std::string path = node_path_ + "/" + image_name(txid);
-    auto linked = co_await link(path, kLoadLink);
-    Result<LoadedImage> loaded = co_await load_at_node(txid, declare);
-    if (linked) (void)co_await (*linked)->remove(image_link_name(kLoadLink));
-    if (!loaded &&
-        (loaded.error().code() == ErrorCode::kDamaged || loaded.error().code() == ErrorCode::kIo))
-      for (std::string& address : member_addresses(journal_.configuration()))
-        tasks_.add(cause_check(std::move(address), txid));
-    co_return loaded;
-  }
-
-  // A node verifies its images when a reader leaves early, and replaces a corrupt one (R41).
-  Task<void> cause_check(std::string address, TxId txid) {
-    (void)co_await ImageDownload::open(seams_, address, identity(), txid, kHandoverPatience);
-  }
-
-  // Makes the link in the replica's directory, and returns that directory.
-  Task<Result<kj::Own<Directory>>> link(std::string path, std::uint32_t number) {
-    CO_ASSIGN_OR_RETURN(kj::Own<Directory> folder,
-                        co_await seams_.disk.open_directory(options_.directory));
-    (void)co_await folder->remove(image_link_name(number));  // a cancelled task may have left it
-    CO_TRY(co_await folder->link(path, image_link_name(number)));
-    co_return kj::mv(folder);
-  }
-
-  Task<Result<std::vector<ImageInfo>>> do_retain(std::size_t keep) {
-    const Turns::Turn turn = co_await using_.take();
-    CO_TRY(co_await merged(own_->retain(keep)));
-    co_await do_refresh();
-    std::vector<ImageInfo> kept = all_;
-    kept.resize(std::min(keep, kept.size()));
-    co_return kept;
-  }
-
-  // --- Handing over ---
-
-  // The replica hands nothing over if it must keep more images than a node does.
-  bool has_spare() const { return options_.images_kept <= kImagesKept && !own_->images().empty(); }
-
-  void hand_over_later() {
-    if (has_spare() && !std::exchange(is_retrying_, true)) tasks_.add(retry());
-  }
-  Task<void> retry() {
-    Backoff pauses(seams_.random, std::chrono::seconds(1), std::chrono::minutes(1));
-    for (unsigned attempt = 0; attempt < kHandoverAttempts && has_spare(); ++attempt) {
-      co_await seams_.clock.after(pauses.next());
-      co_await hand_over();
-    }
-    is_retrying_ = false;
-  }
-
-  Task<void> hand_over() {
-    const Turns::Turn handing = co_await handing_.take();
-    co_await do_refresh();
-    if (!has_spare() || !has_node_) co_return;
-    const ImageInfo newest = own_->images().front();
-    Result<bool> is_taken = false;
-    if (newest.txid == all_.front().txid && newest.txid != refused_)
-      is_taken = co_await offer(newest);
-    const Turns::Turn turn = co_await using_.take();
-    co_await do_refresh();
-    const std::vector<ImageInfo> own = own_->images();
-    for (const ImageInfo& image : own) {
-      const auto is_no_older = [&](const ImageInfo& other) { return other.txid >= image.txid; };
-      if ((image.txid == newest.txid && is_taken.value_or(false)) ||
-          std::cmp_greater_equal(std::ranges::count_if(at_node_, is_no_older), kImagesKept))
-        (void)co_await merged(own_->drop(image.txid));
-    }
-  }
-
-  // Asks all members, because only the node itself can tell that it is on this disk.
-  Task<Result<bool>> offer(ImageInfo image) {
-    CO_ASSIGN_OR_RETURN(const ImagePoint point, co_await own_->peek(image.txid));
-    CO_ASSIGN_OR_RETURN(kj::Own<File> file, co_await own_->open_file(image.txid));
-    CO_ASSIGN_OR_RETURN(kj::Own<Directory> folder, co_await link(file->path(), offer_link_));
-    const wire::OpenWriteImage request{point.position, image.bytes, offer_link_};
-    kj::Vector<kj::Promise<Result<void>>> asking;
-    for (const std::string& address : member_addresses(journal_.configuration()))
-      asking.add(
-          upload_image(seams_, address, identity(), request, *file, pace(), kHandoverPatience));
-    kj::Promise<kj::Array<Result<void>>> all = kj::joinPromises(asking.releaseAsArray());
-    const kj::Array<Result<void>> answers = co_await kj::mv(all);
-    CO_TRY(co_await folder->remove(image_link_name(offer_link_)));
-    bool is_stored = false;
-    for (const Result<void>& answer : answers) {
-      is_stored = is_stored || answer.has_value();
-      if (!answer && answer.error().code() == ErrorCode::kDamaged) refused_ = image.txid;
-    }
-    if (!is_stored) co_return false;
-    // A node of an earlier release knows no link, and has taken a copy.
-    co_return co_await folder->may_have_other_names(image_name(image.txid));
-  }
-  Pace pace() const {
-    return beside_log(seams_.clock, [this] { return journal_.status().last.value; });
-  }
-
-  static constexpr std::uint32_t kLoadLink = 0;
-
-  Seams seams_;
-  kj::Own<ImageDirectory> own_;
-  const Journal& journal_;
-  const HostImagesOptions options_;
-  const std::string node_path_;
-  const std::uint32_t offer_link_ = 1 + static_cast<std::uint32_t>(seams_.random.below(UINT32_MAX));
-  std::vector<ImageInfo> at_node_;
-  std::vector<ImageInfo> all_;  // of both folders, newest first
-  TxId refused_;                // another offer would not help
-  bool has_node_ = false;
-  bool is_retrying_ = false;
-  Turns using_;  // of what reads or removes an own image
-  Turns handing_;
-  Tasks tasks_;  // destroyed first
-};
+bool has_usable(const ImageDirectory& folder, TxId txid) {
+  return std::ranges::any_of(folder.images(), [txid](const ImageInfo& image) {
+    return image.txid == txid && !image.is_bad();
+  });
+}
 
 }  // namespace
 
-kj::Own<ImageDirectory> shared_with_node(Seams seams, kj::Own<ImageDirectory> own,
-                                         const Journal& journal, HostImagesOptions options) {
-  if (std::filesystem::path(options.directory).filename() != kImagesOfService) return own;
-  return kj::heap<HostImages>(seams, kj::mv(own), journal, std::move(options));
+HostImages::HostImages(Seams seams, kj::Own<ImageDirectory> own, const Journal& journal)
+    : seams_(seams), journal_(journal), own_(kj::mv(own)) {}
+
+void HostImages::set_neighbour(std::string folder, kj::Own<OwnNode> node) {
+  neighbour_ = kj::heap<ImageDirectory>(seams_, std::move(folder), journal_.namespace_id(),
+                                        journal_.lineage());
+  node_ = kj::mv(node);
+}
+
+void HostImages::set_holders(kj::Own<ImageHolders> holders, SendingOptions options) {
+  holders_ = kj::mv(holders);
+  save_sends_ = options.save_sends;
+  tasks_.add(keep_delivering());
+  deliver_after(options.after_start);
+}
+
+// --- Listing and reading ---
+
+Task<Result<void>> HostImages::refresh() {
+  co_await list_neighbour();
+  co_return co_await own_->refresh();
+}
+
+// The folder may belong to another user, so its error counts only when no other place has an image.
+Task<void> HostImages::list_neighbour() {
+  if (neighbour_.get() == nullptr) co_return;
+  neighbour_listed_ = co_await neighbour_->refresh();
+  log_end_ = journal_.status().last;
+}
+
+std::vector<ImageInfo> HostImages::images() const {
+  std::vector<ImageInfo> all = own_->images();
+  if (neighbour_.get() == nullptr || !neighbour_listed_) return all;
+  for (const ImageInfo& image : neighbour_->images()) {
+    if (image.is_bad() || image.txid > log_end_ || has_usable(*own_, image.txid)) continue;
+    std::erase_if(all, [&](const ImageInfo& bad) { return bad.txid == image.txid; });
+    all.push_back(image);
+  }
+  std::ranges::sort(all, std::ranges::greater(), &ImageInfo::txid);
+  return all;
+}
+
+ImageInfo HostImages::newest() const {
+  for (const ImageInfo& image : images())
+    if (!image.is_bad()) return image;
+  return {};
+}
+
+ImageDirectory& HostImages::folder_of(TxId txid) {
+  if (neighbour_.get() == nullptr || has_usable(*own_, txid)) return *own_;
+  return has_usable(*neighbour_, txid) ? *neighbour_ : *own_;
+}
+
+Task<Result<ImagePoint>> HostImages::peek(TxId txid) {
+  const Turns::Turn turn = co_await using_.take();
+  co_return co_await folder_of(txid).peek(txid);
+}
+
+Task<Result<LoadedImage>> HostImages::load(TxId txid,
+                                           std::function<Result<void>(ImageSource&)> declare) {
+  const Turns::Turn turn = co_await using_.take();
+  ImageDirectory& folder = folder_of(txid);
+  if (&folder != own_.get() && node_.get() != nullptr)
+    co_return co_await node_->load(folder, txid, std::move(declare));
+  if (has_spare()) deliver_after(kDeliveryPauseMin);
+  co_return co_await folder.load(txid, std::move(declare));
+}
+
+Task<Result<bool>> HostImages::probe(TxId least, std::uint64_t read_bytes_max, Pace pace) {
+  if (holders_.get() != nullptr) co_return co_await holders_->probe(least, read_bytes_max);
+  CO_TRY(co_await refresh());
+  const ImageInfo image = newest();
+  if (image.txid < least) co_return fail(no_image_for(least));
+  if (image.bytes > read_bytes_max) co_return false;
+  CO_TRY(co_await folder_of(image.txid).verify(image.txid, std::move(pace)));
+  co_return true;
+}
+
+// --- Writing and removing ---
+
+Task<Result<SavedImage>> HostImages::save(ImagePoint point, std::function<void(ImageSink&)> declare,
+                                          SaveOptions options) {
+  co_await list_neighbour();
+  const bool is_short = co_await is_short_of_space();
+  if (is_short) co_await make_room(next_image_bytes());
+  Result<SavedImage> saved =
+      co_await own_->save(std::move(point), std::move(declare), std::move(options));
+  too_few_bytes_ = 0;
+  // A frozen state is declared only once, so the room is made for the next attempt.
+  if (!saved && saved.error().code() == ErrorCode::kNoSpace)
+    too_few_bytes_ = (co_await own_->free_bytes()).value_or(0);
+  if (!saved || holders_.get() == nullptr) co_return saved;
+  // The background task sends the image if this attempt fails, or if the caller drops this task.
+  KJ_DEFER(deliver_after({}));
+  if (save_sends_) (void)co_await deliver();
+  co_return saved;
+}
+
+// An eighth more allows for the growth of the state, and of the log meanwhile.
+std::uint64_t HostImages::next_image_bytes() const {
+  std::uint64_t bytes = std::min(too_few_bytes_, kAllRoom / 2);
+  for (const ImageDirectory* folder : {own_.get(), neighbour_.get()})
+    if (folder != nullptr && !folder->images().empty())
+      bytes = std::max(bytes, folder->images().front().bytes);
+  return bytes + (bytes / 8);
+}
+
+Task<bool> HostImages::is_short_of_space() {
+  const Result<std::uint64_t> free = co_await own_->free_bytes();
+  co_return free.value_or(kAllRoom) < next_image_bytes();
+}
+
+Task<void> HostImages::make_room(std::uint64_t bytes) {
+  Turns::Turn turn = co_await using_.take();
+  const Result<std::uint64_t> free = co_await own_->make_room(bytes, journal_.start().txid);
+  turn.end();
+  if (!free) seams_.log(LogLevel::kWarning, free.error().within("making room").text());
+  if (free.value_or(0) < bytes && holders_.get() != nullptr) co_await holders_->make_room(bytes);
+}
+
+Task<Result<void>> HostImages::retain(std::size_t keep) {
+  const Turns::Turn turn = co_await using_.take();
+  CO_TRY(co_await own_->retain(keep, journal_.start().txid));
+  co_await list_neighbour();
+  co_return ok();
+}
+
+Task<Result<void>> HostImages::set_aside_above(TxId txid) {
+  const Turns::Turn turn = co_await using_.take();
+  CO_TRY(co_await own_->refresh());
+  const std::vector<ImageInfo> own = own_->images();
+  for (const ImageInfo& image : own)
+    if (image.txid > txid) CO_TRY(co_await own_->set_aside(image.txid));
+  co_return ok();
+}
+
+// --- Sending ---
+
+void HostImages::deliver_after(std::chrono::nanoseconds delay) {
+  tasks_.add(seams_.clock.after(delay).then([this] {
+    is_due_ = true;
+    due_.raise();
+  }));
+}
+
+Task<void> HostImages::keep_delivering() {
+  Backoff pauses(seams_.random, kDeliveryPauseMin, kDeliveryPauseMax);
+  co_await due_.wait();
+  for (unsigned attempt = 0;; ++attempt) {
+    if (std::exchange(is_due_, false)) {
+      attempt = 0;
+      pauses.reset();
+    }
+    const Result<void> sent = co_await deliver();
+    if (sent) unsent_.clear();
+    if (!sent && unsent_.note(sent.error())) seams_.log(LogLevel::kWarning, sent.error().text());
+    if (is_due_) continue;
+    kj::Promise<void> next = due_.wait();
+    if (!sent || (has_spare() && attempt < kHandoverAttempts))
+      next = next.exclusiveJoin(seams_.clock.after(pauses.next()));
+    co_await kj::mv(next);
+  }
+}
+
+Task<Result<void>> HostImages::deliver() {
+  if (holders_.get() == nullptr) co_return ok();
+  const Turns::Turn turn = co_await sending_.take();
+  CO_TRY(co_await refresh());
+  if (has_spare()) (void)co_await hand_over();  // an image that the node does not take stays here
+  const ImageInfo image = newest();
+  if (image.txid == TxId()) co_return ok();
+  CO_ASSIGN_OR_RETURN(const ImagePoint point, co_await peek(image.txid));
+  co_return co_await holders_->send(folder_of(image.txid), point, image.bytes);
+}
+
+bool HostImages::has_spare() const {
+  return node_.get() != nullptr && node_->keeps_enough() && !own_->images().empty();
+}
+
+Task<Result<void>> HostImages::hand_over() {
+  CO_TRY(co_await seams_.disk.open_directory(neighbour_->path()));  // the host may have no node
+  const ImageInfo image = newest();
+  Result<bool> is_taken = false;
+  if (has_usable(*own_, image.txid)) is_taken = co_await node_->offer(*own_, image);
+  const Turns::Turn turn = co_await using_.take();
+  co_await list_neighbour();
+  CO_TRY(neighbour_listed_);
+  // The node has just verified a file that it has taken. Any other of its files may be corrupt.
+  const std::size_t keep = is_taken.value_or(false) ? 1 : kImagesKept;
+  CO_TRY(co_await own_->retain(keep, journal_.start().txid, neighbour_.get()));
+  co_return ok();
+}
+
+// --- Fetching ---
+
+Task<Result<bool>> HostImages::fetch(TxId least, TxId most) {
+  if (holders_.get() == nullptr) {
+    if (least > TxId()) CO_TRY(neighbour_listed_);
+    co_return false;
+  }
+  std::optional<Error> problem;
+  const bool is_needed = least > TxId() && least <= journal_.start().txid;
+  CO_ASSIGN_OR_RETURN(const auto offers, co_await holders_->offers(is_needed));
+  for (const ImageHolders::Offer& offer : offers) {
+    if (offer.position.txid < least) break;
+    if (offer.position.txid > most) continue;
+    (void)co_await own_->make_room(offer.bytes, TxId());
+    const Result<void> fetched = co_await holders_->fetch(offer, *own_);
+    if (!fetched) {
+      seams_.log(LogLevel::kWarning, fetched.error().text());
+      problem = fetched.error();
+      continue;
+    }
+    seams_.log(LogLevel::kInfo, fmt::format("the image of txid {} came from {}",
+                                            offer.position.txid.value, offer.address));
+    // A standby may never make a checkpoint, which would remove the images below the log.
+    const TxId start = std::min(journal_.start().txid, offer.position.txid);
+    const auto useful = std::ranges::count_if(own_->images(), [start](const ImageInfo& image) {
+      return !image.is_bad() && image.txid >= start;
+    });
+    const Result<void> kept = co_await retain(static_cast<std::size_t>(useful));
+    if (!kept) seams_.log(LogLevel::kWarning, kept.error().within("removing old images").text());
+    co_return true;
+  }
+  if (problem) co_return fail(*problem);
+  co_return false;
+}
+
+Task<Result<std::vector<ImageInfo>>> HostImages::held_elsewhere() {
+  std::vector<ImageInfo> held;
+  if (holders_.get() == nullptr) co_return held;
+  CO_ASSIGN_OR_RETURN(const auto offers, co_await holders_->offers(true));
+  for (const ImageHolders::Offer& offer : offers)
+    if (held.empty() || held.back().txid != offer.position.txid)
+      held.push_back({offer.position.txid, offer.bytes, offer.raw_bytes});
+  co_return held;
+}
+
+Task<Result<TxId>> HostImages::find_newest() {
+  CO_TRY(co_await refresh());
+  CO_ASSIGN_OR_RETURN(const std::vector<ImageInfo> held, co_await held_elsewhere());
+  co_return held.empty() ? newest().txid : std::max(newest().txid, held.front().txid);
 }
 
 }  // namespace varve

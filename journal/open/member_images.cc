@@ -13,15 +13,22 @@
 namespace varve {
 namespace {
 
+// With members that do not say which images they have, while a start can do without.
+constexpr std::chrono::milliseconds kOffersPatience{500};
+
 class MemberHolders final : public ImageHolders {
  public:
-  MemberHolders(Seams seams, const Journal& journal, std::string name, MemberImagesOptions options)
-      : seams_(seams), journal_(journal), name_(std::move(name)), options_(options) {}
+  MemberHolders(Seams seams, const Journal& journal, std::string name,
+                std::chrono::nanoseconds patience)
+      : seams_(seams), journal_(journal), name_(std::move(name)), patience_(patience) {}
 
   Task<Result<std::vector<Offer>>> offers(bool needed) override;
   Task<Result<void>> send(ImageDirectory& from, ImagePoint point, std::uint64_t bytes) override;
   Task<Result<void>> fetch(Offer offer, ImageDirectory& into) override;
   Task<Result<bool>> probe(TxId least, std::uint64_t read_bytes_max) override;
+  Task<void> make_room(std::uint64_t bytes) override {
+    co_await ask_all(TxId{0}, patience_, bytes);
+  }
 
  private:
   struct Asked {
@@ -30,7 +37,7 @@ class MemberHolders final : public ImageHolders {
     bool is_answered = false;
   };
 
-  Task<Asked> ask_all(TxId newest, std::chrono::nanoseconds patience);
+  Task<Asked> ask_all(TxId newest, std::chrono::nanoseconds patience, std::uint64_t room_bytes = 0);
   Task<Result<void>> send_to(std::string address, ImageDirectory& from, LogPosition position,
                              std::uint64_t bytes);
   std::vector<std::string> members() const { return member_addresses(journal_.configuration()); }
@@ -39,14 +46,15 @@ class MemberHolders final : public ImageHolders {
   Seams seams_;
   const Journal& journal_;
   const std::string name_;
-  const MemberImagesOptions options_;
+  const std::chrono::nanoseconds patience_;
 };
 
-Task<MemberHolders::Asked> MemberHolders::ask_all(TxId newest, std::chrono::nanoseconds patience) {
+Task<MemberHolders::Asked> MemberHolders::ask_all(TxId newest, std::chrono::nanoseconds patience,
+                                                  std::uint64_t room_bytes) {
   const std::vector<std::string> addresses = members();
   kj::Vector<kj::Promise<Result<std::vector<wire::HeldImage>>>> asking;
   for (const std::string& address : addresses)
-    asking.add(ask_for_images(seams_, address, identity(), newest, patience));
+    asking.add(ask_for_images(seams_, address, identity(), newest, patience, room_bytes));
   kj::Promise<kj::Array<Result<std::vector<wire::HeldImage>>>> all =
       kj::joinPromises(asking.releaseAsArray());
   const kj::Array<Result<std::vector<wire::HeldImage>>> answers = co_await kj::mv(all);
@@ -64,8 +72,9 @@ Task<MemberHolders::Asked> MemberHolders::ask_all(TxId newest, std::chrono::nano
 
 // The log may be purged when one member has the image. So each silent one may have the only one.
 Task<Result<std::vector<ImageHolders::Offer>>> MemberHolders::offers(bool needed) {
-  Asked asked = co_await ask_all(TxId{0}, options_.short_patience);
-  if (asked.offers.empty() && needed) asked = co_await ask_all(TxId{0}, options_.patience);
+  Asked asked = co_await ask_all(TxId{0}, kOffersPatience);
+  if (asked.offers.empty() && (needed || !asked.is_answered))
+    asked = co_await ask_all(TxId{0}, patience_);
   const TxId start = journal_.start().txid;
   const TxId newest = asked.offers.empty() ? TxId{0} : asked.offers.front().position.txid;
   if (needed && asked.silent && newest < start)
@@ -77,7 +86,7 @@ Task<Result<std::vector<ImageHolders::Offer>>> MemberHolders::offers(bool needed
 
 // The image of a silent member helps no start.
 Task<Result<bool>> MemberHolders::probe(TxId least, std::uint64_t /*read_bytes_max*/) {
-  const Asked asked = co_await ask_all(TxId{0}, options_.patience);
+  const Asked asked = co_await ask_all(TxId{0}, patience_);
   if (asked.is_answered && (asked.offers.empty() || asked.offers.front().position.txid < least))
     co_return fail(no_image_for(least));
   co_return false;
@@ -86,7 +95,7 @@ Task<Result<bool>> MemberHolders::probe(TxId least, std::uint64_t /*read_bytes_m
 Task<Result<void>> MemberHolders::send(ImageDirectory& from, ImagePoint point,
                                        std::uint64_t bytes) {
   const TxId txid = point.position.txid;
-  const Asked asked = co_await ask_all(txid, options_.patience);
+  const Asked asked = co_await ask_all(txid, patience_);
   const std::vector<Offer>& held = asked.offers;
   if (!held.empty() && held.front().position.txid >= txid) co_return ok();
   std::string problems;
@@ -109,8 +118,8 @@ Task<Result<void>> MemberHolders::send_to(std::string address, ImageDirectory& f
   wire::OpenWriteImage image;
   image.position = position;
   image.bytes = bytes;
-  CO_TRY(co_await upload_image(seams_, address, identity(), image, *file, std::move(pace),
-                               options_.patience));
+  CO_TRY(
+      co_await upload_image(seams_, address, identity(), image, *file, std::move(pace), patience_));
   seams_.log(LogLevel::kInfo,
              fmt::format("the image of txid {} is on {} too", position.txid.value, address));
   co_return ok();
@@ -120,16 +129,16 @@ Task<Result<void>> MemberHolders::fetch(Offer offer, ImageDirectory& into) {
   const TxId txid = offer.position.txid;
   CO_ASSIGN_OR_RETURN(
       kj::Own<ImageDownload> download,
-      co_await ImageDownload::open(seams_, offer.address, identity(), txid, options_.patience));
+      co_await ImageDownload::open(seams_, offer.address, identity(), txid, patience_));
   CO_TRY(co_await into.receive(offer.position, download->pieces(), {}));
   co_return ok();
 }
 
 }  // namespace
 
-MemberImages::MemberImages(Seams seams, kj::Own<ImageDirectory> own, const Journal& journal,
-                           std::string name, MemberImagesOptions options)
-    : CachedImages(seams, kj::mv(own), journal,
-                   kj::heap<MemberHolders>(seams, journal, std::move(name), options), options) {}
+kj::Own<ImageHolders> members_as_holders(Seams seams, const Journal& journal, std::string name,
+                                         std::chrono::nanoseconds patience) {
+  return kj::heap<MemberHolders>(seams, journal, std::move(name), patience);
+}
 
 }  // namespace varve

@@ -11,10 +11,10 @@
 
 #include "base/task.h"
 #include "editlog/segment/frame_reader.h"
-#include "fsimage/image_directory.h"
 #include "journal/journal.h"
 #include "journal/journal_follower.h"
 #include "journal/journal_identity.h"
+#include "journal/open/host_images.h"
 #include "journal/wire/replica_links.h"
 
 namespace varve {
@@ -24,7 +24,7 @@ using OtherReplicas = std::function<std::vector<wire::ReplicaInfo>()>;
 // The function members refer to `journal`, so call them only while it exists.
 struct OpenedJournal {
   kj::Own<Journal> journal;
-  kj::Own<ImageDirectory> images;  // destroyed first, because it may use the journal
+  kj::Own<HostImages> images;  // destroyed first, because it may use the journal
   // Reads the committed frames after a position, as JournalFollower::frames does.
   std::function<Task<Result<kj::Own<FrameReader>>>(LogPosition, MembersAhead)> follow;
   // Makes the links to the other replicas. The links may outlive the journal. Empty: replicas hold

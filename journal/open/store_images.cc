@@ -7,7 +7,6 @@
 #include "base/result.h"
 #include "fsimage/image_pace.h"
 #include "fsimage/state_digest.h"
-#include "journal/open/cached_images.h"
 #include "journal/wire/state_votes.h"
 
 namespace varve {
@@ -51,8 +50,21 @@ class StoreAsHolder final : public ImageHolders {
     return images_.probe(least, read_bytes_max);
   }
 
+  // A store does not tell its free space, so a single image gets room when its write has failed.
+  Task<void> make_room(std::uint64_t bytes) override {
+    if (bytes == kAllRoom) (void)co_await remove_oldest(1);
+  }
+
  private:
   static constexpr std::chrono::milliseconds kVotesLookInterval{20};
+
+  // Older images give way only to one that is verified now (R97).
+  Task<Result<void>> remove_oldest(std::size_t keep) {
+    CO_ASSIGN_OR_RETURN(const std::vector<StoredImage> stored, co_await images_.list());
+    if (stored.size() <= keep) co_return ok();
+    CO_TRY(co_await images_.probe(stored.front().position.txid, UINT64_MAX));
+    co_return co_await images_.retain(keep);
+  }
 
   Task<Result<void>> store(ImageDirectory& from, ImagePoint point) {
     const TxId txid = point.position.txid;
@@ -65,7 +77,13 @@ class StoreAsHolder final : public ImageHolders {
     // A crash may have left surplus images, which occupy the space that the new image needs.
     if (has_surplus_) CO_TRY(co_await images_.retain(options_.images_kept));
     const Pace pace = beside_log(seams_.clock, [this] { return journal_.status().last.value; });
-    CO_TRY(co_await images_.put(from, txid, pace));
+    Result<void> put = co_await images_.put(from, txid, pace);
+    for (std::size_t kept = stored.size(); kept > 1; --kept) {
+      if (put || put.error().code() != ErrorCode::kNoSpace) break;
+      CO_TRY(co_await remove_oldest(kept - 1));
+      put = co_await images_.put(from, txid, pace);
+    }
+    CO_TRY(put);
     has_surplus_ = true;
     seams_.log(LogLevel::kInfo,
                fmt::format("the image of txid {} is in {} too", txid.value, options_.address));
@@ -117,11 +135,10 @@ class StoreAsHolder final : public ImageHolders {
 void keep_images_in_store(Seams seams, OpenedJournal& opened, StoredImages& images,
                           StoreImagesOptions options) {
   // The first send waits one election timeout, because the other replicas' votes are known by then.
-  const CachedImagesOptions cache{.after_start = options.lease, .save_sends = true};
+  const SendingOptions sending{.after_start = options.lease, .save_sends = true};
   auto holder = kj::heap<StoreAsHolder>(seams, *opened.journal, images, std::move(options));
   opened.heed = std::bind_front(&StoreAsHolder::heed, holder.get());
-  opened.images =
-      kj::heap<CachedImages>(seams, kj::mv(opened.images), *opened.journal, kj::mv(holder), cache);
+  opened.images->set_holders(kj::mv(holder), sending);
 }
 
 }  // namespace varve

@@ -18,8 +18,7 @@ struct StoreImagesOptions {
   std::chrono::nanoseconds lease{0};
 };
 
-// Turns `opened.images` into a cache of `images`, and sets `opened.heed`. `images` must outlive the
-// cache.
+// Makes `images` the holder of `opened.images`, which it must outlive, and sets `opened.heed`.
 void keep_images_in_store(Seams seams, OpenedJournal& opened, StoredImages& images,
                           StoreImagesOptions options);
 

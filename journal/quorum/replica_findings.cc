@@ -249,7 +249,8 @@ std::optional<std::string> ReplicaFindings::why_no_host_starts() const {
     return "a host could not start: the log is purged, and no node that answers has a good image";
   const wire::ReplicaInfo* writer = engine ? &*engine : nullptr;
   if (leader() != nullptr) writer = &leader()->info;
-  if (writer != nullptr && std::ranges::any_of(writer->background, &BackgroundWork::image_is_lost))
+  if (lacks_image || (writer != nullptr &&
+                      std::ranges::any_of(writer->background, &BackgroundWork::image_is_lost)))
     return "a host could not start from the newest image: it is corrupt or gone, and the log is "
            "purged";
   return std::nullopt;

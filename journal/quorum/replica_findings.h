@@ -65,6 +65,7 @@ struct ReplicaFindings {
   std::string swapped_disk{};
   // Each node answers, and refuses the caller or has no journal of that name.
   std::optional<Error> refusal{};
+  bool lacks_image = false;  // of a journal without nodes: a tool has looked, and found none
 
   // The active replica of the newest reign, when a majority of the voters hears it. nullptr: none
   // leads.

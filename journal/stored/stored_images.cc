@@ -169,8 +169,8 @@ Task<Result<bool>> StoredImages::probe(TxId least, std::uint64_t read_bytes_max)
   CO_ASSIGN_OR_RETURN(const std::vector<StoredImage> images, co_await list());
   const TxId newest = images.empty() ? TxId() : images.front().position.txid;
   if (newest < least) co_return fail(no_image_for(least));
-  if (images.front().bytes > read_bytes_max) co_return false;
   const Result<ObjectHead> head = co_await objects_.get_head(image_object(newest));
+  if (head && head->bytes > read_bytes_max) co_return false;
   Result<void> whole = head ? ok() : fail(head.error());
   if (head) whole = co_await objects_.verify(*head);
   if (whole) co_return true;

@@ -36,7 +36,7 @@ class StoredImages {
   Task<Result<SavedImage>> fetch(TxId txid, ImageDirectory& into, Pace pace = {});
   // The bytes of an image, as ImageDirectory::receive() takes them.
   Task<Result<ImagePieces>> pieces(TxId txid);
-  // As ImageDirectory::probe(). The next put() of that txid replaces an image that it finds
+  // As HostImages::probe(). The next put() of that txid replaces an image that it finds
   // corrupt.
   Task<Result<bool>> probe(TxId least, std::uint64_t read_bytes_max);
   // Removes the images below the newest `keep` that count. Precondition: keep >= 1.

@@ -47,11 +47,12 @@ kj::Promise<Result<void>> when_sending_failed(kj::Promise<Result<void>> sending)
 
 Task<Result<std::vector<wire::HeldImage>>> ask_for_images(Seams seams, std::string address,
                                                           JournalIdentity journal, TxId newest,
-                                                          std::chrono::nanoseconds patience) {
+                                                          std::chrono::nanoseconds patience,
+                                                          std::uint64_t room_bytes) {
   wire::Open open = open_for_images(std::move(journal));
   CO_ASSIGN_OR_RETURN(kj::Own<NodeConnection> connection,
                       co_await NodeConnection::open(seams, address, std::move(open), patience));
-  wire::Request request = wire::ImagesRequest{newest};
+  wire::Request request = wire::ImagesRequest{newest, room_bytes};
   CO_ASSIGN_OR_RETURN(wire::Answer answer, co_await connection->ask(std::move(request)));
   auto* images = std::get_if<std::vector<wire::HeldImage>>(&answer);
   if (images == nullptr)

@@ -22,10 +22,11 @@
 namespace varve {
 
 // Those on the node at `address`, newest first. `newest`: the newest that the asker has, so that
-// the node learns of it.
+// the node learns of it. `room_bytes`: see wire::ImagesRequest.
 Task<Result<std::vector<wire::HeldImage>>> ask_for_images(Seams seams, std::string address,
                                                           JournalIdentity journal, TxId newest,
-                                                          std::chrono::nanoseconds patience);
+                                                          std::chrono::nanoseconds patience,
+                                                          std::uint64_t room_bytes = 0);
 
 // One image as a node sends it.
 class ImageDownload {

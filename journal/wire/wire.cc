@@ -286,7 +286,10 @@ std::string encode(const Request& request) {
                      group.setEpoch(outcome.ticket.epoch.value);
                      put(group.initFrame(), outcome.ticket.frame);
                    },
-                   [&](const ImagesRequest& images) { out.setImages(images.newest.value); },
+                   [&](const ImagesRequest& images) {
+                     out.setImages(images.newest.value);
+                     out.setRoomBytes(images.room_bytes);
+                   },
                    [&](const ReplicasRequest& replicas) {
                      out.setReplicas();
                      out.setOfClient(replicas.of_client);
@@ -339,7 +342,7 @@ Result<Request> decode_request(Bytes bytes) {
                                                  Digest{frame.low, frame.high}}});
           }
           case schema::Request::IMAGES:
-            return Request(ImagesRequest{TxId{in.getImages()}});
+            return Request(ImagesRequest{TxId{in.getImages()}, in.getRoomBytes()});
           case schema::Request::REPLICAS:
             return Request(ReplicasRequest{in.getOfClient(), in.getOfNode()});
           case schema::Request::TRANSFER:

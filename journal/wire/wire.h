@@ -319,6 +319,7 @@ struct OutcomeRequest {
 };
 struct ImagesRequest {
   TxId newest;  // that the asker has; a node that has none so new looks for it
+  std::uint64_t room_bytes = 0;  // the node first makes room for an image of this size
 };
 struct ReplicasRequest {
   bool of_client = false;  // the asker only looks for the leader, and needs no new tries

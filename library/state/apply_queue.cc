@@ -65,6 +65,7 @@ Task<void> ApplyQueue::run() {
       // The loop sees what the disk has done meanwhile.
       co_await end_slice(!frame.completions.empty());
     }
+    state_.growth().add(*frame.frame.header);
     if (!broken_) state_.end_frame(frame.frame.header->position());
     if (!broken_ && state_.failure()) note_failure();
     if (broken_)

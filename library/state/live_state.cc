@@ -50,6 +50,7 @@ void LiveState::begin_at(LogPosition position) {
   applied_ = position.txid;
   changed_at_ = position.txid;
   known_skip_ = TxId{};
+  growth_ = LogGrowth(position.txid);
   notes_.begin_at(position.txid);
   on_change_();
 }
@@ -250,6 +251,7 @@ void LiveState::end_frame(LogPosition position) {
 
 std::function<void(ImageSink&)> LiveState::freeze() {
   notes_.count_from(applied_);
+  growth_.mark(applied_);
   return [machine = checks_ != nullptr ? checks_->freeze()
                                        : freeze_with_samples(machine_, nullptr).declare,
           clients = clients_.freeze(), large = clients_.large_replies().freeze(),

@@ -15,6 +15,7 @@
 #include <optional>
 #include <utility>
 
+#include "checkpointer/log_growth.h"
 #include "editlog/format/frame.h"
 #include "fsimage/image_directory.h"
 #include "journal/journal.h"
@@ -91,6 +92,7 @@ class LiveState {
   // Machine and clients were given the state at `position`.
   void begin_at(LogPosition position);
 
+  LogGrowth& growth() { return growth_; }
   ApplyCost& cost() { return cost_; }
   const ApplyCost& cost() const { return cost_; }
   const ClientTable& clients() const { return clients_; }
@@ -128,6 +130,7 @@ class LiveState {
   ProgramState program_;
   ApplyNotes notes_;
   ApplyCost cost_;
+  LogGrowth growth_;
   std::optional<ImageGate> image_;  // between load() and finish_load()
   std::uint64_t image_checksums_ = 0;  // of that image
   ApplyNotesOptions options_;

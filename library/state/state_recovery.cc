@@ -44,7 +44,7 @@ Result<void> check_without_skipped(TxId image, const SkippedTransactions& skippe
   return ok();
 }
 
-Task<Result<RecoveredState>> load_from(Seams seams, ImageDirectory& images, Journal& journal,
+Task<Result<RecoveredState>> load_from(Seams seams, HostImages& images, Journal& journal,
                                        LiveState& live, const SkippedTransactions& skipped,
                                        TxId newest) {
   live.forget();
@@ -118,15 +118,16 @@ Task<Result<RecoveredState>> load_from(Seams seams, ImageDirectory& images, Jour
 
 // Fetches the newest image from which the log goes on, up to `newest`. False: no good one is held
 // elsewhere. An error: there may be one, out of reach now.
-Task<Result<bool>> fetch_image(Seams seams, ImageDirectory& images, Journal& journal, TxId newest) {
+Task<Result<bool>> fetch_image(Seams seams, HostImages& images, Journal& journal, TxId newest) {
   const auto most = [&] { return std::min(newest, journal.status().last); };
   Result<bool> fetched = co_await images.fetch(journal.start().txid, most());
   // Checkpoints may have replaced all images up to the end of the log that this process knows. So
   // it learns the new end and searches again, until no newer image has come since the last search.
   for (std::optional<TxId> offered; journal.start().txid.value > 0 && most() < newest;) {
     if (fetched ? *fetched : fetched.error().code() != ErrorCode::kNotFound) break;
-    const std::vector<ImageInfo> held = co_await images.held_elsewhere();
-    const TxId newest_held = held.empty() ? TxId() : held.front().txid;
+    const Result<std::vector<ImageInfo>> held = co_await images.held_elsewhere();
+    if (!held) co_return fail(held.error().within("fetching an image"));
+    const TxId newest_held = held->empty() ? TxId() : held->front().txid;
     if (offered && newest_held <= *offered) break;
     offered = newest_held;
     const Result<void> refreshed = co_await journal.refresh();
@@ -141,22 +142,36 @@ Task<Result<bool>> fetch_image(Seams seams, ImageDirectory& images, Journal& jou
   co_return fetched.value_or(false);
 }
 
+// A move brings its newest image to the new home, and changes the configuration. Without such a
+// change a start asks nobody, so a silent node does not delay it.
+Task<void> fetch_image_of_move(Seams seams, HostImages& images, Journal& journal, TxId newest) {
+  const TxId own = images.newest().txid;
+  const TxId most = std::min(newest, journal.status().last);
+  if (own >= most || !images.has_holders()) co_return;
+  const Result<ImagePoint> point = co_await images.peek(own);
+  if (point && point->configuration == journal.configuration()) co_return;
+  const Result<bool> fetched = co_await images.fetch(own.next(), most);
+  if (!fetched)
+    seams.log(LogLevel::kWarning, fetched.error().within("looking for a newer image").text());
+}
+
 }  // namespace
 
-Task<Result<RecoveredState>> load_newest_image(Seams seams, ImageDirectory& images,
-                                               Journal& journal, LiveState& live,
-                                               const SkippedTransactions& skipped, TxId newest) {
+Task<Result<RecoveredState>> load_newest_image(Seams seams, HostImages& images, Journal& journal,
+                                               LiveState& live, const SkippedTransactions& skipped,
+                                               TxId newest) {
   // A standby's own image may be newer than the end of the log that its journal last looked up.
-  if (!images.images().empty() && images.images().front().txid > journal.status().last)
-    (void)co_await journal.refresh();
-  co_await images.refresh();
+  if (images.newest().txid > journal.status().last) (void)co_await journal.refresh();
+  CO_TRY(co_await images.refresh());
   const TxId start = journal.start().txid;
   const bool begins_here = std::ranges::any_of(images.images(), [&](const ImageInfo& image) {
-    return image.txid >= start && image.txid <= newest;
+    return !image.is_bad() && image.txid >= start && image.txid <= newest;
   });
   if (!begins_here) {
     const Result<bool> brought = co_await fetch_image(seams, images, journal, newest);
     if (!brought && start.value > 0) co_return fail(brought.error());
+  } else {
+    co_await fetch_image_of_move(seams, images, journal, newest);
   }
   auto loaded = co_await load_from(seams, images, journal, live, skipped, newest);
   if (loaded || !begins_here) co_return loaded;
@@ -164,9 +179,10 @@ Task<Result<RecoveredState>> load_newest_image(Seams seams, ImageDirectory& imag
   if (loaded.error().code() == ErrorCode::kDamaged)
     fetched = co_await fetch_image(seams, images, journal, newest);
   // The image here may be of a version whose rules the program has dropped.
-  if (loaded.error().code() == ErrorCode::kRefused && !images.images().empty())
-    fetched = co_await images.fetch(images.images().front().txid.next(),
-                                    std::min(newest, journal.status().last));
+  if (loaded.error().code() == ErrorCode::kRefused)
+    fetched =
+        co_await images.fetch(images.newest().txid.next(), std::min(newest, journal.status().last));
+  if (!fetched && loaded.error().code() == ErrorCode::kDamaged) co_return fail(fetched.error());
   if (!fetched.value_or(false)) co_return loaded;
   co_return co_await load_from(seams, images, journal, live, skipped, newest);
 }
@@ -291,7 +307,7 @@ bool StateRecovery::is_suspect(const FrameHeader& frame) const {
 
 void StateRecovery::count(const FrameView& frame) {
   state_.replayed += frame.header->transactions;
-  state_.replayed_bytes += frame.header->frame_bytes();
+  live_.growth().add(*frame.header);
   live_.end_frame(frame.header->position());
 }
 

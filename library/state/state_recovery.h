@@ -17,18 +17,17 @@
 
 #include "base/seams.h"
 #include "base/task.h"
-#include "fsimage/image_directory.h"
 #include "journal/journal.h"
+#include "journal/open/host_images.h"
 #include "library/state/live_state.h"
 
 namespace varve {
 
 // How a state came to be.
 struct RecoveredState {
-  TxId image;                        // loaded; 0: none
-  std::uint64_t replayed = 0;        // transactions of the log
-  std::uint64_t replayed_bytes = 0;  // of frames
-  std::uint64_t skipped = 0;         // of those, not applied
+  TxId image;                  // loaded; 0: none
+  std::uint64_t replayed = 0;  // transactions of the log
+  std::uint64_t skipped = 0;   // of those, not applied
   std::uint64_t images_passed_over = 0;
 };
 
@@ -40,15 +39,14 @@ using SkippedTransactions = std::map<TxId, TxId>;
 // when the log goes back to its first transaction, and says so loudly each time. `newest`: no newer
 // image is used.
 // Errors: kDamaged when nothing is left to start from; kForeign.
-Task<Result<RecoveredState>> load_newest_image(Seams seams, ImageDirectory& images,
-                                               Journal& journal, LiveState& live,
-                                               const SkippedTransactions& skipped,
+Task<Result<RecoveredState>> load_newest_image(Seams seams, HostImages& images, Journal& journal,
+                                               LiveState& live, const SkippedTransactions& skipped,
                                                TxId newest = TxId{UINT64_MAX});
 
 class StateRecovery {
  public:
   // `skip`: the transaction that an operator wants to be skipped; 0: none. All others outlive this.
-  StateRecovery(Seams seams, ImageDirectory& images, Journal& journal, LiveState& live, TxId skip)
+  StateRecovery(Seams seams, HostImages& images, Journal& journal, LiveState& live, TxId skip)
       : seams_(seams), images_(images), journal_(journal), live_(live), asked_(skip) {}
 
   // Newer images may be wrong. To be said before begin().
@@ -80,7 +78,7 @@ class StateRecovery {
   Result<void> check_asked() const;
 
   Seams seams_;
-  ImageDirectory& images_;
+  HostImages& images_;
   Journal& journal_;
   LiveState& live_;
   const TxId asked_;

@@ -4,7 +4,9 @@
 #include <gtest/gtest.h>
 
 #include "checkpointer/checkpoint_pace.h"
+#include "checkpointer/log_growth.h"
 #include "fsimage/give_way.h"
+#include "tests/checkpointer/fake_journal.h"
 #include "tests/support/sim/sim_world.h"
 
 namespace varve {
@@ -14,82 +16,15 @@ using std::chrono::milliseconds;
 using std::chrono::seconds;
 using ::testing::ElementsAre;
 
-// Images that take a second to write and may fail.
-class FakeImages final : public ImageDirectory {
- public:
-  explicit FakeImages(Clock& clock) : clock_(clock) {}
-
-  const std::vector<ImageInfo>& images() const override { return images_; }
-  kj::Promise<Result<SavedImage>> save(ImagePoint point, std::function<void(ImageSink&)>,
-                                       SaveOptions) override {
-    ++saves;
-    return clock_.after(seconds(1))
-        .then([this, txid = point.position.txid]() -> Result<SavedImage> {
-          if (failures > 0) {
-            --failures;
-            return fail(ErrorCode::kIo, "writing fsimage: the disk said no");
-          }
-          images_.insert(images_.begin(), ImageInfo{txid, 1000});
-          return SavedImage{.txid = txid, .bytes = 1000, .raw_bytes = 50'000};
-        });
-  }
-  kj::Promise<Result<std::vector<ImageInfo>>> retain(std::size_t keep) override {
-    if (images_.size() > keep) images_.resize(keep);
-    return Result<std::vector<ImageInfo>>(images_);
-  }
-  kj::Promise<Result<ImagePoint>> peek(TxId) override { KJ_UNIMPLEMENTED("not asked for"); }
-  kj::Promise<Result<LoadedImage>> load(TxId, std::function<Result<void>(ImageSource&)>) override {
-    KJ_UNIMPLEMENTED("not asked for");
-  }
-  kj::Promise<Result<SavedImage>> receive(LogPosition, ImagePieces, Pace) override {
-    KJ_UNIMPLEMENTED("not asked for");
-  }
-  kj::Promise<Result<kj::Own<File>>> open_file(TxId) override { KJ_UNIMPLEMENTED("not asked for"); }
-  kj::Promise<Result<bool>> fetch(TxId, TxId) override { KJ_UNIMPLEMENTED("not asked for"); }
-  kj::Promise<Result<void>> verify(TxId, Pace) override { KJ_UNIMPLEMENTED("not asked for"); }
-  kj::Promise<Result<void>> set_aside(TxId) override { KJ_UNIMPLEMENTED("not asked for"); }
-
-  int saves = 0;
-  int failures = 0;
-
- private:
-  Clock& clock_;
-  std::vector<ImageInfo> images_;
-};
-
-// A log of one segment for each hundred transactions.
-class FakeJournal final : public Journal {
- public:
-  Uuid namespace_id() const override { return {1, 1}; }
-  std::uint64_t lineage() const override { return 0; }
-  JournalStatus status() const override { return {}; }
-  std::vector<SegmentInfo> segments() const override {
-    std::vector<SegmentInfo> all;
-    for (std::uint64_t first = 1; first <= 9901; first += 100)
-      all.push_back(
-          {.name = {TxId{first}, TxId{first + 99}}, .last = TxId{first + 99}, .bytes = 1000});
-    return all;
-  }
-  LogPosition start() const override { return {}; }
-  const std::string& configuration() const override { return configuration_; }
-  kj::Promise<Result<kj::Own<JournalWriter>>> become_writer(WriterClaim) override {
-    KJ_UNIMPLEMENTED("not asked for");
-  }
-  kj::Promise<Result<kj::Own<FrameReader>>> read_after(LogPosition) override {
-    KJ_UNIMPLEMENTED("not asked for");
-  }
-  kj::Promise<Result<void>> purge(TxId upto) override {
-    purges.push_back(upto.value);
-    return Result<void>();
-  }
-  kj::Promise<Result<Outcome>> outcome(Ticket) override { KJ_UNIMPLEMENTED("not asked for"); }
-  kj::Promise<Result<void>> close() override { return Result<void>(); }
-
-  std::vector<std::uint64_t> purges;
-
- private:
-  std::string configuration_;
-};
+// With its length, the one record takes 50,000 bytes before compression.
+void declare_zeros(ImageSink& sink) {
+  std::vector<RecordProducer> parts;
+  parts.emplace_back([](RecordBuffer& buffer) {
+    std::ranges::fill(buffer.add(49'992), std::byte{0});
+    return false;
+  });
+  sink.add_section({.id = 1, .name = "zeros", .compress = true}, std::move(parts));
+}
 
 class CheckpointerTest : public ::testing::Test {
  protected:
@@ -98,13 +33,17 @@ class CheckpointerTest : public ::testing::Test {
     policy_.log_bytes = 0;
     policy_.interval = seconds(0);
     policy_.extra_transactions = 0;
+    world_.disk().add_directory("/images");
+    world_.disk().set_latency({.sync = milliseconds(400)});
   }
   ~CheckpointerTest() noexcept override {}
   void start() {
     checkpointer_ = kj::heap<Checkpointer>(
         world_.seams(), images_, journal_, policy_, 4096,
         [this]() -> kj::Promise<Result<FrozenState>> {
+          ++saves_;
           FrozenState frozen;
+          frozen.declare = declare_zeros;
           frozen.point.position.txid = applied_;
           return Result<FrozenState>(kj::mv(frozen));
         },
@@ -117,8 +56,10 @@ class CheckpointerTest : public ::testing::Test {
   }
 
   SimWorld world_{1};
-  FakeImages images_{world_.clock()};
   FakeJournal journal_;
+  HostImages images_{world_.seams(), kj::heap<ImageDirectory>(world_.seams(), "/images", Uuid()),
+                     journal_};
+  int saves_ = 0;
   CheckpointPolicy policy_;
   TxId applied_;
   TxId changed_at_;
@@ -128,9 +69,9 @@ class CheckpointerTest : public ::testing::Test {
 TEST_F(CheckpointerTest, begins_when_enough_transactions_were_applied) {
   start();
   apply(99);
-  EXPECT_EQ(images_.saves, 0);
+  EXPECT_EQ(saves_, 0);
   apply(1);
-  EXPECT_EQ(images_.saves, 1);
+  EXPECT_EQ(saves_, 1);
   EXPECT_TRUE(checkpointer_->status().running);
   world_.run_for(seconds(2));
   EXPECT_FALSE(checkpointer_->status().running);
@@ -146,7 +87,7 @@ TEST_F(CheckpointerTest, what_is_applied_meanwhile_counts_for_the_next_one) {
   world_.run_for(seconds(2));
   EXPECT_EQ(checkpointer_->status().since.transactions, 99u);
   apply(1);
-  EXPECT_EQ(images_.saves, 2);
+  EXPECT_EQ(saves_, 2);
 }
 
 TEST_F(CheckpointerTest, begins_by_time_when_something_was_applied) {
@@ -154,10 +95,10 @@ TEST_F(CheckpointerTest, begins_by_time_when_something_was_applied) {
   policy_.interval = seconds(60);
   start();
   world_.run_for(seconds(120));
-  EXPECT_EQ(images_.saves, 0) << "nothing to save";
+  EXPECT_EQ(saves_, 0) << "nothing to save";
   apply(1);
   world_.run_for(seconds(5));
-  EXPECT_EQ(images_.saves, 1);
+  EXPECT_EQ(saves_, 1);
 }
 
 TEST_F(CheckpointerTest, an_unchanged_state_gets_no_new_image) {
@@ -166,13 +107,13 @@ TEST_F(CheckpointerTest, an_unchanged_state_gets_no_new_image) {
   apply(100);
   checkpointer_->applied(1, 512);  // the mark
   world_.run_for(seconds(60));
-  EXPECT_EQ(images_.saves, 1);
+  EXPECT_EQ(saves_, 1);
   start();
-  checkpointer_->start_from(TxId{100}, 2, 1024);  // and the start of a term
+  checkpointer_->start_from(TxId{100}, {2, 1024});  // and the start of a term
   world_.run_for(seconds(60));
-  EXPECT_EQ(images_.saves, 1);
+  EXPECT_EQ(saves_, 1);
   apply(1);
-  EXPECT_EQ(images_.saves, 2);
+  EXPECT_EQ(saves_, 2);
 }
 
 TEST_F(CheckpointerTest, a_mark_without_its_image_saves_no_state) {
@@ -180,9 +121,9 @@ TEST_F(CheckpointerTest, a_mark_without_its_image_saves_no_state) {
   changed_at_ = TxId{5};
   applied_ = TxId{7};
   start();
-  checkpointer_->start_from(TxId{6}, 1, 0);
+  checkpointer_->start_from(TxId{6}, {1});
   world_.run_for(seconds(60));
-  EXPECT_EQ(images_.saves, 1);
+  EXPECT_EQ(saves_, 1);
 }
 
 TEST_F(CheckpointerTest, the_work_rests_only_while_it_is_far_ahead_of_the_log) {
@@ -207,26 +148,26 @@ TEST_F(CheckpointerTest, a_second_caller_joins_the_one_that_runs) {
   auto second = checkpointer_->run();
   EXPECT_EQ(world_.wait(kj::mv(first)).value(), TxId{7});
   EXPECT_EQ(world_.wait(kj::mv(second)).value(), TxId{7});
-  EXPECT_EQ(images_.saves, 1);
+  EXPECT_EQ(saves_, 1);
 }
 
 TEST_F(CheckpointerTest, a_failure_is_counted_shown_and_retried_with_back_off) {
   policy_.retry_first = seconds(10);
-  images_.failures = 2;
+  world_.disk().inject({.op = SimOp::kSync, .path_part = "fsimage", .times = 2});
   start();
   apply(100);
   world_.run_for(seconds(2));
   EXPECT_EQ(checkpointer_->status().failed, 1u);
-  EXPECT_EQ(checkpointer_->status().last_error,
-            "checkpoint at txid 100: writing fsimage: the disk said no");
+  EXPECT_THAT(checkpointer_->status().last_error,
+              ::testing::MatchesRegex("checkpoint at txid 100: saving image .*output error.*"));
   apply(100);
-  EXPECT_EQ(images_.saves, 1) << "backing off";
+  EXPECT_EQ(saves_, 1) << "backing off";
   world_.run_for(seconds(11));
-  EXPECT_EQ(images_.saves, 2);
+  EXPECT_EQ(saves_, 2);
   world_.run_for(seconds(15));
-  EXPECT_EQ(images_.saves, 2) << "twice as long";
+  EXPECT_EQ(saves_, 2) << "twice as long";
   world_.run_for(seconds(10));
-  EXPECT_EQ(images_.saves, 3);
+  EXPECT_EQ(saves_, 3);
   EXPECT_EQ(checkpointer_->status().succeeded, 1u);
   EXPECT_EQ(checkpointer_->status().last_error, "");
 }
@@ -251,7 +192,7 @@ TEST_F(CheckpointerTest, stop_waits_for_the_one_that_runs_and_begins_no_other) {
   EXPECT_EQ(checkpointer_->status().succeeded, 1u);
   apply(1000);
   world_.run_for(seconds(5));
-  EXPECT_EQ(images_.saves, 1);
+  EXPECT_EQ(saves_, 1);
 }
 
 TEST_F(CheckpointerTest, an_empty_state_is_not_worth_an_image) {
@@ -267,9 +208,39 @@ TEST_F(CheckpointerTest, the_log_must_outgrow_the_records_of_a_compressed_image)
   apply(100);
   world_.run_for(seconds(2));
   apply(499);
-  EXPECT_EQ(images_.saves, 1);
+  EXPECT_EQ(saves_, 1);
   apply(1);
-  EXPECT_EQ(images_.saves, 2);
+  EXPECT_EQ(saves_, 2);
+}
+
+TEST_F(CheckpointerTest, a_short_disk_keeps_fewer_images_and_no_extra_log) {
+  policy_.images_kept = 5;
+  policy_.extra_transactions = 1'000'000;
+  start();
+  apply(1000);
+  world_.run_for(seconds(3));
+  world_.disk().set_capacity(images_.newest().bytes * 7 / 2);
+  for (int round = 0; round < 5; ++round) {
+    apply(1000);
+    world_.run_for(seconds(3));
+  }
+  EXPECT_EQ(checkpointer_->status().failed, 0u);
+  EXPECT_EQ(images_.images().size(), 3u);
+  EXPECT_THAT(journal_.purges, ElementsAre(1000, 2000, 3000, 4000));
+}
+
+TEST(LogGrowth, counts_from_the_last_mark_that_is_not_above_the_image) {
+  LogGrowth growth(TxId{10});
+  for (std::uint64_t txid = 11; txid <= 50; ++txid) {
+    growth.add({.transactions = 1, .first_txid = txid, .wall_us = txid * 1000});
+    growth.mark(TxId{txid});
+  }
+  const SinceCheckpoint since = growth.since(TxId{45}, TxId{50}, 60'000);
+  EXPECT_EQ(since.transactions, 5u);
+  EXPECT_EQ(since.log_bytes, 5 * kSectorBytes);
+  EXPECT_EQ(since.time, milliseconds(14));
+  EXPECT_EQ(growth.since(TxId{20}, TxId{50}, 0).log_bytes, 40 * kSectorBytes) << "forgotten";
+  EXPECT_EQ(growth.since(TxId{45}, TxId{50}, 1).time, seconds(0)) << "the clock was set back";
 }
 
 }  // namespace

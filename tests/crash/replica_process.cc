@@ -38,7 +38,8 @@ Task<Result<void>> ReplicaProcess::start() {
   config.host = "simulated";
   config.checkpoint = checkpoint_policy(options_);
   config.image_chunk_bytes = options_.image_chunk_bytes;
-  auto replica = co_await Leader::open(world_.seams(), kj::mv(*journal), kj::mv(*images),
+  auto host = kj::heap<HostImages>(world_.seams(), kj::mv(*images), **journal);
+  auto replica = co_await Leader::open(world_.seams(), kj::mv(*journal), kj::mv(host),
                                        std::move(config), state_, queue_);
   if (!replica) co_return fail(replica.error());
   replica_ = kj::mv(*replica);

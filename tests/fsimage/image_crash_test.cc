@@ -59,7 +59,8 @@ class ImageCrashScenario : public CrashScenario {
       CO_TRY(co_await images.adopt(point.position, Digest{}, path, options.pace));
       newest_ = txid;
     }
-    co_return co_await replica->drop(TxId{txid});
+    CO_TRY(co_await replica->retain(1, TxId(), &images));
+    co_return ok();
   }
   Task<Result<void>> do_recover(SimWorld& world) {
     Result<kj::Own<ImageDirectory>> images = co_await open(world);

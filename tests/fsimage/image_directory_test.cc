@@ -266,6 +266,35 @@ TEST_F(ImageDirectoryTest, lists_newest_first_and_keeps_as_many_as_told) {
   EXPECT_EQ(world_.wait(images().retain(0)).error().code(), ErrorCode::kInvalidArgument);
 }
 
+TEST_F(ImageDirectoryTest, only_images_that_the_disk_still_has_push_older_ones_out) {
+  for (const std::uint64_t txid : {5, 10, 20, 30, 40}) ASSERT_TRUE(save(small_state(), txid));
+  world_.disk().remove_file(image_path(40));
+  world_.disk().truncate_to(image_path(30), 0);
+  ASSERT_TRUE(world_.wait(images().retain(2)));
+  EXPECT_THAT(listed(), ElementsAre(30, 20, 10));
+}
+
+TEST_F(ImageDirectoryTest, a_missing_folder_has_no_images_and_a_save_makes_it) {
+  ImageDirectory gone(world_.seams(), "/gone", kNamespace);
+  ASSERT_TRUE(world_.wait(gone.refresh()));
+  EXPECT_THAT(gone.images(), IsEmpty());
+  ASSERT_TRUE(world_.wait(gone.save(point_at(7), [](ImageSink&) {}, {})));
+  EXPECT_THAT(world_.disk().list("/gone"), ElementsAre(image_name(TxId{7})));
+}
+
+TEST_F(ImageDirectoryTest, nothing_is_removed_while_no_image_reaches_the_log) {
+  for (const std::uint64_t txid : {5, 10}) ASSERT_TRUE(save(small_state(), txid));
+  ASSERT_TRUE(world_.wait(images().retain(1, TxId{11})));
+  EXPECT_THAT(listed(), ElementsAre(10, 5));
+}
+
+TEST_F(ImageDirectoryTest, room_is_never_made_with_the_last_good_image) {
+  for (const std::uint64_t txid : {5, 10, 20}) ASSERT_TRUE(save(small_state(), txid));
+  world_.disk().flip_bits(image_path(20), 4200);
+  ASSERT_TRUE(world_.wait(images().make_room(kAllRoom, TxId())));
+  EXPECT_THAT(listed(), ElementsAre(20, 10));
+}
+
 TEST_F(ImageDirectoryTest, a_file_that_is_open_can_be_read_after_its_image_was_removed) {
   SampleState large;
   large.sections.push_back({{.id = 1, .name = "large"}, {sample_records(3000, 1000)}});

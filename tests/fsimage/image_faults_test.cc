@@ -143,17 +143,23 @@ TEST_F(ImageFaults, every_read_of_a_load_may_fail) {
 TEST_F(ImageFaults, every_operation_of_a_retention_may_fail) {
   ASSERT_TRUE(save(small_state(), 7));
   const SimDiskState before = world_.disk().snapshot();
-  for (std::uint64_t n = 1; n <= 3; ++n) {
+  unsigned failures = 0;
+  for (std::uint64_t n = 1; n <= 30; ++n) {
     world_.disk().restore(before);
     open();
     world_.disk().inject({.number = world_.disk().operations() + n, .error = EIO});
-    EXPECT_FALSE(world_.wait(images().retain(1))) << n;
+    // A listing reads a file a second time.
+    const bool has_failed = !world_.wait(images().retain(1));
+    failures += has_failed;
+    EXPECT_TRUE(has_failed || files().size() == 1) << n;
+    world_.disk().clear_faults();
     open();
     EXPECT_TRUE(verify(7));
     const auto retained = world_.wait(images().retain(1));
     ASSERT_TRUE(retained);
     EXPECT_THAT(files(), ElementsAre(image_name(TxId{7})));
   }
+  EXPECT_GE(failures, 5u);  // the listing, the rename, the removal and two syncs
 }
 
 TEST_F(ImageFaults, an_unreadable_image_does_not_keep_the_others_from_being_opened) {

@@ -60,6 +60,7 @@ varve_test(hosts
     copied_images_test.cc
     host_images_test.cc
     lost_images_test.cc
+    checkpoint_bounds_test.cc
   LINKS varve_ha varve_sim varve_tests_ha_schema
   LABELS simulation
   LONG ReplicasInAWeakStore.many_seeds)

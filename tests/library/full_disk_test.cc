@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "tests/journal/sim_cluster.h"
+#include "tests/library/purged_books.h"
 #include "tests/library/sim_submitters.h"
 
 namespace varve {
@@ -155,6 +156,16 @@ TEST_P(FullNodes, R97_a_full_node_gives_up_its_older_image) {
   EXPECT_LT(image.value - core().status().first_in_log.value, 2 * kSegmentBytes / kSectorBytes);
 }
 
+TEST_P(FullNodes, R97_only_one_image_stays_although_the_first_purge_has_freed_a_segment) {
+  ASSERT_TRUE(checkpoint());
+  for (int i = 0; i < 600; ++i) ASSERT_EQ(write(), "committed");
+  for (SimDisk* disk : disks()) fill(*disk);
+  ASSERT_EQ(write_until_refused(), "no_space");
+  server_->machine().disk().set_latency({.sync = std::chrono::seconds(1)});
+  ASSERT_TRUE(checkpoint());
+  for (SimDisk* disk : disks()) EXPECT_EQ(disk->list("/journal/rm/images").size(), 1U);
+}
+
 TEST_P(FullNodes, R97_a_checkpoint_fails_when_no_node_takes_the_image) {
   for (SimDisk* disk : disks()) disk->set_capacity(1);
   const Result<std::string> said = checkpoint();
@@ -173,6 +184,26 @@ TEST_P(FullNodes, U13_a_transaction_that_has_taken_effect_is_not_refused_for_wan
   client_->submit("once", note, &id);
   EXPECT_EQ(write(), "no_space");
   EXPECT_THAT(outcomes, ElementsAre("committed", "committed"));
+}
+
+class StoreForTwoImages : public PurgedBooks {};
+INSTANTIATE_TEST_SUITE_P(Kinds, StoreForTwoImages, ::testing::Values("store"), name_of_kind);
+
+TEST_P(StoreForTwoImages, R97_the_older_one_makes_room_and_the_last_one_never) {
+  SimStore& store = stores_.at("store://a/rm");
+  std::size_t room = 2;
+  store.before = [&](const SimStoreCall& call) -> kj::Promise<Result<void>> {
+    if (call.verb == SimStoreCall::kCreate && call.name.starts_with("parts/images") &&
+        store.names("images/").size() >= room)
+      return Result<void>(fail(ErrorCode::kNoSpace, "the quota is used up"));
+    return Result<void>();
+  };
+  for (; room > 0; --room) {
+    commit(a(), books::deposit(1));
+    EXPECT_EQ(world().wait(a().core().checkpoint_on_order()).has_value(), room == 2);
+    EXPECT_EQ(store.names("images/").size(), room);
+  }
+  store.before = nullptr;
 }
 
 }  // namespace

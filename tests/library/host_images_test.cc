@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "fsimage/image_names.h"
+#include "journal/open/own_node.h"
 #include "tests/library/sim_quorum_rm.h"
 #include "tests/support/first_seed.h"
 
@@ -25,15 +26,14 @@ class RmBesideNode : public SimQuorumRm {
   std::vector<std::string> nodes_files() { return disk().list("/journal/rm/images"); }
 
   bool shares = true;  // false: as 0.5.0
-  ImageDirectory* images = nullptr;
+  HostImages* images = nullptr;
 
  private:
   Seams seams() override { return host_.seams(); }
-  kj::Own<ImageDirectory> share_images(kj::Own<ImageDirectory> own,
-                                       const Journal& journal) override {
+  kj::Own<HostImages> share_images(kj::Own<HostImages> own, const Journal& journal) override {
     if (shares)
-      own = shared_with_node(seams(), kj::mv(own), journal,
-                             {image_directory, SimCluster::kJournal, options.images_kept});
+      share_with_own_node(seams(), *own, journal,
+                          {image_directory, SimCluster::kJournal, options.images_kept});
     images = own.get();
     return SimQuorumRm::share_images(kj::mv(own), journal);
   }
@@ -71,7 +71,10 @@ struct HostsWithImages {
         ++writes;
     });
   }
-  bool is_sound(TxId txid) { return cluster.world().wait(rm.images->verify(txid, {})).has_value(); }
+  bool is_sound(TxId txid) {
+    ImageDirectory folder(cluster.machine(2).seams(), "/journal/rm/images", Uuid());
+    return cluster.world().wait(folder.verify(txid, {})).has_value();
+  }
 
   SimCluster cluster;
   RmBesideNode rm{cluster, 2};
@@ -171,6 +174,30 @@ TEST_F(HostImagesTest, an_image_of_another_state_replaces_none) {
   ASSERT_TRUE(cluster.world().wait(rm.images->save(point, [](ImageSink&) {}, {})));
   ASSERT_TRUE(cluster.world().wait(rm.images->deliver()));
   EXPECT_EQ(rm.disk().read_all(at_node(txid)), other.disk().read_all(at_node(txid)));
+  EXPECT_EQ(rm.own_files(), std::vector{image_name(txid)});
+}
+
+TEST_F(HostImagesTest, a_replica_sets_only_its_own_images_aside) {
+  checkpoints(2);
+  EXPECT_TRUE(cluster.world().wait(rm.images->set_aside_above(TxId{0})));
+  EXPECT_EQ(rm.nodes_files(), other.nodes_files());
+}
+
+TEST_F(HostImagesTest, R97_the_older_image_of_the_node_makes_room_for_a_new_one) {
+  checkpoints(1, 3000);
+  const TxId newest = checkpoints(1, 1);
+  constexpr std::uint64_t kLarge = std::uint64_t{1} << 40;
+  rm.disk().set_capacity(kLarge);
+  rm.disk().set_capacity(kLarge - rm.disk().free_bytes() +
+                         (rm.disk().size_of(at_node(newest)) / 2));
+  for (int round = 0; round < 3; ++round) {
+    rm.submit_many(1);
+    rm.settle();
+    const Result<TxId> made = rm.checkpoint();
+    ASSERT_TRUE(made) << made.error().text();
+    pass(3);
+    EXPECT_TRUE(is_sound(*made));
+  }
 }
 
 TEST(HostImagesCrash, the_power_fails_before_each_disk_operation_of_a_checkpoint) {

@@ -1,56 +1,32 @@
-// The log is purged, and then each copy of each image rots.
+// The log is purged, and then each copy of each image is lost.
 #include "fsimage/image_names.h"
 #include "journal/kinds/replica_survey.h"
-#include "tests/library/books_replicas.h"
+#include "tests/library/purged_books.h"
+#include "tests/support/wiped_directory.h"
 
 namespace varve {
 namespace {
 
 using namespace std::chrono_literals;
 
-class LostImages : public BooksReplicas {
+class LostImages : public PurgedBooks {
  protected:
-  void SetUp() override {
-    BooksReplicas::SetUp();
-    a().options.extra_transactions_kept = 0;
-    a().options.segment_transactions_max = 3;
-    start(a(), {});
-    lead(a());
-    for (int round = 0; round < 4; ++round) {
-      for (int i = 0; i < 5; ++i) commit(a(), books::deposit(1));
-      ASSERT_TRUE(a().checkpoint());
-      rest();
-    }
-    ASSERT_GT(a().core().status().first_in_log, TxId{1});
-  }
-
-  static bool is_image(const std::string& name, Bytes bytes) {
-    return name.find("image") != std::string::npos && bytes.size() > 4200;
-  }
-  void rot_below(SimDisk& disk, const std::string& folder) {
-    for (const std::string& name : disk.list(folder)) {
-      const std::string path = fmt::format("{}/{}", folder, name);
-      if (world().wait(disk.open_directory(path)))
-        rot_below(disk, path);
-      else if (is_image(name, disk.read_all(path)))
-        disk.flip_bits(path, 4200);
-    }
-  }
   // Only a reader tells a node.
   void rot_all_images() {
-    rot_below(world().disk(), "/rm");
-    for (auto& [name, bytes] : stores_.at("store://a/rm").objects)
-      if (is_image(name, bytes)) bytes[4200] ^= std::byte{1};
-    if (GetParam() != "quorum") return;
-    for (unsigned node = 1; node <= 3; ++node) rot_below(cluster_.machine(node).disk(), "/journal");
-    ASSERT_FALSE(try_start(b(), {}));
+    spoil_all_images([](std::vector<std::byte>& image) { image[4200] ^= std::byte{1}; });
+    ASSERT_FALSE(GetParam() == "quorum" && try_start(b(), {}));
+  }
+  void expect_a_new_image() {
+    world().run_for(30s);
+    EXPECT_FALSE(a().core().status().background.at(0).image_is_lost);
+    a().kill();
+    BooksReplica& next = GetParam() == "file" ? a() : b();
+    ASSERT_NO_FATAL_FAILURE(start(next, {}));
+    lead(next);
+    expect_balances(20);
   }
   std::optional<std::string> why_no_host_starts() {
-    stores_.attach(world().machine("rm4"));
-    const Seams own = world().machine("rm4").seams();
-    const auto survey = survey_replicas(
-        {own.clock, world().disk(), own.network, own.random, own.workers, own.log, own.stores},
-        url());
+    const auto survey = survey_replicas(seams_of_operator(), url());
     rest();
     return survey->findings().why_no_host_starts();
   }
@@ -58,13 +34,12 @@ class LostImages : public BooksReplicas {
 
 TEST_P(LostImages, R114_the_leader_makes_a_new_one) {
   rot_all_images();
-  world().run_for(30s);
-  EXPECT_FALSE(a().core().status().background.at(0).image_is_lost);
-  a().kill();
-  BooksReplica& next = GetParam() == "file" ? a() : b();
-  start(next, {});
-  lead(next);
-  expect_balances(20);
+  expect_a_new_image();
+}
+
+TEST_P(LostImages, R114_emptied_ones_are_noticed_without_a_reader) {
+  empty_all_images();
+  expect_a_new_image();
 }
 
 TEST_P(LostImages, R114_the_loss_is_told_while_no_checkpoint_succeeds) {
@@ -84,6 +59,34 @@ TEST_P(LostImages, R114_the_loss_is_told_while_no_checkpoint_succeeds) {
 
 INSTANTIATE_TEST_SUITE_P(Kinds, LostImages, ::testing::Values("quorum", "store", "shared", "file"),
                          name_of_kind);
+
+class DeletedImages : public LostImages {};
+
+TEST_P(DeletedImages, R114_are_replaced) {
+  wipe_directory(world().disk(), "/rm/rm1");
+  for (unsigned node = 1; node <= 3 && GetParam() == "quorum"; ++node)
+    wipe_directory(cluster_.machine(node).disk(), "/journal/rm/images");
+  expect_a_new_image();
+}
+
+INSTANTIATE_TEST_SUITE_P(Kinds, DeletedImages, ::testing::Values("quorum", "file"), name_of_kind);
+
+class ImageBesideJournal : public PurgedBooks {};
+
+// A move leaves the image there.
+TEST_P(ImageBesideJournal, serves_a_program_with_another_image_directory) {
+  const std::string name = image_name(a().core().status().checkpoint.last_txid);
+  a().kill();
+  world().disk().add_directory("/rm/images");
+  world().disk().write_all("/rm/images/" + name, world().disk().read_all("/rm/rm1/" + name));
+  ASSERT_NO_FATAL_FAILURE(start(b(), {}));
+  lead(b());
+  world().run_for(30s);
+  commit(b(), books::deposit(1));
+  expect_balances(21);
+}
+
+INSTANTIATE_TEST_SUITE_P(Kinds, ImageBesideJournal, ::testing::Values("file"), name_of_kind);
 
 }  // namespace
 }  // namespace varve

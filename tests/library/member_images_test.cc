@@ -32,6 +32,8 @@ class HolderBetweenImages final : public ImageHolders {
     CO_TRY(co_await into.receive(offer.position, download->pieces(), {}));
     co_return ok();
   }
+  Task<Result<bool>> probe(TxId, std::uint64_t) override { co_return false; }
+  Task<void> make_room(std::uint64_t) override { co_return; }
 
  private:
   Seams seams_;
@@ -69,7 +71,7 @@ class MemberImagesTest : public ::testing::Test {
   std::vector<std::string> images_of(unsigned rm) {
     return cluster_.world().machine("rm" + std::to_string(rm)).disk().list("/rm/images");
   }
-  // An empty machine opens the journal, and loads an image of the directory that `make` gives.
+  // An empty machine opens the journal, and loads an image of the holders that `make` gives.
   template <typename Make>
   std::string outcome_of_loading_from(const Make& make) {
     SimWorld& world = cluster_.world();
@@ -77,7 +79,9 @@ class MemberImagesTest : public ::testing::Test {
     auto journal = world.wait(QuorumJournal::open(seams, cluster_.url(), {})).value();
     auto directory = world.wait(seams.disk.create_directory("/rm/images")).value();
     auto own = world.wait(ImageDirectory::open(seams, kj::mv(directory), journal->namespace_id()));
-    auto images = make(seams, kj::mv(own).value(), *journal);
+    kj::Own<ImageHolders> holders = make(seams, *own.value(), *journal);
+    HostImages images(seams, kj::mv(*own), *journal);
+    images.set_holders(kj::mv(holders));
     LedgerMachine ledger;
     LiveState state(ledger);
     const SkippedTransactions none;
@@ -86,9 +90,9 @@ class MemberImagesTest : public ::testing::Test {
   }
   // The same with the images of the nodes, after `meanwhile`.
   std::string outcome_of_loading(const std::function<void()>& meanwhile) {
-    return outcome_of_loading_from([&](Seams seams, kj::Own<ImageDirectory> own, Journal& journal) {
+    return outcome_of_loading_from([&](Seams seams, ImageDirectory&, Journal& journal) {
       meanwhile();
-      return MemberImages(seams, kj::mv(own), journal, SimCluster::kJournal);
+      return members_as_holders(seams, journal, SimCluster::kJournal);
     });
   }
 
@@ -121,15 +125,15 @@ TEST_F(MemberImagesTest, newer_images_do_not_mean_that_the_image_is_lost) {
 
 TEST_F(MemberImagesTest, an_own_image_above_a_stale_end_does_not_mean_that_the_log_is_lost) {
   start(rm_);
-  const auto with_newer_image = [this](Seams seams, kj::Own<ImageDirectory> own, Journal& journal) {
+  const auto with_newer_image = [this](Seams seams, ImageDirectory& own, Journal& journal) {
     rm_.submit_many(10);
     rm_.settle();
     EXPECT_TRUE(rm_.checkpoint());
     pass(seconds(3));
     HolderBetweenImages node(seams, journal);
     EXPECT_TRUE(
-        cluster_.world().wait(node.fetch({cluster_.copy(1).images().all().at(0).position}, *own)));
-    return MemberImages(seams, kj::mv(own), journal, SimCluster::kJournal);
+        cluster_.world().wait(node.fetch({cluster_.copy(1).images().all().at(0).position}, own)));
+    return members_as_holders(seams, journal, SimCluster::kJournal);
   };
   EXPECT_EQ(outcome_of_loading_from(with_newer_image), "loaded");
 }
@@ -137,9 +141,8 @@ TEST_F(MemberImagesTest, an_own_image_above_a_stale_end_does_not_mean_that_the_l
 TEST_F(MemberImagesTest, an_image_that_comes_during_the_search_is_loaded) {
   start(rm_);
   live_for_long(rm_);
-  const auto between_images = [](Seams seams, kj::Own<ImageDirectory> own, Journal& journal) {
-    return CachedImages(seams, kj::mv(own), journal, kj::heap<HolderBetweenImages>(seams, journal),
-                        {});
+  const auto between_images = [](Seams seams, ImageDirectory&, Journal& journal) {
+    return kj::heap<HolderBetweenImages>(seams, journal);
   };
   EXPECT_EQ(outcome_of_loading_from(between_images), "loaded");
 }

@@ -203,7 +203,7 @@ TEST_P(ByNotes, a_new_replica_starts_from_the_journal_alone) {
   all_.kill(0);
   all_.kill(1);
   ASSERT_TRUE(all_.start(2));
-  EXPECT_THAT(world_.wait(all_[2].core().opened().images->held_elsewhere()), SizeIs(2));
+  EXPECT_THAT(world_.wait(all_[2].core().opened().images->held_elsewhere()).value(), SizeIs(2));
   EXPECT_LT(until_it_leads(2), 2 * kNoteLease);
   EXPECT_EQ(all_[2].state(), all_[0].state());
 }
@@ -226,7 +226,7 @@ TEST_P(ByNotes, S13_the_log_stays_while_the_journal_takes_no_image) {
   world_.disk().clear_faults();
   all_.store().before = nullptr;
   all_.rest(4 * kNoteLease);
-  EXPECT_THAT(world_.wait(all_[2].core().opened().images->held_elsewhere()), SizeIs(1));
+  EXPECT_THAT(world_.wait(all_[2].core().opened().images->held_elsewhere()).value(), SizeIs(1));
 }
 
 TEST_P(ByNotes, R42_the_image_of_a_damaged_standby_is_not_shared) {

@@ -207,7 +207,7 @@ class OwnImagesRm final : public SimQuorumRm {
   using SimQuorumRm::SimQuorumRm;
 
  protected:
-  kj::Own<ImageDirectory> share_images(kj::Own<ImageDirectory> images, const Journal&) override {
+  kj::Own<HostImages> share_images(kj::Own<HostImages> images, const Journal&) override {
     return images;
   }
 };

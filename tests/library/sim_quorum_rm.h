@@ -30,9 +30,9 @@ class SimQuorumRm : public SimRm {
     if (!journal) co_return fail(journal.error());
     co_return kj::Own<Journal>(kj::mv(*journal));
   }
-  kj::Own<ImageDirectory> share_images(kj::Own<ImageDirectory> images,
-                                       const Journal& journal) override {
-    return kj::heap<MemberImages>(seams(), kj::mv(images), journal, SimCluster::kJournal);
+  kj::Own<HostImages> share_images(kj::Own<HostImages> images, const Journal& journal) override {
+    images->set_holders(members_as_holders(seams(), journal, SimCluster::kJournal));
+    return images;
   }
 
  private:

@@ -65,14 +65,14 @@ class SimRm {
     auto images =
         co_await ImageDirectory::open(seams(), kj::mv(*directory), (*journal)->namespace_id());
     if (!images) co_return fail(images.error());
-    *images = share_images(kj::mv(*images), **journal);
+    auto host = share_images(kj::heap<HostImages>(seams(), kj::mv(*images), **journal), **journal);
     LeaderConfig config{.writer_name = "rm1",
                         .host = "simulated",
                         .checkpoint = checkpoint_policy(options),
                         .image_chunk_bytes = options.image_chunk_bytes,
                         .skip = options.skip_transaction};
     auto replica =
-        co_await Leader::open(seams(), kj::mv(*journal), kj::mv(*images), config, *state_, *queue_);
+        co_await Leader::open(seams(), kj::mv(*journal), kj::mv(host), config, *state_, *queue_);
     if (!replica) co_return fail(replica.error());
     replica_ = kj::mv(*replica);
     co_return Result<void>();
@@ -185,7 +185,7 @@ class SimRm {
     co_return kj::Own<Journal>(kj::mv(*journal));
   }
   // With whoever else keeps them.
-  virtual kj::Own<ImageDirectory> share_images(kj::Own<ImageDirectory> images, const Journal&) {
+  virtual kj::Own<HostImages> share_images(kj::Own<HostImages> images, const Journal&) {
     return images;
   }
 

@@ -3,6 +3,7 @@
 
 #include "journal/node/lease/replica_table.h"
 #include "journal/wire/state_votes.h"
+#include "tests/checkpointer/fake_journal.h"
 #include "tests/library/three_replicas.h"
 
 namespace varve {
@@ -115,7 +116,7 @@ TEST_F(StateChecksTest, history_9_nothing_is_purged_for_the_image_of_a_damaged_m
   for (unsigned node = 1; node <= 3; ++node) {
     EXPECT_EQ(log_start(node), before) << node;
     EXPECT_THAT(images_on_node(node), Contains(image(disputed) + ".damaged")) << node;
-    const wire::HeldImage& newest = cluster_.copy(node).images().all().front();
+    const wire::HeldImage newest = cluster_.copy(node).images().all().front();
     EXPECT_EQ(newest.position.txid, made);
     EXPECT_EQ(newest.state, right) << node;
   }
@@ -248,12 +249,10 @@ TEST_F(StateChecksTest, R42_a_state_that_stays_wrong_is_in_the_status_and_in_no_
 class ConfirmedState : public ::testing::Test {
  protected:
   ConfirmedState() {
-    images_ = *world_.wait(ImageDirectory::open(
-        world_.seams(), *world_.wait(world_.disk().create_directory("/images")), Uuid{1, 1}));
     FrozenState frozen;
     frozen.point.position.txid = TxId{5};
     frozen.declare = [](ImageSink&) {};
-    checks_.begin(CheckpointMark{"rm2"}, std::move(frozen), *images_);
+    checks_.begin(CheckpointMark{"rm2"}, std::move(frozen), images_);
     standby_.applied = TxId{4};
     hear(seconds(1));
     confirming_ = kj::Promise<Result<void>>(checks_.confirm())
@@ -274,7 +273,9 @@ class ConfirmedState : public ::testing::Test {
   }
 
   SimWorld world_{1};
-  kj::Own<ImageDirectory> images_;
+  FakeJournal journal_;
+  HostImages images_{world_.seams(), kj::heap<ImageDirectory>(world_.seams(), "/images", Uuid()),
+                     journal_};
   StateChecks checks_{world_.seams(), {.name = "rm1"}, [] { return std::uint64_t{0}; }};
   wire::ReplicaInfo standby_;
   std::optional<Result<void>> confirmed_;

@@ -26,6 +26,7 @@ varve_test(tools
     admin/journal_process_test.cc
     admin/pair_commands_test.cc
     admin/program_commands_test.cc
+    admin/start_image_test.cc
     admin/replica_commands_test.cc
     admin/shared_journal_test.cc
     bad_input_test.cc

@@ -56,13 +56,14 @@ Task<Result<void>> ObservatoryWorld::open() {
                       co_await world_.seams().disk.create_directory(kDataPath + "/images"));
   CO_ASSIGN_OR_RETURN(auto images, co_await ImageDirectory::open(world_.seams(), kj::mv(directory),
                                                                  journal->namespace_id()));
+  auto host = kj::heap<HostImages>(world_.seams(), kj::mv(images), *journal);
   LeaderConfig config{.writer_name = "dome",
                       .host = "hill",
                       .checkpoint = checkpoint_policy(options),
                       .image_chunk_bytes = options.image_chunk_bytes};
   state_.emplace(machine_);
-  CO_ASSIGN_OR_RETURN(replica_, co_await Leader::open(world_.seams(), kj::mv(journal),
-                                                      kj::mv(images), config, *state_, *queue_));
+  CO_ASSIGN_OR_RETURN(replica_, co_await Leader::open(world_.seams(), kj::mv(journal), kj::mv(host),
+                                                      config, *state_, *queue_));
   co_return ok();
 }
 

@@ -7,7 +7,9 @@
 
 #include "journal/admin/quorum_survey.h"
 #include "journal/admin/reign_transfer.h"
+#include "journal/kinds/journal_kind.h"
 #include "tools/admin/node_details.h"
+#include "tools/admin/start_image.h"
 
 namespace varve {
 namespace {
@@ -16,6 +18,7 @@ namespace {
 constexpr std::chrono::seconds kTestRecordAnswer{2};
 constexpr std::chrono::milliseconds kTestRecordRetry{300};
 constexpr std::chrono::seconds kOldNodesPause{2};
+constexpr std::chrono::seconds kImageLookPause{2};
 
 bool has_stored_since(const FoundNode& node, const ReplicaFindings& first) {
   const auto is_same = [&](const FoundNode& one) { return one.member.disk == node.member.disk; };
@@ -54,6 +57,10 @@ Task<void> ClusterSurvey::begin() {
   while (!watch_->has_heard_all()) co_await watch_->when_news();
   co_await ask_old_nodes();
   first_ = watch_->findings();
+  if (!kind_of(journal_).traits().has_nodes && (first_.engine || !first_.replicas.empty())) {
+    lacks_image_ = co_await lacks_start_image(seams_, journal_);
+    tasks_.add(wait_for_image());
+  }
   if (first_.nodes.empty()) co_return;  // the leader's heartbeat is a write to the store
   tasks_.add(have_record_committed());
   tasks_.add(keep_asking_old_nodes());
@@ -67,7 +74,17 @@ TriedCluster ClusterSurvey::now() const {
     node.problem =
         old == old_verdicts_.end() ? "has not told its status" : problem_by_verdict(old->second);
   }
-  return count_only_tried(std::move(found), first_, refusal_);
+  found.lacks_image = lacks_image_.value_or(false);
+  TriedCluster tried = count_only_tried(std::move(found), first_, refusal_);
+  if (!lacks_image_) tried.images_unread = lacks_image_.error().text();
+  return tried;
+}
+
+Task<void> ClusterSurvey::wait_for_image() {
+  while (lacks_image_.value_or(true)) {
+    co_await seams_.clock.after(kImageLookPause);
+    lacks_image_ = co_await lacks_start_image(seams_, journal_);
+  }
 }
 
 Task<void> ClusterSurvey::have_record_committed() {

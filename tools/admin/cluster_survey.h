@@ -28,6 +28,7 @@ struct TriedCluster {
   ReplicaFindings found;
   std::set<std::string> lagging;  // addresses of the nodes whose problem may pass by itself
   std::string untried;            // why no record could be had; empty: one could, or none is needed
+  std::string images_unread{};    // why the images could not be looked at
 };
 
 // Pure. Gives a problem to each node that has not shown since `first` that it stores. `refusal`
@@ -52,6 +53,7 @@ class ClusterSurvey {
 
  private:
   Task<void> have_record_committed();
+  Task<void> wait_for_image();
   Task<void> ask_old_nodes();
   Task<void> keep_asking_old_nodes();
 
@@ -60,6 +62,7 @@ class ClusterSurvey {
   kj::Own<ReplicaSurvey> watch_;
   ReplicaFindings first_;
   std::string refusal_;
+  Result<bool> lacks_image_ = false;                 // of a journal without nodes
   std::map<std::string, std::string> old_verdicts_;  // of nodes of 0.3.0, by address
   Tasks tasks_;                                      // destroyed first
 };

@@ -41,6 +41,7 @@ class PlannedStop {
     const ReplicaFindings& findings = tried.found;
     untried_.clear();
     if (!tried.untried.empty()) untried_.push_back("a write: " + tried.untried);
+    if (!tried.images_unread.empty()) untried_.push_back("an image: " + tried.images_unread);
     awaits_tries_ = false;
     if (findings.nodes.empty() && findings.replicas.empty())
       return findings.why_nobody_leads().text();

@@ -189,8 +189,10 @@ class SkipRun {
 
   // The replicas make their state anew, from an image below the transaction.
   Task<Result<void>> check_images() {
-    std::vector<ImageInfo> images = co_await opened_.images->held_elsewhere();
-    images.insert(images.end(), opened_.images->images().begin(), opened_.images->images().end());
+    CO_ASSIGN_OR_RETURN(std::vector<ImageInfo> images, co_await opened_.images->held_elsewhere());
+    CO_TRY(co_await opened_.images->refresh());
+    for (const ImageInfo& own : opened_.images->images())
+      if (!own.is_bad()) images.push_back(own);
     const TxId first = *options_.txids.begin();
     const TxId start = opened_.journal->start().txid;
     bool has_base = start.value == 0;

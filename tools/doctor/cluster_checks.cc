@@ -17,12 +17,12 @@
 #include "base/known_addresses.h"
 #include "base/seams.h"
 #include "base/task.h"
-#include "fsimage/image_names.h"
 #include "journal/journal_url.h"
 #include "journal/kinds/journal_kind.h"
 #include "store/store.h"
 #include "store/store_fitness.h"
 #include "store/store_retries.h"
+#include "tools/admin/start_image.h"
 #include "tools/doctor/cluster_judge.h"
 #include "tools/doctor/findings.h"
 
@@ -33,16 +33,16 @@ namespace {
 // they read its files. They take no lock, and change nothing.
 // Threads: the event loop's.
 
-// `image`: the newest one that was found.
-void judge_checkpoints(const std::string& subject, const JournalSource& log,
-                       std::optional<TxId> image, Diagnosis& diagnosis) {
+// `loaded`: the newest image that was found, or 0.
+void judge_checkpoints(const std::string& subject, const JournalSource& log, TxId loaded,
+                       Diagnosis& diagnosis) {
   const TxId start = log.start().position.txid;
-  const TxId loaded = image.value_or(TxId());
   const std::uint64_t replayed = std::max(log.end().txid, loaded).value - loaded.value;
-  const std::string text = fmt::format(
-      "{}, and a start replays {} transactions",
-      image ? fmt::format("the newest image has txid {}", image->value) : "it has no image",
-      replayed);
+  const std::string text =
+      fmt::format("{}, and a start replays {} transactions",
+                  loaded > TxId() ? fmt::format("the newest image has txid {}", loaded.value)
+                                  : "it has no image",
+                  replayed);
   // Options::image_directory may name another place.
   if (loaded < start)
     diagnosis.warning("checkpoint", subject,
@@ -73,13 +73,11 @@ Task<void> check_directory_journal(Seams seams, JournalUrl journal, Diagnosis& d
     co_return;
   }
   diagnosis.fine("log", subject, fmt::format("committed up to txid {}", (*log)->end().txid.value));
-  const Result<FoundFiles> images = co_await kind_of(journal).find_images(seams, journal);
-  std::optional<TxId> newest;
-  if (images && !images->names.empty()) newest = parse_image_name(images->names.back());
-  if (images || images.error().code() == ErrorCode::kNotFound)
-    judge_checkpoints(subject, **log, newest, diagnosis);
+  const Result<TxId> image = co_await find_start_image(seams, journal, **log);
+  if (image)
+    judge_checkpoints(subject, **log, *image, diagnosis);
   else
-    diagnosis.unknown("checkpoint", subject, images.error().text());
+    diagnosis.unknown("checkpoint", subject, image.error().text());
 }
 
 // What `varve doctor` finds out about a passive store.

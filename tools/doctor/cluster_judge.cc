@@ -125,6 +125,8 @@ void judge_newest_image(const ClusterState& state, Diagnosis& out) {
     return out.problem("image", state.subject, *why,
                        "stop no replica; the leader makes a new image, and `varve ha checkpoint` "
                        "does so at once");
+  if (!state.tried.images_unread.empty())
+    return out.unknown("image", state.subject, state.tried.images_unread);
   TxId newest;
   for (const NodeDetails& details : state.details) newest = std::max(newest, details.copy.image);
   if (newest.value > 0)

@@ -15,8 +15,8 @@ constexpr std::size_t kUnreadableMax = 64;
 
 }  // namespace
 
-CopyDamage::CopyDamage(Seams seams, std::string journal, ReopeningLog& log,
-                       const CopyImages& images, CopyCounts& counts)
+CopyDamage::CopyDamage(Seams seams, std::string journal, ReopeningLog& log, CopyImages& images,
+                       CopyCounts& counts)
     : seams_(seams), journal_(std::move(journal)), log_(log), images_(images), counts_(counts) {}
 
 bool CopyDamage::has_hole() const {
@@ -67,6 +67,7 @@ void CopyDamage::note_unmended(TxId first, bool none_has_it) {
 
 Task<Result<void>> CopyDamage::purge(TxId last, TxId upto) {
   const Turns::Turn maintenance = co_await log_.maintenance().take();
+  CO_TRY(co_await images_.refresh());
   if (!log_.usable()) co_return fail(ErrorCode::kClosed, "the log is not open");
   const TxId limit = std::min({upto, log_->committed().txid, images_.newest()});
   auto purged = co_await log_->purge(limit);

@@ -20,7 +20,7 @@ namespace varve {
 class CopyDamage {
  public:
   // `log`, `images` and `counts` outlive this object.
-  CopyDamage(Seams seams, std::string journal, ReopeningLog& log, const CopyImages& images,
+  CopyDamage(Seams seams, std::string journal, ReopeningLog& log, CopyImages& images,
              CopyCounts& counts);
   KJ_DISALLOW_COPY(CopyDamage);
 
@@ -56,7 +56,7 @@ class CopyDamage {
   Seams seams_;
   const std::string journal_;
   ReopeningLog& log_;
-  const CopyImages& images_;
+  CopyImages& images_;
   CopyCounts& counts_;
   std::set<TxId> unmendable_;  // where damage begins that no member can mend
   std::set<TxId> unreadable_;

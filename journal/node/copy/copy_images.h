@@ -13,6 +13,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -41,11 +42,13 @@ class CopyImages {
 
   // Finds what a last life left. Harmless when it is open.
   Task<Result<void>> open();
+  // Lists the disk, if the folder is open. An image that is gone or cut short counts no more.
+  Task<Result<void>> refresh();
 
-  // Newest first.
-  const std::vector<wire::HeldImage>& all() const { return images_; }
+  // Those that count, newest first.
+  std::vector<wire::HeldImage> all() const;
   // Txid 0: there is none.
-  TxId newest() const { return images_.empty() ? TxId{0} : images_.front().position.txid; }
+  TxId newest() const;
   // Up to where a log that begins at `log_start` may be purged: the oldest image that such a log
   // goes on from.
   TxId purge_limit(TxId log_start) const;
@@ -57,10 +60,8 @@ class CopyImages {
   // Stores the file of an image, one at a time, and removes older ones that it makes unnecessary.
   // `log_start`: where the log begins by now. Errors: kNoSpace; kDamaged: what came is not that
   // image; those of `pieces`.
-  kj::Promise<Result<void>> take_in(wire::HeldImage image, ImagePieces pieces, Pace pace,
-                                    std::function<TxId()> log_start) {
-    return do_take_in(image, std::move(pieces), std::move(pace), std::move(log_start));
-  }
+  Task<Result<void>> take_in(wire::HeldImage image, ImagePieces pieces, Pace pace,
+                             std::function<TxId()> log_start);
 
   // Opens a file that the replica on this disk offers (protocol R120).
   Task<Result<kj::Own<File>>> open_offered(std::uint32_t link);
@@ -69,11 +70,13 @@ class CopyImages {
   Task<Result<void>> adopt(LogPosition position, File& offered, Pace pace,
                            std::function<TxId()> log_start);
 
+  // For an image of `bytes` that is still to be written. Errors: kNoSpace.
+  Task<Result<void>> make_room(std::uint64_t bytes, TxId log_start);
   Task<Result<void>> keep_only_newest(TxId log_start);
 
   // The file, to be sent as it stands. A slow reader holds up neither newer images nor a purge: the
   // image may be removed meanwhile, and its file can be read to its end all the same.
-  kj::Promise<Result<kj::Own<File>>> open_file(TxId txid) { return do_open_file(txid); }
+  Task<Result<kj::Own<File>>> open_file(TxId txid);
 
   // The replicas say that it is the image of no right state: it is set aside, and its log is kept.
   Task<void> dispute(TxId txid);
@@ -83,9 +86,6 @@ class CopyImages {
   Task<void> scrub(Pace pace);
 
  private:
-  Task<Result<void>> do_take_in(wire::HeldImage image, ImagePieces pieces, Pace pace,
-                                std::function<TxId()> log_start);
-  Task<Result<kj::Own<File>>> do_open_file(TxId txid);
   // An image that comes.
   struct Arrival {
     ImagePieces pieces;
@@ -94,14 +94,12 @@ class CopyImages {
     std::uint64_t bytes_since_look = 0;  // at the free space
     DigestStream file{};
   };
-  Task<void> count_new(LogPosition position, SavedImage saved, Digest file, TxId log_start);
+  Task<void> count_new(TxId txid, Digest file, TxId log_start);
   Task<Result<ImagePiece>> next_piece(Arrival& arrival);
-  Task<Result<void>> make_room(std::uint64_t bytes, TxId log_start);
-  Task<Result<void>> keep_newest(std::size_t count, TxId log_start);
-  void count(wire::HeldImage image);
-  void leave_out(TxId txid, const Error& why);
-  Task<void> set_aside(TxId txid, Error damage);
-  void forget(TxId txid);
+  Task<Result<void>> free_space(std::uint64_t bytes, TxId log_start);
+  bool counts(TxId txid) const;
+  void note_loss(TxId txid, const Error& why);
+  Task<void> set_corrupt_aside();
 
   Seams seams_;
   const std::string path_;
@@ -109,12 +107,11 @@ class CopyImages {
   const std::uint64_t left_free_bytes_;
   CopyCounts& counts_;
   const std::function<kj::Promise<void>()> lend_reserve_;
-  kj::Own<Directory> folder_;
   kj::Own<ImageDirectory> directory_;
-  std::vector<wire::HeldImage> images_;  // newest first
+  std::set<TxId> corrupt_;  // still to be set aside
   wire::IncomingImage incoming_;
   std::pair<TxId, Digest> last_come_;
-  Turns turns_;                          // of what changes the folder
+  Turns turns_;  // of what changes the folder
 };
 
 }  // namespace varve

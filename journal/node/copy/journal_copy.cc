@@ -383,6 +383,7 @@ Task<Result<void>> JournalCopy::purge(Epoch epoch, Uuid writer, TxId upto) {
   if (log_->is_full() && upto >= images_.newest())
     CO_TRY(co_await images_.keep_only_newest(log_->start().position.txid));
   // Protocol R40.
+  CO_TRY(co_await images_.refresh());
   const TxId covered = images_.purge_limit(log_->start().position.txid);
   const TxId limit = std::min({upto, log_->committed().txid, covered});
   auto purged = co_await log_->purge(limit);

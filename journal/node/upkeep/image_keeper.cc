@@ -17,6 +17,8 @@
 namespace varve {
 namespace {
 
+constexpr std::chrono::milliseconds kListingPatience{250};
+
 bool is_broken_connection(const Error& error) {
   return error.code() == ErrorCode::kClosed || error.code() == ErrorCode::kIo;
 }
@@ -76,6 +78,7 @@ Task<void> ImageKeeper::look_again_and_again() {
 Task<Result<void>> ImageKeeper::look() {
   if (copy_.failure() || copy_.removed()) co_return ok();
   CO_TRY(co_await copy_.images().open());
+  CO_TRY(co_await copy_.images().refresh());
   const std::shared_ptr<LocalLog> log = copy_.log();
   Result<void> looked = ok();
   if (lacks_image()) {
@@ -120,13 +123,17 @@ Task<Result<void>> ImageKeeper::fetch(std::string address, wire::HeldImage image
   co_return ok();
 }
 
-Task<Result<void>> ImageKeeper::store(wire::HeldImage image, ImagePieces pieces, File* offered) {
-  // It pushes out the oldest image, which may be the last right one. So a contest ends now, also
-  // while a vote is missing.
+// A new image pushes out the oldest one, which may be the last right one. So a contest ends now,
+// also while a vote is missing.
+Task<void> ImageKeeper::end_contests_below(TxId txid) {
   const std::vector<wire::HeldImage> held = copy_.images().all();
   for (const wire::HeldImage& older : held)
-    if (older.position.txid < image.position.txid && is_contested(older, replicas_))
+    if (older.position.txid < txid && is_contested(older, replicas_))
       co_await copy_.images().dispute(older.position.txid);
+}
+
+Task<Result<void>> ImageKeeper::store(wire::HeldImage image, ImagePieces pieces, File* offered) {
+  co_await end_contests_below(image.position.txid);
   Pace pace = beside_log(seams_.clock, [this] { return copy_.counts().batches; });
   std::function<TxId()> log_start = [this] { return copy_.log()->start().position.txid; };
   if (offered != nullptr)
@@ -137,9 +144,29 @@ Task<Result<void>> ImageKeeper::store(wire::HeldImage image, ImagePieces pieces,
 
 // --- For others ---
 
-std::vector<wire::HeldImage> ImageKeeper::offers(TxId newest) {
-  if (newest > copy_.images().newest()) wake();
-  return copy_.images().all();
+Task<std::vector<wire::HeldImage>> ImageKeeper::offers(wire::ImagesRequest request) {
+  if (request.room_bytes > 0) {
+    co_await end_contests_below(TxId{UINT64_MAX});
+    // If the room is not enough, the write of the image says so.
+    (void)co_await copy_.images().make_room(request.room_bytes, copy_.log()->start().position.txid);
+  }
+  co_await refresh();
+  if (request.newest > copy_.images().newest()) wake();
+  co_return copy_.images().all();
+}
+
+kj::Promise<void> ImageKeeper::refresh() {
+  kj::Promise<void> listed = listed_.wait();
+  if (!std::exchange(is_listing_, true)) tasks_.add(list_disk());
+  return listed.exclusiveJoin(seams_.clock.after(kListingPatience));
+}
+
+Task<void> ImageKeeper::list_disk() {
+  const TxId newest = copy_.images().newest();
+  const Result<void> listed = co_await copy_.images().refresh();
+  if ((!listed && problem_.empty()) || copy_.images().newest() < newest) wake();
+  is_listing_ = false;
+  listed_.raise();
 }
 
 Task<Result<void>> ImageKeeper::take_in(wire::HeldImage image, ImagePieces pieces, File* offered) {
@@ -201,6 +228,7 @@ std::vector<std::string> ImageKeeper::members_for(const LogStart& start) const {
 // log has it, as with the frames of a pull.
 Task<Result<void>> ImageKeeper::do_cover(LogStart start) {
   CO_TRY(co_await copy_.images().open());
+  CO_TRY(co_await copy_.images().refresh());
   const TxId least = start.position.txid;
   std::string problems;
   const std::vector<std::string> addresses = members_for(start);

@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "base/seams.h"
+#include "base/signal.h"
 #include "base/tasks.h"
 #include "fsimage/image_directory.h"
 #include "journal/journal_identity.h"
@@ -36,8 +37,11 @@ class ImageKeeper {
   ~ImageKeeper() noexcept(false);
   KJ_DISALLOW_COPY(ImageKeeper);
 
-  // Those on this disk, for a peer whose newest is of `newest`.
-  std::vector<wire::HeldImage> offers(TxId newest);
+  // Those on this disk, after it has made the room that the peer asks for.
+  Task<std::vector<wire::HeldImage>> offers(wire::ImagesRequest request);
+  // Lists the disk, and fetches what it has lost (protocol R114). The promise does not wait for a
+  // disk that hangs.
+  kj::Promise<void> refresh();
 
   // Stores an image that somebody brings, if its frame is committed here. kBusy: it is not known to
   // be; kForeign: another frame is. `offered` takes the place of the pieces: see
@@ -70,6 +74,8 @@ class ImageKeeper {
   kj::Promise<void> when_due();
   void wake();
   Task<void> check_while_asked();
+  Task<void> list_disk();
+  Task<void> end_contests_below(TxId txid);
   Task<Result<void>> look();
   Task<Result<void>> take_newer_from(std::string address);
   Task<void> look_for_disputes();
@@ -90,6 +96,8 @@ class ImageKeeper {
   bool woken_;
   bool is_check_asked_ = false;
   bool is_checking_ = false;
+  bool is_listing_ = false;
+  Signal listed_;
   kj::Own<kj::PromiseFulfiller<void>> waiting_;
   Tasks tasks_;  // destroyed first
 };

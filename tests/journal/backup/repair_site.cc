@@ -44,14 +44,14 @@ class AnyJournalRm final : public SimRm {
     CO_ASSIGN_OR_RETURN(kj::Own<Journal> journal, co_await kj::mv(opening));
     co_return kj::mv(journal);
   }
-  kj::Own<ImageDirectory> share_images(kj::Own<ImageDirectory> images,
-                                       const Journal& journal) override {
+  kj::Own<HostImages> share_images(kj::Own<HostImages> images, const Journal& journal) override {
     if (images_.get() != nullptr) return kj::mv(images_);
     if (!options.journal.starts_with("quorum")) return images;
-    return kj::heap<MemberImages>(seams(), kj::mv(images), journal, "rm");
+    images->set_holders(members_as_holders(seams(), journal, "rm"));
+    return images;
   }
 
-  kj::Own<ImageDirectory> images_;
+  kj::Own<HostImages> images_;
 };
 
 std::string numbered_text(int number) {

@@ -78,6 +78,16 @@ TEST_F(NodeImages, two_are_kept) {
   }
 }
 
+TEST_F(NodeImages, a_deleted_image_keeps_no_other_from_being_removed) {
+  for (int i = 0; i < 6; ++i) {
+    rm_.append_many(2);
+    pass(seconds(1));
+    if (i == 2) disk(1).remove_file(file_of(images(1).all().back().position));
+    ASSERT_TRUE(image().bring_to(SimCluster::address_of(1)));
+  }
+  EXPECT_EQ(disk(1).list("/journal/rm/images").size(), 2u);
+}
+
 TEST_F(NodeImages, a_node_that_was_away_gets_the_newest_when_it_is_back) {
   cluster_.kill(3);
   rm_.append_many(3);

@@ -40,6 +40,7 @@ TEST(PeerRights, each_request_needs_its_own) {
   EXPECT_EQ(enough_for(wire::Request(wire::StatusRequest{})), "wra");
   EXPECT_EQ(enough_for(wire::Request(wire::PromiseRequest{})), "w");
   EXPECT_EQ(enough_for(wire::Request(wire::PurgeRequest{})), "w");
+  EXPECT_EQ(enough_for(wire::Request(wire::ImagesRequest{.room_bytes = 1})), "w");
   EXPECT_EQ(enough_for(wire::Request(wire::FormatRequest{})), "a");
   EXPECT_EQ(enough_for(wire::Request(wire::ChangeRequest{})), "a");
 }

@@ -34,10 +34,8 @@ Task<Result<kj::Own<StateImages>>> StateImages::open(Seams seams, std::string di
                       co_await seams.disk.create_directory(std::move(directory)));
   CO_ASSIGN_OR_RETURN(kj::Own<ImageDirectory> own,
                       co_await ImageDirectory::open(seams, kj::mv(folder), journal.namespace_id()));
-  MemberImagesOptions options;
-  options.patience = std::chrono::seconds(1);
-  kj::Own<ImageDirectory> images =
-      kj::heap<MemberImages>(seams, kj::mv(own), journal, std::move(name), options);
+  auto images = kj::heap<HostImages>(seams, kj::mv(own), journal);
+  images->set_holders(members_as_holders(seams, journal, std::move(name), std::chrono::seconds(1)));
   co_return kj::heap<StateImages>(journal, kj::mv(images));
 }
 

@@ -10,8 +10,8 @@
 
 #include "base/seams.h"
 #include "base/task.h"
-#include "fsimage/image_directory.h"
 #include "journal/journal.h"
+#include "journal/open/host_images.h"
 
 namespace varve {
 
@@ -25,7 +25,7 @@ class StateImages {
   // In `directory`, and on the members of `journal`. Sends what an earlier life has left unsent.
   static Task<Result<kj::Own<StateImages>>> open(Seams seams, std::string directory,
                                                  const Journal& journal, std::string name);
-  StateImages(const Journal& journal, kj::Own<ImageDirectory> images)
+  StateImages(const Journal& journal, kj::Own<HostImages> images)
       : journal_(journal), images_(kj::mv(images)) {}
 
   Task<Result<void>> save(StateImage image);
@@ -37,7 +37,7 @@ class StateImages {
   Task<Result<StateImage>> load_from_here();
 
   const Journal& journal_;
-  kj::Own<ImageDirectory> images_;
+  kj::Own<HostImages> images_;
 };
 
 }  // namespace varve

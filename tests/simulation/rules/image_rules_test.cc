@@ -51,6 +51,35 @@ TEST_F(ImageRules, a_purge_stops_at_the_oldest_image_whatever_the_writer_asks) {
   EXPECT_EQ(start_of(1), places[1].txid);
 }
 
+TEST_F(ImageRules, a_deleted_image_allows_no_purge) {
+  HandWriter one = begun({1});
+  const std::vector<LogPosition> places = segments(one, {1});
+  ASSERT_TRUE(image_at(places[1]).bring_to(SimCluster::address_of(1)));
+  pass(seconds(10));
+  cluster_.machine(1).disk().remove_file(
+      fmt::format("/journal/rm/images/fsimage_{:019}", places[1].txid.value));
+  purge_all(1);
+  EXPECT_EQ(start_of(1), TxId{0});
+}
+
+// A leader up to 0.6.0 asks for room only in this way.
+TEST_F(ImageRules, a_purge_up_to_the_newest_image_takes_the_older_one_from_a_full_node) {
+  HandWriter one = begun({1});
+  const std::vector<LogPosition> places = segments(one, {1});
+  ASSERT_TRUE(image_at(places[1]).bring_to(SimCluster::address_of(1)));
+  ASSERT_TRUE(image_at(places[2]).bring_to(SimCluster::address_of(1)));
+  cluster_.machine(1).disk().inject({.op = SimOp::kCreate,
+                                     .path_part = "prepared",
+                                     .times = SimFault::kForever,
+                                     .error = ENOSPC});
+  while (!cluster_.copy(1).log()->is_full()) {
+    ASSERT_TRUE(one.stores(1, one.begin(configuration_)));
+    pass(seconds(1));
+  }
+  purge_all(1);
+  EXPECT_EQ(start_of(1), places[2].txid);
+}
+
 // Its last frames were purged everywhere, under an image that another member has.
 TEST_F(ImageRules, history_8_a_copy_begins_anew_only_with_an_image) {
   HandWriter one = begun({1, 2});

@@ -68,11 +68,12 @@ Result<void> RmWorld::start(std::string name, TxId skip) {
   ASSIGN_OR_RETURN(auto directory, world_.wait(seams.disk.create_directory("/data/images")));
   ASSIGN_OR_RETURN(auto images, world_.wait(ImageDirectory::open(seams, kj::mv(directory),
                                                                  journal->namespace_id())));
+  auto host = kj::heap<HostImages>(seams, kj::mv(images), *journal);
   const LeaderConfig config{
       .writer_name = name, .host = name, .checkpoint = checkpoint_policy(options), .skip = skip};
   writer_ = std::make_unique<Writer>(options);
   ASSIGN_OR_RETURN(writer_->leader,
-                   world_.wait(Leader::open(seams, kj::mv(journal), kj::mv(images), config,
+                   world_.wait(Leader::open(seams, kj::mv(journal), kj::mv(host), config,
                                             writer_->state, writer_->queue)));
   return ok();
 }

@@ -1,0 +1,47 @@
+#include "tools/admin/start_image.h"
+
+#include "base/result.h"
+#include "fsimage/image_reader.h"
+#include "journal/kinds/journal_kind.h"
+
+namespace varve {
+namespace {
+
+Task<Result<ImagePoint>> read_image_point(Directory& folder, std::string name) {
+  CO_ASSIGN_OR_RETURN(kj::Own<File> file, co_await folder.open(std::move(name), {}));
+  CO_ASSIGN_OR_RETURN(kj::Own<ImageReader> image, co_await ImageReader::open(kj::mv(file)));
+  co_return image->point();
+}
+
+}  // namespace
+
+// A checkpoint may replace the listed images. So only two equal listings prove that none opens.
+Task<Result<TxId>> find_start_image(Seams seams, JournalUrl url, const JournalSource& log) {
+  std::vector<std::string> tried;
+  while (true) {
+    Result<FoundFiles> found = co_await kind_of(url).find_images(seams, url);
+    if (!found && found.error().code() != ErrorCode::kNotFound) co_return fail(found.error());
+    if (!found || found->names == tried) co_return TxId();
+    tried = found->names;
+    for (std::size_t i = tried.size(); i-- > 0;) {
+      const Result<ImagePoint> point = co_await read_image_point(*found->directory, tried[i]);
+      if (point && point->namespace_id == log.namespace_id() && point->lineage == log.lineage())
+        co_return point->position.txid;
+      if (!point && point.error().code() != ErrorCode::kDamaged &&
+          point.error().code() != ErrorCode::kNotFound)
+        co_return fail(point.error());
+    }
+  }
+}
+
+Task<Result<bool>> lacks_start_image(Seams seams, JournalUrl url) {
+  UnheardWork unheard;
+  CO_ASSIGN_OR_RETURN(kj::Own<JournalSource> log,
+                      co_await kind_of(url).describe(seams, url, unheard));
+  const TxId start = log->start().position.txid;
+  if (start == TxId()) co_return false;
+  CO_ASSIGN_OR_RETURN(const TxId image, co_await find_start_image(seams, url, *log));
+  co_return image < start;
+}
+
+}  // namespace varve
