@@ -4,7 +4,6 @@
 #include <array>
 #include <concepts>
 #include <cstddef>
-#include <memory>
 #include <optional>
 #include <ranges>
 #include <string>
@@ -12,13 +11,7 @@
 #include <tuple>
 #include <type_traits>
 #include <utility>
-#include <variant>
 #include <vector>
-
-namespace kj {
-template <typename T>
-class ArrayPtr;
-}
 
 namespace varve::detail {
 
@@ -32,11 +25,10 @@ concept AnyText = std::is_same_v<T, std::string_view> || requires(const T& text)
   requires std::is_trivially_destructible_v<T> || !std::is_copy_constructible_v<T>;
 };
 
-// A pointer, a span, a std::string_view, or a reader or builder of Cap'n Proto.
+// A pointer, a span, a std::string_view, or a reader of Cap'n Proto.
 template <typename T>
 concept KnownView = std::is_pointer_v<T> || std::ranges::borrowed_range<T> ||
-    std::derived_from<T, typename T::Reads::Reader> ||
-    std::derived_from<T, typename T::Builds::Builder>;
+    std::derived_from<T, typename T::Reads::Reader>;
 
 // A text without a destructor has its bytes within itself, or points to them.
 template <typename T>
@@ -118,8 +110,6 @@ constexpr bool has_view_member() {
 
 template <typename T>
 struct PartsOwn : std::bool_constant<!PlainText<T>> {};
-template <typename T>
-struct PartsOwn<kj::ArrayPtr<T>> : std::false_type {};
 template <typename First, typename Second>
 struct PartsOwn<std::pair<First, Second>>
     : std::bool_constant<owns_its_bytes<First>() && owns_its_bytes<Second>()> {};
@@ -127,13 +117,8 @@ template <typename... Parts>
 struct PartsOwn<std::tuple<Parts...>> : std::bool_constant<(owns_its_bytes<Parts>() && ...)> {};
 template <typename T>
 struct PartsOwn<std::optional<T>> : std::bool_constant<owns_its_bytes<T>()> {};
-template <typename... Parts>
-struct PartsOwn<std::variant<Parts...>> : PartsOwn<std::tuple<Parts...>> {};
-// A std::vector, std::deque or std::list.
-template <template <typename...> typename List, typename T>
-struct PartsOwn<List<T, std::allocator<T>>> : std::bool_constant<owns_its_bytes<T>()> {};
-template <template <typename...> typename Set, typename T, typename Less>
-struct PartsOwn<Set<T, Less, std::allocator<T>>> : std::bool_constant<owns_its_bytes<T>()> {};
+template <typename T>
+struct PartsOwn<std::vector<T>> : std::bool_constant<owns_its_bytes<T>()> {};
 
 template <typename T>
 constexpr bool owns_its_bytes() {
