@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "base/result.h"
 #include "editlog/recovery/log_identity.h"
 #include "editlog/recovery/recovery_error.h"
@@ -63,12 +65,19 @@ Task<Result<Predecessor>> look_at(SharedDirectory& shared, Epoch epoch) {
   co_return Predecessor(kj::mv(found));
 }
 
+// A newer writer removes old epochs. An epoch that has gone since the listing looks as if it had
+// never begun, so the search then starts again.
 Task<Result<Predecessor>> find_once(SharedDirectory& shared, Epoch below) {
-  CO_ASSIGN_OR_RETURN(const std::vector<Epoch> epochs, co_await shared.epochs().list());
-  for (auto epoch = epochs.rbegin(); epoch != epochs.rend(); ++epoch) {
-    if (*epoch >= below) continue;
-    CO_ASSIGN_OR_RETURN(Predecessor found, co_await look_at(shared, *epoch));
+  CO_ASSIGN_OR_RETURN(std::vector<Epoch> epochs, co_await shared.epochs().list());
+  for (std::size_t left = epochs.size(); left > 0;) {
+    const Epoch epoch = epochs[--left];
+    if (epoch >= below) continue;
+    CO_ASSIGN_OR_RETURN(Predecessor found, co_await look_at(shared, epoch));
     if (found) co_return Predecessor(kj::mv(*found));
+    CO_ASSIGN_OR_RETURN(const std::vector<Epoch> now, co_await shared.epochs().list());
+    if (std::ranges::count(now, epoch) > 0) continue;
+    epochs = now;
+    left = epochs.size();
   }
   co_return Predecessor();
 }

@@ -63,6 +63,21 @@ TEST_F(SharedVerifierTest, what_a_purge_left_is_good) {
   EXPECT_FALSE(log.damaged()) << text_of(log);
 }
 
+TEST_F(SharedVerifierTest, a_view_that_a_takeover_and_a_purge_overtake_is_not_empty) {
+  write_two_segments(0);
+  const TxId end = at(0).journal->status().last;
+  kill(0);
+  auto shared = world_.wait(SharedDirectory::open_existing(world_.seams(), kPath));
+  world_.disk().inject(
+      {.op = SimOp::kList, .path_part = "epochs", .error = 0, .delay = std::chrono::minutes(5)});
+  kj::Promise<Result<SharedView>> viewing = view_shared(**shared);
+  world_.run_for(std::chrono::seconds(1));
+  write_two_segments(0);
+  ASSERT_TRUE(world_.wait(at(0).journal->purge(at(0).journal->status().last)));
+  ASSERT_FALSE(world_.disk().exists(epoch_path(2)));
+  EXPECT_GE(world_.wait(kj::mv(viewing)).value().end.txid, end);
+}
+
 TEST_F(SharedVerifierTest, each_flipped_byte_of_what_counts_is_found) {
   three_reigns();
   auto shared = world_.wait(SharedDirectory::open_existing(world_.seams(), kPath));
