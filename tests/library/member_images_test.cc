@@ -162,6 +162,24 @@ TEST_F(MemberImagesTest, a_machine_that_was_away_for_long_takes_over_too) {
   EXPECT_EQ(images_of(2).size(), 1u) << "the log does not go on from the old one any more";
 }
 
+TEST_F(MemberImagesTest, an_image_of_another_configuration_gives_way_to_a_newer_one) {
+  start(rm_);
+  for (int i = 0; i < 2; ++i) {
+    rm_.submit_many(10);
+    rm_.settle();
+    ASSERT_TRUE(rm_.checkpoint());
+    pass(seconds(3));
+  }
+  const auto before_a_move = [this](Seams seams, ImageDirectory& own, Journal& journal) {
+    const ImagePoint older{journal.namespace_id(), journal.lineage(),
+                           cluster_.copy(1).images().all().at(1).position, "the old home"};
+    EXPECT_TRUE(cluster_.world().wait(own.save(older, [](ImageSink&) {}, {})));
+    return members_as_holders(seams, journal, SimCluster::kJournal);
+  };
+  EXPECT_EQ(outcome_of_loading_from(before_a_move), "loaded");
+  EXPECT_EQ(images_of(2), images_of(1));
+}
+
 TEST_F(MemberImagesTest, rotten_images_are_replaced_by_those_of_the_nodes) {
   start(rm_);
   live_for_long(rm_);
