@@ -83,6 +83,7 @@ if(TARGET varve)
     simulate/actions.cc
     simulate/age.cc
     simulate/checkers.cc
+    simulate/copies.cc
     simulate/coverage.cc
     simulate/crowd.cc
     simulate/faults.cc
@@ -91,6 +92,8 @@ if(TARGET varve)
     simulate/health.cc
     simulate/history.cc
     simulate/host.cc
+    simulate/image_files.cc
+    simulate/image_trials.cc
     simulate/inspections.cc
     simulate/losses.cc
     simulate/main.cc
@@ -105,7 +108,8 @@ if(TARGET varve)
     simulate/stage.cc
     simulate/tally.cc
     simulate/tool.cc
-    simulate/trials.cc)
+    simulate/trials.cc
+    simulate/wrong_address.cc)
   target_link_libraries(simulate
     PRIVATE varve_admin_tools varve_repair_tools varve_ha varve_sim varve_seed_program
             varve_records varve_tests_ha_schema varve_doctor)

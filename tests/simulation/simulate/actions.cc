@@ -7,16 +7,18 @@
 #include <utility>
 
 #include "base/result.h"
-#include "fsimage/image_names.h"
 #include "journal/admin/member_change.h"
 #include "journal/backup/move/journal_transfer.h"
 #include "journal/backup/restore/restore.h"
 #include "journal/kinds/journal_kind.h"
 #include "library/replica_core.h"
+#include "tests/simulation/simulate/copies.h"
+#include "tests/simulation/simulate/faults.h"
+#include "tests/simulation/simulate/image_files.h"
 #include "tests/simulation/simulate/tool.h"
 #include "tests/support/wiped_directory.h"
 #include "tools/admin/commands.h"
-#include "tools/repair/backup.h"
+#include "tools/view/journal_console.h"
 
 namespace varve::sim {
 
@@ -114,6 +116,8 @@ bool replace_a_disk(Stage& stage) {
   Node& node = *stage.one_of(stage.site->members);
   stage.say(node.name() + " gets a new disk");
   node.kill();
+  for (Host* host : stage.hosts())
+    if (&host->disk_owner() == &node) host->lose_images();
   node.disk().settle();
   wipe_directory(node.disk(), Node::kDirectory);
   change_members(stage, &node, nullptr);
@@ -216,45 +220,16 @@ bool restart_a_replica(Stage& stage) {
 
 // --- Backups, restores and moves ---
 
-// Without elections only a replica may have the image that the log needs.
-std::string folder_of_newest_image(Stage& stage) {
-  if (!stage.site->has(kFileServer)) return "";
-  std::pair<TxId, std::string> newest;
-  for (const Host* host : stage.hosts()) {
-    host->disk().add_directory(host->images());
-    for (const std::string& name : host->disk().list(host->images()))
-      if (const auto txid = parse_image_name(name))
-        newest = std::max(newest, std::pair(*txid, host->images()));
-  }
-  return newest.second;
-}
-
-// A later run adds to the backup of an earlier one.
-std::string back_up_once(Stage& stage) {
-  std::vector<std::string> places;
-  for (const auto& [address, promised] : stage.backups)
-    if (address != stage.vault) places.push_back(address);
-  if (places.empty())
-    places.push_back(stage.random().percent(50) ? "/op/" + stage.new_name("backup")
-                                                : stage.new_store("backup"));
-  const std::string place = places.front();
-  // A reader learns what is committed from a writer that lives on.
-  TxId due;
-  if (stage.history.reigns() == 0 || stage.random().percent(50)) {
-    stage.settle();
-    const std::uint64_t reigns = stage.history.reigns();
-    due = stage.history.visible();
-    stage.pass(1200ms + stage.busy_time());
-    if (reigns != stage.history.reigns()) due = TxId();
-  }
-  insist(stage, "backup " + place, [&](JournalConsole& console) {
-    return back_up_journal(console, {stage.site->address(), folder_of_newest_image(stage), place});
-  });
-  stage.backups[place] = std::max(stage.backups[place], due);
-  return place;
+// Otherwise a log that is not purged would rarely have an image.
+void often_make_an_image(Stage& stage) {
+  Host* active = stage.leader();
+  if (active == nullptr || !stage.random().percent(50)) return;
+  active->call(active->core().checkpoint());
+  stage.pass(300ms + 2 * stage.busy_time());
 }
 
 bool back_up(Stage& stage) {
+  often_make_an_image(stage);
   back_up_once(stage);
   return true;
 }
@@ -321,6 +296,7 @@ bool restore(Stage& stage) {
   std::vector<std::string> places;
   for (const auto& [address, promised] : stage.backups)
     if (address != stage.vault || promised > TxId()) places.push_back(address);
+  if (places.empty()) often_make_an_image(stage);
   const std::string backup = places.empty() ? back_up_once(stage) : stage.one_of(places);
   restore_anywhere(stage, {backup, stage.backups.at(backup)});
   return true;
@@ -340,7 +316,7 @@ void check_that_nobody_leads_at_the_old_place(Stage& stage) {
 void move_under_waiting_replicas(Stage& stage, std::unique_ptr<Site> target) {
   stage.stop_programs();
   const std::string images = folder_of_newest_image(stage);
-  const std::unique_ptr<Site> source = std::exchange(stage.site, std::move(target));
+  const std::unique_ptr<Site> source = stage.move_to(std::move(target));
   run_under_waiting_replicas(
       stage, fmt::format("journal format --from {} {}", source->address(), stage.site->address()),
       [&](JournalConsole& console) {
@@ -354,7 +330,10 @@ bool move(Stage& stage) {
   const std::string_view scheme = stage.site->kind().scheme;
   const Kind& kind = draw_target(
       stage, [scheme](const Kind& other) { return other.scheme != scheme || scheme == "store"; });
+  often_make_an_image(stage);
+  if (stage.random().percent(30)) stop_everything(stage);
   auto target = std::make_unique<Site>(stage, kind);
+  target->brought_image = newest_image_of_journal(stage);
   if (stage.has("early-replicas") && stage.random().percent(60)) {
     move_under_waiting_replicas(stage, std::move(target));
     return true;
@@ -368,7 +347,7 @@ bool move(Stage& stage) {
   // The move fences the programs that the operator has forgotten.
   if (stage.site->is_file() || stage.random().percent(60))
     stage.stop_programs();
-  else
+  else if (stage.host(0).wanted)
     stage.count("moves beside running programs");
   run_disturbed(stage, line(), command);
   stage.stop_programs();
@@ -383,8 +362,7 @@ bool move(Stage& stage) {
   }
   if (!moved) throw Violation{"without faults, a move fails: " + moved.error().text()};
   check_that_nobody_leads_at_the_old_place(stage);
-  give_up(stage, *stage.site);
-  stage.site = std::move(target);
+  give_up(stage, *stage.move_to(std::move(target)));
   stage.start_programs();
   return true;
 }
@@ -404,6 +382,7 @@ constexpr auto kActions = std::to_array<Event>({
     {"checkpoint", 5, 0, make_a_checkpoint},
     {"restart", 4, 0, restart_a_replica},
     {"backup", 4, 0, back_up},
+    {"copy-after-full-stop", 8, 0, copy_after_a_full_stop},
     {"restore", 4, 0, restore},
     {"move", 8, 0, move},
 });
@@ -426,6 +405,9 @@ void restore_backup(Stage& stage, const Restorable& backup, const Kind& kind, bo
   give_up(stage, *stage.site);
   stage.site = std::make_unique<Site>(stage, kind);
   stage.image_folder = stage.new_name("images");
+  stage.place_replicas();
+  if (stage.backups.contains(backup.address))
+    stage.site->brought_image = newest_image_at(stage, backup.address, backup.promised);
   RestoreOptions options{.backup = backup.address,
                          .place = stage.site->address(),
                          .to = backup.to,

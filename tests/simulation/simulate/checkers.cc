@@ -13,7 +13,6 @@
 #include "library/replica_core.h"
 #include "tests/simulation/simulate/faults.h"
 #include "tests/simulation/simulate/tool.h"
-#include "tests/support/wiped_directory.h"
 #include "tools/view/journal_console.h"
 
 namespace varve::sim {
@@ -46,11 +45,10 @@ void a_purged_log_has_its_image(Stage& stage) {
     const TxId start = log->start().position.txid;
     if (start == TxId() || log->end().txid == start) continue;
     stage.count("purged logs with an image");
-    const std::string folder = std::string(Node::kCopy) + "/images";
     const auto reaches = [start](const std::string& name) {
       return parse_image_name(name) >= start;
     };
-    demand(std::ranges::any_of(node->disk().list(folder), reaches),
+    demand(std::ranges::any_of(node->disk().list(Node::kImages), reaches),
            fmt::format("the log of {} begins behind txid {}, and no image reaches there",
                        node->name(), start.value));
   }
@@ -134,9 +132,8 @@ void the_disks_alone_have_all(Stage& stage) {
   for (Process* process : stage.processes()) process->lose_power();
   if (stage.site->has(kElections)) {
     for (Host* host : stage.hosts()) {
-      host->machine().power_on(stage.random());
-      host->disk().add_directory(host->images());
-      wipe_directory(host->disk(), host->images());
+      host->power_on();
+      host->lose_images();
     }
   }
   stage.start_programs();
@@ -177,7 +174,8 @@ void a_backup_has_what_it_promised(Stage& stage) {
   const auto some = std::next(stage.backups.begin(),
                               static_cast<long>(stage.random().below(stage.backups.size())));
   stage.count("restores at the end");
-  restore_backup(stage, {some->first, some->second}, *find_kind("file"), false);
+  const auto kind = stage.one_of<std::string_view>({"file", "quorum-3", "shared", "store"});
+  restore_backup(stage, {some->first, some->second}, *find_kind(kind), false);
 }
 
 constexpr auto kEachTick = std::to_array<Checker>({

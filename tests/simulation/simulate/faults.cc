@@ -14,7 +14,7 @@
 #include "base/result.h"
 #include "library/replica_core.h"
 #include "tests/simulation/simulate/health.h"
-#include "tests/support/wiped_directory.h"
+#include "tests/simulation/simulate/image_trials.h"
 
 namespace varve::sim {
 
@@ -29,7 +29,14 @@ void kill(Stage& stage, Process& process) {
 void cut_power(Stage& stage, Process& process) {
   stage.say(process.name() + " loses its power");
   process.lose_power();
-  stage.keep_down(process);
+  for (Process* other : stage.processes())
+    if (&other->disk() == &process.disk()) stage.keep_down(*other);
+}
+
+void stop_everything(Stage& stage) {
+  stage.say("a full stop");
+  stage.stop_programs();
+  for (Node* node : stage.nodes()) stage.random().percent(30) ? node->lose_power() : node->kill();
 }
 
 void put_to_sleep(Stage& stage, Process& process) {
@@ -41,16 +48,22 @@ void put_to_sleep(Stage& stage, Process& process) {
 
 void hang_disk(Stage& stage, Process& process, Time sync) {
   stage.say(fmt::format("a sync of {} takes {} ms", process.name(), sync / 1ms));
-  process.disk().set_latency({.sync = sync});
-  stage.until_healed([&] { process.disk().set_latency(stage.good_disk(process)); }, sync);
+  Process& owner = process.disk_owner();
+  SimDisk& disk = owner.disk();
+  disk.set_latency({.sync = sync});
+  stage.until_healed([&] { disk.set_latency(stage.good_disk(owner)); }, sync);
 }
 
 void fill_disk(Stage& stage, Process& process) {
+  leave_free(stage, process, stage.random().below(20'000));
+}
+
+void leave_free(Stage& stage, Process& process, std::uint64_t bytes) {
   constexpr std::uint64_t kHuge = std::uint64_t{1} << 40;
-  stage.say(fmt::format("the disk of {} is nearly full", process.name()));
+  stage.say(fmt::format("the disk of {} has {} bytes free", process.name(), bytes));
   SimDisk& disk = process.disk();
   disk.set_capacity(kHuge);
-  disk.set_capacity(kHuge - disk.free_bytes() + stage.random().below(20'000));
+  disk.set_capacity(kHuge - disk.free_bytes() + bytes);
   stage.full_until = Time::max();
   stage.until_healed([&stage, &disk] {
     disk.set_capacity(std::nullopt);
@@ -225,9 +238,7 @@ bool lose_a_host(Stage& stage) {
 bool lose_own_images(Stage& stage) {
   Host& victim = some_host(stage);
   kill(stage, victim);
-  victim.disk().add_directory(victim.images());
-  victim.disk().settle();
-  wipe_directory(victim.disk(), victim.images());
+  victim.lose_images();
   return true;
 }
 
@@ -265,20 +276,20 @@ bool delay_timers(Stage& stage) {
 // The fault happens at the next operation of some disk that `fits`. So it is never in vain.
 bool set_trap(Stage& stage, std::string_view name, std::function<bool(const SimOperation&)> fits,
               std::function<void(SimDisk&, std::uint64_t number)> spring, Time lingers = 0s) {
-  Process& victim = some_disk(stage);
+  Process& victim = some_disk(stage).disk_owner();
   victim.trap = [&stage, &victim, name, fits = std::move(fits), spring = std::move(spring)](
                     std::uint64_t number, const SimOperation& operation) {
     if (!fits(operation)) return false;
     stage.say(fmt::format("{} meets {} at {}", victim.name(), name, operation.describe()));
-    spring(victim.disk(), number);
+    spring(victim.machine().disk(), number);
     stage.struck(name);
     return true;
   };
   stage.until_healed(
       [&victim] {
         victim.trap = nullptr;
-        victim.disk().clear_faults();
-        victim.disk().crash_before(UINT64_MAX);
+        victim.machine().disk().clear_faults();
+        victim.machine().disk().crash_before(UINT64_MAX);
       },
       lingers);
   return false;
@@ -326,7 +337,7 @@ bool make_a_disk_read_only(Stage& stage) {
   Process& victim = some_disk(stage);
   stage.say(fmt::format("the disk of {} is read-only", victim.name()));
   victim.disk().set_read_only(true);
-  stage.until_healed([&victim] { victim.disk().set_read_only(false); });
+  stage.until_healed([&disk = victim.disk()] { disk.set_read_only(false); });
   return true;
 }
 
@@ -534,6 +545,8 @@ constexpr auto kFaults = std::to_array<Event>({
     {"sleep", 6, 0, put_a_program_to_sleep},
     {"clock-stands-still", 2, 0, stop_a_clock},
     {"images-lost", 4, kElections, lose_own_images},
+    {"spare-image-lost", 6, 0, lose_a_spare_image, "checkpoint"},
+    {"wrong-address", 8, 0, start_at_a_wrong_address, "restart"},
     {"lead-by-force", 6, kStandbys, lead_by_force},
     {"slow-standby", 3, 0, step_down_slowly},
     {"wall-clock-jumps", 2, 0, jump_wall_clock},

@@ -10,8 +10,11 @@ namespace varve::sim {
 void kill(Stage& stage, Process& process);
 void cut_power(Stage& stage, Process& process);
 void put_to_sleep(Stage& stage, Process& process);
-// Each sync takes that long.
+// All programs and nodes end, some by a power loss. Only the nodes start again by themselves.
+void stop_everything(Stage& stage);
 void fill_disk(Stage& stage, Process& process);
+void leave_free(Stage& stage, Process& process, std::uint64_t bytes);
+// Each sync takes that long.
 void hang_disk(Stage& stage, Process& process, Time sync);
 // Refuses connections, loses all bytes, or loses large packets, as the seed draws.
 void break_link(Stage& stage, std::string from, std::string to);

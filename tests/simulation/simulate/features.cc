@@ -216,6 +216,7 @@ constexpr auto kFeatures = std::to_array<Feature>({
     {"purges", 60, 0, purge_often},
     {"tiny-segments", 50, 0, shrink_segments},
     {"tiny-queue", 30, 0, shrink_queue},
+    {"services", 50, kNodes},
     {"nfs", 50, kFileServer},
     {"tight-store", 50, kStore},
     {"doubled-verdicts", 40, kArbiter},

@@ -220,6 +220,12 @@ bool end_a_certificate(Stage& stage) {
   return true;
 }
 
+std::optional<std::string> tool_that_agrees(Stage& stage) {
+  const bool asks_doctor = stage.random().percent(50);
+  if (!(asks_doctor ? ask_the_doctor(stage) : ask_safe_to_stop(stage))) return std::nullopt;
+  return asks_doctor ? "the doctor" : "safe-to-stop";
+}
+
 bool take_the_tools_at_their_word(Stage& stage) {
   const std::size_t faults = std::array<std::size_t, 6>{0, 1, 1, 2, 2, 3}[stage.random().below(6)];
   BadDisks bad;
@@ -251,7 +257,8 @@ bool take_the_tools_at_their_word(Stage& stage) {
     demand_writes(stage, "although " + tool + " agrees");
   for (Process* process : *stopping) {
     if (process == stage.leader()) stage.count("health: stops of the leader");
-    (stage.random().percent(50) ? kill : cut_power)(stage, *process);
+    const bool node_stays = std::ranges::count(*stopping, &process->disk_owner()) == 0;
+    (node_stays || stage.random().percent(50) ? kill : cut_power)(stage, *process);
   }
   demand_writes(stage, "after a stop to which " + tool + " has agreed");
   return true;

@@ -2,6 +2,9 @@
 // connection meets, and the trial that takes the tools at their word.
 #pragma once
 
+#include <optional>
+#include <string>
+
 #include "tests/simulation/simulate/stage.h"
 
 namespace varve::sim {
@@ -13,6 +16,8 @@ bool shut_out_clients(Stage& stage);
 // All new connections to and from a replica are refused.
 bool end_a_certificate(Stage& stage);
 
+// Asks `safe-to-stop` or the doctor. Returns its name if it says that all is well.
+std::optional<std::string> tool_that_agrees(Stage& stage);
 // When `safe-to-stop` or the doctor says that all is well, writes work, and go on after the stop.
 bool take_the_tools_at_their_word(Stage& stage);
 

@@ -6,12 +6,14 @@
 #include <utility>
 
 #include "base/result.h"
+#include "fsimage/image_names.h"
 #include "journal/backup/running_backup.h"
 #include "library/api/options.h"
 #include "library/api/replica_start.h"
 #include "library/api/validation.h"
 #include "tests/library/sim_submitters.h"
 #include "tests/simulation/simulate/stage.h"
+#include "tests/support/wiped_directory.h"
 
 namespace varve::sim {
 
@@ -48,6 +50,7 @@ Launch launch_of(Stage& stage, Host& host) {
   }
   for (const Feature& feature : features())
     if (feature.configure != nullptr && stage.has(feature.name)) feature.configure(stage, launch);
+  if (stage.trial_options) stage.trial_options(options);
   return launch;
 }
 
@@ -161,14 +164,41 @@ Host::Host(Stage& stage, const std::string& name) : Sender(stage, name) {}
 Host::~Host() noexcept {}  // NOLINT(modernize-use-equals-default): its members may throw
 
 std::string Host::images() const {
-  if (stage().site->is_file()) return stage().site->folder() + "/images";
+  if (&disk_owner() != this) return fmt::format("{}/{}", Node::kDirectory, kImagesOfService);
+  const Site& site = *stage().site;
+  if (site.is_file() && !site.has_images_apart) return site.folder() + "/images";
   return fmt::format("/{}/{}", name(), stage().image_folder);
 }
 
+void Host::live_with(Process* node) {
+  Process& owner = node == nullptr ? *this : *node;
+  if (&owner == &disk_owner()) return;
+  use_disk_of(owner);
+  followed_in_.clear();
+}
+
+void Host::lose_images() {
+  kill();
+  disk().add_directory(images());
+  disk().settle();
+  wipe_directory(disk(), images());
+  followed_in_.clear();
+}
+
+void Host::start_misled(Mislead mislead) {
+  kill();
+  mislead_ = std::move(mislead);
+  start();
+}
+
 Task<Result<void>> Host::open() {
+  started_at_ = stage().now();
   life_ = std::make_unique<Life>(launch_of(stage(), *this));
   Launch& launch = life_->launch;
   begin_life(launch.roles.forward && launch.roles.forward_patience == kForEver);
+  const Mislead mislead = std::exchange(mislead_, nullptr);
+  if (mislead) co_await mislead(seams(), launch);
+  const JournalUrl url = parse_journal_url(launch.options.journal).value();
   RoleEvents events;
   events.active = [this](Epoch epoch, std::shared_ptr<const ReignHold> hold) {
     stage().say(fmt::format("{} leads in epoch {}", name(), epoch.value));
@@ -183,11 +213,21 @@ Task<Result<void>> Host::open() {
     life_->stopped = std::move(stopped);
     let_standby_block(standby_blocks_);
   };
-  ReplicaParts parts{launch.options, launch.roles,     stage().site->url(), images(),
-                     life_->queue,   life_->published, *launch.state,       events};
+  ReplicaParts parts{launch.options, launch.roles,     url,           images(),
+                     life_->queue,   life_->published, *launch.state, events};
   parts.host.http = &http;
+  parts.host.has_node = &disk_owner() != this;
   parts.query_workers = &life_->query_workers.emplace(stage(), seams().clock);
-  CO_ASSIGN_OR_RETURN(life_->started, co_await start_standby(seams(), parts));
+  Result<StartedReplica> started = co_await start_standby(seams(), parts);
+  if (mislead && !started) {
+    stage().count("wrong addresses that are refused");
+    co_return fail(ErrorCode::kRefused, started.error().text());
+  }
+  CO_ASSIGN_OR_RETURN(life_->started, kj::mv(started));
+  if (mislead)
+    stage().judge.broken(fmt::format("{} has followed a journal, and starts on another one at {}",
+                                     name(), launch.options.journal));
+  if (stage().is_calm_since(started_at_)) followed_in_ = disk_owner().name() + images();
   if (!launch.options.backup.empty()) begin_backup();
   for (const auto& task : launch.tasks) call(task(seams()));
   co_return ok();

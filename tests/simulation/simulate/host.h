@@ -72,6 +72,16 @@ class Host final : public Sender {
   ~Host() noexcept override;
 
   std::string images() const;
+  // As a Service does, it keeps its images in the directory of that node. Null: on its own disk.
+  void live_with(Process* node);
+  // Ends the process, and empties its image directory.
+  void lose_images();
+  // It has started without a fault with this image directory, so nothing kept it from noting that.
+  bool knows_its_journal() const { return followed_in_ == disk_owner().name() + images(); }
+  // Starts again, with the wrong address that `mislead` sets. That start must fail.
+  using Mislead = std::function<Task<void>(Seams, Launch&)>;
+  void start_misled(Mislead mislead);
+  Time started_at() const { return started_at_; }
   std::optional<Epoch> reign() const;
   bool leads() const { return reign().has_value(); }
   bool holds() const;
@@ -110,6 +120,9 @@ class Host final : public Sender {
   Task<void> end();
 
   bool standby_blocks_ = false;
+  Time started_at_{0};
+  std::string followed_in_;  // the disk and the image directory
+  Mislead mislead_;
   std::unique_ptr<Life> life_;
 };
 

@@ -96,6 +96,9 @@ void due_timers_expire(Stage& stage);
 bool turn_callers_away(Stage& stage);
 bool apply_slowly(Stage& stage);
 
+// wrong_address.cc
+bool start_at_a_wrong_address(Stage& stage);
+
 // checkers.cc
 void check_each_tick(Stage& stage);
 void check_each_step(Stage& stage);

@@ -26,7 +26,7 @@ void Process::observe(std::uint64_t number, const SimOperation& operation) {
 
 void Process::start() {
   if (!is_down()) return;
-  if (machine_.is_off()) power_on();
+  power_on();
   stage_.say("start " + name());
   late_ =
       std::make_unique<LateDisk>(stage_.file_server().disk(), machine_.clock(), stage_.random());
@@ -39,12 +39,30 @@ void Process::delay_some_file_operations(Time most) {
   if (!is_down()) late_->set_delays(200us, std::max<Time>(most, 5ms));
 }
 
+std::vector<Process*> Process::on_this_host() const {
+  std::vector<Process*> all = stage_.processes();
+  std::erase_if(all, [this](const Process* other) { return other->disk_owner_ != disk_owner_; });
+  return all;
+}
+
+void Process::use_disk_of(Process& owner) {
+  kill();
+  power_on();
+  owner.power_on();
+  disk_owner_ = &owner;
+  pages_.lose_all();
+}
+
 // A simulated disk forgets its open files with its power. Their users would wait for ever.
 void Process::power_on() {
-  for (Process* other : stage_.processes())
-    if (other->mounted_.contains(name())) other->kill();
-  machine_.power_on(stage_.random());
-  if (stage_.random().percent(50)) pages_.lose_all();
+  if (!machine_.is_off() && !disk_owner_->machine_.is_off()) return;
+  lose_power();
+  for (Process* here : on_this_host()) {
+    for (Process* other : stage_.processes())
+      if (other->mounted_.contains(here->name())) other->kill();
+    here->machine_.power_on(stage_.random());
+    if (stage_.random().percent(50)) here->pages_.lose_all();
+  }
 }
 
 Task<void> Process::begin() {
@@ -81,15 +99,16 @@ void Process::kill() {
 }
 
 void Process::lose_power() {
-  machine_.power_off();
-  kill();
+  for (Process* here : on_this_host()) here->machine_.power_off();
+  for (Process* here : on_this_host()) here->kill();
 }
 
 void Process::tend() {
   if ((state_ == State::kRuns || (is_down() && !wanted)) && !machine_.is_off()) return;
   if (state_ == State::kFailed) start_at_ = stage_.now() + 200ms;
-  if (state_ == State::kFailed || machine_.is_off()) kill();
-  if (machine_.is_off() && !kept_down) power_on();
+  if (state_ == State::kFailed) kill();
+  if (machine_.is_off()) lose_power();
+  if (!kept_down) power_on();
   if (wanted && !kept_down && stage_.now() >= start_at_) start();
 }
 
@@ -104,9 +123,9 @@ Disk& Process::disk_of(const std::string& path) {
     if (other == this || other->name() != first) continue;
     mounted_.insert(first);
     if (other == &stage_.file_server()) return *late_;
-    return other->disk();
+    return other->machine_.disk();
   }
-  return disk();
+  return path.starts_with(Node::kDirectory) ? disk() : machine_.disk();
 }
 
 kj::Promise<Result<kj::Own<Directory>>> Process::open_directory(std::string path) {

@@ -3,6 +3,7 @@
 // Disks:  a path that begins with the name of a machine, as /rm1/images, is on that machine's disk.
 //         So the operator's tools reach the files of a replica. The way to the file server, /nfs,
 //         takes time, and what a dead process has sent there may still arrive.
+// Hosts:  a replica may share the disk and the power of a node. Each keeps its own clock and name.
 // Errors: a start that fails is tried again.
 #pragma once
 
@@ -15,6 +16,7 @@
 #include <set>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "base/task.h"
 #include "base/tasks.h"
@@ -36,7 +38,8 @@ class Process : private Disk {
 
   const std::string& name() const { return machine_.name(); }
   SimMachine& machine() const { return machine_; }
-  SimDisk& disk() const { return machine_.disk(); }
+  Process& disk_owner() const { return *disk_owner_; }
+  SimDisk& disk() const { return disk_owner_->machine_.disk(); }
   DiskWithPages& pages() { return pages_; }
   bool is_down() const { return state_ == State::kDown; }
   bool is_starting() const { return state_ == State::kStarting; }
@@ -49,6 +52,7 @@ class Process : private Disk {
   void start();
   void kill();
   void lose_power();
+  void power_on();
   void tend();
   // For the rest of this life, or until the next call. 0: they are as quick as usual.
   void delay_some_file_operations(Time most);
@@ -72,6 +76,8 @@ class Process : private Disk {
   virtual Task<Result<void>> open() = 0;
   // Destroys the program without a word.
   virtual void drop() = 0;
+  // Ends the process. From now on it shares the disk and the power of `owner`, which may be itself.
+  void use_disk_of(Process& owner);
   Seams seams();
   Stage& stage() const { return stage_; }
 
@@ -87,7 +93,7 @@ class Process : private Disk {
     }
   }
   Task<void> begin();
-  void power_on();
+  std::vector<Process*> on_this_host() const;
   void observe(std::uint64_t number, const SimOperation& operation);
   Disk& disk_of(const std::string& path);
   kj::Promise<Result<kj::Own<Directory>>> open_directory(std::string path) override;
@@ -99,6 +105,7 @@ class Process : private Disk {
 
   Stage& stage_;
   SimMachine& machine_;
+  Process* disk_owner_ = this;
   DiskWithPages pages_{machine_.disk()};
   State state_ = State::kDown;
   std::string problem_;

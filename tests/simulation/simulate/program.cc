@@ -46,6 +46,10 @@ SchemaInfo Program::schema() const {
 
 Reply Program::apply(TxId txid, Bytes transaction) {
   const std::string text = text_in_history(transaction);
+  if (txid <= stage_.site->brought_image && stage_.is_calm_since(host_.started_at()))
+    stage_.judge.broken(
+        fmt::format("{} replays txid {} after a restore or a move that had the image of txid {}",
+                    host_.name(), txid.value, stage_.site->brought_image.value));
   if (text.starts_with("poison")) {
     meet_poison(txid, text);
     return {};

@@ -37,7 +37,9 @@ std::span<const Kind> kinds() {
 
 // --- Node ---
 
-Node::Node(Stage& stage, const std::string& name) : Process(stage, name) {}
+Node::Node(Stage& stage, const std::string& name) : Process(stage, name) {
+  disk().add_directory(kDirectory);
+}
 
 Node::~Node() noexcept {}  // NOLINT(modernize-use-equals-default): its members may throw
 
@@ -92,7 +94,7 @@ Site::Site(Stage& stage, const Kind& kind) : first_kind_(&kind) {
   if (has(kStore) || has(kNodes)) return;
   const Process& keeper = is_file() ? stage.host(0) : static_cast<Process&>(stage.file_server());
   folder_ = fmt::format("/{}/{}", keeper.name(), name);
-  keeper.disk().add_directory(folder_);
+  keeper.machine().disk().add_directory(folder_);
 }
 
 const Kind& Site::kind() const {

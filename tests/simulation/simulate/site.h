@@ -23,6 +23,7 @@ class Node final : public Process {
   static constexpr const char* kJournal = "rm";
   static constexpr const char* kDirectory = "/journal";
   static constexpr const char* kCopy = "/journal/rm";
+  static constexpr const char* kImages = "/journal/rm/images";
 
   Node(Stage& stage, const std::string& name);
   ~Node() noexcept override;
@@ -66,6 +67,10 @@ class Site {
 
   // The node at an index shares a host with the replica at that index.
   std::vector<Node*> members;
+  // Of file://. The program keeps an image directory that is not beside the journal.
+  bool has_images_apart = false;
+  // A restore or a move had to bring this image, so no start replays the log up to it.
+  TxId brought_image;
 
  private:
   const Kind* first_kind_;

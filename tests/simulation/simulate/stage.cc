@@ -80,6 +80,9 @@ void Stage::say(const std::string& line) {
 
 void Stage::live() {
   begin();
+  // A new replica has the fewest files that name its journal.
+  for (const Event& fault : faults())
+    if (fault.happen == start_at_a_wrong_address && allows(fault)) strike(fault);
   pursue(plan.aim());
   if (allows(plan.first_trial())) try_out(&plan.first_trial());
   for (unsigned i = 0; i < options_.steps; ++i) step();
@@ -184,6 +187,7 @@ void Stage::try_out(const Event* trial) {
   say(fmt::format("--- trial: {} ---", trial->name));
   come_to_rest();
   say("--- at rest ---");
+  site->brought_image = TxId();  // a trial may destroy it
   if (let_happen("trial", *trial)) heal();
 }
 
@@ -244,7 +248,7 @@ Host* Stage::leader() const {
 }
 
 std::uint64_t Stage::segment_bytes() const {
-  return plan.is_on("tiny-segments") ? 64U << 10 : 512U << 10;
+  return plan.is_on("tiny-segments") || trial_options ? 64U << 10 : 512U << 10;
 }
 
 Time Stage::busy_time() const {
@@ -290,7 +294,36 @@ std::string Stage::new_store(std::string_view role) {
   return address;
 }
 
+void Stage::place_replicas() {
+  const std::size_t services = has("services") ? site->members.size() : 0;
+  for (std::size_t i = 0; i < hosts_.size(); ++i)
+    host(i).live_with(i < services ? site->members[i] : nullptr);
+}
+
+// Each simulated node has a new disk. So the files of a Service are copied to it, or from it.
+std::unique_ptr<Site> Stage::move_to(std::unique_ptr<Site> target) {
+  std::vector<std::pair<const SimDisk*, std::string>> folders;
+  for (const Host* one : hosts()) {
+    one->disk().add_directory(one->images());
+    folders.emplace_back(&one->disk(), one->images());
+  }
+  target->has_images_apart = target->is_file() && has("services");
+  site.swap(target);
+  place_replicas();
+  for (std::size_t i = 0; i < std::min(folders.size(), hosts().size()); ++i) {
+    const auto& [disk, folder] = folders[i];
+    if (disk == &host(i).disk()) continue;
+    host(i).lose_images();
+    for (const std::string& name : disk->list(folder))
+      if (const std::string path = fmt::format("{}/{}", folder, name);
+          disk->exists(path) && disk->size_of(path) > 0)
+        host(i).disk().write_all(host(i).images() + "/" + name, disk->read_all(path));
+  }
+  return target;
+}
+
 void Stage::start_programs() {
+  place_replicas();
   for (const auto& one : hosts_) one->wanted = false;
   for (const auto& client : clients_) client->wanted = false;
   for (Sender* sender : senders()) sender->wanted = true;

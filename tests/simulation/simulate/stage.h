@@ -84,6 +84,10 @@ class Stage {
   // Starts and stops replicas and clients, so that they fit the site.
   void start_programs();
   void stop_programs();
+  // After a move: the programs keep their image directories. Returns the old site.
+  std::unique_ptr<Site> move_to(std::unique_ptr<Site> target);
+  // Gives each replica the disk that fits the site.
+  void place_replicas();
   // After a restore: the old backups are of no use, and callers with numbers begin anew.
   void begin_new_history();
   // Gives each link its delay. A replica and the node on its host have none.
@@ -152,6 +156,8 @@ class Stage {
   bool writes = true;              // the small transactions of the ticks
   std::size_t padding = 0;         // of these
   Time full_until{-1};             // when the last full disk got its space back
+  // While a trial has options of its own, each start gets them, and tiny segments.
+  std::function<void(Options&)> trial_options;
   // Features keep their own state here, by their names.
   std::map<std::string_view, std::shared_ptr<void>> memory;
 

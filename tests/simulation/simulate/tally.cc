@@ -7,6 +7,7 @@
 
 #include "base/bytes.h"
 #include "base/result.h"
+#include "tests/support/sim/sim_random.h"
 
 namespace varve::sim {
 namespace {
@@ -14,6 +15,23 @@ namespace {
 // An image repeats the state in up to 40 records, so that it has several chunks and parts.
 constexpr std::uint64_t kTallyRecordsMax = 40;
 constexpr std::size_t kTallyRecordBytes = 256;
+
+// No compression shrinks these records.
+RecordProducer ballast(std::uint64_t bytes) {
+  constexpr std::size_t kRecordBytes = 2048;
+  static const std::vector<std::uint64_t> noise = [] {
+    std::vector<std::uint64_t> words(Tally::kBallastBytes / sizeof(std::uint64_t));
+    SimRandom random(1);
+    for (std::uint64_t& word : words) word = random.next();
+    return words;
+  }();
+  return [left = bytes](RecordBuffer& out) mutable {
+    if (left == 0) return false;
+    left -= kRecordBytes;
+    std::memcpy(out.add(kRecordBytes).data(), &noise[left / sizeof(std::uint64_t)], kRecordBytes);
+    return true;
+  };
+}
 
 }  // namespace
 
@@ -27,6 +45,8 @@ Result<void> Tally::validate(Bytes transaction) const {
 Reply Tally::apply(TxId txid, Bytes transaction) {
   history_.applied(host_, state_.mark, txid, as_text(transaction));
   state_.mark = state_.mark.after(txid, as_text(transaction));
+  const std::size_t padding = transaction.size() - as_text(transaction).find('#') - 1;
+  state_.ballast_bytes = padding == kHeavyPadding ? kBallastBytes : 0;
   return {.code = state_.mark.transactions};
 }
 
@@ -54,6 +74,7 @@ void Tally::save(std::shared_ptr<const StateView> view, ImageSink& sink) const {
         std::memcpy(record.data(), &state, sizeof(state));
         return true;
       });
+  if (state.ballast_bytes > 0) parts.push_back(ballast(state.ballast_bytes));
   sink.add_section({.id = 1, .name = "tally"}, std::move(parts));
 }
 

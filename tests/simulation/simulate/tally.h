@@ -13,6 +13,10 @@ namespace varve::sim {
 
 class Tally : public StateMachine {
  public:
+  // While the last transaction has this padding, an image has the ballast too.
+  static constexpr std::size_t kHeavyPadding = 901;
+  static constexpr std::uint64_t kBallastBytes = 192U << 10;
+
   Tally(History& history, std::string host) : history_(history), host_(std::move(host)) {}
 
   StateMark mark() const { return state_.mark; }
@@ -44,6 +48,7 @@ class Tally : public StateMachine {
     StateMark mark;
     std::uint64_t flaw = 0;
     std::uint64_t steps = 0;
+    std::uint64_t ballast_bytes = 0;
   };
   struct Frozen final : StateView {
     State state;

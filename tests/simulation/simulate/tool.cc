@@ -26,6 +26,8 @@ class Run {
  public:
   Run(Stage& stage, const std::string& name, const Command& command)
       : stage_(stage), name_(name), out_(stage.traces() ? STDOUT_FILENO : nowhere()) {
+    options_.journal = stage.site->address();
+    options_.commit = true;  // of `journal fence`
     stage.say("varve " + name);
     stage.workstation().start();
     stage.workstation().call(run(command));
@@ -56,7 +58,7 @@ class Run {
 
   Stage& stage_;
   const std::string name_;
-  const JournalOptions options_;
+  JournalOptions options_;
   StandardOutput out_;
   std::optional<Result<void>> result_;
 };

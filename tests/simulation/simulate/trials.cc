@@ -16,11 +16,11 @@
 #include "tests/simulation/simulate/faults.h"
 #include "tests/simulation/simulate/file_trials.h"
 #include "tests/simulation/simulate/health.h"
+#include "tests/simulation/simulate/image_trials.h"
 #include "tests/simulation/simulate/inspections.h"
 #include "tests/simulation/simulate/losses.h"
 #include "tests/simulation/simulate/node_trials.h"
 #include "tests/simulation/simulate/tool.h"
-#include "tests/support/wiped_directory.h"
 #include "tools/admin/commands.h"
 #include "tools/view/journal_console.h"
 
@@ -473,10 +473,7 @@ bool put_all_disks_back(Stage& stage) {
   stage.writes = true;
   for (const Host* host : stage.hosts()) await_that_it_gives_up(stage, *host);
   stage.stop_programs();
-  for (Host* host : stage.hosts()) {
-    host->disk().settle();
-    wipe_directory(host->disk(), host->images());
-  }
+  for (Host* host : stage.hosts()) host->lose_images();
   for (const Rule rule : excused) stage.judge.end_excuse(rule);
   stage.begin_new_history();
   stage.writes = true;
@@ -683,6 +680,9 @@ constexpr auto kTrials = std::to_array<Event>({
     {"viewer-reads-from-nodes", 4, kNodes, view_the_log_of_nodes},
     {"nodes-are-flooded", 2, kThreeNodes, flood_the_nodes},
     {"finished-segment-rots", 6, kThreeNodes, rot_a_finished_segment},
+    {"needed-images-lost", 10, 0, lose_needed_images},
+    {"room-for-two-images", 5, 0, leave_room_for_two_images},
+    {"short-terms", 3, 0, keep_terms_short},
     {"health-is-tried", 24, kElections, take_the_tools_at_their_word, "clients"},
 });
 
