@@ -42,6 +42,8 @@ class DirectoryBackup final : private BackupLayout {
     const Result<void> closed = co_await log_->close();
     CO_TRY(done);
     CO_TRY(closed);
+    if (newest_image_ == TxId() && kind_of(url_).traits().own_directory)
+      context_.step(kNoImageFound);
     context_.step(fmt::format("{} has the state of txid {}; {} transactions are new", path_,
                               end.value, end.value - old_));
     if (shortfall_) co_return fail(*shortfall_);

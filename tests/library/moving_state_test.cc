@@ -32,6 +32,8 @@ class MovingStateTest : public ::testing::Test {
  protected:
   void SetUp() override {
     cluster_.start_all();
+    ::unsetenv("TMPDIR");
+    rm_.machine().disk().add_directory("/tmp");
     rm_.directory = "/rm/journal";
     start();
   }

@@ -26,6 +26,10 @@ struct ImageSearch {
 // Errors: kNotFound: there is no such image; otherwise the reason why the newest one is unusable.
 Task<Result<SourceImage>> newest_good_image(Seams seams, JournalSource& source, ImageSearch search);
 
+// A journal in a directory does not know where its program keeps the images.
+inline constexpr const char* kNoImageFound =
+    "no image was found; if the program keeps images, name their folder with --images";
+
 // Adds to the error of a failed search that the backup needs an image at or above `start`.
 Error needs_image(const Error& why, TxId start);
 

@@ -87,6 +87,10 @@ Task<Result<kj::Own<JournalTarget>>> open_new_home(Seams seams, JournalSource& s
                            .folder = beside ? images_beside(from.path) : options.images,
                            .before_fence = true,
                            .is_needed = source.start().position.txid != TxId()};
+  if (beside && kind_of(from).traits().own_directory && !search.is_needed) {
+    const Result<FoundFiles> found = co_await kind_of(from).find_images(seams, from);
+    if (!found) watcher.step(kNoImageFound);
+  }
   CopiedHistory history = history_with_image(seams, source, search);
   if (traits.has_nodes) {
     CO_ASSIGN_OR_RETURN(history.start.position.epoch, co_await epoch_of_start(source));

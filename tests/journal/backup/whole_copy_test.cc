@@ -106,6 +106,32 @@ TEST_P(NewHome, gets_an_image_that_was_made_after_an_interrupted_move) {
   expect_start_from(image, place, 40);
 }
 
+TEST(FirstRound, gets_an_image_although_checkpoints_replace_those_up_to_its_end) {
+  UnpurgedSite site("file");
+  site.start();
+  auto gate = kj::newPromiseAndFulfiller<Result<void>>();
+  bool is_held = false;
+  site.vault().before = [&](const SimStoreCall& call) -> kj::Promise<Result<void>> {
+    if (call.verb != SimStoreCall::kOverwrite || call.name != "BACKUP" ||
+        std::exchange(is_held, true))
+      return Result<void>();
+    return kj::mv(gate.promise);
+  };
+  RunningBackup backup(site.seams(), {site.url(), "", parse_backup_address(kVault).value()},
+                       nullptr);
+  kj::Promise<Result<void>> round = backup.round();
+  for (int i = 0; i < 100 && !is_held; ++i) site.world.run_for(std::chrono::milliseconds(100));
+  ASSERT_TRUE(is_held);
+  for (int i = 0; i < 2; ++i) {
+    site.add(3);
+    site.checkpoint();
+  }
+  gate.fulfiller->fulfill(ok());
+  EXPECT_THAT(site.world.wait(kj::mv(round)), Works());
+  EXPECT_EQ(site.image_at(kVault), site.image_at(site.options.journal));
+  site.vault().before = nullptr;
+}
+
 TEST(FormerNodes, get_the_newest_image_when_the_journal_returns) {
   UnpurgedSite site("quorum");
   const std::string nodes = site.options.journal;
