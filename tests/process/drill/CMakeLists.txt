@@ -9,3 +9,12 @@ foreach(drill file shared three pair zk s3 hdfs "three;s3" "pair;zk" "file;hdfs"
             $<TARGET_FILE:ledger-v1> $<TARGET_FILE:with_store> ${drill})
   set_tests_properties(drill.${name} PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 900 LABELS long)
 endforeach()
+
+foreach(kind file shared zk)
+  add_test(NAME drill.move_to_${kind}_and_back
+    COMMAND ${PROJECT_SOURCE_DIR}/tests/manual/own_ports ${CMAKE_CURRENT_SOURCE_DIR}/moves.py
+            $<TARGET_FILE_DIR:varve> $<TARGET_FILE:kv> unused Moves.test_${kind})
+  set_tests_properties(drill.move_to_${kind}_and_back PROPERTIES
+    ENVIRONMENT PYTHONPATH=${CMAKE_CURRENT_SOURCE_DIR}/../service:${CMAKE_CURRENT_SOURCE_DIR}/../life
+    RESOURCE_LOCK usual_ports SKIP_REGULAR_EXPRESSION "there is no ZooKeeper" TIMEOUT 900 LABELS long)
+endforeach()

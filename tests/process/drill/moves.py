@@ -1,0 +1,99 @@
+#!/usr/bin/env -S python3 -B
+"""A Service with TLS and a purged log leaves its nodes and returns, by the steps of "Move a
+journal" in docs/operating/members.md. The program is examples/kv."""
+import re
+import tomllib
+from pathlib import Path
+
+from checks import PATIENCE_S, eventually, expect
+from cluster import setting, start_zookeeper
+from stage import ADMIN, HOSTS, Stage, file_of, main, page_of, profile_of
+
+SHORT_LOG = "[replica]\nextra_transactions_kept = 0\nsegment_transactions_max = 3\n"
+# No command orders a checkpoint on file://.
+CHECKPOINTS = "checkpoint_transactions = 8\n"
+
+
+class Moves(Stage):
+    def setUp(self):
+        super().setUp()
+        self.init()
+        for file in map(file_of, HOSTS):
+            file.write_text(file.read_text().replace("[replica]\n", SHORT_LOG + CHECKPOINTS))
+        self.journal = setting(Path(ADMIN[1]), "journal")
+        self.client = [*profile_of("anna"), "--timeout", PATIENCE_S]
+        self.route = []
+        self.keys = []
+        self.begin()
+
+    def put(self):
+        key = f"key{len(self.keys)}"
+        [reply] = self.varve("submit", *self.client, *self.route,
+                             {"put": {"key": key, "value": key}}).entries
+        self.keys.append(key)
+        return reply["txid"]
+
+    def write_until_purged(self):
+        """Then only an image of this location has the first new key."""
+        txid = self.put()
+
+        def is_purged():
+            self.put()
+            log = self.varve("log cat", *ADMIN, self.journal).entries
+            expect(min(one["txid"] for one in log if "txid" in one) > txid, log[0])
+        eventually(is_purged)
+
+    def stop_all(self):
+        for process in self.hosts.values():
+            process.terminate()
+        while self.hosts:
+            self.assertEqual(self.hosts.popitem()[1].wait(PATIENCE_S), 0)
+
+    def move(self, target, hosts=HOSTS):
+        self.write_until_purged()
+        images = []
+        if self.journal.startswith("file://"):
+            [host] = self.hosts
+            images = ["--images", file_of(host).parent.resolve() / "data/.images"]
+        self.stop_all()
+        for host in HOSTS:
+            self.hosts[host] = self.processes.start(f"node-{host}", self.bin / "journalnode",
+                                                    "--config", file_of(host))
+        for host in HOSTS:
+            eventually(page_of, host, "/healthz")
+
+        self.varve("journal format", *ADMIN, "--from", self.journal, target, *images)
+
+        self.stop_all()
+        self.journal = target
+        for file in Path("cluster").glob("**/*.toml"):
+            file.write_text(re.sub(r"(?m)^journal = .*", f'journal = "{target}"', file.read_text()))
+        self.start(*hosts)
+        self.route = []
+        if target.startswith("file://"):
+            listen = tomllib.loads(file_of(hosts[0]).read_text())["replica"]["listen"]
+            self.route = ["--replica", f"{hosts[0]}:{listen.split(':')[-1]}"]
+        else:
+            self.leader()
+        eventually(self.put)
+        for key in self.keys:
+            [reply] = self.varve("query", *self.client, *self.route, {"get": key}).entries
+            self.assertEqual(reply["code"], 1, key)
+
+    def leave_and_return(self, target, hosts=HOSTS):
+        nodes = self.journal
+        self.move(target, hosts)
+        self.move(nodes + "2")
+
+    def test_file(self):
+        standby = min(set(HOSTS) - {self.leader()})
+        self.leave_and_return(f"file://{Path.cwd()}/journal", [standby])
+
+    def test_shared(self):
+        self.leave_and_return(f"shared://{Path.cwd()}/journal?elect=yes")
+
+    def test_zk(self):
+        self.leave_and_return(start_zookeeper(self.processes) + "/main")
+
+
+main()
