@@ -148,7 +148,8 @@ Task<Result<TxId>> Checkpointer::run_next() {
 
 Task<Result<TxId>> Checkpointer::checkpoint(Purpose purpose) {
   const auto began = began_ = seams_.clock.now();
-  const bool makes_room = journal_.is_full();
+  bool makes_room = journal_.is_full();
+  if (makes_room && purpose == Purpose::kRoutine) makes_room = co_await images_.is_short_of_space();
   if (makes_room) {
     co_await note_images_elsewhere();
     co_await images_.make_room(kAllRoom);
@@ -241,7 +242,7 @@ Task<Result<void>> Checkpointer::try_to_purge(CheckpointPolicy policy) {
   const Result<void> retained = co_await images_.retain(policy.images_kept);
   if (!retained) co_return fail(retained.error().within("removing old images"));
   const bool is_short = co_await images_.is_short_of_space();
-  if (is_short) policy.extra_transactions = 0;
+  if (is_short || journal_.is_full()) policy.extra_transactions = 0;
   const std::set<TxId> kept = newest_images(policy.images_kept);
   // Until there are as many images as wanted, the log is the second copy, if the disk has room.
   if (kept.empty() || (kept.size() < policy.images_kept && !is_short)) co_return ok();

@@ -73,10 +73,12 @@ class Checkpointer {
 
   enum class Purpose : std::uint8_t {
     kRoutine,
-    kDelivered,  // it fails unless a node or the store has the image
+    // On a full journal the image may use the reserve. Then only that image is kept, and no log
+    // below it. A routine one does so only if the images are short of space too (protocol R97).
+    kAsked,
+    kDelivered,  // the same, and it fails unless a node or the store has the image
   };
-  // A checkpoint now. Joins one that runs. On a full journal the image may use the reserve. Then
-  // only that image is kept, and no log below it (protocol R97).
+  // A checkpoint now. Joins one that runs.
   kj::Promise<Result<TxId>> run(Purpose purpose = Purpose::kRoutine);
   // A new one for kDelivered, behind the one that runs. So its image has all that is applied now.
   Task<Result<TxId>> run_next();

@@ -65,7 +65,7 @@ void LeaderCheckpoints::on_applied(const FrameHeader& frame) {
 
 kj::Promise<Result<TxId>> LeaderCheckpoints::run() {
   if (closing_) return Result<TxId>(fail(ErrorCode::kClosed, "checkpoint: the engine is closing"));
-  return checkpointer_->run();
+  return checkpointer_->run(Checkpointer::Purpose::kAsked);
 }
 
 kj::Promise<Result<TxId>> LeaderCheckpoints::run_next() {

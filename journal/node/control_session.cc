@@ -7,6 +7,7 @@
 #include <variant>
 
 #include "editlog/format/log_level.h"
+#include "journal/node/upkeep/lost_segments.h"
 #include "journal/outcome.h"
 #include "journal/segment_schema.h"
 #include "journal/wire/node_connection.h"
@@ -194,7 +195,7 @@ Task<wire::Answer> ControlSession::roll_call(HostedJournal& journal, wire::Repli
     disk.write(request.of_client && !request.of_node ? kPauseForClients : DiskProbe::kPause);
   }
   wire::RollCall call = journal.roll_call();
-  call.lacks_image = journal.images().lacks_image();
+  call.lacks_image = journal.images().lacks_image() || has_lost_segment(journal.copy());
   call.verdict = verdict_of(node_.status(request.of_node ? std::string() : journal_));
   co_return wire::Answer(std::move(call));
 }

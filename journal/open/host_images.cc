@@ -109,8 +109,14 @@ Task<Result<bool>> HostImages::probe(TxId least, std::uint64_t read_bytes_max, P
 Task<Result<SavedImage>> HostImages::save(ImagePoint point, std::function<void(ImageSink&)> declare,
                                           SaveOptions options) {
   co_await list_neighbour();
-  const bool is_short = co_await is_short_of_space();
-  if (is_short) co_await make_room(next_image_bytes());
+  // An eighth more allows for the growth of the state, and of the log meanwhile.
+  const std::uint64_t wanted = next_image_bytes() + (next_image_bytes() / 8);
+  const Result<std::uint64_t> free = co_await own_->free_bytes();
+  if (free && *free < wanted) {
+    seams_.log(LogLevel::kInfo, fmt::format("{} has only {} bytes free, so older images make room",
+                                            own_->path(), *free));
+    co_await make_room(wanted);
+  }
   Result<SavedImage> saved =
       co_await own_->save(std::move(point), std::move(declare), std::move(options));
   too_few_bytes_ = 0;
@@ -124,18 +130,17 @@ Task<Result<SavedImage>> HostImages::save(ImagePoint point, std::function<void(I
   co_return saved;
 }
 
-// An eighth more allows for the growth of the state, and of the log meanwhile.
 std::uint64_t HostImages::next_image_bytes() const {
-  std::uint64_t bytes = std::min(too_few_bytes_, kAllRoom / 2);
+  ImageInfo last;
   for (const ImageDirectory* folder : {own_.get(), neighbour_.get()})
-    if (folder != nullptr && !folder->images().empty())
-      bytes = std::max(bytes, folder->images().front().bytes);
-  return bytes + (bytes / 8);
+    if (folder != nullptr && !folder->images().empty() && folder->images().front().txid > last.txid)
+      last = folder->images().front();
+  return std::max(last.bytes, std::min(too_few_bytes_, kAllRoom / 2));
 }
 
 Task<bool> HostImages::is_short_of_space() {
   const Result<std::uint64_t> free = co_await own_->free_bytes();
-  co_return free.value_or(kAllRoom) < next_image_bytes();
+  co_return free.value_or(kAllRoom) <= next_image_bytes();
 }
 
 Task<void> HostImages::make_room(std::uint64_t bytes) {

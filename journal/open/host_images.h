@@ -85,7 +85,7 @@ class HostImages {
   Task<Result<void>> retain(std::size_t keep);
   Task<Result<void>> set_aside_above(TxId txid);
 
-  // True: the next image would hardly fit beside the present ones.
+  // True: the next image would not fit beside the present ones.
   Task<bool> is_short_of_space();
   // Has older images removed until `bytes` are free, also by the holders, which may use this disk.
   Task<void> make_room(std::uint64_t bytes);
@@ -102,8 +102,8 @@ class HostImages {
   Task<Result<void>> deliver();
   // Why the newest image has not reached the holders; empty: no attempt has failed.
   std::string unsent() const { return unsent_.text(); }
-  // Looks at the newest image that a new process would get. Reads it if it has at most
-  // `read_bytes_max` and no node checks it, and then resolves with true.
+  // Looks at the newest image that a new process would get. Has it verified if it has at most
+  // `read_bytes_max`, and then resolves with true.
   // kNotFound: there is none at or above `least`. kDamaged: it is corrupt.
   Task<Result<bool>> probe(TxId least, std::uint64_t read_bytes_max, Pace pace);
 

@@ -85,11 +85,17 @@ Task<Result<std::vector<ImageHolders::Offer>>> MemberHolders::offers(bool needed
 }
 
 // The image of a silent member helps no start.
-Task<Result<bool>> MemberHolders::probe(TxId least, std::uint64_t /*read_bytes_max*/) {
+Task<Result<bool>> MemberHolders::probe(TxId least, std::uint64_t read_bytes_max) {
   const Asked asked = co_await ask_all(TxId{0}, patience_);
   if (asked.is_answered && (asked.offers.empty() || asked.offers.front().position.txid < least))
     co_return fail(no_image_for(least));
-  co_return false;
+  if (asked.offers.empty() || asked.offers.front().bytes > read_bytes_max) co_return false;
+  // A node verifies its images when a reader leaves early (R41). The next probe learns the result.
+  const TxId newest = asked.offers.front().position.txid;
+  for (const Offer& offer : asked.offers)
+    if (offer.position.txid == newest)
+      (void)co_await ImageDownload::open(seams_, offer.address, identity(), newest, patience_);
+  co_return true;
 }
 
 Task<Result<void>> MemberHolders::send(ImageDirectory& from, ImagePoint point,

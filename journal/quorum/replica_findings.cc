@@ -246,7 +246,7 @@ std::optional<std::string> ReplicaFindings::why_no_host_starts() const {
   const auto has_image = [](const FoundNode& node) { return node.answers && !node.lacks_image; };
   if (std::ranges::any_of(nodes, has_image)) return std::nullopt;
   if (std::ranges::any_of(nodes, &FoundNode::lacks_image))
-    return "a host could not start: the log is purged, and no node that answers has a good image";
+    return "a host could not start: no node that answers has a good image and the log after it";
   const wire::ReplicaInfo* writer = engine ? &*engine : nullptr;
   if (leader() != nullptr) writer = &leader()->info;
   if (lacks_image || (writer != nullptr &&

@@ -219,7 +219,7 @@ TEST_F(CheckpointerTest, a_short_disk_keeps_fewer_images_and_no_extra_log) {
   start();
   apply(1000);
   world_.run_for(seconds(3));
-  world_.disk().set_capacity(images_.newest().bytes * 7 / 2);
+  world_.disk().set_capacity(round_up(images_.newest().bytes, kPageBytes) * 7 / 2);
   for (int round = 0; round < 5; ++round) {
     apply(1000);
     world_.run_for(seconds(3));
@@ -227,6 +227,18 @@ TEST_F(CheckpointerTest, a_short_disk_keeps_fewer_images_and_no_extra_log) {
   EXPECT_EQ(checkpointer_->status().failed, 0u);
   EXPECT_EQ(images_.images().size(), 3u);
   EXPECT_THAT(journal_.purges, ElementsAre(1000, 2000, 3000, 4000));
+}
+
+TEST_F(CheckpointerTest, a_full_journal_takes_no_image_from_another_disk_unless_asked) {
+  journal_.full = true;
+  start();
+  for (int round = 0; round < 3; ++round) {
+    apply(1000);
+    world_.run_for(seconds(20));
+  }
+  EXPECT_EQ(images_.images().size(), 2u);
+  ASSERT_TRUE(world_.wait(checkpointer_->run(Checkpointer::Purpose::kAsked)));
+  EXPECT_EQ(images_.images().size(), 1u);
 }
 
 TEST(LogGrowth, counts_from_the_last_mark_that_is_not_above_the_image) {

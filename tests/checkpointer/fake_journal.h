@@ -37,7 +37,9 @@ class FakeJournal final : public Journal {
   }
   kj::Promise<Result<Outcome>> outcome(Ticket) override { KJ_UNIMPLEMENTED("not asked for"); }
   kj::Promise<Result<void>> close() override { return Result<void>(); }
+  bool is_full() override { return full; }
 
+  bool full = false;
   std::vector<std::uint64_t> purges;
 
  private:

@@ -166,6 +166,22 @@ TEST_P(FullNodes, R97_only_one_image_stays_although_the_first_purge_has_freed_a_
   for (SimDisk* disk : disks()) EXPECT_EQ(disk->list("/journal/rm/images").size(), 1U);
 }
 
+TEST_P(FullNodes, R97_a_node_that_returns_gives_up_its_outdated_log_to_catch_up) {
+  ASSERT_TRUE(checkpoint());
+  for (int i = 0; i < 1200; ++i) ASSERT_EQ(write(), "committed");
+  ASSERT_TRUE(checkpoint());
+  world().run_for(std::chrono::seconds(3));
+  fill(*disks()[2]);
+  cluster_.kill(3);
+  for (int round = 0; round < 2; ++round) {
+    for (int i = 0; i < 400; ++i) ASSERT_EQ(write(), "committed");
+    ASSERT_TRUE(checkpoint());
+  }
+  cluster_.start(3);
+  world().run_for(std::chrono::minutes(2));
+  EXPECT_EQ(cluster_.copy(3).images().newest(), cluster_.copy(1).images().newest());
+}
+
 TEST_P(FullNodes, R97_a_checkpoint_fails_when_no_node_takes_the_image) {
   for (SimDisk* disk : disks()) disk->set_capacity(1);
   const Result<std::string> said = checkpoint();

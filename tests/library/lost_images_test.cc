@@ -11,7 +11,7 @@ using namespace std::chrono_literals;
 
 class LostImages : public PurgedBooks {
  protected:
-  // Only a reader tells a node.
+  // A reader tells a node at once.
   void rot_all_images() {
     spoil_all_images([](std::vector<std::byte>& image) { image[4200] ^= std::byte{1}; });
     ASSERT_FALSE(GetParam() == "quorum" && try_start(b(), {}));
@@ -34,6 +34,11 @@ class LostImages : public PurgedBooks {
 
 TEST_P(LostImages, R114_the_leader_makes_a_new_one) {
   rot_all_images();
+  expect_a_new_image();
+}
+
+TEST_P(LostImages, R114_rot_is_noticed_without_a_reader) {
+  spoil_all_images([](std::vector<std::byte>& image) { image[4200] ^= std::byte{1}; });
   expect_a_new_image();
 }
 
@@ -70,6 +75,38 @@ TEST_P(DeletedImages, R114_are_replaced) {
 }
 
 INSTANTIATE_TEST_SUITE_P(Kinds, DeletedImages, ::testing::Values("quorum", "file"), name_of_kind);
+
+class DeletedSegment : public LostImages {
+ protected:
+  std::string finish_a_segment() {
+    for (int i = 0; i < 10; ++i) commit(a(), books::deposit(1));
+    rest();
+    return "/journal/rm/" + file_name(cluster_.copy(1).log()->segments().rbegin()[2].name);
+  }
+};
+
+TEST_P(DeletedSegment, R114_comes_back_from_another_node) {
+  const std::string path = finish_a_segment();
+  cluster_.machine(1).disk().remove_file(path);
+  world().run_for(30s);
+  EXPECT_TRUE(cluster_.machine(1).disk().exists(path));
+}
+
+TEST_P(DeletedSegment, R114_that_no_node_has_is_told_until_a_checkpoint) {
+  const std::string path = finish_a_segment();
+  for (unsigned node = 1; node <= 3; ++node) cluster_.machine(node).disk().remove_file(path);
+  EXPECT_TRUE(why_no_host_starts());
+  ASSERT_TRUE(world().wait(a().core().checkpoint_on_order()));
+  EXPECT_FALSE(why_no_host_starts());
+  a().kill();
+  cluster_.stop_all();
+  cluster_.start_all();
+  ASSERT_NO_FATAL_FAILURE(start(b(), {}));
+  lead(b());
+  expect_balances(30);
+}
+
+INSTANTIATE_TEST_SUITE_P(Kinds, DeletedSegment, ::testing::Values("quorum"), name_of_kind);
 
 class ImageBesideJournal : public PurgedBooks {};
 

@@ -123,8 +123,7 @@ void judge_write(const ClusterState& state, Diagnosis& out) {
 void judge_newest_image(const ClusterState& state, Diagnosis& out) {
   if (const std::optional<std::string> why = state.tried.found.why_no_host_starts())
     return out.problem("image", state.subject, *why,
-                       "stop no replica; the leader makes a new image, and `varve ha checkpoint` "
-                       "does so at once");
+                       "stop no replica, and run `varve ha checkpoint`");
   if (!state.tried.images_unread.empty())
     return out.unknown("image", state.subject, state.tried.images_unread);
   TxId newest;

@@ -11,6 +11,7 @@
 #include "journal/member_addresses.h"
 #include "journal/node/copy/copy_images.h"
 #include "journal/node/copy/image_place.h"
+#include "journal/node/upkeep/lost_segments.h"
 #include "journal/wire/image_client.h"
 #include "journal/wire/state_votes.h"
 
@@ -99,6 +100,12 @@ Task<Result<void>> ImageKeeper::take_newer_from(std::string address) {
                       co_await ask_for_images(seams_, address, journal(), mine, options_.patience));
   if (images.empty() || images.front().position.txid <= mine) co_return ok();
   if (is_contested(images.front(), replicas_)) co_return ok();
+  // A full copy cannot store the log that leads to the new image, so its outdated files go (R97).
+  if (const JournalCopyStatus status = copy_.status(); status.is_full || !status.refusal.empty()) {
+    co_await end_contests_below(images.front().position.txid);
+    CO_TRY(co_await copy_.images().keep_only_newest(copy_.log()->start().position.txid));
+    CO_TRY(co_await copy_.damage().purge(TxId(), mine));
+  }
   // Before it travels.
   CO_TRY(co_await check_place_of_image(copy_.log(), images.front().position));
   co_return co_await fetch(std::move(address), images.front());
@@ -165,6 +172,7 @@ Task<void> ImageKeeper::list_disk() {
   const TxId newest = copy_.images().newest();
   const Result<void> listed = co_await copy_.images().refresh();
   if ((!listed && problem_.empty()) || copy_.images().newest() < newest) wake();
+  co_await look_for_lost_segments(seams_.disk, copy_);
   is_listing_ = false;
   listed_.raise();
 }

@@ -1,0 +1,19 @@
+// A start needs the log after the newest image. A node does not open its finalized segments again,
+// so without these checks only the daily scrub would miss one (protocol R114).
+//
+// Threads: the event loop's.
+#pragma once
+
+#include "base/disk.h"
+#include "base/task.h"
+#include "journal/node/copy/journal_copy.h"
+
+namespace varve {
+
+// Each such segment that is deleted or emptied becomes corruption of the log, which CopyRepair
+// mends.
+Task<void> look_for_lost_segments(Disk& disk, JournalCopy& copy);
+
+bool has_lost_segment(JournalCopy& copy);
+
+}  // namespace varve
