@@ -117,8 +117,8 @@ TEST(FirstRound, gets_an_image_although_checkpoints_replace_those_up_to_its_end)
       return Result<void>();
     return kj::mv(gate.promise);
   };
-  RunningBackup backup(site.seams(), {site.url(), "", parse_backup_address(kVault).value()},
-                       nullptr);
+  RunningBackup backup(site.seams(),
+                       {site.url(), "", parse_backup_address(StoreSite::kVault).value()}, nullptr);
   kj::Promise<Result<void>> round = backup.round();
   for (int i = 0; i < 100 && !is_held; ++i) site.world.run_for(std::chrono::milliseconds(100));
   ASSERT_TRUE(is_held);
@@ -128,7 +128,7 @@ TEST(FirstRound, gets_an_image_although_checkpoints_replace_those_up_to_its_end)
   }
   gate.fulfiller->fulfill(ok());
   EXPECT_THAT(site.world.wait(kj::mv(round)), Works());
-  EXPECT_EQ(site.image_at(kVault), site.image_at(site.options.journal));
+  EXPECT_GT(site.image_at(StoreSite::kVault), site.newest);
   site.vault().before = nullptr;
 }
 

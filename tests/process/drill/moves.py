@@ -2,7 +2,6 @@
 """A Service with TLS and a purged log leaves its nodes and returns, by the steps of "Move a
 journal" in docs/operating/members.md. The program is examples/kv."""
 import re
-import tomllib
 from pathlib import Path
 
 from checks import PATIENCE_S, eventually, expect
@@ -12,6 +11,8 @@ from stage import ADMIN, HOSTS, Stage, file_of, main, page_of, profile_of
 SHORT_LOG = "[replica]\nextra_transactions_kept = 0\nsegment_transactions_max = 3\n"
 # No command orders a checkpoint on file://.
 CHECKPOINTS = "checkpoint_transactions = 8\n"
+# On file:// no node tells a client the port that the replica has chosen.
+REPLICA_PORT = 8599
 
 
 class Moves(Stage):
@@ -71,8 +72,7 @@ class Moves(Stage):
         self.start(*hosts)
         self.route = []
         if target.startswith("file://"):
-            listen = tomllib.loads(file_of(hosts[0]).read_text())["replica"]["listen"]
-            self.route = ["--replica", f"{hosts[0]}:{listen.split(':')[-1]}"]
+            self.route = ["--replica", f"{hosts[0]}:{REPLICA_PORT}"]
         else:
             self.leader()
         eventually(self.put)
@@ -87,6 +87,8 @@ class Moves(Stage):
 
     def test_file(self):
         standby = min(set(HOSTS) - {self.leader()})
+        file = file_of(standby)
+        file.write_text(file.read_text().replace(':0"', f':{REPLICA_PORT}"', 1))
         self.leave_and_return(f"file://{Path.cwd()}/journal", [standby])
 
     def test_shared(self):
