@@ -164,12 +164,13 @@ Task<Result<RecoveredState>> load_newest_image(Seams seams, HostImages& images, 
   if (images.newest().txid > journal.status().last) (void)co_await journal.refresh();
   CO_TRY(co_await images.refresh());
   const TxId start = journal.start().txid;
-  const bool begins_here = std::ranges::any_of(images.images(), [&](const ImageInfo& image) {
+  bool begins_here = std::ranges::any_of(images.images(), [&](const ImageInfo& image) {
     return !image.is_bad() && image.txid >= start && image.txid <= newest;
   });
   if (!begins_here) {
     const Result<bool> brought = co_await fetch_image(seams, images, journal, newest);
     if (!brought && start.value > 0) co_return fail(brought.error());
+    begins_here = brought.value_or(false);  // this copy too may be lost before its load
   } else {
     co_await fetch_image_of_move(seams, images, journal, newest);
   }

@@ -180,6 +180,20 @@ TEST_F(MemberImagesTest, an_image_of_another_configuration_gives_way_to_a_newer_
   EXPECT_EQ(images_of(2), images_of(1));
 }
 
+TEST_F(MemberImagesTest, an_image_that_is_lost_between_its_fetch_and_its_load_is_fetched_again) {
+  start(rm_);
+  live_for_long(rm_);
+  SimDisk& disk = cluster_.world().machine("rm2").disk();
+  const std::string path = "/rm/images/" + images_of(1).back();
+  bool is_lost = false;
+  disk.observe([&](std::uint64_t, const SimOperation&) {
+    if (disk.exists(path) && !std::exchange(is_lost, true)) disk.truncate_to(path, 0);
+  });
+  EXPECT_EQ(outcome_of_loading([] {}), "loaded");
+  EXPECT_TRUE(is_lost);
+  disk.observe({});
+}
+
 TEST_F(MemberImagesTest, rotten_images_are_replaced_by_those_of_the_nodes) {
   start(rm_);
   live_for_long(rm_);
