@@ -42,8 +42,8 @@ Task<Result<void>> BackupRound::secure_start() {
 }
 
 Task<Result<void>> BackupRound::add_new_image() {
-  CO_TRY(co_await copy_image(layout_.newest_image().next(), false));
-  if (layout_.newest_image() != TxId()) co_return ok();
+  Result<void> copied = co_await copy_image(layout_.newest_image().next(), false);
+  if (copied || copied.error().cause() != ErrorCause::kPurged) co_return copied;
   // Checkpoints may have replaced each image up to the end of this round, which then begins anew.
   UnheardWork unheard;
   auto now = co_await kind_of(images_.url).describe(seams_, images_.url, unheard);
@@ -53,7 +53,7 @@ Task<Result<void>> BackupRound::add_new_image() {
   const Result<SourceImage> image = co_await newest_good_image(seams_, **now, later);
   if (!image) co_return ok();
   co_return fail(ErrorCode::kNotFound,
-                 fmt::format("the backup has no image, and that of txid {} is newer than its log: "
+                 fmt::format("the image of txid {} has replaced those that fit the backup: "
                              "repeat the backup",
                              image->position().txid.value));
 }
@@ -65,7 +65,9 @@ Task<Result<void>> BackupRound::copy_image(TxId least, bool is_needed) {
   search.is_needed = is_needed;
   const Result<SourceImage> image = co_await newest_good_image(seams_, source_, search);
   if (image) co_return co_await layout_.add_image(*image);
-  if (is_needed || image.error().code() != ErrorCode::kNotFound) co_return fail(image.error());
+  if (is_needed || image.error().code() != ErrorCode::kNotFound ||
+      image.error().cause() == ErrorCause::kPurged)
+    co_return fail(image.error());
   co_return ok();
 }
 

@@ -67,9 +67,9 @@ class RunningBackup {
   const std::function<void(const BackupState&)> changed_;
   BackupState state_;
   bool ending_ = false;
-  bool lasts_ = false;             // keep() is running
-  JournalUrl journal_;             // includes the members that were seen last
-  kj::Own<JournalSource> source_;  // null: the next attempt opens the journal
+  bool lasts_ = false;              // keep() is running
+  JournalUrl journal_;              // includes the members that were seen last
+  kj::Own<JournalSource> source_;   // null: the next attempt opens the journal
   std::optional<Error> shortfall_;  // of source_
   StoredBackup backup_;
 };

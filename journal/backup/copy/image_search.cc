@@ -122,7 +122,13 @@ Task<Result<SourceImage>> newest_good_image(Seams seams, JournalSource& source,
   };
   add(in_folder);
   add(in_journal);
-  if (offers.empty()) co_return fail(problem);
+  bool is_overtaken = in_journal && !in_journal->names.empty() &&
+                      parse_image_name(in_journal->names.front()) > most;
+  const auto none = [&]() -> Error {
+    if (!is_overtaken || search.is_needed || problem.code() != ErrorCode::kNotFound) return problem;
+    return {ErrorCode::kNotFound, problem.text(), ErrorCause::kPurged};
+  };
+  if (offers.empty()) co_return fail(none());
   std::ranges::stable_sort(offers, std::ranges::greater(), &OfferedImage::txid);
 
   // Ask before the download, which may last until the next checkpoint replaces the votes.
@@ -150,8 +156,9 @@ Task<Result<SourceImage>> newest_good_image(Seams seams, JournalSource& source,
       seams.log(LogLevel::kWarning, problem.within("an image is passed over").text());
     if (image) co_return kj::mv(image);
     note(image.error());
+    is_overtaken = true;
   }
-  co_return fail(problem);
+  co_return fail(none());
 }
 
 Error needs_image(const Error& why, TxId start) {
