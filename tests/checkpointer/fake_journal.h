@@ -35,6 +35,7 @@ class FakeJournal final : public Journal {
     purges.push_back(upto.value);
     return Result<void>();
   }
+  // NOLINTNEXTLINE(bugprone-suspicious-semicolon): the macro is a loop
   kj::Promise<Result<Outcome>> outcome(Ticket) override { KJ_UNIMPLEMENTED("not asked for"); }
   kj::Promise<Result<void>> close() override { return Result<void>(); }
   bool is_full() override { return full; }
