@@ -148,6 +148,7 @@ Task<Result<TxId>> Checkpointer::run_next() {
 
 Task<Result<TxId>> Checkpointer::checkpoint(Purpose purpose) {
   const auto began = began_ = seams_.clock.now();
+  just_made_ = TxId();
   bool makes_room = journal_.is_full();
   if (makes_room && purpose == Purpose::kRoutine) makes_room = co_await images_.is_short_of_space();
   if (makes_room) {
@@ -161,7 +162,7 @@ Task<Result<TxId>> Checkpointer::checkpoint(Purpose purpose) {
   // The extra log may occupy the space of the image.
   if (!result && result.error().code() == ErrorCode::kNoSpace) co_await purge(policy_);
   if (!result || (!makes_room && purpose != Purpose::kDelivered)) co_return result;
-  const Result<void> delivered = co_await images_.deliver();
+  const Result<void> delivered = co_await images_.deliver(*result);
   if (makes_room)
     co_await keep_only(*result);
   else if (delivered)
@@ -225,7 +226,7 @@ Task<Result<TxId>> Checkpointer::save_and_purge() {
   const TxId txid = saved.txid;
   status_.last_bytes = saved.bytes;
   image_bytes_ = std::max(saved.bytes, saved.raw_bytes);  // the work does not shrink with the file
-  status_.last_txid = txid;
+  status_.last_txid = just_made_ = txid;
   co_await purge(policy_);
   co_return txid;
 }
@@ -248,6 +249,12 @@ Task<Result<void>> Checkpointer::try_to_purge(CheckpointPolicy policy) {
   if (kept.empty() || (kept.size() < policy.images_kept && !is_short)) co_return ok();
   const TxId limit = purge_limit(policy, *kept.begin(), journal_.segments());
   if (limit.value == 0) co_return ok();
+  // The log gives way to a single image only if that image was read in this checkpoint (R97).
+  const TxId start = journal_.start().txid;
+  if (kept.size() == 1 && *kept.begin() != just_made_ && limit > start) {
+    const Result<bool> read = co_await images_.probe(std::max(start, TxId{1}), UINT64_MAX, nullptr);
+    if (!read) co_return fail(read.error().within("the log below the only image is kept"));
+  }
   auto purged = co_await journal_.purge(limit);
   if (!purged) co_return fail(purged.error().within("purging the log behind the images"));
   co_return ok();

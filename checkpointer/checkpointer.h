@@ -120,6 +120,7 @@ class Checkpointer {
   const std::function<kj::Promise<Result<SavedImage>>()> elsewhere_;
 
   std::set<TxId> images_elsewhere_;  // the newest ones
+  TxId just_made_;                   // by the running checkpoint, which has read it back
   CheckpointerStatus status_;
   SinceCheckpoint frozen_at_;      // status_.since when the running one froze the state
   std::uint64_t image_bytes_ = 0;  // that the log shall outgrow

@@ -195,13 +195,18 @@ Task<void> HostImages::keep_delivering() {
   }
 }
 
-Task<Result<void>> HostImages::deliver() {
-  if (holders_.get() == nullptr) co_return ok();
+Task<Result<void>> HostImages::deliver(TxId least) {
   const Turns::Turn turn = co_await sending_.take();
   CO_TRY(co_await refresh());
   if (has_spare()) (void)co_await hand_over();  // an image that the node does not take stays here
   const ImageInfo image = newest();
-  if (image.txid == TxId()) co_return ok();
+  if (image.txid < least) {
+    CO_ASSIGN_OR_RETURN(const std::vector<ImageInfo> held, co_await held_elsewhere());
+    if (!held.empty() && held.front().txid >= least) co_return ok();
+    co_return fail(ErrorCode::kNotFound,
+                   fmt::format("the image of txid {} is gone, or corrupt", least.value));
+  }
+  if (image.txid == TxId() || holders_.get() == nullptr) co_return ok();
   CO_ASSIGN_OR_RETURN(const ImagePoint point, co_await peek(image.txid));
   co_return co_await holders_->send(folder_of(image.txid), point, image.bytes);
 }

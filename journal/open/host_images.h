@@ -98,8 +98,9 @@ class HostImages {
   Task<Result<std::vector<ImageInfo>>> held_elsewhere();
   // The txid of the newest image, on this host or at the holders.
   Task<Result<TxId>> find_newest();
-  // Resolves when a holder has the newest image, or a newer one.
-  Task<Result<void>> deliver();
+  // Resolves when a holder has the newest image, or a newer one. kNotFound: neither this host nor a
+  // holder has an image at or above `least`.
+  Task<Result<void>> deliver(TxId least = {});
   // Why the newest image has not reached the holders; empty: no attempt has failed.
   std::string unsent() const { return unsent_.text(); }
   // Looks at the newest image that a new process would get. Has it verified if it has at most

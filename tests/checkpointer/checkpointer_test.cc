@@ -6,6 +6,7 @@
 #include "checkpointer/checkpoint_pace.h"
 #include "checkpointer/log_growth.h"
 #include "fsimage/give_way.h"
+#include "fsimage/image_names.h"
 #include "tests/checkpointer/fake_journal.h"
 #include "tests/support/sim/sim_world.h"
 
@@ -227,6 +228,50 @@ TEST_F(CheckpointerTest, a_short_disk_keeps_fewer_images_and_no_extra_log) {
   EXPECT_EQ(checkpointer_->status().failed, 0u);
   EXPECT_EQ(images_.images().size(), 3u);
   EXPECT_THAT(journal_.purges, ElementsAre(1000, 2000, 3000, 4000));
+}
+
+// The disk has one image, and no room for a second one.
+class OnlyImage : public CheckpointerTest {
+ protected:
+  OnlyImage() {
+    start();
+    apply(1000);
+    world_.run_for(seconds(3));
+    world_.disk().set_capacity(round_up(images_.newest().bytes, kPageBytes) * 3 / 2);
+  }
+  void rot() { world_.disk().flip_bits("/images/" + image_name(TxId{1000}), 4200); }
+  void fail_a_checkpoint() {
+    applied_ = TxId{2000};
+    EXPECT_FALSE(world_.wait(checkpointer_->run()));
+  }
+};
+
+TEST_F(OnlyImage, R97_takes_the_place_of_the_log) {
+  fail_a_checkpoint();
+  EXPECT_THAT(journal_.purges, ElementsAre(1000));
+}
+
+TEST_F(OnlyImage, R97_that_has_rotted_leaves_the_log) {
+  rot();
+  fail_a_checkpoint();
+  EXPECT_THAT(journal_.purges, ElementsAre());
+}
+
+TEST_F(OnlyImage, R97_that_has_rotted_leaves_a_full_log_too) {
+  rot();
+  journal_.full = true;
+  fail_a_checkpoint();
+  EXPECT_THAT(journal_.purges, ElementsAre());
+}
+
+TEST_F(CheckpointerTest, an_image_that_is_lost_at_once_is_not_delivered) {
+  policy_.images_kept = 1;
+  start();
+  applied_ = TxId{1000};
+  journal_.on_purge = [this] { world_.disk().write_all("/images/" + image_name(applied_), {}); };
+  const Result<TxId> made = world_.wait(checkpointer_->run_next());
+  ASSERT_FALSE(made);
+  EXPECT_THAT(made.error().text(), ::testing::HasSubstr("txid 1000"));
 }
 
 TEST_F(CheckpointerTest, a_full_journal_takes_no_image_from_another_disk_unless_asked) {

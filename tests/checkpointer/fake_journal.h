@@ -3,6 +3,7 @@
 
 #include <kj/debug.h>
 
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -33,6 +34,7 @@ class FakeJournal final : public Journal {
   }
   kj::Promise<Result<void>> purge(TxId upto) override {
     purges.push_back(upto.value);
+    if (on_purge) on_purge();
     return Result<void>();
   }
   // NOLINTNEXTLINE(bugprone-suspicious-semicolon): the macro is a loop
@@ -42,6 +44,7 @@ class FakeJournal final : public Journal {
 
   bool full = false;
   std::vector<std::uint64_t> purges;
+  std::function<void()> on_purge;
 
  private:
   std::string configuration_;
