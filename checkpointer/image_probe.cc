@@ -2,6 +2,8 @@
 
 #include <cstdint>
 
+#include "base/result.h"
+
 namespace varve {
 namespace {
 
@@ -29,16 +31,22 @@ Task<void> ImageProbe::run() {
     co_await seams_.clock.after(interval);
     unread_for_ += interval;
     if (journal_.start().txid == TxId() || checkpointer_.status().running) continue;
-    co_await probe();
-    if (!loss_.empty() && !checkpointer_.is_backing_off()) co_await replace();
+    const auto seconds = static_cast<std::uint64_t>(unread_for_.count());
+    co_await probe(unread_for_ >= kUnreadMax ? UINT64_MAX : kProbedBytesPerSecond * seconds);
+    if (!loss_.empty() && !checkpointer_.is_backing_off()) (void)co_await replace();
   }
 }
 
-Task<void> ImageProbe::probe() {
-  const std::uint64_t read_bytes_max =
-      unread_for_ >= kUnreadMax
-          ? UINT64_MAX
-          : kProbedBytesPerSecond * static_cast<std::uint64_t>(unread_for_.count());
+Task<Result<void>> ImageProbe::before_stop() {
+  if (images_.has_holders() || journal_.start().txid == TxId()) co_return ok();
+  tasks_.clear();
+  if (loss_.empty()) co_await probe(0);
+  if (loss_.empty()) co_return ok();
+  const Result<void> replaced = co_await replace();
+  co_return replaced ? ok() : fail(replaced.error().within(loss_));
+}
+
+Task<void> ImageProbe::probe(std::uint64_t read_bytes_max) {
   const std::uint64_t checkpoints = checkpointer_.status().succeeded;
   const Pace pace = checkpointer_.pace();
   const Result<bool> was_read = co_await images_.probe(journal_.start().txid, read_bytes_max, pace);
@@ -56,9 +64,10 @@ Task<void> ImageProbe::probe() {
   loss_ = was_read.error().text();
 }
 
-Task<void> ImageProbe::replace() {
-  const Result<TxId> made = co_await checkpointer_.run_next();
-  if (made) loss_.clear();
+Task<Result<void>> ImageProbe::replace() {
+  CO_TRY(co_await checkpointer_.run_next());
+  loss_.clear();
+  co_return ok();
 }
 
 }  // namespace varve

@@ -25,11 +25,14 @@ class ImageProbe {
 
   // Empty: no loss is known.
   const std::string& loss() const { return loss_; }
+  // Looks a last time if no other host has the state, and replaces a lost image. An error means
+  // that the next start would fail.
+  Task<Result<void>> before_stop();
 
  private:
   Task<void> run();
-  Task<void> probe();
-  Task<void> replace();
+  Task<void> probe(std::uint64_t read_bytes_max);
+  Task<Result<void>> replace();
 
   Seams seams_;
   HostImages& images_;

@@ -9,6 +9,7 @@
 #include "base/patience.h"
 #include "base/result.h"
 #include "editlog/format/log_level.h"
+#include "journal/lost_journal.h"
 #include "journal/wire/reported_commits.h"
 #include "library/state/state_recovery.h"
 #include "library/state/unlogged_state.h"
@@ -257,7 +258,13 @@ kj::Promise<Result<LogPosition>> Leader::newest_end() {
                                       "the reign is over");
 }
 
+Task<void> Leader::prepare_stop() {
+  const Result<void> startable = co_await checkpoints_.before_stop();
+  if (!startable) end(journal_lost(startable.error().text()));
+}
+
 Task<Result<void>> Leader::close() {
+  co_await prepare_stop();
   co_await tell_all();
   co_await checkpoints_.stop();
   Result<void> sealed = co_await seal();

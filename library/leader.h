@@ -74,6 +74,9 @@ class Leader final : public EngineCore,
   kj::Promise<Result<void>> advance_timers(std::chrono::nanoseconds by) override;
   std::optional<Error> problem_of_timers() const;
   std::vector<BackgroundWork> background() const { return checkpoints_.background(); }
+  // Call it before the process stops. If the only image is lost, it makes a new one, or else saves
+  // the state as for a lost journal (R114). close() does that by itself.
+  Task<void> prepare_stop();
   Task<Result<void>> close() override;
   // As close(), but an image that is being written is given up: nobody waits for it.
   Task<Result<void>> leave();

@@ -95,8 +95,15 @@ Task<Result<std::string>> LeaderCheckpoints::run_and_describe() {
 Task<Result<TxId>> LeaderCheckpoints::see_to_image_of_version() {
   const Result<TxId> newest = co_await images_.find_newest();
   if (newest.value_or(TxId()) < state_.upgraded_at()) co_return co_await run_next();
-  CO_TRY(co_await images_.deliver());
+  CO_TRY(co_await images_.deliver(state_.upgraded_at()));
   co_return TxId{0};
+}
+
+// The probe moves here, because a failure of apply() may call stop() meanwhile.
+Task<Result<void>> LeaderCheckpoints::before_stop() {
+  kj::Own<ImageProbe> probe = kj::mv(probe_);
+  if (probe.get() == nullptr) co_return ok();
+  co_return co_await probe->before_stop();
 }
 
 kj::Promise<void> LeaderCheckpoints::stop() {

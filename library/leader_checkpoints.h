@@ -49,6 +49,8 @@ class LeaderCheckpoints {
   // See ProgramUpgrade::Log.
   Task<Result<TxId>> see_to_image_of_version();
 
+  // See ImageProbe::before_stop().
+  Task<Result<void>> before_stop();
   void refuse_more() { closing_ = true; }
   // Begins no more checkpoints, and resolves when the current one has ended.
   kj::Promise<void> stop();

@@ -439,6 +439,7 @@ Task<Result<void>> ReplicaCore::close() {
   reign_ = nullptr;
   Result<void> closed = ok();
   if (leader_.get() != nullptr) {
+    co_await leader_->prepare_stop();
     auto ended = co_await end_reign(why);
     if (!ended && !is_caused_by_others(ended.error().code())) closed = kj::mv(ended);
   }

@@ -76,6 +76,31 @@ TEST_P(DeletedImages, R114_are_replaced) {
 
 INSTANTIATE_TEST_SUITE_P(Kinds, DeletedImages, ::testing::Values("quorum", "file"), name_of_kind);
 
+class DeletedOnlyCopy : public LostImages {
+ protected:
+  void delete_images() {
+    for (const std::string& name : world().disk().list("/rm/rm1"))
+      if (parse_image_name(name)) world().disk().remove_file("/rm/rm1/" + name);
+  }
+};
+
+TEST_P(DeletedOnlyCopy, R114_is_replaced_before_a_stop) {
+  delete_images();
+  EXPECT_EQ(text_of_error(world().wait(a().core().close())), "");
+  ASSERT_NO_FATAL_FAILURE(start(a(), {}));
+  lead(a());
+  expect_balances(20);
+}
+
+TEST_P(DeletedOnlyCopy, R114_that_cannot_be_replaced_leaves_a_saved_state) {
+  delete_images();
+  world().disk().inject({.op = SimOp::kRename, .path_part = "/rm/rm1/fsimage", .times = 9});
+  EXPECT_FALSE(world().wait(a().core().close()));
+  EXPECT_EQ(world().disk().list("/rm/rm1/unlogged").size(), 1U);
+}
+
+INSTANTIATE_TEST_SUITE_P(Kinds, DeletedOnlyCopy, ::testing::Values("file"), name_of_kind);
+
 class DeletedSegment : public LostImages {
  protected:
   std::string finish_a_segment() {
