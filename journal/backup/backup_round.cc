@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include "base/result.h"
-#include "journal/kinds/journal_kind.h"
 
 namespace varve {
 
@@ -42,20 +41,7 @@ Task<Result<void>> BackupRound::secure_start() {
 }
 
 Task<Result<void>> BackupRound::add_new_image() {
-  Result<void> copied = co_await copy_image(layout_.newest_image().next(), false);
-  if (copied || copied.error().cause() != ErrorCause::kPurged) co_return copied;
-  // Checkpoints may have replaced each image up to the end of this round, which then begins anew.
-  UnheardWork unheard;
-  auto now = co_await kind_of(images_.url).describe(seams_, images_.url, unheard);
-  if (!now || (*now)->end().txid <= source_.end().txid) co_return ok();
-  ImageSearch later = images_;
-  later.least = source_.end().txid.next();
-  const Result<SourceImage> image = co_await newest_good_image(seams_, **now, later);
-  if (!image) co_return ok();
-  co_return fail(ErrorCode::kNotFound,
-                 fmt::format("the image of txid {} has replaced those that fit the backup: "
-                             "repeat the backup",
-                             image->position().txid.value));
+  return copy_image(layout_.newest_image().next(), false);
 }
 
 // A backup takes only an image whose bytes are good, and whose frame is in the journal's log (B3).

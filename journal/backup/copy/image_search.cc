@@ -88,12 +88,14 @@ Task<Result<SourceImage>> open_if_good(Seams seams, Directory& directory, TxId t
   co_return kj::mv(image);
 }
 
-}  // namespace
+TxId highest_fitting(const JournalSource& source, const ImageSearch& search) {
+  return search.before_fence ? source.highest_txid() : source.end().txid;
+}
 
-Task<Result<SourceImage>> newest_good_image(Seams seams, JournalSource& source,
-                                            ImageSearch search) {
+// The cause kPurged says that checkpoints may have replaced the images.
+Task<Result<SourceImage>> search_once(Seams seams, JournalSource& source, ImageSearch search) {
   const TxId least = std::max(search.least, source.start().position.txid);
-  const TxId most = search.before_fence ? source.highest_txid() : source.end().txid;
+  const TxId most = highest_fitting(source, search);
   Error problem(ErrorCode::kNotFound,
                 fmt::format("there is none{}{}: name the folder with the journal's images",
                             search.folder.empty() ? "" : " in ", search.folder));
@@ -159,6 +161,28 @@ Task<Result<SourceImage>> newest_good_image(Seams seams, JournalSource& source,
     is_overtaken = true;
   }
   co_return fail(none());
+}
+
+}  // namespace
+
+// A second look at the journal tells replaced images from none (B16).
+Task<Result<SourceImage>> newest_good_image(Seams seams, JournalSource& source,
+                                            ImageSearch search) {
+  Result<SourceImage> image = co_await search_once(seams, source, search);
+  if (image || search.is_needed || image.error().cause() != ErrorCause::kPurged)
+    co_return kj::mv(image);
+  const Error none(ErrorCode::kNotFound, image.error().text());
+  search.least = highest_fitting(source, search).next();
+  UnheardWork unheard;
+  CO_ASSIGN_OR_RETURN(kj::Own<JournalSource> now,
+                      co_await kind_of(search.url).describe(seams, search.url, unheard));
+  if (highest_fitting(*now, search) < search.least) co_return fail(none);
+  const Result<SourceImage> later = co_await search_once(seams, *now, search);
+  if (!later && later.error().code() != ErrorCode::kNotFound) co_return fail(later.error());
+  if (!later && later.error().cause() != ErrorCause::kPurged) co_return fail(none);
+  co_return fail(Error(ErrorCode::kNotFound,
+                       "checkpoints have replaced the images that fit the copied log: try again",
+                       ErrorCause::kPurged));
 }
 
 Error needs_image(const Error& why, TxId start) {

@@ -24,7 +24,8 @@ struct ImageSearch {
 // Returns the newest image that passes verification, whose frame is in the log of `source`, and
 // whose state the running replicas do not contest. It waits briefly for their votes (B12).
 // Errors: kNotFound: there is no such image; otherwise the reason why the newest one is unusable.
-// Without `is_needed`, the cause kPurged says that checkpoints may have replaced the images.
+// Without `is_needed`, the cause kPurged says that checkpoints have replaced the images that fit
+// `source`. The caller must then describe the journal again.
 Task<Result<SourceImage>> newest_good_image(Seams seams, JournalSource& source, ImageSearch search);
 
 // A journal in a directory does not know where its program keeps the images.

@@ -37,7 +37,8 @@ Task<Result<std::optional<SourceImage>>> image_to_bring(const CopiedHistory& his
   Result<SourceImage> image = co_await history.image();
   if (image) co_return std::optional<SourceImage>(kj::mv(*image));
   const TxId start = history.start.position.txid;
-  if (start == TxId() && image.error().code() == ErrorCode::kNotFound)
+  if (start == TxId() && image.error().code() == ErrorCode::kNotFound &&
+      image.error().cause() != ErrorCause::kPurged)
     co_return std::optional<SourceImage>();
   if (start == TxId()) co_return fail(image.error().within("reading the newest image"));
   co_return fail(image.error().within(fmt::format(

@@ -132,6 +132,58 @@ TEST(FirstRound, gets_an_image_although_checkpoints_replace_those_up_to_its_end)
   site.vault().before = nullptr;
 }
 
+// Two checkpoints replace the images between the look at the log and the search for an image.
+struct ReplacedImages : ::testing::Test, UnpurgedSite {
+  ReplacedImages() : UnpurgedSite("store") { start(); }
+  ~ReplacedImages() noexcept override { source().before = nullptr; }
+
+  SimStore& source() { return stores.at("store://store/rm"); }
+  // Holds the chosen calls of `store`, and makes the checkpoints meanwhile.
+  void replace_at(SimStore& store, const std::function<bool(const SimStoreCall&)>& is_chosen) {
+    auto gate = kj::newPromiseAndFulfiller<void>();
+    kj::ForkedPromise<void> opened = gate.promise.fork();
+    bool is_held = false;
+    store.before = [&](const SimStoreCall& call) -> kj::Promise<Result<void>> {
+      if (!is_chosen(call)) return Result<void>();
+      is_held = true;
+      return opened.addBranch().then([] { return ok(); });
+    };
+    for (int i = 0; i < 100 && !is_held; ++i) world.run_for(std::chrono::milliseconds(100));
+    ASSERT_TRUE(is_held);
+    for (int i = 0; i < 2; ++i) {
+      add(3);
+      checkpoint();
+    }
+    stop();
+    store.before = nullptr;
+    gate.fulfiller->fulfill();
+  }
+};
+
+TEST_F(ReplacedImages, fail_a_round_that_cannot_read_the_new_ones) {
+  RunningBackup backup(seams(), {url(), "", parse_backup_address(kVault).value()}, nullptr);
+  kj::Promise<Result<void>> round = backup.round();
+  replace_at(vault(), [](const SimStoreCall& call) {
+    return call.verb == SimStoreCall::kOverwrite && call.name == "BACKUP";
+  });
+  source().before = [](const SimStoreCall& call) -> Result<void> {
+    return call.name.starts_with("parts/images.") ? fail(ErrorCode::kPermission, "locked") : ok();
+  };
+  EXPECT_THAT(world.wait(kj::mv(round)), EndsWith("locked"));
+}
+
+TEST_F(ReplacedImages, do_not_let_a_whole_log_move_without_an_image) {
+  const std::string place = address_of("archived");
+  const TransferOptions transfer{.log = log_options(options)};
+  UnheardWork watcher;
+  kj::Promise<Result<Transferred>> moved =
+      move_journal(seams(), url(), parse_journal_url(place).value(), transfer, watcher);
+  replace_at(stores.at("store://archived/rm"), [](const SimStoreCall&) { return true; });
+  const TxId image = image_at(options.journal);
+  ASSERT_THAT(world.wait(kj::mv(moved)), Works());
+  EXPECT_EQ(image_at(place), image);
+}
+
 TEST(FormerNodes, get_the_newest_image_when_the_journal_returns) {
   UnpurgedSite site("quorum");
   const std::string nodes = site.options.journal;
