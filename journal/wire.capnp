@@ -130,7 +130,7 @@ struct RollCall @0xc6746153971de55b {
   gone @2 :List(Replica);       # those that were connected within the last day, each with the time when it left
   tryNumber @3 :UInt64;         # a change asks the replica for a new try as a writer; 0: the node never asks
   verdict @4 :Text;             # why the node cannot store; empty: it can; absent: it does not tell
-  lacksImage @5 :Bool;          # its log is purged, and it has no good image that reaches there
+  lacksImage @5 :Bool;          # no good image reaches the start of its purged log, or a segment after the image is lost
 }
 
 # The first message on each connection.

@@ -221,7 +221,8 @@ struct RollCall {
   // Why the node cannot store (protocol R99); empty: it can. nullopt: the node is older than 0.4.0,
   // or the roll call is for a replica.
   std::optional<std::string> verdict{};
-  bool lacks_image = false;  // its log is purged, and it has no good image that reaches there
+  // No good image reaches the start of its purged log, or a segment after the image is lost.
+  bool lacks_image = false;
 };
 
 struct OpenControl {};

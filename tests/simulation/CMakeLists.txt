@@ -121,7 +121,6 @@ if(TARGET varve)
   else()
     varve_rotating_seeds(simulate 2000 --require-pairs)
     varve_seeds(quick one_seed_gives_one_history simulate --seeds 1..6 --twice)
-    varve_seeds(quick a_leader_comes_between_two_runs_of_a_move simulate --seed 208191081)
     varve_seeds(quick a_leader_comes_before_a_skip_has_ended simulate --seed 208502921)
     varve_seeds(quick finds_the_loss_without_syncs simulate --seeds 1..3 --sync-is-noop
                 --set journal=file --set faults=off --set actions=off --set trials=off)

@@ -3,17 +3,9 @@
 #include "base/result.h"
 #include "fsimage/image_reader.h"
 #include "journal/kinds/journal_kind.h"
+#include "tools/view/image_view.h"
 
 namespace varve {
-namespace {
-
-Task<Result<ImagePoint>> read_image_point(Directory& folder, std::string name) {
-  CO_ASSIGN_OR_RETURN(kj::Own<File> file, co_await folder.open(std::move(name), {}));
-  CO_ASSIGN_OR_RETURN(kj::Own<ImageReader> image, co_await ImageReader::open(kj::mv(file)));
-  co_return image->point();
-}
-
-}  // namespace
 
 // A checkpoint may replace the listed images. So only two equal listings prove that none opens.
 Task<Result<TxId>> find_start_image(Seams seams, JournalUrl url, const JournalSource& log) {
@@ -24,7 +16,8 @@ Task<Result<TxId>> find_start_image(Seams seams, JournalUrl url, const JournalSo
     if (!found || found->names == tried) co_return TxId();
     tried = found->names;
     for (std::size_t i = tried.size(); i-- > 0;) {
-      const Result<ImagePoint> point = co_await read_image_point(*found->directory, tried[i]);
+      const auto image = co_await open_image(*found->directory, tried[i]);
+      const Result<ImagePoint> point = image.map([](const auto& read) { return read->point(); });
       if (point && point->namespace_id == log.namespace_id() && point->lineage == log.lineage())
         co_return point->position.txid;
       if (!point && point.error().code() != ErrorCode::kDamaged &&

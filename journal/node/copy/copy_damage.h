@@ -43,7 +43,7 @@ class CopyDamage {
   // answered, and their log has no such frames.
   void note_unmended(TxId first, bool none_has_it);
   // Purges up to `upto`, and the damage that ends at `last` with it, as far as there is an image
-  // (protocol R40). Precondition: another member's log begins at `upto`, by its writer's order.
+  // (protocol R40). Precondition: another member's log begins at `upto`, or it has a later image.
   Task<Result<void>> purge(TxId last, TxId upto);
   // Gives up the hole that begins at `first`, with everything behind it. False: there is none.
   // Precondition: no member has those frames any more.

@@ -1,5 +1,5 @@
 // A start needs the log after the newest image. A node does not open its finalized segments again,
-// so without these checks only the daily scrub would miss one (protocol R114).
+// so without these checks only the daily scrub would notice a lost one (protocol R114).
 //
 // Threads: the event loop's.
 #pragma once
