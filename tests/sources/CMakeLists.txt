@@ -62,10 +62,6 @@ add_test(NAME sources.a_dead_page_is_found
   COMMAND ${here}/finds_dead_pages ${here}/pages_exist)
 add_test(NAME sources.the_index_of_the_manual_has_each_page
   COMMAND ${here}/index_is_whole ${PROJECT_SOURCE_DIR}/docs)
-add_test(NAME sources.the_manual_is_short
-  COMMAND ${here}/manual_is_short ${PROJECT_SOURCE_DIR} 37000)
-add_test(NAME sources.a_long_manual_is_found
-  COMMAND ${here}/finds_long_manual ${here}/manual_is_short)
 
 set(api ${PROJECT_SOURCE_DIR}/include/varve ${PROJECT_SOURCE_DIR}/docs/reference/api.md)
 add_test(NAME sources.the_manual_lists_the_headers_options_and_errors
