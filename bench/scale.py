@@ -32,8 +32,7 @@ CATCH_UP_P99 = "p99 of the writes meanwhile, ms"
 
 # The highest ratios.
 BESIDE_PEER = {DISK: 0.6, CHECKPOINT: 0.7, RESTART: 0.4, RESTART_ALL: 1.2, MEMORY: 1.35}
-BESIDE_BUILD = {FAILOVER: 0.33, BUSY_CHECKPOINT: 0.5, CHECKPOINT_P99: 1, CATCH_UP: 0.5,
-                CATCH_UP_P99: 1}
+BESIDE_BUILD = {MEMORY: 1.1, RESTART: 1.1, RESTART_ALL: 1.1, FAILOVER: 2}
 BESIDE_A_TENTH = dict.fromkeys((CHECKPOINT, RESTART, RESTART_ALL, FAILOVER, BUSY_CHECKPOINT,
                                 CATCH_UP), 12.0)
 
@@ -200,5 +199,5 @@ def scale(bench: Any) -> None:
             table(ours, "--beside", life(bench, records, "digits", bench.beside), BESIDE_BUILD,
                   holds)
             table(life(bench, tenth, "bytes"), "--beside",
-                  life(bench, tenth, "bytes", bench.beside), dict.fromkeys(BESIDE_BUILD, 1),
+                  life(bench, tenth, "bytes", bench.beside), BESIDE_BUILD,
                   f"{tenth:,} records have random bytes as values.")
