@@ -70,6 +70,9 @@ class AlignedBuffer {
         data_(static_cast<std::byte*>(std::aligned_alloc(kPageBytes, capacity_))) {
     if (data_ == nullptr) throw std::bad_alloc();
   }
+  // For a buffer that is used many times, and then not for long. A large one returns to the kernel
+  // when it is freed, while malloc() would keep it.
+  static AlignedBuffer mapped(std::size_t capacity);
 
   std::byte* data() { return data_.get(); }
   const std::byte* data() const { return data_.get(); }
@@ -80,7 +83,8 @@ class AlignedBuffer {
 
  private:
   struct Free {
-    void operator()(std::byte* p) const { std::free(p); }
+    void operator()(std::byte* p) const;
+    std::size_t mapped_bytes;  // 0: the memory is from malloc()
   };
   std::size_t capacity_ = 0;
   std::unique_ptr<std::byte[], Free> data_;

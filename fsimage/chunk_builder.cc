@@ -34,7 +34,7 @@ AlignedBuffer ChunkBuilder::release() {
 }
 
 void ChunkBuilder::grow(std::size_t space) {
-  AlignedBuffer larger(
+  AlignedBuffer larger = AlignedBuffer::mapped(
       std::max(end_ + space + kSectorBytes, buffer_.capacity() + buffer_.capacity() / 2));
   std::memcpy(larger.data() + sizeof(ChunkHeader), buffer_.data() + sizeof(ChunkHeader),
               raw_bytes());

@@ -85,7 +85,7 @@ Result<Bytes> ChunkDecoder::decompress(Bytes payload, std::uint64_t offset) {
       says != header_.raw_bytes)
     return chunk_damaged(
         offset, fmt::format("is compressed from {} bytes, expected {}", says, header_.raw_bytes));
-  if (raw_.capacity() < header_.raw_bytes) raw_ = AlignedBuffer(header_.raw_bytes);
+  if (raw_.capacity() < header_.raw_bytes) raw_ = AlignedBuffer::mapped(header_.raw_bytes);
   const std::size_t raw = ZSTD_decompressDCtx(context_.get(), raw_.data(), header_.raw_bytes,
                                               payload.data(), payload.size());
   if (ZSTD_isError(raw))

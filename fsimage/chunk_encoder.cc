@@ -21,7 +21,7 @@ void pad_and_digest(Chunk& chunk) {
   const std::size_t end = sizeof(ChunkHeader) + chunk.header.stored_bytes;
   const std::size_t padded = chunk_file_bytes(chunk.header.stored_bytes);
   if (chunk.buffer.capacity() < padded) {
-    AlignedBuffer larger(padded);
+    AlignedBuffer larger = AlignedBuffer::mapped(padded);
     std::memcpy(larger.data(), chunk.buffer.data(), end);
     chunk.buffer = std::move(larger);
   }
@@ -60,7 +60,7 @@ bool ChunkEncoder::try_compress(Chunk& chunk) {
   // At least as large as the records' buffer, because the two are swapped.
   const std::size_t capacity =
       std::max(sizeof(ChunkHeader) + bound + kSectorBytes, chunk.buffer.capacity());
-  if (spare_.capacity() < capacity) spare_ = AlignedBuffer(capacity);
+  if (spare_.capacity() < capacity) spare_ = AlignedBuffer::mapped(capacity);
   const auto compress = [&](std::size_t offset, std::size_t bytes) {
     const std::size_t left =
         ZSTD_compressCCtx(context_.get(), spare_.data() + sizeof(ChunkHeader), bound,

@@ -117,7 +117,7 @@ Task<Result<std::size_t>> ImageReader::read_chunk(std::size_t index, AlignedBuff
                                                   const GiveWay& give_way) {
   const ChunkEntry& entry = toc_.chunks.at(index);
   const std::size_t bytes = chunk_file_bytes(entry.stored_bytes);
-  if (buffer.capacity() < bytes) buffer = AlignedBuffer(bytes);
+  if (buffer.capacity() < bytes) buffer = AlignedBuffer::mapped(bytes);
   const std::size_t piece_max = give_way ? kGiveWayBytes : bytes;
   std::size_t done = 0;
   while (done < bytes) {

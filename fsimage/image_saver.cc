@@ -188,7 +188,7 @@ kj::Promise<void> ImageSaver::rest() {
 }
 
 AlignedBuffer ImageSaver::take_buffer() {
-  if (spare_buffers_.empty()) return AlignedBuffer(buffer_bytes_);
+  if (spare_buffers_.empty()) return AlignedBuffer::mapped(buffer_bytes_);
   AlignedBuffer buffer = std::move(spare_buffers_.back());
   spare_buffers_.pop_back();
   return buffer;
