@@ -15,4 +15,11 @@ struct MemoryFacts {
 // As of the first call in this process.
 MemoryFacts memory_facts();
 
+// The limit that the process is nearest to, and what counts against it. Both are 0 if unknown.
+struct MemoryUse {
+  std::uint32_t used_mib = 0;
+  std::uint32_t limit_mib = 0;
+};
+MemoryUse memory_use();
+
 }  // namespace varve

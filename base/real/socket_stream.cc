@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <kj/debug.h>
+#include <linux/sock_diag.h>
 #include <sys/socket.h>
 #include <sys/uio.h>
 
@@ -130,6 +131,14 @@ class SocketStream final : public kj::AsyncIoStream, public DirectSocket {
   std::size_t write_now(const void* bytes, std::size_t size) override {
     return static_cast<std::size_t>(
         std::max<ssize_t>(::send(socket_, bytes, size, MSG_NOSIGNAL), 0));
+  }
+  std::size_t room_to_write() override {
+    std::array<std::uint32_t, SK_MEMINFO_VARS> memory{};
+    socklen_t length = sizeof memory;
+    if (::getsockopt(socket_, SOL_SOCKET, SO_MEMINFO, memory.data(), &length) != 0) return SIZE_MAX;
+    const std::size_t size = memory[SK_MEMINFO_SNDBUF];
+    const std::size_t room = size - std::min<std::size_t>(size, memory[SK_MEMINFO_WMEM_QUEUED]);
+    return room - (room / 16);  // the kernel counts its own structures too
   }
 
  private:

@@ -25,6 +25,8 @@ class DirectSocket {
   virtual std::optional<std::size_t> read_now(kj::ArrayPtr<kj::byte> room) = 0;
   // Returns how many bytes the kernel has taken. The next write of the stream reports an error.
   virtual std::size_t write_now(const void* bytes, std::size_t size) = 0;
+  // About how many bytes the kernel would take now.
+  virtual std::size_t room_to_write() = 0;
 
  protected:
   ~DirectSocket() = default;

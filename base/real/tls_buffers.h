@@ -72,11 +72,24 @@ class TlsBuffers {
     input_ = nullptr;
   }
 
+  // Comes before a write of that size. A large one gets this thread's large buffer, which
+  // send_now() takes away again. So a thousand connections keep no large buffers.
+  void prepare_output(std::size_t bytes) {
+    if (bytes > kOwnOutputBytes && socket_ != nullptr && output_.empty() &&
+        spare_output().capacity() > output_.capacity())
+      output_ = std::exchange(spare_output(), {});
+  }
+  std::size_t room_to_send() { return socket_ == nullptr ? SIZE_MAX : socket_->room_to_write(); }
   // True: no output is left. Otherwise send() must follow.
   bool send_now() {
     if (sending_ || socket_ == nullptr) return false;
     const std::size_t sent = socket_->write_now(output_.data(), output_.size());
     output_.erase(output_.begin(), output_.begin() + static_cast<std::ptrdiff_t>(sent));
+    if (output_.capacity() > kOwnOutputBytes) {
+      std::vector<char> large = std::exchange(output_, std::vector(output_));
+      large.clear();
+      if (large.capacity() > spare_output().capacity()) spare_output() = std::move(large);
+    }
     return output_.empty();
   }
   std::size_t unsent_bytes() const { return output_.size(); }
@@ -91,6 +104,7 @@ class TlsBuffers {
  private:
   using Piece = kj::ArrayPtr<const kj::byte>;
 
+  static constexpr std::size_t kOwnOutputBytes = 4096;
   // The input buffer grows with what arrives at once.
   static constexpr std::size_t kHandshakeBytes = 2048;
   static constexpr std::size_t kReceiveBytesMin = std::size_t{32} << 10;
@@ -98,6 +112,11 @@ class TlsBuffers {
 
   static kj::Array<kj::byte>& spare_input() {
     thread_local kj::Array<kj::byte> spare;
+    return spare;
+  }
+
+  static std::vector<char>& spare_output() {
+    thread_local std::vector<char> spare;
     return spare;
   }
 
@@ -158,7 +177,8 @@ class TlsBuffers {
       std::vector<char> leaving = std::exchange(output_, {});
       co_await stream_.write(leaving.data(), leaving.size());
       leaving.clear();
-      if (output_.empty()) output_ = std::move(leaving);  // its memory is used again
+      if (output_.empty() && (socket_ == nullptr || leaving.capacity() <= kOwnOutputBytes))
+        output_ = std::move(leaving);  // its memory is used again
     }
     sending_ = false;
   }

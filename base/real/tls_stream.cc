@@ -58,6 +58,11 @@ class Plaintext {
   explicit Plaintext(Piece piece) : first_(piece) {}
 
   bool empty() const { return first_.size() == 0; }
+  std::size_t size() const {
+    std::size_t bytes = first_.size();
+    for (const Piece piece : later_) bytes += piece.size();
+    return bytes;
+  }
 
   // The bytes for the next record. They are copied to `room` only when they lie in several pieces.
   Piece next_record(std::array<kj::byte, kRecordBytes>& room) const {
@@ -281,6 +286,7 @@ class TlsStream final : public kj::AsyncIoStream {
     while (!rest.empty()) {
       const bool needs_input = !encrypt(rest);
       throw_if_failed();
+      buffers_.send_now();
       co_await buffers_.send();
       if (!needs_input) continue;
       // The peer has sent a part of a handshake message, and OpenSSL needs the rest first.
@@ -309,7 +315,13 @@ class TlsStream final : public kj::AsyncIoStream {
   bool encrypt(Plaintext& rest) {
     std::array<kj::byte, kRecordBytes> room;
     ::ERR_clear_error();
-    while (!failure_ && !rest.empty() && buffers_.unsent_bytes() < kSendBytes) {
+    const std::size_t size = rest.size();
+    buffers_.prepare_output(size);
+    // What the socket does not take stays in memory, for each peer that reads slowly.
+    const std::size_t step = size <= kRecordBytes
+                                 ? kSendBytes
+                                 : std::clamp(buffers_.room_to_send(), kRecordBytes, kSendBytes);
+    while (!failure_ && !rest.empty() && buffers_.unsent_bytes() < step) {
       if (records_ >= records_per_key_) change_key();
       const Piece record = rest.next_record(room);
       std::size_t taken = 0;

@@ -65,6 +65,7 @@ class JsonWriter {
   void end_line();
   // Precondition: the value is complete.
   const std::string& whole() const;
+  std::string take_whole() && { return whole(), std::move(text_); }
   // Of the value so far, in bytes.
   std::size_t size() const { return text_.size(); }
 
