@@ -118,6 +118,7 @@ wire::ReplicaInfo Election::self() const {
   self.program = core_.program();
   self.background = core_.background();
   self.readiness = readiness();
+  if (options_.tell_memory) options_.tell_memory(self.readiness);
   std::optional<Error> problem = core_.unfit();  // also when it is closed
   if (const auto own = core_.problem(); own && own->effect == ReplicaProblem::Effect::kBehind)
     problem = problem.value_or(own->why);

@@ -326,6 +326,7 @@ Status Leader::status() const {
   status.queue_bytes = queue_.held_bytes();
   status.program = status_of(state_.program());
   status.suspicions = state_.suspicions();
+  status.memory = state_.memory();
   commits_.report(status);
   checkpoints_.report(status);
   journal_->report(status);

@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 
+#include "library/query/answer_room.h"
 #include "library/request_counts.h"
 #include "varve/replica.h"
 
@@ -25,6 +26,9 @@ struct PeerWrite {
 
 // As Engine::try_submit().
 bool try_submit_as(Replica& replica, PeerWrite write);
+// As Replica::watch_query(), without a copy of each answer.
+QueryWatch watch_shared(Replica& replica, Bytes question, SharedCompletion on_answer,
+                        SeenAnswer seen);
 // See ApplyCost.
 std::size_t soon_applied_by(Replica& replica);
 RequestCounts request_counts_of(const Replica& replica);

@@ -405,6 +405,7 @@ Status ReplicaCore::status() const {
                                    : Status::Role::kStandby;
   status.program = status_of(state_.program());
   status.suspicions = state_.suspicions();
+  status.memory = state_.memory();
   status.background = background();
   if (state_.is_good()) status.timers.count = detail::TimerSet::timers_of(state_.machine());
   status.queue_bytes = queue_.held_bytes();

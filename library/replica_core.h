@@ -103,6 +103,7 @@ class ReplicaCore final : public LeaderOwner {
   void watch_following(const std::vector<wire::ReplicaInfo>& others,
                        std::chrono::nanoseconds stall_time);
   TxId applied() const { return state_.applied(); }
+  bool is_loading() const { return state_.is_forgotten(); }
   // Resolves when a frame was applied, or another state was loaded.
   kj::Promise<void> when_applied() { return applied_.wait(); }
   // Of the journal, since load().

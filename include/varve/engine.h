@@ -264,6 +264,19 @@ struct Status {
     std::uint64_t expired = 0;
     std::chrono::microseconds late{0};
   } timers{};
+
+  // These figures differ between replicas, but for those of `maps`.
+  struct Memory {
+    struct Map {
+      std::string name;
+      std::uint64_t records = 0;
+      std::uint64_t bytes = 0;  // the encoded size of the records
+    };
+    std::vector<Map> maps{};      // of a RecordState, with its values and timers
+    std::uint64_t old_bytes = 0;  // that those maps keep for views and checkpoints
+    // What the allocator of all maps in this process holds, in use or free.
+    std::uint64_t allocator_bytes = 0;
+  } memory{};
 };
 
 class Engine {

@@ -32,6 +32,7 @@
 
 #include "varve/detail/map_iterator.h"
 #include "varve/detail/map_tree.h"
+#include "varve/detail/map_usage.h"
 #include "varve/detail/sorted_run.h"
 #include "varve/types.h"
 
@@ -147,6 +148,11 @@ class PersistentMap : public MapView<Key, Value> {
   std::uint64_t copied_bytes() const { return tree_->generations().copied_bytes(); }
   // Of nodes and values that are not in the map any more.
   std::uint64_t held_bytes() const { return tree_->generations().held_bytes(); }
+
+  friend detail::MapUsage usage_of_map(const PersistentMap& map) {
+    return {.old_bytes = map.held_bytes(),
+            .can_reclaim = map.tree_->generations().has_released_views()};
+  }
 
   // For tests: walks the whole tree, and ends the process when it is not as it must be.
   void check_invariants() const { tree_->check_invariants(); }

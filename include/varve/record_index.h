@@ -144,6 +144,9 @@ class RecordIndex final : public IndexedRecords<Map, key_of>,
     entries_.adopt(std::move(runs));
   }
 
+  void reclaim_entries(std::size_t objects_max) override { entries_.reclaim(objects_max); }
+  detail::MapUsage usage_of_entries() const override { return usage_of_map(entries_); }
+
   std::unique_ptr<const FrozenSection> freeze(const typename Map::All& records,
                                               detail::StrayReads& strays) override {
     return std::make_unique<Frozen>(*this, records, strays);

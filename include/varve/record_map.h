@@ -71,7 +71,7 @@ class Records {
     explicit Iterator(typename MapView<Key, Bytes>::Iterator at,
                       const MapView<Key, Bytes>* map = nullptr,
                       const std::uint64_t* changes = nullptr)
-        : Iterator(AnyEntries(map), at, changes) {}
+        : Iterator(AnyEntries(map), at, changes, false) {}
     Reader operator*() const { return read(record_); }
     Iterator& operator++() {
       if (changes_ == nullptr || *changes_ == changes_seen_) return ++at_, arrive();
@@ -84,13 +84,14 @@ class Records {
 
    private:
     friend class Records;
-    Iterator(AnyEntries map, const typename AnyEntries::Iterator& at, const std::uint64_t* changes)
-        : at_(at), map_(map), changes_(changes) {
+    Iterator(AnyEntries map, const typename AnyEntries::Iterator& at, const std::uint64_t* changes,
+             bool lends)
+        : at_(at), map_(map), changes_(changes), lends_its_records_(lends) {
       arrive();
     }
 
     Iterator& arrive() {
-      if (!at_.at_end()) record_ = at_.value();
+      if (!at_.at_end()) record_ = lend_record(at_.value(), lends_its_records_);
       if (changes_ != nullptr) changes_seen_ = *changes_;
       return *this;
     }
@@ -99,6 +100,7 @@ class Records {
     AnyEntries map_;
     const std::uint64_t* changes_;
     std::uint64_t changes_seen_ = 0;
+    bool lends_its_records_;
     Bytes record_;
   };
   struct Range {
@@ -112,17 +114,19 @@ class Records {
   bool contains(const Key& key) const { return read_at(key).find(key).has_value(); }
   std::optional<Reader> find(const Key& key) const {
     const std::optional<Bytes> record = read_at(key).find(key);
-    return record ? std::optional(read(*record)) : std::nullopt;
+    return record ? std::optional(read(lend_record(*record, source_.is_live))) : std::nullopt;
   }
 
   // In the order of the keys.
-  Iterator begin() const { return Iterator(map_, read_all().at_rank(0), changes_); }
+  Iterator begin() const {
+    return Iterator(map_, read_all().at_rank(0), changes_, source_.is_live);
+  }
   std::default_sentinel_t end() const { return {}; }
   // for (const Attempt::Reader attempt : attempts.from({job, 0})): begins at the first key that is
   // not smaller.
   Range from(const Key& key) const {
     if (detail::KeyRead* read = begin_read()) read->low = std::make_shared<Key>(key);
-    return {Iterator(map_, map_.lower_bound(key), changes_)};
+    return {Iterator(map_, map_.lower_bound(key), changes_, source_.is_live)};
   }
 
   // Ranges with an end, and their pages: see varve/record_range.h.
@@ -163,6 +167,11 @@ class Records {
   detail::KeySource source_;
 
  private:
+  // A live map keeps an old record until apply() returns only if the program has got its Reader.
+  static Bytes lend_record(Bytes record, bool is_live) {
+    if (is_live) detail::Cell<Bytes>::lend(record);
+    return record;
+  }
   detail::KeyRead* begin_read() const { return detail::begin_read(source_, detail::is_less<Key>); }
   const detail::RecordEntries<Key, Bytes>& read_all() const { return begin_read(), map_; }
   const detail::RecordEntries<Key, Bytes>& read_at(const Key& key) const {
@@ -170,8 +179,10 @@ class Records {
     return map_;
   }
   Ranged ranged(typename detail::RecordEntries<Key, Bytes>::Order order) const {
-    return {map_, source_, changes_, [](const auto& at) { return read(at.value()); },
-            std::move(order)};
+    const auto read_at = [is_live = source_.is_live](const auto& at) {
+      return read(lend_record(at.value(), is_live));
+    };
+    return {map_, source_, changes_, read_at, std::move(order)};
   }
 
   const detail::RecordEntries<Key, Bytes> map_;
@@ -192,7 +203,6 @@ class RecordMap final : public Records<Record, key_of>, private RecordSection {
   RecordMap(RecordMaps& state, std::string name)
       : Records<Record, key_of>(Entries(&map_), &changes_),
         RecordSection(state, std::move(name), capnp::Schema::from<Record>()) {
-    map_.keep_old_values();
     this->source_ = {this, 0, true};
   }
 
@@ -202,11 +212,10 @@ class RecordMap final : public Records<Record, key_of>, private RecordSection {
     const MessageBytes message(record);
     const auto key = held_key(this->read(message.bytes()));
     ++changes_;
+    if (!indexes_.empty()) update_indexes(detail::given_key(key), map_.find(key), message.bytes());
+    map_.put(key, message.bytes(), [this](Bytes old) { count_out(old); });
     checksum_ += record_checksum(message.bytes());
-    std::optional<Bytes> old;
-    map_.put(key, message.bytes(), [&old](Bytes leaving) { old = leaving; });
-    if (old) checksum_ -= record_checksum(*old);
-    if (!indexes_.empty()) update_indexes(detail::given_key(key), old, message.bytes());
+    record_bytes_ += message.bytes().size();
   }
   // The same for the result of make_message<Record>().
   void put(const MessageBytes& record) { put(record.root<Record>()); }
@@ -223,7 +232,7 @@ class RecordMap final : public Records<Record, key_of>, private RecordSection {
   template <std::invocable<Builder> Change>
   bool change(const Key& key, Change&& change) {
     begin_change();
-    const auto record = this->find(key);
+    const std::optional<Reader> record = find_briefly(key);
     if (!record) return false;
     put(*record, [&](Builder copy) {
       change(copy);
@@ -241,7 +250,7 @@ class RecordMap final : public Records<Record, key_of>, private RecordSection {
     begin_change();
     ++changes_;
     return map_.erase(key, [&](Bytes old) {
-      checksum_ -= record_checksum(old);
+      count_out(old);
       if (!indexes_.empty()) update_indexes(key, old, std::nullopt);
     });
   }
@@ -249,10 +258,11 @@ class RecordMap final : public Records<Record, key_of>, private RecordSection {
   void clear() override {
     begin_change();
     loader_ = {};
-    loaded_checksum_ = 0;
+    loaded_checksum_ = loaded_bytes_ = 0;
     if (map_.empty()) return;
     ++changes_;
-    checksum_ = 0;
+    keep_tree();
+    checksum_ = record_bytes_ = 0;
     map_.clear();
     for (auto* index : indexes_) index->rebuild();
   }
@@ -310,6 +320,21 @@ class RecordMap final : public Records<Record, key_of>, private RecordSection {
     std::vector<std::unique_ptr<const FrozenSection>> indexes;
   };
 
+  // The Reader is valid only until the next change.
+  std::optional<Reader> find_briefly(const Key& key) const {
+    const std::optional<Bytes> record = map_.find(key);
+    return record ? std::optional(this->read(*record)) : std::nullopt;
+  }
+  void count_out(Bytes record) {
+    checksum_ -= record_checksum(record);
+    record_bytes_ -= record.size();
+  }
+  // Comes before the tree is replaced. Readers and views may still point into it.
+  void keep_tree() {
+    old_trees_.push_back(map_.freeze());
+    cleared_bytes_ += record_bytes_;
+  }
+
   void update_indexes(const Key& key, std::optional<Bytes> old, std::optional<Bytes> record) {
     const Reader before = old ? this->read(*old) : Reader();
     const Reader now = record ? this->read(*record) : Reader();
@@ -329,6 +354,7 @@ class RecordMap final : public Records<Record, key_of>, private RecordSection {
 
   std::unique_ptr<const FrozenSection> freeze() override {
     begin_use();
+    cleared_bytes_ = 0;
     return std::make_unique<Frozen>(*this);
   }
   static Result<HeldOrOwned> key_of_stored(Bytes record) {
@@ -344,18 +370,28 @@ class RecordMap final : public Records<Record, key_of>, private RecordSection {
   void load(ImageSource& source, const ImageSource::Section& section) override {
     loader_.consume(source, section, key_of_stored, [this](const RecordView& records) {
       std::uint64_t sum = 0;
-      for (std::size_t i = 0; i < records.count(); ++i) sum += record_checksum(records.record(i));
+      std::uint64_t bytes = 0;
+      for (std::size_t i = 0; i < records.count(); ++i) {
+        sum += record_checksum(records.record(i));
+        bytes += records.record(i).size();
+      }
       loaded_checksum_ += sum;
+      loaded_bytes_ += bytes;
     });
   }
   Result<void> order_loaded_records() override { return loader_.put_in_order(); }
   Result<void> finish_load() override {
+    keep_tree();
     Result<void> loaded = loader_.finish(map_);
     ++changes_;
     checksum_ = loaded_checksum_.exchange(0);
+    record_bytes_ = loaded_bytes_.exchange(0);
     if (loader_.has_dropped_records()) {
-      checksum_ = 0;
-      for (const auto& entry : map_) checksum_ += record_checksum(entry.value);
+      checksum_ = record_bytes_ = 0;
+      for (const auto& entry : map_) {
+        checksum_ += record_checksum(entry.value);
+        record_bytes_ += entry.value.size();
+      }
     }
     try {
       for (auto* index : indexes_) index->rebuild();
@@ -368,7 +404,16 @@ class RecordMap final : public Records<Record, key_of>, private RecordSection {
   }
   void reclaim(std::size_t objects_max) override {
     map_.drop_old_values();
+    old_trees_.clear();
     map_.reclaim(objects_max);
+    for (auto* index : indexes_) index->reclaim_entries(objects_max);
+  }
+  detail::MapUsage usage_of_section() const override {
+    detail::MapUsage usage = usage_of_map(map_);
+    usage +=
+        {.records = map_.size(), .record_bytes = record_bytes_, .cleared_bytes = cleared_bytes_};
+    for (const auto* index : indexes_) usage += index->usage_of_entries();
+    return usage;
   }
   std::optional<RecordLookup> lookup(std::string_view text) const override {
     Key wanted{};
@@ -383,7 +428,12 @@ class RecordMap final : public Records<Record, key_of>, private RecordSection {
   std::vector<detail::MapIndex<All>*> indexes_;
   std::uint64_t changes_ = 0;
   std::uint64_t checksum_ = 0;
-  std::atomic<std::uint64_t> loaded_checksum_ = 0;  // of the records in loader_
+  std::uint64_t record_bytes_ = 0;
+  std::uint64_t cleared_bytes_ = 0;                // since the last freeze
+  std::vector<FrozenMap<Held, Bytes>> old_trees_;  // until apply() returns
+  // Of the records in loader_.
+  std::atomic<std::uint64_t> loaded_checksum_ = 0;
+  std::atomic<std::uint64_t> loaded_bytes_ = 0;
 };
 
 }  // namespace varve

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "varve/detail/key_reads.h"
+#include "varve/detail/map_usage.h"
 #include "varve/error.h"
 #include "varve/image.h"
 #include "varve/record_finder.h"
@@ -60,6 +61,7 @@ class RecordSection {
   // For SectionInfo::check.
   virtual ChunkConsumer read_back_check() const { return {}; }
   virtual bool has_float_keys() const { return false; }
+  virtual detail::MapUsage usage_of_section() const { return {}; }
 
   // Comes before each read of the live map.
   void begin_use() const;

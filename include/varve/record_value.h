@@ -32,7 +32,7 @@ class RecordValue {
   template <std::invocable<typename Record::Builder> Change>
   void change(Change&& change) {
     map_.begin_change();
-    map_.put(get(), std::forward<Change>(change));
+    map_.put(map_.find_briefly(detail::OnlyKey()).value_or(Reader()), std::forward<Change>(change));
   }
 
  private:

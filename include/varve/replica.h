@@ -162,7 +162,8 @@ struct ReplicaOptions {
 
   // True saves time and memory in a program that never calls view(): the replica keeps no current
   // view before the first call. That call waits for "varve-loop", and for a state that is loaded
-  // anew. If the loop is busy for a second, the view may be 10 s old.
+  // anew. If the loop is busy for a second, the view may be 10 s old. Service::run_as_main() sets
+  // it, unless it gets a `work`.
   bool views_on_demand = false;
 };
 

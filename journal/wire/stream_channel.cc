@@ -119,6 +119,21 @@ void StreamChannel::send(StreamHead head, std::string control) {
   enqueue(std::move(outgoing));
 }
 
+void StreamChannel::send(StreamHead head, std::string first, Bytes rest,
+                         std::shared_ptr<const void> keep) {
+  const auto own = std::make_shared<const std::string>(std::move(first));
+  const std::size_t bytes = own->size() + rest.size();
+  head.control_bytes = round_up(bytes, 8);
+  DigestStream digest;
+  for (const Bytes piece : {as_bytes(*own), rest, Bytes(kZeros, head.control_bytes - bytes)})
+    digest.add(piece);
+  head.control = digest.finish();
+  std::vector<Bytes> pieces{as_bytes(*own), rest};
+  if (const std::size_t padding = round_up(bytes, kSectorBytes) - bytes; padding > 0)
+    pieces.emplace_back(kZeros, padding);
+  send_bytes(head, std::move(pieces), {own, std::move(keep)});
+}
+
 void StreamChannel::send(StreamHead head, std::vector<FramePtr> frames) {
   std::vector<Bytes> pieces;
   std::vector<std::shared_ptr<const void>> keep;

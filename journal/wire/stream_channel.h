@@ -71,6 +71,8 @@ class StreamChannel {
   // message at once. `number`, `kind`, `epoch`, the position and so on are the caller's; payload
   // and digest fields are filled in here.
   void send(StreamHead head, std::string control = {});
+  // The control part is `first`, `rest`, and zeros up to a whole word. `keep` owns `rest`.
+  void send(StreamHead head, std::string first, Bytes rest, std::shared_ptr<const void> keep);
   void send(StreamHead head, std::vector<FramePtr> frames);
   void send_bytes(StreamHead head, std::vector<Bytes> pieces,
                   std::vector<std::shared_ptr<const void>> keep);

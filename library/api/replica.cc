@@ -14,6 +14,7 @@
 
 #include "base/check.h"
 #include "base/real/descriptors.h"
+#include "base/real/memory_facts.h"
 #include "base/result.h"
 #include "journal/kinds/journal_kind.h"
 #include "library/api/callback_thread.h"
@@ -33,6 +34,18 @@ namespace {
 // The loop may wait for a lock that the caller of the first view() holds.
 constexpr std::chrono::milliseconds kFirstViewPatience{1000};
 constexpr std::chrono::milliseconds kCancelLookInterval{50};
+
+// It asks the kernel at most once a second.
+std::function<void(wire::Readiness&)> memory_teller(Clock& clock) {
+  return [&clock, use = MemoryUse(), due = clock.now()](wire::Readiness& told) mutable {
+    if (clock.now() >= due) {
+      use = memory_use();
+      due = clock.now() + std::chrono::seconds(1);
+    }
+    told.memory_used_mib = use.used_mib;
+    told.memory_limit_mib = use.limit_mib;
+  };
+}
 
 class LoopReplica final : public LoopEngine<Replica> {
  public:
@@ -99,6 +112,8 @@ class LoopReplica final : public LoopEngine<Replica> {
   QueryWatch watch_query(Bytes question, QueryCompletion on_answer, SeenAnswer seen) override {
     return watches_->start(question, std::move(on_answer), seen);
   }
+
+  Watches& watches() { return *watches_; }
 
   bool try_submit_as(PeerWrite write) {
     std::optional<Error>& unfit = write.unfit;
@@ -171,7 +186,8 @@ class LoopReplica final : public LoopEngine<Replica> {
                              &leader_queue_,
                              host_,
                              call_threads.get(),
-                             door_};
+                             door_,
+                             memory_teller(seams.clock)};
     kj::Promise<Result<StartedReplica>> starting = start_standby(seams, parts);
     if (cancel_.stop_possible()) starting = starting.exclusiveJoin(until_cancelled(seams.clock));
     CO_ASSIGN_OR_RETURN(StartedReplica started, co_await kj::mv(starting));
@@ -369,6 +385,12 @@ Result<View> LoopReplica::view(AtLeast wanted) const {
 
 bool try_submit_as(Replica& replica, PeerWrite write) {
   return dynamic_cast<LoopReplica&>(replica).try_submit_as(std::move(write));
+}
+
+QueryWatch watch_shared(Replica& replica, Bytes question, SharedCompletion on_answer,
+                        SeenAnswer seen) {
+  return dynamic_cast<LoopReplica&>(replica).watches().start_shared(question, std::move(on_answer),
+                                                                    seen);
 }
 
 std::size_t soon_applied_by(Replica& replica) {

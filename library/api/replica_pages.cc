@@ -117,6 +117,16 @@ std::string replica_metrics(const Status& status, std::chrono::duration<double> 
   put("expired_timers_total", status.timers.expired, "Timers that have expired in this term.");
   put("expiry_late_seconds", Seconds(status.timers.late).count(),
       "How long after its time the last expiry was applied.");
+  out.family("varve_replica_map_records", "gauge", "Records in the map of the label map.");
+  for (const Status::Memory::Map& map : status.memory.maps)
+    out.sample({{"map", map.name}}, map.records);
+  out.family("varve_replica_map_bytes", "gauge", "Encoded size of those records.");
+  for (const Status::Memory::Map& map : status.memory.maps)
+    out.sample({{"map", map.name}}, map.bytes);
+  put("old_record_bytes", status.memory.old_bytes,
+      "Memory that the maps keep for views and checkpoints.");
+  put("allocator_bytes", status.memory.allocator_bytes,
+      "Memory that the allocator of the maps holds, in use or free.");
   out.family("varve_replica_background", "gauge",
              "Always 1; the label state says how the work of the label work gets done here.");
   for (const BackgroundWork& work : status.background)

@@ -67,8 +67,12 @@ Task<Result<void>> start_core(Seams seams, const ReplicaParts& parts, kj::Own<Li
   serving.call_workers = parts.call_workers;
   serving.door = parts.door;
   serving.http = parts.host.http;
-  serving.election = {started.name, started.address, roles.priority,
-                      roles.elector == ReplicaOptions::Elector::kLeases, listener.get() != nullptr};
+  serving.election = {started.name,
+                      started.address,
+                      roles.priority,
+                      roles.elector == ReplicaOptions::Elector::kLeases,
+                      listener.get() != nullptr,
+                      parts.tell_memory};
   auto core = kj::heap<ServingReplica>(
       seams, std::move(opener), std::move(config), std::move(serving), parts.queue, parts.published,
       parts.machine, parts.query_workers == nullptr ? seams.workers : *parts.query_workers,

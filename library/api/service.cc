@@ -129,6 +129,7 @@ class WholeService final : public Service {
   Result<void> run(std::unique_ptr<StopSignals> signals, StateMachine& machine,
                    const WorkBesideService& work) {
     signals_ = std::move(signals);
+    if (!work) options_.replica.views_on_demand = true;  // nobody can call Replica::view()
     std::promise<Result<void>> opening;
     std::future<Result<void>> opened = opening.get_future();
     const auto open_and_work = [&](const std::stop_token& cancel) {

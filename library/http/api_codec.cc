@@ -89,8 +89,9 @@ Result<std::string> message_of(const ApiTypes& types, std::string_view body) {
 // Only the leader's refusal proves that no earlier attempt has used a number (U5). The function of
 // a call may have run, and may have submitted.
 ApiResponse failure_of(ApiRoute route, const Error& error, bool is_numbered) {
-  if (route == ApiRoute::kSubmit && error.code() == kApiNoRoom)
-    return api_error(error.with_code(ErrorCode::kBusy), 429, is_numbered);
+  if (error.code() == kApiNoRoom)
+    return api_error(error.with_code(ErrorCode::kBusy), 429,
+                     is_numbered || route == ApiRoute::kCall);
   const unsigned status = status_for(error.code());
   if (route == ApiRoute::kCall)
     return api_error(status == 503 ? error.with_code(ErrorCode::kOutcomeUnknown) : error, 0, true);
@@ -153,26 +154,27 @@ Result<ApiRequest> ApiCodec::decode(const ApiInput& input) const {
 
 ApiResponse ApiCodec::encode(ApiRoute route, Result<ApiAnswer> result, bool is_numbered) const {
   if (!result) return failure_of(route, result.error(), is_numbered);
+  const Answer& answer = result->large ? result->large->answer : *result;
   std::string headers = result->is_repeat ? "Varve-Repeat: true\r\n" : "";
   const ApiTypes& types = types_.at(static_cast<std::size_t>(route));
   if (!types.request) {
     headers += fmt::format("Varve-Txid: {}\r\nVarve-Code: {}\r\nVarve-Tag: {}\r\n",
-                           result->txid.value, result->reply.code, tag_text(*result));
-    return {.body = std::move(result->reply.data), .is_json = false, .headers = std::move(headers)};
+                           answer.txid.value, answer.reply.code, tag_text(answer));
+    return {.body = answer.reply.data, .is_json = false, .headers = std::move(headers)};
   }
   JsonWriter json;
   json.begin_object();
-  json.field("txid", result->txid.value);
-  json.field("code", result->reply.code);
-  if (JsonWriter fields; types.answer && write_reply_fields(*types.answer, result->reply, fields)) {
+  json.field("txid", answer.txid.value);
+  json.field("code", answer.reply.code);
+  if (JsonWriter fields; types.answer && write_reply_fields(*types.answer, answer.reply, fields)) {
     json.key("answer");
     json.copy(fields);
   } else {
-    write_reply_data(result->reply, json);
+    write_reply_data(answer.reply, json);
   }
-  if (route == ApiRoute::kQuery) json.field("tag", tag_text(*result));
+  if (route == ApiRoute::kQuery) json.field("tag", tag_text(answer));
   json.end_object();
-  return {.body = json.whole() + "\n", .headers = std::move(headers)};
+  return {.body = std::move(json).take_whole() + "\n", .headers = std::move(headers)};
 }
 
 }  // namespace varve

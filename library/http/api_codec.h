@@ -13,6 +13,7 @@
 #include <string_view>
 
 #include "library/json/record_printer.h"
+#include "library/query/answer_room.h"
 #include "varve/query.h"
 #include "varve/submission.h"
 
@@ -26,7 +27,8 @@ inline constexpr std::size_t kApiBodyBytesMax = 1U << 20;
 inline constexpr std::size_t kApiBodyLevelsMax = 100;
 // Of the message that a body becomes. Three bytes of JSON can stand for a struct of any size.
 inline constexpr std::size_t kApiMessageBytesMax = 16U << 20;
-// The code of a write that has found no room. The client gets kBusy, with the status 429.
+// The code of a write or an answer that has found no room. The client gets kBusy, with the status
+// 429.
 inline constexpr ErrorCode kApiNoRoom = ErrorCode::kLocked;
 inline constexpr std::size_t kApiClientBytesMax = 128;
 inline constexpr std::uint32_t kApiWaitSeconds = 30;
@@ -62,13 +64,17 @@ struct ApiAnswer : Answer {
   ApiAnswer(Answer answer = {}, bool repeats = false)
       : Answer(std::move(answer)), is_repeat(repeats) {}
   bool is_repeat;
+  std::shared_ptr<SharedAnswer> large;  // if it is set, the base has only the txid
 };
 
 struct ApiResponse {
   unsigned status = 200;
   std::string body;
   bool is_json = true;
-  std::string headers{};  // further ones, each with its line end
+  std::string headers{};                            // further ones, each with its line end
+  std::shared_ptr<const std::string> large_body{};  // in place of `body`; responses may share it
+
+  std::string_view content() const { return large_body ? *large_body : body; }
 };
 
 // With the status that fits the error's code, unless one is given. `is_in_doubt`: the request may

@@ -13,6 +13,23 @@ namespace {
 
 constexpr std::chrono::seconds kApiAnswerTimeout{30};
 constexpr std::chrono::seconds kApiAdmissionTimeout{1};
+constexpr std::chrono::seconds kApiAnswerRoomTimeout{10};
+constexpr std::chrono::milliseconds kApiRoomLookInterval{5};
+
+bool failed_with(const Result<ApiAnswer>& answer, ErrorCode code) {
+  return !answer && answer.error().code() == code;
+}
+
+ApiAnswer api_answer_of(std::shared_ptr<SharedAnswer> large, bool is_repeat = false) {
+  ApiAnswer answer({large->answer.txid, {}}, is_repeat);
+  answer.large = std::move(large);
+  return answer;
+}
+
+Result<ApiAnswer> admitted_to(const AnswerRoom& room, std::shared_ptr<SharedAnswer> large) {
+  if (!room.admit(*large)) return fail(AnswerRoom::no_room().with_code(kApiNoRoom));
+  return api_answer_of(std::move(large));
+}
 
 }  // namespace
 
@@ -45,18 +62,28 @@ kj::Promise<Result<ApiAnswer>> ApiRequests::run(ApiRoute route, const ApiRequest
   if (route == ApiRoute::kSubmit) return submit_later(request, peer);
   if (route == ApiRoute::kQuery) return read(request);
   return await(kApiAnswerTimeout, ErrorCode::kOutcomeUnknown, [&](Done done) {
-    replica_.call_leader(as_bytes(request.bytes), peer, std::move(done));
+    replica_.call_leader(as_bytes(request.bytes), peer, within_room(route, std::move(done)));
   });
 }
 
+// A large answer counts from the moment at which it leaves the replica's loop.
+QueryCompletion ApiRequests::within_room(ApiRoute route, Done done) const {
+  return [room = room_of(route), done = std::move(done)](Result<Answer> answer) {
+    if (!answer || !AnswerRoom::is_large(*answer)) return done(std::move(answer));
+    done(admitted_to(room, std::make_shared<SharedAnswer>(*std::move(answer))));
+  };
+}
+
 // Under overload a longer queue would hold only the writes of clients that have given up (U20).
+// The reply to a write is never dropped, so large ones hold back the next writes (Q11).
 bool ApiRequests::takes_write() {
-  return *writes_ < 2 * soon_applied_by(replica_);
+  return *writes_ < 2 * soon_applied_by(replica_) &&
+         room_of_writers_.held_bytes() <= AnswerRoom::kBytesMax;
 }
 
 Task<bool> ApiRequests::wait_for_room() {
   const Turns::Turn turn = co_await line_.take();
-  while (!takes_write()) co_await loop_.seams().clock.after(std::chrono::milliseconds(5));
+  while (!takes_write()) co_await loop_.seams().clock.after(kApiRoomLookInterval);
   co_return true;
 }
 
@@ -73,10 +100,15 @@ kj::Promise<Result<ApiAnswer>> ApiRequests::submit(const ApiRequest& request,
                                                    const std::string& peer) {
   return await(kApiAnswerTimeout, ErrorCode::kOutcomeUnknown, [&](const Done& done) {
     ++*writes_;
-    const auto answer = [done, writes = writes_](Result<Committed> result, bool is_repeat) {
+    const auto answer = [done, writes = writes_, room = room_of_writers_](Result<Committed> result,
+                                                                          bool is_repeat) {
       --*writes;
       if (!result) return done(fail(result.error()));
-      done(ApiAnswer({result->txid, std::move(result->reply)}, is_repeat));
+      Answer reply{result->txid, std::move(result->reply)};
+      if (!AnswerRoom::is_large(reply)) return done(ApiAnswer(std::move(reply), is_repeat));
+      const auto large = std::make_shared<SharedAnswer>(std::move(reply));
+      large->share = room.hold(large->answer.reply.data.size());
+      done(api_answer_of(large, is_repeat));
     };
     if (!try_submit_as(replica_, {peer, request.id ? &*request.id : nullptr,
                                   as_bytes(request.bytes), request.unfit, answer}))
@@ -86,7 +118,7 @@ kj::Promise<Result<ApiAnswer>> ApiRequests::submit(const ApiRequest& request,
 
 kj::Promise<Result<ApiAnswer>> ApiRequests::query(const ApiRequest& request, Freshness wanted) {
   return await(kApiAnswerTimeout, ErrorCode::kBusy, [&](Done done) {
-    replica_.query(as_bytes(request.bytes), wanted, std::move(done));
+    replica_.query(as_bytes(request.bytes), wanted, within_room(ApiRoute::kQuery, std::move(done)));
   });
 }
 
@@ -94,29 +126,55 @@ kj::Promise<Result<ApiAnswer>> ApiRequests::wait_for_change(const ApiRequest& re
   const auto* const at_least = std::get_if<AtLeast>(&request.wanted);
   QueryWatch watch;
   kj::Promise<Result<ApiAnswer>> changed = await(request.wait, ErrorCode::kBusy, [&](Done done) {
-    watch = replica_.watch_query(as_bytes(request.bytes), std::move(done),
-                                 {at_least == nullptr ? TxId() : at_least->txid, request.tag});
+    const auto take = [room = room_of_queries_,
+                       done = std::move(done)](Result<std::shared_ptr<SharedAnswer>> shared) {
+      if (!shared) return done(fail(shared.error()));
+      if (!AnswerRoom::is_large((*shared)->answer)) return done((*shared)->answer);
+      done(admitted_to(room, *std::move(shared)));
+    };
+    watch = watch_shared(replica_, as_bytes(request.bytes), take,
+                         {at_least == nullptr ? TxId() : at_least->txid, request.tag});
   });
   return changed.attach(std::move(watch));
 }
 
-// A wait without a change ends with a query, so that the unchanged answer is proved too.
-Task<Result<ApiAnswer>> ApiRequests::read(const ApiRequest& request) {
-  const auto is_final = [](const Result<ApiAnswer>& one) {
-    return one || one.error().code() != ErrorCode::kBusy;
-  };
-  if (request.tag != 0) {
-    Result<ApiAnswer> changed = co_await wait_for_change(request);
-    if (is_final(changed)) co_return changed;
-  }
+// A wait without a change ends with a query, so that the unchanged answer is proved too. It is no
+// task, because a task's frame would be the largest part of a waiting request.
+kj::Promise<Result<ApiAnswer>> ApiRequests::read(const ApiRequest& request) {
+  if (request.tag == 0) return read_now(request);
+  return wait_for_change(request).then(
+      [this, &request](Result<ApiAnswer>&& changed) -> kj::Promise<Result<ApiAnswer>> {
+        if (failed_with(changed, ErrorCode::kBusy) || failed_with(changed, kApiNoRoom))
+          return read_now(request);
+        return std::move(changed);
+      });
+}
+
+Task<Result<ApiAnswer>> ApiRequests::read_now(const ApiRequest& request) {
   Result<ApiAnswer> answer = co_await query(request, request.wanted);
+  if (failed_with(answer, kApiNoRoom)) {
+    kj::Promise<std::optional<Turns::Turn>> late =
+        loop_.seams().clock.after(kApiAnswerRoomTimeout).then([] {
+          return std::optional<Turns::Turn>();
+        });
+    const std::optional<Turns::Turn> turn = co_await late.exclusiveJoin(wait_for_room_of_queries());
+    if (turn) answer = co_await query(request, request.wanted);
+  }
   const auto* const at_least = std::get_if<AtLeast>(&request.wanted);
-  if (is_final(answer) || at_least == nullptr) co_return answer;
+  if (!failed_with(answer, ErrorCode::kBusy) || at_least == nullptr) co_return answer;
   const Freshness latest = Latest();
   CO_ASSIGN_OR_RETURN(ApiAnswer newest, co_await query(request, latest));
   if (newest.txid >= at_least->txid) co_return newest;
   co_return fail(ErrorCode::kOutOfOrder,
                  fmt::format("at_least: the log ends at txid {}", newest.txid.value));
+}
+
+// The queries whose answers have found no room run again, one at a time.
+Task<std::optional<Turns::Turn>> ApiRequests::wait_for_room_of_queries() {
+  Turns::Turn turn = co_await readers_line_.take();
+  while (room_of_queries_.held_bytes() > AnswerRoom::kBytesMax / 2)
+    co_await loop_.seams().clock.after(kApiRoomLookInterval);
+  co_return std::move(turn);
 }
 
 }  // namespace varve

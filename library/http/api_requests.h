@@ -9,6 +9,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "base/real/loop_thread.h"
@@ -27,6 +28,11 @@ class ApiRequests {
   kj::Promise<Result<ApiAnswer>> run(ApiRoute route, const ApiRequest& request,
                                      const std::string& peer);
 
+  // Readers cannot take the memory of writers.
+  const AnswerRoom& room_of(ApiRoute route) const {
+    return route == ApiRoute::kQuery ? room_of_queries_ : room_of_writers_;
+  }
+
  private:
   using Done = std::function<void(Result<ApiAnswer>)>;
   using Open = std::map<std::uint64_t, kj::Own<kj::PromiseFulfiller<Result<ApiAnswer>>>>;
@@ -34,13 +40,16 @@ class ApiRequests {
   // Resolves with the first result that `start`'s completion gets, or with `late`.
   Task<Result<ApiAnswer>> await(std::chrono::seconds timeout, ErrorCode late,
                                 const std::function<void(Done)>& start);
+  QueryCompletion within_room(ApiRoute route, Done done) const;
   kj::Promise<Result<ApiAnswer>> query(const ApiRequest& request, Freshness wanted);
   kj::Promise<Result<ApiAnswer>> wait_for_change(const ApiRequest& request);
   kj::Promise<Result<ApiAnswer>> submit(const ApiRequest& request, const std::string& peer);
   bool takes_write();
   Task<bool> wait_for_room();
   Task<Result<ApiAnswer>> submit_later(const ApiRequest& request, const std::string& peer);
-  Task<Result<ApiAnswer>> read(const ApiRequest& request);
+  kj::Promise<Result<ApiAnswer>> read(const ApiRequest& request);
+  Task<Result<ApiAnswer>> read_now(const ApiRequest& request);
+  Task<std::optional<Turns::Turn>> wait_for_room_of_queries();
 
   LoopThread& loop_;
   Replica& replica_;
@@ -49,7 +58,10 @@ class ApiRequests {
   // That the replica has, also of clients that have left. It counts them down on its own thread.
   const std::shared_ptr<std::atomic<std::size_t>> writes_ =
       std::make_shared<std::atomic<std::size_t>>(0);
-  Turns line_;  // of the writes that wait for room
+  Turns line_;          // of the writes that wait for room
+  Turns readers_line_;  // of the queries whose answers have found no room
+  const AnswerRoom room_of_queries_;
+  const AnswerRoom room_of_writers_;
 };
 
 }  // namespace varve

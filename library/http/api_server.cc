@@ -1,6 +1,7 @@
 #include "library/http/api_server.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <utility>
@@ -161,7 +162,7 @@ class ApiServer::Port final {
       ++counts_.responses[{route, response.status}];
     }
     kj::Promise<void> late =
-        clock_.after(kApiTransferTimeout * (1 + (response.body.size() >> 20U))).then([] {
+        clock_.after(kApiTransferTimeout * (1 + (response.content().size() >> 20U))).then([] {
           kj::throwFatalException(disconnected("the client does not read"));
         });
     kj::Promise<void> sending = stream.send(std::move(response));
@@ -204,43 +205,78 @@ class ApiServer::Port final {
                           is_numbered);
   }
 
-  Task<ApiResponse> answer(Connection& peer, ApiStream& stream, ApiRoute route,
-                           const ApiHead& head) {
+  // The frame of a task has room for all its temporaries, and a thousand requests may wait. So the
+  // reading has a task of its own.
+  Task<tl::expected<ApiRequest, ApiResponse>> read_request(Connection& peer, ApiStream& stream,
+                                                           ApiRoute route, const ApiHead& head,
+                                                           MemoryShare& share) {
     const bool is_numbered = route == ApiRoute::kSubmit && head.number;
     std::optional<ApiResponse> early = answer_to_head(peer, route, head, is_numbered);
-    if (early && head.awaits_continue) co_return *std::move(early);
-    MemoryShare share(route == ApiRoute::kQuery ? query_bytes_ : write_bytes_);
+    if (early && head.awaits_continue) co_return tl::unexpected(*std::move(early));
     const bool has_body = stream.has_body(head);
     Result<std::string> body =
         co_await in_time<std::string>(has_body, stream.read_body(head, early ? nullptr : &share));
-    if (early) co_return *std::move(early);
-    if (!body) co_return unread_request(body.error(), is_numbered);
-    const Result<ApiRequest> request =
-        codec_.decode({route, head.parameters, head.client, head.number, peer.rights.name,
-                       std::exchange(*body, {})});
-    if (!request) co_return api_error(request.error());
+    if (early) co_return tl::unexpected(*std::move(early));
+    if (!body) co_return tl::unexpected(unread_request(body.error(), is_numbered));
+    Result<ApiRequest> request = codec_.decode({route, head.parameters, head.client, head.number,
+                                                peer.rights.name, std::exchange(*body, {})});
+    if (!request) co_return tl::unexpected(api_error(request.error()));
     if (!share.resize(request->bytes.size()))
-      co_return unread_request(too_many_bytes_under_way(), is_numbered);
+      co_return tl::unexpected(unread_request(too_many_bytes_under_way(), is_numbered));
+    co_return *std::move(request);
+  }
 
+  Task<ApiResponse> answer(Connection& peer, ApiStream& stream, ApiRoute route,
+                           const ApiHead& head) {
+    MemoryShare share(route == ApiRoute::kQuery ? query_bytes_ : write_bytes_);
+    auto request = co_await read_request(peer, stream, route, head, share);
+    if (!request) co_return std::move(request.error());
     const std::size_t waits = request->tag == 0 ? 0 : 1;
-    if (waiting_ + waits > connections_max_ / 2)
-      co_return api_error({ErrorCode::kBusy, fmt::format("too many queries wait: the limit is {}",
-                                                         connections_max_ / 2)},
-                          429);
+    if (waiting_ + waits > connections_max_ / 2) co_return too_many_waits();
     waiting_ += waits;
     KJ_DEFER(waiting_ -= waits);
     const Flag busy(peer.is_busy);
     if (route == ApiRoute::kCall && limits_.open() > kApiFleetConnections) co_await next_tick();
-    kj::Promise<Result<ApiAnswer>> running = requests_.run(route, *request, peer.rights.name);
-    if (waits != 0)  // or a client that has left would keep its place for minutes
+    co_return co_await run(peer, stream, route, *request);
+  }
+
+  ApiResponse too_many_waits() const {
+    return api_error({ErrorCode::kBusy,
+                      fmt::format("too many queries wait: the limit is {}", connections_max_ / 2)},
+                     429);
+  }
+
+  kj::Promise<ApiResponse> run(Connection& peer, ApiStream& stream, ApiRoute route,
+                               const ApiRequest& request) {
+    kj::Promise<Result<ApiAnswer>> running = requests_.run(route, request, peer.rights.name);
+    if (request.tag != 0)  // or a client that has left would keep its place for minutes
       running = running.exclusiveJoin(stream.when_input_ends().then([]() -> Result<ApiAnswer> {
         return fail(ErrorCode::kBusy, "the wait has ended, because its connection closes");
       }));
     else if (limits_.open() > limits_.most() / 2)
       running = running.exclusiveJoin(when_given_up(stream, route));
-    Result<ApiAnswer> result = co_await kj::mv(running);
-    if (!result && result.error().code() == ErrorCode::kClosed) stream.end_after_response();
-    co_return codec_.encode(route, std::move(result), is_numbered);
+    return running.then([this, &stream, route, &request](Result<ApiAnswer>&& result) {
+      if (!result && result.error().code() == ErrorCode::kClosed) stream.end_after_response();
+      if (result && result->large) return encode_large(route, *result);
+      return codec_.encode(route, std::move(result), request.id.has_value());
+    });
+  }
+
+  // The first waiter encodes the answer for all. The body then counts until the last one has it.
+  ApiResponse encode_large(ApiRoute route, const ApiAnswer& answer) const {
+    struct Body {
+      std::string bytes;
+      std::shared_ptr<const void> share;
+    };
+    SharedAnswer& large = *answer.large;
+    if (large.response == nullptr) {
+      ApiResponse made = codec_.encode(route, answer);
+      std::shared_ptr<const void> share = requests_.room_of(route).hold(made.body.size());
+      const auto body = std::make_shared<Body>(std::exchange(made.body, {}), std::move(share));
+      made.large_body = {body, &body->bytes};
+      large.response = std::make_shared<const ApiResponse>(std::move(made));
+    }
+    return *std::static_pointer_cast<const ApiResponse>(large.response);
   }
 
   // The calls of a fleet go on together, and share the wake-ups and the question to the journal.

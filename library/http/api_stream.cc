@@ -227,20 +227,21 @@ Task<Result<std::string>> ApiStream::read_body(const ApiHead& head, MemoryShare*
 kj::Promise<void> ApiStream::send(ApiResponse response) {
   struct Output {
     std::string head;
-    std::string body;
+    ApiResponse response;
     std::array<kj::ArrayPtr<const kj::byte>, 2> pieces;
   };
   auto out = kj::heap<Output>();
   const unsigned status = response.status;
   out->head = fmt::format(
       "HTTP/1.1 {} {}\r\nContent-Length: {}\r\nContent-Type: application/{}\r\n{}{}{}\r\n", status,
-      status == 200 ? "OK" : "Error", response.body.size(),
+      status == 200 ? "OK" : "Error", response.content().size(),
       response.is_json ? "json" : "octet-stream", response.headers,
       status == 429 || status == 503 ? "Retry-After: 1\r\n" : "",
       is_at_end() ? "Connection: close\r\n" : "");
-  if (!omits_body_) out->body = std::move(response.body);
+  if (!omits_body_) out->response = std::move(response);
+  const std::string_view body = out->response.content();
   out->pieces = {kj::arrayPtr(out->head.c_str(), out->head.size()).asBytes(),
-                 kj::arrayPtr(out->body.c_str(), out->body.size()).asBytes()};
+                 kj::arrayPtr(body.data(), body.size()).asBytes()};
   kj::Promise<void> writing = stream_->write(kj::arrayPtr(out->pieces.data(), out->pieces.size()));
   return writing.attach(kj::mv(out));
 }

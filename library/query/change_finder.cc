@@ -56,8 +56,8 @@ std::uint64_t ChangeFinder::add(ChangeWait wait) {
   if (topic.requests++ == 0 && !is_new) --unused_;
 
   const auto* const at_least = std::get_if<AtLeast>(&wait.wanted);
-  if (at_least != nullptr && at_least->txid <= view_.txid() && wait.tag == topic.tag &&
-      wait.tag != 0)
+  if (at_least != nullptr && view_.state() != nullptr && at_least->txid <= view_.txid() &&
+      wait.tag == topic.tag && wait.tag != 0)
     topic.parked.insert(number);
   else
     tasks_.add(admit(number, wait.wanted));
@@ -87,6 +87,9 @@ Task<void> ChangeFinder::run_rounds() {
   while (!topics_.empty()) {
     if (std::exchange(wants_sweep_, false)) {
       drop_unused_topics();
+    } else if (view_.state() != nullptr && state_.is_loading()) {
+      view_ = {};  // or both states would be in memory
+      co_await round();
     } else if (admitted_.empty() &&
                (view_.state() == nullptr || view_.txid() >= state_.applied())) {
       co_await news_.wait().exclusiveJoin(state_.when_applied());
@@ -160,7 +163,7 @@ Task<void> ChangeFinder::run(std::vector<Topic*> due) {
           {.question = *(*next)->question,
            .wanted = AtLeast(),
            .done = [this, topic = *next,
-                    reads](const Result<Answer>& answer) { take(*topic, *reads, answer); },
+                    reads](Result<Answer> answer) { take(*topic, *reads, std::move(answer)); },
            .reads = reads});
     }
     running_ = queries.size();
@@ -170,9 +173,14 @@ Task<void> ChangeFinder::run(std::vector<Topic*> due) {
 }
 
 // After an error the query may still run, and write to `reads`.
-void ChangeFinder::take(Topic& topic, KeyReads& reads, const Result<Answer>& answer) {
+void ChangeFinder::take(Topic& topic, KeyReads& reads, Result<Answer> result) {
+  Result<std::shared_ptr<SharedAnswer>> answer = share_for_watches(std::move(result));
+  if (const std::shared_ptr<SharedAnswer> last = topic.last.lock();
+      answer && last && last->answer.txid == view_.txid() && last->tag == (*answer)->tag)
+    answer = last;
+  topic.last = answer.value_or(nullptr);
   topic.is_due = false;
-  topic.tag = answer ? SeenAnswer::of(*answer).tag : 0;
+  topic.tag = answer ? (*answer)->tag : 0;
   index_.remove(topic.reads);
   if (answer) topic.reads = index_.add(std::move(reads), &topic);
   for (const std::uint64_t number : std::vector(topic.parked.begin(), topic.parked.end()))
@@ -182,10 +190,10 @@ void ChangeFinder::take(Topic& topic, KeyReads& reads, const Result<Answer>& ans
   if (--running_ == 0) ran_.raise();
 }
 
-void ChangeFinder::finish(std::uint64_t number, Result<Answer> answer) {
+void ChangeFinder::finish(std::uint64_t number, Result<std::shared_ptr<SharedAnswer>> answer) {
   const auto request = requests_.find(number);
   if (request == requests_.end()) return;
-  const QueryCompletion done = std::move(request->second.done);
+  const SharedCompletion done = std::move(request->second.done);
   remove(number);
   done(std::move(answer));
 }

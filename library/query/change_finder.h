@@ -1,7 +1,7 @@
 // Serves the watches at a replica, in rounds. A round takes a new view, lets a worker compare it
 // with that of the last round, and runs the questions again whose keys have changed (W1). So
-// apply() does no work for a watch. Watches with the same question share one run. The rules are in
-// docs/internals/submission-protocol.md.
+// apply() does no work for a watch. Watches with the same question share one run, and its answer.
+// The rules are in docs/internals/submission-protocol.md.
 //
 // Threads:   the event loop's. Only a round changes the index of reads, which its worker reads.
 // Invariant: between two rounds, a topic with a tag has that answer in view_, and its reads are in
@@ -28,6 +28,7 @@ class ChangeFinder final : public ChangeSource {
     QueryRunner::Views views;
     std::function<TxId()> applied;
     std::function<kj::Promise<void>()> when_applied;
+    std::function<bool()> is_loading = [] { return false; };  // another state
   };
 
   // The clock and the workers outlive it.
@@ -45,7 +46,8 @@ class ChangeFinder final : public ChangeSource {
  private:
   struct Topic {
     const std::string* question = nullptr;
-    std::uint64_t tag = 0;  // 0: not known
+    std::uint64_t tag = 0;             // 0: not known
+    std::weak_ptr<SharedAnswer> last;  // a port may still be sending it
     ReadIndex::Entries reads;
     std::size_t requests = 0;
     std::set<std::uint64_t> parked;  // those for which each later view is fresh enough
@@ -54,7 +56,7 @@ class ChangeFinder final : public ChangeSource {
   struct Request {
     Topic* topic = nullptr;  // null: it is refused
     std::uint64_t tag = 0;
-    QueryCompletion done;
+    SharedCompletion done;
   };
 
   Task<void> admit(std::uint64_t number, Freshness wanted);
@@ -62,8 +64,8 @@ class ChangeFinder final : public ChangeSource {
   Task<std::chrono::nanoseconds> round();
   Task<std::vector<void*>> changed_topics(View before);
   Task<void> run(std::vector<Topic*> due);
-  void take(Topic& topic, KeyReads& reads, const Result<Answer>& answer);
-  void finish(std::uint64_t number, Result<Answer> answer);
+  void take(Topic& topic, KeyReads& reads, Result<Answer> result);
+  void finish(std::uint64_t number, Result<std::shared_ptr<SharedAnswer>> answer);
   void fail_all(const Error& why);
   void drop_unused_topics();
   Task<void> check_freshness();

@@ -28,6 +28,8 @@ constexpr std::chrono::nanoseconds kQueryLookMax = std::chrono::milliseconds(32)
 constexpr std::chrono::milliseconds kGatheringMax{10};
 // A query that no worker has begun after this time fails with kBusy.
 constexpr std::chrono::seconds kWorkerWaitMax{1};
+// The workers pause while the answers that the loop has not collected have more bytes (Q11).
+constexpr std::size_t kUncollectedBytesMax = 4U << 20;
 // The text of an error from the state machine is truncated to this length.
 constexpr std::size_t kQueryErrorBytesMax = 1024;
 
@@ -80,21 +82,27 @@ Result<Answer> schema_as_answer(const std::function<SchemaInfo()>& schema_of_pro
 struct QueryRunner::Work {
   struct Item {
     Query query;
-    Result<Reply> reply;  // only the worker may touch it until `ended` is set
+    // Only the worker may touch these two until `ended` is set.
+    Result<Reply> reply;
+    std::shared_ptr<const void> share;
     std::atomic<bool> ended{false};
   };
 
   Work(View its_view, std::size_t size) : view(std::move(its_view)), items(size) {}
 
-  void answer_all(const Program& program, std::uint64_t bytes_max) {
+  void answer_all(const Program& program, std::uint64_t bytes_max, const AnswerRoom& uncollected) {
     ++workers;
-    for (std::size_t index = next++; index < items.size(); index = next++) {
+    while (uncollected.held_bytes() <= kUncollectedBytesMax) {
+      const std::size_t index = next++;
+      if (index >= items.size()) break;
       Item& item = items[index];
       item.reply = program(view, item.query);
       if (item.reply && item.reply->data.size() > bytes_max)
         item.reply = fail(ErrorCode::kTooLarge,
                           fmt::format("the answer has {} bytes; the limit is {} (answer_bytes_max)",
                                       item.reply->data.size(), bytes_max));
+      if (item.reply && item.reply->data.size() > AnswerRoom::kSmallBytes)
+        item.share = uncollected.hold(item.reply->data.size());
       item.ended = true;
     }
   }
@@ -208,8 +216,9 @@ void QueryRunner::add_worker(Group& group) {
   ++jobs_;
   ++group.workers;
   const auto answer = [work = std::weak_ptr(group.work), &program = program_,
-                       bytes_max = limits_.answer_bytes_max] {
-    if (const std::shared_ptr<Work> alive = work.lock()) alive->answer_all(program, bytes_max);
+                       bytes_max = limits_.answer_bytes_max, &uncollected = uncollected_] {
+    if (const std::shared_ptr<Work> alive = work.lock())
+      alive->answer_all(program, bytes_max, uncollected);
   };
   working_.add(workers_.run(answer).then([this, ended = group.worker_ended] {
     --jobs_;
@@ -224,12 +233,14 @@ void QueryRunner::look_at(Group& group, std::chrono::nanoseconds waited) {
   const std::chrono::nanoseconds now = clock_.now();
   group.began.resize(std::min(taken, all), now);
   for (std::size_t index = 0; index < all; ++index) {
-    if (!group.queries[index].done) continue;
     Work::Item& item = work.items[index];
+    const bool has_ended = item.ended;
+    if (has_ended) item.share = nullptr;
+    if (!group.queries[index].done) continue;
     if (index >= group.began.size()) {
       if (waited >= kWorkerWaitMax)
         tell(group, index, fail(ErrorCode::kBusy, "slow queries take all threads (query_threads)"));
-    } else if (item.ended) {
+    } else if (has_ended) {
       if (item.reply)
         tell(group, index, Answer{work.view.txid(), std::move(*item.reply)});
       else

@@ -23,6 +23,7 @@
 #include "base/task.h"
 #include "base/tasks.h"
 #include "base/workers.h"
+#include "library/query/answer_room.h"
 #include "library/query/query_inbox.h"
 #include "varve/replica.h"
 
@@ -83,6 +84,7 @@ class QueryRunner {
   const Program program_;
   const Views views_;
   const QueryLimits limits_;
+  const AnswerRoom uncollected_;
   std::size_t unanswered_ = 0;
   std::size_t jobs_ = 0;  // the number of jobs in working_
   bool closed_ = false;

@@ -23,16 +23,23 @@ SeenAnswer SeenAnswer::of(const Answer& answer) {
   return {answer.txid, keyed_digest_of(as_bytes(answer.reply.data), answer.reply.code) | 1U};
 }
 
+Result<std::shared_ptr<SharedAnswer>> share_for_watches(Result<Answer> answer) {
+  if (!answer) return fail(answer.error());
+  auto shared = std::make_shared<SharedAnswer>(*std::move(answer));
+  shared->tag = SeenAnswer::of(shared->answer).tag;
+  return shared;
+}
+
 struct Watches::One {
   // The user's function may drop the watch.
-  void tell(Result<Answer> answer) {
+  void tell(Result<std::shared_ptr<SharedAnswer>> answer) {
     const std::scoped_lock lock(mutex);
-    if (!is_dropped && on_answer) on_answer(std::move(answer));
+    if (!is_dropped) on_answer(std::move(answer));
   }
 
   std::recursive_mutex mutex;
   bool is_dropped = false;  // under mutex
-  QueryCompletion on_answer;
+  SharedCompletion on_answer;
   std::string question;
   SeenAnswer seen;
   std::uint64_t number = 0;
@@ -67,6 +74,13 @@ Watches::~Watches() noexcept {
 }
 
 QueryWatch Watches::start(Bytes question, QueryCompletion on_answer, SeenAnswer seen) {
+  auto copy = [on_answer = std::move(on_answer)](Result<std::shared_ptr<SharedAnswer>> shared) {
+    if (on_answer) on_answer(shared.map([](const auto& one) { return one->answer; }));
+  };
+  return start_shared(question, std::move(copy), seen);
+}
+
+QueryWatch Watches::start_shared(Bytes question, SharedCompletion on_answer, SeenAnswer seen) {
   const auto watch = std::make_shared<One>();
   watch->on_answer = std::move(on_answer);
   watch->question = as_text(question);
@@ -106,15 +120,17 @@ void Watches::ask(const std::shared_ptr<One>& watch) {
       {watch->question, wanted, watch->seen.tag, std::bind_front(&Watches::take, this, watch)});
 }
 
-void Watches::take(const std::shared_ptr<One>& watch, Result<Answer> answer) {
+void Watches::take(const std::shared_ptr<One>& watch,
+                   Result<std::shared_ptr<SharedAnswer>> answer) {
   watch->wait = 0;
-  if (answer && answer->txid < watch->seen.txid)
+  const TxId txid = answer ? (*answer)->answer.txid : TxId();
+  if (answer && txid < watch->seen.txid)
     answer = fail(ErrorCode::kRefused,
                   fmt::format("the watch has seen txid {}, and the journal ends at txid {}: it was "
                               "restored or recovered; begin a new watch",
-                              watch->seen.txid.value, answer->txid.value));
+                              watch->seen.txid.value, txid.value));
   if (answer) {
-    watch->seen = SeenAnswer::of(*answer);
+    watch->seen = {txid, (*answer)->tag};
     watch->is_busy = false;
     watch->tell(std::move(answer));
     return ask(watch);

@@ -11,15 +11,19 @@
 
 #include "base/clock.h"
 #include "base/tasks.h"
+#include "library/query/answer_room.h"
 #include "varve/query.h"
 
 namespace varve {
+
+// Gives the answer its tag.
+Result<std::shared_ptr<SharedAnswer>> share_for_watches(Result<Answer> answer);
 
 struct ChangeWait {
   std::string question;
   Freshness wanted;
   std::uint64_t tag = 0;
-  QueryCompletion done;
+  SharedCompletion done;
 };
 
 // Serves such requests: the replica itself, or a client's connections.
@@ -49,6 +53,8 @@ class Watches {
   KJ_DISALLOW_COPY(Watches);
 
   QueryWatch start(Bytes question, QueryCompletion on_answer, SeenAnswer seen);
+  // The same without a copy of each answer.
+  QueryWatch start_shared(Bytes question, SharedCompletion on_answer, SeenAnswer seen);
   // Ends each watch with kClosed. It must come before the destructor, if that runs on another
   // thread.
   void close();
@@ -58,7 +64,7 @@ class Watches {
   struct Door;
 
   void ask(const std::shared_ptr<One>& watch);
-  void take(const std::shared_ptr<One>& watch, Result<Answer> answer);
+  void take(const std::shared_ptr<One>& watch, Result<std::shared_ptr<SharedAnswer>> answer);
   void end(One& watch);
 
   Clock& clock_;

@@ -29,6 +29,13 @@ void Generations::retire(const void* object, std::size_t bytes, Generation born,
   held_bytes_ += bytes;
 }
 
+void Generations::retire_old_values() {
+  constexpr std::size_t kCapacityKept = 4096;
+  for (const Retired& old : old_values_) retire(old.object, old.bytes, old.born, old.destroy);
+  old_values_.clear();
+  if (old_values_.capacity() > kCapacityKept) old_values_ = std::vector<Retired>();
+}
+
 void Generations::reclaim_seen(std::size_t objects_max) {
   forget_released_views();
   while (objects_max > 0 && !released_.empty()) {

@@ -27,6 +27,15 @@ class RecordOverrides {
     return std::ranges::count(state.maps_, map) > 0;
   }
   static void reclaim(RecordMaps& state) { state.reclaim(); }
+  static void reclaim(RecordMaps& state, std::size_t objects_max) {
+    for (RecordSection* map : state.maps_) map->reclaim(objects_max);
+  }
+  static const std::vector<RecordSection*>& maps_of(const RecordMaps& state) { return state.maps_; }
+  static detail::MapUsage usage(const RecordMaps& state) {
+    detail::MapUsage all;
+    for (const RecordSection* map : state.maps_) all += map->usage_of_section();
+    return all;
+  }
 };
 
 }  // namespace varve

@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/result.h"
+#include "library/records/record_overrides.h"
 #include "library/records/residue_scope.h"
 #include "library/state/apply_scope.h"
 #include "library/state/image_proof.h"
@@ -23,12 +24,31 @@ void LiveState::open(Seams seams, const ApplyNotesOptions& options, const Journa
     if (auto* binding = dynamic_cast<SuspectingMachine*>(&machine_))
       binding->suspicions = program_.suspicions();
   }
+  maps_ = dynamic_cast<RecordMaps*>(&machine_);
+  if (maps_ != nullptr && upkeep_ == nullptr)
+    upkeep_ = std::make_unique<MapUpkeep>(seams, *maps_, [this] { return is_good(); });
   notes_.open(seams, options, journal.namespace_id(), journal.lineage());
 }
 
 void LiveState::close() {
   if (checks_ != nullptr) checks_->log_suspicions();
   checks_ = nullptr;
+  upkeep_ = nullptr;
+}
+
+std::optional<detail::MapUsage> LiveState::map_usage() const {
+  return maps_ == nullptr ? std::nullopt : std::optional(RecordOverrides::usage(*maps_));
+}
+
+Status::Memory LiveState::memory() const {
+  Status::Memory memory{.allocator_bytes = detail::mapped_bytes_of_maps()};
+  if (maps_ == nullptr || !is_good()) return memory;
+  for (const RecordSection* map : RecordOverrides::maps_of(*maps_)) {
+    const detail::MapUsage usage = map->usage_of_section();
+    memory.maps.push_back({map->name(), usage.records, usage.record_bytes});
+    memory.old_bytes += usage.old_bytes;
+  }
+  return memory;
 }
 
 std::vector<std::string> LiveState::suspicions() const {
@@ -188,6 +208,7 @@ bool LiveState::apply_record(FrameKind kind, const TransactionCursor& record) {
   changed_at_ = txid;
   try {
     program_.take(*version);
+    if (maps_ != nullptr) RecordOverrides::reclaim(*maps_);
   } catch (...) {
     failure_ = failure_of_apply(txid);
   }
@@ -246,6 +267,7 @@ void LiveState::end_frame(LogPosition position) {
           notes_.pass(position, program_, position.txid >= known_skip_))
     failure_ = ApplyFailure{position.txid, *std::move(parts), ApplyFailure::Cause::kChanged};
   if (checks_ != nullptr) checks_->log_suspicions();
+  if (upkeep_ != nullptr) upkeep_->on_change();
   on_change_();
 }
 

@@ -24,6 +24,7 @@
 #include "library/state/apply_notes.h"
 #include "library/state/client_table.h"
 #include "library/state/image_gate.h"
+#include "library/state/map_upkeep.h"
 #include "library/state/program_state.h"
 #include "library/state/worker_checks.h"
 #include "varve/state_machine.h"
@@ -92,6 +93,10 @@ class LiveState {
   // Machine and clients were given the state at `position`.
   void begin_at(LogPosition position);
 
+  // nullopt: the machine is no RecordState. Precondition: is_good().
+  std::optional<detail::MapUsage> map_usage() const;
+  Status::Memory memory() const;
+
   LogGrowth& growth() { return growth_; }
   ApplyCost& cost() { return cost_; }
   const ApplyCost& cost() const { return cost_; }
@@ -126,6 +131,7 @@ class LiveState {
   void apply_if_valid(TxId txid, Bytes transaction, Reply& reply);
 
   StateMachine& machine_;
+  RecordMaps* maps_ = nullptr;  // the machine, if it is a RecordState; set by open()
   ClientTable clients_;
   ProgramState program_;
   ApplyNotes notes_;
@@ -147,6 +153,7 @@ class LiveState {
   TxId upgraded_at_;
   std::uint64_t generation_ = 0;
   std::unique_ptr<WorkerChecks> checks_;  // between open() and close()
+  std::unique_ptr<MapUpkeep> upkeep_;     // the same, if there are maps
 };
 
 }  // namespace varve

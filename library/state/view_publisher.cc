@@ -13,6 +13,10 @@ constexpr std::chrono::nanoseconds kQuietAfter = std::chrono::seconds(1);
 // A spare view keeps the old records of all changes since it was made.
 constexpr std::chrono::nanoseconds kSpareAgeMax = std::chrono::seconds(10);
 constexpr std::uint64_t kSpareTransactionsMax = 65'536;
+// Any view is replaced when it keeps this much, and a sixteenth of the records' size.
+constexpr std::uint64_t kOldBytesMax = 4U << 20;
+// Another state machine does not tell what a view keeps, so its log is the measure.
+constexpr std::uint64_t kAppliedBytesMax = 16U << 20;
 
 }  // namespace
 
@@ -21,7 +25,7 @@ void ViewPublisher::on_change() {
   if (!has_news()) return;
   const bool is_stale = state_.generation() != last_generation_ ||
                         state_.applied().value - last_txid_.value >= kSpareTransactionsMax;
-  if (!is_followed_ && is_stale) return publish();
+  if ((!is_followed_ && is_stale) || keeps_too_much()) return publish();
   if (published_.is_awaited(state_.applied())) return publish();
   if (due_) return;
   const auto now = clock_.now();
@@ -33,6 +37,15 @@ void ViewPublisher::on_change() {
                  publish();
                })
                .eagerlyEvaluate(nullptr);
+}
+
+// Older views keep bytes too, so only the growth since the lowest point counts.
+bool ViewPublisher::keeps_too_much() {
+  const std::optional<detail::MapUsage> maps = state_.map_usage();
+  if (!maps) return state_.applied_bytes() - counted_from_ >= kAppliedBytesMax;
+  counted_from_ = std::min(counted_from_, maps->old_bytes);
+  return maps->old_bytes - counted_from_ + maps->cleared_bytes >=
+         std::max(kOldBytesMax, maps->record_bytes / 16);
 }
 
 // A state that is made anew may be below what readers saw already.
@@ -71,6 +84,8 @@ void ViewPublisher::publish() {
   last_generation_ = state_.generation();
   shown_ = last_txid_ = state_.applied();
   last_ = clock_.now();
+  const std::optional<detail::MapUsage> maps = state_.map_usage();
+  counted_from_ = maps ? maps->old_bytes : state_.applied_bytes();
   if (published_.take_reads()) quiet_at_ = last_ + kQuietAfter;
   pause_ = !is_followed_ ? kSpareAgeMax : last_ < quiet_at_ ? kWhileRead : kWhileQuiet;
   published_.publish(View(last_txid_, state_.machine().freeze()));

@@ -4,7 +4,8 @@
 // A query gets a view when it asks. The program gets a steady stream of views, because view() does
 // not wait. With ReplicaOptions::views_on_demand that stream begins with the first call. Until then
 // the published view is only a spare, in case the loop cannot answer that call. It is renewed
-// seldom, and freed before another state is loaded.
+// seldom, and freed before another state is loaded. Each view is renewed when it keeps many old
+// records.
 //
 // Threads: the event loop's.
 #pragma once
@@ -49,6 +50,7 @@ class ViewPublisher {
 
  private:
   bool has_news() const;
+  bool keeps_too_much();
 
   Clock& clock_;
   const LiveState& state_;
@@ -58,6 +60,7 @@ class ViewPublisher {
   TxId last_txid_;
   TxId shown_;  // no later view is older
   std::uint64_t last_generation_ = 0;
+  std::uint64_t counted_from_ = 0;    // see keeps_too_much()
   std::chrono::nanoseconds last_{0};  // when it published last
   std::chrono::nanoseconds pause_{0};
   std::chrono::nanoseconds quiet_at_{0};  // unless somebody reads until then

@@ -19,6 +19,10 @@ namespace {
 constexpr std::uint64_t kUnreadBytesToPause = 256U << 10;
 constexpr std::uint64_t kUnreadBytesMax = 16U << 20;
 
+tl::unexpected<Error> not_read() {
+  return fail(ErrorCode::kBusy, "the answers before this one are not read yet");
+}
+
 }  // namespace
 
 QuerySession::~QuerySession() noexcept {
@@ -59,12 +63,15 @@ void QuerySession::run(const submit_wire::Queries& queries, const std::string* c
       watch(query, wanted);
       continue;
     }
-    taken.push_back({std::string(as_text(query.question)), wanted,
-                     [self = weak_from_this(), number = query.number](Result<Answer> answer) {
-                       if (const auto session = self.lock())
-                         session->on_answer(number, std::move(answer));
-                     }});
-    if (query.kind != submit_wire::Queries::Kind::kCall) continue;
+    const bool is_call = query.kind == submit_wire::Queries::Kind::kCall;
+    const AnswerRoom& room = is_call ? runner_.room_of_calls : runner_.room_of_queries;
+    taken.push_back(
+        {std::string(as_text(query.question)), wanted,
+         [self = weak_from_this(), number = query.number, &room](Result<Answer> answer) {
+           if (const auto session = self.lock())
+             session->on_answer(number, std::move(answer), room);
+         }});
+    if (!is_call) continue;
     taken.back().is_call = true;
     taken.back().is_of_client = caller != nullptr;
     taken.back().caller = caller == nullptr ? query.caller : *caller;
@@ -78,25 +85,38 @@ void QuerySession::watch(const submit_wire::Queries::One& request,
                          std::optional<Freshness> wanted) {
   if (const auto old = watches_.extract(request.number)) runner_.changes().remove(old.mapped());
   if (request.kind == submit_wire::Queries::Kind::kUnwatch || !wanted) return;
-  const auto done = [this, number = request.number](Result<Answer> answer) {
+  const auto done = [this, number = request.number](Result<std::shared_ptr<SharedAnswer>> shared) {
     watches_.erase(number);
-    add_answer(number, std::move(answer), watches_.empty());
+    if (shared && AnswerRoom::is_large((*shared)->answer))
+      return add_large_answer(number, *shared, runner_.room_of_queries, watches_.empty());
+    add_answer(number, shared.map([](const auto& one) { return one->answer; }), watches_.empty());
   };
   watches_[request.number] =
       runner_.changes().add({std::string(as_text(request.question)), *wanted, request.tag, done});
 }
 
-void QuerySession::on_answer(std::uint64_t number, Result<Answer> answer) {
+void QuerySession::on_answer(std::uint64_t number, Result<Answer> answer, const AnswerRoom& room) {
   CHECK(unanswered_ > 0, number);
   --unanswered_;
   answered_.raise();
-  add_answer(number, std::move(answer), unanswered_ == 0);
+  if (!answer || !AnswerRoom::is_large(*answer))
+    return add_answer(number, std::move(answer), unanswered_ == 0);
+  add_large_answer(number, std::make_shared<SharedAnswer>(*std::move(answer)), room,
+                   unanswered_ == 0);
+}
+
+void QuerySession::add_large_answer(std::uint64_t number, std::shared_ptr<SharedAnswer> large,
+                                    const AnswerRoom& room, bool is_last) {
+  if (channel_.unsent_bytes() > kUnreadBytesMax) return add_answer(number, not_read(), is_last);
+  if (!room.admit(*large)) return add_answer(number, fail(AnswerRoom::no_room()), is_last);
+  send_answers();
+  const Answer& answer = large->answer;
+  submit_wire::send_without_copy(channel_, number, {std::move(large), &answer});
 }
 
 // The answers of one turn of the loop go out together. The last one that is owed waits for none.
 void QuerySession::add_answer(std::uint64_t number, Result<Answer> answer, bool is_last) {
-  if (answer && channel_.unsent_bytes() > kUnreadBytesMax)
-    answer = fail(ErrorCode::kBusy, "the answers before this one are not read yet");
+  if (answer && channel_.unsent_bytes() > kUnreadBytesMax) answer = not_read();
   if (answers_.all.empty() && !is_last) tasks_.add(kj::evalLater([this] { send_answers(); }));
   if (answer) answer_bytes_ += answer->reply.data.size();
   answers_.all.push_back({number, std::move(answer)});

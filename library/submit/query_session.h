@@ -4,7 +4,8 @@
 //
 // Threads: the event loop's.
 // Bounds:  the session stops reading while a window of queries and one of calls have no answer, or
-//          while the reader does not read its answers (Q4).
+//          while the reader does not read its answers (Q4). A large answer without room
+//          becomes kBusy (Q11).
 #pragma once
 
 #include <cstddef>
@@ -28,6 +29,10 @@ class QueryTaker {
   virtual const QueryLimits& query_limits() const = 0;
   virtual ChangeSource& changes() = 0;
 
+  // For all connections of the port. Readers cannot take the memory of callers.
+  const AnswerRoom room_of_queries;
+  const AnswerRoom room_of_calls;
+
  protected:
   ~QueryTaker() = default;
 };
@@ -46,9 +51,11 @@ class QuerySession final : public std::enable_shared_from_this<QuerySession> {
 
  private:
   void run(const submit_wire::Queries& queries, const std::string* caller);
-  void on_answer(std::uint64_t number, Result<Answer> answer);
+  void on_answer(std::uint64_t number, Result<Answer> answer, const AnswerRoom& room);
   void watch(const submit_wire::Queries::One& request, std::optional<Freshness> wanted);
   void add_answer(std::uint64_t number, Result<Answer> answer, bool is_last);
+  void add_large_answer(std::uint64_t number, std::shared_ptr<SharedAnswer> large,
+                        const AnswerRoom& room, bool is_last);
   void send_answers();
 
   QueryTaker& runner_;

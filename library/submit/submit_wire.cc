@@ -368,6 +368,21 @@ std::string encode(const Message& message) {
   return writer.take();
 }
 
+void send_without_copy(StreamChannel& channel, std::uint64_t number,
+                       std::shared_ptr<const Answer> answer) {
+  const Bytes data = as_bytes(answer->reply.data);
+  MessageWriter writer;
+  writer.put(Tag{.kind = Kind::kQueryAnswers});
+  writer.put(std::uint64_t{1});
+  writer.put(number);
+  writer.put(ResultHead{.txid = answer->txid,
+                        .code = answer->reply.code,
+                        .size = static_cast<std::uint32_t>(data.size())});
+  StreamHead head;
+  head.kind = static_cast<std::uint16_t>(StreamKind::kAnswer);
+  channel.send(head, writer.take(), data, std::move(answer));
+}
+
 Result<Message> decode(Bytes bytes) {
   MessageReader reader(bytes);
   const auto tag = reader.take<Tag>();

@@ -178,6 +178,9 @@ Result<Message> decode_with_head(const StreamMessage& received);
 
 // Sends without waiting for the end of the loop's turn.
 void send(StreamChannel& channel, const Message& message);
+// Sends QueryAnswers with this one answer. The channel keeps `answer` until it is sent.
+void send_without_copy(StreamChannel& channel, std::uint64_t number,
+                       std::shared_ptr<const Answer> answer);
 // Sends a Hello or a QueryHello, and says in the message's head that the sender knows Directory and
 // Heartbeat. An older replica does not look there.
 void greet(StreamChannel& channel, const Message& hello, bool is_replica = false);

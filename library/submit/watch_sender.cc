@@ -166,10 +166,10 @@ void WatchSender::take_back(std::uint64_t number, Error why) {
 
 void WatchSender::finish(std::uint64_t number, Result<Answer> answer) {
   Open& open = open_.at(number);
-  const QueryCompletion done = std::move(open.wait.done);
+  const SharedCompletion done = std::move(open.wait.done);
   open.connection = 0;
   remove(number);
-  done(std::move(answer));
+  done(share_for_watches(std::move(answer)));
 }
 
 }  // namespace varve

@@ -108,11 +108,12 @@ TEST_F(WatchRules, one_watch_too_many_is_refused) {
   for (const std::size_t host : {1U, 2U}) kill((leader() + host) % 3);
   ChangeSource& source = servers.at(leader())->replica().changes();
   const std::string question = crew::request("page", "b");
-  const SeenAnswer seen = SeenAnswer::of(answer_of([&](QueryCompletion done) {
-                                           source.add({question, Latest(), 0, std::move(done)});
-                                         }).value());
+  const auto ask = [&](const QueryCompletion& done) {
+    source.add({question, Latest(), 0, [done](auto shared) { done(shared.value()->answer); }});
+  };
+  const SeenAnswer seen = SeenAnswer::of(answer_of(ask).value());
   for (std::size_t i = 1; i < kWatchesMax; ++i)
-    source.add({question, AtLeast{seen.txid}, seen.tag, [](const Result<Answer>&) {}});
+    source.add({question, AtLeast{seen.txid}, seen.tag, [](const auto&) {}});
   watch("page", "b");
   watch("page", "b");
   EXPECT_THAT(heard_, ElementsAre("", "refused"));

@@ -199,6 +199,7 @@ void judge_replicas(const ClusterState& state, Diagnosis& out) {
     for (const std::string& text : info.program.suspicions)
       out.warning("suspicion", info.name, text,
                   "check the program: see programming/change-your-program.md");
+    out.memory(info.name, info.readiness.memory_used_mib, info.readiness.memory_limit_mib);
     if (info.problem.empty())
       out.fine("replica", info.name, fmt::format("it has applied txid {}", info.applied.value));
     else if (info.role == wire::ReplicaRole::kUnfit)

@@ -2,6 +2,7 @@
 // it.
 #pragma once
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -32,6 +33,7 @@ class Cell : public InMapMemory {
   Found found() const { return &value_; }
   Generation born() const { return born_; }
   std::size_t memory_bytes() const { return sizeof(Cell); }
+  static bool is_lent() { return false; }
 
  private:
   Cell(Value value, Generation born) : value_(std::move(value)), born_(born) {}
@@ -58,10 +60,19 @@ class Cell<std::span<const std::byte>> {
   Generation born() const { return born_; }
   std::size_t memory_bytes() const { return sizeof(Cell) + bytes_; }
 
+  // A Reader may point into a lent cell, so the cell outlives the transaction that replaces it.
+  // `value` must be that of a cell. Several threads may read a map at once.
+  static void lend(Bytes value) {
+    std::atomic<bool>& is_lent = (reinterpret_cast<const Cell*>(value.data()) - 1)->is_lent_;
+    if (!is_lent.load(std::memory_order_relaxed)) is_lent.store(true, std::memory_order_relaxed);
+  }
+  bool is_lent() const { return is_lent_.load(std::memory_order_relaxed); }
+
  private:
   Cell(std::uint32_t bytes, Generation born) : bytes_(bytes), born_(born) {}
 
   std::uint32_t bytes_;  // what follows this header
+  mutable std::atomic<bool> is_lent_ = false;
   Generation born_;
 };
 static_assert(sizeof(Cell<std::span<const std::byte>>) == 16);
@@ -85,6 +96,7 @@ class Cell<NoValue> {
   static bool found() { return true; }
   static Generation born() { return kFirstGeneration; }
   static std::size_t memory_bytes() { return 0; }
+  static bool is_lent() { return false; }
 };
 
 }  // namespace varve::detail

@@ -40,22 +40,23 @@ class Generations {
   // Takes over an object that has left the map: freed at once, or when no view sees it.
   void retire(const void* object, std::size_t bytes, Generation born, Destroy destroy);
 
-  // From now on a value that leaves the map stays as it is, until drop_old_values().
+  // From now on each value that leaves the map stays as it is, until drop_old_values(). A lent one
+  // always does.
   void keep_old_values() { keeps_old_values_ = true; }
   bool keeps_old_values() const { return keeps_old_values_; }
-  void retire_value(const void* value, std::size_t bytes, Generation born, Destroy destroy) {
-    if (!keeps_old_values_) return retire(value, bytes, born, destroy);
+  void keep_old_value(const void* value, std::size_t bytes, Generation born, Destroy destroy) {
     old_values_.push_back({value, destroy, bytes, born});
   }
   void drop_old_values() {
-    for (const Retired& old : old_values_) retire(old.object, old.bytes, old.born, old.destroy);
-    old_values_.clear();
+    if (!old_values_.empty()) retire_old_values();
   }
 
   // Notices released views, and frees or passes on at most `objects_max` of what they have kept.
   void reclaim(std::size_t objects_max) {
     if (!views_.empty() || !released_.empty()) reclaim_seen(objects_max);
   }
+
+  bool has_released_views() const { return !released_.empty(); }
 
   void count_copy(std::size_t bytes) { copied_bytes_ += bytes; }
   // Because a view saw the original; since the beginning.
@@ -75,6 +76,7 @@ class Generations {
     std::deque<Retired> kept;
   };
 
+  void retire_old_values();
   void reclaim_seen(std::size_t objects_max);
   void forget_released_views();
 

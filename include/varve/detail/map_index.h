@@ -11,6 +11,7 @@
 #include <string_view>
 
 #include "varve/detail/key_reads.h"
+#include "varve/detail/map_usage.h"
 #include "varve/detail/owned_key.h"
 #include "varve/record_section.h"
 
@@ -33,6 +34,8 @@ class MapIndex {
   virtual void update(const typename All::Key& key, const typename All::Reader* before,
                       const typename All::Reader* now) = 0;
   virtual void rebuild() = 0;
+  virtual void reclaim_entries(std::size_t /*objects_max*/) {}
+  virtual MapUsage usage_of_entries() const { return {}; }
   // Null: no view reads it, and it is the only index.
   virtual std::unique_ptr<const FrozenSection> freeze(const All& records, StrayReads& strays) = 0;
 

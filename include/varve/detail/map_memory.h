@@ -1,5 +1,6 @@
 // The memory of the nodes, keys and values of all maps. A large state lies in huge pages: it loads
-// with few page faults, and the kernel frees it quickly when the process dies.
+// with few page faults, and the kernel frees it quickly when the process dies. Freed memory serves
+// any size, or returns to the kernel.
 //
 // Threads: any. One thread may free what another one has allocated.
 #pragma once
@@ -9,11 +10,11 @@
 
 namespace varve::detail {
 
-// The memory is aligned to 8 bytes, and to 16 if that divides `bytes`. Throws std::bad_alloc.
+// The memory is aligned to 16 bytes. Throws std::bad_alloc.
 // Precondition: `bytes` is not 0.
 void* allocate_for_map(std::size_t bytes);
 void free_for_map(void* memory, std::size_t bytes);
-// What this process has from the kernel for small objects.
+// The bytes in use, and the free ones that the kernel has not got back.
 std::size_t mapped_bytes_of_maps();
 
 // A base for the types whose objects lie in that memory.

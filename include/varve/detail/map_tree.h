@@ -84,8 +84,14 @@ class MapTree {
   void retire(const Node* node) {
     generations_.retire(node, node_bytes<Key, Value>(node), node->born, destroy_node<Key, Value>);
   }
+  bool is_kept(const Cell* cell) const {
+    return generations_.keeps_old_values() || cell->is_lent();
+  }
   void retire(const Cell* cell) {
-    generations_.retire_value(cell, cell->memory_bytes(), cell->born(), Cell::destroy);
+    if (is_kept(cell))
+      generations_.keep_old_value(cell, cell->memory_bytes(), cell->born(), Cell::destroy);
+    else
+      generations_.retire(cell, cell->memory_bytes(), cell->born(), Cell::destroy);
   }
   std::uint32_t check_node(const Node* node, const Key*& previous) const;
 
@@ -142,7 +148,7 @@ void MapTree<Key, Value>::replace(Leaf& leaf, unsigned index, const Key& key, Va
     std::exchange(leaf.keys[index], entry.key).retire(generations_);
     return retire(std::exchange(slot, entry.cell));
   }
-  const bool is_unseen = !generations_.keeps_old_values() && !generations_.seen(slot->born());
+  const bool is_unseen = !is_kept(slot) && !generations_.seen(slot->born());
   if (is_unseen && slot->overwrite(value)) return;
   const Cell* old = std::exchange(slot, Cell::make(std::move(value), generations_.current()));
   retire(old);  // behind the new one, which may be made of its bytes

@@ -460,6 +460,27 @@ class WithoutSchema(ClusterTest):
             self.assertEqual([*path["post"]["requestBody"]["content"]],
                              ["application/octet-stream"])
 
+    def test_waiters_share_a_large_answer_and_other_readers_wait_for_room(self):
+        def peak():
+            status = Path(f"/proc/{self.cluster.processes[HOSTS[0]].pid}/status").read_text()
+            return int(re.search(r"VmHWM:\s*(\d+)", status)[1]) << 10
+
+        link, links = self.link(), [self.link() for _ in range(150)]
+        tag = self.ok(link.ask("query", b"")).headers["Varve-Tag"]
+        before = peak()
+        for one in links:
+            one.send(f"query?tag={tag}&wait=300", b"")
+        self.ok(link.ask("submit", b"w" * MIB))
+        for one in links:
+            self.assertEqual(self.ok(one.receive()).body, b"w" * MIB)
+            one.send("query", b"")
+        for one in links:
+            self.assertEqual(self.ok(one.receive()).body, b"w" * MIB)
+        maps = Path(f"/proc/{self.cluster.processes[HOSTS[0]].pid}/maps").read_text()
+        if "san.so" not in maps:  # a sanitizer keeps freed memory
+            self.assertLess(peak() - before, 100 * MIB)
+        self.ok(link.ask("submit", b"short"))
+
     def test_a_retry_gets_its_first_reply_although_a_rule_refuses_it_now(self):
         client = uuid.uuid4()
         first = self.ok(self.link().ask("submit", b"first", *numbered(client, 1)))

@@ -4,11 +4,13 @@ varve_test(records
   SOURCES
     key_order_test.cc
     key_function_test.cc
+    map_heap_test.cc
     map_memory_test.cc
     message_shape_test.cc
     persistent_map_test.cc
     random_schema_test.cc
     record_lifetime_test.cc
+    record_memory_test.cc
     record_overrides_test.cc
     record_state_test.cc
     schema_change_test.cc

@@ -19,7 +19,7 @@ using FilledObjects = std::vector<std::span<unsigned char>>;
 void allocate_each_size(FilledObjects& objects) {
   for (std::size_t bytes = 1; bytes < 5000; ++bytes) {
     auto* object = static_cast<unsigned char*>(detail::allocate_for_map(bytes));
-    EXPECT_EQ(reinterpret_cast<std::uintptr_t>(object) % (bytes % 16 == 0 ? 16 : 8), 0U) << bytes;
+    EXPECT_EQ(reinterpret_cast<std::uintptr_t>(object) % 16, 0U) << bytes;
     std::ranges::fill(objects.emplace_back(object, bytes), static_cast<unsigned char>(bytes));
   }
 }

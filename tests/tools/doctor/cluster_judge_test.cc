@@ -67,6 +67,21 @@ TEST(ClusterJudge, R104_a_suspicion_is_a_warning_and_is_in_the_status) {
   EXPECT_EQ(nlohmann::json::parse(printed.text())["replicas"][0]["suspicions"][0], "a doubt");
 }
 
+TEST(ClusterJudge, warns_of_a_replica_that_nears_its_limit_of_memory) {
+  const auto warnings = [](std::uint32_t used_mib, std::uint32_t limit_mib) {
+    ClusterState state;
+    state.tried.found = voters_ending_at({5, 5, 5});
+    state.tried.found.replicas.emplace_back().info.readiness = {.memory_used_mib = used_mib,
+                                                                .memory_limit_mib = limit_mib};
+    Diagnosis diagnosis;
+    judge_cluster(state, diagnosis);
+    return std::ranges::count(diagnosis.findings(), "memory", &DoctorFinding::check);
+  };
+  EXPECT_EQ(warnings(799, 1000), 0);
+  EXPECT_EQ(warnings(800, 1000), 1);
+  EXPECT_EQ(warnings(0, 0), 0) << "an older replica tells nothing";
+}
+
 TEST(ClusterJudge, calls_a_write_fine_only_when_a_majority_has_stored_one) {
   EXPECT_EQ(verdict_on_write({6, 6, 5}, ""), Severity::kFine);
   EXPECT_EQ(verdict_on_write({6, 5, 5}, ""), Severity::kProblem);

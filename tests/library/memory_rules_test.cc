@@ -1,0 +1,148 @@
+// What a replica keeps beside its state: old records for views, and answers for clients.
+#include <string>
+
+#include "tests/library/crew_hosts.h"
+#include "tests/library/hand_end.h"
+
+namespace varve {
+namespace {
+
+using namespace std::chrono_literals;
+
+class MemoryRules : public ::testing::Test, public CrewHosts {
+ protected:
+  static constexpr std::size_t kMib = 1U << 20;
+
+  // The next transaction works on 100 records of 100 kB, and the later ones do not.
+  void change_all(const std::string& verb, std::int64_t rank = 0) {
+    for (const auto& one : states)
+      one->on_apply = [&crew = *one, verb, rank, is_done = false]() mutable {
+        for (int i = 0; i < 100 && !is_done; ++i) {
+          const std::string key = std::to_string(i) + std::string(100'000, 'k');
+          if (verb == "put")
+            crew.items.put(crew::request("", key, rank).root<crew::Request>().getItem());
+          if (verb == "erase") crew.items.erase(key);
+        }
+        if (verb == "clear" && !is_done) crew.items.clear();
+        is_done = true;
+      };
+    ASSERT_TRUE(commit("", ""));
+  }
+  ServingReplica& replica() { return servers.at(leader())->replica(); }
+  std::weak_ptr<const StateView> newest_view() {
+    return replica().core().view_with(replica().core().applied()).value().state();
+  }
+};
+
+TEST_F(MemoryRules, R122_a_view_that_keeps_many_old_records_is_replaced_at_once) {
+  for (const char* verb : {"put", "erase", "clear"}) {
+    change_all("put");
+    const std::weak_ptr<const StateView> view = newest_view();
+    change_all(verb, 1);
+    EXPECT_TRUE(view.expired()) << verb;
+  }
+}
+
+TEST_F(MemoryRules, R122_old_records_go_with_their_view_also_without_a_transaction) {
+  change_all("put", 1);
+  std::shared_ptr<const StateView> view = newest_view().lock();
+  change_all("erase");
+  pass(15s);
+  EXPECT_GT(replica().status().memory.old_bytes, 9 * kMib);
+  view = nullptr;
+  pass(1s);
+  EXPECT_EQ(replica().status().memory.old_bytes, 0U);
+}
+
+TEST_F(MemoryRules, the_status_has_the_size_of_each_map) {
+  change_all("put");
+  pass(1s);
+  for (const auto& server : servers) {
+    const Status::Memory memory = server->replica().status().memory;
+    ASSERT_EQ(memory.maps.size(), 3U);
+    EXPECT_EQ(memory.maps[0].name, "items");
+    EXPECT_EQ(memory.maps[0].records, 100U);
+    EXPECT_EQ(memory.maps[0].bytes / 100'000, 100U);
+    EXPECT_GT(memory.allocator_bytes, 3 * memory.maps[0].bytes);
+  }
+}
+
+class LargeAnswers : public MemoryRules {
+ protected:
+  LargeAnswers() { commit("put", "b" + std::string(kMib, 'x')); }
+
+  // Each reader sends one request, and reads nothing.
+  void ask(int readers, submit_wire::Queries::Kind kind) {
+    const std::string question = crew::request("page", "b");
+    for (int i = 0; i < readers; ++i) {
+      auto& hand = hands_.emplace_back(connect_by_hand());
+      hand->send(submit_wire::QueryHello{});
+      hand->send(submit_wire::Queries{{{1, Latest(), as_bytes(question), kind}}});
+    }
+    pass(500ms);
+  }
+  std::unique_ptr<HandEnd> connect_by_hand() {
+    const std::string& address = servers.at(leader())->roles.listen;
+    return std::make_unique<HandEnd>(
+        world(), world().wait(world().machine("rm4").network().connect(address)));
+  }
+  std::size_t held() { return replica().room_of_queries.held_bytes(); }
+
+  std::vector<std::unique_ptr<HandEnd>> hands_;
+};
+
+TEST_F(LargeAnswers, Q11_have_a_bound_for_all_connections) {
+  ask(60, submit_wire::Queries::Kind::kQuery);
+  EXPECT_GT(held(), AnswerRoom::kBytesMax - (2 * kMib));
+  EXPECT_LE(held(), AnswerRoom::kBytesMax);
+  hands_.clear();
+  pass(1s);
+  EXPECT_EQ(held(), 0U);
+}
+
+TEST_F(LargeAnswers, Q11_leave_room_for_small_ones) {
+  ask(60, submit_wire::Queries::Kind::kQuery);
+  const Result<Answer> small = answer_of([this](QueryCompletion done) {
+    client->ask({crew::request("has", "a"), Latest(), std::move(done)});
+  });
+  EXPECT_TRUE(small);
+}
+
+TEST_F(LargeAnswers, Q11_count_once_for_all_their_watches) {
+  ask(60, submit_wire::Queries::Kind::kWatch);
+  EXPECT_GT(held(), kMib);
+  EXPECT_LT(held(), 8 * kMib);
+}
+
+TEST_F(LargeAnswers, Q11_reach_a_watch_whole) {
+  std::vector<std::size_t> sizes;
+  SimWatches watches{world().machine("rm4").clock(), client->changes()};
+  watches.add(crew::request("page", "b"),
+              [&](const Result<Answer>& answer) { sizes.push_back(answer->reply.data.size()); },
+              {});
+  pass(1s);
+  commit("put", "b");
+  pass(1s);
+  EXPECT_THAT(sizes, ::testing::ElementsAre(kMib + 4, kMib + 8));
+}
+
+TEST_F(LargeAnswers, Q11_stop_the_workers_until_the_loop_has_collected_them) {
+  SimMachine& own = machine(leader());
+  int made = 0;
+  int told = 0;
+  int most = 0;
+  const auto program = [&](const View&, const Query&) -> Result<Reply> {
+    most = std::max(most, ++made - told);
+    return Reply{.data = std::string(kMib, 'x')};
+  };
+  const auto views = [](Freshness) -> kj::Promise<Result<View>> { return Result<View>(View()); };
+  QueryRunner runner(own.clock(), own.seams().workers, program, views, {});
+  runner.ask(std::vector(
+      40, Query{"", AtLeast(), [&](const Result<Answer>& answer) { told += answer ? 1 : 0; }}));
+  pass(1s);
+  EXPECT_EQ(told, 40);
+  EXPECT_LE(most, 5);
+}
+
+}  // namespace
+}  // namespace varve
