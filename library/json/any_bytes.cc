@@ -63,6 +63,13 @@ std::string without_byte_escapes(std::string_view text) {
   return result;
 }
 
+void write_any_text(std::string_view text, JsonWriter& json) {
+  if (needs_byte_escapes(text))
+    json.text(with_byte_escapes(text));
+  else
+    json.text(text);
+}
+
 kj::Array<capnp::word> message_with(capnp::AnyPointer::Reader pointer) {
   capnp::MallocMessageBuilder message;
   auto box = message.initRoot<capnp::AnyPointer>().initAsAnyStruct(0, 1);

@@ -189,9 +189,9 @@ Result<void> fill_slot(Owner owner, Slot slot, capnp::Type type, const Element& 
   std::optional<std::string> bytes;
   Dynamic::Reader leaf;
   TRY(take_leaf(type, value, bytes, leaf));
-  // An export has the record's bytes for these two, as the imports of all releases expect.
+  // An export has the record's bytes for it, as the imports of all releases expect.
   if (whole.is_request && value.is_negative_zero && leaf.getType() == Dynamic::FLOAT) leaf = -0.0;
-  if (whole.is_request && type.isText() && needs_byte_escapes(value.text)) {
+  if (type.isText() && needs_byte_escapes(value.text)) {
     bytes = without_byte_escapes(value.text);
     leaf = capnp::Text::Reader(bytes->c_str(), bytes->size());
   }

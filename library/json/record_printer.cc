@@ -139,9 +139,7 @@ bool ValuePrinter::shows(Open& open, const FieldPlan& field) {
 // False: the value has its usual form.
 bool ValuePrinter::print_for_answer(const capnp::DynamicValue::Reader& value) {
   using Value = capnp::DynamicValue;
-  if (value.getType() == Value::TEXT && needs_byte_escapes(view(value.as<capnp::Text>()))) {
-    json_.text(with_byte_escapes(view(value.as<capnp::Text>())));
-  } else if (value.getType() == Value::ANY_POINTER) {
+  if (value.getType() == Value::ANY_POINTER) {
     const kj::Array<capnp::word> words = message_with(value.as<capnp::AnyPointer>());
     json_.hex(std::as_bytes(std::span(words.begin(), words.size())));
   } else if (value.getType() == Value::FLOAT && value.as<double>() == 0 &&
@@ -194,7 +192,7 @@ void ValuePrinter::begin_value(const capnp::DynamicValue::Reader& value, capnp::
       type.isFloat32() ? json_.number(value.as<float>()) : json_.number(value.as<double>());
       break;
     case capnp::DynamicValue::TEXT:
-      json_.text(view(value.as<capnp::Text>()));
+      write_any_text(view(value.as<capnp::Text>()), json_);
       break;
     case capnp::DynamicValue::DATA:
       json_.hex(std::as_bytes(

@@ -317,6 +317,30 @@ TEST(Exchange, an_edited_field_counts_and_not_the_bytes_beside_it) {
               HasSubstr("tuesday"));
 }
 
+TEST(Exchange, an_edit_keeps_the_bytes_of_other_texts_that_are_not_utf8) {
+  const auto night_of = [](const char* date) {
+    return make_night([date](auto night) {
+      night.set("date", date);
+      night.set("fault", "caf\xe9");
+    });
+  };
+  for (const Exported& exported :
+       export_nights([&](auto& world) { world.record_nights(1, night_of("monday")); })) {
+    std::string text = exported.json;
+    ASSERT_THAT(text, HasSubstr("caf\uFFFD\uFDDE\uFDD9"));
+    text.replace(text.find("monday"), 3, "tues");
+    for (const std::string& edited : {text, as_xml(text)}) {
+      SimWorld world;
+      EXPECT_EQ(import_into(world, exported.kind, edited).exit_status, kExitFine);
+      const std::string again = view_in(world, {.paths = {"/new"}, .secrets = Secrets::kShow},
+                                        exported.kind == "log" ? log_export : image_export)
+                                    .out;
+      EXPECT_THAT(again, HasSubstr("tuesday"));
+      EXPECT_THAT(again, HasSubstr("caf\uFFFD\uFDDE\uFDD9"));
+    }
+  }
+}
+
 void expect_sound_files_or_none(const std::string& kind, std::string_view text, bool may_pass) {
   SimWorld world;
   const Printed imported = import_into(world, kind, text);

@@ -5,6 +5,7 @@
 
 #include "base/result.h"
 #include "base/text/utf8.h"
+#include "library/json/any_bytes.h"
 #include "library/json/element.h"
 #include "tools/image/commands.h"
 #include "tools/image/image_section.h"
@@ -48,7 +49,10 @@ void print_row_as_json(const std::vector<std::string>& names, const std::vector<
                        TextSink& out) {
   JsonWriter json(out);
   json.begin_object();
-  for (std::size_t i = 0; i < names.size(); ++i) json.field(names[i], cells[i]);
+  for (std::size_t i = 0; i < names.size(); ++i) {
+    json.key(names[i]);
+    write_any_text(cells[i], json);
+  }
   json.end_object();
   json.end_line();
 }

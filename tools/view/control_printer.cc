@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "base/uuid.h"
 #include "editlog/format/control.h"
+#include "library/json/any_bytes.h"
 
 namespace varve {
 
@@ -81,7 +82,8 @@ void print(const Expiry& expiry, JsonWriter& json) {
   json.begin_array("timers");
   for (const Expiry::Due& due : expiry.timers) {
     json.begin_object();
-    json.field("key", due.key);
+    json.key("key");
+    write_any_text(due.key, json);
     json.field("set_by", due.set_by.value);
     json.end_object();
   }

@@ -60,7 +60,7 @@ bool fits(const FilterValue& value, const FilterNode& wanted) {
     case FilterNode::Kind::kContains:
       return text_of(value).find(wanted.text) != std::string::npos;
     default:
-      return true;  // it is there
+      return value != FilterValue(false);  // it is there, and no false Bool
   }
 }
 

@@ -5,7 +5,9 @@
 
 #include "base/check.h"
 #include "base/result.h"
+#include "base/text/utf8.h"
 #include "editlog/control.capnp.h"
+#include "library/json/any_bytes.h"
 #include "library/json/json_element.h"
 #include "library/json/record_builder.h"
 #include "tools/view/entry_fields.h"
@@ -21,8 +23,21 @@ void sort_by_names(Element& element) {
   for (Element& child : element.children) sort_by_names(child);
 }
 
+// 0.6.0 has printed U+FFFD alone for a byte that is not UTF-8.
+std::string as_printed_before(std::string_view printed) {
+  const std::string bytes = without_byte_escapes(printed);
+  std::string text;
+  for (std::string_view rest = bytes; !rest.empty();) {
+    const std::size_t length = utf8_length(rest);
+    text += length == 0 ? "\uFFFD" : rest.substr(0, length);
+    rest.remove_prefix(std::max<std::size_t>(length, 1));
+  }
+  return text;
+}
+
 bool says_the_same(const Element& given, const Element& printed) {
-  return given.name == printed.name && given.text == printed.text &&
+  return given.name == printed.name &&
+         (given.text == printed.text || given.text == as_printed_before(printed.text)) &&
          given.is_null == printed.is_null && (given.is_null || given.may_be(printed.shape)) &&
          std::ranges::equal(given.children, printed.children, says_the_same);
 }

@@ -20,6 +20,7 @@ FilterSubject a_subject() {
   subject.add("operations.storeAttempt.user", std::string("ben"));
   subject.add("moon", 0.25);
   subject.add("open", false);
+  subject.add("dry", true);
   subject.add("large", FilterNumber{std::numeric_limits<std::uint64_t>::max()});
   subject.add("shift", FilterNumber{-3});
   return subject;
@@ -51,6 +52,12 @@ TEST(FilterTest, a_name_means_a_field_at_any_depth) {
   EXPECT_FALSE(fits("plication.user = anna"));
   EXPECT_TRUE(fits("moon"));
   EXPECT_FALSE(fits("sun"));
+}
+
+TEST(FilterTest, a_bool_alone_means_its_value) {
+  EXPECT_FALSE(fits("open"));
+  EXPECT_TRUE(fits("not open"));
+  EXPECT_TRUE(fits("dry"));
 }
 
 TEST(FilterTest, and_binds_closer_than_or) {
