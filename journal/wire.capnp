@@ -87,8 +87,7 @@ struct Readiness @0xe7b4a2c95d16f083 {
   certificateEndS @3 :UInt64;   # since 1970; 0: it has no certificate
   arbiterTriedUs @4 :UInt64;    # when the last look at its arbiter began that was answered
   clients @5 :UInt32;           # open connections at its address; 0 before 0.5.0
-  memoryUsedMib @6 :UInt32;     # of its process
-  memoryLimitMib @7 :UInt32;    # the limit that is nearest; 0: not told, as before 0.7.0
+  memoryPercent @6 :UInt8;      # that its process uses of its nearest limit; 0 before 0.7.0
 
   struct Voter @0x9c35d8e07a41b6f2 {
     disk @0 :Id;

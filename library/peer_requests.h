@@ -8,6 +8,7 @@
 #include <string>
 
 #include "library/query/answer_room.h"
+#include "library/query/query_inbox.h"
 #include "library/request_counts.h"
 #include "varve/replica.h"
 
@@ -26,9 +27,11 @@ struct PeerWrite {
 
 // As Engine::try_submit().
 bool try_submit_as(Replica& replica, PeerWrite write);
+// As Replica::query(), with the further fields of a Query.
+void query_as(Replica& replica, Query query);
 // As Replica::watch_query(), without a copy of each answer.
-QueryWatch watch_shared(Replica& replica, Bytes question, SharedCompletion on_answer,
-                        SeenAnswer seen);
+QueryWatch watch_as(Replica& replica, const std::string& peer, Bytes question,
+                    SharedCompletion on_answer, SeenAnswer seen);
 // See ApplyCost.
 std::size_t soon_applied_by(Replica& replica);
 RequestCounts request_counts_of(const Replica& replica);

@@ -213,7 +213,8 @@ void ServingReplica::query(std::vector<Query> queries) {
       query.done(schema_as_answer(
           [&] { return query.is_call ? schema_of_calls(machine_) : machine_.query_schema(); }));
   std::erase_if(queries, [](const Query& query) { return !query.wanted; });
-  for (const Query& query : queries) ++(query.is_call ? counts_.calls : counts_.queries);
+  for (const Query& query : queries)
+    if (!query.own_function) ++(query.is_call ? counts_.calls : counts_.queries);
   take_calls_of_peers(take_calls(queries));
   queries_.ask(std::move(queries));
 }

@@ -45,6 +45,15 @@ struct LogReaderOptions {
   TxId from;            // leave out those before this one
   LogSink log;          // empty: nothing is logged
   StoreOpener stores;   // as Options::stores
+  bool with_expiries = false;  // also gives an entry for each expiry of timers (varve/timers.h)
+};
+
+// The replicas call the set's function for it, unless a transaction after `set_by` has set or
+// cancelled that timer. Such a transaction can overtake an expiry.
+struct ExpiredTimer {
+  std::string set;
+  std::string key;
+  TxId set_by;
 };
 
 struct LogEntry {
@@ -53,6 +62,7 @@ struct LogEntry {
   std::uint64_t wall_us = 0;  // the writer's clock, microseconds since 1970
   Bytes transaction;          // as it was submitted, 8-byte aligned
   std::optional<SubmissionId> id{};  // of a numbered one
+  std::vector<ExpiredTimer> expired{};  // not empty: it is an expiry, and `transaction` is empty
 };
 
 class LogReader {
@@ -63,7 +73,7 @@ class LogReader {
   virtual ~LogReader() = default;
 
   // Waits for the next transactions, at most so long; none: nothing was committed meanwhile. Txids
-  // ascend, and those of Varve's own records are left out. What it gives is valid until the next
+  // ascend, and those of Varve's other records are left out. What it gives is valid until the next
   // call. One thread at a time.
   // Errors: kIo: nobody answers: call again. kNotFound: the next ones were purged before they were
   // read. kDamaged: the journal has another history than this reader has seen. kNewerLayout: only a

@@ -151,6 +151,7 @@ class PersistentMap : public MapView<Key, Value> {
 
   friend detail::MapUsage usage_of_map(const PersistentMap& map) {
     return {.old_bytes = map.held_bytes(),
+            .newest_view_bytes = map.tree_->generations().kept_since_freeze(),
             .can_reclaim = map.tree_->generations().has_released_views()};
   }
 

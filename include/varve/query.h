@@ -9,6 +9,8 @@
 #include <chrono>
 #include <cstddef>
 #include <functional>
+#include <memory>
+#include <string>
 #include <variant>
 
 #include "varve/error.h"
@@ -39,6 +41,11 @@ struct Answer {
   TxId txid;  // of the view that has answered
   Reply reply;
 };
+
+// For query() and for the function of a call: the name in the caller's certificate. It is empty
+// without TLS, and for the replica's own process. Watches share an answer among callers only if its
+// query has not asked for the name. Throws std::logic_error on any other thread.
+const std::string& caller_of_query();
 
 // It must neither block nor throw.
 using QueryCompletion = std::function<void(Result<Answer>)>;

@@ -29,7 +29,7 @@ namespace varve {
 // What can be read of an index. Records with equal keys come in the order of their map.
 //
 // key_of is as that of a map, and depends on nothing but the record. It may return a std::optional,
-// and leave a record out by nullopt.
+// and leave a record out by nullopt. If it throws, the map and its indexes stay as they were.
 template <typename Map, auto key_of>
 class IndexedRecords {
  public:
@@ -120,9 +120,11 @@ class RecordIndex final : public IndexedRecords<Map, key_of>,
     return record == nullptr ? std::nullopt : detail::key_in_index(std::invoke(key_of, *record));
   }
 
-  void update(const typename Map::Key& id, const Reader* before, const Reader* now) override {
-    std::optional<Key> old_key = key(before);
-    std::optional<Key> new_key = key(now);
+  void prepare_update(const Reader* before, const Reader* now) override {
+    prepared_.emplace(key(before), key(now));
+  }
+  void update(const typename Map::Key& id, const Reader* /*now*/) override {
+    auto& [old_key, new_key] = *prepared_;
     if (old_key && new_key && detail::key_equal(*old_key, *new_key)) return;
     if (old_key) entries_.erase({*std::move(old_key), id});
     if (new_key) entries_.put({*std::move(new_key), id}, {});
@@ -154,6 +156,7 @@ class RecordIndex final : public IndexedRecords<Map, key_of>,
 
   const Map& map_;
   Entries entries_;
+  std::optional<std::pair<std::optional<Key>, std::optional<Key>>> prepared_;  // old and new
 };
 
 }  // namespace varve

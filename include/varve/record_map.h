@@ -8,6 +8,8 @@
 //   jobs.change(7, [](Job::Builder job) { job.setState(JobState::RUNNING); });
 //   for (const Job::Reader job : jobs) ...
 //
+// A change that throws, in its function or in a key function, changes nothing.
+//
 // Owns:    the records, each in canonical form: equal states give equal images.
 // Threads: the state machine's ("varve-loop"); in() gives frozen records to any thread.
 #pragma once
@@ -35,6 +37,7 @@
 #include "varve/detail/map_index.h"
 #include "varve/detail/owned_key.h"
 #include "varve/detail/record_entries.h"
+#include "varve/detail/whole_key.h"
 #include "varve/error.h"
 #include "varve/image.h"
 #include "varve/map_section.h"
@@ -111,7 +114,11 @@ class Records {
 
   std::size_t size() const { return read_all().size(); }
   bool empty() const { return read_all().empty(); }
-  bool contains(const Key& key) const { return read_at(key).find(key).has_value(); }
+  template <typename = void>
+  bool contains(const Key& key) const {
+    return read_at(key).find(key).has_value();
+  }
+  template <typename = void>
   std::optional<Reader> find(const Key& key) const {
     const std::optional<Bytes> record = read_at(key).find(key);
     return record ? std::optional(read(lend_record(*record, source_.is_live))) : std::nullopt;
@@ -124,6 +131,7 @@ class Records {
   std::default_sentinel_t end() const { return {}; }
   // for (const Attempt::Reader attempt : attempts.from({job, 0})): begins at the first key that is
   // not smaller.
+  template <typename = void>
   Range from(const Key& key) const {
     if (detail::KeyRead* read = begin_read()) read->low = std::make_shared<Key>(key);
     return {Iterator(map_, map_.lower_bound(key), changes_, source_.is_live)};
@@ -142,14 +150,11 @@ class Records {
     return ranged(detail::order_to<Key, true>(parts...));
   }
 
-  // The same for a text of a record or a transaction.
-  bool contains(const detail::TextFor<Key> auto& key) const {
-    return contains(detail::whole_text(key));
-  }
-  std::optional<Reader> find(const detail::TextFor<Key> auto& key) const {
-    return find(detail::whole_text(key));
-  }
-  Range from(const detail::TextFor<Key> auto& key) const { return from(detail::whole_text(key)); }
+  // The same for keys with the texts of a record or a transaction. The three above are templates
+  // only so that the compiler prefers these.
+  bool contains(const detail::WholeKey<Key>& given) const { return contains(given.key); }
+  std::optional<Reader> find(const detail::WholeKey<Key>& given) const { return find(given.key); }
+  Range from(const detail::WholeKey<Key>& given) const { return from(given.key); }
 
  protected:
   explicit Records(const MapView<Key, Bytes>& map, const std::uint64_t* changes = nullptr)
@@ -211,8 +216,9 @@ class RecordMap final : public Records<Record, key_of>, private RecordSection {
     begin_change();
     const MessageBytes message(record);
     const auto key = held_key(this->read(message.bytes()));
-    ++changes_;
     if (!indexes_.empty()) update_indexes(detail::given_key(key), map_.find(key), message.bytes());
+    if (open_copies_ > 0) changed_meanwhile_.push_back({detail::given_key(key), true});
+    ++changes_;
     map_.put(key, message.bytes(), [this](Bytes old) { count_out(old); });
     checksum_ += record_checksum(message.bytes());
     record_bytes_ += message.bytes().size();
@@ -222,44 +228,41 @@ class RecordMap final : public Records<Record, key_of>, private RecordSection {
   // The same, but the copy is changed before it is put into the map: change(Record::Builder).
   template <std::invocable<Builder> Change>
   void put(Reader record, Change&& change) {
-    capnp::MallocMessageBuilder copy(static_cast<unsigned>(record.totalSize().wordCount + 32));
-    copy.setRoot(record);
-    change(copy.getRoot<Record>());
-    put(copy.getRoot<Record>().asReader());
+    put_changed(record, nullptr, change);
   }
 
   // Changes the record with this key; when its key changes, it moves. False when there is none.
-  template <std::invocable<Builder> Change>
-  bool change(const Key& key, Change&& change) {
+  // change(Record::Builder) works on a copy, which then replaces the record. So finish one change
+  // of a record before you begin the next: a change or an erase of that record within `change` is
+  // lost.
+  template <typename = void>
+  bool change(const Key& key, const detail::ChangeOf<Builder>& change) {
     begin_change();
     const std::optional<Reader> record = find_briefly(key);
-    if (!record) return false;
-    put(*record, [&](Builder copy) {
-      change(copy);
-      if (!detail::key_equal(key, this->key(copy.asReader()))) erase(key);
-    });
-    return true;
+    if (record) put_changed(*record, &key, change);
+    return record.has_value();
   }
-  template <detail::TextFor<Key> Text, std::invocable<Builder> Change>
-  bool change(const Text& key, Change&& change) {
-    return this->change(detail::whole_text(key), std::forward<Change>(change));
+  bool change(const detail::WholeKey<Key>& given, const detail::ChangeOf<Builder>& change) {
+    return this->change(given.key, change);
   }
 
   // False when there is none.
+  template <typename = void>
   bool erase(const Key& key) {
     begin_change();
+    if (!indexes_.empty())
+      if (const std::optional<Bytes> old = map_.find(key)) update_indexes(key, old, std::nullopt);
+    if (open_copies_ > 0) changed_meanwhile_.push_back({key, false});
     ++changes_;
-    return map_.erase(key, [&](Bytes old) {
-      count_out(old);
-      if (!indexes_.empty()) update_indexes(key, old, std::nullopt);
-    });
+    return map_.erase(key, [this](Bytes old) { count_out(old); });
   }
-  bool erase(const detail::TextFor<Key> auto& key) { return erase(detail::whole_text(key)); }
+  bool erase(const detail::WholeKey<Key>& given) { return erase(given.key); }
   void clear() override {
     begin_change();
     loader_ = {};
     loaded_checksum_ = loaded_bytes_ = 0;
     if (map_.empty()) return;
+    if (open_copies_ > 0) changed_meanwhile_.push_back({std::nullopt, false});
     ++changes_;
     keep_tree();
     checksum_ = record_bytes_ = 0;
@@ -295,6 +298,11 @@ class RecordMap final : public Records<Record, key_of>, private RecordSection {
     }
   }
 
+  struct NestedChange {
+    std::optional<Key> key;  // nullopt: all keys
+    bool is_put;
+  };
+
   struct Frozen final : All, FrozenSection {
     explicit Frozen(RecordMap& live) : All(Entries(&map), nullptr), map(live.map_.freeze()) {
       this->source_ = {.map = &live, .strays = &strays};
@@ -320,6 +328,29 @@ class RecordMap final : public Records<Record, key_of>, private RecordSection {
     std::vector<std::unique_ptr<const FrozenSection>> indexes;
   };
 
+  // `replaced`: the key of `record`, if that leaves the map. It goes last, because put() may throw.
+  void put_changed(Reader record, const Key* replaced, const detail::ChangeOf<Builder>& change) {
+    capnp::MallocMessageBuilder message(static_cast<unsigned>(record.totalSize().wordCount + 32));
+    message.setRoot(record);
+    if (open_copies_ == 0) changed_meanwhile_.clear();
+    const std::size_t first_nested = changed_meanwhile_.size();
+    {
+      ++open_copies_;
+      KJ_DEFER(--open_copies_);
+      change.call(message.getRoot<Record>());
+    }
+    const Reader copy = message.getRoot<Record>().asReader();
+    const std::span nested = std::span(changed_meanwhile_).subspan(first_nested);
+    if (nested.empty() && replaced == nullptr) return put(copy);
+    const Key key = this->key(copy);
+    const auto is_lost = [&](const NestedChange& one) {
+      return (replaced != nullptr && (!one.key || detail::key_equal(*one.key, *replaced))) ||
+             (one.is_put && detail::key_equal(*one.key, key));
+    };
+    if (std::ranges::any_of(nested, is_lost)) suspect_slip_of_map(detail::MapSlip::kNestedChange);
+    put(copy);
+    if (replaced != nullptr && !detail::key_equal(*replaced, key)) erase(*replaced);
+  }
   // The Reader is valid only until the next change.
   std::optional<Reader> find_briefly(const Key& key) const {
     const std::optional<Bytes> record = map_.find(key);
@@ -339,7 +370,8 @@ class RecordMap final : public Records<Record, key_of>, private RecordSection {
     const Reader before = old ? this->read(*old) : Reader();
     const Reader now = record ? this->read(*record) : Reader();
     for (auto* index : indexes_)
-      index->update(key, old ? &before : nullptr, record ? &now : nullptr);
+      index->prepare_update(old ? &before : nullptr, record ? &now : nullptr);
+    for (auto* index : indexes_) index->update(key, record ? &now : nullptr);
   }
 
   std::uint64_t checksum() const override { return begin_use(), checksum_; }
@@ -405,13 +437,15 @@ class RecordMap final : public Records<Record, key_of>, private RecordSection {
   void reclaim(std::size_t objects_max) override {
     map_.drop_old_values();
     old_trees_.clear();
+    if (open_copies_ == 0 && !changed_meanwhile_.empty())
+      changed_meanwhile_ = std::vector<NestedChange>();
     map_.reclaim(objects_max);
     for (auto* index : indexes_) index->reclaim_entries(objects_max);
   }
   detail::MapUsage usage_of_section() const override {
     detail::MapUsage usage = usage_of_map(map_);
-    usage +=
-        {.records = map_.size(), .record_bytes = record_bytes_, .cleared_bytes = cleared_bytes_};
+    usage += {
+        .records = map_.size(), .record_bytes = record_bytes_, .newest_view_bytes = cleared_bytes_};
     for (const auto* index : indexes_) usage += index->usage_of_entries();
     return usage;
   }
@@ -429,6 +463,8 @@ class RecordMap final : public Records<Record, key_of>, private RecordSection {
   std::uint64_t changes_ = 0;
   std::uint64_t checksum_ = 0;
   std::uint64_t record_bytes_ = 0;
+  std::size_t open_copies_ = 0;  // the functions of put() and change() that run now
+  std::vector<NestedChange> changed_meanwhile_;
   std::uint64_t cleared_bytes_ = 0;                // since the last freeze
   std::vector<FrozenMap<Held, Bytes>> old_trees_;  // until apply() returns
   // Of the records in loader_.

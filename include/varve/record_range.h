@@ -1,20 +1,25 @@
 // Some records of a RecordMap or a RecordIndex, in the order of their keys.
 //
 //   const auto page = by_user.in(view).equal_to("ann").after({"ann", last_id}).first(100);
+//   const bool has_more = page.has_more();
 //   for (const Job::Reader job : page) ...
-//   if (page.has_more()) ...
+//
+//   for (const Job::Reader job : jobs.all().reversed().first(10)) ...  // the ten highest keys
 //
 // A range is valid as long as its map or view. A loop may change the map: it goes on with the next
-// higher key. Finding the ends of a range takes as long as finding a key.
+// key in its direction. Each function looks at the map as it is now, so call has_more() before a
+// loop that erases. Finding the ends of a range takes as long as finding a key.
 #pragma once
 
 #include <algorithm>
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <iterator>
 #include <memory>
 #include <optional>
+#include <stdexcept>
 #include <string>
 #include <tuple>
 #include <utility>
@@ -23,7 +28,9 @@
 #include "varve/detail/key_reads.h"
 #include "varve/detail/owned_key.h"
 #include "varve/detail/record_entries.h"
+#include "varve/detail/whole_key.h"
 #include "varve/persistent_map.h"
+#include "varve/record_section.h"
 
 namespace varve {
 
@@ -46,10 +53,20 @@ class RecordRange {
 
   // Only the records after this key, which need not exist. The key of an index is a pair: its own
   // key, and that of the map.
+  template <typename = void>
   RecordRange after(Key key) const {
     RecordRange rest = *this;
-    rest.bounds_.after = std::move(key);
+    rest.go_on_after(std::move(key));
     return rest;
+  }
+  RecordRange after(detail::WholeKey<Key> given) const { return after(std::move(given.key)); }
+  // The same records from the highest key down. A later after() or first() follows that order.
+  // Throws std::logic_error after first().
+  RecordRange reversed() const {
+    if (limit_ != SIZE_MAX) throw std::logic_error("reversed() must come before first()");
+    RecordRange other = *this;
+    other.goes_backwards_ = !goes_backwards_;
+    return other;
   }
   // At most so many records.
   RecordRange first(std::size_t count) const {
@@ -61,22 +78,29 @@ class RecordRange {
   std::size_t size() const { return std::min(find().count, limit_); }
   bool empty() const { return first(std::min<std::size_t>(limit_, 1)).size() == 0; }
   // Whether first() has left records out.
-  bool has_more() const { return find().count > limit_; }
+  bool has_more() const {
+    const bool has = find().count > limit_;
+    if (!has && had_more_at_loop_.value && source_.is_live)
+      source_.map->suspect_slip_of_map(detail::MapSlip::kHasMoreAfterLoop);
+    return has;
+  }
 
   class Iterator {
    public:
     Iterator(const RecordRange& range, std::size_t rank)
-        : range_(range), at_(range.entries_.at_rank(rank)) {
+        : range_(range), at_(range.entries_.at_rank(rank)), rank_of_record_(rank) {
       arrive();
     }
 
     Reader operator*() const { return *record_; }
     Iterator& operator++() {
       --range_.limit_;
-      if (range_.changes_ == nullptr || *range_.changes_ == changes_seen_)
-        ++at_;
+      if (range_.changes_ != nullptr && *range_.changes_ != changes_seen_)
+        at_ = range_.entries_.at_rank(rank_of_record_ = range_.find().rank);
+      else if (range_.goes_backwards_)
+        at_ = range_.entries_.at_rank(--rank_of_record_);  // the rank below 0 is the end
       else
-        at_ = range_.entries_.at_rank(range_.find().rank);
+        ++at_;
       arrive();
       return *this;
     }
@@ -85,19 +109,26 @@ class RecordRange {
    private:
     void arrive() {
       record_.reset();
-      if (range_.limit_ == 0 || at_.at_end() || range_.bounds_.is_late(at_.key())) return;
+      if (range_.limit_ == 0 || at_.at_end()) return;
+      const Bounds& bounds = range_.bounds_;
+      if (range_.goes_backwards_ ? bounds.is_early(at_.key()) : bounds.is_late(at_.key())) return;
       record_ = range_.read_(at_);
       if (range_.changes_ == nullptr) return;
       changes_seen_ = *range_.changes_;
-      range_.bounds_.after = detail::given_key(at_.key());
+      range_.go_on_after(detail::given_key(at_.key()));
     }
 
     RecordRange range_;  // what is left of it
     typename AnyEntries::Iterator at_;
+    std::size_t rank_of_record_;  // only a backward loop keeps it current
     std::optional<Reader> record_;
     std::uint64_t changes_seen_ = 0;
   };
-  Iterator begin() const { return Iterator(*this, find().rank); }
+  Iterator begin() const {
+    const Found found = find();
+    if (source_.is_live && limit_ != SIZE_MAX) had_more_at_loop_.value = found.count > limit_;
+    return Iterator(*this, found.rank);
+  }
   std::default_sentinel_t end() const { return {}; }
 
  private:
@@ -114,16 +145,32 @@ class RecordRange {
   struct Bounds {
     typename AnyEntries::Order order;
     std::optional<Key> after{};
+    std::optional<Key> before{};
 
     bool is_early(const HeldKey& key) const {
       return (after && !detail::key_less<HeldKey>(*after, key)) || (order && order(key) < 0);
     }
-    bool is_late(const HeldKey& key) const { return order && order(key) > 0; }
+    bool is_late(const HeldKey& key) const {
+      return (before && !detail::key_less<HeldKey>(key, *before)) || (order && order(key) > 0);
+    }
   };
   struct Found {
-    std::size_t rank = 0;
+    std::size_t rank = 0;   // at which a loop begins
     std::size_t count = 0;  // without the limit
   };
+  // A range that is made from another one has had no loop. Several threads may read a map.
+  struct FlagOfLoop {
+    FlagOfLoop() = default;
+    FlagOfLoop(const FlagOfLoop& /*other*/) {}
+    FlagOfLoop& operator=(
+        const FlagOfLoop& /*other*/) {  // NOLINT(*-self-assignment,cert-oop54-cpp)
+      value = false;
+      return *this;
+    }
+    std::atomic<bool> value = false;
+  };
+
+  void go_on_after(Key key) { (goes_backwards_ ? bounds_.before : bounds_.after) = std::move(key); }
 
   // A watch notes the gaps at both ends too, because a new record may appear there.
   Found find() const {
@@ -132,11 +179,14 @@ class RecordRange {
         entries_.rank_after([this](const HeldKey& key) { return bounds_.is_early(key); });
     const std::size_t end =
         entries_.rank_after([this](const HeldKey& key) { return !bounds_.is_late(key); });
-    const Found found{rank, std::max(rank, end) - rank};
+    const std::size_t count = std::max(rank, end) - rank;
+    const Found found{goes_backwards_ ? end - 1 : rank, count};
     if (read == nullptr) return found;
-    if (rank > 0)
-      read->low = std::make_shared<Key>(detail::given_key(entries_.at_rank(rank - 1).key()));
-    if (const auto next = entries_.at_rank(rank + std::min(found.count, limit_)); !next.at_end())
+    const std::size_t taken = std::min(count, limit_);
+    const std::size_t lowest = goes_backwards_ ? rank + count - taken : rank;
+    if (lowest > 0)
+      read->low = std::make_shared<Key>(detail::given_key(entries_.at_rank(lowest - 1).key()));
+    if (const auto next = entries_.at_rank(lowest + taken); !next.at_end())
       read->high = std::make_shared<Key>(detail::given_key(next.key()));
     read->includes = [bounds = bounds_](const void* erased) {
       const Key& key = *static_cast<const Key*>(erased);
@@ -151,6 +201,8 @@ class RecordRange {
   ReadAny read_;
   Bounds bounds_;
   std::size_t limit_ = SIZE_MAX;
+  bool goes_backwards_ = false;
+  mutable FlagOfLoop had_more_at_loop_;
 };
 
 }  // namespace varve

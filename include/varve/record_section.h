@@ -22,6 +22,10 @@ namespace varve {
 
 class RecordMaps;
 
+namespace detail {
+enum class MapSlip : std::uint8_t { kHasMoreAfterLoop, kNestedChange, kDroppedRecord };
+}  // namespace detail
+
 // The records of one map, frozen with the whole state.
 class FrozenSection {
  public:
@@ -65,8 +69,11 @@ class RecordSection {
 
   // Comes before each read of the live map.
   void begin_use() const;
-  // The same for a change. Throws std::logic_error in a query or a call of its own state.
+  // The same for a change. Throws std::logic_error if an engine has the state, and neither the log
+  // nor a load drives this change.
   void begin_change() const;
+  // Notes a sign of a mistake in the program: see Options::stop_on_suspicion.
+  void suspect_slip_of_map(detail::MapSlip slip) const;
 
  protected:
   ~RecordSection() = default;

@@ -30,6 +30,7 @@
 #include <mutex>
 #include <string>
 #include <type_traits>
+#include <utility>
 #include <vector>
 
 #include "varve/capnp.h"
@@ -79,6 +80,9 @@ class RecordMaps : public StateMachine {
   bool record_maps_finish_now_ = false;
   Result<void> record_maps_loaded_;
   std::vector<std::string> record_maps_with_new_sums_;
+  bool record_maps_were_reset_ = false;
+  // The first one of each kind that Varve has not taken yet.
+  std::vector<std::pair<detail::MapSlip, const RecordSection*>> record_maps_slips_;
 };
 
 // The part of a RecordState that answers queries.
@@ -119,7 +123,11 @@ class RecordQueries : public RecordMaps {
 //
 // Threads: as StateMachine says. Only maps, values (varve/record_value.h) and timers are in the
 // image: make other members anew from them in finish_load() and reset(). Each override may call its
-// base class at any point, or not at all. Varve may call reset() twice in a row.
+// base class at any point, or not at all. Varve may call reset() twice in a row. Put the records of
+// a new state in reset(), because a start drops those of the constructor.
+//
+// While an engine has the state, only apply(), upgrade(), the function of a timer, reset() and a
+// load may change it. Any other change throws std::logic_error.
 template <typename Transaction, typename Query = void, typename Answer = void>
 class RecordState
     : public std::conditional_t<std::is_void_v<Query>, RecordMaps, RecordQueries<Query, Answer>> {

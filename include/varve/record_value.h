@@ -32,7 +32,8 @@ class RecordValue {
   template <std::invocable<typename Record::Builder> Change>
   void change(Change&& change) {
     map_.begin_change();
-    map_.put(map_.find_briefly(detail::OnlyKey()).value_or(Reader()), std::forward<Change>(change));
+    const detail::OnlyKey key{};
+    map_.put_changed(map_.find_briefly(key).value_or(Reader()), &key, change);
   }
 
  private:

@@ -184,8 +184,12 @@ class View {
   const std::shared_ptr<const StateView>& state() const { return state_; }
 
  private:
+  friend detail::StateFacts& facts_of_state_in(View& view) { return view.facts_of_state_; }
+  friend detail::StateFacts facts_of_state_in(const View& view) { return view.facts_of_state_; }
+
   TxId txid_;
   std::shared_ptr<const StateView> state_;
+  detail::StateFacts facts_of_state_;
 };
 
 // The replica that leads.

@@ -41,6 +41,9 @@ struct ServiceOptions {
   // host:port of the HTTP interface (docs/reference/http.md), with the certificates, `writers` and
   // `readers` of the replica. Port 0: any; empty: nowhere.
   std::string api{};
+  // Gives further lines for /metrics, in the text format of Prometheus. It runs as a query does:
+  // read the maps with .in(view). It runs once a second, or less often if it is slow.
+  std::function<std::string(const StateView& view)> gauges{};
 
   // Changes nothing on disk. kInvalidArgument names the line; kIo: the file cannot be read.
   static Result<ServiceOptions> read(const std::string& file);

@@ -23,12 +23,14 @@ using MachineMaker = std::function<std::unique_ptr<StateMachine>()>;
 // - the loaded machine saves other records, has other checksums, or replies in another way;
 // - a machine that replays all transactions differs from the first one;
 // - the records or the answers of a frozen view change with later transactions;
-// - reset() leaves something behind, or a function throws.
+// - reset() leaves something behind, or a function throws;
+// - a use of a map is suspicious: see has_more(), change(), and reset() of a RecordState.
 //
 // After the last transaction each timer expires, with the same checks.
 // It runs the newest version, and leaves out what validate() refuses. It fails when that is all.
 // The time grows with the number of transactions times the size of the state, so give it some
-// hundreds. `make` gives a new machine at each call. Each view gets all `questions`.
+// hundreds. `make` gives a new machine at each call. Each view gets all `questions`, from a caller
+// without a name.
 Result<void> check_state_machine(const MachineMaker& make,
                                  const std::vector<std::string>& transactions,
                                  const std::vector<std::string>& questions = {});

@@ -125,9 +125,10 @@ class StateMachine {
   // Changes the state for version `to`, once for each step, at the same place of the log on every
   // replica. It has the duties of apply(). A new log needs no step.
   virtual void upgrade(std::uint32_t /*to*/) {}
-  // The version in force at this place of the log, also in a replay and in load(). Any thread. If
-  // save() needs it, let freeze() put it into the view.
+  // The version in force at this place of the log, also in a replay and in load(). Any thread. In a
+  // query or a call it is that of the view. If save() needs it, let freeze() put it into the view.
   std::uint32_t version() const {
+    if (const auto* view = detail::MachineHooks::facts_of_view(*this, false)) return view->version;
     return std::atomic_ref(version_in_force_).load(std::memory_order_relaxed);
   }
 
@@ -140,6 +141,7 @@ class StateMachine {
   // Answers a question of Client::query() from `view`, which freeze() has made. It runs on worker
   // threads, several at once, while apply() goes on: read nothing but the view. The bytes come
   // from a client unchecked, 8-byte aligned. An error or an exception fails this query alone.
+  // caller_of_query() in varve/query.h tells who asks.
   virtual Result<Reply> query(const StateView& /*view*/, Bytes /*question*/) const {
     return fail(ErrorCode::kRefused, "this program answers no queries");
   }

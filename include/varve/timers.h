@@ -14,8 +14,10 @@
 #include <cstddef>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "varve/record_state.h"
 
@@ -27,9 +29,12 @@ using WallTime = std::chrono::sys_time<std::chrono::microseconds>;
 
 // For apply(), upgrade() and the function of a timer: the leader's wall clock when it wrote this
 // transaction. It is equal on each replica and at each replay. It can step, so use it for stamps,
-// and timers for durations.
+// and timers for durations. In a query or a call it is that of the view's last transaction, or 0 if
+// an image has that one.
 inline WallTime transaction_time(const StateMachine& machine) {
-  return WallTime(std::chrono::microseconds(detail::MachineHooks::of(machine).wall_us));
+  const detail::StateFacts* const view = detail::MachineHooks::facts_of_view(machine, true);
+  return WallTime(std::chrono::microseconds(
+      view != nullptr ? view->wall_us : detail::MachineHooks::of(machine).wall_us));
 }
 
 // A set of timers with one function. A key has at most one timer.
@@ -76,8 +81,17 @@ class Timers {
   std::size_t size() const;
   // The same two for a query or a call. It is valid as long as the view.
   struct InView {
+    // A view does not know the renewals, so it cannot tell when a lease is due.
+    struct Listed {
+      std::string key;
+      std::chrono::milliseconds lease{0};  // 0: it is a deadline
+      WallTime deadline{};
+    };
     bool contains(Key key) const;
     std::size_t size() const;
+    // At most `count` timers, in the order of their keys. The next page is after the last key.
+    std::vector<Listed> list(std::size_t count = SIZE_MAX,
+                             std::optional<Key> after = std::nullopt) const;
     const detail::TimerSet& set;
     const StateView& view;
   };

@@ -82,6 +82,11 @@ NATIVE(jlong, create) {
   return answer<jlong>(env, [] { return Result<std::unique_ptr<Session>>(new Session()); });
 }
 
+NATIVE(jbyteArray, callerOfQuery) {
+  return answer_or_throw<jbyteArray>(env, kVarveException,
+                                     [] { return Result<std::string>(caller_of_query()); });
+}
+
 NATIVE(void, startReplica, jlong handle, jbyteArray options, jobject callbacks, jbyteArray traits,
        jobject exchange) {
   answer(env, [&] {

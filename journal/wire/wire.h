@@ -166,8 +166,7 @@ struct Readiness {
   std::uint64_t certificate_end_s = 0;  // since 1970; 0: it has no certificate
   std::uint64_t arbiter_tried_us = 0;   // when the last look began that its arbiter has answered
   std::uint32_t clients = 0;            // open connections at its address; 0 before 0.5.0
-  std::uint32_t memory_used_mib = 0;    // of its process
-  std::uint32_t memory_limit_mib = 0;   // the limit that is nearest; 0: not told
+  std::uint8_t memory_percent = 0;      // that its process uses of its nearest limit; 0: not told
 
   // False: the replica, or a node that has passed its words on, is older than 0.3.0.
   bool is_told() const { return as_writer != AsWriter::kUntold; }

@@ -246,8 +246,7 @@ void put_readiness(schema::Readiness::Builder out, const Readiness& readiness) {
   out.setCertificateEndS(readiness.certificate_end_s);
   out.setArbiterTriedUs(readiness.arbiter_tried_us);
   out.setClients(readiness.clients);
-  out.setMemoryUsedMib(readiness.memory_used_mib);
-  out.setMemoryLimitMib(readiness.memory_limit_mib);
+  out.setMemoryPercent(readiness.memory_percent);
 }
 Readiness get_readiness(schema::Readiness::Reader in) {
   using AsWriter = Readiness::AsWriter;
@@ -262,8 +261,7 @@ Readiness get_readiness(schema::Readiness::Reader in) {
   readiness.certificate_end_s = in.getCertificateEndS();
   readiness.arbiter_tried_us = in.getArbiterTriedUs();
   readiness.clients = in.getClients();
-  readiness.memory_used_mib = in.getMemoryUsedMib();
-  readiness.memory_limit_mib = in.getMemoryLimitMib();
+  readiness.memory_percent = in.getMemoryPercent();
   return readiness;
 }
 

@@ -66,6 +66,14 @@ TxId skipped_by(const FrameView& frame) {
   return record.next() ? decode_skip(record.bytes()).value_or(Skip()).txid : TxId{0};
 }
 
+std::vector<ExpiredTimer> timers_in(Bytes record) {
+  const Expiry expiry = decode_expiry(record).value_or(Expiry());
+  std::vector<ExpiredTimer> timers;
+  timers.reserve(expiry.timers.size());
+  for (const Expiry::Due& due : expiry.timers) timers.push_back({expiry.set, due.key, due.set_by});
+  return timers;
+}
+
 // Reads one batch of frames ahead. A read is never given up when the patience of its caller ends.
 //
 // Threads: the event loop's.
@@ -206,12 +214,15 @@ std::vector<LogEntry> LoopLogReader::entries_of(const std::vector<FrameView>& fr
     place_ = {header.namespace_id, header.position()};
     repeats_.begin_frame(header);
     if (const TxId txid = skipped_by(frame); txid.value != 0) note_skip(txid, entries);
-    if (header.frame_kind() != FrameKind::kData) continue;
+    const bool is_expiry = options_.with_expiries && header.frame_kind() == FrameKind::kExpiry;
+    if (header.frame_kind() != FrameKind::kData && !is_expiry) continue;
     TransactionCursor one = frame.transactions();
     while (one.next()) {
       if (one.id() && !repeats_.had_effect(*one.id())) continue;
-      if (one.txid() >= options_.from && !ahead_->known_skips().contains(one.txid()))
-        entries.push_back({one.txid(), Epoch{header.epoch}, header.wall_us, one.bytes(), one.id()});
+      if (one.txid() < options_.from || ahead_->known_skips().contains(one.txid())) continue;
+      LogEntry entry{one.txid(), Epoch{header.epoch}, header.wall_us, one.bytes(), one.id()};
+      if (is_expiry) entry.expired = timers_in(std::exchange(entry.transaction, {}));
+      if (!is_expiry || !entry.expired.empty()) entries.push_back(std::move(entry));
     }
     cursors_.push_back(one);
   }

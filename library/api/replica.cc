@@ -42,8 +42,8 @@ std::function<void(wire::Readiness&)> memory_teller(Clock& clock) {
       use = memory_use();
       due = clock.now() + std::chrono::seconds(1);
     }
-    told.memory_used_mib = use.used_mib;
-    told.memory_limit_mib = use.limit_mib;
+    if (use.limit_mib > 0)
+      told.memory_percent = std::min(use.used_mib, use.limit_mib) * 100ULL / use.limit_mib;
   };
 }
 
@@ -113,6 +113,7 @@ class LoopReplica final : public LoopEngine<Replica> {
     return watches_->start(question, std::move(on_answer), seen);
   }
 
+  QueryInbox& inbox() { return inbox_; }
   Watches& watches() { return *watches_; }
 
   bool try_submit_as(PeerWrite write) {
@@ -387,10 +388,14 @@ bool try_submit_as(Replica& replica, PeerWrite write) {
   return dynamic_cast<LoopReplica&>(replica).try_submit_as(std::move(write));
 }
 
-QueryWatch watch_shared(Replica& replica, Bytes question, SharedCompletion on_answer,
-                        SeenAnswer seen) {
-  return dynamic_cast<LoopReplica&>(replica).watches().start_shared(question, std::move(on_answer),
-                                                                    seen);
+void query_as(Replica& replica, Query query) {
+  dynamic_cast<LoopReplica&>(replica).inbox().add(std::move(query));
+}
+
+QueryWatch watch_as(Replica& replica, const std::string& peer, Bytes question,
+                    SharedCompletion on_answer, SeenAnswer seen) {
+  Watches& watches = dynamic_cast<LoopReplica&>(replica).watches();
+  return watches.start_shared(question, std::move(on_answer), seen, peer);
 }
 
 std::size_t soon_applied_by(Replica& replica) {

@@ -150,7 +150,7 @@ void ReplicaMirror::note(Status status, Time at) {
   status_at_ = at;
 }
 
-void ReplicaMirror::note_requests(const RequestCounts& counts, const std::string& of_http) {
+void ReplicaMirror::note_requests(const RequestCounts& counts, const std::string& more) {
   PrometheusWriter out;
   const auto put = [&out](const std::string& name, std::uint64_t value, std::string_view help) {
     out.family("varve_replica_" + name + "_total", "counter", help);
@@ -162,7 +162,7 @@ void ReplicaMirror::note_requests(const RequestCounts& counts, const std::string
   put("refused_connections", counts.refused_connections,
       "Connections at replica.listen that failed in the handshake, or found no room.");
   const std::scoped_lock lock(mutex_);
-  request_metrics_ = out.text() + of_http;
+  request_metrics_ = out.text() + more;
 }
 
 OwnReplica ReplicaMirror::look(Time at) const {

@@ -36,8 +36,8 @@ class ReplicaMirror {
   void note_load(const std::string& progress);
   // Records a status. Called once a second after the replica has started.
   void note(Status status, Time at = now());
-  // `of_http` has the metrics of the HTTP interface, as text.
-  void note_requests(const RequestCounts& counts, const std::string& of_http);
+  // `more` has further metrics as text.
+  void note_requests(const RequestCounts& counts, const std::string& more);
 
   // Returns the replica's health. The field `journal` is left empty, for the caller to fill in.
   OwnReplica look(Time at = now()) const;

@@ -22,6 +22,7 @@
 #include "fsimage/image_names.h"
 #include "journal/kinds/journal_kind.h"
 #include "library/api/options.h"
+#include "library/api/program_gauges.h"
 #include "library/api/replica_pages.h"
 #include "library/api/replica_start.h"
 #include "library/api/service_options.h"
@@ -335,7 +336,9 @@ class WholeService final : public Service {
   void fetch_status() {
     if (!replica_is_watched()) return;
     mirror_.note(replica_->status());
-    mirror_.note_requests(request_counts_of(*replica_), api_ ? api_->metrics() : "");
+    gauges_.refresh(*replica_, options_.gauges, options_.engine.log);
+    mirror_.note_requests(request_counts_of(*replica_),
+                          (api_ ? api_->metrics() : "") + gauges_.text());
   }
   bool replica_is_watched() const { return http_port_ != 0 || options_.node; }
 
@@ -357,6 +360,7 @@ class WholeService final : public Service {
   std::atomic<bool> lacks_copy_{false};
   std::once_flag stopping_;
   ReplicaMirror mirror_;
+  ProgramGauges gauges_;
   SharedWithHttp with_http_;
   std::unique_ptr<ReplicaPages> pages_;
   std::unique_ptr<EmbeddedNode> node_;

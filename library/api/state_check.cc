@@ -13,6 +13,7 @@
 #include "fsimage/section_plan.h"
 #include "library/api/validation.h"
 #include "library/records/query_scope.h"
+#include "library/records/record_overrides.h"
 #include "library/records/residue_scope.h"
 #include "library/state/apply_failure.h"
 #include "library/state/apply_scope.h"
@@ -138,6 +139,7 @@ class MachineCheck {
 
   Result<void> run(const std::vector<std::string>& transactions) {
     first_ = started();
+    TRY(expect_no_slip());
     replaying_ = started();
     reused_ = started();
     TRY(check_program(*first_));
@@ -217,6 +219,7 @@ class MachineCheck {
     ASSIGN_OR_RETURN(const Facts frozen, facts_of(*first_, image_view, *view));
     txid_ = txid_.next();
     const Reply reply = apply_to(*first_, transaction);
+    TRY(expect_no_slip());
     ASSIGN_OR_RETURN(const Facts later, facts_of(*first_, image_view, *view));
     TRY(expect_same(frozen, later, "a frozen view changes with the state"));
 
@@ -225,6 +228,12 @@ class MachineCheck {
                "apply() depends on something that save() and load() do not keep"));
     return follow(*reused_, transaction, reply,
                   "apply() depends on something that reset() leaves behind");
+  }
+
+  Result<void> expect_no_slip() {
+    auto* const maps = dynamic_cast<RecordMaps*>(first_.get());
+    if (maps == nullptr || !RecordOverrides::has_slips(*maps)) return ok();
+    return fail(ErrorCode::kRefused, RecordOverrides::take_slips(*maps).front().text);
   }
 
   Result<void> load_first_into(StateMachine& machine, const std::string& problem) {
@@ -261,7 +270,8 @@ class MachineCheck {
                          const StateView& view) const {
     ASSIGN_OR_RETURN(const SavedState saved, SavedState::of(machine, image_view, txid_));
     Facts facts = saved.sorted_records();
-    QueryScope scope(&machine);
+    const std::string nobody;
+    QueryScope scope(machine, view, {machine.version()}, nobody);
     for (std::size_t i = 0; i < questions_.size(); ++i)
       facts.push_back(fmt::format("answer {}: {}", i + 1, answer_of(machine, view, questions_[i])));
     if (scope.mistake()) return fail(ErrorCode::kRefused, "a query is wrong: " + *scope.mistake());

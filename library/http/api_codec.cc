@@ -129,6 +129,7 @@ Result<ApiCodec> ApiCodec::of(const std::array<SchemaInfo, 3>& schemas) {
 
 Result<ApiRequest> ApiCodec::decode(const ApiInput& input) const {
   ApiRequest request;
+  request.peer = input.peer;
   for (std::string_view rest = input.parameters; !rest.empty();) {
     const std::string_view pair = rest.substr(0, rest.find('&'));
     rest.remove_prefix(std::min(rest.size(), pair.size() + 1));

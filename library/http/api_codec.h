@@ -51,6 +51,7 @@ struct ApiInput {
 };
 
 struct ApiRequest {
+  std::string peer;
   std::string bytes;
   std::optional<SubmissionId> id;
   std::optional<Error> unfit;  // of a numbered write's body; a repeat gets its reply all the same

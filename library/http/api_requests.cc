@@ -56,13 +56,13 @@ Task<Result<ApiAnswer>> ApiRequests::await(std::chrono::seconds timeout, ErrorCo
   co_return fail(ErrorCode::kBusy, "the leader refuses this replica: " + answer.error().text());
 }
 
-kj::Promise<Result<ApiAnswer>> ApiRequests::run(ApiRoute route, const ApiRequest& request,
-                                                const std::string& peer) {
-  if (route == ApiRoute::kSubmit && !line_.taken() && takes_write()) return submit(request, peer);
-  if (route == ApiRoute::kSubmit) return submit_later(request, peer);
+kj::Promise<Result<ApiAnswer>> ApiRequests::run(ApiRoute route, const ApiRequest& request) {
+  if (route == ApiRoute::kSubmit && !line_.taken() && takes_write()) return submit(request);
+  if (route == ApiRoute::kSubmit) return submit_later(request);
   if (route == ApiRoute::kQuery) return read(request);
   return await(kApiAnswerTimeout, ErrorCode::kOutcomeUnknown, [&](Done done) {
-    replica_.call_leader(as_bytes(request.bytes), peer, within_room(route, std::move(done)));
+    replica_.call_leader(as_bytes(request.bytes), request.peer,
+                         within_room(route, std::move(done)));
   });
 }
 
@@ -87,17 +87,15 @@ Task<bool> ApiRequests::wait_for_room() {
   co_return true;
 }
 
-Task<Result<ApiAnswer>> ApiRequests::submit_later(const ApiRequest& request,
-                                                  const std::string& peer) {
+Task<Result<ApiAnswer>> ApiRequests::submit_later(const ApiRequest& request) {
   kj::Promise<bool> late =
       loop_.seams().clock.after(kApiAdmissionTimeout).then([] { return false; });
   const bool has_room = co_await late.exclusiveJoin(wait_for_room());
   if (!has_room) co_return fail(kApiNoRoom, "not submitted: too many writes wait for apply()");
-  co_return co_await submit(request, peer);
+  co_return co_await submit(request);
 }
 
-kj::Promise<Result<ApiAnswer>> ApiRequests::submit(const ApiRequest& request,
-                                                   const std::string& peer) {
+kj::Promise<Result<ApiAnswer>> ApiRequests::submit(const ApiRequest& request) {
   return await(kApiAnswerTimeout, ErrorCode::kOutcomeUnknown, [&](const Done& done) {
     ++*writes_;
     const auto answer = [done, writes = writes_, room = room_of_writers_](Result<Committed> result,
@@ -110,7 +108,7 @@ kj::Promise<Result<ApiAnswer>> ApiRequests::submit(const ApiRequest& request,
       large->share = room.hold(large->answer.reply.data.size());
       done(api_answer_of(large, is_repeat));
     };
-    if (!try_submit_as(replica_, {peer, request.id ? &*request.id : nullptr,
+    if (!try_submit_as(replica_, {request.peer, request.id ? &*request.id : nullptr,
                                   as_bytes(request.bytes), request.unfit, answer}))
       answer(fail(kApiNoRoom, "not submitted: the queue is full (queue_bytes_max)"), false);
   });
@@ -118,7 +116,10 @@ kj::Promise<Result<ApiAnswer>> ApiRequests::submit(const ApiRequest& request,
 
 kj::Promise<Result<ApiAnswer>> ApiRequests::query(const ApiRequest& request, Freshness wanted) {
   return await(kApiAnswerTimeout, ErrorCode::kBusy, [&](Done done) {
-    replica_.query(as_bytes(request.bytes), wanted, within_room(ApiRoute::kQuery, std::move(done)));
+    query_as(replica_, {.question = request.bytes,
+                        .wanted = wanted,
+                        .done = within_room(ApiRoute::kQuery, std::move(done)),
+                        .caller = request.peer});
   });
 }
 
@@ -132,8 +133,8 @@ kj::Promise<Result<ApiAnswer>> ApiRequests::wait_for_change(const ApiRequest& re
       if (!AnswerRoom::is_large((*shared)->answer)) return done((*shared)->answer);
       done(admitted_to(room, *std::move(shared)));
     };
-    watch = watch_shared(replica_, as_bytes(request.bytes), take,
-                         {at_least == nullptr ? TxId() : at_least->txid, request.tag});
+    watch = watch_as(replica_, request.peer, as_bytes(request.bytes), take,
+                     {at_least == nullptr ? TxId() : at_least->txid, request.tag});
   });
   return changed.attach(std::move(watch));
 }

@@ -24,9 +24,8 @@ class ApiRequests {
  public:
   ApiRequests(LoopThread& loop, Replica& replica) : loop_(loop), replica_(replica) {}
 
-  // The arguments outlive the task. kOutOfOrder for a query: the log does not reach `at_least`.
-  kj::Promise<Result<ApiAnswer>> run(ApiRoute route, const ApiRequest& request,
-                                     const std::string& peer);
+  // `request` outlives the task. kOutOfOrder for a query: the log does not reach `at_least`.
+  kj::Promise<Result<ApiAnswer>> run(ApiRoute route, const ApiRequest& request);
 
   // Readers cannot take the memory of writers.
   const AnswerRoom& room_of(ApiRoute route) const {
@@ -43,10 +42,10 @@ class ApiRequests {
   QueryCompletion within_room(ApiRoute route, Done done) const;
   kj::Promise<Result<ApiAnswer>> query(const ApiRequest& request, Freshness wanted);
   kj::Promise<Result<ApiAnswer>> wait_for_change(const ApiRequest& request);
-  kj::Promise<Result<ApiAnswer>> submit(const ApiRequest& request, const std::string& peer);
+  kj::Promise<Result<ApiAnswer>> submit(const ApiRequest& request);
   bool takes_write();
   Task<bool> wait_for_room();
-  Task<Result<ApiAnswer>> submit_later(const ApiRequest& request, const std::string& peer);
+  Task<Result<ApiAnswer>> submit_later(const ApiRequest& request);
   kj::Promise<Result<ApiAnswer>> read(const ApiRequest& request);
   Task<Result<ApiAnswer>> read_now(const ApiRequest& request);
   Task<std::optional<Turns::Turn>> wait_for_room_of_queries();

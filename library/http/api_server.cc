@@ -237,7 +237,7 @@ class ApiServer::Port final {
     KJ_DEFER(waiting_ -= waits);
     const Flag busy(peer.is_busy);
     if (route == ApiRoute::kCall && limits_.open() > kApiFleetConnections) co_await next_tick();
-    co_return co_await run(peer, stream, route, *request);
+    co_return co_await run(stream, route, *request);
   }
 
   ApiResponse too_many_waits() const {
@@ -246,9 +246,8 @@ class ApiServer::Port final {
                      429);
   }
 
-  kj::Promise<ApiResponse> run(Connection& peer, ApiStream& stream, ApiRoute route,
-                               const ApiRequest& request) {
-    kj::Promise<Result<ApiAnswer>> running = requests_.run(route, request, peer.rights.name);
+  kj::Promise<ApiResponse> run(ApiStream& stream, ApiRoute route, const ApiRequest& request) {
+    kj::Promise<Result<ApiAnswer>> running = requests_.run(route, request);
     if (request.tag != 0)  // or a client that has left would keep its place for minutes
       running = running.exclusiveJoin(stream.when_input_ends().then([]() -> Result<ApiAnswer> {
         return fail(ErrorCode::kBusy, "the wait has ended, because its connection closes");

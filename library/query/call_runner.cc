@@ -108,7 +108,7 @@ Result<Reply> CallRunner::run(const View& view, const Query& query) {
   lock.unlock();
   if (term == nullptr) return not_called();
   Call call(query.caller, view, *term);
-  QueryScope scope(&machine_);
+  QueryScope scope(machine_, *view.state(), facts_of_state_in(view), query.caller);
   const auto answer = [&] { return calls->answer(call, as_bytes(query.question)); };
   Result<Reply> reply = reply_of("call", std::cref(answer));
   if (reply && scope.mistake()) return fail(ErrorCode::kRefused, *scope.mistake());

@@ -25,6 +25,12 @@ const FrozenMaps* maps_in(const View& view) {
   return dynamic_cast<const FrozenMaps*>(view.state().get());
 }
 
+Error too_many_watches() {
+  return {ErrorCode::kNoSpace,
+          fmt::format("too many watches: a replica takes {}, with {} MiB of questions", kWatchesMax,
+                      kWatchedQuestionBytesMax >> 20U)};
+}
+
 }  // namespace
 
 ChangeFinder::ChangeFinder(Clock& clock, Workers& workers, State state, QueryLimits limits)
@@ -37,24 +43,17 @@ ChangeFinder::ChangeFinder(Clock& clock, Workers& workers, State state, QueryLim
 
 std::uint64_t ChangeFinder::add(ChangeWait wait) {
   const std::uint64_t number = ++added_;
-  Request& request = requests_[number] = {nullptr, wait.tag, std::move(wait.done)};
-  if (is_closed_ || requests_.size() > kWatchesMax || question_bytes_ > kWatchedQuestionBytesMax) {
+  Request& request = requests_[number] = {nullptr, wait.tag, std::move(wait.done), wait.caller};
+  TopicKey key(std::move(wait.question), std::move(wait.caller));
+  if (!topics_.contains(key)) key.second.reset();
+  if (is_closed_ || requests_.size() > kWatchesMax || !join(request, std::move(key))) {
     const Error why =
-        is_closed_
-            ? Error(ErrorCode::kClosed, "the replica is closed")
-            : Error(ErrorCode::kNoSpace,
-                    fmt::format("too many watches: a replica takes {}, with {} MiB of questions",
-                                kWatchesMax, kWatchedQuestionBytesMax >> 20U));
+        is_closed_ ? Error(ErrorCode::kClosed, "the replica is closed") : too_many_watches();
     tasks_.add(kj::evalLater([this, number, why] { finish(number, fail(why)); }));
     return number;
   }
-  const auto [entry, is_new] = topics_.try_emplace(std::move(wait.question));
-  Topic& topic = entry->second;
-  topic.question = &entry->first;
-  request.topic = &topic;
-  if (is_new) question_bytes_ += topic.question->size();
-  if (topic.requests++ == 0 && !is_new) --unused_;
 
+  Topic& topic = *request.topic;
   const auto* const at_least = std::get_if<AtLeast>(&wait.wanted);
   if (at_least != nullptr && view_.state() != nullptr && at_least->txid <= view_.txid() &&
       wait.tag == topic.tag && wait.tag != 0)
@@ -67,11 +66,38 @@ std::uint64_t ChangeFinder::add(ChangeWait wait) {
 }
 
 void ChangeFinder::remove(std::uint64_t number) {
-  const auto request = requests_.extract(number);
-  if (request.empty() || request.mapped().topic == nullptr) return;
-  Topic& topic = *request.mapped().topic;
-  topic.parked.erase(number);
-  if (--topic.requests == 0) ++unused_;
+  if (const auto request = requests_.extract(number)) leave(number, request.mapped());
+}
+
+bool ChangeFinder::join(Request& request, TopicKey key) {
+  if (question_bytes_ > kWatchedQuestionBytesMax) return false;
+  const auto [entry, is_new] = topics_.try_emplace(std::move(key));
+  Topic& topic = entry->second;
+  topic.key = &entry->first;
+  request.topic = &topic;
+  if (is_new) question_bytes_ += topic.key->first.size();
+  if (topic.requests++ == 0 && !is_new) --unused_;
+  return true;
+}
+
+void ChangeFinder::leave(std::uint64_t number, Request& request) {
+  Topic* const topic = std::exchange(request.topic, nullptr);
+  if (topic == nullptr) return;
+  topic->parked.erase(number);
+  if (--topic->requests == 0) ++unused_;
+}
+
+// The next round runs the question for each caller.
+void ChangeFinder::split_by_callers(Topic& topic) {
+  for (const std::uint64_t number : std::vector(topic.parked.begin(), topic.parked.end())) {
+    const auto request = requests_.find(number);
+    if (request == requests_.end()) continue;
+    leave(number, request->second);
+    if (join(request->second, {topic.key->first, request->second.caller}))
+      admitted_.push_back(number);
+    else
+      finish(number, fail(too_many_watches()));
+  }
 }
 
 Task<void> ChangeFinder::admit(std::uint64_t number, Freshness wanted) {
@@ -138,12 +164,11 @@ Task<std::chrono::nanoseconds> ChangeFinder::round() {
 
 Task<std::vector<void*>> ChangeFinder::changed_topics(View before) {
   std::vector<void*> changed;
-  const bool has_new_rules =
-      std::exchange(version_, state_.machine.version()) != state_.machine.version();
+  const bool has_new_rules = facts_of_state_in(before).version != facts_of_state_in(view_).version;
   if (before.state() == view_.state() && before.txid() == view_.txid() && !has_new_rules)
     co_return changed;
   if (maps_in(before) == nullptr || maps_in(view_) == nullptr || has_new_rules) {
-    for (auto& [question, topic] : topics_) changed.push_back(&topic);
+    for (auto& [key, topic] : topics_) changed.push_back(&topic);
     co_return changed;
   }
   const std::function<void()> compare = [&] {
@@ -151,6 +176,9 @@ Task<std::vector<void*>> ChangeFinder::changed_topics(View before) {
   };
   kj::Promise<void> comparing = workers_.run(compare);
   co_await kj::mv(comparing);
+  if (has_reader_of_time_)
+    for (auto& [key, topic] : topics_)
+      if (topic.reads_time) changed.push_back(&topic);
   co_return changed;
 }
 
@@ -158,12 +186,14 @@ Task<void> ChangeFinder::run(std::vector<Topic*> due) {
   for (auto next = due.begin(); next != due.end();) {
     std::vector<Query> queries;
     for (; next != due.end() && queries.size() < kWatchQueriesAtOnce; ++next) {
-      const auto reads = std::make_shared<KeyReads>();
+      const auto reads = std::make_shared<QueryReads>();
+      const auto& [question, caller] = *(*next)->key;
       queries.push_back(
-          {.question = *(*next)->question,
+          {.question = question,
            .wanted = AtLeast(),
            .done = [this, topic = *next,
                     reads](Result<Answer> answer) { take(*topic, *reads, std::move(answer)); },
+           .caller = caller.value_or(""),
            .reads = reads});
     }
     running_ = queries.size();
@@ -173,21 +203,27 @@ Task<void> ChangeFinder::run(std::vector<Topic*> due) {
 }
 
 // After an error the query may still run, and write to `reads`.
-void ChangeFinder::take(Topic& topic, KeyReads& reads, Result<Answer> result) {
+void ChangeFinder::take(Topic& topic, QueryReads& reads, Result<Answer> result) {
+  KJ_DEFER(if (--running_ == 0) ran_.raise());
+  topic.is_due = false;
+  index_.remove(topic.reads);
+  if (reads.caller && !topic.key->second) {
+    topic.tag = 0;
+    return split_by_callers(topic);
+  }
+  topic.reads_time = reads.time;
+  has_reader_of_time_ = has_reader_of_time_ || topic.reads_time;
   Result<std::shared_ptr<SharedAnswer>> answer = share_for_watches(std::move(result));
   if (const std::shared_ptr<SharedAnswer> last = topic.last.lock();
       answer && last && last->answer.txid == view_.txid() && last->tag == (*answer)->tag)
     answer = last;
   topic.last = answer.value_or(nullptr);
-  topic.is_due = false;
   topic.tag = answer ? (*answer)->tag : 0;
-  index_.remove(topic.reads);
-  if (answer) topic.reads = index_.add(std::move(reads), &topic);
+  if (answer) topic.reads = index_.add(std::move(reads.keys), &topic);
   for (const std::uint64_t number : std::vector(topic.parked.begin(), topic.parked.end()))
     if (const auto request = requests_.find(number);
         request != requests_.end() && (!answer || request->second.tag != topic.tag))
       finish(number, answer);
-  if (--running_ == 0) ran_.raise();
 }
 
 void ChangeFinder::finish(std::uint64_t number, Result<std::shared_ptr<SharedAnswer>> answer) {
@@ -211,7 +247,7 @@ void ChangeFinder::drop_unused_topics() {
       continue;
     }
     index_.remove(topic->second.reads);
-    question_bytes_ -= topic->first.size();
+    question_bytes_ -= topic->first.first.size();
     topic = topics_.erase(topic);
     --unused_;
   }

@@ -11,6 +11,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -44,8 +45,11 @@ class ChangeFinder final : public ChangeSource {
   std::uint64_t added() const { return added_; }
 
  private:
+  // A topic has a caller if its query has asked for the name (W5).
+  using TopicKey = std::pair<std::string, std::optional<std::string>>;
   struct Topic {
-    const std::string* question = nullptr;
+    const TopicKey* key = nullptr;
+    bool reads_time = false;
     std::uint64_t tag = 0;             // 0: not known
     std::weak_ptr<SharedAnswer> last;  // a port may still be sending it
     ReadIndex::Entries reads;
@@ -57,14 +61,19 @@ class ChangeFinder final : public ChangeSource {
     Topic* topic = nullptr;  // null: it is refused
     std::uint64_t tag = 0;
     SharedCompletion done;
+    std::string caller;
   };
 
+  // False: there is no room for a further question.
+  bool join(Request& request, TopicKey key);
+  void leave(std::uint64_t number, Request& request);
+  void split_by_callers(Topic& topic);
   Task<void> admit(std::uint64_t number, Freshness wanted);
   Task<void> run_rounds();
   Task<std::chrono::nanoseconds> round();
   Task<std::vector<void*>> changed_topics(View before);
   Task<void> run(std::vector<Topic*> due);
-  void take(Topic& topic, KeyReads& reads, Result<Answer> result);
+  void take(Topic& topic, QueryReads& reads, Result<Answer> result);
   void finish(std::uint64_t number, Result<std::shared_ptr<SharedAnswer>> answer);
   void fail_all(const Error& why);
   void drop_unused_topics();
@@ -73,7 +82,7 @@ class ChangeFinder final : public ChangeSource {
   Clock& clock_;
   Workers& workers_;
   const State state_;
-  std::map<std::string, Topic> topics_;  // by question
+  std::map<TopicKey, Topic> topics_;
   std::size_t question_bytes_ = 0;
   std::size_t unused_ = 0;  // topics without a request
   std::map<std::uint64_t, Request> requests_;
@@ -81,8 +90,8 @@ class ChangeFinder final : public ChangeSource {
   std::vector<std::uint64_t> admitted_;  // the next round parks them
   ReadIndex index_;
   View view_;
-  std::uint32_t version_ = 0;  // of the program, in view_
-  std::size_t running_ = 0;    // queries of this round
+  bool has_reader_of_time_ = false;
+  std::size_t running_ = 0;  // queries of this round
   bool has_rounds_ = false;
   bool wants_sweep_ = false;
   bool is_closed_ = false;

@@ -49,9 +49,14 @@ Result<void> check_within(std::chrono::milliseconds within) {
 
 void QueryInbox::add(Bytes question, std::optional<Freshness> wanted, QueryCompletion done,
                      bool is_call, std::string caller) {
+  add({std::string(as_text(question)), wanted, std::move(done), is_call, std::move(caller)});
+}
+
+void QueryInbox::add(Query query) {
+  QueryCompletion done = std::move(query.done);
   if (!done) done = [](const Result<Answer>&) {};
-  Result<void> fit = check_query(question, wanted);
-  const std::uint64_t bytes = question.size() + kQueryOverheadBytes;
+  Result<void> fit = check_query(as_bytes(query.question), query.wanted);
+  const std::uint64_t bytes = query.question.size() + kQueryOverheadBytes;
   std::unique_lock lock(mutex_);
   if (closed_) {
     lock.unlock();
@@ -67,15 +72,14 @@ void QueryInbox::add(Bytes question, std::optional<Freshness> wanted, QueryCompl
     return;
   }
   bytes_ += bytes;
-  queries_.push_back({std::string(as_text(question)), wanted,
-                      [this, bytes, done = std::move(done)](Result<Answer> answer) {
-                        {
-                          const std::lock_guard counting(mutex_);
-                          bytes_ -= bytes;
-                        }
-                        done(std::move(answer));
-                      },
-                      is_call, std::move(caller)});
+  query.done = [this, bytes, done = std::move(done)](Result<Answer> answer) {
+    {
+      const std::lock_guard counting(mutex_);
+      bytes_ -= bytes;
+    }
+    done(std::move(answer));
+  };
+  queries_.push_back(std::move(query));
 }
 
 std::vector<Query> QueryInbox::take() {

@@ -18,9 +18,7 @@
 
 namespace varve {
 
-namespace detail {
-struct KeyRead;
-}  // namespace detail
+struct QueryReads;
 
 struct Query {
   std::string question;
@@ -30,8 +28,10 @@ struct Query {
   QueryCompletion done;
   bool is_call = false;  // see varve/calls.h
   std::string caller{};
-  std::shared_ptr<std::vector<detail::KeyRead>> reads{};  // gets those of a watch
+  std::shared_ptr<QueryReads> reads{};  // gets those of a watch
   bool is_of_client = false;  // a call that a standby passes on once; the client repeats it
+  // Runs in place of StateMachine::query().
+  std::function<Reply(const StateView&)> own_function{};
 };
 
 // Takes the calls out of the queries.
@@ -50,6 +50,7 @@ class QueryInbox {
 
   void add(Bytes question, std::optional<Freshness> wanted, QueryCompletion done,
            bool is_call = false, std::string caller = {});
+  void add(Query query);
   // Returns the waiting queries. The inbox must outlive their completions, which refer to it.
   std::vector<Query> take();
   // Fails the waiting queries, and all later ones, with kClosed.

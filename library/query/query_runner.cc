@@ -59,8 +59,10 @@ Result<Reply> reply_of(const char* what, const std::function<Result<Reply>()>& p
 
 Result<Reply> run_query(const StateMachine& machine, const View& view, const Query& query) {
   const auto answer = [&]() -> Result<Reply> {
-    QueryScope scope(&machine, *view.state(), query.reads.get());
-    Result<Reply> reply = machine.query(*view.state(), as_bytes(query.question));
+    const StateView& state = *view.state();
+    QueryScope scope(machine, state, facts_of_state_in(view), query.caller, query.reads.get());
+    Result<Reply> reply = query.own_function ? query.own_function(state)
+                                             : machine.query(state, as_bytes(query.question));
     if (scope.mistake()) return fail(ErrorCode::kRefused, *scope.mistake());
     return reply;
   };

@@ -41,6 +41,7 @@ struct Watches::One {
   bool is_dropped = false;  // under mutex
   SharedCompletion on_answer;
   std::string question;
+  std::string caller;
   SeenAnswer seen;
   std::uint64_t number = 0;
   std::uint64_t wait = 0;  // at the source
@@ -80,11 +81,13 @@ QueryWatch Watches::start(Bytes question, QueryCompletion on_answer, SeenAnswer 
   return start_shared(question, std::move(copy), seen);
 }
 
-QueryWatch Watches::start_shared(Bytes question, SharedCompletion on_answer, SeenAnswer seen) {
+QueryWatch Watches::start_shared(Bytes question, SharedCompletion on_answer, SeenAnswer seen,
+                                 std::string caller) {
   const auto watch = std::make_shared<One>();
   watch->on_answer = std::move(on_answer);
   watch->question = as_text(question);
   watch->seen = seen;
+  watch->caller = std::move(caller);
   const bool is_open = door_->pass([this, door = door_, watch] {
     if (!door->post) return watch->tell(watch_is_closed());
     all_.emplace(watch->number = ++started_, watch);
@@ -116,8 +119,8 @@ void Watches::ask(const std::shared_ptr<One>& watch) {
   const Freshness wanted = watch->seen.txid.value == 0 || watch->is_busy
                                ? Freshness(Latest())
                                : AtLeast{watch->seen.txid};
-  watch->wait = source->add(
-      {watch->question, wanted, watch->seen.tag, std::bind_front(&Watches::take, this, watch)});
+  watch->wait = source->add({watch->question, wanted, watch->seen.tag,
+                             std::bind_front(&Watches::take, this, watch), watch->caller});
 }
 
 void Watches::take(const std::shared_ptr<One>& watch,

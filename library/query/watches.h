@@ -24,6 +24,7 @@ struct ChangeWait {
   Freshness wanted;
   std::uint64_t tag = 0;
   SharedCompletion done;
+  std::string caller{};
 };
 
 // Serves such requests: the replica itself, or a client's connections.
@@ -54,7 +55,8 @@ class Watches {
 
   QueryWatch start(Bytes question, QueryCompletion on_answer, SeenAnswer seen);
   // The same without a copy of each answer.
-  QueryWatch start_shared(Bytes question, SharedCompletion on_answer, SeenAnswer seen);
+  QueryWatch start_shared(Bytes question, SharedCompletion on_answer, SeenAnswer seen,
+                          std::string caller = {});
   // Ends each watch with kClosed. It must come before the destructor, if that runs on another
   // thread.
   void close();

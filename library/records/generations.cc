@@ -13,6 +13,7 @@ Generations::~Generations() {
 
 std::shared_ptr<const void> Generations::freeze() {
   forget_released_views();
+  kept_since_freeze_ = 0;
   auto released = std::make_shared<std::atomic<bool>>(false);
   View& added = views_.emplace_back();
   added.generation = newest_view_ = current_++;
@@ -27,6 +28,7 @@ void Generations::retire(const void* object, std::size_t bytes, Generation born,
   if (!seen(born)) return destroy(object);
   views_.back().kept.push_back({object, destroy, bytes, born});
   held_bytes_ += bytes;
+  kept_since_freeze_ += bytes;
 }
 
 void Generations::retire_old_values() {

@@ -65,6 +65,7 @@ struct alignas(MapHeap::kUnitBytes) MapHeap::Region {
   std::uint64_t& word_of(std::byte* unit) { return edges[index_of(unit) / 64]; }
   std::uint64_t bit_of(std::byte* unit) { return std::uint64_t{1} << (index_of(unit) % 64); }
 
+  MapHeap* heap;
   // The kernel has zeroed both.
   std::array<std::uint64_t, kRegionBytes / kUnitBytes / 64> edges;
   bool has_returned_pages;
@@ -112,7 +113,12 @@ void MapHeap::add_region() {
                                    MutableBytes(region.end(), mapped.data() + mapped.size())})
     if (!spare.empty()) ::munmap(spare.data(), spare.size());
   ++regions_;
+  region.heap = this;
   add(region.room(), {});
+}
+
+MapHeap& MapHeap::owner_of(void* taken) {
+  return *Region::of(static_cast<std::byte*>(taken)).heap;
 }
 
 void MapHeap::give_back(MutableBytes memory) {

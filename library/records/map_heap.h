@@ -38,6 +38,8 @@ class MapHeap {
   // std::bad_alloc.
   MutableBytes take(std::size_t least, std::size_t most);
   void give_back(MutableBytes memory);
+  // Any thread.
+  static MapHeap& owner_of(void* taken);
 
   std::size_t used_bytes() const { return used_bytes_; }
   std::size_t hole_bytes() const { return hole_bytes_; }

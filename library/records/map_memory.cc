@@ -20,16 +20,15 @@ namespace {
 
 constexpr std::size_t kThreadPieceBytes = 64U << 10;
 
-struct ProcessHeap {
+struct ProcessHeap : MapHeap {
   // It is never destroyed, because a map may be a global.
   static ProcessHeap& get() {
     static auto* const one = new ProcessHeap();
     return *one;
   }
 
-  std::mutex mutex;
-  MapHeap heap;                               // under mutex
-  std::atomic<std::size_t> outside_bytes{0};  // of the objects that are not in `heap`
+  std::mutex mutex;                           // for the base class
+  std::atomic<std::size_t> outside_bytes{0};  // of the objects that are not in a region
 };
 
 // It has no destructor, because other destructors may use it at the end of its thread.
@@ -51,7 +50,7 @@ struct ThreadPiece {
       ThreadPiece& piece;
     };
     if (!has_ended) thread_local const Closer closer{*this};
-    MapHeap& heap = ProcessHeap::get().heap;
+    MapHeap& heap = ProcessHeap::get();
     std::unique_lock lock(ProcessHeap::get().mutex, std::try_to_lock);
     const bool competes = !lock.owns_lock();
     if (competes) lock.lock();
@@ -64,7 +63,7 @@ struct ThreadPiece {
 
   // Precondition: the lock is held.
   void give_back() {
-    if (!rest.empty()) ProcessHeap::get().heap.give_back(std::exchange(rest, {}));
+    if (!rest.empty()) ProcessHeap::get().give_back(std::exchange(rest, {}));
   }
 
   MutableBytes rest;
@@ -95,13 +94,14 @@ void* allocate_for_map(std::size_t bytes) {
 }
 
 void free_for_map(void* memory, std::size_t bytes) {
-  ProcessHeap& process = ProcessHeap::get();
   if (bytes <= MapHeap::kTakenBytesMax && !is_sanitized()) {
-    const std::scoped_lock lock(process.mutex);
-    process.heap.give_back({static_cast<std::byte*>(memory), round_up(bytes, MapHeap::kUnitBytes)});
+    // Each copy of this code has a heap, and libvarve_history.so is a second copy.
+    auto& owner = static_cast<ProcessHeap&>(MapHeap::owner_of(memory));
+    const std::scoped_lock lock(owner.mutex);
+    owner.give_back({static_cast<std::byte*>(memory), round_up(bytes, MapHeap::kUnitBytes)});
     return;
   }
-  process.outside_bytes -= bytes;
+  ProcessHeap::get().outside_bytes -= bytes;
   if (is_sanitized()) return ::operator delete(memory);
   ::munmap(memory, bytes);
 }
@@ -109,7 +109,7 @@ void free_for_map(void* memory, std::size_t bytes) {
 std::size_t mapped_bytes_of_maps() {
   ProcessHeap& process = ProcessHeap::get();
   const std::scoped_lock lock(process.mutex);
-  return process.heap.held_bytes() + process.outside_bytes;
+  return process.held_bytes() + process.outside_bytes;
 }
 
 }  // namespace varve::detail

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "library/records/record_overrides.h"
+#include "varve/query.h"
 
 namespace varve {
 namespace {
@@ -22,8 +23,13 @@ thread_local QueryScope* innermost_query = nullptr;
 QueryScope::QueryScope(const StateMachine* machine)
     : machine_(machine), outer_(std::exchange(innermost_query, this)) {}
 
-QueryScope::QueryScope(const StateMachine* machine, const StateView& view, KeyReads* reads)
-    : QueryScope(machine) {
+QueryScope::QueryScope(const StateMachine& machine, const StateView& view, detail::StateFacts facts,
+                       const std::string& caller, QueryReads* reads)
+    : QueryScope(&machine) {
+  const std::atomic_ref hook(detail::MachineHooks::of(machine).facts_of_query);
+  if (hook.load(std::memory_order_relaxed) == nullptr) hook = facts_of;
+  facts_ = facts;
+  caller_ = &caller;
   reads_ = reads;
   const auto* const maps = reads == nullptr ? nullptr : dynamic_cast<const FrozenMaps*>(&view);
   if (maps == nullptr) return;
@@ -38,7 +44,7 @@ QueryScope::~QueryScope() {
   innermost_query = outer_;
   for (const auto& [strays, before] : strays_) {
     --strays->queries;
-    if (strays->count != before) reads_->push_back(strays->of_all_keys);
+    if (strays->count != before) reads_->keys.push_back(strays->of_all_keys);
   }
 }
 
@@ -47,21 +53,29 @@ bool QueryScope::has_map(const RecordSection* map) const {
   return state != nullptr && RecordOverrides::has_map(*state, map);
 }
 
-void QueryScope::refuse_change(const RecordSection& map) {
-  if (innermost_query != nullptr && innermost_query->has_map(&map))
-    refuse_change(*innermost_query->machine_, map.name());
+QueryScope* QueryScope::of(const StateMachine& machine) {
+  return innermost_query != nullptr && innermost_query->machine_ == &machine ? innermost_query
+                                                                             : nullptr;
 }
 
-void QueryScope::refuse_change(const StateMachine& owner, const std::string& part) {
-  if (innermost_query == nullptr || innermost_query->machine_ != &owner) return;
-  throw std::logic_error(innermost_query->mistake_.emplace(fmt::format(
-      "it would change \"{}\" outside the log: submit a transaction, and let apply() change it",
-      part)));
+const detail::StateFacts* QueryScope::facts_of(const StateMachine& machine, bool reads_time) {
+  QueryScope* const scope = of(machine);
+  if (scope == nullptr || !scope->facts_) return nullptr;
+  if (reads_time && scope->reads_ != nullptr) scope->reads_->time = true;
+  return &*scope->facts_;
 }
 
-void RecordSection::begin_change() const {
-  QueryScope::refuse_change(*this);
-  begin_use();
+const std::string* QueryScope::read_caller() {
+  if (reads_ != nullptr) reads_->caller = true;
+  return caller_;
+}
+
+const std::string& caller_of_query() {
+  const std::string* const caller =
+      innermost_query == nullptr ? nullptr : innermost_query->read_caller();
+  if (caller == nullptr)
+    throw std::logic_error("caller_of_query() works only on the thread of a query or a call");
+  return *caller;
 }
 
 detail::KeyRead* QueryScope::begin_read(detail::KeyRead read) {
@@ -75,12 +89,13 @@ detail::KeyRead* QueryScope::begin_read(detail::KeyRead read) {
     throw std::logic_error(*mistake_);
   }
   if (reads_ == nullptr) return nullptr;
-  if (std::ssize(*reads_) < kExactReadsMax) return &reads_->emplace_back(std::move(read));
+  KeyReads& keys = reads_->keys;
+  if (std::ssize(keys) < kExactReadsMax) return &keys.emplace_back(std::move(read));
   const auto is_same = [&source](const detail::KeyRead& whole) {
     return whole.source.map == source.map && whole.source.index == source.index;
   };
-  if (std::none_of(reads_->begin() + kExactReadsMax, reads_->end(), is_same))
-    reads_->push_back(std::move(read));
+  if (std::none_of(keys.begin() + kExactReadsMax, keys.end(), is_same))
+    keys.push_back(std::move(read));
   return nullptr;
 }
 

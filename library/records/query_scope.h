@@ -1,7 +1,9 @@
 // Marks a thread while it runs a query or a call. Such a thread must not use the live maps of that
-// state machine, and its reads of frozen maps can be noted (varve/detail/key_reads.h).
+// state machine, and it learns of its view and its caller here. For a watch, the scope notes what
+// the answer depends on (varve/detail/key_reads.h).
 #pragma once
 
+#include <atomic>
 #include <memory>
 #include <optional>
 #include <string>
@@ -13,33 +15,51 @@ namespace varve {
 
 using KeyReads = std::vector<detail::KeyRead>;
 
+// What the answer of a watch depends on. A query that has timed out may still write here.
+struct QueryReads {
+  KeyReads keys;
+  std::atomic<bool> caller = false;
+  std::atomic<bool> time = false;  // of the last transaction
+};
+
 // The view of a RecordState.
 struct FrozenMaps final : StateView {
   std::vector<std::unique_ptr<const FrozenSection>> sections;  // as RecordMaps has them
 };
 
+inline detail::StateFacts facts_of_live(const StateMachine& machine) {
+  return {machine.version(), detail::MachineHooks::of(machine).wall_us};
+}
+
 class QueryScope {
  public:
   // With a null `machine` the thread is an ordinary one again, until the end of this scope.
   explicit QueryScope(const StateMachine* machine);
-  // Notes the reads of `view` in `reads`, unless that is null.
-  QueryScope(const StateMachine* machine, const StateView& view, KeyReads* reads);
+  // Notes the reads of `view` in `reads`, unless that is null. `caller` outlives the scope.
+  QueryScope(const StateMachine& machine, const StateView& view, detail::StateFacts facts,
+             const std::string& caller, QueryReads* reads = nullptr);
   QueryScope(const QueryScope&) = delete;
   ~QueryScope();
 
   // Set after a use of the live state, also if the program has caught the exception.
   const std::optional<std::string>& mistake() const { return mistake_; }
 
+  void note_mistake(std::string text) { mistake_ = std::move(text); }
+
+  // Null: this thread runs no query and no call of that machine.
+  static QueryScope* of(const StateMachine& machine);
   detail::KeyRead* begin_read(detail::KeyRead read);
-  // Both throw std::logic_error if this thread runs a query or a call of that state (R116).
-  static void refuse_change(const RecordSection& map);
-  static void refuse_change(const StateMachine& owner, const std::string& part);
+  // Null: the scope has no view.
+  const std::string* read_caller();
 
  private:
+  static const detail::StateFacts* facts_of(const StateMachine& machine, bool reads_time);
   bool has_map(const RecordSection* map) const;
 
   const StateMachine* const machine_;
-  KeyReads* reads_ = nullptr;
+  std::optional<detail::StateFacts> facts_;
+  const std::string* caller_ = nullptr;
+  QueryReads* reads_ = nullptr;
   std::vector<std::pair<detail::StrayReads*, std::uint64_t>> strays_;  // with their first counts
   QueryScope* const outer_;
   std::optional<std::string> mistake_;

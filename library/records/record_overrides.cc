@@ -1,14 +1,43 @@
 #include "library/records/record_overrides.h"
 
+#include <fmt/format.h>
+
+#include <atomic>
 #include <mutex>
+#include <utility>
 
 #include "base/flag.h"
 #include "base/result.h"
+#include "library/records/change_rule.h"
 
 namespace varve {
+namespace {
+
+std::string text_of_slip(detail::MapSlip kind, const std::string& map) {
+  if (kind == detail::MapSlip::kHasMoreAfterLoop)
+    return fmt::format(
+        "has_more() says no after a loop has changed \"{}\", although that loop has left records "
+        "out: call has_more() before the loop",
+        map);
+  if (kind == detail::MapSlip::kNestedChange)
+    return fmt::format(
+        "a record of \"{}\" was changed within the function of its own change(), and that inner "
+        "change is lost: call the second change() after the first one has returned",
+        map);
+  return fmt::format(
+      "the start has dropped records that were put into \"{}\" before it: put them in reset(), and "
+      "not in the constructor",
+      map);
+}
+
+}  // namespace
 
 void RecordOverrides::reset(RecordMaps& state) {
   using Phase = RecordMaps::RecordMapsPhase;
+  std::vector<std::uint64_t> constructed;
+  if (!std::exchange(state.record_maps_were_reset_, true))
+    for (const RecordSection* map : state.maps_)
+      constructed.push_back(map->usage_of_section().records);
   state.record_maps_phase_ = Phase::kStale;
   state.reset();
   if (state.record_maps_phase_.exchange(Phase::kCurrent) != Phase::kCurrent) {
@@ -16,6 +45,9 @@ void RecordOverrides::reset(RecordMaps& state) {
     state.reset();
   }
   state.reclaim();
+  for (std::size_t i = 0; i < constructed.size(); ++i)
+    if (state.maps_[i]->usage_of_section().records < constructed[i])
+      state.maps_[i]->suspect_slip_of_map(detail::MapSlip::kDroppedRecord);
   state.record_maps_with_new_sums_.clear();
   for (const RecordSection* map : state.maps_)
     if (map->checksum() != 0 || map->has_float_keys())
@@ -29,6 +61,25 @@ Result<void> RecordOverrides::finish_load(RecordMaps& state) {
   Result<void> finished = state.finish_load();
   TRY(state.RecordMaps::finish_load());
   return finished;
+}
+
+void RecordSection::suspect_slip_of_map(detail::MapSlip slip) const {
+  // A program may read the live state on any thread, under its own lock. The log has no part in
+  // that.
+  detail::MachineHooks& hooks = detail::MachineHooks::of(owning_maps_);
+  if (std::atomic_ref(hooks.engines) > 0 && !std::atomic_ref(hooks.is_loading) &&
+      std::atomic_ref(hooks.applying_thread) != number_of_this_thread())
+    return;
+  auto& slips = owning_maps_.record_maps_slips_;
+  if (std::ranges::none_of(slips, [slip](const auto& one) { return one.first == slip; }))
+    slips.emplace_back(slip, this);
+}
+
+std::vector<RecordOverrides::Slip> RecordOverrides::take_slips(RecordMaps& state) {
+  std::vector<Slip> slips;
+  for (const auto& [kind, map] : std::exchange(state.record_maps_slips_, {}))
+    slips.push_back({kind, text_of_slip(kind, map->name())});
+  return slips;
 }
 
 void RecordSection::begin_use() const {

@@ -6,7 +6,9 @@
 #pragma once
 
 #include <algorithm>
+#include <string>
 #include <string_view>
+#include <vector>
 
 #include "varve/record_state.h"
 
@@ -26,6 +28,14 @@ class RecordOverrides {
   static bool has_map(const RecordMaps& state, const RecordSection* map) {
     return std::ranges::count(state.maps_, map) > 0;
   }
+  struct Slip {
+    detail::MapSlip kind;
+    std::string text;  // with the map's name, and the right spelling
+  };
+  // Those since the last call.
+  static std::vector<Slip> take_slips(RecordMaps& state);
+  static bool has_slips(const RecordMaps& state) { return !state.record_maps_slips_.empty(); }
+
   static void reclaim(RecordMaps& state) { state.reclaim(); }
   static void reclaim(RecordMaps& state, std::size_t objects_max) {
     for (RecordSection* map : state.maps_) map->reclaim(objects_max);

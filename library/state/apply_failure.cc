@@ -42,6 +42,11 @@ Error error_of(const ApplyFailure& failure, const StateMachine& machine) {
     return Error(ErrorCode::kRefused,
                  fmt::format("the program \"{}\" stops before transaction {}: {}", name, txid,
                              failure.thrown));
+  if (failure.cause == ApplyFailure::Cause::kSuspected)
+    return Error(ErrorCode::kRefused,
+                 fmt::format("the program \"{}\" stops at transaction {}: {}; without "
+                             "Options::stop_on_suspicion it only reports that",
+                             name, txid, failure.thrown));
   if (failure.cause == ApplyFailure::Cause::kChanged)
     return Error(
         ErrorCode::kRefused,

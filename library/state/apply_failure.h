@@ -18,6 +18,7 @@ struct ApplyFailure {
     kChanged,   // the state after it is not the one that the last build had (R86)
     kMisreads,  // this program gives the bytes of the segment another meaning (R103)
     kOutOfMemory,
+    kSuspected,  // it has misused a map, and Options::stop_on_suspicion is set (R123)
   };
 
   // In the other cases the transaction is sound, and the program is the wrong one.

@@ -3,12 +3,10 @@
 // Threads: the static functions are any thread's.
 #pragma once
 
-#include <pthread.h>
-
 #include <atomic>
-#include <bit>
 #include <cstdint>
 
+#include "library/records/change_rule.h"
 #include "varve/state_machine.h"
 
 namespace varve {
@@ -16,7 +14,7 @@ namespace varve {
 class ApplyScope {
  public:
   ApplyScope(const StateMachine& machine, TxId txid) : hooks_(detail::MachineHooks::of(machine)) {
-    set(txid, this_thread());
+    set(txid, number_of_this_thread());
   }
   ApplyScope(const ApplyScope&) = delete;
   ~ApplyScope() { set(TxId(), 0); }
@@ -26,11 +24,11 @@ class ApplyScope {
     return TxId{std::atomic_ref(detail::MachineHooks::of(machine).applying_txid).load()};
   }
   static bool is_on_this_thread(const StateMachine& machine) {
-    return std::atomic_ref(detail::MachineHooks::of(machine).applying_thread) == this_thread();
+    return std::atomic_ref(detail::MachineHooks::of(machine).applying_thread) ==
+           number_of_this_thread();
   }
 
  private:
-  static std::uint64_t this_thread() { return std::bit_cast<std::uintptr_t>(::pthread_self()); }
   void set(TxId txid, std::uint64_t thread) {
     std::atomic_ref(hooks_.applying_txid).store(txid.value, std::memory_order_relaxed);
     std::atomic_ref(hooks_.applying_thread).store(thread, std::memory_order_relaxed);

@@ -3,6 +3,8 @@
 #include <fmt/format.h>
 #include <malloc.h>
 
+#include <atomic>
+
 #include "base/check.h"
 #include "base/result.h"
 #include "library/records/record_overrides.h"
@@ -15,6 +17,7 @@ namespace varve {
 
 void LiveState::open(Seams seams, const ApplyNotesOptions& options, const Journal& journal,
                      TxId skip) {
+  set_owned(true);
   options_ = options;
   skip_ = skip;
   program_.set_build(options.build);
@@ -34,6 +37,36 @@ void LiveState::close() {
   if (checks_ != nullptr) checks_->log_suspicions();
   checks_ = nullptr;
   upkeep_ = nullptr;
+  set_owned(false);
+}
+
+void LiveState::set_owned(bool is_owned) {
+  if (std::exchange(is_owned_, is_owned) == is_owned) return;
+  const std::atomic_ref engines(detail::MachineHooks::of(machine_).engines);
+  is_owned ? ++engines : --engines;
+}
+
+void LiveState::set_loading(bool is_loading) {
+  std::atomic_ref(detail::MachineHooks::of(machine_).is_loading).store(is_loading);
+}
+
+// Stored logs must replay as they did, so a slip keeps its result (R123).
+std::optional<ApplyFailure> LiveState::report_slips(TxId txid) {
+  if (maps_ == nullptr || !RecordOverrides::has_slips(*maps_)) [[likely]]
+    return std::nullopt;
+  const std::vector<RecordOverrides::Slip> slips = RecordOverrides::take_slips(*maps_);
+  if (options_.stops_on_suspicion)
+    return ApplyFailure{txid, slips.front().text, ApplyFailure::Cause::kSuspected};
+  for (const auto& [kind, text] : slips)
+    program_.suspicions()->report(
+        static_cast<Suspicion>(static_cast<int>(Suspicion::kMapSlip) + static_cast<int>(kind)),
+        txid.value == 0 ? text : fmt::format("at transaction {}, {}", txid.value, text));
+  return std::nullopt;
+}
+
+Result<void> LiveState::report_slips_of_start() {
+  const std::optional<ApplyFailure> failure = report_slips(TxId());
+  return failure ? fail(ErrorCode::kRefused, failure->thrown) : ok();
 }
 
 std::optional<detail::MapUsage> LiveState::map_usage() const {
@@ -63,6 +96,7 @@ void LiveState::forget() {
 }
 
 void LiveState::begin_at(LogPosition position) {
+  set_loading(false);
   loaded_ = true;
   ++generation_;
   failure_.reset();
@@ -76,6 +110,7 @@ void LiveState::begin_at(LogPosition position) {
 }
 
 Result<void> LiveState::load(ImageSource& source, const SchemaInfo& written) {
+  set_loading(true);
   clients_.load(source);
   TRY(program_.load(source, written));
   TRY(image_.emplace(source).compare(written, program_));
@@ -95,6 +130,7 @@ Result<void> LiveState::finish_load() {
   TRY(finished);
   TRY(program_.finish_load());
   program_.residue().settle();
+  TRY(report_slips_of_start());
   return check_loaded(machine_, image_checksums_);
 }
 
@@ -103,10 +139,12 @@ std::string LiveState::load_progress() const {
   return image_ ? image_->progress() : "it fetches or opens an image";
 }
 
-void LiveState::reset() {
+Result<void> LiveState::reset() {
+  set_loading(true);
   clients_.reset();
   program_.reset();
   reset_state_of(machine_);
+  return report_slips_of_start();
 }
 
 void LiveState::stop_as_outdated(TxId txid, std::string why) {
@@ -157,6 +195,7 @@ std::optional<Result<Committed>> LiveState::apply(const TransactionCursor& trans
   else
     failure_ = try_apply(machine_, txid, bytes, done.reply);
   notes_.leave();
+  if (!failure_) failure_ = report_slips(txid);
   if (failure_) return std::nullopt;
   notes_.count(txid, done.reply);
   if (id) clients_.note(*id, txid, done.reply);
@@ -192,7 +231,10 @@ bool LiveState::apply_record(FrameKind kind, const TransactionCursor& record) {
     program_.residue().take(decode_checkpoint_mark(record.bytes()).value_or(CheckpointMark()));
     notes_.count_from(txid);
   }
-  program_.residue().settle();
+  {
+    const ApplyScope settling(machine_, txid);
+    program_.residue().settle();
+  }
   if (kind == FrameKind::kExpiry) return apply_expiry(record);
   if (kind != FrameKind::kProgramVersion) return true;
   const Result<ProgramVersion> version = decode_program_version(record.bytes());
@@ -213,6 +255,7 @@ bool LiveState::apply_record(FrameKind kind, const TransactionCursor& record) {
     failure_ = failure_of_apply(txid);
   }
   notes_.leave();
+  if (!failure_) failure_ = report_slips(txid);
   if (is_good() && version->before > 0) upgraded_at_ = txid;
   return is_good();
 }
@@ -245,11 +288,13 @@ bool LiveState::apply_expiry(const TransactionCursor& record) {
     }
   }
   notes_.leave();
+  if (!failure_) failure_ = report_slips(record.txid());
   return is_good();
 }
 
 void LiveState::skip(const TransactionCursor& transaction) {
   if (transaction.kind() == FrameKind::kExpiry) {
+    const ApplyScope removing(machine_, transaction.txid());
     const Expiry expiry = decode_expiry(transaction.bytes()).value_or(Expiry());
     if (detail::TimerSet* set = detail::TimerSet::find(machine_, expiry.set))
       for (const Expiry::Due& due : expiry.timers) set->expire(due, true);

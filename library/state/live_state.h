@@ -43,6 +43,7 @@ class LiveState {
   // `on_change` is called whenever position() has changed, and by forget().
   explicit LiveState(StateMachine& machine, std::function<void()> on_change = nothing)
       : machine_(machine), program_(machine), on_change_(std::move(on_change)) {}
+  ~LiveState() noexcept { set_owned(false); }
   KJ_DISALLOW_COPY(LiveState);
 
   // Before the first load. `skip`: Options::skip_transaction. Further calls keep the notes.
@@ -87,7 +88,7 @@ class LiveState {
   // Between the two, as StateMachine's. `written`: the image's schema.
   Result<void> load(ImageSource& source, const SchemaInfo& written);
   Result<void> finish_load();
-  void reset();
+  Result<void> reset();
   // How far the load of a state has come, for people.
   std::string load_progress() const;
   // Machine and clients were given the state at `position`.
@@ -125,6 +126,10 @@ class LiveState {
 
  private:
   static void nothing() {}
+  void set_owned(bool is_owned);
+  void set_loading(bool is_loading);
+  std::optional<ApplyFailure> report_slips(TxId txid);
+  Result<void> report_slips_of_start();
   void stop_as_outdated(TxId txid, std::string why);
   bool enter(const TransactionCursor& transaction);
   bool apply_expiry(const TransactionCursor& record);
@@ -142,6 +147,7 @@ class LiveState {
   ApplyNotesOptions options_;
   TxId skip_;
   const std::function<void()> on_change_;
+  bool is_owned_ = false;  // between open() and close()
   bool loaded_ = false;
   std::optional<ApplyFailure> failure_;
   std::optional<Unlogged> unlogged_;

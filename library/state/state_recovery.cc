@@ -104,7 +104,7 @@ Task<Result<RecoveredState>> load_from(Seams seams, HostImages& images, Journal&
     if (newest_error)
       seams.log(LogLevel::kError,
                 "no image can be used; the whole log is replayed from its first transaction");
-    live.reset();
+    CO_TRY(live.reset());
     live.begin_at(start);
     co_return state;
   }

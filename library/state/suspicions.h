@@ -25,6 +25,7 @@ enum class Suspicion : std::uint8_t {
   kInvalidTransaction,
   kChangedReplay,
   kChangedView,
+  kMapSlip,  // and one more for each further detail::MapSlip
 };
 
 class Suspicions {

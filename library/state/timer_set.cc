@@ -6,7 +6,7 @@
 
 #include "base/check.h"
 #include "base/result.h"
-#include "library/records/query_scope.h"
+#include "library/records/change_rule.h"
 #include "library/records/record_overrides.h"
 #include "library/state/apply_scope.h"
 #include "varve/calls.h"
@@ -63,7 +63,7 @@ std::shared_ptr<const TimerRecords> TimerSet::freeze() {
 
 Result<void> TimerSet::set(std::string_view key,
                            const std::function<void(schema::Timer::Builder)>& fill) {
-  QueryScope::refuse_change(machine_, name_);
+  check_change(machine_, name_);
   if (key.size() > Timers::kKeyBytesMax)
     return fail(ErrorCode::kInvalidArgument,
                 fmt::format("the key of a timer has {} bytes; the limit is {}", key.size(),
@@ -79,12 +79,11 @@ Result<void> TimerSet::set(std::string_view key,
 }
 
 bool TimerSet::remove(const std::string& key) {
-  QueryScope::refuse_change(machine_, name_);
+  check_change(machine_, name_);
   return map_.erase(key);
 }
 
-void TimerSet::update(const std::string& key, const schema::Timer::Reader* /*before*/,
-                      const schema::Timer::Reader* now) {
+void TimerSet::update(const std::string& key, const schema::Timer::Reader* now) {
   const std::scoped_lock lock(mutex_);
   if (counter_ != nullptr) counter_->on_change(key, now);
 }
@@ -169,6 +168,21 @@ bool Timers::InView::contains(Key key) const {
 
 std::size_t Timers::InView::size() const {
   return set.in(view).size();
+}
+
+std::vector<Timers::InView::Listed> Timers::InView::list(std::size_t count,
+                                                         std::optional<Key> after) const {
+  auto page = set.in(view).all().first(count);
+  if (after) page = page.after(after->text);
+  std::vector<Listed> timers;
+  for (const schema::Timer::Reader timer : page) {
+    Listed& listed = timers.emplace_back(Listed{detail::whole_text(timer.getKey())});
+    if (timer.isLeaseMs())
+      listed.lease = std::chrono::milliseconds(timer.getLeaseMs());
+    else
+      listed.deadline = WallTime(std::chrono::microseconds(timer.getDeadlineUs()));
+  }
+  return timers;
 }
 
 // A replica that cannot renew must not make the program think that the lease is gone.

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "library/records/query_scope.h"
+
 namespace varve {
 namespace {
 
@@ -39,13 +41,10 @@ void ViewPublisher::on_change() {
                .eagerlyEvaluate(nullptr);
 }
 
-// Older views keep bytes too, so only the growth since the lowest point counts.
-bool ViewPublisher::keeps_too_much() {
+bool ViewPublisher::keeps_too_much() const {
   const std::optional<detail::MapUsage> maps = state_.map_usage();
-  if (!maps) return state_.applied_bytes() - counted_from_ >= kAppliedBytesMax;
-  counted_from_ = std::min(counted_from_, maps->old_bytes);
-  return maps->old_bytes - counted_from_ + maps->cleared_bytes >=
-         std::max(kOldBytesMax, maps->record_bytes / 16);
+  if (!maps) return state_.applied_bytes() - last_applied_bytes_ >= kAppliedBytesMax;
+  return maps->newest_view_bytes >= std::max(kOldBytesMax, maps->record_bytes / 16);
 }
 
 // A state that is made anew may be below what readers saw already.
@@ -84,11 +83,12 @@ void ViewPublisher::publish() {
   last_generation_ = state_.generation();
   shown_ = last_txid_ = state_.applied();
   last_ = clock_.now();
-  const std::optional<detail::MapUsage> maps = state_.map_usage();
-  counted_from_ = maps ? maps->old_bytes : state_.applied_bytes();
+  last_applied_bytes_ = state_.applied_bytes();
   if (published_.take_reads()) quiet_at_ = last_ + kQuietAfter;
   pause_ = !is_followed_ ? kSpareAgeMax : last_ < quiet_at_ ? kWhileRead : kWhileQuiet;
-  published_.publish(View(last_txid_, state_.machine().freeze()));
+  View view(last_txid_, state_.machine().freeze());
+  facts_of_state_in(view) = facts_of_live(state_.machine());
+  published_.publish(std::move(view));
   review();
 }
 

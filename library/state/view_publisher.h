@@ -50,7 +50,7 @@ class ViewPublisher {
 
  private:
   bool has_news() const;
-  bool keeps_too_much();
+  bool keeps_too_much() const;
 
   Clock& clock_;
   const LiveState& state_;
@@ -60,7 +60,7 @@ class ViewPublisher {
   TxId last_txid_;
   TxId shown_;  // no later view is older
   std::uint64_t last_generation_ = 0;
-  std::uint64_t counted_from_ = 0;    // see keeps_too_much()
+  std::uint64_t last_applied_bytes_ = 0;
   std::chrono::nanoseconds last_{0};  // when it published last
   std::chrono::nanoseconds pause_{0};
   std::chrono::nanoseconds quiet_at_{0};  // unless somebody reads until then

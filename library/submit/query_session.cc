@@ -29,26 +29,25 @@ QuerySession::~QuerySession() noexcept {
   for (const auto& [number, own] : watches_) runner_.changes().remove(own);
 }
 
-kj::Promise<void> QuerySession::take(const submit_wire::Queries& queries,
-                                     const std::string* caller) {
+kj::Promise<void> QuerySession::take(const submit_wire::Queries& queries, bool is_of_replica) {
   using Kind = submit_wire::Queries::Kind;
   std::size_t wanted = unanswered_;
   for (const submit_wire::Queries::One& query : queries.all) {
     if (query.kind == Kind::kCall)
       window_ = submit_wire::kQueryWindow +
-                (caller == nullptr ? submit_wire::kReplicaCallWindow : submit_wire::kQueryWindow);
+                (is_of_replica ? submit_wire::kReplicaCallWindow : submit_wire::kQueryWindow);
     if (query.kind <= Kind::kCall) ++wanted;
   }
-  auto again = [this, &queries, caller] { return take(queries, caller); };
+  auto again = [this, &queries, is_of_replica] { return take(queries, is_of_replica); };
   if (wanted > window_) return answered_.wait().then(kj::mv(again));
-  auto start = [this, &queries, caller] { run(queries, caller); };
+  auto start = [this, &queries, is_of_replica] { run(queries, is_of_replica); };
   if (channel_.unsent_bytes() > kUnreadBytesToPause)
     return channel_.when_unsent_below(kUnreadBytesToPause).then(kj::mv(start));
   start();
   return kj::READY_NOW;
 }
 
-void QuerySession::run(const submit_wire::Queries& queries, const std::string* caller) {
+void QuerySession::run(const submit_wire::Queries& queries, bool is_of_replica) {
   std::vector<Query> taken;
   taken.reserve(queries.all.size());
   for (const submit_wire::Queries::One& query : queries.all) {
@@ -71,10 +70,9 @@ void QuerySession::run(const submit_wire::Queries& queries, const std::string* c
            if (const auto session = self.lock())
              session->on_answer(number, std::move(answer), room);
          }});
-    if (!is_call) continue;
-    taken.back().is_call = true;
-    taken.back().is_of_client = caller != nullptr;
-    taken.back().caller = caller == nullptr ? query.caller : *caller;
+    taken.back().is_call = is_call;
+    taken.back().is_of_client = is_call && !is_of_replica;
+    taken.back().caller = is_call && is_of_replica ? query.caller : peer_;
   }
   unanswered_ += taken.size();
   CHECK(unanswered_ <= window_, unanswered_);
@@ -91,8 +89,8 @@ void QuerySession::watch(const submit_wire::Queries::One& request,
       return add_large_answer(number, *shared, runner_.room_of_queries, watches_.empty());
     add_answer(number, shared.map([](const auto& one) { return one->answer; }), watches_.empty());
   };
-  watches_[request.number] =
-      runner_.changes().add({std::string(as_text(request.question)), *wanted, request.tag, done});
+  watches_[request.number] = runner_.changes().add(
+      {std::string(as_text(request.question)), *wanted, request.tag, done, peer_});
 }
 
 void QuerySession::on_answer(std::uint64_t number, Result<Answer> answer, const AnswerRoom& room) {

@@ -12,6 +12,8 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <string>
+#include <utility>
 
 #include "base/signal.h"
 #include "base/task.h"
@@ -40,17 +42,19 @@ class QueryTaker {
 class QuerySession final : public std::enable_shared_from_this<QuerySession> {
  public:
   // `runner` and `channel` must outlive the session.
-  QuerySession(QueryTaker& runner, StreamChannel& channel) : runner_(runner), channel_(channel) {}
+  // `peer` is the name in the peer's certificate.
+  QuerySession(QueryTaker& runner, StreamChannel& channel, std::string peer)
+      : runner_(runner), channel_(channel), peer_(std::move(peer)) {}
   ~QuerySession() noexcept;
   KJ_DISALLOW_COPY(QuerySession);
 
   // Waits until there is room for the queries, and starts them. `queries` must outlive the task.
-  // `caller`: the peer's name; null: the peer is a replica, and names the callers.
-  kj::Promise<void> take(const submit_wire::Queries& queries, const std::string* caller);
+  // A replica names the caller of each call.
+  kj::Promise<void> take(const submit_wire::Queries& queries, bool is_of_replica);
   bool owes_answers() const { return unanswered_ > 0; }
 
  private:
-  void run(const submit_wire::Queries& queries, const std::string* caller);
+  void run(const submit_wire::Queries& queries, bool is_of_replica);
   void on_answer(std::uint64_t number, Result<Answer> answer, const AnswerRoom& room);
   void watch(const submit_wire::Queries::One& request, std::optional<Freshness> wanted);
   void add_answer(std::uint64_t number, Result<Answer> answer, bool is_last);
@@ -60,6 +64,7 @@ class QuerySession final : public std::enable_shared_from_this<QuerySession> {
 
   QueryTaker& runner_;
   StreamChannel& channel_;
+  const std::string peer_;
   std::size_t unanswered_ = 0;
   std::size_t window_ = submit_wire::kQueryWindow;  // more from the first call on
   submit_wire::QueryAnswers answers_;               // not sent yet

@@ -81,7 +81,7 @@ Task<Result<void>> SubmitSession::greet(const PeerRights& rights) {
   serves_both_ = knows_directory_ && rights.read && rights.write;
   claims_to_be_replica_ = submit_wire::claims_to_be_replica(first);
   if (is_reader || knows_directory_)
-    queries_ = std::make_shared<QuerySession>(ground_.queries, channel_);
+    queries_ = std::make_shared<QuerySession>(ground_.queries, channel_, rights.name);
   if (hello != nullptr) begin_submitting(*hello);
   co_return ok();
 }
@@ -175,7 +175,7 @@ Task<Result<void>> SubmitSession::take_all() {
     } else if (piece != nullptr && rounds_ != nullptr) {
       CO_TRY(co_await take(*piece));
     } else if (queries != nullptr && queries_) {
-      co_await queries_->take(*queries, is_trusted_ ? nullptr : &rights_.name);
+      co_await queries_->take(*queries, is_trusted_);
     } else if (hello != nullptr && serves_both_ && rounds_ == nullptr) {
       begin_submitting(*hello);
     } else if (const auto* beat = std::get_if<submit_wire::Heartbeat>(&message)) {

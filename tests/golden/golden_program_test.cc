@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/bytes.h"
+#include "tests/golden/slips.h"
 #include "tests/library/books.h"
 #include "tests/library/crew.h"
 #include "tests/library/jobs.h"
@@ -132,6 +133,47 @@ TEST_F(GoldenProgram, guards_1_has_the_replies_of_a_machine_without_checksums) {
               HasSubstr("in its replies"));
   ASSERT_EQ(open(kBuildOf<PlainSum<PlainRules{}>>), "");
   EXPECT_EQ(books_->balance(), 901);
+}
+
+class GoldenSlips : public GoldenProgram {
+ protected:
+  // Or why the start has failed.
+  template <bool kIndexThrows = true>
+  std::string keys() {
+    slips::Items<kIndexThrows> state;
+    const auto engine = Engine::open(options_, state);
+    if (!engine) return engine.error().text();
+    EXPECT_TRUE((*engine)->close());
+    return state.keys();
+  }
+  void expect_a_changed_replay_that_the_option_accepts() {
+    EXPECT_THAT(keys(), HasSubstr("another state than the last one had, in \"items\""));
+    options_.accept_changed_replay = true;
+    EXPECT_EQ(keys(), "a;");
+    options_.accept_changed_replay = false;
+    EXPECT_EQ(keys(), "a;");
+  }
+};
+
+TEST_F(GoldenSlips, a_start_tells_of_an_erase_by_a_truncated_key) {
+  copy("9b9d6849/zero_byte");
+  expect_a_changed_replay_that_the_option_accepts();
+}
+
+TEST_F(GoldenSlips, a_start_tells_of_a_put_that_has_thrown) {
+  copy("9b9d6849/index_throws");
+  expect_a_changed_replay_that_the_option_accepts();
+}
+
+TEST_F(GoldenSlips, an_image_of_0_6_0_keeps_the_result_of_the_erase) {
+  copy("9b9d6849/zero_byte_with_image");
+  EXPECT_EQ(keys(), std::string("a\0x;", 4));
+}
+
+TEST_F(GoldenSlips, an_image_of_0_6_0_needs_a_key_function_that_does_not_throw) {
+  copy("9b9d6849/index_throws_with_image");
+  EXPECT_THAT(keys(), HasSubstr("an index of items throws"));
+  EXPECT_EQ(keys<false>(), "b;a;");
 }
 
 TEST_F(GoldenProgram, the_repeats_in_a_log_of_0_2_0_count_once_for_all_readers) {

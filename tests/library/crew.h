@@ -92,6 +92,8 @@ class Crew : public RecordState<Request, Request> {
       return {.code =
                   kj::runCatchingExceptions([this] { (void)items.size(); }) == nullptr ? 0U : 1U};
     if (verb == "has") return {.code = items.in(view).contains(item.getKey()) ? 1U : 0U};
+    if (verb == "mine") return {.data = text_of(items.in(view).starting_with(caller_of_query()))};
+    if (verb == "last") return {.data = text_of(items.in(view).all().reversed().first(2))};
     if (verb == "rank") return {.data = text_of(by_rank.in(view).equal_to(item.getRank()))};
     const auto page = items.in(view).starting_with(item.getKey()).first(3);
     return {page.has_more() ? 1U : 0U, text_of(page)};

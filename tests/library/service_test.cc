@@ -131,6 +131,25 @@ TEST_F(ServiceTest, leads_at_once_on_a_directory_and_serves_metrics_without_a_no
   EXPECT_THAT(state_.entries(), ElementsAre("one"));
 }
 
+TEST_F(ServiceTest, serves_the_gauges_of_a_view_with_and_without_a_node) {
+  for (const char* file : {"journal = 'file://@/journal'\nhttp = '127.0.0.1:0'",
+                           "dir = '@/node'\nlisten = '127.0.0.1:0'\nhttp = '127.0.0.1:0'\n"
+                           "journal = 'quorum://a:1/b'"}) {
+    ServiceOptions options = small(file);
+    options.gauges = [this](const StateView& view) {
+      return fmt::format("entries {}", state_.query(view, {}).value().code);
+    };
+    if (options.node) options.engine.journal = "file://" + directory_.path("journal");
+    ASSERT_NO_FATAL_FAILURE(start(options));
+    const std::uint64_t count = service_->replica().submit(as_bytes("one")).get()->reply.code;
+    const std::string line = fmt::format("\nentries {}\n", count);
+    for (int i = 0; i < 600 && metrics().find(line) == std::string::npos; ++i)
+      std::this_thread::sleep_for(std::chrono::milliseconds(100));
+    EXPECT_THAT(metrics(), HasSubstr(line));
+    service_.reset();
+  }
+}
+
 TEST_F(ServiceTest, takes_a_client_of_a_profile_on_a_shared_directory) {
   const std::string journal = "journal = 'shared://@/journal?elect=yes'\n";
   start(small(journal + "dir = '@/own'\nreplica.listen = '127.0.0.1:0'"));

@@ -54,6 +54,54 @@ TEST_F(WatchRules, W1_other_records_and_equal_questions_cost_no_run) {
   EXPECT_EQ(state().queries, 1);
 }
 
+TEST_F(WatchRules, W1_a_backward_page_wakes_only_for_its_own_records) {
+  for (const char* key : {"b", "d", "f"}) change("put", key, 1);
+  watch("last", "");
+  state().queries = 0;
+  change("put", "a", 1);
+  EXPECT_EQ(state().queries, 0);
+  change("put", "g", 1);
+  change("put", "f", 2);
+  change("erase", "g", 0);
+  change("put", "e", 1);
+  EXPECT_THAT(heard_, ElementsAre("f=1 d=1 ", "g=1 f=1 ", "g=1 f=2 ", "f=2 d=1 ", "f=2 e=1 "));
+}
+
+TEST_F(WatchRules, W1_a_query_that_reads_the_time_runs_after_each_transaction) {
+  for (const auto& one : states)
+    one->on_read = [&crew = *one](const StateView&) {
+      return transaction_time(crew).time_since_epoch().count();
+    };
+  watch("hook", "");
+  change("put", "a", 1);
+  change("put", "b", 1);
+  EXPECT_EQ(heard_.size(), 3U);
+}
+
+TEST_F(WatchRules, W5_an_answer_that_depends_on_the_caller_is_not_shared) {
+  SimClient other(world().machine("rm3"), cluster.url());
+  SimWatches of_other{world().machine("rm3").clock(), other.changes()};
+  std::vector<std::string> others;
+  for (const char* key : {"rm3/a", "rm4/a"}) change("put", key, 1);
+  of_other.add(crew::request("mine", "", 7),
+               [&](const Result<Answer>& answer) { others.push_back(answer.value().reply.data); });
+  watch("mine", "");
+  watch("mine", "");
+  pass(1s);
+  state().queries = 0;
+  change("put", "rm4/a", 2);
+  EXPECT_EQ(state().queries, 1) << "the watches of one caller share a run";
+  kill(leader());
+  change("put", "rm3/a", 3);
+  pass(5s);
+  EXPECT_THAT(heard_, ElementsAre("rm4/a=1 ", "rm4/a=1 ", "rm4/a=2 ", "rm4/a=2 "));
+  EXPECT_THAT(others, ElementsAre("rm3/a=1 ", "rm3/a=3 "));
+  const Result<Answer> asked = answer_of([&](QueryCompletion done) {
+    other.ask({crew::request("mine", ""), Latest(), std::move(done)});
+  });
+  EXPECT_EQ(asked.value().reply.data, "rm3/a=3 ");
+}
+
 TEST_F(WatchRules, W2_no_answer_is_older_than_the_last_one) {
   watch("page", "b", {commit("put", "b", 1)->txid.next(), 1});
   change("put", "b", 2);

@@ -199,7 +199,10 @@ void judge_replicas(const ClusterState& state, Diagnosis& out) {
     for (const std::string& text : info.program.suspicions)
       out.warning("suspicion", info.name, text,
                   "check the program: see programming/change-your-program.md");
-    out.memory(info.name, info.readiness.memory_used_mib, info.readiness.memory_limit_mib);
+    if (const unsigned percent = info.readiness.memory_percent; percent >= 80)
+      out.warning(
+          "memory", info.name, fmt::format("it uses {} % of its limit of memory", percent),
+          "all replicas hold the same state: raise the limit on each host, or erase records");
     if (info.problem.empty())
       out.fine("replica", info.name, fmt::format("it has applied txid {}", info.applied.value));
     else if (info.role == wire::ReplicaRole::kUnfit)

@@ -110,13 +110,6 @@ void Diagnosis::space(const std::string& subject, std::uint64_t free_bytes,
     fine("space", subject, text);
 }
 
-void Diagnosis::memory(const std::string& subject, std::uint32_t used_mib,
-                       std::uint32_t limit_mib) {
-  if (limit_mib == 0 || std::uint64_t{used_mib} * 5 < std::uint64_t{limit_mib} * 4) return;
-  warning("memory", subject, fmt::format("it uses {} of {} MiB", used_mib, limit_mib),
-          "all replicas hold the same state: raise the limit on each host, or erase records");
-}
-
 void Diagnosis::sync(const std::string& subject, Duration median, Duration slow, Duration lease) {
   const std::string text =
       fmt::format("usually {}, slow ones {}", duration_in_words(median), duration_in_words(slow));

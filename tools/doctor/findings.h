@@ -42,8 +42,6 @@ class Diagnosis {
   void shared_mount(const std::string& subject, const MountEntry& mount);
   // `needed_bytes`: what a journal takes before its first transaction, or the reserve of a node.
   void space(const std::string& subject, std::uint64_t free_bytes, std::uint64_t needed_bytes);
-  // Says nothing while there is room, or the limit is 0.
-  void memory(const std::string& subject, std::uint32_t used_mib, std::uint32_t limit_mib);
   // `slow`: the 99th percentile, or the slowest of a few.
   void sync(const std::string& subject, Duration median, Duration slow, Duration lease);
   void round_trip(const std::string& subject, Duration time, Duration lease);

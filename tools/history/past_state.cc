@@ -26,7 +26,7 @@ Task<Result<TxId>> PastState::load(Base base) {
   CO_TRY(check_machine_fits(history_, live_.machine()));
   if (base == Base::kNewest) std::ranges::reverse(bases);
   for (const TxId txid : bases) {
-    live_.reset();
+    CO_TRY(live_.reset());
     Result<void> loaded;
     if (txid.value > 0) loaded = co_await load_image(history_.index().images().at(txid).name);
     if (loaded) {

@@ -62,6 +62,7 @@ class Generations {
   // Because a view saw the original; since the beginning.
   std::uint64_t copied_bytes() const { return copied_bytes_; }
   std::uint64_t held_bytes() const { return held_bytes_; }  // kept for views now
+  std::uint64_t kept_since_freeze() const { return kept_since_freeze_; }
 
  private:
   struct Retired {
@@ -86,6 +87,7 @@ class Generations {
   std::list<View> released_;    // each one still keeps something
   std::uint64_t copied_bytes_ = 0;
   std::uint64_t held_bytes_ = 0;
+  std::uint64_t kept_since_freeze_ = 0;  // bytes
   bool keeps_old_values_ = false;
   std::vector<Retired> old_values_;
 };

@@ -5,6 +5,7 @@
 
 #include <concepts>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -21,8 +22,13 @@ namespace varve::detail {
 template <typename T>
 concept TextView = std::same_as<T, capnp::Text::Reader> || std::same_as<T, kj::StringPtr> ||
     std::same_as<T, std::string_view>;
-template <typename Text, typename Key>
-concept TextFor = std::same_as<Key, std::string> && AnyText<Text>;
+// Refers to the program's function, as an argument.
+template <typename Builder>
+struct ChangeOf {
+  template <std::invocable<Builder> Change>
+  ChangeOf(Change&& change) : call(std::ref(change)) {}  // NOLINT(*-explicit-*,*-forwarding-*)
+  std::function<void(Builder)> call;
+};
 // The key of a RecordValue.
 enum class OnlyKey : std::uint8_t {};
 
@@ -30,9 +36,11 @@ enum class OnlyKey : std::uint8_t {};
 template <typename All>
 class MapIndex {
  public:
-  // Null: there was no such record before, or there is none now.
-  virtual void update(const typename All::Key& key, const typename All::Reader* before,
-                      const typename All::Reader* now) = 0;
+  // Null: there was no such record before, or there is none now. Only this first step calls the
+  // program's key function, and it changes no entry. update() follows unless some index throws.
+  virtual void prepare_update(const typename All::Reader* /*before*/,
+                              const typename All::Reader* /*now*/) {}
+  virtual void update(const typename All::Key& key, const typename All::Reader* now) = 0;
   virtual void rebuild() = 0;
   virtual void reclaim_entries(std::size_t /*objects_max*/) {}
   virtual MapUsage usage_of_entries() const { return {}; }

@@ -15,21 +15,37 @@ struct AnyBaseOf {
   requires(std::is_base_of_v<T, Derived> && !std::is_same_v<T, Derived>) operator T() const;
 };
 
-// 0: the members cannot be counted safely. Parentheses, unlike braces, do not reach into an array.
+struct UnionMember {
+  template <typename T>
+  requires std::is_union_v<T>
+  operator T() const;
+};
+
+// 0: the members cannot be counted safely, or one is a union, which may have no name. A member may
+// take only braces, or only a value. Parentheses, unlike braces, do not reach into an array.
 template <typename T, typename... Before>
 constexpr std::size_t member_count() {
   constexpr bool kIsPlain = std::is_class_v<T> && std::is_aggregate_v<T> && !requires {
     T{AnyBaseOf<T>()};
   };
-  if constexpr (!kIsPlain || sizeof...(Before) > 6)
+  constexpr bool kHasUnion = requires {
+    T(Before()..., UnionMember());
+  };
+  constexpr bool kTakesBraces = requires {
+    T{Before()..., {}};
+  };
+  constexpr bool kTakesValue = requires {
+    T{Before()..., AnyMember()};
+  };
+  constexpr bool kTakesAll = requires {
+    T(Before()...);
+  };
+  if constexpr (!kIsPlain || kHasUnion || sizeof...(Before) > 6)
     return 0;
-  else if constexpr (requires { T{Before()..., {}}; })
+  else if constexpr (kTakesBraces || kTakesValue)
     return member_count<T, Before..., AnyMember>();
   else
-    return requires {
-      T(Before()...);
-    }
-  ? sizeof...(Before) : 0;
+    return kTakesAll ? sizeof...(Before) : 0;
 }
 
 // Returns nothing unless the struct has two to six members.

@@ -20,13 +20,8 @@ class Model {
     const Verb verb = operation.getVerb();
     const unsigned map = operation.getMap();
     const Record::Reader record = operation.getRecord();
-    if (verb == Verb::PUT) put(map, record, [](auto) {});
-    if (verb == Verb::GROW) put(map, record, [&](auto copy) { grow(copy, operation); });
-    if (verb == Verb::ERASE) maps_.at(map).erase(key_of(map, record));
-    if (verb == Verb::MOVE)
-      if (const auto old = maps_.at(map).extract(key_of(map, record)))
-        put(map, old.mapped().root<Record>(), move_on);
-    if (verb == Verb::CLEAR) maps_.at(map).clear();
+    change(map, operation);
+    if (map == 1 && verb != Verb::GROW) change(kShortNames, operation);
     if (verb == Verb::VALUE) value_ = MessageBytes(record);
     const std::string name(record.getName().begin(), record.getName().size());
     if (name.size() > Timers::kKeyBytesMax) return;
@@ -53,6 +48,13 @@ class Model {
       }
       all["checksums"].push_back(std::to_string(sum));
     }
+    all["by_id"] = all["ids"];
+    for (const char* name : {"own_texts", "views", "strings", "pairs"}) {
+      std::vector<std::string>& records = all[name];
+      for (const auto& [key, record] : maps_[kShortNames]) records.emplace_back(record);
+    }
+    for (const std::string name : {"names", "by_share", "tuples"})
+      all[name + " backwards"].assign(all[name].rbegin(), all[name].rend());
     return all;
   }
 
@@ -67,7 +69,24 @@ class Model {
   // Whether the float is a NaN, and else its value; the name; the id.
   using Key = std::tuple<bool, double, std::string, std::int64_t>;
 
+  static constexpr unsigned kShortNames = 4;
+
+  void change(unsigned map, Operation::Reader operation) try {
+    using Verb = Operation::Verb;
+    const Verb verb = operation.getVerb();
+    const Record::Reader record = operation.getRecord();
+    const Key key = key_of(map, record);
+    if (verb == Verb::PUT) put(map, record, [](auto) {});
+    if (verb == Verb::GROW) put(map, record, [&](auto copy) { grow(copy, operation); });
+    if (verb == Verb::ERASE) maps_.at(map).erase(key);
+    if (verb == Verb::MOVE && maps_.at(map).contains(key))
+      if (put(map, maps_.at(map).at(key).root<Record>(), move_on) != key) maps_.at(map).erase(key);
+    if (verb == Verb::CLEAR) maps_.at(map).clear();
+  } catch (const std::domain_error&) {  // NOLINT(bugprone-empty-catch): nothing has changed
+  }
+
   static Key key_of(unsigned map, Record::Reader record) {
+    if (map == kShortNames) return {false, 0, std::string(viewed_name(record)), 0};
     const double number =
         std::array<double, 4>{0, 0, record.getShare(), record.getWeight()}.at(map);
     const std::string name(record.getName().begin(), map % 2 == 1 ? record.getName().size() : 0);
@@ -75,12 +94,13 @@ class Model {
             map % 3 == 0 ? record.getId() : 0};
   }
 
-  void put(unsigned map, Record::Reader record, const std::function<void(Record::Builder)>& edit) {
+  Key put(unsigned map, Record::Reader record, const std::function<void(Record::Builder)>& edit) {
     capnp::MallocMessageBuilder copy;
     copy.setRoot(record);
     const Record::Builder root = copy.getRoot<Record>();
     edit(root);
-    maps_.at(map).insert_or_assign(key_of(map, root), MessageBytes(root));
+    if (map == 0) id_unless_refused(root);
+    return maps_.at(map).insert_or_assign(key_of(map, root), MessageBytes(root)).first->first;
   }
 
   std::vector<std::string> ids_ordered_as(unsigned map) const {
@@ -93,7 +113,7 @@ class Model {
     return records;
   }
 
-  std::array<std::map<Key, MessageBytes>, 4> maps_;
+  std::array<std::map<Key, MessageBytes>, 5> maps_;
   std::string value_ = MessageBytes(Record::Reader());
   std::set<std::string> timers_;
 };

@@ -1,8 +1,11 @@
 // A state with keys of each kind, indexes, a value and timers. Its overrides vary.
 #pragma once
 
+#include <algorithm>
+#include <array>
 #include <chrono>
 #include <map>
+#include <stdexcept>
 #include <string>
 #include <vector>
 
@@ -32,6 +35,40 @@ inline auto weight_and_name(Record::Reader record) {
   return std::pair(record.getWeight(), record.getName());
 }
 
+// A text of the program's own, which has its bytes within itself.
+struct ShortName {
+  const char* cStr() const { return bytes.data(); }  // NOLINT(readability-identifier-naming)
+  const char* begin() const { return bytes.data(); }
+  std::size_t size() const { return length; }
+
+  std::array<char, 12> bytes{};
+  std::size_t length = 0;
+};
+inline ShortName short_name(Record::Reader record) {
+  ShortName name;
+  name.length = std::min(record.getName().size(), name.bytes.size() - 1);
+  std::copy_n(record.getName().begin(), name.length, name.bytes.begin());
+  return name;
+}
+// The other shapes of a key function's result, each with the key of short_name().
+inline std::string_view viewed_name(Record::Reader record) {
+  return {record.getName().begin(), short_name(record).size()};
+}
+inline kj::String heap_name(Record::Reader record) {
+  return kj::heapString(record.getName().begin(), short_name(record).size());
+}
+inline auto name_in_pair(Record::Reader record) {
+  return std::pair(short_name(record), 0);
+}
+
+inline bool is_refused(Record::Reader record) {
+  return record.getId() % 5 == 3;
+}
+inline std::int64_t id_unless_refused(Record::Reader record) {
+  if (is_refused(record)) throw std::domain_error("an index refuses the record");
+  return record.getId();
+}
+
 inline void grow(Record::Builder record, Operation::Reader by) {
   Link::Builder link = record.initChain();
   for (unsigned i = 0; i < by.getLevels(); ++i) link = link.initNext();
@@ -40,6 +77,7 @@ inline void grow(Record::Builder record, Operation::Reader by) {
 }
 // Gives it another key in each map.
 inline void move_on(Record::Builder record) {
+  if (record.getId() % 7 == 4) throw std::domain_error("the function of the change throws");
   record.setId(record.getId() ^ 1);
   record.setName("moved");
   record.setShare(record.getWeight());
@@ -55,6 +93,11 @@ class Program : public RecordState<Operation, Nothing, Record> {
   RecordMap<Record, key_of_parts> tuples{*this, "tuples"};
   RecordIndex<decltype(ids), &Record::Reader::getShare> by_share{ids};
   RecordIndex<decltype(ids), weight_and_name> by_weight{ids};
+  RecordIndex<decltype(ids), id_unless_refused> by_id{ids};
+  RecordMap<Record, short_name> own_texts{*this, "own_texts"};
+  RecordMap<Record, viewed_name> views{*this, "views"};
+  RecordMap<Record, heap_name> strings{*this, "strings"};
+  RecordMap<Record, name_in_pair> pairs{*this, "pairs"};
   RecordValue<Record> value{*this, "value"};
   Timers timers{*this, "names", [this](const std::string& key) { names.erase(key); }};
 
@@ -78,7 +121,13 @@ class Program : public RecordState<Operation, Nothing, Record> {
     if (operation.getMap() == 0) change(ids, record.getId(), operation);
     if (operation.getMap() == 1) change(names, record.getName(), operation);
     if (operation.getMap() == 2) change(shares, record.getShare(), operation);
-    if (operation.getMap() == 3) change(tuples, detail::owned(key_of_parts(record)), operation);
+    if (operation.getMap() == 3) change(tuples, key_of_parts(record), operation);
+    if (operation.getMap() == 1 && operation.getVerb() != Verb::GROW) {
+      change(own_texts, short_name(record), operation);
+      change(views, viewed_name(record), operation);
+      change(strings, heap_name(record), operation);
+      change(pairs, name_in_pair(record), operation);
+    }
     count_ += ids.size();
     if (operation.getVerb() == Verb::VALUE) value.set(record);
     if (operation.getVerb() == Verb::LEASE) timers.set_lease(record.getName(), Timers::kLeaseMax);
@@ -102,9 +151,22 @@ class Program : public RecordState<Operation, Nothing, Record> {
                  {"tuples", bytes_in(tuples)},
                  {"by_share", bytes_in(by_share)},
                  {"by_weight", bytes_in(by_weight)},
+                 {"by_id", bytes_in(by_id)},
+                 {"own_texts", bytes_in(own_texts)},
+                 {"views", bytes_in(views)},
+                 {"strings", bytes_in(strings)},
+                 {"pairs", bytes_in(pairs)},
                  {"value", {MessageBytes(value.get())}},
                  {"count", {std::to_string(count_)}},
                  {"timers", {std::to_string(timers.size())}}};
+    all["names backwards"] = bytes_in(names.all().reversed());
+    all["by_share backwards"] = bytes_in(by_share.all().reversed());
+    for (auto page = tuples.all().reversed().first(2); !page.empty();)
+      for (const auto now = page; const Record::Reader record : now) {
+        all["tuples backwards"].emplace_back(MessageBytes(record));
+        page = page.after(key_of_parts(record));
+      }
+    all.try_emplace("tuples backwards");
     for (const std::string& key : timer_keys)
       if (timers.contains(key)) all["timers"].push_back(key);
     std::vector<PartChecksum> parts;
@@ -117,13 +179,14 @@ class Program : public RecordState<Operation, Nothing, Record> {
  private:
   using Verb = Operation::Verb;
 
-  static void change(auto& map, const auto& key, Operation::Reader operation) {
+  static void change(auto& map, const auto& key, Operation::Reader operation) try {
     if (operation.getVerb() == Verb::PUT) map.put(operation.getRecord());
     if (operation.getVerb() == Verb::ERASE) map.erase(key);
     if (operation.getVerb() == Verb::GROW)
       map.put(operation.getRecord(), [&](Record::Builder copy) { grow(copy, operation); });
     if (operation.getVerb() == Verb::MOVE) map.change(key, move_on);
     if (operation.getVerb() == Verb::CLEAR) map.clear();
+  } catch (const std::domain_error&) {  // NOLINT(bugprone-empty-catch): nothing has changed
   }
   static std::vector<std::string> bytes_in(const auto& records) {
     std::vector<std::string> all;

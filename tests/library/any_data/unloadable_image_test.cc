@@ -72,11 +72,11 @@ class EditedImage : public ::testing::Test {
 };
 
 TEST_F(EditedImage, whose_keys_are_out_of_order_loads) {
-  edit({{"record", {{"id", 3}}}});
+  edit({{"record", {{"id", 4}}}});
   must(site_.restore("/edited", txid_));
   site_.open_restored(state_);
   EXPECT_EQ(state_.ids.size(), 2U);
-  EXPECT_TRUE(state_.ids.contains(2) && state_.ids.contains(3));
+  EXPECT_TRUE(state_.ids.contains(2) && state_.ids.contains(4));
 }
 
 TEST_F(EditedImage, with_a_key_twice_is_beyond_the_tools_and_the_loader_names_the_key) {

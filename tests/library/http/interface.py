@@ -559,6 +559,40 @@ class WithoutSchema(ClusterTest):
         self.ok(last.ask(f"query?tag={tag}&wait=0", b""))
 
 
+class TwoUsers(ClusterTest):
+    @classmethod
+    def setUpClass(cls):
+        cls.prepare(VARVE, PLAIN_SERVER, ["ann", "bob"])
+        cls.begin()
+
+    def test_each_watches_only_their_own_records_through_a_failover(self):
+        def printed():
+            return re.findall(r"\w+:\d", (self.home / "watch.out").read_text())
+
+        def change(number, host):
+            waiting = self.link("ann", host)
+            tag = self.ok(waiting.ask("query", b"mine")).headers["Varve-Tag"]
+            waiting.send(f"query?tag={tag}&wait=300", b"mine")
+            self.ok(self.link("bob", host).ask("submit", b"ann:%d\nbob:%d" % (number, number)))
+            self.assertEqual(self.ok(waiting.receive()).body, b"ann:%d" % number)
+            eventually(lambda: f"bob:{number}" in printed())
+            with_her_tag = self.link("bob", host).ask(f"query?tag={tag}&wait=300", b"mine")
+            self.assertEqual(self.ok(with_her_tag).body, b"bob:%d" % number)
+
+        self.cluster.launch("watch", VARVE, "query", "--profile", "cluster/bob/profile.toml",
+                            "--watch", "--text", "mine")
+        leader = self.cluster.leader()
+        standby = next(host for host in HOSTS if host != leader)
+        change(1, leader)
+        change(2, standby)
+        self.cluster.kill(leader)
+        self.cluster.start(leader)
+        self.cluster.leader()
+        change(3, standby)
+        change(4, leader)
+        self.assertEqual(printed(), ["bob:1", "bob:2", "bob:3", "bob:4"])
+
+
 class RecipeOfTheManual(unittest.TestCase):
     def test_its_certificates_pass_the_strict_check(self):
         page = (EXAMPLE / "../../docs/operating/tls.md").read_text()

@@ -1,9 +1,11 @@
 // A program without a schema. Its state is its last transaction, and a call gets its own bytes
-// back. It refuses all writes while the file "paused" exists.
+// back. It refuses all writes while the file "paused" exists. The question "mine" gets the lines
+// that begin with its caller's name.
 #include <cstring>
 #include <filesystem>
 #include <iostream>
 #include <memory>
+#include <sstream>
 #include <string>
 #include <utility>
 
@@ -24,8 +26,14 @@ class LastTransaction : public varve::StateMachine {
     return {.code = transaction.size()};
   }
   varve::Result<varve::Reply> query(const varve::StateView& view,
-                                    varve::Bytes /*question*/) const override {
-    return varve::Reply{.data = static_cast<const Last&>(view).bytes};
+                                    varve::Bytes question) const override {
+    const std::string& bytes = static_cast<const Last&>(view).bytes;
+    if (text_of(question) != "mine") return varve::Reply{.data = bytes};
+    varve::Reply own;
+    std::istringstream lines(bytes);
+    for (std::string line; std::getline(lines, line);)
+      if (line.starts_with(varve::caller_of_query() + ":")) own.data += line;
+    return own;
   }
 
   std::shared_ptr<const varve::StateView> freeze() override {

@@ -6,6 +6,7 @@ varve_test(records
     key_function_test.cc
     map_heap_test.cc
     map_memory_test.cc
+    map_slips_test.cc
     message_shape_test.cc
     persistent_map_test.cc
     random_schema_test.cc

@@ -120,7 +120,7 @@ struct PointingText {
 };
 static_assert(detail::AnyView<PointingText> && !detail::AnyView<ShortText>);
 static_assert(!detail::owns_its_bytes<std::optional<PointingText>>());
-static_assert(detail::TextFor<capnp::Text::Builder, std::string>);
+static_assert(std::is_convertible_v<capnp::Text::Builder, detail::WholeKey<std::string>>);
 
 }  // namespace
 }  // namespace varve

@@ -68,18 +68,17 @@ TEST(ClusterJudge, R104_a_suspicion_is_a_warning_and_is_in_the_status) {
 }
 
 TEST(ClusterJudge, warns_of_a_replica_that_nears_its_limit_of_memory) {
-  const auto warnings = [](std::uint32_t used_mib, std::uint32_t limit_mib) {
+  const auto warnings = [](std::uint8_t percent) {
     ClusterState state;
     state.tried.found = voters_ending_at({5, 5, 5});
-    state.tried.found.replicas.emplace_back().info.readiness = {.memory_used_mib = used_mib,
-                                                                .memory_limit_mib = limit_mib};
+    state.tried.found.replicas.emplace_back().info.readiness = {.memory_percent = percent};
     Diagnosis diagnosis;
     judge_cluster(state, diagnosis);
     return std::ranges::count(diagnosis.findings(), "memory", &DoctorFinding::check);
   };
-  EXPECT_EQ(warnings(799, 1000), 0);
-  EXPECT_EQ(warnings(800, 1000), 1);
-  EXPECT_EQ(warnings(0, 0), 0) << "an older replica tells nothing";
+  EXPECT_EQ(warnings(79), 0);
+  EXPECT_EQ(warnings(80), 1);
+  EXPECT_EQ(warnings(0), 0) << "an older replica tells nothing";
 }
 
 TEST(ClusterJudge, calls_a_write_fine_only_when_a_majority_has_stored_one) {

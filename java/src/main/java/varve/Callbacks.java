@@ -156,7 +156,7 @@ final class Callbacks extends Peer {
 
   byte[] query(Object view, byte[] question) {
     try {
-      Reply reply = ((View) view).query(ByteBuffer.wrap(question));
+      Reply reply = QueryCaller.run((View) view, ByteBuffer.wrap(question), true);
       return fieldsOf(Objects.requireNonNull(reply, "query() has returned null"));
     } catch (Throwable thrown) {
       session.refusals.keep(Throwables.idOf(true, question), "A query", thrown);

@@ -33,6 +33,9 @@ final class Native {
       long handle, long operation, byte[] question, boolean latest, long txid, long withinMs)
       throws VarveException;
 
+  /** Precondition: this thread runs a query. */
+  static native byte[] callerOfQuery() throws VarveException;
+
   static native Object view(long handle, boolean latest, long txid, long withinMs)
       throws VarveException;
 

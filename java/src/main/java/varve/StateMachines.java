@@ -163,7 +163,7 @@ public final class StateMachines {
     List<Object> answers = new ArrayList<>();
     for (byte[] question : view == null ? new byte[0][] : questions) {
       try {
-        Reply reply = view.query(bufferOf(question));
+        Reply reply = QueryCaller.run(view, bufferOf(question), false);
         answers.add(Reply.of(reply.code(), reply.data().clone()));
       } catch (Exception e) {
         answers.add(e.getClass());

@@ -11,4 +11,14 @@ public interface View {
    * alone, with {@link ErrorCode#REFUSED}. See also {@link StateMachines#unchecked}.
    */
   Reply query(ByteBuffer question);
+
+  /**
+   * For a query: the name in its caller's certificate. It is empty without TLS, and for the
+   * replica's own process. Watches share an answer among callers only if its query has not asked.
+   *
+   * @throws IllegalStateException if this thread runs no query
+   */
+  static String caller() {
+    return QueryCaller.name();
+  }
 }

@@ -1,6 +1,7 @@
 package varve;
 
 import static org.junit.Assert.assertEquals;
+import static org.junit.Assert.assertThrows;
 import static org.junit.Assert.assertTrue;
 
 import java.net.InetAddress;
@@ -9,9 +10,11 @@ import java.nio.file.Files;
 import java.nio.file.Paths;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.FutureTask;
 import org.junit.Test;
 
@@ -69,6 +72,29 @@ public class ClientTest extends World {
       assertEquals(expected.append(",own").toString(), read(replica));
     }
     assertEquals(expected.toString(), read(client));
+  }
+
+  @Test
+  public void aQueryLearnsTheNameInItsCallersCertificate() throws Exception {
+    String command =
+        "openssl req -x509 -newkey ed25519 -nodes -subj /CN=test -addext "
+            + "subjectAltName=DNS:localhost -keyout key -out pem";
+    ProcessBuilder openssl = new ProcessBuilder(command.split(" ")).directory(path("").toFile());
+    assertEquals(0, openssl.start().waitFor());
+    List<String> callers = new CopyOnWriteArrayList<>();
+    Replica replica =
+        own(
+            file()
+                .listen("localhost:0")
+                .tls(path("pem"), path("key"), path("pem"))
+                .option("replica.readers", "localhost")
+                .option("replica.writers", "localhost")
+                .start(new Notes().on("query ", () -> callers.add(View.caller()))));
+    Client.Builder client = Client.builder("").replicas("localhost:" + replica.status().port());
+    read(own(client.tls(path("pem"), path("key"), path("pem")).open()));
+    read(replica);
+    assertEquals(Arrays.asList("localhost", ""), callers);
+    assertThrows(IllegalStateException.class, View::caller);
   }
 
   @Test
