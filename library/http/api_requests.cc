@@ -75,10 +75,8 @@ QueryCompletion ApiRequests::within_room(ApiRoute route, Done done) const {
 }
 
 // Under overload a longer queue would hold only the writes of clients that have given up (U20).
-// The reply to a write is never dropped, so large ones hold back the next writes (Q11).
 bool ApiRequests::takes_write() {
-  return *writes_ < 2 * soon_applied_by(replica_) &&
-         room_of_writers_.held_bytes() <= AnswerRoom::kBytesMax;
+  return *writes_ < 2 * soon_applied_by(replica_);
 }
 
 Task<bool> ApiRequests::wait_for_room() {
@@ -105,8 +103,11 @@ kj::Promise<Result<ApiAnswer>> ApiRequests::submit(const ApiRequest& request) {
       Answer reply{result->txid, std::move(result->reply)};
       if (!AnswerRoom::is_large(reply)) return done(ApiAnswer(std::move(reply), is_repeat));
       const auto large = std::make_shared<SharedAnswer>(std::move(reply));
-      large->share = room.hold(large->answer.reply.data.size());
-      done(api_answer_of(large, is_repeat));
+      if (room.admit(*large)) return done(api_answer_of(large, is_repeat));
+      done(fail(ErrorCode::kOutcomeUnknown,
+                fmt::format("it is committed as txid {}, but too many bytes of answers wait for "
+                            "their clients: a repeat of its number gets the reply",
+                            result->txid.value)));
     };
     if (!try_submit_as(replica_, {request.peer, request.id ? &*request.id : nullptr,
                                   as_bytes(request.bytes), request.unfit, answer}))
@@ -173,7 +174,7 @@ Task<Result<ApiAnswer>> ApiRequests::read_now(const ApiRequest& request) {
 // The queries whose answers have found no room run again, one at a time.
 Task<std::optional<Turns::Turn>> ApiRequests::wait_for_room_of_queries() {
   Turns::Turn turn = co_await readers_line_.take();
-  while (room_of_queries_.held_bytes() > AnswerRoom::kBytesMax / 2)
+  while (room_of_queries_.held_bytes() > AnswerRoom::kBytesOfQueries / 2)
     co_await loop_.seams().clock.after(kApiRoomLookInterval);
   co_return std::move(turn);
 }

@@ -59,8 +59,8 @@ class ApiRequests {
       std::make_shared<std::atomic<std::size_t>>(0);
   Turns line_;          // of the writes that wait for room
   Turns readers_line_;  // of the queries whose answers have found no room
-  const AnswerRoom room_of_queries_;
-  const AnswerRoom room_of_writers_;
+  const AnswerRoom room_of_queries_{AnswerRoom::kBytesOfQueries};
+  const AnswerRoom room_of_writers_{AnswerRoom::kBytesOfEffects};
 };
 
 }  // namespace varve

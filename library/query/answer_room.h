@@ -27,9 +27,13 @@ using SharedCompletion = std::function<void(Result<std::shared_ptr<SharedAnswer>
 
 class AnswerRoom {
  public:
-  static constexpr std::size_t kBytesMax = 32U << 20;
+  static constexpr std::size_t kBytesOfQueries = 32U << 20;
+  // A query can run again, but a call or a write has had its effect.
+  static constexpr std::size_t kBytesOfEffects = 128U << 20;
   // Such an answer is always taken, because the number of open requests bounds those.
   static constexpr std::size_t kSmallBytes = 4096;
+
+  explicit AnswerRoom(std::size_t bytes_max) : bytes_max_(bytes_max) {}
 
   static bool is_large(const Answer& answer) { return answer.reply.data.size() > kSmallBytes; }
   static Error no_room() {
@@ -42,16 +46,18 @@ class AnswerRoom {
     *held_ += bytes;
     return {held_.get(), [held = held_, bytes](const void*) { *held -= bytes; }};
   }
-  // False: the answer does not fit. An empty room takes any size.
+  // False: the answer does not fit. It may take a quarter of the free bytes, so unread answers
+  // leave room for smaller ones. An empty room takes any size.
   bool admit(SharedAnswer& large) const {
     if (large.share != nullptr) return true;
     const std::size_t bytes = large.answer.reply.data.size();
-    if (held_bytes() > 0 && held_bytes() + bytes > kBytesMax) return false;
+    if (held_bytes() > 0 && held_bytes() + (4 * bytes) > bytes_max_) return false;
     large.share = hold(bytes);
     return true;
   }
 
  private:
+  std::size_t bytes_max_;
   // A copy is the same room, and a share may outlive the port.
   std::shared_ptr<std::atomic<std::size_t>> held_ = std::make_shared<std::atomic<std::size_t>>(0);
 };

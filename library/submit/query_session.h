@@ -32,8 +32,8 @@ class QueryTaker {
   virtual ChangeSource& changes() = 0;
 
   // For all connections of the port. Readers cannot take the memory of callers.
-  const AnswerRoom room_of_queries;
-  const AnswerRoom room_of_calls;
+  const AnswerRoom room_of_queries{AnswerRoom::kBytesOfQueries};
+  const AnswerRoom room_of_calls{AnswerRoom::kBytesOfEffects};
 
  protected:
   ~QueryTaker() = default;

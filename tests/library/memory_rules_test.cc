@@ -93,17 +93,18 @@ class LargeAnswers : public MemoryRules {
 
 TEST_F(LargeAnswers, Q11_have_a_bound_for_all_connections) {
   ask(60, submit_wire::Queries::Kind::kQuery);
-  EXPECT_GT(held(), AnswerRoom::kBytesMax - (2 * kMib));
-  EXPECT_LE(held(), AnswerRoom::kBytesMax);
+  EXPECT_GT(held(), AnswerRoom::kBytesOfQueries - (5 * kMib));
+  EXPECT_LE(held(), AnswerRoom::kBytesOfQueries);
   hands_.clear();
   pass(1s);
   EXPECT_EQ(held(), 0U);
 }
 
-TEST_F(LargeAnswers, Q11_leave_room_for_small_ones) {
+TEST_F(LargeAnswers, Q11_leave_room_for_smaller_ones) {
+  commit("put", "c" + std::string(kMib / 2, 'x'));
   ask(60, submit_wire::Queries::Kind::kQuery);
   const Result<Answer> small = answer_of([this](QueryCompletion done) {
-    client->ask({crew::request("has", "a"), Latest(), std::move(done)});
+    client->ask({crew::request("page", "c"), Latest(), std::move(done)});
   });
   EXPECT_TRUE(small);
 }
