@@ -152,9 +152,18 @@ class Records {
 
   // The same for keys with the texts of a record or a transaction. The three above are templates
   // only so that the compiler prefers these.
-  bool contains(const detail::WholeKey<Key>& given) const { return contains(given.key); }
-  std::optional<Reader> find(const detail::WholeKey<Key>& given) const { return find(given.key); }
-  Range from(const detail::WholeKey<Key>& given) const { return from(given.key); }
+  bool contains(detail::WholeKey<Key> given) const requires detail::HasText<Key> {
+    return contains(given.key);
+  }
+  std::optional<Reader> find(detail::WholeKey<Key> given) const requires detail::HasText<Key> {
+    return find(given.key);
+  }
+  Range from(detail::WholeKey<Key> given) const requires detail::HasText<Key> {
+    return from(given.key);
+  }
+  bool contains(const detail::ConvertsToAll auto& key) const { return contains<void>(key); }
+  auto find(const detail::ConvertsToAll auto& key) const { return find<void>(key); }
+  Range from(const detail::ConvertsToAll auto& key) const { return from<void>(key); }
 
  protected:
   explicit Records(const MapView<Key, Bytes>& map, const std::uint64_t* changes = nullptr)
@@ -239,11 +248,17 @@ class RecordMap final : public Records<Record, key_of>, private RecordSection {
   bool change(const Key& key, const detail::ChangeOf<Builder>& change) {
     begin_change();
     const std::optional<Reader> record = find_briefly(key);
-    if (record) put_changed(*record, &key, change);
-    return record.has_value();
+    if (!record) return false;
+    const Key old_key = key;  // the function may assign to the caller's variable
+    put_changed(*record, &old_key, change);
+    return true;
   }
-  bool change(const detail::WholeKey<Key>& given, const detail::ChangeOf<Builder>& change) {
+  bool change(detail::WholeKey<Key> given,
+              const detail::ChangeOf<Builder>& change) requires detail::HasText<Key> {
     return this->change(given.key, change);
+  }
+  bool change(const detail::ConvertsToAll auto& key, const detail::ChangeOf<Builder>& change) {
+    return this->change<void>(key, change);
   }
 
   // False when there is none.
@@ -256,7 +271,8 @@ class RecordMap final : public Records<Record, key_of>, private RecordSection {
     ++changes_;
     return map_.erase(key, [this](Bytes old) { count_out(old); });
   }
-  bool erase(const detail::WholeKey<Key>& given) { return erase(given.key); }
+  bool erase(detail::WholeKey<Key> given) requires detail::HasText<Key> { return erase(given.key); }
+  bool erase(const detail::ConvertsToAll auto& key) { return erase<void>(key); }
   void clear() override {
     begin_change();
     loader_ = {};
@@ -264,9 +280,14 @@ class RecordMap final : public Records<Record, key_of>, private RecordSection {
     if (map_.empty()) return;
     if (open_copies_ > 0) changed_meanwhile_.push_back({std::nullopt, false});
     ++changes_;
-    keep_tree();
+    // A transaction that clears again would keep each of its trees.
+    while (!old_trees_.empty() && !map_.empty())
+      map_.erase(Key(detail::given_key(map_.begin().key())));
+    if (!map_.empty()) {
+      keep_tree();
+      map_.clear();
+    }
     checksum_ = record_bytes_ = 0;
-    map_.clear();
     for (auto* index : indexes_) index->rebuild();
   }
 
@@ -343,13 +364,15 @@ class RecordMap final : public Records<Record, key_of>, private RecordSection {
     const std::span nested = std::span(changed_meanwhile_).subspan(first_nested);
     if (nested.empty() && replaced == nullptr) return put(copy);
     const Key key = this->key(copy);
+    const bool moves = replaced != nullptr && !detail::key_equal(*replaced, key);
     const auto is_lost = [&](const NestedChange& one) {
-      return (replaced != nullptr && (!one.key || detail::key_equal(*one.key, *replaced))) ||
-             (one.is_put && detail::key_equal(*one.key, key));
+      if (replaced != nullptr && (!one.key || detail::key_equal(*one.key, *replaced)))
+        return one.is_put || !moves;
+      return one.is_put && detail::key_equal(*one.key, key);
     };
     if (std::ranges::any_of(nested, is_lost)) suspect_slip_of_map(detail::MapSlip::kNestedChange);
     put(copy);
-    if (replaced != nullptr && !detail::key_equal(*replaced, key)) erase(*replaced);
+    if (moves) erase(*replaced);
   }
   // The Reader is valid only until the next change.
   std::optional<Reader> find_briefly(const Key& key) const {

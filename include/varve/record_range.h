@@ -55,11 +55,14 @@ class RecordRange {
   // key, and that of the map.
   template <typename = void>
   RecordRange after(Key key) const {
-    RecordRange rest = *this;
+    RecordRange rest = first(limit_);
     rest.go_on_after(std::move(key));
     return rest;
   }
-  RecordRange after(detail::WholeKey<Key> given) const { return after(std::move(given.key)); }
+  RecordRange after(detail::WholeKey<Key> given) const requires detail::HasText<Key> {
+    return after(std::move(given.key));
+  }
+  RecordRange after(const detail::ConvertsToAll auto& key) const { return after<void>(key); }
   // The same records from the highest key down. A later after() or first() follows that order.
   // Throws std::logic_error after first().
   RecordRange reversed() const {
@@ -72,6 +75,7 @@ class RecordRange {
   RecordRange first(std::size_t count) const {
     RecordRange page = *this;
     page.limit_ = count;
+    if (source_.is_live && count != SIZE_MAX) page.use_ = std::make_shared<std::atomic<Use>>();
     return page;
   }
 
@@ -80,7 +84,9 @@ class RecordRange {
   // Whether first() has left records out.
   bool has_more() const {
     const bool has = find().count > limit_;
-    if (!has && had_more_at_loop_.value && source_.is_live)
+    if (use_ == nullptr) return has;
+    if (*use_ == Use::kNone) *use_ = Use::kAskedFirst;
+    if (*use_ == Use::kLoopWithMore && !has)
       source_.map->suspect_slip_of_map(detail::MapSlip::kHasMoreAfterLoop);
     return has;
   }
@@ -126,7 +132,8 @@ class RecordRange {
   };
   Iterator begin() const {
     const Found found = find();
-    if (source_.is_live && limit_ != SIZE_MAX) had_more_at_loop_.value = found.count > limit_;
+    if (use_ != nullptr && *use_ != Use::kAskedFirst)
+      *use_ = found.count > limit_ ? Use::kLoopWithMore : Use::kLoopOverAll;
     return Iterator(*this, found.rank);
   }
   std::default_sentinel_t end() const { return {}; }
@@ -158,17 +165,8 @@ class RecordRange {
     std::size_t rank = 0;   // at which a loop begins
     std::size_t count = 0;  // without the limit
   };
-  // A range that is made from another one has had no loop. Several threads may read a map.
-  struct FlagOfLoop {
-    FlagOfLoop() = default;
-    FlagOfLoop(const FlagOfLoop& /*other*/) {}
-    FlagOfLoop& operator=(
-        const FlagOfLoop& /*other*/) {  // NOLINT(*-self-assignment,cert-oop54-cpp)
-      value = false;
-      return *this;
-    }
-    std::atomic<bool> value = false;
-  };
+  // Whether has_more() or a loop came first, and what the last loop saw.
+  enum class Use : std::uint8_t { kNone, kAskedFirst, kLoopWithMore, kLoopOverAll };
 
   void go_on_after(Key key) { (goes_backwards_ ? bounds_.before : bounds_.after) = std::move(key); }
 
@@ -202,7 +200,7 @@ class RecordRange {
   Bounds bounds_;
   std::size_t limit_ = SIZE_MAX;
   bool goes_backwards_ = false;
-  mutable FlagOfLoop had_more_at_loop_;
+  std::shared_ptr<std::atomic<Use>> use_;  // of a page of a live map, and of its copies
 };
 
 }  // namespace varve

@@ -127,7 +127,8 @@ class RecordQueries : public RecordMaps {
 // a new state in reset(), because a start drops those of the constructor.
 //
 // While an engine has the state, only apply(), upgrade(), the function of a timer, reset() and a
-// load may change it. Any other change throws std::logic_error.
+// load may change it, also by threads of their own. A change at any other time throws
+// std::logic_error. So does each change in a query, a call, active() or standby().
 template <typename Transaction, typename Query = void, typename Answer = void>
 class RecordState
     : public std::conditional_t<std::is_void_v<Query>, RecordMaps, RecordQueries<Query, Answer>> {

@@ -36,6 +36,8 @@ void forbid_changes_on_this_thread() {
 
 void RecordSection::begin_change() const {
   check_change(owning_maps_, name_);
+  if (const StateMachine* outer = detail::MachineHooks::of(owning_maps_).outer)
+    check_change(*outer, name_);
   begin_use();
 }
 

@@ -34,10 +34,10 @@ std::string text_of_slip(detail::MapSlip kind, const std::string& map) {
 
 void RecordOverrides::reset(RecordMaps& state) {
   using Phase = RecordMaps::RecordMapsPhase;
-  std::vector<std::uint64_t> constructed;
+  std::vector<std::pair<std::uint64_t, std::uint64_t>> constructed;  // records, and their checksum
   if (!std::exchange(state.record_maps_were_reset_, true))
     for (const RecordSection* map : state.maps_)
-      constructed.push_back(map->usage_of_section().records);
+      constructed.emplace_back(map->usage_of_section().records, map->checksum());
   state.record_maps_phase_ = Phase::kStale;
   state.reset();
   if (state.record_maps_phase_.exchange(Phase::kCurrent) != Phase::kCurrent) {
@@ -45,9 +45,13 @@ void RecordOverrides::reset(RecordMaps& state) {
     state.reset();
   }
   state.reclaim();
-  for (std::size_t i = 0; i < constructed.size(); ++i)
-    if (state.maps_[i]->usage_of_section().records < constructed[i])
-      state.maps_[i]->suspect_slip_of_map(detail::MapSlip::kDroppedRecord);
+  for (std::size_t i = 0; i < constructed.size(); ++i) {
+    const RecordSection& map = *state.maps_[i];
+    const auto [records, checksum] = constructed[i];
+    const std::uint64_t left = map.usage_of_section().records;
+    if (left < records || (left == records && map.checksum() != checksum))
+      map.suspect_slip_of_map(detail::MapSlip::kDroppedRecord);
+  }
   state.record_maps_with_new_sums_.clear();
   for (const RecordSection* map : state.maps_)
     if (map->checksum() != 0 || map->has_float_keys())

@@ -25,6 +25,7 @@ TimerSet::TimerSet(StateMachine& machine, RecordMaps& maps, const std::string& n
       next_(std::exchange(MachineHooks::of(machine).timers, this)),
       map_(maps, name + kTimersSuffix) {
   map_.indexes_.push_back(this);
+  if (&machine != &maps) MachineHooks::of(maps).outer = &machine;
 }
 
 std::vector<TimerSet*> TimerSet::all_of(const StateMachine& machine) {

@@ -62,7 +62,8 @@ TEST_F(StateUse, R116_only_the_log_changes_a_state_that_an_engine_has) {
   EXPECT_EQ(refusals(), 3);
   replica_->inspect([this] { EXPECT_EQ(refusals(), 3); });
   std::promise<int> in_completion;
-  replica_->submit(crew::request("", ""), [&](auto) { in_completion.set_value(refusals()); });
+  replica_->submit(crew::request("", ""),
+                   [&](const auto&) { in_completion.set_value(refusals()); });
   EXPECT_EQ(in_completion.get_future().get(), 3);
   state_.on_apply = [this] { EXPECT_EQ(std::async([this] { return refusals(); }).get(), 0); };
   ASSERT_TRUE(commit("", ""));
@@ -83,6 +84,31 @@ TEST_F(StateUse, R116_active_changes_nothing_while_an_apply_runs) {
   start(options(), {.active = active});
   EXPECT_EQ(result.get(), 3);
   replica_.reset();
+}
+
+// It has its maps as a member.
+struct OuterCrew : StateMachine {
+  SchemaInfo schema() const override { return inner.schema(); }
+  Reply apply(TxId txid, Bytes transaction) override {
+    return static_cast<StateMachine&>(inner).apply(txid, transaction);
+  }
+  std::shared_ptr<const StateView> freeze() override { return inner.freeze(); }
+  void save(std::shared_ptr<const StateView> view, ImageSink& sink) const override {
+    inner.save(std::move(view), sink);
+  }
+  Result<void> load(ImageSource& source) override { return inner.load(source); }
+  Result<void> finish_load() override { return inner.finish_load(); }
+  void reset() override { inner.reset(); }
+
+  crew::Crew inner;
+  Timers timers{*this, inner, "outer", [](const std::string&) {}};
+};
+
+TEST_F(StateUse, R116_holds_for_the_maps_of_a_machine_with_timers) {
+  OuterCrew state;
+  const auto engine = Engine::open(options(), state).value();
+  EXPECT_TRUE(engine->submit(crew::request("put", "a")).get());
+  EXPECT_THROW(state.inner.items.erase("a"), std::logic_error);
 }
 
 TEST_F(StateUse, R123_a_slip_is_a_suspicion) {

@@ -8,6 +8,7 @@
 #include "base/text/json_writer.h"
 #include "base/text/output.h"
 #include "base/text/utf8.h"
+#include "library/json/any_bytes.h"
 #include "library/json/element.h"
 #include "tools/console/count_text.h"
 #include "tools/image/commands.h"
@@ -67,7 +68,8 @@ void print_bars_as_json(const std::vector<Bar>& bars, TextSink& out) {
   JsonWriter json(out);
   for (const Bar& bar : bars) {
     json.begin_object();
-    json.field("value", bar.label);
+    json.key("value");
+    write_any_text(bar.label, json);
     if (bar.from) json.key("from"), json.number(*bar.from);
     if (bar.below) json.key("below"), json.number(*bar.below);
     json.field("count", bar.count);

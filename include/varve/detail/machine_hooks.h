@@ -42,6 +42,7 @@ struct MachineHooks {
   // See library/records/change_rule.h.
   std::uint32_t engines = 0;
   bool is_loading = false;
+  const StateMachine* outer = nullptr;  // that has these maps as a member, if its timers say so
   // Gives those of the view if this thread runs a query or a call of the machine, and else null.
   // It is null itself before the first query.
   const StateFacts* (*facts_of_query)(const StateMachine&, bool reads_time) = nullptr;

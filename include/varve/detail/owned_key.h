@@ -54,11 +54,11 @@ struct Owned<T> {
   static Type of(const T& text) { return whole_text(text); }
 };
 template <typename T>
-using OwnedKey = typename Owned<std::remove_cvref_t<T>>::Type;
+using OwnedKey = typename Owned<std::decay_t<const std::remove_reference_t<T>>>::Type;
 
 template <typename T>
 OwnedKey<T> owned(T&& value) {
-  return Owned<std::remove_cvref_t<T>>::of(std::forward<T>(value));
+  return Owned<std::decay_t<const std::remove_reference_t<T>>>::of(std::forward<T>(value));
 }
 template <typename Parts>
 struct OwnedParts {

@@ -4,69 +4,93 @@
 #pragma once
 
 #include <array>
+#include <concepts>
 #include <cstddef>
+#include <initializer_list>
+#include <optional>
 #include <string>
 #include <tuple>
 #include <type_traits>
 #include <utility>
+#include <vector>
 
+#include "varve/detail/members_of.h"
 #include "varve/detail/owned_key.h"
 
 namespace varve::detail {
 
-// NOLINTBEGIN(*-explicit-*): all of these are conversions of arguments
+// NOLINTBEGIN(*-explicit-*,*-forwarding-*): all of these are conversions of arguments
 
-// The key has no text, so no argument becomes this type.
 template <typename Key>
 struct WholeKey {
   static constexpr bool kHasText = false;
-  WholeKey(const WholeKey&) = default;  // its only constructor
+};
+template <typename Key>
+concept HasText = WholeKey<Key>::kHasText;
+
+// Such a value would convert itself to a WholeKey, so it has an overload of its own.
+template <typename T>
+concept ConvertsToAll = std::is_convertible_v<const T&, WholeKey<int>>;
+
+// An argument with a std::string for each text, or else the argument itself.
+template <typename Given>
+using AsOwned = std::conditional_t<std::is_same_v<OwnedKey<Given>, std::remove_cvref_t<Given>>,
+                                   Given&&, OwnedKey<Given>>;
+
+// Takes one value that converts to the key. Braces forbid a narrowing conversion, and the
+// constructor of a pair does not, so a number in a key needs this too.
+template <typename Key>
+struct ConvertedKey {
+  static constexpr bool kHasText = true;
+  ConvertedKey() requires std::default_initializable<Key> : key() {}
+  template <typename Given>
+  requires std::is_convertible_v<AsOwned<Given>, Key> ConvertedKey(Given&& given)
+      : key(converted(std::forward<Given>(given))) {}
+  explicit ConvertedKey(std::in_place_t /*unused*/, Key made) : key(std::move(made)) {}
   Key key;
+
+ private:
+  template <typename Given>
+  static Key converted(Given&& given) {
+    if constexpr (std::is_reference_v<AsOwned<Given>>)
+      return std::forward<Given>(given);
+    else
+      return owned(given);
+  }
 };
 
 template <>
-struct WholeKey<std::string> {
-  static constexpr bool kHasText = true;
-  template <AnyText Text>
-  WholeKey(const Text& text) : key(whole_text(text)) {}
-  template <typename Given>
-  requires(!AnyText<std::remove_cvref_t<Given>> && std::is_convertible_v<Given, std::string>)
-      WholeKey(Given&& given)
-      : key(std::forward<Given>(given)) {}
-  std::string key;
+struct WholeKey<std::string> : ConvertedKey<std::string> {
+  using ConvertedKey::ConvertedKey;
+  WholeKey(const char* text, std::size_t size) : ConvertedKey(std::string(text, size)) {}
 };
-
-// Braces forbid a narrowing conversion, and the constructor of a pair does not.
-template <typename Number>
-struct AnyNumber {
-  AnyNumber() : key() {}
-  template <typename Given>
-  requires std::is_convertible_v<Given, Number> AnyNumber(Given&& given)
-      : key(static_cast<Number>(std::forward<Given>(given))) {}
-  Number key;
+template <HasText T>
+struct WholeKey<std::optional<T>> : ConvertedKey<std::optional<T>> {
+  using ConvertedKey<std::optional<T>>::ConvertedKey;
+};
+template <HasText T>
+struct WholeKey<std::vector<T>> : ConvertedKey<std::vector<T>> {
+  using ConvertedKey<std::vector<T>>::ConvertedKey;
+  WholeKey(std::initializer_list<WholeKey<T>> elements) {
+    for (const WholeKey<T>& one : elements) this->key.push_back(one.key);
+  }
 };
 
 template <typename Part>
 using PartOfWholeKey =
-    std::conditional_t<WholeKey<Part>::kHasText, WholeKey<Part>,
-                       std::conditional_t<std::is_arithmetic_v<Part>, AnyNumber<Part>, Part>>;
+    std::conditional_t<HasText<Part>, WholeKey<Part>,
+                       std::conditional_t<std::is_arithmetic_v<Part>, ConvertedKey<Part>, Part>>;
 
 template <typename Key, typename... Parts>
-struct WholeParts {
-  static constexpr bool kHasText = (WholeKey<Parts>::kHasText || ...);
-  WholeParts() : key() {}
+struct WholeParts : ConvertedKey<Key> {
+  static constexpr bool kHasText = (HasText<Parts> || ...) && !(std::is_array_v<Parts> || ...);
+  using ConvertedKey<Key>::ConvertedKey;
   WholeParts(PartOfWholeKey<Parts>... parts) requires kHasText
-      : key{taken<Parts>(std::move(parts))...} {}
-  // Such as the result of the map's key function.
-  template <typename Given>
-  requires(kHasText && !std::is_same_v<OwnedKey<Given>, Given> &&
-           std::is_convertible_v<OwnedKey<Given>, Key>) WholeParts(const Given& given)
-      : key(owned(given)) {}
-  Key key;
+      : ConvertedKey<Key>(std::in_place, Key{taken<Parts>(std::move(parts))...}) {}
 
  private:
   template <typename Part>
-  static Part taken(PartOfWholeKey<Part> part) {
+  static auto taken(PartOfWholeKey<Part> part) {
     if constexpr (std::is_same_v<PartOfWholeKey<Part>, Part>)
       return part;
     else
@@ -88,13 +112,23 @@ using ElementOfKey = T;
 template <typename T, std::size_t... kIndex>
 WholeParts<std::array<T, sizeof...(kIndex)>, ElementOfKey<T, kIndex>...> whole_elements(
     std::index_sequence<kIndex...>);
-template <typename T, std::size_t kSize>
-requires WholeKey<T>::kHasText struct WholeKey<std::array<T, kSize>>
+template <HasText T, std::size_t kSize>
+struct WholeKey<std::array<T, kSize>>
     : decltype(whole_elements<T>(std::make_index_sequence<kSize>())) {
   using Elements = decltype(whole_elements<T>(std::make_index_sequence<kSize>()));
   using Elements::Elements;
 };
 
-// NOLINTEND(*-explicit-*)
+template <typename Key, typename... Members>
+WholeParts<Key, Members...> whole_members(std::tuple<const Members&...>);
+template <typename Key>
+using WholeMembers = decltype(whole_members<Key>(members_of(std::declval<const Key&>())));
+template <typename Key>
+requires WholeMembers<Key>::kHasText struct WholeKey<Key> : WholeMembers<Key> {
+  using Members = WholeMembers<Key>;
+  using Members::Members;
+};
+
+// NOLINTEND(*-explicit-*,*-forwarding-*)
 
 }  // namespace varve::detail

@@ -5,6 +5,7 @@
 #include <array>
 #include <compare>
 #include <functional>
+#include <optional>
 #include <stdexcept>
 #include <string>
 #include <tuple>
@@ -105,6 +106,73 @@ TEST_F(MapSlips, each_way_to_name_a_key_keeps_its_zero_byte) {
   EXPECT_TRUE(pairs_.erase({7, name}));
   EXPECT_FALSE(pairs_.contains({7, name}));
   EXPECT_TRUE(pairs_.contains({7, "report"}));
+}
+
+struct IdAndName {
+  std::uint64_t id;
+  std::string name;
+  auto operator<=>(const IdAndName&) const = default;
+};
+IdAndName name_in_struct(warehouse::Item::Reader item) {
+  return {item.getId(), detail::whole_text(item.getName())};
+}
+std::optional<std::string> name_if_any(warehouse::Item::Reader item) {
+  return detail::whole_text(item.getName());
+}
+std::vector<std::string> name_in_vector(warehouse::Item::Reader item) {
+  return {"", detail::whole_text(item.getName())};
+}
+
+TEST_F(MapSlips, a_key_of_each_shape_keeps_its_zero_byte) {
+  RecordMap<Item, name_in_struct> structs{*this, "structs"};
+  RecordMap<Item, name_if_any> optionals{*this, "optionals"};
+  RecordMap<Item, name_in_vector> vectors{*this, "vectors"};
+  const RecordIndex<decltype(pairs_), &Item::Reader::getName> by_name{pairs_};
+  const MessageBytes odd = item(7, "report\0x"s, 5);
+  for (const MessageBytes& one : {item(7, "report"), item(7, "report\0x"s, 5)})
+    structs.put(one), optionals.put(one), vectors.put(one), pairs_.put(one), arrays_.put(one);
+  const capnp::Text::Reader name = odd.root<Item>().getName();
+  EXPECT_EQ(structs.find({7, name})->getCount(), 5);
+  EXPECT_EQ(structs.find({.id = 7, .name = "report"})->getCount(), 0);
+  EXPECT_EQ(optionals.find(name)->getCount(), 5);
+  EXPECT_EQ(vectors.find({"", name})->getCount(), 5);
+  EXPECT_EQ(arrays_.find({{name.begin(), name.size()}, name})->getCount(), 5);
+  const decltype(pairs_)::Key last(7, "report");
+  EXPECT_EQ(by_name.all().after({name, last}).size(), 1U);
+  EXPECT_EQ((*by_name.all().after({name, {}}).begin()).getCount(), 5);
+}
+
+TEST_F(MapSlips, the_function_of_a_change_may_assign_to_the_variable_of_its_key) {
+  fill(3);
+  std::uint64_t at = 1;
+  items_.change(at, [&](auto) { at = 2; });
+  EXPECT_THAT(ids_of(items_), ElementsAre(0, 1, 2));
+}
+
+TEST_F(MapSlips, R123_a_page_that_is_asked_before_each_loop_is_no_slip) {
+  fill(250);
+  const auto page = items_.all().first(100);
+  for (bool has_more = true; has_more;) {
+    has_more = page.has_more();
+    for (const Item::Reader one : page) items_.erase(one.getId());
+  }
+  EXPECT_TRUE(items_.empty());
+  EXPECT_EQ(slips(), "");
+}
+
+TEST_F(MapSlips, R123_a_loop_over_the_copy_of_a_page_counts) {
+  fill(150);
+  const auto page = items_.all().first(100);
+  for (const Item::Reader one : decltype(page)(page)) items_.erase(one.getId());
+  EXPECT_FALSE(page.has_more());
+  EXPECT_THAT(slips(), HasSubstr("has_more()"));
+}
+
+TEST_F(MapSlips, R123_a_record_that_moves_may_erase_its_old_key) {
+  fill(2);
+  items_.change(1, [&](Item::Builder one) { items_.erase(1), one.setId(9); });
+  EXPECT_THAT(ids_of(items_), ElementsAre(0, 9));
+  EXPECT_EQ(slips(), "");
 }
 
 TEST_F(MapSlips, a_change_that_throws_changes_nothing) {

@@ -105,6 +105,13 @@ TEST_F(RecordMemory, a_transaction_keeps_no_copy_that_no_reader_sees) {
   expect_the_rule();
 }
 
+TEST_F(RecordMemory, a_transaction_that_clears_often_keeps_one_tree) {
+  run([&] {
+    for (int turn = 0; turn < 300; ++turn) items_.clear(), put(1, 80'000);
+  });
+  expect_the_rule();
+}
+
 TEST_F(RecordMemory, each_way_to_a_reader_keeps_its_copy) {
   const std::vector<std::function<Item::Reader()>> ways{
       [&] { return *items_.find(1); }, [&] { return *items_.begin(); },
