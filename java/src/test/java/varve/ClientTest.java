@@ -87,8 +87,8 @@ public class ClientTest extends World {
             file()
                 .listen("localhost:0")
                 .tls(path("pem"), path("key"), path("pem"))
-                .option("replica.readers", "localhost")
-                .option("replica.writers", "localhost")
+                .option("replica.readers", Arrays.asList("localhost"))
+                .option("replica.writers", Arrays.asList("localhost"))
                 .start(new Notes().on("query ", () -> callers.add(View.caller()))));
     Client.Builder client = Client.builder("").replicas("localhost:" + replica.status().port());
     read(own(client.tls(path("pem"), path("key"), path("pem")).open()));
