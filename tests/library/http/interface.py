@@ -18,6 +18,7 @@ import tomllib
 import unittest
 import urllib.request
 import uuid
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from harness import EXAMPLE, HOSTS, PATIENCE_S, Client, ClusterTest, Link, eventually, head, main
@@ -474,8 +475,9 @@ class WithoutSchema(ClusterTest):
         for one in links:
             self.assertEqual(self.ok(one.receive()).body, b"w" * MIB)
             one.send("query", b"")
-        for one in links:
-            self.assertEqual(self.ok(one.receive()).body, b"w" * MIB)
+        with ThreadPoolExecutor(len(links)) as readers:  # the answers get room in any order
+            for response in readers.map(Link.receive, links):
+                self.assertEqual(self.ok(response).body, b"w" * MIB)
         maps = Path(f"/proc/{self.cluster.processes[HOSTS[0]].pid}/maps").read_text()
         if "san.so" not in maps:  # a sanitizer keeps freed memory
             self.assertLess(peak() - before, 100 * MIB)
