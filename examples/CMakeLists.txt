@@ -9,6 +9,7 @@ add_subdirectory(kv)
 add_subdirectory(ledger)
 add_subdirectory(namespace)
 add_subdirectory(planner)
+add_subdirectory(recipes)
 add_subdirectory(resource_manager)
 
 # The packages have it, so that a user without a compiler has something to write to.

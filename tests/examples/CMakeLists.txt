@@ -12,6 +12,8 @@ add_test(NAME examples.the_page_on_changes_quotes_them
 if(TARGET counter)
   add_test(NAME examples.the_planner_drops_an_outdated_plan COMMAND planner)
   set_tests_properties(examples.the_planner_drops_an_outdated_plan PROPERTIES TIMEOUT 120)
+  add_test(NAME examples.the_recipes_give_their_results COMMAND recipes)
+  set_tests_properties(examples.the_recipes_give_their_results PROPERTIES TIMEOUT 120)
   add_test(NAME examples.counter_remembers
     COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/counter_remembers $<TARGET_FILE:counter>)
   set_tests_properties(examples.counter_remembers PROPERTIES TIMEOUT 60)

@@ -1,0 +1,6 @@
+cmake_minimum_required(VERSION 3.23)
+project(recipes LANGUAGES CXX)
+find_package(varve REQUIRED)
+add_executable(recipes recipes.cc)
+varve_embed_schema(recipes recipes.capnp)
+target_link_libraries(recipes PRIVATE varve::varve)

@@ -1,0 +1,43 @@
+@0x9a6f3e138d7f5fa6;
+
+struct File {
+  owner @0 :Text;
+  name @1 :Text;
+  size @2 :UInt64;
+  blocks @3 :List(UInt64);
+}
+
+enum Action {
+  create @0;
+  remove @1;
+  removeAll @2;  # all files of the owner
+}
+
+struct Edit {
+  user @0 :Text;  # who submits the edit
+  action @1 :Action;
+  file @2 :File;
+}
+
+struct Event {
+  number @0 :UInt64;  # 1, 2, 3, ...
+  timeUs @1 :Int64;
+  edit @2 :Edit;
+}
+
+struct Totals {
+  lastEvent @0 :UInt64;
+  bytes @1 :UInt64;
+}
+
+struct Question {
+  union {
+    filesOf @0 :Text;
+    eventsAfter @1 :UInt64;
+  }
+}
+
+struct Page {
+  files @0 :List(File);
+  events @1 :List(Event);
+}

@@ -1,0 +1,440 @@
+// The code of docs/programming/recipes.md and docs/programming/maps.md.
+//
+//   recipes                  checks all results, on a journal in memory
+//   recipes CONFIGURATION    serves the catalog of the recipes
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <cstdlib>
+#include <future>
+#include <iostream>
+#include <source_location>
+#include <string>
+#include <thread>
+#include <utility>
+#include <vector>
+
+#include "recipes.capnp.h"
+#include "varve/calls.h"
+#include "varve/record_index.h"
+#include "varve/record_value.h"
+#include "varve/service.h"
+#include "varve/state_check.h"
+#include "varve/timers.h"
+#include "varve/watch.h"
+
+namespace {
+
+using namespace std::chrono_literals;
+
+// The codes of replies.
+constexpr std::uint64_t kOk = 0;
+constexpr std::uint64_t kDenied = 1;
+constexpr std::uint64_t kMissing = 2;
+constexpr std::uint64_t kExists = 3;
+constexpr std::uint64_t kTryLater = 4;
+constexpr std::uint64_t kGap = 5;
+
+constexpr const char* kAdmin = "admin.users";  // the name in a certificate
+
+auto owner_and_name(File::Reader file) {
+  return std::pair(file.getOwner(), file.getName());
+}
+
+// --- The recipes ---
+
+class Catalog : public varve::RecordState<Edit, Question, Page> {
+ public:
+  static constexpr std::size_t kPageSize = 100;
+  static constexpr std::size_t kEventsKept = 1000;
+  static constexpr std::size_t kSliceSize = 1000;
+
+  varve::RecordMap<File, &owner_and_name> files{*this, "files"};
+  varve::RecordMap<Event, &Event::Reader::getNumber> events{*this, "events"};
+  varve::RecordValue<Totals> totals{*this, "totals"};
+  varve::Timers removals{*this, "removals", [this](auto& owner) { remove_slice(owner); }};
+  varve::SubmitterRule<Edit> true_names{*this, check_user};
+
+  static varve::Result<void> check_user(const std::string& submitter, Edit::Reader edit) {
+    if (edit.getUser() == submitter.c_str()) return {};
+    return varve::fail(varve::ErrorCode::kPermission, "user must be " + submitter);
+  }
+
+  varve::Reply apply(varve::TxId /*txid*/, Edit::Reader edit) override {
+    const auto owner = edit.getFile().getOwner();
+    if (edit.getUser() != owner && edit.getUser() != kAdmin) return {kDenied, "permission denied"};
+    if (removals.contains(owner)) return {kTryLater, "the owner's files are being removed"};
+    varve::Reply reply = carry_out(edit.getAction(), edit.getFile());
+    if (reply.code == kOk) add_event(edit);
+    return reply;
+  }
+
+  varve::Reply query(const varve::StateView& view, Question::Reader question) const override {
+    const std::string& caller = varve::caller_of_query();
+    const bool is_owner = question.isFilesOf() && question.getFilesOf() == caller.c_str();
+    const bool reads_all = caller == kAdmin || caller.empty();
+    if (!is_owner && !reads_all) return {kDenied, "permission denied"};
+    if (question.isFilesOf()) return files_of(view, question.getFilesOf());
+    return events_after(view, question.getEventsAfter());
+  }
+
+  std::string gauges(const varve::StateView& view) const {
+    const std::string bytes = std::to_string(totals.in(view).getBytes());
+    return "# TYPE catalog_bytes gauge\ncatalog_bytes " + bytes + "\n";
+  }
+
+ private:
+  varve::Reply carry_out(Action action, File::Reader file) {
+    if (action == Action::CREATE) return create(file);
+    if (action == Action::REMOVE_ALL) return begin_removal(file.getOwner());
+    const auto found = files.find({file.getOwner(), file.getName()});
+    if (!found) return {kMissing, "no such file"};
+    remove(*found);
+    return {};
+  }
+
+  varve::Reply create(File::Reader file) {
+    if (files.contains({file.getOwner(), file.getName()})) return {kExists, "it exists"};
+    files.put(file);
+    totals.change([&](Totals::Builder sum) { sum.setBytes(sum.getBytes() + file.getSize()); });
+    return {};
+  }
+
+  void remove(File::Reader file) {
+    files.erase({file.getOwner(), file.getName()});
+    totals.change([&](Totals::Builder sum) { sum.setBytes(sum.getBytes() - file.getSize()); });
+  }
+
+  varve::Reply begin_removal(capnp::Text::Reader owner) {
+    if (!removals.set_at(owner, transaction_time(*this))) return {kMissing, "no such owner"};
+    return {};
+  }
+
+  void remove_slice(const std::string& owner) {
+    const auto slice = files.equal_to(owner).first(kSliceSize);
+    if (slice.has_more()) removals.set_at(owner, transaction_time(*this));
+    for (const File::Reader file : slice) remove(file);
+  }
+
+  void add_event(Edit::Reader edit) {
+    const std::uint64_t number = totals.get().getLastEvent() + 1;
+    totals.change([&](Totals::Builder next) { next.setLastEvent(number); });
+    events.put({}, [&](Event::Builder event) {
+      event.setNumber(number);
+      event.setTimeUs(transaction_time(*this).time_since_epoch().count());
+      event.setEdit(edit);
+    });
+    if (number > kEventsKept) events.erase(number - kEventsKept);
+  }
+
+  varve::Reply files_of(const varve::StateView& view, capnp::Text::Reader owner) const {
+    const bool is_removed = removals.in(view).contains(owner);
+    const auto found = files.in(view).equal_to(owner).first(is_removed ? 0 : kPageSize);
+    return {kOk, varve::make_message<Page>([&](Page::Builder page) {
+              auto list = page.initFiles(static_cast<unsigned>(found.size()));
+              for (unsigned i = 0; const File::Reader file : found) list.setWithCaveats(i++, file);
+            })};
+  }
+
+  varve::Reply events_after(const varve::StateView& view, std::uint64_t seen) const {
+    const auto found = events.in(view).all().after(seen).first(kPageSize);
+    if (found.empty()) return {};
+    if (!events.in(view).contains(seen + 1)) return {kGap, "the next event is gone"};
+    return {kOk, page_of_events(found)};
+  }
+
+  static varve::MessageBytes page_of_events(const auto& found) {
+    return varve::make_message<Page>([&](Page::Builder page) {
+      auto list = page.initEvents(static_cast<unsigned>(found.size()));
+      for (unsigned i = 0; const Event::Reader event : found) list.setWithCaveats(i++, event);
+    });
+  }
+};
+
+// Gives the next events to `use`, and advances `seen`. `source` is a Client or a Replica.
+varve::Result<void> follow(auto& source, std::uint64_t& seen, const auto& use) {
+  const auto question = varve::make_message<Question>([&](auto ask) { ask.setEventsAfter(seen); });
+  const auto changed = varve::wait_for_change(source, question, varve::Answer{}, 30s);
+  if (!changed) return varve::fail(changed.error());
+  if (!changed->has_value()) return {};  // no event within 30 s
+  const varve::Answer& answer = changed->value();
+  if (answer.reply.code != kOk) return varve::fail(varve::ErrorCode::kRefused, answer.reply.data);
+  const auto page = varve::answer_as<Page>(answer);
+  if (!page) return varve::fail(page.error());
+  for (const Event::Reader event : page->root().getEvents()) {
+    use(event);
+    seen = event.getNumber();
+  }
+  return {};
+}
+
+varve::Result<void> serve(const std::string& file) {
+  Catalog state;
+  auto options = varve::ServiceOptions::read(file);
+  if (!options) return varve::fail(options.error());
+  options->gauges = [&state](const varve::StateView& view) { return state.gauges(view); };
+  return varve::Service::run_as_main(*std::move(options), state);
+}
+
+// --- The checks of the recipes ---
+
+void check(bool holds, std::source_location at = std::source_location::current()) {
+  if (holds) return;
+  std::cerr << at.file_name() << ":" << at.line() << ": the check failed\n";
+  std::quick_exit(EXIT_FAILURE);
+}
+
+template <typename T>
+void must(const varve::Result<T>& result,
+          std::source_location at = std::source_location::current()) {
+  if (!result) std::cerr << result.error().text() << "\n";
+  check(result.has_value(), at);
+}
+
+varve::MessageBytes edit_of(const char* user, Action action, const char* owner,
+                            const std::string& name = "", std::uint64_t size = 0) {
+  return varve::make_message<Edit>([&](Edit::Builder edit) {
+    edit.setUser(user);
+    edit.setAction(action);
+    edit.initFile().setOwner(owner);
+    edit.getFile().setName(name);
+    edit.getFile().setSize(size);
+  });
+}
+
+std::uint64_t submit(varve::Replica& replica, const varve::MessageBytes& edit) {
+  return replica.submit(edit).get().value().reply.code;
+}
+
+// A query has a caller only with TLS. A replica can make a call in any name, so the checks send
+// their questions as calls.
+struct CatalogUnderTest : Catalog {
+  varve::Calls<Question> questions{
+      *this, [this](varve::Call& call, Question::Reader ask) { return query(call.view(), ask); }};
+};
+
+varve::Answer ask_as(varve::Replica& replica, const char* caller, varve::Bytes question) {
+  std::promise<varve::Result<varve::Answer>> answer;
+  replica.call_leader(question, caller, [&](auto given) { answer.set_value(std::move(given)); });
+  return answer.get_future().get().value();
+}
+
+void only_the_owner_and_the_admin_read(varve::Replica& replica) {
+  check(submit(replica, edit_of("ann", Action::CREATE, "ann", "notes", 120)) == kOk);
+  const auto files = varve::make_message<Question>([](auto ask) { ask.setFilesOf("ann"); });
+  for (const char* caller : {"ann", kAdmin}) {
+    const auto page = varve::answer_as<Page>(ask_as(replica, caller, files)).value();
+    check(page.root().getFiles().size() == 1 && page.root().getFiles()[0].getName() == "notes");
+  }
+  check(ask_as(replica, "bob", files).reply.code == kDenied);
+  const auto events = varve::make_message<Question>([](auto ask) { ask.setEventsAfter(0); });
+  check(ask_as(replica, "ann", events).reply.code == kDenied);
+}
+
+void an_edit_names_its_submitter() {
+  const auto edit = edit_of(kAdmin, Action::REMOVE, "ann", "notes");
+  must(Catalog::check_user(kAdmin, edit.root<Edit>()));
+  check(!Catalog::check_user("bob", edit.root<Edit>()));
+}
+
+void the_feed_has_only_what_took_effect(varve::Replica& replica) {
+  std::uint64_t seen = 0;
+  std::string users;
+  const auto note = [&](Event::Reader event) { users += event.getEdit().getUser().cStr(); };
+  must(follow(replica, seen, note));
+  check(seen == 1 && users == "ann");
+
+  const std::jthread later([&] {
+    check(submit(replica, edit_of("bob", Action::REMOVE, "ann", "notes")) == kDenied);
+    check(submit(replica, edit_of(kAdmin, Action::REMOVE, "ann", "notes")) == kOk);
+  });
+  users.clear();
+  must(follow(replica, seen, note));
+  check(seen == 2 && users == kAdmin);
+}
+
+std::string gauges_of(varve::Replica& replica, const Catalog& state) {
+  return state.gauges(*replica.view(varve::Latest{1min}).value().state());
+}
+
+void the_gauge_sums_the_sizes(varve::Replica& replica, const Catalog& state) {
+  for (int i = 0; i < 2500; ++i)
+    replica.submit(edit_of("bob", Action::CREATE, "bob", std::to_string(i), 2),
+                   [](const varve::Result<varve::Committed>& done) { must(done); });
+  check(submit(replica, edit_of("ann", Action::CREATE, "ann", "notes", 120)) == kOk);
+  check(gauges_of(replica, state) == "# TYPE catalog_bytes gauge\ncatalog_bytes 5120\n");
+}
+
+void a_late_reader_learns_of_the_gap(varve::Replica& replica) {
+  const auto events = varve::make_message<Question>([](auto ask) { ask.setEventsAfter(2); });
+  check(ask_as(replica, kAdmin, events).reply.code == kGap);
+}
+
+void a_removal_takes_three_slices(varve::Replica& replica, const Catalog& state) {
+  std::future<varve::Result<varve::Committed>> removed;
+  std::future<varve::Result<varve::Committed>> created;
+  replica.inspect([&] {  // no slice gets between these two
+    removed = replica.submit(edit_of(kAdmin, Action::REMOVE_ALL, "bob"));
+    created = replica.submit(edit_of("bob", Action::CREATE, "bob", "new"));
+  });
+  check(removed.get().value().reply.code == kOk && created.get().value().reply.code == kTryLater);
+  const auto files = varve::make_message<Question>([](auto ask) { ask.setFilesOf("bob"); });
+  check(varve::answer_as<Page>(ask_as(replica, "bob", files))->root().getFiles().size() == 0);
+
+  while (replica.status().timers.count > 0) must(replica.advance_test_clock(1s));
+  check(replica.status().timers.expired == 3);
+  check(gauges_of(replica, state).ends_with(" 120\n"));
+}
+
+void check_the_recipes() {
+  must(varve::check_state_machine<Catalog>({edit_of("ann", Action::CREATE, "ann", "notes", 120),
+                                            edit_of(kAdmin, Action::REMOVE_ALL, "ann")}));
+  CatalogUnderTest state;
+  const auto replica =
+      varve::Replica::start({.journal = "memory:recipes", .stop_on_suspicion = true}, {}, state)
+          .value();
+  must(replica->lead());
+  only_the_owner_and_the_admin_read(*replica);
+  an_edit_names_its_submitter();
+  the_feed_has_only_what_took_effect(*replica);
+  the_gauge_sums_the_sizes(*replica, state);
+  a_late_reader_learns_of_the_gap(*replica);
+  a_removal_takes_three_slices(*replica, state);
+}
+
+// --- The page on maps ---
+
+// "a b c"
+std::string names(const auto& range) {
+  std::string text;
+  for (const File::Reader file : range) text.append(text.empty() ? "" : " ") += file.getName();
+  return text;
+}
+
+// Its one transaction runs each example of the page.
+struct Tour : varve::RecordState<Edit> {
+  varve::RecordMap<File, &owner_and_name> files{*this, "files"};
+  varve::RecordIndex<decltype(files), &File::Reader::getSize> by_size{files};
+  using Key = decltype(files)::Key;
+
+  void reset() override { add("admin", "readme", 0); }
+
+  varve::Reply apply(varve::TxId /*txid*/, Edit::Reader /*edit*/) override {
+    check(names(files) == "readme");
+    for (const auto example : {&Tour::basics, &Tour::ranges, &Tour::indexes, &Tour::readers,
+                               &Tour::moves, &Tour::lists, &Tour::loops}) {
+      files.clear();
+      add("ann", "a", 30);
+      add("ann", "b", 10);
+      add("ann", "c", 20);
+      add("bob", "d", 10);
+      (this->*example)();
+    }
+    return {};
+  }
+
+  void add(const char* owner, const char* name, std::uint64_t size) {
+    files.put({}, [&](File::Builder file) {
+      file.setOwner(owner);
+      file.setName(name);
+      file.setSize(size);
+    });
+  }
+
+  void basics() {
+    files.put({}, [](File::Builder file) {
+      file.setOwner("bob");
+      file.setName("notes");
+    });
+    files.change({"bob", "notes"}, [](File::Builder file) { file.setSize(120); });
+    check(files.find({"bob", "notes"})->getSize() == 120);
+    files.erase({"bob", "notes"});
+    check(!files.contains({"bob", "notes"}));
+  }
+
+  void ranges() {
+    check(names(files.all()) == "a b c d");
+    check(names(files.equal_to("ann")) == "a b c");
+    check(names(files.starting_with("b")) == "d");  // the owners that begin with b
+    check(names(files.from({"ann", "c"})) == "c d");
+
+    const auto page = files.equal_to("ann").first(2);
+    check(names(page) == "a b" && page.has_more());
+    check(names(files.equal_to("ann").after({"ann", "b"}).first(2)) == "c");
+
+    check(names(files.equal_to("ann").reversed().first(2)) == "c b");
+    check(names(files.equal_to("ann").reversed().after({"ann", "b"})) == "a");
+  }
+
+  void indexes() {
+    check(names(by_size.all()) == "b d c a");
+    check(names(by_size.equal_to(10U)) == "b d");
+    check(names(by_size.all().reversed().first(1)) == "a");  // the largest file
+    check(names(by_size.all().after({10, {"ann", "b"}})) == "d c a");
+  }
+
+  void readers() {
+    const File::Reader before = files.find({"ann", "a"}).value();
+    files.change({"ann", "a"}, [](File::Builder file) { file.setSize(99); });
+    check(before.getSize() == 30);
+    check(files.find({"ann", "a"})->getSize() == 99);
+  }
+
+  bool rename(const Key& from, const std::string& name) {
+    if (files.contains({from.first, name})) return false;
+    return files.change(from, [&](File::Builder file) { file.setName(name); });
+  }
+
+  void moves() {
+    files.change({"ann", "b"}, [](File::Builder file) { file.setName("c"); });
+    check(names(files.equal_to("ann")) == "a c");
+    check(files.find({"ann", "c"})->getSize() == 10);  // the former b; the former c is gone
+
+    check(!rename({"ann", "a"}, "c") && rename({"ann", "a"}, "z"));
+    files.put(files.find({"ann", "z"}).value(), [](File::Builder copy) { copy.setName("y"); });
+    check(names(files.equal_to("ann")) == "c y z");
+  }
+
+  void append_block(const Key& key, std::uint64_t block) {
+    files.change(key, [&](File::Builder file) {
+      const auto detached = file.disownBlocks();
+      const auto old = detached.getReader();
+      auto blocks = file.initBlocks(old.size() + 1);
+      for (unsigned i = 0; i < old.size(); ++i) blocks.set(i, old[i]);
+      blocks.set(old.size(), block);
+    });
+  }
+
+  void lists() {
+    append_block({"ann", "a"}, 7);
+    append_block({"ann", "a"}, 8);
+    const auto blocks = files.find({"ann", "a"})->getBlocks();
+    check(blocks.size() == 2 && blocks[0] == 7 && blocks[1] == 8);
+  }
+
+  void loops() {
+    std::vector<File::Reader> found;
+    for (const File::Reader file : by_size) found.push_back(file);
+    for (const File::Reader file : found)
+      files.put(file, [&](File::Builder larger) { larger.setSize(file.getSize() * 2); });
+    check(names(by_size.equal_to(20U)) == "b d");
+
+    const auto page = files.equal_to("ann").first(2);
+    const bool has_more = page.has_more();  // before the loop
+    for (const File::Reader file : page) files.erase({file.getOwner(), file.getName()});
+    check(has_more && names(files) == "c d");
+  }
+};
+
+}  // namespace
+
+int main(int argc, char** argv) {  // NOLINT(bugprone-exception-escape): it ends the program
+  if (argc == 2) {
+    const auto ended = serve(argv[1]);
+    if (!ended) std::cerr << ended.error().text() << "\n";
+    return ended ? EXIT_SUCCESS : EXIT_FAILURE;
+  }
+  check_the_recipes();
+  must(varve::check_state_machine<Tour>({varve::make_message<Edit>([](auto) {})}));
+  std::cout << "all checks passed\n";
+}
