@@ -14,6 +14,7 @@
 #include <mutex>
 #include <optional>
 #include <string>
+#include <type_traits>
 #include <utility>
 #include <vector>
 
@@ -158,14 +159,16 @@ class MapLoader {
       Bytes record;
       std::size_t rank;
     };
-    const auto less = [](const MapKey* one, const MapKey* other) {
-      return detail::key_less(*one, *other);
+    const auto less = [](const MapKey& one, const MapKey& other) {
+      return detail::key_less(one, other);
     };
-    std::map<const MapKey*, Taken, decltype(less)> by_key;
+    using InRun =
+        std::conditional_t<detail::HoldsText<MapKey>, MapKey, std::reference_wrapper<const MapKey>>;
+    std::map<InRun, Taken, decltype(less)> by_key;
     Result<void> result;
     std::size_t rank = 0;
     const auto add = [&](const MapKey& key, Bytes record) {
-      const auto [at, is_new] = by_key.try_emplace(&key);
+      const auto [at, is_new] = by_key.try_emplace(key);
       if (!is_new && result && !detail::has_nan(key))
         result = damaged("section " + section_ + " has the key \"" +
                          detail::key_as_text(detail::given_key(key)).substr(0, 200) +
@@ -178,7 +181,7 @@ class MapLoader {
     dropped_records_ = by_key.size() < rank;
     std::vector<Run> sorted(1);
     for (const auto& [key, taken] : by_key)
-      while (!sorted.back().append(*key, taken.record)) sorted.emplace_back();
+      while (!sorted.back().append(key, taken.record)) sorted.emplace_back();
     runs_ = std::move(sorted);
     return {};
   }

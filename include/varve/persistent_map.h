@@ -103,9 +103,18 @@ class PersistentMap : public MapView<Key, Value> {
   // The same, and first calls `leaves` with the value that is replaced. It must not use the map.
   template <typename Leaves>
   void put(const Key& key, Value value, const Leaves& leaves) {
-    reclaim(kReclaimedByChange);
-    tree_->put(key, std::move(value), leaves);
-    this->root_ = tree_->root();
+    put_in_map(*this, key, std::move(value), leaves,
+               [](const auto& /*old*/, const auto& /*now*/) {});
+  }
+  // For a RecordMap: see MapTree::put().
+  friend void put_in_map(PersistentMap& map, const Key& key, Value value, const auto& leaves,
+                         const auto& arrives) {
+    map.reclaim(kReclaimedByChange);
+    map.tree_->put(key, std::move(value), leaves, [&](const auto& old, const auto& now) {
+      map.root_ = map.tree_->root();
+      arrives(old, now);
+    });
+    map.root_ = map.tree_->root();
   }
 
   // False when it was not there.
@@ -190,7 +199,7 @@ typename detail::Cell<Value>::Found MapView<Key, Value>::find(const Key& key) co
   }
   const auto* leaf = detail::as_leaf<Key, Value>(node);
   const unsigned index = detail::lower_bound(leaf->keys, leaf->count, key);
-  if (index == leaf->count || detail::key_less(key, leaf->keys[index].get())) return {};
+  if (index == leaf->count || detail::is_above(leaf->keys[index], key)) return {};
   return leaf->cells[index]->found();
 }
 

@@ -19,6 +19,7 @@
 #include <kj/exception.h>
 
 #include <algorithm>
+#include <array>
 #include <atomic>
 #include <concepts>
 #include <cstdint>
@@ -56,6 +57,9 @@ namespace varve {
 // takes the Reader. Keys are ordered by <. Text is a std::string as a key, also in a pair or a
 // tuple, with all its bytes: a zero byte does not end it. All NaN are one key, above all numbers.
 // A struct with a float needs an operator<=>, because < alone hides its NaN.
+//
+// A key of numbers, enums of the schema and texts, in pairs and tuples, points to the texts of its
+// record. Any other key with a text, such as a struct, is a copy, and each index has another one.
 template <typename Record, auto key_of>
 class Records {
  public:
@@ -181,6 +185,9 @@ class Records {
   detail::KeySource source_;
 
  private:
+  template <typename, auto>
+  friend class IndexedRecords;
+
   // A live map keeps an old record until apply() returns only if the program has got its Reader.
   static Bytes lend_record(Bytes record, bool is_live) {
     if (is_live) detail::Cell<Bytes>::lend(record);
@@ -191,6 +198,12 @@ class Records {
   const detail::RecordEntries<Key, Bytes>& read_at(const Key& key) const {
     if (detail::KeyRead* read = begin_read()) read->high = read->low = std::make_shared<Key>(key);
     return map_;
+  }
+  // find() for a key of the tree that is there. It copies the key only for a watch.
+  Reader record_of_index(const detail::TreeKey<Key>& key) const {
+    if (detail::KeyRead* read = begin_read())
+      read->high = read->low = std::make_shared<Key>(detail::given_key(key));
+    return read(lend_record(map_.find_held(key).value(), source_.is_live));
   }
   Ranged ranged(typename detail::RecordEntries<Key, Bytes>::Order order) const {
     const auto read_at = [is_live = source_.is_live](const auto& at) {
@@ -225,10 +238,13 @@ class RecordMap final : public Records<Record, key_of>, private RecordSection {
     begin_change();
     const MessageBytes message(record);
     const auto key = held_key(this->read(message.bytes()));
-    if (!indexes_.empty()) update_indexes(detail::given_key(key), map_.find(key), message.bytes());
-    if (open_copies_ > 0) changed_meanwhile_.push_back({detail::given_key(key), true});
+    const auto arrives = [&](std::optional<Bytes> before, Bytes now) {
+      if (!indexes_.empty()) update_indexes(detail::given_key(key), before, now);
+      if (open_copies_ > 0) changed_meanwhile_.push_back({detail::given_key(key), true});
+    };
     ++changes_;
-    map_.put(key, message.bytes(), [this](Bytes old) { count_out(old); });
+    put_in_map(
+        map_, key, message.bytes(), [this](Bytes old) { count_out(old); }, arrives);
     checksum_ += record_checksum(message.bytes());
     record_bytes_ += message.bytes().size();
   }
@@ -280,6 +296,7 @@ class RecordMap final : public Records<Record, key_of>, private RecordSection {
     if (map_.empty()) return;
     if (open_copies_ > 0) changed_meanwhile_.push_back({std::nullopt, false});
     ++changes_;
+    for (auto* index : indexes_) index->drop_entries();
     // A transaction that clears again would keep each of its trees.
     while (!old_trees_.empty() && !map_.empty())
       map_.erase(Key(detail::given_key(map_.begin().key())));
@@ -351,7 +368,12 @@ class RecordMap final : public Records<Record, key_of>, private RecordSection {
 
   // `replaced`: the key of `record`, if that leaves the map. It goes last, because put() may throw.
   void put_changed(Reader record, const Key* replaced, const detail::ChangeOf<Builder>& change) {
-    capnp::MallocMessageBuilder message(static_cast<unsigned>(record.totalSize().wordCount + 32));
+    std::array<capnp::word, 64> small{};  // such a record needs no allocation
+    const auto words = static_cast<unsigned>(record.totalSize().wordCount + 32);
+    capnp::MallocMessageBuilder message =
+        words <= small.size()
+            ? capnp::MallocMessageBuilder(kj::arrayPtr(small.data(), small.size()))
+            : capnp::MallocMessageBuilder(words);
     message.setRoot(record);
     if (open_copies_ == 0) changed_meanwhile_.clear();
     const std::size_t first_nested = changed_meanwhile_.size();
@@ -394,7 +416,7 @@ class RecordMap final : public Records<Record, key_of>, private RecordSection {
     const Reader now = record ? this->read(*record) : Reader();
     for (auto* index : indexes_)
       index->prepare_update(old ? &before : nullptr, record ? &now : nullptr);
-    for (auto* index : indexes_) index->update(key, record ? &now : nullptr);
+    for (auto* index : indexes_) index->update(key, old, record);
   }
 
   std::uint64_t checksum() const override { return begin_use(), checksum_; }
@@ -436,6 +458,7 @@ class RecordMap final : public Records<Record, key_of>, private RecordSection {
   }
   Result<void> order_loaded_records() override { return loader_.put_in_order(); }
   Result<void> finish_load() override {
+    for (auto* index : indexes_) index->drop_entries();
     keep_tree();
     Result<void> loaded = loader_.finish(map_);
     ++changes_;

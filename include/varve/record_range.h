@@ -141,6 +141,8 @@ class RecordRange {
  private:
   template <typename, auto>
   friend class Records;
+  template <typename, auto>
+  friend class IndexedRecords;
   RecordRange(AnyEntries entries, detail::KeySource source, const std::uint64_t* changes,
               ReadAny read, typename AnyEntries::Order order)
       : entries_(entries),

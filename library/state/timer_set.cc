@@ -84,9 +84,12 @@ bool TimerSet::remove(const std::string& key) {
   return map_.erase(key);
 }
 
-void TimerSet::update(const std::string& key, const schema::Timer::Reader* now) {
+void TimerSet::update(const std::string& key, std::optional<Bytes> /*before*/,
+                      std::optional<Bytes> now) {
   const std::scoped_lock lock(mutex_);
-  if (counter_ != nullptr) counter_->on_change(key, now);
+  if (counter_ == nullptr) return;
+  const schema::Timer::Reader timer = now ? decltype(map_)::read(*now) : schema::Timer::Reader();
+  counter_->on_change(key, now ? &timer : nullptr);
 }
 
 // No image is loaded during a term, so the map was cleared.

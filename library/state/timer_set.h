@@ -63,7 +63,8 @@ class detail::TimerSet final : private MapIndex<TimerRecords> {
   std::mutex& mutex() { return mutex_; }
 
  private:
-  void update(const std::string& key, const schema::Timer::Reader* now) override;
+  void update(const std::string& key, std::optional<Bytes> before,
+              std::optional<Bytes> now) override;
   void rebuild() override;
   std::unique_ptr<const FrozenSection> freeze(const TimerRecords& records,
                                               StrayReads& strays) override;

@@ -40,7 +40,7 @@ auto order_to(const Given& given, const Rest&... rest) {
   if constexpr (sizeof...(Rest) == 0) {
     return order;
   } else {
-    return [order, later = order_to<Key, kIsPrefix, kPart + 1>(rest...)](const Key& key) {
+    return [order, later = order_to<Key, kIsPrefix, kPart + 1>(rest...)](const auto& key) {
       const int first = order(key);
       return first != 0 ? first : later(key);
     };

@@ -90,7 +90,16 @@ void each_changed_key(const Node* before, const Node* after, const Changed& chan
     unsigned index = 0;
 
     bool at_end() const { return leaf == leaves.size(); }
-    const Key& key() const { return as_leaf<Key, Value>(leaves[leaf])->keys[index].get(); }
+    KeyOfNode<Key> key() const { return as_leaf<Key, Value>(leaves[leaf])->keys[index].get(); }
+    // True only if the keys are equal. It compares none.
+    bool shares_key_with(const Cursor& other) const {
+      if constexpr (!std::is_same_v<Value, NoValue>)
+        return cell() == other.cell();
+      else if constexpr (HoldsText<Key>)
+        return false;
+      else
+        return &key() == &other.key();
+    }
     const void* cell() const { return as_leaf<Key, Value>(leaves[leaf])->cells[index]; }
     void step() {
       if (++index == leaves[leaf]->count) ++leaf, index = 0;
@@ -100,8 +109,7 @@ void each_changed_key(const Node* before, const Node* after, const Changed& chan
   const auto leaves = unshared_leaves<Key>({before, after});
   for (Cursor old{leaves[0]}, now{leaves[1]}; !old.at_end() || !now.at_end();) {
     const bool has_both = !old.at_end() && !now.at_end();
-    const bool shares_key = has_both && (std::is_same_v<Value, NoValue> ? &old.key() == &now.key()
-                                                                        : old.cell() == now.cell());
+    const bool shares_key = has_both && old.shares_key_with(now);
     const bool is_erased =
         has_both ? !shares_key && detail::key_less(old.key(), now.key()) : now.at_end();
     const bool is_new =

@@ -40,7 +40,11 @@ class MapIndex {
   // program's key function, and it changes no entry. update() follows unless some index throws.
   virtual void prepare_update(const typename All::Reader* /*before*/,
                               const typename All::Reader* /*now*/) {}
-  virtual void update(const typename All::Key& key, const typename All::Reader* now) = 0;
+  // If the key has a text, both records are the map's own copies, and `before` is freed afterwards.
+  virtual void update(const typename All::Key& key, std::optional<Bytes> before,
+                      std::optional<Bytes> now) = 0;
+  // Comes before the map drops all of its records. rebuild() follows unless some index throws.
+  virtual void drop_entries() {}
   virtual void rebuild() = 0;
   virtual void reclaim_entries(std::size_t /*objects_max*/) {}
   virtual MapUsage usage_of_entries() const { return {}; }

@@ -14,7 +14,7 @@ template <typename Key, typename Value>
 class MapIterator {
  public:
   struct Entry {
-    const Key& key;
+    KeyOfNode<Key> key;
     typename Cell<Value>::Reference value;
   };
 
@@ -25,8 +25,14 @@ class MapIterator {
   static MapIterator at_key(const Node* root, const Key& key);
 
   bool at_end() const { return leaf_ == nullptr; }
-  const Key& key() const { return leaf_->keys[index_].get(); }
+  KeyOfNode<Key> key() const { return leaf_->keys[index_].get(); }
   typename Cell<Value>::Reference value() const { return leaf_->cells[index_]->value(); }
+  // A small way back to this entry. It is valid as long as the iterator.
+  struct PlaceInLeaf {
+    const NodeKey<Key>* key;
+    const Cell<Value>* cell;
+  };
+  PlaceInLeaf place_in_leaf() const { return {&leaf_->keys[index_], leaf_->cells[index_]}; }
   Entry operator*() const { return {key(), value()}; }
   MapIterator& operator++();
   bool operator==(std::default_sentinel_t) const { return at_end(); }

@@ -28,7 +28,7 @@ template <typename Key, typename Value>
 struct Leaf : Node {
   explicit Leaf(Generation generation) : Node(generation, true) {}
   std::array<NodeKey<Key>, kFanout> keys;
-  std::array<Cell<Value>*, kFanout> cells;
+  std::array<CellPointer<Value>, kFanout> cells;
 };
 
 template <typename Key>
@@ -73,7 +73,7 @@ unsigned lower_bound(const std::array<NodeKey<Key>, kFanout>& keys, unsigned cou
   unsigned first = 0;
   while (count > 0) {
     const unsigned half = count / 2;
-    const bool smaller = detail::key_less(keys[first + half].get(), key);
+    const bool smaller = detail::is_below(keys[first + half], key);
     first = smaller ? first + half + 1 : first;
     count = smaller ? count - half - 1 : half;
   }
@@ -87,7 +87,7 @@ unsigned child_of(const Inner<Key>& inner, const Key& key) {
   unsigned count = inner.count - 1u;
   while (count > 0) {
     const unsigned half = count / 2;
-    const bool right = !detail::key_less(key, inner.keys[first + half].get());
+    const bool right = !detail::is_above(inner.keys[first + half], key);
     first = right ? first + half + 1 : first;
     count = right ? count - half - 1 : half;
   }

@@ -32,9 +32,11 @@ class MapTree {
   Generations& generations() { return generations_; }
   const Generations& generations() const { return generations_; }
 
-  // Both call `leaves` with the value that leaves the map, while it is still there.
-  template <typename Leaves>
-  void put(const Key& key, Value value, const Leaves& leaves);
+  // Both call `leaves` with the value that leaves the map, while it is still there. Before any
+  // entry changes, `arrives` gets the old value, if there is one, and the new one. For a key with a
+  // text, that is the map's own copy. If `arrives` throws, only the root may have changed.
+  template <typename Leaves, typename Arrives>
+  void put(const Key& key, Value value, const Leaves& leaves, const Arrives& arrives);
   template <typename Leaves>
   void erase(const Key& key, const Leaves& leaves);  // precondition: it is there
 
@@ -65,7 +67,7 @@ class MapTree {
   Node* own(Node*& slot);
   Path own_path(const Key& key);
 
-  void replace(Leaf& leaf, unsigned index, const Key& key, Value value);
+  void replace(Leaf& leaf, unsigned index, Value value);
   void insert(Path& path, unsigned index, const Entry& entry);
   Leaf* split_leaf(Path& path, unsigned index);
   // Hangs `right` behind the child at path.steps[depth - 1], splitting nodes upwards as needed. The
@@ -93,7 +95,7 @@ class MapTree {
     else
       generations_.retire(cell, cell->memory_bytes(), cell->born(), Cell::destroy);
   }
-  std::uint32_t check_node(const Node* node, const Key*& previous) const;
+  std::uint32_t check_node(const Node* node, const NodeKey<Key>*& previous) const;
 
   Generations generations_;
   Node* root_ = nullptr;
@@ -127,27 +129,40 @@ typename MapTree<Key, Value>::Path MapTree<Key, Value>::own_path(const Key& key)
 }
 
 template <typename Key, typename Value>
-template <typename Leaves>
-void MapTree<Key, Value>::put(const Key& key, Value value, const Leaves& leaves) {
-  if (root_ == nullptr) root_ = new Leaf(generations_.current());
-  Path path = own_path(key);
-  Leaf& leaf = *path.leaf;
-  const unsigned index = lower_bound(leaf.keys, leaf.count, key);
-  if (index < leaf.count && !detail::key_less(key, leaf.keys[index].get())) {
-    leaves(leaf.cells[index]->value());
-    return replace(leaf, index, key, std::move(value));
+template <typename Leaves, typename Arrives>
+void MapTree<Key, Value>::put(const Key& key, Value value, const Leaves& leaves,
+                              const Arrives& arrives) {
+  Path path = root_ == nullptr ? Path() : own_path(key);
+  Leaf* const leaf = path.leaf;
+  const unsigned index = leaf == nullptr ? 0 : lower_bound(leaf->keys, leaf->count, key);
+  const bool is_new =
+      leaf == nullptr || index == leaf->count || detail::is_above(leaf->keys[index], key);
+  const typename Cell::Found old = is_new ? typename Cell::Found() : leaf->cells[index]->found();
+  if constexpr (!HoldsText<Key>) arrives(old, value);
+  if (!HoldsText<Key> && !is_new) {
+    leaves(leaf->cells[index]->value());
+    return replace(*leaf, index, std::move(value));
   }
-  insert(path, index, Entry(key, std::move(value), generations_.current()));
+  const Entry entry(key, std::move(value), generations_.current());
+  if constexpr (HoldsText<Key>) {
+    try {
+      arrives(old, entry.cell->value());
+    } catch (...) {
+      entry.key.destroy();
+      Cell::destroy(entry.cell);
+      throw;
+    }
+  }
+  if (root_ == nullptr) root_ = path.leaf = new Leaf(generations_.current());
+  if (is_new) return insert(path, index, entry);
+  leaves(leaf->cells[index]->value());
+  std::exchange(leaf->keys[index], entry.key).retire(generations_);  // it may lie in the old value
+  retire(std::exchange(leaf->cells[index], entry.cell));
 }
 
 template <typename Key, typename Value>
-void MapTree<Key, Value>::replace(Leaf& leaf, unsigned index, const Key& key, Value value) {
-  Cell*& slot = leaf.cells[index];
-  if constexpr (std::is_same_v<Key, TextKey>) {  // the old key may lie in the old value
-    const Entry entry(key, value, generations_.current());
-    std::exchange(leaf.keys[index], entry.key).retire(generations_);
-    return retire(std::exchange(slot, entry.cell));
-  }
+void MapTree<Key, Value>::replace(Leaf& leaf, unsigned index, Value value) {
+  auto& slot = leaf.cells[index];
   const bool is_unseen = !is_kept(slot) && !generations_.seen(slot->born());
   if (is_unseen && slot->overwrite(value)) return;
   const Cell* old = std::exchange(slot, Cell::make(std::move(value), generations_.current()));
@@ -314,12 +329,13 @@ void MapTree<Key, Value>::shrink_root() {
 
 template <typename Key, typename Value>
 void MapTree<Key, Value>::check_invariants() const {
-  const Key* previous = nullptr;
+  const NodeKey<Key>* previous = nullptr;
   if (root_ != nullptr) check_node(root_, previous);
 }
 
 template <typename Key, typename Value>
-std::uint32_t MapTree<Key, Value>::check_node(const Node* node, const Key*& previous) const {
+std::uint32_t MapTree<Key, Value>::check_node(const Node* node,
+                                              const NodeKey<Key>*& previous) const {
   const auto hold = [](bool holds, const char* rule) {
     if (!holds) map_is_broken(rule);
   };
@@ -328,21 +344,22 @@ std::uint32_t MapTree<Key, Value>::check_node(const Node* node, const Key*& prev
   if (node->is_leaf) {
     const auto* leaf = as_leaf<Key, Value>(node);
     for (unsigned i = 0; i < leaf->count; i++) {
-      hold(previous == nullptr || detail::key_less(*previous, leaf->keys[i].get()), "keys ascend");
+      hold(previous == nullptr || detail::key_less(previous->get(), leaf->keys[i].get()),
+           "keys ascend");
       hold(leaf->cells[i]->born() <= generations_.current(),
            "a value was made in a generation that has begun");
-      previous = &leaf->keys[i].get();
+      previous = &leaf->keys[i];
     }
     return leaf->count;
   }
   const auto* inner = as_inner<Key>(node);
   std::uint32_t sum = 0;
   for (unsigned i = 0; i < inner->count; i++) {
-    hold(i == 0 || detail::key_less(*previous, inner->keys[i].get()),
+    hold(i == 0 || detail::key_less(previous->get(), inner->keys[i].get()),
          "a child's first key is above the child before it");
     const std::uint32_t below = check_node(inner->children[i], previous);
     hold(below == inner->counts[i], "counts are those of the values below");
-    hold(i == 0 || !detail::key_less(*previous, inner->keys[i].get()),
+    hold(i == 0 || !detail::key_less(previous->get(), inner->keys[i].get()),
          "a child's first key is not above its keys");
     sum += below;
   }

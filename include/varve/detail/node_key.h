@@ -2,12 +2,17 @@
 // quick for every type of key.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <span>
+#include <string_view>
+#include <tuple>
 #include <type_traits>
+#include <utility>
 
 #include "varve/detail/cell.h"
 #include "varve/detail/generations.h"
+#include "varve/detail/key_order.h"
 #include "varve/detail/text_key.h"
 
 namespace varve::detail {
@@ -45,48 +50,111 @@ class NodeKey<Key, false> {
   const Cell<Key>* cell_ = nullptr;
 };
 
-// The text of a record's key lies in that record, or else in a cell of its own.
-template <>
-class NodeKey<TextKey> : private TextKey {
+// A text in one word. The text lies in a record, or else in a cell of its own.
+class NodeText {
  public:
-  NodeKey() = default;
-  NodeKey(const TextKey& key, Generation born)
-      : NodeKey(Cell<Bytes>::make(std::as_bytes(std::span(key.text())), born)->value(), true) {}
-  // `cell` has a copy of `record`.
-  static NodeKey beside(const TextKey& key, Bytes record, const Cell<Bytes>& cell) {
-    const std::size_t offset = reinterpret_cast<std::uintptr_t>(key.text().data()) -
-                               reinterpret_cast<std::uintptr_t>(record.data());
-    if (offset > record.size() || key.text().size() > record.size() - offset)
-      return {key, cell.born()};
-    return {cell.value().subspan(offset, key.text().size()), false};
+  NodeText() = default;
+  NodeText(const TextKey& key, Generation born) {
+    const std::string_view text = key.text();
+    const std::uint64_t address = reinterpret_cast<std::uintptr_t>(text.data());
+    if (key.is_in_record() && text.size() <= kSizeMax && address >> (64 - kAddressShift) == 0)
+      word_ = address << kAddressShift | text.size() << 1U;
+    else if (!text.empty())
+      word_ = reinterpret_cast<std::uintptr_t>(Own::make(std::as_bytes(std::span(text)), born)) + 1;
   }
 
-  const TextKey& get() const { return *this; }
-  void retire(Generations& generations) const {
-    if (has_cell_)
-      generations.retire(cell(), cell()->memory_bytes(), cell()->born(), Cell<Bytes>::destroy);
+  // NOLINTBEGIN(performance-no-int-to-ptr): the word was made of a pointer
+  TextKey get() const {
+    if (const Own* own = cell())
+      return {reinterpret_cast<const char*>(own->value().data()), own->value().size()};
+    return {reinterpret_cast<const char*>(word_ >> kAddressShift), word_ >> 1U & kSizeMax};
   }
-  void destroy() const {
-    if (has_cell_) Cell<Bytes>::destroy(cell());
+  const Cell<Bytes>* cell() const {
+    return (word_ & 1U) != 0 ? reinterpret_cast<const Own*>(word_ - 1) : nullptr;
   }
+  // NOLINTEND(performance-no-int-to-ptr)
 
  private:
-  NodeKey(Bytes bytes, bool has_cell)
-      : TextKey(reinterpret_cast<const char*>(bytes.data()), bytes.size()), has_cell_(has_cell) {}
-  const Cell<Bytes>* cell() const {
-    return reinterpret_cast<const Cell<Bytes>*>(text().data()) - 1;
+  using Own = Cell<Bytes>;
+  static constexpr unsigned kAddressShift = 16;
+  static constexpr std::uint64_t kSizeMax = 0x7fff;
+
+  // Odd: the address of the cell, plus 1. Even: 48 bits of the text's address, and 15 of its size.
+  std::uint64_t word_ = 0;
+};
+
+// A key with the texts of a record stands in the node, with a word for each text.
+template <HoldsText Key>
+class NodeKey<Key, true> {
+ public:
+  NodeKey() = default;
+  NodeKey(const Key& key, Generation born)
+      : parts_(with_each<TextKey>(key, [born](TextKey text) { return NodeText(text, born); })) {}
+
+  Key get() const {
+    return with_each<NodeText>(parts_, [](NodeText text) { return text.get(); });
+  }
+  // Negative: this key is smaller. It reads a text only if the parts before it are equal.
+  int compare(const Key& other) const { return compare(parts_, other); }
+  void retire(Generations& generations) const {
+    each_cell([&](const Cell<Bytes>* cell) {
+      generations.retire(cell, cell->memory_bytes(), cell->born(), Cell<Bytes>::destroy);
+    });
+  }
+  void destroy() const { each_cell(Cell<Bytes>::destroy); }
+
+ private:
+  template <std::size_t kFrom = 0, typename Own, typename Other>
+  [[gnu::always_inline]] static int compare(const Own& own, const Other& other) {
+    if constexpr (std::is_same_v<Own, NodeText>) {
+      const std::string_view held = own.get().text();
+      return held.compare(other.text());
+    } else if constexpr (!kHasPart<Own, NodeText>) {
+      return detail::key_less(own, other) ? -1 : static_cast<int>(detail::key_less(other, own));
+    } else if constexpr (kFrom == std::tuple_size_v<Own>) {
+      return 0;
+    } else {
+      const int first = compare(std::get<kFrom>(own), std::get<kFrom>(other));
+      return first != 0 ? first : compare<kFrom + 1>(own, other);
+    }
+  }
+  void each_cell(const auto& visit) const {
+    with_each<NodeText>(parts_, [&](NodeText text) {
+      if (text.cell() != nullptr) visit(text.cell());
+      return text;
+    });
   }
 
-  bool has_cell_ = false;  // in the padding of the base
+  WithParts<Key, TextKey, NodeText> parts_;
 };
+
+template <typename Key>
+bool is_below(const NodeKey<Key>& own, const Key& other) {
+  if constexpr (HoldsText<Key>)
+    return own.compare(other) < 0;
+  else
+    return detail::key_less(own.get(), other);
+}
+template <typename Key>
+bool is_above(const NodeKey<Key>& own, const Key& other) {
+  if constexpr (HoldsText<Key>)
+    return own.compare(other) > 0;
+  else
+    return detail::key_less(other, own.get());
+}
+
+// What get() returns: a reference, or a key of views.
+template <typename Key>
+using KeyOfNode = decltype(std::declval<const NodeKey<Key>&>().get());
 
 // What a leaf holds at one place.
 template <typename Key, typename Value>
 struct LeafEntry {
   LeafEntry(const Key& its_key, Value value, Generation born) {
-    if constexpr (std::is_same_v<Key, TextKey>) {
+    if constexpr (HoldsText<Key> && std::is_same_v<Value, Bytes>) {
       cell = Cell<Value>::make(value, born);
-      key = NodeKey<Key>::beside(its_key, value, *cell);
+      const auto in_cell = [&](TextKey text) { return text.found_in(cell->value(), value); };
+      key = NodeKey<Key>(with_each<TextKey>(its_key, in_cell), born);
     } else {
       key = NodeKey<Key>(its_key, born);
       cell = Cell<Value>::make(std::move(value), born);

@@ -58,7 +58,10 @@ using OwnedKey = typename Owned<std::decay_t<const std::remove_reference_t<T>>>:
 
 template <typename T>
 OwnedKey<T> owned(T&& value) {
-  return Owned<std::decay_t<const std::remove_reference_t<T>>>::of(std::forward<T>(value));
+  if constexpr (std::is_same_v<T, OwnedKey<T>>)
+    return std::forward<T>(value);
+  else
+    return Owned<std::decay_t<const std::remove_reference_t<T>>>::of(std::forward<T>(value));
 }
 template <typename Parts>
 struct OwnedParts {

@@ -38,19 +38,19 @@ class SortedRun {
   using Owned = std::unique_ptr<Leaf, FreeTree>;
 
   struct Subtree {
-    const Key* first;  // in its first leaf
+    const NodeKey<Key>* first;  // in its first leaf
     Node* node;
     std::uint32_t values;
   };
   static std::vector<Subtree> level_above(const std::vector<Subtree>& below);
-  static const Key& last_key(const Leaf& leaf) { return leaf.keys[leaf.count - 1u].get(); }
+  static const NodeKey<Key>& last_key(const Leaf& leaf) { return leaf.keys[leaf.count - 1u]; }
 
   std::vector<Owned> leaves_;
 };
 
 template <typename Key, typename Value>
 bool SortedRun<Key, Value>::append(const Key& key, Value value) {
-  if (!leaves_.empty() && !detail::key_less(last_key(*leaves_.back()), key)) return false;
+  if (!leaves_.empty() && !detail::is_below(last_key(*leaves_.back()), key)) return false;
   if (leaves_.empty() || leaves_.back()->count == kFanout)
     leaves_.push_back(Owned(new Leaf(kFirstGeneration)));
   Leaf& leaf = *leaves_.back();
@@ -63,10 +63,10 @@ bool SortedRun<Key, Value>::append(const Key& key, Value value) {
 
 template <typename Key, typename Value>
 bool SortedRun<Key, Value>::ascend(const std::vector<SortedRun>& runs) {
-  const Key* last = nullptr;
+  const NodeKey<Key>* last = nullptr;
   for (const SortedRun& run : runs) {
     if (run.leaves_.empty()) continue;
-    if (last != nullptr && !detail::key_less(*last, run.leaves_.front()->keys[0].get()))
+    if (last != nullptr && !detail::key_less(last->get(), run.leaves_.front()->keys[0].get()))
       return false;
     last = &last_key(*run.leaves_.back());
   }
@@ -81,7 +81,7 @@ Node* SortedRun<Key, Value>::assemble(std::vector<SortedRun> runs, bool& ascendi
   ascending = ascend(runs);
   if (!ascending || leaves.empty()) return nullptr;
   std::vector<Subtree> level;
-  for (Leaf* leaf : leaves) level.push_back({&leaf->keys[0].get(), leaf, leaf->count});
+  for (Leaf* leaf : leaves) level.push_back({&leaf->keys.front(), leaf, leaf->count});
   for (SortedRun& run : runs)
     for (Owned& leaf : run.leaves_) leaf.release();
   while (level.size() > 1) level = level_above(level);
@@ -96,7 +96,7 @@ std::vector<typename SortedRun<Key, Value>::Subtree> SortedRun<Key, Value>::leve
     if (i % kFanout == 0) level.push_back({below[i].first, new Inner<Key>(kFirstGeneration), 0});
     auto* inner = as_inner<Key>(level.back().node);
     if (inner->count > 0)
-      inner->keys[inner->count] = NodeKey<Key>(*below[i].first, kFirstGeneration);
+      inner->keys[inner->count] = NodeKey<Key>(below[i].first->get(), kFirstGeneration);
     inner->children[inner->count] = below[i].node;
     inner->counts[inner->count] = below[i].values;
     inner->count++;

@@ -2,6 +2,7 @@ varve_schema(tests_records warehouse.capnp)
 pkg_check_modules(capnpc REQUIRED IMPORTED_TARGET capnpc)
 varve_test(records
   SOURCES
+    compound_key_test.cc
     key_order_test.cc
     key_function_test.cc
     map_heap_test.cc
