@@ -108,7 +108,7 @@ QueryWatch Watches::start_shared(Bytes question, SharedCompletion on_answer, See
 
 // Each request names the txid of the last answer, so no replica gives an older one (W2). A restored
 // journal may never reach that txid, so after a failure the watch asks for the latest state.
-void Watches::ask(const std::shared_ptr<One>& watch) {
+void Watches::ask(const std::shared_ptr<One>& watch, std::uint64_t follows) {
   if (!all_.contains(watch->number)) return;
   if (watch->question.size() > kQuestionBytesMax)
     return take(watch,
@@ -120,12 +120,12 @@ void Watches::ask(const std::shared_ptr<One>& watch) {
                                ? Freshness(Latest())
                                : AtLeast{watch->seen.txid};
   watch->wait = source->add({watch->question, wanted, watch->seen.tag,
-                             std::bind_front(&Watches::take, this, watch), watch->caller});
+                             std::bind_front(&Watches::take, this, watch), watch->caller, follows});
 }
 
 void Watches::take(const std::shared_ptr<One>& watch,
                    Result<std::shared_ptr<SharedAnswer>> answer) {
-  watch->wait = 0;
+  const std::uint64_t answered = std::exchange(watch->wait, 0);
   const TxId txid = answer ? (*answer)->answer.txid : TxId();
   if (answer && txid < watch->seen.txid)
     answer = fail(ErrorCode::kRefused,
@@ -136,7 +136,7 @@ void Watches::take(const std::shared_ptr<One>& watch,
     watch->seen = {txid, (*answer)->tag};
     watch->is_busy = false;
     watch->tell(std::move(answer));
-    return ask(watch);
+    return ask(watch, answered);
   }
   const ErrorCode code = answer.error().code();
   if (code != ErrorCode::kBusy) {

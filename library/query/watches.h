@@ -25,6 +25,7 @@ struct ChangeWait {
   std::uint64_t tag = 0;
   SharedCompletion done;
   std::string caller{};
+  std::uint64_t follows = 0;  // the request of this watch whose `done` runs now, or 0
 };
 
 // Serves such requests: the replica itself, or a client's connections.
@@ -65,7 +66,7 @@ class Watches {
   struct One;
   struct Door;
 
-  void ask(const std::shared_ptr<One>& watch);
+  void ask(const std::shared_ptr<One>& watch, std::uint64_t follows = 0);
   void take(const std::shared_ptr<One>& watch, Result<std::shared_ptr<SharedAnswer>> answer);
   void end(One& watch);
 

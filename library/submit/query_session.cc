@@ -26,7 +26,7 @@ tl::unexpected<Error> not_read() {
 }  // namespace
 
 QuerySession::~QuerySession() noexcept {
-  for (const auto& [number, own] : watches_) runner_.changes().remove(own);
+  for (const auto& [number, watched] : watches_) runner_.changes().remove(watched.wait);
 }
 
 kj::Promise<void> QuerySession::take(const submit_wire::Queries& queries, bool is_of_replica) {
@@ -81,16 +81,53 @@ void QuerySession::run(const submit_wire::Queries& queries, bool is_of_replica) 
 
 void QuerySession::watch(const submit_wire::Queries::One& request,
                          std::optional<Freshness> wanted) {
-  if (const auto old = watches_.extract(request.number)) runner_.changes().remove(old.mapped());
-  if (request.kind == submit_wire::Queries::Kind::kUnwatch || !wanted) return;
-  const auto done = [this, number = request.number](Result<std::shared_ptr<SharedAnswer>> shared) {
+  using Kind = submit_wire::Queries::Kind;
+  if (const auto old = watches_.extract(request.number))
+    runner_.changes().remove(old.mapped().wait);
+  if (request.kind == Kind::kUnwatch || !wanted) return;
+  watches_[request.number] = {
+      std::string(as_text(request.question)), request.tag, *wanted,
+      request.kind == Kind::kRepeatingWatch ? submit_wire::kAnswersOfRepeatingWatch : 1};
+  wait_for_change(request.number);
+}
+
+void QuerySession::wait_for_change(std::uint64_t number) {
+  const auto found = watches_.find(number);
+  if (found == watches_.end() || found->second.wait != 0) return;
+  Watched& watched = found->second;
+  watched.wait = runner_.changes().add(
+      {watched.answers_left > 1 ? watched.question : std::move(watched.question), watched.wanted,
+       watched.tag,
+       [this, number](const Result<std::shared_ptr<SharedAnswer>>& shared) {
+         on_change(number, shared);
+       },
+       peer_});
+}
+
+void QuerySession::on_change(std::uint64_t number,
+                             const Result<std::shared_ptr<SharedAnswer>>& shared) {
+  const bool is_last = watches_.size() == 1;
+  const Answer* const answer =
+      shared && channel_.unsent_bytes() <= kUnreadBytesMax ? &(*shared)->answer : nullptr;
+  Watched& watched = watches_.at(number);
+  watched.answers_left = submit_wire::answers_left_after(watched.answers_left, answer);
+  if (watched.answers_left == 0) {
     watches_.erase(number);
-    if (shared && AnswerRoom::is_large((*shared)->answer))
-      return add_large_answer(number, *shared, runner_.room_of_queries, watches_.empty());
-    add_answer(number, shared.map([](const auto& one) { return one->answer; }), watches_.empty());
-  };
-  watches_[request.number] = runner_.changes().add(
-      {std::string(as_text(request.question)), *wanted, request.tag, done, peer_});
+  } else {
+    watched.tag = (*shared)->tag;
+    watched.wanted = AtLeast{answer->txid};
+    watched.wait = 0;
+    // Behind a reader that does not read, the changes become one answer (W3).
+    if (channel_.unsent_bytes() <= kUnreadBytesToPause)
+      wait_for_change(number);
+    else
+      tasks_.add(channel_.when_unsent_below(kUnreadBytesToPause).then([this, number] {
+        wait_for_change(number);
+      }));
+  }
+  if (shared && AnswerRoom::is_large((*shared)->answer))
+    return add_large_answer(number, *shared, runner_.room_of_queries, is_last);
+  add_answer(number, shared.map([](const auto& one) { return one->answer; }), is_last);
 }
 
 void QuerySession::on_answer(std::uint64_t number, Result<Answer> answer, const AnswerRoom& room) {

@@ -54,9 +54,19 @@ class QuerySession final : public std::enable_shared_from_this<QuerySession> {
   bool owes_answers() const { return unanswered_ > 0; }
 
  private:
+  struct Watched {
+    std::string question;
+    std::uint64_t tag = 0;
+    Freshness wanted;
+    unsigned answers_left = 0;
+    std::uint64_t wait = 0;  // its number at changes(); 0: the reader must read first
+  };
+
   void run(const submit_wire::Queries& queries, bool is_of_replica);
   void on_answer(std::uint64_t number, Result<Answer> answer, const AnswerRoom& room);
   void watch(const submit_wire::Queries::One& request, std::optional<Freshness> wanted);
+  void wait_for_change(std::uint64_t number);
+  void on_change(std::uint64_t number, const Result<std::shared_ptr<SharedAnswer>>& shared);
   void add_answer(std::uint64_t number, Result<Answer> answer, bool is_last);
   void add_large_answer(std::uint64_t number, std::shared_ptr<SharedAnswer> large,
                         const AnswerRoom& room, bool is_last);
@@ -69,7 +79,7 @@ class QuerySession final : public std::enable_shared_from_this<QuerySession> {
   std::size_t window_ = submit_wire::kQueryWindow;  // more from the first call on
   submit_wire::QueryAnswers answers_;               // not sent yet
   std::uint64_t answer_bytes_ = 0;                  // the bytes of reply data in answers_
-  std::map<std::uint64_t, std::uint64_t> watches_;  // from the peer's number to that of changes()
+  std::map<std::uint64_t, Watched> watches_;        // by the peer's number
   Signal answered_;
   Tasks tasks_;  // destroyed first
 };

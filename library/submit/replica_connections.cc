@@ -217,7 +217,8 @@ std::vector<ReplicaConnections::Leading> ReplicaConnections::answering() {
     if (is_of_journal(line) && line.is_for(Purpose::kQuery) &&
         line.silent_for < kSilenceMaxForQueries)
       all.push_back({line.address, *line.channel, *line.standing, line.connection,
-                     line.has_calls_and_watches});
+                     line.has_calls_and_watches, submit_wire::kQueryWindow,
+                     line.directory && line.directory->repeats_watches});
   return all;
 }
 

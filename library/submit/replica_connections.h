@@ -54,6 +54,7 @@ class ReplicaConnections {
     std::uint64_t connection;  // a number that no other connection has
     bool has_calls_and_watches = false;
     std::size_t call_window = submit_wire::kQueryWindow;
+    bool repeats_watches = false;  // only answering() sets it
   };
 
   // `journal` is the namespace of the journal. If it is nil, the namespace is taken from the first

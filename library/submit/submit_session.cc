@@ -106,7 +106,7 @@ Task<void> SubmitSession::tell_standing() {
     if (knows_directory_ && told_directory != ground_.directory) {
       submit_wire::Directory directory = told_directory.emplace(ground_.directory);
       directory.serves_both = serves_both_;
-      directory.takes_many_calls = true;
+      directory.takes_many_calls = directory.repeats_watches = true;
       directory.passes_calls = ground_.passes_calls;
       submit_wire::send(channel_, std::move(directory));
     }

@@ -19,6 +19,7 @@ constexpr std::uint64_t kGreetingOfReplica = 2;  // a further bit there
 constexpr std::uint64_t kOfferLevel = 1;         // in the number of the head of a Directory
 constexpr std::uint64_t kOfManyCalls = 2;        // further bits there
 constexpr std::uint64_t kOfPassedCalls = 4;
+constexpr std::uint64_t kOfRepeatingWatches = 8;
 constexpr std::uint64_t kLastReport = 1;  // in the number of the head of a Heartbeat
 constexpr std::uint64_t kFurtherReport = 2;
 constexpr std::size_t kWord = 8;
@@ -97,6 +98,10 @@ static_assert(sizeof(Tag) == 8 && sizeof(Hello) == 16 && sizeof(Standing) == 56)
 static_assert(sizeof(PieceHead) == 16 && sizeof(BatchHead) == 24 && sizeof(EntryHead) == 40);
 static_assert(sizeof(AnswersHead) == 24 && sizeof(ResultHead) == 24);
 
+bool has_tag(Queries::Kind kind) {
+  return kind == Queries::Kind::kWatch || kind == Queries::Kind::kRepeatingWatch;
+}
+
 class MessageWriter {
  public:
   MessageWriter() { out_.reserve(kSectorBytes); }
@@ -150,7 +155,7 @@ class MessageWriter {
       put(head);
       put_padded(as_text(query.question));
       if (query.kind == Queries::Kind::kCall) put_text(query.caller);
-      if (query.kind == Queries::Kind::kWatch) put(query.tag);
+      if (has_tag(query.kind)) put(query.tag);
     }
   }
   void operator()(const QueryAnswers& answers) {
@@ -252,8 +257,8 @@ class MessageReader {
     while (is_good() && queries.all.size() < count) {
       const auto head = take<QueryHead>();
       const std::chrono::milliseconds within(head.within_ms);
-      require(head.form <= Form::kSchema && head.kind <= Queries::Kind::kUnwatch &&
-                  (head.kind != Queries::Kind::kWatch || head.form != Form::kSchema),
+      require(head.form <= Form::kSchema && head.kind <= Queries::Kind::kRepeatingWatch &&
+                  (!has_tag(head.kind) || head.form != Form::kSchema),
               "a query has an unknown form");
       require(head.size <= kQuestionBytesMax, "a question is too large");
       require((head.form == Form::kAtLeast || head.at_least.value == 0) &&
@@ -265,7 +270,9 @@ class MessageReader {
       Queries::One one{head.number, wanted, take_padded(head.size), head.kind};
       if (one.kind == Queries::Kind::kCall)
         one.caller = as_text(take_padded(take<std::uint64_t>()));
-      if (one.kind == Queries::Kind::kWatch) one.tag = take<std::uint64_t>();
+      if (has_tag(one.kind)) one.tag = take<std::uint64_t>();
+      require(one.kind != Queries::Kind::kRepeatingWatch || head.size <= kRepeatedBytesMax,
+              "the question of a repeating watch is too large");
       queries.all.push_back(one);
     }
     return queries;
@@ -349,7 +356,8 @@ void send_numbered(StreamChannel& channel, const Message& message, std::uint64_t
   }
   if (const auto* directory = std::get_if<Directory>(&message))
     head.number |= (directory->takes_many_calls ? kOfManyCalls : 0) |
-                   (directory->passes_calls ? kOfPassedCalls : 0);
+                   (directory->passes_calls ? kOfPassedCalls : 0) |
+                   (directory->repeats_watches ? kOfRepeatingWatches : 0);
   if (const auto* beat = std::get_if<Heartbeat>(&message); beat != nullptr && beat->report) {
     head.number = beat->report->more_follows ? kFurtherReport : kLastReport;
     head.txid =
@@ -360,6 +368,11 @@ void send_numbered(StreamChannel& channel, const Message& message, std::uint64_t
 }
 
 }  // namespace
+
+unsigned answers_left_after(unsigned left, const Answer* answer) {
+  return left == 0 || answer == nullptr || answer->reply.data.size() > kRepeatedBytesMax ? 0
+                                                                                         : left - 1;
+}
 
 std::string encode(const Message& message) {
   MessageWriter writer;
@@ -432,6 +445,7 @@ Result<Message> decode_with_head(const StreamMessage& received) {
   if (auto* directory = message ? std::get_if<Directory>(&*message) : nullptr) {
     directory->takes_many_calls = (head.number & kOfManyCalls) != 0;
     directory->passes_calls = (head.number & kOfPassedCalls) != 0;
+    directory->repeats_watches = (head.number & kOfRepeatingWatches) != 0;
   }
   if (auto* beat = message && head.number != 0 ? std::get_if<Heartbeat>(&*message) : nullptr)
     beat->report =

@@ -110,6 +110,7 @@ struct Queries {
     kCall,
     kWatch,    // is answered when the answer has another tag; it does not count against the window
     kUnwatch,  // ends the watch of that number, and gets no answer
+    kRepeatingWatch,  // a kWatch that continues after an answer: see answers_left_after()
   };
   struct One {
     std::uint64_t number = 0;
@@ -121,6 +122,13 @@ struct Queries {
   };
   std::vector<One> all;  // at most kQueryWindow
 };
+
+// A kRepeatingWatch gets at most this many answers (W3). It needs a replica of 0.7.0.
+inline constexpr unsigned kAnswersOfRepeatingWatch = 16;
+// Of its question, which the replica keeps for each request, and of each answer but the last.
+inline constexpr std::size_t kRepeatedBytesMax = 4096;
+// Both sides count with this function. Null stands for an error, which is the last answer.
+unsigned answers_left_after(unsigned left, const Answer* answer);
 
 // The answers may come in any order. `number` matches each one to its query.
 struct QueryAnswers {
@@ -147,9 +155,10 @@ struct Directory {
   // The peer has both rights, so this connection takes transactions and queries. After a QueryHello
   // the peer sends a Hello before its first transaction.
   bool serves_both = false;
-  // These two travel in the StreamHead.
+  // These three travel in the StreamHead.
   bool takes_many_calls = false;  // see kReplicaCallWindow
   bool passes_calls = false;      // to the leader
+  bool repeats_watches = false;   // it knows kRepeatingWatch
   bool operator==(const Directory&) const = default;
 };
 

@@ -27,6 +27,13 @@ WatchSender::WatchSender(Seams seams, ReplicaConnections& lines, std::chrono::na
 }
 
 std::uint64_t WatchSender::add(ChangeWait wait) {
+  if (const auto open = open_.find(wait.follows); open != open_.end()) {
+    open->second.wait = std::move(wait);
+    open->second.since = open->second.sent_at = seams_.clock.now();
+    open->second.tried.clear();
+    open->second.problem.reset();
+    return open->first;
+  }
   open_.emplace_hint(open_.end(), ++last_number_, Open{std::move(wait), seams_.clock.now()});
   unsent_.insert(unsent_.end(), last_number_);
   send_soon();
@@ -39,12 +46,12 @@ void WatchSender::remove(std::uint64_t number) {
   unsent_.erase(number);
   pausing_.erase(number);
   send_soon();
-  if (open.mapped().connection == 0) return;
+  if (sent_.erase(open.mapped().sent_as) == 0) return;
   for (const ReplicaConnections::Leading& replica : lines_.answering())
     if (replica.connection == open.mapped().connection)
-      submit_wire::send(
-          replica.channel,
-          submit_wire::Queries{{{.number = number, .kind = submit_wire::Queries::Kind::kUnwatch}}});
+      submit_wire::send(replica.channel,
+                        submit_wire::Queries{{{.number = open.mapped().sent_as,
+                                               .kind = submit_wire::Queries::Kind::kUnwatch}}});
 }
 
 Task<void> WatchSender::follow_lines() {
@@ -99,9 +106,14 @@ void WatchSender::send() {
     if (replicas[*best].standing.reign.value == 0) lines_.use_standbys(kWatcher);
     // After a failure the leader may be that of a restored journal, which lacks the wanted txid.
     const bool asks_anew = open.problem && replicas[*best].standing.reign.value != 0;
-    batches[*best].all.push_back({number, asks_anew ? Latest() : open.wait.wanted,
-                                  as_bytes(open.wait.question), submit_wire::Queries::Kind::kWatch,
-                                  open.wait.tag});
+    const bool repeats = replicas[*best].repeats_watches &&
+                         open.wait.question.size() <= submit_wire::kRepeatedBytesMax;
+    open.answers_left = repeats ? submit_wire::kAnswersOfRepeatingWatch : 1;
+    sent_.emplace_hint(sent_.end(), open.sent_as = ++last_number_, number);
+    using Kind = submit_wire::Queries::Kind;
+    batches[*best].all.push_back({open.sent_as, asks_anew ? Latest() : open.wait.wanted,
+                                  as_bytes(open.wait.question),
+                                  repeats ? Kind::kRepeatingWatch : Kind::kWatch, open.wait.tag});
     bytes += open.wait.question.size();
     if (bytes >= submit_wire::kPieceBytes || batches[*best].all.size() == submit_wire::kQueryWindow)
       flush();
@@ -116,7 +128,7 @@ void WatchSender::send() {
 
 void WatchSender::pause(std::uint64_t number) {
   Open& open = open_.at(number);
-  if (std::optional<Error> why = why_to_give_up(open)) return finish(number, fail(*std::move(why)));
+  if (const std::optional<Error> why = why_to_give_up(open)) return finish(number, *why);
   open.tried.clear();
   pausing_.insert(number);
   if (std::exchange(pause_runs_, true)) return;
@@ -141,15 +153,44 @@ std::optional<Error> WatchSender::why_to_give_up(const Open& open) const {
 }
 
 void WatchSender::on_answers(submit_wire::QueryAnswers answers) {
-  for (auto& [number, answer] : answers.all) {
-    const auto open = open_.find(number);
-    if (open == open_.end() || open->second.connection == 0) continue;
-    if (answer || answer.error().code() == ErrorCode::kRefused ||
-        answer.error().code() == ErrorCode::kTooLarge)
-      finish(number, std::move(answer));
-    else
+  for (auto& [sent_as, answer] : answers.all) {
+    const auto sent = sent_.find(sent_as);
+    if (sent == sent_.end()) continue;
+    const std::uint64_t number = sent->second;
+    Open& open = open_.at(number);
+    open.answers_left =
+        submit_wire::answers_left_after(open.answers_left, answer ? &*answer : nullptr);
+    if (open.answers_left == 0) sent_.erase(sent);
+    if (answer) {
+      open.newest = *std::move(answer);
+      // That event comes when the loop has read all that the connection has.
+      if (answered_.empty())
+        tasks_.add(kj::evalLast([this] {
+          for (const std::uint64_t one : std::exchange(answered_, {})) pass_newest(one);
+        }));
+      answered_.push_back(number);
+    } else if (answer.error().code() == ErrorCode::kRefused ||
+               answer.error().code() == ErrorCode::kTooLarge) {
+      finish(number, answer.error());
+    } else {
       take_back(number, answer.error());
+    }
   }
+}
+
+void WatchSender::pass_newest(std::uint64_t number) {
+  auto open = open_.find(number);
+  if (open == open_.end() || !open->second.newest) return;
+  const auto answer = share_for_watches(*std::exchange(open->second.newest, std::nullopt));
+  if ((*answer)->tag != open->second.wait.tag)  // a later change may have undone the first one
+    std::exchange(open->second.wait.done, nullptr)(answer);
+  open = open_.find(number);
+  if (open == open_.end()) return;
+  if (!open->second.wait.done) return remove(number);  // the watch has not asked again
+  if (open->second.answers_left > 0) return;
+  open->second.connection = 0;
+  unsent_.insert(number);
+  send_soon();
 }
 
 void WatchSender::take_back(std::uint64_t number, Error why) {
@@ -160,16 +201,16 @@ void WatchSender::take_back(std::uint64_t number, Error why) {
   }
   open.tried.push_back(std::exchange(open.connection, 0));
   open.problem = std::move(why);
+  sent_.erase(open.sent_as);
+  open.newest.reset();  // the next replica may give an older answer
   unsent_.insert(number);
   send_soon();
 }
 
-void WatchSender::finish(std::uint64_t number, Result<Answer> answer) {
-  Open& open = open_.at(number);
-  const SharedCompletion done = std::move(open.wait.done);
-  open.connection = 0;
+void WatchSender::finish(std::uint64_t number, const Error& why) {
+  const SharedCompletion done = std::move(open_.at(number).wait.done);
   remove(number);
-  done(share_for_watches(std::move(answer)));
+  done(fail(why));
 }
 
 }  // namespace varve

@@ -123,7 +123,43 @@ TEST_F(WatchRules, W3_a_slow_reader_gets_the_newest_answer_and_no_equal_one) {
   world().machine("rm4").resume();
   pass(100ms);
   change("put", "b", 9);
-  EXPECT_THAT(heard_, ElementsAre("", "b=1 ", "b=9 "));
+  EXPECT_THAT(heard_, ElementsAre("", "b=9 "));
+}
+
+TEST_F(WatchRules, W3_a_change_that_is_undone_before_the_reader_reads_gives_no_answer) {
+  change("put", "b", 1);
+  watch("page", "b");
+  world().machine("rm4").suspend();
+  for (const int rank : {2, 1}) {
+    servers.at(leader())->submit(crew::request("put", "b", rank));
+    pass(50ms);
+  }
+  world().machine("rm4").resume();
+  pass(100ms);
+  change("put", "b", 3);
+  EXPECT_THAT(heard_, ElementsAre("b=1 ", "b=3 "));
+}
+
+TEST_F(WatchRules, W3_a_request_gets_16_answers_and_the_next_one_gets_the_newest) {
+  watch("page", "b");
+  world().machine("rm4").suspend();
+  for (int rank = 1; rank <= 30; ++rank, pass(50ms))
+    servers.at(leader())->submit(crew::request("put", "b", rank));
+  world().machine("rm4").resume();
+  pass(100ms);
+  EXPECT_THAT(heard_, ElementsAre("", "b=15 ", "b=30 "));
+  for (int rank = 31; rank <= 70; ++rank) change("put", "b", rank);
+  EXPECT_EQ(heard_.size(), 43U);
+}
+
+TEST_F(WatchRules, W3_a_watch_goes_on_after_a_large_answer) {
+  const std::string large = "b" + std::string(5000, 'x');
+  watch("page", "b");
+  change("put", large, 1);
+  change("put", large, 2);
+  change("erase", large, 0);
+  change("put", "b", 3);
+  EXPECT_THAT(heard_, ElementsAre("", large + "=1 ", large + "=2 ", "", "b=3 "));
 }
 
 TEST_F(WatchRules, W4_a_watch_leaves_a_replica_that_is_cut_off) {
