@@ -8,6 +8,7 @@
 #include "journal/open/own_node.h"
 #include "tests/library/sim_quorum_rm.h"
 #include "tests/support/first_seed.h"
+#include "tests/support/wiped_directory.h"
 
 namespace varve {
 namespace {
@@ -119,6 +120,38 @@ TEST_F(HostImagesTest, a_corrupt_image_comes_anew_from_another_host) {
     EXPECT_EQ(rm.disk().read_all(at_node(newest)), other.disk().read_all(at_node(newest)));
     EXPECT_THAT(rm.own_files(), testing::IsEmpty());
   }
+}
+
+// The replica fetches the image while its node is down, and then stops.
+class EmptyHostTest : public HostImagesTest {
+ protected:
+  void SetUp() override {
+    checkpoints(3);
+    newest = checkpoints(1);
+    rm.kill();
+    cluster.kill(2);
+    wipe_directory(rm.disk(), "/journal/rm/images");
+    restart(rm);
+    rm.kill();
+    ASSERT_THAT(rm.own_files(), testing::ElementsAre(image_name(newest)));
+  }
+
+  TxId newest;
+};
+
+TEST_F(EmptyHostTest, the_node_takes_the_image_that_its_replica_has_fetched) {
+  for (const unsigned node : {1U, 3U})
+    cluster.machine(node).disk().flip_bits(at_node(newest), 10'000);
+  cluster.start(2);
+  pass(10);
+  EXPECT_TRUE(is_sound(newest));
+}
+
+TEST_F(EmptyHostTest, the_node_fetches_the_image_if_that_of_its_replica_is_corrupt) {
+  rm.disk().flip_bits("/journal/.images/" + image_name(newest), 10'000);
+  cluster.start(2);
+  pass(10);
+  EXPECT_TRUE(is_sound(newest));
 }
 
 TEST_F(HostImagesTest, a_purge_of_the_node_does_not_break_a_load) {

@@ -6,30 +6,13 @@
 #include <utility>
 
 #include "base/result.h"
+#include "fsimage/file_pieces.h"
 #include "fsimage/image_directory.h"
 
 namespace varve {
-namespace {
-
-constexpr std::uint64_t kSourcePieceBytes = 128u << 10;
-
-Task<Result<ImagePiece>> read_source_piece(File& file, std::uint64_t offset, std::size_t bytes) {
-  if (bytes == 0) co_return ImagePiece();
-  const auto buffer = std::make_shared<AlignedBuffer>(bytes);
-  CO_ASSIGN_OR_RETURN(const std::size_t got, co_await file.read(offset, buffer->span(0, bytes)));
-  if (got < bytes)
-    co_return fail(ErrorCode::kNotFound, file.path() + " was removed while it was read");
-  co_return ImagePiece{buffer->span(0, bytes), buffer};
-}
-
-}  // namespace
 
 ImagePieces SourceImage::pieces() const {
-  const auto offset = std::make_shared<std::uint64_t>(0);
-  return [from = file, end = reader->file_bytes(), offset]() -> kj::Promise<Result<ImagePiece>> {
-    const std::uint64_t bytes = std::min(kSourcePieceBytes, end - *offset);
-    return read_source_piece(*from, std::exchange(*offset, *offset + bytes), bytes);
-  };
+  return pieces_of_file(*file, reader->file_bytes());
 }
 
 Task<Result<std::optional<SourceImage>>> image_to_bring(const CopiedHistory& history) {

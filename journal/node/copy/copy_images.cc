@@ -118,10 +118,13 @@ Task<Result<void>> CopyImages::take_in(wire::HeldImage image, ImagePieces pieces
   co_return ok();
 }
 
+std::string CopyImages::folder_of_replica() const {
+  return std::filesystem::path(path_).parent_path().parent_path() / kImagesOfService;
+}
+
 Task<Result<kj::Own<File>>> CopyImages::open_offered(std::uint32_t link) {
-  const std::string replica =
-      std::filesystem::path(path_).parent_path().parent_path() / kImagesOfService;
-  CO_ASSIGN_OR_RETURN(kj::Own<Directory> folder, co_await seams_.disk.open_directory(replica));
+  CO_ASSIGN_OR_RETURN(kj::Own<Directory> folder,
+                      co_await seams_.disk.open_directory(folder_of_replica()));
   co_return co_await folder->open(image_link_name(link), OpenMode{.direct = true});
 }
 

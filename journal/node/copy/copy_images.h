@@ -62,6 +62,8 @@ class CopyImages {
   // image; those of `pieces`.
   Task<Result<void>> take_in(wire::HeldImage image, ImagePieces pieces, Pace pace,
                              std::function<TxId()> log_start);
+  // Where a replica on this host has its images, if there is one (protocol R120).
+  std::string folder_of_replica() const;
 
   // Opens a file that the replica on this disk offers (protocol R120).
   Task<Result<kj::Own<File>>> open_offered(std::uint32_t link);

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/result.h"
+#include "fsimage/file_pieces.h"
 #include "fsimage/image_pace.h"
 #include "journal/member_addresses.h"
 #include "journal/node/copy/copy_images.h"
@@ -263,10 +264,30 @@ Task<Result<void>> ImageKeeper::cover_from(std::string address, TxId least) {
   // The newest one may be damaged there.
   for (const wire::HeldImage& image : images) {
     if (image.position.txid < least) break;
-    fetched = co_await fetch(address, image);
+    fetched = co_await copy_from_replica(image);
+    if (!fetched) fetched = co_await fetch(address, image);
     if (fetched) break;
   }
   co_return fetched;
+}
+
+// The replica of an empty host has fetched the image before its node became a member (R120). The
+// node makes a copy, because a link would last if that replica did not hand its file over.
+Task<Result<void>> ImageKeeper::copy_from_replica(wire::HeldImage image) {
+  ImageDirectory folder(seams_, copy_.images().folder_of_replica(), copy_.namespace_id(),
+                        copy_.lineage());
+  CO_TRY(co_await folder.refresh());
+  const auto is_the_same = [&image](const ImageInfo& own) {
+    return own.is_sound() && own.position == image.position && own.bytes == image.bytes &&
+           own.state == image.state && image.state != Digest();
+  };
+  if (std::ranges::none_of(folder.images(), is_the_same))
+    co_return fail(ErrorCode::kNotFound, "the replica does not have that image");
+  CO_ASSIGN_OR_RETURN(kj::Own<File> file, co_await folder.open_file(image.position.txid));
+  CO_TRY(co_await store(image, pieces_of_file(*file, image.bytes)));
+  seams_.log(LogLevel::kInfo, fmt::format("journal {}: the image of txid {} came from {}",
+                                          copy_.name(), image.position.txid.value, folder.path()));
+  co_return ok();
 }
 
 }  // namespace varve

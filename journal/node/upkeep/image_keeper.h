@@ -83,6 +83,7 @@ class ImageKeeper {
   std::vector<std::string> members_for(const LogStart& start) const;
   Task<Result<void>> cover_from(std::string address, TxId least);
   Task<Result<void>> fetch(std::string address, wire::HeldImage image);
+  Task<Result<void>> copy_from_replica(wire::HeldImage image);
   Task<Result<void>> store(wire::HeldImage image, ImagePieces pieces, File* offered = nullptr);
   JournalIdentity journal() const;
 
