@@ -5,6 +5,7 @@
 #include <cmath>
 
 #include "base/check.h"
+#include "base/text/plain_text.h"
 #include "base/text/utf8.h"
 
 namespace varve {
@@ -39,6 +40,25 @@ char escape_of(char c) {
       return 't';
     default:
       return static_cast<unsigned char>(c) < 0x20 || c == 0x7f ? 'u' : '\0';
+  }
+}
+
+// Not inlined, so that the usual text, which is plain, does not pay for its frame.
+[[gnu::noinline]] void append_with_escapes(std::string_view value, std::string& json) {
+  for (; !value.empty(); json += take_plain(value)) {
+    const std::size_t length = utf8_length(value);
+    const std::string_view character = value.substr(0, length == 0 ? 1 : length);
+    const char escape = escape_of(value.front());
+    if (length == 0) {
+      json += "\\ufffd";
+    } else if (escape == 'u' || (length > 1 && control_code(character))) {
+      json += escaped(character);
+    } else if (escape != '\0') {
+      json += {'\\', escape};
+    } else {
+      json += character;
+    }
+    value.remove_prefix(character.size());
   }
 }
 
@@ -104,28 +124,8 @@ void JsonWriter::text(std::string_view value) {
 
 void JsonWriter::quoted(std::string_view value) {
   text_ += '"';
-  while (!value.empty()) {
-    std::size_t plain = 0;
-    while (plain < value.size()) {
-      const std::size_t length = utf8_length(value.substr(plain));
-      if (length == 0 || (length == 1 && escape_of(value[plain]) != '\0')) break;
-      if (length > 1 && control_code(value.substr(plain, length))) break;
-      plain += length;
-    }
-    text_ += value.substr(0, plain);
-    value.remove_prefix(plain);
-    if (value.empty()) break;
-    const std::size_t length = utf8_length(value);
-    const char escape = escape_of(value.front());
-    if (length == 0) {
-      text_ += "\\ufffd";
-    } else if (length > 1 || escape == 'u') {
-      text_ += escaped(value.substr(0, length));
-    } else {
-      text_ += {'\\', escape};
-    }
-    value.remove_prefix(length == 0 ? 1 : length);
-  }
+  text_ += take_plain(value);
+  if (!value.empty()) append_with_escapes(value, text_);
   text_ += '"';
 }
 

@@ -4,6 +4,8 @@
 
 #include <cstdint>
 
+#include "base/text/plain_text.h"
+
 namespace varve {
 
 namespace {
@@ -46,7 +48,7 @@ std::optional<char32_t> control_code(std::string_view character) {
 
 std::string escaped(std::string_view text, std::string_view kept) {
   std::string shown;
-  while (!text.empty()) {
+  for (shown += take_plain(text); !text.empty(); shown += take_plain(text)) {
     const std::size_t length = utf8_length(text);
     const std::string_view character = text.substr(0, length == 0 ? 1 : length);
     text.remove_prefix(character.size());

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <optional>
 
+#include "base/text/plain_text.h"
 #include "base/text/utf8.h"
 
 namespace varve {
@@ -34,8 +35,8 @@ std::size_t unescaped_length(std::string_view text) {
 }  // namespace
 
 bool needs_byte_escapes(std::string_view text) {
-  while (!text.empty()) {
-    const std::size_t length = (text.front() & 0x80) == 0 ? 1 : unescaped_length(text);
+  for (take_plain(text); !text.empty(); take_plain(text)) {
+    const std::size_t length = unescaped_length(text);
     if (length == 0) return true;
     text.remove_prefix(length);
   }

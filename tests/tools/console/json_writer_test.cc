@@ -7,6 +7,8 @@
 #include <nlohmann/json.hpp>
 
 #include "base/bytes.h"
+#include "base/text/plain_text.h"
+#include "base/text/utf8.h"
 
 namespace varve {
 namespace {
@@ -75,8 +77,9 @@ TEST(JsonLines, end_the_process_at_each_call_that_the_grammar_forbids) {
   call_json_writer("{k[v{}[]]k{kv}kv}n", sink);
   EXPECT_EQ(sink.text(), R"({"k":[null,{},[]],"k":{"k":null},"k":null})"
                          "\n");
-  for (const char* calls : {"k", "[k", "{kk", "{v", "{[", "{{", "{kvv", "{k}", "{]", "{k]", "[}",
-                            "}", "]", "[]]", "vv", "{}{", "vk", "n", "[n", "{kvn", "[w", "[c"})
+  for (const char* calls :
+       {"k", "[k", "{kk", "{v", "{[",  "{{", "{kvv", "{k}", "{]",   "{k]", "[}",
+        "}", "]",  "[]]", "vv", "{}{", "vk", "n",    "[n",  "{kvn", "[w",  "[c"})
     EXPECT_DEATH(call_json_writer(calls, sink), "malformed JSON") << calls;
   EXPECT_DEATH(call_json_writer("{}", sink), "lacks its end_line");
 }
@@ -116,6 +119,36 @@ TEST_F(JsonWriterTest, replaces_what_is_not_utf8_byte_by_byte) {
     std::string expected = "a";
     for (std::size_t i = 0; i < bad.size(); ++i) expected += "\ufffd";
     EXPECT_EQ(nlohmann::json::parse(json.whole()).get<std::string>(), expected + "z");
+  }
+}
+
+TEST(PlainText, ends_at_each_special_byte_in_each_position) {
+  for (int byte = 0; byte < 256; ++byte) {
+    const auto c = static_cast<char>(byte);
+    const bool is_special =
+        byte < ' ' || byte > '~' || std::string_view("\"\\&<>").find(c) != std::string_view::npos;
+    for (std::size_t at = 0; at < 40; ++at) {
+      std::string text(40, 'a');
+      text[at] = c;
+      ASSERT_EQ(plain_length(text), is_special ? at : text.size()) << byte;
+    }
+  }
+}
+
+TEST(PlainText, a_character_is_written_the_same_in_each_position) {
+  const auto as_json = [](const std::string& text) {
+    JsonWriter json;
+    json.text(text);
+    return json.whole().substr(1, json.size() - 2);
+  };
+  const auto around = [](const std::string& middle, std::size_t at) {
+    return std::string(at, 'a').append(middle).append(40 - at, 'z');
+  };
+  for (const std::string odd : {"\"", "\\", "\n", "\x1b", "\x7f", "<", "ö", "\u2028", "\xe2\x82"}) {
+    for (std::size_t at = 0; at <= 40; ++at) {
+      EXPECT_EQ(as_json(around(odd, at)), around(as_json(odd), at));
+      EXPECT_EQ(escaped(around(odd, at)), around(escaped(odd), at));
+    }
   }
 }
 
