@@ -27,28 +27,6 @@
 namespace varve {
 namespace {
 
-// A field behind the end of a struct's data is 0.
-std::uint64_t unsigned_in(capnp::AnyStruct::Reader owner, std::uint64_t offset,
-                          std::uint64_t bytes) {
-  const auto data = owner.getDataSection();
-  std::uint64_t value = 0;
-  if (offset + bytes <= data.size()) std::memcpy(&value, data.begin() + offset, bytes);
-  return value;
-}
-
-// False for a pointer field that is not set. Every other field has a value.
-bool has_value(capnp::AnyStruct::Reader owner, const FieldPlan& field) {
-  if (!field.pointer) return true;
-  const auto pointers = owner.getPointerSection();
-  return *field.pointer < pointers.size() && !pointers[*field.pointer].isNull();
-}
-
-// nullptr: the struct has no union, or the schema does not know the member.
-const FieldPlan* chosen_member(capnp::AnyStruct::Reader value, const StructPlan& plan) {
-  const std::uint64_t chosen = unsigned_in(value, plan.discriminant_offset, sizeof(std::uint16_t));
-  return chosen < plan.members.size() ? &plan.members[chosen] : nullptr;
-}
-
 // Prints one record once. It keeps its own stack, because a record may be deeper than a thread's
 // stack allows. Throws kj::Exception.
 class ValuePrinter {
@@ -61,11 +39,11 @@ class ValuePrinter {
  private:
   // A struct or a list whose closing bracket is still to come.
   struct Open {
-    capnp::DynamicStruct::Reader owner;
+    PlanReader owner;
     capnp::DynamicList::Reader list;
     const StructPlan* plan = nullptr;  // nullptr: it is a list
     unsigned next = 0;
-    unsigned groups = 0;  // between it and the nearest real struct
+    unsigned groups = 0;                    // between it and the nearest real struct
     const FieldPlan* in_default = nullptr;  // its field whose default is being printed
   };
 
@@ -105,14 +83,13 @@ void ValuePrinter::print(const capnp::DynamicValue::Reader& value, capnp::Type t
 // The steps are the fields, the member of the union, and the closing bracket.
 void ValuePrinter::step_in_struct(Open& open) {
   const StructPlan& plan = *open.plan;
-  const auto bare = open.owner.as<capnp::AnyStruct>();
   const unsigned step = open.next++;
   if (step < plan.fields.size()) {
     if (shows(open, plan.fields[step])) begin_field(open, plan.fields[step]);
   } else if (step > plan.fields.size() || plan.members.empty()) {
     json_.end_object();
     open_.pop_back();
-  } else if (const FieldPlan* const chosen = chosen_member(bare, plan); chosen == nullptr) {
+  } else if (const FieldPlan* const chosen = open.owner.chosen_member(plan); chosen == nullptr) {
     json_.field("unknownUnionMember", "<not in this schema>");
   } else if (shows(open, *chosen)) {
     begin_field(open, *chosen);
@@ -125,7 +102,7 @@ void ValuePrinter::step_in_struct(Open& open) {
 // A default may hold the same field again, and would then have no end.
 bool ValuePrinter::shows(Open& open, const FieldPlan& field) {
   open.in_default = nullptr;
-  if (has_value(open.owner.as<capnp::AnyStruct>(), field)) return true;
+  if (!open.owner.is_null(field)) return true;
   if (!field.has_default || !plans_.are_of_answers()) return false;
   const auto is_same = [&field](const Open& outer) {
     return outer.in_default != nullptr && outer.in_default->name.data() == field.name.data();
@@ -163,12 +140,9 @@ void ValuePrinter::step_in_list(Open& open) {
 void ValuePrinter::begin_field(const Open& open, const FieldPlan& field) {
   json_.key(field.name);
   if (field.hidden) {
-    print_hidden(open.owner.get(field.field));
-  } else if (field.unsigned_bytes > 0) {
-    json_.unsigned_integer(unsigned_in(open.owner.as<capnp::AnyStruct>(), field.unsigned_offset,
-                                       field.unsigned_bytes));
+    print_hidden(open.owner.get(field));
   } else {
-    begin_value(open.owner.get(field.field), field.type, field.pointer ? 0 : open.groups + 1);
+    begin_value(open.owner.get(field), field.type, field.pointer ? 0 : open.groups + 1);
   }
 }
 
@@ -208,7 +182,7 @@ void ValuePrinter::begin_value(const capnp::DynamicValue::Reader& value, capnp::
     case capnp::DynamicValue::STRUCT:
       KJ_REQUIRE(groups <= detail::kGroupLevelsMax, "groups are nested too deeply");
       json_.begin_object();
-      open_.push_back({.owner = value.as<capnp::DynamicStruct>(),
+      open_.push_back({.owner = PlanReader(value.as<capnp::DynamicStruct>()),
                        .plan = &plans_.of(type.asStruct()),
                        .groups = groups});
       break;
@@ -315,14 +289,14 @@ void RecordPrinter::print_part(Bytes record, capnp::DynamicValue::Reader value, 
 
 Result<void> RecordPrinter::each_operation(Bytes record, const OperationUse& use) const {
   const auto take = [&](capnp::DynamicStruct::Reader value) {
-    const auto* chosen = chosen_member(value.as<capnp::AnyStruct>(), plans_.of(value.getSchema()));
+    const auto* chosen = PlanReader(value).chosen_member(plans_.of(value.getSchema()));
     if (chosen != nullptr) use(chosen->name, value.totalSize().wordCount * sizeof(capnp::word));
     return chosen != nullptr;
   };
   return read(record, [&](capnp::DynamicStruct::Reader root) {
     if (take(root)) return;
     for (const FieldPlan& field : plans_.of(type_).fields) {
-      if (field.hidden || !has_value(root.as<capnp::AnyStruct>(), field)) continue;
+      if (field.hidden || PlanReader(root).is_null(field)) continue;
       if (field.type.isStruct()) take(root.get(field.field).as<capnp::DynamicStruct>());
       if (!field.type.isList() || !field.type.asList().getElementType().isStruct()) continue;
       for (auto element : root.get(field.field).as<capnp::DynamicList>())

@@ -40,6 +40,8 @@ class RecordPrinter {
   }
 
   capnp::StructSchema type() const { return type_; }
+  // The plan lives as long as the printer. Throws kj::Exception.
+  const StructPlan& plan_of(capnp::StructSchema type) const { return plans_.of(type); }
   bool hides(capnp::StructSchema::Field field) const {
     return secrets_ == Secrets::kHide && schema_ != nullptr && schema_->is_secret(field);
   }

@@ -1,10 +1,12 @@
-// What a printer needs to know about the fields of each struct. To ask the schema for each record
-// again would take most of the time of `varve log cat`.
+// What a printer or a filter needs to know about the fields of each struct. To ask the schema for
+// each record again would take most of a viewer's time.
 //
 // Threads: one at a time.
 // Errors:  a hostile schema makes it throw kj::Exception.
 #pragma once
 
+#include <capnp/any.h>
+#include <capnp/dynamic.h>
 #include <capnp/schema.h>
 
 #include <cstdint>
@@ -24,15 +26,51 @@ struct FieldPlan {
   bool hidden = false;
   std::optional<std::uint32_t> pointer;  // its place among the struct's pointers
   bool has_default = false;              // a pointer whose schema declares one
-  // Of an unsigned integer whose default is 0: its bytes in the struct's data. Else both are 0.
-  std::uint64_t unsigned_offset = 0;
-  std::uint64_t unsigned_bytes = 0;
+  // Of a member of a union: its number, and the first bit of the union's discriminant.
+  std::optional<std::uint16_t> discriminant;
+  std::uint64_t discriminant_offset = 0;
+  // Its type, when the plan is enough to read it. Else ANY_POINTER, and the schema is asked.
+  capnp::schema::Type::Which read_as = capnp::schema::Type::ANY_POINTER;
+  // Of a field in the struct's data: its first bit, and its default. The data hold the exclusive or
+  // of the value and the default.
+  std::uint64_t offset = 0;
+  std::uint64_t default_bits = 0;
 };
 
 struct StructPlan {
-  std::vector<FieldPlan> fields;          // outside of the union
-  std::vector<FieldPlan> members;         // of the union, by discriminant
-  std::uint64_t discriminant_offset = 0;  // in bytes
+  std::vector<FieldPlan> fields;   // outside of the union
+  std::vector<FieldPlan> members;  // of the union, by discriminant
+};
+
+// Reads the fields of one struct by their plans. It gives the same values and errors as
+// capnp::DynamicStruct::Reader.
+class PlanReader {
+ public:
+  PlanReader() = default;
+  explicit PlanReader(capnp::DynamicStruct::Reader owner)
+      : owner_(owner),
+        data_(owner.as<capnp::AnyStruct>().getDataSection()),
+        pointers_(owner.as<capnp::AnyStruct>().getPointerSection()) {}
+
+  // False for a pointer that is not set, and for a member of a union that is not chosen.
+  bool has(const FieldPlan& field) const { return is_chosen(field) && !is_null(field); }
+  bool is_null(const FieldPlan& field) const {
+    return field.pointer &&
+           (*field.pointer >= pointers_.size() || pointers_[*field.pointer].isNull());
+  }
+  capnp::DynamicValue::Reader get(const FieldPlan& field) const;
+  // nullptr: the struct has no union, or the schema does not know the member.
+  const FieldPlan* chosen_member(const StructPlan& plan) const;
+
+ private:
+  bool is_chosen(const FieldPlan& field) const {
+    return !field.discriminant || *field.discriminant == discriminant_beside(field);
+  }
+  std::uint16_t discriminant_beside(const FieldPlan& member) const;
+
+  capnp::DynamicStruct::Reader owner_;
+  kj::ArrayPtr<const kj::byte> data_;
+  capnp::List<capnp::AnyPointer>::Reader pointers_;
 };
 
 class StructPlans {
