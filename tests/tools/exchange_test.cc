@@ -57,6 +57,58 @@ std::string as_xml(const std::string& json) {
   return text.text();
 }
 
+// The XML of one line of JSON, without the document around it.
+std::string as_entry(const std::string& json) {
+  const std::string xml = as_xml(json + "\n");
+  const std::size_t start = xml.find("<entry");
+  return xml.substr(start, xml.rfind("\n</varve>") - start);
+}
+
+TEST(XmlSink, writes_each_kind_of_value) {
+  EXPECT_EQ(
+      as_entry(R"({"a":[1,-0,-0.0,1e+300,[],{"b":null},null,""],"c":true,"d":{},"e":"f:"})"),
+      "<entry><a><item>1</item><item>0</item><item>-0.0</item><item>1e+300</item><item></item>"
+      R"(<item><b null="true"/></item><item null="true"/><item></item></a>)"
+      "<c>true</c><d></d><e>f:</e></entry>");
+  EXPECT_EQ(as_entry("false"), "<entry>false</entry>");
+}
+
+TEST(XmlSink, makes_a_name_of_each_key) {
+  EXPECT_EQ(as_entry(R"({"":1,"7a":2,"a.b\"ö":3})"),
+            "<entry><_>1</_><_7a>2</_7a><a_b___>3</a_b___></entry>");
+}
+
+TEST(XmlSink, escapes_a_character_in_each_position) {
+  const std::pair<std::string, std::string> escapes[] = {{"<&>", "&lt;&amp;&gt;"},
+                                                         {R"(\"\\)", "\"\\"},
+                                                         {R"(\t\n\r)", "\t&#10;&#13;"},
+                                                         {R"(\u007f)", "&#127;"},
+                                                         {R"(\u2028\ufffd)", "&#8232;\ufffd"},
+                                                         {"ö", "ö"}};
+  for (const auto& [json, xml] : escapes) {
+    for (std::size_t at = 0; at <= 40; ++at) {
+      const auto around = [at](const std::string& middle) {
+        return std::string(at, 'a').append(middle).append(40 - at, 'z');
+      };
+      EXPECT_EQ(as_entry('"' + around(json) + '"'), "<entry>" + around(xml) + "</entry>");
+    }
+  }
+}
+
+TEST(XmlSink, writes_digits_for_a_text_that_xml_cannot_hold) {
+  EXPECT_EQ(as_entry(R"("a\u0000\b\f")"), R"(<entry hex="true">6100080c</entry>)");
+  EXPECT_EQ(as_entry("\"\uffff\""), R"(<entry hex="true">efbfbf</entry>)");
+}
+
+TEST(XmlSink, a_piece_may_end_anywhere) {
+  const std::string json = "{\"a\":\"b\\n\"}\n[1]\n";
+  StringSink text;
+  XmlSink xml(text);
+  for (const char& c : json) xml.write({&c, 1});
+  xml.finish();
+  EXPECT_EQ(text.text(), as_xml(json));
+}
+
 struct Exported {
   std::string kind;
   std::string json;

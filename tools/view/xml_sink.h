@@ -20,7 +20,7 @@ class XmlSink final : public TextSink {
   // `out` outlives it.
   explicit XmlSink(TextSink& out) : out_(out) {}
 
-  // Precondition: each line is one value of JSON.
+  // Precondition: each line is one value, as JsonWriter writes it.
   void write(std::string_view text) override;
   // Ends the document.
   void finish();
@@ -30,7 +30,8 @@ class XmlSink final : public TextSink {
 
   TextSink& out_;
   bool begun_ = false;
-  std::string line_;
+  std::string line_;  // the start of a line whose end is still to come
+  std::string xml_;   // room for one line
 };
 
 }  // namespace varve
