@@ -82,14 +82,15 @@ class ViewerCommands : public ::testing::Test {
   }
 
   // An image "stars" whose section "nights" has these records, of a struct with these rules.
-  void import_stars(const std::string& rules, const std::string& records) const {
+  void import_stars(const std::string& rules, const std::string& records,
+                    const std::string& more_fields = "") const {
     std::ofstream(directory_.path("stars.capnp")) << R"(@0xc4d7e9f1a2b35871;
       using import "/varve/rules.capnp".rules;
       using import "/varve/varve.capnp".secret;
       struct Star @0xd3a5b7c9e1f24681 $rules([)" << rules
                                                   << R"(]) {
         name @0 :Text; twin @1 :Text; code @2 :Text $secret; mass @3 :Float32;
-      })";
+      )" << more_fields << "}";
     std::ofstream(directory_.path("records")) << records << "\n";
     ASSERT_EQ(shell("root='" + source_path("") +
                     "' capnp='" VARVE_CAPNP "'"
@@ -263,6 +264,27 @@ TEST_F(ViewerCommands, delimited_prints_chosen_columns) {
             "\n");
   EXPECT_THAT(shell("varve image delimited applications rm --columns usr"),
               HasSubstr("no field \"usr\""));
+}
+
+TEST_F(ViewerCommands, each_type_of_number_has_its_default_and_its_sign) {
+  import_stars("",
+               R"({}
+    {"a":false,"b":127,"c":-3,"d":-4,"e":-5,"f":0,"g":7,"h":8,"i":9,"j":-0.5,"k":2.5,"l":"x"})",
+               R"(a @4 :Bool = true; b @5 :Int8 = -128; c @6 :Int16 = -300; d @7 :Int32 = -70000;
+    e @8 :Int64 = -5000000000; f @9 :UInt8 = 255; g @10 :UInt16 = 65535;
+    h @11 :UInt32 = 4000000000; i @12 :UInt64 = 18446744073709551615; j @13 :Float32 = 0.1;
+    k @14 :Float64 = -1e300; l @15 :Letter = y; enum Letter { x @0; y @1; })");
+  EXPECT_EQ(shell("varve image delimited nights stars --no-header --delimiter ,"),
+            ",,0,true,-128,-300,-70000,-5000000000,255,65535,4000000000,18446744073709551615,0.1,"
+            "-1e+300,y\n,,0,false,127,-3,-4,-5,0,7,8,9,-0.5,2.5,x\n");
+}
+
+TEST_F(ViewerCommands, delimited_prints_only_the_chosen_member_of_a_union) {
+  import_stars("", R"({"count":7,"last":1}
+                      {"words":["","b"]})",
+               "union { count @4 :UInt8; words @5 :List(Text); } last @6 :UInt8;");
+  EXPECT_EQ(shell("varve image delimited nights stars --delimiter ';'"),
+            "name;twin;mass;count;words;last\n;;0;7;;1\n;;0;;,b;0\n");
 }
 
 TEST_F(ViewerCommands, distribution_counts_numbers_and_texts) {

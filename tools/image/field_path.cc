@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <algorithm>
 #include <deque>
 
 #include "base/kj_error.h"
@@ -16,6 +17,19 @@ namespace {
 // A type may contain itself, so the search for a name needs an end.
 constexpr std::size_t kPathsSearchedMax = 10'000;
 constexpr std::size_t kStepsMax = 16;
+
+// In the order of the schema.
+std::vector<const FieldPlan*> fields_and_members(const StructPlan& plan) {
+  std::vector<const FieldPlan*> all;
+  for (const FieldPlan& field : plan.fields) all.push_back(&field);
+  for (const FieldPlan& member : plan.members) all.push_back(&member);
+  std::ranges::sort(all, {}, [](const FieldPlan* one) { return one->field.getIndex(); });
+  return all;
+}
+
+std::string_view digits_in(const fmt::format_int& number) {
+  return {number.data(), number.size()};
+}
 
 }  // namespace
 
@@ -52,12 +66,12 @@ Result<std::vector<FieldPath>> FieldPath::of_root(const RecordPrinter& records) 
 Result<std::vector<FieldPath>> FieldPath::children() const {
   std::vector<FieldPath> children;
   try {
-    for (const auto field : type_.asStruct().getFields()) {
+    for (const FieldPlan* field : fields_and_members(records_->plan_of(type_.asStruct()))) {
       FieldPath& child = children.emplace_back(*this);
-      child.name_.append(name_.empty() ? "" : ".").append(view(field.getProto().getName()));
+      child.name_.append(name_.empty() ? "" : ".").append(field->name);
       child.steps_.push_back(field);
-      child.hidden_ = hidden_ || records_->hides(field);
-      child.type_ = field.getType();
+      child.hidden_ = hidden_ || field->hidden;
+      child.type_ = field->type;
       while (child.type_.isList()) child.type_ = child.type_.asList().getElementType();
     }
   } catch (const kj::Exception& error) {
@@ -73,25 +87,35 @@ bool FieldPath::is_number() const {
 
 Result<std::vector<std::string>> FieldPath::values(Bytes record) const {
   std::vector<std::string> values;
-  TRY(records_->read(record,
-                     [&](capnp::DynamicStruct::Reader root) { collect(record, root, 0, values); }));
+  TRY(records_->read(record, [&](capnp::DynamicStruct::Reader root) {
+    each_value(record, PlanReader(root), [&](std::string_view one) { values.emplace_back(one); });
+  }));
   return values;
 }
 
-void FieldPath::collect(Bytes record, capnp::DynamicValue::Reader value, std::size_t step,
-                        std::vector<std::string>& values) const {
-  if (value.getType() == capnp::DynamicValue::LIST) {
-    for (auto element : value.as<capnp::DynamicList>()) collect(record, element, step, values);
+void FieldPath::each_value(Bytes record, const PlanReader& root, const ValueUse& use) const {
+  if (root.has(*steps_.front())) collect(record, root.get(*steps_.front()), 1, use);
+}
+
+void FieldPath::collect(Bytes record, const capnp::DynamicValue::Reader& value, std::size_t step,
+                        const ValueUse& use) const {
+  const auto type = value.getType();
+  if (type == capnp::DynamicValue::LIST) {
+    for (auto element : value.as<capnp::DynamicList>()) collect(record, element, step, use);
   } else if (step < steps_.size()) {
-    const auto owner = value.as<capnp::DynamicStruct>();
-    if (owner.has(steps_[step])) collect(record, owner.get(steps_[step]), step + 1, values);
-  } else if (type_.isText()) {
-    values.emplace_back(view(value.as<capnp::Text>()));
+    const PlanReader owner(value.as<capnp::DynamicStruct>());
+    if (owner.has(*steps_[step])) collect(record, owner.get(*steps_[step]), step + 1, use);
+  } else if (type == capnp::DynamicValue::TEXT) {
+    use(view(value.as<capnp::Text>()));
+  } else if (type == capnp::DynamicValue::UINT) {
+    use(digits_in(fmt::format_int(value.as<std::uint64_t>())));
+  } else if (type == capnp::DynamicValue::INT) {
+    use(digits_in(fmt::format_int(value.as<std::int64_t>())));
   } else {
     JsonWriter json;
     records_->print_part(record, value, type_, json);
-    const std::string& text = json.whole();
-    values.push_back(text.starts_with('"') ? text.substr(1, text.size() - 2) : text);
+    const std::string_view text = json.whole();
+    use(text.starts_with('"') ? text.substr(1, text.size() - 2) : text);
   }
 }
 

@@ -1,7 +1,9 @@
 // One field of a record, at any depth, as the user names it: "queue" or "context.queue".
 #pragma once
 
+#include <functional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "library/json/record_printer.h"
@@ -24,17 +26,20 @@ class FieldPath {
   // No value when the field is not set, and several when the path leads through a list. Texts come
   // as they are, and all else as in JSON. Errors: kDamaged.
   Result<std::vector<std::string>> values(Bytes record) const;
+  // Calls `use` with the same values, within RecordPrinter::read(). Throws kj::Exception.
+  using ValueUse = std::function<void(std::string_view)>;
+  void each_value(Bytes record, const PlanReader& root, const ValueUse& use) const;
 
  private:
   explicit FieldPath(const RecordPrinter& records) : records_(&records), type_(records.type()) {}
   Result<std::vector<FieldPath>> children() const;
-  void collect(Bytes record, capnp::DynamicValue::Reader value, std::size_t step,
-               std::vector<std::string>& values) const;
+  void collect(Bytes record, const capnp::DynamicValue::Reader& value, std::size_t step,
+               const ValueUse& use) const;
 
   const RecordPrinter* records_;
   capnp::Type type_;  // of its values: never a list
   std::string name_;
-  std::vector<capnp::StructSchema::Field> steps_;
+  std::vector<const FieldPlan*> steps_;
   bool hidden_ = false;
 };
 

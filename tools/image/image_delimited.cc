@@ -1,9 +1,8 @@
-#include <fmt/format.h>
-#include <fmt/ranges.h>
-
 #include <algorithm>
+#include <utility>
 
 #include "base/result.h"
+#include "base/text/plain_text.h"
 #include "base/text/utf8.h"
 #include "library/json/any_bytes.h"
 #include "library/json/element.h"
@@ -27,22 +26,61 @@ Result<std::vector<FieldPath>> columns_of(const ImageSection& section,
   return columns;
 }
 
+// Joins the values of each column with commas. Precondition: there is one cell for each column.
+Result<void> read_cells(const RecordPrinter& records, const std::vector<FieldPath>& columns,
+                        Bytes record, std::vector<std::string>& cells) {
+  std::size_t next = 0;
+  bool is_first_value = true;
+  const FieldPath::ValueUse append = [&](std::string_view value) {
+    if (!std::exchange(is_first_value, false)) cells[next] += ',';
+    cells[next] += value;
+  };
+  const auto read_rest = [&](capnp::DynamicStruct::Reader value) {
+    for (const PlanReader root(value); next < columns.size(); ++next) {
+      cells[next].clear();
+      is_first_value = true;
+      columns[next].each_value(record, root, append);
+    }
+  };
+  // The limit on the words of a read is for each column. So a column that fails behind others gets
+  // a read of its own.
+  while (next < columns.size()) {
+    const std::size_t first = next;
+    Result<void> read = records.read(record, std::cref(read_rest));
+    if (!read && next == first) return read;
+  }
+  return ok();
+}
+
 // A spreadsheet takes a cell behind an apostrophe as text, and no longer as a formula.
-std::string harmless_cell(std::string_view text) {
+void make_harmless(std::string& cell) {
+  const std::string_view text = cell;
   const std::string_view first =
       text.substr(std::min(text.find_first_not_of(" \t\n"), text.size()), 1);
   const bool is_formula = first.find_first_of("=+-@") == 0 && !number_from_text<double>(text);
-  return (is_formula ? "'" : "") + escaped(text, "\t\n");
+  if (is_formula || !is_plain_text(text)) cell = (is_formula ? "'" : "") + escaped(text, "\t\n");
 }
 
-void print_row(std::vector<std::string> cells, const std::string& delimiter, TextSink& out) {
-  for (std::string& cell : cells) {
-    if (cell.find_first_of("\"\r\n") == cell.npos && cell.find(delimiter) == cell.npos) continue;
-    std::string quoted = "\"";
-    for (const char c : cell) quoted.append(c == '"' ? 2 : 1, c);
-    cell = quoted + '"';
+void append_cell(std::string_view cell, std::string_view delimiter, std::string& row) {
+  if ((is_plain_text(cell) || cell.find_first_of("\"\r\n") == cell.npos) &&
+      cell.find(delimiter) == cell.npos) {
+    row += cell;
+    return;
   }
-  out.write(fmt::format("{}\n", fmt::join(cells, delimiter)));
+  row += '"';
+  for (const char c : cell) row.append(c == '"' ? 2 : 1, c);
+  row += '"';
+}
+
+// `row` is room for the text, which the caller keeps from row to row.
+void print_row(const std::vector<std::string>& cells, std::string_view delimiter, std::string& row,
+               TextSink& out) {
+  row.clear();
+  for (const std::string& cell : cells) {
+    if (&cell != &cells.front()) row += delimiter;
+    append_cell(cell, delimiter, row);
+  }
+  out.write(row += '\n');
 }
 
 void print_row_as_json(const std::vector<std::string>& names, const std::vector<std::string>& cells,
@@ -68,21 +106,20 @@ Task<Result<void>> image_delimited(Viewer& viewer, DelimitedOptions options) {
   CO_ASSIGN_OR_RETURN(const auto columns, columns_of(*section, options.columns));
   std::vector<std::string> names;
   for (const FieldPath& column : columns) names.push_back(escaped(column.name()));
+  std::vector<std::string> cells(columns.size());
+  std::string row;
   if (!options.no_header && !viewer.options().json)
-    print_row(names, options.delimiter, viewer.out());
+    print_row(names, options.delimiter, row, viewer.out());
   const auto print = [&](Bytes record, RecordPlace) -> Result<void> {
     if (!section->printer().fits(record)) return ok();
-    std::vector<std::string> cells;
-    for (const FieldPath& column : columns) {
-      ASSIGN_OR_RETURN(const auto values, column.values(record));
-      cells.push_back(fmt::format("{}", fmt::join(values, ",")));
-      if (!options.raw && !viewer.options().json && !column.is_number())
-        cells.back() = harmless_cell(cells.back());
-    }
+    TRY(read_cells(*section->printer().records(), columns, record, cells));
     if (viewer.options().json) {
       print_row_as_json(names, cells, viewer.out());
     } else {
-      print_row(std::move(cells), options.delimiter, viewer.out());
+      for (std::size_t i = 0; i < cells.size(); ++i) {
+        if (!options.raw && !columns[i].is_number()) make_harmless(cells[i]);
+      }
+      print_row(cells, options.delimiter, row, viewer.out());
     }
     return ok();
   };

@@ -23,12 +23,17 @@ void SectionPrinter::begin(const SectionEntry& section) {
   section_ = section.info().name;
   opaque_ = section.record_type == 0;
   printer_.reset();
+  other_printer_.reset();
   if (opaque_ || schema_ == nullptr) return;
   const auto type = schema_->struct_type(section.record_type);
-  if (type)
-    printer_.emplace(schema_.get(), *type, viewer_.options().secrets);
-  else
+  if (!type) {
     viewer_.problem(type.error().within(fmt::format("{}: section {}", image_.path(), section_)));
+    return;
+  }
+  const Secrets secrets = viewer_.options().secrets;
+  printer_.emplace(schema_.get(), *type, secrets);
+  other_printer_.emplace(schema_.get(), *type,
+                         secrets == Secrets::kShow ? Secrets::kHide : Secrets::kShow);
 }
 
 bool SectionPrinter::fits(Bytes record) const {
@@ -38,12 +43,12 @@ bool SectionPrinter::fits(Bytes record) const {
 bool SectionPrinter::fits(Bytes record, const Filter& where, Secrets secrets) const {
   if (where.empty()) return true;
   FilterSubject subject;
+  subject.fields.reserve(8);
   subject.add("section", section_);
   subject.add("txid", FilterNumber{image_.header().txid});
   subject.add("epoch", FilterNumber{image_.header().epoch});
-  if (printer_ &&
-      !add_values(RecordPrinter(schema_.get(), printer_->type(), secrets), record, where, subject))
-    subject.fields.resize(3);
+  const auto& records = secrets == viewer_.options().secrets ? printer_ : other_printer_;
+  if (records && !add_values(*records, record, where, subject)) subject.fields.resize(3);
   return where.matches(subject);
 }
 

@@ -44,6 +44,7 @@ class SectionPrinter {
   std::string section_;
   bool opaque_ = false;
   std::optional<RecordPrinter> printer_;
+  std::optional<RecordPrinter> other_printer_;  // with the other choice of Secrets
   std::uint64_t undecoded_ = 0;
 };
 

@@ -17,6 +17,7 @@ bool transaction_fits(const Filter& where, const RecordPrinter* records, const F
                       TxId txid, Bytes transaction) {
   if (where.empty()) return true;
   FilterSubject subject;
+  subject.fields.reserve(8);
   subject.add("txid", FilterNumber{txid.value});
   subject.add("epoch", FilterNumber{header.epoch});
   subject.add("time", FilterNumber{header.wall_us});

@@ -37,8 +37,10 @@ class ValueCollector {
     while (!unread_.empty()) {
       const auto [value, path] = std::move(unread_.back());
       unread_.pop_back();
-      for (auto field : value.getSchema().getNonUnionFields()) add_field(value, field, path);
-      KJ_IF_MAYBE (chosen, value.which()) add_field(value, *chosen, path);
+      const StructPlan& plan = printer_.plan_of(value.getSchema());
+      const PlanReader owner(value);
+      for (const FieldPlan& field : plan.fields) add_field(owner, field, path);
+      if (const FieldPlan* chosen = owner.chosen_member(plan)) add_field(owner, *chosen, path);
     }
   }
 
@@ -47,15 +49,13 @@ class ValueCollector {
     KJ_REQUIRE(bytes < bytes_left_, "more values than a record of this size can hold");
     bytes_left_ -= bytes + 1;
   }
-  void add_field(capnp::DynamicStruct::Reader owner, capnp::StructSchema::Field field,
-                 const std::string& path) {
-    const std::string_view name = view(field.getProto().getName());
-    count(name.size());
-    const capnp::Type type = field.getType();
-    const bool wanted = filter_.asks_for(name);
-    if (printer_.hides(field) || !(wanted || type.isStruct() || type.isList())) return;
-    if (!field.getProto().isGroup() && !owner.has(field, capnp::HasMode::NON_NULL)) return;
-    add_value(owner.get(field), type, path + (path.empty() ? "" : ".") + std::string(name), wanted);
+  void add_field(const PlanReader& owner, const FieldPlan& field, const std::string& path) {
+    count(field.name.size());
+    const bool wanted = filter_.asks_for(field.name);
+    if (field.hidden || !(wanted || field.type.isStruct() || field.type.isList())) return;
+    if (!owner.has(field)) return;
+    add_value(owner.get(field), field.type,
+              path + (path.empty() ? "" : ".") + std::string(field.name), wanted);
   }
   void add_list(capnp::DynamicList::Reader list, const std::string& path, bool wanted) {
     const unsigned distinct = has_empty_elements(list) ? 1 : list.size();
