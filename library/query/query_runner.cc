@@ -26,7 +26,7 @@ namespace {
 constexpr std::chrono::nanoseconds kQueryLookMin = std::chrono::milliseconds(1);
 constexpr std::chrono::nanoseconds kQueryLookMax = std::chrono::milliseconds(32);
 constexpr std::chrono::milliseconds kGatheringMax{10};
-// A query that no worker has begun after this time fails with kBusy.
+// A query fails with kBusy when no worker has been free for it for this time.
 constexpr std::chrono::seconds kWorkerWaitMax{1};
 // The workers pause while the answers that the loop has not collected have more bytes (Q11).
 constexpr std::size_t kUncollectedBytesMax = 4U << 20;
@@ -96,7 +96,7 @@ struct QueryRunner::Work {
     ++workers;
     while (uncollected.held_bytes() <= kUncollectedBytesMax) {
       const std::size_t index = next++;
-      if (index >= items.size()) break;
+      if (index >= items.size()) return;
       Item& item = items[index];
       item.reply = program(view, item.query);
       if (item.reply && item.reply->data.size() > bytes_max)
@@ -107,12 +107,14 @@ struct QueryRunner::Work {
         item.share = uncollected.hold(item.reply->data.size());
       item.ended = true;
     }
+    has_paused = true;
   }
 
   const View view;
   std::vector<Item> items;
   std::atomic<std::size_t> next{0};     // the first item that no worker has taken
   std::atomic<std::size_t> workers{0};  // the workers that have started on this group
+  std::atomic<bool> has_paused{false};  // a worker was free, and has left for want of room
 };
 
 struct QueryRunner::Group {
@@ -200,13 +202,14 @@ Task<void> QueryRunner::run(Group& group) {
     group.queries[index].done = std::exchange(query.done, nullptr);
     CHECK(reinterpret_cast<std::uintptr_t>(query.question.data()) % 8 == 0);
   }
-  const std::chrono::nanoseconds since = clock_.now();
+  std::chrono::nanoseconds since = clock_.now();
   for (auto pause = kQueryLookMin; group.unanswered > 0;
        pause = std::min(2 * pause, kQueryLookMax)) {
     // If every requested worker has started and queries still wait, they are behind a slow query,
     // and get another worker (Q3).
     if (work.next < work.items.size() && work.workers == group.workers) add_worker(group);
     co_await group.worker_ended->wait().exclusiveJoin(clock_.after(pause));
+    if (work.has_paused.exchange(false)) since = clock_.now();
     look_at(group, clock_.now() - since);
   }
 }
