@@ -147,6 +147,8 @@ struct Open @0xa6d03f8e51c7b294 {
       writerName @6 :Text;
       writerHost @7 :Text;
       configuration @13 :Data;   # the newest that the writer knows; may be empty
+      refusedDisk @18 :Id;       # the writer counts no node with this disk here; zero: it refuses none
+      refusal @19 :Text;         # why, and what to do
     }
     read :group {
       after @8 :List(Position);  # frames that the reader holds, ascending; the answer names the one it goes on from.

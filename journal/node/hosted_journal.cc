@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <utility>
 
 #include "base/check.h"
 #include "journal/lease_setting.h"
@@ -14,6 +15,18 @@ AppendSession* HostedJournal::reigning_writer() const {
       sessions_.rbegin(), sessions_.rend(),
       [this](const AppendSession* session) { return session->writer().epoch == copy_->fence(); });
   return reigning == sessions_.rend() ? nullptr : *reigning;
+}
+
+// A writer that is seated here counts this copy. If it refuses the same copy on another connection,
+// the address of another member leads here, and this node is not at fault.
+void HostedJournal::note_writer(const wire::OpenAppend& writer) {
+  history_.begin(writer.epoch, writer.writer_name);
+  if (writer.refused_disk != copy_->state().disk)
+    leaders_refusal_.clear();
+  else if (reigning_writer() == nullptr &&
+           std::exchange(leaders_refusal_, writer.refusal) != writer.refusal)
+    seams_.log(LogLevel::kWarning,
+               fmt::format("journal {}: the leader refuses {}", copy_->name(), writer.refusal));
 }
 
 // When a fenced writer leaves, that says nothing about the candidate that has fenced it.
@@ -94,6 +107,10 @@ JournalCopyStatus HostedJournal::status() {
   }
   status.image_problem = images_->problem();
   status.replicas = replicas_.all();
+  status.leaders_refusal = leaders_refusal_;
+  if (!leaders_refusal_.empty())  // no append tells this copy how far behind it is
+    for (const wire::ReplicaInfo& replica : status.replicas)
+      status.writer_end = std::max(status.writer_end, replica.applied);
   status.background = judge_work(status.replicas, replicas_.gone());
   std::ranges::sort(status.replicas, {}, &wire::ReplicaInfo::name);
   status.reigns = history_.reigns();

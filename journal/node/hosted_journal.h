@@ -49,8 +49,8 @@ class HostedJournal {
    public:
     Seat(HostedJournal& journal, AppendSession& session)
         : journal_(journal), session_(session), presence_(journal, session.writer().epoch) {
+      journal_.note_writer(session.writer());
       journal_.sessions_.push_back(&session_);
-      journal_.history_.begin(session.writer().epoch, session.writer().writer_name);
     }
     ~Seat() { std::erase(journal_.sessions_, &session_); }
     KJ_DISALLOW_COPY(Seat);
@@ -63,7 +63,8 @@ class HostedJournal {
 
   HostedJournal(Seams seams, kj::Own<JournalCopy> copy, RepairOptions repair,
                 ImageKeeperOptions images)
-      : copy_(kj::mv(copy)),
+      : seams_(seams),
+        copy_(kj::mv(copy)),
         images_(kj::heap<ImageKeeper>(seams, *copy_, images)),
         repair_(kj::heap<CopyRepair>(seams, *copy_, repair)),
         scrub_(kj::heap<CopyScrub>(seams, *copy_, repair)),
@@ -118,6 +119,7 @@ class HostedJournal {
   Task<Result<void>> close();
 
  private:
+  void note_writer(const wire::OpenAppend& writer);
   void note_end_of_connection(Epoch epoch);
   // lease_.lives() is another now.
   void note_life();
@@ -129,6 +131,7 @@ class HostedJournal {
     told_.raise();
   }
 
+  Seams seams_;
   kj::Own<JournalCopy> copy_;
   kj::Own<ImageKeeper> images_;  // destroyed before the copy, as are the next two
   kj::Own<CopyRepair> repair_;
@@ -137,6 +140,7 @@ class HostedJournal {
   std::vector<AppendSession*> sessions_;  // the one that connected last is the last
   unsigned promising_ = 0;                // promises that wait for the disk
   ReignHistory history_;
+  std::string leaders_refusal_;  // see JournalCopyStatus
   std::uint64_t asked_for_tries_ = 0;
   std::uint64_t news_ = 0;
   Signal told_;

@@ -80,7 +80,10 @@ void MemberReplication::note_end(const Error& error) {
 
 // Resolves when the connection has ended, or none came about.
 Task<Error> MemberReplication::connect() {
-  wire::Open open = wire::Open::of(log_.journal(), log_.introduction());
+  wire::OpenAppend introduction = log_.introduction();
+  introduction.refused_disk = refused_disk_;
+  introduction.refusal = refusal_;
+  wire::Open open = wire::Open::of(log_.journal(), std::move(introduction));
   auto opened =
       co_await open_or_be_refused(seams_, member_.address, std::move(open), options_.patience);
   if (!opened) co_return opened.error();
@@ -97,13 +100,13 @@ Task<Error> MemberReplication::connect() {
   const auto* state = std::get_if<wire::CopyState>(&opened->opened);
   if (state == nullptr) co_return error(ErrorCode::kDamaged, "it did not say where its log ends");
   if (state->disk != member_.disk)
-    co_return error(
-        ErrorCode::kRefused,
+    co_return refuse(
+        state->disk,
         fmt::format("another disk answers there ({}, expected {}): it is not that member any more; "
                     "`varve journal status` says whose disk it is, and what to do",
                     to_hex(state->disk), to_hex(member_.disk)));
   if (!lost_because_) lost_because_ = why_lost(*state);
-  if (lost_because_) co_return error(ErrorCode::kRefused, *lost_because_);
+  if (lost_because_) co_return refuse(state->disk, *lost_because_);
   unreachable_ = false;
   level_read_ = state->level;
   session_ =
@@ -111,6 +114,14 @@ Task<Error> MemberReplication::connect() {
   auto matched = session_->match(*state);
   if (!matched) co_return matched.error();
   co_return co_await session_->when_over();
+}
+
+// The next connection tells the node, whose verdict on itself reaches each tool (protocol R99).
+Error MemberReplication::refuse(Uuid disk, const std::string& why) {
+  const Error refused = error(ErrorCode::kRefused, why);
+  refused_disk_ = disk;
+  refusal_ = refused.text();
+  return refused;
 }
 
 // No honest disk shows either of these.

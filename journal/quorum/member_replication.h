@@ -86,6 +86,7 @@ class MemberReplication {
   Task<Error> connect();
   void note_end(const Error& error);
   Error error(ErrorCode code, const std::string& text) const;
+  Error refuse(Uuid disk, const std::string& why);
   std::optional<std::string> why_lost(const wire::CopyState& state);
 
   Seams seams_;
@@ -95,6 +96,8 @@ class MemberReplication {
   MemberProgress progress_;
   BootHistory boots_;
   std::optional<std::string> lost_because_;
+  Uuid refused_disk_;  // the last one that has answered, and does not count
+  std::string refusal_;
   std::chrono::nanoseconds retry_;  // between attempts to connect
   bool unreachable_ = false;
   std::uint32_t level_read_ = 0;

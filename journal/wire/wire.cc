@@ -142,6 +142,9 @@ std::string encode(const Open& open) {
                             group.setWriterName(text_of(append.writer_name));
                             group.setWriterHost(text_of(append.writer_host));
                             group.setConfiguration(data_of(append.configuration));
+                            if (append.refusal.empty()) return;
+                            put(group.initRefusedDisk(), append.refused_disk);
+                            group.setRefusal(text_of(append.refusal));
                           },
                           [&](const OpenRead& read) {
                             auto group = out.initRead();
@@ -177,9 +180,13 @@ Result<Open> decode_open(Bytes bytes) {
             return open;
           case schema::Open::APPEND: {
             const auto append = in.getAppend();
-            open.kind = OpenAppend{Epoch{append.getEpoch()}, get(append.getWriter()),
-                                   get(append.getWriterName()), get(append.getWriterHost()),
-                                   get(append.getConfiguration())};
+            open.kind = OpenAppend{Epoch{append.getEpoch()},
+                                   get(append.getWriter()),
+                                   get(append.getWriterName()),
+                                   get(append.getWriterHost()),
+                                   get(append.getConfiguration()),
+                                   get(append.getRefusedDisk()),
+                                   get(append.getRefusal()).substr(0, kReplicaProblemMax)};
             return open;
           }
           case schema::Open::READ:

@@ -86,6 +86,8 @@ struct OpenAppend {
   std::string writer_name;
   std::string writer_host;
   std::string configuration;  // the newest that the writer knows; may be empty
+  Uuid refused_disk{};        // the writer counts no node with this disk here (protocol R5)
+  std::string refusal{};      // why, and what to do
 };
 struct OpenRead {
   std::vector<LogPosition> after;  // frames that the reader holds, ascending

@@ -16,6 +16,8 @@ std::vector<CopyFinding> judge_copy(const JournalCopyStatus& copy) {
     all.push_back({true, "no room", "refuses appends: " + copy.refusal});
   else if (copy.is_full)
     all.push_back({true, "no room", "the disk has no room for its next segment"});
+  if (!copy.leaders_refusal.empty())
+    all.push_back({true, "refused", "the leader refuses " + copy.leaders_refusal});
   if (!copy.tail_certain)
     all.push_back({true, "uncertain",
                    fmt::format("where its log ends is not certain; what is proven ends at txid {}",

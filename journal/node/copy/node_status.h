@@ -121,6 +121,7 @@ struct JournalCopyStatus {
   std::vector<WorkFinding> background;  // by the replicas that this node knows
   std::string newest_damage;            // the first line of `damage` about a segment in progress
   bool is_full = false;                 // the log has found no room for its next segment
+  std::string leaders_refusal;          // why the leader does not count this copy; empty: it does
 };
 
 // Another node that holds members, as this node reached it last.

@@ -107,6 +107,39 @@ TEST_F(MemberChangeTest, a_copy_with_a_hole_is_mended_after_all_that_it_knew_hav
   EXPECT_EQ(cluster_.copy(2).log()->end(), cluster_.copy(4).log()->end());
 }
 
+TEST_F(MemberChangeTest, a_node_with_an_old_copy_tells_that_the_leader_refuses_it) {
+  const auto verdict = [this](unsigned node) {
+    cluster_.world().run_for(std::chrono::seconds(5));
+    return verdict_of(cluster_.world().wait(cluster_.node(node).status()));
+  };
+  begin();
+  ASSERT_EQ(verdict(3), "");
+  const SimDiskState old = cluster_.machine(3).disk().snapshot();
+  rm_.append_many(5);
+  ASSERT_EQ(verdict(3), "");
+  for (int start = 0; start < 2; ++start) {
+    cluster_.kill(3);
+    cluster_.machine(3).disk().restore(old);
+    cluster_.start(3);
+    EXPECT_THAT(verdict(3), ::testing::ContainsRegex("the leader refuses.*an old copy.*remove it"));
+    EXPECT_EQ(verdict(2), "");
+  }
+  rm_.die();
+  begin();
+  EXPECT_EQ(verdict(3), "") << "the next leader has no proof, and brings the copy up to date";
+}
+
+TEST_F(MemberChangeTest, a_node_with_the_disk_of_another_member_tells_that_it_is_refused) {
+  begin();
+  cluster_.kill(3);
+  cluster_.machine(3).disk().restore(cluster_.machine(2).disk().snapshot());
+  cluster_.start(3);
+  cluster_.world().run_for(std::chrono::seconds(5));
+  EXPECT_THAT(verdict_of(cluster_.world().wait(cluster_.node(3).status())),
+              ::testing::HasSubstr("the leader refuses n3:8485: another disk"));
+  EXPECT_EQ(verdict_of(cluster_.world().wait(cluster_.node(2).status())), "");
+}
+
 TEST_F(MemberChangeTest, without_a_writer_nothing_is_changed_and_it_is_said_soon) {
   const auto began = cluster_.world().clock().now();
   const auto refused = add(4);

@@ -30,6 +30,7 @@ FAULTS = {
     wards.disk_is_full: {OWN, NODE},
     wards.disk_is_read_only: {OWN, NODE},
     wards.disk_fails: {OWN, NODE},
+    wards.disk_is_an_old_copy: {OWN, NODE},
     wards.certificate_expires: {OWN, NODE, REPLICA},
     wards.host_is_cut_off: {NODE, REPLICA},
     wards.replica_loads: {REPLICA},
@@ -39,7 +40,8 @@ FAULTS = {
 }
 ROWS = {f"{fault.__name__}/{work}/{role}/{hosting}": (fault, work, role, hosting)
         for fault, work, role, hosting in itertools.product(
-            FAULTS, ("idle", "load"), ("leader", "standby"), ("service", "daemons"))}
+            FAULTS, ("idle", "load"), ("leader", "standby"), ("service", "daemons"))
+        if (fault, role) != (wards.disk_is_an_old_copy, "leader")}
 
 
 def page(port, path):

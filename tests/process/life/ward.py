@@ -12,7 +12,7 @@ from pathlib import Path
 
 import formats
 from checks import PATIENCE_S, eventually, expect
-from cluster import SMALL_LOG, setting
+from cluster import SMALL_LOG, get, setting
 from programs import run
 
 EXT4_IOC_SHUTDOWN = 0x8004587D
@@ -184,6 +184,29 @@ def disk_fails(_ward, host):
     os.close(directory)
     yield
     mount_again(host)
+
+
+@contextlib.contextmanager
+def disk_is_an_old_copy(ward, host):
+    """Only a leader that lives on can know, so the host must not be the leader's."""
+    run("fsfreeze", "--freeze", host.data)
+    run("cp", "--sparse=always", host.folder / "disk", host.folder / "old disk")
+    run("fsfreeze", "--unfreeze", host.data)
+    ward.write(count=3)
+    time.sleep(2)  # the leader gets this node's acknowledgement too
+    host.kill()
+    run("umount", host.data)
+    (host.folder / "old disk").replace(host.folder / "disk")
+    host.mount()
+    host.start()
+    eventually(lambda: expect(get(host.node_page, "/healthz")[0] == 200, "it does not run"))
+    yield
+    ward.varve("journal remove", host.node)
+    host.kill()
+    run("umount", host.data)
+    host.make_disk()
+    host.start()
+    eventually(ward.varve, "journal add", host.node)
 
 
 @contextlib.contextmanager
