@@ -76,11 +76,19 @@ Task<Result<void>> MemberChange::add(std::string address) {
                                  address, members_text(findings_.configuration)));
     watcher_.step(fmt::format("{} is a member already", address));
   }
-  if (member == nullptr) CO_TRY(co_await make_learner(address));
+  CO_TRY(co_await make_learner(address));
   co_return co_await wait_until_it_votes(std::move(address));
 }
 
+// A learner has no vote, so one that has lost its copy can be dropped, and added as a new one.
 Task<Result<void>> MemberChange::make_learner(std::string address) {
+  if (const Member* member = findings_.member(address)) {
+    const NodeFinding* node = findings_.find(address);
+    if (member->role != MemberRole::kLearner || node == nullptr || !node->has_none) co_return ok();
+    watcher_.step(fmt::format("{} is a learner that has lost its copy: it begins again", address));
+    CO_TRY(co_await drop(address, false));
+    CO_TRY(co_await look());
+  }
   watcher_.step(fmt::format("adding {} to journal {}, whose members are {}", address, url_.name,
                             members_text(findings_.configuration)));
   auto disk = co_await format_learner(seams_, address, url_.name, *findings_.best()->state,
@@ -170,13 +178,12 @@ Task<Result<void>> MemberChange::replace(std::string removed, std::string added)
                                "address, remove it, then add it",
                                added));
   CO_TRY(co_await look());
-  const Member* learner = findings_.member(added);
-  if (findings_.member(removed) == nullptr && learner == nullptr)
+  if (findings_.member(removed) == nullptr && findings_.member(added) == nullptr)
     co_return fail(ErrorCode::kNotFound, fmt::format("{} is no member; members are {}", removed,
                                                      members_text(findings_.configuration)));
+  const TxId target = findings_.committed.txid;
+  CO_TRY(co_await make_learner(added));
   if (findings_.member(removed) != nullptr) {
-    const TxId target = findings_.committed.txid;
-    if (learner == nullptr) CO_TRY(co_await make_learner(added));
     CO_TRY(co_await wait_until_caught_up(added, target));
     CO_TRY(co_await drop(std::move(removed), false));
   }
@@ -277,6 +284,11 @@ Task<Result<void>> MemberChange::wait_for_member(std::string address, std::strin
                                  members_text(findings_.configuration)));
     if (member->role != MemberRole::kLearner && is_committed()) co_return ok();
     const NodeFinding* finding = findings_.find(address);
+    if (finding != nullptr && finding->has_none)
+      co_return fail(ErrorCode::kNotFound,
+                     fmt::format("{} has lost its copy: run the same command again", address));
+    if (finding != nullptr && finding->state && finding->state->disk != member->disk)
+      co_return fail(ErrorCode::kRefused, fmt::format("{}: {}", address, finding->problem));
     if (finding != nullptr && finding->state) {
       if (finding->state->committed.txid >= caught_up) co_return ok();
       const TxId now_at = finding->state->end().txid;

@@ -46,7 +46,7 @@ class MemberChange {
       : seams_(seams), url_(std::move(url)), options_(options), watcher_(watcher) {}
 
   // Makes an empty copy on the node at `address`, makes it a learner and waits until it votes. When
-  // it is a learner already, only waits.
+  // it is a learner already and still has its copy, only waits.
   Task<Result<void>> add(std::string address);
   // `force`: also when the members that remain have no live majority.
   Task<Result<void>> remove(std::string address, bool force);

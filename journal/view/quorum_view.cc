@@ -233,10 +233,10 @@ Result<RemoteLog> place_from(Seams seams, const QuorumFindings& findings,
                              const std::string& address) {
   ASSIGN_OR_RETURN(RemoteLog place, log_of_copies(seams, findings, address));
   if (place.copies.size() <= place.missing.size())
-    seams.log(
-        LogLevel::kWarning,
-        fmt::format("only {} of {} nodes give a copy; the journal may go on behind txid {}",
-                    place.copies.size(), findings.nodes.size(), place.committed().txid.value));
+    seams.log(LogLevel::kWarning,
+              fmt::format("only {} of {} nodes give a copy; the journal may go on behind txid {}",
+                          place.copies.size(), place.copies.size() + place.missing.size(),
+                          place.committed().txid.value));
   return place;
 }
 
@@ -275,6 +275,7 @@ Result<RemoteLog> log_of_copies(Seams seams, const QuorumFindings& findings,
   }
   for (const NodeFinding& node : findings.nodes) {
     if (!node.state || node.state->removed) {
+      if (!node.member && !findings.configuration.members.empty()) continue;  // a former member
       place.missing.push_back(fmt::format("{}: {}", node.address, node.problem));
     } else if (node.state->lineage != place.journal.lineage) {
       place.missing.push_back(node.address + ": its copy is of an older lineage");

@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "journal/view/quorum_view.h"
 #include "tests/journal/noting_watcher.h"
 #include "tests/journal/sim_cluster.h"
 
@@ -138,6 +139,39 @@ TEST_F(MemberChangeTest, a_node_with_the_disk_of_another_member_tells_that_it_is
   EXPECT_THAT(verdict_of(cluster_.world().wait(cluster_.node(3).status())),
               ::testing::HasSubstr("the leader refuses n3:8485: another disk"));
   EXPECT_EQ(verdict_of(cluster_.world().wait(cluster_.node(2).status())), "");
+}
+
+TEST_F(MemberChangeTest, a_learner_that_has_lost_its_disk_begins_again) {
+  begin();
+  for (const unsigned node : {4, 5}) {
+    const auto join = [&] { return node == 4 ? add(node) : replace(1, node); };
+    const SimDiskState empty = cluster_.machine(node).disk().snapshot();
+    cluster_.world().network().block("rm1", SimCluster::name_of(node));
+    ASSERT_FALSE(join());
+    ASSERT_THAT(members(), ::testing::HasSubstr("learner"));
+    cluster_.kill(node);
+    cluster_.machine(node).disk().restore(empty);
+    cluster_.start(node);
+    cluster_.world().network().unblock("rm1", SimCluster::name_of(node));
+    const Result<void> joined = join();
+    ASSERT_TRUE(joined) << joined.error().text();
+  }
+  EXPECT_EQ(members(), "n2:8485 (voter), n3:8485 (voter), n4:8485 (voter), n5:8485 (voter)");
+}
+
+TEST_F(MemberChangeTest, a_reader_does_not_miss_former_members) {
+  const auto missing = [this] {
+    const QuorumFindings findings = cluster_.world().wait(
+        survey_quorum(cluster_.client(2), cluster_.url(5), std::chrono::seconds(1)));
+    return log_of_copies(cluster_.client(2), findings, "the journal").value().missing.size();
+  };
+  begin();
+  ASSERT_TRUE(replace(1, 4));
+  ASSERT_TRUE(replace(2, 5));
+  cluster_.kill(1);
+  EXPECT_EQ(missing(), 0U);
+  cluster_.kill(3);
+  EXPECT_EQ(missing(), 1U);
 }
 
 TEST_F(MemberChangeTest, without_a_writer_nothing_is_changed_and_it_is_said_soon) {
