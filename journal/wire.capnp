@@ -88,6 +88,8 @@ struct Readiness @0xe7b4a2c95d16f083 {
   arbiterTriedUs @4 :UInt64;    # when the last look at its arbiter began that was answered
   clients @5 :UInt32;           # open connections at its address; 0 before 0.5.0
   memoryPercent @6 :UInt8;      # that its process uses of its nearest limit; 0 before 0.7.0
+  waitCause @7 :Text;           # where it has kept callers waiting in the last minute
+  leaseDelay @8 :Text;          # of the leader: how late leases have ended in that time, and why
 
   struct Voter @0x9c35d8e07a41b6f2 {
     disk @0 :Id;

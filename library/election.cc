@@ -119,6 +119,8 @@ wire::ReplicaInfo Election::self() const {
   self.background = core_.background();
   self.readiness = readiness();
   if (options_.tell_memory) options_.tell_memory(self.readiness);
+  self.readiness.wait_cause = core_.wait_cause();
+  self.readiness.lease_delay = core_.lease_delay();
   std::optional<Error> problem = core_.unfit();  // also when it is closed
   if (const auto own = core_.problem(); own && own->effect == ReplicaProblem::Effect::kBehind)
     problem = problem.value_or(own->why);

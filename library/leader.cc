@@ -140,14 +140,22 @@ void Leader::begin_timers() {
   if (failure_ || detail::MachineHooks::of(state_.machine()).timers == nullptr) return;
   timers_ = std::make_unique<TermTimers>(
       seams_, state_.machine(),
-      TermTimers::Term{.hold = hold(),
-                       .allow_expiries = [this] { return allow_expiries(); },
-                       .commit =
-                           [this](std::string record) {
-                             return apply_record(FrameKind::kExpiry, std::move(record));
-                           },
-                       .calls = [this] { return owner_.call_load(); },
-                       .election_timeout = [this] { return owner_.election_timeout(); }});
+      TermTimers::Term{
+          .hold = hold(),
+          .allow_expiries = [this] { return allow_expiries(); },
+          .commit =
+              [this](std::string record) {
+                return apply_record(FrameKind::kExpiry, std::move(record));
+              },
+          .calls = [this] { return owner_.call_load(); },
+          .election_timeout = [this] { return owner_.election_timeout(); },
+          .wait_causes =
+              [this] {
+                std::vector<TermTimers::Cause> all{{config_.replica_name, owner_.wait_cause()}};
+                for (const wire::ReplicaInfo& other : owner_.others())
+                  all.push_back({other.name, other.readiness.wait_cause});
+                return all;
+              }});
 }
 
 // Members and replicas that are down do not count, because they would hold up each expiry.
@@ -164,6 +172,10 @@ kj::Promise<Result<void>> Leader::advance_timers(std::chrono::nanoseconds by) {
   if (timers_ == nullptr) return ok();
   return until_cancelled<void>(asked_, timers_->advance(by), ErrorCode::kNotActive,
                                "the term is over");
+}
+
+std::string Leader::lease_delay() const {
+  return timers_ == nullptr ? "" : timers_->lease_delay();
 }
 
 std::optional<Error> Leader::problem_of_timers() const {

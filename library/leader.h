@@ -73,6 +73,7 @@ class Leader final : public EngineCore,
   Status status() const override;
   kj::Promise<Result<void>> advance_timers(std::chrono::nanoseconds by) override;
   std::optional<Error> problem_of_timers() const;
+  std::string lease_delay() const;
   std::vector<BackgroundWork> background() const { return checkpoints_.background(); }
   // Call it before the process stops. If the only image is lost, it makes a new one, or else saves
   // the state as for a lost journal (R114). close() does that by itself.

@@ -60,6 +60,7 @@ class LeaderOwner {
   virtual std::optional<KnownReplicas> replicas_of_last_day() const { return KnownReplicas(); }
   virtual std::chrono::nanoseconds election_timeout() const { return {}; }
   virtual CallLoad call_load() const { return {}; }
+  virtual std::string wait_cause() const { return {}; }
   // Completes the claim before the leader campaigns. See ReplicaLinks::stand().
   virtual std::shared_ptr<const void> on_claim(WriterClaim& /*claim*/) { return nullptr; }
   // The leader has sealed the log.

@@ -84,7 +84,13 @@ class ReplicaCore final : public LeaderOwner {
 
   // The epoch of its term; nullopt: it does not lead.
   std::optional<Epoch> reign() const;
-  void set_call_load(std::function<CallLoad()> calls) { calls_ = std::move(calls); }
+  void set_call_load(std::function<CallLoad()> calls, std::function<std::string_view()> cause) {
+    calls_ = std::move(calls);
+    wait_cause_ = std::move(cause);
+  }
+  // See wire::Readiness for these two.
+  std::string wait_cause() const override { return std::string(wait_cause_ ? wait_cause_() : ""); }
+  std::string lease_delay() const { return reign() ? leader_->lease_delay() : ""; }
   std::optional<Error> problem_of_timers() const {
     return reign() ? leader_->problem_of_timers() : std::nullopt;
   }
@@ -193,6 +199,7 @@ class ReplicaCore final : public LeaderOwner {
   ReplicaLinks* links_ = nullptr;  // null: replicas do not meet at this journal
   Uuid id_;
   std::function<CallLoad()> calls_;
+  std::function<std::string_view()> wait_cause_;
 
   Turns roles_;  // held while the role changes, and while the state is being loaded
   Standby standby_;

@@ -49,20 +49,31 @@ ServingReplica::ServingReplica(Seams seams, JournalOpener opener, LeaderConfig c
             with_own_events(std::move(events))),
       election_(seams, core_, options_.election) {
   ground_.passes_calls = options_.forward;
-  core_.set_call_load([this] { return own_load() += ground_.standbys.read(seams_.clock.now()); });
+  core_.set_call_load([this] { return own_load() += ground_.standbys.read(seams_.clock.now()); },
+                      [this] { return wait_causes_.recent(seams_.clock.now()); });
 }
 
 // Each place at which this replica can keep a worker waiting (R107).
 CallLoad ServingReplica::own_load() {
-  using Waiter = ReplicaConnections::Waiter;
   const std::chrono::nanoseconds now = seams_.clock.now();
-  CallLoad load = calls_.runner().load();
-  load.turned_away += calls_not_passed_;
-  if (service_.get() != nullptr) load += service_->load();
-  if (options_.http != nullptr) load += options_.http->load.read(now);
+  CallLoad load;
+  const auto add = [&](std::string_view cause, const CallLoad& part) {
+    load += wait_causes_.note(cause, part, now);
+  };
+  add("calls wait for a free thread, or for the state", calls_.runner().load());
+  // The leader counts the wait of a call that it has got.
+  add("calls wait to be passed on to the leader",
+      {caller_.get() == nullptr ? std::chrono::nanoseconds(0) : caller_->unsent_age(),
+       calls_not_passed_});
   if (lines_.get() != nullptr)
-    for (const Waiter waiter : {Waiter::kCaller, Waiter::kSubmitter})
-      load += {now - lines_->waits_since(waiter).value_or(now)};
+    add("its own writes wait for the leader",
+        {now - lines_->waits_since(ReplicaConnections::Waiter::kSubmitter).value_or(now)});
+  if (service_.get() != nullptr)
+    add("connections or writes wait at its port for clients, or its process stands still",
+        service_->load());
+  if (options_.http != nullptr)
+    add("connections wait at its HTTP port, or its process stands still",
+        options_.http->load.read(now));
   return load;
 }
 

@@ -26,6 +26,7 @@
 #include "library/submit/querier.h"
 #include "library/submit/submit_service.h"
 #include "library/submit/submitter.h"
+#include "library/timers/wait_causes.h"
 
 namespace varve {
 
@@ -125,6 +126,7 @@ class ServingReplica final : public EngineCore, public QueryTaker {
   RequestCounts counts_;
   std::optional<std::chrono::nanoseconds> has_callers_until_;
   std::uint64_t calls_not_passed_ = 0;
+  WaitCauses wait_causes_;
   bool told_active_ = false;
   ReplicaCore core_;
   Election election_;

@@ -169,6 +169,9 @@ struct Readiness {
   std::uint64_t arbiter_tried_us = 0;   // when the last look began that its arbiter has answered
   std::uint32_t clients = 0;            // open connections at its address; 0 before 0.5.0
   std::uint8_t memory_percent = 0;      // that its process uses of its nearest limit; 0: not told
+  // For people, of the last minute (protocol R107). Empty: nothing has waited, or it is not told.
+  std::string wait_cause{};   // where this replica has kept callers waiting
+  std::string lease_delay{};  // of the leader: how late leases end, and why
 
   // False: the replica, or a node that has passed its words on, is older than 0.3.0.
   bool is_told() const { return as_writer != AsWriter::kUntold; }

@@ -247,6 +247,10 @@ void put_readiness(schema::Readiness::Builder out, const Readiness& readiness) {
   out.setArbiterTriedUs(readiness.arbiter_tried_us);
   out.setClients(readiness.clients);
   out.setMemoryPercent(readiness.memory_percent);
+  if (!readiness.wait_cause.empty())
+    out.setWaitCause(text_of(readiness.wait_cause.substr(0, kReplicaTextMax)));
+  if (!readiness.lease_delay.empty())
+    out.setLeaseDelay(text_of(readiness.lease_delay.substr(0, kReplicaProblemMax)));
 }
 Readiness get_readiness(schema::Readiness::Reader in) {
   using AsWriter = Readiness::AsWriter;
@@ -262,6 +266,8 @@ Readiness get_readiness(schema::Readiness::Reader in) {
   readiness.arbiter_tried_us = in.getArbiterTriedUs();
   readiness.clients = in.getClients();
   readiness.memory_percent = in.getMemoryPercent();
+  readiness.wait_cause = get(in.getWaitCause()).substr(0, kReplicaTextMax);
+  readiness.lease_delay = get(in.getLeaseDelay()).substr(0, kReplicaProblemMax);
   return readiness;
 }
 

@@ -286,8 +286,11 @@ Task<void> QueryRunner::drain() {
 }
 
 CallLoad QueryRunner::load() const {
-  return {groups_.empty() ? std::chrono::nanoseconds(0) : clock_.now() - groups_.back().since,
-          turned_away_};
+  // A call that runs does not wait (protocol R107).
+  for (auto group = groups_.rbegin(); group != groups_.rend(); ++group)  // NOLINT(*-loop-convert)
+    if (!group->work || group->work->next < group->work->items.size())
+      return {clock_.now() - group->since, turned_away_};
+  return {.turned_away = turned_away_};
 }
 
 }  // namespace varve

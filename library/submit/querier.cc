@@ -51,6 +51,14 @@ Querier::Replicas Querier::able_replicas() const {
   return is_for_calls_ ? lines_.taking_calls() : lines_.answering();
 }
 
+std::chrono::nanoseconds Querier::unsent_age() const {
+  std::chrono::nanoseconds age{0};
+  for (const std::set<std::uint64_t>* numbers : {&unsent_, &pausing_})
+    if (!numbers->empty())
+      age = std::max(age, seams_.clock.now() - open_.at(*numbers->begin()).since);
+  return age;
+}
+
 void Querier::tell_waiting() {
   lines_.set_waiting(waiter_,
                      open_.empty() ? std::nullopt : std::optional(open_.begin()->second.since));

@@ -37,6 +37,8 @@ class Querier {
   void ask(std::vector<Query> queries);
   // Fails all queries without an answer with kClosed.
   void close();
+  // For how long the oldest query has waited that is not in flight.
+  std::chrono::nanoseconds unsent_age() const;
 
  private:
   struct Open {

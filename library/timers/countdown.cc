@@ -47,7 +47,8 @@ Countdown::Taken take_first(const detail::TimerSet& set, TimerTable& table, Coun
   const auto first = table.get<1>().begin();
   const auto timer = set.records().find(first->key);
   CHECK(timer.has_value() && first->due <= now, set.name(), first->key);
-  Countdown::Taken taken{{set.name(), {{first->key, TxId{timer->getSetBy()}}}}, now - first->due};
+  Countdown::Taken taken{{set.name(), {{first->key, TxId{timer->getSetBy()}}}},
+                         now - first->due + Countdown::Time(first->delay_us)};
   table.get<1>().modify(first, [](CountedTimer& one) { one.due = kExpiring; });
   return taken;
 }
@@ -130,9 +131,11 @@ Result<void> Countdown::renew(const std::string& key) {
   return ok();
 }
 
-void Countdown::take_leases(LeaseClock::Time until, std::size_t count, std::vector<Taken>& taken) {
+Countdown::Time Countdown::take_leases(LeaseClock::Time until, std::size_t count,
+                                       std::vector<Taken>& taken) {
   const std::scoped_lock lock(set_.mutex());
   const Time now = std::chrono::floor<Time>(until);
+  Time delay{0};
   auto& by_due = tables_->leases.get<1>();
   for (; count > 0 && first_due(tables_->leases) <= now; --count) {
     const Time own = by_due.begin()->due - Time(by_due.begin()->delay_us);
@@ -144,10 +147,13 @@ void Countdown::take_leases(LeaseClock::Time until, std::size_t count, std::vect
       by_due.modify(by_due.begin(), [&](CountedTimer& one) {
         one.due = end;
         one.delay_us = static_cast<std::uint32_t>((end - own).count());
+        delay = std::max(delay, end - own);
       });
     else
-      taken.push_back(take_first(set_, tables_->leases, now));
+      taken.push_back(
+          take_first(set_, tables_->leases, std::chrono::floor<Time>(clock_.read().time)));
   }
+  return delay;
 }
 
 Countdown::Time Countdown::first_deadline() const {

@@ -36,7 +36,8 @@ class Countdown final : private TimerCounter {
   bool read_on();
   // A timer that is taken is neither renewed nor taken again (R110). Each call adds at most `count`
   // leases, and may add none although more are due. `until`: see LeaseClock::look().
-  void take_leases(LeaseClock::Time until, std::size_t count, std::vector<Taken>& taken);
+  // Returns the longest delay that waiting callers have given a lease in this call.
+  Time take_leases(LeaseClock::Time until, std::size_t count, std::vector<Taken>& taken);
   // Time::max(): there is none.
   Time first_deadline() const;
   Taken take_first_deadline(Time wall);

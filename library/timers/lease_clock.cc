@@ -3,14 +3,14 @@
 #include <algorithm>
 #include <utility>
 
+#include "library/timers/wait_causes.h"
+
 namespace varve {
 namespace {
 
 // With a longer time between two looks the process has stood still.
 constexpr LeaseClock::Time kLookGapMax = 4 * LeaseClock::kLookInterval;
-// A shorter interruption only stops the clock. If each one restarted it, long leases would never
-// end. Likewise a shorter wait of a caller only delays the expiries.
-constexpr LeaseClock::Time kRestartAfter = std::chrono::seconds(1);
+constexpr LeaseClock::Time kRestartAfter = kLongWait;
 
 }  // namespace
 

@@ -48,7 +48,6 @@ class LeaseClock {
   Reading floor() const { return floor_; }
   // When a lease ends that is due at this time.
   Time end_of(Time due, Time duration) const;
-  bool keeps_callers_waiting() const { return free_since_ > counted_ - std::chrono::seconds(10); }
   void advance(Time by);
 
  private:

@@ -1,16 +1,20 @@
 #include "library/timers/term_timers.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <utility>
 
 #include "base/result.h"
 #include "base/tick.h"
+#include "library/timers/wait_causes.h"
 
 namespace varve {
 namespace {
 
 constexpr std::chrono::milliseconds kTimerLookMin{1};
 constexpr std::chrono::milliseconds kExpiryRetryPause{200};
+constexpr std::chrono::minutes kDelayToldFor{1};
 // Of the leases of each set, and of all deadlines.
 constexpr std::size_t kExpiriesInBatch = 256;
 
@@ -39,8 +43,6 @@ Task<void> TermTimers::run() {
 std::chrono::nanoseconds TermTimers::look() {
   const std::optional<LeaseClock::Time> until =
       clock_.look(term_.calls(), term_.election_timeout());
-  if (!std::exchange(holds_leases_, clock_.keeps_callers_waiting()) && holds_leases_)
-    seams_.log(LogLevel::kInfo, "a replica keeps callers waiting, so leases end later");
   const Countdown::Time wall(seams_.clock.wall_us());
   if (!may_expire_ && !is_writing_ && detail::TimerSet::timers_of(machine_) > 0)
     tasks_.add(allow_expiries());
@@ -49,7 +51,7 @@ std::chrono::nanoseconds TermTimers::look() {
   if (may_expire_ && !is_writing_) {
     std::vector<Countdown::Taken> batch;
     if (until)
-      for (Countdown& set : sets_) set.take_leases(*until, kExpiriesInBatch, batch);
+      for (Countdown& set : sets_) note_delay(set.take_leases(*until, kExpiriesInBatch, batch));
     if (!reads) take_deadlines(wall, batch);  // an unread deadline may be the earliest (R111)
     if (!batch.empty()) tasks_.add(commit(std::move(batch)));
   }
@@ -59,6 +61,25 @@ std::chrono::nanoseconds TermTimers::look() {
   for (Countdown& set : sets_) rest = std::min(rest, set.rest(wall));
   if (rest.count() > 0) settled_.raise();
   return std::max<Countdown::Time>(rest, until ? kTimerLookMin : 10 * kTimerLookMin);
+}
+
+void TermTimers::note_delay(Countdown::Time delay) {
+  if (delay < kLongWait) return;
+  const std::chrono::nanoseconds now = seams_.clock.now();
+  const bool is_new = now >= std::exchange(delay_told_until_, now + kDelayToldFor);
+  delay_ = is_new ? delay : std::max(delay_, delay);
+  if (is_new) seams_.log(LogLevel::kInfo, lease_delay());
+}
+
+std::string TermTimers::lease_delay() const {
+  if (seams_.clock.now() >= delay_told_until_) return "";
+  std::string causes;
+  for (const Cause& cause : term_.wait_causes())
+    if (!cause.text.empty())
+      causes += fmt::format("{}on {}, {}", causes.empty() ? "" : "; ", cause.replica, cause.text);
+  if (causes.empty())
+    causes = "a replica was silent or has ended, or workers are slow to find this leader";
+  return fmt::format("leases end up to {} s late: {}", delay_ / std::chrono::seconds(1), causes);
 }
 
 Task<void> TermTimers::allow_expiries() {

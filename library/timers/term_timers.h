@@ -11,6 +11,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "base/seams.h"
 #include "base/signal.h"
@@ -23,6 +24,10 @@ namespace varve {
 
 class TermTimers {
  public:
+  struct Cause {
+    std::string replica;
+    std::string text;  // empty: it keeps no caller waiting
+  };
   // What the timers need of their leader.
   struct Term {
     std::shared_ptr<const ReignHold> hold;
@@ -32,6 +37,7 @@ class TermTimers {
     std::function<kj::Promise<Result<TxId>>(std::string record)> commit;
     std::function<CallLoad()> calls;
     std::function<std::chrono::nanoseconds()> election_timeout;
+    std::function<std::vector<Cause>()> wait_causes;
   };
 
   // Precondition: the machine has the state of the whole log.
@@ -45,11 +51,14 @@ class TermTimers {
   Task<Result<void>> advance(std::chrono::nanoseconds by);
 
   const std::optional<Error>& problem() const { return problem_; }
+  // See wire::Readiness.
+  std::string lease_delay() const;
   void report(Status::Timing& timers) const;
 
  private:
   Task<void> run();
   std::chrono::nanoseconds look();
+  void note_delay(Countdown::Time delay);
   Task<void> allow_expiries();
   void take_deadlines(Countdown::Time wall, std::vector<Countdown::Taken>& batch);
   Task<void> commit(std::vector<Countdown::Taken> batch);
@@ -63,7 +72,8 @@ class TermTimers {
   bool may_expire_ = false;
   bool is_writing_ = false;
   bool is_stopped_ = false;
-  bool holds_leases_ = false;  // as last logged
+  Countdown::Time delay_{0};  // the longest of a lease in the present spell of delays
+  std::chrono::nanoseconds delay_told_until_{0};
   std::optional<Error> problem_;
   std::uint64_t expired_ = 0;
   std::chrono::microseconds late_{0};

@@ -107,6 +107,19 @@ TEST_F(TimerRules, R107_a_dead_worker_expires_although_callers_always_wait) {
   EXPECT_NEAR((now() - began) / 1s, 122, 1);
 }
 
+TEST_F(TimerRules, R107_the_leader_tells_how_late_leases_end_and_which_replica_is_the_cause) {
+  ServingReplica& leading = servers.at(leader())->replica();
+  commit("lease", "w", 1000);
+  for (int i = 0; i < 10; ++i, pass(1s)) http.at(standby()).load.turn_away();
+  EXPECT_THAT(leading.core().lease_delay(),
+              ::testing::HasSubstr("on " + name_of(standby()) + ", connections wait at its HTTP"));
+  until_expired("w");
+  pass(100ms);
+  EXPECT_NEAR(leading.status().timers.late / 1s, 11, 1);
+  pass(1min);
+  EXPECT_EQ(leading.core().lease_delay(), "");
+}
+
 TEST_F(TimerRules, R107_no_lease_expires_while_the_thread_of_a_port_is_busy) {
   SimMachine& thread = world().add_machine("thread");
   thread.clock().jump(machine(standby()).clock().now() - thread.clock().now());

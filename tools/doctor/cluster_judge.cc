@@ -203,6 +203,9 @@ void judge_replicas(const ClusterState& state, Diagnosis& out) {
       out.warning(
           "memory", info.name, fmt::format("it uses {} % of its limit of memory", percent),
           "all replicas hold the same state: raise the limit on each host, or erase records");
+    if (!info.readiness.lease_delay.empty())
+      out.warning("leases", info.name, info.readiness.lease_delay,
+                  "a dead worker is noticed so much later: relieve the replica that is named");
     if (info.problem.empty())
       out.fine("replica", info.name, fmt::format("it has applied txid {}", info.applied.value));
     else if (info.role == wire::ReplicaRole::kUnfit)

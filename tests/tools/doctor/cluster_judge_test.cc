@@ -81,6 +81,18 @@ TEST(ClusterJudge, warns_of_a_replica_that_nears_its_limit_of_memory) {
   EXPECT_EQ(warnings(0), 0) << "an older replica tells nothing";
 }
 
+TEST(ClusterJudge, warns_of_leases_that_end_late) {
+  ClusterState state;
+  state.tried.found = voters_ending_at({5, 5, 5});
+  state.tried.found.replicas.emplace_back().info.readiness = {.lease_delay = "late: on b"};
+  Diagnosis diagnosis;
+  judge_cluster(state, diagnosis);
+  const auto found = std::ranges::find(diagnosis.findings(), "leases", &DoctorFinding::check);
+  ASSERT_NE(found, diagnosis.findings().end());
+  EXPECT_EQ(found->text, "late: on b");
+  EXPECT_EQ(found->verdict, Severity::kWarning);
+}
+
 TEST(ClusterJudge, calls_a_write_fine_only_when_a_majority_has_stored_one) {
   EXPECT_EQ(verdict_on_write({6, 6, 5}, ""), Severity::kFine);
   EXPECT_EQ(verdict_on_write({6, 5, 5}, ""), Severity::kProblem);
