@@ -263,6 +263,7 @@ void Election::look() {
   core_.compare_with(all_others);
   core_.watch_following(all_others, std::max(links_->lease() / 2, kStallMin));
   const auto leads = active();
+  if (options_.logs_failovers) failovers_.look(seams_, leads, links_->nobody_writes());
   // The successor's time begins when the leader has closed its log, however long that takes.
   if (leads && leads->epoch == given_up_ && !links_->nobody_writes())
     given_up_at_ = seams_.clock.now();

@@ -18,6 +18,7 @@
 #include "base/tasks.h"
 #include "journal/open/opened_journal.h"
 #include "journal/wire/replica_links.h"
+#include "library/failover_log.h"
 #include "library/replica_core.h"
 
 namespace varve {
@@ -31,6 +32,7 @@ struct ElectionOptions {
   bool listens = false;  // for submissions, at `address`
   // Fills in the memory of the process. Empty: it is not told.
   std::function<void(wire::Readiness&)> tell_memory{};
+  bool logs_failovers = true;  // false: the node in this process does
 };
 
 class Election final : private ElectionVoice {
@@ -109,6 +111,7 @@ class Election final : private ElectionVoice {
   kj::Own<ReplicaLinks> links_;
   std::function<std::size_t()> count_clients_;  // empty until it listens
 
+  FailoverLog failovers_;
   std::uint64_t since_wall_us_;            // it has had its role
   std::chrono::nanoseconds active_at_{0};  // when its last reign began
   Epoch reign_;                            // the last one that it had

@@ -29,6 +29,12 @@ void HostedJournal::note_writer(const wire::OpenAppend& writer) {
                fmt::format("journal {}: the leader refuses {}", copy_->name(), writer.refusal));
 }
 
+// A writer that refuses this copy, or that this copy refuses, connects again and again.
+void HostedJournal::log_term(const std::string& line) {
+  if (leaders_refusal_.empty() && !copy_->activity().refuses())
+    seams_.log(LogLevel::kInfo, fmt::format("journal {}: {}", copy_->name(), line));
+}
+
 // When a fenced writer leaves, that says nothing about the candidate that has fenced it.
 void HostedJournal::note_end_of_connection(Epoch epoch) {
   present_.erase(std::ranges::find(present_, epoch));

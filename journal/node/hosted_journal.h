@@ -68,7 +68,7 @@ class HostedJournal {
         images_(kj::heap<ImageKeeper>(seams, *copy_, images)),
         repair_(kj::heap<CopyRepair>(seams, *copy_, repair)),
         scrub_(kj::heap<CopyScrub>(seams, *copy_, repair)),
-        history_(seams.clock),
+        history_(seams.clock, [this](const std::string& line) { log_term(line); }),
         replicas_(seams.clock,
                   [this] {
                     if (images_.get() != nullptr) images_->hear_of_states(replicas_.all());
@@ -120,6 +120,7 @@ class HostedJournal {
 
  private:
   void note_writer(const wire::OpenAppend& writer);
+  void log_term(const std::string& line);
   void note_end_of_connection(Epoch epoch);
   // lease_.lives() is another now.
   void note_life();

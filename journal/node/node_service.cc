@@ -20,6 +20,7 @@
 #include "journal/node/replica_session.h"
 #include "journal/node/sign_session.h"
 #include "journal/wire/node_connection.h"
+#include "journal/wire/outage_log.h"
 #include "journal/writer_name.h"
 
 namespace varve {
@@ -248,18 +249,16 @@ Task<void> NodeService::serve_append(HostedJournal& journal, kj::Own<StreamChann
   channel->allow_huge_pages();
   // A writer whose appends are refused connects again and again. That would flood the log.
   const bool repeated = copy.activity().refuses();
-  if (!repeated)
-    seams_.log(LogLevel::kInfo, fmt::format("journal {}: {} on {} writes, epoch {}", copy.name(),
-                                            open.writer_name, open.writer_host, open.epoch.value));
   journal.hear_of_members(open.configuration);
   AppendSession session(seams_, copy, journal.images(), journal.lease(), kj::mv(channel),
                         std::move(open), options_.session);
   const HostedJournal::Seat seat(journal, session);
   const Error ended = co_await session.run();
   if (repeated && copy.activity().refuses()) co_return;
-  const LogLevel level = ended.code() == ErrorCode::kClosed ? LogLevel::kInfo : LogLevel::kWarning;
-  seams_.log(level, fmt::format("journal {}: the connection of the writer of epoch {} ended: {}",
-                                copy.name(), session.writer().epoch.value, ended.text()));
+  if (is_lost_connection(ended)) co_return;  // the journal logs when that ends a term
+  seams_.log(LogLevel::kWarning,
+             fmt::format("journal {}: the connection of the leader of term {} ended: {}",
+                         copy.name(), session.writer().epoch.value, ended.text()));
 }
 
 Task<void> NodeService::serve_signs(HostedJournal& journal, kj::Own<StreamChannel> channel,
@@ -276,12 +275,15 @@ Task<void> NodeService::serve_replica(HostedJournal& journal, kj::Own<StreamChan
                                       wire::ReplicaInfo replica, const PeerIdentity* peer) {
   const std::string name = replica.name;
   if (journal.replicas().has_namesake(replica)) {
-    journal.replicas().note_turned_away(replica);
-    refusals_.note_namesake(journal.copy().name(), name, channel->peer());
     wire::Refusal refusal;
-    refusal.code = ErrorCode::kExists;
-    refusal.text =
-        fmt::format("another replica is named {} already: each needs its own name", name);
+    refusal.code = ErrorCode::kIo;
+    refusal.text = fmt::format("an earlier connection of the replica {} is still open", name);
+    if (journal.replicas().note_turned_away(replica)) {
+      refusals_.note_namesake(journal.copy().name(), name, channel->peer());
+      refusal.code = ErrorCode::kExists;
+      refusal.text =
+          fmt::format("another replica is named {} already: each needs its own name", name);
+    }
     co_await refuse(kj::mv(channel), std::move(refusal));
     co_return;
   }
@@ -290,8 +292,10 @@ Task<void> NodeService::serve_replica(HostedJournal& journal, kj::Own<StreamChan
   };
   ReplicaSession session(seams_, journal, kj::mv(channel), std::move(replica), would_take);
   const Error ended = co_await session.run();
-  seams_.log(LogLevel::kInfo, fmt::format("journal {}: the connection of the replica {} ended: {}",
-                                          journal.copy().name(), name, ended.text()));
+  if (is_lost_connection(ended)) co_return;
+  seams_.log(LogLevel::kWarning,
+             fmt::format("journal {}: the connection of the replica {} ended: {}",
+                         journal.copy().name(), name, ended.text()));
 }
 
 }  // namespace varve

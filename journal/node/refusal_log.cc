@@ -19,7 +19,7 @@ void RefusalLog::note_namesake(const std::string& journal, const std::string& na
   namesake_logged_ = now;
   seams_.log(LogLevel::kWarning,
              fmt::format("journal {}: a second replica named {} connects from {} and is refused; "
-                         "unless the first one has just died, give each its own name",
+                         "give each its own name",
                          journal, name, peer));
 }
 

@@ -185,8 +185,8 @@ std::optional<Error> ElectionAids::fence_above(Epoch epoch) const {
     if (said == nullptr || said->copy.disk != voter.member->disk) continue;
     if (said->copy.promised > epoch)
       return Error(ErrorCode::kFenced,
-                   fmt::format("the reign of epoch {} is over, epoch {} is promised: {} says so",
-                               epoch.value, said->copy.promised.value, voter.member->address));
+                   fmt::format("term {} is over: {} has promised term {}", epoch.value,
+                               voter.member->address, said->copy.promised.value));
   }
   return std::nullopt;
 }

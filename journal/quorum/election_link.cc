@@ -32,7 +32,9 @@ ElectionLink::ElectionLink(Seams seams, const JournalIdentity& journal, std::str
       voice_(voice),
       links_(links),
       on_news_(std::move(on_news)),
-      probe_(seams, journal, address_) {
+      probe_(seams, journal, address_),
+      outage_(seams,
+              fmt::format("journal {}: the link for elections to {}", journal.name, address_)) {
   tasks_.add(run());
 }
 
@@ -55,22 +57,16 @@ Task<void> ElectionLink::run() {
       probe_.hurry();
       last_try_ = {};
     } else {
-      const bool is_away = ended.code() == ErrorCode::kClosed || ended.code() == ErrorCode::kIo;
+      const bool is_away = is_lost_connection(ended);
       last_try_ = {is_away ? WriterTry::End::kAway : WriterTry::End::kRefused, {}, ended.text()};
     }
     answers_.clear();
     channel_ = nullptr;
     heard_.reset();
-    note_end(ended);
+    outage_.note_failure(ended);
     on_news_();
     co_await seams_.clock.after(retry.next());
   }
-}
-
-void ElectionLink::note_end(const Error& error) {
-  if (std::exchange(logged_problem_, error.text()) == error.text()) return;
-  seams_.log(LogLevel::kInfo,
-             fmt::format("journal {}: elections: {}", journal_.name, error.text()));
 }
 
 // Resolves when the connection has ended, or none came about.
@@ -83,6 +79,7 @@ Task<Error> ElectionLink::connect() {
   if (state == nullptr)
     co_return Error(ErrorCode::kDamaged,
                     fmt::format("{} did not say where its log ends", address_));
+  outage_.note_success();
   channel_ = kj::mv(opened->channel);
   probe_.hurry();
   last_try_ = {};

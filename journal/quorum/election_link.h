@@ -21,6 +21,7 @@
 #include "base/tasks.h"
 #include "journal/journal_identity.h"
 #include "journal/quorum/node_probe.h"
+#include "journal/wire/outage_log.h"
 #include "journal/wire/replica_links.h"
 #include "journal/wire/stream_channel.h"
 #include "journal/wire/wire.h"
@@ -72,7 +73,6 @@ class ElectionLink {
   Result<void> take(StreamChannel& channel, const StreamMessage& message);
   Task<void> answer(StreamChannel& channel, std::uint64_t number, kj::Promise<wire::Answer> work);
   void hear(wire::RollCall call);
-  void note_end(const Error& error);
 
   Seams seams_;
   const JournalIdentity& journal_;
@@ -83,7 +83,7 @@ class ElectionLink {
   NodeProbe probe_;
   std::optional<wire::RollCall> heard_;
   std::chrono::nanoseconds heard_at_{0};
-  std::string logged_problem_;
+  OutageLog outage_;
   WriterTry last_try_;
   Signal heard_news_;
   Signal tell_;

@@ -23,7 +23,9 @@ MemberReplication::MemberReplication(Seams seams, ReplicatedLog& log, Member mem
       log_(log),
       member_(std::move(member)),
       options_(options),
-      retry_(options.retry_min) {
+      retry_(options.retry_min),
+      outage_(seams,
+              fmt::format("journal {}: sending to {}", log.journal().name, member_.address)) {
   progress_.joined = joined;
 }
 
@@ -49,7 +51,8 @@ Task<void> MemberReplication::run() {
     const bool lasted = seams_.clock.now() - began >= kLasting;
     unreachable_ = !connected();
     session_ = nullptr;
-    note_end(ended);
+    progress_.problem = ended.text();
+    if (ended.code() != ErrorCode::kFenced) outage_.note_failure(ended);  // a fence ends the term
     if (unreachable_) log_.on_unreachable();
     // A member without room proves the empty append of each new connection, and refuses the next.
     if (worked && (lasted || ended.code() != ErrorCode::kNoSpace)) retry_ = options_.retry_min;
@@ -64,18 +67,6 @@ Task<void> MemberReplication::run() {
     co_await seams_.clock.after(retry_ + jitter);
     retry_ = std::min(2 * retry_, interval_under(log_.lease(), options_.retry_max));
   }
-}
-
-// Logs a problem once, not with every attempt.
-void MemberReplication::note_end(const Error& error) {
-  progress_.problem = error.text();
-  if (progress_.problem == logged_problem_) return;
-  logged_problem_ = progress_.problem;
-  const LogLevel level = error.code() == ErrorCode::kClosed || error.code() == ErrorCode::kIo
-                             ? LogLevel::kInfo
-                             : LogLevel::kWarning;
-  seams_.log(level, fmt::format("journal {}: sending to {} ended: {}", log_.journal().name,
-                                member_.address, progress_.problem));
 }
 
 // Resolves when the connection has ended, or none came about.
@@ -108,6 +99,7 @@ Task<Error> MemberReplication::connect() {
   if (!lost_because_) lost_because_ = why_lost(*state);
   if (lost_because_) co_return refuse(state->disk, *lost_because_);
   unreachable_ = false;
+  outage_.note_success();
   level_read_ = state->level;
   session_ =
       kj::heap<MemberSession>(seams_, log_, member_, progress_, options_, kj::mv(opened->channel));

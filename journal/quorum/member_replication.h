@@ -24,6 +24,7 @@
 #include "journal/quorum/member_session.h"
 #include "journal/quorum/member_signs.h"
 #include "journal/quorum/replication.h"
+#include "journal/wire/outage_log.h"
 
 namespace varve {
 
@@ -84,7 +85,6 @@ class MemberReplication {
  private:
   Task<void> run();
   Task<Error> connect();
-  void note_end(const Error& error);
   Error error(ErrorCode code, const std::string& text) const;
   Error refuse(Uuid disk, const std::string& why);
   std::optional<std::string> why_lost(const wire::CopyState& state);
@@ -101,7 +101,7 @@ class MemberReplication {
   std::chrono::nanoseconds retry_;  // between attempts to connect
   bool unreachable_ = false;
   std::uint32_t level_read_ = 0;
-  std::string logged_problem_;
+  OutageLog outage_;
   kj::Own<MemberSession> session_;
   kj::Own<MemberSigns> signs_;  // null: nobody asks whether the reign holds
   Tasks tasks_;                 // destroyed first

@@ -25,7 +25,7 @@ void note_fence(ReplicatedLog& log, const Member& member, const wire::Refusal& r
   const bool fenced =
       refusal.code == ErrorCode::kFenced && refusal.promised >= log.introduction().epoch;
   const bool is_needed = member.role != MemberRole::kLearner || log.is_partner(member.disk);
-  if (fenced && is_needed) log.on_fenced(refusal.promised, refusal.text);
+  if (fenced && is_needed) log.on_fenced(refusal.promised, member.address);
 }
 
 MemberSession::MemberSession(Seams seams, ReplicatedLog& log, const Member& member,

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "base/result.h"
+#include "journal/wire/outage_log.h"
 
 namespace varve {
 namespace {
@@ -102,8 +103,9 @@ Task<void> QuorumReader::leave(Error why) {
 // Logged once for each member and place.
 void QuorumReader::note_trouble(const std::string& address, const Error& why) {
   const auto known = troubles_.find(address);
-  if (known == troubles_.end())
-    seams_.log(LogLevel::kInfo, fmt::format("reading goes on with another member: {}", why.text()));
+  if (known == troubles_.end() && !is_lost_connection(why))
+    seams_.log(LogLevel::kInfo,
+               fmt::format("reading continues with another member: {}", why.text()));
   troubles_.insert_or_assign(address, why);
 }
 

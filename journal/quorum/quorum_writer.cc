@@ -246,10 +246,9 @@ bool QuorumWriter::is_partner(Uuid disk) const {
          std::ranges::count(configuration().members, disk, &Member::disk) > 0;
 }
 
-void QuorumWriter::on_fenced(Epoch promised, const std::string& text) {
-  end_reign(Error(ErrorCode::kFenced,
-                  fmt::format("the reign of epoch {} is over, epoch {} is promised: {}",
-                              epoch().value, promised.value, text)));
+void QuorumWriter::on_fenced(Epoch promised, const std::string& node) {
+  end_reign(Error(ErrorCode::kFenced, fmt::format("term {} is over: {} has promised term {}",
+                                                  epoch().value, node, promised.value)));
 }
 
 void QuorumWriter::on_contradiction(const std::string& text) {

@@ -123,7 +123,7 @@ class QuorumWriter final : public JournalWriter, private ReplicatedLog, private 
   void on_heard() override;
   void on_unreachable() override { keeper_.wake(); }
   bool is_partner(Uuid disk) const override;
-  void on_fenced(Epoch promised, const std::string& text) override;
+  void on_fenced(Epoch promised, const std::string& node) override;
   Task<wire::Answer> change_members(wire::ChangeRequest request) override;
 
   // ConfigurationLog

@@ -50,7 +50,7 @@ class ReplicatedLog {
   // That member is one of a pair, or may become one. Protocol R65 applies to it.
   virtual bool is_partner(Uuid /*disk*/) const { return false; }
   // A voter promised a higher epoch: the reign is over.
-  virtual void on_fenced(Epoch promised, const std::string& text) = 0;
+  virtual void on_fenced(Epoch promised, const std::string& node) = 0;
   virtual Task<wire::Answer> change_members(wire::ChangeRequest request) = 0;
 };
 

@@ -29,7 +29,8 @@ Task<Result<OpenedConnection>> do_open(Seams seams, std::string address, wire::O
   connection.channel = kj::heap<StreamChannel>(kj::mv(stream), address);
   connection.channel->send(control_head(StreamKind::kOpen), wire::encode(open));
   auto received = co_await connection.channel->receive();
-  if (!received && received.error().code() == ErrorCode::kClosed)
+  // A client that knows the journal has been answered before, so this node has probably ended.
+  if (!received && received.error().code() == ErrorCode::kClosed && open.namespace_id.is_nil())
     co_return fail(ErrorCode::kClosed, received.error().text() +
                                            " before it answered: it may want a certificate or "
                                            "another one (--profile), or have too many connections");

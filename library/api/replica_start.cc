@@ -72,7 +72,8 @@ Task<Result<void>> start_core(Seams seams, const ReplicaParts& parts, kj::Own<Li
                       roles.priority,
                       roles.elector == ReplicaOptions::Elector::kLeases,
                       listener.get() != nullptr,
-                      parts.tell_memory};
+                      parts.tell_memory,
+                      !parts.host.has_node};
   auto core = kj::heap<ServingReplica>(
       seams, std::move(opener), std::move(config), std::move(serving), parts.queue, parts.published,
       parts.machine, parts.query_workers == nullptr ? seams.workers : *parts.query_workers,

@@ -374,7 +374,9 @@ Task<Result<void>> ReplicaConnections::converse(Line& line) {
   if (!line.standing && line.purpose == Purpose::kQuery &&
       ended.error().code() == ErrorCode::kDamaged)
     co_return fail(ErrorCode::kDamaged, ended.error().text() + "; queries need Varve 0.3.0");
-  if (line.standing || ended.error().code() != ErrorCode::kClosed) co_return ended;
+  // A client that has been answered before needs no advice: this replica has probably ended.
+  if (line.standing || knowledge().has_directory || ended.error().code() != ErrorCode::kClosed)
+    co_return ended;
   co_return fail(ErrorCode::kClosed,
                  ended.error().text() +
                      " before it answered: it may want a certificate or another one, have too "

@@ -26,7 +26,7 @@ varve_test(ha
     state_checks_test.cc
     submit_queue_test.cc
     unlogged_state_test.cc
-    namesake_test.cc
+    namesake_test.cc failover_log_test.cc
     view_test.cc
     far_commit_test.cc
     latest_reads_test.cc

@@ -25,6 +25,7 @@ TEST_F(Namesakes, the_status_tells_of_a_second_process_for_as_long_as_it_runs) {
   clone.election.name = "rm2";
   clone.election.address = "rm4:7000";
   ASSERT_TRUE(clone.start());
+  world().run_for(std::chrono::seconds(2));  // until the first process has proved to be alive
   for (int look = 0; look < 10; ++look) {
     world().run_for(std::chrono::milliseconds(700));
     EXPECT_THAT(problem_of("rm2"), ::testing::ContainsRegex("used twice.* at rm4:7000"));

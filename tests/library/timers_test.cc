@@ -151,6 +151,33 @@ TEST(CallsAndWatches, work_on_many_threads_and_end_with_their_owners) {
   EXPECT_EQ(ended, 2);
 }
 
+TEST(CallsAndWatches, R107_a_lease_expires_while_a_call_runs) {
+  std::promise<void> expiry;
+  struct Slow final : RecordState<crew::Request> {
+    std::promise<void>* expired = nullptr;
+    Timers timers{*this, "crew", [this](auto& /*key*/) { expired->set_value(); }};
+    Calls<crew::Request> calls{*this, [this](Call& /*call*/, auto) {
+                                 const auto end = expired->get_future().wait_for(9s);
+                                 return Reply{.code = end == std::future_status::ready ? 1U : 0U};
+                               }};
+    Reply apply(TxId /*txid*/, crew::Request::Reader /*order*/) override {
+      timers.set_lease("w", 2s);
+      return {};
+    }
+  } state;
+  state.expired = &expiry;
+  const auto replica =
+      Replica::start({.journal = "memory:slow_call"}, {.listen = "127.0.0.1:0"}, state).value();
+  ASSERT_TRUE(replica->lead());
+  auto client = Client::open({.replicas = {fmt::format("127.0.0.1:{}", replica->port())}}).value();
+  ASSERT_TRUE(client->submit(crew::request("", "")));
+  std::promise<std::uint64_t> code;
+  replica->call_leader(crew::request("", ""), "", [&code](const Result<Answer>& answer) {
+    code.set_value(answer ? answer->reply.code : 0);
+  });
+  EXPECT_EQ(code.get_future().get(), 1U);
+}
+
 TEST(CallsAndWatches, Q7_the_data_of_a_term_may_wait_for_the_replica_at_its_end) {
   std::promise<Status::Role> role;
   struct Keeper final : RecordState<crew::Request> {

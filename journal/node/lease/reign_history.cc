@@ -13,7 +13,8 @@ constexpr std::size_t kReignsShown = 10;
 }  // namespace
 
 void ReignHistory::connect(Epoch epoch) {
-  if (!reigns_.empty() && reigns_.front().epoch == epoch) end_.reset();
+  if (!reigns_.empty() && reigns_.front().epoch == epoch && std::exchange(end_, std::nullopt))
+    tell_(fmt::format("{} still leads, in term {}", reigns_.front().writer, epoch.value));
 }
 
 void ReignHistory::begin(Epoch epoch, const std::string& writer) {
@@ -25,6 +26,10 @@ void ReignHistory::begin(Epoch epoch, const std::string& writer) {
     reign.pause_us = static_cast<std::uint64_t>(
         std::chrono::duration_cast<std::chrono::microseconds>(clock_.now() - ended->at).count());
   }
+  tell_(reigns_.empty()
+            ? fmt::format("{} leads, in term {}", writer, epoch.value)
+            : fmt::format("failover: {} leads, in term {}; this node had no leader for {} ms",
+                          writer, epoch.value, reign.pause_us / 1000));
   if (reigns_.size() == kReignsShown) reigns_.pop_back();
   reigns_.insert(reigns_.begin(), std::move(reign));
 }
@@ -32,6 +37,7 @@ void ReignHistory::begin(Epoch epoch, const std::string& writer) {
 void ReignHistory::end(std::string_view how, std::chrono::nanoseconds ago) {
   if (reigns_.empty() || end_) return;
   end_ = {fmt::format("{} {}", reigns_.front().writer, how), clock_.now() - ago};
+  tell_("the leader " + end_->reason);
 }
 
 }  // namespace varve

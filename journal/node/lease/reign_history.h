@@ -5,9 +5,11 @@
 #pragma once
 
 #include <chrono>
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "base/clock.h"
@@ -17,8 +19,10 @@ namespace varve {
 
 class ReignHistory {
  public:
-  // The clock outlives it.
-  explicit ReignHistory(Clock& clock) : clock_(clock) {}
+  // The clock outlives it. `tell` gets a line for the log when a term ends, and when one begins.
+  explicit ReignHistory(
+      Clock& clock, std::function<void(const std::string&)> tell = [](const std::string&) {})
+      : clock_(clock), tell_(std::move(tell)) {}
 
   // The writer of this epoch has a connection. It may connect several times.
   void connect(Epoch epoch);
@@ -38,6 +42,7 @@ class ReignHistory {
   };
 
   Clock& clock_;
+  const std::function<void(const std::string&)> tell_;
   std::vector<ReignStatus> reigns_;
   std::optional<End> end_;  // of the newest; nullopt: it leads, as far as known
 };

@@ -58,15 +58,20 @@ bool ReplicaTable::has_namesake(const wire::ReplicaInfo& replica) const {
   });
 }
 
-void ReplicaTable::note_turned_away(const wire::ReplicaInfo& replica) {
+bool ReplicaTable::note_turned_away(const wire::ReplicaInfo& replica) {
   for (auto& [id, entry] : entries_) {
     if (id == replica.id || entry.replica.name != replica.name) continue;
+    const std::uint64_t told = entry.replica.told_us;
+    if (std::exchange(entry.told_at_refusal, told).value_or(told) == told)
+      return clock_.now() < entry.namesake_until;
     entry.namesake = fmt::format("this name is used twice, also by a process{}{}: give each "
                                  "replica its own name",
                                  replica.address.empty() ? "" : " at ",
                                  replica.address.substr(0, kNamesakeAddressBytesMax));
     entry.namesake_until = clock_.now() + kNamesakeFor;
+    return true;
   }
+  return false;
 }
 
 std::vector<wire::ReplicaInfo> ReplicaTable::all() const {

@@ -8,6 +8,7 @@
 #include <chrono>
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -42,8 +43,9 @@ class ReplicaTable {
 
   // Another process has that name, or the very same one is here already.
   bool has_namesake(const wire::ReplicaInfo& replica) const;
-  // This replica was turned away. For some seconds all() tells that as the problem of its namesake.
-  void note_turned_away(const wire::ReplicaInfo& replica);
+  // This replica was turned away. True: two processes have its name, because the other one has
+  // reported since this one's last attempt. For some seconds all() tells that as a problem.
+  bool note_turned_away(const wire::ReplicaInfo& replica);
   std::vector<wire::ReplicaInfo> all() const;
   // See wire::RollCall.
   std::vector<wire::ReplicaInfo> gone() const;
@@ -58,6 +60,7 @@ class ReplicaTable {
     PassedQuestions* questions;
     std::string namesake = {};  // what is said of it
     std::chrono::nanoseconds namesake_until{0};
+    std::optional<std::uint64_t> told_at_refusal{};  // its told_us when a namesake last came
   };
 
   struct Gone {

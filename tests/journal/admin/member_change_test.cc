@@ -152,7 +152,7 @@ TEST_F(MemberChangeTest, a_learner_that_has_lost_its_disk_begins_again) {
     cluster_.kill(node);
     cluster_.machine(node).disk().restore(empty);
     cluster_.start(node);
-    cluster_.world().network().unblock("rm1", SimCluster::name_of(node));
+    cluster_.world().network().heal("rm1", SimCluster::name_of(node));
     const Result<void> joined = join();
     ASSERT_TRUE(joined) << joined.error().text();
   }

@@ -85,12 +85,20 @@ TEST_F(ClusterHealthTest, a_refusal_expires_when_no_writer_repeats_it) {
   EXPECT_THAT(reasons_not_ready(status(1)), IsEmpty());
 }
 
-TEST_F(ClusterHealthTest, a_node_logs_a_second_replica_of_a_name_once) {
+TEST_F(ClusterHealthTest, a_node_logs_a_second_replica_of_a_name_once_when_the_first_one_lives) {
   std::vector<OpenedConnection> admitted;
-  for (std::uint64_t id = 1; id <= 3; ++id) {
+  for (std::uint64_t id = 1; id <= 6; ++id) {
     wire::ReplicaInfo replica;
     replica.id = Uuid{id, id};
     replica.name = "twin";
+    replica.told_us = id;
+    if (id == 4) {
+      EXPECT_THAT(cluster_.world().log_lines(),
+                  ::testing::Not(::testing::Contains(HasSubstr("twin"))));
+    }
+    if (id >= 4)
+      admitted.at(0).channel->send(control_head(StreamKind::kReplica), wire::encode(replica));
+    cluster_.world().run_for(std::chrono::milliseconds(50));
     auto opened = cluster_.world().wait(open_connection(
         cluster_.client(2), SimCluster::address_of(1),
         wire::Open::of(cluster_.copy(1).identity(), replica), std::chrono::seconds(1)));

@@ -1,0 +1,51 @@
+// Logs why a peer does not serve. A lost connection is part of each failover and each restart, so
+// it is logged only when it lasts, and then once.
+//
+// Threads: the event loop's.
+#pragma once
+
+#include <chrono>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "base/result.h"
+#include "base/seams.h"
+
+namespace varve {
+
+inline bool is_lost_connection(const Error& error) {
+  return error.code() == ErrorCode::kClosed || error.code() == ErrorCode::kIo;
+}
+
+class OutageLog {
+ public:
+  static constexpr std::chrono::seconds kQuietFor{10};
+
+  // `work` begins each line.
+  OutageLog(Seams seams, std::string work) : seams_(seams), work_(std::move(work)) {}
+
+  void note_success() {
+    since_.reset();
+    if (std::exchange(has_told_, false)) seams_.log(LogLevel::kInfo, work_ + " works again");
+  }
+  void note_failure(const Error& why) {
+    const std::chrono::nanoseconds now = seams_.clock.now();
+    if (!since_) since_ = now;
+    if (!is_lost_connection(why)) {
+      if (std::exchange(refusal_, why.text()) != why.text())
+        seams_.log(LogLevel::kWarning, work_ + " has failed: " + why.text());
+    } else if (now - *since_ >= kQuietFor && !std::exchange(has_told_, true)) {
+      seams_.log(LogLevel::kInfo, work_ + " keeps failing: " + why.text());
+    }
+  }
+
+ private:
+  Seams seams_;
+  const std::string work_;
+  std::optional<std::chrono::nanoseconds> since_;
+  bool has_told_ = false;
+  std::string refusal_;  // the last one that was logged
+};
+
+}  // namespace varve

@@ -1,0 +1,48 @@
+// Logs each change of the leader as a replica sees it, for a host that has no node to do so.
+//
+// Threads: the event loop's.
+#pragma once
+
+#include <fmt/format.h>
+
+#include <chrono>
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "base/seams.h"
+#include "journal/wire/wire.h"
+
+namespace varve {
+
+class FailoverLog {
+ public:
+  // `leader`: the active replica of the newest term. A dead one may stay in the table for a while.
+  void look(Seams seams, const std::optional<wire::ReplicaInfo>& leader, bool nobody_writes) {
+    const std::chrono::nanoseconds now = seams.clock.now();
+    if (leader && leader->epoch > term_) {
+      std::string line = fmt::format("{} leads, in term {}", leader->name, leader->epoch.value);
+      if (!name_.empty()) line = fmt::format("failover: {} leads no more; {}", name_, line);
+      if (!name_.empty() && lost_at_)
+        line += fmt::format(", {} ms after this replica noticed",
+                            (now - *lost_at_) / std::chrono::milliseconds(1));
+      seams.log(LogLevel::kInfo, line);
+      name_ = leader->name;
+      term_ = leader->epoch;
+      lost_at_.reset();
+    } else if (!leader || nobody_writes) {
+      lost_at_ = lost_at_.value_or(now);
+    } else if (lost_at_ && leader->told_us > told_us_) {
+      lost_at_.reset();  // the same leader is back
+    }
+    if (leader) told_us_ = leader->told_us;
+  }
+
+ private:
+  std::string name_;  // of the last leader
+  Epoch term_;
+  std::uint64_t told_us_ = 0;
+  std::optional<std::chrono::nanoseconds> lost_at_;
+};
+
+}  // namespace varve

@@ -1,0 +1,80 @@
+// What the nodes and the replicas log during an ordinary failover.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <chrono>
+#include <cstddef>
+#include <string>
+#include <vector>
+
+#include "tests/library/three_replicas.h"
+
+namespace varve {
+namespace {
+
+class FailoverLines : public ThreeReplicas {
+ protected:
+  SimReplica& begin() {
+    start_all();
+    pass(std::chrono::seconds(1));
+    first_line_ = world().log_lines().size();
+    return *next_after(nullptr);
+  }
+  std::vector<std::string> lines_of(const std::string& machine) {
+    const std::vector<std::string> all(world().log_lines().begin(), world().log_lines().end());
+    std::vector<std::string> found;
+    for (std::size_t i = first_line_; i < all.size(); ++i)
+      if (all[i].starts_with(machine)) found.push_back(all[i]);
+    return found;
+  }
+  void expect_one_failover_from(const SimReplica& old) {
+    using ::testing::ContainsRegex;
+    const std::string failed = old.election.name;
+    const std::string next = next_after(&old)->election.name;
+    pass(std::chrono::seconds(5));
+    EXPECT_THAT(lines_of("n1:"),
+                ::testing::ElementsAre(ContainsRegex("the leader .* (died|was not heard)"),
+                                       ContainsRegex("is promised"),
+                                       ContainsRegex("failover: .* leads, .* [0-9]+ ms")));
+    for (const auto& replica : replicas_) {
+      if (replica.get() == &old) continue;
+      EXPECT_THAT(lines_of(replica->election.name + ":"),
+                  ::testing::ElementsAre(ContainsRegex("failover: " + failed + " leads no more; " +
+                                                       next + " leads, .* [0-9]+ ms")));
+    }
+  }
+
+ private:
+  std::size_t first_line_ = 0;
+};
+
+TEST_F(FailoverLines, each_host_tells_of_a_killed_leader_once) {
+  SimReplica& old = begin();
+  old.kill();
+  expect_one_failover_from(old);
+}
+
+TEST_F(FailoverLines, a_frozen_leader_and_its_return_bring_no_advice) {
+  SimReplica& old = begin();
+  machine_of(old).suspend();
+  expect_one_failover_from(old);
+  machine_of(old).resume();
+  pass(std::chrono::seconds(5));
+  EXPECT_THAT(lines_of(""), ::testing::Each(::testing::Not(::testing::ContainsRegex(
+                                "own name|certificate|is over.*is over"))));
+}
+
+TEST_F(FailoverLines, an_outage_that_lasts_is_logged_once_and_so_is_its_end) {
+  const std::string leader = begin().election.name + ":";
+  cluster_.kill(3);
+  pass(std::chrono::seconds(5));
+  EXPECT_THAT(lines_of(leader), ::testing::IsEmpty());
+  pass(std::chrono::seconds(25));
+  cluster_.start(3);
+  pass(std::chrono::seconds(5));
+  for (const char* text : {"sending to n3:8485 keeps failing", "sending to n3:8485 works again"})
+    EXPECT_THAT(lines_of(leader), ::testing::Contains(::testing::HasSubstr(text)).Times(1));
+}
+
+}  // namespace
+}  // namespace varve
