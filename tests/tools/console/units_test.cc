@@ -3,6 +3,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "tools/console/count_text.h"
+
 namespace varve {
 namespace {
 
@@ -12,6 +14,14 @@ TEST(Units, a_duration_has_one_of_six_units) {
       {"2m", 120'000}, {"2min", 120'000}, {"1h", 3'600'000}, {"7d", 604'800'000}};
   for (const auto& [text, ms] : cases)
     EXPECT_EQ(parse_duration(text).value_or(std::chrono::milliseconds(-1)).count(), ms) << text;
+}
+
+TEST(Units, a_long_time_is_printed_in_days_hours_and_minutes) {
+  EXPECT_EQ(seconds_text(0), "0 s");
+  EXPECT_EQ(seconds_text(119), "119 s");
+  EXPECT_EQ(seconds_text(120), "2 minutes");
+  EXPECT_EQ(seconds_text(3'661), "1 hour 1 minute 1 s");
+  EXPECT_EQ(seconds_text(604'800), "7 days");
 }
 
 TEST(Units, a_size_counts_in_powers_of_1024) {
