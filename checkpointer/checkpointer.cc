@@ -256,7 +256,7 @@ Task<Result<void>> Checkpointer::try_to_purge(CheckpointPolicy policy) {
     if (!read) co_return fail(read.error().within("the log below the only image is kept"));
   }
   auto purged = co_await journal_.purge(limit);
-  if (!purged) co_return fail(purged.error().within("purging the log behind the images"));
+  if (!purged) co_return fail(purged.error().within("purging the log that the images cover"));
   co_return ok();
 }
 
@@ -287,7 +287,7 @@ void Checkpointer::record(const Result<TxId>& result, std::chrono::nanoseconds b
     status_.last_error = result.error().text();
     not_before_ = now + retry_delay(policy_, failures_in_a_row_);
     if (saving_.note(result.error()))
-      seams_.log(LogLevel::kError, saving_.text() + "; trying again, and the log goes on");
+      seams_.log(LogLevel::kError, saving_.text() + "; trying again, and the log continues");
     return;
   }
   ++status_.succeeded;

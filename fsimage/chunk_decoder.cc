@@ -19,8 +19,9 @@ Result<void> check_header(const ChunkHeader& header, const ChunkEntry& entry,
   if (const Digest self = header.compute_self(); self != header.self || self != entry.header) {
     return chunk_damaged(
         entry.offset,
-        fmt::format("has a header whose digest is {}, says {}, and is {} in the table of contents",
-                    to_hex(self), to_hex(header.self), to_hex(entry.header)));
+        fmt::format(
+            "has a header whose checksum is {}, says {}, and is {} in the table of contents",
+            to_hex(self), to_hex(header.self), to_hex(entry.header)));
   }
   if (header.magic != kChunkMagic || header.layout != kImageLayout || header.txid != txid.value ||
       header.section != section.id || header.sequence != sequence ||
@@ -55,7 +56,7 @@ Result<void> ChunkDecoder::verify(Bytes stored, const ChunkEntry& entry,
       payload != header_.payload) {
     return chunk_damaged(
         entry.offset,
-        fmt::format("is damaged in its {} bytes from {} on: their digest is {}, expected {}",
+        fmt::format("is corrupt in its {} bytes from {} on: their checksum is {}, expected {}",
                     stored.size() - sizeof(ChunkHeader), entry.offset + sizeof(ChunkHeader),
                     to_hex(payload), to_hex(header_.payload)));
   }

@@ -202,7 +202,7 @@ Task<Result<SavedImage>> ImageDirectory::add(LogPosition position, Writing write
   if (adding_)
     co_return fail(
         ErrorCode::kBusy,
-        fmt::format("saving image {}: another save is under way; wait for it", path_of(txid)));
+        fmt::format("saving image {}: another save is in progress; wait for it", path_of(txid)));
   adding_ = txid;
   KJ_DEFER(adding_.reset());
   Result<kj::Own<Directory>> folder = co_await folder_to_write();

@@ -32,10 +32,10 @@ tl::unexpected<Error> image_damaged(std::string_view what) {
 Result<void> check_image_header(const ImageHeader& header) {
   if (header.magic != kImageMagic)
     return image_damaged(
-        "the header at offset 0 does not begin with VARVEIMG: not an image, or damaged");
+        "the header at offset 0 does not begin with VARVEIMG: not an image, or corrupt");
   if (const Digest self = header.compute_self(); self != header.self) {
     return image_damaged(
-        fmt::format("the header at offset 0 is damaged: its digest is {}, expected {}",
+        fmt::format("the header at offset 0 is corrupt: its checksum is {}, expected {}",
                     to_hex(self), to_hex(header.self)));
   }
   if (header.layout > kImageLayout) {
@@ -61,12 +61,12 @@ Result<void> check_image_trailer(const ImageTrailer& trailer, const ImageHeader&
   const std::uint64_t offset = file_bytes - sizeof(ImageTrailer);
   if (trailer.magic != kImageTrailerMagic) {
     return image_damaged(fmt::format(
-        "no trailer at offset {}, the last {} bytes: the file was cut, grew, or is damaged", offset,
-        kSectorBytes));
+        "no trailer at offset {}, the last {} bytes: the file was truncated, grew, or is corrupt",
+        offset, kSectorBytes));
   }
   if (const Digest self = trailer.compute_self(); self != trailer.self) {
     return image_damaged(
-        fmt::format("the trailer at offset {} is damaged: its digest is {}, expected {}", offset,
+        fmt::format("the trailer at offset {} is corrupt: its checksum is {}, expected {}", offset,
                     to_hex(self), to_hex(trailer.self)));
   }
   if (trailer.layout != header.layout || trailer.namespace_id != header.namespace_id ||

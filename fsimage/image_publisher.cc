@@ -19,7 +19,7 @@ namespace {
 Result<void> check_digest(const LoadedImage& found, const SavedImage& written) {
   if (found.digest == written.digest) return ok();
   return fail(ErrorCode::kDamaged,
-              fmt::format("reading it back: its digest is {}, expected {} as written; check the "
+              fmt::format("reading it back: its checksum is {}, expected {} as written; check the "
                           "disk",
                           to_hex(found.digest), to_hex(written.digest)));
 }

@@ -40,9 +40,9 @@ Task<Result<ImageTrailer>> read_trailer(File& file, const ImageHeader& header,
                                         std::uint64_t file_bytes) {
   const std::uint64_t smallest = kChunksOffset + kSectorBytes + sizeof(ImageTrailer);
   if (file_bytes < smallest)
-    co_return image_damaged(
-        fmt::format("the file has {} bytes, the smallest image has {}: it was cut at offset {}",
-                    file_bytes, smallest, file_bytes));
+    co_return image_damaged(fmt::format(
+        "the file has {} bytes, the smallest image has {}: it was truncated at offset {}",
+        file_bytes, smallest, file_bytes));
   ImageTrailer trailer;
   CO_TRY(co_await read_fully(file, file_bytes - sizeof(trailer),
                              std::as_writable_bytes(std::span(&trailer, 1))));
@@ -56,15 +56,15 @@ Task<Result<TableOfContents>> read_toc(File& file, const ImageHeader& header,
   CO_TRY(co_await read_fully(file, trailer.toc_offset, bytes));
   if (const Digest table = digest_of(bytes); table != trailer.toc) {
     co_return image_damaged(
-        fmt::format("the table of contents at offset {} is damaged: the digest of its {} bytes is "
-                    "{}, expected {}",
+        fmt::format("the table of contents at offset {} is corrupt: the checksum of its {} bytes "
+                    "is {}, expected {}",
                     trailer.toc_offset, bytes.size(), to_hex(table), to_hex(trailer.toc)));
   }
   CO_ASSIGN_OR_RETURN(TableOfContents toc, TableOfContents::decode(bytes, trailer.toc_offset));
   if (const Digest whole = digest_of_whole(header, toc, trailer.toc); whole != trailer.whole) {
     co_return image_damaged(
         fmt::format("header, chunks and the table of contents at offset {} are not of one image: "
-                    "their digest is {}, expected {}",
+                    "their checksum is {}, expected {}",
                     trailer.toc_offset, to_hex(whole), to_hex(trailer.whole)));
   }
   co_return toc;

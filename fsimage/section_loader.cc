@@ -34,10 +34,11 @@ Result<void> SectionLoader::check_required() const {
     if (!section.info.required || section.records == 0 || consumers_.contains(section.info.id))
       continue;
     const Error unknown(ErrorCode::kRefused,
-                        fmt::format("section {} \"{}\" ({} records) is required, but this program "
+                        fmt::format("section {} \"{}\" ({} record{}) is required, but this program "
                                     "does not know it; use the program that "
                                     "wrote the image, or a newer one",
-                                    section.info.id, section.info.name, section.records));
+                                    section.info.id, section.info.name, section.records,
+                                    section.records == 1 ? "" : "s"));
     return fail(image_.named(unknown));
   }
   return ok();

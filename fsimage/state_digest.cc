@@ -33,7 +33,7 @@ class NoFile final : public File {
   kj::Promise<Result<std::uint64_t>> size() override { return Result<std::uint64_t>(0); }
 
  private:
-  const std::string path_ = "the digest of a state";
+  const std::string path_ = "the checksum of a state";
 };
 
 void add_record(StateDigest::Sum& sum, Bytes record) {

@@ -49,7 +49,7 @@ class LogCursor final : public FrameReader {
     const TxId after = rest_.after;
     if (header.first() != after.next())
       return fail(ErrorCode::kDamaged,
-                  fmt::format("reading the log behind txid {}: the log's frame there begins at "
+                  fmt::format("reading the log after txid {}: the log's frame there begins at "
                               "txid {}, so {} is not the end of a frame; use an "
                               "image that belongs to this journal",
                               after.value, header.first_txid, after.value));
@@ -80,7 +80,7 @@ Result<void> check_position(std::string_view log, LogPosition after, LogPosition
                             LogPosition end) {
   if (after.txid < start.txid) return fail(log_purged(log, after.txid, start.txid));
   if (after.txid > end.txid)
-    return fail(ErrorCode::kNotFound, fmt::format("reading {} behind txid {}: it ends at txid {}",
+    return fail(ErrorCode::kNotFound, fmt::format("reading {} after txid {}: it ends at txid {}",
                                                   log, after.txid.value, end.txid.value));
   // The cursor compares the digest with the next frame, but the log may have none.
   for (const LogPosition& known : {end, start})
@@ -91,7 +91,7 @@ Result<void> check_position(std::string_view log, LogPosition after, LogPosition
 
 Error other_history(LogPosition after, Digest found) {
   return {ErrorCode::kDamaged,
-          fmt::format("reading the log behind txid {}: the log continues a frame of digest "
+          fmt::format("reading the log after txid {}: the log continues a frame with checksum "
                       "{}, the image or reader has {} there: they are of "
                       "different histories; use an image that belongs to this journal",
                       after.txid.value, to_hex(found), to_hex(after.digest))};

@@ -124,7 +124,7 @@ void ProgramUpgrade::put_schema_in_force() {
   log_.writer().set_schema(program_.own().info);
   program_.put_own_schema_in_force();
   queue_.set_gate(program_.gate());
-  seams_.log(LogLevel::kInfo, "the schema of this program is in force");
+  seams_.log(LogLevel::kInfo, "the schema of this program is active");
 }
 
 Task<Result<TxId>> ProgramUpgrade::raise_version(bool force) {
@@ -139,7 +139,7 @@ Task<Result<std::string>> ProgramUpgrade::finish_version_in_force() {
   std::vector<std::string> done;
   if (!program_.own_is_in_force()) {
     put_schema_in_force();
-    done.emplace_back("the program's new schema is in force");
+    done.emplace_back("the program's new schema is active");
   }
   if (program_.version() > 1) {
     const Result<TxId> image = co_await log_.see_to_image_of_version();

@@ -14,7 +14,7 @@ constexpr std::chrono::seconds kStopPatience{5};
 }  // namespace
 
 void RoleTeller::tell_active(Epoch epoch, std::shared_ptr<const ReignHold> hold) {
-  CHECK(!is_stopping(), "a reign begins while the work of the last one may go on");
+  CHECK(!is_stopping(), "a term begins while the work of the last one may still run");
   told_active_ = true;
   events_.active(epoch, std::move(hold));
 }
@@ -34,7 +34,7 @@ void RoleTeller::note_stopped(std::uint64_t reign) {
 std::optional<Error> RoleTeller::stopping_for(std::chrono::milliseconds time) const {
   if (!is_stopping() || clock_.now() - *stopping_since_ < time) return std::nullopt;
   return Error(ErrorCode::kBusy,
-               fmt::format("its last reign ended more than {} ms ago, and its function active() or "
+               fmt::format("its last term ended more than {} ms ago, and its function active() or "
                            "standby() has not returned",
                            time.count()));
 }
@@ -42,7 +42,7 @@ std::optional<Error> RoleTeller::stopping_for(std::chrono::milliseconds time) co
 Task<Result<void>> RoleTeller::wait_until_stopped(Caller caller) {
   if (caller == Caller::kRoleFunction)
     co_return fail(ErrorCode::kInvalidArgument,
-                   "standby() is still to be called for the last reign, on the thread of the "
+                   "standby() is still to be called for the last term, on the thread of the "
                    "caller: return from this function first");
   while (is_stopping()) {
     if (auto late = stopping_for(kStopPatience)) co_return fail(*std::move(late));

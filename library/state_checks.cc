@@ -92,7 +92,7 @@ bool StateChecks::compare(const std::vector<wire::ReplicaInfo>& others, bool lea
                                differing_sections(others)));
   if (std::exchange(said_, own_.txid) != own_.txid)
     seams_.log(LogLevel::kError,
-               fmt::format("{}: the memory of a machine is damaged, or apply() depends on more "
+               fmt::format("{}: the memory of a machine is corrupt, or apply() depends on more "
                            "than the transactions, or it has changed without a new version",
                            difference.text()));
   if (!wrong) return false;

@@ -9,7 +9,7 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "ONE COPY: a node of journal {{ $labels.journal }} goes on alone"
+          summary: "ONE COPY: a node of journal {{ $labels.journal }} continues alone"
           description: >-
             The loss of its disk loses what only it has. Start the other node, or repair the
             network.
@@ -59,13 +59,13 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.replica }} is more than a minute behind in {{ $labels.journal }}"
-          description: A take-over would first have to apply all of that.
+          description: A failover would first have to apply all of that.
       - alert: VarveLeaderChangesOften
         expr: max by (job, journal) (changes(varve_journal_last_writer_epoch[15m])) > 5
         labels: {severity: warning}
         annotations:
           summary: "The writer of journal {{ $labels.journal }} changes again and again"
-          description: The status page of a node has the last switches, with their reasons.
+          description: The status page of a node has the last failovers, with their reasons.
 
   # For a journal without nodes, `varve ha status --metrics` prints these metrics.
   - name: varve-background
@@ -135,7 +135,7 @@ groups:
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: "The copy of {{ $labels.journal }} on {{ $labels.instance }} stays damaged"
+          summary: "The copy of {{ $labels.journal }} on {{ $labels.instance }} stays corrupt"
           description: >-
             The node could not repair it from other members. See docs/operating/failures.md.
       - alert: VarveImageNotFetched

@@ -20,7 +20,7 @@ std::vector<MountFlaw> flaws_of(const MountEntry& mount) {
   const bool times_are_zero =
       has("acregmin=0") && has("acregmax=0") && has("acdirmin=0") && has("acdirmax=0");
   if (!times_are_zero && !has("noac"))
-    flaws.push_back({true, "the NFS client caches attributes, so a fenced writer may go on",
+    flaws.push_back({true, "the NFS client caches attributes, so a fenced writer may continue",
                      "mount with actimeo=0"});
   if (!has("lookupcache=none") && !has("lookupcache=pos"))
     flaws.push_back({true, "the NFS client caches missing names, so a new writer may miss a log",

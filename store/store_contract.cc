@@ -241,7 +241,7 @@ constexpr auto kContractRules = std::to_array<ContractRule>({
     {"an overwrite replaces all bytes", &StoreContract::overwrites, true},
     {"a removed name is free", &StoreContract::frees_a_removed_name, true},
     {"a listing is whole and sorted", &StoreContract::lists},
-    {"a race for one name has one winner", &StoreContract::has_one_winner},
+    {"one of several conditional writes of a name succeeds", &StoreContract::has_one_winner},
     {"removed objects are not listed", &StoreContract::removes_all, true},
     {"the server announces no loss of objects", &StoreContract::announces_no_loss},
 });

@@ -107,7 +107,7 @@ std::vector<std::string> StoreFitness::problems() const {
     if (flaw.is_unfit) found.push_back(flaw.text + "; " + flaw.remedy);
   if (had_two_winners_)
     found.emplace_back(
-        "two creates of one name have both won a race, so two writers could both commit; "
+        "two conditional writes of one name have both succeeded, so two writers could both commit; "
         "MinIO must have only one pool");
   for (std::string& line : found) line = fmt::format("{} is not safe: {}", store_->address(), line);
   return found;

@@ -43,7 +43,7 @@ void group_by_task(CLI::App& app) {
 
 constexpr char kFooter[] = R"(
 `varve help COMMAND` has the options and an example. JOURNAL is a directory or an address.
-Exit status: 0 success, 1 a failure or damage found, 2 wrong usage.
+Exit status: 0 success, 1 a failure or corruption found, 2 wrong usage.
 Examples:
   varve demo --embedded --keep /tmp/d  run a demo, and keep its files
   varve log cat /tmp/d | tail          print its newest transactions

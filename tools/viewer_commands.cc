@@ -218,11 +218,11 @@ void add_log_commands(CLI::App& app, Command& chosen) {
       .recover();
   add_log_stat(group, chosen);
   add("verify", log_verify,
-      "Check every byte of every file; a torn tail is a note, damage is exit status 1")
+      "Check every byte of every file; a torn tail is a note, corruption is exit status 1")
       .places()
       .output();
   add("diff", log_diff,
-      "Find the first transaction in which two logs differ, by their digests, and print it; exit "
+      "Find the first transaction in which two logs differ, by their checksums, and print it; exit "
       "status 1 when there is one")
       .places(2)
       .filter()

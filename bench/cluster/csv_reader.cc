@@ -81,7 +81,7 @@ Result<void> CsvReader::skip_byte_order_mark() {
   if (input_.peek() != 0xEF) return ok();
   input_.ignore();
   if (input_.get() == 0xBB && input_.get() == 0xBF) return ok();
-  return bad_csv("the file begins with a damaged byte order mark; save it as CSV in UTF-8");
+  return bad_csv("the file begins with a corrupt byte order mark; save it as CSV in UTF-8");
 }
 
 // Returns the next byte or EOF, and LF for each kind of line end.
@@ -116,7 +116,7 @@ Result<std::vector<std::string>> CsvReader::read_row() {
       field = CsvField();
     } else if (!field.add(static_cast<char>(byte))) {
       return bad_csv(fmt::format(
-          "the quoted field {} goes on behind its closing quote; write a quote inside it as \"\"",
+          "the quoted field {} continues after its closing quote; write a quote inside it as \"\"",
           fields.size() + 1));
     }
   }

@@ -52,7 +52,7 @@ std::optional<std::string> missing_for_two_copies(const ReplicaFindings& finding
 
 std::optional<std::string> missing_for_one_copy(const ReplicaFindings& findings) {
   if (findings.redundancy().lone_copy() != nullptr) return std::nullopt;
-  return "no node has noted that it goes on alone";
+  return "no node has noted that it continues alone";
 }
 
 }  // namespace
@@ -78,10 +78,11 @@ Result<Uuid> wait_for_two_copies(const std::string& journal, std::chrono::second
   const auto missing_in = [&](const ReplicaFindings& findings) {
     ballot = findings.configuration.ballot;
     const std::optional<std::string> missing = missing_for_two_copies(findings);
-    return missing || ballot != other_than ? missing : "the ballot is still the old one";
+    return missing || ballot != other_than ? missing
+                                           : "the tie-breaker record is still the old one";
   };
   const Result<void> whole = wait_for_pair(journal, missing_in, patience);
-  if (!whole) return fail(whole.error().within("waiting for two copies and a ballot"));
+  if (!whole) return fail(whole.error().within("waiting for two copies and a tie-breaker record"));
   return ballot;
 }
 

@@ -56,7 +56,7 @@ class TraceParser {
       ASSIGN_OR_RETURN(TraceTask task, task_of(row));
       tasks.push_back(std::move(task));
     }
-    if (tasks.empty()) return wrong("there are no tasks behind the header");
+    if (tasks.empty()) return wrong("there are no tasks after the header");
     return tasks;
   }
 

@@ -87,7 +87,7 @@ Result<void> DyingNodes::step(std::uint64_t acknowledged) {
     ++kills_;
     fmt::print(
         "kill -9 of journal node {} (number {:2}): {:9} transactions acknowledged; the other two "
-        "go on\n",
+        "continue\n",
         down_, kills_, acknowledged);
     std::fflush(stdout);
   }

@@ -120,7 +120,7 @@ void add_demo_commands(CLI::App& app, Command& chosen) {
       ->capture_default_str();
   command
       ->add_option("--machines", options->machines,
-                   "3; or 2, with an arbiter that decides which one goes on alone")
+                   "3; or 2, with an arbiter that decides which one continues alone")
       ->check(CLI::Range(2, 3))
       ->excludes("--journal", "--embedded");
   command

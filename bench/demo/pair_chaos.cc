@@ -128,7 +128,7 @@ Result<void> PairChaos::only_one_side_reaches_the_arbiter() {
   begin(Disturbance::kCutOff, loser);
   TRY(expect_work());
   if (&active() == &loser)
-    return fail(ErrorCode::kDamaged, loser.name() + " goes on without any other machine");
+    return fail(ErrorCode::kDamaged, loser.name() + " continues without any other machine");
   rejoin_arbiter();
   sleep_up_to(std::chrono::seconds(2));
   return end(Disturbance::kCutOff, loser);
@@ -240,7 +240,8 @@ Result<void> PairChaos::expect_no_work() {
   const WorkMark mark = stage_.board.mark();
   std::this_thread::sleep_for(kChaosSilence);
   if (stage_.board.has_gone_on_since(mark))
-    return fail(ErrorCode::kDamaged, active().name() + " goes on alone without a verdict for it");
+    return fail(ErrorCode::kDamaged,
+                active().name() + " continues alone without the arbiter's decision for it");
   stage_.display.say("nobody writes, as it must be");
   return ok();
 }

@@ -91,7 +91,7 @@ Result<std::string> Disturber::end(Disturbance what, ReplicaHost& replica) {
     case Disturbance::kStop:
       std::this_thread::sleep_for(kAway);
       replica.go_on();
-      return fmt::format("{} goes on (SIGCONT), as a standby", name);
+      return fmt::format("{} continues (SIGCONT), as a standby", name);
     case Disturbance::kCutOff:
       std::this_thread::sleep_for(kAway);
       network_->rejoin();
@@ -270,8 +270,8 @@ Result<void> ReplicaDemo::split_pair(LiveDisplay& display) {
   ASSIGN_OR_RETURN(const std::string done, disturber_.begin(Disturbance::kCutOff, replica));
   std::this_thread::sleep_for(kUntilCut);
   const WorkMark mark = board_.mark();
-  TRY(wait("one replica went on alone", [&] { return board_.has_gone_on_since(mark); }));
-  display.say(fmt::format("{}: the arbiter lets {} go on alone after {}", done,
+  TRY(wait("one replica continued alone", [&] { return board_.has_gone_on_since(mark); }));
+  display.say(fmt::format("{}: the arbiter lets {} continue alone after {}", done,
                           replicas_[board_.newest_reign()->replica].name(),
                           in_words(std::chrono::steady_clock::now() - began)));
   ASSIGN_OR_RETURN(const std::string back, disturber_.end(Disturbance::kCutOff, replica));
@@ -284,9 +284,9 @@ Result<void> ReplicaDemo::kill_server(LiveDisplay& display) {
   display.say("the store's server is killed (SIGKILL)");
   TRY(journal_.server->start_again());
   const std::uint64_t before = board_.newest_reign()->counters.acknowledged;
-  TRY(wait("the work went on",
+  TRY(wait("the work continued",
            [&] { return board_.newest_reign()->counters.acknowledged > before; }));
-  display.say(fmt::format("the server is started again, and {} goes on",
+  display.say(fmt::format("the server is started again, and {} continues",
                           replicas_[board_.newest_reign()->replica].name()));
   return ok();
 }
@@ -361,14 +361,14 @@ bool ReplicaDemo::judge_last_states() {
     judge_.judge_last(record.last);
     equal = equal && record.last.hash() == hash;
   }
-  fmt::print("The {} copies of the state are {} at transaction {}: digest {:016x}{:016x}.\n",
+  fmt::print("The {} copies of the state are {} at transaction {}: checksum {:016x}{:016x}.\n",
              replicas_.size() == 2 ? "two" : "three", equal ? "equal" : "NOT EQUAL",
              board_.replicas.front().applied.load(), hash.high, hash.low);
   const std::uint64_t lost = judge_.lost();
   if (journal_.network != nullptr) print_sizes(directory_);
   const std::uint64_t overlaps = board_.overlapping_holds();
   const auto has_held = [](const ReignRecord& reign) { return reign.held_first_ns != 0; };
-  fmt::print("Reign::holds() was true in {} reigns, and {} of them overlapped with a newer one.\n",
+  fmt::print("Reign::holds() was true in {} terms, and {} of them overlapped with a newer one.\n",
              std::ranges::count_if(board_.reigns, has_held), overlaps);
   fmt::print("\nlost {}, wrong {}\n\n", lost, judge_.wrong());
   return equal && lost == 0 && judge_.wrong() == 0 && overlaps == 0;
@@ -447,7 +447,7 @@ Result<bool> run_pair_demo(const DemoOptions& options) {
   }
   fmt::print(
       "Varve demo: two resource managers, rm1 and rm2, keep the state of a cluster. Each has the\n"
-      "whole log on its own disk. Again and again one is disturbed, and the other one goes on\n"
+      "whole log on its own disk. Again and again one is disturbed, and the other one continues\n"
       "alone. An arbiter decides which one, and holds no transaction:\n{}\n"
       "The demo compares the state with all transactions that were acknowledged before.\n"
       "The files are in {}\n\n",

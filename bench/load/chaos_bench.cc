@@ -63,7 +63,7 @@ const char* in_words(ChaosFault fault) {
 void print_reigns(const ReplicaBoard& board) {
   for (std::uint64_t number = 0; number < board.reigns_begun; ++number) {
     const ReignRecord& reign = board.reigns[number];
-    fmt::print(stderr, "varve bench: rm{} began behind {} and acknowledged up to {}\n",
+    fmt::print(stderr, "varve bench: rm{} began after {} and acknowledged up to {}\n",
                reign.replica + 1, reign.start.position.load(), reign.counters.acknowledged.load());
   }
 }

@@ -94,8 +94,9 @@ Result<void> Run::open() {
   ASSIGN_OR_RETURN(engine_, Engine::open(options, machine_));
   if (!arbiter_.empty())
     TRY(wait_until(
-        "the arbiter had a ballot", [this] { return engine_->status().copies.arbiter_ready; },
-        std::chrono::seconds(60), bench_.directory + "/*.log"));
+        "the arbiter had a tie-breaker record",
+        [this] { return engine_->status().copies.arbiter_ready; }, std::chrono::seconds(60),
+        bench_.directory + "/*.log"));
   ASSIGN_OR_RETURN(const JournalUrl url, parse_journal_url(cluster_.url()));
   for (unsigned i = 0; i < bench_.followers; ++i)
     followers_.push_back(std::make_unique<Follower>(url, times_));

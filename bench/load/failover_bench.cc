@@ -179,7 +179,7 @@ Result<void> FailoverRun::measure_loss_of_standby() {
     processes_[standby].kill();
   }
   const WorkMark mark = board_.replicas.mark();
-  TRY(wait("the active replica went on alone",
+  TRY(wait("the active replica continued alone",
            [&] { return board_.replicas.has_gone_on_since(mark); }));
   without_standby_.add(now() - killed);
   if (bench_.by == "stop") processes_[standby].kill();
@@ -195,7 +195,7 @@ Result<void> FailoverRun::measure_arbiter() {
   for (int number = 0; number < kBareArbiterWrites; ++number) {
     sleep_for(kBetweenBareWritesSeconds);
     const nanoseconds began = now();
-    TRY(store->create(std::to_string(number), as_bytes("a verdict")));
+    TRY(store->create(std::to_string(number), as_bytes("a decision of the arbiter")));
     arbiter_writes_.add(now() - began);
   }
   return ok();
@@ -225,7 +225,7 @@ void FailoverRun::note_steps(nanoseconds killed, nanoseconds ended) {
   const ReignRecord& next = *board_.replicas.newest_reign();
   const nanoseconds first(next.first_ns);
   totals_.add(first - killed);
-  fmt::print(stderr, "varve bench: kill {} of {}: {} goes on after {:.0f} ms\n", totals_.count(),
+  fmt::print(stderr, "varve bench: kill {} of {}: {} continues after {:.0f} ms\n", totals_.count(),
              bench_.kills, lives_[next.replica].name,
              std::chrono::duration<double, std::milli>(first - killed).count());
   const std::array<nanoseconds, kSteps.size()> ends = {ended, watch_->missed(), watch_->promised(),

@@ -61,7 +61,7 @@ Result<Rate> read_and_digest(const std::vector<std::string>& paths) {
     }
     // The comparison keeps the compiler from removing the work.
     if (digest.finish() == Digest{})
-      return fail(ErrorCode::kDamaged, fmt::format("{}: a digest of zero", path));
+      return fail(ErrorCode::kDamaged, fmt::format("{}: a checksum of zero", path));
   }
   rate.seconds = watch.seconds();
   return rate;

@@ -60,7 +60,7 @@ void add_log(CLI::App& group, Command& chosen) {
                          run_append_bench, chosen);
     command->add_option("--payload", bench->payload_bytes, "Bytes of a transaction")
         ->capture_default_str();
-    command->add_option("--inflight", bench->inflight, "Transactions under way")
+    command->add_option("--inflight", bench->inflight, "Transactions in flight")
         ->check(CLI::PositiveNumber)
         ->capture_default_str();
     command->add_option("--seconds", bench->seconds, "How long to measure")
@@ -113,7 +113,7 @@ void add_submit(CLI::App& app, CLI::App& group, Command& chosen) {
   command->add_option("--payload", bench->payload_bytes, "Bytes of a transaction")
       ->check(CLI::Range(0, 1 << 20))
       ->capture_default_str();
-  command->add_option("--inflight", bench->inflight, "Transactions under way")
+  command->add_option("--inflight", bench->inflight, "Transactions in flight")
       ->check(CLI::PositiveNumber)
       ->capture_default_str();
   command->add_option("--seconds", bench->seconds, "How long to measure each")
@@ -158,7 +158,7 @@ void add_cluster(CLI::App& group, Command& chosen) {
       ->capture_default_str();
   command->add_option("--payload", bench->payload_bytes, "Bytes of a transaction")
       ->capture_default_str();
-  command->add_option("--inflight", bench->inflight, "Transactions under way")
+  command->add_option("--inflight", bench->inflight, "Transactions in flight")
       ->check(CLI::PositiveNumber)
       ->capture_default_str();
   command->add_option("--seconds", bench->seconds, "How long to measure")
@@ -188,7 +188,9 @@ void add_cluster(CLI::App& group, Command& chosen) {
       ->add_option("--segment-bytes", bench->segment_bytes,
                    "Size of a segment; 0: room for the whole run")
       ->capture_default_str();
-  command->add_option("--prepared-segments", bench->prepared_segments, "The stock of each node")
+  command
+      ->add_option("--prepared-segments", bench->prepared_segments,
+                   "The pool of preallocated segments of each node")
       ->check(CLI::Range(1, 4))
       ->capture_default_str();
   command
@@ -265,7 +267,7 @@ void add_replica(CLI::App& group, Command& chosen) {
   command->add_option("--rate", bench->rate, "Transactions per second")
       ->check(CLI::PositiveNumber)
       ->capture_default_str();
-  command->add_option("--transfers", bench->transfers, "How often the reign is handed over")
+  command->add_option("--transfers", bench->transfers, "How often the leader hands over")
       ->check(CLI::PositiveNumber)
       ->capture_default_str();
   command->add_option("--seconds", bench->seconds, "How long to measure each")
@@ -277,7 +279,7 @@ void add_chaos(CLI::App& group, Command& chosen) {
   auto [command, bench] =
       add<ChaosBench>(group, "chaos",
                       "Kill, stop and cut off replicas and journal nodes at random, and check that "
-                      "nothing is lost and that transactions go on",
+                      "nothing is lost and that transactions continue",
                       run_chaos_bench, chosen);
   command->add_option("--seconds", bench->seconds, "How long")
       ->check(CLI::PositiveNumber)
@@ -367,7 +369,7 @@ void add_bench_commands(CLI::App& app, Command& chosen) {
         ->capture_default_str();
     command
         ->add_option("--inflight", bench->inflight,
-                     "Transactions under way while the maximum rate is measured")
+                     "Transactions in flight while the maximum rate is measured")
         ->check(CLI::PositiveNumber)
         ->capture_default_str();
     command->add_option("--rate", bench->rate, "Transactions per second; 0: half of the maximum")
@@ -384,7 +386,7 @@ void add_bench_commands(CLI::App& app, Command& chosen) {
       ->capture_default_str();
   command
       ->add_option("--transactions", bench->transactions,
-                   "Further transactions in the log, behind those that make the state")
+                   "Further transactions in the log, after those that make the state")
       ->capture_default_str();
 }
 

@@ -51,7 +51,7 @@ std::string_view to_string(HeaderDefect defect) {
     case HeaderDefect::kNotAFrame:
       return "no frame begins here";
     case HeaderDefect::kDigest:
-      return "the frame header's digest does not hold";
+      return "the frame header's checksum does not match";
     case HeaderDefect::kNewerLayout:
       return "the frame was written by a newer Varve";
     case HeaderDefect::kForeign:

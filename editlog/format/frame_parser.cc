@@ -30,12 +30,12 @@ Result<std::vector<FramePtr>> parse_frames(Bytes bytes, std::shared_ptr<const vo
   while (offset < bytes.size()) {
     const Bytes rest = bytes.subspan(offset);
     if (rest.size() < sizeof(FrameHeader))
-      return refuse(ErrorCode::kDamaged, "cut short in a frame's header");
+      return refuse(ErrorCode::kDamaged, "truncated in a frame's header");
     const auto header = load_as<FrameHeader>(rest);
     if (const auto defect = check_header(header, namespace_id))
       return refuse(code_of(*defect), to_string(*defect));
     if (header.frame_bytes() > rest.size())
-      return refuse(ErrorCode::kDamaged, "cut short in a frame's body");
+      return refuse(ErrorCode::kDamaged, "truncated in a frame's body");
     if (!chain)
       chain.emplace(FrameChain::Before{header.first().previous(), Epoch{0}, header.previous},
                     lineage);
@@ -44,7 +44,7 @@ Result<std::vector<FramePtr>> parse_frames(Bytes bytes, std::shared_ptr<const vo
     const Bytes padded_body =
         rest.subspan(sizeof(FrameHeader), header.frame_bytes() - sizeof(FrameHeader));
     if (digest_of(padded_body) != header.body)
-      return refuse(ErrorCode::kDamaged, "the frame body's digest does not hold");
+      return refuse(ErrorCode::kDamaged, "the frame body's checksum does not match");
     if (!padded_body_is_well_formed(header, padded_body))
       return refuse(ErrorCode::kDamaged, "the frame's body is not a sequence of transactions");
     chain->advance(header);

@@ -12,8 +12,8 @@ Result<void> check_level(const std::string& configuration) {
   const auto decoded = decode_configuration(as_bytes(configuration));
   if (!decoded || level_of(*decoded) <= newest_level()) return ok();
   return fail(ErrorCode::kNewerLayout,
-              fmt::format("the log has level {}, and this version reads up to level {}: use the "
-                          "version that raised it, or a newer one",
+              fmt::format("the log has feature version {}, and this release reads up to feature "
+                          "version {}: use the release that raised it, or a newer one",
                           level_of(*decoded), newest_level()));
 }
 

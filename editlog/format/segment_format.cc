@@ -21,9 +21,10 @@ Digest digest_of_record(const Record& record) {
 }
 
 Error damaged(std::string_view record, const std::string& path, std::string_view found) {
-  return {ErrorCode::kDamaged, fmt::format("reading the {} of {}: {}; the file is damaged: put it "
-                                           "back from a copy; varve log verify names all damage",
-                                           record, path, found)};
+  return {ErrorCode::kDamaged,
+          fmt::format("reading the {} of {}: {}; the file is corrupt: put it back from a copy; "
+                      "varve log verify names all corruption",
+                      record, path, found)};
 }
 
 // The checks that all records have in common.
@@ -34,7 +35,7 @@ std::optional<Error> check_common(const Record& record, Uuid namespace_id, std::
     return damaged(name, path, "it does not begin with its magic number");
   if (record.self != record.compute_self())
     return damaged(name, path,
-                   fmt::format("its digest should be {}, but is {}", to_hex(record.self),
+                   fmt::format("its checksum should be {}, but is {}", to_hex(record.self),
                                to_hex(record.compute_self())));
   if (record.layout > newest)
     return Error(

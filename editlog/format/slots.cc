@@ -140,21 +140,22 @@ std::string encode_slot(const SlotState& state, std::uint64_t sequence) {
 
 Result<DecodedSlot> decode_slot(Bytes bytes) {
   if (bytes.size() != kSlotBytes)
-    return fail(ErrorCode::kDamaged,
-                fmt::format("a slot has {} bytes, found {}", kSlotBytes, bytes.size()));
+    return fail(ErrorCode::kDamaged, fmt::format("a copy of the superblock has {} bytes, found {}",
+                                                 kSlotBytes, bytes.size()));
   const auto slot = load_as<SlotLayout>(bytes);
   if (slot.magic != kSlotMagic)
-    return fail(ErrorCode::kDamaged, "the slot does not begin with its magic number");
+    return fail(ErrorCode::kDamaged, "the superblock does not begin with its magic number");
   if (slot.self != slot.compute_self())
-    return fail(ErrorCode::kDamaged, "the slot's digest does not hold");
+    return fail(ErrorCode::kDamaged, "the superblock's checksum does not match");
   if (slot.layout > kSlotLayout)
     return fail(
         ErrorCode::kNewerLayout,
-        fmt::format("the slot's layout {} is newer than {}, the newest known: use a newer Varve",
-                    slot.layout, kSlotLayout));
+        fmt::format(
+            "the superblock's layout {} is newer than {}, the newest known: use a newer Varve",
+            slot.layout, kSlotLayout));
   if (const auto field = contradiction(slot))
     return fail(ErrorCode::kDamaged,
-                fmt::format("the slot's field '{}' is not what a writer writes", *field));
+                fmt::format("the superblock's field '{}' is not what a writer writes", *field));
   return DecodedSlot{state_of(slot), slot.sequence};
 }
 

@@ -41,14 +41,14 @@ Result<VersionFile> decode_version(std::string_view text, const std::string& pat
   if (!text.starts_with(kMagicLine)) {
     return failed(
         text.empty() || kMagicLine.starts_with(text) ? ErrorCode::kDamaged : ErrorCode::kForeign,
-        fmt::format("expected its first line to be '{}', found something else: damaged, or not a "
+        fmt::format("expected its first line to be '{}', found something else: corrupt, or not a "
                     "Varve journal",
                     kMagicLine.substr(0, kMagicLine.size() - 1)));
   }
   // The last line is the digest of all above it in every layout.
   if (!sealed_lines(text))
     return failed(ErrorCode::kDamaged,
-                  "the digest in its last line does not hold: the file is damaged");
+                  "the checksum in its last line does not match: the file is corrupt");
   std::string_view rest = text.substr(kMagicLine.size());
   const auto layout = parse_decimal<std::uint32_t>(take_line(rest, kLayoutKey).value_or(""));
   if (layout && *layout > kJournalLayout)
@@ -57,7 +57,7 @@ Result<VersionFile> decode_version(std::string_view text, const std::string& pat
                               *layout, kJournalLayout));
   const auto version = parse_fields(text);
   if (!version || version->layout != kJournalLayout || encode_version(*version) != text)
-    return failed(ErrorCode::kDamaged, "its lines are not those of layout 1: the file is damaged");
+    return failed(ErrorCode::kDamaged, "its lines are not those of layout 1: the file is corrupt");
   return *version;
 }
 

@@ -344,8 +344,9 @@ Result<void> LocalLog::may_cut(LogPosition to) const {
   const auto end = contents_.known_end(to.txid);
   const bool ends_there = end && end->position == to;
   if (holding && holding->damage && !ends_there)
-    return fail(ErrorCode::kDamaged, fmt::format("cutting at txid {}: repair the segment first: {}",
-                                                 to.txid.value, holding->damage->what));
+    return fail(ErrorCode::kDamaged,
+                fmt::format("truncating at txid {}: repair the segment first: {}", to.txid.value,
+                            holding->damage->what));
   CHECK(ends_there, to.txid.value);
   return ok();
 }

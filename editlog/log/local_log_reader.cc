@@ -48,8 +48,8 @@ Result<void> LocalLogReader::notice_cut() {
   const TxId cut = segments_.lowest_cut_since(cuts_seen_);
   if (next_ > cut.next())
     return fail(ErrorCode::kNotFound,
-                fmt::format("reading the log from txid {}: it was cut at txid {} while it was "
-                            "read; read again from there",
+                fmt::format("reading the log from txid {}: it was truncated at txid {} while it "
+                            "was read; read again from there",
                             next_.value, cut.value));
   cuts_seen_ = segments_.cuts();
   leave_segment();

@@ -21,7 +21,7 @@ Task<Result<void>> LogRepair::mend(TxId first, kj::Own<FrameReader> good) {
     co_return fail(ErrorCode::kRefused,
                    fmt::format("repairing txid {} of {}: {}", first.value, directory_.path(),
                                mending_ ? "another segment is being repaired"
-                                        : "no damaged segment begins there"));
+                                        : "no corrupt segment begins there"));
   const Flag mending(mending_);
   const std::shared_ptr<LogSegment> segment = contents_.segments().find(first);
   const bool finalized = range->last.txid <= contents_.committed().txid &&
@@ -113,7 +113,7 @@ Task<Result<bool>> LogRepair::scrub(TxId first, std::uint64_t bytes_per_second) 
   auto wrong = co_await scrub_segment(directory_, target, seams_.clock, bytes_per_second);
   if (contents_.segments().find(first) != segment) co_return false;
   if (!wrong || segment->damage) co_return true;
-  seams_.log(LogLevel::kError, fmt::format("{}: damage: {}", directory_.path(), *wrong));
+  seams_.log(LogLevel::kError, fmt::format("{}: corruption: {}", directory_.path(), *wrong));
   segment->damage =
       SegmentDamage{.what = *wrong, .files = segment->files(), .finalized = true, .readable = true};
   co_return true;

@@ -207,7 +207,7 @@ Task<Result<bool>> DamageDetour::find_end_behind_damage(const OpenSegment& newes
   range.last = behind->last;
   range.bytes = newest.scan.head.file_bytes;
   range.damage.what =
-      fmt::format("{} ({}), with readable frames behind it up to txid {}", newest.scan.stop.text,
+      fmt::format("{} ({}), with readable frames after it up to txid {}", newest.scan.stop.text,
                   describe(row).label, behind->last.txid.value);
   range.damage.files = {name};
   range.damage.grows = true;

@@ -17,11 +17,10 @@ Task<Result<void>> remove_slots(Directory& directory) {
   CO_ASSIGN_OR_RETURN(kj::Own<File> file, co_await directory.open(std::string(kSlotsFile), {}));
   CO_ASSIGN_OR_RETURN(const std::uint64_t size, co_await file->size());
   if (size > kSlotsFileBytes)
-    co_return fail(
-        ErrorCode::kForeign,
-        fmt::format(
-            "formatting {}: {} has {} bytes, slots have {}: it is some other file; move it away",
-            directory.path(), file->path(), size, kSlotsFileBytes));
+    co_return fail(ErrorCode::kForeign,
+                   fmt::format("formatting {}: {} has {} bytes, a superblock has {}: it is some "
+                               "other file; move it away",
+                               directory.path(), file->path(), size, kSlotsFileBytes));
   co_return co_await directory.remove(std::string(kSlotsFile));
 }
 

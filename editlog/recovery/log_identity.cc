@@ -73,7 +73,7 @@ Task<Result<LogIdentity>> identify_log(Directory& directory, DirectorySurvey fou
     identity.detail = fmt::format("expected namespace {}, found {}", to_hex(*expected_namespace),
                                   to_hex((*slots)->state().namespace_id));
   } else if (identity.row == RecoveryRow::kDirectoryIdentitiesDiffer) {
-    identity.detail = fmt::format("VERSION: {}; slots: {}", describe_identity(*version),
+    identity.detail = fmt::format("VERSION: {}; superblock: {}", describe_identity(*version),
                                   describe_identity(version_of((*slots)->state())));
   } else if (!slots && found.slots) {
     identity.detail = slots.error().text();

@@ -24,8 +24,9 @@ bool is_about_bytes(const Error& error) {
 
 std::string describe_file(const SegmentScan& scan, std::optional<TxId> next) {
   const std::string where =
-      fmt::format("{} frames up to txid {} and offset {} of {} bytes", scan.contents.frames(),
-                  scan.contents.last().txid.value, scan.contents.end(), scan.head.file_bytes);
+      fmt::format("{} frame{} up to txid {} and offset {} of {} bytes", scan.contents.frames(),
+                  scan.contents.frames() == 1 ? "" : "s", scan.contents.last().txid.value,
+                  scan.contents.end(), scan.head.file_bytes);
   if (next)
     return fmt::format("{}, the next segment begins at txid {}; {}", where, next->value,
                        scan.stop.text);
@@ -104,7 +105,7 @@ class Inspection {
     if (cut < start)
       return fail(recovery_error(
           RecoveryRow::kSequenceAcrossStart, log_.directory.path(),
-          fmt::format("a cut at txid {} below the start at {}", cut.value, start.value)));
+          fmt::format("a truncation at txid {} below the start at {}", cut.value, start.value)));
     auto& segments = log_.found.segments;
     while (!segments.empty() && segments.back().first > cut) {
       const SegmentName name = segments.back();
@@ -121,7 +122,7 @@ class Inspection {
   Error cut_into_final(const SegmentName& name) const {
     return recovery_error(
         RecoveryRow::kSequenceOverlap, log_.path_of(name),
-        fmt::format("the slots hold a cut at txid {}, below committed transactions",
+        fmt::format("the superblock holds a truncation at txid {}, below committed transactions",
                     log_.slots.cut->txid.value));
   }
 
@@ -149,7 +150,7 @@ class Inspection {
     if (refuses(row))
       co_return fail(
           refuse(row, log_.path_of(name),
-                 fmt::format("expected to begin at txid {}, begins at {}; the log starts behind {}",
+                 fmt::format("expected to begin at txid {}, begins at {}; the log starts after {}",
                              expected.value, name.first.value, start.txid.value)));
     CO_ASSIGN_OR_RETURN(kj::Own<File> file, co_await log_.directory.open(file_name(name), {}));
     CO_ASSIGN_OR_RETURN(const SegmentHead head, co_await read_head(*file, name));
@@ -202,8 +203,8 @@ class Inspection {
     if (!refuses(row)) return ok();
     return fail(recovery_error(
         row, log_.path_of(name),
-        fmt::format("expected digest {} of lineage {} before it, found {} of {}", to_hex(expected),
-                    lineage, to_hex(header.previous), header.lineage)));
+        fmt::format("expected checksum {} of lineage {} before it, found {} of {}",
+                    to_hex(expected), lineage, to_hex(header.previous), header.lineage)));
   }
 
   Task<Result<void>> inspect_finalized(File& file, SegmentName name, SegmentHead head) {

@@ -103,7 +103,7 @@ class Recovery {
     if (!plan_.tail_lost) co_return ok();
     say(LogLevel::kError,
         fmt::format(
-            "what stood behind txid {} is damaged or missing: the log goes on with an unknown tail",
+            "the data after txid {} is corrupt or missing: the log continues with an unknown tail",
             plan_.end.txid.value));
     SlotState state = identity_.slots->state();
     state.tail_unknown = true;
@@ -112,7 +112,7 @@ class Recovery {
   }
 
   Task<Result<void>> set_damaged_aside(std::string name) {
-    say(LogLevel::kError, fmt::format("{} is damaged and set aside", name));
+    say(LogLevel::kError, fmt::format("{} is corrupt and set aside", name));
     co_return co_await set_aside(directory_, std::move(name));
   }
 
@@ -125,7 +125,7 @@ class Recovery {
   Task<Result<void>> recover_open(const OpenSegment& segment) {
     std::string aside;
     if (segment.damaged) {
-      say(LogLevel::kError, fmt::format("{} is damaged, a copy is set aside: {}",
+      say(LogLevel::kError, fmt::format("{} is corrupt, a copy is set aside: {}",
                                         file_name(segment.name), segment.scan.stop.text));
       CO_ASSIGN_OR_RETURN(aside, co_await copy_aside(directory_, file_name(segment.name)));
     }
@@ -178,7 +178,7 @@ class Recovery {
     log_.report.torn_bytes_cut += segment.scan.written_bytes_behind;
     if (segment.scan.written_bytes_behind > 0)
       say(LogLevel::kInfo,
-          fmt::format("cut {} bytes behind txid {} that were never acknowledged: {}",
+          fmt::format("truncated {} bytes after txid {} that were never acknowledged: {}",
                       segment.scan.written_bytes_behind, plan_.end.txid.value,
                       segment.scan.stop.text));
     co_return kj::mv(writer);
@@ -200,7 +200,8 @@ class Recovery {
     if (identity_.row != RecoveryRow::kDirectoryVersionLost) co_return ok();
     CO_TRY(co_await write_version(directory_, version_of(identity_.slots->state())));
     log_.report.version_repaired = true;
-    say(LogLevel::kWarning, fmt::format("VERSION restored from the slots: {}", identity_.detail));
+    say(LogLevel::kWarning,
+        fmt::format("VERSION restored from the superblock: {}", identity_.detail));
     co_return ok();
   }
 
@@ -211,7 +212,8 @@ class Recovery {
     CO_TRY(co_await identity_.slots->write_again());
     log_.report.slot_repaired = damage.has_value();
     if (damage)
-      say(LogLevel::kWarning, fmt::format("a slot was damaged and is written again: {}", *damage));
+      say(LogLevel::kWarning,
+          fmt::format("a copy of the superblock was corrupt and is written again: {}", *damage));
     co_return ok();
   }
 
@@ -256,7 +258,7 @@ Task<Result<RecoveredLog>> recover_log(Seams seams, Directory& directory, LocalL
     co_return fail(recovery_error(identity.row, directory.path(), identity.detail));
   if (identity.slots->state().tail_unknown && options.on_damage == DamagePolicy::kRefuse)
     co_return fail(ErrorCode::kDamaged,
-                   fmt::format("recovering {}: frames behind its end are lost that only other "
+                   fmt::format("recovering {}: frames after its end are lost that only other "
                                "copies of the log have: it cannot be used alone",
                                directory.path()));
   CO_ASSIGN_OR_RETURN(RecoveryPlan plan,

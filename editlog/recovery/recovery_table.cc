@@ -8,7 +8,8 @@ namespace {
 using enum RecoveryDecision;
 
 constexpr std::string_view kMend =
-    "put the file back from a copy, or run `varve recover`; `varve log verify` names all damage";
+    "put the file back from a copy, or run `varve recover`; `varve log verify` names all "
+    "corruption";
 constexpr std::string_view kReplace =
     "of a file: journal put the file back from a copy; on a journal node remove the member, delete "
     "this directory, start the node again, "
@@ -17,26 +18,27 @@ constexpr std::string_view kUpgrade = "open it with a newer Varve";
 constexpr std::string_view kWrongPlace = "check the path and the configuration";
 
 constexpr RecoveryRowText kTable[] = {
-    {RecoveryRow::kDirectoryIntact, "directory.intact", kKeep, "VERSION and both slots are good",
-     ""},
+    {RecoveryRow::kDirectoryIntact, "directory.intact", kKeep,
+     "VERSION and both copies of the superblock are good", ""},
     {RecoveryRow::kDirectoryOneSlotBad, "directory.one_slot_bad", kKeep,
-     "one slot is damaged, the other is good", ""},
+     "one copy of the superblock is corrupt, the other is good", ""},
     {RecoveryRow::kDirectoryNeverFormatted, "directory.never_formatted", kNotFormatted,
      "no log in this directory", "format it first"},
     {RecoveryRow::kDirectoryFormatUnfinished, "directory.format_unfinished", kNotFormatted,
      "formatting was not finished", "format it again"},
     {RecoveryRow::kDirectoryVersionLost, "directory.version_lost", kRestoreVersion,
-     "VERSION is missing or damaged, the slots are good", ""},
-    {RecoveryRow::kDirectorySlotsLost, "directory.slots_lost", kDamaged, "no valid slot", kReplace},
+     "VERSION is missing or corrupt, the superblock is good", ""},
+    {RecoveryRow::kDirectorySlotsLost, "directory.slots_lost", kDamaged, "no valid superblock",
+     kReplace},
     {RecoveryRow::kDirectoryIdentitiesDiffer, "directory.identities_differ", kForeign,
-     "VERSION and slots are of different logs", kReplace},
+     "VERSION and the superblock are of different logs", kReplace},
     {RecoveryRow::kDirectoryOtherNamespace, "directory.other_namespace", kForeign,
      "a log of another namespace", kWrongPlace},
     {RecoveryRow::kDirectoryNewerLayout, "directory.newer_layout", kNewerLayout,
      "written by a newer Varve", kUpgrade},
 
     {RecoveryRow::kSequenceBeforeRestart, "sequence.before_restart", kRemove,
-     "of the log before a restart that was not finished", ""},
+     "of the log before a reset that was not finished", ""},
     {RecoveryRow::kSequenceInOrder, "sequence.in_order", kKeep, "follows the frame before it", ""},
     {RecoveryRow::kSequencePurged, "sequence.purged", kRemove,
      "wholly below the start of the log: a purge was not finished", ""},
@@ -51,11 +53,11 @@ constexpr RecoveryRowText kTable[] = {
     {RecoveryRow::kSequenceBrokenChain, "sequence.broken_chain", kDamaged,
      "does not chain to the frame before it", kMend},
     {RecoveryRow::kSequenceNewestMissing, "sequence.newest_missing", kDamaged,
-     "the log ends below its durable mark: its newest file is missing", kMend},
+     "the log ends below its durable watermark: its newest file is missing", kMend},
 
     {RecoveryRow::kFileFinal, "file.final", kKeep, "a finalized segment", ""},
     {RecoveryRow::kFileBadHeader, "file.bad_header", kDamaged,
-     "the head of the segment is missing or damaged", kMend},
+     "the head of the segment is missing or corrupt", kMend},
     {RecoveryRow::kFileNewerLayout, "file.newer_layout", kNewerLayout, "written by a newer Varve",
      kUpgrade},
     {RecoveryRow::kFileForeign, "file.foreign", kForeign, "a segment of another namespace",
@@ -63,7 +65,7 @@ constexpr RecoveryRowText kTable[] = {
     {RecoveryRow::kFileMisnamed, "file.misnamed", kDamaged,
      "the file's name and its content disagree", "give the file its old name"},
     {RecoveryRow::kFileBadTrailer, "file.bad_trailer", kDamaged,
-     "the index or trailer of a finalized segment is missing or damaged", kMend},
+     "the index or trailer of a finalized segment is missing or corrupt", kMend},
     {RecoveryRow::kFileFinalizeUnfinished, "file.finalize_unfinished", kFinalize,
      "finalizing the segment was not finished", ""},
     {RecoveryRow::kFileNoFirstFrame, "file.no_first_frame", kDamaged,
@@ -76,21 +78,21 @@ constexpr RecoveryRowText kTable[] = {
      "the file has not the size that it was preallocated with", kMend},
     {RecoveryRow::kFileGrowing, "file.growing", kKeep, "the segment in progress", ""},
 
-    {RecoveryRow::kTailMarked, "tail.marked", kKeep, "ends at the durable mark", ""},
-    {RecoveryRow::kTailUnproven, "tail.unproven", kCopy, "whole frames that no durable mark proves",
-     ""},
+    {RecoveryRow::kTailMarked, "tail.marked", kKeep, "ends at the durable watermark", ""},
+    {RecoveryRow::kTailUnproven, "tail.unproven", kCopy,
+     "whole frames that no durable watermark proves", ""},
     {RecoveryRow::kTailTornHeader, "tail.torn_header", kCopy,
      "a frame whose header was never written", ""},
     {RecoveryRow::kTailTornBody, "tail.torn_body", kCopy,
      "a frame with a sector that was never written", ""},
     {RecoveryRow::kTailBelowMark, "tail.below_mark", kDamaged,
-     "frames at or below the durable mark are missing or damaged", kMend},
+     "frames at or below the durable watermark are missing or corrupt", kMend},
     {RecoveryRow::kTailZeroedHeader, "tail.zeroed_header", kDamaged,
      "zeros where a frame or unwritten space should be", kMend},
     {RecoveryRow::kTailRottenHeader, "tail.rotten_header", kDamaged,
-     "a frame's header was written and is damaged", kMend},
+     "a frame's header was written and is corrupt", kMend},
     {RecoveryRow::kTailRottenBody, "tail.rotten_body", kDamaged,
-     "a frame's body was written whole and is damaged", kMend},
+     "a frame's body was written whole and is corrupt", kMend},
     {RecoveryRow::kTailZeroedBody, "tail.zeroed_body", kDamaged,
      "a frame's body was written whole and has zeroed sectors", kMend},
     {RecoveryRow::kTailBrokenChain, "tail.broken_chain", kDamaged,

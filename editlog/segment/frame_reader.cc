@@ -6,7 +6,7 @@ namespace varve {
 
 Error log_purged(std::string_view log, TxId after, TxId start) {
   return {ErrorCode::kNotFound,
-          fmt::format("reading {} behind txid {}: purged, it starts behind txid {}; load an image "
+          fmt::format("reading {} after txid {}: purged, it starts after txid {}; load an image "
                       "first",
                       log, after.value, start.value),
           ErrorCause::kPurged};

@@ -12,9 +12,10 @@ namespace varve {
 namespace {
 
 Error damaged(const File& file, std::string_view found) {
-  return {ErrorCode::kDamaged, fmt::format("reading segment {}: {}; the file is damaged: put it "
-                                           "back from a copy; varve log verify names all damage",
-                                           file.path(), found)};
+  return {ErrorCode::kDamaged,
+          fmt::format("reading segment {}: {}; the file is corrupt: put it back from a copy; varve "
+                      "log verify names all corruption",
+                      file.path(), found)};
 }
 
 // Exactly so many bytes, or kDamaged.
@@ -129,8 +130,9 @@ Task<Result<SegmentFooter>> read_segment_footer(File& file, SegmentHead head) {
       buffer.span(0, head.file_bytes - sizeof(SegmentTrailer) - trailer.frames_end);
   CO_TRY(co_await read_whole(file, trailer.frames_end, padded));
   if (digest_of(padded) != trailer.index)
-    co_return fail(damaged(file, fmt::format("the digest of its index at offset {} does not hold",
-                                             trailer.frames_end)));
+    co_return fail(damaged(
+        file,
+        fmt::format("the checksum of its index at offset {} does not match", trailer.frames_end)));
   footer.index.resize(trailer.index_entries);
   std::memcpy(footer.index.data(), padded.data(), footer.index.size() * sizeof(IndexEntry));
   if (!all_zero(padded.subspan(footer.index.size() * sizeof(IndexEntry))))

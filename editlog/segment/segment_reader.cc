@@ -39,7 +39,7 @@ std::string_view to_string(FrameDefect defect) {
     case FrameDefect::kNotAFrame:
       return "no frame begins here";
     case FrameDefect::kHeaderDigest:
-      return "the frame header's digest does not hold";
+      return "the frame header's checksum does not match";
     case FrameDefect::kNewerLayout:
       return "the frame was written by a newer Varve";
     case FrameDefect::kForeign:
@@ -53,7 +53,7 @@ std::string_view to_string(FrameDefect defect) {
     case FrameDefect::kCutShort:
       return "the file ends inside the frame";
     case FrameDefect::kBodyDigest:
-      return "the frame body's digest does not hold";
+      return "the frame body's checksum does not match";
     case FrameDefect::kBodyForm:
       return "the frame body is not a sequence of transactions";
   }
@@ -193,7 +193,7 @@ Task<Result<void>> SegmentReader::assemble(std::vector<FrameView>& views) {
   if (frame_end > range_.end_offset) {
     stop_with(
         FrameDefect::kCutShort, &header,
-        fmt::format("it goes on to offset {}, the file ends at {}", frame_end, range_.end_offset));
+        fmt::format("it extends to offset {}, the file ends at {}", frame_end, range_.end_offset));
     co_return ok();
   }
   const Bytes padded_body =
@@ -232,7 +232,7 @@ Task<Result<void>> SegmentReader::read_straight(MutableBytes frame, std::uint64_
 bool SegmentReader::accept_header(const FrameHeader& header, Bytes sector) {
   if (range_.unwritten && range_.unwritten->holds(offset_, sector)) {
     stop_at(SegmentStop::Kind::kUnwritten,
-            fmt::format("{}: frames end at offset {}, behind txid {}", file_.path(), offset_,
+            fmt::format("{}: frames end at offset {}, after txid {}", file_.path(), offset_,
                         next_txid().value - 1));
     return false;
   }
@@ -246,7 +246,7 @@ bool SegmentReader::accept_header(const FrameHeader& header, Bytes sector) {
                              : "the first frame does not open the segment");
   } else if (header.frame_bytes() > range_.end_offset - offset_) {
     stop_with(FrameDefect::kCutShort, &header,
-              fmt::format("it goes on to offset {}, but frames end at {}",
+              fmt::format("it extends to offset {}, but frames end at {}",
                           offset_ + header.frame_bytes(), range_.end_offset));
   } else {
     return true;
@@ -277,7 +277,7 @@ void SegmentReader::give_out(const FrameHeader& header, std::shared_ptr<const vo
 
 void SegmentReader::stop_at_end() {
   if (file_too_short_) return stop_with(FrameDefect::kCutShort, nullptr, "the file ends before it");
-  stop_at(SegmentStop::Kind::kEnd, fmt::format("{}: frames end at offset {}, behind txid {}",
+  stop_at(SegmentStop::Kind::kEnd, fmt::format("{}: frames end at offset {}, after txid {}",
                                                file_.path(), offset_, next_txid().value - 1));
 }
 

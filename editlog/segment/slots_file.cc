@@ -34,8 +34,8 @@ Result<SlotsFile::Found> choose(const Result<DecodedSlot>& first, const Result<D
     if (!first && !second && slot->error().code() == ErrorCode::kIo) return fail(slot->error());
   if (!first && !second)
     return fail(ErrorCode::kDamaged,
-                fmt::format("reading {}: neither slot is valid (first: {}; second: {}): this copy "
-                            "of the journal has lost its vote",
+                fmt::format("reading {}: neither copy of the superblock is valid (first: {}; "
+                            "second: {}): this copy of the journal has lost its vote",
                             path, first.error().text(), second.error().text()));
   SlotsFile::Found found;
   found.better = !first || (second && second->sequence > first->sequence) ? 1 : 0;
@@ -44,9 +44,9 @@ Result<SlotsFile::Found> choose(const Result<DecodedSlot>& first, const Result<D
   found.sequence = better.sequence;
   const Result<DecodedSlot>& other = found.better == 0 ? second : first;
   if (!other)
-    found.damage =
-        fmt::format("{}: slot {} at offset {} is not valid ({}); the other one is used", path,
-                    1 - found.better, (1 - found.better) * kSlotBytes, other.error().text());
+    found.damage = fmt::format(
+        "{}: copy {} of the superblock at offset {} is not valid ({}); the other one is used", path,
+        1 - found.better, (1 - found.better) * kSlotBytes, other.error().text());
   found.out_of_step = !other || encode_slot(other->state, other->sequence) !=
                                     encode_slot(better.state, better.sequence);
   return found;
@@ -83,8 +83,9 @@ Task<Result<kj::Own<SlotsFile>>> SlotsFile::open(Directory& directory) {
     found.wrong_size = true;
     found.out_of_step = true;
     if (!found.damage)
-      found.damage = fmt::format("{}: expected {} bytes, found {}; both slots are good",
-                                 slots.path(), kSlotsFileBytes, size);
+      found.damage =
+          fmt::format("{}: expected {} bytes, found {}; both copies of the superblock are good",
+                      slots.path(), kSlotsFileBytes, size);
   }
   co_return kj::heap<SlotsFile>(kj::mv(slots), std::move(found));
 }
@@ -110,11 +111,9 @@ Task<Result<void>> SlotsFile::store(SlotState state) {
 
 Task<Result<void>> SlotsFile::write(SlotState state, std::uint64_t sequence, unsigned first) {
   if (failed_)
-    co_return fail(
-        ErrorCode::kIo,
-        fmt::format(
-            "storing into {}: an earlier store failed, so its slots are in doubt: reopen the log",
-            slots_.path()));
+    co_return fail(ErrorCode::kIo, fmt::format("storing into {}: an earlier store failed, so its "
+                                               "superblock is in doubt: reopen the log",
+                                               slots_.path()));
   failed_ = true;  // until both are written
   if (wrong_size_) {
     CO_TRY(co_await slots_.file().truncate(kSlotsFileBytes));

@@ -182,9 +182,10 @@ class LogVerifier {
     CO_ASSIGN_OR_RETURN(const auto names, co_await directory_.list());
     found_ = survey(names);
     if (!found_.version && !found_.slots && found_.segments.empty())
-      co_return fail(ErrorCode::kNotFound,
-                     fmt::format("verifying {}: no VERSION, slots or segments: it holds no log",
-                                 directory_.path()));
+      co_return fail(
+          ErrorCode::kNotFound,
+          fmt::format("verifying {}: no VERSION, superblock or segments: it holds no log",
+                      directory_.path()));
     CO_TRY(co_await check_slots());
     CO_TRY(co_await check_version());
     drop_taken_back();
@@ -239,19 +240,21 @@ class LogVerifier {
     const DecodedSlot& better =
         !first || (second && second->sequence > first->sequence) ? *second : *first;
     if (first && second && first->sequence != second->sequence)
-      findings().note(name, 0,
-                      fmt::format("the slots are {} and {}: a change was not finished",
-                                  first->sequence, second->sequence));
+      findings().note(
+          name, 0,
+          fmt::format("the copies of the superblock are {} and {}: a change was not finished",
+                      first->sequence, second->sequence));
     result_.state = better.state;
     end_ = better.state.start.position;
     result_.last = end_->txid;
     if (better.state.tail_unknown)
       findings().unknown_tail(
-          name, "the log's end is in doubt: frames behind it may be lost that other copies have");
-    if (better.state.restarting) findings().note(name, 0, "a restart is not finished");
+          name, "the log's end is in doubt: frames after it may be lost that other copies have");
+    if (better.state.restarting) findings().note(name, 0, "a reset is not finished");
     if (better.state.cut)
       findings().note(
-          name, 0, fmt::format("a cut at txid {} is not finished", better.state.cut->txid.value));
+          name, 0,
+          fmt::format("a truncation at txid {} is not finished", better.state.cut->txid.value));
   }
 
   Task<Result<void>> check_version() {
@@ -261,7 +264,7 @@ class LogVerifier {
     if (!version)
       findings().damage(name, 0, found_.version ? version.error().text() : "missing");
     else if (result_.state && *version != version_of(*result_.state))
-      findings().damage(name, 0, "it names another namespace, disk or lineage than the slots");
+      findings().damage(name, 0, "it names another namespace, disk or lineage than the superblock");
     if (version) namespace_id_ = version->namespace_id;
     if (version) lineage_ = version->lineage;
     if (result_.state) namespace_id_ = result_.state->namespace_id;
@@ -277,7 +280,7 @@ class LogVerifier {
            (result_.state->restarting || (cut && found_.segments.back().first > cut->txid))) {
       findings().note(
           file_name(found_.segments.back()), 0,
-          "taken back by a cut or a restart that was not finished; the next open removes it");
+          "taken back by a truncation or a reset that was not finished; the next open removes it");
       found_.segments.pop_back();
     }
   }
@@ -349,7 +352,7 @@ class LogVerifier {
                                     header.first_txid, end_->txid.value));
     else if (header.previous != end_->digest)
       findings().damage(file_name(name), 0,
-                        fmt::format("does not chain: expected digest {} before it, found {}",
+                        fmt::format("does not chain: expected checksum {} before it, found {}",
                                     to_hex(end_->digest), to_hex(header.previous)));
     else if (verdict.last && verdict.last->epoch < end_->epoch)
       findings().damage(
@@ -361,7 +364,7 @@ class LogVerifier {
     if (!result_.state || !end_ || result_.state->mark.txid <= end_->txid) return;
     findings().damage(std::string(kSlotsFile), 0,
                       fmt::format("txid {} is marked as durable, the log ends at {}: its newest "
-                                  "file is missing or damaged",
+                                  "file is missing or corrupt",
                                   result_.state->mark.txid.value, end_->txid.value));
   }
 

@@ -52,7 +52,7 @@ Task<std::vector<RecoveryRecord>> read_recovery_records(Disk& disk, std::string 
     auto record = decode_recovery_record(text.value_or(""));
     if (!record) {
       record = RecoveryRecord{*number, "an unknown time", "an unknown user", {}};
-      record->lines.push_back(text ? fmt::format("{}/{} is damaged", path, name)
+      record->lines.push_back(text ? fmt::format("{}/{} is corrupt", path, name)
                                    : text.error().text());
     }
     records.push_back(*std::move(record));

@@ -135,7 +135,7 @@ class JavaStore final : public Store {
     std::string result(in.bytes());
     std::vector<std::string> problems = in.texts();
     const std::uint64_t breaks = in.number();
-    if (!in.is_complete()) return fail(ErrorCode::kIo, "the answer of Java is cut");
+    if (!in.is_complete()) return fail(ErrorCode::kIo, "the answer of Java is truncated");
     // Answers may overtake each other.
     std::uint64_t known = reconnects_;
     while (known < breaks && !reconnects_.compare_exchange_weak(known, breaks)) continue;

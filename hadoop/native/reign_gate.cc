@@ -28,7 +28,7 @@ void ReignGate::pass_on_the_loop() {
   for (const Waiting& next : batch) {
     if (!leads_in(status, next.reign)) {
       events_.failed(next.number, Error(ErrorCode::kFenced,
-                                        fmt::format("not saved: the reign of epoch {} is over",
+                                        fmt::format("not saved: the term of epoch {} is over",
                                                     next.reign.value)));
       continue;
     }

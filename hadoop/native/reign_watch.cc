@@ -45,7 +45,7 @@ std::optional<Error> ReignWatch::reason_to_end(std::chrono::milliseconds lease) 
   const std::chrono::milliseconds allowed = std::max(lease, kWithoutHoldMin);
   if (looks_without_hold_ * kLookInterval > allowed)
     return Error(ErrorCode::kNotActive,
-                 fmt::format("the journal has not confirmed this reign for {} ms", allowed.count()));
+                 fmt::format("the journal has not confirmed this term for {} ms", allowed.count()));
   return std::nullopt;
 }
 

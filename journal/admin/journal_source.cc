@@ -115,7 +115,7 @@ const wire::CopyState* oldest_copy(const QuorumFindings& findings) {
 
 std::string fenced_text(const JournalSource& source) {
   return fmt::format(
-      "the source is fenced: epoch {} is taken, no older writer goes on; it ends at txid {}",
+      "the source is fenced: epoch {} is taken, no older writer continues; it ends at txid {}",
       source.highest_epoch().value, source.end().txid.value);
 }
 

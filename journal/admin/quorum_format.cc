@@ -197,7 +197,7 @@ Task<Result<wire::CopyState>> format_copy(NodeConnection& connection, wire::Copy
   const auto* state = std::get_if<wire::CopyState>(&answer);
   if (state == nullptr)
     co_return fail(ErrorCode::kDamaged,
-                   fmt::format("{} does not say where its copy stands", connection.address()));
+                   fmt::format("{} does not report the state of its copy", connection.address()));
   co_return *state;
 }
 

@@ -166,8 +166,8 @@ void judge_logs(QuorumFindings& findings, FoundByAddress& found,
       continue;
     }
     if (state.lineage != lineage) {
-      finding.problem = fmt::format("its copy is of lineage {}, the journal goes on in lineage {}",
-                                    state.lineage, lineage);
+      finding.problem = fmt::format(
+          "its copy is of lineage {}, the journal continues in lineage {}", state.lineage, lineage);
       finding.state.reset();
       continue;
     }

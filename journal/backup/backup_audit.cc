@@ -41,7 +41,7 @@ Task<Result<void>> BackupAudit::check_all(StoredLog& log) {
   const TxId start = log.start().position.txid;
   if (image_ < start)
     co_return fail(ErrorCode::kDamaged,
-                   fmt::format("the log of {} begins behind txid {}, and no whole image is there "
+                   fmt::format("the log of {} begins after txid {}, and no whole image is there "
                                "or later",
                                log.address(), start.value));
   CO_TRY(co_await check_segments(log));

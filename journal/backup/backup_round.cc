@@ -35,7 +35,7 @@ Task<Result<void>> BackupRound::secure_start() {
   }
   if (!gap) co_return ok();
   const std::string text = fmt::format(
-      "txids {} to {} were purged before a backup took them: the log of {} begins anew behind them",
+      "txids {} to {} were purged before a backup took them: the log of {} begins anew after them",
       log.end.txid.next().value, needed.value, log.address);
   co_return co_await layout_.restart(start, text);
 }

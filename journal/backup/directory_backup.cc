@@ -44,8 +44,9 @@ class DirectoryBackup final : private BackupLayout {
     CO_TRY(closed);
     if (newest_image_ == TxId() && kind_of(url_).traits().own_directory)
       context_.step(kNoImageFound);
-    context_.step(fmt::format("{} has the state of txid {}; {} transactions are new", path_,
-                              end.value, end.value - old_));
+    const std::uint64_t added = end.value - old_;
+    context_.step(fmt::format("{} has the state of txid {}; {} {} new", path_, end.value, added,
+                              added == 1 ? "transaction is" : "transactions are"));
     if (shortfall_) co_return fail(*shortfall_);
     co_return ok();
   }

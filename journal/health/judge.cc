@@ -38,7 +38,7 @@ bool waits_for_operator(const OwnReplica& replica, const NodeStatus& node) {
 std::string one_copy_text(const Redundancy& journal, const Member& alone) {
   const Configuration& configuration = journal.configuration;
   std::string line = fmt::format("ONE COPY: {} {} alone since {}Z (txid {}), and {}", alone.address,
-                                 journal.is_sound(alone) ? "goes on" : "was",
+                                 journal.is_sound(alone) ? "continues" : "was",
                                  to_utc(configuration.alone_since_us).substr(0, 19),
                                  configuration.alone_since.value,
                                  journal.is_sound(alone) ? "must not fail" : "is unreachable");
@@ -116,7 +116,7 @@ std::string takeover_text(const ReplicaFindings& found) {
     names += (names.empty() ? "" : ", ") + replica.info.name;
   }
   return fmt::format("{} can take over{}{}", ready.empty() ? "nobody" : ready,
-                     untried.empty() ? "" : "; not tried: ", untried);
+                     untried.empty() ? "" : "; not probed: ", untried);
 }
 
 std::string redundancy_text(const Redundancy& journal) {

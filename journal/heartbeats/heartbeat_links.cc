@@ -92,7 +92,7 @@ class HeartbeatLinks final : public ReplicaLinks {
     if (!writes && !read_fails_ && is_recent(read_at_))
       return write_fails_->within("it cannot write to the journal");
     if (!reads && !write_fails_ && is_recent(written_at_))
-      return read_fails_->within("it cannot read the notes of the others");
+      return read_fails_->within("it cannot read the heartbeat objects of the other replicas");
     return std::nullopt;
   }
 

@@ -75,7 +75,7 @@ class FileKind final : public DirectoryKind {
     if (!status && slots.namespace_id.is_nil() && blames_the_file(status.error()) &&
         status.error().code() != ErrorCode::kIo)
       co_return fail(ErrorCode::kNotFound,
-                     url.path + " holds no journal, or its slots are damaged");
+                     url.path + " holds no journal, or its superblock is corrupt");
     if (!status) co_return fail(status.error());
     const TxId end = status->last;
     DescribedJournal::Facts facts;

@@ -160,11 +160,13 @@ class HeartbeatSurvey final : public ReplicaSurvey {
     const SeenHeartbeat* writer = board_.writer();
     if (writer != nullptr && writer->note.is_active() && lives(*writer)) {
       if (!writer->note.replica.name.empty()) return std::nullopt;
-      return Error(ErrorCode::kBusy,
-                   "a writer is alive that is no replica; replicas stand when it has ended");
+      return Error(
+          ErrorCode::kBusy,
+          "a writer is alive that is no replica; replicas start an election when it has ended");
     }
     if (!has_heard_all())
-      return Error(ErrorCode::kBusy, "the note of an active replica has not changed yet");
+      return Error(ErrorCode::kBusy,
+                   "the heartbeat object of an active replica has not changed yet");
     return found.replicas.empty() ? no_notes() : found.why_none_stands();
   }
 

@@ -165,7 +165,7 @@ Task<Result<void>> DirectoryFollower::leave() {
   reader_.reset();
   if (stop.kind != SegmentStop::Kind::kDefect) co_return ok();
   if (from_.also_uncommitted && stop.defect == FrameDefect::kChain)
-    co_return fail(ErrorCode::kDamaged, "the log goes on, but not with the next frame: " + stop_);
+    co_return fail(ErrorCode::kDamaged, "the log continues, but not with the next frame: " + stop_);
   if (stop.expected > given_.position.txid) co_return ok();
   // The damage is in a frame that nobody asks for. The segment is entered again behind it.
   for (SegmentSweep sweep(*file_, stop.offset);;) {

@@ -140,7 +140,7 @@ Result<void> AppendSession::serve(const StreamMessage& message) {
     case StreamKind::kOrder: {
       ASSIGN_OR_RETURN(wire::Order order, wire::decode_order(message.control()));
       if (orders_ >= limits_.orders_max)
-        return fail(ErrorCode::kDamaged, fmt::format("{} gave an order while {} were under way",
+        return fail(ErrorCode::kDamaged, fmt::format("{} gave an order while {} were in flight",
                                                      channel_->peer(), orders_));
       queue_arrived();  // they came before the order
       ++orders_;

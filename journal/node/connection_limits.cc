@@ -16,7 +16,8 @@ constexpr std::chrono::seconds kLook{1};
 constexpr unsigned kIdleLooks = 3;  // a peer that works sends a sign of life every half second
 
 kj::Exception rights_have_ended() {
-  return disconnected("the peer has lost a right, or its place");
+  return disconnected(
+      "the peer has lost a permission, or its connection was given to another peer");
 }
 
 std::size_t all_but_a_quarter(std::size_t places) {

@@ -88,12 +88,12 @@ Task<Result<LogPosition>> ReadSession::begin() {
     if (request_.durable_to.txid < log_->start().position.txid)
       co_return fail(
           ErrorCode::kNotFound,
-          fmt::format("txid {} is purged, the log begins behind txid {}",
+          fmt::format("txid {} is purged, the log begins after txid {}",
                       request_.durable_to.txid.value, log_->start().position.txid.value));
     auto end = co_await log_->find(request_.durable_to.txid);
     if (!end) co_return meet(end.error(), request_.durable_to.txid);
     if (!*end || (*end)->digest != request_.durable_to.digest)
-      co_return fail(ErrorCode::kBusy, fmt::format("txid {} with digest {} is not here",
+      co_return fail(ErrorCode::kBusy, fmt::format("txid {} with checksum {} is not here",
                                                    request_.durable_to.txid.value,
                                                    to_hex(request_.durable_to.digest)));
   }
@@ -105,7 +105,7 @@ Task<Result<LogPosition>> ReadSession::begin() {
     }
     if (candidate->txid < log_->start().position.txid)
       co_return fail(ErrorCode::kNotFound,
-                     fmt::format("reading behind txid {}: purged, the log begins behind txid {}",
+                     fmt::format("reading after txid {}: purged, the log begins after txid {}",
                                  candidate->txid.value, log_->start().position.txid.value));
     auto found = co_await log_->find(candidate->txid);
     if (!found) co_return meet(found.error(), candidate->txid);

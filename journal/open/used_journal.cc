@@ -30,8 +30,9 @@ Result<UsedJournal> decode_used_journal(std::string_view text, const std::string
     UsedJournal used{*namespace_id, *lineage, std::string(*address)};
     if (encode_used_journal(used) == text) return used;
   }
-  return fail(ErrorCode::kDamaged,
-              fmt::format("reading {}: its lines or their digest are not what was written", path));
+  return fail(
+      ErrorCode::kDamaged,
+      fmt::format("reading {}: its lines or their checksum are not what was written", path));
 }
 
 Task<Result<UsedJournal>> read_used_journal(Disk& disk, std::string images) {

@@ -70,19 +70,20 @@ std::string encode_epoch_slot(const SharedEpochRecord& record, std::uint64_t seq
 
 Result<DecodedEpochSlot> decode_epoch_slot(Bytes bytes) {
   if (bytes.size() != kEpochSlotBytes)
-    return fail(ErrorCode::kDamaged, fmt::format("{} bytes are not a slot", bytes.size()));
+    return fail(ErrorCode::kDamaged,
+                fmt::format("{} bytes are not a copy of the epoch record", bytes.size()));
   const auto slot = load_as<EpochSlotLayout>(bytes);
   if (slot.magic != kEpochMagic)
-    return fail(ErrorCode::kDamaged, "the slot does not begin with its magic number");
+    return fail(ErrorCode::kDamaged, "the epoch record does not begin with its magic number");
   if (slot.self != slot.compute_self())
-    return fail(ErrorCode::kDamaged, "the slot's digest does not hold");
+    return fail(ErrorCode::kDamaged, "the epoch record's checksum does not match");
   if (slot.layout > kEpochLayout)
     return fail(ErrorCode::kNewerLayout,
                 fmt::format("layout {} is newer than {}, the newest known: use a newer Varve",
                             slot.layout, kEpochLayout));
   if (slot.layout != kEpochLayout || slot.reserved != 0 || slot.reserved_too != 0 ||
       slot.sequence == 0 || slot.epoch == 0 || !all_zero(std::as_bytes(std::span(slot.zeros))))
-    return fail(ErrorCode::kDamaged, "the slot is not what a writer writes");
+    return fail(ErrorCode::kDamaged, "the epoch record is not what a writer writes");
   DecodedEpochSlot decoded;
   decoded.sequence = slot.sequence;
   decoded.record = {slot.namespace_id,          slot.lineage,

@@ -126,7 +126,7 @@ class HistorySearch {
   Error missing(TxId last) const {
     return {ErrorCode::kDamaged,
             fmt::format("reading {}: the segment that ends at txid {} is in no directory of an "
-                        "epoch below {}, and the log begins behind txid "
+                        "epoch below {}, and the log begins after txid "
                         "{}{}; put it back from a copy",
                         shared_.path(), last.value, record_.epoch.value, record_.start.txid.value,
                         passed_over_)};

@@ -54,7 +54,7 @@ Task<Result<Predecessor>> look_at(SharedDirectory& shared, Epoch epoch) {
   if (plan.end.epoch != epoch) co_return Predecessor();  // only copies of older frames
   if (!record)
     co_return fail(ErrorCode::kDamaged,
-                   fmt::format("taking over {}: the file of its epoch, {}/epochs/{}, is damaged; "
+                   fmt::format("taking over {}: the file of its epoch, {}/epochs/{}, is corrupt; "
                                "put it back from a copy",
                                directory.path(), shared.path(), epoch_name(epoch)));
   SharedPredecessor found;

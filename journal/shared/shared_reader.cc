@@ -57,10 +57,10 @@ Task<Result<std::vector<FrameView>>> SharedReader::try_next() {
         continue;
       }
       if (looked && tail_.txid < committed_)
-        co_return fail(ErrorCode::kDamaged,
-                       fmt::format("reading {} behind txid {}, which is committed up to {}: {}",
-                                   shared_.path(), tail_.txid.value, committed_.value,
-                                   source_->reader->stop()->text));
+        co_return fail(
+            ErrorCode::kDamaged,
+            fmt::format("reading {} after txid {}, which is committed up to {}: {}", shared_.path(),
+                        tail_.txid.value, committed_.value, source_->reader->stop()->text));
       CO_TRY(leave_source());
       if (looked) break;
     }

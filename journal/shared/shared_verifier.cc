@@ -147,12 +147,14 @@ class SharedVerifier {
         findings().damage(name, offset, slot.error().text());
       else if (slot->record.epoch != epoch)
         findings().damage(name, offset,
-                          fmt::format("the slot is of epoch {}", slot->record.epoch.value));
+                          fmt::format("the epoch record is of epoch {}", slot->record.epoch.value));
     }
     if (!all_zero(bytes.subspan(kEpochSlotBytes, kEpochSlotDistance - kEpochSlotBytes)))
-      findings().damage(name, kEpochSlotBytes, "the space between the slots is not zeros");
+      findings().damage(name, kEpochSlotBytes,
+                        "the space between the copies of the epoch record is not zeros");
     if (bytes.size() > kEpochFileBytes)
-      findings().damage(name, kEpochFileBytes, "something stands behind the slots");
+      findings().damage(name, kEpochFileBytes,
+                        "there are bytes after the copies of the epoch record");
   }
 
   static std::string log_name(Epoch epoch) { return "epoch_" + epoch_name(epoch); }

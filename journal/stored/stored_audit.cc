@@ -194,7 +194,7 @@ Task<Result<std::string>> StoredAudit::search_parts() {
     if (first_finding.empty()) first_finding = finding;
   }
   if (!first_finding.empty()) co_return first_finding;
-  co_return fmt::format("the log of {} begins behind txid {}, and no image is there or later",
+  co_return fmt::format("the log of {} begins after txid {}, and no image is there or later",
                         log_.address(), start.value);
 }
 

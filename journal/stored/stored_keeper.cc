@@ -45,7 +45,7 @@ class SegmentPieces {
     for (const FrameView& frame : frames) {
       const FrameChain chain(last_.position, contents_.header().lineage);
       if (const auto objection = chain.objection(*frame.header))
-        return fail(ErrorCode::kDamaged, "packing a segment: " + *objection);
+        return fail(ErrorCode::kDamaged, "compacting commits into a segment: " + *objection);
       contents_.add(*frame.header);
       advance_over(last_, *frame.header, frame.body);
       ready_.push_back({frame.bytes(), frame.keep});
@@ -54,7 +54,8 @@ class SegmentPieces {
   }
 
   Result<void> add_footer() {
-    if (contents_.empty()) return fail(ErrorCode::kInvalidArgument, "packing a segment: no frames");
+    if (contents_.empty())
+      return fail(ErrorCode::kInvalidArgument, "compacting commits into a segment: no frames");
     const auto footer = std::make_shared<AlignedBuffer>(contents_.footer());
     ready_.push_back({footer->span(0, contents_.footer_bytes()), footer});
     ready_.emplace_back();

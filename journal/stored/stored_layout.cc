@@ -40,7 +40,7 @@ class RecordLines {
     if (!sealed || !sealed->starts_with(title))
       return fail(
           ErrorCode::kDamaged,
-          fmt::format("reading {}: its digest does not hold; put it back from a copy", where));
+          fmt::format("reading {}: its checksum does not match; put it back from a copy", where));
     RecordLines lines(sealed->substr(title.size()), where);
     const std::uint64_t layout = lines.number("layout", 1);
     if (layout > kStoredLayout)

@@ -214,7 +214,7 @@ Task<Result<void>> StoredLog::read_listed(std::vector<TxId> listed, LogPosition&
     if (!bytes)
       co_return fail(ErrorCode::kDamaged,
                      objects_.where(tail_object(first)) +
-                         " is missing, and the log goes on behind it: if all servers of the store "
+                         " is missing, and the log continues after it: if all servers of the store "
                          "are up, put it back, or restore the journal from a backup");
     largest = std::max(largest, bytes->size());
     CO_ASSIGN_OR_RETURN(TailObject object, co_await decode_object(first, std::move(*bytes)));

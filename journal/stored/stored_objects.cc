@@ -335,7 +335,7 @@ Task<Result<Bytes>> PartsReader::next(std::uint64_t bytes_max) {
     digest_.add(part_);
     if (part_.size() == bytes_left() && digest_.finish() != head_.digest)
       co_return fail(ErrorCode::kDamaged,
-                     fmt::format("reading the parts {} of {}: their digest does not hold",
+                     fmt::format("reading the parts {} of {}: their checksum does not match",
                                  head_.parts, objects_.store().address()));
     rest_ = part_;
   }

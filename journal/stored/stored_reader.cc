@@ -73,7 +73,7 @@ class PackedFrames {
 
   tl::unexpected<Error> damaged(std::string_view what) const {
     return fail(ErrorCode::kDamaged,
-                fmt::format("reading {} behind txid {}: {}", where_, at_.txid.value, what));
+                fmt::format("reading {} after txid {}: {}", where_, at_.txid.value, what));
   }
 
   const StoredVersion& version_;

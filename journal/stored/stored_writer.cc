@@ -116,8 +116,8 @@ kj::Promise<Result<FramePtr>> StoredWriter::append(FrameBuilder&& transactions, 
       fmt::format("appending to {}: a journal may keep {} bytes in this store; {}", log_.address(),
                   budget,
                   log_.objects().has_archive()
-                      ? "it goes on when the archive has taken its segments"
-                      : "it goes on after a checkpoint, and has no such bound with archive=")));
+                      ? "it continues when the archive has taken its segments"
+                      : "it continues after a checkpoint, and has no such bound with archive=")));
 }
 
 // Delays a refusal until the earlier appends have resolved. Until the caller has seen the refusal,
@@ -179,7 +179,7 @@ Task<Result<void>> StoredWriter::commit_next() {
   // An audit does not check tail objects that are already packed. Only another writer can have
   // packed this far, and its segments may belong to another history.
   if (log_.packed().position.txid >= committed_.txid)
-    co_return fail(ErrorCode::kFenced, "another writer has packed the log of " + log_.address());
+    co_return fail(ErrorCode::kFenced, "another writer has compacted the log of " + log_.address());
   committed_ = frames.back()->header().position();
   if (first.rolls()) {
     segment_first_ = first.first();
@@ -266,7 +266,7 @@ Task<void> StoredWriter::keep_packing() {
     const Result<void> packed = co_await keeper_->pack();
     packed_.raise();
     if (!packed) {
-      co_await pause_after(packed.error().within("packing a segment"), packing_);
+      co_await pause_after(packed.error().within("compacting commits into a segment"), packing_);
       continue;
     }
     has_packed_ = has_packed_ || log_.packed().position.txid > before;

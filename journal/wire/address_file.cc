@@ -54,9 +54,10 @@ Task<Result<void>> read_address_file(Disk& disk, std::string directory, KnownAdd
   std::vector<std::string_view> hosts;
   while (const auto line = take_line(rest, "host ")) hosts.push_back(*line);
   if (!ours || layout != kAddressFileLayout || !rest.empty())
-    co_return fail(ErrorCode::kDamaged,
-                   fmt::format("reading {}/{}: its lines or their digest are not what was written",
-                               home->path(), kAddressFile));
+    co_return fail(
+        ErrorCode::kDamaged,
+        fmt::format("reading {}/{}: its lines or their checksum are not what was written",
+                    home->path(), kAddressFile));
   for (const std::string_view line : hosts) recall_address_line(known, line);
   co_return ok();
 }

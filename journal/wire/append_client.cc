@@ -61,10 +61,9 @@ Task<Result<void>> AppendClient::receive_answer(LogPosition prev, LogPosition en
       co_return ok();
     // Only a reigning writer changes members.
     if (message.head.stream_kind() == StreamKind::kRequest) continue;
-    co_return fail(
-        ErrorCode::kDamaged,
-        fmt::format("{} does not hold what stands at txid {} in the log that is copied to it",
-                    channel_->peer(), prev.txid.value));
+    co_return fail(ErrorCode::kDamaged,
+                   fmt::format("{} differs at txid {} from the log that is copied to it",
+                               channel_->peer(), prev.txid.value));
   }
 }
 

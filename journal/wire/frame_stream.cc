@@ -30,7 +30,7 @@ Task<Result<kj::Own<FrameStream>>> FrameStream::open(Seams seams, std::string ad
       std::ranges::find_if(after, [at](const LogPosition& one) { return means_frame(one, *at); });
   if (begin == after.end())
     co_return fail(ErrorCode::kDamaged,
-                   fmt::format("{} begins behind txid {}, {}, which was not asked for", address,
+                   fmt::format("{} begins after txid {}, {}, which was not asked for", address,
                                at->txid.value, to_hex(at->digest)));
   co_return kj::heap<FrameStream>(seams, kj::mv(connection.channel), std::move(journal),
                                   begin->digest == at->digest ? *begin : *at, patience);
@@ -66,7 +66,7 @@ Task<Result<std::vector<FramePtr>>> FrameStream::next() {
   if (first.first() != at_.txid.next() || first.previous != at_.digest)
     co_return fail(
         ErrorCode::kDamaged,
-        fmt::format("{} sent a frame of txid {} that follows {}; expected one behind txid {}, {}",
+        fmt::format("{} sent a frame of txid {} that follows {}; expected one after txid {}, {}",
                     channel_->peer(), first.first_txid, to_hex(first.previous), at_.txid.value,
                     to_hex(at_.digest)));
   at_ = frames.back()->header().position();

@@ -34,7 +34,7 @@ class ReportedCommits {
     return fail(ErrorCode::kDamaged,
                 fmt::format("the replica {0} has applied txid {1}, and the journal ends at txid "
                             "{2}, so it has lost commits: put them back, or restore the journal "
-                            "from the state that {0} saves, or stop {0} to go on without them",
+                            "from the state that {0} saves, or stop {0} to continue without them",
                             replica_, txid_.value, end.value));
   }
 

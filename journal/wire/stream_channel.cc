@@ -101,7 +101,7 @@ Result<StreamMessage> StreamChannel::take_payload() {
   head_.reset();
   if (message.head.control_bytes > 0 && digest_of(message.control()) != message.head.control)
     return fail(ErrorCode::kDamaged,
-                fmt::format("from {}: the control message's digest does not hold", peer_));
+                fmt::format("from {}: the control message's checksum does not match", peer_));
   return message;
 }
 

@@ -12,7 +12,7 @@ Digest StreamHead::compute_self() const {
 
 std::optional<std::string_view> head_defect(const StreamHead& head) {
   if (head.magic != StreamHead::kMagic) return "not a message of Varve";
-  if (head.self != head.compute_self()) return "the message head's digest does not hold";
+  if (head.self != head.compute_self()) return "the message head's checksum does not match";
   if (head.version != StreamHead::kVersion)
     return "the message is of another version of the protocol";
   if (head.kind < static_cast<std::uint16_t>(StreamKind::kOpen) ||

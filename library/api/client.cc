@@ -120,8 +120,8 @@ Task<Result<FoundActive>> LoopClient::wait_for_leader(nanoseconds until,
     if (found != nullptr && (found->info.epoch != tried || now >= same_again))
       co_return FoundActive{found->info.address, found->info.epoch, found->info.applied};
     if (now >= until)
-      co_return fail(ErrorCode::kBusy,
-                     found != nullptr ? "the patience is over" : findings.lack_of_leader().text());
+      co_return fail(ErrorCode::kBusy, found != nullptr ? "the timeout has expired"
+                                                        : findings.lack_of_leader().text());
     const nanoseconds pause = found != nullptr ? std::min(same_again, until) - now : until - now;
     co_await watch->when_news().exclusiveJoin(clock.after(pause));
   }

@@ -22,7 +22,7 @@
 namespace varve {
 
 Error reign_has_ended(Epoch reign) {
-  return {ErrorCode::kNotActive, fmt::format("the reign of epoch {} is over", reign.value)};
+  return {ErrorCode::kNotActive, fmt::format("the term of epoch {} is over", reign.value)};
 }
 
 bool Reign::holds() const {
@@ -32,7 +32,7 @@ bool Reign::holds() const {
 Result<void> Reign::wait_until_it_holds() const {
   if (hold_ == nullptr)
     return fail(ErrorCode::kInvalidArgument,
-                "on this journal nobody can tell whether a reign holds");
+                "on this journal nobody can tell whether a term still has the leader lease");
   while (!holds()) {
     if (hold_->over()) return fail(reign_has_ended(epoch_));
     const auto rest = hold_->from() - time_since_boot();

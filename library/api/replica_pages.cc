@@ -185,8 +185,9 @@ OwnReplica ReplicaMirror::look(Time at) const {
   } else if (status_->role == Status::Role::kClosed) {
     own.problem = "it is closed";
   } else if (!has_caught_up_ || status_->behind.time >= kHangTime) {
-    own.problem = fmt::format("it catches up, and lacks {} transactions that it knows of",
-                              status_->behind.transactions);
+    own.problem =
+        fmt::format("it catches up, and lacks {} transaction{} that it knows of",
+                    status_->behind.transactions, status_->behind.transactions == 1 ? "" : "s");
   }
   return own;
 }

@@ -98,7 +98,7 @@ Result<void> check_program(const StateMachine& machine) {
 std::optional<Error> refusal_of(const SubmissionId& id) {
   if (is_valid(id)) return std::nullopt;
   return Error(ErrorCode::kInvalidArgument,
-               "not submitted: a numbered transaction needs a client from new_client(), and a "
+               "not submitted: an exactly-once request needs a client from new_client(), and a "
                "number from 1 on");
 }
 

@@ -65,7 +65,7 @@ class Rules {
                                                                      : "tls.authorities";
     return refuse(
         missing,
-        "expected a file, because TLS needs the certificate, its key and the authorities; "
+        "expected a file, because TLS needs the certificate, its key and the CA certificates; "
         "found none");
   }
   Result<void> check_names() const {

@@ -137,7 +137,7 @@ std::vector<OptionRow> make_option_table() {
       {{FIELD(engine.tls.key), FIELD(node.tls.key), FIELD(client.tls.key)},
        kPath, "PEM file: the certificate's private key, not encrypted.", {.key = "tls.key"}},
       {{FIELD(engine.tls.authorities), FIELD(node.tls.authorities), FIELD(client.tls.authorities)},
-       kPath, "PEM file: the authorities that may sign peers' certificates.",
+       kPath, "PEM file: the CAs that may sign peers' certificates.",
        {.key = "tls.authorities"}},
       {{FIELD(node.writers)}, kNames,
        "Names of certificates that may append and fence: the writers.",

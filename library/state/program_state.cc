@@ -228,7 +228,7 @@ bool ProgramState::runs(std::uint32_t version) const {
 
 std::string ProgramState::cannot_run(std::uint32_t version) const {
   return fmt::format(
-      "version {} of the program is in force there, and this one runs versions {} "
+      "version {} of the program is active there, and this one runs versions {} "
       "to {}; {}",
       version, versions_.oldest, versions_.newest,
       version > versions_.newest

@@ -110,7 +110,7 @@ Task<Result<RecoveredState>> load_from(Seams seams, HostImages& images, Journal&
   }
   const std::string why = newest_error ? newest_error->text() : "there is none";
   co_return fail(ErrorCode::kDamaged,
-                 fmt::format("recovering the state: the log begins behind txid {}, and no image at "
+                 fmt::format("recovering the state: the log begins after txid {}, and no image at "
                              "or above it can be used "
                              "({}); put a good image of this journal into the image directory",
                              start.txid.value, why));

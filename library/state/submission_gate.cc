@@ -61,7 +61,7 @@ std::optional<Error> SubmissionGate::refusal_of(Bytes transaction, bool is_exact
   if (cleared.size() > 0 && allowed_ == fit) return refusal_of(bytes_of_words(cleared));
   if (in_force_->fit_of(transaction) <= fit) return std::nullopt;
   return Error(ErrorCode::kRefused,
-               fmt::format("submitting a transaction of {} bytes: by the schema in force, {}; the "
+               fmt::format("submitting a transaction of {} bytes: by the active schema, {}; the "
                            "program's upgrade is not finished: see `varve ha status`",
                            transaction.size(), in_force_->misfit_of(transaction)));
 }

@@ -31,7 +31,7 @@ bool concerns_one(ErrorCode code) {
 
 Error reign_is_over(Epoch reign) {
   return {ErrorCode::kNotActive,
-          fmt::format("not submitted: the reign of epoch {} is over", reign.value)};
+          fmt::format("not submitted: the term of epoch {} is over", reign.value)};
 }
 
 SubmitQueue::SubmitQueue(SubmitQueueOptions options, std::function<void()> wake)

@@ -20,7 +20,7 @@ constexpr std::chrono::nanoseconds kSaveUnloggedAgain = std::chrono::seconds(30)
 void mark_unlogged(const Journal& journal, LiveState& live) {
   const LogPosition& at = live.position();
   Error why(ErrorCode::kDamaged,
-            fmt::format("this state ends at txid {} of epoch {} with digest {}, and the log has "
+            fmt::format("this state ends at txid {} of epoch {} with checksum {}, and the log has "
                         "another history: the journal went back to an older copy, and has lost "
                         "transactions; move this replica's images above that copy aside, and "
                         "start it again",

@@ -102,7 +102,7 @@ class AwsFile {
     line = ini_trimmed(line);
     if (is_ini_comment(line)) return;
     if (line.starts_with('[')) return begin_section(line);
-    if (section_ == Section::kNone) return refuse_line("stands before the first section");
+    if (section_ == Section::kNone) return refuse_line("comes before the first section");
     // Indented lines below `s3 =` belong to that setting. No key does.
     const bool is_nested = parent_indent_ && indent > *parent_indent_ && !line.starts_with("aws_");
     if (section_ == Section::kOurs && !is_nested) take_setting(line, indent);

@@ -126,7 +126,7 @@ Result<bool> HadoopSettings::read_file(const std::filesystem::path& path, int de
 Result<void> HadoopSettings::take(const XmlElement& element, const std::string& file, int depth) {
   if (element.name == "include") return include(element, file, depth);
   if (element.name == "fallback")
-    return not_understood(file, element, "a fallback stands outside an include");
+    return not_understood(file, element, "a fallback is outside an include");
   if (element.name != "property") {
     for (const XmlElement& child : element.children) TRY(take(child, file, depth));
     return ok();

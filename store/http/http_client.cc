@@ -118,7 +118,7 @@ HttpFields headers_of(CURL* curl) {
 Error error_of_curl(CURL* curl, CURLcode code, std::string_view details) {
   const std::string text = printable_line(details.empty() ? curl_easy_strerror(code) : details);
   if (code == CURLE_PEER_FAILED_VERIFICATION || code == CURLE_SSL_CACERT_BADFILE)
-    return {ErrorCode::kPermission, text + "; SSL_CERT_FILE can name the server's authority"};
+    return {ErrorCode::kPermission, text + "; SSL_CERT_FILE can name the server's CA"};
   if (code == CURLE_UNSUPPORTED_PROTOCOL || code == CURLE_WEIRD_SERVER_REPLY)
     return {ErrorCode::kIo, "the server does not speak plain HTTP on that port: " + text};
   long sent = 0;

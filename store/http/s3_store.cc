@@ -130,8 +130,8 @@ struct S3Refusal {
 
 constexpr std::string_view kWrongRegion = "the bucket is in another region; set AWS_REGION";
 constexpr std::string_view kQuotaUsed = "the bucket's quota is used up";
-constexpr std::string_view kConflict = "another request for this object is under way";
-constexpr std::string_view kDamagedRequest = "the request was damaged on its way";
+constexpr std::string_view kConflict = "another request for this object is in flight";
+constexpr std::string_view kDamagedRequest = "the request was corrupted in transit";
 constexpr auto kS3Refusals = std::to_array<S3Refusal>({
     {"NoSuchKey", ErrorCode::kNotFound, "there is no such object"},
     {"NoSuchBucket", ErrorCode::kInvalidArgument, "the bucket does not exist; make it first"},
@@ -145,7 +145,7 @@ constexpr auto kS3Refusals = std::to_array<S3Refusal>({
     // A process that was stopped while it sent a request gets this too.
     {"RequestTimeTooSkewed", ErrorCode::kIo, "this machine's clock is far from the server's"},
     {"RequestTimeout", ErrorCode::kIo, "the request came too slowly"},
-    {"IncompleteBody", ErrorCode::kIo, "the request was cut"},
+    {"IncompleteBody", ErrorCode::kIo, "the request was truncated"},
     {"XAmzContentSHA256Mismatch", ErrorCode::kIo, kDamagedRequest},
     {"BadDigest", ErrorCode::kIo, kDamagedRequest},
     {"PermanentRedirect", ErrorCode::kInvalidArgument, kWrongRegion},
@@ -190,8 +190,8 @@ Error error_of_s3(const HttpAnswer& answer) {
   if (passes) return error(ErrorCode::kIo, "the server cannot do that now");
   if (status == 401 || status == 403) {
     return error(ErrorCode::kPermission,
-                 "a right is missing; the key needs s3:GetObject, s3:PutObject, s3:DeleteObject "
-                 "and s3:ListBucket");
+                 "a permission is missing; the key needs s3:GetObject, s3:PutObject, "
+                 "s3:DeleteObject and s3:ListBucket");
   }
   // A proxy answers so while the store behind it starts.
   if (code.empty()) return error(ErrorCode::kIo, "the answer is not one of S3; check endpoint=");

@@ -50,7 +50,7 @@ HdfsError error_of_hdfs(const HttpAnswer& answer) {
     return error(ErrorCode::kExpired, "HDFS refuses the login");
   if (names("QuotaExceededException")) return error(ErrorCode::kNoSpace, "the quota is used up");
   if (names("AccessControlException") || names("AuthorizationException"))
-    return error(ErrorCode::kPermission, "a right is missing");
+    return error(ErrorCode::kPermission, "a permission is missing");
   if (names("ParentNotDirectoryException"))
     return error(ErrorCode::kInvalidArgument, "a part of the path is a file");
   if (names("could only be written to") || names("Failed to find datanode"))

@@ -272,7 +272,7 @@ void warn_of_unchecked_names() {
   std::call_once(once, [] {
     std::fputs(
         "varve: warning: with tls=yes the name of ZooKeeper's server is not checked, so each "
-        "certificate of your authorities passes for it; docs/operating/stores.md has a proxy that "
+        "certificate of your CAs passes for it; docs/operating/stores.md has a proxy that "
         "checks it\n",
         stderr);
   });

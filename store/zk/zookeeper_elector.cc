@@ -221,7 +221,7 @@ Result<void> QueueingElector::queue_up(ZooKeeperSession& session) {
   if (!options_.digest.empty() && session.is_open_to_all(options_.path).value_or(false))
     say(LogLevel::kWarning, "ZooKeeper: clients without the password may queue up in " +
                                 options_.path +
-                                "; take the right to create from world:anyone there");
+                                "; take the permission to create from world:anyone there");
   return {};
 }
 

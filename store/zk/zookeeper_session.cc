@@ -140,7 +140,7 @@ Result<bool> ZooKeeperSession::is_open_to_all(const std::string& path) {
   ACL_vector rights{};
   Stat ignored{};
   const int code = zoo_get_acl(handle_, path.c_str(), &rights, &ignored);
-  if (code != ZOK) return fail(error_of(code, "reading the rights of " + path));
+  if (code != ZOK) return fail(error_of(code, "reading the permissions of " + path));
   const bool is_open = std::ranges::any_of(
       std::span(rights.data, static_cast<std::size_t>(rights.count)), [](const ACL& one) {
         return std::string_view(one.id.scheme) == "world" && (one.perms & ZOO_PERM_CREATE) != 0;

@@ -152,7 +152,7 @@ TEST_P(GuardedUpgrade, R81_residue_hides_no_field_that_is_not_in_force) {
   start_all(kBuildOf<FirstJobs>);
   run_job(a());
   restart(kBuildOf<JobsWithRetries>);
-  EXPECT_THAT(text_of_error(a().submit(job_with_retries(true))), HasSubstr("schema in force"));
+  EXPECT_THAT(text_of_error(a().submit(job_with_retries(true))), HasSubstr("active schema"));
   expect_balances(1);
 }
 

@@ -233,7 +233,7 @@ TEST_P(NextBuild, R82_refuses_an_image_with_a_field_or_a_map_that_it_lacks) {
   restart({.has_loans = true, .lends = true, .keeps_unknown_fields = true});
   commit(a(), books::deposit(1));
   ASSERT_TRUE(a().checkpoint());
-  EXPECT_THAT(refusal_of_start(kFirstBuild), HasSubstr("\"loans\" (1 records) is required"));
+  EXPECT_THAT(refusal_of_start(kFirstBuild), HasSubstr("\"loans\" (1 record) is required"));
 }
 
 TEST_P(NextBuild, R81_a_program_that_keeps_unknown_fields_takes_no_unknown_operation) {
@@ -269,7 +269,7 @@ TEST_P(NextBuild, R84_replays_each_transaction_by_the_rules_of_its_time) {
   restart(kBothVersions);
   EXPECT_EQ(a().balance(), 1801);
   a().options.image_directory = "/rm/empty_too";
-  EXPECT_THAT(refusal_of_start(kNewSchema), HasSubstr("version 2 of the program is in force"));
+  EXPECT_THAT(refusal_of_start(kNewSchema), HasSubstr("version 2 of the program is active"));
 }
 
 TEST_P(NextBuild, R85_a_new_log_gets_the_newest_version_without_a_step) {

@@ -58,4 +58,5 @@ set_tests_properties(store.zk_with_an_archive_on_hdfs PROPERTIES
 add_test(NAME store.journal_check_passes_a_directory
   COMMAND varve journal check ${CMAKE_CURRENT_BINARY_DIR}/checked)
 set_tests_properties(store.journal_check_passes_a_directory PROPERTIES
-  PASS_REGULAR_EXPRESSION "ok: a race for one name has one winner" FAIL_REGULAR_EXPRESSION "varve: ")
+  PASS_REGULAR_EXPRESSION "ok: one of several conditional writes of a name succeeds"
+  FAIL_REGULAR_EXPRESSION "varve: ")

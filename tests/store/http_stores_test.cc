@@ -213,7 +213,7 @@ TEST_F(ScriptedS3, takes_a_refusal_of_keys_that_have_worked_for_one_that_passes)
   EXPECT_EQ(create(), "ok");
   EXPECT_THAT(create(), is_store_error("io", "expired"));
   EXPECT_THAT(create(), is_store_error("io", "the key's id"));
-  EXPECT_THAT(create(), is_store_error("permission", "a right is missing"));
+  EXPECT_THAT(create(), is_store_error("permission", "a permission is missing"));
 }
 
 TEST_F(ScriptedS3, leaves_no_pile_of_versions_and_stops_asking_where_that_is_forbidden) {
@@ -981,7 +981,7 @@ TEST_F(HadoopFiles, are_named_with_the_part_that_is_not_understood) {
       {R"(<c><include href="none.xml"/></c>)", "the included file none.xml"},
       {R"(<c><include href="hdfs-site.xml"/></c>)", "the includes form a cycle"},
       {R"(<c><include href="http://conf.test/a"/></c>)", "the include names no local file"},
-      {"<c><fallback/></c>", "a fallback stands outside"},
+      {"<c><fallback/></c>", "a fallback is outside"},
       {"<c><property><property/></property></c>", "a property has a property"},
       {with("fs.defaultFS", "hdfs://${user.name}"), "fs.defaultFS has ${user.name}"},
       {with("fs.defaultFS", "${fs.defaultFS}"), "fs.defaultFS has variables that form a cycle"},

@@ -322,14 +322,14 @@ TEST(EntryReader, gives_the_whole_entries_before_a_mistake_and_no_part_of_anothe
   const std::tuple<EntryForm, std::string, const char*> cases[] = {
       {EntryForm::kJson, "\ufeff{}\r\n\n{\n}{} [{},\n{}]", "1|3|4|4|5|end"},
       {EntryForm::kJson, "{ }\n{}\1", "1|line 2: broken"},
-      {EntryForm::kJson, "{}\n{},\"a\":1}\n", "1|line 2: the line goes on behind "},
+      {EntryForm::kJson, "{}\n{},\"a\":1}\n", "1|line 2: the line continues after "},
       {EntryForm::kJson, "[{},\n{},\n", "1|2|line 2: the input ends before the ] of its list"},
       {EntryForm::kJson, "<a/>", "line 1: expected an entry of JSON"},
       {EntryForm::kLines, "\ufeffa\r\n\n b\nc", "1a|2|3 b|4c|end"},
       {EntryForm::kLines, as_utf16("\ufeffa\r\nb", false), "1a|2b|end"},
       {EntryForm::kLines, "a\nb\1", "1a|line 2: broken"},
       {EntryForm::kLines, "a\0b\0"s, "line 1: found a zero byte"},
-      {EntryForm::kLines, "a\nb\rc\r", "1a|line 2: a CR stands inside"},
+      {EntryForm::kLines, "a\nb\rc\r", "1a|line 2: there is a CR inside"},
       {EntryForm::kLines, "a\n" + std::string(401, 'b'), "1a|line 2: the entry has more than"}};
   for (const auto& [form, text, expected] : cases) {
     for (const std::size_t piece_bytes : {1U, 2U, 1000U})

@@ -163,7 +163,7 @@ TEST_F(ViewerCommands, a_program_starts_on_an_edited_log) {
     varve log import edited new/journal)"),
               ContainsRegex("line [0-9]+: txid: expected .*--fix-txids"));
   EXPECT_THAT(shell("varve log import --fix-txids edited new/journal; varve log verify new"),
-              HasSubstr("0 damaged places, 0 notes"));
+              HasSubstr("0 corrupt parts, 0 notes"));
   run_rm("new", {});
   EXPECT_EQ(shell("varve image delimited applications new --columns id,user --where 'id < 4 or "
                   "user = carol'"),
@@ -177,7 +177,7 @@ TEST_F(ViewerCommands, export_goes_on_behind_damage) {
   const std::string pipe =
       "varve log export --secrets rm $more | varve log import --fix-txids - new/journal";
   EXPECT_THAT(shell(pipe), HasSubstr("not a whole export"));
-  EXPECT_THAT(shell("more=--recover; " + pipe), ContainsRegex("missing or damaged.*differs"));
+  EXPECT_THAT(shell("more=--recover; " + pipe), ContainsRegex("missing or corrupt.*differs"));
   run_rm("new", {});
   EXPECT_EQ(shell("varve image delimited applications new --columns id --no-header"),
             "1\n2\n4\n5\n");
@@ -554,7 +554,7 @@ TEST_F(ViewerCommands, a_shared_directory_is_a_place) {
   EXPECT_EQ(shell("place=" + options.journal + R"(
     varve log export --secrets $place | varve log import - imported >/dev/null
     cmp <(varve log cat $place) <(varve log cat imported)
-    varve log verify $place | grep -c ' 0 damaged'
+    varve log verify $place | grep -c ' 0 corrupt'
     varve image cat $place | grep -c ffff)"),
             "1\n2\n");
 }

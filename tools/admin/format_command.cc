@@ -60,7 +60,7 @@ Task<Result<void>> move_existing(JournalConsole& console) {
     co_return ok();
   }
   console.step(
-      fmt::format("moved: namespace {}, txids {} to {}; from now on start the resource manager "
+      fmt::format("moved: namespace {}, txids {} to {}; from now on start your program "
                   "with the address {}, and never again with {}",
                   to_hex(moved.namespace_id), moved.first.value, moved.end.txid.value,
                   console.asked().journal, console.asked().source));

@@ -201,7 +201,8 @@ Task<void> skip_as_asked(JournalConsole& console, const HaOptions& asked) {
   } else {
     scratch = std::filesystem::temp_directory_path(failed) / "varve-skip-XXXXXX";
     if (failed || ::mkdtemp(scratch.data()) == nullptr)
-      co_return console.problem("cannot make a temporary directory: set TMPDIR to another place");
+      co_return console.problem(
+          "cannot make a temporary directory: set TMPDIR to another directory");
     options.images = scratch;
   }
   const Result<void> done = co_await ha_skip(console, asked.journal, std::move(options));
@@ -255,7 +256,8 @@ void add_ha_safe_to_stop(CLI::App& group, Command& chosen) {
   const auto options = std::make_shared<HaOptions>();
   options->time_s = 3;
   CLI::App* command = add_ha_command(
-      group, "safe-to-stop", "Say whether the journal goes on without a replica or a node", options,
+      group, "safe-to-stop", "Say whether the journal continues without a replica or a node",
+      options,
       [](Viewer& console, const HaOptions& asked) {
         return ha_safe_to_stop(console, asked.journal, asked.names,
                                std::chrono::seconds(asked.time_s));
@@ -266,7 +268,7 @@ void add_ha_safe_to_stop(CLI::App& group, Command& chosen) {
   add_time(*command, "--timeout", *options, "wait at most this long until it is safe; default: 3s");
   command->add_flag("--json", options->common.view.json, "print one JSON object");
   command->footer(
-      "Exit status: 0 the journal goes on; 1 it would not, or nobody knows; 2 wrong usage.");
+      "Exit status: 0 the journal continues; 1 it would not, or nobody knows; 2 wrong usage.");
 }
 
 }  // namespace

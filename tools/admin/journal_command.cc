@@ -130,8 +130,8 @@ void add_follow(CLI::App& group, Command& chosen) {
 void add_timeout(CLI::App& command, const SharedOptions& options) {
   command
       .add_option("--timeout", options->timeout_s,
-                  "wait at most this long for the new member to become a voter; it goes on without "
-                  "the command; default: wait while the member makes progress")
+                  "wait at most this long for the new member to become a voter; it continues "
+                  "without the command; default: wait while the member makes progress")
       ->type_name("SECONDS")
       ->check(CLI::PositiveNumber);
 }
@@ -179,7 +179,7 @@ void add_journal_commands(CLI::App& app, Command& chosen) {
       options, journal_fetch, chosen);
   add_word(*fetch, options, "DIR", "a new or empty directory, or an earlier copy", check_directory);
   const SharedOptions fence = options_for(JournalsMeant::kOfManyMachines);
-  add_command(*group, "fence", "Take a new epoch, so that no older writer can go on", fence,
+  add_command(*group, "fence", "Take a new epoch, so that no older writer can continue", fence,
               journal_fence, chosen)
       ->add_flag("--commit", fence->commit,
                  "also commit the end of the log, so that backups and viewers get all of it");

@@ -29,7 +29,7 @@ kj::Promise<Result<void>> in_time(JournalConsole& console, kj::Promise<Result<vo
   if (seconds == 0) return changing;
   auto late =
       console.seams().clock.after(std::chrono::seconds(seconds)).then([seconds]() -> Result<void> {
-        return fail(ErrorCode::kIo, fmt::format("not done within {} s; the change goes on by "
+        return fail(ErrorCode::kIo, fmt::format("not done within {} s; the change continues by "
                                                 "itself, and the same command waits for it again",
                                                 seconds));
       });

@@ -15,6 +15,7 @@
 #include "journal/wire/program_rules.h"
 #include "tools/admin/commands.h"
 #include "tools/admin/replica_printer.h"
+#include "tools/console/count_text.h"
 
 namespace varve {
 namespace {
@@ -58,7 +59,7 @@ Task<void> ha_status(Viewer& console, JournalUrl journal, bool as_metrics) {
   const ReplicaFindings findings = watch->findings();
   if (as_metrics) co_return print_replica_metrics(console.out(), findings);
   if (findings.redundancy().split_brain())
-    console.problem("both copies went on alone, so the journal has two histories");
+    console.problem("both copies continued alone, so the journal has two histories");
   // First, so that it stands above the table.
   if (findings.leader() == nullptr) console.problem(findings.lack_of_leader());
   if (console.options().json)
@@ -97,7 +98,7 @@ Task<void> ha_transfer(Viewer& console, JournalUrl journal, std::string to) {
   }
   console.problem(done.error());
   if (done.error().code() == ErrorCode::kClosed || done.error().code() == ErrorCode::kIo)
-    console.note("the reign may have passed on all the same; `varve ha status` shows who leads");
+    console.note("the leader may have changed all the same; `varve ha status` shows who leads");
 }
 
 Task<void> ha_pause(Viewer& console, JournalUrl journal, std::chrono::seconds time) {
@@ -110,9 +111,9 @@ Task<void> ha_pause(Viewer& console, JournalUrl journal, std::chrono::seconds ti
     console.out().write("the replicas take over by themselves again\n");
   else
     console.out().write(
-        fmt::format("no replica takes over by itself for {} s; `varve ha resume` "
+        fmt::format("no replica takes over by itself for {}; `varve ha resume` "
                     "ends that, `varve ha transfer` works all the same\n",
-                    seconds));
+                    seconds_text(seconds)));
 }
 
 Task<void> ha_set_lease(Viewer& console, JournalUrl journal, std::chrono::milliseconds lease) {
@@ -140,8 +141,8 @@ Task<void> ha_set_lease(Viewer& console, JournalUrl journal, std::chrono::millis
   const bool raises = level_of(findings.configuration) < kLeaseLevel;
   if (const auto unable = findings.who_cannot_read(kLeaseLevel); raises && !unable.empty()) {
     console.problem(
-        fmt::format("the election timeout stays {}: another one needs level {} of the log, and "
-                    "not all could go on with it:",
+        fmt::format("the election timeout stays {}: another one needs feature version {}, and "
+                    "not all nodes and replicas support it:",
                     before, kLeaseLevel));
     for (const std::string& line : unable) console.note(line);
     co_return;
@@ -154,9 +155,10 @@ Task<void> ha_set_lease(Viewer& console, JournalUrl journal, std::chrono::millis
   console.out().write(
       fmt::format("the election timeout is {} instead of {}\n", lease_text(lease), before));
   if (raises)
-    console.out().write(fmt::format(
-        "the log has level {} now; versions without this setting cannot read it any more\n",
-        kLeaseLevel));
+    console.out().write(
+        fmt::format("the log has feature version {} now; releases without this setting cannot read "
+                    "it any more\n",
+                    kLeaseLevel));
 }
 
 Task<void> ha_checkpoint(Viewer& console, JournalUrl journal) {
@@ -210,14 +212,17 @@ Task<void> ha_finalize_upgrade(Viewer& console, JournalUrl journal, bool force) 
   }
   if (!has_level) co_return;
   if (level <= level_of(findings.configuration)) {
-    console.out().write(fmt::format("the log has level {}, the newest that version {} needs\n",
-                                    level_of(findings.configuration), leader->info.version));
+    console.out().write(
+        fmt::format("the log has feature version {}, the newest that release {} needs\n",
+                    level_of(findings.configuration), leader->info.version));
     co_return;
   }
   const std::vector<std::string> unable = findings.who_cannot_read(level);
   if (!unable.empty()) {
-    console.problem(fmt::format("the log stays at level {}, since not all could go on with it:",
-                                level_of(findings.configuration)));
+    console.problem(
+        fmt::format("the log stays at feature version {}, since not all nodes and replicas support "
+                    "the next one:",
+                    level_of(findings.configuration)));
     for (const std::string& line : unable) console.note(line);
     co_return;
   }
@@ -226,8 +231,8 @@ Task<void> ha_finalize_upgrade(Viewer& console, JournalUrl journal, bool force) 
     console.problem(done.error());
   else
     console.out().write(
-        fmt::format("the log has level {} now; a version that reads only lower levels cannot read "
-                    "it any more\n",
+        fmt::format("the log has feature version {} now; a release that reads only lower feature "
+                    "versions cannot read it any more\n",
                     level));
 }
 

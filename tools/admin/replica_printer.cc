@@ -15,6 +15,7 @@
 #include "journal/lease_setting.h"
 #include "journal/quorum/commit_rule.h"
 #include "journal/wire/program_rules.h"
+#include "tools/console/count_text.h"
 
 namespace varve {
 
@@ -59,7 +60,7 @@ void print_program(TextSink& out, const ReplicaFindings& findings,
   const std::string brings = program.newest > program.version
                                  ? fmt::format("version {}", program.newest)
                                  : std::string("another schema");
-  out.write(fmt::format("the log has program version {}; {} brings {}, which is not in force\n",
+  out.write(fmt::format("the log has program version {}; {} brings {}, which is not active\n",
                         program.version, escaped(leader.name), brings));
   const std::vector<std::string> behind = findings.who_holds_up_the_upgrade();
   for (const std::string& line : behind) out.write("  " + escaped(line) + "\n");
@@ -140,8 +141,8 @@ void print_replicas(TextSink& out, const ReplicaFindings& findings) {
   if (const std::string copies = redundancy_text(findings.redundancy()); !copies.empty())
     out.write(escaped(copies) + "\n");
   if (const std::uint32_t seconds = findings.configuration.pause_seconds; seconds > 0)
-    out.write(
-        fmt::format("elections were paused for {} s: `varve ha resume` ends that\n", seconds));
+    out.write(fmt::format("elections were paused for {}: `varve ha resume` ends that\n",
+                          seconds_text(seconds)));
   if (findings.configuration.lease_ms > 0)
     out.write(
         fmt::format("the election timeout is {}\n", lease_text(lease_of(findings.configuration))));

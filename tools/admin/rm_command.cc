@@ -71,7 +71,7 @@ void add_jar_options(CLI::App& command, const char* direction, Command& chosen) 
   pass_flag("--undo", "open the source of that move again, and close its target");
   pass_flag("--replace", "delete the state that the target has already");
   pass_flag("--discard-newer", "the same, also if that state is the newer one");
-  pass_flag("--allow-missing", "go on although live applications would miss a queue or a label");
+  pass_flag("--allow-missing", "continue although live applications would miss a queue or a label");
   const auto take_queues = [call](const std::string& store) {
     call->options.insert(call->options.end(), {"--queues", store});
   };

@@ -218,11 +218,11 @@ void print_stop_json(TextSink& out, const StopVerdict& stop) {
 
 void print_stop(TextSink& out, const StopVerdict& stop, const std::string& what) {
   const char* verdict = stop.untried.empty()
-                            ? "the journal goes on without "
-                            : "not all could be tried, and nothing else speaks against stopping ";
+                            ? "the journal continues without "
+                            : "not all could be probed, and nothing else speaks against stopping ";
   out.write(escaped(verdict + what) + "\n");
   for (const std::string& untried : stop.untried)
-    out.write(escaped("not tried: " + untried) + "\n");
+    out.write(escaped("not probed: " + untried) + "\n");
   if (stop.nodes.empty() && stop.has_nodes)
     out.write("no journal node has such a name; if one stops too, name it as well\n");
   if (stop.replicas.contains(stop.leader))

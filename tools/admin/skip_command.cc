@@ -74,7 +74,7 @@ class SkipRun {
     print_transactions();
     if (options_.typed) {
       console_.step("Their effects are lost, also if a client was told that they are durable.");
-      console_.step("Type \"skip\" to go on:");
+      console_.step("Type \"skip\" to continue:");
       if (options_.typed() != "skip")
         co_return fail(ErrorCode::kRefused, "nothing was skipped: type \"skip\", or use --yes");
       if (writer_.get() == nullptr) CO_TRY(co_await check_replicas());
@@ -207,7 +207,7 @@ class SkipRun {
     if (has_base) co_return ok();
     co_return fail(ErrorCode::kRefused,
                    fmt::format("nothing was skipped: the log begins after txid {}, and no image "
-                               "was found from which a replica could go on; name the program's "
+                               "was found from which a replica could continue; name the program's "
                                "images with --images",
                                start.value));
   }

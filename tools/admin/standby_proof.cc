@@ -58,7 +58,7 @@ StandbyProof::Verdict StandbyProof::judge(const ReplicaFindings& findings,
     if (const auto why = only_with(rest, standby.disks).why_it_stops())
       return {End::kFailed, "of the nodes that have it as a writer, " + *why};
     if (!lives(info)) return {End::kAwaited, "it has said nothing since this command began"};
-    return {End::kUntold, "it or its nodes are older than 0.3.0, so no new connection is tried"};
+    return {End::kUntold, "it or its nodes are older than 0.3.0, so no new connection is probed"};
   }
   std::vector<Uuid> fresh;
   for (const wire::Readiness::Voter& voter : info.readiness.voters)
@@ -70,7 +70,7 @@ StandbyProof::Verdict StandbyProof::judge(const ReplicaFindings& findings,
   if (!why) return {End::kProved, ""};
   if (fresh.size() < info.readiness.voters.size() ||
       info.readiness.as_writer == wire::Readiness::AsWriter::kPending)
-    return {End::kAwaited, "it has not tried its connections since this command began"};
+    return {End::kAwaited, "it has not probed its connections since this command began"};
   return {End::kFailed, "of the nodes that take its next connection as a writer, " + *why};
 }
 

@@ -184,7 +184,7 @@ void print_status(TextSink& out, const QuorumFindings& findings,
   print_writer(out, findings, details);
   out.write(
       fmt::format("{:<23} {:<7} {:<7} {:>5} {:>8} {:>10} {:>10} {:<8} {:>8} {:>5} {:>9} {:>9}\n",
-                  "NODE", "ROLE", "STATE", "EPOCH", "FIRST", "LAST", "COMMITTED", "DIGEST", "LAG",
+                  "NODE", "ROLE", "STATE", "EPOCH", "FIRST", "LAST", "COMMITTED", "CHECKSUM", "LAG",
                   "FILES", "DISK", "IMAGE"));
   for (std::size_t i = 0; i < details.size(); ++i)
     out.write(escaped(row(findings, findings.nodes[i], details[i])) + "\n");
@@ -297,7 +297,7 @@ struct StatusOutput {
     else
       print_status(console.out(), findings, details);
     if (findings.redundancy().split_brain())
-      console.problem("both copies went on alone, so the journal has two histories");
+      console.problem("both copies continued alone, so the journal has two histories");
     return objection;
   }
 };

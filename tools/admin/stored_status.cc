@@ -6,6 +6,7 @@
 #include "base/text/utf8.h"
 #include "base/text/wall_time.h"
 #include "base/uuid.h"
+#include "tools/console/count_text.h"
 
 namespace varve {
 namespace {
@@ -19,7 +20,7 @@ void print_stored_text(TextSink& out, const std::string& address, const StoredSt
                         address, to_hex(version.namespace_id), version.lineage));
   if (!version.archive.empty()) out.write("archive: " + escaped(version.archive) + "\n");
   if (!version.backup)
-    out.write(fmt::format("epoch {}, election timeout {} ms, reigns in this store: {}\n",
+    out.write(fmt::format("epoch {}, election timeout {} ms, terms in this store: {}\n",
                           status.epoch.value, version.lease.count(), status.reigns));
   out.write(fmt::format("txids {} to {}, {} bytes, segments: {}\n", status.log.first.value,
                         status.log.last.value, status.log.bytes, status.log.segments));
@@ -28,9 +29,10 @@ void print_stored_text(TextSink& out, const std::string& address, const StoredSt
   if (status.note) out.write("complete as of " + to_utc(status.note->wall_us) + "\n");
   if (status.rule)
     out.write(
-        fmt::format("it keeps at least {} images and {} s of history; `varve backup --verify` "
+        fmt::format("it keeps at least {} and {} of history; `varve backup --verify` "
                     "shows how far back a restore reaches\n",
-                    status.rule->images_kept, status.rule->history.count()));
+                    count_text(status.rule->images_kept, "image"),
+                    seconds_text(static_cast<std::uint64_t>(status.rule->history.count()))));
 }
 
 void write_stored_fields(JsonWriter& json, const StoredStatus& status) {
@@ -77,8 +79,8 @@ void print_stored_status(JournalConsole& console, const std::string& address,
   }
   if (status.reigns >= kManyReigns)
     console.note(
-        fmt::format("{} reigns have left objects that slow each start: move the journal to a new "
-                    "place with `varve journal format --from`",
+        fmt::format("{} terms have left objects that slow each start: move the journal to a new "
+                    "location with `varve journal format --from`",
                     status.reigns));
 }
 

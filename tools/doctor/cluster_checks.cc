@@ -23,6 +23,7 @@
 #include "store/store_fitness.h"
 #include "store/store_retries.h"
 #include "tools/admin/start_image.h"
+#include "tools/console/count_text.h"
 #include "tools/doctor/cluster_judge.h"
 #include "tools/doctor/findings.h"
 
@@ -39,10 +40,10 @@ void judge_checkpoints(const std::string& subject, const JournalSource& log, TxI
   const TxId start = log.start().position.txid;
   const std::uint64_t replayed = std::max(log.end().txid, loaded).value - loaded.value;
   const std::string text =
-      fmt::format("{}, and a start replays {} transactions",
+      fmt::format("{}, and a start replays {}",
                   loaded > TxId() ? fmt::format("the newest image has txid {}", loaded.value)
                                   : "it has no image",
-                  replayed);
+                  count_text(replayed, "transaction"));
   // Options::image_directory may name another place.
   if (loaded < start)
     diagnosis.warning("checkpoint", subject,
@@ -108,7 +109,9 @@ Task<void> check_passive_store(Seams seams, StoreAddress address, Diagnosis& dia
   if (problems.empty() && address.scheme == "file")
     diagnosis.fine("store", subject, "its mount has no option that is known to be unsafe");
   else if (problems.empty())
-    diagnosis.fine("store", subject, "each race had one winner; no probe shows whether it syncs");
+    diagnosis.fine(
+        "store", subject,
+        "it has passed each test of conditional writes; no probe shows whether it syncs");
 
   const Result<std::vector<std::string>> risks = co_await within<std::vector<std::string>>(
       seams.clock, kStoreCheckPatience, stall_risks_of(seams, address), "asking for its servers");

@@ -24,7 +24,7 @@ const char* advice_for(const NodeFinding& node) {
   if (node.state) return kSeeTheNode;
   if (node.answers) return "see the node's log, and whether tls.readers has your name";
   return "start journalnode there and open its port; if it runs, both ends need certificates "
-         "of one authority (--profile), or neither; after a timeout, see whether its host is "
+         "of one CA (--profile), or neither; after a timeout, see whether its host is "
          "frozen, or large packets are lost (MTU)";
 }
 
@@ -115,7 +115,7 @@ void judge_write(const ClusterState& state, Diagnosis& out) {
     out.problem("write", state.subject, "too few nodes store a test record: " + *why,
                 "see the findings on the nodes");
   else if (!state.tried.untried.empty())
-    out.unknown("write", state.subject, "not tried: " + state.tried.untried);
+    out.unknown("write", state.subject, "not probed: " + state.tried.untried);
   else
     out.fine("write", state.subject, count_text(copies.sound.size(), "node") + " stored a record");
 }

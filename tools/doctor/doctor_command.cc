@@ -152,7 +152,7 @@ void check_tls_files(const TlsFiles& files, const std::string& host, std::int64_
     diagnosis.problem("revocation", files.certificate, found.revoked,
                       "take the key and the certificate that `varve cluster revoke` has written");
   for (const std::string& fault : found.list_faults)
-    diagnosis.warning("revocation", files.authorities, fault, "get a new list from that authority");
+    diagnosis.warning("revocation", files.authorities, fault, "get a new list from that CA");
   for (const std::string& doubt : found.doubts)
     diagnosis.warning("certificate", files.certificate, doubt,
                       "take the files that `varve cluster` wrote for this host, or see "
@@ -171,7 +171,7 @@ void check_node_config(const std::string& path, Diagnosis::Duration lease, std::
     diagnosis.problem("configuration", path, usable.error().text(), "correct that");
   else if (!config.uses_tls() && !listen.is_loopback())
     diagnosis.warning("configuration", path,
-                      "whoever reaches " + config.node.listen + " has all rights",
+                      "whoever reaches " + config.node.listen + " has all permissions",
                       "use TLS: `varve cluster init` writes the files");
   else
     diagnosis.fine("configuration", path, "the node listens at " + config.node.listen);

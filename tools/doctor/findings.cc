@@ -148,7 +148,7 @@ void Diagnosis::clock(const std::string& subject, Duration ahead) {
 
 void Diagnosis::certificate(const std::string& subject, std::int64_t end_s, std::int64_t now_s) {
   const std::string day = to_utc(static_cast<std::uint64_t>(end_s) * 1'000'000).substr(0, 10);
-  const char* advice = "run `varve cluster renew`, or get a new one from your authority";
+  const char* advice = "run `varve cluster renew`, or get a new one from your CA";
   if (end_s <= now_s)
     problem("certificate", subject, "it expired on " + day, advice);
   else if (end_s - now_s < kRenewalS)

@@ -46,14 +46,14 @@ void judge_server(const std::string& subject, const Trust& trust, const Trust& a
   else if (!all.revoked.empty())
     diagnosis.fine(kRevocation, subject, "it refuses each revoked certificate");
   for (const std::string& fault : trust.list_faults)
-    diagnosis.warning(kRevocation, subject, fault, "get a new list from that authority");
+    diagnosis.warning(kRevocation, subject, fault, "get a new list from that CA");
   for (const std::string& authority : trust.authorities)
     if (!own.authorities.contains(authority))
       diagnosis.warning(kRevocation, subject,
-                        fmt::format("it accepts the keys of the authority {}, and this program "
+                        fmt::format("it accepts the keys of the CA {}, and this program "
                                     "does not",
                                     authority),
-                        "if that authority is an old one, give it the newest authorities.pem");
+                        "if that CA is an old one, give it the newest authorities.pem");
 }
 
 }  // namespace

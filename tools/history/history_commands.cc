@@ -267,7 +267,7 @@ class HistoryCommands {
   }
 
   void add_report() {
-    begin("report", "Write one HTML file with epochs, checkpoints, rates, sizes and damage",
+    begin("report", "Write one HTML file with epochs, checkpoints, rates, sizes and corruption",
           run_report);
     run_->view.options.json = true;
     run_->view.output = "varve-report.html";

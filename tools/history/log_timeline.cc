@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/uuid.h"
+#include "tools/console/count_text.h"
 #include "tools/view/control_printer.h"
 
 namespace varve {
@@ -27,9 +28,10 @@ std::string configuration_in_words(const Configuration& configuration) {
   };
   add(configuration.alone_since.value, " One copy is alone since txid {}.");
   add(configuration.min_copies, " A commit needs {} of the copies.");
-  add(configuration.level, " The log has level {}.");
+  add(configuration.level, " The log has feature version {}.");
   add(configuration.lease_ms, " The election timeout is {} ms.");
-  add(configuration.pause_seconds, " Elections are paused for {} s.");
+  if (configuration.pause_seconds > 0)
+    text += fmt::format(" Elections are paused for {}.", seconds_text(configuration.pause_seconds));
   return text;
 }
 
@@ -62,7 +64,10 @@ void LogTimeline::add(const FrameHeader& header, TransactionCursor transactions)
     const TxId expected = before.last().next();
     if (expected < header.first())
       events_.push_back(
-          {"gap", {"bad", "✖", "damage"}, expected, before.wall_us,
+          {"gap",
+           {"bad", "✖", "corruption"},
+           expected,
+           before.wall_us,
            fmt::format("Txids {} to {} cannot be read.", expected.value, header.first_txid - 1),
            header.wall_us});
   }

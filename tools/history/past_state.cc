@@ -61,7 +61,7 @@ Task<Result<void>> PastState::advance(Applied applied) {
   CO_TRY(co_await history_.read(point_.position.txid.next(), visit));
   if (point_.position.txid == target_) co_return ok();
   co_return fail(ErrorCode::kNotFound,
-                 fmt::format("{}: the log behind txid {} has changed while it was read; try again",
+                 fmt::format("{}: the log after txid {} has changed while it was read; try again",
                              history_.place().log, point_.position.txid.value));
 }
 

@@ -63,7 +63,7 @@ void print_json(const ImageReader& image, TextSink& out) {
 void print_text(const ImageReader& image, TextSink& out) {
   const ImagePoint point = image.point();
   out.write(
-      fmt::format("{}\n  txid {}, epoch {}, {} bytes, digest {}\n  namespace {}, lineage {}, "
+      fmt::format("{}\n  txid {}, epoch {}, {} bytes, checksum {}\n  namespace {}, lineage {}, "
                   "schema \"{}\" of {} bytes\n",
                   image.path(), point.position.txid.value, point.position.epoch.value,
                   image.file_bytes(), to_hex(image.trailer().whole), to_hex(point.namespace_id),

@@ -77,7 +77,7 @@ void print(Viewer& viewer, const Summary& summary) {
   if (!viewer.options().json) {
     if (!rest.empty())
       viewer.out().write("not checked, because only the program can: " + rest + "\n");
-    viewer.out().write(fmt::format("{}, {} good, {} damaged\n", count_text(summary.images, "image"),
+    viewer.out().write(fmt::format("{}, {} good, {} corrupt\n", count_text(summary.images, "image"),
                                    count_text(summary.bytes, "byte"), summary.damaged));
     return;
   }

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "base/text/json_writer.h"
+#include "tools/console/count_text.h"
 #include "tools/view/record_field.h"
 #include "tools/view/record_values.h"
 
@@ -75,8 +76,8 @@ void SectionPrinter::print(Bytes record, std::string_view sign, const std::vecto
 void SectionPrinter::finish() {
   if (undecoded_ == 0) return;
   viewer_.problem(
-      fmt::format("{}: {} records do not fit the schema in the image; they are printed as bytes",
-                  image_.path(), undecoded_));
+      fmt::format("{}: the schema in the image cannot decode {}, so the output has the bytes",
+                  image_.path(), count_text(undecoded_, "record")));
 }
 
 }  // namespace varve

@@ -18,6 +18,7 @@
 #include "journal/node/peer_roles.h"
 #include "library/api/hosted_node.h"
 #include "library/config/file_watch.h"
+#include "tools/console/count_text.h"
 #include "tools/console/exit_status.h"
 #include "tools/journalnode/service_notifier.h"
 
@@ -98,9 +99,9 @@ class Daemon {
 
   // Scripts wait for this line, and read the ports from it.
   void announce() {
-    std::string text =
-        fmt::format("ready: {} journals, {} port {}", node_->count_journals().value_or(0),
-                    uses_tls_ ? "TLS" : "plain", node_->port());
+    std::string text = fmt::format("ready: {}, {} port {}",
+                                   count_text(node_->count_journals().value_or(0), "journal"),
+                                   uses_tls_ ? "TLS" : "plain", node_->port());
     if (node_->http_port() != 0) text += fmt::format(", pages at port {}", node_->http_port());
     log_(LogLevel::kInfo, text);
     notifier_.ready(text);

@@ -6,6 +6,7 @@
 #include "editlog/format/segment_names.h"
 #include "journal/kinds/journal_kind.h"
 #include "journal/kinds/place.h"
+#include "tools/console/count_text.h"
 #include "tools/log/commands.h"
 #include "tools/log/wanted_frames.h"
 #include "tools/view/frame_printer.h"
@@ -27,9 +28,8 @@ struct Neighbours {
 void tell_undecoded(Viewer& viewer, const std::string& path, std::uint64_t count) {
   if (count == 0) return;
   viewer.problem(
-      fmt::format("{}: {} transactions cannot be decoded by the schema in the segment; they are "
-                  "printed as bytes",
-                  path, count));
+      fmt::format("{}: the schema in the segment cannot decode {}, so the output has the bytes",
+                  path, count_text(count, "transaction")));
 }
 
 // Prints one segment.

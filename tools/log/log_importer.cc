@@ -189,7 +189,7 @@ class LogImporter final : public Importer {
     const bool begins_there = start.first <= before.txid || start.previous == before.digest;
     fields.expect(
         state.namespace_id == namespace_ && state.lineage == start.lineage && begins_there, "slot",
-        "the slot of this log");
+        "the superblock of this log");
     old_mark_ = state.mark;
     return fields.result();
   }

@@ -152,7 +152,7 @@ Task<void> log_verify(Viewer& viewer) {
   viewer.out().write(fmt::format(
       "{}, {}, {} good; {}, {}\n", count_text(summary.segments, "segment"),
       count_text(summary.frames, "frame"), count_text(summary.transactions, "transaction"),
-      count_text(summary.damage, "damaged place"), count_text(summary.notes, "note")));
+      count_text(summary.damage, "corrupt part"), count_text(summary.notes, "note")));
 }
 
 Task<void> list_log_findings(Viewer& viewer, JsonWriter& json) {

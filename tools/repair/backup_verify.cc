@@ -14,6 +14,7 @@
 #include "journal/kinds/journal_kind.h"
 #include "journal/stored/backup_note.h"
 #include "journal/stored/stored_opening.h"
+#include "tools/console/count_text.h"
 
 namespace varve {
 namespace {
@@ -87,8 +88,9 @@ Task<Result<void>> print_rule(JournalConsole& console, JournalUrl url) {
   objects.allow_weak_reads();
   CO_ASSIGN_OR_RETURN(const std::optional<BackupRule> rule, co_await read_backup_rule(objects));
   if (rule)
-    console.step(fmt::format("it keeps at least {} images and {} s of history", rule->images_kept,
-                             rule->history.count()));
+    console.step(fmt::format("it keeps at least {} and {} of history",
+                             count_text(rule->images_kept, "image"),
+                             seconds_text(static_cast<std::uint64_t>(rule->history.count()))));
   for (const std::string& problem : objects.store().problems())
     console.problem(fmt::format("{} is not safe: {}", objects.store().address(), problem));
   co_return ok();
@@ -109,8 +111,9 @@ Task<Result<void>> compare_with_journal(JournalConsole& console, const Inventory
   if (const std::optional<Error> gone = source->departure()) co_return fail(*gone);
   if (found.shortfall) console.note(found.shortfall->text());
   CO_TRY(co_await check_in_source(*source, end));
-  console.step(fmt::format("it ends in the history of {}, which has {} more transactions", address,
-                           source->end().txid.value - end.txid.value));
+  console.step(
+      fmt::format("it ends in the history of {}, which has {}", address,
+                  count_text(source->end().txid.value - end.txid.value, "more transaction")));
   co_return ok();
 }
 

@@ -108,7 +108,7 @@ class PlanText {
           fmt::format("every txid from {} on that only other members have; the members were {}",
                       end.next().value, members_text(all_.facts.newest)));
     else if (all_.open_end || (all_.small.marks.empty() && plan_.founder))
-      add("doubt", fmt::format("the end of the log is damaged: it may have gone on behind txid {}",
+      add("doubt", fmt::format("the end of the log is corrupt: it may have continued after txid {}",
                                plan_.lost_upto.value_or(end).value));
   }
 
@@ -193,7 +193,7 @@ Result<void> confirm(JournalConsole& console, const RecoverOptions& options,
                      const std::string& words) {
   if (options.dry_run) return fail(ErrorCode::kRefused, "this was a dry run: nothing was changed");
   if (options.yes) return ok();
-  console.step(fmt::format("Type \"{}\" to go on:", words));
+  console.step(fmt::format("Type \"{}\" to continue:", words));
   if (options.typed() == words) return ok();
   return fail(ErrorCode::kRefused,
               fmt::format("nothing was changed: type \"{}\", or use --yes", words));
@@ -216,7 +216,7 @@ Task<Result<void>> preview_dropped(JournalConsole& console, const Inventory& all
   CO_TRY(co_await print_dropped(console.seams().disk, all, plan, console.options(), show));
   if (shown > 0 && !plan.one_of_several)
     console.step(
-        "To keep them, name another copy with --from, or go on behind the damage with "
+        "To keep them, name another copy with --from, or continue after the corruption with "
         "--skip-lost.\n");
   co_return ok();
 }

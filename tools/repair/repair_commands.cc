@@ -121,7 +121,7 @@ void add_recover(CLI::App& app, Command& chosen) {
   command.add_flag("--yes", options.yes, "carry out the plan without a question")
       ->excludes(dry_run);
   command.add_flag("--skip-lost", options.choices.skip_lost,
-                   "keep the transactions behind lost ones, although they may depend on them");
+                   "keep the transactions after lost ones, although they may depend on them");
   add_epoch_above(command, options.choices.epoch_above);
   CLI::Option* reset =
       command.add_flag("--new-lineage", options.choices.new_lineage,
@@ -164,13 +164,12 @@ void add_backup(CLI::App& app, Command& chosen) {
                   "a journal's directory, or the address of a journal of any kind")
       ->required()
       ->type_name("");
-  CLI::Option* directory =
-      command
-          .add_option("DIR", line.options.directory,
-                      "a new or empty directory, a place in a store (zk://, s3://, hdfs://), or an "
-                      "earlier backup")
-          ->required()
-          ->type_name("");
+  CLI::Option* directory = command
+                               .add_option("DIR", line.options.directory,
+                                           "a new or empty directory, a location in a store "
+                                           "(zk://, s3://, hdfs://), or an earlier backup")
+                               ->required()
+                               ->type_name("");
   add_image_folder(command, line.options.images,
                    "the journal's images, if they are not on its nodes or in \"images\" beside it");
   BackupOptions& options = line.options;
@@ -189,7 +188,7 @@ void add_backup(CLI::App& app, Command& chosen) {
       command
           .add_option_function<unsigned>(
               "--images-kept", [&options](unsigned count) { options.images_kept = count; },
-              "keep at least this many images, and the log behind the oldest; the backup stores "
+              "keep at least this many images, and the log after the oldest; the backup stores "
               "this rule, and a new one with --follow or in a store has 24")
           ->check(CLI::Range(1, 10'000))
           ->type_name("N");
@@ -231,7 +230,8 @@ Task<Result<void>> restore_with_scratch(JournalConsole& console, RestoreOptions 
   options.scratch = [&]() -> Result<std::string> {
     std::string path = std::filesystem::temp_directory_path(failed) / "varve-restore-XXXXXX";
     if (failed || ::mkdtemp(path.data()) == nullptr)
-      return fail(ErrorCode::kIo, "cannot make a temporary directory: set TMPDIR to another place");
+      return fail(ErrorCode::kIo,
+                  "cannot make a temporary directory: set TMPDIR to another directory");
     return scratch = path;
   };
   const Result<void> done = co_await restore_journal(console, options);
@@ -246,7 +246,7 @@ void add_restore(CLI::App& app, Command& chosen) {
   RestoreOptions& options = line.options;
   command
       .add_option("DIR", options.backup,
-                  "the backup: a directory, or a place in a store; or the archive of a journal")
+                  "the backup: a directory, or a location in a store; or the archive of a journal")
       ->required()
       ->type_name("");
   command

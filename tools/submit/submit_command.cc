@@ -214,7 +214,7 @@ void ReplyPrinter::print_json(const Result<Answer>& done) {
 
 constexpr char kSubmitFooter[] = R"(
 A transaction is the field "transaction" of a line of `varve log cat --json`. They take effect
-once and in their order, also across a fail-over. Each reply is one line: txid, code, data.
+once and in their order, also across a failover. Each reply is one line: txid, code, data.
 A refused transaction fails alone. After any other failure nothing more is submitted.
 Exit status: 0 all have taken effect; 1 not all; 2 wrong usage, and nothing was submitted.
 Examples:
@@ -222,7 +222,7 @@ Examples:
   varve submit quorum://h1:8485,h2:8485,h3:8485/kv --json < transactions.jsonl)";
 
 constexpr char kQueryFooter[] = R"(
-Any fit replica answers, and nothing is written to the log. An answer shows every transaction
+Any eligible replica answers, and nothing is written to the log. An answer shows every transaction
 that was acknowledged before the question. Each answer is one line, in the order of the
 questions: the txid of the state that has answered, code, data.
 A refused question fails alone. After any other failure nothing more is asked.
@@ -232,7 +232,7 @@ Examples:
   varve query --profile cluster/profile.toml --at-least 7 --json < questions.jsonl)";
 
 constexpr char kCallFooter[] = R"(
-The leader answers, and the call is not logged. It needs the right of a writer, and
+The leader answers, and the call is not logged. It needs the permission to write, and
 may run twice after a failover. Each answer is one line, as that of `varve query`.
 Exit status: 0 all are answered; 1 not all; 2 wrong usage, and nothing was sent.
 

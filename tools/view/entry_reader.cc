@@ -126,7 +126,7 @@ void XmlEntries::add_text(std::string_view text) {
   if (open_.size() > 1)
     open_.back().element.text += text;
   else if (!is_blank(text))
-    refuse("text stands between elements");
+    refuse("there is text between elements");
 }
 
 void XmlEntries::close() {
@@ -136,7 +136,7 @@ void XmlEntries::close() {
   if (element.is_null && !(element.children.empty() && is_blank(element.text)))
     return refuse("an element is null, and has a value");
   if (!element.children.empty()) {
-    if (!is_blank(element.text)) return refuse("text stands between elements");
+    if (!is_blank(element.text)) return refuse("there is text between elements");
     element.text.clear();
   } else if (closed.is_hex) {
     auto bytes = bytes_from_hex(element.text);

@@ -38,7 +38,7 @@ Result<Digest> exported_digest(const NumberedEntry& end, EntryReader& entries) {
   fields.expect_only({"end"});
   const Digest digest = fields.digest("end");
   ASSIGN_OR_RETURN(const auto more, entries.next());
-  fields.expect(!more, "end", "no entry behind it");
+  fields.expect(!more, "end", "no entry after it");
   TRY(at_line(end, fields.result()));
   return digest;
 }
@@ -67,7 +67,7 @@ void print_imported(Viewer& viewer, const ImportOptions& options, bool same) {
   if (!viewer.options().json)
     return viewer.out().write(fmt::format("{}: the {} is written, and {} the exported one\n",
                                           options.directory, options.kind,
-                                          same ? "has the same digest as" : "differs from"));
+                                          same ? "has the same checksum as" : "differs from"));
   JsonWriter json(viewer.out());
   json.begin_object();
   json.field("directory", options.directory);

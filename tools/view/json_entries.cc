@@ -36,7 +36,7 @@ Result<void> JsonEntries::take_between_entries(char c) {
   }
   if (c != '{' && c != '[')
     return fail(ErrorCode::kInvalidArgument,
-                closed_ ? "the line goes on behind the last bracket of its entry"
+                closed_ ? "the line continues after the last bracket of its entry"
                         : "expected an entry of JSON, which begins with {");
   release_entry();
   text_ = c;

@@ -28,7 +28,7 @@ Result<void> LineEntries::finish_line() {
   if (text_.ends_with('\r')) text_.pop_back();
   if (text_.find('\r') != std::string::npos)
     return fail(ErrorCode::kInvalidArgument,
-                "a CR stands inside of the line; end each line with LF or CR LF");
+                "there is a CR inside the line; end each line with LF or CR LF");
   ready_.push_back({{.text = std::exchange(text_, {}), .shape = Shape::kText}, line_++});
   return ok();
 }

@@ -42,8 +42,8 @@ Task<Result<std::optional<std::string>>> judge_tail(Directory& directory, Segmen
         recovery_error(row, segment.path(), mark > end ? describe(mark, end) : scan.stop.text));
   if (scan.next == NextFrameState::kNone) co_return std::nullopt;
   co_return fmt::format(
-      "{}: a torn tail of {} bytes behind txid {} at offset {}; it was never acknowledged, and the "
-      "next start cuts it",
+      "{}: a torn tail of {} bytes after txid {} at offset {}; it was never acknowledged, and the "
+      "next start truncates it",
       segment.path(), scan.written_bytes_behind, end.value, scan.contents.end());
 }
 

@@ -73,8 +73,9 @@ ViewCommand& ViewCommand::output() {
 }
 
 ViewCommand& ViewCommand::recover() {
-  command_->add_flag("--recover", options().recover,
-                     "go on with the next good frame behind damage; the exit status is still 1");
+  command_->add_flag(
+      "--recover", options().recover,
+      "continue with the next good frame after corruption; the exit status is still 1");
   return *this;
 }
 
@@ -125,11 +126,10 @@ void add_tls_options(CLI::App& command, std::string& certificate_file, std::stri
   CLI::Option* key =
       command.add_option("--tls-key", key_file, "the certificate's private key (PEM)")
           ->type_name("FILE");
-  CLI::Option* authorities =
-      command
-          .add_option("--tls-authorities", authorities_file,
-                      "the authorities that sign the nodes' certificates (PEM)")
-          ->type_name("FILE");
+  CLI::Option* authorities = command
+                                 .add_option("--tls-authorities", authorities_file,
+                                             "the CAs that sign the nodes' certificates (PEM)")
+                                 ->type_name("FILE");
   certificate->needs(key)->needs(authorities);
   key->needs(certificate);
   authorities->needs(certificate);

@@ -85,8 +85,8 @@ Task<Result<void>> check_copy(JournalSource& source, CopiedLog copy) {
     if (copy.end.txid <= source.highest_txid()) co_return ok();
   }
   co_return fail(ErrorCode::kBusy,
-                 fmt::format("{} goes on up to txid {}, and the journal ends at txid {}; if the "
-                             "journal has gone back, restore it, or name another place",
+                 fmt::format("{} extends to txid {}, and the journal ends at txid {}; if the "
+                             "journal has gone back, restore it, or name another location",
                              copy.address, copy.end.txid.value, end.value));
 }
 
@@ -132,7 +132,7 @@ Task<Result<std::vector<FramePtr>>> frames_between(JournalSource& source, LogPos
 
 Error different_histories(const std::string& copy, TxId txid) {
   return {ErrorCode::kExists, fmt::format("{} has another txid {} than the journal: they are of "
-                                          "different histories; name another place",
+                                          "different histories; name another location",
                                           copy, txid.value)};
 }
 

@@ -187,7 +187,7 @@ Task<Result<SourceImage>> newest_good_image(Seams seams, JournalSource& source,
 
 Error needs_image(const Error& why, TxId start) {
   return why.within(
-      fmt::format("the log begins behind txid {}, so the backup needs an image from there or later",
+      fmt::format("the log begins after txid {}, so the backup needs an image from there or later",
                   start.value));
 }
 

@@ -25,7 +25,7 @@ Task<Result<std::optional<SourceImage>>> image_to_bring(const CopiedHistory& his
     co_return std::optional<SourceImage>();
   if (start == TxId()) co_return fail(image.error().within("reading the newest image"));
   co_return fail(image.error().within(fmt::format(
-      "the log begins behind txid {}, so its new home needs an image from there or later",
+      "the log begins after txid {}, so its new location needs an image from there or later",
       start.value)));
 }
 

@@ -35,7 +35,7 @@ Task<Result<kj::Own<StoredIntake>>> StoredIntake::open(Seams seams, JournalUrl u
   CO_ASSIGN_OR_RETURN(auto log, co_await std::move(opening));
   if (log->version().backup != fresh.backup)
     co_return fail(ErrorCode::kExists,
-                   fmt::format("{} is {}; name another place", log->address(),
+                   fmt::format("{} is {}; name another location", log->address(),
                                fresh.backup ? "a journal, not a backup" : "a backup"));
   CO_ASSIGN_OR_RETURN(const Epoch highest, co_await log->highest_epoch());
   auto intake = kj::heap<StoredIntake>(kj::mv(log), highest);
@@ -48,7 +48,7 @@ Result<void> StoredIntake::check_identity(const CopiedHistory& history) {
   if (held.namespace_id == history.namespace_id && held.lineage == history.lineage) return ok();
   return fail(ErrorCode::kExists,
               fmt::format("{} is of namespace {}, lineage {}, and the journal is of namespace {}, "
-                          "lineage {}; name another place",
+                          "lineage {}; name another location",
                           log_->address(), to_hex(held.namespace_id), held.lineage,
                           to_hex(history.namespace_id), history.lineage));
 }
@@ -99,7 +99,7 @@ Task<Result<void>> StoredIntake::commit(std::vector<FramePtr> frames, std::uint6
   if (budget > 0 && keeper_.bytes_used() + bytes > budget)
     co_return fail(ErrorCode::kNoSpace,
                    fmt::format("{} takes at most {} bytes, and txid {} does not fit: keep less "
-                               "log, or name a new place with archive=",
+                               "log, or name a new location with archive=",
                                log_->address(), budget, first.first_txid));
   const Result<void> created = co_await log_->commit(std::move(frames));
   if (!created && created.error().code() == ErrorCode::kExists) co_return fail(overtaken);

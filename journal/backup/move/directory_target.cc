@@ -47,7 +47,7 @@ class DirectoryTarget final : public JournalTarget {
       co_return fail(
           ErrorCode::kExists,
           fmt::format(
-              "the destination goes on up to txid {}, the source ends at txid {}: it is not a copy",
+              "the destination extends to txid {}, the source ends at txid {}: it is not a copy",
               log_->end().txid.value, source_end.txid.value));
     if (log_->end().txid >= source_end.txid) {
       CO_ASSIGN_OR_RETURN(const std::optional<LogPosition> held,
@@ -117,7 +117,7 @@ Task<Result<kj::Own<JournalTarget>>> open_directory_target(Seams seams, std::str
     co_return fail(
         ErrorCode::kExists,
         fmt::format(
-            "{} holds a copy up to txid {}; what follows is purged, the source begins behind txid "
+            "{} holds a copy up to txid {}; what follows is purged, the source begins after txid "
             "{}: name another directory",
             path, log->end().txid.value, history.start.position.txid.value));
   co_return kj::Own<JournalTarget>(kj::heap<DirectoryTarget>(kj::mv(log)));

@@ -115,7 +115,7 @@ Task<Result<Vacancy>> look_at_stored_target(Seams seams, JournalUrl url) {
   const StoredVersion& held = (*log)->version();
   if (!is_unfinished_copy(**log))
     co_return fail(ErrorCode::kExists,
-                   fmt::format("the {} {} is of namespace {}; name another place",
+                   fmt::format("the {} {} is of namespace {}; name another location",
                                held.backup ? "backup" : "journal", store->address(),
                                to_hex(held.namespace_id)));
   vacancy.unfinished = CopiedHistory{held.namespace_id, held.lineage, held.start};

@@ -101,7 +101,7 @@ Task<Result<void>> add_stored_log(WorkContext& context, std::shared_ptr<StoredRe
   all.named = remains->named();
   if (remains->is_archive_alone())
     context.note(
-        "an archive has only images and finished segments: the transactions behind them "
+        "an archive has only images and finished segments: the transactions after them "
         "were in the journal's own store");
   co_return ok();
 }

@@ -124,7 +124,7 @@ Task<Result<std::vector<SwapStep>>> unfinished_swap(Disk& disk, const JournalFol
   if (auto steps = decode_swap(text)) co_return *std::move(steps);
   co_return fail(ErrorCode::kDamaged, gate.text() +
                                           " lists the renames of an interrupted recovery, and is "
-                                          "damaged: read it, and do the rest of them by hand");
+                                          "corrupt: read it, and do the rest of them by hand");
 }
 
 Task<Result<void>> finish_swap(Disk& disk, std::string home, std::vector<SwapStep> steps) {

@@ -233,7 +233,7 @@ Result<void> fit_into(const Vacancy& place, const Inventory& all, RepairPlan& pl
   if (needed <= budget) return ok();
   return fail(ErrorCode::kNoSpace,
               fmt::format("the state of txid {} needs {} bytes, and the store takes {}: name a "
-                          "place with archive=, or an earlier state with --to",
+                          "location with archive=, or an earlier state with --to",
                           plan.chain.end.txid.value, needed, budget));
 }
 
@@ -277,7 +277,7 @@ Result<RepairPlan> plan_recovery(const Inventory& all, const RecoveryChoices& ch
         " is one of several copies, which must stay equal: --skip-lost needs --new-lineage");
   if (rules.one_of_several && all.slots() == nullptr)
     return refuse(
-        " has lost its slots, and its promise with them: remove the member and add it again; if "
+        " has lost its superblock, and its promise with it: remove the member and add it again; if "
         "the other members are lost too, use --new-lineage");
   const FilePath of_node{all.folders.home, "images"};
   if (!home && all.folders.images != of_node.text() && std::ranges::count(all.files, of_node) > 0)
@@ -342,8 +342,8 @@ Result<RepairPlan> plan_restore(const Inventory& all, const RestoreTarget& targe
   found_anew(plan, {namespace_id, 0}, "", disk_of_restore(namespace_id, all.id, to));
   if (place.unfinished && !same_frame(place.unfinished->start.position, plan.slots.start.position))
     return fail(ErrorCode::kExists,
-                "the new place holds a part of another move or restore: finish that one, empty "
-                "the place, or name another one");
+                "the new location holds a part of another move or restore: finish that one, empty "
+                "the location, or name another one");
   if (const FoundImage* image = newest_image_on(all, plan.chain)) plan.images.push_back(image);
   return plan;
 }

@@ -82,7 +82,7 @@ Task<Result<void>> restore_into(WorkContext& context, const RestoreOptions& opti
   CO_TRY(co_await carry_out(context, all, plan, options.by, lines));
   context.step(lines.front());
   if (place.beyond)
-    context.step(fmt::format("moving its log behind txid {} to {}, as namespace {}",
+    context.step(fmt::format("moving its log after txid {} to {}, as namespace {}",
                              plan.chain.start.txid.value, options.place,
                              to_hex(plan.slots.namespace_id)));
   else
@@ -128,7 +128,7 @@ Task<Result<void>> restore_journal(WorkContext& context, RestoreOptions options)
     CO_TRY(co_await look_at_target(context.seams(), to));
   if (!moved)
     co_return fail(
-        moved.error().within("the restore is not finished, and the same command goes on with it"));
+        moved.error().within("the restore is not finished, and the same command continues it"));
   context.step(options.place + " is the new journal");
   co_return ok();
 }

@@ -24,7 +24,7 @@ std::optional<std::string> frames_defect(const std::vector<FramePtr>& frames, Ep
   for (const FramePtr& frame : frames) {
     const Epoch next{frame->header().epoch};
     if (next < behind || next > epoch)
-      return fmt::format("a frame of epoch {} behind one of epoch {}, appended by epoch {}",
+      return fmt::format("a frame of epoch {} after one of epoch {}, appended by epoch {}",
                          next.value, behind.value, epoch.value);
     behind = next;
     if (const auto defect = control_defect(*frame))

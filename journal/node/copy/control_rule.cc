@@ -27,11 +27,10 @@ std::optional<std::string> start_defect(const LogStart& start) {
   if (auto defect = error_of(decode_configuration(as_bytes(start.configuration)))) return defect;
   const LogPosition& position = start.position;
   if (position.txid.value >= kTxidMax)
-    return fmt::format("it begins behind txid {}, the highest is {}", position.txid.value,
-                       kTxidMax);
+    return fmt::format("it begins after txid {}, the highest is {}", position.txid.value, kTxidMax);
   if ((position.txid.value == 0) != (position.epoch.value == 0))
     return fmt::format(
-        "it begins behind txid {} of epoch {}: in a new log both are 0, in any other log neither "
+        "it begins after txid {} of epoch {}: in a new log both are 0, in any other log neither "
         "is",
         position.txid.value, position.epoch.value);
   return std::nullopt;

@@ -26,7 +26,7 @@ bool CopyDamage::has_hole() const {
 
 void CopyDamage::meet(TxId txid) {
   if (!log_.usable()) return;
-  const std::string reason = "frames that must be compared with the writer's are damaged";
+  const std::string reason = "frames that must be compared with the writer's are corrupt";
   const std::vector<DamagedSegment> damaged = log_->damaged();
   const auto known = std::ranges::find_if(damaged, [txid](const DamagedSegment& segment) {
     return segment.first <= txid && txid <= segment.last.txid;
@@ -44,7 +44,8 @@ void CopyDamage::meet(TxId txid) {
 void CopyDamage::note_unreadable(TxId txid, const std::string& what) {
   if (log_.failure() || unreadable_.size() >= kUnreadableMax || !unreadable_.insert(txid).second)
     return;
-  seams_.log(LogLevel::kError, fmt::format("journal {}: a reader met damage: {}", journal_, what));
+  seams_.log(LogLevel::kError,
+             fmt::format("journal {}: a reader found corruption: {}", journal_, what));
 }
 
 Task<Result<void>> CopyDamage::mend(TxId first, kj::Own<FrameReader> good) {
@@ -73,7 +74,7 @@ Task<Result<void>> CopyDamage::purge(TxId last, TxId upto) {
   auto purged = co_await log_->purge(limit);
   if (!purged) co_return fail(purged.error());
   if (log_->start().position.txid < last)
-    co_return fail(ErrorCode::kRefused, "the damaged part is not committed here, or the newest");
+    co_return fail(ErrorCode::kRefused, "the corrupt part is not committed here, or the newest");
   co_return ok();
 }
 
@@ -81,7 +82,7 @@ bool CopyDamage::give_up_hole(TxId first) {
   if (!log_.usable() || !has_hole()) return false;
   const DamagedSegment newest = log_->damaged().back();
   if (newest.first != first || !newest.in_progress) return false;
-  log_.reopen_without_hole("frames that nobody has any more are damaged");
+  log_.reopen_without_hole("frames that nobody has any more are corrupt");
   return true;
 }
 

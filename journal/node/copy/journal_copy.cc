@@ -211,7 +211,7 @@ Task<std::optional<StoreAnswer>> JournalCopy::cut_to_match(const AppendRequest& 
   ++counts().cuts;
   counts().frames_cut += end.value - common.txid.value;
   seams_.log(LogLevel::kInfo, fmt::format("journal {}: took back txids {} to {}, which were never "
-                                          "committed: epoch {} goes on behind txid {}",
+                                          "committed: epoch {} continues after txid {}",
                                           options_.name, common.txid.value + 1, end.value,
                                           append.epoch.value, common.txid.value));
   recent_.forget();
@@ -259,9 +259,8 @@ std::optional<StoreAnswer> JournalCopy::objection_to(const std::vector<FramePtr>
     return refuse(sound.error());
   // Protocol R40: the copy was made anew, and others have purged what is below its beginning.
   if (end.txid == log_->start().position.txid && images_.newest() < end.txid)
-    return refuse(
-        ErrorCode::kBusy,
-        fmt::format("it begins behind txid {}, and an image comes first", end.txid.value));
+    return refuse(ErrorCode::kBusy,
+                  fmt::format("it begins after txid {}, and an image comes first", end.txid.value));
   return std::nullopt;
 }
 
@@ -309,11 +308,11 @@ Task<StoreAnswer> JournalCopy::do_restart(Epoch epoch, Uuid writer, LogStart sta
   if (const auto defect = start_defect(start))
     co_return StoreAnswer(refuse(
         ErrorCode::kDamaged,
-        fmt::format("beginning anew behind txid {}: {}", start.position.txid.value, *defect)));
+        fmt::format("beginning anew after txid {}: {}", start.position.txid.value, *defect)));
   if (start.position.epoch > epoch)
     co_return StoreAnswer(
         refuse(ErrorCode::kDamaged,
-               fmt::format("beginning anew behind txid {} of epoch {}, ordered by epoch {}",
+               fmt::format("beginning anew after txid {} of epoch {}, ordered by epoch {}",
                            start.position.txid.value, start.position.epoch.value, epoch.value)));
   fence_.raise(epoch, writer);
   const Turns::Turn maintenance = co_await log_.maintenance().take();
@@ -325,7 +324,7 @@ Task<StoreAnswer> JournalCopy::do_restart(Epoch epoch, Uuid writer, LogStart sta
   if (log_->committed().txid >= to.txid)
     co_return StoreAnswer(
         refuse(ErrorCode::kRefused,
-               fmt::format("beginning anew behind txid {}: it is committed up to txid {}",
+               fmt::format("beginning anew after txid {}: it is committed up to txid {}",
                            to.txid.value, log_->committed().txid.value)));
   if (to.txid <= log_->end().txid) {
     auto held = co_await log_->find(to.txid);

@@ -24,9 +24,9 @@ std::vector<CopyFinding> judge_copy(const JournalCopyStatus& copy) {
                                copy.end.txid.value)});
   // An older segment is mended while appends go on. Corruption in the newest one stops them.
   if (!copy.newest_damage.empty())
-    all.push_back({true, "damaged", "the newest segment is damaged: " + copy.newest_damage});
+    all.push_back({true, "damaged", "the newest segment is corrupt: " + copy.newest_damage});
   for (const std::string& damage : copy.damage)
-    if (damage != copy.newest_damage) all.push_back({false, "damaged", "damage: " + damage});
+    if (damage != copy.newest_damage) all.push_back({false, "damaged", "corruption: " + damage});
   if (!copy.pulling_from.empty())
     all.push_back({false, "catching up", "missing segments come from " + copy.pulling_from});
   if (!copy.pull_problem.empty())

@@ -89,7 +89,7 @@ Task<void> CopyRepair::mend(DamagedSegment damaged) {
     auto mended = co_await mend_from(address, damaged);
     if (mended) {
       seams_.log(LogLevel::kInfo,
-                 fmt::format("journal {}: txids {} to {} were damaged and are repaired from {}",
+                 fmt::format("journal {}: txids {} to {} were corrupt and are repaired from {}",
                              copy_.name(), damaged.first.value, damaged.last.txid.value, address));
       co_return;
     }
@@ -108,7 +108,7 @@ Task<void> CopyRepair::mend(DamagedSegment damaged) {
   copy_.damage().note_unmended(damaged.first, none_has_it);
   seams_.log(
       LogLevel::kWarning,
-      fmt::format("journal {}: txids {} to {} are damaged ({}), and no member gives them now:{}",
+      fmt::format("journal {}: txids {} to {} are corrupt ({}), and no member gives them now:{}",
                   copy_.name(), damaged.first.value, damaged.last.txid.value, damaged.what,
                   problems));
 }

@@ -249,7 +249,7 @@ Task<Result<void>> ImageKeeper::do_cover(LogStart start) {
   if (copy_.images().newest() >= least) co_return ok();
   co_return fail(
       ErrorCode::kBusy,
-      fmt::format("the log begins behind txid {}, and no member gives an image at or above "
+      fmt::format("the log begins after txid {}, and no member gives an image at or above "
                   "it now:{}",
                   least.value, problems));
 }

@@ -27,8 +27,9 @@ Result<ScrubRecord> decode_scrub_record(std::string_view text, const std::string
     const ScrubRecord record{std::chrono::milliseconds(*waited), TxId{*next}};
     if (encode_scrub_record(record) == text) return record;
   }
-  return fail(ErrorCode::kDamaged,
-              fmt::format("reading {}: its lines or their digest are not what was written", path));
+  return fail(
+      ErrorCode::kDamaged,
+      fmt::format("reading {}: its lines or their checksum are not what was written", path));
 }
 
 Task<Result<ScrubRecord>> read_scrub_record(Disk& disk, std::string directory) {

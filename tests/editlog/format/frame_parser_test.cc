@@ -184,7 +184,7 @@ TEST_F(FrameParserTest, the_text_says_from_whom_at_which_offset_and_what) {
   auto parsed = parse(bytes);
   ASSERT_FALSE(parsed);
   EXPECT_EQ(parsed.error().text(),
-            "frames from a test, offset 512: the frame body's digest does not hold");
+            "frames from a test, offset 512: the frame body's checksum does not match");
 }
 
 }  // namespace

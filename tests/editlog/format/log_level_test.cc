@@ -46,7 +46,7 @@ TEST_F(HigherLevel, log_is_not_opened) {
   ASSERT_TRUE(error);
   EXPECT_EQ(error->code(), ErrorCode::kNewerLayout);
   EXPECT_THAT(error->text(), HasSubstr(kLogPath));
-  EXPECT_THAT(error->text(), HasSubstr("reads up to level"));
+  EXPECT_THAT(error->text(), HasSubstr("reads up to feature version"));
   EXPECT_TRUE(contents() == before);
 }
 

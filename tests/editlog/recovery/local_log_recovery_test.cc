@@ -209,7 +209,7 @@ TEST_F(LocalLogRecoveryTest, bad_slot_is_mended_loudly) {
   world_.disk().flip_bits(path("slots"), 100);
   open();
   EXPECT_TRUE(log_->recovery().slot_repaired);
-  EXPECT_TRUE(world_.log_contains("slot"));
+  EXPECT_TRUE(world_.log_contains("superblock"));
   kill();
   world_.disk().flip_bits(path("slots"), 4096 + 100);
   open();

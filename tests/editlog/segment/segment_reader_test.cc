@@ -200,7 +200,7 @@ TEST_F(SegmentReaderTest, says_which_file_offset_and_txid) {
   world_.disk().flip_bits(path(name), kFramesOffset + 512 + 200);
   EXPECT_THAT(read(name).stop.text,
               testing::AllOf(HasSubstr("/log/" + name), HasSubstr("txid 2"),
-                             HasSubstr("offset 4608"), HasSubstr("body's digest")));
+                             HasSubstr("offset 4608"), HasSubstr("body's checksum")));
 }
 
 TEST_F(SegmentReaderTest, each_cut_stops_it_at_the_last_whole_frame) {

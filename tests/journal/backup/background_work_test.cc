@@ -261,9 +261,9 @@ TEST_F(WorkWithArchive, a_full_archive_takes_neither_segments_nor_images) {
   start(1);
   store(kWatchedArchive).faults.full = true;
   write(25, seconds(30));
-  expect_state("archive", "failing", "packing a segment");
+  expect_state("archive", "failing", "compacting commits into a segment");
   expect_state("checkpoint", "failing", "is not in store://a/rm yet");
-  EXPECT_EQ(times_logged("packing a segment"), 1);
+  EXPECT_EQ(times_logged("compacting commits into a segment"), 1);
   store(kWatchedArchive).faults.full = false;
   world().run_for(seconds(70));
   expect_state("archive", "ok", "rm1");
@@ -312,8 +312,9 @@ TEST_F(WorkWithArchive, the_check_of_the_stores_is_ready_until_each_has_had_a_ra
 
 TEST_F(WorkWithArchive, the_doctor_races_each_store_although_no_replica_runs) {
   store(kWatchedArchive).faults.two_pools = true;
-  EXPECT_THAT(doctor("store"), AllOf(::testing::StartsWith("ok each race had one winner"),
-                                     HasSubstr("problem store://archive/rm is not safe")));
+  EXPECT_THAT(doctor("store"),
+              AllOf(::testing::StartsWith("ok it has passed each test of conditional writes"),
+                    HasSubstr("problem store://archive/rm is not safe")));
 }
 
 TEST(WorkThatHangs, is_failing_when_it_is_long_overdue) {

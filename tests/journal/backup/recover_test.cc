@@ -273,7 +273,7 @@ TEST_F(RecoverNode, is_refused_what_could_break_the_quorum) {
   EXPECT_THAT(recover({.choices = {.new_lineage = true}, .yes = true}), FailsWith("a majority of"));
   EXPECT_THAT(recover({.choices = {.skip_lost = true}, .yes = true}), FailsWith("must stay equal"));
   disk().write_all(home + "/slots", world.machine("n2").disk().read_all(home + "/slots"));
-  EXPECT_THAT(recover(), FailsWith("lost its slots"));
+  EXPECT_THAT(recover(), FailsWith("lost its superblock"));
 }
 
 TEST_F(RecoverNode, gets_no_image_of_another_folder_in_the_place_of_its_own) {

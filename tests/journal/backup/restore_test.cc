@@ -126,7 +126,7 @@ TEST_F(RestoreOfABackup,
     const Printed first = restore_from(kVault, {.place = place});
     store.before = nullptr;
     if (first.exit_status == 0) break;
-    EXPECT_THAT(first, FailsWith("the same command goes on"));
+    EXPECT_THAT(first, FailsWith("the same command continues"));
     Options replica = options;
     replica.journal = place;
     const JournalUrl half = parse_journal_url(place).value();
@@ -142,7 +142,7 @@ TEST_F(RestoreOfABackup, onto_nodes_goes_on_when_run_again) {
   const std::string nodes = address_of("quorum");
   world.machine("n2").disk().inject(
       {.op = SimOp::kWrite, .path_part = "edits_", .times = SimFault::kForever});
-  EXPECT_THAT(restore_from(kVault, {.place = nodes}), FailsWith("the same command goes on"));
+  EXPECT_THAT(restore_from(kVault, {.place = nodes}), FailsWith("the same command continues"));
   stop_node(2);
   world.machine("n2").disk().clear_faults();
   EXPECT_THAT(restore_from(kVault, {.place = nodes}), FailsWith("every node must answer"));

@@ -122,7 +122,7 @@ class Operators(Stage):
         self.init()
         self.begin()
         said = eventually(Output, [self.bin / "varve", "ha", "finalize-upgrade", *ADMIN]).text
-        self.assertEqual(re.findall(r"level (\d+)", said), ["4"])
+        self.assertEqual(re.findall(r"feature version (\d+)", said), ["4"])
         self.assertNotIn("versions before", said)
 
     def test_the_first_look_shows_a_dead_member(self):

@@ -103,7 +103,7 @@ class HealthTest : public ::testing::Test {
   }
   void expect_safe(const std::vector<std::string>& names) {
     const Printed said = safe_to_stop(names);
-    EXPECT_THAT(said.out, HasSubstr("the journal goes on")) << said.problems;
+    EXPECT_THAT(said.out, HasSubstr("the journal continues")) << said.problems;
   }
   void expect_unsafe(const std::vector<std::string>& names, const std::string& reason) {
     const Printed said = safe_to_stop(names);
@@ -346,7 +346,7 @@ TEST_F(HealthTest, R93_a_journal_whose_replicas_have_all_died_is_not_said_to_go_
   EXPECT_EQ(said.exit_status, kExitFailed) << said.out;
   EXPECT_THAT(said.problems, HasSubstr("nobody leads"));
   EXPECT_THAT(safe_to_stop({"n1"}).out,
-              AllOf(HasSubstr("all replicas have left"), Not(HasSubstr("the journal goes on"))));
+              AllOf(HasSubstr("all replicas have left"), Not(HasSubstr("the journal continues"))));
   machine(1).resume();
   machine(2).resume();
 }
@@ -377,8 +377,8 @@ TEST_F(HealthTest, R93_a_machine_that_reaches_no_replica_calls_no_stop_safe) {
   network().cut("rm4", "rm2");
   const Printed said = safe_to_stop({"rm1"});
   EXPECT_EQ(said.exit_status, kExitFine) << said.problems;
-  EXPECT_THAT(said.out,
-              AllOf(HasSubstr("not tried: the way of a client to rm2"), Not(HasSubstr("goes on"))));
+  EXPECT_THAT(said.out, AllOf(HasSubstr("not probed: the way of a client to rm2"),
+                              Not(HasSubstr("continues"))));
 }
 
 TEST_F(HealthTest, R93_an_address_that_leads_to_another_replica_is_no_way) {
@@ -472,8 +472,8 @@ TEST_F(HealthTest, R93_an_operator_who_may_only_read_hears_that_no_write_was_tri
   start_on_nodes(2);
   const Printed said = safe_to_stop({"n2"});
   EXPECT_EQ(said.exit_status, kExitFine) << said.problems;
-  EXPECT_THAT(said.out, AllOf(HasSubstr("not tried: a write"), Not(HasSubstr("goes on"))));
-  EXPECT_THAT(doctor(), HasSubstr("unknown write rm: not tried"));
+  EXPECT_THAT(said.out, AllOf(HasSubstr("not probed: a write"), Not(HasSubstr("continues"))));
+  EXPECT_THAT(doctor(), HasSubstr("unknown write rm: not probed"));
   EXPECT_FALSE(world().log_contains("a peer was refused"));
 }
 

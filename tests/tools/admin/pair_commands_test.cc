@@ -188,7 +188,7 @@ TEST_F(PairCommandsTest, one_copy_is_shown_with_its_time_until_the_other_is_back
   const std::uint64_t before_us = world().clock().wall_us();
   kill_machine(1);
   expect_status(kExitFine,
-                "ONE COPY: n2:8485 goes on alone since 20[-0-9]+T[:0-9]+Z \\(txid [0-9]+\\), and "
+                "ONE COPY: n2:8485 continues alone since 20[-0-9]+T[:0-9]+Z \\(txid [0-9]+\\), and "
                 "must not fail; n1:8485 is unreachable\n",
                 false);
   const json shown = journal_json();
@@ -256,7 +256,7 @@ TEST_F(PairCommandsTest, a_copy_that_was_alone_earlier_is_no_split_brain) {
   world().network().cut("rm2", "n1");
   world().network().cut("n2", "n1");
   cluster_.start(1);
-  expect_status(kExitFine, "ONE COPY: n2:8485 goes on alone .* n1:8485 must catch up", false);
+  expect_status(kExitFine, "ONE COPY: n2:8485 continues alone .* n1:8485 must catch up", false);
 }
 
 TEST_F(PairCommandsTest, no_node_may_fail_while_the_arbiter_is_away) {

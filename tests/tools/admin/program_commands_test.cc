@@ -98,7 +98,7 @@ TEST_P(ProgramCommands, status_and_finalize_name_who_holds_up_the_upgrade) {
   lead(a());
   EXPECT_THAT(status().out,
               HasSubstr("the log has program version 1; rm1 brings version 2, which is "
-                        "not in force\n  rm3 cannot run version 2\n"));
+                        "not active\n  rm3 cannot run version 2\n"));
   const Printed refused = finalize();
   EXPECT_EQ(refused.exit_status, kExitFailed);
   EXPECT_THAT(refused.problems, HasSubstr("rm3 cannot run version 2"));

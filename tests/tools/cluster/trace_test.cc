@@ -130,7 +130,7 @@ TEST(Trace, says_why_a_file_is_no_trace) {
   EXPECT_THAT(error_of("name,cpu\n"), HasSubstr("no column is named cpu_milli"));
   EXPECT_THAT(error_of("qos," + csv_of(kLine)), HasSubstr("more than one column is named qos"));
   EXPECT_THAT(error_of(std::string_view("\xFF\xFEn\0a\0", 6)), HasSubstr("UTF-16"));
-  EXPECT_THAT(error_of(csv_of("\"a\"b,1\n")), HasSubstr("line 2: the quoted field 1 goes on"));
+  EXPECT_THAT(error_of(csv_of("\"a\"b,1\n")), HasSubstr("line 2: the quoted field 1 continues"));
   EXPECT_THAT(error_of(csv_of("a,\"1\n2\",1,0,0,,LS,Running,1,2,1\n")), HasSubstr("is \"1?2\""));
   EXPECT_THAT(read_trace(source_path("tests")).error().text(), HasSubstr("a regular file"));
   EXPECT_EQ(read_trace(source_path("no such trace")).error().code(), ErrorCode::kNotFound);

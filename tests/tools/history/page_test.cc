@@ -107,8 +107,8 @@ TEST_F(HistoryPageTest, the_report_shows_epochs_operations_and_images) {
   std::ofstream(directory_.path("data/journal/" + recovery_record_name(1)))
       << encode_recovery_record({.number = 1, .time = "noon", .by = "bert"});
   EXPECT_THAT(report(0),
-              AllOf(HasSubstr("No damage"), HasSubstr("|Transactions|62|"),
-                    HasSubstr("|Fail-overs and restarts|1|"), HasSubstr("|storeApplication|60|"),
+              AllOf(HasSubstr("No corruption"), HasSubstr("|Transactions|62|"),
+                    HasSubstr("|Failovers and restarts|1|"), HasSubstr("|storeApplication|60|"),
                     HasSubstr(fmt::format("|Epoch 2 of {}: txids", kHostileAsText)),
                     HasSubstr("60&nbsp;applications"), HasSubstr("An image of"),
                     HasSubstr("Recovery 1 at noon by bert")));
@@ -129,7 +129,7 @@ TEST_F(HistoryPageTest, the_report_and_the_browser_show_each_kind_of_record) {
 TEST_F(HistoryPageTest, the_report_names_damage_and_counts_the_rest) {
   make_journal("anna");
   EXPECT_THAT(report(1),
-              AllOf(HasSubstr("Damaged"), HasSubstr("/journal/edits_"), HasSubstr("at offset"),
+              AllOf(HasSubstr("Corrupt"), HasSubstr("/journal/edits_"), HasSubstr("at offset"),
                     HasSubstr("/images/fsimage_"), HasSubstr("Txids 3 to 62 cannot be read."),
                     HasSubstr("|updateApplication|1|")));
 }

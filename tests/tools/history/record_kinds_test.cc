@@ -124,8 +124,9 @@ TEST_F(EachKindOfRecord, has_its_place_in_the_report) {
   for (const nlohmann::json& event : report.at("events")) {
     for (const char* key : {"tone", "sign", "name", "text"}) EXPECT_NE(event.at(key), "") << event;
     if (event.at("kind") != "configuration") continue;
-    EXPECT_THAT(event.at("text").get<std::string>(),
-                ::testing::EndsWith(" The log has level 5. The election timeout is 1500 ms."));
+    EXPECT_THAT(
+        event.at("text").get<std::string>(),
+        ::testing::EndsWith(" The log has feature version 5. The election timeout is 1500 ms."));
   }
 }
 

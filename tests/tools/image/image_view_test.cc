@@ -117,7 +117,7 @@ TEST_F(ImageViewTest, verify_finds_good_images_good) {
   const Printed viewed = world_.view(image_verify);
   EXPECT_EQ(viewed.exit_status, kExitFine) << viewed.problems;
   EXPECT_THAT(viewed.lines().back(), HasSubstr("2 images"));
-  EXPECT_THAT(viewed.lines().back(), HasSubstr("0 damaged"));
+  EXPECT_THAT(viewed.lines().back(), HasSubstr("0 corrupt"));
   const auto summary = nlohmann::json::parse(world_.view_json(image_verify).lines().back());
   EXPECT_EQ(summary["images"], 2);
   EXPECT_EQ(summary["damaged"], 0);
@@ -127,7 +127,7 @@ TEST_F(ImageViewTest, verify_goes_on_behind_a_damaged_image) {
   world_.disk().flip_bits(images_[0], 4096 + 200);
   const Printed viewed = world_.view(image_verify);
   EXPECT_EQ(viewed.exit_status, kExitFailed);
-  EXPECT_THAT(viewed.lines().back(), HasSubstr("1 damaged"));
+  EXPECT_THAT(viewed.lines().back(), HasSubstr("1 corrupt"));
   EXPECT_THAT(viewed.out, HasSubstr(images_[1] + ": good"));
 }
 

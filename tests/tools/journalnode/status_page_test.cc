@@ -136,7 +136,7 @@ TEST_F(StatusPageTest, warns_when_nobody_is_active_or_could_take_over) {
     return node;
   };
   show(3);
-  EXPECT_THAT(document_, HasSubstr("<li data-tone=\"bad\">cluster: No resource manager is active; "
+  EXPECT_THAT(document_, HasSubstr("<li data-tone=\"bad\">cluster: No replica is active; "
                                    "rm1, rm2 and rm3 can take over</li>"));
   EXPECT_THAT(
       all("<li data-tone=\"(warn)\">other: rm2 is active since [^;]*; nobody can take over"),
@@ -254,7 +254,7 @@ TEST_F(StatusPageTest, warns_of_one_copy) {
   node_at_ = [](unsigned) { return testing::lone_node(); };
   show(3);
   EXPECT_EQ(text("verdict"), "Takes appends, but has problems");
-  EXPECT_THAT(document_, HasSubstr("ONE COPY: j1.example.com:8485 goes on alone since"));
+  EXPECT_THAT(document_, HasSubstr("ONE COPY: j1.example.com:8485 continues alone since"));
 }
 
 TEST_F(StatusPageTest, says_where_a_journal_has_moved_to) {

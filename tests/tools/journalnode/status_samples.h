@@ -133,8 +133,8 @@ inline NodeStatus damaged_node() {
   bad.tail_certain = false;
   bad.writer_connected = false;
   bad.damage = {
-      "edits_inprogress_0000000000001200001 at offset 8192, txid 1234001: a frame's digest does "
-      "not hold"};
+      "edits_inprogress_0000000000001200001 at offset 8192, txid 1234001: a frame's checksum does "
+      "not match"};
   bad.newest_damage = bad.damage.front();
   bad.pulling_from = "j2.example.com:8485";
   bad.writer_end = TxId{1'300'000};

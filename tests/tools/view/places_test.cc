@@ -104,7 +104,7 @@ TEST_F(RottenNodeTest, cat_goes_on_with_another_node) {
 TEST_F(RottenNodeTest, verify_names_the_node) {
   const Printed verified = view(log_verify);
   EXPECT_THAT(verified.problems, HasSubstr("n1:8485: "));
-  EXPECT_THAT(verified.out, HasSubstr("1 damaged place"));
+  EXPECT_THAT(verified.out, HasSubstr("1 corrupt part"));
 }
 
 TEST_F(QuorumPlaceTest, images_come_from_the_nodes_and_leave_no_file) {

@@ -14,10 +14,10 @@ function verdict(report) {
     ...report.findings.filter(one => one.finding),
     ...report.images.filter(one => one.damage).map(one => ({finding: 'damage', text: one.damage}))];
   const [tone, title, words] = findings.some(one => one.finding === 'damage')
-    ? ['bad', '✖ Damaged', 'The figures below count only what can be read.']
+    ? ['bad', '✖ Corrupt', 'The figures below count only what can be read.']
     : !report.verified
     ? ['warn', '▲ Not all is verified', '"varve log verify" tells what could not be checked.']
-    : ['good', '✔ No damage', `${counted(report.segments.length, 'segment')} and ` +
+    : ['good', '✔ No corruption', `${counted(report.segments.length, 'segment')} and ` +
         `${counted(report.images.length, 'image')} were read and checked.`];
   const line = one => html('p', {}, html('code', {}, `${one.finding}: `, one.file,
     one.offset !== undefined && ` at offset ${one.offset}`,
@@ -39,7 +39,7 @@ function facts(report) {
     fact('Time', duration(epochs.at(-1).last_us - epochs[0].first_us),
       `from ${utc(epochs[0].first_us).slice(0, 16)}`),
     fact('Highest rate', `${short(peak)}/s`, `over ${duration(report.interval_us)}`),
-    fact('Fail-overs and restarts', count(epochs.length - 1),
+    fact('Failovers and restarts', count(epochs.length - 1),
       pause > 0 && `longest pause ${duration(pause)}`),
     fact('Log', size(sum(segments, one => one.bytes)), `in ${counted(segments.length, 'segment')}`),
     fact('Newest image', images.length > 0 ? size(images.at(-1).bytes) : 'none',
@@ -79,7 +79,7 @@ const imagesCard = report => newestFirst('Images', [
   ['Records', one => Object.entries(one.sections ?? {}).filter(([, records]) => records > 0)
     .map(([name, records]) => `${count(records)}\u00a0${name}`).join(', '), 'text'],
   ['Size', one => one.bytes && size(one.bytes), 'number'],
-  ['', one => one.damage ? badge('bad', 'damaged')
+  ['', one => one.damage ? badge('bad', 'corrupt')
     : one.us ? badge('good', 'good') : badge('warn', 'not on this log'), 'number'],
 ], report.images);
 

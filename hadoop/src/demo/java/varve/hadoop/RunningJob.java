@@ -82,7 +82,7 @@ final class RunningJob implements AutoCloseable {
     conf.setBoolean(MRJobConfig.MAP_SPECULATIVE, false);
     conf.set(DIRECTORY_KEY, directory.toString());
     Path lines = Files.write(directory.resolve("input"), Collections.nCopies(MAPS, "a line"));
-    job = Job.getInstance(conf, "waits through fail-overs");
+    job = Job.getInstance(conf, "waits through failovers");
     job.setInputFormatClass(NLineInputFormat.class);
     NLineInputFormat.setInputPaths(job, lines.toUri().toString());
     job.setMapperClass(WaitingMap.class);

@@ -230,7 +230,7 @@ final class Belongings {
     if (!missing.isEmpty() && !order.allowMissing) {
       throw new IOException(
           String.format(
-              "live applications use " + problem + ". --allow-missing goes on anyway",
+              "live applications use " + problem + ". --allow-missing continues anyway",
               String.join(", ", missing),
               place));
     }

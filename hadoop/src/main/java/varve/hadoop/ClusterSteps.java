@@ -87,7 +87,7 @@ final class ClusterSteps {
           "#   " + Settings.PREFIX + "node.clients = " + hosts,
           "# Import the cluster's state, if it has one. Then start all ResourceManagers:",
           "# they run the nodes, and make the journal.",
-          "# Keep authority.key secret: it can make certificates with all rights.");
+          "# Keep authority.key secret: it can make certificates with all permissions.");
     } else if (verb.equals("add")) {
       Collections.addAll(
           steps,

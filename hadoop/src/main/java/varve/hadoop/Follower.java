@@ -72,7 +72,7 @@ final class Follower {
       boolean wasReady = metrics.isArbiterReady();
       metrics.setGauges(new FieldReader(journal.ask(NativeJournal::gauges)));
       if (!wasReady && metrics.isArbiterReady()) {
-        Journal.LOG.info("The arbiter is ready: either node may go on alone");
+        Journal.LOG.info("The arbiter is ready: either node may continue alone");
       }
       problem = "";
     } catch (IOException | GeneralSecurityException | RuntimeException e) {

@@ -180,7 +180,7 @@ final class Host {
       admin().transitionToActive(request);
       reign.activating = false;
       if (!store().writes()) {
-        journal.stepDown(reign, "the ResourceManager does not use this reign");
+        journal.stepDown(reign, "the ResourceManager does not use this term");
       }
     } catch (IOException | RuntimeException e) {
       LOG.error("The ResourceManager was elected, but could not become active", e);

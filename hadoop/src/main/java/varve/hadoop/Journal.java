@@ -197,7 +197,7 @@ final class Journal implements Closeable {
   /** Both lead() and an event report a new reign, in any order. */
   private synchronized Reign begin(long epoch) {
     if (newest == null || newest.epoch < epoch) {
-      endNewest(new VarveException("fenced", "the reign of epoch " + epoch + " has begun"));
+      endNewest(new VarveException("fenced", "the term of epoch " + epoch + " has begun"));
       newest = new Reign(epoch, journal, numbers, metrics);
       metrics.reigns.incr();
     }

@@ -42,7 +42,7 @@ final class LocalStores {
   private static String warning(String what, String key) {
     return String.format(
         "Changes of the %s are stored on this machine. Unless the other ResourceManagers share that"
-            + " directory, a fail-over loses them. See %s in Varve's operating/hadoop.md",
+            + " directory, a failover loses them. See %s in Varve's operating/hadoop.md",
         what, key);
   }
 }

@@ -203,7 +203,7 @@ final class SetUpCheck {
     if (!isOpen && acl.stream().anyMatch(ZooKeeperStore::isForAll)) {
       faults.add(
           String.format(
-              "%s is in ZooKeeper, and %s gives rights to everybody: name a user there, or add"
+              "%s is in ZooKeeper, and %s gives permissions to everybody: name a user there, or add"
                   + " open=yes to the address",
               name, ACL_KEY));
       return;
@@ -215,7 +215,7 @@ final class SetUpCheck {
     if ((rights | ZooDefs.Perms.ADMIN) != ZooDefs.Perms.ALL) {
       faults.add(
           String.format(
-              "%s is in ZooKeeper, and %s does not give the rights rwcd to the login of %s",
+              "%s is in ZooKeeper, and %s does not give the permissions rwcd to the login of %s",
               name, ACL_KEY, AUTH));
     }
   }

@@ -39,7 +39,7 @@ final class TakeOverWatch {
   /** While an earlier take-over still hangs, a new one gets no time. */
   void elected(Reign reign) {
     if (late != null && late == underWay) {
-      timer.execute(() -> journal.stepDown(reign, "an earlier take-over still hangs"));
+      timer.execute(() -> journal.stepDown(reign, "an earlier failover still hangs"));
     } else {
       timer.schedule(() -> check(reign), patienceMs, MILLISECONDS);
     }

@@ -28,7 +28,7 @@ public final class Tool {
           "    --replace        deletes the state that the target has",
           "    --discard-newer  the same, also if that state is the newer one",
           "    --queues STORE   Hadoop's store of mutable queues: zk, leveldb, a URI, or none",
-          "    --allow-missing  goes on although live applications would miss a queue or a label",
+          "    --allow-missing  continues although live applications would miss a queue or a label",
           "  begin-empty  lets the ResourceManagers begin on an empty journal, without an import",
           "  node     runs this machine's embedded journal node without its ResourceManager",
           "  any command of the tool varve, such as: journal status, ha transfer --to rm2,",

@@ -24,7 +24,7 @@ final class VarveMetrics implements MetricsSource {
 
   private final MetricsRegistry registry = new MetricsRegistry(NAME).setContext("yarn");
   final MutableGaugeLong inFlight = gauge("InFlight", "Operations that wait for the journal");
-  final MutableGaugeLong loadMillis = gauge("LoadMillis", "The store's part of the last take-over");
+  final MutableGaugeLong loadMillis = gauge("LoadMillis", "The store's part of the last failover");
   final MutableCounterLong reigns = counter("Reigns", "Times that this process became the writer");
   final MutableCounterLong refused = counter("RefusedApplications", "Too large, or without space");
   final MutableCounterLong hung = counter("HungTakeOvers", "Elected, and not active in time");
@@ -40,8 +40,8 @@ final class VarveMetrics implements MetricsSource {
           gauge("TransactionsBehind", "Committed, and not yet applied here"),
           gauge("Applications", "Applications in the store"),
           gauge("DelegationTokens", "Delegation tokens in the store"),
-          gauge("TransactionsSinceImage", "Transactions behind the newest image"),
-          gauge("FailedCheckpoints", "Images that could not be written in this reign"),
+          gauge("TransactionsSinceImage", "Transactions after the newest image"),
+          gauge("FailedCheckpoints", "Images that could not be written in this term"),
           gauge("BackupAgeMillis", "The backup has all that was committed this long ago"),
           gauge("FailedBackups", "Attempts to bring the backup up to date that failed"),
           gauge("FailingBackgroundWork", "Kinds of work that fail: checkpoints, backup, archive"));
@@ -67,7 +67,7 @@ final class VarveMetrics implements MetricsSource {
           gauge("Voters", "The nodes that should vote"),
           gauge("Copies", "The voters that answer, and are certain of their logs"),
           gauge("SurvivableFailures", "The nodes that may still fail; -1: too many have failed"),
-          gauge("ArbiterReady", "1 while the arbiter would let either of two nodes go on alone"));
+          gauge("ArbiterReady", "1 while the arbiter would let either node continue alone"));
     }
   }
 

@@ -183,7 +183,7 @@ final class ZooKeeperStore implements PassiveStore {
     if (!mayWrite) {
       throw new VarveException(
           "permission",
-          "hadoop.zk.acl gives rights to everybody; name a user there, or add open=yes to the"
+          "hadoop.zk.acl gives permissions to everybody; name a user there, or add open=yes to the"
               + " address");
     }
   }

@@ -53,7 +53,7 @@ public class NativeTest {
     Wait.until(
         "it is refused",
         () ->
-            new String(journal.ask(NativeJournal::events), UTF_8).contains("not saved: the reign"));
+            new String(journal.ask(NativeJournal::events), UTF_8).contains("not saved: the term"));
   }
 
   @Test

@@ -37,7 +37,7 @@ public final class Demo {
         if (job == JOBS / 2) {
           added.get(JOBS / 4).get();
           cluster.kill(first);
-          System.out.println("kill -9 of " + first + ", while jobs are under way");
+          System.out.println("kill -9 of " + first + ", while jobs are running");
         }
       }
       for (CompletableFuture<Answer> answer : added) {
