@@ -44,6 +44,12 @@ add_test(NAME sources.no_code_branches_on_the_text_of_an_error
 add_test(NAME sources.a_branch_on_the_text_of_an_error_is_found
   COMMAND ${here}/finds_error_texts ${here}/error_texts)
 
+add_test(NAME sources.messages_use_the_words_of_the_manual
+  COMMAND ${here}/old_words ${product} bench/load examples
+  WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
+add_test(NAME sources.an_old_word_is_found
+  COMMAND ${here}/finds_old_words ${here}/old_words)
+
 add_test(NAME sources.rules_of_the_protocol_that_they_name_exist
   COMMAND ${here}/rules_exist docs/internals/protocol.md ${product} tests
   WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
