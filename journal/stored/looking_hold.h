@@ -59,7 +59,7 @@ class LookingHold {
   Task<Error> keep_looking() {
     while (true) {
       const std::chrono::nanoseconds sent = clock_.now();
-      const Result<void> passed = co_await within<void>(clock_, lease_, look(), "looking");
+      const Result<void> passed = co_await within<void>(clock_, lease_, look(), "fencing check");
       if (!passed && is_final(passed.error())) co_return passed.error();
       const std::chrono::nanoseconds took = clock_.now() - sent;
       const std::chrono::nanoseconds interval = lease_ / (passed && took < lease_ / 64 ? 8 : 16);
