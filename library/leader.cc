@@ -49,7 +49,7 @@ kj::Promise<Result<T>> until_cancelled(kj::Canceler& canceler, kj::Promise<Resul
   });
 }
 
-constexpr const char* kCheckpointGivenUp = "checkpoint: given up, since the reign is over";
+constexpr const char* kCheckpointGivenUp = "checkpoint: given up, since the term is over";
 
 }  // namespace
 
@@ -226,12 +226,12 @@ void Leader::end(const Error& error) {
   failure_ = error;
   if (timers_ != nullptr) timers_->stop();
   // A fence says by itself that it has ended the term.
-  const std::string over = fmt::format("the reign of epoch {} is over", writer_->epoch().value);
+  const std::string over = fmt::format("the term of epoch {} is over", writer_->epoch().value);
   seams_.log(LogLevel::kError,
              error.code() == ErrorCode::kFenced ? error.text() : error.within(over).text());
   if (ending_.get() != nullptr) ending_->fulfill(Error(error));
   const ErrorCode code = error.code() == ErrorCode::kOutcomeUnknown ? ErrorCode::kIo : error.code();
-  commits_.stop(error.within("not appended, the reign is over").with_code(code));
+  commits_.stop(error.within("not appended, the term is over").with_code(code));
 }
 
 void Leader::on_broken() {
@@ -257,17 +257,17 @@ kj::Promise<Result<std::string>> Leader::checkpoint_on_order() {
 kj::Promise<Result<std::string>> Leader::finalize_upgrade(bool force) {
   return until_cancelled<std::string>(
       asked_, upgrade_.finalize(force), ErrorCode::kClosed,
-      "finalizing the upgrade: the reign is over; ask the next active replica");
+      "finalizing the upgrade: the term is over; ask the next active replica");
 }
 
 kj::Promise<Result<Outcome>> Leader::outcome(Ticket ticket) {
   return until_cancelled<Outcome>(asked_, journal_->outcome(ticket), ErrorCode::kClosed,
-                                  "outcome: not known before the reign was over; ask again");
+                                  "outcome: not known before the term was over; ask again");
 }
 
 kj::Promise<Result<LogPosition>> Leader::newest_end() {
   return until_cancelled<LogPosition>(asked_, journal_->newest_end(), ErrorCode::kBusy,
-                                      "the reign is over");
+                                      "the term is over");
 }
 
 Task<void> Leader::prepare_stop() {
@@ -287,7 +287,7 @@ Task<Result<void>> Leader::close() {
 
 Task<Result<void>> Leader::leave() {
   co_await tell_all();
-  asked_.cancel("the reign is over");
+  asked_.cancel("the term is over");
   checkpoints_.abandon();
   co_return co_await seal();
 }

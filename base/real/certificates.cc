@@ -163,8 +163,8 @@ void add_chain(STACK_OF(X509) * own, const Authorities& authorities, std::int64_
   ::X509_STORE_CTX_set_verify_cb(check.get(), pass_over_dates);
   if (::X509_verify_cert(check.get()) != 1) {
     findings.doubts.push_back(fault_of(check.get()) +
-                              "; peers with the same authorities refuse it: they need the root "
-                              "authority, and this file needs the intermediate certificates");
+                              "; peers with the same CAs refuse it: they need the root "
+                              "CA, and this file needs the intermediate certificates");
     return;
   }
   const STACK_OF(X509)* chain = ::X509_STORE_CTX_get0_chain(check.get());
@@ -178,7 +178,7 @@ void add_name(X509* certificate, const std::string& host, CertificateFindings& f
   if (std::ranges::none_of(dns_names(certificate), is_exact)) {
     findings.doubts.push_back(title_of(certificate) +
                               " has no DNS name without a wildcard in subjectAltName, so nodes "
-                              "give it no rights");
+                              "give it no permissions");
   } else if (!host.empty() &&
              ::X509_check_host(certificate, host.data(), host.size(), kExactly, nullptr) != 1) {
     findings.doubts.push_back(
@@ -223,7 +223,7 @@ std::string objection_to_peer(const SSL& connection, const Authorities& authorit
   if (const X509* revoked = authorities.first_revoked(chain))
     return fault_of(revoked, X509_V_ERR_CERT_REVOKED);
   if (authorities.has_key_of(*sk_X509_value(chain, sk_X509_num(chain) - 1))) return {};
-  return title_of(sk_X509_value(chain, 0)) + " is of an authority that counts no more";
+  return title_of(sk_X509_value(chain, 0)) + " is signed by a CA that is no longer trusted";
 }
 
 std::vector<std::string> certificate_names(const X509& certificate) {

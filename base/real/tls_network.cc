@@ -250,7 +250,7 @@ void TlsNetwork::look_at_authorities() {
   const Result<void> taken = take({texts_.certificate, texts_.key, *text}, Occasion::kNoticed);
   untaken_authorities_ = taken ? "" : *text;
   if (taken)
-    log_(LogLevel::kInfo, "the changed authorities are in use");
+    log_(LogLevel::kInfo, "the changed CA certificates are in use");
   else
     keep_old(taken.error().text());
 }
@@ -292,7 +292,7 @@ kj::Promise<Result<std::optional<Trust>>> TlsNetwork::trust_of(const std::string
   const auto decode = [this](const kj::String& answer) -> Told {
     const std::string pem(answer.begin(), answer.size());
     if (pem.empty()) return std::optional<Trust>();
-    if (!pem.ends_with(kEndOfTrust)) return fail(ErrorCode::kClosed, "the answer is cut short");
+    if (!pem.ends_with(kEndOfTrust)) return fail(ErrorCode::kClosed, "the answer is truncated");
     ASSIGN_OR_RETURN(const Authorities authorities, Authorities::read(pem));
     return authorities.trust(whole_seconds(clock_.wall_us()));
   };

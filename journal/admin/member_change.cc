@@ -105,7 +105,7 @@ Task<Result<void>> MemberChange::make_learner(std::string address) {
   wire::ChangeRequest request;
   request.change = std::move(add);
   CO_TRY(co_await ask_writer(std::move(request)));
-  watcher_.step(fmt::format("{} is a learner and catches up while writing goes on", address));
+  watcher_.step(fmt::format("{} is a learner and catches up while writes continue", address));
   co_return ok();
 }
 
@@ -174,7 +174,7 @@ Task<Result<void>> MemberChange::replace(std::string removed, std::string added)
   CO_TRY(check_node_address(added));
   if (is_same_address(removed, added))
     co_return fail(ErrorCode::kInvalidArgument,
-                   fmt::format("{} cannot take its own place: with a new disk under the same "
+                   fmt::format("{} cannot replace itself: with a new disk under the same "
                                "address, remove it, then add it",
                                added));
   CO_TRY(co_await look());
@@ -221,7 +221,7 @@ Task<Result<void>> MemberChange::ask_writer(wire::ChangeRequest request) {
     if (now - seen >= options_.writer_patience)
       co_return fail(ErrorCode::kRefused,
                      "no writer is connected to any node: members are changed by the active "
-                     "resource manager; start it and try again");
+                     "replica; start it and try again");
     co_await seams_.clock.after(options_.poll);
   }
 }
@@ -307,15 +307,15 @@ Task<Result<void>> MemberChange::wait_for_member(std::string address, std::strin
     }
     const std::string why = difficulty(finding);
     if (seams_.clock.now() - moved > options_.stall_patience)
-      co_return fail(ErrorCode::kIo,
-                     fmt::format("{} has not {} yet and comes no further: it is at txid {} of "
-                                 "{}{}{}{}; it goes on by itself as soon as it can, "
-                                 "and the same command waits for it again",
-                                 address, what == "votes" ? "got its vote" : what, reached.value,
-                                 findings_.end.txid.value, image.text(), why.empty() ? "" : ": ",
-                                 why));
+      co_return fail(
+          ErrorCode::kIo,
+          fmt::format("{} has not {} yet and makes no progress: it is at txid {} of "
+                      "{}{}{}{}; it continues by itself as soon as it can, "
+                      "and the same command waits for it again",
+                      address, what == "votes" ? "got its vote" : what, reached.value,
+                      findings_.end.txid.value, image.text(), why.empty() ? "" : ": ", why));
     if (seams_.clock.now() - moved > options_.hint_patience && !why.empty() && why != told) {
-      watcher_.step(fmt::format("waiting for {}, which comes no further than txid {} of {}: {}",
+      watcher_.step(fmt::format("waiting for {}, which makes no progress beyond txid {} of {}: {}",
                                 address, reached.value, findings_.end.txid.value, why));
       told = why;
     }

@@ -166,14 +166,15 @@ std::string Arbiter::problem_of(const Ballot& ballot, const BallotFinding& found
   if (found.state == ArbiterState::kIdle) return obstacle_;
   if (found.state == ArbiterState::kMissing)
     return fmt::format(
-        "the arbiter {} does not have the ballot {}, so neither {} nor {} can go on alone: a "
-        "writer that reaches both makes a new one; all replicas must name the same arbiter",
+        "the arbiter {} does not have the tie-breaker record {}, so neither {} nor {} can continue "
+        "alone: a writer that reaches both makes a new one; all replicas must name the same "
+        "arbiter",
         view_.address, to_hex(ballot.id), ballot.voters[0].address, ballot.voters[1].address);
   if (found.state != ArbiterState::kDecided || ballot.id == verdict_.ballot) return "";
   const std::size_t winner = ballot.voters[0].disk == found.winner ? 0 : 1;
   return fmt::format(
-      "{} went on alone, and the copy on {} may lack acknowledged transactions: start that node if "
-      "it is down; if its disk is lost for good, see `varve recover --new-lineage`",
+      "{} continued alone, and the copy on {} may lack acknowledged transactions: start that node "
+      "if it is down; if its disk is lost for good, see `varve recover --new-lineage`",
       ballot.voters[winner].address, ballot.voters[1 - winner].address);
 }
 
@@ -195,7 +196,7 @@ void Arbiter::ask_for(const Configuration& configuration, Uuid disk) {
 Task<void> Arbiter::ask(Ballot ballot, Uuid disk) {
   const Result<BallotFinding> found = co_await decide(ballot, disk);
   if (found && found->winner == disk) {
-    CHECK(verdict_.ballot != ballot.id, to_hex(ballot.id), "a ballot has two winners");
+    CHECK(verdict_.ballot != ballot.id, to_hex(ballot.id), "a tie-breaker record has two winners");
     verdict_ = {ballot.id, disk};
   }
   note(ballot, found);
@@ -222,7 +223,7 @@ kj::Promise<Result<Uuid>> Arbiter::make_ballot(const Configuration& pair, Epoch 
   unnamed_ = Uuid{seams_.random.next(), epoch.value};
   return within(seams_.clock, kArbiterIsLate,
                 tasks_.see_through<Result<Uuid>>(make(ballot_of(pair, unnamed_))),
-                "making a ballot at " + view_.address);
+                "making a tie-breaker record at " + view_.address);
 }
 
 // Uses a store that does not resend slow requests. A second request to create a token could arrive

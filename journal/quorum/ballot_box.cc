@@ -118,7 +118,9 @@ Task<Result<BallotFinding>> decide_ballot(AsyncStore& store, Ballot ballot, Uuid
   if (!created) {
     if (created.error().code() != ErrorCode::kExists) co_return fail(created.error());
     CO_ASSIGN_OR_RETURN(const std::optional<Uuid> winner, co_await read_verdict(store, ballot));
-    if (!winner) co_return fail(ErrorCode::kIo, store.address() + ": a verdict came and went");
+    if (!winner)
+      co_return fail(ErrorCode::kIo,
+                     store.address() + ": the arbiter's decision was stored, and then disappeared");
     if (*winner != disk) co_return won_by(*winner);
   }
   // If the verdict was deleted, both voters can get here. Each removes the other's token before it

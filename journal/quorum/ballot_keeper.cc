@@ -97,7 +97,7 @@ void BallotKeeper::look_at_voters(std::chrono::nanoseconds step) {
     if (has_won && away[i])
       return log_.end_reign(
           Error(ErrorCode::kFenced,
-                fmt::format("the reign of epoch {} is over: the arbiter has chosen {}, which does "
+                fmt::format("the term of epoch {} is over: the arbiter has chosen {}, which does "
                             "not keep up with this writer",
                             log_.epoch().value, voters[i]->member().address)));
     const bool has_record = voters[i]->acknowledged().txid >= pair.txid;
@@ -171,8 +171,8 @@ std::string BallotKeeper::obstacle_to_ballot(const Configuration& pair) const {
   }
   if (older.empty()) return "";
   return fmt::format(
-      "the arbiter is not used yet: it needs level {} of the log; start or upgrade {}",
-      kBallotLevel, fmt::join(older, ", "));
+      "the arbiter is not used yet: it needs feature version {}; start or upgrade {}", kBallotLevel,
+      fmt::join(older, ", "));
 }
 
 }  // namespace varve

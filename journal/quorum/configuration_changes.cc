@@ -103,8 +103,8 @@ Result<Configuration> ConfigurationChanges::apply(const wire::ChangeRequest& req
   if (const auto* raise = std::get_if<wire::RaiseLevel>(&request.change)) {
     if (raise->level > newest_level() || raise->level <= level_of(next))
       return fail(ErrorCode::kRefused,
-                  fmt::format("the log has level {}, and the active replica writes up to level {}: "
-                              "it cannot be raised to level {}",
+                  fmt::format("the log has feature version {}, and the active replica writes up to "
+                              "feature version {}: it cannot be raised to feature version {}",
                               level_of(next), newest_level(), raise->level));
     next.level = raise->level;
     return next;
@@ -227,7 +227,7 @@ Task<bool> ConfigurationChanges::go_alone() {
   const Member& loser = partner_of(pair, members_.verdict().winner);
   const std::string& why = members_.find(loser.disk)->problem();
   seams_.log(LogLevel::kWarning,
-             fmt::format("journal {}: ONE COPY: {} goes on alone until {} has caught up{}{}",
+             fmt::format("journal {}: ONE COPY: {} continues alone until {} has caught up{}{}",
                          log_.journal().name, partner_of(pair, loser.disk).address, loser.address,
                          why.empty() ? "" : "; ", why));
   const std::chrono::nanoseconds now = seams_.clock.now();
@@ -282,7 +282,7 @@ Task<Result<void>> ConfigurationChanges::drop_ballot_in_turn() {
   if (!both_keep_up())
     co_return fail(ErrorCode::kBusy,
                    "one of the two voters does not keep up, and only the arbiter can let the other "
-                   "go on alone, also with force: wait for that, or bring the node back");
+                   "continue alone, also with force: wait for that, or bring the node back");
   co_return co_await frame_next(with_ballot(members_.configuration(), Uuid()));
 }
 

@@ -59,7 +59,8 @@ WriterTry ElectionLinks::try_at(const Member& voter, const ElectionLink& link) c
   if (said != nullptr && std::max(said->copy.level, 1U) < level_of(members_))
     return {WriterTry::End::kRefused,
             {},
-            fmt::format("{} is too old for a log of level {}", voter.address, level_of(members_))};
+            fmt::format("{} is too old for a log of feature version {}", voter.address,
+                        level_of(members_))};
   return link.writer_try();
 }
 

@@ -37,8 +37,9 @@ Result<KnownMembers> decode_known_members(std::string_view text, const std::stri
     members.txid = TxId{*txid};
     if (encode_known_members(members) == text) return members;
   }
-  return fail(ErrorCode::kDamaged,
-              fmt::format("reading {}: its lines or their digest are not what was written", path));
+  return fail(
+      ErrorCode::kDamaged,
+      fmt::format("reading {}: its lines or their checksum are not what was written", path));
 }
 
 Task<Result<KnownMembers>> read_known_members(Disk& disk, std::string directory) {

@@ -21,7 +21,7 @@ Result<void> check_members_read(const QuorumMembers& members, std::uint32_t leve
     const std::uint32_t read = member->level_read();
     if (read >= level || (read == 0 && force)) continue;
     return fail(ErrorCode::kRefused,
-                fmt::format("the log needs level {}, and the journal node {} {}", level,
+                fmt::format("the log needs feature version {}, and the journal node {} {}", level,
                             member->member().address,
                             read == 0 ? "does not answer" : "has an older version of Varve"));
   }

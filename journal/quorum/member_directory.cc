@@ -248,7 +248,7 @@ Error MemberDirectory::nobody_answers() const {
   for (const auto& [address, copy] : seen_) {
     if (!may_go_alone(copy)) continue;
     text += fmt::format(
-        " {} went on alone, and the copy on {} lacks acknowledged transactions: start that node; "
+        " {} continued alone, and the copy on {} lacks acknowledged transactions: start that node; "
         "if its disk is lost for good, see `varve recover --new-lineage`",
         partner_of(*copy.members, copy.state.disk).address, address);
   }

@@ -27,10 +27,11 @@ Task<Result<wire::CopyState>> look_at_any_lineage(Seams seams, std::string addre
 std::optional<Error> superseded_by(const JournalIdentity& journal, const wire::CopyState& copy,
                                    const std::string& address) {
   if (copy.lineage <= journal.lineage) return std::nullopt;
-  return Error(ErrorCode::kForeign,
-               fmt::format("{} has journal {} in lineage {}, and this is lineage {}: an operator "
-                           "has let that copy go on; stop the old node, and add it as a new member",
-                           address, journal.name, copy.lineage, journal.lineage));
+  return Error(
+      ErrorCode::kForeign,
+      fmt::format("{} has journal {} in lineage {}, and this is lineage {}: an operator has let "
+                  "that copy continue; stop the old node, and add it as a new member",
+                  address, journal.name, copy.lineage, journal.lineage));
 }
 
 }  // namespace varve

@@ -120,14 +120,14 @@ Error QuorumReader::nobody_gives_it() const {
   }
   if (damaged && !said.empty())
     return Error(ErrorCode::kDamaged,
-                 fmt::format("reading the log behind txid {}: what follows is damaged on every "
+                 fmt::format("reading the log after txid {}: what follows is corrupt on every "
                              "member; put a good copy of one of these "
                              "files back, or start from an image above it:{}",
                              at_.txid.value, said));
   return Error(
       ErrorCode::kIo,
       fmt::format(
-          "reading the log behind txid {}: up to txid {} is committed, and no member gives it:{}",
+          "reading the log after txid {}: up to txid {} is committed, and no member gives it:{}",
           at_.txid.value, members_.known_committed().value, said));
 }
 
@@ -173,13 +173,13 @@ Task<Result<void>> QuorumReader::ensure_stream(std::chrono::nanoseconds until) {
     }
     if (forbidden_everywhere)
       co_return fail(ErrorCode::kPermission,
-                     fmt::format("reading the log behind txid {}:{}", at_.txid.value, problems));
+                     fmt::format("reading the log after txid {}:{}", at_.txid.value, problems));
     // A member that does not answer may still have the frames. We wait for it, but not for ever:
     // the others purged them by their writer's order.
     const bool late = seams_.clock.now() >= until;
     if (purged_everywhere || (late && purged_))
       co_return fail(ErrorCode::kNotFound,
-                     fmt::format("reading the log behind txid {}:{}", at_.txid.value, problems),
+                     fmt::format("reading the log after txid {}:{}", at_.txid.value, problems),
                      purged_ ? purged_->cause() : ErrorCause::kNone);
     if (late) co_return fail(nobody_gives_it());
     co_await seams_.clock.after(kAskAgain);

@@ -25,8 +25,9 @@ std::vector<Member> voters_that_are(const Redundancy& journal, bool sound) {
 }
 
 std::string went_on_alone(const Member& winner) {
-  return fmt::format("{} went on alone, and the other copy may lack acknowledged transactions: {}",
-                     winner.address, kStartTheOtherCopy);
+  return fmt::format(
+      "{} continued alone, and the other copy may lack acknowledged transactions: {}",
+      winner.address, kStartTheOtherCopy);
 }
 
 std::string with_problem_of(const ArbiterUser& replica, const std::string& text) {
@@ -36,7 +37,7 @@ std::string with_problem_of(const ArbiterUser& replica, const std::string& text)
 std::string why_no_ballot(const std::vector<ArbiterUser>& replicas) {
   for (const ArbiterUser& replica : replicas)
     if (replica.view.state != ArbiterState::kNone)
-      return with_problem_of(replica, "the journal has no ballot at the arbiter yet");
+      return with_problem_of(replica, "the journal has no tie-breaker record at the arbiter yet");
   return "there is no arbiter, so each commit needs both nodes";
 }
 
@@ -50,9 +51,9 @@ std::optional<std::string> why_no_verdict(const ArbiterUser& replica, const Memb
   if (view.state == ArbiterState::kAway)
     return with_problem_of(replica, fmt::format("{} does not reach the arbiter", replica.name));
   if (view.ballot != configuration.ballot || view.state == ArbiterState::kIdle)
-    return fmt::format("{} has not read the newest ballot yet", replica.name);
+    return fmt::format("{} has not read the newest tie-breaker record yet", replica.name);
   if (view.state == ArbiterState::kMissing)
-    return fmt::format("{} does not find the ballot at {}", replica.name, view.address);
+    return fmt::format("{} does not find the tie-breaker record at {}", replica.name, view.address);
   if (view.winner == survivor.disk) return std::nullopt;
   return fmt::format("the arbiter has decided against {}", survivor.address);
 }
@@ -111,7 +112,7 @@ std::optional<std::string> Redundancy::why_it_stops() const {
 }
 
 std::optional<std::string> Redundancy::why_no_voter_may_fail() const {
-  if (split_brain()) return "both copies went on alone";
+  if (split_brain()) return "both copies continued alone";
   const std::vector<Member> voters = voters_that_are(*this, true);
   if (voters.empty()) return "no voter answers";
   for (const Member& voter : voters) {
@@ -137,7 +138,7 @@ std::optional<std::string> Redundancy::why_a_copy_waits() const {
   const std::optional<std::string> why =
       replicas.empty() ? "no replica has asked the arbiter" : why_it_stops();
   if (!why) return std::nullopt;
-  return fmt::format("{} is unreachable and may have gone on alone ({}): {}", other.address, *why,
+  return fmt::format("{} is unreachable and may have continued alone ({}): {}", other.address, *why,
                      kStartTheOtherCopy);
 }
 
@@ -151,9 +152,9 @@ std::optional<std::string> Redundancy::split_brain() const {
                        copy.committed.value);
   };
   return fmt::format(
-      "both copies went on alone, {} and {}, and neither can catch up: stop the replicas, save "
+      "both copies continued alone, {} and {}, and neither can catch up: stop the replicas, save "
       "both "
-      "directories, and keep one as \"Both went on alone\" in operating/two-machines.md says",
+      "directories, and keep one as \"Both continued alone\" in operating/two-machines.md says",
       history(alone[0]), history(alone[1]));
 }
 

@@ -74,7 +74,7 @@ void note_members(ReplicaFindings& findings, const RollCalls& calls) {
     const std::optional<std::string>& verdict = (*call)->said->verdict;
     found.tells_verdict = verdict.has_value();
     found.problem = problem_by_verdict(verdict.value_or(""));
-    if (found.problem.empty() && (!copy.tail_certain || copy.holed)) found.problem = "is damaged";
+    if (found.problem.empty() && (!copy.tail_certain || copy.holed)) found.problem = "is corrupt";
     if (!found.problem.empty()) findings.problems.push_back(member.address + " " + found.problem);
     found.lacks_image = (*call)->said->lacks_image;
     found.alone = as_lone_copy(copy);
@@ -198,8 +198,9 @@ Error ReplicaFindings::why_nobody_leads() const {
   if (answering < majority) {
     if (const auto why = redundancy().why_a_copy_waits()) return Error(ErrorCode::kIo, *why);
     if (!redundancy().why_it_stops())
-      return Error(ErrorCode::kNotActive,
-                   "one of two voters is unreachable, and the other one does not go on alone yet");
+      return Error(
+          ErrorCode::kNotActive,
+          "one of two voters is unreachable, and the other one does not continue alone yet");
   }
   if (answering < majority)
     return Error(ErrorCode::kIo,
@@ -280,9 +281,10 @@ std::vector<std::string> ReplicaFindings::who_cannot_read(std::uint32_t level) c
   std::vector<std::string> lines;
   for (const LevelReader& reader : readers) {
     if (reader.level >= level) continue;
-    lines.push_back(reader.level == 0 ? fmt::format("{} does not answer", reader.name)
-                                      : fmt::format("{} reads logs up to level {}, not {}",
-                                                    reader.name, reader.level, level));
+    lines.push_back(reader.level == 0
+                        ? fmt::format("{} does not answer", reader.name)
+                        : fmt::format("{} reads logs up to feature version {}, not {}", reader.name,
+                                      reader.level, level));
   }
   return lines;
 }

@@ -68,7 +68,7 @@ std::string standing_text(const wire::CopyState& state) {
         "promised, but where its log ended is not known, only that it reached txid {}",
         end.txid.value);
   if (state.holed)
-    return fmt::format("promised, but frames below its end at txid {} are damaged", end.txid.value);
+    return fmt::format("promised, but frames below its end at txid {} are corrupt", end.txid.value);
   return fmt::format("well, it ends at txid {} of epoch {}", end.txid.value, end.epoch.value);
 }
 

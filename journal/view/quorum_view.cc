@@ -149,7 +149,7 @@ class QuorumFrames final : public FrameReader {
       refusals.push_back(taken.error().text());
       if (refusals.size() == place_.copies.size())
         co_return fail(taken.error().code(),
-                       fmt::format("reading {} behind txid {}: {}", place_.address, at_.txid.value,
+                       fmt::format("reading {} after txid {}: {}", place_.address, at_.txid.value,
                                    fmt::join(refusals, "; ")));
       copy_ = (copy_ + 1) % place_.copies.size();
     }
@@ -234,7 +234,7 @@ Result<RemoteLog> place_from(Seams seams, const QuorumFindings& findings,
   ASSIGN_OR_RETURN(RemoteLog place, log_of_copies(seams, findings, address));
   if (place.copies.size() <= place.missing.size())
     seams.log(LogLevel::kWarning,
-              fmt::format("only {} of {} nodes give a copy; the journal may go on behind txid {}",
+              fmt::format("only {} of {} nodes give a copy; the journal may continue after txid {}",
                           place.copies.size(), place.copies.size() + place.missing.size(),
                           place.committed().txid.value));
   return place;

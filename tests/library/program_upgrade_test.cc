@@ -198,7 +198,8 @@ TEST_P(OnAQuorum, R85_a_version_waits_for_a_node_that_has_not_told_its_level) {
   cluster_.kill(3);
   for (BooksReplica* one : {&c(), &b(), &a()}) start(*one, kBothVersions);
   lead(a());
-  EXPECT_THAT(text_of_error(a().finalize()), HasSubstr("needs level 4, and the journal node n3"));
+  EXPECT_THAT(text_of_error(a().finalize()),
+              HasSubstr("needs feature version 4, and the journal node n3"));
   cluster_.start(3);
   rest();
   ASSERT_EQ(text_of_error(a().finalize()), "");

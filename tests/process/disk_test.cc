@@ -81,7 +81,7 @@ TEST_F(LoopDiskTest, a_disk_that_dies_under_the_writer_ends_the_reign_with_an_er
   wait_for_acknowledged(500);
   disk_->lose_power();
   EXPECT_EQ(process().wait(), 3) << process().output();
-  EXPECT_THAT(process().output(), HasSubstr("the reign of epoch 1 is over"));
+  EXPECT_THAT(process().output(), HasSubstr("the term of epoch 1 is over"));
   EXPECT_THAT(process().output(), HasSubstr(home()));
   disk_->unmount();
   disk_->mount();

@@ -72,7 +72,7 @@ TEST_F(ImageProgressTest, an_image_that_stands_still_is_reported) {
   slow_down(SimOp::kWrite, std::chrono::hours(1));
   const auto added = add();
   ASSERT_FALSE(added);
-  EXPECT_THAT(added.error().text(), HasSubstr("comes no further"));
+  EXPECT_THAT(added.error().text(), HasSubstr("makes no progress"));
   EXPECT_THAT(added.error().text(), HasSubstr("of its image of 12.0 MiB"));
 }
 

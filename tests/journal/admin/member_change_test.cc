@@ -198,7 +198,8 @@ TEST_F(MemberChangeTest, a_learner_that_cannot_reach_the_others_is_waited_for_wi
   const auto waiting = cluster_.world().wait(adding.add(SimCluster::address_of(4)));
   ASSERT_FALSE(waiting);
   EXPECT_THAT(waiting.error().text(), HasSubstr("connecting to n"));
-  EXPECT_THAT(watcher_.steps, HasSubstr("waiting for n4:8485, which comes no further than txid 0"));
+  EXPECT_THAT(watcher_.steps,
+              HasSubstr("waiting for n4:8485, which makes no progress beyond txid 0"));
   cluster_.world().network().heal_all();
   EXPECT_TRUE(add(4));
 }

@@ -435,7 +435,7 @@ TEST(SplitBrain, is_two_copies_that_each_name_themselves_as_alone) {
     }
     return find_replicas("rm", nodes).redundancy().split_brain().value_or("");
   };
-  EXPECT_THAT(found(1, 2), HasSubstr("both copies went on alone"));
+  EXPECT_THAT(found(1, 2), HasSubstr("both copies continued alone"));
   EXPECT_EQ(found(1, 1), "");
 }
 

@@ -123,7 +123,7 @@ TEST_F(UpgradeTest, one_by_one_and_back_until_it_is_finalized) {
 
   const Ran early = ha({"finalize-upgrade"});
   EXPECT_EQ(early.status, 1);
-  EXPECT_THAT(early.output, HasSubstr("rm3 reads logs up to level 5, not 6"));
+  EXPECT_THAT(early.output, HasSubstr("rm3 reads logs up to feature version 5, not 6"));
 
   // Until then there is a way back.
   nodes_[0]->terminate();

@@ -207,7 +207,7 @@ TEST_F(TwoMachines, R58_a_candidate_that_loses_has_asked_for_no_promise) {
   const Epoch promised = cluster.copy(2).fence();
   const Result<Epoch> reign = replica(2).lead();
   ASSERT_FALSE(reign);
-  EXPECT_THAT(reign.error().text(), HasSubstr("n1:8485 went on alone"));
+  EXPECT_THAT(reign.error().text(), HasSubstr("n1:8485 continued alone"));
   EXPECT_EQ(cluster.copy(2).fence(), promised);
 }
 
@@ -329,7 +329,7 @@ TEST_F(TwoMachines, a_replica_with_a_newer_image_than_the_stale_copy_says_for_wh
   start_node(2);
   const Result<void> started = start_replica(1);
   ASSERT_FALSE(started);
-  EXPECT_THAT(started.error().text(), HasSubstr("n1:8485 went on alone"));
+  EXPECT_THAT(started.error().text(), HasSubstr("n1:8485 continued alone"));
 }
 
 // --- The ten histories. The sixth is in rules/pair_rules_test.cc. ---
@@ -367,13 +367,14 @@ TEST_F(TwoMachines, history_2_the_stale_copy_waits_also_beside_an_empty_arbiter)
   kill_host(1);
   start_host(2);
   expect_nobody_to_lead_for(seconds(4));
-  EXPECT_THAT(status_of(2).copies.arbiter_problem, HasSubstr("n1:8485 went on alone"));
+  EXPECT_THAT(status_of(2).copies.arbiter_problem, HasSubstr("n1:8485 continued alone"));
 
   kill_replica(2);
   arbiter().objects.clear();
   start_host(2);
   EXPECT_FALSE(replica(2).lead());
-  EXPECT_THAT(status_of(2).copies.arbiter_problem, HasSubstr("does not have the ballot"));
+  EXPECT_THAT(status_of(2).copies.arbiter_problem,
+              HasSubstr("does not have the tie-breaker record"));
   start_node(1);
   EXPECT_LT(until_written(), seconds(3));
   check_states();
@@ -482,7 +483,7 @@ TEST_F(TwoMachines, history_9_the_old_survivor_boots_after_an_override) {
   override_at_the_second(old);
   start_host(1);
   expect_nobody_to_lead_for(seconds(5));
-  EXPECT_TRUE(world().log_contains("an operator has let that copy go on"));
+  EXPECT_TRUE(world().log_contains("an operator has let that copy continue"));
 }
 
 TEST_F(TwoMachines, history_9_the_old_survivor_leads_and_meets_the_override) {
@@ -533,7 +534,7 @@ TEST_F(GoldenPair, the_stale_copy_waits_and_the_survivor_brings_it_back) {
   start_host(2);
   EXPECT_EQ(level_of(configuration_at(2)), 3u);
   EXPECT_FALSE(replica(2).lead());
-  EXPECT_THAT(status_of(2).copies.arbiter_problem, HasSubstr("n1:8485 went on alone"));
+  EXPECT_THAT(status_of(2).copies.arbiter_problem, HasSubstr("n1:8485 continued alone"));
   start_node(1);
   EXPECT_TRUE(is_alone(1));
   EXPECT_GT(configuration_at(1).alone_since_us, 0u);

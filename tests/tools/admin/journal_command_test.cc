@@ -317,7 +317,8 @@ TEST_F(JournalCommandTest, wrong_members_are_refused_with_those_there_are) {
               HasSubstr("nothing was changed: connecting to 127.0.0.1:1"));
   EXPECT_THAT(run(journal_add, {"localhost:" + std::to_string(ports_[0])}).problems,
               HasSubstr("holds a journal rm already"));
-  EXPECT_THAT(run(journal_replace, {node(0), node(0)}).problems, HasSubstr("its own place"));
+  EXPECT_THAT(run(journal_replace, {node(0), node(0)}).problems,
+              HasSubstr("cannot replace itself"));
   EXPECT_THAT(run(journal_replace, {"127.0.0.1:1", "127.0.0.1:2"}).problems,
               HasSubstr("is no member"));
   for (const char* wrong : {"", "host", "host:", ":1", "host:0", "a:1,b:2", "a:1/x"})

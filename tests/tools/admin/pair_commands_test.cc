@@ -207,13 +207,13 @@ TEST_F(PairCommandsTest, a_stale_copy_says_for_whom_it_waits) {
   write_at(1, "only at n1");
   kill_machine(1);
   cluster_.start(2);
-  expect_status(kExitFailed, "n1:8485 is unreachable and may have gone on alone \\(no replica",
+  expect_status(kExitFailed, "n1:8485 is unreachable and may have continued alone \\(no replica",
                 false);
   start_replica(2);
-  expect_status(kExitFailed, "n1:8485 went on alone, .* start that node; .*--new-lineage", false);
+  expect_status(kExitFailed, "n1:8485 continued alone, .* start that node; .*--new-lineage", false);
   arbiter().objects.clear();
   start_replica(2);
-  expect_status(kExitFailed, "n1:8485 is unreachable and may have gone on alone \\(rm2 does not",
+  expect_status(kExitFailed, "n1:8485 is unreachable and may have continued alone \\(rm2 does not",
                 false);
 }
 
@@ -227,12 +227,12 @@ TEST_F(PairCommandsTest, two_copies_that_both_went_on_alone_are_named_and_one_ca
   restart_machine(2);
   write_at(2, "only at n2");
   restart_machine(1);
-  expect_status(kExitFailed, "SPLIT BRAIN: both copies went on alone, n1:8485 from txid", false);
+  expect_status(kExitFailed, "SPLIT BRAIN: both copies continued alone, n1:8485 from txid", false);
   EXPECT_THAT(journal(journal_status).out,
               AllOf(Not(HasSubstr("healthy")), Not(HasSubstr("must"))));
   EXPECT_NE(journal_json()["split_brain"], "");
   EXPECT_EQ(doctor_on_members().verdict, Severity::kProblem);
-  EXPECT_THAT(doctor_on_members().text, HasSubstr("both copies went on alone"));
+  EXPECT_THAT(doctor_on_members().text, HasSubstr("both copies continued alone"));
 
   for (unsigned number : {1u, 2u}) replica(number).kill();
   empty_node(2);
