@@ -1,5 +1,6 @@
 """The tables of `bench/run --only service` and `--only lease`. bench/README.md has the methods."""
 import contextlib
+import copy
 import functools
 import http.client
 import itertools
@@ -25,7 +26,9 @@ Row = tuple[str, ...]
 
 IN_FLIGHT = 64
 CLIENTS = (1, 8, 64, 1000)
-RATIO_GOALS = {(1, 64): 10, (64, 64): 4, (1000, 1000): 4}  # by clients, and calls in flight
+# By clients, and calls in flight.
+RATIO_GOALS: dict[tuple[int, int], float] = {(1, 64): 10, (64, 64): 4, (1000, 1000): 4}
+BESIDE_GOAL = 0.95
 ECHOES_GOALS = {"write": 4, "read": 3}  # the leader's processor time, with the most clients
 RETURN_GOAL_S = 5
 HEARTBEATS_END_S = 11  # after a client's last call
@@ -143,6 +146,13 @@ def varve_turn(bench: Any, tls: str) -> Figures:
     return turn
 
 
+def beside_turn(bench: Any, tls: str) -> Figures:
+    """The same of the build of --beside."""
+    other = copy.copy(bench)
+    other.build = os.path.abspath(bench.beside)
+    return {**varve_turn(other, tls), "title": "--beside"}
+
+
 def etcd_turn(bench: Any, tls: str) -> Figures:
     """The same of etcd."""
     allow_many_files()
@@ -195,7 +205,8 @@ def add_costs(bench: Any, systems: list[list[Figures]]) -> None:
 
 
 def measure_rates(bench: Any, tls: str) -> None:
-    players = (varve_turn, etcd_turn, echo_turn) if bench.with_peers else (varve_turn, echo_turn)
+    players = [varve_turn, *([etcd_turn] if bench.with_peers else []),
+               *([beside_turn] if bench.beside else []), echo_turn]
     systems = in_turns([functools.partial(one, bench, tls) for one in players], bench.pairs)
     bench.runs.append({"command": ["service"], "figures": systems})
     own, *others, echo = systems
@@ -207,6 +218,7 @@ def measure_rates(bench: Any, tls: str) -> None:
         for turns in (*others, echo):
             cells, ratio = rate_cells([turn[f"{verb} {load}"] for turn in turns], ours)
             goal = None if turns is echo else RATIO_GOALS.get(load)
+            goal = BESIDE_GOAL if turns[0]["title"] == "--beside" else goal
             rows.append((*what, turns[0]["title"], *cells,
                          verdict(f"at least {goal}", ratio >= goal) if goal else ""))
     titles = ("what", "clients", "in flight", "system", "per second", "spread", "p50 ms", "p99 ms",
