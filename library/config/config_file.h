@@ -9,7 +9,7 @@
 
 namespace varve {
 
-inline constexpr std::size_t kConfigBytesMax = 1u << 20;
+inline constexpr std::size_t kConfigBytesMax = 16U << 20;
 
 // Errors: kIo: the file cannot be read; kInvalidArgument: it is too large.
 Result<std::string> read_config_text(const std::string& path);

@@ -73,6 +73,9 @@ varve_long_under_sanitizers(tools.a_killed_cluster_command_can_be_run_again)
 add_test(NAME tools.a_lost_key_is_revoked
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/setup/lost_keys ${bin})
 varve_long_under_sanitizers(tools.a_lost_key_is_revoked)
+add_test(NAME tools.cluster_commands_read_all_that_they_write
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/setup/large_fleet ${bin})
+varve_long_under_sanitizers(tools.cluster_commands_read_all_that_they_write)
 add_test(NAME tools.a_cluster_is_set_up_and_checked
   COMMAND ${PROJECT_SOURCE_DIR}/tests/manual/own_ports
           ${CMAKE_CURRENT_SOURCE_DIR}/setup/cluster_life ${bin})

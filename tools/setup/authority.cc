@@ -1,12 +1,15 @@
 #include "tools/setup/authority.h"
 
 #include <fmt/format.h>
+#include <openssl/decoder.h>
 #include <openssl/err.h>
 #include <openssl/evp.h>
 #include <openssl/pem.h>
+#include <openssl/provider.h>
 #include <openssl/x509v3.h>
 
 #include <algorithm>
+#include <memory>
 #include <utility>
 #include <vector>
 
@@ -77,6 +80,50 @@ Result<Ssl<EVP_PKEY>> make_private_key(std::string& text) {
   return key;
 }
 
+// For each key that it reads, OpenSSL 3.0 builds a decoder, which takes ten times as long as the
+// reading. This class keeps one decoder for the keys that make_private_key() writes.
+class PrivateKeyReader {
+ public:
+  PrivateKeyReader() = default;
+  PrivateKeyReader(const PrivateKeyReader&) = delete;
+  PrivateKeyReader& operator=(const PrivateKeyReader&) = delete;
+  ~PrivateKeyReader() { ::OSSL_DECODER_CTX_free(decoder_); }
+
+  Result<Ssl<EVP_PKEY>> read(const std::string& text, const std::string& what) {
+    const auto* bytes = reinterpret_cast<const unsigned char*>(text.data());
+    std::size_t size = text.size();
+    if (decoder_ != nullptr && text.starts_with("-----BEGIN PRIVATE KEY-----") &&
+        ::OSSL_DECODER_from_data(decoder_, &bytes, &size) == 1 && key_ != nullptr)
+      return Ssl<EVP_PKEY>(std::exchange(key_, nullptr));
+    ::ERR_clear_error();
+    return from_pem(text, ::PEM_read_bio_PrivateKey, what);
+  }
+
+ private:
+  EVP_PKEY* key_ = nullptr;  // the decoder puts each key here
+  OSSL_DECODER_CTX* decoder_ = ::OSSL_DECODER_CTX_new_for_pkey(&key_, "PEM", "PrivateKeyInfo", "EC",
+                                                               EVP_PKEY_KEYPAIR, nullptr, nullptr);
+};
+
+// The same cost arises for the public key in a certificate. In a context without algorithms OpenSSL
+// leaves that key undecoded. The result cannot be verified. Null: the block is no certificate.
+Ssl<X509> read_without_key(const std::string& block) {
+  static OSSL_LIB_CTX* const no_algorithms = [] {
+    OSSL_LIB_CTX* context = ::OSSL_LIB_CTX_new();
+    if (context != nullptr) ::OSSL_PROVIDER_load(context, "null");
+    return context;
+  }();
+  const Ssl<BIO> bio(::BIO_new_mem_buf(block.data(), static_cast<int>(block.size())));
+  X509* target = ::X509_new_ex(no_algorithms, nullptr);
+  const auto ask_nobody = [](char*, int, int, void*) { return 0; };
+  const bool is_read =
+      bio != nullptr && ::PEM_read_bio_X509(bio.get(), &target, ask_nobody, nullptr) != nullptr;
+  Ssl<X509> certificate(target);
+  ::ERR_clear_error();
+  if (!is_read) return nullptr;
+  return certificate;
+}
+
 }  // namespace
 
 Result<Authority> make_authority(std::int64_t now_s) {
@@ -117,12 +164,19 @@ bool is_signed_by(const std::string& certificate, const std::string& issuer) {
   return subject && signer && is_signed_by(**subject, **signer);
 }
 
+std::string serial_bytes(const ASN1_INTEGER* serial) {
+  const unsigned char* bytes = ::ASN1_STRING_get0_data(serial);
+  return {bytes, bytes + ::ASN1_STRING_length(serial)};
+}
+
 std::vector<IssuedCertificate> read_certificates(const std::string& text) {
   std::vector<IssuedCertificate> all;
   for (const std::string& block : pem_blocks(text))
-    if (const auto one = from_pem(block, ::PEM_read_bio_X509, "a certificate"))
-      all.push_back(
-          {block, seconds_of(::X509_get0_notAfter(one->get())), certificate_names(**one)});
+    if (const Ssl<X509> one = read_without_key(block))
+      all.push_back({.text = block,
+                     .end_s = seconds_of(::X509_get0_notAfter(one.get())),
+                     .names = certificate_names(*one),
+                     .serial = serial_bytes(::X509_get0_serialNumber(one.get()))});
   return all;
 }
 
@@ -146,11 +200,11 @@ namespace {
 
 Result<IssuedCertificate> issue_certificate(const std::shared_ptr<X509>& issuer,
                                             const std::shared_ptr<EVP_PKEY>& issuer_key,
+                                            const std::shared_ptr<PrivateKeyReader>& keys,
                                             const CertificateOrder& order, std::int64_t now_s) {
   IssuedCertificate issued;
   ASSIGN_OR_RETURN(const auto key, !order.key ? make_private_key(issued.new_key)
-                                              : from_pem(*order.key, ::PEM_read_bio_PrivateKey,
-                                                         "the key of " + order.name));
+                                              : keys->read(*order.key, "the key of " + order.name));
   issued.names = {order.name};
   issued.end_s = std::min<std::int64_t>(now_s + order.valid_for.count(),
                                         seconds_of(::X509_get0_notAfter(issuer.get())));
@@ -179,7 +233,8 @@ Result<Issuer> issuer_of(const Authority& authority) {
                    from_pem(signing, ::PEM_read_bio_X509, "the authority's certificate"));
   ASSIGN_OR_RETURN(const std::shared_ptr<EVP_PKEY> key,
                    from_pem(authority.key, ::PEM_read_bio_PrivateKey, "the authority's key"));
-  return Issuer(std::bind_front(issue_certificate, issuer, key));
+  return Issuer(
+      std::bind_front(issue_certificate, issuer, key, std::make_shared<PrivateKeyReader>()));
 }
 
 }  // namespace varve

@@ -1,6 +1,8 @@
 // Makes keys and certificates with OpenSSL. All of them are texts in PEM. It does no I/O.
 #pragma once
 
+#include <openssl/types.h>
+
 #include <chrono>
 #include <cstdint>
 #include <functional>
@@ -30,6 +32,7 @@ struct IssuedCertificate {
   std::int64_t end_s = 0;  // since 1970
   std::vector<std::string> names;
   std::string new_key{};  // if the order had none
+  std::string serial{};   // as serial_bytes() gives it
 };
 
 // The authority signs only end certificates. It is valid for 20 years.
@@ -38,6 +41,8 @@ Result<Authority> make_authority(std::int64_t now_s);
 // The one of its certificates that belongs to its key. kInvalidArgument: none does.
 Result<std::string> signing_certificate(const Authority& authority);
 bool is_signed_by(const std::string& certificate, const std::string& issuer);
+
+std::string serial_bytes(const ASN1_INTEGER* serial);
 
 // It skips each block that is no certificate.
 std::vector<IssuedCertificate> read_certificates(const std::string& text);

@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <system_error>
+#include <utility>
 
 #include "base/os_error.h"
 #include "base/real/openssl.h"
@@ -78,6 +79,7 @@ Result<void> ClusterFolder::open() {
                 home.string() + " is unfinished: run `varve cluster init` again");
   ASSIGN_OR_RETURN(authority.key, contents_of(home / kAuthorityKeyFile));
   ASSIGN_OR_RETURN(authority.certificate, contents_of(home / kAuthoritiesFile));
+  verifier = Verifier(authority.certificate);
   ASSIGN_OR_RETURN(const Profile profile, read_profile(home / kProfileFile));
   done.journal = profile.journal;
   if (is_there(home / kBalancerFile)) {
@@ -85,23 +87,22 @@ Result<void> ClusterFolder::open() {
   }
   if (is_there(home / kIssuedFile)) {  // a folder of 0.3.0 has none
     ASSIGN_OR_RETURN(const std::string text, contents_of(home / kIssuedFile));
-    issued = read_certificates(text);
+    for (IssuedCertificate& one : read_certificates(text)) note_issued(std::move(one));
   }
   for (const auto& entry : std::filesystem::directory_iterator(home, failed)) {
     const std::string name = entry.path().filename();
     if (is_unfinished_folder(entry.path())) continue;
     if (is_there(entry.path() / kRemovedFile)) {
-      removed.push_back(name);
+      removed.insert(name);
     } else if (is_there(entry.path() / kConfigFile)) {
       ASSIGN_OR_RETURN(const HostPort host, read_host(name));
       hosts.push_back(host);
     } else if (is_there(entry.path() / "client.key")) {
-      clients.push_back(name);
+      clients.insert(name);
     }
   }
   if (failed) return fail(os_error(failed.value(), "listing " + home.string()));
   std::ranges::sort(hosts, {}, &HostPort::host);
-  std::ranges::sort(clients);
   return ok();
 }
 
@@ -134,7 +135,7 @@ bool ClusterFolder::is_host(const std::string& name) const {
 }
 
 bool ClusterFolder::is_client(const std::string& name) const {
-  return std::ranges::count(clients, name) > 0;
+  return clients.contains(name);
 }
 
 std::vector<std::string> ClusterFolder::all_names() const {
@@ -145,8 +146,13 @@ std::vector<std::string> ClusterFolder::all_names() const {
 }
 
 Error ClusterFolder::unknown_name(const std::string& typed) const {
-  return wrong_host(typed,
-                    fmt::format("{} has only {}", home.string(), fmt::join(all_names(), ", ")));
+  constexpr std::size_t kListedMax = 20;
+  std::vector<std::string> names = all_names();
+  if (names.size() > kListedMax) {
+    names[kListedMax - 1] = fmt::format("and {} more", names.size() - (kListedMax - 1));
+    names.resize(kListedMax);
+  }
+  return wrong_host(typed, fmt::format("{} has only {}", home.string(), fmt::join(names, ", ")));
 }
 
 Result<HostPort> ClusterFolder::read_host(const std::string& name) const {
@@ -172,14 +178,32 @@ Result<void> ClusterFolder::edit_file(
 }
 
 Result<void> ClusterFolder::edit_authorities(
-    const std::string& name, const std::function<std::string(const std::string&)>& edit) {
-  std::string edited;
-  TRY(edit_file(folder_of(name) / kAuthoritiesFile,
-                [&](const std::string& text) { return edited = edit(text); }));
-  if (!is_client(name)) return ok();
-  const std::string certificates = only_certificates(edited);
-  const Path path = folder_of(name) / kCaFile;
-  return contents_of(path) == certificates ? ok() : drafts.replacement(path, certificates);
+    const std::function<Result<std::string>(const std::string&)>& edit) {
+  struct Edited {
+    std::string text;
+    std::string certificates;
+  };
+  std::map<std::string, Edited> known;  // by the old text; most files are equal
+  for (const std::string& name : all_names()) {
+    const Path path = folder_of(name) / kAuthoritiesFile;
+    ASSIGN_OR_RETURN(const std::string text, contents_of(path));
+    const auto [found, is_new] = known.try_emplace(text);
+    Edited& edited = found->second;
+    if (is_new) {
+      ASSIGN_OR_RETURN(edited.text, edit(text));
+      edited.certificates = only_certificates(edited.text);
+    }
+    if (edited.text != text) TRY(drafts.replacement(path, edited.text));
+    const Path ca_path = folder_of(name) / kCaFile;
+    if (is_client(name) && contents_of(ca_path) != edited.certificates)
+      TRY(drafts.replacement(ca_path, edited.certificates));
+  }
+  return ok();
+}
+
+void ClusterFolder::note_issued(IssuedCertificate certificate) {
+  for (const std::string& name : certificate.names) issued_by_name.emplace(name, issued.size());
+  issued.push_back(std::move(certificate));
 }
 
 }  // namespace varve

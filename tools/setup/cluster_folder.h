@@ -26,6 +26,7 @@
 #include <filesystem>
 #include <functional>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -33,6 +34,7 @@
 #include "tools/setup/authority.h"
 #include "tools/setup/drafts.h"
 #include "tools/setup/host_config.h"
+#include "tools/setup/revocation_list.h"
 #include "tools/setup/typed_names.h"
 #include "varve/error.h"
 
@@ -109,9 +111,10 @@ class ClusterFolder {
   // Replaces the file by what `edit` makes of its text, if that is another one.
   Result<void> edit_file(const Path& path,
                          const std::function<Result<std::string>(const std::string&)>& edit);
-  // The same for the authorities.pem of this name. A client's ca.pem follows it.
-  Result<void> edit_authorities(const std::string& name,
-                                const std::function<std::string(const std::string&)>& edit);
+  // The same for the authorities.pem of all names, with one call for equal texts. A client's ca.pem
+  // follows it.
+  Result<void> edit_authorities(const std::function<Result<std::string>(const std::string&)>& edit);
+  void note_issued(IssuedCertificate certificate);
 
   const ClusterOrder& order;
   const Path home;
@@ -119,10 +122,12 @@ class ClusterFolder {
   Authority authority;
   std::map<std::string, Result<Issuer>> issuers;  // by the key
   std::string balancer;  // a name in the certificate of each host; empty: none
+  Verifier verifier;     // of authority.certificate
   std::vector<IssuedCertificate> issued;
+  std::multimap<std::string, std::size_t> issued_by_name;  // indexes of `issued`
   std::vector<HostPort> hosts;
-  std::vector<std::string> clients;
-  std::vector<std::string> removed;
+  std::set<std::string> clients;
+  std::set<std::string> removed;
   Drafts drafts;
   ClusterFiles done;
 

@@ -7,6 +7,7 @@
 #include <map>
 #include <set>
 #include <system_error>
+#include <utility>
 
 #include "base/real/certificates.h"
 #include "base/result.h"
@@ -14,6 +15,9 @@
 
 namespace varve {
 namespace {
+
+// A host reads 64 MiB. The rest is for the certificate of the next CA.
+constexpr std::size_t kAuthoritiesBytesMax = 63U << 20;
 
 // The texts of a file and of its kept copies, such as node.pem.1. They lie where a link leads.
 Result<std::vector<std::string>> versions_of_file(const std::filesystem::path& path) {
@@ -56,15 +60,16 @@ Result<std::string> write_lists(ClusterFolder& folder, const std::vector<std::st
     ASSIGN_OR_RETURN(lists[signer],
                      make_revocation_list({signer, key}, older, revoked, folder.order.now_s));
   }
-  std::map<std::string, std::string> edited;  // most files are equal
-  const auto with_lists = [&](const std::string& text) {
-    const auto [known, is_new] = edited.try_emplace(text, text);
+  const auto with_lists = [&lists](std::string text) -> Result<std::string> {
     for (const auto& [signer, list] : lists)
-      if (is_new && !list.empty())
-        known->second = with_revocation_list(known->second, signer, list);
-    return known->second;
+      if (!list.empty()) text = with_revocation_list(std::move(text), signer, list);
+    if (text.size() <= kAuthoritiesBytesMax) return text;
+    return fail(ErrorCode::kTooLarge,
+                fmt::format("{} would have {} bytes, and at most {} are allowed; `varve cluster "
+                            "change-ca --new-keys` locks out all old keys, and empties the list",
+                            kAuthoritiesFile, text.size(), kAuthoritiesBytesMax));
   };
-  for (const std::string& name : folder.all_names()) TRY(folder.edit_authorities(name, with_lists));
+  TRY(folder.edit_authorities(with_lists));
   return with_lists(folder.authority.certificate);
 }
 
@@ -79,7 +84,7 @@ Result<IssuedCertificate> issue_for(ClusterFolder& folder, const std::string& na
   });
   if (!issued) return fail(issued.error().within(folder.home.string()));
   folder.done.end_s = issued->end_s;
-  folder.issued.push_back(*issued);
+  folder.note_issued(*issued);
   return issued;
 }
 
@@ -87,11 +92,12 @@ Result<IssuedCertificate> issue_for(ClusterFolder& folder, const std::string& na
 Result<std::vector<std::string>> choose_names(ClusterFolder& folder,
                                               const std::vector<std::string>& words) {
   std::vector<std::string> names;
-  const std::vector<std::string> all = folder.all_names();
+  std::set<std::string> seen;
   for (const std::string& typed : words) {
     const std::string name = plain_host_name(typed);
-    if (std::ranges::count(all, name) == 0) return fail(folder.unknown_name(typed));
-    if (std::ranges::count(names, name) > 0) continue;
+    if (name != kOperatorName && !folder.is_host(name) && !folder.is_client(name))
+      return fail(folder.unknown_name(typed));
+    if (!seen.insert(name).second) continue;
     names.push_back(name);
     const auto host = std::ranges::find(folder.hosts, name, &HostPort::host);
     if (host != folder.hosts.end()) folder.done.hosts.push_back(*host);
@@ -117,10 +123,12 @@ Result<void> replace_key(ClusterFolder& folder, const std::string& name) {
 // A revoked key may have come back with a backup. A new certificate would let it in again.
 Result<void> renew_certificate(ClusterFolder& folder, const std::string& name) {
   ASSIGN_OR_RETURN(const std::string key, contents_of(folder.file_of(name, ".key")));
-  ASSIGN_OR_RETURN(const std::vector<std::string> earlier, certificates_of(folder, name));
-  for (const std::string& old : earlier)
-    if (acceptance_of(old, folder.authority.certificate) == Acceptance::kRevoked &&
-        is_key_of(key, old))
+  std::vector<IssuedCertificate> earlier;
+  if (!folder.verifier.revokes_nothing()) {
+    ASSIGN_OR_RETURN(earlier, certificates_of(folder, name));
+  }
+  for (const IssuedCertificate& old : earlier)
+    if (folder.verifier.is_revoked(old) && is_key_of(key, old.text))
       return fail(ErrorCode::kRefused,
                   fmt::format("{} is revoked; `varve cluster revoke {}` issues a new key",
                               folder.file_of(name, ".key").string(), name));
@@ -128,47 +136,56 @@ Result<void> renew_certificate(ClusterFolder& folder, const std::string& name) {
   return folder.drafts.replacement(folder.file_of(name, ".pem"), made.text, Drafts::Old::kKept);
 }
 
-Result<std::vector<std::string>> certificates_of(const ClusterFolder& folder,
-                                                 const std::string& name) {
-  std::vector<std::string> all;
-  for (const IssuedCertificate& one : folder.issued)
-    if (std::ranges::count(one.names, name) > 0) all.push_back(one.text);
+Result<std::vector<IssuedCertificate>> certificates_of(const ClusterFolder& folder,
+                                                       const std::string& name) {
+  std::vector<IssuedCertificate> all;
+  const auto [first, end] = folder.issued_by_name.equal_range(name);
+  for (auto one = first; one != end; ++one) all.push_back(folder.issued[one->second]);
   // file_of() takes a removed host for a client.
   const std::filesystem::path newest = is_there(folder.home / name / kConfigFile)
                                            ? folder.home / name / "node.pem"
                                            : folder.file_of(name, ".pem");
   ASSIGN_OR_RETURN(const std::vector<std::string> files, versions_of_file(newest));
+  const auto is_known = [&all](const std::string& text) {
+    return std::ranges::count(all, text, &IssuedCertificate::text) > 0;
+  };
   for (const std::string& text : files) {
+    if (is_known(text)) continue;
     const std::vector<IssuedCertificate> chain = read_certificates(text);
-    if (!chain.empty() && std::ranges::count(all, chain.front().text) == 0)
-      all.push_back(chain.front().text);
+    if (!chain.empty() && !is_known(chain.front().text)) all.push_back(chain.front());
   }
   return all;
+}
+
+bool accepts_any(const ClusterFolder& folder, const std::vector<IssuedCertificate>& certificates) {
+  return std::ranges::any_of(certificates, [&folder](const IssuedCertificate& one) {
+    return folder.verifier.acceptance_of(one) == Acceptance::kAccepted;
+  });
 }
 
 Result<std::vector<std::string>> revoke_certificates(ClusterFolder& folder,
                                                      const std::vector<std::string>& names) {
   std::vector<std::string> revoked;
-  for (const auto& group : {names, folder.removed}) {  // 0.3.0 removed names, and revoked nothing
-    for (const std::string& name : group) {
-      ASSIGN_OR_RETURN(const std::vector<std::string> own, certificates_of(folder, name));
-      revoked.insert(revoked.end(), own.begin(), own.end());
-    }
+  for (const std::string& name : names) {
+    ASSIGN_OR_RETURN(const std::vector<IssuedCertificate> own, certificates_of(folder, name));
+    for (const IssuedCertificate& one : own) revoked.push_back(one.text);
   }
-  ASSIGN_OR_RETURN(const std::string authorities, write_lists(folder, revoked));
-  folder.authority.certificate = authorities;
-  const auto is_accepted = [&authorities](const std::string& certificate) {
-    return acceptance_of(certificate, authorities) == Acceptance::kAccepted;
-  };
+  for (const std::string& name : folder.removed) {  // 0.3.0 removed names, and revoked nothing
+    ASSIGN_OR_RETURN(const std::vector<IssuedCertificate> own, certificates_of(folder, name));
+    for (const IssuedCertificate& one : own)
+      if (!folder.verifier.lists_serial_of(one)) revoked.push_back(one.text);
+  }
+  ASSIGN_OR_RETURN(folder.authority.certificate, write_lists(folder, revoked));
+  folder.verifier = Verifier(folder.authority.certificate);
   std::vector<std::string> left;
   for (const std::string& name : names) {
-    ASSIGN_OR_RETURN(const std::vector<std::string> own, certificates_of(folder, name));
+    ASSIGN_OR_RETURN(const std::vector<IssuedCertificate> own, certificates_of(folder, name));
     if (own.empty())
       left.push_back(
           fmt::format("{} has no certificate of {} to revoke; `varve cluster change-ca "
                       "--new-keys` locks out all old keys",
                       folder.home.string(), name));
-    if (std::ranges::any_of(own, is_accepted))
+    if (accepts_any(folder, own))
       left.push_back(
           fmt::format("{} lacks the key of an authority that has signed a certificate of {}; "
                       "revoke it there, and append that authority's list to each {}",
@@ -194,8 +211,8 @@ Result<ClusterFiles> revoke_keys(const ClusterOrder& order) {
   for (const std::string& typed : order.hosts) {
     const std::string name = plain_host_name(typed);
     if (typed_names({typed}) && is_there(folder.home / name / kProfileFile) &&
-        !folder.is_client(name) && std::ranges::count(folder.removed, name) == 0)
-      folder.clients.push_back(name);
+        !folder.removed.contains(name))
+      folder.clients.insert(name);
   }
   ASSIGN_OR_RETURN(const std::vector<std::string> names, choose_names(folder, order.hosts));
   ASSIGN_OR_RETURN(const std::vector<std::string> left, revoke_certificates(folder, names));

@@ -22,8 +22,10 @@ Result<void> replace_key(ClusterFolder& folder, const std::string& name);
 Result<void> renew_certificate(ClusterFolder& folder, const std::string& name);
 
 // Each certificate that the name has had, as far as the folder knows.
-Result<std::vector<std::string>> certificates_of(const ClusterFolder& folder,
-                                                 const std::string& name);
+Result<std::vector<IssuedCertificate>> certificates_of(const ClusterFolder& folder,
+                                                       const std::string& name);
+// True: the folder's authorities.pem accepts one of them, apart from its dates.
+bool accepts_any(const ClusterFolder& folder, const std::vector<IssuedCertificate>& certificates);
 // Revokes the certificates of these names and of all removed ones, in the authorities.pem of each
 // host, each client and the operator. Returns one line for each name that may still have a valid
 // certificate. Precondition: this command has issued none yet.

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <map>
 #include <utility>
 
 #include "base/os_error.h"
@@ -16,7 +17,6 @@
 #include "tools/journalnode/command_line.h"
 #include "tools/journalnode/daemon.h"
 #include "tools/setup/cluster_keys.h"
-#include "tools/setup/revocation_list.h"
 
 namespace varve {
 namespace {
@@ -37,11 +37,13 @@ Result<void> spread_change(ClusterFolder& folder) {
       return changed_config_text(text, path, folder.done.change);
     }));
   }
+  std::map<std::string, std::string> addresses;  // by the old address; most are equal
   for (const std::string& name : folder.all_names()) {
     if (folder.is_host(name) || folder.order.domain) continue;
     const std::filesystem::path path = folder.folder_of(name) / kProfileFile;
     ASSIGN_OR_RETURN(const Profile profile, read_profile(path));
-    const std::string address = changed_address(profile.journal, folder.done.change);
+    std::string& address = addresses[profile.journal];
+    if (address.empty()) address = changed_address(profile.journal, folder.done.change);
     if (address == profile.journal) continue;
     TRY(folder.edit_file(
         path, [&](const std::string& text) { return with_text(text, "journal", address); }));
@@ -52,14 +54,13 @@ Result<void> spread_change(ClusterFolder& folder) {
 
 // A name that comes back must not bring its old key back.
 Result<void> refuse_removed(const ClusterFolder& folder, const std::string& name) {
-  if (std::ranges::count(folder.removed, name) == 0) return ok();
-  ASSIGN_OR_RETURN(const std::vector<std::string> certificates, certificates_of(folder, name));
-  for (const std::string& certificate : certificates)
-    if (acceptance_of(certificate, folder.authority.certificate) == Acceptance::kAccepted)
-      return fail(ErrorCode::kExists,
-                  fmt::format("{0} was removed, but its key is not revoked; first run `varve "
-                              "cluster remove {0}`, and its steps",
-                              name));
+  if (!folder.removed.contains(name)) return ok();
+  ASSIGN_OR_RETURN(const auto certificates, certificates_of(folder, name));
+  if (accepts_any(folder, certificates))
+    return fail(ErrorCode::kExists,
+                fmt::format("{0} was removed, but its key is not revoked; first run `varve "
+                            "cluster remove {0}`, and its steps",
+                            name));
   return fail(ErrorCode::kExists,
               fmt::format("{} was removed; delete or move {} before you add it again", name,
                           (folder.home / name).string()));
@@ -70,14 +71,11 @@ Result<void> refuse_removed(const ClusterFolder& folder, const std::string& name
 Result<void> revoke_keys_of_former_hosts(ClusterFolder& folder) {
   std::vector<std::string> former;
   for (const HostPort& host : folder.done.change.hosts) {
-    ASSIGN_OR_RETURN(const std::vector<std::string> old, certificates_of(folder, host.host));
-    const auto is_accepted = [&folder](const std::string& certificate) {
-      return acceptance_of(certificate, folder.authority.certificate) == Acceptance::kAccepted;
-    };
+    ASSIGN_OR_RETURN(const auto old, certificates_of(folder, host.host));
     const bool has_left =
         !is_there(folder.home / host.host) &&
         changed_address(folder.done.journal, {.removed = {host.host}}) == folder.done.journal;
-    if (has_left && std::ranges::any_of(old, is_accepted)) former.push_back(host.host);
+    if (has_left && accepts_any(folder, old)) former.push_back(host.host);
   }
   if (former.empty()) return ok();
   folder.done.has_new_keys = true;
@@ -162,7 +160,7 @@ Result<void> grant_to_domain(ClusterFolder& folder, const std::string& typed) {
 // Takes the name out of the folder's hosts or clients. Its own folder may be gone.
 Result<void> mark_as_removed(ClusterFolder& folder, const std::string& name) {
   const std::filesystem::path place = folder.home / name;
-  ASSIGN_OR_RETURN(const std::vector<std::string> certificates, certificates_of(folder, name));
+  ASSIGN_OR_RETURN(const auto certificates, certificates_of(folder, name));
   if (is_there(place / kConfigFile)) {
     ASSIGN_OR_RETURN(const HostPort host, folder.read_host(name));
     folder.done.hosts.push_back(host);
@@ -172,7 +170,7 @@ Result<void> mark_as_removed(ClusterFolder& folder, const std::string& name) {
     return fail(folder.unknown_name(name));
   }
   std::erase_if(folder.hosts, [&name](const HostPort& host) { return host.host == name; });
-  std::erase(folder.clients, name);
+  folder.clients.erase(name);
   if (!is_there(place) || is_there(place / kRemovedFile)) return ok();
   return folder.drafts.file(place / kRemovedFile, "");
 }

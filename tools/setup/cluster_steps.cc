@@ -5,7 +5,9 @@
 #include <algorithm>
 #include <cctype>
 #include <filesystem>
+#include <map>
 #include <utility>
+#include <vector>
 
 #include "base/text/utf8.h"
 
@@ -20,6 +22,37 @@ std::string shell_word(const std::string& text) {
   std::string word = "'";
   for (const char c : text) word += c == '\'' ? std::string("'\\''") : std::string(1, c);
   return word + "'";
+}
+
+// ssh takes a command as one argument, and Linux limits an argument to 128 KiB. A name loses its
+// old permissions and gets its new ones in the same piece. The first piece has hosts and domains.
+std::vector<PeerChange> pieces_of(const PeerChange& change) {
+  constexpr std::size_t kRemovalBytesMax = 32U << 10;  // a name may come twice more
+  std::vector<PeerChange> pieces{{.hosts = change.hosts}};
+  std::map<std::string, std::size_t> piece_of;
+  std::size_t bytes = 0;
+  for (const std::string& name : change.removed) {
+    if (bytes > kRemovalBytesMax) {
+      pieces.emplace_back();
+      bytes = 0;
+    }
+    bytes += sizeof(" --remove ") + name.size();
+    piece_of[name] = pieces.size() - 1;
+    pieces.back().removed.push_back(name);
+  }
+  for (const std::string& name : change.readers) pieces[piece_of[name]].readers.push_back(name);
+  for (const std::string& name : change.writers) pieces[piece_of[name]].writers.push_back(name);
+  return pieces;
+}
+
+std::string edit_command(const PeerChange& change) {
+  std::string command = fmt::format("sudo varve cluster edit --config /etc/varve/{}", kConfigFile);
+  for (const std::string& name : change.removed) command += " --remove " + shell_word(name);
+  for (const HostPort& host : change.hosts)
+    command += " --host " + shell_word(fmt::format("{}:{}", host.host, host.port));
+  for (const std::string& name : change.readers) command += " --reader " + shell_word(name);
+  for (const std::string& name : change.writers) command += " --writer " + shell_word(name);
+  return command;
 }
 
 class StepList {
@@ -113,17 +146,10 @@ class StepList {
 
   // A host's file may have settings that its copy in the folder lacks, so it is changed in place.
   void edit_on_hosts() {
-    const PeerChange& change = files_.change;
-    std::string command =
-        fmt::format("sudo varve cluster edit --config /etc/varve/{}", kConfigFile);
-    for (const std::string& name : change.removed) command += " --remove " + shell_word(name);
-    for (const HostPort& host : change.hosts)
-      command += " --host " + shell_word(fmt::format("{}:{}", host.host, host.port));
-    for (const std::string& name : change.readers) command += " --reader " + shell_word(name);
-    for (const std::string& name : change.writers) command += " --writer " + shell_word(name);
     if (std::ranges::all_of(files_.others, &HostPort::is_loopback)) return;
     say("Change the lists of names on the hosts:");
-    for (const HostPort& host : files_.others) on_host(host, command);
+    for (const PeerChange& piece : pieces_of(files_.change))
+      for (const HostPort& host : files_.others) on_host(host, edit_command(piece));
   }
 
   void wait_for_names() {

@@ -8,6 +8,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <cstdint>
 #include <cstdio>
 #include <ranges>
 #include <utility>
@@ -20,7 +21,7 @@
 namespace varve {
 namespace {
 
-constexpr std::size_t kContentsBytesMax = 16U << 20;
+constexpr std::size_t kPipeBytesMax = 16U << 20;
 constexpr char kUnfinishedFile[] = "unfinished";
 
 // Down to `depth` folders below it. A node's data lies deeper, and stays. So does the mark.
@@ -50,7 +51,9 @@ Result<void> keep_old_file(const std::filesystem::path& path) {
 }  // namespace
 
 Result<std::string> contents_of(const std::filesystem::path& path) {
-  Result<std::string> text = read_whole_file(path, kContentsBytesMax);
+  std::error_code unknown;
+  const bool has_end = std::filesystem::is_regular_file(path, unknown);
+  Result<std::string> text = read_whole_file(path, has_end ? SIZE_MAX : kPipeBytesMax);
   if (!text) return fail(text.error().within("reading " + path.string()));
   return text;
 }

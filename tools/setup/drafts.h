@@ -19,7 +19,7 @@
 
 namespace varve {
 
-// At most 16 MiB.
+// A regular file may have any size: issued.pem grows with the fleet and with each renewal.
 Result<std::string> contents_of(const std::filesystem::path& path);
 Result<void> sync_folder_of(const std::filesystem::path& path);
 // A command was killed while it made this folder. An empty one counts too.

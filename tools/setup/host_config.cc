@@ -176,6 +176,11 @@ Result<std::string> changed_config_text(std::string text, const std::string& pat
     TRY(take(with_names(text, key, names_in(wanted))));
     ASSIGN_OR_RETURN(now, read());
   }
+  if (text.size() > kConfigBytesMax)
+    return fail(ErrorCode::kTooLarge,
+                fmt::format("{} would have {} bytes, and a host reads at most {}; give the clients "
+                            "names below a domain, with `varve cluster client --below`",
+                            path, text.size(), kConfigBytesMax));
   return text;
 }
 

@@ -3,6 +3,7 @@
 #include <openssl/evp.h>
 #include <openssl/x509v3.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "base/real/authorities.h"
@@ -31,9 +32,15 @@ int entries_in(X509_CRL& list) {
   return entries == nullptr ? 0 : sk_X509_REVOKED_num(entries);
 }
 
-// False: OpenSSL has failed.
-bool add_entry(X509_CRL& list, const ASN1_INTEGER* serial, std::int64_t revoked_s) {
-  if (::X509_CRL_get0_by_serial(&list, nullptr, serial) != 0) return true;
+const X509_REVOKED* entry_at(X509_CRL& list, int index) {
+  return sk_X509_REVOKED_value(::X509_CRL_get_REVOKED(&list), index);
+}
+
+// `listed` has the list's serial numbers, because OpenSSL's search would sort the list again after
+// each new entry. False: OpenSSL has failed.
+bool add_entry(X509_CRL& list, std::set<std::string>& listed, const ASN1_INTEGER* serial,
+               std::int64_t revoked_s) {
+  if (!listed.insert(serial_bytes(serial)).second) return true;
   Ssl<X509_REVOKED> entry(::X509_REVOKED_new());
   const Ssl<ASN1_INTEGER> number(::ASN1_INTEGER_dup(serial));
   const Ssl<ASN1_TIME> date(::ASN1_TIME_set(nullptr, revoked_s));
@@ -64,14 +71,42 @@ bool sign_list(X509_CRL& list, X509& issuer, EVP_PKEY& key, std::int64_t now_s) 
 
 }  // namespace
 
-Acceptance acceptance_of(const std::string& certificate, const std::string& authorities) {
-  const auto subject = from_pem(certificate, ::PEM_read_bio_X509, "a certificate");
+Verifier::Verifier(const std::string& authorities) {
   const Result<Authorities> trusted = Authorities::read(authorities);
-  if (!subject || !trusted) return Acceptance::kOfUnknownAuthority;
-  for (const Ssl<X509>& issuer : trusted->certificates())
-    if (is_signed_by(**subject, *issuer))
-      return trusted->revokes(**subject, *issuer) ? Acceptance::kRevoked : Acceptance::kAccepted;
+  if (!trusted) return;
+  for (const Ssl<X509>& issuer : trusted->certificates()) {
+    ::X509_up_ref(issuer.get());
+    Signer signer{Ssl<X509>(issuer.get()), {}};
+    for (const Ssl<X509_CRL>& list : trusted->lists()) {
+      if (!is_signed_by(*list, *issuer)) continue;
+      for (int i = 0; i < entries_in(*list); ++i)
+        signer.revoked.insert(serial_bytes(::X509_REVOKED_get0_serialNumber(entry_at(*list, i))));
+    }
+    signers_.push_back(std::move(signer));
+  }
+}
+
+Acceptance Verifier::acceptance_of(const IssuedCertificate& certificate) const {
+  const auto subject = from_pem(certificate.text, ::PEM_read_bio_X509, "a certificate");
+  if (!subject) return Acceptance::kOfUnknownAuthority;
+  const std::string serial = serial_bytes(::X509_get0_serialNumber(subject->get()));
+  for (const Signer& signer : signers_)
+    if (is_signed_by(**subject, *signer.certificate))
+      return signer.revoked.contains(serial) ? Acceptance::kRevoked : Acceptance::kAccepted;
   return Acceptance::kOfUnknownAuthority;
+}
+
+bool Verifier::is_revoked(const IssuedCertificate& certificate) const {
+  return lists_serial_of(certificate) && acceptance_of(certificate) == Acceptance::kRevoked;
+}
+
+bool Verifier::lists_serial_of(const IssuedCertificate& certificate) const {
+  return std::ranges::any_of(
+      signers_, [&](const Signer& signer) { return signer.revoked.contains(certificate.serial); });
+}
+
+bool Verifier::revokes_nothing() const {
+  return std::ranges::all_of(signers_, [](const Signer& signer) { return signer.revoked.empty(); });
 }
 
 Result<std::string> make_revocation_list(const Authority& authority, const std::string& older,
@@ -84,18 +119,19 @@ Result<std::string> make_revocation_list(const Authority& authority, const std::
                    from_pem(authority.key, ::PEM_read_bio_PrivateKey, "the authority's key"));
   const Ssl<X509_CRL> made(::X509_CRL_new());
   bool good = made != nullptr;
+  std::set<std::string> listed;
   const std::vector<FoundList> found = lists_signed_by(*issuer, older);
   for (const FoundList& one : found) {
     for (int i = 0; good && i < entries_in(*one.list); ++i) {
-      const X509_REVOKED* entry = sk_X509_REVOKED_value(::X509_CRL_get_REVOKED(one.list.get()), i);
-      good = add_entry(*made, ::X509_REVOKED_get0_serialNumber(entry),
+      const X509_REVOKED* entry = entry_at(*one.list, i);
+      good = add_entry(*made, listed, ::X509_REVOKED_get0_serialNumber(entry),
                        seconds_of(::X509_REVOKED_get0_revocationDate(entry)));
     }
   }
   for (const std::string& text : certificates) {
     ASSIGN_OR_RETURN(const auto one, from_pem(text, ::PEM_read_bio_X509, "a certificate"));
     if (good && is_signed_by(*one, *issuer))
-      good = add_entry(*made, ::X509_get0_serialNumber(one.get()), now_s);
+      good = add_entry(*made, listed, ::X509_get0_serialNumber(one.get()), now_s);
   }
   if (!good) return fail(ssl_error("making a revocation list"));
   if (entries_in(*made) == 0) return std::string();

@@ -3,17 +3,38 @@
 #pragma once
 
 #include <cstdint>
+#include <set>
 #include <string>
 #include <vector>
 
+#include "base/real/openssl.h"
 #include "tools/setup/authority.h"
 #include "varve/error.h"
 
 namespace varve {
 
-// What a process with this file of authorities makes of a certificate, apart from its dates.
 enum class Acceptance : std::uint8_t { kAccepted, kRevoked, kOfUnknownAuthority };
-Acceptance acceptance_of(const std::string& certificate, const std::string& authorities);
+
+// What a process with one file of authorities makes of certificates, apart from their dates. It
+// reads the file once, so a question costs the same for a revocation list of any length.
+class Verifier {
+ public:
+  explicit Verifier(const std::string& authorities = "");
+
+  Acceptance acceptance_of(const IssuedCertificate& certificate) const;
+  // It checks a signature only for a serial number that a list has.
+  bool is_revoked(const IssuedCertificate& certificate) const;
+  bool lists_serial_of(const IssuedCertificate& certificate) const;
+  bool revokes_nothing() const;
+
+ private:
+  struct Signer {
+    Ssl<X509> certificate;
+    std::set<std::string> revoked;  // serial numbers
+  };
+
+  std::vector<Signer> signers_;
+};
 
 // A list with all entries of this authority's lists in `older`, and with those `certificates` that
 // it has signed. The list is valid as long as the authority, so nobody has to renew it. It is an

@@ -7,6 +7,7 @@
 #include <ctime>
 #include <filesystem>
 #include <memory>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -80,18 +81,16 @@ Result<AuthorityChange> resume_change(ClusterFolder& folder) {
 }
 
 Result<void> trust(ClusterFolder& folder, const AuthorityChange& change) {
-  for (const std::string& name : folder.all_names())
-    TRY(folder.edit_authorities(name, [&](const std::string& text) {
-      return with_certificate(text, change.next.certificate);
-    }));
-  return ok();
+  return folder.edit_authorities(
+      [&](const std::string& text) { return with_certificate(text, change.next.certificate); });
 }
 
 Result<void> sign(ClusterFolder& folder, const AuthorityChange& change) {
+  std::set<std::string> seen;  // most files are equal
   for (const std::string& name : folder.all_names()) {
     const std::filesystem::path path = folder.folder_of(name) / kAuthoritiesFile;
     ASSIGN_OR_RETURN(const std::string text, contents_of(path));
-    if (with_certificate(text, change.next.certificate) != text)
+    if (seen.insert(text).second && with_certificate(text, change.next.certificate) != text)
       return too_early(path.string() + " lacks the new authority", "trust");
   }
   if (std::exchange(folder.authority.key, change.next.key) != change.next.key)
@@ -112,13 +111,12 @@ Result<void> drop_old_authority(ClusterFolder& folder, const AuthorityChange& ch
     if (!is_signed_by(certificate, change.next.certificate))
       return too_early("the new authority has not signed " + folder.file_of(name, ".pem").string(),
                        "sign");
-    TRY(folder.edit_authorities(name, [&](const std::string& text) {
-      const std::string rest = with_revocation_list(text, change.old_certificate, "");
-      return without_certificate(with_certificate(rest, change.next.certificate),
-                                 change.old_certificate);
-    }));
   }
-  return ok();
+  return folder.edit_authorities([&](const std::string& text) {
+    const std::string rest = with_revocation_list(text, change.old_certificate, "");
+    return without_certificate(with_certificate(rest, change.next.certificate),
+                               change.old_certificate);
+  });
 }
 
 // One stage of the change to a new authority. An order of new keys holds for the later stages too.
@@ -130,7 +128,7 @@ Result<ClusterFiles> change_authority(const ClusterOrder& order) {
   ASSIGN_OR_RETURN(const AuthorityChange change,
                    is_there(path) ? resume_change(folder) : begin_change(folder));
   folder.done.hosts = folder.hosts;
-  folder.done.clients = folder.clients;
+  folder.done.clients.assign(folder.clients.begin(), folder.clients.end());
   folder.done.has_new_keys = change.new_keys;
   if (order.stage == AuthorityStage::kTrust) TRY(trust(folder, change));
   if (order.stage == AuthorityStage::kSign) TRY(sign(folder, change));

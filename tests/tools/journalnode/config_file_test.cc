@@ -207,9 +207,9 @@ TEST(ConfigFile, that_cannot_be_read_is_named) {
               HasSubstr("absent: No such file"));
   EXPECT_THAT(read_config_file(directory.path()).error().text(),
               HasSubstr("reading the configuration"));
-  std::ofstream(directory.path("huge")) << std::string(2u << 20, '#');
+  std::ofstream(directory.path("huge")) << std::string(kConfigBytesMax + 1, '#');
   EXPECT_THAT(read_config_file(directory.path("huge")).error().text(),
-              HasSubstr("at most 1048576 bytes"));
+              HasSubstr("at most 16777216 bytes"));
 }
 
 std::string configuration_document() {
