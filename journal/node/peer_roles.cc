@@ -31,11 +31,17 @@ const std::string* PeerList::find(const std::vector<std::string>& names) const {
 }
 
 const std::string* PeerList::find_below(const std::vector<std::string>& names) const {
-  for (const std::string& name : names) {
-    if (name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-_.") != name.npos) continue;
-    for (std::size_t dot = name.find('.'); dot != name.npos; dot = name.find('.', dot + 1))
-      if (places_.contains(kBelow + name.substr(dot + 1))) return &name;
-  }
+  for (const std::string& name : names)
+    if (domain_of(name) != nullptr) return &name;
+  return nullptr;
+}
+
+const std::string* PeerList::domain_of(const std::string& name) const {
+  if (name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-_.") != name.npos)
+    return nullptr;
+  for (std::size_t dot = name.find('.'); dot != name.npos; dot = name.find('.', dot + 1))
+    if (const auto found = places_.find(kBelow + name.substr(dot + 1)); found != places_.end())
+      return &entries_[found->second];
   return nullptr;
 }
 

@@ -23,6 +23,8 @@ class PeerList {
   const std::string* find(const std::vector<std::string>& names) const;
   // The first of these names that is below a listed domain.
   const std::string* find_below(const std::vector<std::string>& names) const;
+  // The entry of the nearest listed domain above this name; null: there is none.
+  const std::string* domain_of(const std::string& name) const;
 
  private:
   std::vector<std::string> entries_;

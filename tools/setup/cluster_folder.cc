@@ -2,7 +2,6 @@
 
 #include <fcntl.h>
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 #include <sys/file.h>
 
 #include <algorithm>
@@ -146,13 +145,7 @@ std::vector<std::string> ClusterFolder::all_names() const {
 }
 
 Error ClusterFolder::unknown_name(const std::string& typed) const {
-  constexpr std::size_t kListedMax = 20;
-  std::vector<std::string> names = all_names();
-  if (names.size() > kListedMax) {
-    names[kListedMax - 1] = fmt::format("and {} more", names.size() - (kListedMax - 1));
-    names.resize(kListedMax);
-  }
-  return wrong_host(typed, fmt::format("{} has only {}", home.string(), fmt::join(names, ", ")));
+  return wrong_host(typed, fmt::format("{} has only {}", home.string(), some_names(all_names())));
 }
 
 Result<HostPort> ClusterFolder::read_host(const std::string& name) const {

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <filesystem>
 #include <map>
+#include <set>
 #include <utility>
 
 #include "base/os_error.h"
@@ -157,6 +158,20 @@ Result<void> grant_to_domain(ClusterFolder& folder, const std::string& typed) {
   return ok();
 }
 
+// Precondition: the configurations are not replaced yet.
+Result<void> warn_of_unasked_permissions(ClusterFolder& folder) {
+  std::vector<AllOptions> configs;
+  for (const HostPort& host : folder.hosts) {
+    ASSIGN_OR_RETURN(AllOptions config, read_host_config(folder.home / host.host / kConfigFile));
+    configs.push_back(std::move(config));
+  }
+  std::set<std::string> others = folder.clients;
+  for (const std::string& name : folder.done.clients) others.erase(name);
+  folder.done.warnings = unasked_permissions(configs, folder.done.change, folder.done.clients,
+                                             {others.begin(), others.end()});
+  return ok();
+}
+
 // Takes the name out of the folder's hosts or clients. Its own folder may be gone.
 Result<void> mark_as_removed(ClusterFolder& folder, const std::string& name) {
   const std::filesystem::path place = folder.home / name;
@@ -246,6 +261,7 @@ Result<ClusterFiles> add_cluster_clients(const ClusterOrder& order) {
     if (folder.is_host(name))
       return fail(wrong_host(name, "a client cannot have the name of a host"));
   if (order.domain) TRY(grant_to_domain(folder, *order.domain));
+  TRY(warn_of_unasked_permissions(folder));
   TRY(spread_change(folder));
   for (const std::string& name : folder.done.clients)
     if (!folder.is_client(name)) TRY(write_client(folder, name));
@@ -277,7 +293,7 @@ Result<ClusterFiles> remove_from_cluster(const ClusterOrder& order) {
   return folder.finish();
 }
 
-Result<bool> edit_config(const ConfigOrder& order) {
+Result<EditedConfig> edit_config(const ConfigOrder& order) {
   PeerChange change;
   ASSIGN_OR_RETURN(change.removed, typed_names(order.removed, true));
   ASSIGN_OR_RETURN(change.readers, typed_names(order.readers, true));
@@ -285,11 +301,16 @@ Result<bool> edit_config(const ConfigOrder& order) {
   TRY(add_typed_hosts(order.hosts, change.hosts));
   ASSIGN_OR_RETURN(const std::string text, read_config_text(order.file));
   ASSIGN_OR_RETURN(const std::string edited, changed_config_text(text, order.file, change));
-  if (edited == text) return false;
+  ASSIGN_OR_RETURN(const std::vector<Setting> settings, parse_config(text, order.file));
+  ASSIGN_OR_RETURN(const AllOptions config, config_of(settings));
+  std::vector<std::string> named = change.readers;
+  named.insert(named.end(), change.writers.begin(), change.writers.end());
+  EditedConfig result{edited != text, unasked_permissions({config}, change, named, {})};
+  if (!result.is_changed) return result;
   Drafts drafts;
   TRY(drafts.replacement(order.file, edited));
   TRY(drafts.keep());
-  return true;
+  return result;
 }
 
 }  // namespace varve

@@ -16,12 +16,13 @@ Result<ClusterFiles> init_cluster(const ClusterOrder& order);
 // These three also change the lists of names in the hosts' configurations, and the journal's
 // address there and in the profiles.
 Result<ClusterFiles> add_cluster_hosts(const ClusterOrder& order);
-// A client that exists keeps its certificate, and gets just the rights of this order.
+// A client that exists keeps its certificate, and its own entries follow this order. A warning
+// names each entry that gives a client more.
 Result<ClusterFiles> add_cluster_clients(const ClusterOrder& order);
 // It revokes their certificates too, and deletes no folder.
 Result<ClusterFiles> remove_from_cluster(const ClusterOrder& order);
 
-// Changes one configuration, wherever it lies. The texts are as typed. False: it was so already.
+// Changes one configuration, wherever it lies. The texts are as typed.
 struct ConfigOrder {
   std::string file;
   std::vector<std::string> removed;
@@ -29,6 +30,10 @@ struct ConfigOrder {
   std::vector<std::string> readers;
   std::vector<std::string> writers;
 };
-Result<bool> edit_config(const ConfigOrder& order);
+struct EditedConfig {
+  bool is_changed = false;
+  std::vector<std::string> warnings;
+};
+Result<EditedConfig> edit_config(const ConfigOrder& order);
 
 }  // namespace varve

@@ -4,13 +4,17 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <array>
+#include <map>
 #include <set>
 #include <utility>
 
 #include "base/result.h"
 #include "journal/journal_url.h"
+#include "journal/node/peer_roles.h"
 #include "library/config/config_edit.h"
 #include "library/config/config_file.h"
+#include "tools/setup/typed_names.h"
 
 namespace varve {
 namespace {
@@ -32,6 +36,26 @@ void add_names(std::vector<std::string>& list, const std::vector<std::string>& n
   std::set<std::string> there = plain_names(list);
   for (const std::string& name : names)
     if (there.insert(plain_host_name(name)).second) list.push_back(name);
+}
+
+struct PermissionList {
+  const char* key;
+  const char* allows;
+  PeerList entries;
+  bool takes_domains = false;  // at a node a domain gives only the status
+
+  const std::string* entry_for(const std::string& name) const {
+    const std::string* own = entries.find({name});
+    return own == nullptr && takes_domains ? entries.domain_of(name) : own;
+  }
+};
+
+std::array<PermissionList, 5> permission_lists(const AllOptions& config) {
+  return {{{"tls.writers", "append to the log", config.node.writers},
+           {"tls.readers", "read the log", config.node.readers},
+           {"tls.admins", "act as an admin", config.node.admins},
+           {"replica.writers", "submit", config.replica.writers, true},
+           {"replica.readers", "query", config.replica.readers, true}}};
 }
 
 }  // namespace
@@ -182,6 +206,34 @@ Result<std::string> changed_config_text(std::string text, const std::string& pat
                             "names below a domain, with `varve cluster client --below`",
                             path, text.size(), kConfigBytesMax));
   return text;
+}
+
+std::vector<std::string> unasked_permissions(const std::vector<AllOptions>& configs,
+                                             const PeerChange& change,
+                                             const std::vector<std::string>& named,
+                                             const std::vector<std::string>& others) {
+  const auto asked = permission_lists(changed_config({}, change));
+  std::map<std::string, std::set<std::string>> clients;  // by the end of the warning
+  for (const AllOptions& config : configs) {
+    const auto before = permission_lists(config);
+    const auto after = permission_lists(changed_config(config, change));
+    for (std::size_t i = 0; i < after.size(); ++i) {
+      const auto compare = [&](const std::string& name, const PermissionList& expected) {
+        const std::string* entry = after[i].entry_for(name);
+        if (entry == nullptr || expected.entry_for(name) != nullptr) return;
+        clients[fmt::format("may also {}, because {} has the entry {}", after[i].allows,
+                            after[i].key, *entry)]
+            .insert(name);
+      };
+      for (const std::string& name : named) compare(name, asked[i]);
+      for (const std::string& name : others) compare(name, before[i]);
+    }
+  }
+  std::vector<std::string> warnings;
+  warnings.reserve(clients.size());
+  for (const auto& [end, names] : clients)
+    warnings.push_back(fmt::format("{} {}", some_names({names.begin(), names.end()}), end));
+  return warnings;
 }
 
 }  // namespace varve

@@ -36,6 +36,14 @@ AllOptions changed_config(AllOptions config, const PeerChange& change);
 Result<std::string> changed_config_text(std::string text, const std::string& path,
                                         const PeerChange& change);
 
+// One warning for each entry that gives clients a permission which `change` does not ask for, in
+// any of these configurations once they are changed. For `others`, which the command does not name,
+// only a new permission counts.
+std::vector<std::string> unasked_permissions(const std::vector<AllOptions>& configs,
+                                             const PeerChange& change,
+                                             const std::vector<std::string>& named,
+                                             const std::vector<std::string>& others);
+
 // On loopback each further host has the next usual port.
 inline constexpr std::uint16_t kNodePort = 8485;
 inline constexpr std::uint16_t kPortsOfHost = 10;

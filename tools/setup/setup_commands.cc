@@ -164,6 +164,12 @@ int refuse_cluster_command(const Error& error) {
   return error.code() == ErrorCode::kInvalidArgument ? kExitUsage : kExitFailed;
 }
 
+void print_cluster_warnings(const std::vector<std::string>& warnings) {
+  StandardOutput problems(STDERR_FILENO);
+  for (const std::string& warning : warnings)
+    problems.write(fmt::format("varve: warning: {}\n", escaped(warning)));
+}
+
 struct ClusterCommand {
   Result<ClusterFiles> (*work)(const ClusterOrder&);
   NextSteps (*steps_after)(const ClusterOrder&, const ClusterFiles&);
@@ -172,7 +178,6 @@ struct ClusterCommand {
 
   int run() {
     StandardOutput out(STDOUT_FILENO);
-    StandardOutput problems(STDERR_FILENO);
     order.now_s = std::time(nullptr);
     const Result<ClusterFiles> files = work(order);
     if (!files) return refuse_cluster_command(files.error());
@@ -180,8 +185,7 @@ struct ClusterCommand {
     if (json) {
       print_cluster_json(out, *files, steps);
     } else {
-      for (const std::string& warning : files->warnings)
-        problems.write(fmt::format("varve: warning: {}\n", escaped(warning)));
+      print_cluster_warnings(files->warnings);
       const std::string end = to_utc(static_cast<std::uint64_t>(files->end_s) * 1'000'000);
       out.write(fmt::format(
           "# Wrote {} in {}.{}\n# The journal: {}\n", count_text(files->written.size(), "file"),
@@ -252,18 +256,19 @@ void add_change_ca(CLI::App& group, Command& chosen) {
 }
 
 int run_edit(const ConfigOrder& order, bool as_json) {
-  const Result<bool> changed = edit_config(order);
-  if (!changed) return refuse_cluster_command(changed.error());
+  const Result<EditedConfig> edited = edit_config(order);
+  if (!edited) return refuse_cluster_command(edited.error());
+  print_cluster_warnings(edited->warnings);
   StandardOutput out(STDOUT_FILENO);
   if (as_json) {
     JsonWriter json(out);
     json.begin_object();
     json.field("file", order.file);
-    json.field("changed", *changed);
+    json.field("changed", edited->is_changed);
     json.end_object();
     json.end_line();
   } else {
-    out.write(escaped(order.file) + (*changed ? " is changed\n" : " needs no change\n"));
+    out.write(escaped(order.file) + (edited->is_changed ? " is changed\n" : " needs no change\n"));
   }
   return out.finish() ? kExitFine : kExitFailed;
 }

@@ -1,6 +1,7 @@
 #include "tools/setup/typed_names.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <cstdint>
@@ -38,6 +39,15 @@ bool has_port(const std::vector<HostPort>& hosts, unsigned port) {
 
 Error wrong_host(const std::string& typed, std::string_view why) {
   return {ErrorCode::kInvalidArgument, fmt::format("host \"{}\": {}", typed, why)};
+}
+
+std::string some_names(std::vector<std::string> names) {
+  constexpr std::size_t kListedMax = 20;
+  if (names.size() > kListedMax) {
+    names[kListedMax - 1] = fmt::format("and {} more", names.size() - (kListedMax - 1));
+    names.resize(kListedMax);
+  }
+  return fmt::format("{}", fmt::join(names, ", "));
 }
 
 Result<std::vector<std::string>> typed_names(const std::vector<std::string>& words,

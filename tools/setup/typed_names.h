@@ -16,6 +16,8 @@ namespace varve {
 inline constexpr char kOperatorName[] = "operator";
 
 Error wrong_host(const std::string& typed, std::string_view why);
+// For a message: "a, b, c". A long list ends with "and 7 more".
+std::string some_names(std::vector<std::string> names);
 
 // DNS names without ports, each one once. In a list of rights a name may begin with kBelow.
 Result<std::vector<std::string>> typed_names(const std::vector<std::string>& words,
