@@ -31,7 +31,9 @@ class Call {
   Call(const std::string& caller, const View& view, detail::CallTerm& term)
       : caller_(caller), view_(view), term_(term) {}
 
-  // The name in the caller's certificate, as the list `writers` has it. Empty without TLS.
+  // The name in the caller's certificate; empty without TLS. Of several names it is the first entry
+  // of `writers` that the certificate has, or else the certificate's first name below a domain of
+  // `writers`. A SubmitterRule and caller_of_query() get the same name.
   const std::string& caller() const { return caller_; }
   // It shows all that was acknowledged before the call was sent: jobs.in(call.view()).
   const StateView& view() const { return *view_.state(); }

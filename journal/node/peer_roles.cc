@@ -1,5 +1,8 @@
 #include "journal/node/peer_roles.h"
 
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
 #include <algorithm>
 #include <utility>
 
@@ -67,6 +70,22 @@ PeerRights PeerRoles::of_client(const PeerIdentity* peer) const {
   }
   rights.read = rights.read || readers.find_below(names) != nullptr;
   return rights;
+}
+
+void AmbiguousNames::check(const PeerRoles& roles, const PeerIdentity* peer, const LogSink& log) {
+  constexpr std::size_t kWarningsMax = 10;
+  if (peer == nullptr || warned_.size() == kWarningsMax) return;
+  std::set<std::string> matching;
+  for (const std::string& name : peer->names())
+    for (const PeerList* list : {&roles.writers, &roles.readers})
+      if (list->find({name}) != nullptr || list->domain_of(name) != nullptr) matching.insert(name);
+  if (matching.size() < 2) return;
+  const std::string chosen = roles.of_client(peer).name;
+  if (!warned_.insert(chosen).second) return;
+  log(LogLevel::kWarning,
+      fmt::format("several names of a client's certificate match the lists: {}; the client acts as "
+                  "{}, and is one caller with all others that do: operating/tls.md",
+                  fmt::join(matching, ", "), chosen));
 }
 
 }  // namespace varve

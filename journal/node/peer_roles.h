@@ -2,12 +2,14 @@
 #pragma once
 
 #include <initializer_list>
+#include <set>
 #include <string>
 #include <unordered_map>
 #include <vector>
 
 #include "base/network.h"
 #include "journal/node/peer_rights.h"
+#include "varve/log_sink.h"
 
 namespace varve {
 
@@ -41,8 +43,20 @@ struct PeerRoles {
   // `peer` is null for a connection without a certificate. It may do everything when the node asks
   // for no certificates, and nothing when it does. At a node a domain gives only `status`.
   PeerRights of(const PeerIdentity* peer) const;
-  // The same at a replica, where a domain gives the right of its list.
+  // The same at a replica, where a domain gives the right of its list. Programs store the client's
+  // name, so this order must stay: the first entry of `writers` that the certificate has, or else
+  // the certificate's first name below a domain of `writers`; then the same with `readers`.
   PeerRights of_client(const PeerIdentity* peer) const;
+};
+
+// Warns of a client whose certificate has several names that the lists match. Clients that share
+// the chosen name are one caller. It warns once for each chosen name, and for at most ten names.
+class AmbiguousNames {
+ public:
+  void check(const PeerRoles& roles, const PeerIdentity* peer, const LogSink& log);
+
+ private:
+  std::set<std::string> warned_;
 };
 
 }  // namespace varve

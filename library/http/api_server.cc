@@ -88,6 +88,7 @@ class ApiServer::Port final {
     using Standing = ConnectionLimits::Standing;
     Connection peer{kj::mv(accepted.identity), {}};
     peer.rights = roles_.of_client(peer.identity.get());
+    ambiguous_names_.check(roles_, peer.identity.get(), options_.log);
     const Standing of_others = peer.rights.read ? Standing::kReader : Standing::kStranger;
     kj::Own<kj::AsyncIoStream> admitted = limits_.admit(
         kj::mv(accepted.stream), peer.rights.name,
@@ -301,6 +302,7 @@ class ApiServer::Port final {
   const ApiCodec codec_;
   ApiRequests requests_;
   PeerRoles roles_;
+  AmbiguousNames ambiguous_names_;
   const Options& options_;
   SharedWithHttp& shared_ = *options_.shared;
   const std::uint32_t connections_max_ = options_.connections_max;

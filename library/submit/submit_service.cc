@@ -56,6 +56,7 @@ Task<void> SubmitService::accept_all() {
 void SubmitService::admit(Accepted accepted) {
   using Standing = ConnectionLimits::Standing;
   const PeerRights rights = roles_.of_client(accepted.identity.get());
+  ambiguous_names_.check(roles_, accepted.identity.get(), seams_.log);
   std::string peer = rights.name.empty() ? address_of_peer(*accepted.stream) : rights.name;
   Standing standing = rights.read ? Standing::kReader : Standing::kStranger;
   if (rights.write) standing = Standing::kWriter;

@@ -62,6 +62,7 @@ class SubmitService {
   Seams seams_;
   SubmitContext& ground_;
   PeerRoles roles_;
+  AmbiguousNames ambiguous_names_;
   ConnectionLimits limits_;
   kj::Own<Listener> listener_;
   PortLoad load_;

@@ -3,6 +3,8 @@
 #include <gtest/gtest.h>
 
 #include <set>
+#include <string>
+#include <vector>
 
 namespace varve {
 namespace {
@@ -62,6 +64,40 @@ TEST(PeerDomains, give_their_rights_at_a_replica_and_only_the_status_at_a_node) 
     const Named peer({name});
     EXPECT_FALSE(roles.of_client(&peer).write) << name;
   }
+}
+
+TEST(ClientName, follows_the_order_of_the_list_and_then_that_of_the_certificate) {
+  const PeerRoles roles{true, {"z", "y", "below:fleet"}, {"r.users", "below:users"}, {}};
+  const auto name_of = [&roles](std::set<std::string> names) {
+    const Named peer(std::move(names));
+    return roles.of_client(&peer).name;
+  };
+  EXPECT_EQ(name_of({"a.fleet", "y", "z"}), "z");
+  EXPECT_EQ(name_of({"pool.fleet", "w1.pool.fleet"}), "pool.fleet");
+  EXPECT_EQ(name_of({"r.users", "w.fleet"}), "w.fleet");
+  EXPECT_EQ(name_of({"a.users", "r.users"}), "r.users");
+  EXPECT_EQ(name_of({"a.users", "b.users"}), "a.users");
+}
+
+TEST(ClientName, causes_one_warning_when_several_names_match) {
+  const PeerRoles roles{true, {"below:fleet"}, {"w.fleet", "board"}, {}};
+  std::vector<std::string> lines;
+  const LogSink log = [&lines](LogLevel, const auto& line) { lines.emplace_back(line); };
+  AmbiguousNames ambiguous;
+  const auto connect = [&](std::set<std::string> names) {
+    const Named peer(std::move(names));
+    ambiguous.check(roles, &peer, log);
+  };
+  ambiguous.check(roles, nullptr, log);
+  connect({"unlisted", "w.fleet"});
+  EXPECT_TRUE(lines.empty());
+  connect({"pool.fleet", "w1.pool.fleet"});
+  connect({"pool.fleet", "w2.pool.fleet"});
+  ASSERT_EQ(lines.size(), 1U);
+  EXPECT_NE(lines[0].find("pool.fleet, w1.pool.fleet; the client acts as pool.fleet,"),
+            std::string::npos);
+  for (int i = 0; i < 100; ++i) connect({"board", std::to_string(i) + ".fleet"});
+  EXPECT_EQ(lines.size(), 10U);
 }
 
 }  // namespace
