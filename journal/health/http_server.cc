@@ -42,7 +42,8 @@ class HttpServer::Service final : public kj::HttpService {
                             Response& response) override {
     const auto visit = server_.visits_.find(visit_);
     if (visit != server_.visits_.end()) visit->second.asked = ++server_.count_;
-    kj::downcast<ClientStream>(stream_).note_request(headers);
+    if (kj::downcast<ClientStream>(stream_).note_request(headers))
+      return response.sendError(400, "Bad Request", server_.pages_.headers());
     return server_.pages_.request(method, url, headers, body, response);
   }
 

@@ -1,7 +1,6 @@
 #include "library/http/api_stream.h"
 
 #include <fmt/format.h>
-#include <strings.h>
 
 #include <algorithm>
 #include <charconv>
@@ -11,6 +10,7 @@
 #include "base/result.h"
 #include "base/text/kj_text.h"
 #include "journal/health/client_stream.h"
+#include "journal/health/head_rules.h"
 #include "library/json/element.h"
 
 namespace varve {
@@ -58,6 +58,8 @@ void take_target(std::string_view target, ApiHead& head) {
 Result<ApiHead> parse_api_head(kj::ArrayPtr<char> text) {
   static const auto& names = *new ApiHeaderNames();  // a Service may outlive main()
   const std::string_view all(text.begin(), text.size());
+  if (const auto fault = HeadRules::fault_of_head(all))
+    return bad_message(fmt::format("head: {}", *fault));
   const bool is_old = without_last_blanks(all.substr(0, all.find('\n'))).ends_with("HTTP/1.0");
   kj::HttpHeaders headers(*names.table);
   auto parsed = headers.tryParseRequest(text);
@@ -79,9 +81,7 @@ Result<ApiHead> parse_api_head(kj::ArrayPtr<char> text) {
   const auto coding = field(kj::HttpHeaderId::TRANSFER_ENCODING);
   // With both of these a proxy may see another end of the request (RFC 9112, 6.1).
   head.is_last = is_old || asks_to_close(headers) || (length && coding);
-  if (coding && ::strcasecmp(coding->c_str(), "chunked") == 0) return head;
-  if (coding && ::strcasecmp(coding->c_str(), "identity") != 0)
-    return bad_message("head: Transfer-Encoding: expected chunked");
+  if (coding) return head;  // HeadRules allows only chunked
   head.body_bytes = number_from_text<std::uint64_t>(length.value_or("0"));
   if (!head.body_bytes) return bad_message("head: Content-Length: expected one number");
   return head;
@@ -204,6 +204,8 @@ Task<Result<void>> ApiStream::read_chunks(std::string& body, MemoryShare* share)
   for (std::size_t count = 0; count <= kApiTrailersMax; ++count) {
     CO_ASSIGN_OR_RETURN(const std::string trailer, co_await read_line());
     if (trailer.empty()) co_return ok();
+    if (const auto fault = HeadRules::fault_of_field(trailer))
+      co_return bad_message(fmt::format("body: a trailer: {}", *fault));
   }
   co_return bad_message("body: it has too many trailers");
 }

@@ -270,6 +270,35 @@ class WithSchema(ClusterTest):
                 with self.subTest(request=request[:80]):
                     self.refused(self.link().write(request).receive(), 400, text)
 
+    def test_a_request_that_a_proxy_may_read_in_another_way_is_refused(self):
+        length, chunked = "Content-Length: 2", "Transfer-Encoding: chunked"
+        for request, text in [
+            *((head("call", *lines) + b"{}", text) for *lines, text in [
+                ("Note: a\r" + length, "CR"),
+                ("Note: a\0b", length, "zero byte"),
+                ("Content-Length : 2", "colon"),
+                ("Content-Length:", " 2", "Content-Length"),
+                ("Note: a", "\tb", length, "start of a line"),
+                ("Content-Length: +2", "Content-Length"),
+                ("Transfer-Encoding: identity", length, "Transfer-Encoding"),
+                ("host: localhost", length, "Host")]),
+            (head("call", length).replace(b"localhost", b"a b") + b"{}", "Host"),
+            (head("call x", length) + b"{}", "first line"),
+            (head("call", length, version="2.0") + b"{}", "first line"),
+            (head("call", chunked, chunked) + chunks(b"{}"), "Transfer-Encoding"),
+            (head("call", chunked, version="1.0") + chunks(b"{}"), "Transfer-Encoding"),
+            *((head("call", chunked) + b"2\r\n{}\r\n0\r\n" + trailer + b"\r\n\r\n", "trailer")
+              for trailer in (b"Sum : 1", b"Sum: 1\r\n 2", b"GET / HTTP/1.1")),
+        ]:
+            with self.subTest(request=request):
+                link = self.link().write(request)
+                self.refused(link.receive(), 400, text)
+                self.assertTrue(link.ends())
+
+    def test_a_request_needs_no_host(self):
+        request = head("call", "Content-Length: 2").replace(b"Host: localhost\r\n", b"")
+        self.ok(self.link().write(request + b"{}").receive())
+
     def test_a_body_has_at_most_one_mib(self):
         full = json.dumps(job()).encode().rjust(MIB)
         chunked = head("submit", "Transfer-Encoding: chunked")

@@ -140,6 +140,29 @@ TEST_F(HttpServerTest, refuses_bytes_that_are_no_http_and_lives_on) {
   }
 }
 
+TEST_F(HttpServerTest, refuses_a_head_that_a_proxy_may_read_in_another_way) {
+  start();
+  for (const char* rest :
+       {"HTTP/1.1\r\nNote: a\rMore: b", "HTTP/1.1\r\nNote : a", "HTTP/1.1\r\nNote: a\r\n b",
+        "HTTP/1.1\r\nHost: j1\r\nhost: j1", "HTTP/1.1\r\nHost: j1 j2",
+        "HTTP/1.1\r\nContent-Length: +0", "x HTTP/1.1", "HTTP/2.0"}) {
+    auto stream = connect();
+    EXPECT_THAT(exchange(*stream, fmt::format("GET /healthz {}\r\n\r\n", rest)),
+                StartsWith("HTTP/1.1 400 "))
+        << rest;
+    EXPECT_TRUE(has_ended(*stream)) << rest;
+  }
+  // Some versions of KJ refuse this one themselves.
+  EXPECT_THAT(exchange(*connect(), "GET /healthz HTTP/1.1\r\nTransfer-Encoding: identity\r\n\r\n"),
+              ::testing::AnyOf(StartsWith("HTTP/1.1 400 "), StartsWith("HTTP/1.1 500 ")));
+}
+
+TEST_F(HttpServerTest, answers_the_request_before_a_wrong_head) {
+  start();
+  EXPECT_THAT(exchange(*connect(), std::string(kGetStatus) + "GET / HTTP/1.1\r\nNote : a\r\n\r\n"),
+              ::testing::AllOf(StartsWith("HTTP/1.1 200 OK"), HasSubstr("HTTP/1.1 400 ")));
+}
+
 TEST_F(HttpServerTest, refuses_a_request_that_never_ends) {
   start();
   auto stream = connect();
