@@ -1,6 +1,7 @@
 #include "library/http/open_api.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <functional>

@@ -34,6 +34,10 @@ add_test(NAME sources.only_the_json_writer_makes_json
 add_test(NAME sources.json_by_hand_is_found
   COMMAND ${here}/finds_json_by_hand ${here}/json_by_hand)
 
+add_test(NAME sources.each_user_of_fmt_join_has_its_header
+  COMMAND ${here}/fmt_join ${product} tests bench examples
+  WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
+
 add_test(NAME sources.each_promise_owns_its_continuation
   COMMAND ${here}/continuations ${product} bench
   WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
