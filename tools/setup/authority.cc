@@ -141,8 +141,8 @@ Result<Authority> make_authority(std::int64_t now_s) {
 
 Result<std::string> signing_certificate(const Authority& authority) {
   ASSIGN_OR_RETURN(const auto key,
-                   from_pem(authority.key, ::PEM_read_bio_PrivateKey, "the authority's key"));
-  TRY(from_pem(authority.certificate, ::PEM_read_bio_X509, "the authority's certificate"));
+                   from_pem(authority.key, ::PEM_read_bio_PrivateKey, "the CA's key"));
+  TRY(from_pem(authority.certificate, ::PEM_read_bio_X509, "the CA's certificate"));
   // One key may have several certificates. The one that ends last is the newest.
   Ssl<X509> best;
   for (const std::string& block : pem_blocks(authority.certificate)) {
@@ -152,8 +152,7 @@ Result<std::string> signing_certificate(const Authority& authority) {
                                                 ::X509_get0_notAfter(best.get())) > 0))
       best = std::move(*found);
   }
-  if (best == nullptr)
-    return fail(ssl_error("the authority's key does not belong to its certificate"));
+  if (best == nullptr) return fail(ssl_error("the CA's key does not belong to its certificate"));
   ::ERR_clear_error();
   return to_pem([&](BIO* bio) { return ::PEM_write_bio_X509(bio, best.get()); });
 }
@@ -210,7 +209,7 @@ Result<IssuedCertificate> issue_certificate(const std::shared_ptr<X509>& issuer,
                                         seconds_of(::X509_get0_notAfter(issuer.get())));
   if (issued.end_s <= now_s)
     return fail(ErrorCode::kInvalidArgument,
-                "the authority has expired; `varve cluster change-ca` makes a new one");
+                "the CA has expired; `varve cluster change-ca` makes a new one");
   const CertificatePlan plan{
       order.name,
       key.get(),
@@ -230,9 +229,9 @@ Result<IssuedCertificate> issue_certificate(const std::shared_ptr<X509>& issuer,
 Result<Issuer> issuer_of(const Authority& authority) {
   ASSIGN_OR_RETURN(const std::string signing, signing_certificate(authority));
   ASSIGN_OR_RETURN(const std::shared_ptr<X509> issuer,
-                   from_pem(signing, ::PEM_read_bio_X509, "the authority's certificate"));
+                   from_pem(signing, ::PEM_read_bio_X509, "the CA's certificate"));
   ASSIGN_OR_RETURN(const std::shared_ptr<EVP_PKEY> key,
-                   from_pem(authority.key, ::PEM_read_bio_PrivateKey, "the authority's key"));
+                   from_pem(authority.key, ::PEM_read_bio_PrivateKey, "the CA's key"));
   return Issuer(
       std::bind_front(issue_certificate, issuer, key, std::make_shared<PrivateKeyReader>()));
 }

@@ -187,8 +187,8 @@ Result<std::vector<std::string>> revoke_certificates(ClusterFolder& folder,
                       folder.home.string(), name));
     if (accepts_any(folder, own))
       left.push_back(
-          fmt::format("{} lacks the key of an authority that has signed a certificate of {}; "
-                      "revoke it there, and append that authority's list to each {}",
+          fmt::format("{} lacks the key of a CA that has signed a certificate of {}; "
+                      "revoke it there, and append that CA's list to each {}",
                       folder.home.string(), name, kAuthoritiesFile));
   }
   return left;

@@ -149,7 +149,7 @@ Result<void> grant_to_domain(ClusterFolder& folder, const std::string& typed) {
     if ((has(config.replica.readers) && change.readers.empty()) ||
         (has(config.replica.writers) && change.writers.empty()))
       return fail(ErrorCode::kInvalidArgument,
-                  fmt::format("{} gives all names below {} a further right; name that too, or "
+                  fmt::format("{} gives all names below {} a further permission; name that too, or "
                               "choose another domain",
                               path.string(), domain.front()));
     ASSIGN_OR_RETURN(const std::string text, contents_of(path));
@@ -250,7 +250,7 @@ Result<ClusterFiles> add_cluster_hosts(const ClusterOrder& order) {
 Result<ClusterFiles> add_cluster_clients(const ClusterOrder& order) {
   ClusterFolder folder(order);
   if (!order.may_read && !order.may_write)
-    return fail(ErrorCode::kInvalidArgument, "name the rights: --read, --write, or both");
+    return fail(ErrorCode::kInvalidArgument, "name the permissions: --read, --write, or both");
   TRY(folder.open());
   ASSIGN_OR_RETURN(folder.done.clients, typed_names(order.hosts));
   folder.done.others = folder.hosts;

@@ -124,7 +124,7 @@ class StepList {
 
   void hand_to_clients(const std::string& file) {
     for (const std::string& name : files_.clients)
-      say(fmt::format("Before you go on, copy {} to where {} runs.", path(name) + "/" + file,
+      say(fmt::format("Before you continue, copy {} to where {} runs.", path(name) + "/" + file,
                       name));
   }
 
@@ -137,7 +137,8 @@ class StepList {
 
   void hand_out_revocations() {
     if (!std::ranges::all_of(files_.others, &HostPort::is_loopback))
-      say("Give each host the revocation list. If one is down, go on, and repeat its step later:");
+      say("Give each host the revocation list. If one is down, continue, and repeat its step "
+          "later:");
     replace_on(files_.others, kAuthoritiesFile);
     if (!files_.hosts.empty())
       say(fmt::format("Copy {} to each client too, so that it refuses a server with an old key.",
@@ -192,7 +193,7 @@ NextSteps steps_after_init(const ClusterOrder& order, const ClusterFiles& files)
                           steps.path(kAuthoritiesFile), steps.path("operator.pem"),
                           steps.path("operator.key"), files.hosts.front().host, port));
   }
-  steps.say("Keep authority.key secret: it can make certificates with all rights.");
+  steps.say("Keep authority.key secret: it can make certificates with all permissions.");
   return steps.take();
 }
 
@@ -275,23 +276,22 @@ NextSteps steps_after_revoke(const ClusterOrder& order, const ClusterFiles& file
 
 NextSteps steps_after_stage(const ClusterOrder& order, const ClusterFiles& files) {
   StepList steps(order, files);
-  steps.say("Stop at a step that fails, repair the cause, and go on from there.");
+  steps.say("Stop at a step that fails, repair the cause, and continue from there.");
   steps.use_profile();
   if (order.stage == AuthorityStage::kTrust) {
-    steps.say("Stage 1: all trust the old and the new authority.");
+    steps.say("Stage 1: all trust the old and the new CA.");
     steps.replace_on_hosts("authorities.pem");
     steps.hand_to_clients("authorities.pem");
     steps.wait_for_certificates();
     steps.next_stage("sign");
   }
   if (order.stage != AuthorityStage::kFinish) {
-    steps.say("Stage 2: all show certificates of the new authority.");
+    steps.say("Stage 2: all show certificates of the new CA.");
     steps.hand_out_certificates();
     steps.wait_for_certificates();
     steps.next_stage("finish");
   }
-  steps.say(
-      "Stage 3: the old authority counts no more. The doctor finds a host that still needs it.");
+  steps.say("Stage 3: the old CA counts no more. The doctor finds a host that still needs it.");
   if (!std::ranges::all_of(files.hosts, &HostPort::is_loopback)) steps.run("varve doctor");
   steps.replace_on_hosts("authorities.pem");
   steps.hand_to_clients("authorities.pem");

@@ -186,7 +186,8 @@ Result<std::string> changed_config_text(std::string text, const std::string& pat
   };
   ASSIGN_OR_RETURN(AllOptions now, read());
   if (!now.uses_tls())
-    return fail(ErrorCode::kInvalidArgument, path + " names no certificate, so it has no rights");
+    return fail(ErrorCode::kInvalidArgument,
+                path + " names no certificate, so it has no permissions");
   const AllOptions wanted = changed_config(now, change);
   if (wanted.engine.journal != now.engine.journal)
     TRY(take(with_text(text, "journal", wanted.engine.journal)));

@@ -114,9 +114,9 @@ Result<std::string> make_revocation_list(const Authority& authority, const std::
                                          std::int64_t now_s) {
   ASSIGN_OR_RETURN(const std::string signing, signing_certificate(authority));
   ASSIGN_OR_RETURN(const auto issuer,
-                   from_pem(signing, ::PEM_read_bio_X509, "the authority's certificate"));
+                   from_pem(signing, ::PEM_read_bio_X509, "the CA's certificate"));
   ASSIGN_OR_RETURN(const auto key,
-                   from_pem(authority.key, ::PEM_read_bio_PrivateKey, "the authority's key"));
+                   from_pem(authority.key, ::PEM_read_bio_PrivateKey, "the CA's key"));
   const Ssl<X509_CRL> made(::X509_CRL_new());
   bool good = made != nullptr;
   std::set<std::string> listed;

@@ -53,7 +53,7 @@ tl::unexpected<Error> too_early(const std::string& why, const char* stage) {
 
 Result<AuthorityChange> begin_change(ClusterFolder& folder) {
   if (folder.order.stage != AuthorityStage::kTrust)
-    return too_early("no change is under way", "trust");
+    return too_early("no change of the CA has begun", "trust");
   AuthorityChange change;
   change.new_keys = folder.order.new_keys;
   ASSIGN_OR_RETURN(change.old_certificate, signing_certificate(folder.authority));
@@ -73,7 +73,7 @@ Result<AuthorityChange> resume_change(ClusterFolder& folder) {
   if (change.new_keys || !folder.order.new_keys) return change;
   if (folder.authority.key == change.next.key)
     return fail(ErrorCode::kRefused,
-                "the new authority has signed the old keys already; finish this change, and begin "
+                "the new CA has signed the old keys already; finish this change, and begin "
                 "another one with --new-keys");
   change.new_keys = true;
   TRY(folder.drafts.replacement(path, change.text()));
@@ -91,7 +91,7 @@ Result<void> sign(ClusterFolder& folder, const AuthorityChange& change) {
     const std::filesystem::path path = folder.folder_of(name) / kAuthoritiesFile;
     ASSIGN_OR_RETURN(const std::string text, contents_of(path));
     if (seen.insert(text).second && with_certificate(text, change.next.certificate) != text)
-      return too_early(path.string() + " lacks the new authority", "trust");
+      return too_early(path.string() + " lacks the new CA", "trust");
   }
   if (std::exchange(folder.authority.key, change.next.key) != change.next.key)
     TRY(folder.drafts.replacement(folder.home / kAuthorityKeyFile, folder.authority.key,
@@ -109,7 +109,7 @@ Result<void> drop_old_authority(ClusterFolder& folder, const AuthorityChange& ch
   for (const std::string& name : folder.all_names()) {
     ASSIGN_OR_RETURN(const std::string certificate, contents_of(folder.file_of(name, ".pem")));
     if (!is_signed_by(certificate, change.next.certificate))
-      return too_early("the new authority has not signed " + folder.file_of(name, ".pem").string(),
+      return too_early("the new CA has not signed " + folder.file_of(name, ".pem").string(),
                        "sign");
   }
   return folder.edit_authorities([&](const std::string& text) {
@@ -247,7 +247,7 @@ void add_change_ca(CLI::App& group, Command& chosen) {
             if (stage == "sign") order.stage = AuthorityStage::kSign;
             if (stage == "finish") order.stage = AuthorityStage::kFinish;
           },
-          "trust: both authorities count; sign: the new one signs; finish: the old one is dropped; "
+          "trust: both CAs count; sign: the new one signs; finish: the old one is dropped; "
           "default: trust")
       ->check(CLI::IsMember({"trust", "sign", "finish"}).description(""))
       ->type_name("STAGE");
@@ -284,7 +284,7 @@ void add_edit(CLI::App& group, Command& chosen) {
     command.add_option(name, names, text)->allow_extra_args(false)->type_name("NAME");
   };
   list("--remove", order->removed,
-       "takes all rights from this name first, and its node from the address");
+       "takes all permissions from this name first, and its node from the address");
   list("--host", order->hosts, "HOST[:PORT] has a node and a replica, which write and read");
   list("--reader", order->readers, "this client may query");
   list("--writer", order->writers, "this client may submit");
@@ -302,7 +302,7 @@ void add_cluster_commands(CLI::App& app, Command& chosen) {
   constexpr char kHosts[] = "a DNS name, or NAME:PORT; on this machine: a.localhost and so on";
 
   CLI::App& init = *group.add_subcommand(
-      "init", "Write an authority, the files of each host and a profile; print the next steps");
+      "init", "Write a CA, the files of each host and a profile; print the next steps");
   ClusterOrder& first = add_cluster_options(init, {init_cluster, steps_after_init}, chosen);
   init.add_option("HOST", first.hosts, kHosts)->required()->type_name("");
   init.add_option("--name", first.journal_name, "the journal's name")
@@ -319,7 +319,7 @@ void add_cluster_commands(CLI::App& app, Command& chosen) {
   add_program(add, further);
 
   CLI::App& client = *group.add_subcommand(
-      "client", "Write the certificate and the profile of a client, or change its rights");
+      "client", "Write the certificate and the profile of a client, or change its permissions");
   ClusterOrder& user =
       add_cluster_options(client, {add_cluster_clients, steps_after_client}, chosen);
   client.add_option("NAME", user.hosts, "the name in its certificate, such as billing")
@@ -329,12 +329,12 @@ void add_cluster_commands(CLI::App& app, Command& chosen) {
   client.add_flag("--write", user.may_write, "it may submit");
   client
       .add_option("--below", user.domain,
-                  "give these rights to all names below this domain; they cannot read the log")
+                  "give these permissions to all names below this domain; they cannot read the log")
       ->type_name("DOMAIN");
   add_valid_for(client, user);
 
   CLI::App& remove = *group.add_subcommand(
-      "remove", "Take all rights from a host or a client, and revoke its key");
+      "remove", "Take all permissions from a host or a client, and revoke its key");
   ClusterOrder& gone =
       add_cluster_options(remove, {remove_from_cluster, steps_after_remove}, chosen);
   remove.add_option("NAME", gone.hosts, "a host or a client")->required()->type_name("");
