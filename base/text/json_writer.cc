@@ -123,6 +123,9 @@ void JsonWriter::text(std::string_view value) {
 }
 
 void JsonWriter::quoted(std::string_view value) {
+  // Otherwise the next field would copy a large text to a larger buffer.
+  if (value.size() > kUsualValueBytes)
+    text_.reserve(text_.size() + value.size() + kUsualValueBytes);
   text_ += '"';
   text_ += take_plain(value);
   if (!value.empty()) append_with_escapes(value, text_);

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 #include <charconv>
 #include <utility>
 
@@ -18,6 +19,7 @@ namespace {
 
 constexpr std::size_t kApiHeadBytesMax = 128U << 10;
 constexpr std::size_t kApiLineBytesMax = 4096;  // of a chunk's size, or of a trailer
+constexpr std::size_t kApiReadBytesMax = 2048;
 constexpr std::size_t kApiTrailersMax = 100;
 // Many clients read a refusal only after they have sent their whole body.
 constexpr std::size_t kApiDroppedBytesMax = 16 * kApiBodyBytesMax;
@@ -97,6 +99,7 @@ Error too_many_bytes_under_way() {
 bool ApiStream::take(std::size_t count) {
   ahead_.reset();
   input_.append(room_.data(), count);
+  if (count == room_.size()) room_.resize(kApiReadBytesMax);
   return count > 0;
 }
 

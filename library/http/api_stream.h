@@ -10,11 +10,11 @@
 #include <kj/async-io.h>
 #include <kj/compat/http.h>
 
-#include <array>
 #include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/task.h"
 #include "library/http/api_codec.h"
@@ -70,7 +70,8 @@ class ApiStream {
   Task<Result<void>> read_chunks(std::string& body, MemoryShare* share);
 
   kj::Own<kj::AsyncIoStream> stream_;
-  std::array<char, 2048> room_{};
+  // For one read. It grows when a read fills it, because most requests are small, and many wait.
+  std::vector<char> room_ = std::vector<char>(512);
   std::string input_;  // received, and not used yet
   bool is_in_request_ = false;
   bool is_last_ = false;
