@@ -100,7 +100,7 @@ def of_hdfs(bench: Any, names: Path) -> tuple[Figures, Figures]:
     program = [*java, "FileTree", directory]
 
     def newest_image() -> Path:
-        return max(directory.glob("current/fsimage_*[0-9]"))
+        return max(directory.glob("current/fsimage_" + "[0-9]" * 19))
 
     plain = life(program, names)
     plain["image"] = newest_image().stat().st_size

@@ -116,7 +116,7 @@ std::string replica_metrics(const Status& status, std::chrono::duration<double> 
   put("timers", status.timers.count, "Leases and deadlines in the state.");
   put("expired_timers_total", status.timers.expired, "Timers that have expired in this term.");
   put("expiry_late_seconds", Seconds(status.timers.late).count(),
-      "How long after its time the last expiry was applied.");
+      "How long after its timer was first due the last expiry was applied.");
   out.family("varve_replica_map_records", "gauge", "Records in the map of the label map.");
   for (const Status::Memory::Map& map : status.memory.maps)
     out.sample({{"map", map.name}}, map.records);

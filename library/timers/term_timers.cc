@@ -68,18 +68,19 @@ void TermTimers::note_delay(Countdown::Time delay) {
   const std::chrono::nanoseconds now = seams_.clock.now();
   const bool is_new = now >= std::exchange(delay_told_until_, now + kDelayToldFor);
   delay_ = is_new ? delay : std::max(delay_, delay);
-  if (is_new) seams_.log(LogLevel::kInfo, lease_delay());
-}
-
-std::string TermTimers::lease_delay() const {
-  if (seams_.clock.now() >= delay_told_until_) return "";
   std::string causes;
   for (const Cause& cause : term_.wait_causes())
     if (!cause.text.empty())
       causes += fmt::format("{}on {}, {}", causes.empty() ? "" : "; ", cause.replica, cause.text);
   if (causes.empty())
     causes = "a replica was silent or has ended, or workers are slow to find this leader";
-  return fmt::format("leases end up to {} s late: {}", delay_ / std::chrono::seconds(1), causes);
+  delay_text_ =
+      fmt::format("leases end up to {} s late: {}", delay_ / std::chrono::seconds(1), causes);
+  if (is_new) seams_.log(LogLevel::kInfo, delay_text_);
+}
+
+std::string TermTimers::lease_delay() const {
+  return seams_.clock.now() < delay_told_until_ ? delay_text_ : "";
 }
 
 Task<void> TermTimers::allow_expiries() {

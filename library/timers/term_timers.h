@@ -73,6 +73,7 @@ class TermTimers {
   bool is_writing_ = false;
   bool is_stopped_ = false;
   Countdown::Time delay_{0};  // the longest of a lease in the present spell of delays
+  std::string delay_text_;
   std::chrono::nanoseconds delay_told_until_{0};
   std::optional<Error> problem_;
   std::uint64_t expired_ = 0;

@@ -203,7 +203,7 @@ TEST(StoreCheck, passes_a_good_store_and_names_each_flaw) {
   EXPECT_THAT(rules_broken_by(StoreFlaw::kNone), IsEmpty());
   EXPECT_THAT(rules_broken_by(StoreFlaw::kNoCondition),
               Contains(HasSubstr("ignores the condition")));
-  EXPECT_THAT(rules_broken_by(StoreFlaw::kRace), ElementsAre(HasSubstr("one winner")));
+  EXPECT_THAT(rules_broken_by(StoreFlaw::kRace), ElementsAre(HasSubstr("one of several")));
   EXPECT_THAT(rules_broken_by(StoreFlaw::kOnePage), ElementsAre(HasSubstr("a listing is whole")));
   EXPECT_THAT(rules_broken_by(StoreFlaw::kCuts), ElementsAre(HasSubstr("keep their bytes")));
   EXPECT_THAT(rules_broken_by(StoreFlaw::kThrows), ElementsAre(HasSubstr("threw: out of order")));

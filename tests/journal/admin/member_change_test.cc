@@ -43,6 +43,12 @@ class MemberChangeTest : public ::testing::Test {
     return cluster_.world().wait(
         change_.replace(SimCluster::address_of(removed), SimCluster::address_of(added)));
   }
+  void restart_with(unsigned node, const SimDiskState& disk) {
+    cluster_.lose_power(node);
+    cluster_.world().run_for(std::chrono::milliseconds(10));
+    cluster_.machine(node).disk().restore(disk);
+    cluster_.power_on(node);
+  }
   std::string members() {
     const QuorumFindings findings = cluster_.world().wait(
         survey_quorum(cluster_.client(2), cluster_.url(5), std::chrono::seconds(1)));
@@ -119,9 +125,7 @@ TEST_F(MemberChangeTest, a_node_with_an_old_copy_tells_that_the_leader_refuses_i
   rm_.append_many(5);
   ASSERT_EQ(verdict(3), "");
   for (int start = 0; start < 2; ++start) {
-    cluster_.kill(3);
-    cluster_.machine(3).disk().restore(old);
-    cluster_.start(3);
+    restart_with(3, old);
     EXPECT_THAT(verdict(3), ::testing::ContainsRegex("the leader refuses.*an old copy.*remove it"));
     EXPECT_EQ(verdict(2), "");
   }
@@ -132,9 +136,7 @@ TEST_F(MemberChangeTest, a_node_with_an_old_copy_tells_that_the_leader_refuses_i
 
 TEST_F(MemberChangeTest, a_node_with_the_disk_of_another_member_tells_that_it_is_refused) {
   begin();
-  cluster_.kill(3);
-  cluster_.machine(3).disk().restore(cluster_.machine(2).disk().snapshot());
-  cluster_.start(3);
+  restart_with(3, cluster_.machine(2).disk().snapshot());
   cluster_.world().run_for(std::chrono::seconds(5));
   EXPECT_THAT(verdict_of(cluster_.world().wait(cluster_.node(3).status())),
               ::testing::HasSubstr("the leader refuses n3:8485: another disk"));
@@ -149,9 +151,7 @@ TEST_F(MemberChangeTest, a_learner_that_has_lost_its_disk_begins_again) {
     cluster_.world().network().block("rm1", SimCluster::name_of(node));
     ASSERT_FALSE(join());
     ASSERT_THAT(members(), ::testing::HasSubstr("learner"));
-    cluster_.kill(node);
-    cluster_.machine(node).disk().restore(empty);
-    cluster_.start(node);
+    restart_with(node, empty);
     cluster_.world().network().heal("rm1", SimCluster::name_of(node));
     const Result<void> joined = join();
     ASSERT_TRUE(joined) << joined.error().text();
