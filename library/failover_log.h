@@ -21,7 +21,7 @@ class FailoverLog {
   void look(Seams seams, const std::optional<wire::ReplicaInfo>& leader, bool nobody_writes) {
     const std::chrono::nanoseconds now = seams.clock.now();
     if (leader && leader->epoch > term_) {
-      std::string line = fmt::format("{} leads, in term {}", leader->name, leader->epoch.value);
+      std::string line = fmt::format("{} leads, with epoch {}", leader->name, leader->epoch.value);
       if (!name_.empty()) line = fmt::format("failover: {} leads no more; {}", name_, line);
       if (!name_.empty() && lost_at_)
         line += fmt::format(", {} ms after this replica noticed",

@@ -257,7 +257,7 @@ Task<void> NodeService::serve_append(HostedJournal& journal, kj::Own<StreamChann
   if (repeated && copy.activity().refuses()) co_return;
   if (is_lost_connection(ended)) co_return;  // the journal logs when that ends a term
   seams_.log(LogLevel::kWarning,
-             fmt::format("journal {}: the connection of the leader of term {} ended: {}",
+             fmt::format("journal {}: the connection of the leader of epoch {} ended: {}",
                          copy.name(), session.writer().epoch.value, ended.text()));
 }
 

@@ -185,9 +185,16 @@ std::optional<Error> ElectionAids::fence_above(Epoch epoch) const {
     if (said == nullptr || said->copy.disk != voter.member->disk) continue;
     if (said->copy.promised > epoch)
       return Error(ErrorCode::kFenced,
-                   fmt::format("term {} is over: {} has promised term {}", epoch.value,
-                               voter.member->address, said->copy.promised.value));
+                   fmt::format("the term of epoch {} is over: {} has promised epoch {}",
+                               epoch.value, voter.member->address, said->copy.promised.value));
   }
+  // Its links to the voters that have promised may be the broken ones.
+  if (reaches_majority(reach(), arbiter_view(), links_.configuration())) return std::nullopt;
+  for (const wire::ReplicaInfo& other : links_.replicas())
+    if (other.role == wire::ReplicaRole::kActive && other.epoch > epoch)
+      return Error(ErrorCode::kFenced,
+                   fmt::format("the term of epoch {} is over: {} leads, with epoch {}", epoch.value,
+                               other.name, other.epoch.value));
   return std::nullopt;
 }
 

@@ -247,8 +247,9 @@ bool QuorumWriter::is_partner(Uuid disk) const {
 }
 
 void QuorumWriter::on_fenced(Epoch promised, const std::string& node) {
-  end_reign(Error(ErrorCode::kFenced, fmt::format("term {} is over: {} has promised term {}",
-                                                  epoch().value, node, promised.value)));
+  end_reign(Error(ErrorCode::kFenced,
+                  fmt::format("the term of epoch {} is over: {} has promised epoch {}",
+                              epoch().value, node, promised.value)));
 }
 
 void QuorumWriter::on_contradiction(const std::string& text) {

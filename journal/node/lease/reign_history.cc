@@ -14,7 +14,7 @@ constexpr std::size_t kReignsShown = 10;
 
 void ReignHistory::connect(Epoch epoch) {
   if (!reigns_.empty() && reigns_.front().epoch == epoch && std::exchange(end_, std::nullopt))
-    tell_(fmt::format("{} still leads, in term {}", reigns_.front().writer, epoch.value));
+    tell_(fmt::format("{} still leads, with epoch {}", reigns_.front().writer, epoch.value));
 }
 
 void ReignHistory::begin(Epoch epoch, const std::string& writer) {
@@ -27,8 +27,8 @@ void ReignHistory::begin(Epoch epoch, const std::string& writer) {
         std::chrono::duration_cast<std::chrono::microseconds>(clock_.now() - ended->at).count());
   }
   tell_(reigns_.empty()
-            ? fmt::format("{} leads, in term {}", writer, epoch.value)
-            : fmt::format("failover: {} leads, in term {}; this node had no leader for {} ms",
+            ? fmt::format("{} leads, with epoch {}", writer, epoch.value)
+            : fmt::format("failover: {} leads, with epoch {}; this node had no leader for {} ms",
                           writer, epoch.value, reign.pause_us / 1000));
   if (reigns_.size() == kReignsShown) reigns_.pop_back();
   reigns_.insert(reigns_.begin(), std::move(reign));
