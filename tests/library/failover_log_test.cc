@@ -36,11 +36,12 @@ class FailoverLines : public ThreeReplicas {
                 ::testing::ElementsAre(ContainsRegex("the leader .* (died|was not heard)"),
                                        ContainsRegex("is promised"),
                                        ContainsRegex("failover: .* leads, .* [0-9]+ ms")));
+    const std::string line =
+        "failover: " + failed + " leads no more; " + next + " leads, .* [0-9]+ ms";
     for (const auto& replica : replicas_) {
       if (replica.get() == &old) continue;
       EXPECT_THAT(lines_of(replica->election.name + ":"),
-                  ::testing::ElementsAre(ContainsRegex("failover: " + failed + " leads no more; " +
-                                                       next + " leads, .* [0-9]+ ms")));
+                  ::testing::ElementsAre(ContainsRegex(line)));
     }
   }
 

@@ -291,7 +291,8 @@ NextSteps steps_after_stage(const ClusterOrder& order, const ClusterFiles& files
     steps.wait_for_certificates();
     steps.next_stage("finish");
   }
-  steps.say("Stage 3: the old CA is no longer trusted. The doctor finds a host that still needs it.");
+  steps.say(
+      "Stage 3: the old CA is no longer trusted. The doctor finds a host that still needs it.");
   if (!std::ranges::all_of(files.hosts, &HostPort::is_loopback)) steps.run("varve doctor");
   steps.replace_on_hosts("authorities.pem");
   steps.hand_to_clients("authorities.pem");
