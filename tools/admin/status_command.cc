@@ -184,7 +184,7 @@ void print_status(TextSink& out, const QuorumFindings& findings,
   print_writer(out, findings, details);
   out.write(
       fmt::format("{:<23} {:<7} {:<7} {:>5} {:>8} {:>10} {:>10} {:<8} {:>8} {:>5} {:>9} {:>9}\n",
-                  "NODE", "ROLE", "STATE", "EPOCH", "FIRST", "LAST", "COMMITTED", "CHECKSUM", "LAG",
+                  "NODE", "ROLE", "STATE", "EPOCH", "FIRST", "LAST", "COMMITTED", "DIGEST", "LAG",
                   "FILES", "DISK", "IMAGE"));
   for (std::size_t i = 0; i < details.size(); ++i)
     out.write(escaped(row(findings, findings.nodes[i], details[i])) + "\n");
