@@ -79,7 +79,7 @@ Task<Error> ElectionLink::connect() {
   if (state == nullptr)
     co_return Error(ErrorCode::kDamaged,
                     fmt::format("{} did not say where its log ends", address_));
-  outage_.note_success();
+  outage_.note_connection();
   channel_ = kj::mv(opened->channel);
   probe_.hurry();
   last_try_ = {};

@@ -25,12 +25,19 @@ class OutageLog {
   // `work` begins each line.
   OutageLog(Seams seams, std::string work) : seams_(seams), work_(std::move(work)) {}
 
-  void note_success() {
+  void note_connection() {
+    connected_at_ = seams_.clock.now();
+    if (!std::exchange(has_told_, false)) return;
     since_.reset();
-    if (std::exchange(has_told_, false)) seams_.log(LogLevel::kInfo, work_ + " works again");
+    seams_.log(LogLevel::kInfo, work_ + " works again");
   }
   void note_failure(const Error& why) {
     const std::chrono::nanoseconds now = seams_.clock.now();
+    // Connections that open and soon fail belong to one outage.
+    if (now - std::exchange(connected_at_, std::nullopt).value_or(now) >= kQuietFor) {
+      since_.reset();
+      refusal_.clear();
+    }
     if (!since_) since_ = now;
     if (!is_lost_connection(why)) {
       if (std::exchange(refusal_, why.text()) != why.text())
@@ -44,6 +51,7 @@ class OutageLog {
   Seams seams_;
   const std::string work_;
   std::optional<std::chrono::nanoseconds> since_;
+  std::optional<std::chrono::nanoseconds> connected_at_;
   bool has_told_ = false;
   std::string refusal_;  // the last one that was logged
 };

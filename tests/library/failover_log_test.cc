@@ -77,5 +77,15 @@ TEST_F(FailoverLines, an_outage_that_lasts_is_logged_once_and_so_is_its_end) {
     EXPECT_THAT(lines_of(leader), ::testing::Contains(::testing::HasSubstr(text)).Times(1));
 }
 
+TEST_F(FailoverLines, connections_that_open_and_soon_fail_are_logged) {
+  const std::string leader = begin().election.name;
+  for (int second = 0; second < 15; ++second) {
+    world().machine("n3").kill_connections();
+    pass(std::chrono::seconds(1));
+  }
+  EXPECT_THAT(lines_of(leader + ":"),
+              ::testing::Contains(::testing::HasSubstr("sending to n3:8485 keeps failing")));
+}
+
 }  // namespace
 }  // namespace varve
