@@ -43,10 +43,12 @@ Countdown::Time first_due(const TimerTable& table) {
   return table.empty() ? kExpiring : table.get<1>().begin()->due;
 }
 
-Countdown::Taken take_first(const detail::TimerSet& set, TimerTable& table, Countdown::Time now) {
+// The timer must be due by `until`. Its lateness counts up to `now`.
+Countdown::Taken take_first(const detail::TimerSet& set, TimerTable& table, Countdown::Time until,
+                            Countdown::Time now) {
   const auto first = table.get<1>().begin();
   const auto timer = set.records().find(first->key);
-  CHECK(timer.has_value() && first->due <= now, set.name(), first->key);
+  CHECK(timer.has_value() && first->due <= until, set.name(), first->key);
   Countdown::Taken taken{{set.name(), {{first->key, TxId{timer->getSetBy()}}}},
                          now - first->due + Countdown::Time(first->delay_us)};
   table.get<1>().modify(first, [](CountedTimer& one) { one.due = kExpiring; });
@@ -151,7 +153,7 @@ Countdown::Time Countdown::take_leases(LeaseClock::Time until, std::size_t count
       });
     else
       taken.push_back(
-          take_first(set_, tables_->leases, std::chrono::floor<Time>(clock_.read().time)));
+          take_first(set_, tables_->leases, now, std::chrono::floor<Time>(clock_.read().time)));
   }
   return delay;
 }
@@ -163,7 +165,7 @@ Countdown::Time Countdown::first_deadline() const {
 
 Countdown::Taken Countdown::take_first_deadline(Time wall) {
   const std::scoped_lock lock(set_.mutex());
-  return take_first(set_, tables_->deadlines, wall);
+  return take_first(set_, tables_->deadlines, wall, wall);
 }
 
 Countdown::Time Countdown::rest(Time wall) {
