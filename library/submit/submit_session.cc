@@ -21,6 +21,8 @@ namespace {
 // not read.
 constexpr std::chrono::seconds kSubmitterPatience{10};
 constexpr std::chrono::seconds kStandingInterval{1};
+// Between the heartbeats of two sessions. A thousand at once would delay each request behind them.
+constexpr std::chrono::milliseconds kStandingStagger{10};
 constexpr std::chrono::milliseconds kFullQueuePause{1};
 constexpr std::uint64_t kUnsentAnswerBytesMax = 256u << 10;
 
@@ -102,6 +104,7 @@ Task<void> SubmitSession::tell_standing() {
   std::optional<submit_wire::Directory> told_directory;
   std::uint64_t received = 0;
   std::chrono::nanoseconds needed_at{0};
+  const std::chrono::nanoseconds phase = ++ground_.greeted * kStandingStagger;
   while (true) {
     if (knows_directory_ && told_directory != ground_.directory) {
       submit_wire::Directory directory = told_directory.emplace(ground_.directory);
@@ -119,7 +122,8 @@ Task<void> SubmitSession::tell_standing() {
     received = channel_.bytes_received();
     if (has_spoken || owes_answers() || !knows_directory_) needed_at = ground_.clock.now();
     const bool is_idle = ground_.clock.now() >= needed_at + submit_wire::kHeartbeatsFor;
-    kj::Promise<void> next = is_idle ? heard_.wait() : ground_.clock.after(kStandingInterval);
+    const auto rest = kStandingInterval - ((ground_.clock.now() + phase) % kStandingInterval);
+    kj::Promise<void> next = is_idle ? heard_.wait() : ground_.clock.after(rest);
     co_await ground_.news.wait().exclusiveJoin(kj::mv(next));
   }
 }

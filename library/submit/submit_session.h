@@ -58,6 +58,7 @@ struct SubmitContext {
   submit_wire::Directory directory{};
   Signal news{};  // the role or the directory has changed
   bool passes_calls = false;
+  std::uint32_t greeted = 0;  // the number of sessions so far
   StandbyLoads standbys{};
   std::uint64_t turned_away = 0;                // writes that found the queue full
   std::list<std::chrono::nanoseconds> waits{};  // since when each session owes answers to writes
