@@ -145,5 +145,22 @@ TEST_F(LargeAnswers, Q11_stop_the_workers_until_the_loop_has_collected_them) {
   EXPECT_LE(most, 5);
 }
 
+TEST_F(LargeAnswers, Q11_do_not_fail_for_lack_of_threads_while_the_workers_pause) {
+  SimMachine& own = machine(leader());
+  int told = 0;
+  const auto program = [](const View&, const Query&) -> Result<Reply> {
+    return Reply{.data = std::string(kMib, 'x')};
+  };
+  const auto views = [](Freshness) -> kj::Promise<Result<View>> { return Result<View>(View()); };
+  const auto send_slowly = [&](const Result<Answer>& answer) {
+    told += answer ? 1 : 0;
+    own.compute_for(50ms);
+  };
+  QueryRunner runner(own.clock(), own.seams().workers, program, views, {});
+  runner.ask(std::vector(40, Query{"", AtLeast(), send_slowly}));
+  pass(5s);
+  EXPECT_EQ(told, 40);
+}
+
 }  // namespace
 }  // namespace varve
