@@ -245,6 +245,18 @@ TEST_F(ElectionTest, history_3_after_forged_resets_the_next_one_holds_when_the_o
   EXPECT_TRUE(holds(*next));
 }
 
+TEST_F(ElectionTest, R14_a_leader_without_a_majority_ends_its_term_when_it_hears_of_another) {
+  start_all();
+  SimReplica* leader = next_after(nullptr);
+  pass(seconds(2));
+  cluster_.machine(3).disk().set_latency({.sync = seconds(60)});  // so it reports no new promise
+  for (unsigned node = 1; node <= 2; ++node)
+    world().network().block(SimCluster::name_of(node), leader->election.name);
+  ASSERT_NE(next_after(leader), nullptr);
+  pass(seconds(3));
+  EXPECT_FALSE(leader->leads());
+}
+
 TEST_F(ElectionTest, history_6_a_writer_that_hears_no_answers_is_replaced) {
   start_all();
   SimReplica* leader = next_after(nullptr);
