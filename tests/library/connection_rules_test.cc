@@ -198,9 +198,10 @@ TEST_F(ConnectionRules, U12_an_idle_connection_gets_heartbeats_only_when_it_asks
   start("rm1");
   const auto hand = connect();
   submit_wire::greet(hand->channel(), submit_wire::Hello{{7, 7}});
-  EXPECT_EQ(count_heartbeats(*hand, 20), 11);
+  // One comes at once, and the others in the session's own part of each second.
+  EXPECT_EQ(count_heartbeats(*hand, 20), 12);
   hand->send(submit_wire::Heartbeat{});
-  EXPECT_EQ(count_heartbeats(*hand, 20), 11);
+  EXPECT_EQ(count_heartbeats(*hand, 20), 12);
 }
 
 TEST_F(ConnectionRules, U12_a_client_of_0_3_0_gets_heartbeats_all_the_time_and_no_directory) {
