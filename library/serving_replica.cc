@@ -60,11 +60,12 @@ CallLoad ServingReplica::own_load() {
   const auto add = [&](std::string_view cause, const CallLoad& part) {
     load += wait_causes_.note(cause, part, now);
   };
-  add("calls wait for a free thread, or for the state", calls_.runner().load());
-  // The leader counts the wait of a call that it has got.
-  add("calls wait to be passed on to the leader",
-      {caller_.get() == nullptr ? std::chrono::nanoseconds(0) : caller_->unsent_age(),
-       calls_not_passed_});
+  CallLoad to_run = calls_.runner().load();
+  CallLoad to_pass{.turned_away = calls_not_passed_};
+  // The leader counts the wait of a call that it has got. It passes its own calls to itself.
+  if (caller_.get() != nullptr) (told_active_ ? to_run : to_pass) += {caller_->unsent_age()};
+  add("calls wait for a free thread, or for the state", to_run);
+  add("calls wait to be passed on to the leader", to_pass);
   if (lines_.get() != nullptr)
     add("its own writes wait for the leader",
         {now - lines_->waits_since(ReplicaConnections::Waiter::kSubmitter).value_or(now)});

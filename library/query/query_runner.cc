@@ -286,11 +286,17 @@ Task<void> QueryRunner::drain() {
 }
 
 CallLoad QueryRunner::load() const {
-  // A call that runs does not wait (protocol R107).
-  for (auto group = groups_.rbegin(); group != groups_.rend(); ++group)  // NOLINT(*-loop-convert)
+  CallLoad load{.turned_away = turned_away_};
+  std::size_t in_progress = 0;
+  const std::chrono::nanoseconds now = clock_.now();
+  for (auto group = groups_.rbegin(); group != groups_.rend(); ++group) {  // NOLINT(*-loop-convert)
+    // A call that runs does not wait (protocol R107).
     if (!group->work || group->work->next < group->work->items.size())
-      return {clock_.now() - group->since, turned_away_};
-  return {.turned_away = turned_away_};
+      load.oldest_age = std::max(load.oldest_age, now - group->since);
+    if (group->work) in_progress += group->unanswered;
+    if (in_progress > 1) load.overlap_age = std::max(load.overlap_age, now - group->since);
+  }
+  return load;
 }
 
 }  // namespace varve

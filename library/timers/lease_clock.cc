@@ -48,7 +48,8 @@ std::optional<LeaseClock::Time> LeaseClock::look(const CallLoad& calls, Time ele
   if (had_held && has_held_) {
     interrupted_for_ = {};
     // The loop has read its sockets since the last look, so the calls of that time have arrived.
-    return before - std::min(calls.oldest_age, kRestartAfter);
+    return before - std::max(std::min(calls.oldest_age, kRestartAfter),
+                             std::min(calls.overlap_age, kDelayMax));
   }
   interrupted_for_ += gap;
   if (floor_.restarts == 0) {

@@ -2,6 +2,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <mutex>
 #include <thread>
 
 #include "tests/library/crew.h"
@@ -176,6 +177,35 @@ TEST(CallsAndWatches, R107_a_lease_expires_while_a_call_runs) {
     code.set_value(answer ? answer->reply.code : 0);
   });
   EXPECT_EQ(code.get_future().get(), 1U);
+}
+
+TEST(CallsAndWatches, R107_a_lease_waits_for_a_heartbeat_behind_the_lock_of_a_slow_call) {
+  struct Locking final : RecordState<crew::Request> {
+    std::mutex mutex;
+    std::promise<void> locked;
+    bool is_first = true;
+    Timers timers{*this, "crew", nullptr};
+    Calls<crew::Request> calls{*this, [this](Call& /*call*/, auto) {
+                                 const std::scoped_lock lock(mutex);
+                                 if (!std::exchange(is_first, false))
+                                   return Reply{.code = timers.renew("w") ? 1U : 0U};
+                                 locked.set_value();
+                                 std::this_thread::sleep_for(3s);
+                                 return Reply();
+                               }};
+    Reply apply(TxId /*txid*/, crew::Request::Reader /*order*/) override {
+      timers.set_lease("w", 2s);
+      return {};
+    }
+  } state;
+  const auto replica =
+      Replica::start({.journal = "memory:locked_call"}, {.listen = "127.0.0.1:0"}, state).value();
+  ASSERT_TRUE(replica->lead());
+  auto client = Client::open({.replicas = {fmt::format("127.0.0.1:{}", replica->port())}}).value();
+  ASSERT_TRUE(client->submit(crew::request("", "")));
+  replica->call_leader(crew::request("", ""), "", nullptr);
+  state.locked.get_future().wait();
+  EXPECT_EQ(client->call_leader(crew::request("", "")).value().reply.code, 1U);
 }
 
 TEST(CallsAndWatches, Q7_the_data_of_a_term_may_wait_for_the_replica_at_its_end) {

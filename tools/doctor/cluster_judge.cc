@@ -205,7 +205,7 @@ void judge_replicas(const ClusterState& state, Diagnosis& out) {
           "all replicas hold the same state: raise the limit on each host, or erase records");
     if (!info.readiness.lease_delay.empty())
       out.warning("leases", info.name, info.readiness.lease_delay,
-                  "a dead worker is noticed so much later: relieve the replica that is named");
+                  "a dead worker is noticed so much later; the replicas' logs tell more");
     if (info.problem.empty())
       out.fine("replica", info.name, fmt::format("it has applied txid {}", info.applied.value));
     else if (info.role == wire::ReplicaRole::kUnfit)
