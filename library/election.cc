@@ -365,11 +365,15 @@ Task<void> Election::run() {
 
 Task<void> Election::stand() {
   CHECK(!core_.reign() && !core_.unfit() && !core_.teller().is_stopping(), options_.name);
+  const auto leading = [this] { return active().value_or(wire::ReplicaInfo()).epoch; };
+  const Epoch before = leading();
   auto reign = co_await core_.lead(false);
   if (reign) co_return;
   if (is_failed_commit(reign.error().code())) could_not_commit_ = true;
   const bool needs_operator = reign.error().code() == ErrorCode::kDamaged;
-  if (std::exchange(said_, reign.error().text()) != reign.error().text())
+  // Another replica has won meanwhile, and the failover has its own lines.
+  const bool has_lost = !needs_operator && leading() > before;
+  if (!has_lost && std::exchange(said_, reign.error().text()) != reign.error().text())
     seams_.log(needs_operator ? LogLevel::kError : LogLevel::kInfo,
                fmt::format("election: {}", said_));
   // Two that stood at the same moment must not do so again.

@@ -20,13 +20,13 @@ AppendSession* HostedJournal::reigning_writer() const {
 // A writer that is seated here counts this copy. If it refuses the same copy on another connection,
 // the address of another member leads here, and this node is not at fault.
 void HostedJournal::note_writer(const wire::OpenAppend& writer) {
-  history_.begin(writer.epoch, writer.writer_name);
   if (writer.refused_disk != copy_->state().disk)
     leaders_refusal_.clear();
   else if (reigning_writer() == nullptr &&
            std::exchange(leaders_refusal_, writer.refusal) != writer.refusal)
     seams_.log(LogLevel::kWarning,
                fmt::format("journal {}: the leader refuses {}", copy_->name(), writer.refusal));
+  history_.begin(writer.epoch, writer.writer_name);
 }
 
 // A writer that refuses this copy, or that this copy refuses, connects again and again.
@@ -39,7 +39,7 @@ void HostedJournal::log_term(const std::string& line) {
 void HostedJournal::note_end_of_connection(Epoch epoch) {
   present_.erase(std::ranges::find(present_, epoch));
   if (epoch < copy_->fence() || is_present(copy_->fence())) return;
-  history_.end("died, or lost its connection");
+  history_.disconnect();
   lease_.disconnect();
   copy_->log()->expect_takeover();
 }
@@ -78,10 +78,10 @@ Task<JournalCopy::PromiseAnswer> HostedJournal::promise(Epoch epoch, Uuid writer
 
 void HostedJournal::release(Epoch epoch) {
   lease_.holds().release(epoch);
+  history_.release(epoch);
   // The next writer may be connected before this node has its promise.
   const auto is_newer = [epoch](Epoch present) { return present > epoch; };
   if (epoch != copy_->fence() || std::ranges::any_of(present_, is_newer)) return;
-  history_.end("gave up the lead");
   lease_.end();
 }
 
@@ -114,7 +114,7 @@ JournalCopyStatus HostedJournal::status() {
   status.image_problem = images_->problem();
   status.replicas = replicas_.all();
   status.leaders_refusal = leaders_refusal_;
-  if (!leaders_refusal_.empty())  // no append tells this copy how far behind it is
+  if (reigning == nullptr || !leaders_refusal_.empty())  // no append tells how far behind it is
     for (const wire::ReplicaInfo& replica : status.replicas)
       status.writer_end = std::max(status.writer_end, replica.applied);
   status.background = judge_work(status.replicas, replicas_.gone());

@@ -33,7 +33,7 @@ class FailoverLines : public ThreeReplicas {
     const std::string next = next_after(&old)->election.name;
     pass(std::chrono::seconds(5));
     EXPECT_THAT(lines_of("n1:"),
-                ::testing::ElementsAre(ContainsRegex("the leader .* (died|was not heard)"),
+                ::testing::ElementsAre(ContainsRegex("the leader .* (has ended|was not heard)"),
                                        ContainsRegex("is promised"),
                                        ContainsRegex("failover: .* leads, .* [0-9]+ ms")));
     const std::string line =
@@ -63,6 +63,25 @@ TEST_F(FailoverLines, a_frozen_leader_and_its_return_bring_no_advice) {
   pass(std::chrono::seconds(5));
   EXPECT_THAT(lines_of(""), ::testing::Each(::testing::Not(::testing::ContainsRegex(
                                 "own name|certificate|is over.*is over"))));
+}
+
+TEST_F(FailoverLines, a_planned_change_is_not_logged_as_a_death) {
+  SimReplica& old = begin();
+  const SimReplica& next = *replicas_[&old == replicas_[0].get() ? 1 : 0];
+  ASSERT_TRUE(world().wait(old.elections().transfer_to(next.election.name)));
+  pass(std::chrono::seconds(1));
+  using ::testing::HasSubstr;
+  EXPECT_THAT(lines_of("n1:"), ::testing::Contains(HasSubstr("gave up the lead")).Times(1));
+  EXPECT_THAT(lines_of(""), ::testing::Each(::testing::Not(HasSubstr("died"))));
+}
+
+TEST_F(FailoverLines, a_member_that_only_the_leader_cannot_reach_knows_its_lag) {
+  SimReplica& leader = begin();
+  world().network().cut(leader.election.name, "n3");
+  commit(leader, 20);
+  pass(std::chrono::seconds(5));
+  const JournalCopyStatus copy = world().wait(cluster_.node(3).status()).journals.at(0);
+  EXPECT_GE(copy.writer_end.value, copy.end.txid.value + 20);
 }
 
 TEST_F(FailoverLines, an_outage_that_lasts_is_logged_once_and_so_is_its_end) {

@@ -40,4 +40,18 @@ void ReignHistory::end(std::string_view how, std::chrono::nanoseconds ago) {
   tell_("the leader " + end_->reason);
 }
 
+void ReignHistory::disconnect() {
+  if (reigns_.empty() || end_) return;
+  const std::string& writer = reigns_.front().writer;
+  end_ = {writer + " died, or lost its connection", clock_.now(), true};
+  tell_(fmt::format("the connection of the leader {} has ended", writer));
+}
+
+void ReignHistory::release(Epoch epoch) {
+  if (reigns_.empty() || reigns_.front().epoch != epoch || (end_ && !end_->is_guess)) return;
+  const std::chrono::nanoseconds ago = end_ ? clock_.now() - end_->at : std::chrono::nanoseconds(0);
+  end_.reset();
+  end("gave up the lead", ago);
+}
+
 }  // namespace varve

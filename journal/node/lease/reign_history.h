@@ -29,8 +29,12 @@ class ReignHistory {
   // It stores transactions from now on.
   void begin(Epoch epoch, const std::string& writer);
   // It leads no more, since `ago`. Of several reasons the first one counts. `how` goes on after the
-  // writer's name: "gave up the lead".
+  // writer's name: "was deposed while it led".
   void end(std::string_view how, std::chrono::nanoseconds ago = {});
+  // Its last connection has ended. That says nothing of its fate: it may have stepped down.
+  void disconnect();
+  // The writer of this epoch has said that it has stepped down. That explains a disconnect().
+  void release(Epoch epoch);
 
   // The last ten, newest first.
   const std::vector<ReignStatus>& reigns() const { return reigns_; }
@@ -39,6 +43,7 @@ class ReignHistory {
   struct End {
     std::string reason;
     std::chrono::nanoseconds at;
+    bool is_guess = false;
   };
 
   Clock& clock_;

@@ -25,9 +25,9 @@ class ReignHistoryTest : public ::testing::Test {
 
 TEST_F(ReignHistoryTest, the_first_reason_counts_and_the_time_since_it) {
   begin(3, "rm1");
-  history_.end("gave up the lead");
+  history_.release(Epoch{3});
   world_.run_for(milliseconds(7));
-  history_.end("died, or lost its connection");
+  history_.disconnect();
   world_.run_for(milliseconds(1));
   begin(4, "rm2");
   EXPECT_EQ(newest().writer, "rm2");
@@ -35,9 +35,19 @@ TEST_F(ReignHistoryTest, the_first_reason_counts_and_the_time_since_it) {
   EXPECT_EQ(newest().pause_us, 8'000u);
 }
 
+TEST_F(ReignHistoryTest, a_release_explains_the_end_of_the_connection) {
+  begin(3, "rm1");
+  history_.disconnect();
+  world_.run_for(milliseconds(7));
+  history_.release(Epoch{3});
+  begin(4, "rm2");
+  EXPECT_EQ(newest().reason, "rm1 gave up the lead");
+  EXPECT_EQ(newest().pause_us, 7'000u);
+}
+
 TEST_F(ReignHistoryTest, a_writer_that_connects_again_leads_on) {
   begin(3, "rm1");
-  history_.end("died, or lost its connection");
+  history_.disconnect();
   world_.run_for(milliseconds(3));
   begin(3, "rm1");
   EXPECT_EQ(history_.reigns().size(), 1u);
