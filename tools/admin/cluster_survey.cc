@@ -39,12 +39,12 @@ TriedCluster count_only_tried(ReplicaFindings found, const ReplicaFindings& firs
   for (FoundNode& node : found.nodes) {
     if (!node.problem.empty()) continue;
     const bool is_untried = has_writer && !has_stored_since(node, first);
-    if (node.end < std::max(first.committed, found.configuration.txid))
+    if (has_writer && !node.hears_writer)
+      node.problem = "does not hear the leader";
+    else if (node.end < std::max(first.committed, found.configuration.txid))
       node.problem = "is behind";
     else if (is_untried && refusal.empty())
       node.problem = "is behind: it has stored nothing since this command began";
-    else if (has_writer && !node.hears_writer)
-      node.problem = "does not hear the writer";
     else if (is_untried)
       tried.untried = refusal;
     if (!node.problem.empty()) tried.lagging.insert(node.member.address);

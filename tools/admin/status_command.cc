@@ -107,8 +107,12 @@ void print_writer(TextSink& out, const QuorumFindings& findings,
                         connected, count_text(findings.configuration.members.size(), "member")));
 }
 
-void print_remarks(TextSink& out, const NodeFinding& node, const NodeDetails& details) {
-  if (!node.problem.empty()) out.write(escaped(node.address + ": " + node.problem) + "\n");
+void print_remarks(TextSink& out, const NodeFinding& node, const NodeDetails& details,
+                   bool has_leader) {
+  if (!node.problem.empty())
+    out.write(escaped(node.address + ": " + node.problem) + "\n");
+  else if (has_leader && node.member && node.state && node.state->writer_alive.empty())
+    out.write(escaped(node.address + ": it does not hear the leader") + "\n");
   for (const CopyFinding& finding : judge_copy(details.copy))
     out.write(escaped(node.address + ": " + finding.text) + "\n");
 }
@@ -188,8 +192,10 @@ void print_status(TextSink& out, const QuorumFindings& findings,
                   "FILES", "DISK", "IMAGE"));
   for (std::size_t i = 0; i < details.size(); ++i)
     out.write(escaped(row(findings, findings.nodes[i], details[i])) + "\n");
+  const bool has_leader = std::ranges::any_of(
+      details, [](const NodeDetails& one) { return one.copy.writer_connected; });
   for (std::size_t i = 0; i < details.size(); ++i)
-    print_remarks(out, findings.nodes[i], details[i]);
+    print_remarks(out, findings.nodes[i], details[i], has_leader);
 }
 
 // One object, on one line.

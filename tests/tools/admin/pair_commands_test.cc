@@ -302,7 +302,7 @@ TEST_F(PairCommandsTest, a_node_that_the_writer_does_not_reach_is_no_spare) {
   start_machines(3);
   for (const char* other : {"rm1", "n1", "n2"}) world().network().cut(other, "n3");
   write_at(1, "not at n3");
-  expect_unsafe({"n2"}, "n3:8485 is behind");
+  expect_unsafe({"n2"}, "n3:8485 does not hear the leader");
 }
 
 TEST_F(PairCommandsTest, the_leader_must_not_stop_while_elections_are_paused) {

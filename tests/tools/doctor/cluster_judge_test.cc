@@ -53,6 +53,13 @@ TEST(ClusterJudge, R93_counts_only_the_nodes_that_have_stored_something_since_th
   EXPECT_EQ(tried.found.redundancy().sound.size(), 1U);
 }
 
+TEST(ClusterJudge, says_that_a_node_does_not_hear_the_leader_rather_than_that_it_is_behind) {
+  ReplicaFindings found = voters_ending_at({6, 6, 4});
+  found.nodes.back().hears_writer = false;
+  EXPECT_EQ(count_only_tried(found, voters_ending_at({5, 5, 4}), "").found.nodes.back().problem,
+            "does not hear the leader");
+}
+
 TEST(ClusterJudge, R104_a_suspicion_is_a_warning_and_is_in_the_status) {
   ClusterState state;
   state.tried.found = voters_ending_at({5, 5, 5});
