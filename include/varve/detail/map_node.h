@@ -65,6 +65,16 @@ void prefetch(const Node* node) {
     __builtin_prefetch(reinterpret_cast<const char*>(node) + offset);
 }
 
+// The texts of a node lie all over the heap. While a search compares the middle one of these keys,
+// this fetches the two that it may compare next.
+template <typename Key>
+[[gnu::always_inline]] inline void prefetch_next_texts(const NodeKey<Key>* keys, unsigned count) {
+  if constexpr (std::is_same_v<Key, TextKey>) {
+    keys[count / 4].prefetch_text();
+    keys[std::min((count + (count / 2) + 1) / 2, count - 1)].prefetch_text();
+  }
+}
+
 // How many of the first `count` keys are smaller than `key`. The loop has no branch that depends on
 // the keys.
 template <typename Key>
@@ -73,6 +83,7 @@ unsigned lower_bound(const std::array<NodeKey<Key>, kFanout>& keys, unsigned cou
   unsigned first = 0;
   while (count > 0) {
     const unsigned half = count / 2;
+    detail::prefetch_next_texts(&keys[first], count);
     const bool smaller = detail::is_below(keys[first + half], key);
     first = smaller ? first + half + 1 : first;
     count = smaller ? count - half - 1 : half;
@@ -87,6 +98,7 @@ unsigned child_of(const Inner<Key>& inner, const Key& key) {
   unsigned count = inner.count - 1u;
   while (count > 0) {
     const unsigned half = count / 2;
+    detail::prefetch_next_texts(&inner.keys[first], count);
     const bool right = !detail::is_above(inner.keys[first + half], key);
     first = right ? first + half + 1 : first;
     count = right ? count - half - 1 : half;

@@ -72,6 +72,10 @@ class NodeText {
   const Cell<Bytes>* cell() const {
     return (word_ & 1U) != 0 ? reinterpret_cast<const Own*>(word_ - 1) : nullptr;
   }
+  [[gnu::always_inline]] void prefetch() const {
+    __builtin_prefetch(
+        reinterpret_cast<const void*>((word_ & 1U) != 0 ? word_ : word_ >> kAddressShift));
+  }
   // NOLINTEND(performance-no-int-to-ptr)
 
  private:
@@ -102,6 +106,9 @@ class NodeKey<Key, true> {
     });
   }
   void destroy() const { each_cell(Cell<Bytes>::destroy); }
+  [[gnu::always_inline]] void prefetch_text() const requires std::is_same_v<Key, TextKey> {
+    parts_.prefetch();
+  }
 
  private:
   template <std::size_t kFrom = 0, typename Own, typename Other>
