@@ -184,8 +184,13 @@ void SimPipe::set_stalled(bool stalled, bool acks_stalled) {
   if (!acks_stalled_) make_room(std::exchange(acks_held_, 0));
   bool resumes = (stalled_ || clogged_) && !stalled;
   stalled_ = stalled;
-  if (resumes)
-    arrivals_.add(route_.clock().after(route_.draw_delay()).then([this] { deliver_due(); }));
+  if (!resumes) return;
+  // The delay counts from the time at which the bytes were due. Otherwise a host that pauses more
+  // often than that would never get them.
+  std::chrono::nanoseconds delay = route_.draw_delay();
+  if (holds_something())
+    delay -= std::min(delay, route_.clock().now() - under_way_.front().arrival);
+  arrivals_.add(route_.clock().after(delay).then([this] { deliver_due(); }));
 }
 
 // --- The reader's end ---
