@@ -84,9 +84,8 @@ Task<Result<OpenedJournal>> JournalKind::open(Seams seams, JournalUrl url, const
                                               std::optional<UsedJournal> before) const {
   RecalledJournal used = before;
   if (!before) used = co_await recall_used_journal(seams.disk, images);
-  const std::optional<UsedJournal> known = used.value_or(std::nullopt);
   Options allowed = options;
-  allowed.create_if_missing = options.create_if_missing && used && !known;
+  allowed.create_if_missing = options.create_if_missing && used && !*used;
   Result<OpenedJournal> opened = co_await open_any(seams, url, allowed, images);
   // An open never creates a journal on nodes.
   if (!opened && opened.error().code() == ErrorCode::kNotFound && !allowed.create_if_missing &&
@@ -94,7 +93,9 @@ Task<Result<OpenedJournal>> JournalKind::open(Seams seams, JournalUrl url, const
     co_return fail(not_made(opened.error(), used, images));
   if (!opened) co_return fail(opened.error());
   const UsedJournal found = used_journal_of(*opened->journal, options.journal);
-  if (known) CO_TRY(check_is_used(found, *known, images));
+  // A read that has failed may succeed now, and the record is about to be replaced.
+  if (!used) used = co_await recall_used_journal(seams.disk, images);
+  if (const auto proof = used.value_or(std::nullopt)) CO_TRY(check_is_used(found, *proof, images));
   co_await remember_used(seams, images, found);
   co_return kj::mv(opened);
 }

@@ -81,6 +81,16 @@ TEST_F(UsedDirectory, a_damaged_file_lets_no_journal_be_made_and_is_replaced) {
   EXPECT_TRUE(noted());
 }
 
+TEST_F(UsedDirectory, a_read_that_fails_once_lets_no_other_journal_be_joined) {
+  ASSERT_TRUE(open("file:///journal"));
+  note({{1, 2}, 0, ""});
+  world().disk().inject({.op = SimOp::kRead, .path_part = "used_journal"});
+  const auto other = open("file:///journal");
+  ASSERT_FALSE(other);
+  EXPECT_EQ(other.error().code(), ErrorCode::kForeign);
+  EXPECT_EQ(noted().value().namespace_id, (Uuid{1, 2}));
+}
+
 TEST_F(UsedDirectory, a_lineage_that_a_repair_has_left_behind_is_not_joined) {
   ASSERT_TRUE(open("file:///journal"));
   note({noted().value().namespace_id, 1, ""});
