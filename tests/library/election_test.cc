@@ -249,7 +249,7 @@ TEST_F(ElectionTest, R14_a_leader_without_a_majority_ends_its_term_when_it_hears
   start_all();
   SimReplica* leader = next_after(nullptr);
   pass(seconds(2));
-  cluster_.machine(3).disk().set_latency({.sync = seconds(60)});  // so it reports no new promise
+  world().network().hold_accepts("n3:8485");  // so it gives no promise, and only passes reports on
   for (unsigned node = 1; node <= 2; ++node)
     world().network().block(SimCluster::name_of(node), leader->election.name);
   ASSERT_NE(next_after(leader), nullptr);
