@@ -504,18 +504,20 @@ class WithoutSchema(ClusterTest):
         for one in links:
             self.assertEqual(self.ok(one.receive()).body, b"w" * MIB)
             one.send("query", b"")
+        maps = Path(f"/proc/{self.cluster.processes[HOSTS[0]].pid}/maps").read_text()
+        has_sanitizer = "san.so" in maps
 
         def answer(one):
-            """A slow machine needs more than a second for so many queries, and says so."""
-            while (response := one.receive()).status == 503 and b"query_threads" in response.body:
-                one.send("query", b"")
+            """Under a sanitizer so many queries may take all threads for a second."""
+            response = one.receive()
+            while has_sanitizer and response.status == 503 and b"query_threads" in response.body:
+                response = one.ask("query", b"")
             return response
 
         with ThreadPoolExecutor(len(links)) as readers:  # the answers get room in any order
             for response in readers.map(answer, links):
                 self.assertEqual(self.ok(response).body, b"w" * MIB)
-        maps = Path(f"/proc/{self.cluster.processes[HOSTS[0]].pid}/maps").read_text()
-        if "san.so" not in maps:  # a sanitizer keeps freed memory
+        if not has_sanitizer:  # a sanitizer keeps freed memory
             self.assertLess(peak() - before, 100 * MIB)
         self.ok(link.ask("submit", b"short"))
 
