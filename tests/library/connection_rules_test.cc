@@ -198,7 +198,7 @@ TEST_F(ConnectionRules, U12_an_idle_connection_gets_heartbeats_only_when_it_asks
   start("rm1");
   const auto hand = connect();
   submit_wire::greet(hand->channel(), submit_wire::Hello{{7, 7}});
-  // One comes at once, and the others in the session's own part of each second.
+  // One comes at once. The second one comes sooner than after a whole second.
   EXPECT_EQ(count_heartbeats(*hand, 20), 12);
   hand->send(submit_wire::Heartbeat{});
   EXPECT_EQ(count_heartbeats(*hand, 20), 12);

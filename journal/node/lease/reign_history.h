@@ -31,7 +31,7 @@ class ReignHistory {
   // It leads no more, since `ago`. Of several reasons the first one counts. `how` goes on after the
   // writer's name: "was deposed while it led".
   void end(std::string_view how, std::chrono::nanoseconds ago = {});
-  // Its last connection has ended. That says nothing of its fate: it may have stepped down.
+  // Its last connection has ended. The writer may have died, or may have stepped down.
   void disconnect();
   // The writer of this epoch has said that it has stepped down. That explains a disconnect().
   void release(Epoch epoch);
