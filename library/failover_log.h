@@ -21,8 +21,11 @@ class FailoverLog {
   void look(Seams seams, const std::optional<wire::ReplicaInfo>& leader, bool nobody_writes) {
     const std::chrono::nanoseconds now = seams.clock.now();
     if (leader && leader->epoch > term_) {
-      std::string line = fmt::format("{} leads, with epoch {}", leader->name, leader->epoch.value);
-      if (!name_.empty()) line = fmt::format("failover: {} leads no more; {}", name_, line);
+      const bool is_same = leader->name == name_;
+      std::string line = fmt::format("{} leads{}, with epoch {}", leader->name,
+                                     is_same ? " again" : "", leader->epoch.value);
+      if (!name_.empty() && !is_same)
+        line = fmt::format("failover: {} leads no more; {}", name_, line);
       if (!name_.empty() && lost_at_)
         line += fmt::format(", {} ms after this replica noticed",
                             (now - *lost_at_) / std::chrono::milliseconds(1));

@@ -1,4 +1,6 @@
 // What the nodes and the replicas log during an ordinary failover.
+#include "library/failover_log.h"
+
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -73,6 +75,17 @@ TEST_F(FailoverLines, a_planned_change_is_not_logged_as_a_death) {
   using ::testing::HasSubstr;
   EXPECT_THAT(lines_of("n1:"), ::testing::Contains(HasSubstr("gave up the lead")).Times(1));
   EXPECT_THAT(lines_of(""), ::testing::Each(::testing::Not(HasSubstr("died"))));
+}
+
+TEST_F(FailoverLines, a_leader_that_is_elected_again_is_not_said_to_lead_no_more) {
+  FailoverLog log;
+  wire::ReplicaInfo leader;
+  leader.name = "rm1";
+  for (leader.epoch.value = 1; leader.epoch.value <= 2; ++leader.epoch.value)
+    log.look(world().machine("rm4").seams(), leader, false);
+  EXPECT_THAT(lines_of("rm4:"),
+              ::testing::ElementsAre(::testing::EndsWith("rm1 leads, with epoch 1"),
+                                     "rm4: rm1 leads again, with epoch 2"));
 }
 
 TEST_F(FailoverLines, a_member_that_only_the_leader_cannot_reach_knows_its_lag) {
