@@ -43,7 +43,7 @@ void ReignHistory::end(std::string_view how, std::chrono::nanoseconds ago) {
 void ReignHistory::disconnect() {
   if (reigns_.empty() || end_) return;
   const std::string& writer = reigns_.front().writer;
-  end_ = {writer + " died, or lost its connection", clock_.now(), true};
+  end_ = {writer + " stopped, died, or lost its connection", clock_.now(), true};
   tell_(fmt::format("the connection of the leader {} has ended", writer));
 }
 

@@ -60,7 +60,7 @@ TEST_F(NodeWriterStatus, each_reign_tells_why_the_one_before_it_ended) {
   writer.reset();
   pass(std::chrono::milliseconds(30));
   const ReignStatus after_death = reign(6);
-  EXPECT_EQ(after_death.reason, "writer died, or lost its connection");
+  EXPECT_EQ(after_death.reason, "writer stopped, died, or lost its connection");
   EXPECT_NEAR(static_cast<double>(after_death.pause_us), 30'000, 2'000);
 
   pass(std::chrono::seconds(3));
