@@ -95,6 +95,9 @@ Task<Result<OpenedJournal>> JournalKind::open(Seams seams, JournalUrl url, const
   const UsedJournal found = used_journal_of(*opened->journal, options.journal);
   // A read that has failed may succeed now, and the record is about to be replaced.
   if (!used) used = co_await recall_used_journal(seams.disk, images);
+  if (!used)
+    seams.log(LogLevel::kWarning,
+              used.error().within("not checked that this replica has used this journal").text());
   if (const auto proof = used.value_or(std::nullopt)) CO_TRY(check_is_used(found, *proof, images));
   co_await remember_used(seams, images, found);
   co_return kj::mv(opened);

@@ -78,6 +78,7 @@ TEST_F(UsedDirectory, a_damaged_file_lets_no_journal_be_made_and_is_replaced) {
   ASSERT_FALSE(mistyped);
   EXPECT_THAT(mistyped.error().text(), ::testing::HasSubstr("/images/used_journal"));
   ASSERT_TRUE(open("file:///journal"));
+  EXPECT_THAT(world().log_lines(), ::testing::Contains(::testing::HasSubstr("not checked")));
   EXPECT_TRUE(noted());
 }
 
