@@ -158,6 +158,14 @@ Countdown::Time Countdown::take_leases(LeaseClock::Time until, std::size_t count
   return delay;
 }
 
+Countdown::Time Countdown::overdue() {
+  const std::scoped_lock lock(set_.mutex());
+  const Time now = std::chrono::floor<Time>(clock_.read().time);
+  if (first_due(tables_->leases) > now) return Time(0);
+  const CountedTimer& first = *tables_->leases.get<1>().begin();
+  return first.restarts == clock_.floor().restarts ? now - first.due : Time(0);
+}
+
 Countdown::Time Countdown::first_deadline() const {
   const std::scoped_lock lock(set_.mutex());
   return first_due(tables_->deadlines);

@@ -38,6 +38,8 @@ class Countdown final : private TimerCounter {
   // leases, and may add none although more are due. `until`: see LeaseClock::look().
   // Returns the longest delay that waiting callers have given a lease in this call.
   Time take_leases(LeaseClock::Time until, std::size_t count, std::vector<Taken>& taken);
+  // For how long the first lease has been due. Zero: none is.
+  Time overdue();
   // Time::max(): there is none.
   Time first_deadline() const;
   Taken take_first_deadline(Time wall);

@@ -41,8 +41,8 @@ Task<void> TermTimers::run() {
 
 // Returns the time until the next look.
 std::chrono::nanoseconds TermTimers::look() {
-  const std::optional<LeaseClock::Time> until =
-      clock_.look(term_.calls(), term_.election_timeout());
+  const CallLoad calls = term_.calls();
+  const std::optional<LeaseClock::Time> until = clock_.look(calls, term_.election_timeout());
   const Countdown::Time wall(seams_.clock.wall_us());
   if (!may_expire_ && !is_writing_ && detail::TimerSet::timers_of(machine_) > 0)
     tasks_.add(allow_expiries());
@@ -51,7 +51,10 @@ std::chrono::nanoseconds TermTimers::look() {
   if (may_expire_ && !is_writing_) {
     std::vector<Countdown::Taken> batch;
     if (until)
-      for (Countdown& set : sets_) note_delay(set.take_leases(*until, kExpiriesInBatch, batch));
+      for (Countdown& set : sets_) {
+        note_delay(set.take_leases(*until, kExpiriesInBatch, batch), false);
+        if (calls.overlap_age >= kLongWait) note_delay(set.overdue(), true);
+      }
     if (!reads) take_deadlines(wall, batch);  // an unread deadline may be the earliest (R111)
     if (!batch.empty()) tasks_.add(commit(std::move(batch)));
   }
@@ -63,13 +66,16 @@ std::chrono::nanoseconds TermTimers::look() {
   return std::max<Countdown::Time>(rest, until ? kTimerLookMin : 10 * kTimerLookMin);
 }
 
-void TermTimers::note_delay(Countdown::Time delay) {
+void TermTimers::note_delay(Countdown::Time delay, bool calls_overlap) {
   if (delay < kLongWait) return;
   const std::chrono::nanoseconds now = seams_.clock.now();
   const bool is_new = now >= std::exchange(delay_told_until_, now + kDelayToldFor);
   delay_ = is_new ? delay : std::max(delay_, delay);
+  std::vector<Cause> known = term_.wait_causes();
+  if (calls_overlap)
+    known.push_back({known.front().replica, "a slow call runs, and another may wait for its lock"});
   std::string causes;
-  for (const Cause& cause : term_.wait_causes())
+  for (const Cause& cause : known)
     if (!cause.text.empty())
       causes += fmt::format("{}on {}, {}", causes.empty() ? "" : "; ", cause.replica, cause.text);
   if (causes.empty())

@@ -37,7 +37,7 @@ class TermTimers {
     std::function<kj::Promise<Result<TxId>>(std::string record)> commit;
     std::function<CallLoad()> calls;
     std::function<std::chrono::nanoseconds()> election_timeout;
-    std::function<std::vector<Cause>()> wait_causes;
+    std::function<std::vector<Cause>()> wait_causes;  // the leader's comes first
   };
 
   // Precondition: the machine has the state of the whole log.
@@ -58,7 +58,7 @@ class TermTimers {
  private:
   Task<void> run();
   std::chrono::nanoseconds look();
-  void note_delay(Countdown::Time delay);
+  void note_delay(Countdown::Time delay, bool calls_overlap);
   Task<void> allow_expiries();
   void take_deadlines(Countdown::Time wall, std::vector<Countdown::Taken>& batch);
   Task<void> commit(std::vector<Countdown::Taken> batch);

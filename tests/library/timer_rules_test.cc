@@ -120,6 +120,18 @@ TEST_F(TimerRules, R107_the_leader_tells_how_late_leases_end_and_which_replica_i
   EXPECT_EQ(leading.core().lease_delay(), "");
 }
 
+TEST_F(TimerRules, R107_the_leader_tells_of_overlapping_calls_once_they_delay_a_lease) {
+  ReplicaCore& leading = servers.at(leader())->replica().core();
+  commit("lease", "w", 5000);
+  leading.set_call_load([this, began = now()] { return CallLoad{.overlap_age = now() - began}; },
+                        nullptr);
+  pass(4s);
+  EXPECT_EQ(leading.lease_delay(), "");
+  pass(6s);
+  EXPECT_THAT(leading.lease_delay(),
+              ::testing::ContainsRegex("up to [2-5] s late: on " + name_of(leader()) + ", a slow"));
+}
+
 TEST_F(TimerRules, R107_no_lease_expires_while_the_thread_of_a_port_is_busy) {
   SimMachine& thread = world().add_machine("thread");
   thread.clock().jump(machine(standby()).clock().now() - thread.clock().now());
