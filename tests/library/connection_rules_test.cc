@@ -204,6 +204,19 @@ TEST_F(ConnectionRules, U12_an_idle_connection_gets_heartbeats_only_when_it_asks
   EXPECT_EQ(count_heartbeats(*hand, 20), 12);
 }
 
+TEST_F(ConnectionRules, U12_sessions_that_begin_together_get_their_heartbeats_apart) {
+  start("rm1");
+  const auto first = connect();
+  const auto second = connect();
+  submit_wire::greet(first->channel(), submit_wire::Hello{{7, 7}});
+  submit_wire::greet(second->channel(), submit_wire::Hello{{8, 8}});
+  ASSERT_EQ(count_heartbeats(*first, 4), 4);
+  const std::chrono::nanoseconds heard = world().clock().now();
+  // Those that have come already take no time.
+  while (world().clock().now() == heard) ASSERT_EQ(count_heartbeats(*second, 1), 1);
+  EXPECT_NEAR((world().clock().now() - heard) / 1ms, 500, 495);
+}
+
 TEST_F(ConnectionRules, U12_a_client_of_0_3_0_gets_heartbeats_all_the_time_and_no_directory) {
   start("rm1");
   const auto hand = connect();

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "editlog/format/log_level.h"
+#include "journal/health/status_json.h"
 #include "tests/journal/sim_cluster.h"
 #include "tests/library/sim_replica.h"
 #include "tests/support/sim_store.h"
@@ -299,10 +300,14 @@ TEST_F(PairCommandsTest, of_three_machines_one_may_stop_and_no_second_one) {
 
 TEST_F(PairCommandsTest, a_node_that_the_writer_does_not_reach_is_no_spare) {
   arbiter_address_.clear();
+  cluster_.adapt_nodes = [](NodeOptions& options) {
+    options.render_status = [](const NodeStatus& status) { return status_json(status, {}); };
+  };
   start_machines(3);
   for (const char* other : {"rm1", "n1", "n2"}) world().network().cut(other, "n3");
   write_at(1, "not at n3");
   expect_unsafe({"n2"}, "n3:8485 does not hear the leader");
+  EXPECT_THAT(journal(journal_status).out, HasSubstr("n3:8485: it does not hear the leader"));
 }
 
 TEST_F(PairCommandsTest, the_leader_must_not_stop_while_elections_are_paused) {
