@@ -34,9 +34,13 @@ class OutageLog {
   void note_failure(const Error& why) {
     const std::chrono::nanoseconds now = seams_.clock.now();
     // Connections that open and soon fail belong to one outage.
-    if (now - std::exchange(connected_at_, std::nullopt).value_or(now) >= kQuietFor) {
+    const auto connected_at = std::exchange(connected_at_, std::nullopt);
+    if (connected_at && now - *connected_at >= kQuietFor) {
       since_.reset();
       refusal_.clear();
+      has_relapsed_ = false;
+    } else if (connected_at && since_ && !std::exchange(has_relapsed_, true)) {
+      since_.reset();  // the first such connection may lie between two ordinary restarts
     }
     if (!since_) since_ = now;
     if (!is_lost_connection(why)) {
@@ -53,6 +57,7 @@ class OutageLog {
   std::optional<std::chrono::nanoseconds> since_;
   std::optional<std::chrono::nanoseconds> connected_at_;
   bool has_told_ = false;
+  bool has_relapsed_ = false;
   std::string refusal_;  // the last one that was logged
 };
 

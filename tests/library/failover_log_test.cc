@@ -109,6 +109,19 @@ TEST_F(FailoverLines, an_outage_that_lasts_is_logged_once_and_so_is_its_end) {
     EXPECT_THAT(lines_of(leader), ::testing::Contains(::testing::HasSubstr(text)).Times(1));
 }
 
+TEST_F(FailoverLines, two_short_outages_are_not_logged_as_a_long_one) {
+  const std::string leader = begin().election.name + ":";
+  pass(std::chrono::seconds(10));
+  for (int restart = 0; restart < 2; ++restart) {
+    cluster_.kill(3);
+    pass(std::chrono::seconds(4));
+    cluster_.start(3);
+    pass(std::chrono::seconds(7));
+  }
+  EXPECT_THAT(lines_of(leader),
+              ::testing::Each(::testing::Not(::testing::HasSubstr("keeps failing"))));
+}
+
 TEST_F(FailoverLines, connections_that_open_and_soon_fail_are_logged) {
   const std::string leader = begin().election.name;
   for (int second = 0; second < 15; ++second) {
