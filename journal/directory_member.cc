@@ -38,8 +38,8 @@ std::optional<Error> objection_to_home(const std::string& journal,
                                        const Configuration& configuration) {
   if (const auto gone = gone_to(configuration))
     return Error(ErrorCode::kRefused,
-                 fmt::format("journal {} has moved to {}, as of txid {}: open it there; if that "
-                             "move was interrupted, or to "
+                 fmt::format("journal {} has moved to {}, as of txid {}: open it there, with the "
+                             "address that the move was given; if that move was interrupted, or to "
                              "bring the journal back, run `varve journal format --from`",
                              journal, departure_text(*gone), configuration.txid.value));
   if (!configuration.members.empty() && std::ranges::all_of(configuration.members, is_directory))
