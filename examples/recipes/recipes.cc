@@ -106,7 +106,7 @@ class Catalog : public varve::RecordState<Edit, Question, Page> {
   }
 
   varve::Reply begin_removal(capnp::Text::Reader owner) {
-    if (!removals.set_at(owner, transaction_time(*this))) return {kMissing, "no such owner"};
+    if (!removals.set_at(owner, transaction_time(*this))) return {kDenied, "name too long"};
     return {};
   }
 
