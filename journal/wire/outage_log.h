@@ -33,14 +33,15 @@ class OutageLog {
   }
   void note_failure(const Error& why) {
     const std::chrono::nanoseconds now = seams_.clock.now();
-    // Connections that open and soon fail belong to one outage.
+    // A connection that has lasted ends the outage. The first short one starts the count again,
+    // because the peer may only have restarted twice. Further short ones belong to the outage.
     const auto connected_at = std::exchange(connected_at_, std::nullopt);
     if (connected_at && now - *connected_at >= kQuietFor) {
       since_.reset();
       refusal_.clear();
       has_relapsed_ = false;
     } else if (connected_at && since_ && !std::exchange(has_relapsed_, true)) {
-      since_.reset();  // the first such connection may lie between two ordinary restarts
+      since_.reset();
     }
     if (!since_) since_ = now;
     if (!is_lost_connection(why)) {
