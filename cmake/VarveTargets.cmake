@@ -3,7 +3,6 @@
 option(VARVE_PRECOMPILE "Compile the headers of other libraries only once" ${PROJECT_IS_TOP_LEVEL})
 option(VARVE_WERROR "Treat warnings as errors, as continuous integration does" OFF)
 option(VARVE_QUICK "Compile quickly: the library with -O1, and the tools without optimization" OFF)
-option(VARVE_SMALL_BATCHES "Compile quickly after one edit, and slowly from nothing" OFF)
 set(VARVE_TEST_OPTIONS -O0 CACHE STRING "Compiler options for the code of tests")
 
 find_program(VARVE_CCACHE ccache)
@@ -145,25 +144,6 @@ function(varve_library folder)
   if(NOT folder MATCHES "^(base|editlog|fsimage)$")
     set_target_properties(varve_${folder} PROPERTIES VARVE_READS_NO_BYTES ON)
   endif()
-endfunction()
-
-# varve_small_batches(TARGET): with VARVE_SMALL_BATCHES, a batch has at most 12 sources, all of one
-# subfolder. That costs more from nothing, and far less after one edit.
-function(varve_small_batches target)
-  if(NOT VARVE_SMALL_BATCHES)
-    return()
-  endif()
-  get_target_property(sources ${target} SOURCES)
-  list(SORT sources)
-  foreach(source ${sources})
-    string(REGEX MATCH "^[a-z]+/" folder ${source})
-    string(MAKE_C_IDENTIFIER "in_${folder}" folder)
-    list(APPEND ${folder} ${source})
-    list(LENGTH ${folder} count)
-    math(EXPR batch "(${count} - 1) / 12")
-    set_property(SOURCE ${source} PROPERTY UNITY_GROUP ${folder}${batch})
-  endforeach()
-  set_target_properties(${target} PROPERTIES UNITY_BUILD_MODE GROUP)
 endfunction()
 
 # varve_schema(editlog control.capnp): the target varve_editlog_schema with the generated code. Its

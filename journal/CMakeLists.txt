@@ -5,4 +5,3 @@ varve_library(journal
           node/lease/*.cc node/upkeep/*.cc open/*.cc quorum/*.cc shared/*.cc stored/*.cc view/*.cc
           wire/*.cc
   LINKS varve_editlog varve_fsimage varve_journal_schema varve_store)
-varve_small_batches(varve_journal)

@@ -1,7 +1,6 @@
 varve_library(backup
   SOURCES *.cc copy/*.cc move/*.cc
   LINKS varve_journal)
-varve_small_batches(varve_backup)
 
 # Only the tools restore and recover, so libvarve does not have this part.
 if(VARVE_BUILD_TOOLS)
