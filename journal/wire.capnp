@@ -77,6 +77,23 @@ struct Replica @0x9082e991caacc623 {
   program @23 :Program;         # absent: the replica, or a node between, is older than level 4
   background @24 :List(BackgroundWork);  # absent: the replica, or a node between, is too old
   readiness @25 :Readiness;     # absent: the same
+  health @26 :Health;           # absent: the same
+}
+
+# What a replica tells of its own disks, its memory, and the writes that its journal does not take.
+struct Health @0xb62d94f1e07a35c8 {
+  disks @0 :List(Disk);
+  memoryBytes @1 :UInt64;       # that count against the limit
+  memoryLimitBytes @2 :UInt64;  # the limit that its process is nearest to; 0: unknown
+  writeProblem @3 :Text;        # why the journal takes no write; empty: nothing has shown that
+
+  struct Disk @0xf3817ac54be9d026 {
+    use @0 :UInt8;              # wire::ReplicaDisk::Use; a reader skips one that it does not know
+    path @1 :Text;
+    freeBytes @2 :UInt64;
+    totalBytes @3 :UInt64;
+    neededBytes @4 :UInt64;     # for the next segment, or for the next image
+  }
 }
 
 # What a replica has tried of its way to the journal, and what it knows of its clients' way to it.

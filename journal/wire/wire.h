@@ -16,6 +16,7 @@
 #include "editlog/format/slots.h"
 #include "editlog/log/local_log.h"
 #include "journal/journal_identity.h"
+#include "journal/wire/replica_health.h"
 #include "varve/engine.h"
 #include "varve/error.h"
 #include "varve/types.h"
@@ -204,6 +205,7 @@ struct ReplicaInfo {
   // Empty: the replica, or a node that has passed its words on, is too old to tell.
   std::vector<BackgroundWork> background{};
   Readiness readiness{};
+  ReplicaHealth health{};
 
   // It is a standby, and has tried that the journal would take it as the writer.
   bool can_take_over() const {

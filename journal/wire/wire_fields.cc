@@ -271,6 +271,36 @@ Readiness get_readiness(schema::Readiness::Reader in) {
   return readiness;
 }
 
+void put_health(schema::Health::Builder out, const ReplicaHealth& health) {
+  auto disks = out.initDisks(static_cast<unsigned>(health.disks.size()));
+  for (unsigned i = 0; i < disks.size(); ++i) {
+    const ReplicaDisk& disk = health.disks[i];
+    disks[i].setUse(static_cast<std::uint8_t>(disk.use));
+    disks[i].setPath(text_of(disk.path.substr(0, kReplicaTextMax)));
+    disks[i].setFreeBytes(disk.free_bytes);
+    disks[i].setTotalBytes(disk.total_bytes);
+    disks[i].setNeededBytes(disk.needed_bytes);
+  }
+  out.setMemoryBytes(health.memory_bytes);
+  out.setMemoryLimitBytes(health.memory_limit_bytes);
+  if (!health.write_problem.empty())
+    out.setWriteProblem(text_of(health.write_problem.substr(0, kReplicaProblemMax)));
+}
+ReplicaHealth get_health(schema::Health::Reader in) {
+  ReplicaHealth health;
+  for (const auto disk : in.getDisks()) {
+    const auto use = static_cast<ReplicaDisk::Use>(disk.getUse());
+    const bool is_repeated = std::ranges::count(health.disks, use, &ReplicaDisk::use) > 0;
+    if (use > ReplicaDisk::Use::kImages || is_repeated) continue;
+    health.disks.push_back({use, get(disk.getPath()).substr(0, kReplicaTextMax),
+                            disk.getFreeBytes(), disk.getTotalBytes(), disk.getNeededBytes()});
+  }
+  health.memory_bytes = in.getMemoryBytes();
+  health.memory_limit_bytes = in.getMemoryLimitBytes();
+  health.write_problem = get(in.getWriteProblem()).substr(0, kReplicaProblemMax);
+  return health;
+}
+
 }  // namespace
 
 void put(schema::Replica::Builder out, const ReplicaInfo& replica) {
@@ -300,6 +330,7 @@ void put(schema::Replica::Builder out, const ReplicaInfo& replica) {
   if (replica.arbiter.state != ArbiterState::kNone) put_arbiter(out.initArbiter(), replica.arbiter);
   if (!replica.background.empty()) put_background(out, replica.background);
   if (replica.readiness.is_told()) put_readiness(out.initReadiness(), replica.readiness);
+  if (replica.health.is_told()) put_health(out.initHealth(), replica.health);
   if (!replica.program.is_told()) return;
   auto program = out.initProgram();
   program.setOldest(replica.program.oldest);
@@ -344,6 +375,7 @@ ReplicaInfo get(schema::Replica::Reader in) {
   if (in.hasArbiter()) replica.arbiter = get_arbiter(in.getArbiter());
   replica.background = get_background(in.getBackground());
   if (in.hasReadiness()) replica.readiness = get_readiness(in.getReadiness());
+  replica.health = get_health(in.getHealth());
   if (const auto program = in.getProgram(); program.getNewest() > 0)
     replica.program = {program.getOldest(),        program.getNewest(),
                        program.getVersion(),       program.getSchema(),

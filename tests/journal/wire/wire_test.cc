@@ -40,6 +40,7 @@ ReplicaInfo some_replica() {
   replica.reach = {std::chrono::microseconds(300), wire::Reach::kNever, 5};
   replica.told_us = 77;
   replica.readiness = {Readiness::AsWriter::kRefused, {{{17, 18}, 19}}, true, 20, 21, 22, 23};
+  replica.health = {{{wire::ReplicaDisk::Use::kImages, "/images", 24, 25, 26}}, 27, 28, "full"};
   return replica;
 }
 
