@@ -41,6 +41,9 @@ struct WriterClaim {
   // epoch above `silent` is taken.
   std::optional<Epoch> silent;
   Epoch released;  // no writer of this epoch or an older one will hold again
+  // The writer is a command of the operator. A command does not know the program's options, so it
+  // leaves the configuration as it finds it (R64).
+  bool is_command = false;
 };
 
 // Appends of one reign. Only one writer of a journal is active at a time; a later one fences it.

@@ -52,6 +52,7 @@ struct QuorumWriterOptions {
   std::function<void(Epoch, const Configuration&)> on_members;
   ElectionAids* aids = nullptr;  // of a replica that elects
   Arbiter* arbiter = nullptr;    // null: the options name none
+  bool is_command = false;       // see WriterClaim
 };
 
 class QuorumWriter final : public JournalWriter, private ReplicatedLog, private ConfigurationLog {
