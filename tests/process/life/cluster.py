@@ -15,9 +15,9 @@ from ledger import ACCOUNTS, FOUNDER, Client, Ledger
 SMALL_LOG = '[log]\nsegment_bytes = "1MiB"\ndisk_reserve_bytes = "1MiB"\nprepared_segments = 1\n'
 
 
-def get(port, path):
+def get(port, path, timeout_s=PATIENCE_S):
     """The status code and the body of a page on this machine."""
-    connection = http.client.HTTPConnection("127.0.0.1", port, timeout=PATIENCE_S)
+    connection = http.client.HTTPConnection("127.0.0.1", port, timeout=timeout_s)
     try:
         connection.request("GET", path)
         response = connection.getresponse()

@@ -1,8 +1,9 @@
 #!/usr/bin/env -S python3 -B
-"""A table: its rows are faults of one host, and its columns are the tools that tell of health."""
+"""A table: its rows are faults, and its columns are the tools that tell of health."""
 import argparse
 import concurrent.futures
 import contextlib
+import dataclasses
 import itertools
 import os
 import re
@@ -13,116 +14,129 @@ import subprocess
 import sys
 import tempfile
 import time
+from collections.abc import Callable
 from pathlib import Path
 
-import formats
+import columns
+import injections as faults
 import ward as wards
-from checks import Failures, Mismatch, eventually, expect
-from cluster import get
+from checks import Failure, Failures, Skip, brief, eventually, expect
+from columns import OUTAGES, Column, Harm, Tool
 from programs import Processes, run
 
 AGREE_S = 10  # a look that begins this long after the fault must show it
+ANSWER_S = 90  # all looks have ended by then
+USER = 61000  # of the hosts, so that the permissions of files count
 
-# What each fault harms: the node in its own eyes, the node in those of others, or the replica.
-OWN, NODE, REPLICA = "own", "node", "replica"
-FAULTS = {
-    wards.disk_hangs: {OWN, NODE},
-    wards.disk_is_full: {OWN, NODE},
-    wards.disk_is_read_only: {OWN, NODE},
-    wards.disk_fails: {OWN, NODE},
-    wards.disk_is_an_old_copy: {OWN, NODE},
-    wards.certificate_expires: {OWN, NODE, REPLICA},
-    wards.host_is_cut_off: {NODE, REPLICA},
-    wards.replica_loads: {REPLICA},
-    wards.apply_hangs: {REPLICA},
-    wards.replica_is_outdated: {REPLICA},
-    wards.state_is_wrong: {REPLICA},
+OWN, NODE, REPLICA, WRITES, STORE = Harm.OWN, Harm.NODE, Harm.REPLICA, Harm.WRITES, Harm.STORE
+ALL = "idle|load/leader|standby/service|daemons"
+
+# For each kind of journal: a fault, its harms, and the variants that are tried. All variants would
+# take hours. `volume` gives the fault to the shared directory, and the leader is the victim.
+TABLE = {
+    "quorum": [
+        (faults.disk_hangs, OWN | NODE, ALL),
+        (faults.disk_is_full, OWN | NODE, ALL),
+        (faults.disk_is_read_only, OWN | NODE, ALL),
+        (faults.disk_fails, OWN | NODE, ALL),
+        (faults.disk_is_an_old_copy, OWN | NODE, "idle|load/standby/service|daemons"),
+        (faults.certificate_expires, OWN | NODE | REPLICA, ALL),
+        (faults.host_is_cut_off, NODE | REPLICA, ALL),
+        (faults.replica_loads, REPLICA, ALL),
+        (faults.apply_hangs, REPLICA, ALL),
+        (faults.replica_is_outdated, REPLICA, ALL),
+        (faults.state_is_wrong, REPLICA, ALL),
+        (faults.disk_is_nearly_full, Harm.SPACE, "load/standby/service"),
+        (faults.memory_is_short, Harm.MEMORY, "idle/standby/service|daemons"),
+        (faults.checkpoints_fail, Harm.CHECKPOINT, "load/leader/service"),
+        (faults.replica_is_frozen, REPLICA, "idle/standby/daemons"),
+    ],
+    "pair": [
+        (faults.disk_hangs, OWN | NODE, "load/leader/service"),
+        (faults.disk_is_full, OWN | NODE | Harm.SPACE, "idle/standby/service"),
+        (faults.host_is_cut_off, NODE | REPLICA, "load/standby/service"),
+        (faults.host_is_killed, OWN | NODE | REPLICA, "load/leader/service"),
+        (faults.apply_hangs, REPLICA, "idle/standby/daemons"),
+        (faults.zookeeper_is_killed, Harm.ARBITER, "load/leader/service"),
+        (faults.zookeeper_is_frozen, Harm.ARBITER, "idle/standby/service"),
+    ],
+    "zk": [
+        (faults.zookeeper_is_killed, WRITES | STORE, "idle/leader/service"),
+        (faults.zookeeper_is_frozen, WRITES | STORE, "load/leader/service"),
+        (faults.host_is_cut_off, REPLICA, "idle/leader|standby/service"),
+        (faults.host_is_killed, REPLICA, "load/leader/service"),
+        (faults.memory_is_short, Harm.MEMORY, "idle/standby/service"),
+        (faults.checkpoints_fail, Harm.CHECKPOINT, "load/leader/service"),
+    ],
+    "shared": [
+        (faults.journal_is_full, WRITES | Harm.SPACE, "load/volume/service"),
+        (faults.disk_is_nearly_full, Harm.SPACE, "load/volume/service"),
+        (faults.disk_is_read_only, WRITES, "idle/volume/service"),
+        (faults.disk_hangs, WRITES, "idle/volume/service"),
+        (faults.disk_is_slow, Harm.NONE, "load/volume/service"),
+        (faults.heartbeat_is_unreadable, Harm.NONE, "idle/standby/service"),
+        (faults.replica_is_frozen, REPLICA, "load/leader/service"),
+        (faults.apply_hangs, REPLICA, "idle/standby/service"),
+        (faults.memory_is_short, Harm.MEMORY, "idle/leader/service"),
+        (faults.checkpoints_fail, Harm.CHECKPOINT, "idle/leader/service"),
+    ],
+    "file": [
+        (faults.journal_is_full, WRITES | Harm.SPACE, "load/leader/service"),
+        (faults.disk_is_nearly_full, Harm.SPACE, "load/leader/service"),
+        (faults.disk_is_read_only, WRITES, "idle|load/leader/service"),
+        (faults.disk_hangs, WRITES, "idle|load/leader/service"),
+        (faults.disk_is_slow, Harm.NONE, "load/leader/service"),
+        (faults.replica_is_frozen, REPLICA, "idle/leader/service"),
+        (faults.replica_loads, REPLICA, "idle/leader/service"),
+        (faults.apply_hangs, REPLICA, "idle/leader/service"),
+        (faults.memory_is_short, Harm.MEMORY, "idle/leader/service"),
+        (faults.checkpoints_fail, Harm.CHECKPOINT, "load/leader/service"),
+    ],
 }
-ROWS = {f"{fault.__name__}/{work}/{role}/{hosting}": (fault, work, role, hosting)
-        for fault, work, role, hosting in itertools.product(
-            FAULTS, ("idle", "load"), ("leader", "standby"), ("service", "daemons"))
-        if (fault, role) != (wards.disk_is_an_old_copy, "leader")}
 
 
-def page(port, path):
-    """The body, or None unless the status is 200."""
-    with contextlib.suppress(Mismatch):
-        code, body = get(port, path)
-        return body if code == 200 else None
-    return None
+@dataclasses.dataclass
+class Row:
+    kind: str
+    fault: Callable[..., contextlib.AbstractContextManager[None]]
+    harms: Harm
+    work: str
+    role: str
+    hosting: str
 
 
-def metric(port, name):
-    samples = formats.metrics(page(port, "/metrics") or "")
-    return next((one["value"] for one in samples if one["name"] == name), 0)
+ROWS = {"/".join((kind, fault.__name__, *variant)): Row(kind, fault, harms, *variant)
+        for kind, lines in TABLE.items() for fault, harms, variants in lines
+        for variant in itertools.product(*(part.split("|") for part in variants.split("/")))}
 
 
-def journal_on_page(host):
-    body = page(host.node_page, "/status")
-    expect(body, f"{host.name} has no status")
-    journals = formats.json_value(body)["journals"]
-    expect(journals, f"{host.name} has no journal")
-    return journals[0]
-
-
-def can_lead(replicas, name):
-    return any(one["name"] == name and (one.get("active") or one.get("role") == "active"
-                                        or one["can_take_over"]) for one in replicas)
-
-
-def columns(ward, victim, witness):
-    """For each tool: what it judges, and a function that says whether it is content."""
-    def tool(command):
-        return ward.varve(command, status=(0, 1))
-
-    def doctor(checks, subject):
-        found = [one["verdict"] for one in tool("doctor")
-                 if one["check"] in checks and one["subject"] == subject]
-        return bool(found) and set(found) == {"ok"}
-
-    def node_is_healthy():
-        return any(node["address"] == victim.node and node["state"] == "healthy"
-                   for node in tool("journal status")[0]["nodes"])
-
-    return {
-        "/readyz of the node": (OWN, lambda: page(victim.node_page, "/readyz")),
-        "node_ready": (OWN, lambda: metric(victim.node_page, "varve_journal_node_ready")),
-        "survives_failure": (NODE, lambda: metric(witness.node_page,
-                                                  "varve_journal_survives_failure")),
-        "/status on the node": (NODE, lambda: journal_on_page(witness)["survives_failure"]),
-        "journal status": (NODE, node_is_healthy),
-        "ha status on the node": (NODE, lambda: tool("ha status")[0]["survives_failure"]),
-        "doctor on the node": (NODE, lambda: doctor({"node"}, victim.node)),
-        "/readyz of the replica": (REPLICA, lambda: page(victim.replica_page, "/readyz")),
-        "replica_ready": (REPLICA, lambda: metric(victim.replica_page, "varve_replica_ready")),
-        "/status on the replica": (REPLICA, lambda: can_lead(journal_on_page(witness)["replicas"],
-                                                             victim.name)),
-        "ha status on the replica": (REPLICA, lambda: can_lead(tool("ha status")[0]["replicas"],
-                                                               victim.name)),
-        "doctor on the replica": (REPLICA, lambda: doctor({"replica"}, victim.name)),
-    }
-
-
-def shows_fault(is_content, deadline):
-    while True:
+def blind_columns(tool: Tool, harms: Harm, deadline: float) -> list[str]:
+    """Asks the tool until each column for these harms has shown them. Names those that have not."""
+    blind = [one for one in tool.columns if one.shows & harms]
+    is_last_look = False
+    while blind and not is_last_look:
         is_last_look = time.monotonic() >= deadline
-        if not is_content():
-            return True
-        if is_last_look:
-            return False
-        time.sleep(0.5)
+        answer = tool.ask()
+        blind = [one for one in blind if one.is_content(answer)]
+        time.sleep(0.5 if blind else 0)
+    return [f"{one.name}: {brief(answer)}" for one in blind]
 
 
-def discontent(table):
-    with concurrent.futures.ThreadPoolExecutor(len(table)) as threads:
-        answers = {name: threads.submit(is_content) for name, (_, is_content) in table.items()}
-    return [name for name, answer in answers.items() if not answer.result()]
+def objections(tools: list[Tool]) -> dict[str, object]:
+    with concurrent.futures.ThreadPoolExecutor(len(tools)) as threads:
+        return {name: answer for found in threads.map(Tool.objections, tools)
+                for name, answer in found.items()}
 
 
-def is_safe_to_stop(ward, host):
-    [verdict] = ward.varve("ha safe-to-stop", host.name, status=(0, 1))
-    expect(verdict["untried"] == [], verdict)
-    return verdict["safe"]
+def expect_content(tools: list[Tool]) -> None:
+    objecting = objections(tools)
+    expect(not objecting, f"these are not content: {list(objecting)}: {objecting}")
+
+
+def is_safe_to_stop(ward: wards.Ward, host: wards.Host) -> bool:
+    said = columns.command(ward, f"ha safe-to-stop {host.name}")
+    expect(not said.get("untried") and bool(said.get("safe")) == said.has_succeeded, said)
+    return said.has_succeeded
 
 
 def stop_and_write(ward, host):
@@ -132,40 +146,61 @@ def stop_and_write(ward, host):
     host.start()
 
 
-def try_row(ward, fault, work, role):
-    for host in ward.hosts:
-        host.make_disk()
+def look_at_fault(ward: wards.Ward, harms: Harm, tools: list[Tool], witness: wards.Host) -> None:
+    """The fault is in force."""
+    deadline = time.monotonic() + AGREE_S
+    # No thread is joined: a command that touches a frozen disk cannot end before the fault does.
+    threads = concurrent.futures.ThreadPoolExecutor(len(tools) + 1)
+    safe = threads.submit(is_safe_to_stop, ward, witness)
+    looks = [threads.submit(blind_columns, tool, harms, deadline) for tool in tools]
+    threads.shutdown(wait=False)
+    concurrent.futures.wait([safe, *looks], ANSWER_S)
+    blind = [] if safe.done() else ["safe-to-stop: no answer"]
+    for tool, look in zip(tools, looks, strict=True):
+        blind += look.result() if look.done() else [f"{tool.columns[0].name}: no answer"]
+    if safe.done() and safe.result() and (harms & (NODE | WRITES) or ward.size == 1):
+        blind.append(f"safe-to-stop: it lets {witness.name} stop")
+    if blind:
+        raise Failure("\n".join([f"after {AGREE_S} s these do not show the fault:", *blind]))
+
+    if not harms:
+        time.sleep(max(0, deadline - time.monotonic()))
+        expect_content(tools)
+    if not harms & OUTAGES:
+        # A load balancer or a rolling restart must not act on a mere warning.
+        ward.write()
+        for host in ward.hosts:
+            expect(columns.page(host.replica_page, "/readyz"), f"{host.name} is not ready")
+    if safe.result():
+        stop_and_write(ward, witness)
+
+
+def try_row(ward: wards.Ward, row: Row) -> None:
+    ward.make_disks()
+    ward.run_as(USER)
     ward.start()
     leader = ward.leader()
-    standbys = [host for host in ward.hosts if host is not leader]
-    victim, witness = (leader if role == "leader" else standbys[0]), standbys[1]
-    table = columns(ward, victim, witness)
-
-    def all_are_content():
-        objecting = discontent(table)
-        expect(not objecting, f"these are not content: {objecting}")
-    eventually(all_are_content)
-    if work == "load":
+    victim = leader if row.role != "standby" else next(one for one in ward.hosts if one != leader)
+    # On three hosts the witness is a standby. On file:// there is only the victim.
+    witness = min(ward.hosts, key=lambda host: (host is victim, host is leader))
+    tools = columns.tools(ward, victim, witness)
+    eventually(expect_content, tools)
+    if row.work == "load":
         ward.load(lines=5, pause_s=0.01)
     else:
-        time.sleep(3)  # the nodes mark the ends of their logs, and then leave their disks alone
+        time.sleep(3)  # the logs get their end marks, and then nothing touches the disks
 
-    with fault(ward, victim):
-        deadline = time.monotonic() + AGREE_S
-        harmed = {name: look for name, (part, look) in table.items() if part in FAULTS[fault]}
-        if REPLICA in FAULTS[fault]:
-            harmed["/active"] = lambda: page(victim.node_page, f"/active?replica={victim.name}")
-        with concurrent.futures.ThreadPoolExecutor(len(harmed) + 1) as threads:
-            safe = threads.submit(is_safe_to_stop, ward, witness)
-            shown = {name: threads.submit(shows_fault, look, deadline)
-                     for name, look in harmed.items()}
-        blind = [name for name, answer in shown.items() if not answer.result()]
-        expect(not blind, f"after {AGREE_S} s these do not show the fault: {blind}")
-        if safe.result():
-            expect(NODE not in FAULTS[fault], "safe-to-stop counts on the node with the fault")
-            stop_and_write(ward, witness)
+    # /active counts only for a replica with a fault, since a sound standby gets 503 too.
+    active = Tool(lambda: columns.page(victim.node_page, f"/active?replica={victim.name}"),
+                  [Column("/active", REPLICA, bool)])
+    asked = [*tools, active] if ward.has_nodes and row.harms & REPLICA else tools
+    with row.fault(ward, ward.volume if row.role == "volume" else victim):
+        look_at_fault(ward, row.harms, asked, witness)
     victim.start()  # a process may have ended at its failed disk
-    eventually(all_are_content)
+    eventually(expect_content, tools)
+    if ward.size == 1:
+        ward.write(count=60, size=50_000)
+        return
     eventually(lambda: expect(is_safe_to_stop(ward, witness), "safe-to-stop is not content"))
     stop_and_write(ward, witness)
 
@@ -174,16 +209,17 @@ def stay_calm(ward, seconds):
     """Under full load, with checkpoints and a backup, no tool may object even once."""
     ward.backup = [f"file://{Path('backup').resolve()}"]
     ward.start()
-    tables = [columns(ward, host, ward.hosts[i - 1]) for i, host in enumerate(ward.hosts)]
-    eventually(lambda: expect(not any(map(discontent, tables)), "the tools are not content"))
+    tables = [columns.tools(ward, host, ward.hosts[i - 1]) for i, host in enumerate(ward.hosts)]
+    for tools in tables:
+        eventually(expect_content, tools)
     client = ward.load(lines=1000, pause_s=0)
     end = time.monotonic() + seconds
     for number in itertools.count():
         if time.monotonic() >= end:
             return
         ward.varve("ha checkpoint")
-        objecting = discontent(tables[number % 3])
-        expect(not objecting, f"a false alarm of {objecting} about {ward.hosts[number % 3].name}")
+        objecting = objections(tables[number % 3])
+        expect(not objecting, f"a false alarm about {ward.hosts[number % 3].name}: {objecting}")
         expect(is_safe_to_stop(ward, ward.hosts[number % 3]), "a false alarm of safe-to-stop")
         expect(client.poll() is None, "the client has ended")
 
@@ -192,13 +228,15 @@ def in_new_cluster(arguments, name, has_daemons, failures, test, *words, kind=wa
     began, processes = time.monotonic(), Processes()
     directory = Path(tempfile.mkdtemp(prefix="varve-faults-"))
     os.chdir(directory)
-    os.environ.pop("VARVE_PROFILE", None)
+    environment = dict(os.environ)
     failures.event = name
     try:
         with failures.going_on(name):
             test(kind(arguments, processes, has_daemons), *words)
     finally:
         processes.close()
+        os.environ.clear()
+        os.environ.update(environment)
         for data in directory.glob("cluster/*/data"):
             subprocess.run(["umount", "--quiet", data])
     has_failed = name in failures.found
@@ -261,11 +299,16 @@ def main():
         return 0
     isolate(arguments.inside)
     failures = Failures()
-    if arguments.calm:
-        in_new_cluster(arguments, "calm", False, failures, stay_calm, arguments.calm)
-    for name in [] if arguments.calm else arguments.rows:
-        fault, work, role, hosting = ROWS[name]
-        in_new_cluster(arguments, name, hosting == "daemons", failures, try_row, fault, work, role)
+    try:
+        if arguments.calm:
+            in_new_cluster(arguments, "calm", False, failures, stay_calm, arguments.calm)
+        for name in [] if arguments.calm else arguments.rows:
+            row = ROWS[name]
+            in_new_cluster(arguments, name, row.hosting == "daemons", failures, try_row, row,
+                           kind=wards.KINDS[row.kind])
+    except Skip as skip:
+        print(f"Skipped\n{skip}")
+        return 1 if failures.found else 77
     failures.print()
     print(f"{len(failures.found)} rows have failed")
     return 1 if failures.found else 0

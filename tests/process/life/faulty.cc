@@ -1,6 +1,7 @@
 // The program of faults.py: it counts transactions, and has a fault while a file names it.
 //   faulty CONFIGURATION FOLDER VERSION [BACKUP]
-// FOLDER/hang stops apply(), FOLDER/wrong makes it miscount, and FOLDER/load stops a load.
+// FOLDER/hang stops apply(), FOLDER/wrong makes it miscount, FOLDER/load stops a load, and
+// FOLDER/refuse fails each checkpoint.
 #include <chrono>
 #include <cstdint>
 #include <cstdlib>
@@ -40,7 +41,12 @@ class Counter : public varve::StateMachine {
       std::memcpy(chunk.add(sizeof count).data(), &count, sizeof count);
       return true;
     };
-    sink.add_section({.id = 1, .name = "count"}, {produce});
+    const auto check = [this](std::uint32_t /*chunk*/,
+                              const varve::RecordView& /*records*/) -> varve::Result<void> {
+      if (!std::filesystem::exists(folder_ / "refuse")) return {};
+      return varve::fail(varve::ErrorCode::kRefused, "the program refuses its image");
+    };
+    sink.add_section({.id = 1, .name = "count", .check = check}, {produce});
   }
   varve::Result<void> load(varve::ImageSource& source) override {
     source.consume(1, [this](std::uint32_t /*chunk*/, const varve::RecordView& records) {

@@ -16,7 +16,7 @@ import story
 from browser import Browser
 from checks import Failures, Skip, expect_equal
 from cluster import Cluster, start_zookeeper
-from programs import CppBank, JavaBank, Processes, Varve
+from programs import CppBank, JavaBank, Processes, Varve, find_promtool
 from record import Record
 from survey import IN_THE_STORY, Survey
 
@@ -48,13 +48,6 @@ def parse_arguments():
     arguments.founder = arguments.founder and arguments.founder.resolve()
     arguments.bank = ":".join(map(os.path.abspath, arguments.bank.split(":")))
     return arguments
-
-
-def find_promtool():
-    found = shutil.which("promtool", path=f"{os.environ['PATH']}:{Path.home()}/.cache/varve/bin")
-    if not found:
-        raise Skip("there is no promtool: scripts/setup --long installs it")
-    return found
 
 
 def live(arguments, failures, at_exit):

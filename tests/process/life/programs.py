@@ -1,6 +1,8 @@
 """The programs under test: the tools of Varve, and the bank in C++ or in Java."""
 import json
+import os
 import shlex
+import shutil
 import subprocess
 import tempfile
 from pathlib import Path
@@ -25,6 +27,13 @@ def run(*words, status=0):
     expect(done.returncode in (status if isinstance(status, tuple) else (status,)),
            f"`{line}` ended with {done.returncode}, not {status}: {said or output}")
     return output, done.returncode
+
+
+def find_promtool():
+    found = shutil.which("promtool", path=f"{os.environ['PATH']}:{Path.home()}/.cache/varve/bin")
+    if not found:
+        raise Skip("there is no promtool: scripts/setup --long installs it")
+    return found
 
 
 class Processes:

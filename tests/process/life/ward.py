@@ -1,36 +1,63 @@
-"""Three hosts with real disks, and the faults that faults.py gives them. It needs root."""
+"""Hosts with real disks, on each kind of journal. It needs root."""
+import argparse
 import contextlib
-import fcntl
 import os
 import re
-import signal
-import struct
+import shutil
 import subprocess
 import threading
 import time
 from pathlib import Path
+from typing import Any
 
 import formats
-from checks import PATIENCE_S, eventually, expect
-from cluster import SMALL_LOG, get, setting
-from programs import run
+from checks import PATIENCE_S, Skip, eventually, expect
+from cluster import get, setting, start_zookeeper
+from programs import Processes, run
 
-EXT4_IOC_SHUTDOWN = 0x8004587D
-DISK_BYTES = 256 << 20
+DISK_BYTES = 2 << 30  # sparse; the doctor warns of a disk with less than 1 GiB of room
+RESERVE_BYTES = 16 << 20
+LOG = (f'[log]\nsegment_bytes = "1MiB"\ndisk_reserve_bytes = {RESERVE_BYTES}\n'
+       'prepared_segments = 1\n')
 
 
-class Host:
-    """A Service; or a daemon, and a Service without a node."""
+class Disk:
+    """The directory `data`. After make_disk() it is an ext4 of its own."""
 
-    def __init__(self, ward, name, group):
-        self.ward, self.name, self.group = ward, name, group
+    def __init__(self, ward: "Ward", name: str) -> None:
+        self.ward, self.name = ward, name
         self.folder = Path("cluster", name).resolve()
         self.data = self.folder / "data"
+        self.data.mkdir(parents=True, exist_ok=True)
+
+    def make_disk(self) -> None:
+        with open(self.folder / "disk", "wb") as image:
+            image.truncate(DISK_BYTES)
+        run("mkfs.ext4", "-q", "-b", 4096, "-m", 0, "-N", 16384, "-J", "size=16",
+            self.folder / "disk")
+        self.mount()
+        os.chown(self.data, self.ward.user, self.ward.user)
+
+    def mount(self) -> None:
+        run("mount", "-o", "loop", self.folder / "disk", self.data)
+
+    def hosts(self) -> list["Host"]:
+        """Those that have files open on this disk."""
+        return self.ward.hosts
+
+
+class Host(Disk):
+    """A Service; or a daemon, and a Service without a node."""
+
+    def __init__(self, ward: "Ward", name: str, group: int) -> None:
+        super().__init__(ward, name)
+        self.group = group
         self.config = self.replica_config = self.folder / "journalnode.toml"
         self.node = setting(self.config, "listen")
         # The firewall must know the replica's port.
         replica_port = int(self.node.split(":")[1]) + 1
-        text = self.config.read_text().replace(':0"', f':{replica_port}"') + SMALL_LOG
+        self.address = f"{name}:{replica_port}"  # of the replica
+        text = self.config.read_text().replace(':0"', f':{replica_port}"') + LOG
         self.config.write_text(text)
         self.ports = re.findall(r'(?m)^(?:listen|api) = ".*:(\d+)"', text)
         self.node_page = self.replica_page = int(setting(self.config, "http").split(":")[1])
@@ -43,97 +70,149 @@ class Host:
             text = re.sub(r"(?m)^dir = .*", f'dir = "{self.folder}/replica"', text)
             self.replica_config.write_text(text)
         self.version = 1
-        self.daemon = self.replica = None
-        self.data.mkdir(exist_ok=True)
+        self.daemon: subprocess.Popen | None = None
+        self.replica: subprocess.Popen | None = None
 
-    def make_disk(self):
-        with open(self.folder / "disk", "wb") as image:
-            image.truncate(DISK_BYTES)
-        run("mkfs.ext4", "-q", "-b", 4096, "-m", 0, self.folder / "disk")
-        self.mount()
+    def hosts(self) -> list["Host"]:
+        return [self]
 
-    def mount(self):
-        run("mount", "-o", "loop", self.folder / "disk", self.data)
+    def configure(self, line: str) -> None:
+        """Adds a line to [replica]. It counts from the next start."""
+        text = self.replica_config.read_text()
+        self.replica_config.write_text(text.replace("[replica]\n", f"[replica]\n{line}\n"))
 
-    def start(self):
+    def start(self) -> None:
         """Starts what does not run. The group tells the firewall whose sockets these are."""
-        def start(log, *words):
-            return self.ward.processes.start(log, *words, group=self.group)
+        def start(log: str, *words: object) -> subprocess.Popen:
+            return self.ward.processes.start(log, *words, user=self.ward.user, group=self.group,
+                                             extra_groups=[])
         if self.ward.has_daemons and not runs(self.daemon):
             self.daemon = start(f"{self.name}.node", self.ward.bin / "journalnode", "--config",
                                 self.config)
         if not runs(self.replica):
             self.replica = start(self.name, *self.ward.replica_command(self))
 
-    def restart_replica(self):
+    def restart_replica(self) -> None:
         kill(self.replica)
         self.start()
 
-    def kill(self):
+    def kill(self) -> None:
         kill(self.replica)
         kill(self.daemon)
 
 
-def runs(process):
+def runs(process: subprocess.Popen | None) -> bool:
     return process is not None and process.poll() is None
 
 
-def kill(process):
+def kill(process: subprocess.Popen | None) -> None:
     if process:
         process.kill()
         process.wait()
 
 
 class Ward:
-    """One cluster in the working directory."""
+    """One cluster in the working directory: three nodes. Each other kind is a subclass."""
+    size = 3
+    has_nodes = True
 
-    def __init__(self, arguments, processes, has_daemons):
+    def __init__(self, arguments: argparse.Namespace, processes: Processes,
+                 has_daemons: bool) -> None:
         self.bin, self.program, self.processes = arguments.bin, arguments.program, processes
         self.has_daemons = has_daemons
-        self.backup = []
-        names = [f"{letter}.localhost" for letter in "abc"]
+        self.backup: list[str] = []
+        self.user = 0  # of the hosts' processes
+        names = [f"{letter}.localhost" for letter in "abc"[:self.size]]
         self.varve("cluster init", "--program", "counter", *names)
-        os.environ["VARVE_PROFILE"] = str(Path("cluster/profile.toml").resolve())
+        self.profile = Path("cluster/profile.toml").resolve()
+        os.environ["VARVE_PROFILE"] = str(self.profile)
         self.hosts = [Host(self, name, 61001 + i) for i, name in enumerate(names)]
+        self.disks: list[Disk] = list(self.hosts)
+        self.place_journal()
 
-    def replica_command(self, host):
+    def place_journal(self) -> None:
+        """Changes the files of `cluster init`, which are those of a quorum."""
+
+    @property
+    def journal(self) -> str:
+        return setting(self.profile, "journal")
+
+    def point_at(self, journal: str) -> None:
+        """Writes the journal's address into each configuration and each profile."""
+        for file in Path("cluster").glob("**/*.toml"):
+            file.write_text(re.sub(r"(?m)^journal = .*", f'journal = "{journal}"',
+                                   file.read_text()))
+
+    def start_zookeeper(self) -> str:
+        if not list(self.bin.parent.glob("**/libvarve_store_zk-*.so")):
+            raise Skip("the back end for zk:// is not built: see scripts/setup --stores")
+        address = start_zookeeper(self.processes)
+        self.zookeeper = self.processes.started[-1]
+        return address
+
+    def make_disks(self) -> None:
+        for disk in self.disks:
+            disk.make_disk()
+
+    def run_as(self, user: int) -> None:
+        """Gives the cluster's files and processes to that user. Call it just before start()."""
+        self.user = user
+        # The build may lie in a home that this user cannot enter, so the programs are copied.
+        copies = Path("bin").resolve()
+        copies.mkdir()
+        for program in self.bin / "varve", self.bin / "journalnode", self.program:
+            shutil.copy(program, copies)
+        for library in self.bin.parent.glob("libvarve*.so*"):
+            shutil.copy(library, copies, follow_symlinks=False)
+        self.bin, self.program = copies, copies / self.program.name
+        os.environ["LD_LIBRARY_PATH"] = str(copies)
+        run("chown", "-R", f"{user}:{user}", ".")
+
+    def replica_command(self, host: Host) -> list[object]:
         return [self.program, host.replica_config, host.folder, host.version, *self.backup]
 
-    def varve(self, command, *arguments, status=0):
+    def client_options(self) -> list[str]:
+        """What `submit`, `query` and `call` need besides the profile."""
+        return []
+
+    def varve(self, command: str, *arguments: object,
+              status: int | tuple[int, ...] = 0) -> list[Any]:
         output, _ = run(self.bin / "varve", *command.split(), "--json", *arguments, status=status)
         return formats.json_lines(output)
 
-    def start(self):
+    def start(self) -> None:
         for host in self.hosts:
             host.start()
-        self.varve("journal format", "--timeout", PATIENCE_S)
+        if self.has_nodes:
+            self.varve("journal format", "--timeout", PATIENCE_S)
         self.leader()
         self.write()
 
-    def leader(self):
-        """Waits until one replica leads, and the two others can take over."""
-        def elected():
+    def leader(self) -> Host:
+        """Waits until one replica leads, and all others can take over."""
+        def elected() -> Host:
             [status] = self.varve("ha status")
-            expect(sum(one["can_take_over"] for one in status["replicas"]) == 2, status)
+            expect(sum(one["can_take_over"] for one in status["replicas"]) == self.size - 1, status)
             return next(host for host in self.hosts if host.name == status["leader"])
         return eventually(elected)
 
-    def write(self, count=1, size=1):
-        done = subprocess.run([self.bin / "varve", "submit", "--timeout", "30", "--text"],
-                              input=(b"x" * size + b"\n") * count, capture_output=True,
-                              timeout=PATIENCE_S)
+    def write(self, count: int = 1, size: int = 1, timeout_s: int = 30) -> None:
+        done = subprocess.run([self.bin / "varve", "submit", *self.client_options(), "--timeout",
+                               str(timeout_s), "--text"], input=(b"x" * size + b"\n") * count,
+                              capture_output=True, timeout=PATIENCE_S)
         expect(done.returncode == 0, f"a write has failed: {done.stderr.decode()}")
 
-    def checkpoint(self):
+    def checkpoint(self) -> None:
         self.write()
         eventually(self.varve, "ha checkpoint")
 
-    def load(self, lines, pause_s):
+    def load(self, lines: int, pause_s: float) -> subprocess.Popen:
         """One client writes until its process ends. Returns that process."""
-        client = self.processes.start("load", self.bin / "varve", "submit", "--timeout", "1h",
-                                      "--text", stdin=subprocess.PIPE, stdout=subprocess.DEVNULL)
+        client = self.processes.start("load", self.bin / "varve", "submit", *self.client_options(),
+                                      "--timeout", "1h", "--text", stdin=subprocess.PIPE,
+                                      stdout=subprocess.DEVNULL)
 
-        def feed():
+        def feed() -> None:
             with contextlib.suppress(OSError), client.stdin:
                 while True:
                     client.stdin.write((b"x" * 100 + b"\n") * lines)
@@ -143,146 +222,53 @@ class Ward:
         return client
 
 
-# Each fault is a context: it is in force from the yield until the end of the block.
+class Pair(Ward):
+    """Two nodes, and a ZooKeeper as their arbiter."""
+    size = 2
 
-@contextlib.contextmanager
-def disk_hangs(_ward, host):
-    run("fsfreeze", "--freeze", host.data)
-    try:
-        yield
-    finally:
-        run("fsfreeze", "--unfreeze", host.data)
-
-
-@contextlib.contextmanager
-def disk_is_full(_ward, host):
-    with contextlib.suppress(OSError), open(host.data / "ballast", "wb", buffering=0) as ballast:
-        while True:
-            os.posix_fallocate(ballast.fileno(), ballast.seek(0, os.SEEK_END), 1 << 18)
-    yield
-    (host.data / "ballast").unlink()
+    def place_journal(self) -> None:
+        arbiter = f"{self.start_zookeeper()}/arbiter"
+        for host in self.hosts:
+            host.configure(f'arbiter = "{arbiter}"')
 
 
-def mount_again(host):
-    host.kill()
-    run("umount", host.data)
-    host.mount()
-    host.start()
+class Zk(Ward):
+    """Two replicas on zk://."""
+    size = 2
+    has_nodes = False
+
+    def place_journal(self) -> None:
+        self.point_at(f"{self.start_zookeeper()}/main")
 
 
-@contextlib.contextmanager
-def disk_is_read_only(_ward, host):
-    run("mount", "-o", "remount,abort", host.data)  # as ext4 does when it finds corruption
-    yield
-    mount_again(host)
+class Shared(Ward):
+    """Two replicas on shared://. The journal is on `volume`."""
+    size = 2
+    has_nodes = False
+
+    def place_journal(self) -> None:
+        self.volume = Disk(self, "volume")
+        self.disks.append(self.volume)
+        self.point_at(f"shared://{self.volume.data}/main?elect=yes")
 
 
-@contextlib.contextmanager
-def disk_fails(_ward, host):
-    directory = os.open(host.data, os.O_RDONLY)
-    fcntl.ioctl(directory, EXT4_IOC_SHUTDOWN, struct.pack("I", 0))  # each call gives EIO
-    os.close(directory)
-    yield
-    mount_again(host)
+class File(Ward):
+    """One Service on file://, with its images beside the journal."""
+    size = 1
+    has_nodes = False
+
+    def place_journal(self) -> None:
+        [host] = self.hosts
+        host.configure(f'images = "{host.data}/images"')
+        self.point_at(f"file://{host.data}/journal")
+
+    def client_options(self) -> list[str]:
+        return ["--replica", self.hosts[0].address]
+
+    def leader(self) -> Host:
+        [host] = self.hosts
+        eventually(lambda: expect(get(host.replica_page, "/readyz")[0] == 200, "it is not ready"))
+        return host
 
 
-@contextlib.contextmanager
-def disk_is_an_old_copy(ward, host):
-    """Only a leader that lives on can know, so the host must not be the leader's."""
-    run("fsfreeze", "--freeze", host.data)
-    run("cp", "--sparse=always", host.folder / "disk", host.folder / "old disk")
-    run("fsfreeze", "--unfreeze", host.data)
-    ward.write(count=3)
-    time.sleep(2)  # the leader gets this node's acknowledgement too
-    host.kill()
-    run("umount", host.data)
-    (host.folder / "old disk").replace(host.folder / "disk")
-    host.mount()
-    host.start()
-    eventually(lambda: expect(get(host.node_page, "/healthz")[0] == 200, "it does not run"))
-    yield
-    ward.varve("journal remove", host.node)
-    host.kill()
-    run("umount", host.data)
-    host.make_disk()
-    host.start()
-    eventually(ward.varve, "journal add", host.node)
-
-
-@contextlib.contextmanager
-def certificate_expires(ward, host):
-    ward.varve("cluster renew", host.name, "--valid-for", "8s")
-    time.sleep(8)
-    yield
-    ward.varve("cluster renew", host.name)
-
-
-@contextlib.contextmanager
-def host_is_cut_off(_ward, host):
-    """The test's own network drops the packets. The pages of the host stay in reach."""
-    ports = ", ".join(host.ports)
-    own = f"{ports}, {host.node_page}, {host.replica_page}"
-    run("nft", f"""table inet cut {{ chain out {{ type filter hook output priority 0;
-        meta skgid {host.group} tcp dport != {{ {own} }} tcp sport != {{ {own} }} drop;
-        meta skgid != {host.group} tcp dport {{ {ports} }} drop; }}; }}""")
-    try:
-        yield
-    finally:
-        run("nft", "delete table inet cut")
-
-
-@contextlib.contextmanager
-def replica_loads(ward, host):
-    ward.checkpoint()
-    (host.folder / "load").touch()
-    host.restart_replica()
-    yield
-    (host.folder / "load").unlink()
-
-
-@contextlib.contextmanager
-def apply_hangs(ward, host):
-    (host.folder / "hang").touch()
-    ward.processes.start("trigger", ward.bin / "varve", "submit", "--timeout", "1h", "--text", "x")
-    yield
-    (host.folder / "hang").unlink()
-
-
-@contextlib.contextmanager
-def replica_is_outdated(ward, host):
-    """The others finish an upgrade while its process stands still."""
-    for other in ward.hosts:
-        if other is not host:
-            other.version = 2
-            other.restart_replica()
-            ward.leader()
-    host.replica.send_signal(signal.SIGSTOP)
-
-    def finalize():
-        ward.varve("ha finalize-upgrade", "--force", status=(0, 1))
-        [status] = ward.varve("ha status")
-        expect(any(one["program_version"] == 2 for one in status["replicas"]), status)
-    eventually(finalize)
-    host.replica.send_signal(signal.SIGCONT)
-    yield
-    host.version = 2
-    host.restart_replica()
-
-
-@contextlib.contextmanager
-def state_is_wrong(ward, host):
-    """Its state is made anew three times, and then it stays wrong."""
-    (host.folder / "wrong").touch()
-
-    def stays_wrong():
-        ward.checkpoint()
-        time.sleep(2)
-        [status] = ward.varve("ha status")
-        expect(any(one["name"] == host.name and one["role"] == "unfit"
-                   for one in status["replicas"]), status)
-    eventually(stays_wrong)
-    yield
-    (host.folder / "wrong").unlink()
-    host.restart_replica()
-    ward.leader()
-    ward.checkpoint()  # it may have loaded a wrong image of its own
+KINDS = {"quorum": Ward, "pair": Pair, "zk": Zk, "shared": Shared, "file": File}

@@ -3,9 +3,10 @@
 import sys
 import time
 
-import ward as wards
+import injections
 from checks import Failures, eventually, expect, expect_equal
-from faults import in_new_cluster, isolate, metric, parser_of_programs
+from columns import metric
+from faults import in_new_cluster, isolate, parser_of_programs
 from programs import run
 from stage import Output
 from workers import Managers
@@ -18,7 +19,7 @@ def first_scrape_after_a_pause(ward):
     def survives_failure():
         return metric(leader.node_page, "varve_journal_survives_failure")
     eventually(lambda: expect(survives_failure(), "the journal is not healthy"))
-    with wards.host_is_cut_off(ward, next(one for one in ward.hosts if one is not leader)):
+    with injections.host_is_cut_off(ward, next(one for one in ward.hosts if one is not leader)):
         time.sleep(10)
         expect_equal(survives_failure(), 0, "the first scrape")
 
@@ -46,8 +47,8 @@ def two_disks_hang(ward):
         host.make_disk()
     ward.start()
     leader = ward.leader()
-    with wards.disk_hangs(ward, leader), \
-            wards.disk_hangs(ward, next(one for one in ward.hosts if one is not leader)):
+    with injections.disk_hangs(ward, leader), \
+            injections.disk_hangs(ward, next(one for one in ward.hosts if one is not leader)):
         def look():
             said = Output([ward.bin / "varve", "ha", "status", "--json"], status=(0, 1))
             expect(not said.entries[0]["survives_failure"], said.text)

@@ -13,6 +13,7 @@ import threading
 import time
 from pathlib import Path
 
+import injections
 import ward as wards
 from checks import PATIENCE_S, Failures, eventually, expect, expect_equal
 from cluster import setting
@@ -94,7 +95,7 @@ def all_hosts_stop(ward, _host):
     yield
 
 
-FAULTS = [leader_is_killed, leader_is_frozen, wards.host_is_cut_off, wards.disk_hangs,
+FAULTS = [leader_is_killed, leader_is_frozen, injections.host_is_cut_off, injections.disk_hangs,
           all_hosts_stop]
 
 
