@@ -79,6 +79,8 @@ varve_long_under_sanitizers(tools.cluster_commands_read_all_that_they_write)
 add_test(NAME tools.a_client_with_unasked_permissions_causes_a_warning
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/setup/unasked_permissions ${bin})
 varve_long_under_sanitizers(tools.a_client_with_unasked_permissions_causes_a_warning)
+add_test(NAME tools.a_client_below_a_domain_cannot_read_the_log
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/setup/tenants ${bin})
 add_test(NAME tools.a_cluster_is_set_up_and_checked
   COMMAND ${PROJECT_SOURCE_DIR}/tests/manual/own_ports
           ${CMAKE_CURRENT_SOURCE_DIR}/setup/cluster_life ${bin})

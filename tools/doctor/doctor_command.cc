@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <kj/io.h>
 #include <mntent.h>
 #include <sys/stat.h>
@@ -34,6 +35,7 @@
 #include "tools/doctor/findings.h"
 #include "tools/journalnode/command_line.h"
 #include "tools/journalnode/daemon.h"
+#include "tools/setup/host_config.h"
 #include "tools/view/journal_run.h"
 #include "varve/tls_files.h"
 
@@ -178,6 +180,12 @@ void check_node_config(const std::string& path, Diagnosis::Duration lease, std::
   const bool has_name = !listen.is_ip_address() && listen.host != "*";
   if (config.uses_tls())
     check_tls_files(config.node.tls, has_name ? listen.host : "", now_s, diagnosis);
+  if (const auto names = log_readers_below_a_domain(config); !names.empty())
+    diagnosis.warning("permissions", path,
+                      fmt::format("these clients are below a domain, but can read the log and the "
+                                  "images: {}",
+                                  fmt::join(names, ", ")),
+                      "unless you want that, name them in `varve cluster client` again");
   check_disk({config.node.directory, false, bytes_for_a_log(config)}, lease, diagnosis);
 }
 

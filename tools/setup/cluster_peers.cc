@@ -12,6 +12,7 @@
 #include "base/os_error.h"
 #include "base/result.h"
 #include "journal/journal_url.h"
+#include "journal/node/peer_roles.h"
 #include "library/config/config_edit.h"
 #include "library/config/config_file.h"
 #include "library/config/profile.h"
@@ -159,12 +160,17 @@ Result<void> grant_to_domain(ClusterFolder& folder, const std::string& typed) {
 }
 
 // Precondition: the configurations are not replaced yet.
-Result<void> warn_of_unasked_permissions(ClusterFolder& folder) {
+Result<void> note_permissions(ClusterFolder& folder) {
   std::vector<AllOptions> configs;
+  std::set<std::string> log_readers;
   for (const HostPort& host : folder.hosts) {
     ASSIGN_OR_RETURN(AllOptions config, read_host_config(folder.home / host.host / kConfigFile));
+    const PeerList readers = changed_config(config, folder.done.change).node.readers;
+    for (const std::string& name : folder.done.clients)
+      if (readers.find({name}) != nullptr) log_readers.insert(name);
     configs.push_back(std::move(config));
   }
+  folder.done.log_readers.assign(log_readers.begin(), log_readers.end());
   std::set<std::string> others = folder.clients;
   for (const std::string& name : folder.done.clients) others.erase(name);
   folder.done.warnings = unasked_permissions(configs, folder.done.change, folder.done.clients,
@@ -249,7 +255,7 @@ Result<ClusterFiles> add_cluster_hosts(const ClusterOrder& order) {
 
 Result<ClusterFiles> add_cluster_clients(const ClusterOrder& order) {
   ClusterFolder folder(order);
-  if (!order.may_read && !order.may_write)
+  if (!order.may_read && !order.may_write && (!order.may_read_log || order.domain))
     return fail(ErrorCode::kInvalidArgument, "name the permissions: --read, --write, or both");
   TRY(folder.open());
   ASSIGN_OR_RETURN(folder.done.clients, typed_names(order.hosts));
@@ -257,18 +263,15 @@ Result<ClusterFiles> add_cluster_clients(const ClusterOrder& order) {
   folder.done.change.removed = folder.done.clients;
   if (order.may_read) folder.done.change.readers = folder.done.clients;
   if (order.may_write) folder.done.change.writers = folder.done.clients;
+  if (order.may_read_log) folder.done.change.log_readers = folder.done.clients;
   for (const std::string& name : folder.done.clients)
     if (folder.is_host(name))
       return fail(wrong_host(name, "a client cannot have the name of a host"));
   if (order.domain) TRY(grant_to_domain(folder, *order.domain));
-  TRY(warn_of_unasked_permissions(folder));
+  TRY(note_permissions(folder));
   TRY(spread_change(folder));
   for (const std::string& name : folder.done.clients)
     if (!folder.is_client(name)) TRY(write_client(folder, name));
-  if (!order.may_read && !order.domain)
-    folder.done.warnings.emplace_back(
-        "a client finds the replicas at the nodes, so it can read the log there, though it "
-        "cannot query");
   return folder.finish();
 }
 
@@ -298,6 +301,7 @@ Result<EditedConfig> edit_config(const ConfigOrder& order) {
   ASSIGN_OR_RETURN(change.removed, typed_names(order.removed, true));
   ASSIGN_OR_RETURN(change.readers, typed_names(order.readers, true));
   ASSIGN_OR_RETURN(change.writers, typed_names(order.writers, true));
+  ASSIGN_OR_RETURN(change.log_readers, typed_names(order.log_readers));
   TRY(add_typed_hosts(order.hosts, change.hosts));
   ASSIGN_OR_RETURN(const std::string text, read_config_text(order.file));
   ASSIGN_OR_RETURN(const std::string edited, changed_config_text(text, order.file, change));
@@ -305,6 +309,7 @@ Result<EditedConfig> edit_config(const ConfigOrder& order) {
   ASSIGN_OR_RETURN(const AllOptions config, config_of(settings));
   std::vector<std::string> named = change.readers;
   named.insert(named.end(), change.writers.begin(), change.writers.end());
+  named.insert(named.end(), change.log_readers.begin(), change.log_readers.end());
   EditedConfig result{edited != text, unasked_permissions({config}, change, named, {})};
   if (!result.is_changed) return result;
   Drafts drafts;

@@ -16,8 +16,9 @@ Result<ClusterFiles> init_cluster(const ClusterOrder& order);
 // These three also change the lists of names in the hosts' configurations, and the journal's
 // address there and in the profiles.
 Result<ClusterFiles> add_cluster_hosts(const ClusterOrder& order);
-// A client that exists keeps its certificate, and its own entries follow this order. A warning
-// names each entry that gives a client more.
+// A client that exists keeps its certificate, and its own entries follow this order. A client below
+// a domain may read the log only if the order says so. A warning names each entry that gives a
+// client more.
 Result<ClusterFiles> add_cluster_clients(const ClusterOrder& order);
 // It revokes their certificates too, and deletes no folder.
 Result<ClusterFiles> remove_from_cluster(const ClusterOrder& order);
@@ -29,6 +30,7 @@ struct ConfigOrder {
   std::vector<std::string> hosts;
   std::vector<std::string> readers;
   std::vector<std::string> writers;
+  std::vector<std::string> log_readers;
 };
 struct EditedConfig {
   bool is_changed = false;

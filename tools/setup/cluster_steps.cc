@@ -27,7 +27,7 @@ std::string shell_word(const std::string& text) {
 // ssh takes a command as one argument, and Linux limits an argument to 128 KiB. A name loses its
 // old permissions and gets its new ones in the same piece. The first piece has hosts and domains.
 std::vector<PeerChange> pieces_of(const PeerChange& change) {
-  constexpr std::size_t kRemovalBytesMax = 32U << 10;  // a name may come twice more
+  constexpr std::size_t kRemovalBytesMax = 24U << 10;  // a name may come three more times
   std::vector<PeerChange> pieces{{.hosts = change.hosts}};
   std::map<std::string, std::size_t> piece_of;
   std::size_t bytes = 0;
@@ -42,6 +42,8 @@ std::vector<PeerChange> pieces_of(const PeerChange& change) {
   }
   for (const std::string& name : change.readers) pieces[piece_of[name]].readers.push_back(name);
   for (const std::string& name : change.writers) pieces[piece_of[name]].writers.push_back(name);
+  for (const std::string& name : change.log_readers)
+    pieces[piece_of[name]].log_readers.push_back(name);
   return pieces;
 }
 
@@ -52,6 +54,7 @@ std::string edit_command(const PeerChange& change) {
     command += " --host " + shell_word(fmt::format("{}:{}", host.host, host.port));
   for (const std::string& name : change.readers) command += " --reader " + shell_word(name);
   for (const std::string& name : change.writers) command += " --writer " + shell_word(name);
+  for (const std::string& name : change.log_readers) command += " --log-reader " + shell_word(name);
   return command;
 }
 
@@ -213,6 +216,8 @@ NextSteps steps_after_add(const ClusterOrder& order, const ClusterFiles& files) 
 
 NextSteps steps_after_client(const ClusterOrder& order, const ClusterFiles& files) {
   StepList steps(order, files);
+  if (!files.log_readers.empty())
+    steps.say(some_names(files.log_readers) + " can read the whole log and the images.");
   steps.edit_on_hosts();
   if (!files.others.empty()) steps.wait_for_names();
   if (order.domain) {

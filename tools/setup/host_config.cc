@@ -58,6 +58,29 @@ std::array<PermissionList, 5> permission_lists(const AllOptions& config) {
            {"replica.readers", "query", config.replica.readers, true}}};
 }
 
+// The entries of all lists. A domain limits the names below it, whichever list has the domain.
+PeerList all_entries(const AllOptions& config) {
+  std::vector<std::string> entries;
+  for (const auto* list : {&config.node.writers, &config.node.readers, &config.node.admins,
+                           &config.replica.writers, &config.replica.readers})
+    entries.insert(entries.end(), list->begin(), list->end());
+  return entries;
+}
+
+// A client asks the nodes where the replicas are, so it needs an entry in their `readers`. Its own
+// name there opens the log too, and its domain's entry does not.
+std::vector<std::string> entries_at_nodes(const AllOptions& config, const PeerChange& change) {
+  const PeerList known = all_entries(config);
+  std::vector<std::string> entries;
+  for (const auto* names : {&change.readers, &change.writers})
+    for (const std::string& name : *names) {
+      const std::string* domain = known.domain_of(name);
+      entries.push_back(domain == nullptr ? name : *domain);
+    }
+  entries.insert(entries.end(), change.log_readers.begin(), change.log_readers.end());
+  return entries;
+}
+
 }  // namespace
 
 unsigned api_port_of(const HostPort& host, const std::vector<HostPort>& all) {
@@ -165,11 +188,9 @@ AllOptions changed_config(AllOptions config, const PeerChange& change) {
     std::erase_if(*list, is_removed);
     for (const HostPort& host : change.hosts) add_names(*list, {host.host});
   }
-  // A client asks the nodes where the replicas are.
-  add_names(config.node.readers, change.readers);
-  add_names(config.node.readers, change.writers);
   add_names(config.replica.readers, change.readers);
   add_names(config.replica.writers, change.writers);
+  add_names(config.node.readers, entries_at_nodes(config, change));
   return config;
 }
 
@@ -213,11 +234,20 @@ std::vector<std::string> unasked_permissions(const std::vector<AllOptions>& conf
                                              const PeerChange& change,
                                              const std::vector<std::string>& named,
                                              const std::vector<std::string>& others) {
-  const auto asked = permission_lists(changed_config({}, change));
   std::map<std::string, std::set<std::string>> clients;  // by the end of the warning
   for (const AllOptions& config : configs) {
     const auto before = permission_lists(config);
-    const auto after = permission_lists(changed_config(config, change));
+    const AllOptions changed = changed_config(config, change);
+    const auto after = permission_lists(changed);
+    AllOptions wanted = changed_config({}, change);
+    wanted.node.readers = entries_at_nodes(changed, change);
+    const auto asked = permission_lists(wanted);
+    // A new domain takes nothing from a client that it covers.
+    const std::set<std::string> known = plain_names(log_readers_below_a_domain(config));
+    for (const std::string& name : log_readers_below_a_domain(changed))
+      if (!known.contains(name) && !is_among(named, name))
+        clients["may still read the log; to end that, name it in `varve cluster client` again"]
+            .insert(name);
     for (std::size_t i = 0; i < after.size(); ++i) {
       const auto compare = [&](const std::string& name, const PermissionList& expected) {
         const std::string* entry = after[i].entry_for(name);
@@ -235,6 +265,16 @@ std::vector<std::string> unasked_permissions(const std::vector<AllOptions>& conf
   for (const auto& [end, names] : clients)
     warnings.push_back(fmt::format("{} {}", some_names({names.begin(), names.end()}), end));
   return warnings;
+}
+
+std::vector<std::string> log_readers_below_a_domain(const AllOptions& config) {
+  const PeerList known = all_entries(config);
+  std::set<std::string> names = plain_names(config.node.readers);
+  // Hosts and operators are no clients, although a domain may cover their names.
+  for (const auto* list : {&config.node.writers, &config.node.admins})
+    for (const std::string& name : *list) names.erase(plain_host_name(name));
+  std::erase_if(names, [&](const std::string& name) { return known.domain_of(name) == nullptr; });
+  return {names.begin(), names.end()};
 }
 
 }  // namespace varve

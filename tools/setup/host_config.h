@@ -17,6 +17,9 @@ struct PeerChange {
   std::vector<HostPort> hosts;       // may write and read everywhere, and have a node
   std::vector<std::string> readers;  // clients that may query
   std::vector<std::string> writers;  // clients that may submit
+  // Clients that may read the log, also when they are below a domain. Other names in `readers` and
+  // `writers` may read the log unless they are below a domain.
+  std::vector<std::string> log_readers;
 };
 
 // The journal and the lists of names are those of `shared`. A host with a loopback name runs from
@@ -43,6 +46,9 @@ std::vector<std::string> unasked_permissions(const std::vector<AllOptions>& conf
                                              const PeerChange& change,
                                              const std::vector<std::string>& named,
                                              const std::vector<std::string>& others);
+
+// The clients below a domain of this configuration that may read the log nevertheless.
+std::vector<std::string> log_readers_below_a_domain(const AllOptions& config);
 
 // On loopback each further host has the next usual port.
 inline constexpr std::uint16_t kNodePort = 8485;

@@ -288,6 +288,8 @@ void add_edit(CLI::App& group, Command& chosen) {
   list("--host", order->hosts, "HOST[:PORT] has a node and a replica, which write and read");
   list("--reader", order->readers, "this client may query");
   list("--writer", order->writers, "this client may submit");
+  list("--log-reader", order->log_readers,
+       "this client may read the log and the images, also below a domain");
   command.add_flag("--json", *json, "print one JSON object");
   command.final_callback(
       [order, json, &chosen] { chosen = [order, json] { return run_edit(*order, *json); }; });
@@ -331,6 +333,8 @@ void add_cluster_commands(CLI::App& app, Command& chosen) {
       .add_option("--below", user.domain,
                   "give these permissions to all names below this domain; they cannot read the log")
       ->type_name("DOMAIN");
+  client.add_flag("--read-log", user.may_read_log,
+                  "it may read the log and the images, as each client outside a domain may");
   add_valid_for(client, user);
 
   CLI::App& remove = *group.add_subcommand(
