@@ -4,11 +4,13 @@
 #include <kj/io.h>
 #include <sys/file.h>
 #include <sys/mman.h>
+#include <unistd.h>
 
 #include <cerrno>
 #include <utility>
 
 #include "base/os_error.h"
+#include "base/real/new_owner.h"
 #include "base/result.h"
 
 namespace varve {
@@ -38,6 +40,8 @@ Result<kj::Own<MappedFile>> map_file(const std::string& path, std::size_t bytes)
     if (errno != EWOULDBLOCK) return failed(errno);
     return fail(ErrorCode::kLocked, "mapping " + path + ": it is in use");
   }
+  const bool is_new = ::lseek(file, 0, SEEK_END) == 0;
+  if (is_new) inherit_owner_at(path);
   // A store to a page without a block would raise SIGBUS on a full disk.
   if (const int error = ::posix_fallocate(file, 0, static_cast<off_t>(bytes)); error != 0)
     return failed(error);

@@ -17,6 +17,7 @@
 #include "base/check.h"
 #include "base/os_error.h"
 #include "base/real/eintr.h"
+#include "base/real/new_owner.h"
 #include "base/result.h"
 
 namespace varve {
@@ -109,6 +110,7 @@ Result<std::shared_ptr<PosixDirectory>> PosixDirectory::create(const std::string
   bool created = ::mkdir(path.c_str(), 0700) == 0;
   if (!created && errno != EEXIST)
     return fail(os_error(errno, fmt::format("creating directory {}", path)));
+  if (created) inherit_owner_at(path);
   // We may have created an existing directory just before a crash: its name is durable only after
   // this sync.
   Result<std::shared_ptr<PosixDirectory>> parent = open(parent_of(path));

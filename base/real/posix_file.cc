@@ -17,6 +17,7 @@
 #include "base/check.h"
 #include "base/os_error.h"
 #include "base/real/eintr.h"
+#include "base/real/new_owner.h"
 #include "base/result.h"
 
 namespace varve {
@@ -93,6 +94,7 @@ Result<std::shared_ptr<PosixFile>> PosixFile::open(int directory_fd, const std::
   int fd = retry_eintr([&] { return ::openat(directory_fd, name.c_str(), flags, 0600); });
   if (fd < 0) return fail(os_error(errno, fmt::format("{} {}", doing, path)));
   kj::AutoCloseFd owned(fd);
+  if (create) inherit_owner(fd, directory_fd);
   struct stat stat;
   if (::fstat(fd, &stat) != 0) return fail(os_error(errno, fmt::format("{} {}", doing, path)));
   if (!S_ISREG(stat.st_mode))

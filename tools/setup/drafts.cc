@@ -14,6 +14,7 @@
 #include <utility>
 
 #include "base/os_error.h"
+#include "base/real/new_owner.h"
 #include "base/result.h"
 #include "base/whole_file.h"
 #include "tools/console/file_access.h"
@@ -82,6 +83,8 @@ Result<void> Drafts::folder(const Path& path, int depth) {
     remove_files_in(path, depth);
   } else if (::mkdir(path.c_str(), 0700) == 0) {
     made_.push_back(path);
+    // A new cluster's folder stays with its maker, because it gets the key of the CA.
+    if (depth == 0) inherit_owner_at(path);
   } else {
     return fail(os_error(errno, "creating " + path.string()));
   }
@@ -143,6 +146,7 @@ Result<void> Drafts::write(const Path& path, std::string_view text, const Path& 
   const kj::AutoCloseFd file(::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
   if (file.get() < 0) return fail(os_error(errno, "creating " + path.string()));
   made_.push_back(path);
+  inherit_owner_at(path);
   while (!text.empty()) {
     const ssize_t count = ::write(file.get(), text.data(), text.size());
     if (count < 0) return fail(os_error(errno, "writing " + path.string()));
