@@ -1,8 +1,11 @@
 #include "journal/heartbeats/heartbeat_board.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <deque>
 #include <tuple>
+#include <utility>
 
 #include "base/bytes.h"
 #include "base/check.h"
@@ -38,9 +41,12 @@ std::chrono::nanoseconds HeartbeatBoard::quiet_time(bool is_idle) const {
 
 // --- Calls of the store ---
 
+std::chrono::milliseconds HeartbeatBoard::timeout() const {
+  return place_.lease.count() > 0 ? place_.lease : kPatienceWithoutLease;
+}
+
 kj::Promise<Result<void>> HeartbeatBoard::in_time(kj::Promise<Result<void>> call) {
-  const auto patience = place_.lease.count() > 0 ? place_.lease : kPatienceWithoutLease;
-  return within(seams_.clock, patience, kj::mv(call), store_->address());
+  return within(seams_.clock, timeout(), kj::mv(call), store_->address());
 }
 
 Task<Result<void>> HeartbeatBoard::connect() {
@@ -93,6 +99,7 @@ Task<Result<void>> HeartbeatBoard::read_all() {
 
 Task<Result<void>> HeartbeatBoard::read_again(Uuid process) {
   CHECK(store_.get() != nullptr);
+  if (unreadable_.contains(note_object(process))) co_return ok();  // read_all() tries it again
   co_return co_await in_time(read_object(note_object(process)));
 }
 
@@ -113,15 +120,54 @@ Task<Result<void>> HeartbeatBoard::read_folder() {
     names.emplace_back(kPauseObject);
   wish_.reset();
 
+  FailedReads failed;
   std::deque<kj::Promise<Result<void>>> reads;
-  while (!names.empty() || !reads.empty()) {
-    for (; !names.empty() && reads.size() < kNoteReadsAtOnce; names.pop_back())
-      reads.push_back(read_object(names.back()));
-    kj::Promise<Result<void>> read = kj::mv(reads.front());
+  for (std::size_t done = 0; done < names.size(); ++done) {
+    while (done + reads.size() < names.size() && reads.size() < kNoteReadsAtOnce)
+      reads.push_back(read_object(names[done + reads.size()]));
+    kj::Promise<Result<void>> reading = kj::mv(reads.front());
     reads.pop_front();
-    CO_TRY(co_await kj::mv(read));
+    const Result<void> read = co_await kj::mv(reading);
+    if (!read) failed.emplace(names[done], read.error());
   }
-  co_return ok();
+  std::erase_if(unreadable_, [&](const auto& known) { return !failed.contains(known.first); });
+  if (failed.empty()) co_return ok();
+  co_return co_await skip_unreadable(std::move(failed));
+}
+
+// A replica that reads no note at all must not take the others for dead (R92). So an object is
+// skipped only when another note proves that the store answers this process.
+Task<Result<void>> HeartbeatBoard::skip_unreadable(FailedReads failed) {
+  const bool store_works = co_await can_read_another_note(failed);
+  if (!store_works) {
+    unreadable_.clear();
+    co_return fail(failed.begin()->second);
+  }
+  Result<void> read;
+  const std::chrono::nanoseconds now = seams_.clock.now();
+  for (const auto& [name, error] : failed) {
+    UnreadableObject& object = unreadable_.try_emplace(name, UnreadableObject{now}).first->second;
+    // A missing permission lasts. Another error may be a lost request, so it gets time to pass.
+    if (error.code() != ErrorCode::kPermission && now - object.since < timeout() / 2) {
+      read = fail(error);
+      continue;
+    }
+    if (name == kPauseObject) pause_ = {};
+    if (std::exchange(object.is_skipped, true)) continue;
+    seams_.log(LogLevel::kWarning,
+               fmt::format("elections: {}; the object {} is ignored", error.text(), name));
+  }
+  co_return read;
+}
+
+Task<bool> HeartbeatBoard::can_read_another_note(const FailedReads& failed) {
+  Uuid process = own_;
+  // An operator's command has no note of its own.
+  for (const auto& [other, heard] : notes_)
+    if (process.is_nil() && !failed.contains(note_object(other))) process = other;
+  if (process.is_nil()) co_return false;
+  const Result<StoreBytes> note = co_await store_->get(note_object(process), StoreRead::kAny);
+  co_return note.has_value();
 }
 
 // Ignores an object with an unknown name, a torn object, and the note of another journal.

@@ -6,7 +6,8 @@
 // Owns:      a separate connection to the store, so that no note waits behind an image.
 // Threads:   the event loop's. One read at a time; writes may run concurrently with the read.
 // Errors:    those of the store, without a retry; kIo also when the store does not answer within an
-//            election timeout.
+//            election timeout. An object that stays unreadable in a store that works is skipped
+//            with a warning, so it costs only what it holds.
 // Invariant: the counter of a note never falls. All times are of this process's monotonic clock.
 #pragma once
 
@@ -79,12 +80,22 @@ class HeartbeatBoard {
   std::vector<wire::ReplicaInfo> away() const;
 
  private:
+  using FailedReads = std::map<std::string, Error>;  // by the object's name
+
+  struct UnreadableObject {
+    std::chrono::nanoseconds since{0};
+    bool is_skipped = false;
+  };
+
+  std::chrono::milliseconds timeout() const;
   kj::Promise<Result<void>> in_time(kj::Promise<Result<void>> call);
   Task<Result<void>> connect();
   Task<Result<void>> overwrite_in_turn(std::string name, std::string text);
   Task<Result<void>> overwrite(std::string name, std::string text, Turns::Turn turn);
   Task<Result<void>> read_folder();
   Task<Result<void>> read_object(std::string name);
+  Task<Result<void>> skip_unreadable(FailedReads failed);
+  Task<bool> can_read_another_note(const FailedReads& failed);
   Task<Result<void>> read_epochs();
   bool may_miss_an_epoch() const;
   void hear(HeartbeatObject note);
@@ -98,6 +109,7 @@ class HeartbeatBoard {
   Epoch claimed_;
   ElectionPause pause_;
   std::optional<OperatorRequest> wish_;
+  std::map<std::string, UnreadableObject> unreadable_;  // in the last read of the folder
   Turns writing_;
   Tasks writes_;  // destroyed first
 };

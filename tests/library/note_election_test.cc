@@ -4,6 +4,7 @@
 
 #include <fstream>
 #include <iterator>
+#include <set>
 
 #include "journal/heartbeats/heartbeat_board.h"
 #include "journal/heartbeats/heartbeat_object.h"
@@ -303,6 +304,42 @@ class NotesInStore : public TwoByNotes {
     return note_object(all_[0].elections().active().value_or(wire::ReplicaInfo()).id);
   }
 };
+
+// Root has left these objects, or their blocks are bad.
+TEST_F(NotesInStore, R92_an_unreadable_object_costs_only_what_it_holds) {
+  const std::set<std::string> unreadable{kPauseObject, kWishObject, note_object(Uuid{{1}})};
+  for (const std::string& name : unreadable) all_.store().objects[name] = StoreBytes(1);
+  std::size_t dead = 0;
+  for (const ErrorCode code : {ErrorCode::kPermission, ErrorCode::kIo}) {
+    all_.store().before = [&, code](const SimStoreCall& call) -> Result<void> {
+      if (call.verb != call.kGet || !unreadable.contains(call.name)) return {};
+      return fail(code, "cannot read " + call.name);
+    };
+    all_.rest(2 * kNoteLease);
+    EXPECT_EQ(all_.leader(), dead);
+    EXPECT_FALSE(all_[1 - dead].core().unfit());
+    if (code == ErrorCode::kPermission) {
+      EXPECT_THAT(survey()->findings().replicas, SizeIs(2));
+    }
+    all_.kill(dead);
+    EXPECT_LE(until_it_leads(1 - dead), kNoteLease * 5 / 4);
+    ASSERT_TRUE(all_.start(dead));
+    dead = 1 - dead;
+  }
+  all_.store().before = nullptr;
+  EXPECT_THAT(world_.log_lines(), ::testing::Contains(HasSubstr("replicas/pause is ignored")));
+}
+
+TEST_F(NotesInStore, R92_a_standby_that_reads_no_note_does_not_depose_the_leader) {
+  all_.store().before = [this](const SimStoreCall& call) -> Result<void> {
+    if (!is_from(1, call) || call.verb != call.kGet || !call.name.starts_with(kNotesFolder))
+      return {};
+    return fail(ErrorCode::kPermission, "this login may not read");
+  };
+  all_.rest(5 * kNoteLease);
+  EXPECT_THAT(all_[0].roles, SizeIs(1));
+  EXPECT_THAT(all_[1].roles, IsEmpty());
+}
 
 TEST_F(NotesInStore, S17_the_count_begins_again_after_an_outage) {
   for (const bool reads_work : {false, true}) {
