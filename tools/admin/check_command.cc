@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include "journal/journal_url.h"
+#include "journal/kinds/journal_kind.h"
 #include "store/store_address.h"
 #include "varve/store_check.h"
 
@@ -25,7 +27,11 @@ void check_and_print(JournalConsole& console, const StoreAddress& address) {
 Task<void> journal_check(JournalConsole& console) {
   const auto address = parse_archived_store_address(console.asked().journal);
   if (!address) {
-    console.problem(address.error());
+    const Result<JournalUrl> journal = parse_journal_url(console.asked().journal);
+    if (journal && (kind_of(*journal).traits().has_nodes || kind_of(*journal).traits().has_files))
+      console.problem("this command tests a store; `varve doctor` checks this kind of journal");
+    else
+      console.problem(address.error());
     co_return;
   }
   check_and_print(console, address->store);

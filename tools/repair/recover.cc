@@ -308,10 +308,12 @@ Task<Result<void>> plan_and_repair(JournalConsole& console, const RecoverOptions
 Task<Result<void>> recover_journal(JournalConsole& console, RecoverOptions options) {
   Disk& disk = console.seams().disk;
   CO_ASSIGN_OR_RETURN(const JournalUrl url, typed_journal(options.place));
-  if (!kind_of(url).traits().has_files)
+  if (const KindTraits traits = kind_of(url).traits(); !traits.has_files)
     co_return fail(ErrorCode::kInvalidArgument,
-                   "a recovery works on the files of one node: stop the node, and name the "
-                   "journal's directory on it");
+                   traits.has_nodes ? "a recovery works on the files of one node: stop the node, "
+                                      "and name the journal's directory on it"
+                                    : "a recovery works on files, and a store has none: make a new "
+                                      "journal from a backup with `varve restore`");
   CO_ASSIGN_OR_RETURN(const auto folders, co_await find_folders(disk, url, options.images));
   if (options.check_user && !options.dry_run) CO_TRY(options.check_user(folders.home));
   CO_ASSIGN_OR_RETURN(auto home, co_await disk.open_directory(folders.home));
