@@ -44,9 +44,11 @@ std::optional<std::string> missing_for_two_copies(const ReplicaFindings& finding
   const Redundancy copies = findings.redundancy();
   const auto is_ready = [](const FoundReplica& replica) { return replica.info.can_take_over(); };
   if (std::ranges::none_of(findings.replicas, is_ready)) return "no replica can take over";
-  for (const FoundNode& node : findings.nodes)
-    if (node.end < findings.configuration.txid)
-      return node.member.address + " is unreachable or behind";
+  for (const Member& member : findings.configuration.members) {
+    const NodeFinding* node = findings.answer_of(member);
+    if (node == nullptr || node->state->end().txid < findings.configuration.txid)
+      return member.address + " is unreachable or behind";
+  }
   return copies.why_no_voter_may_fail();
 }
 

@@ -13,12 +13,12 @@ namespace {
 QuorumGauges gauges_of(const ReplicaFindings& findings, const std::string& name) {
   const Redundancy copies = findings.redundancy();
   QuorumGauges gauges;
-  for (const FoundNode& node : findings.nodes) {
-    if (node.member.role == MemberRole::kLearner) continue;
+  for (const Member& member : findings.configuration.members) {
+    if (member.role == MemberRole::kLearner) continue;
     ++gauges.voters;
-    if (!copies.is_sound(node.member)) continue;
+    if (!copies.is_sound(member)) continue;
     ++gauges.sound_voters;
-    if (node.name == name) gauges.node_votes = true;
+    if (findings.answer_of(member)->state->node_name == name) gauges.node_votes = true;
   }
   if (gauges.sound_voters == 0 || copies.why_it_stops()) {
     gauges.survivable_failures = -1;

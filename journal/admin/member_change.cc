@@ -69,7 +69,7 @@ Task<Result<void>> MemberChange::add(std::string address) {
   const Member* member = findings_.member(address);
   if (member != nullptr && member->role != MemberRole::kLearner) {
     // An earlier run was interrupted, and the change has gone on by itself.
-    const NodeFinding* node = findings_.find(address);
+    const NodeFinding* node = findings_.node_at(address);
     if (node == nullptr || !node->state || node->state->disk != member->disk)
       co_return fail(ErrorCode::kExists,
                      fmt::format("{} is a member already, and its copy does not answer there: {}",
@@ -83,7 +83,7 @@ Task<Result<void>> MemberChange::add(std::string address) {
 // A learner has no vote, so one that has lost its copy can be dropped, and added as a new one.
 Task<Result<void>> MemberChange::make_learner(std::string address) {
   if (const Member* member = findings_.member(address)) {
-    const NodeFinding* node = findings_.find(address);
+    const NodeFinding* node = findings_.node_at(address);
     if (member->role != MemberRole::kLearner || node == nullptr || !node->has_none) co_return ok();
     watcher_.step(fmt::format("{} is a learner that has lost its copy: it begins again", address));
     CO_TRY(co_await drop(address, false));
@@ -138,7 +138,7 @@ Task<bool> MemberChange::was_removed(std::string address, std::vector<std::strin
   };
   if (is_typed(address) &&
       std::ranges::all_of(findings_.configuration.members, is_typed, &Member::address)) {
-    const NodeFinding* node = findings_.find(address);
+    const NodeFinding* node = findings_.node_at(address);
     if (node == nullptr || !node->state) co_return true;
   }
   const wire::CopyState like = *findings_.best()->state;
@@ -283,7 +283,7 @@ Task<Result<void>> MemberChange::wait_for_member(std::string address, std::strin
                      fmt::format("{} is no member any more; members are {}", address,
                                  members_text(findings_.configuration)));
     if (member->role != MemberRole::kLearner && is_committed()) co_return ok();
-    const NodeFinding* finding = findings_.find(address);
+    const NodeFinding* finding = findings_.node_at(address);
     if (finding != nullptr && finding->has_none)
       co_return fail(ErrorCode::kNotFound,
                      fmt::format("{} has lost its copy: run the same command again", address));

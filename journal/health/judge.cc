@@ -14,15 +14,15 @@
 namespace varve {
 namespace {
 
-std::string problem_of_member(const Member& member, const JournalCopyStatus& journal,
-                              const NodeStatus& node) {
-  if (member.disk == journal.disk) return problem_by_verdict(verdict_of(node, &journal));
-  if (std::ranges::count(node.unchecked, member.address) > 0) return "has not answered yet";
+// The member's verdict on itself. nullopt: the member does not answer, or has no copy.
+std::optional<std::string> verdict_of_member(const Member& member, const JournalCopyStatus& journal,
+                                             const NodeStatus& node) {
+  if (member.disk == journal.disk) return verdict_of(node, &journal);
+  if (std::ranges::count(node.unchecked, member.address) > 0) return std::nullopt;
   const auto other = std::ranges::find(node.others, member.address, &OtherNode::address);
   if (other == node.others.end()) return "";
-  if (!other->answers) return "does not answer";
-  if (std::ranges::count(other->missing, journal.name) > 0) return "has no copy";
-  return problem_by_verdict(other->verdict);
+  if (!other->answers || std::ranges::count(other->missing, journal.name) > 0) return std::nullopt;
+  return other->verdict;
 }
 
 // The replica cannot start before an operator formats or restores the journal. The operator may
@@ -55,9 +55,15 @@ ReplicaFindings findings_of(const JournalCopyStatus& journal, const NodeStatus& 
   ReplicaFindings found;
   found.journal = journal.name;
   found.configuration = journal.configuration;
-  found.committed = journal.committed.txid;
-  for (const Member& member : journal.configuration.members)
-    found.nodes.push_back({.member = member, .problem = problem_of_member(member, journal, node)});
+  found.committed = journal.committed;
+  for (const Member& member : journal.configuration.members) {
+    NodeFinding& one = found.nodes.emplace_back();
+    one.address = member.address;
+    one.member = member;
+    one.verdict = verdict_of_member(member, journal, node);
+    // This node knows nothing else of the other copies.
+    if (one.verdict) one.state.emplace().disk = member.disk;
+  }
   for (const wire::ReplicaInfo& replica : journal.replicas) found.replicas.push_back({replica, ""});
   // This node does not know which voters hear the leader, so it takes the leader's word.
   found.hearing = majority_of(journal.configuration);

@@ -12,13 +12,12 @@
 #include "journal/quorum/arbiter.h"
 #include "journal/quorum/election_links.h"
 #include "journal/quorum/quorum_follower.h"
+#include "journal/quorum/replica_watch.h"
 #include "journal/view/kind_status.h"
 #include "journal/view/quorum_view.h"
 
 namespace varve {
 namespace {
-
-constexpr std::chrono::seconds kStatusPatience{5};
 
 Task<Result<kj::Own<FrameReader>>> follow_open_quorum(QuorumJournal& journal, LogPosition after,
                                                       MembersAhead ahead) {
@@ -135,9 +134,9 @@ class QuorumKind final : public JournalKind {
   }
 
   Task<KindStatus> status(Seams seams, JournalUrl url) const override {
-    KindStatus status{url.name, QuorumFindings()};
-    status.found =
-        co_await survey_quorum(seams, url, kStatusPatience, SurveyOf::kCopiesAndReplicas);
+    ReplicaWatch watch(seams, url, WatchFor::kHealthAndSegments);
+    while (!watch.has_heard_all()) co_await watch.when_news();
+    KindStatus status{url.name, watch.findings()};
     co_return status;
   }
 };

@@ -19,7 +19,8 @@ class NodeSurvey final : public ReplicaSurvey {
   NodeSurvey(Seams seams, JournalUrl url, SurveyProof proof)
       : seams_(seams),
         name_(url.name),
-        watch_(seams, std::move(url), proof == SurveyProof::kNotNeeded) {}
+        watch_(seams, std::move(url),
+               proof == SurveyProof::kNotNeeded ? WatchFor::kLeader : WatchFor::kHealth) {}
 
   kj::Promise<void> when_news() override { return watch_.when_news(); }
   bool has_heard_all() const override { return watch_.has_heard_all(); }

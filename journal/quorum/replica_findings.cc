@@ -8,18 +8,15 @@
 #include <string_view>
 #include <utility>
 
-#include "base/host_port.h"
 #include "base/uuid.h"
 #include "journal/directory_member.h"
 #include "journal/quorum/commit_rule.h"
+#include "journal/quorum/log_choice.h"
 #include "journal/quorum/pair_rule.h"
-#include "journal/wire/newest_members.h"
 #include "journal/wire/program_rules.h"
 
 namespace varve {
 namespace {
-
-using RollCalls = std::vector<const NodeRollCall*>;
 
 // An older node leaves some out. One that leaves the program out passes no order on.
 int parts_told(const wire::ReplicaInfo& replica) {
@@ -27,78 +24,60 @@ int parts_told(const wire::ReplicaInfo& replica) {
          (replica.readiness.is_told() ? 1 : 0);
 }
 
-// The answers about one journal only: that of the first node that answers.
-RollCalls calls_of_one_journal(const std::deque<NodeRollCall>& nodes,
-                               std::vector<std::string>& problems) {
-  RollCalls calls;
-  for (const NodeRollCall& node : nodes) {
-    if (!node.said) {
-      if (!node.problem.empty()) problems.push_back(node.problem);
-      continue;
-    }
-    const Uuid expected = (calls.empty() ? node : *calls.front()).said->copy.namespace_id;
-    if (node.said->copy.namespace_id == expected)
-      calls.push_back(&node);
-    else
-      problems.push_back(fmt::format("{}: its journal is of namespace {}, not {}", node.address,
-                                     to_hex(node.said->copy.namespace_id), to_hex(expected)));
-  }
-  return calls;
-}
-
-// No writer counts a member's disk that answers at the address of another member.
-RollCalls without_swapped_disks(ReplicaFindings& findings, RollCalls calls) {
+// The member whose disk answers at the address of another member; nullptr in each other case. No
+// writer counts that disk.
+const Member* owner_of_swapped_disk(const QuorumFindings& findings, const NodeFinding& node) {
+  const Member* here = findings.member(node.address);
+  if (!node.state || here == nullptr || here->disk == node.state->disk) return nullptr;
   const std::vector<Member>& members = findings.configuration.members;
-  std::erase_if(calls, [&](const NodeRollCall* node) {
-    const auto owner = std::ranges::find(members, node->said->copy.disk, &Member::disk);
-    const auto is_here = [&](const Member& m) { return is_same_address(m.address, node->address); };
-    if (owner == members.end() || is_here(*owner) || std::ranges::none_of(members, is_here))
-      return false;
-    findings.problems.push_back(
-        fmt::format("{} answers with the disk of member {}", node->address, owner->address));
-    if (findings.swapped_disk.empty()) findings.swapped_disk = findings.problems.back();
-    return true;
-  });
-  return calls;
+  const auto owner = std::ranges::find(members, node.state->disk, &Member::disk);
+  return owner == members.end() ? nullptr : &*owner;
 }
 
-void note_members(ReplicaFindings& findings, const RollCalls& calls) {
+void note_unusable_answers(ReplicaFindings& findings) {
+  for (const NodeFinding& node : findings.nodes) {
+    if (node.error) {
+      findings.problems.push_back(node.error->text());
+    } else if (!node.state && !node.problem.empty()) {
+      findings.problems.push_back(node.address + ": " + node.problem);
+    } else if (const Member* owner = owner_of_swapped_disk(findings, node)) {
+      findings.problems.push_back(
+          fmt::format("{} answers with the disk of member {}", node.address, owner->address));
+      if (findings.swapped_disk.empty()) findings.swapped_disk = findings.problems.back();
+    }
+  }
+  for (const ErrorCode code : {ErrorCode::kPermission, ErrorCode::kNotFound}) {
+    const auto refuses = [&](const NodeFinding& n) { return n.error && n.error->code() == code; };
+    if (!findings.nodes.empty() && std::ranges::all_of(findings.nodes, refuses))
+      findings.refusal = findings.nodes.front().error;
+  }
+}
+
+void note_members(ReplicaFindings& findings) {
   for (const Member& member : findings.configuration.members) {
-    FoundNode& found = findings.nodes.emplace_back(FoundNode{member});
-    const auto call = std::ranges::find_if(
-        calls, [&](const NodeRollCall* node) { return node->said->copy.disk == member.disk; });
-    if (call == calls.end()) continue;
-    const wire::CopyState& copy = (*call)->said->copy;
-    found.answers = true;
-    found.name = copy.node_name;
-    const std::optional<std::string>& verdict = (*call)->said->verdict;
-    found.tells_verdict = verdict.has_value();
-    found.problem = problem_by_verdict(verdict.value_or(""));
-    if (found.problem.empty() && (!copy.tail_certain || copy.holed)) found.problem = "is corrupt";
-    if (!found.problem.empty()) findings.problems.push_back(member.address + " " + found.problem);
-    found.lacks_image = (*call)->said->lacks_image;
-    found.alone = as_lone_copy(copy);
-    found.hears_writer = !copy.writer_alive.empty();
-    if (!copy.branches.empty()) found.end = copy.end().txid;
-    findings.committed = std::max(findings.committed, copy.committed.txid);
+    const NodeFinding* node = findings.answer_of(member);
+    if (node == nullptr) continue;
+    if (const std::string why = findings.why_not_counted(member); !why.empty())
+      findings.problems.push_back(member.address + " " + why);
     if (member.role == MemberRole::kLearner) continue;
     ++findings.answering;
-    if (!found.hears_writer) continue;
+    if (node->state->writer_alive.empty()) continue;
     ++findings.hearing;
-    findings.writer = copy.writer_alive;
+    findings.writer = node->state->writer_alive;
   }
 }
 
-std::vector<FoundReplica> merged_replicas(const RollCalls& calls) {
+std::vector<FoundReplica> merged_replicas(const std::vector<NodeFinding>& nodes) {
   std::map<Uuid, FoundReplica> newest;
-  for (const NodeRollCall* node : calls) {
-    for (const wire::ReplicaInfo& replica : node->said->replicas) {
+  for (const NodeFinding& node : nodes) {
+    if (!node.state) continue;  // its replicas are those of another journal
+    for (const wire::ReplicaInfo& replica : node.replicas) {
       FoundReplica& known = newest[replica.id];
       const bool says_more = parts_told(replica) > parts_told(known.info);
       const bool says_less = parts_told(replica) < parts_told(known.info);
       if (known.node.empty() || says_more || (!says_less && replica.is_newer_than(known.info)))
-        known = {replica, node->address, std::move(known.disks)};
-      known.disks.push_back(node->said->copy.disk);
+        known = {replica, node.address, std::move(known.disks)};
+      known.disks.push_back(node.state->disk);
     }
   }
   std::vector<FoundReplica> all;
@@ -109,29 +88,17 @@ std::vector<FoundReplica> merged_replicas(const RollCalls& calls) {
 }
 
 std::vector<wire::ReplicaInfo> gone_replicas(const std::vector<FoundReplica>& here,
-                                             const RollCalls& calls) {
+                                             const std::vector<NodeFinding>& nodes) {
   std::map<std::string, wire::ReplicaInfo> gone;
-  for (const NodeRollCall* node : calls)
-    for (const wire::ReplicaInfo& replica : node->said->gone)
-      if (std::ranges::none_of(here, [&](const auto& r) { return r.info.name == replica.name; }) &&
+  for (const NodeFinding& node : nodes)
+    for (const wire::ReplicaInfo& replica : node.gone)
+      if (node.state &&
+          std::ranges::none_of(here, [&](const auto& r) { return r.info.name == replica.name; }) &&
           parts_told(replica) >= parts_told(gone[replica.name]))
         gone[replica.name] = replica;
   std::vector<wire::ReplicaInfo> all;
   for (auto& [name, replica] : gone) all.push_back(std::move(replica));
   return all;
-}
-
-std::vector<LevelReader> readers_of(const ReplicaFindings& findings, const RollCalls& calls) {
-  std::vector<LevelReader> readers;
-  for (const Member& member : findings.configuration.members) {
-    const auto call = std::ranges::find_if(
-        calls, [&](const NodeRollCall* node) { return node->said->copy.disk == member.disk; });
-    readers.push_back({member.address, call == calls.end() ? 0 : (*call)->said->copy.level});
-  }
-  for (const FoundReplica& replica : findings.replicas)
-    readers.push_back({replica.info.name, replica.info.level});
-  for (const wire::ReplicaInfo& gone : findings.gone) readers.push_back({gone.name, gone.level});
-  return readers;
 }
 
 // A replica that was replaced may not know it yet.
@@ -146,6 +113,24 @@ const FoundReplica* newest_active(const std::vector<FoundReplica>& replicas) {
 
 }  // namespace
 
+const NodeFinding* ReplicaFindings::answer_of(const Member& member) const {
+  const auto found = std::ranges::find_if(nodes, [&](const NodeFinding& node) {
+    return node.state && node.state->disk == member.disk &&
+           owner_of_swapped_disk(*this, node) == nullptr;
+  });
+  return found == nodes.end() ? nullptr : &*found;
+}
+
+std::string ReplicaFindings::why_not_counted(const Member& member) const {
+  const NodeFinding* node = answer_of(member);
+  if (node == nullptr) return "does not answer";
+  if (!node->verdict.value_or("").empty()) return "is not ready: " + *node->verdict;
+  if (!node->state->tail_certain || node->state->holed) return "is corrupt";
+  if (node->state->removed) return "was removed from the members";
+  const auto lag = lagging.find(member.address);
+  return lag == lagging.end() ? "" : lag->second;
+}
+
 const FoundReplica* ReplicaFindings::leader() const {
   return hearing >= majority_of(configuration) ? newest_active(replicas) : nullptr;
 }
@@ -157,9 +142,9 @@ const FoundReplica* ReplicaFindings::find(const std::string& name) const {
 
 // Without nodes its note is the try, also that of an older version.
 bool ReplicaFindings::can_take_over(const wire::ReplicaInfo& replica) const {
-  if (nodes.empty() && !replica.readiness.is_told())
+  if (!has_members() && !replica.readiness.is_told())
     return replica.role == wire::ReplicaRole::kStandby;
-  return replica.can_take_over() && (nodes.empty() || !redundancy().why_it_stops());
+  return replica.can_take_over() && (!has_members() || !redundancy().why_it_stops());
 }
 
 std::string ReplicaFindings::full_name(const std::string& typed) const {
@@ -238,15 +223,20 @@ Error ReplicaFindings::why_none_stands() const {
 }
 
 std::uint64_t ReplicaFindings::behind(const wire::ReplicaInfo& replica) const {
-  TxId furthest = std::max(committed, replica.applied);
+  TxId furthest = std::max(committed.txid, replica.applied);
   for (const FoundReplica& other : replicas) furthest = std::max(furthest, other.info.applied);
   return furthest.value - replica.applied.value;
 }
 
 std::optional<std::string> ReplicaFindings::why_no_host_starts() const {
-  const auto has_image = [](const FoundNode& node) { return node.answers && !node.lacks_image; };
-  if (std::ranges::any_of(nodes, has_image)) return std::nullopt;
-  if (std::ranges::any_of(nodes, &FoundNode::lacks_image))
+  bool node_lacks_image = false;
+  for (const Member& member : configuration.members) {
+    const NodeFinding* node = answer_of(member);
+    if (node == nullptr) continue;
+    if (!node->lacks_image) return std::nullopt;
+    node_lacks_image = true;
+  }
+  if (node_lacks_image)
     return "a host could not start: no node that answers has a good image and the log after it";
   const wire::ReplicaInfo* writer = engine ? &*engine : nullptr;
   if (leader() != nullptr) writer = &leader()->info;
@@ -259,9 +249,11 @@ std::optional<std::string> ReplicaFindings::why_no_host_starts() const {
 
 Redundancy ReplicaFindings::redundancy() const {
   Redundancy found{configuration, {}, {}};
-  for (const FoundNode& node : nodes) {
-    if (node.problem.empty()) found.sound.push_back(node.member.disk);
-    if (node.alone) found.alone.push_back(*node.alone);
+  for (const Member& member : configuration.members) {
+    const NodeFinding* node = answer_of(member);
+    if (node == nullptr) continue;
+    if (why_not_counted(member).empty()) found.sound.push_back(member.disk);
+    if (const auto alone = as_lone_copy(*node->state)) found.alone.push_back(*alone);
   }
   for (const FoundReplica& replica : replicas) found.add(replica.info);
   return found;
@@ -279,13 +271,18 @@ std::vector<WorkFinding> ReplicaFindings::background() const {
 
 std::vector<std::string> ReplicaFindings::who_cannot_read(std::uint32_t level) const {
   std::vector<std::string> lines;
-  for (const LevelReader& reader : readers) {
-    if (reader.level >= level) continue;
-    lines.push_back(reader.level == 0
-                        ? fmt::format("{} does not answer", reader.name)
-                        : fmt::format("{} reads logs up to feature version {}, not {}", reader.name,
-                                      reader.level, level));
+  const auto check = [&](const std::string& name, std::uint32_t reads) {
+    if (reads >= level) return;
+    lines.push_back(reads == 0 ? fmt::format("{} does not answer", name)
+                               : fmt::format("{} reads logs up to feature version {}, not {}", name,
+                                             reads, level));
+  };
+  for (const Member& member : configuration.members) {
+    const NodeFinding* node = answer_of(member);
+    check(member.address, node == nullptr ? 0 : node->state->level);
   }
+  for (const FoundReplica& replica : replicas) check(replica.info.name, replica.info.level);
+  for (const wire::ReplicaInfo& replica : gone) check(replica.name, replica.level);
   return lines;
 }
 
@@ -304,22 +301,42 @@ Result<void> ReplicaFindings::check_leader_is_newest(bool without_gone) const {
                              without_gone ? std::vector<wire::ReplicaInfo>() : gone);
 }
 
-ReplicaFindings find_replicas(std::string journal, const std::deque<NodeRollCall>& nodes) {
+ReplicaFindings find_replicas(QuorumFindings quorum) {
   ReplicaFindings findings;
-  findings.journal = std::move(journal);
-  const RollCalls calls = calls_of_one_journal(nodes, findings.problems);
-  for (const ErrorCode code : {ErrorCode::kPermission, ErrorCode::kNotFound})
-    if (calls.empty() && !nodes.empty() &&
-        std::ranges::count(nodes, code, &NodeRollCall::code) == std::ssize(nodes))
-      findings.refusal.emplace(code, nodes.front().problem);
-  NewestMembers newest;
-  for (const NodeRollCall* node : calls) newest.offer(node->said->copy);
-  findings.configuration = newest.configuration();
-  findings.replicas = merged_replicas(calls);
-  findings.gone = gone_replicas(findings.replicas, calls);
-  findings.readers = readers_of(findings, calls);
-  note_members(findings, without_swapped_disks(findings, calls));
+  static_cast<QuorumFindings&>(findings) = std::move(quorum);
+  findings.replicas = merged_replicas(findings.nodes);
+  findings.gone = gone_replicas(findings.replicas, findings.nodes);
+  note_unusable_answers(findings);
+  note_members(findings);
   return findings;
+}
+
+std::optional<Error> objection_to_writing(const ReplicaFindings& findings) {
+  std::vector<PromiseAnswer> answers;
+  for (const NodeFinding& node : findings.nodes) {
+    if (!node.state || !node.problem.empty()) continue;
+    PromiseAnswer answer;
+    answer.address = node.address;
+    answer.state = *node.state;
+    answers.push_back(std::move(answer));
+  }
+  if (!findings.has_members())
+    return Error(ErrorCode::kIo, "none of the nodes that were asked answers with a copy");
+  if (auto objection = objection_to_home(findings.journal, findings.configuration))
+    return objection;
+  const auto choice = choose_log(answers);
+  if (!choice) return choice.error();
+  if (*choice) return std::nullopt;
+  const Redundancy copies = findings.redundancy();
+  if (const auto why = copies.why_a_copy_waits()) return Error(ErrorCode::kIo, *why);
+  if (copies.is_pair_with_arbiter() && !copies.why_it_stops()) return std::nullopt;
+  const auto is_voter = [](const Member& m) { return m.role != MemberRole::kLearner; };
+  const auto voters = std::ranges::count_if(findings.configuration.members, is_voter);
+  const auto can_vote = std::ranges::count_if(findings.nodes, [&](const NodeFinding& n) {
+    return n.member && is_voter(*n.member) && n.state && n.problem.empty();
+  });
+  return Error(ErrorCode::kIo, fmt::format("{} of {} voters can vote, a majority is {}", can_vote,
+                                           voters, majority_of(findings.configuration)));
 }
 
 }  // namespace varve

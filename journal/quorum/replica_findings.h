@@ -1,26 +1,21 @@
-// Which replicas there are, and which one leads, by what the nodes of their journal say. Pure.
+// The one picture of a journal's health: its nodes, if it has any, and its replicas. A survey fills
+// it, or a node from its own status. The status commands, `safe-to-stop`, the doctor, the pages and
+// the metrics print it. Pure.
 #pragma once
 
 #include <cstdint>
-#include <deque>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "editlog/format/control.h"
+#include "journal/quorum/node_findings.h"
 #include "journal/quorum/redundancy.h"
 #include "journal/wire/wire.h"
 #include "journal/wire/work_findings.h"
 
 namespace varve {
-
-// What one node said last.
-struct NodeRollCall {
-  std::string address;
-  std::optional<wire::RollCall> said;  // nullopt: `problem` says why, or it was not asked yet
-  std::string problem;
-  ErrorCode code = ErrorCode::kIo;  // of that problem
-};
 
 struct FoundReplica {
   wire::ReplicaInfo info;
@@ -28,44 +23,34 @@ struct FoundReplica {
   std::vector<Uuid> disks{};  // of all such nodes
 };
 
-struct FoundNode {
-  Member member;
-  bool answers = false;  // with the member's disk; the fields below are of that answer
-  std::string name{};
-  // Why no tool counts on it, as the rest of a sentence; empty: it counts.
-  std::string problem = "does not answer";
-  bool tells_verdict = false;  // false: it is older than 0.4.0
-  bool hears_writer = false;
-  TxId end{};
-  std::optional<LoneCopy> alone{};
-  bool lacks_image = false;
-};
-
-// A member, or a replica that was there within the last day.
-struct LevelReader {
-  std::string name;
-  std::uint32_t level = 0;  // of the logs that it reads; 0: it does not answer
-};
-
-struct ReplicaFindings {
-  std::string journal;
+struct ReplicaFindings : QuorumFindings {
   std::vector<FoundReplica> replicas;   // by name
-  Configuration configuration;          // the newest
   std::size_t answering = 0;            // voters
   std::size_t hearing = 0;              // voters that take a writer for alive
   std::string writer;                   // that one
   std::vector<std::string> problems;    // of nodes, one line each
   std::vector<wire::ReplicaInfo> gone;  // within the last day; `since_wall_us`: when they left
-  std::vector<LevelReader> readers;
-  std::optional<Error> no_leader;             // of a journal without nodes: why nobody leads
-  std::vector<FoundNode> nodes;               // the members
-  TxId committed;                             // the highest that a member knows of
+  std::optional<Error> no_leader;       // of a journal without nodes: why nobody leads
   std::optional<wire::ReplicaInfo> engine{};  // a writer that leaves notes, and is no replica
   // The first of `problems` about a node that answers with another member's disk; empty: none does.
   std::string swapped_disk{};
   // Each node answers, and refuses the caller or has no journal of that name.
   std::optional<Error> refusal{};
-  bool lacks_image = false;  // of a journal without nodes: a tool has looked, and found none
+
+  // Only a ClusterSurvey fills these, because it tries a write and looks for an image.
+  // By a member's address: why it has not stored the test record. That may pass by itself.
+  std::map<std::string, std::string> lagging{};
+  std::string untried{};     // why there is no test record; empty: there is one, or none is needed
+  bool lacks_image = false;  // of a journal without nodes
+  std::string images_unread{};  // why the images could not be looked at
+
+  // False for a journal without nodes, and while no node answers with a copy.
+  bool has_members() const { return !configuration.members.empty(); }
+  // The node that answers with the member's disk, at any address but that of another member.
+  // nullptr: there is none.
+  const NodeFinding* answer_of(const Member& member) const;
+  // Why no tool counts on the member, as the rest of a sentence; empty: it counts.
+  std::string why_not_counted(const Member& member) const;
 
   // The active replica of the newest reign, when a majority of the voters hears it. nullptr: none
   // leads.
@@ -89,7 +74,7 @@ struct ReplicaFindings {
   std::optional<std::string> why_no_host_starts() const;
   Redundancy redundancy() const;
   std::vector<WorkFinding> background() const;
-  // Those that could not go on with a log of that level; one line each.
+  // The members and replicas that could not go on with a log of that level; one line each.
   std::vector<std::string> who_cannot_read(std::uint32_t level) const;
   // The same for the program of the leader; none when there is no leader.
   std::vector<std::string> who_holds_up_the_upgrade() const;
@@ -97,11 +82,10 @@ struct ReplicaFindings {
   Result<void> check_leader_is_newest(bool without_gone) const;
 };
 
-// FoundNode::problem of a node with this verdict on itself.
-inline std::string problem_by_verdict(const std::string& verdict) {
-  return verdict.empty() ? "" : "is not ready: " + verdict;
-}
+ReplicaFindings find_replicas(QuorumFindings quorum);
 
-ReplicaFindings find_replicas(std::string journal, const std::deque<NodeRollCall>& nodes);
+// Why the quorum could not serve a writer now; nullopt when it could. Nodes with a problem do not
+// count.
+std::optional<Error> objection_to_writing(const ReplicaFindings& findings);
 
 }  // namespace varve

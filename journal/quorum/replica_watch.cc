@@ -4,11 +4,12 @@
 
 #include <algorithm>
 #include <utility>
+#include <vector>
 
 #include "base/backoff.h"
 #include "base/result.h"
+#include "journal/quorum/node_questions.h"
 #include "journal/wire/newest_members.h"
-#include "journal/wire/node_connection.h"
 
 namespace varve {
 namespace {
@@ -16,71 +17,92 @@ namespace {
 constexpr std::chrono::nanoseconds kAskInterval = std::chrono::milliseconds(100);
 constexpr std::chrono::nanoseconds kAskIntervalMax = std::chrono::seconds(2);
 constexpr std::chrono::nanoseconds kAnswerPatience = std::chrono::seconds(5);
+constexpr std::chrono::nanoseconds kDetailsInterval = std::chrono::seconds(2);
+constexpr int kRoundTrips = 2;  // the first one may meet a busy node
 
 }  // namespace
 
-ReplicaWatch::ReplicaWatch(Seams seams, JournalUrl url, bool for_client)
-    : seams_(seams),
-      journal_(std::move(url.name)),
-      for_client_(for_client),
-      began_(seams.clock.now()) {
+ReplicaWatch::ReplicaWatch(Seams seams, JournalUrl url, WatchFor purpose)
+    : seams_(seams), journal_(std::move(url.name)), purpose_(purpose), began_(seams.clock.now()) {
   for (const std::string& host : url.hosts) add(host);
 }
 
 void ReplicaWatch::add(const std::string& address) {
-  const auto has_it = [&](const NodeRollCall& node) { return node.address == address; };
-  if (std::ranges::any_of(nodes_, has_it)) return;
-  nodes_.push_back({address, std::nullopt, ""});
+  if (std::ranges::count(nodes_, address, &NodeFinding::address) > 0) return;
+  nodes_.push_back({.address = address});
   tasks_.add(ask_on(nodes_.back()));
 }
 
 bool ReplicaWatch::has_heard_all() const {
-  return std::ranges::all_of(
-      nodes_, [](const NodeRollCall& node) { return node.said || !node.problem.empty(); });
+  return std::ranges::all_of(nodes_, [](const NodeFinding& n) { return n.state || n.error; });
+}
+
+ReplicaFindings ReplicaWatch::findings() const {
+  return find_replicas(judge_answers(journal_, std::vector(nodes_.begin(), nodes_.end())));
 }
 
 std::chrono::nanoseconds ReplicaWatch::ask_interval() const {
-  if (!for_client_) return kAskInterval;
+  if (!is_for_client()) return kAskInterval;
   return std::clamp((seams_.clock.now() - began_) / 10, kAskInterval, kAskIntervalMax);
 }
 
-Task<void> ReplicaWatch::ask_on(NodeRollCall& node) {
-  Backoff pause(seams_.random, kAskInterval, for_client_ ? kAskIntervalMax : 4 * kAskInterval);
+Task<void> ReplicaWatch::ask_on(NodeFinding& node) {
+  Backoff pause(seams_.random, kAskInterval, is_for_client() ? kAskIntervalMax : 4 * kAskInterval);
   while (true) {
-    const Error ended = co_await ask_until_it_fails(node);
-    if (node.said) pause.reset();
-    node.said.reset();
-    node.problem = ended.text();
-    node.code = ended.code();
+    NodeFinding next;
+    next.address = node.address;
+    const Error ended = co_await ask_until_it_fails(node, next);
+    const bool was_heard = node.state.has_value();
+    if (was_heard) pause.reset();
+    node = {.address = next.address,
+            .answers = next.answers && !was_heard,
+            .has_none = next.has_none,
+            .error = ended};
     news_.raise();
     co_await seams_.clock.after(pause.next());
   }
 }
 
-Task<Error> ReplicaWatch::ask_until_it_fails(NodeRollCall& node) {
-  wire::Open open;
-  open.journal = journal_;
-  auto connection =
-      co_await NodeConnection::open(seams_, node.address, std::move(open), kAnswerPatience);
+// Gathers the answers in `next`, so that `node` never shows a part of them.
+Task<Error> ReplicaWatch::ask_until_it_fails(NodeFinding& node, NodeFinding& next) {
+  auto connection = co_await connect_to_node(seams_, journal_, next, kAnswerPatience);
   if (!connection) co_return connection.error();
+  std::chrono::nanoseconds details_due = seams_.clock.now();
   while (true) {
-    wire::Request request = wire::ReplicasRequest{for_client_};
+    wire::Request request = wire::ReplicasRequest{is_for_client()};
     auto answer = co_await (*connection)->ask(std::move(request));
     if (!answer) co_return answer.error();
     auto* call = std::get_if<wire::RollCall>(&*answer);
     if (call == nullptr)
       co_return Error(ErrorCode::kDamaged,
                       fmt::format("{} did not say which replicas it knows", node.address));
-    hear(node, std::move(*call));
+    next.has_none = false;  // the journal may have been made since the connection was opened
+    next.state = std::move(call->copy);
+    next.replicas = std::move(call->replicas);
+    next.gone = std::move(call->gone);
+    next.verdict = std::move(call->verdict);
+    next.lacks_image = call->lacks_image;
+    if (!is_for_client() && seams_.clock.now() >= details_due) {
+      const Result<void> told = co_await ask_for_more(**connection, next);
+      if (!told) co_return told.error();
+      details_due = seams_.clock.now() + kDetailsInterval;
+    }
+    node = next;
+    for (const std::string& member : nodes_named_by(*node.state)) add(member);
+    news_.raise();
     co_await seams_.clock.after(ask_interval());
   }
 }
 
-void ReplicaWatch::hear(NodeRollCall& node, wire::RollCall call) {
-  node.said = std::move(call);
-  node.problem.clear();
-  for (const std::string& member : nodes_named_by(node.said->copy)) add(member);
-  news_.raise();
+Task<Result<void>> ReplicaWatch::ask_for_more(NodeConnection& connection, NodeFinding& next) {
+  for (int i = 0; i < kRoundTrips; ++i) {
+    const std::chrono::nanoseconds began = seams_.clock.now();
+    CO_TRY(co_await connection.ask_for_answer(wire::StateRequest{}));
+    const std::chrono::nanoseconds took = seams_.clock.now() - began;
+    next.round_trip = std::min(took, next.round_trip.value_or(took));
+  }
+  if (purpose_ == WatchFor::kHealthAndSegments) CO_TRY(co_await ask_for_segments(connection, next));
+  co_return co_await ask_for_details(seams_.clock, connection, next);
 }
 
 }  // namespace varve

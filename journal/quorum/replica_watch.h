@@ -1,10 +1,11 @@
-// Asks all nodes of a journal, again and again, which replicas are connected to them.
+// Asks all nodes of a journal, again and again, about their copies and their replicas.
 //
 // Threads: the event loop's.
 // Errors:  a node that does not answer is a finding, not an error.
 #pragma once
 
 #include <chrono>
+#include <cstdint>
 #include <deque>
 #include <string>
 
@@ -14,15 +15,22 @@
 #include "base/tasks.h"
 #include "journal/journal_url.h"
 #include "journal/quorum/replica_findings.h"
+#include "journal/wire/node_connection.h"
 
 namespace varve {
+
+enum class WatchFor : std::uint8_t {
+  // A client's watch causes no tries of the replicas (protocol R92), and asks for no details. It
+  // asks less often the longer it waits, because there may be thousands like it.
+  kLeader,
+  kHealth,
+  kHealthAndSegments,  // a node whose disk hangs may fail to answer that
+};
 
 class ReplicaWatch {
  public:
   // Asks the nodes that `url` names, and those that their configurations name.
-  // `for_client`: it only looks for the leader. It then causes no tries of the replicas (protocol
-  // R92), and it asks less often the longer it waits, because there may be thousands like it.
-  ReplicaWatch(Seams seams, JournalUrl url, bool for_client = false);
+  ReplicaWatch(Seams seams, JournalUrl url, WatchFor purpose = WatchFor::kHealth);
   ~ReplicaWatch() noexcept(false) {}
   KJ_DISALLOW_COPY(ReplicaWatch);
 
@@ -31,20 +39,21 @@ class ReplicaWatch {
   // Each node has answered, or has failed to.
   bool has_heard_all() const;
   // By what each node said last.
-  ReplicaFindings findings() const { return find_replicas(journal_, nodes_); }
+  ReplicaFindings findings() const;
 
  private:
   void add(const std::string& address);
-  Task<void> ask_on(NodeRollCall& node);
-  Task<Error> ask_until_it_fails(NodeRollCall& node);
+  Task<void> ask_on(NodeFinding& node);
+  Task<Error> ask_until_it_fails(NodeFinding& node, NodeFinding& next);
+  Task<Result<void>> ask_for_more(NodeConnection& connection, NodeFinding& next);
+  bool is_for_client() const { return purpose_ == WatchFor::kLeader; }
   std::chrono::nanoseconds ask_interval() const;
-  void hear(NodeRollCall& node, wire::RollCall call);
 
   Seams seams_;
   const std::string journal_;
-  const bool for_client_;
+  const WatchFor purpose_;
   const std::chrono::nanoseconds began_;
-  std::deque<NodeRollCall> nodes_;
+  std::deque<NodeFinding> nodes_;
   Signal news_;
   Tasks tasks_;  // destroyed first
 };

@@ -7,8 +7,11 @@
 #include <variant>
 #include <vector>
 
-#include "journal/admin/quorum_survey.h"
+#include "base/seams.h"
+#include "base/task.h"
 #include "journal/journal.h"
+#include "journal/journal_url.h"
+#include "journal/quorum/replica_findings.h"
 #include "journal/shared/shared_view.h"
 #include "journal/stored/backup_note.h"
 #include "journal/stored/stored_images.h"
@@ -47,7 +50,7 @@ struct StoredStatus {
 struct KindStatus {
   std::string journal;  // its address or path, for people
   // An error says why no writer could take over the journal now.
-  std::variant<Error, QuorumFindings, SharedStatus, StoredStatus> found;
+  std::variant<Error, ReplicaFindings, SharedStatus, StoredStatus> found;
 };
 
 // Only the implementations of JournalKind call these.

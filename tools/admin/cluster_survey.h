@@ -9,8 +9,6 @@
 #include <kj/memory.h>
 
 #include <chrono>
-#include <map>
-#include <set>
 #include <string>
 
 #include "base/seams.h"
@@ -24,17 +22,10 @@ namespace varve {
 // A command waits this long for a node to store the record. A disk that hangs shows before that.
 inline constexpr std::chrono::seconds kTestRecordPatience{5};
 
-struct TriedCluster {
-  ReplicaFindings found;
-  std::set<std::string> lagging;  // addresses of the nodes whose problem may pass by itself
-  std::string untried;            // why no record could be had; empty: one could, or none is needed
-  std::string images_unread{};    // why the images could not be looked at
-};
-
-// Pure. Gives a problem to each node that has not shown since `first` that it stores. `refusal`
+// Pure. Notes each member as lagging that has not shown since `first` that it stores. `refusal`
 // says why the writer commits no test record; empty: it does.
-TriedCluster count_only_tried(ReplicaFindings found, const ReplicaFindings& first,
-                              const std::string& refusal);
+ReplicaFindings count_only_tried(ReplicaFindings found, const ReplicaFindings& first,
+                                 const std::string& refusal);
 
 class ClusterSurvey {
  public:
@@ -48,23 +39,20 @@ class ClusterSurvey {
   Task<void> begin();
   // Precondition of both: begin() has resolved.
   const ReplicaFindings& first() const { return first_; }
-  TriedCluster now() const;
+  ReplicaFindings now() const;
   kj::Promise<void> when_news() { return watch_->when_news(); }
 
  private:
   Task<void> have_record_committed();
   Task<void> wait_for_image();
-  Task<void> ask_old_nodes();
-  Task<void> keep_asking_old_nodes();
 
   Seams seams_;
   const JournalUrl journal_;
   kj::Own<ReplicaSurvey> watch_;
   ReplicaFindings first_;
   std::string refusal_;
-  Result<bool> lacks_image_ = false;                 // of a journal without nodes
-  std::map<std::string, std::string> old_verdicts_;  // of nodes of 0.3.0, by address
-  Tasks tasks_;                                      // destroyed first
+  Result<bool> lacks_image_ = false;  // of a journal without nodes
+  Tasks tasks_;                       // destroyed first
 };
 
 }  // namespace varve

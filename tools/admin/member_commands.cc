@@ -44,7 +44,7 @@ Task<void> run(JournalConsole& console, Changing changing) {
   }
   MemberChangeOptions options;
   options.difficulty_of = [name = url->name](const NodeFinding& node) {
-    return parse_node_details(node.details, name).copy.pull_problem;
+    return parse_copy_status(node.details, name).pull_problem;
   };
   MemberChange change(console.seams(), std::move(*url), std::move(options), console);
   kj::Promise<Result<void>> under_way = changing(change, console.asked());

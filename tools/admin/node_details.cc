@@ -38,47 +38,48 @@ std::vector<std::string> texts_in(const Json& object, const char* key) {
   return texts;
 }
 
-void read_copy(const Json& journal, JournalCopyStatus& copy) {
-  copy.writer = text_in(journal, "writer");
-  copy.writer_host = text_in(journal, "writer_host");
-  copy.writer_connected = field_in(journal, "writer_connected") == true;
-  copy.damage = texts_in(journal, "damage");
-  copy.pulling_from = text_in(journal, "pulling_from");
-  copy.pull_problem = text_in(journal, "pull_problem");
-  copy.image = TxId{number_in(journal, "image_txid")};
-  copy.image_problem = text_in(journal, "image_problem");
-  copy.sync.p50_us = number_in(field_in(journal, "sync"), "p50_us");
-  copy.sync.p99_us = number_in(field_in(journal, "sync"), "p99_us");
-}
-
 }  // namespace
 
-NodeDetails parse_node_details(const std::string& text, const std::string& journal) {
-  const Json status = Json::parse(text, nullptr, false);
-  NodeDetails details;
-  details.copy.member = true;  // the survey judges that, by the newest configuration
-  if (!status.is_object()) return details;
-  details.node.version = text_in(status, "version");
-  details.node.now_wall_us = number_in(status, "now_us");
-  details.node.certificate_end_s = number_in(status, "certificate_end_s");
-  details.node.disk_free_bytes = number_in(status, "disk_free_bytes");
-  details.node.disk_reserve_bytes = number_in(status, "disk_reserve_bytes");
-  details.verdict = fmt::format("{}", fmt::join(texts_in(status, "not_ready"), "; "));
-  details.replica_problem = text_in(status, "replica_problem");
-  for (const Json& one : field_in(status, "journals"))
-    if (text_in(one, "name") == journal) read_copy(one, details.copy);
-  return details;
+NodeStatus parse_node_status(const std::string& details) {
+  const Json status = Json::parse(details, nullptr, false);
+  NodeStatus node;
+  node.version = text_in(status, "version");
+  node.now_wall_us = number_in(status, "now_us");
+  node.certificate_end_s = number_in(status, "certificate_end_s");
+  node.disk_free_bytes = number_in(status, "disk_free_bytes");
+  node.disk_reserve_bytes = number_in(status, "disk_reserve_bytes");
+  if (const std::string problem = text_in(status, "replica_problem"); !problem.empty())
+    node.replica.emplace().problem = problem;
+  return node;
 }
 
-std::vector<NodeDetails> apply_verdicts(QuorumFindings& findings) {
-  std::vector<NodeDetails> all;
-  for (NodeFinding& node : findings.nodes) {
-    NodeDetails& details = all.emplace_back(parse_node_details(node.details, findings.journal));
-    // A node of 0.3.0 has its verdict only in its status.
-    details.verdict = node.verdict.value_or(details.verdict);
-    if (node.problem.empty()) node.problem = details.verdict;
+JournalCopyStatus parse_copy_status(const std::string& details, const std::string& journal) {
+  const Json status = Json::parse(details, nullptr, false);
+  JournalCopyStatus copy;
+  copy.member = true;  // the survey judges that, by the newest configuration
+  for (const Json& one : field_in(status, "journals")) {
+    if (text_in(one, "name") != journal) continue;
+    copy.writer = text_in(one, "writer");
+    copy.writer_host = text_in(one, "writer_host");
+    copy.writer_connected = field_in(one, "writer_connected") == true;
+    copy.damage = texts_in(one, "damage");
+    copy.pulling_from = text_in(one, "pulling_from");
+    copy.pull_problem = text_in(one, "pull_problem");
+    copy.image = TxId{number_in(one, "image_txid")};
+    copy.image_problem = text_in(one, "image_problem");
+    copy.sync.p50_us = number_in(field_in(one, "sync"), "p50_us");
+    copy.sync.p99_us = number_in(field_in(one, "sync"), "p99_us");
   }
-  return all;
+  return copy;
+}
+
+void add_old_verdicts(QuorumFindings& findings) {
+  for (NodeFinding& node : findings.nodes) {
+    if (!node.state || node.verdict) continue;
+    const Json status = Json::parse(node.details, nullptr, false);
+    node.verdict = fmt::format("{}", fmt::join(texts_in(status, "not_ready"), "; "));
+    if (node.problem.empty()) node.problem = *node.verdict;
+  }
 }
 
 }  // namespace varve

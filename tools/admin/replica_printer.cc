@@ -177,7 +177,7 @@ void print_replicas_json(TextSink& out, const ReplicaFindings& findings) {
   for (const std::string& problem : findings.problems) json.text(problem);
   json.end_array();
   json.field("lease_ms", static_cast<std::uint64_t>(lease_of(findings.configuration).count()));
-  if (!findings.nodes.empty()) {
+  if (findings.has_members()) {
     write_redundancy(json, findings.redundancy());
     json.field("split_brain", findings.redundancy().split_brain().value_or(""));
   }

@@ -21,9 +21,10 @@ namespace {
 constexpr std::chrono::milliseconds kClientWayPause{500};
 
 // "rm1" also stands for the node at rm1.example.com:8485.
-bool is_name_of(const std::string& name, const FoundNode& node) {
-  if (name == node.name || is_same_address(name, node.member.address)) return true;
-  const std::optional<HostPort> address = parse_host_port(node.member.address);
+bool is_name_of(const std::string& name, const Member& member, const NodeFinding* node) {
+  if (node != nullptr && name == node->state->node_name) return true;
+  if (is_same_address(name, member.address)) return true;
+  const std::optional<HostPort> address = parse_host_port(member.address);
   if (!address) return false;
   const std::string host = plain_host_name(address->host);
   const std::string wanted = plain_host_name(name);
@@ -37,13 +38,12 @@ class PlannedStop {
       : names_(std::move(names)), had_replicas_(!first.replicas.empty()), proof_(first) {}
 
   // Why the journal would not go on; nullopt: it would.
-  std::optional<std::string> objection(const TriedCluster& tried) {
-    const ReplicaFindings& findings = tried.found;
+  std::optional<std::string> objection(const ReplicaFindings& findings) {
     untried_.clear();
-    if (!tried.untried.empty()) untried_.push_back("a write: " + tried.untried);
-    if (!tried.images_unread.empty()) untried_.push_back("an image: " + tried.images_unread);
+    if (!findings.untried.empty()) untried_.push_back("a write: " + findings.untried);
+    if (!findings.images_unread.empty()) untried_.push_back("an image: " + findings.images_unread);
     awaits_tries_ = false;
-    if (findings.nodes.empty() && findings.replicas.empty())
+    if (!findings.has_members() && findings.replicas.empty())
       return findings.why_nobody_leads().text();
     for (const std::string& name : names_)
       if (!take(name, findings)) return fmt::format("no replica and no node has the name {}", name);
@@ -84,7 +84,7 @@ class PlannedStop {
             replicas_,
             nodes_,
             leader == nullptr ? "" : leader->info.name,
-            !findings.nodes.empty()};
+            findings.has_members()};
   }
 
  private:
@@ -93,9 +93,9 @@ class PlannedStop {
     bool known = findings.find(replica) != nullptr ||
                  std::ranges::count(findings.gone, replica, &wire::ReplicaInfo::name) > 0;
     if (known) replicas_.insert(replica);
-    for (const FoundNode& node : findings.nodes) {
-      if (!is_name_of(name, node)) continue;
-      nodes_.insert(node.member.address);
+    for (const Member& member : findings.configuration.members) {
+      if (!is_name_of(name, member, findings.answer_of(member))) continue;
+      nodes_.insert(member.address);
       known = true;
     }
     return known;
@@ -122,7 +122,7 @@ class PlannedStop {
   std::optional<std::string> objection_of_leader(const ReplicaFindings& findings) {
     const wire::ReplicaInfo& leader = findings.leader()->info;
     const bool lives = proof_.lives(leader);
-    if (lives && (findings.nodes.empty() || !proof_.awaits_arbiter(leader, rest_of(findings))))
+    if (lives && (!findings.has_members() || !proof_.awaits_arbiter(leader, rest_of(findings))))
       return std::nullopt;
     awaits_tries_ = true;
     return fmt::format("{} leads, and has {} since this command began", leader.name,
@@ -165,18 +165,20 @@ class PlannedStop {
   }
 
   Redundancy without_stopping_nodes(Redundancy rest, const ReplicaFindings& findings) const {
-    for (const FoundNode& node : findings.nodes)
-      if (nodes_.contains(node.member.address)) std::erase(rest.sound, node.member.disk);
+    for (const Member& member : findings.configuration.members)
+      if (nodes_.contains(member.address)) std::erase(rest.sound, member.disk);
     return rest;
   }
 
   std::optional<std::string> objection_of_nodes(const ReplicaFindings& findings) const {
-    if (findings.nodes.empty()) return std::nullopt;
+    if (!findings.has_members()) return std::nullopt;
     std::optional<std::string> objection = rest_of(findings).why_it_stops();
     if (!objection) return std::nullopt;
-    for (const FoundNode& node : findings.nodes)
-      if (!node.problem.empty() && !nodes_.contains(node.member.address))
-        *objection += fmt::format("; {} {}", node.member.address, node.problem);
+    for (const Member& member : findings.configuration.members) {
+      const std::string why = findings.why_not_counted(member);
+      if (!why.empty() && !nodes_.contains(member.address))
+        *objection += fmt::format("; {} {}", member.address, why);
+    }
     return objection;
   }
 
@@ -241,16 +243,15 @@ Task<StopVerdict> judge_stop(Seams seams, JournalUrl journal, std::vector<std::s
   const std::chrono::nanoseconds began = clock.now();
   PlannedStop stop(std::move(names), survey.first());
   while (true) {
-    const TriedCluster tried = survey.now();
-    const ReplicaFindings& findings = tried.found;
-    std::optional<std::string> objection = stop.objection(tried);
+    const ReplicaFindings findings = survey.now();
+    std::optional<std::string> objection = stop.objection(findings);
     const bool asks_replicas = !objection && findings.leader() != nullptr;
     if (asks_replicas) {
       const std::vector<ClientWay> ways = co_await try_client_ways(seams, findings.replicas);
       objection = stop.objection(findings, ways);
     }
     std::chrono::seconds patience = timeout;
-    if (!tried.lagging.empty()) patience = std::max(patience, kTestRecordPatience);
+    if (!findings.lagging.empty()) patience = std::max(patience, kTestRecordPatience);
     if (stop.awaits_tries()) patience = std::max(patience, kStandbyProofPatience);
     const std::chrono::nanoseconds rest = began + patience - clock.now();
     if (!objection || rest.count() <= 0) co_return stop.verdict(std::move(objection), findings);

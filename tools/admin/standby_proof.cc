@@ -50,7 +50,7 @@ StandbyProof::Verdict StandbyProof::judge(const ReplicaFindings& findings,
     return {End::kFailed, info.problem.empty() ? "it is no standby" : info.problem};
   if (info.applied < applied_) return {End::kBehind, "it is behind"};
   // Its note has changed since the command began, so it can write.
-  if (findings.nodes.empty()) return {End::kProved, ""};
+  if (!findings.has_members()) return {End::kProved, ""};
 
   rest.replicas.clear();  // of a pair it must win the ballot itself
   rest.add(info);

@@ -1,8 +1,7 @@
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <optional>
-#include <vector>
+#include <utility>
 
 #include "base/digest.h"
 #include "base/result.h"
@@ -10,7 +9,6 @@
 #include "base/text/output.h"
 #include "base/text/utf8.h"
 #include "base/uuid.h"
-#include "journal/admin/quorum_survey.h"
 #include "journal/health/judge.h"
 #include "journal/kinds/journal_kind.h"
 #include "journal/view/kind_status.h"
@@ -25,12 +23,12 @@ namespace {
 
 // The nodes of a journal side by side: a table of at most 120 columns, or JSON.
 
-std::string role_text(const QuorumFindings& findings, const NodeFinding& node) {
+std::string role_text(const ReplicaFindings& findings, const NodeFinding& node) {
   if (node.member) return std::string(to_string(node.member->role));
-  return findings.configuration.members.empty() ? "unknown" : "none";
+  return findings.has_members() ? "none" : "unknown";
 }
 
-std::uint64_t lag_of(const QuorumFindings& findings, const wire::CopyState& state) {
+std::uint64_t lag_of(const ReplicaFindings& findings, const wire::CopyState& state) {
   return findings.end.txid > state.end().txid ? findings.end.txid.value - state.end().txid.value
                                               : 0;
 }
@@ -51,35 +49,35 @@ std::string bytes_text(std::uint64_t bytes) {
   return fmt::format("{} {}", bytes, units[unit]);
 }
 
-std::string state_text(const QuorumFindings& findings, const NodeFinding& node,
-                       const NodeDetails& details) {
+std::string state_text(const ReplicaFindings& findings, const NodeFinding& node,
+                       const JournalCopyStatus& copy) {
   if (!node.answers) return "AWAY";
   if (node.has_none) return "NONE";
   if (node.state && node.state->removed) return "REMOVED";
   if (!node.problem.empty()) return "WRONG";
   if (findings.redundancy().split_brain() && node.state && as_lone_copy(*node.state))
     return "SPLIT";
-  if (!details.copy.damage.empty()) return "DAMAGE";
+  if (!copy.damage.empty()) return "DAMAGE";
   return "healthy";
 }
 
-std::string row(const QuorumFindings& findings, const NodeFinding& node,
-                const NodeDetails& details) {
+std::string row(const ReplicaFindings& findings, const NodeFinding& node) {
+  const JournalCopyStatus copy = parse_copy_status(node.details, findings.journal);
   if (!node.state)
     return fmt::format("{:<23} {:<7} {}", node.address, role_text(findings, node),
-                       state_text(findings, node, details));
+                       state_text(findings, node, copy));
   const wire::CopyState& state = *node.state;
-  const std::uint64_t image_txid = details.copy.image.value;
+  const std::uint64_t image_txid = copy.image.value;
   const std::string image = image_txid == 0 ? "-" : fmt::format("{}", image_txid);
   return fmt::format("{:<23} {:<7} {:<7} {:>5} {:>8} {:>10} {:>10} {:<8} {:>8} {:>5} {:>9} {:>9}",
-                     node.address, role_text(findings, node), state_text(findings, node, details),
+                     node.address, role_text(findings, node), state_text(findings, node, copy),
                      state.promised.value, state.start.position.txid.value + 1,
                      state.end().txid.value, state.committed.txid.value,
                      to_hex(state.committed.digest).substr(0, 8), lag_of(findings, state),
                      node.segments.size(), bytes_text(disk_bytes(node)), image);
 }
 
-void print_head(TextSink& out, const QuorumFindings& findings) {
+void print_head(TextSink& out, const ReplicaFindings& findings) {
   const NodeFinding* best = findings.best();
   out.write(fmt::format("journal {}", findings.journal));
   if (best != nullptr)
@@ -89,39 +87,41 @@ void print_head(TextSink& out, const QuorumFindings& findings) {
   out.write("\n");
 }
 
-void print_writer(TextSink& out, const QuorumFindings& findings,
-                  const std::vector<NodeDetails>& details) {
+// Returns whether a writer is connected to any node.
+bool print_writer(TextSink& out, const ReplicaFindings& findings) {
   std::size_t connected = 0;
-  const JournalCopyStatus* writer = nullptr;
-  for (std::size_t i = 0; i < details.size(); ++i) {
-    if (!details[i].copy.writer_connected) continue;
-    if (findings.nodes[i].member) ++connected;
-    writer = &details[i].copy;
+  std::optional<JournalCopyStatus> writer;
+  for (const NodeFinding& node : findings.nodes) {
+    JournalCopyStatus copy = parse_copy_status(node.details, findings.journal);
+    if (!copy.writer_connected) continue;
+    if (node.member) ++connected;
+    writer = std::move(copy);
   }
-  if (writer == nullptr) {
+  if (!writer) {
     out.write("writer: none is connected\n");
-    return;
+    return false;
   }
   out.write(fmt::format("writer: {}{}{}, connected to {} of {}\n", escaped(writer->writer),
                         writer->writer_host.empty() ? "" : " on ", escaped(writer->writer_host),
                         connected, count_text(findings.configuration.members.size(), "member")));
+  return true;
 }
 
-void print_remarks(TextSink& out, const NodeFinding& node, const NodeDetails& details,
+void print_remarks(TextSink& out, const NodeFinding& node, const JournalCopyStatus& copy,
                    bool has_leader) {
   if (!node.problem.empty())
     out.write(escaped(node.address + ": " + node.problem) + "\n");
   else if (has_leader && node.member && node.state && node.state->writer_alive.empty())
     out.write(escaped(node.address + ": it does not hear the leader") + "\n");
-  for (const CopyFinding& finding : judge_copy(details.copy))
+  for (const CopyFinding& finding : judge_copy(copy))
     out.write(escaped(node.address + ": " + finding.text) + "\n");
 }
 
 class StatusWriter {
  public:
-  StatusWriter(TextSink& out, const QuorumFindings& findings) : json_(out), findings_(findings) {}
+  StatusWriter(TextSink& out, const ReplicaFindings& findings) : json_(out), findings_(findings) {}
 
-  void write(const std::vector<NodeDetails>& details, const std::optional<Error>& objection) {
+  void write(const std::optional<Error>& objection) {
     json_.begin_object();
     json_.field("journal", findings_.journal);
     if (const NodeFinding* best = findings_.best()) {
@@ -132,7 +132,7 @@ class StatusWriter {
     json_.flag("can_serve_writer", !objection);
     json_.field("reason", objection ? objection->text() : std::string());
     json_.begin_array("nodes");
-    for (std::size_t i = 0; i < details.size(); ++i) write(findings_.nodes[i], details[i]);
+    for (const NodeFinding& node : findings_.nodes) write(node);
     json_.end_array();
     write_redundancy(json_, findings_.redundancy());
     json_.field("split_brain", findings_.redundancy().split_brain().value_or(""));
@@ -141,18 +141,19 @@ class StatusWriter {
   }
 
  private:
-  void write(const NodeFinding& node, const NodeDetails& details) {
+  void write(const NodeFinding& node) {
+    const JournalCopyStatus copy = parse_copy_status(node.details, findings_.journal);
     json_.begin_object();
     json_.field("address", node.address);
     json_.field("role", role_text(findings_, node));
     json_.flag("reachable", node.answers);
-    json_.field("state", state_text(findings_, node, details));
+    json_.field("state", state_text(findings_, node, copy));
     json_.field("problem", node.problem);
-    if (node.state) write(node, *node.state, details);
+    if (node.state) write(node, *node.state, copy);
     json_.end_object();
   }
 
-  void write(const NodeFinding& node, const wire::CopyState& state, const NodeDetails& details) {
+  void write(const NodeFinding& node, const wire::CopyState& state, const JournalCopyStatus& copy) {
     json_.field("name", state.node_name);
     json_.field("disk", to_hex(state.disk));
     json_.field("epoch", state.promised.value);
@@ -164,45 +165,34 @@ class StatusWriter {
     json_.field("lag", lag_of(findings_, state));
     json_.field("segments", std::uint64_t{node.segments.size()});
     json_.field("disk_bytes", disk_bytes(node));
-    json_.field("image_txid", details.copy.image.value);
+    json_.field("image_txid", copy.image.value);
     json_.flag("tail_certain", state.tail_certain);
-    json_.flag("writer_connected", details.copy.writer_connected);
-    json_.field("writer", details.copy.writer);
-    json_.field("writer_host", details.copy.writer_host);
-    json_.field("pulling_from", details.copy.pulling_from);
+    json_.flag("writer_connected", copy.writer_connected);
+    json_.field("writer", copy.writer);
+    json_.field("writer_host", copy.writer_host);
+    json_.field("pulling_from", copy.pulling_from);
     json_.begin_array("damage");
-    for (const std::string& line : details.copy.damage) json_.text(line);
+    for (const std::string& line : copy.damage) json_.text(line);
     json_.end_array();
   }
 
   JsonWriter json_;
-  const QuorumFindings& findings_;
+  const ReplicaFindings& findings_;
 };
 
-// `details`: one for each of findings.nodes. Each problem has a line below the table.
-void print_status(TextSink& out, const QuorumFindings& findings,
-                  const std::vector<NodeDetails>& details) {
+// Each problem has a line below the table.
+void print_status(TextSink& out, const ReplicaFindings& findings) {
   print_head(out, findings);
   if (const std::string copies = redundancy_text(findings.redundancy()); !copies.empty())
     out.write(escaped(copies) + "\n");
-  print_writer(out, findings, details);
+  const bool has_leader = print_writer(out, findings);
   out.write(
       fmt::format("{:<23} {:<7} {:<7} {:>5} {:>8} {:>10} {:>10} {:<8} {:>8} {:>5} {:>9} {:>9}\n",
                   "NODE", "ROLE", "STATE", "EPOCH", "FIRST", "LAST", "COMMITTED", "DIGEST", "LAG",
                   "FILES", "DISK", "IMAGE"));
-  for (std::size_t i = 0; i < details.size(); ++i)
-    out.write(escaped(row(findings, findings.nodes[i], details[i])) + "\n");
-  const bool has_leader = std::ranges::any_of(
-      details, [](const NodeDetails& one) { return one.copy.writer_connected; });
-  for (std::size_t i = 0; i < details.size(); ++i)
-    print_remarks(out, findings.nodes[i], details[i], has_leader);
-}
-
-// One object, on one line.
-void print_status_json(TextSink& out, const QuorumFindings& findings,
-                       const std::vector<NodeDetails>& details,
-                       const std::optional<Error>& objection) {
-  StatusWriter(out, findings).write(details, objection);
+  for (const NodeFinding& node : findings.nodes) out.write(escaped(row(findings, node)) + "\n");
+  for (const NodeFinding& node : findings.nodes)
+    print_remarks(out, node, parse_copy_status(node.details, findings.journal), has_leader);
 }
 
 // `varve journal status` of a journal in a shared directory.
@@ -295,13 +285,13 @@ struct StatusOutput {
     return status.version.backup ? std::nullopt : status.objection;
   }
 
-  std::optional<Error> operator()(QuorumFindings findings) const {
-    const std::vector<NodeDetails> details = apply_verdicts(findings);
+  std::optional<Error> operator()(ReplicaFindings findings) const {
+    add_old_verdicts(findings);
     auto objection = objection_to_writing(findings);
     if (console.json())
-      print_status_json(console.out(), findings, details, objection);
+      StatusWriter(console.out(), findings).write(objection);
     else
-      print_status(console.out(), findings, details);
+      print_status(console.out(), findings);
     if (findings.redundancy().split_brain())
       console.problem("both copies continued alone, so the journal has two histories");
     return objection;

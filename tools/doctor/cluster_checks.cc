@@ -19,9 +19,11 @@
 #include "base/task.h"
 #include "journal/journal_url.h"
 #include "journal/kinds/journal_kind.h"
+#include "journal/lease_setting.h"
 #include "store/store.h"
 #include "store/store_fitness.h"
 #include "store/store_retries.h"
+#include "tools/admin/cluster_survey.h"
 #include "tools/admin/start_image.h"
 #include "tools/console/count_text.h"
 #include "tools/doctor/cluster_judge.h"
@@ -126,7 +128,6 @@ Task<void> check_passive_store(Seams seams, StoreAddress address, Diagnosis& dia
 
 using Microseconds = Diagnosis::Duration;
 
-constexpr std::chrono::seconds kDoctorPatience{5};
 constexpr std::chrono::seconds kCatchUpPatience{3};
 
 // Gathers the facts, and leaves their judgement to judge_cluster().
@@ -137,37 +138,27 @@ class ClusterCheck {
 
   Task<std::chrono::milliseconds> run() {
     state_.subject = journal_.name.empty() ? "the journal" : journal_.name;
-    const bool has_nodes = kind_of(journal_).traits().has_nodes;
-    if (has_nodes) co_await check_names(journal_.hosts);
+    if (kind_of(journal_).traits().has_nodes) co_await check_names(journal_.hosts);
     if (!journal_.store.scheme.empty())
       co_await check_passive_store(seams_, journal_.store, diagnosis_);
     if (journal_.archive) co_await check_passive_store(seams_, *journal_.archive, diagnosis_);
     if (!replicas_meet_at(journal_)) {
       co_await check_directory_journal(seams_, journal_, diagnosis_);
-      co_return state_.lease();
+      co_return lease_of(state_.found.configuration);
     }
-    // A silent node holds up both, so they run side by side.
-    kj::Promise<void> trying = kj::Promise<void>(try_cluster()).eagerlyEvaluate(nullptr);
-    if (has_nodes) {
-      QuorumFindings copies =
-          co_await survey_quorum(seams_, journal_, kDoctorPatience, SurveyOf::kCopiesAndReplicas);
-      state_.details = apply_verdicts(copies);
-      co_await check_names(copies.addresses());
-      state_.copies = std::move(copies);
-    }
-    co_await kj::mv(trying);
+    co_await try_cluster();
+    co_await check_names(state_.found.addresses());
     state_.trust = co_await survey_trust(seams_, servers_that_answer());
     state_.now_s = static_cast<std::int64_t>(seams_.clock.wall_us() / 1'000'000);
     judge_cluster(state_, diagnosis_);
-    co_return state_.lease();
+    co_return lease_of(state_.found.configuration);
   }
 
  private:
   std::vector<ServerTrust> servers_that_answer() const {
     std::vector<ServerTrust> servers;
-    if (state_.copies)
-      for (const NodeFinding& node : state_.copies->nodes)
-        if (node.answers) servers.push_back({node.address, node.address});
+    for (const NodeFinding& node : state_.found.nodes)
+      if (node.answers) servers.push_back({node.address, node.address});
     for (const ClientWay& way : state_.ways)
       if (way.end == ClientWay::End::kOpen)
         servers.push_back({"replica " + way.replica.name, way.replica.address});
@@ -181,19 +172,19 @@ class ClusterCheck {
     StandbyProof proof(survey.first());
     const std::chrono::nanoseconds began = seams_.clock.now();
     while (true) {
-      state_.tried = survey.now();
+      state_.found = survey.now();
       const std::chrono::seconds patience = note_standbys(proof);
       if (seams_.clock.now() - began >= patience) break;
       co_await survey.when_news().exclusiveJoin(seams_.clock.after(kCatchUpPatience));
     }
-    state_.ways = co_await try_client_ways(seams_, state_.tried.found.replicas);
+    state_.ways = co_await try_client_ways(seams_, state_.found.replicas);
   }
 
   // Returns for how long a better result may still come. An unfit replica has its own finding.
   std::chrono::seconds note_standbys(StandbyProof& proof) {
-    const ReplicaFindings& found = state_.tried.found;
+    const ReplicaFindings& found = state_.found;
     std::chrono::seconds patience{0};
-    if (found.hearing > 0 && !state_.tried.lagging.empty()) patience = kTestRecordPatience;
+    if (found.hearing > 0 && !found.lagging.empty()) patience = kTestRecordPatience;
     state_.standbys.clear();
     if (found.leader() == nullptr) return patience;
     for (const FoundReplica& replica : found.replicas) {

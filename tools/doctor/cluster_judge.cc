@@ -4,10 +4,12 @@
 
 #include <algorithm>
 #include <array>
-#include <cstddef>
+#include <chrono>
+#include <optional>
 
 #include "journal/lease_setting.h"
 #include "journal/wire/program_rules.h"
+#include "tools/admin/node_details.h"
 #include "tools/console/count_text.h"
 #include "varve/version.h"
 
@@ -28,29 +30,27 @@ const char* advice_for(const NodeFinding& node) {
          "frozen, or large packets are lost (MTU)";
 }
 
-void judge_node(const ClusterState& state, const NodeFinding& node, bool is_formatted,
-                Diagnosis& out) {
-  const std::vector<FoundNode>& tried = state.tried.found.nodes;
-  const auto later = std::ranges::find_if(
-      tried, [&](const FoundNode& one) { return one.member.address == node.address; });
-  if (is_formatted && !node.member)
+void judge_node(const ReplicaFindings& found, const NodeFinding& node, Diagnosis& out) {
+  const std::string why_not_counted = node.member ? found.why_not_counted(*node.member) : "";
+  if (found.has_members() && !node.member)
     out.warning("node", node.address, "it is no member",
                 "remove it from the journal's address, or use `varve journal add`");
-  else if (!node.problem.empty() && (is_formatted || !node.has_none))
+  else if (!node.problem.empty() && (found.has_members() || !node.has_none))
     out.problem("node", node.address, node.problem, advice_for(node));
-  else if (later == tried.end() || later->problem.empty())
+  else if (why_not_counted.empty())
     out.fine("node", node.address, "it answers");
-  else if (state.tried.lagging.contains(node.address))
-    out.warning("node", node.address, "it " + later->problem, kSeeTheNode);
+  else if (found.lagging.contains(node.address))
+    out.warning("node", node.address, "it " + why_not_counted, kSeeTheNode);
   else
-    out.problem("node", node.address, "it " + later->problem, kSeeTheNode);
+    out.problem("node", node.address, "it " + why_not_counted, kSeeTheNode);
 }
 
-void judge_details(const ClusterState& state, const NodeFinding& node, const NodeDetails& details,
-                   Diagnosis& out) {
+void judge_details(const ClusterState& state, const NodeFinding& node, Diagnosis& out) {
   using Duration = Diagnosis::Duration;
-  const NodeStatus& told = details.node;
-  out.round_trip(node.address, std::chrono::floor<Duration>(node.round_trip), state.lease());
+  const std::chrono::milliseconds lease = lease_of(state.found.configuration);
+  if (node.round_trip)
+    out.round_trip(node.address, std::chrono::floor<Duration>(*node.round_trip), lease);
+  const NodeStatus told = parse_node_status(node.details);
   if (told.version.empty()) return;
   const std::uint64_t nearest_us =
       std::min(std::max(told.now_wall_us, node.asked_wall_us), node.answered_wall_us);
@@ -58,28 +58,26 @@ void judge_details(const ClusterState& state, const NodeFinding& node, const Nod
   if (told.certificate_end_s > 0)
     out.certificate(node.address, static_cast<std::int64_t>(told.certificate_end_s), state.now_s);
   out.space(node.address, told.disk_free_bytes, told.disk_reserve_bytes);
-  if (const LatencySummary& sync = details.copy.sync; sync.p50_us > 0)
-    out.sync(node.address, Duration(sync.p50_us), Duration(sync.p99_us), state.lease());
-  for (const CopyFinding& finding : judge_copy(details.copy))
+  const JournalCopyStatus copy = parse_copy_status(node.details, state.found.journal);
+  if (copy.sync.p50_us > 0)
+    out.sync(node.address, Duration(copy.sync.p50_us), Duration(copy.sync.p99_us), lease);
+  for (const CopyFinding& finding : judge_copy(copy))
     out.warning(std::string(finding.part), node.address, finding.text,
                 "the node repairs that from the others; if it stays or recurs, see its disk");
-  if (!details.replica_problem.empty())
-    out.warning("service", node.address, "its replica does not serve: " + details.replica_problem,
+  if (told.replica)
+    out.warning("service", node.address, "its replica does not serve: " + told.replica->problem,
                 "wait while it starts or loads; else its log tells more");
 }
 
 void judge_nodes(const ClusterState& state, Diagnosis& out) {
-  if (!state.copies) return;
-  for (std::size_t i = 0; i < state.copies->nodes.size(); ++i) {
-    const NodeFinding& node = state.copies->nodes[i];
-    judge_node(state, node, !state.copies->configuration.members.empty(), out);
-    if (node.state) judge_details(state, node, state.details.at(i), out);
+  for (const NodeFinding& node : state.found.nodes) {
+    judge_node(state.found, node, out);
+    if (node.state) judge_details(state, node, out);
   }
 }
 
 void judge_members(const ClusterState& state, Diagnosis& out) {
-  if (!state.copies) return;
-  const Redundancy copies = state.copies->redundancy();
+  const Redundancy copies = state.found.redundancy();
   if (const std::optional<std::string> split = copies.split_brain())
     return out.problem("members", state.subject, *split,
                        "each has transactions that the other lacks: change no member before you "
@@ -95,11 +93,11 @@ void judge_members(const ClusterState& state, Diagnosis& out) {
 }
 
 void judge_majority(const ClusterState& state, Diagnosis& out) {
-  if (!state.copies) return;
-  const std::optional<Error> objection = objection_to_writing(*state.copies);
+  if (state.found.nodes.empty()) return;
+  const std::optional<Error> objection = objection_to_writing(state.found);
   if (!objection)
     out.fine("majority", state.subject, "the nodes can serve a writer");
-  else if (std::ranges::all_of(state.copies->nodes, &NodeFinding::has_none))
+  else if (std::ranges::all_of(state.found.nodes, &NodeFinding::has_none))
     out.problem("majority", state.subject, "no node has this journal",
                 "make it with `varve journal format`, or correct its name");
   else
@@ -108,26 +106,27 @@ void judge_majority(const ClusterState& state, Diagnosis& out) {
 }
 
 void judge_write(const ClusterState& state, Diagnosis& out) {
-  const ReplicaFindings& found = state.tried.found;
-  if (found.nodes.empty() || found.hearing == 0) return;
+  const ReplicaFindings& found = state.found;
+  if (!found.has_members() || found.hearing == 0) return;
   const Redundancy copies = found.redundancy();
   if (const std::optional<std::string> why = copies.why_it_stops())
     out.problem("write", state.subject, "too few nodes store a test record: " + *why,
                 "see the findings on the nodes");
-  else if (!state.tried.untried.empty())
-    out.unknown("write", state.subject, "not probed: " + state.tried.untried);
+  else if (!state.found.untried.empty())
+    out.unknown("write", state.subject, "not probed: " + state.found.untried);
   else
     out.fine("write", state.subject, count_text(copies.sound.size(), "node") + " stored a record");
 }
 
 void judge_newest_image(const ClusterState& state, Diagnosis& out) {
-  if (const std::optional<std::string> why = state.tried.found.why_no_host_starts())
+  if (const std::optional<std::string> why = state.found.why_no_host_starts())
     return out.problem("image", state.subject, *why,
                        "stop no replica, and run `varve ha checkpoint`");
-  if (!state.tried.images_unread.empty())
-    return out.unknown("image", state.subject, state.tried.images_unread);
+  if (!state.found.images_unread.empty())
+    return out.unknown("image", state.subject, state.found.images_unread);
   TxId newest;
-  for (const NodeDetails& details : state.details) newest = std::max(newest, details.copy.image);
+  for (const NodeFinding& node : state.found.nodes)
+    newest = std::max(newest, parse_copy_status(node.details, state.found.journal).image);
   if (newest.value > 0)
     out.fine("image", state.subject, fmt::format("the newest image has txid {}", newest.value));
 }
@@ -136,8 +135,8 @@ void judge_newest_image(const ClusterState& state, Diagnosis& out) {
 
 // Of two machines, the leader's takes a voter with it.
 void judge_arbiter(const ClusterState& state, Diagnosis& out) {
-  const Redundancy copies = state.tried.found.redundancy();
-  if (state.tried.found.leader() == nullptr || !copies.is_pair_with_arbiter()) return;
+  const Redundancy copies = state.found.redundancy();
+  if (state.found.leader() == nullptr || !copies.is_pair_with_arbiter()) return;
   const std::optional<std::string> why = copies.why_no_voter_may_fail();
   const auto lacks_it = [](const ArbiterUser& replica) {
     return replica.view.state == wire::ArbiterState::kAway;
@@ -153,7 +152,7 @@ void judge_arbiter(const ClusterState& state, Diagnosis& out) {
 
 void judge_standbys(const ClusterState& state, Diagnosis& out) {
   using End = StandbyProof::End;
-  const ReplicaFindings& found = state.tried.found;
+  const ReplicaFindings& found = state.found;
   if (found.leader() == nullptr) return;
   if (found.replicas.size() == 1)
     return out.warning("standby", state.subject, "there is none, so nobody can take over",
@@ -176,7 +175,7 @@ void judge_standbys(const ClusterState& state, Diagnosis& out) {
 
 void judge_client_ways(const ClusterState& state, Diagnosis& out) {
   constexpr std::uint64_t kLastSecond = 253'402'300'799;  // that a certificate can name
-  for (const FoundReplica& replica : state.tried.found.replicas)
+  for (const FoundReplica& replica : state.found.replicas)
     if (const std::uint64_t end_s = replica.info.readiness.certificate_end_s; end_s > 0)
       out.certificate("replica " + replica.info.name,
                       static_cast<std::int64_t>(std::min(end_s, kLastSecond)), state.now_s);
@@ -193,7 +192,7 @@ void judge_client_ways(const ClusterState& state, Diagnosis& out) {
 }
 
 void judge_replicas(const ClusterState& state, Diagnosis& out) {
-  const ReplicaFindings& found = state.tried.found;
+  const ReplicaFindings& found = state.found;
   for (const FoundReplica& replica : found.replicas) {
     const wire::ReplicaInfo& info = replica.info;
     for (const std::string& text : info.program.suspicions)
@@ -221,7 +220,7 @@ void judge_replicas(const ClusterState& state, Diagnosis& out) {
 }
 
 void judge_upgrade(const ClusterState& state, Diagnosis& out) {
-  const ReplicaFindings& found = state.tried.found;
+  const ReplicaFindings& found = state.found;
   if (found.leader() == nullptr || !awaits_upgrade(found.leader()->info.program)) return;
   std::string text = "the upgrade of the program is not finished";
   for (const std::string& line : found.who_holds_up_the_upgrade()) text += "; " + line;
@@ -230,17 +229,17 @@ void judge_upgrade(const ClusterState& state, Diagnosis& out) {
 }
 
 void judge_background(const ClusterState& state, Diagnosis& out) {
-  const ReplicaFindings& found = state.tried.found;
+  const ReplicaFindings& found = state.found;
   if (found.hearing == 0 && !found.engine) return;
   for (const WorkFinding& work : found.background()) out.background(state.subject, work);
 }
 
 void judge_leader(const ClusterState& state, Diagnosis& out) {
-  const ReplicaFindings& found = state.tried.found;
-  const bool has_nodes = state.copies.has_value();
+  const ReplicaFindings& found = state.found;
+  const bool has_nodes = !found.nodes.empty();
   if (const FoundReplica* leader = found.leader())
     return out.fine("leader", state.subject, leader->info.name + " leads");
-  if (has_nodes && objection_to_writing(*state.copies)) return;  // that finding says why
+  if (has_nodes && objection_to_writing(state.found)) return;  // that finding says why
   if (!found.replicas.empty() || (!has_nodes && found.hearing == 0))
     return out.problem("leader", state.subject, found.why_nobody_leads().text(),
                        has_nodes ? "`varve ha status` and the replicas' logs tell more"
@@ -259,10 +258,10 @@ void judge_leader(const ClusterState& state, Diagnosis& out) {
 
 void judge_versions(const ClusterState& state, Diagnosis& out) {
   std::vector<NodeVersion> versions{{"this program", VARVE_VERSION}};
-  for (std::size_t i = 0; state.copies && i < state.details.size(); ++i)
-    if (const std::string& version = state.details[i].node.version; !version.empty())
-      versions.push_back({"node " + state.copies->nodes.at(i).address, version});
-  for (const FoundReplica& replica : state.tried.found.replicas)
+  for (const NodeFinding& node : state.found.nodes)
+    if (const std::string version = parse_node_status(node.details).version; !version.empty())
+      versions.push_back({"node " + node.address, version});
+  for (const FoundReplica& replica : state.found.replicas)
     versions.push_back({"replica " + replica.info.name, replica.info.version});
   if (versions.size() > 1) out.versions(state.subject, versions);
 }
@@ -286,10 +285,6 @@ constexpr std::array kClusterChecks{
 };
 
 }  // namespace
-
-std::chrono::milliseconds ClusterState::lease() const {
-  return lease_of(copies ? copies->configuration : Configuration());
-}
 
 void judge_cluster(const ClusterState& state, Diagnosis& diagnosis) {
   for (const auto check : kClusterChecks) check(state, diagnosis);

@@ -14,6 +14,7 @@
 #include "journal/backup/restore/repair_plan.h"
 #include "journal/backup/restore/repair_work.h"
 #include "journal/kinds/journal_kind.h"
+#include "journal/quorum/replica_findings.h"
 #include "journal/shared/shared_epochs.h"
 #include "tools/view/frame_printer.h"
 #include "tools/view/view_options.h"
@@ -227,7 +228,8 @@ Task<Result<void>> check_majority_is_lost(Seams seams, const Inventory& all) {
   for (const Member& member : all.facts.newest.members)
     if (!member.address.empty()) url.hosts.push_back(member.address);
   if (url.hosts.empty()) co_return ok();
-  const QuorumFindings findings = co_await survey_quorum(seams, url, kMemberPatience);
+  QuorumFindings quorum = co_await survey_quorum(seams, url, kMemberPatience);
+  const ReplicaFindings findings = find_replicas(std::move(quorum));
   if (objection_to_writing(findings) || findings.best()->state->namespace_id != all.id.namespace_id)
     co_return ok();
   co_return fail(ErrorCode::kRefused,

@@ -1,5 +1,6 @@
 #include "journal/admin/quorum_survey.h"
 
+#include "journal/quorum/replica_findings.h"
 #include "tests/journal/node_fixture.h"
 
 namespace varve {
@@ -33,7 +34,7 @@ TEST_F(ManyJournals, do_not_make_one_of_them_look_wrong) {
   EXPECT_EQ(findings.nodes[0].problem, "");
   EXPECT_TRUE(findings.nodes[0].state);
   EXPECT_TRUE(findings.nodes[0].details.starts_with("rm."));
-  EXPECT_FALSE(objection_to_writing(findings));
+  EXPECT_FALSE(objection_to_writing(find_replicas(findings)));
 }
 
 TEST_F(ManyJournals, are_too_many_for_one_answer_which_is_said) {

@@ -399,10 +399,15 @@ TEST(WorkOfOlderVersions, is_taken_from_the_node_that_passes_it_on) {
       teller_of("rm1", {backup_that_is(BackgroundWork::State::kFailing)});
   wire::ReplicaInfo cut = teller_of("rm1", {});
   cut.applied = TxId{9};
-  const NodeRollCall older{"n1:8485", wire::RollCall{.replicas = {cut}}, ""};
-  const NodeRollCall newer{"n2:8485", wire::RollCall{.replicas = {whole}}, ""};
-  for (const auto& nodes : {std::deque{older, newer}, std::deque{newer, older}})
-    EXPECT_EQ(find_replicas("rm", nodes).replicas.at(0).info.background, whole.background);
+  NodeFinding older{.address = "n1:8485", .replicas = {cut}};
+  NodeFinding newer{.address = "n2:8485", .replicas = {whole}};
+  older.state.emplace().disk = Uuid{1, 1};
+  newer.state.emplace().disk = Uuid{2, 1};
+  for (int order = 0; order < 2; ++order) {
+    const ReplicaFindings found = find_replicas(judge_answers("rm", {older, newer}));
+    EXPECT_EQ(found.replicas.at(0).info.background, whole.background);
+    std::swap(older.address, newer.address);
+  }
 }
 
 TEST(WorkOfLaterVersions, is_passed_over) {
@@ -418,7 +423,7 @@ TEST(WorkOfLaterVersions, is_passed_over) {
 // The whole story is among the tests of the commands on a pair.
 TEST(SplitBrain, is_two_copies_that_each_name_themselves_as_alone) {
   const auto found = [](std::uint64_t alone_at_n1, std::uint64_t alone_at_n2) {
-    std::deque<NodeRollCall> nodes;
+    std::vector<NodeFinding> nodes;
     for (const std::uint64_t node : {1u, 2u}) {
       Configuration configuration{.level = kBallotLevel, .alone_since = TxId{5}};
       for (const std::uint64_t member : {1u, 2u}) {
@@ -428,12 +433,12 @@ TEST(SplitBrain, is_two_copies_that_each_name_themselves_as_alone) {
              .address = fmt::format("n{}:8485", member),
              .role = votes ? MemberRole::kVoter : MemberRole::kLearner});
       }
-      wire::RollCall call;
-      call.copy.disk = Uuid{node, 1};
-      call.copy.configuration.bytes = encode(configuration);
-      nodes.push_back({fmt::format("n{}:8485", node), call, ""});
+      wire::CopyState copy;
+      copy.disk = Uuid{node, 1};
+      copy.configuration.bytes = encode(configuration);
+      nodes.push_back({.address = fmt::format("n{}:8485", node), .state = copy});
     }
-    return find_replicas("rm", nodes).redundancy().split_brain().value_or("");
+    return find_replicas(judge_answers("rm", nodes)).redundancy().split_brain().value_or("");
   };
   EXPECT_THAT(found(1, 2), HasSubstr("both copies continued alone"));
   EXPECT_EQ(found(1, 1), "");

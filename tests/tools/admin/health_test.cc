@@ -289,7 +289,7 @@ struct ProofOfAStandby : ::testing::Test {
     const Member member{Uuid{1, 1}, "n1:8485", MemberRole::kVoter};
     nodes.configuration.members = {member};
     nodes.sound = {member.disk};
-    first.nodes.push_back({.member = member, .answers = true});
+    first.configuration = nodes.configuration;
     wire::ReplicaInfo& info = first.replicas.emplace_back().info;
     info.role = wire::ReplicaRole::kStandby;
     info.told_us = 100;
@@ -435,7 +435,7 @@ TEST_P(BadDisk, R99_every_tool_sees_it_at_its_first_look_and_is_content_afterwar
   start_on_nodes(2);
   harm(cluster_.machine(3).disk(), true);
   const ReplicaFindings found = findings_of_all();
-  EXPECT_THAT(found.nodes.at(2).problem, HasSubstr("is not ready"));
+  EXPECT_THAT(found.why_not_counted(found.configuration.members.at(2)), HasSubstr("is not ready"));
   EXPECT_TRUE(found.redundancy().why_no_voter_may_fail());
   EXPECT_FALSE(reasons_not_ready(world().wait(cluster_.node(3).status())).empty());
   expect_unsafe({"n2"}, "n3:8485 is not ready");

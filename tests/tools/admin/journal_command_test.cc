@@ -208,9 +208,10 @@ TEST_F(JournalCommandTest, status_fits_names_and_numbers_that_are_wrong_in_a_nod
   for (const char* text :
        {"", "no", "[]", "{}", R"({"journals":3})",
         R"({"journals":[3,{"name":7},{"name":"rm","damage":[4],"writer":{}}]})"}) {
-    const NodeDetails details = parse_node_details(text, "rm");
-    EXPECT_EQ(details.copy.writer, "");
-    EXPECT_TRUE(details.copy.damage.empty());
+    EXPECT_EQ(parse_node_status(text).version, "");
+    const JournalCopyStatus copy = parse_copy_status(text, "rm");
+    EXPECT_EQ(copy.writer, "");
+    EXPECT_TRUE(copy.damage.empty());
   }
 }
 

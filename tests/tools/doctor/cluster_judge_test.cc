@@ -14,29 +14,36 @@
 #include "journal/health/judge.h"
 #include "library/api/replica_pages.h"
 #include "tests/tools/journalnode/status_samples.h"
+#include "tools/admin/cluster_survey.h"
+#include "tools/admin/node_details.h"
 #include "tools/admin/replica_printer.h"
 
 namespace varve {
 namespace {
 
+using ::testing::Key;
+
 // Three voters that hear a writer, and whose logs end at these txids.
 ReplicaFindings voters_ending_at(const std::vector<std::uint64_t>& ends) {
-  ReplicaFindings found;
-  for (const std::uint64_t end : ends) {
-    const std::uint64_t number = found.nodes.size() + 1;
-    const Member member{Uuid{number, 1}, "n" + std::to_string(number)};
-    found.configuration.members.push_back(member);
-    found.nodes.push_back(
-        {.member = member, .answers = true, .problem = "", .hears_writer = true, .end = TxId{end}});
+  Configuration configuration;
+  for (std::uint64_t number = 1; number <= ends.size(); ++number)
+    configuration.members.push_back({Uuid{number, 1}, "n" + std::to_string(number)});
+  std::vector<NodeFinding> nodes;
+  for (const Member& member : configuration.members) {
+    wire::CopyState copy;
+    copy.disk = member.disk;
+    copy.configuration.bytes = encode(configuration);
+    copy.writer_alive = "rm1 on hill";
+    copy.committed.txid = TxId{5};
+    copy.branches.emplace_back().txid = TxId{ends.at(nodes.size())};
+    nodes.push_back({.address = member.address, .answers = true, .state = copy});
   }
-  found.hearing = found.answering = ends.size();
-  found.committed = TxId{5};
-  return found;
+  return find_replicas(judge_answers("rm", nodes));
 }
 
 Severity verdict_on_write(const std::vector<std::uint64_t>& ends, const std::string& refusal) {
   ClusterState state;
-  state.tried = count_only_tried(voters_ending_at(ends), voters_ending_at({5, 5, 5}), refusal);
+  state.found = count_only_tried(voters_ending_at(ends), voters_ending_at({5, 5, 5}), refusal);
   Diagnosis diagnosis;
   judge_cluster(state, diagnosis);
   for (const DoctorFinding& finding : diagnosis.findings())
@@ -47,38 +54,38 @@ Severity verdict_on_write(const std::vector<std::uint64_t>& ends, const std::str
 
 TEST(ClusterJudge, R93_counts_only_the_nodes_that_have_stored_something_since_the_first_look) {
   // The third node has had a tail that was never committed.
-  const TriedCluster tried =
+  const ReplicaFindings tried =
       count_only_tried(voters_ending_at({6, 5, 9}), voters_ending_at({5, 5, 9}), "");
-  EXPECT_THAT(tried.lagging, ::testing::ElementsAre("n2", "n3"));
-  EXPECT_EQ(tried.found.redundancy().sound.size(), 1U);
+  EXPECT_THAT(tried.lagging, ::testing::ElementsAre(Key("n2"), Key("n3")));
+  EXPECT_EQ(tried.redundancy().sound.size(), 1U);
 }
 
 TEST(ClusterJudge, says_that_a_node_does_not_hear_the_leader_rather_than_that_it_is_behind) {
   ReplicaFindings found = voters_ending_at({6, 6, 4});
-  found.nodes.back().hears_writer = false;
-  EXPECT_EQ(count_only_tried(found, voters_ending_at({5, 5, 4}), "").found.nodes.back().problem,
+  found.nodes.back().state->writer_alive.clear();
+  EXPECT_EQ(count_only_tried(found, voters_ending_at({5, 5, 4}), "").lagging.at("n3"),
             "does not hear the leader");
 }
 
 TEST(ClusterJudge, R104_a_suspicion_is_a_warning_and_is_in_the_status) {
   ClusterState state;
-  state.tried.found = voters_ending_at({5, 5, 5});
-  state.tried.found.replicas.emplace_back().info.program.suspicions = {"a doubt"};
+  state.found = voters_ending_at({5, 5, 5});
+  state.found.replicas.emplace_back().info.program.suspicions = {"a doubt"};
   Diagnosis diagnosis;
   judge_cluster(state, diagnosis);
   const auto found = std::ranges::find(diagnosis.findings(), "a doubt", &DoctorFinding::text);
   ASSERT_NE(found, diagnosis.findings().end());
   EXPECT_EQ(found->verdict, Severity::kWarning);
   StringSink printed;
-  print_replicas_json(printed, state.tried.found);
+  print_replicas_json(printed, state.found);
   EXPECT_EQ(nlohmann::json::parse(printed.text())["replicas"][0]["suspicions"][0], "a doubt");
 }
 
 TEST(ClusterJudge, warns_of_a_replica_that_nears_its_limit_of_memory) {
   const auto warnings = [](std::uint8_t percent) {
     ClusterState state;
-    state.tried.found = voters_ending_at({5, 5, 5});
-    state.tried.found.replicas.emplace_back().info.readiness = {.memory_percent = percent};
+    state.found = voters_ending_at({5, 5, 5});
+    state.found.replicas.emplace_back().info.readiness = {.memory_percent = percent};
     Diagnosis diagnosis;
     judge_cluster(state, diagnosis);
     return std::ranges::count(diagnosis.findings(), "memory", &DoctorFinding::check);
@@ -90,8 +97,8 @@ TEST(ClusterJudge, warns_of_a_replica_that_nears_its_limit_of_memory) {
 
 TEST(ClusterJudge, warns_of_leases_that_end_late) {
   ClusterState state;
-  state.tried.found = voters_ending_at({5, 5, 5});
-  state.tried.found.replicas.emplace_back().info.readiness = {.lease_delay = "late: on b"};
+  state.found = voters_ending_at({5, 5, 5});
+  state.found.replicas.emplace_back().info.readiness = {.lease_delay = "late: on b"};
   Diagnosis diagnosis;
   judge_cluster(state, diagnosis);
   const auto found = std::ranges::find(diagnosis.findings(), "leases", &DoctorFinding::check);
@@ -110,9 +117,12 @@ TEST(ClusterJudge, calls_a_write_fine_only_when_a_majority_has_stored_one) {
 TEST(ClusterJudge, takes_the_verdict_of_an_older_node_from_its_status) {
   QuorumFindings copies;
   copies.nodes.resize(2);
-  for (NodeFinding& node : copies.nodes) node.details = R"({"not_ready":["full","failed"]})";
+  for (NodeFinding& node : copies.nodes) {
+    node.state.emplace();
+    node.details = R"({"not_ready":["full","failed"]})";
+  }
   copies.nodes[1].verdict = "";  // a newer node, whose replica is not ready
-  apply_verdicts(copies);
+  add_old_verdicts(copies);
   EXPECT_EQ(copies.nodes[0].problem, "full; failed");
   EXPECT_EQ(copies.nodes[1].problem, "");
 }

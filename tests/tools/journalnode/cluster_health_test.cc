@@ -120,7 +120,7 @@ TEST_F(ClusterHealthTest, swapped_disks_are_named_and_not_given_up) {
               AllOf(HasSubstr("the disk of member n2:8485"), Not(HasSubstr("add it again"))));
   EXPECT_THAT(findings.nodes[1].problem, HasSubstr("the disk of member n1:8485"));
   EXPECT_EQ(findings.nodes[2].problem, "");
-  EXPECT_TRUE(objection_to_writing(findings));
+  EXPECT_TRUE(objection_to_writing(find_replicas(findings)));
 
   ReplicaWatch watch(cluster_.client(2), cluster_.url());
   pass(1);
