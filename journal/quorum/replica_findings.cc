@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <map>
-#include <set>
 #include <string_view>
 #include <utility>
 
@@ -145,15 +144,6 @@ bool ReplicaFindings::can_take_over(const wire::ReplicaInfo& replica) const {
   if (!has_members() && !replica.readiness.is_told())
     return replica.role == wire::ReplicaRole::kStandby;
   return replica.can_take_over() && (!has_members() || !redundancy().why_it_stops());
-}
-
-std::string ReplicaFindings::full_name(const std::string& typed) const {
-  std::set<std::string> names;
-  for (const FoundReplica& replica : replicas) names.insert(replica.info.name);
-  for (const wire::ReplicaInfo& replica : gone) names.insert(replica.name);
-  if (names.contains(typed)) return typed;
-  std::erase_if(names, [&](const std::string& name) { return !name.starts_with(typed + "."); });
-  return names.size() == 1 ? *names.begin() : typed;
 }
 
 // A voter that does not answer the caller may still hear a leader.

@@ -63,8 +63,6 @@ struct ReplicaFindings : QuorumFindings {
   Error why_nobody_leads() const;
   // The same after "nobody leads", or after "cannot tell who leads" where proof is lacking.
   Error lack_of_leader() const;
-  // "rm1" also stands for the one replica whose name begins with "rm1.".
-  std::string full_name(const std::string& typed) const;
   // Precondition: no writer lives, and there are replicas.
   Error why_none_stands() const;
   // How many transactions another replica has applied, or a member knows to be committed, and this

@@ -1,5 +1,7 @@
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
+#include <set>
 #include <sstream>
 #include <string>
 #include <utility>
@@ -14,6 +16,7 @@
 #include "journal/lease_setting.h"
 #include "journal/wire/program_rules.h"
 #include "tools/admin/commands.h"
+#include "tools/admin/name_matching.h"
 #include "tools/admin/replica_printer.h"
 #include "tools/console/count_text.h"
 
@@ -74,7 +77,15 @@ Task<void> ha_transfer(Viewer& console, JournalUrl journal, std::string to) {
     co_await watch->when_news();
   const ReplicaFindings findings = watch->findings();
   const FoundReplica* leader = findings.leader();
-  to = findings.full_name(to);
+  std::set<std::string> names = replicas_named(findings, to);
+  // A replica in a container may have had another name before its last start.
+  std::erase_if(names, [&](const std::string& name) { return findings.find(name) == nullptr; });
+  if (names.size() > 1) {
+    console.problem(fmt::format("{} stands for several replicas; name one of them: {}", to,
+                                fmt::join(names, ", ")));
+    co_return;
+  }
+  if (!names.empty()) to = *names.begin();
   // While elections are paused nobody may lead: then the named one does when it is told to.
   const FoundReplica* asked = leader != nullptr ? leader : findings.find(to);
   if (asked == nullptr) {
@@ -244,14 +255,20 @@ Task<void> ha_wait_active(Viewer& console, JournalUrl journal, std::chrono::seco
   while (true) {
     const ReplicaFindings findings = watch->findings();
     const FoundReplica* leader = findings.leader();
-    if (leader != nullptr && leader->info.name != findings.full_name(other_than)) {
+    const std::chrono::nanoseconds now = clock.now();
+    const std::set<std::string> unwanted = replicas_named(findings, other_than);
+    const bool is_unknown = !other_than.empty() && unwanted.empty();
+    const bool may_become_known = is_unknown && !watch->has_heard_all() && now < until;
+    if (leader != nullptr && !unwanted.contains(leader->info.name) && !may_become_known) {
+      // The journal forgets a dead replica, so an unknown name is no failure.
+      if (is_unknown)
+        console.note(fmt::format("no replica has the name or address {}", other_than));
       const std::string address = escaped(leader->info.address);
       print_who_leads(
           console, leader->info,
           fmt::format("{}{}{}\n", escaped(leader->info.name), address.empty() ? "" : " ", address));
       co_return;
     }
-    const std::chrono::nanoseconds now = clock.now();
     if (now >= until) {
       console.problem(fmt::format("waited {} s: {}", timeout.count(),
                                   leader == nullptr ? findings.lack_of_leader().text()

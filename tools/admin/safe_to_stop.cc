@@ -8,28 +8,17 @@
 #include <set>
 #include <utility>
 
-#include "base/host_port.h"
 #include "base/text/json_writer.h"
 #include "base/text/utf8.h"
 #include "tools/admin/client_way.h"
 #include "tools/admin/cluster_survey.h"
+#include "tools/admin/name_matching.h"
 #include "tools/admin/standby_proof.h"
 
 namespace varve {
 namespace {
 
 constexpr std::chrono::milliseconds kClientWayPause{500};
-
-// "rm1" also stands for the node at rm1.example.com:8485.
-bool is_name_of(const std::string& name, const Member& member, const NodeFinding* node) {
-  if (node != nullptr && name == node->state->node_name) return true;
-  if (is_same_address(name, member.address)) return true;
-  const std::optional<HostPort> address = parse_host_port(member.address);
-  if (!address) return false;
-  const std::string host = plain_host_name(address->host);
-  const std::string wanted = plain_host_name(name);
-  return host == wanted || (!address->is_ip_address() && host.starts_with(wanted + "."));
-}
 
 class PlannedStop {
  public:
@@ -89,16 +78,13 @@ class PlannedStop {
 
  private:
   bool take(const std::string& name, const ReplicaFindings& findings) {
-    const std::string replica = findings.full_name(name);
-    bool known = findings.find(replica) != nullptr ||
-                 std::ranges::count(findings.gone, replica, &wire::ReplicaInfo::name) > 0;
-    if (known) replicas_.insert(replica);
-    for (const Member& member : findings.configuration.members) {
-      if (!is_name_of(name, member, findings.answer_of(member))) continue;
-      nodes_.insert(member.address);
-      known = true;
-    }
-    return known;
+    const std::set<std::string> replicas = replicas_named(findings, name);
+    const std::set<std::string> nodes = nodes_named(findings, name);
+    replicas_.insert(replicas.begin(), replicas.end());
+    // A host stops with all of its replicas, also if one of them has the host's name.
+    replicas_.merge(replicas_at(findings, name));
+    nodes_.insert(nodes.begin(), nodes.end());
+    return !replicas.empty() || !nodes.empty();
   }
 
   std::optional<std::string> objection_of_replicas(const ReplicaFindings& findings) {
@@ -227,6 +213,8 @@ void print_stop(TextSink& out, const StopVerdict& stop, const std::string& what)
     out.write(escaped("not probed: " + untried) + "\n");
   if (stop.nodes.empty() && stop.has_nodes)
     out.write("no journal node has such a name; if one stops too, name it as well\n");
+  if (stop.replicas.empty() && !stop.leader.empty())
+    out.write("no replica has such a name or address; if one stops too, name it as well\n");
   if (stop.replicas.contains(stop.leader))
     out.write(
         fmt::format("{} leads: after `varve ha transfer` nobody has to wait for an election\n",

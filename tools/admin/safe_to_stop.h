@@ -24,9 +24,9 @@ struct StopVerdict {
   bool has_nodes = false;
 };
 
-// A name stands for the replica and the nodes that have it, and for the nodes at that address or
-// host; it is an objection when nothing has it. Waits at most `timeout` for an objection to go, and
-// some seconds for a test record and the next tries of a standby (protocol R93).
+// A name stands for the replicas and the nodes that have it, or that are at that address or on that
+// host. A name that stands for nothing is an objection. Waits at most `timeout` for an objection to
+// go, and some seconds for a test record and the next tries of a standby (protocol R93).
 Task<StopVerdict> judge_stop(Seams seams, JournalUrl journal, std::vector<std::string> names,
                              std::chrono::seconds timeout);
 

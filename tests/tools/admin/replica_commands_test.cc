@@ -13,6 +13,7 @@
 #include "tests/library/sim_replica.h"
 #include "tests/tools/printed.h"
 #include "tools/admin/commands.h"
+#include "tools/admin/safe_to_stop.h"
 
 namespace varve {
 namespace {
@@ -69,6 +70,23 @@ class ReplicaCommandsTest : public ::testing::Test {
     return run([&](Viewer& console) {
       return ha_wait_active(console, cluster_.url(), timeout, other_than);
     });
+  }
+  Printed safe_to_stop(const std::string& name) {
+    return run([&](Viewer& console) {
+      return ha_safe_to_stop(console, cluster_.url(), {name}, seconds(0));
+    });
+  }
+  // The replicas rm1, rm2, ... have addresses on these hosts. rm1 leads.
+  void start_replicas_on(const std::vector<std::string>& hosts) {
+    for (unsigned i = 1; i <= hosts.size(); ++i) {
+      const std::string name = "rm" + std::to_string(i);
+      SimReplica& replica = replicas_.try_emplace(i, world(), cluster_.url(), name).first->second;
+      replica.election.stands = true;
+      replica.election.address = hosts[i - 1] + ":700" + std::to_string(i);
+      ASSERT_TRUE(replica.start());
+      ASSERT_THAT(wait_active(seconds(10)).out, StartsWith("rm1 "));
+    }
+    world().run_for(seconds(1));
   }
   void expect_nobody_leads(const std::string& reason, const std::string& verdict = "nobody leads") {
     const Printed shown = status();
@@ -192,6 +210,50 @@ TEST_F(ReplicaCommandsTest, wait_active_fails_when_the_time_is_over) {
   const Printed same = wait_active(seconds(2), "rm1");
   EXPECT_EQ(same.exit_status, kExitFailed);
   EXPECT_EQ(same.problems, "varve: waited 2 s: rm1 still leads\n");
+}
+
+TEST_F(ReplicaCommandsTest, R93_a_host_stops_with_the_replicas_whose_address_is_on_it) {
+  start_replicas_on({"n1", "hill.example.com", "hill.example.com"});
+  EXPECT_THAT(safe_to_stop("Hill").out, HasSubstr("without the replica rm2 and the replica rm3\n"));
+  EXPECT_THAT(safe_to_stop("hill.example.com:7003").out, HasSubstr("without the replica rm3\n"));
+  ASSERT_EQ(run([this](Viewer& console) {
+              return ha_pause(console, cluster_.url(), seconds(600));
+            }).exit_status,
+            kExitFine);
+  const Printed said = safe_to_stop("n1");
+  EXPECT_EQ(said.exit_status, kExitFailed);
+  EXPECT_THAT(said.problems, HasSubstr("the replica rm1 and the node n1:8485: rm1 leads, and"));
+}
+
+TEST_F(ReplicaCommandsTest, safe_to_stop_judges_the_neighbours_of_a_replica_with_the_hosts_name) {
+  start_replicas_on({"rm1", "rm1"});
+  EXPECT_THAT(safe_to_stop("rm1").problems, HasSubstr("no other replica is ready to take over"));
+}
+
+TEST_F(ReplicaCommandsTest, safe_to_stop_says_that_it_has_judged_no_replica) {
+  start_replicas(1);
+  EXPECT_THAT(safe_to_stop("n1").out, HasSubstr("no replica has such a name or address"));
+  EXPECT_THAT(safe_to_stop("example").problems, HasSubstr("no replica and no node has the name"));
+}
+
+TEST_F(ReplicaCommandsTest, transfer_takes_a_host_with_one_replica) {
+  start_replicas_on({"hill.example.com", "dale.example.com", "hill.example.com"});
+  EXPECT_THAT(transfer("dale").out, StartsWith("rm2 leads instead of rm1"));
+  const Printed refused = transfer("hill");
+  EXPECT_EQ(refused.exit_status, kExitFailed);
+  EXPECT_THAT(refused.problems, HasSubstr("several replicas; name one of them: rm1, rm3"));
+  replica(3).kill();
+  world().run_for(seconds(10));
+  EXPECT_THAT(transfer("hill").out, StartsWith("rm1 leads instead of rm2"));
+}
+
+TEST_F(ReplicaCommandsTest, wait_active_takes_a_host_and_says_when_a_name_matches_nothing) {
+  start_replicas_on({"hill.example.com", "dale.example.com"});
+  EXPECT_EQ(wait_active(seconds(2), "hill").problems, "varve: waited 2 s: hill still leads\n");
+  EXPECT_EQ(wait_active(seconds(2), "dale").problems, "");
+  const Printed unknown = wait_active(seconds(2), "hil");
+  EXPECT_EQ(unknown.exit_status, kExitFine);
+  EXPECT_THAT(unknown.problems, HasSubstr("no replica has the name or address hil\n"));
 }
 
 }  // namespace
