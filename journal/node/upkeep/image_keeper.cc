@@ -59,7 +59,7 @@ kj::Promise<void> ImageKeeper::when_due() {
   if (woken_) return kj::READY_NOW;
   auto paf = kj::newPromiseAndFulfiller<void>();
   waiting_ = kj::mv(paf.fulfiller);
-  const bool well = problem_.empty() && !lacks_image();
+  const bool well = problem_.empty() && !lacks_image() && !has_unheard_member_;
   return paf.promise.exclusiveJoin(seams_.clock.after(well ? options_.interval : options_.retry));
 }
 
@@ -76,40 +76,60 @@ Task<void> ImageKeeper::look_again_and_again() {
   }
 }
 
-// Asks all of them, also when one has nothing new: so they learn of what is new here.
+// Asks all of them, also when one has nothing new: so they learn of what is new here. The look
+// fails only if this copy ends without an image that it needs or knows of. A member that cannot
+// list its images has the problem itself.
 Task<Result<void>> ImageKeeper::look() {
   if (copy_.failure() || copy_.removed()) co_return ok();
   CO_TRY(co_await copy_.images().open());
   CO_TRY(co_await copy_.images().refresh());
   const std::shared_ptr<LocalLog> log = copy_.log();
   Result<void> looked = ok();
+  TxId missed;  // the newest image that has not come; `looked` says why
+  const auto note = [&](TxId image, const Result<void>& taken) {
+    if (taken || taken.error().code() == ErrorCode::kClosed || image < missed) return;
+    missed = image;
+    looked = taken;
+  };
   if (lacks_image()) {
-    auto covered = co_await do_cover(log->start());
-    if (!covered) looked = fail(covered.error());
+    const LogStart start = log->start();
+    const Result<void> covered = co_await do_cover(start);
+    note(start.position.txid, covered);
   }
+  Result<void> unheard = ok();
+  bool is_any_heard = false;
   for (const std::string& address : member_addresses(log->configuration().bytes, log->disk_id())) {
-    auto taken = co_await take_newer_from(address);
-    const bool away = !taken && taken.error().code() == ErrorCode::kClosed;
-    if (!taken && !away) looked = kj::mv(taken);
+    const Result<std::vector<wire::HeldImage>> images = co_await ask_for_images(
+        seams_, address, journal(), copy_.images().newest(), options_.patience);
+    if (!images) {
+      if (images.error().code() != ErrorCode::kClosed) unheard = fail(images.error());
+      continue;
+    }
+    announced_ = TxId();
+    is_any_heard = true;
+    if (images->empty()) continue;
+    const Result<void> taken = co_await take_if_newer(address, images->front());
+    note(images->front().position.txid, taken);
   }
-  co_return looked;
+  // If all members refuse this node, only their own questions tell it that it is behind.
+  if (!is_any_heard) note(announced_, unheard);
+  has_unheard_member_ = !unheard;
+  co_return copy_.images().newest() >= missed ? ok() : looked;
 }
 
-Task<Result<void>> ImageKeeper::take_newer_from(std::string address) {
+Task<Result<void>> ImageKeeper::take_if_newer(std::string address, wire::HeldImage image) {
   const TxId mine = copy_.images().newest();
-  CO_ASSIGN_OR_RETURN(const std::vector<wire::HeldImage> images,
-                      co_await ask_for_images(seams_, address, journal(), mine, options_.patience));
-  if (images.empty() || images.front().position.txid <= mine) co_return ok();
-  if (is_contested(images.front(), replicas_)) co_return ok();
+  if (image.position.txid <= mine) co_return ok();
+  if (is_contested(image, replicas_)) co_return ok();
   // A full copy cannot store the log that leads to the new image, so its outdated files go (R97).
   if (const JournalCopyStatus status = copy_.status(); status.is_full || !status.refusal.empty()) {
-    co_await end_contests_below(images.front().position.txid);
+    co_await end_contests_below(image.position.txid);
     CO_TRY(co_await copy_.images().keep_only_newest(copy_.log()->start().position.txid));
     CO_TRY(co_await copy_.damage().purge(TxId(), mine));
   }
   // Before it travels.
-  CO_TRY(co_await check_place_of_image(copy_.log(), images.front().position));
-  co_return co_await fetch(std::move(address), images.front());
+  CO_TRY(co_await check_place_of_image(copy_.log(), image.position));
+  co_return co_await fetch(std::move(address), image);
 }
 
 Task<Result<void>> ImageKeeper::fetch(std::string address, wire::HeldImage image) {
@@ -159,6 +179,7 @@ Task<std::vector<wire::HeldImage>> ImageKeeper::offers(wire::ImagesRequest reque
     (void)co_await copy_.images().make_room(request.room_bytes, copy_.log()->start().position.txid);
   }
   co_await refresh();
+  announced_ = std::max(announced_, request.newest);
   if (request.newest > copy_.images().newest()) wake();
   co_return copy_.images().all();
 }

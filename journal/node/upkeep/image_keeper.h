@@ -66,7 +66,7 @@ class ImageKeeper {
   void check_images();
   bool lacks_image() const;
 
-  // Why the last look at the others failed; empty: it did not.
+  // Why the last look has not brought an image that this copy lacks; empty: it lacks none.
   const std::string& problem() const { return problem_; }
 
  private:
@@ -77,7 +77,7 @@ class ImageKeeper {
   Task<void> list_disk();
   Task<void> end_contests_below(TxId txid);
   Task<Result<void>> look();
-  Task<Result<void>> take_newer_from(std::string address);
+  Task<Result<void>> take_if_newer(std::string address, wire::HeldImage image);
   Task<void> look_for_disputes();
   Task<Result<void>> do_cover(LogStart start);
   std::vector<std::string> members_for(const LogStart& start) const;
@@ -94,6 +94,8 @@ class ImageKeeper {
   std::vector<wire::ReplicaInfo> replicas_;
   std::string writers_configuration_;  // empty: no writer has named one
   std::string problem_;
+  TxId announced_;  // the newest image that a peer has named since a member last listed its images
+  bool has_unheard_member_ = false;  // in the last look, a member has refused or timed out
   bool woken_;
   bool is_check_asked_ = false;
   bool is_checking_ = false;

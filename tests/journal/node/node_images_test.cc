@@ -42,6 +42,9 @@ class NodeImages : public ::testing::Test {
     return "/journal/rm/images/fsimage_" + fmt::format("{:019}", position.txid.value);
   }
   SimDisk& disk(unsigned node) { return cluster_.machine(node).disk(); }
+  std::string image_problem(unsigned node) {
+    return cluster_.world().wait(cluster_.node(node).status()).journals.at(0).image_problem;
+  }
 
   SimCluster cluster_;
   SimWriter rm_{cluster_};
@@ -156,6 +159,60 @@ TEST_F(NodeImages, an_image_that_cannot_be_stored_is_fetched_less_and_less_often
   pass(minutes(12));
   EXPECT_TRUE(images(2).holds(at));
   disk(2).observe({});
+}
+
+TEST_F(NodeImages, R41_a_member_that_cannot_list_its_images_is_no_problem_of_the_others) {
+  ASSERT_TRUE(image().bring_to(SimCluster::address_of(1)));
+  pass(seconds(2));
+  cluster_.kill(3);
+  cluster_.adapt_nodes = [](NodeOptions& options) { options.directory = "/empty"; };
+  cluster_.start(3);
+  pass(minutes(2));
+  EXPECT_EQ(image_problem(1), "") << "n3 has an empty disk";
+  cluster_.machine(3).suspend();
+  pass(minutes(2));
+  EXPECT_EQ(image_problem(1), "") << "n3 is silent";
+  EXPECT_FALSE(cluster_.world().log_contains("the newest image does not come"));
+  cluster_.machine(3).resume();
+}
+
+TEST_F(NodeImages, a_failed_fetch_is_no_problem_when_another_member_gives_the_image) {
+  cluster_.kill(3);
+  const LogPosition at = rm_.writer().committed();
+  ASSERT_TRUE(image().bring_to(SimCluster::address_of(1)));
+  pass(seconds(2));
+  cluster_.start(3);
+  disk(3).inject({.op = SimOp::kWrite, .path_part = "fsimage", .times = 1, .error = EIO});
+  pass(minutes(2));
+  EXPECT_TRUE(images(3).holds(at));
+  EXPECT_FALSE(cluster_.world().log_contains("the newest image does not come"));
+}
+
+TEST_F(NodeImages, only_the_node_that_lacks_the_image_reports_that) {
+  disk(2).inject(
+      {.op = SimOp::kWrite, .path_part = "fsimage", .times = SimFault::kForever, .error = ENOSPC});
+  ASSERT_TRUE(image().bring_to(SimCluster::address_of(1)));
+  pass(minutes(2));
+  EXPECT_EQ(image_problem(1), "");
+  EXPECT_NE(image_problem(2), "");
+  EXPECT_EQ(image_problem(3), "");
+}
+
+TEST_F(NodeImages, a_node_that_all_members_refuse_reports_it_when_they_have_a_newer_image) {
+  cluster_.stop_all();
+  cluster_.adapt_nodes = [this](NodeOptions& options) {
+    cluster_.world().network().show_names_to(options.listen);
+    options.rights = [](const PeerIdentity* peer) {
+      return peer->has_name("n3") ? PeerRights{false, false, false} : PeerRights{};
+    };
+  };
+  cluster_.start_all();
+  pass(minutes(2));
+  EXPECT_EQ(image_problem(3), "") << "there is no image yet";
+  ASSERT_TRUE(image().bring_to(SimCluster::address_of(1)));
+  pass(minutes(2));
+  EXPECT_NE(image_problem(3), "");
+  EXPECT_EQ(image_problem(1), "");
 }
 
 TEST_F(NodeImages, an_image_that_the_scrub_cannot_open_now_still_counts) {

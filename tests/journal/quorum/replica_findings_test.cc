@@ -78,8 +78,7 @@ TEST(ReplicaFindingsTest, a_node_of_an_older_lineage_is_left_out_with_its_replic
   using enum wire::ReplicaRole;
   NodeFinding recovered = said_by(2, {replica(2, kStandby, 3)});
   recovered.state->lineage = 1;
-  const ReplicaFindings findings =
-      findings_from({said_by(1, {replica(1, kActive, 7)}), recovered});
+  const ReplicaFindings findings = findings_from({said_by(1, {replica(1, kActive, 7)}), recovered});
   ASSERT_EQ(findings.replicas.size(), 1u);
   EXPECT_EQ(findings.replicas[0].info.name, "rm2");
   EXPECT_THAT(findings.problems, ElementsAre(HasSubstr("n1: its copy is of lineage 0")));
