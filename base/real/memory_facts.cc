@@ -6,7 +6,9 @@
 #include <algorithm>
 #include <filesystem>
 #include <fstream>
+#include <optional>
 #include <string>
+#include <string_view>
 
 namespace varve {
 namespace {
@@ -16,43 +18,67 @@ std::uint64_t limit_of_process(int resource) {
   return ::getrlimit(resource, &limit) == 0 ? limit.rlim_cur : UINT64_MAX;
 }
 
-// The machine's memory, or the lowest limit of the control groups.
-std::uint64_t resident_limit_bytes() {
-  auto lowest = static_cast<std::uint64_t>(::sysconf(_SC_PHYS_PAGES) * ::sysconf(_SC_PAGESIZE));
-  std::ifstream groups("/proc/self/cgroup");
-  for (std::string line; std::getline(groups, line);) {
-    const bool is_version_1 = line.find(":memory:/") != std::string::npos;
-    if (!is_version_1 && !line.starts_with("0::/")) continue;
-    const std::filesystem::path root = is_version_1 ? "/sys/fs/cgroup/memory" : "/sys/fs/cgroup";
-    for (std::filesystem::path group = line.substr(line.find('/') + 1);;
-         group = group.parent_path()) {
-      std::ifstream file(root / group / (is_version_1 ? "memory.limit_in_bytes" : "memory.max"));
-      if (std::uint64_t bytes = 0; file >> bytes) lowest = std::min(lowest, bytes);
-      if (!group.has_relative_path()) break;
-    }
-  }
-  return lowest;
+std::uint64_t machine_memory_bytes() {
+  return static_cast<std::uint64_t>(::sysconf(_SC_PHYS_PAGES) * ::sysconf(_SC_PAGESIZE));
+}
+
+// The file may be missing, or may hold the word "max".
+std::uint64_t limit_in_file(const std::filesystem::path& path) {
+  std::ifstream file(path);
+  std::uint64_t bytes = 0;
+  return file >> bytes ? bytes : UINT64_MAX;
+}
+
+// Reads a file in which each line has a name and a number.
+std::optional<std::uint64_t> counter_in_file(const std::filesystem::path& path,
+                                             std::string_view wanted) {
+  std::ifstream file(path);
+  std::string name;
+  for (std::uint64_t count = 0; file >> name >> count;)
+    if (name == wanted) return count;
+  return std::nullopt;
+}
+
+// A container does not see the directories of its parents. Version 1 tells their limit in
+// memory.stat.
+GroupLimits limits_of_one_group(const std::filesystem::path& group, bool is_version_1) {
+  if (!is_version_1)
+    return {limit_in_file(group / "memory.max"), limit_in_file(group / "memory.high")};
+  const auto of_parents = counter_in_file(group / "memory.stat", "hierarchical_memory_limit");
+  return {
+      std::min(limit_in_file(group / "memory.limit_in_bytes"), of_parents.value_or(UINT64_MAX))};
 }
 
 std::uint32_t in_mib(std::uint64_t bytes) {
   return static_cast<std::uint32_t>(std::min<std::uint64_t>(bytes >> 20U, UINT32_MAX));
 }
 
-std::uint32_t kills_for_memory() {
-  std::ifstream counters("/proc/vmstat");
-  std::string name;
-  for (std::uint64_t count = 0; counters >> name >> count;)
-    if (name == "oom_kill") return static_cast<std::uint32_t>(count);
-  return 0;
-}
-
 }  // namespace
 
+GroupLimits group_limits(const std::string& root) {
+  GroupLimits lowest;
+  std::ifstream groups(root + "/proc/self/cgroup");
+  for (std::string line; std::getline(groups, line);) {
+    const bool is_version_1 = line.find(":memory:/") != std::string::npos;
+    if (!is_version_1 && !line.starts_with("0::/")) continue;
+    const std::filesystem::path top = root + "/sys/fs/cgroup" + (is_version_1 ? "/memory" : "");
+    for (std::filesystem::path group = line.substr(line.find('/') + 1);;
+         group = group.parent_path()) {
+      const GroupLimits own = limits_of_one_group(top / group, is_version_1);
+      lowest = {std::min(lowest.kill_bytes, own.kill_bytes),
+                std::min(lowest.throttle_bytes, own.throttle_bytes)};
+      if (!group.has_relative_path()) break;
+    }
+  }
+  return lowest;
+}
+
+// The limit that only throttles does not count here, because it has ended no process.
 MemoryFacts memory_facts() {
   static const MemoryFacts facts{
-      in_mib(std::min(
-          {resident_limit_bytes(), limit_of_process(RLIMIT_AS), limit_of_process(RLIMIT_DATA)})),
-      kills_for_memory()};
+      in_mib(std::min({machine_memory_bytes(), group_limits().kill_bytes,
+                       limit_of_process(RLIMIT_AS), limit_of_process(RLIMIT_DATA)})),
+      static_cast<std::uint32_t>(counter_in_file("/proc/vmstat", "oom_kill").value_or(0))};
   return facts;
 }
 
@@ -66,13 +92,16 @@ MemoryUse memory_use() {
   std::ifstream pages("/proc/self/statm");
   if (!(pages >> mapped >> resident >> of_files >> unused >> unused >> data)) return {};
   const auto page_bytes = static_cast<std::uint64_t>(::sysconf(_SC_PAGESIZE));
-  const auto use = [page_bytes](std::uint64_t used_pages, std::uint64_t limit_bytes) {
-    return MemoryUse{in_mib(used_pages * page_bytes), in_mib(limit_bytes)};
-  };
-  return std::ranges::max(
-      {use(resident - of_files, resident_limit_bytes()), use(mapped, limit_of_process(RLIMIT_AS)),
-       use(data, limit_of_process(RLIMIT_DATA))},
-      {}, [](MemoryUse one) { return one.used_mib / (one.limit_mib + 1.0); });
+  const GroupLimits groups = group_limits();
+  const std::uint64_t resident_limit =
+      std::min({machine_memory_bytes(), groups.kill_bytes, groups.throttle_bytes});
+  return std::ranges::max({MemoryUse{(resident - of_files) * page_bytes, resident_limit},
+                           MemoryUse{mapped * page_bytes, limit_of_process(RLIMIT_AS)},
+                           MemoryUse{data * page_bytes, limit_of_process(RLIMIT_DATA)}},
+                          {}, [](MemoryUse one) {
+                            return static_cast<double>(one.used_bytes) /
+                                   (static_cast<double>(one.limit_bytes) + 1);
+                          });
 }
 
 }  // namespace varve

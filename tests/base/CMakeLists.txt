@@ -21,6 +21,7 @@ varve_test(base
     loop_mailbox_test.cc
     loop_thread_test.cc
     new_owner_test.cc
+    memory_facts_test.cc
     paged_bytes_test.cc
     patience_test.cc
     real_disk_test.cc
