@@ -170,6 +170,7 @@ void CommitPipeline::on_appended(Result<FramePtr>&& frame,
   --in_flight_;
   in_flight_bytes_ -= bytes;
   if (frame) {
+    if (!completions.empty()) refusal_.reset();  // a full journal may still take a record
     ++counters_.frames;
     counters_.frame_transactions += completions.size();
     counters_.frame_bytes += (*frame)->header().frame_bytes();
@@ -184,6 +185,8 @@ void CommitPipeline::on_appended(Result<FramePtr>&& frame,
   repeats_.forget_framed();
   unapplied_ -= completions.size();
   const Error& error = frame.error();
+  if (error.code() == ErrorCode::kNoSpace)
+    refusal_ = {error.text(), seams_.clock.now(), journal_.is_full()};
   give_back(std::move(completions), bytes, error);
   if (error.code() == ErrorCode::kNoSpace)
     queue_.break_line(error.within("not appended, since one submitted before it was refused"));
@@ -202,6 +205,10 @@ void CommitPipeline::give_back(std::vector<UserCompletion>&& completions, std::u
       refused[i] = error.with_ticket(
           Ticket{TxId{last->txid.value + 1 + i - refused.size()}, last->epoch, last->frame});
   queue_.give_back(std::move(completions), std::move(refused), bytes);
+}
+
+AppendFacts CommitPipeline::append_facts() const {
+  return {appends_begun_, appends_ended_, refusal_, refusal_ && journal_.is_full()};
 }
 
 void CommitPipeline::tell_refused() {

@@ -16,10 +16,12 @@
 #include <kj/async.h>
 
 #include <chrono>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "base/tasks.h"
+#include "library/health_watch.h"
 #include "library/leader_config.h"
 #include "library/state/apply_queue.h"
 #include "library/state/repeat_filter.h"
@@ -48,6 +50,7 @@ class CommitPipeline final : private ApplyQueue::Listener {
                  SubmitQueue& queue, Listener& listener)
       : seams_(seams),
         config_(config),
+        journal_(journal),
         state_(state),
         queue_(queue),
         listener_(listener),
@@ -67,6 +70,7 @@ class CommitPipeline final : private ApplyQueue::Listener {
   ApplyQueue& applier() { return apply_; }
   // Fills in the counts of frames.
   void report(Status& status) const;
+  AppendFacts append_facts() const;
 
  private:
   void take_frames(bool partial);
@@ -89,6 +93,7 @@ class CommitPipeline final : private ApplyQueue::Listener {
 
   Seams seams_;
   const LeaderConfig& config_;
+  Journal& journal_;
   LiveState& state_;
   SubmitQueue& queue_;
   Listener& listener_;
@@ -97,6 +102,7 @@ class CommitPipeline final : private ApplyQueue::Listener {
   RepeatFilter repeats_{state_.clients(), queue_};
   std::uint64_t appends_begun_ = 0;
   std::uint64_t appends_ended_ = 0;
+  std::optional<AppendFacts::Refusal> refusal_;
   std::uint64_t in_flight_ = 0;  // frames that the writer has
   std::uint64_t in_flight_bytes_ = 0;
   std::uint64_t unapplied_ = 0;            // transactions in those frames, and in the ApplyQueue

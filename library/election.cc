@@ -11,6 +11,7 @@
 #include "base/result.h"
 #include "base/tick.h"
 #include "editlog/format/log_level.h"
+#include "journal/health/health_findings.h"
 #include "journal/quorum/election_aids.h"
 #include "varve/version.h"
 
@@ -118,7 +119,8 @@ wire::ReplicaInfo Election::self() const {
   self.program = core_.program();
   self.background = core_.background();
   self.readiness = readiness();
-  if (options_.tell_memory) options_.tell_memory(self.readiness);
+  self.health = core_.health();
+  self.readiness.memory_percent = memory_percent_of(self.health);  // for nodes and tools of 0.7.0
   self.readiness.wait_cause = core_.wait_cause();
   self.readiness.lease_delay = core_.lease_delay();
   std::optional<Error> problem = core_.unfit();  // also when it is closed

@@ -30,8 +30,6 @@ struct ElectionOptions {
   // False: others elect. This replica only says how it is, and hears who leads.
   bool stands = true;
   bool listens = false;  // for submissions, at `address`
-  // Fills in the memory of the process. Empty: it is not told.
-  std::function<void(wire::Readiness&)> tell_memory{};
   bool logs_failovers = true;  // false: the node in this process does
 };
 

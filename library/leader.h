@@ -75,6 +75,8 @@ class Leader final : public EngineCore,
   std::optional<Error> problem_of_timers() const;
   std::string lease_delay() const;
   std::vector<BackgroundWork> background() const { return checkpoints_.background(); }
+  AppendFacts append_facts() const { return commits_.append_facts(); }
+  std::uint64_t image_bytes() const { return images_->newest().bytes; }
   // Call it before the process stops. If the only image is lost, it makes a new one, or else saves
   // the state as for a lost journal (R114). close() does that by itself.
   Task<void> prepare_stop();

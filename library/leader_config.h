@@ -16,6 +16,7 @@
 #include "base/result.h"
 #include "checkpointer/checkpointer.h"
 #include "journal/journal.h"
+#include "library/health_watch.h"
 #include "library/program_upgrade.h"
 #include "library/state/apply_queue.h"
 #include "library/state/live_state.h"
@@ -43,6 +44,8 @@ struct LeaderConfig {
   std::function<void(const std::string& progress)> on_load;
   // A journal node would end with this process, so a poison transaction does not fail the start.
   bool has_node_beside = false;
+  bool has_own_directory = false;  // see KindTraits
+  HostMeter meter;                 // empty: the replica tells nothing of its health
 
   bool is_far_away() const { return ahead_bytes != UINT64_MAX; }
 };

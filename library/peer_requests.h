@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 
+#include "journal/wire/replica_health.h"
 #include "library/query/answer_room.h"
 #include "library/query/query_inbox.h"
 #include "library/request_counts.h"
@@ -23,6 +24,11 @@ struct PeerWrite {
   std::function<void(Result<Committed>, bool is_repeat)> done;
 };
 
+struct NamedHealth {
+  std::string replica;  // its name in the elections
+  wire::ReplicaHealth health;
+};
+
 // Precondition of all: the replica is from start_replica().
 
 // As Engine::try_submit().
@@ -35,5 +41,6 @@ QueryWatch watch_as(Replica& replica, const std::string& peer, Bytes question,
 // See ApplyCost.
 std::size_t soon_applied_by(Replica& replica);
 RequestCounts request_counts_of(const Replica& replica);
+NamedHealth health_of(const Replica& replica);
 
 }  // namespace varve

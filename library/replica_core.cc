@@ -62,6 +62,7 @@ Task<Result<void>> ReplicaCore::load() {
     makes_checkpoints_ = checkpoints_by_itself(config_.checkpoint, standby_.opened().journal.get());
   }
   views_.publish();  // also of an empty log
+  health_.begin();
   co_return ok();
 }
 
@@ -200,6 +201,7 @@ Task<Result<Epoch>> ReplicaCore::begin_reign(bool force) {
     stood = kj::mv(stood_again);
   }
   if (!stood) {
+    note_failure_to_lead(stood.error());
     // The state is saved before the caller hears of the failure, because it may end the process.
     views_.review();
     if (state_.unlogged()) co_await unlogged_.try_once();
@@ -254,6 +256,7 @@ Task<Result<void>> ReplicaCore::stand(bool force) {
   // The queue opens only now, when all that was ever committed is applied (R39).
   leader_ = kj::mv(*leader);
   standby_.forget_problem();
+  failure_to_lead_.reset();
   queue_.accept(leader_->epoch());
   leader_->pump();
   teller_.tell_active(leader_->epoch(), leader_->hold());
@@ -265,6 +268,7 @@ Task<void> ReplicaCore::watch_reign() {
   kj::Promise<Error> over = leader_->when_over();
   const Error why = co_await kj::mv(over);
   teller_.tell_standby(why);  // at once: another replica may lead already
+  note_failure_to_lead(why);
   const Turns::Turn turn = co_await roles_.take();
   auto ended = co_await end_reign(why);
   standby_.follow();
@@ -396,6 +400,26 @@ std::vector<BackgroundWork> ReplicaCore::background() const {
                   config_, standby_.opened().journal.get());
 }
 
+// Where other replicas may lead, an error of input or output may concern this host alone. Only a
+// lack of space then proves that the journal takes no write.
+void ReplicaCore::note_failure_to_lead(const Error& why) {
+  using enum ErrorCode;
+  const ErrorCode code = why.code();
+  const bool is_of_disk =
+      code == kIo || code == kOutcomeUnknown || code == kReadOnly || code == kPermission;
+  if (code != kNoSpace && !(is_of_disk && config_.has_own_directory)) return;
+  failure_to_lead_ = why;
+  failed_in_ = leader_.get() != nullptr ? leader_->epoch() : state_.position().epoch;
+}
+
+HealthWatch::Facts ReplicaCore::facts_for_health() {
+  if (reign()) return {.appends = leader_->append_facts(), .image_bytes = leader_->image_bytes()};
+  if (!active_.empty() || state_.position().epoch > failed_in_) failure_to_lead_.reset();
+  const HostImages* images = standby_.opened().images.get();
+  return {.failure_to_lead = failure_to_lead_ ? failure_to_lead_->text() : "",
+          .image_bytes = images == nullptr ? 0 : images->newest().bytes};
+}
+
 Status ReplicaCore::status() const {
   Status status = reign() ? leader_->status() : Status();
   if (const std::optional<ReplicaProblem> found = problem()) status.failure = found->why.text();
@@ -433,6 +457,7 @@ Task<Result<void>> ReplicaCore::close() {
   const Error why(ErrorCode::kClosed, "the replica is closed");
   closed_ = true;
   closing_.raise();
+  health_.stop();
   queue_.refuse(why);
   // A standby may be waiting for the journal with the turn in its hands.
   if (leader_.get() == nullptr) co_await standby_.stop();

@@ -25,6 +25,7 @@
 #include "base/signal.h"
 #include "base/task.h"
 #include "base/turns.h"
+#include "library/health_watch.h"
 #include "library/latest_reads.h"
 #include "library/leader.h"
 #include "library/role_teller.h"
@@ -120,6 +121,7 @@ class ReplicaCore final : public LeaderOwner {
   wire::ProgramInfo program() const;
   const ApplyCost& apply_cost() const { return state_.cost(); }
   std::vector<BackgroundWork> background() const;
+  const wire::ReplicaHealth& health() const { return health_.health(); }
   // Precondition: load() has succeeded, and nothing came after it.
   OpenedJournal& opened() { return standby_.opened(); }
   // A standby names the leader and its address when it refuses a submission. `who` may be empty.
@@ -179,6 +181,8 @@ class ReplicaCore final : public LeaderOwner {
   Task<Result<void>> until_given_up();
   Error standby_refusal() const;
   bool is_caused_by_others(ErrorCode code) const;
+  HealthWatch::Facts facts_for_health();
+  void note_failure_to_lead(const Error& why);
   Task<void> watch_reign();
   Task<Result<void>> give_up_reign(Error why);
   Task<Result<void>> end_reign(Error why);
@@ -208,6 +212,10 @@ class ReplicaCore final : public LeaderOwner {
   bool makes_checkpoints_ = false;  // when it leads; since load()
   bool closed_ = false;
   Signal closing_;
+  // Why the journal has ended the last term, or the last attempt to lead. A newer term outdates it.
+  std::optional<Error> failure_to_lead_;
+  Epoch failed_in_;
+  HealthWatch health_{seams_, config_.meter, [this] { return facts_for_health(); }};
   kj::Promise<void> reign_ = nullptr;  // waits for the end of the term
   kj::Promise<void> anew_ = nullptr;   // follows again with a new state; destroyed first
 };

@@ -112,6 +112,7 @@ LeaderConfig leader_config(const Options& o, const JournalUrl& url, BackupStatus
   config.notes.accepts_changed_replay = o.accept_changed_replay;
   if (const auto images = image_path(o); images && o.apply_notes)
     config.notes.path = *images + "/" + kApplyNotesName;
+  config.has_own_directory = kind_of(url).traits().own_directory;
   if (kind_of(url).traits().far_away) {
     // While one frame is under way, its bytes and syncs cost less than the round trip of a second
     // small one.

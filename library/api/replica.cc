@@ -14,10 +14,10 @@
 
 #include "base/check.h"
 #include "base/real/descriptors.h"
-#include "base/real/memory_facts.h"
 #include "base/result.h"
 #include "journal/kinds/journal_kind.h"
 #include "library/api/callback_thread.h"
+#include "library/api/host_meter.h"
 #include "library/api/loop_engine.h"
 #include "library/api/memory_journal.h"
 #include "library/api/options.h"
@@ -34,18 +34,6 @@ namespace {
 // The loop may wait for a lock that the caller of the first view() holds.
 constexpr std::chrono::milliseconds kFirstViewPatience{1000};
 constexpr std::chrono::milliseconds kCancelLookInterval{50};
-
-// It asks the kernel at most once a second.
-std::function<void(wire::Readiness&)> memory_teller(Clock& clock) {
-  return [&clock, use = MemoryUse(), due = clock.now()](wire::Readiness& told) mutable {
-    if (clock.now() >= due) {
-      use = memory_use();
-      due = clock.now() + std::chrono::seconds(1);
-    }
-    if (use.limit_mib > 0)
-      told.memory_percent = std::min(use.used_mib, use.limit_mib) * 100ULL / use.limit_mib;
-  };
-}
 
 class LoopReplica final : public LoopEngine<Replica> {
  public:
@@ -141,6 +129,12 @@ class LoopReplica final : public LoopEngine<Replica> {
     });
   }
 
+  Result<NamedHealth> health() const {
+    return ask<NamedHealth>("health", [this]() -> kj::Promise<Result<NamedHealth>> {
+      return Result<NamedHealth>(NamedHealth{name_, replica_->core().health()});
+    });
+  }
+
   Result<void> close() override {
     auto closed = LoopEngine::close();
     if (loop().is_current()) return closed;
@@ -174,6 +168,7 @@ class LoopReplica final : public LoopEngine<Replica> {
     };
     auto threads = kj::heap<QueryThreads>(loop().mailbox(), roles_.query_threads);
     auto call_threads = kj::heap<QueryThreads>(loop().mailbox(), roles_.query_threads);
+    HostMeter meter = real_host_meter(loop().mailbox(), options(), url, image_path);
     const ReplicaParts parts{options(),
                              roles_,
                              std::move(url),
@@ -188,7 +183,7 @@ class LoopReplica final : public LoopEngine<Replica> {
                              host_,
                              call_threads.get(),
                              door_,
-                             memory_teller(seams.clock)};
+                             std::move(meter)};
     kj::Promise<Result<StartedReplica>> starting = start_standby(seams, parts);
     if (cancel_.stop_possible()) starting = starting.exclusiveJoin(until_cancelled(seams.clock));
     CO_ASSIGN_OR_RETURN(StartedReplica started, co_await kj::mv(starting));
@@ -404,6 +399,10 @@ std::size_t soon_applied_by(Replica& replica) {
 
 RequestCounts request_counts_of(const Replica& replica) {
   return dynamic_cast<const LoopReplica&>(replica).request_counts().value_or(RequestCounts());
+}
+
+NamedHealth health_of(const Replica& replica) {
+  return dynamic_cast<const LoopReplica&>(replica).health().value_or(NamedHealth());
 }
 
 Result<std::unique_ptr<Replica>> Replica::start(Options options, ReplicaOptions roles,

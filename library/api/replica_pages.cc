@@ -11,6 +11,8 @@
 #include "base/real/loop_thread.h"
 #include "base/result.h"
 #include "base/text/utf8.h"
+#include "journal/health/health_findings.h"
+#include "journal/health/health_output.h"
 #include "journal/health/http_server.h"
 #include "journal/health/prometheus_writer.h"
 #include "journal/wire/work_findings.h"
@@ -165,6 +167,20 @@ void ReplicaMirror::note_requests(const RequestCounts& counts, const std::string
   request_metrics_ = out.text() + more;
 }
 
+// A full disk alone leaves the replica ready, because it may still write, and a load balancer would
+// take its readers away.
+void ReplicaMirror::note_health(const std::string& journal, const std::string& replica,
+                                const wire::ReplicaHealth& health) {
+  const std::vector<HealthFinding> findings = judge_health(health);
+  PrometheusWriter out;
+  write_health(out, "varve_replica_", {{journal, replica, health, findings}});
+  const std::scoped_lock lock(mutex_);
+  health_metrics_ = out.text();
+  refusal_of_writes_.clear();
+  for (const HealthFinding& finding : findings)
+    if (finding.kind == HealthFinding::Kind::kWritesRefused) refusal_of_writes_ = finding.text;
+}
+
 OwnReplica ReplicaMirror::look(Time at) const {
   using std::chrono::seconds;
   const std::scoped_lock lock(mutex_);
@@ -184,6 +200,8 @@ OwnReplica ReplicaMirror::look(Time at) const {
     own.problem = status_->failure;
   } else if (status_->role == Status::Role::kClosed) {
     own.problem = "it is closed";
+  } else if (!refusal_of_writes_.empty()) {
+    own.problem = refusal_of_writes_;
   } else if (!has_caught_up_ || status_->behind.time >= kHangTime) {
     own.problem =
         fmt::format("it catches up, and lacks {} transaction{} that it knows of",
@@ -198,7 +216,7 @@ std::string ReplicaMirror::metrics() const {
   out.sample({}, std::uint64_t{look().problem.empty()});
   const std::scoped_lock lock(mutex_);
   return out.text() + (status_ ? replica_metrics(*status_, now() - status_at_) : "") +
-         request_metrics_;
+         request_metrics_ + health_metrics_;
 }
 
 Result<std::unique_ptr<ReplicaPages>> ReplicaPages::start(const std::string& address,

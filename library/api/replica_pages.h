@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "journal/node/copy/node_status.h"
+#include "journal/wire/replica_health.h"
 #include "library/request_counts.h"
 #include "varve/embedded_node.h"
 #include "varve/engine.h"
@@ -38,6 +39,9 @@ class ReplicaMirror {
   void note(Status status, Time at = now());
   // `more` has further metrics as text.
   void note_requests(const RequestCounts& counts, const std::string& more);
+  // The two names are the labels of the metrics.
+  void note_health(const std::string& journal, const std::string& replica,
+                   const wire::ReplicaHealth& health);
 
   // Returns the replica's health. The field `journal` is left empty, for the caller to fill in.
   OwnReplica look(Time at = now()) const;
@@ -51,6 +55,8 @@ class ReplicaMirror {
   std::optional<Status> status_;
   Time status_at_;
   std::string request_metrics_;
+  std::string health_metrics_;
+  std::string refusal_of_writes_;
   bool has_caught_up_ = false;  // at least once since the replica started
 };
 

@@ -60,6 +60,7 @@ Task<Result<void>> start_core(Seams seams, const ReplicaParts& parts, kj::Own<Li
   LeaderConfig config = leader_config(parts.options, parts.url, parts.backup);
   config.on_load = parts.host.on_load;
   config.has_node_beside = parts.host.has_node;
+  config.meter = parts.meter;
   started.name = roles.name.empty() ? config.writer_name : roles.name;
   config.replica_name = started.name;
   ServingOptions serving = serving_options(parts.options, roles);
@@ -72,7 +73,6 @@ Task<Result<void>> start_core(Seams seams, const ReplicaParts& parts, kj::Own<Li
                       roles.priority,
                       roles.elector == ReplicaOptions::Elector::kLeases,
                       listener.get() != nullptr,
-                      parts.tell_memory,
                       !parts.host.has_node};
   auto core = kj::heap<ServingReplica>(
       seams, std::move(opener), std::move(config), std::move(serving), parts.queue, parts.published,

@@ -88,7 +88,7 @@ struct ReplicaParts {
   ServiceHooks host{};
   Workers* call_workers = nullptr;  // see ServingOptions
   std::shared_ptr<ReignDoor> door{};
-  std::function<void(wire::Readiness&)> tell_memory{};  // see ElectionOptions
+  HostMeter meter{};  // see LeaderConfig
 };
 
 struct StartedReplica {

@@ -31,9 +31,19 @@
 #include "library/http/api_server.h"
 #include "library/peer_requests.h"
 #include "library/state/apply_scope.h"
+#include "store/store_address.h"
 
 namespace varve {
 namespace {
+
+// The label that the nodes and `varve ha status --metrics` give to the journal.
+std::string journal_label(const std::string& address) {
+  const Result<JournalUrl> url = parse_journal_url(address);
+  if (!url) return address;  // a journal in memory
+  const KindTraits traits = kind_of(*url).traits();
+  if (traits.has_nodes) return url->name;
+  return to_string(traits.has_files ? directory_address(url->path) : url->store);
+}
 
 class WholeService final : public Service {
  public:
@@ -336,6 +346,8 @@ class WholeService final : public Service {
   void fetch_status() {
     if (!replica_is_watched()) return;
     mirror_.note(replica_->status());
+    const NamedHealth own = health_of(*replica_);
+    mirror_.note_health(journal_label(options_.engine.journal), own.replica, own.health);
     gauges_.refresh(*replica_, options_.gauges, options_.engine.log);
     mirror_.note_requests(request_counts_of(*replica_),
                           (api_ ? api_->metrics() : "") + gauges_.text());

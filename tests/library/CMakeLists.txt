@@ -55,6 +55,7 @@ varve_test(hosts
     query_rules_test.cc
     closing_order_test.cc
     full_disk_test.cc
+    replica_health_test.cc
     connection_rules_test.cc
     out_of_memory_test.cc
     copied_images_test.cc

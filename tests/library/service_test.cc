@@ -14,6 +14,7 @@
 
 #include "base/bytes.h"
 #include "base/real/real_seams.h"
+#include "journal/health/health_output.h"
 #include "library/api/replica_pages.h"
 #include "tests/library/ledger_machine.h"
 #include "tests/support/page_client.h"
@@ -118,6 +119,38 @@ TEST_F(ServiceTest, takes_checkpoints_and_retention_from_its_file) {
   for (int i = 0; i < 6000 && image() == 0; ++i)
     std::this_thread::sleep_for(std::chrono::milliseconds(10));
   EXPECT_GT(image(), 0U);
+}
+
+TEST_F(ServiceTest, tells_of_its_disks_and_its_memory) {
+  ASSERT_NO_FATAL_FAILURE(start(small("journal = 'file://@/j'\nname = 'a'\nhttp = '127.0.0.1:0'")));
+  const std::string labels =
+      fmt::format(R"({{journal="file://{}",replica="a")", directory_.path("j"));
+  const std::string needed = "disk_needed_bytes" + labels + ",disk=\"journal\"} 1048576\n";
+  for (int i = 0; i < 600 && metrics().find(needed) == std::string::npos; ++i)
+    std::this_thread::sleep_for(std::chrono::milliseconds(100));
+  const std::string text = metrics();
+  EXPECT_THAT(text, HasSubstr(needed));
+  EXPECT_THAT(text, HasSubstr(fmt::format("disk_total_bytes{},disk=\"images\"}} {}\n", labels,
+                                          std::filesystem::space(directory_.path()).capacity)));
+  EXPECT_THAT(text, HasSubstr("varve_replica_memory_limit_bytes" + labels));
+  EXPECT_THAT(text, HasSubstr("problem" + labels + ",problem=\"writes_refused\"} 0\n"));
+}
+
+TEST(ReplicaReadiness, ends_at_a_refused_write_and_not_at_a_full_disk) {
+  ReplicaMirror mirror;
+  const ReplicaMirror::Time now = ReplicaMirror::now();
+  Status status;
+  status.role = Status::Role::kActive;
+  mirror.note(status, now);
+  wire::ReplicaHealth health{.disks = {{.path = "/j", .total_bytes = 9, .needed_bytes = 1}}};
+  mirror.note_health("rm", "a", health);
+  EXPECT_EQ(mirror.look(now).problem, "");
+  EXPECT_THAT(mirror.metrics(), HasSubstr("problem=\"disk_full\"} 1\n"));
+  health.write_problem = "no room";
+  mirror.note_health("rm", "a", health);
+  EXPECT_EQ(mirror.look(now).problem, "the journal takes no write: no room");
+  mirror.note_health("rm", "a", {});
+  EXPECT_EQ(mirror.look(now).problem, "");
 }
 
 TEST_F(ServiceTest, leads_at_once_on_a_directory_and_serves_metrics_without_a_node) {
@@ -292,7 +325,9 @@ TEST_F(ServiceTest, reads_a_profile_with_paths_from_its_folder) {
 TEST(ReplicaMetrics, stand_in_the_document) {
   std::ostringstream document;
   document << std::ifstream(source_path("docs/reference/metrics.md")).rdbuf();
-  std::istringstream lines(replica_metrics({}, {}));
+  PrometheusWriter health;
+  write_health(health, "varve_replica_", {});
+  std::istringstream lines(replica_metrics({}, {}) + health.text());
   int families = 0;
   for (std::string line; std::getline(lines, line);) {
     if (!line.starts_with("# HELP ")) continue;

@@ -48,6 +48,7 @@ class SimReplica {
   bool standby_blocks = false;  // until return_from_standby()
   Disk* mounted = nullptr;      // is used instead of the disk of its machine
   BackupStatus backup;          // of options.backup, which the test runs itself
+  HostMeter meter;
 
   Result<void> start() {
     kill();
@@ -70,8 +71,9 @@ class SimReplica {
       stopped_ = std::move(stopped);
       if (!standby_blocks) return_from_standby();
     };
-    const ReplicaParts parts{
+    ReplicaParts parts{
         options, own, url_, images_, *queue_, *published_, *machine_, std::move(events), backup};
+    parts.meter = meter;
     ASSIGN_OR_RETURN(StartedReplica started, world_.wait(start_standby(seams(), parts)));
     core_ = kj::mv(started.core);
     replica_ = started.replica;
