@@ -1,6 +1,6 @@
 # Alert rules for Prometheus. Name this file under rule_files, and scrape /metrics of every journal
-# node. docs/reference/metrics.md explains the metrics. Journals of one name on different clusters
-# need different values of the label job.
+# node and of every service. docs/reference/metrics.md explains the metrics. Journals of one name on
+# different clusters need different values of the label job.
 groups:
   - name: varve-journals
     rules:
@@ -71,7 +71,13 @@ groups:
   - name: varve-background
     rules:
       - alert: VarveBackgroundWorkFails
-        expr: max by (job, journal, work) (varve_journal_background{state="failing"})
+        # A leading service tells the same, also when nobody scrapes its journal.
+        expr: >-
+          max by (job, journal, work) (varve_journal_background{state="failing"})
+          or on (journal, work) max by (job, journal, work) (
+            varve_replica_background{state="failing"} * on (job, instance) group_left (journal)
+            group by (job, instance, journal) (varve_replica_problem)
+            and on (job, instance) varve_replica_active == 1)
         for: 5m
         labels: {severity: critical}
         annotations:
@@ -117,12 +123,14 @@ groups:
           summary: "The journal node {{ $labels.instance }} takes no appends"
           description: Its page /readyz says why.
       - alert: VarveReplicaNotReady
-        expr: varve_replica_ready == 0
+        expr: >-
+          varve_replica_ready == 0
+          unless on (job, instance) varve_replica_problem{problem="writes_refused"} == 1
         for: 15m
         labels: {severity: warning}
         annotations:
           summary: "The replica on {{ $labels.instance }} neither leads nor follows closely"
-          description: Its page /status says why.
+          description: Its page /readyz says why.
       - alert: VarveMemberSilent
         expr: varve_journal_node_silent_members > 0
         for: 5m
@@ -162,3 +170,60 @@ groups:
         annotations:
           summary: "The certificate of the journal node {{ $labels.instance }} ends within 14 days"
           description: See docs/operating/tls.md.
+
+  # A service tells of itself. The nodes and `varve ha status --metrics` pass the same facts on,
+  # under other names. Each rule fires once for a journal, whoever tells.
+  - name: varve-replicas
+    rules:
+      - alert: VarveWritesRefused
+        expr: >-
+          (max by (job, journal) (varve_replica_problem{problem="writes_refused"}) == 1
+           or on (journal)
+           max by (job, journal) (varve_journal_replica_problem{problem="writes_refused"}) == 1)
+          unless on (job, journal) ALERTS{alertname="VarveNoWriter"}
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "Journal {{ $labels.journal }} takes no write"
+          description: "`varve ha status` says why. Usually a disk or the store is full."
+      # A service that has a node shares the disk with it, and the node has its own alerts.
+      - alert: VarveReplicaDiskFull
+        expr: >-
+          max by (job, journal) (
+            varve_replica_problem{problem="disk_full"} == 1
+            unless on (job, instance) ALERTS{alertname="VarveNodeNotReady"})
+          or on (journal) max by (job, journal) (
+            varve_journal_replica_problem{problem="disk_full"} == 1
+            unless on (job, journal, replica) varve_replica_problem)
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "A replica of journal {{ $labels.journal }} has a full disk"
+          description: "`varve ha status` names the replica and the directory."
+      - alert: VarveReplicaDiskNearlyFull
+        expr: >-
+          (max by (job, journal) (
+             (varve_replica_problem{problem="disk_nearly_full"} == 1
+              or predict_linear(varve_replica_disk_free_bytes[1h], 4 * 3600)
+                 < varve_replica_disk_needed_bytes
+                 and varve_replica_disk_free_bytes < varve_replica_disk_total_bytes / 4)
+             unless on (job, instance) ALERTS{alertname=~"VarveDiskNearlyFull|VarveNodeNotReady"})
+           or on (journal) max by (job, journal) (
+             varve_journal_replica_problem{problem="disk_nearly_full"} == 1
+             unless on (job, journal, replica) varve_replica_problem))
+          unless on (job, journal) ALERTS{alertname="VarveReplicaDiskFull"}
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "A disk of a replica of journal {{ $labels.journal }} will be full soon"
+          description: "`varve doctor` shows the free space of each replica."
+      - alert: VarveMemoryNearlyFull
+        expr: >-
+          max by (job, journal) (varve_replica_problem{problem="memory_nearly_full"}) == 1
+          or on (journal)
+          max by (job, journal) (varve_journal_replica_problem{problem="memory_nearly_full"}) == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "A replica of journal {{ $labels.journal }} nears its limit of memory"
+          description: All replicas hold the same state. Raise the limit on each host.

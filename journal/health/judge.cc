@@ -8,6 +8,7 @@
 
 #include "base/text/wall_time.h"
 #include "journal/directory_member.h"
+#include "journal/health/health_findings.h"
 #include "journal/quorum/commit_rule.h"
 #include "journal/quorum/election_aids.h"
 
@@ -89,6 +90,9 @@ std::vector<CopyFinding> judge_journal(const JournalCopyStatus& journal,
   for (const FoundReplica& replica : found.replicas)
     if (!replica.info.problem.empty())
       all.push_back({false, "replica", replica.info.name + ": " + replica.info.problem});
+  for (const FoundReplica& replica : found.replicas)
+    for (const HealthFinding& finding : judge_health(replica.info))
+      all.push_back({false, "replica", replica.info.name + ": " + finding.text});
   for (const WorkFinding& work : journal.background)
     if (work.needs_care())
       all.push_back({false, word_for(work.kind), word_for(work.kind) + (": " + work.text)});

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "base/uuid.h"
+#include "journal/health/health_output.h"
 #include "journal/health/judge.h"
 #include "journal/health/prometheus_writer.h"
 #include "journal/health/work_output.h"
@@ -229,6 +230,7 @@ void write_copies_and_replicas(PrometheusWriter& out, const NodeStatus& status) 
         out.sample({{"journal", found.journal}, {"replica", replica.info.name}},
                    family.value(replica, found));
   }
+  write_health(out, all);
 }
 
 void write_background(PrometheusWriter& out, const NodeStatus& status) {

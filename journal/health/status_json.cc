@@ -3,6 +3,7 @@
 #include "base/digest.h"
 #include "base/text/json_writer.h"
 #include "base/uuid.h"
+#include "journal/health/health_output.h"
 #include "journal/health/judge.h"
 #include "journal/health/work_output.h"
 
@@ -108,6 +109,7 @@ class StatusWriter {
       json_.field("behind", found.behind(replica));
       json_.field("ballot", std::string_view(word_for(replica.arbiter.state)));
       write_work(json_, replica.background);
+      write_health(json_, replica);
       json_.flag("can_take_over", found.can_take_over(replica));
       json_.field("problem", replica.problem);
       json_.end_object();

@@ -10,6 +10,8 @@
 #include "base/text/json_writer.h"
 #include "base/text/utf8.h"
 #include "base/text/wall_time.h"
+#include "journal/health/health_findings.h"
+#include "journal/health/health_output.h"
 #include "journal/health/judge.h"
 #include "journal/health/work_output.h"
 #include "journal/lease_setting.h"
@@ -122,6 +124,7 @@ void print_json(JsonWriter& json, const ReplicaFindings& findings, const wire::R
     json.flag("schema_in_force", replica.program.schema == replica.program.schema_in_force);
   }
   write_work(json, replica.background);
+  write_health(json, replica);
   json.flag("can_take_over", findings.can_take_over(replica));
   json.texts("suspicions", replica.program.suspicions);
   json.end_object();
@@ -153,6 +156,9 @@ void print_replicas(TextSink& out, const ReplicaFindings& findings) {
   for (const FoundReplica& replica : findings.replicas)
     if (const wire::ArbiterView& view = replica.info.arbiter; !view.problem.empty())
       out.write(escaped(fmt::format("{}: arbiter: {}", replica.info.name, view.problem)) + "\n");
+  for (const FoundReplica& replica : findings.replicas)
+    for (const HealthFinding& finding : judge_health(replica.info))
+      out.write(escaped(fmt::format("{}: {}", replica.info.name, finding.text)) + "\n");
   print_work(out, findings);
   for (const wire::ReplicaInfo& gone : findings.gone)
     out.write(fmt::format("{} has been unreachable since {}{}{}\n", escaped(gone.name),
@@ -205,6 +211,7 @@ void print_replica_metrics(TextSink& out, const ReplicaFindings& findings) {
   for (const FoundReplica& replica : findings.replicas)
     work.replicas.emplace(replica.info.name, replica.info.background);
   write_work(metrics, {work});
+  write_health(metrics, {findings});
   out.write(metrics.text());
 }
 

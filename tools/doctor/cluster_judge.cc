@@ -11,6 +11,7 @@
 #include "journal/wire/program_rules.h"
 #include "tools/admin/node_details.h"
 #include "tools/console/count_text.h"
+#include "tools/doctor/health_checks.h"
 #include "varve/version.h"
 
 namespace varve {
@@ -198,10 +199,6 @@ void judge_replicas(const ClusterState& state, Diagnosis& out) {
     for (const std::string& text : info.program.suspicions)
       out.warning("suspicion", info.name, text,
                   "check the program: see programming/change-your-program.md");
-    if (const unsigned percent = info.readiness.memory_percent; percent >= 80)
-      out.warning(
-          "memory", info.name, fmt::format("it uses {} % of its limit of memory", percent),
-          "all replicas hold the same state: raise the limit on each host, or erase records");
     if (!info.readiness.lease_delay.empty())
       out.warning("leases", info.name, info.readiness.lease_delay,
                   "a dead worker is noticed so much later; the replicas' logs tell more");
@@ -213,6 +210,7 @@ void judge_replicas(const ClusterState& state, Diagnosis& out) {
     else
       out.warning("replica", info.name, info.problem, "`varve ha status` and its log tell more");
   }
+  judge_health_of_replicas(found, out);
   for (const wire::ReplicaInfo& gone : found.gone)
     out.warning("replica", gone.name,
                 "it is unreachable: it has stopped, hangs, loads or is cut off",

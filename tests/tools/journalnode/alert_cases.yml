@@ -111,3 +111,129 @@ tests:
           - {labels: '{alertname="VarveMemberSilent"}', value: 1}
           - {labels: '{alertname="VarveDiskNearlyFull"}', value: 1}
           - {labels: '{alertname="VarveCertificateEnds"}', value: 1}
+
+  - name: the disk of a service on a directory fills, refuses writes in minute 30, and gets room in minute 60
+    interval: 1m
+    input_series:
+      - series: varve_replica_problem{job="s",instance="a",journal="file:///j",replica="a",problem="disk_nearly_full"}
+        values: 0x4 1x24 0x40
+      - series: varve_replica_problem{job="s",instance="a",journal="file:///j",replica="a",problem="disk_full"}
+        values: 0x29 1x29 0x10
+      - series: varve_replica_problem{job="s",instance="a",journal="file:///j",replica="a",problem="writes_refused"}
+        values: 0x29 1x29 0x10
+      - {series: 'varve_replica_ready{job="s",instance="a"}', values: 1x29 0x29 1x10}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 4m}
+      - expr: *firing
+        eval_time: 25m
+        exp_samples:
+          - {labels: '{alertname="VarveReplicaDiskNearlyFull"}', value: 1}
+      - expr: *firing
+        eval_time: 55m
+        exp_samples:
+          - {labels: '{alertname="VarveReplicaDiskFull"}', value: 1}
+          - {labels: '{alertname="VarveWritesRefused"}', value: 1}
+      - {expr: *firing, eval_time: 62m}
+
+  - name: two services and the command tell of the same shared directory
+    interval: 1m
+    input_series:
+      - series: varve_replica_problem{job="s",instance="a",journal="file:///j",replica="a",problem="disk_full"}
+        values: 1x20
+      - series: varve_journal_replica_problem{job="cron",instance="c",journal="file:///j",replica="a",problem="disk_full"}
+        values: 1x20
+      - series: varve_replica_problem{job="s",instance="a",journal="file:///j",replica="a",problem="memory_nearly_full"}
+        values: 1x20
+      - series: varve_journal_replica_problem{job="cron",instance="c",journal="file:///j",replica="a",problem="memory_nearly_full"}
+        values: 1x20
+      - series: varve_replica_problem{job="s",instance="b",journal="file:///j",replica="b",problem="disk_full"}
+        values: 1x20
+      - series: varve_journal_replica_problem{job="cron",instance="c",journal="file:///j",replica="b",problem="disk_full"}
+        values: 1x20
+      - series: varve_replica_problem{job="s",instance="b",journal="file:///j",replica="b",problem="memory_nearly_full"}
+        values: 1x20
+      - series: varve_journal_replica_problem{job="cron",instance="c",journal="file:///j",replica="b",problem="memory_nearly_full"}
+        values: 1x20
+      - series: varve_replica_problem{job="s",instance="a",journal="file:///j",replica="a",problem="writes_refused"}
+        values: 1x20
+      - series: varve_journal_replica_problem{job="cron",instance="c",journal="file:///j",replica="a",problem="writes_refused"}
+        values: 1x20
+      - {series: 'varve_replica_active{job="s",instance="a"}', values: 1x20}
+      - {series: 'varve_replica_background{job="s",instance="a",work="checkpoint",state="failing"}', values: 1x20}
+      - {series: 'varve_journal_background{job="cron",journal="file:///j",work="checkpoint",state="failing"}', values: 1x20}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 18m
+        exp_samples:
+          - {labels: '{alertname="VarveReplicaDiskFull"}', value: 1}
+          - {labels: '{alertname="VarveWritesRefused"}', value: 1}
+          - {labels: '{alertname="VarveMemoryNearlyFull"}', value: 1}
+          - {labels: '{alertname="VarveBackgroundWorkFails"}', value: 1}
+
+  - name: only nodes or the command tell of the replicas
+    interval: 1m
+    input_series:
+      - series: varve_journal_replica_problem{job="n",instance="x",journal="rm",replica="a",problem="disk_nearly_full"}
+        values: 1x20
+      - series: varve_journal_replica_problem{job="n",instance="y",journal="rm",replica="a",problem="disk_nearly_full"}
+        values: 1x20
+      - series: varve_journal_replica_problem{job="cron",instance="c",journal="zk://z/rm",replica="a",problem="disk_full"}
+        values: 1x20
+      - series: varve_journal_replica_problem{job="cron",instance="c",journal="zk://z/rm",replica="a",problem="writes_refused"}
+        values: 1x20
+      - series: varve_journal_replica_problem{job="cron",instance="c",journal="zk://z/rm",replica="a",problem="memory_nearly_full"}
+        values: 1x20
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 18m
+        exp_samples:
+          - {labels: '{alertname="VarveReplicaDiskNearlyFull"}', value: 1}
+          - {labels: '{alertname="VarveReplicaDiskFull"}', value: 1}
+          - {labels: '{alertname="VarveWritesRefused"}', value: 1}
+          - {labels: '{alertname="VarveMemoryNearlyFull"}', value: 1}
+
+  - name: a service shares a full disk with its node
+    interval: 1m
+    input_series:
+      - series: varve_replica_problem{job="s",instance="a",journal="rm",replica="a",problem="disk_full"}
+        values: 1x20
+      - series: varve_journal_replica_problem{job="s",instance="b",journal="rm",replica="a",problem="disk_full"}
+        values: 1x20
+      - {series: 'varve_journal_node_ready{job="s",instance="a"}', values: 0x20}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 18m
+        exp_samples:
+          - {labels: '{alertname="VarveNodeNotReady"}', value: 1}
+
+  - name: checkpoints fail at a leading service, and a backup fails at a standby
+    interval: 1m
+    input_series:
+      - series: varve_replica_problem{job="s",instance="a",journal="file:///j",replica="a",problem="disk_full"}
+        values: 0x20
+      - series: varve_replica_problem{job="s",instance="b",journal="file:///j",replica="b",problem="disk_full"}
+        values: 0x20
+      - {series: 'varve_replica_active{job="s",instance="a"}', values: 1x20}
+      - {series: 'varve_replica_active{job="s",instance="b"}', values: 0x20}
+      - {series: 'varve_replica_background{job="s",instance="a",work="checkpoint",state="failing"}', values: 1x20}
+      - {series: 'varve_replica_background{job="s",instance="b",work="backup",state="failing"}', values: 1x20}
+    promql_expr_test:
+      - expr: count by (alertname, journal, work) (ALERTS{alertstate="firing"})
+        eval_time: 8m
+        exp_samples:
+          - labels: '{alertname="VarveBackgroundWorkFails",journal="file:///j",work="checkpoint"}'
+            value: 1
+
+  - name: one disk will soon be full, and the log of a new journal grows on an empty one
+    interval: 1m
+    input_series:
+      - {series: 'varve_replica_disk_free_bytes{job="s",instance="old",journal="old",disk="journal"}', values: 9000-100x30}
+      - {series: 'varve_replica_disk_total_bytes{job="s",instance="old",journal="old",disk="journal"}', values: 90000x30}
+      - {series: 'varve_replica_disk_needed_bytes{job="s",instance="old",journal="old",disk="journal"}', values: 10x30}
+      - {series: 'varve_replica_disk_free_bytes{job="s",instance="new",journal="new",disk="journal"}', values: 9000-100x30}
+      - {series: 'varve_replica_disk_total_bytes{job="s",instance="new",journal="new",disk="journal"}', values: 9000x30}
+      - {series: 'varve_replica_disk_needed_bytes{job="s",instance="new",journal="new",disk="journal"}', values: 10x30}
+    promql_expr_test:
+      - expr: count by (alertname, journal) (ALERTS{alertstate="firing"})
+        eval_time: 25m
+        exp_samples: [{labels: '{alertname="VarveReplicaDiskNearlyFull",journal="old"}', value: 1}]

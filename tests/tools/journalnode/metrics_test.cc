@@ -9,6 +9,7 @@
 #include <set>
 #include <sstream>
 
+#include "journal/health/health_output.h"
 #include "tests/support/test_paths.h"
 #include "tests/tools/journalnode/status_samples.h"
 
@@ -91,10 +92,16 @@ TEST(Metrics, include_each_one_that_an_alert_rule_names) {
   std::ostringstream file;
   file << std::ifstream(source_path("packaging/varve-alerts.yml")).rdbuf();
   const std::string rules = file.str();
-  std::string text = metrics(testing::paired_node());
+  NodeStatus node = testing::paired_node();
+  node.journals.front().replicas.front().health.write_problem = "the disk is full";
+  std::string text = metrics(node);
   // Those of `varve backup --follow`.
   text += "varve_backup_complete_timestamp_seconds 0\nvarve_backup_failures_total 0\n";
-  text += "varve_replica_ready 0\n";  // of a Service
+  // Those of a Service.
+  text += "varve_replica_ready 0\nvarve_replica_active 0\nvarve_replica_background 1\n";
+  PrometheusWriter own;
+  write_health(own, "varve_replica_", {{"rm", "a", {.disks = {wire::ReplicaDisk()}}, {}}});
+  text += own.text();
   const std::regex name("varve_[a-z_]+");
   std::set<std::string> named;
   for (std::sregex_iterator found(rules.begin(), rules.end(), name), end; found != end; ++found)
