@@ -37,6 +37,7 @@ varve_test(tools
     demo/reign_judge_test.cc
     doctor/cluster_judge_test.cc
     doctor/findings_test.cc
+    doctor/health_checks_test.cc
     doctor/revocation_checks_test.cc
     exchange_test.cc
     image/image_view_test.cc
