@@ -127,10 +127,11 @@ class HeartbeatLinks final : public ReplicaLinks {
 
   Task<void> write_on() {
     auto written = urgent_part(own_);
+    std::optional<nanoseconds> shown_at;
     while (true) {
       compose();
       const nanoseconds began = now();
-      const nanoseconds due_in = written_at_ ? *written_at_ + lease() / 4 - began : nanoseconds(0);
+      const nanoseconds due_in = shown_at ? *shown_at + lease() / 4 - began : nanoseconds(0);
       const auto urgent = urgent_part(own_);
       if (urgent == written && due_in.count() > 0) {
         const nanoseconds rest = std::min(due_in, board_.poll_interval());
@@ -140,13 +141,18 @@ class HeartbeatLinks final : public ReplicaLinks {
       Turns::Turn turn = co_await writing_.take();
       const Result<void> done = co_await write_note();
       turn.end();
-      report(done, write_fails_);
+      const std::optional<Error> lack_of_space = board_.lack_of_space();
+      report(done && lack_of_space ? fail(*lack_of_space) : done, write_fails_);
       if (!done) {
         co_await seams_.clock.after(board_.poll_interval());
         continue;
       }
-      if (!written_at_ || urgent != written) expect_news();
+      if (!shown_at || urgent != written) expect_news();
       written = urgent;
+      shown_at = began;
+      // A takeover needs new files. So a note that was written without space shows that this
+      // replica lives, but not that it could lead (R92).
+      if (lack_of_space) continue;
       written_at_ = began;
       write_time_ = now() - began;
     }
@@ -198,14 +204,17 @@ class HeartbeatLinks final : public ReplicaLinks {
     tasks_.clear();
     own_.left = true;
     compose();
-    if (write_fails_) co_return;  // the others wait for the election timeout, as after a crash
+    // Without a last note the others wait for the election timeout, as after a crash.
+    if (write_fails_ && !board_.lack_of_space()) co_return;
     const Result<void> done = co_await write_note();
     report(done, write_fails_);
   }
 
   void report(const Result<void>& done, std::optional<Error>& fails) const {
     if (std::exchange(fails, done ? std::nullopt : std::optional(done.error())) || done) return;
-    seams_.log(LogLevel::kWarning, fmt::format("elections: {}; trying again", done.error().text()));
+    const char* purpose = board_.place().elects ? "elections" : "heartbeats for `varve ha`";
+    seams_.log(LogLevel::kWarning,
+               fmt::format("{}: {}; trying again", purpose, done.error().text()));
   }
 
   // --- The notes of the others ---

@@ -3,7 +3,10 @@
 #include <fmt/format.h>
 #include <kj/encoding.h>
 
+#include <algorithm>
+
 #include "base/bytes.h"
+#include "base/check.h"
 #include "base/uuid.h"
 #include "editlog/format/sealed_text.h"
 #include "journal/lease_setting.h"
@@ -117,6 +120,15 @@ std::optional<OperatorRequest> decode_wish(Bytes bytes) {
 
 std::string encode(const ElectionPause& pause) {
   return seal_lines(fmt::format("varve pause 1\nid {}\nseconds {}\n", pause.id, pause.seconds));
+}
+
+std::string pad_object(std::string encoded, std::size_t bytes) {
+  if (encoded.size() >= bytes) return encoded;
+  const std::optional<std::string_view> lines = sealed_lines(encoded);
+  CHECK(lines.has_value(), encoded);
+  const std::size_t least = encoded.size() + std::string_view("padding \n").size();
+  const std::string filler(bytes - std::min(bytes, least), '0');
+  return seal_lines(fmt::format("{}padding {}\n", *lines, filler));
 }
 
 std::optional<ElectionPause> decode_pause(Bytes bytes) {

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <chrono>
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -52,6 +53,8 @@ std::string note_object(Uuid process);
 std::string encode(const HeartbeatObject& note);
 std::string encode(const OperatorRequest& wish);
 std::string encode(const ElectionPause& pause);
+// Makes an encoded object at least `bytes` long, with a last line that each reader ignores.
+std::string pad_object(std::string encoded, std::size_t bytes);
 
 std::optional<HeartbeatObject> decode_note(Bytes bytes);
 std::optional<OperatorRequest> decode_wish(Bytes bytes);
