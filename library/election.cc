@@ -100,6 +100,17 @@ void Election::begin(const OpenedJournal& journal) {
   tasks_.add(run());
 }
 
+void Election::begin_reports(const OpenedJournal& journal) {
+  CHECK(links_.get() == nullptr, options_.name);
+  if (options_.report) reports_ = options_.report(*journal.journal, *this);
+}
+
+kj::Promise<void> Election::leave() {
+  if (reports_.get() != nullptr) return reports_->leave();
+  if (links_.get() != nullptr) return links_->leave();
+  return kj::READY_NOW;
+}
+
 // --- What this replica says ---
 
 wire::ReplicaInfo Election::self() const {
@@ -127,6 +138,7 @@ wire::ReplicaInfo Election::self() const {
   if (const auto own = core_.problem(); own && own->effect == ReplicaProblem::Effect::kBehind)
     problem = problem.value_or(own->why);
   if (!problem) problem = refusal();
+  if (!problem && reports_.get() != nullptr) problem = reports_->refusal();
   if (!problem) problem = core_.problem_of_timers();
   if (core_.reign()) self.role = wire::ReplicaRole::kActive;
   if (problem) {
@@ -137,6 +149,7 @@ wire::ReplicaInfo Election::self() const {
         fmt::format("its last process ended while it applied transaction {}", suspect.value);
   }
   if (links_.get() != nullptr) links_->describe(self);
+  if (reports_.get() != nullptr) reports_->describe(self);
   return self;
 }
 
@@ -449,6 +462,13 @@ Task<Result<void>> Election::transfer_to(std::string name, Caller caller) {
 
 // Once begun it goes on, also when the connection that brought the request ends.
 Task<wire::Answer> Election::transfer(std::string to) {
+  // The operator's address may end with ?elect=yes although the address of this replica does not.
+  if (links_.get() == nullptr)
+    co_return wire::Refusal::of(Error(
+        ErrorCode::kRefused,
+        fmt::format("transfer: the program of {} elects by itself, because its journal's address "
+                    "lacks ?elect=yes; let that program call step_down() and lead()",
+                    options_.name)));
   auto paf = kj::newPromiseAndFulfiller<wire::Answer>();
   tasks_.add(transfer_and_tell(std::move(to), kj::mv(paf.fulfiller)));
   co_return co_await kj::mv(paf.promise);
@@ -471,7 +491,7 @@ Task<wire::Answer> Election::obey(wire::ReplicaOrder order) {
 Task<wire::Answer> Election::carry_out(wire::ReplicaOrder order) {
   if (order.kind == wire::ReplicaOrder::Kind::kFinalizeUpgrade) {
     const Result<std::string> done = co_await core_.finalize_upgrade(order.force);
-    links_->tell();
+    if (links_.get() != nullptr) links_->tell();
     co_return done ? wire::Answer(*done) : wire::Answer(wire::Refusal::of(done.error()));
   }
   const Result<std::string> done = co_await core_.checkpoint_on_order();

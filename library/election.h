@@ -31,6 +31,8 @@ struct ElectionOptions {
   bool stands = true;
   bool listens = false;  // for submissions, at `address`
   bool logs_failovers = true;  // false: the node in this process does
+  // Makes the links of Election::begin_reports(). Empty: no command reaches this replica there.
+  std::function<kj::Own<ReplicaLinks>(const Journal&, ElectionVoice&)> report{};
 };
 
 class Election final : private ElectionVoice {
@@ -42,6 +44,11 @@ class Election final : private ElectionVoice {
 
   // Precondition: replicas meet at this journal.
   void begin(const OpenedJournal& journal);
+  // Replaces begin() on a journal without elections. The replica then only reports to the commands
+  // of an operator, and takes their orders. links() and the answers about others stay unusable.
+  void begin_reports(const OpenedJournal& journal);
+  // Tells the others, and the operator, that this replica has closed.
+  kj::Promise<void> leave();
   ReplicaLinks& links() { return *links_; }
   const ReplicaLinks& links() const { return *links_; }
   Uuid id() const { return id_; }
@@ -107,6 +114,7 @@ class Election final : private ElectionVoice {
   const ElectionOptions options_;
   const Uuid id_;
   kj::Own<ReplicaLinks> links_;
+  kj::Own<ReplicaLinks> reports_;               // at most one of these two is set
   std::function<std::size_t()> count_clients_;  // empty until it listens
 
   FailoverLog failovers_;

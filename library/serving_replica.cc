@@ -124,7 +124,10 @@ RoleEvents ServingReplica::with_own_events(RoleEvents events) {
 Task<Result<void>> ServingReplica::start() {
   CO_TRY(co_await core_.load());
   elects_ = core_.opened().meet != nullptr;
-  if (elects_) election_.begin(core_.opened());
+  if (elects_)
+    election_.begin(core_.opened());
+  else
+    election_.begin_reports(core_.opened());
   core_.begin_following([this](TxId txid) { return election_.members_ahead_of(txid); });
   co_return ok();
 }
@@ -150,7 +153,7 @@ SubmitQueue& ServingReplica::choose_leader_queue() {
 submit_wire::Standing ServingReplica::standing() {
   const std::uint64_t bytes_max = options_.queue.transaction_bytes_max;
   return {.journal = journal_,
-          .replica = elects_ ? election_.id() : Uuid{},
+          .replica = election_.id(),
           .reign = told_active_ ? core_.reign().value_or(Epoch{0}) : Epoch{0},
           .applied = core_.applied(),
           .transaction_bytes_max =
@@ -298,7 +301,7 @@ Task<Result<void>> ServingReplica::close() {
   tasks_.clear();
   close_requests();
   Result<void> closed = co_await core_.close();
-  if (elects_) co_await election_.links().leave();
+  co_await election_.leave();
   co_await calls_.runner().drain();  // a call may wait for this loop
   // Yield to the event loop, so that the service can send its last answers.
   if (service_.get() != nullptr) co_await seams_.clock.after(std::chrono::nanoseconds(0));

@@ -51,8 +51,8 @@ class NodeSurvey final : public ReplicaSurvey {
 
 class HeartbeatSurvey final : public ReplicaSurvey {
  public:
-  HeartbeatSurvey(Seams seams, StoreAddress store, SurveyProof proof)
-      : seams_(seams), board_(seams, {.store = std::move(store)}), proof_(proof) {
+  HeartbeatSurvey(Seams seams, NotePlace place, SurveyProof proof)
+      : seams_(seams), board_(seams, std::move(place)), proof_(proof) {
     tasks_.add(read_on());
   }
 
@@ -80,7 +80,8 @@ class HeartbeatSurvey final : public ReplicaSurvey {
       if (found.find(replica.name) == nullptr) found.gone.push_back(std::move(replica));
     if (const SeenHeartbeat* writer = board_.writer()) {
       const HeartbeatObject& note = writer->note;
-      found.configuration.lease_ms = static_cast<std::uint32_t>(note.lease.count());
+      if (board_.place().elects)
+        found.configuration.lease_ms = static_cast<std::uint32_t>(note.lease.count());
       if (note.is_active() && note.replica.name.empty() && lives(*writer))
         found.engine = note.replica;
     }
@@ -150,6 +151,25 @@ class HeartbeatSurvey final : public ReplicaSurvey {
     return lease;
   }
 
+  // Without elections, only a replica of 0.8.0 or later writes notes. The code kBusy says that
+  // another writer may be running.
+  Error why_none_reports(const ReplicaFindings& found) const {
+    const SeenHeartbeat* last = board_.writer();
+    if (last != nullptr && !last->note.left && !last->note.replica.name.empty())
+      return {ErrorCode::kBusy,
+              fmt::format("{} writes no heartbeat to {}: its process was killed, is frozen, or is "
+                          "starting again",
+                          last->note.replica.name, found.journal)};
+    const std::string stopped = last == nullptr || !last->note.left || found.gone.empty()
+                                    ? ""
+                                    : fmt::format("{} has stopped, and ", last->note.replica.name);
+    return {ErrorCode::kBusy,
+            fmt::format("{}no replica writes heartbeats to {}. An Engine writes none, nor does a "
+                        "replica that is still loading or is older than 0.8.0: there, see "
+                        "`varve log stat`, and let the program call checkpoint()",
+                        stopped, found.journal)};
+  }
+
   Error no_notes() const {
     return {ErrorCode::kNotFound,
             fmt::format("no replica is running on {}", to_string(board_.place().store))};
@@ -168,7 +188,8 @@ class HeartbeatSurvey final : public ReplicaSurvey {
     if (!has_heard_all())
       return Error(ErrorCode::kBusy,
                    "the heartbeat object of an active replica has not changed yet");
-    return found.replicas.empty() ? no_notes() : found.why_none_stands();
+    if (!found.replicas.empty()) return found.why_none_stands();
+    return board_.place().elects ? no_notes() : why_none_reports(found);
   }
 
   Task<Result<std::string>> ask(FoundReplica asked, OperatorRequest wish,
@@ -226,8 +247,10 @@ bool replicas_meet_at(const JournalUrl& url) {
 kj::Own<ReplicaSurvey> survey_replicas(Seams seams, JournalUrl url, SurveyProof proof) {
   const KindTraits traits = kind_of(url).traits();
   if (traits.has_nodes) return kj::heap<NodeSurvey>(seams, std::move(url), proof);
-  return kj::heap<HeartbeatSurvey>(
-      seams, traits.has_files ? directory_address(url.path) : url.store, proof);
+  NotePlace place{.store = traits.has_files ? directory_address(url.path) : url.store,
+                  .elects = replicas_meet_at(url),
+                  .has_one_process = traits.own_directory};
+  return kj::heap<HeartbeatSurvey>(seams, std::move(place), proof);
 }
 
 }  // namespace varve

@@ -1,5 +1,5 @@
 // Shows a client or an operator the replicas of a journal, and passes an operator's orders to them.
-// A survey of a quorum asks the journal nodes. A survey of a store or a shared directory reads the
+// A survey of a quorum asks the journal nodes. A survey of a store or a directory reads the
 // replicas' notes (heartbeat objects). The findings are kept up to date while the survey exists.
 //
 // Threads: the event loop's.
@@ -41,8 +41,10 @@ class ReplicaSurvey {
 // R92). A client needs no such proof.
 enum class SurveyProof : std::uint8_t { kNeeded, kNotNeeded };
 
+// True if the replicas know each other, and elect their leader through the journal.
 bool replicas_meet_at(const JournalUrl& url);
-// Precondition: replicas_meet_at(url).
+// Where the replicas do not meet, an Engine and a release before 0.8.0 write no notes. So findings
+// without a replica do not prove there that nobody writes.
 kj::Own<ReplicaSurvey> survey_replicas(Seams seams, JournalUrl url,
                                        SurveyProof proof = SurveyProof::kNeeded);
 

@@ -14,6 +14,7 @@
 #include "journal/admin/quorum_survey.h"
 #include "journal/directory_member.h"
 #include "journal/kinds/journal_kind.h"
+#include "journal/kinds/replica_reports.h"
 #include "journal/kinds/replica_survey.h"
 #include "library/api/options.h"
 #include "library/api/validation.h"
@@ -74,6 +75,8 @@ Task<Result<void>> start_core(Seams seams, const ReplicaParts& parts, kj::Own<Li
                       roles.elector == ReplicaOptions::Elector::kLeases,
                       listener.get() != nullptr,
                       !parts.host.has_node};
+  serving.election.report =
+      std::bind_front(report_to_operators, seams, parts.url, parts.options.store_lease);
   auto core = kj::heap<ServingReplica>(
       seams, std::move(opener), std::move(config), std::move(serving), parts.queue, parts.published,
       parts.machine, parts.query_workers == nullptr ? seams.workers : *parts.query_workers,

@@ -22,6 +22,7 @@ add_dependencies(varve_tools_test_support tools_test_schema)
 
 varve_test(tools
   SOURCES
+    admin/directory_replicas_test.cc
     admin/journal_command_test.cc
     admin/journal_process_test.cc
     admin/pair_commands_test.cc

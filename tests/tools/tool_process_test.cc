@@ -118,12 +118,14 @@ TEST_F(ToolProcessTest, commands_for_replicas_want_a_quorum_and_names) {
         "ha wait-active --timeout 0" + quorum, "ha wait-active --timeout 5x" + quorum,
         "ha set" + quorum, "ha set --lease 10" + quorum, "ha set --lease 299ms" + quorum,
         "ha set --lease 6m" + quorum, "ha set --lease -1s" + quorum,
-        std::string("ha status --journal file:///a"), std::string("ha status --journal a")}) {
+        std::string("ha pause --journal file:///a"), std::string("ha status --journal a"),
+        std::string("ha transfer --to rm2 --journal file:///a"),
+        std::string("ha finalize-upgrade --journal shared:///a")}) {
     const Ended ended = run(arguments);
     EXPECT_EQ(ended.exit_status, kExitUsage) << arguments;
     expect_one_line(ended);
   }
-  EXPECT_THAT(run("ha status --journal shared:///a").problems,
+  EXPECT_THAT(run("ha resume --journal shared:///a").problems,
               HasSubstr("your own program elects there"));
   for (const std::string what : {"status", "transfer --to rm2", "wait-active --timeout 1s"}) {
     const Ended ended = run("ha " + what + quorum);

@@ -31,7 +31,7 @@ struct HaOptions {
   JournalOptions common;
   JournalUrl journal;
   std::string replica;  // transfer: the one that shall lead; wait-active: the one that shall not
-  std::uint64_t time_s = 30;  // wait-active: at most; pause: for so long
+  std::uint64_t time_s = 30;           // wait-active: at most; pause: for so long
   std::chrono::milliseconds lease{0};  // set
   std::vector<std::string> names;      // safe-to-stop
   bool force = false;                  // finalize-upgrade, skip
@@ -44,40 +44,63 @@ struct HaOptions {
 using SharedHaOptions = std::shared_ptr<HaOptions>;
 using HaWork = Task<void> (*)(Viewer&, const HaOptions&);
 
-Result<JournalUrl> journal_with_replicas(const std::string& text) {
+// The journals that a command takes.
+struct JournalRule {
+  Result<JournalUrl> (*parse)(const std::string&);
+  const char* description;
+};
+
+Result<JournalUrl> journal_with_elections(const std::string& text) {
   ASSIGN_OR_RETURN(JournalUrl url, parse_journal_url(text));
   if (kind_of(url).traits().own_directory)
     return fail(ErrorCode::kInvalidArgument,
-                fmt::format("{} belongs to one process, so it has no standbys; this command is for "
-                            "quorum://HOST:PORT,.../NAME",
+                fmt::format("{} belongs to one process, so it has no standbys and no elections; "
+                            "`varve ha status` shows that process, and `varve journal move` takes "
+                            "the journal to a kind that has standbys",
                             text));
   if (!replicas_meet_at(url))
     return fail(ErrorCode::kInvalidArgument,
                 fmt::format("the replicas of {} do not know each other, because your own program "
-                            "elects there; `varve journal status {}` shows the newest writer. If "
-                            "their address ends with ?elect=yes, add that here too",
-                            text, text));
+                            "elects there, so let that program do this; `varve ha status` shows "
+                            "them. If their address ends with ?elect=yes, add that here too",
+                            text));
   return url;
 }
 
-void add_journal(CLI::App& command, const SharedHaOptions& options,
-                 Result<JournalUrl> (*parse)(const std::string&), const std::string& description) {
-  const auto take = [options, parse](const CLI::results_t& words) {
+// The leader must know all other replicas. On file:// there are none.
+Result<JournalUrl> journal_with_known_replicas(const std::string& text) {
+  ASSIGN_OR_RETURN(JournalUrl url, parse_journal_url(text));
+  if (kind_of(url).traits().own_directory) return url;
+  return journal_with_elections(text);
+}
+
+Result<JournalUrl> any_journal(const std::string& text) {
+  return parse_journal_url(text);
+}
+
+constexpr JournalRule kAnyJournal{any_journal, "the journal's address, of any kind"};
+constexpr JournalRule kWithKnownReplicas{
+    journal_with_known_replicas, "the journal's address, of any kind; shared: needs ?elect=yes"};
+constexpr JournalRule kWithElections{journal_with_elections,
+                                     "the journal's address: quorum://HOST:PORT,.../NAME, that of "
+                                     "a store, or shared:///DIR?elect=yes"};
+
+void add_journal(CLI::App& command, const SharedHaOptions& options, const JournalRule& rule) {
+  const auto take = [options, parse = rule.parse](const CLI::results_t& words) {
     auto url = parse(words.back());
     if (!url) throw CLI::ValidationError("JOURNAL", url.error().text());
     options->journal = std::move(*url);
     return true;
   };
-  command.add_option("JOURNAL", take, description)->required()->type_name("");
+  command.add_option("JOURNAL", take, rule.description)->required()->type_name("");
   add_tls_options(command, options->common);
 }
 
 CLI::App* add_ha_command(CLI::App& group, const std::string& name, const std::string& description,
-                         const SharedHaOptions& options, HaWork work, Command& chosen) {
+                         const SharedHaOptions& options, HaWork work, Command& chosen,
+                         const JournalRule& rule = kWithElections) {
   CLI::App* command = group.add_subcommand(name, description);
-  add_journal(*command, options, journal_with_replicas,
-              "the journal's address: quorum://HOST:PORT,.../NAME, that of a store, or "
-              "shared:///DIR?elect=yes");
+  add_journal(*command, options, rule);
   command->final_callback([options, work, &chosen] {
     chosen = [options, work] {
       return run_on_console(options->common,
@@ -94,7 +117,7 @@ void add_ha_status(CLI::App& group, Command& chosen) {
       [](Viewer& console, const HaOptions& asked) {
         return ha_status(console, asked.journal, asked.metrics);
       },
-      chosen);
+      chosen, kAnyJournal);
   CLI::Option* json =
       command->add_flag("--json", options->common.view.json, "print one JSON object");
   command
@@ -168,7 +191,7 @@ void add_ha_finalize_upgrade(CLI::App& group, Command& chosen) {
       [](Viewer& console, const HaOptions& asked) {
         return ha_finalize_upgrade(console, asked.journal, asked.force);
       },
-      chosen);
+      chosen, kWithKnownReplicas);
   command->add_flag(
       "--force", options->force,
       "finalize your program also when replicas or nodes are unreachable; an old one cannot "
@@ -180,7 +203,7 @@ void add_ha_checkpoint(CLI::App& group, Command& chosen) {
       group, "checkpoint", "Make an image of the state now, and wait until the journal has it",
       std::make_shared<HaOptions>(),
       [](Viewer& console, const HaOptions& asked) { return ha_checkpoint(console, asked.journal); },
-      chosen);
+      chosen, kAnyJournal);
 }
 
 Task<void> skip_as_asked(JournalConsole& console, const HaOptions& asked) {
@@ -215,7 +238,7 @@ void add_ha_skip(CLI::App& group, Command& chosen) {
   const auto options = std::make_shared<HaOptions>();
   CLI::App* command = group.add_subcommand(
       "skip", "Let all replicas pass over transactions at which apply() fails");
-  add_journal(*command, options, typed_journal, "the journal's address, of any kind");
+  add_journal(*command, options, {typed_journal, kAnyJournal.description});
   command->add_option("TXID", options->txids, "the transactions; their effects are lost")
       ->required()
       ->type_name("")
@@ -245,7 +268,7 @@ void add_ha_wait_active(CLI::App& group, Command& chosen) {
         return ha_wait_active(console, asked.journal, std::chrono::seconds(asked.time_s),
                               asked.replica);
       },
-      chosen);
+      chosen, kAnyJournal);
   add_time(*command, "--timeout", *options, "wait at most this long: 30s, 5m or 1h; default: 30s");
   command->add_option("--not", options->replica, "wait until another replica than this one leads")
       ->type_name("NAME");
@@ -262,7 +285,7 @@ void add_ha_safe_to_stop(CLI::App& group, Command& chosen) {
         return ha_safe_to_stop(console, asked.journal, asked.names,
                                std::chrono::seconds(asked.time_s));
       },
-      chosen);
+      chosen, kAnyJournal);
   command->add_option("NAME", options->names, "replicas, nodes or hosts that shall stop together")
       ->required();
   add_time(*command, "--timeout", *options, "wait at most this long until it is safe; default: 3s");

@@ -57,9 +57,13 @@ Task<Result<std::string>> give_order(Viewer& console, ReplicaSurvey& watch, Foun
 }  // namespace
 
 Task<void> ha_status(Viewer& console, JournalUrl journal, bool as_metrics) {
-  kj::Own<ReplicaSurvey> watch = survey_replicas(console.seams(), std::move(journal));
+  kj::Own<ReplicaSurvey> watch = survey_replicas(console.seams(), journal);
   while (!watch->has_heard_all()) co_await watch->when_news();
   const ReplicaFindings findings = watch->findings();
+  // An Engine may write there without a heartbeat, and the metrics would call that writer dead.
+  if (as_metrics && !replicas_meet_at(journal) && findings.replicas.empty() &&
+      findings.gone.empty())
+    co_return console.problem(findings.lack_of_leader());
   if (as_metrics) co_return print_replica_metrics(console.out(), findings);
   if (findings.redundancy().split_brain())
     console.problem("both copies continued alone, so the journal has two histories");

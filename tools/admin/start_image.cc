@@ -3,6 +3,7 @@
 #include "base/result.h"
 #include "fsimage/image_reader.h"
 #include "journal/kinds/journal_kind.h"
+#include "journal/kinds/replica_survey.h"
 #include "tools/view/image_view.h"
 
 namespace varve {
@@ -28,6 +29,9 @@ Task<Result<TxId>> find_start_image(Seams seams, JournalUrl url, const JournalSo
 }
 
 Task<Result<bool>> lacks_start_image(Seams seams, JournalUrl url) {
+  // Without elections a start may find its image in a directory that only the program knows. The
+  // leader reports the loss of that image itself.
+  if (!replicas_meet_at(url)) co_return false;
   UnheardWork unheard;
   CO_ASSIGN_OR_RETURN(kj::Own<JournalSource> log,
                       co_await kind_of(url).describe(seams, url, unheard));

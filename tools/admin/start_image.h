@@ -14,7 +14,7 @@ namespace varve {
 // The txid of the newest image of `log` that opens, or 0. `log` describes the journal at `url`.
 Task<Result<TxId>> find_start_image(Seams seams, JournalUrl url, const JournalSource& log);
 
-// True: the log is purged, and no image reaches its beginning.
+// True: the log is purged, and no image reaches its beginning. False without elections.
 Task<Result<bool>> lacks_start_image(Seams seams, JournalUrl url);
 
 }  // namespace varve

@@ -32,8 +32,8 @@
 namespace varve {
 namespace {
 
-// The checks of `varve doctor` on a journal at which no replicas meet. Nobody tells of its work, so
-// they read its files. They take no lock, and change nothing.
+// The checks of `varve doctor` on a journal without elections. An Engine tells nobody of its work
+// there, so they read the journal's files. They take no lock, and change nothing.
 // Threads: the event loop's.
 
 // `loaded`: the newest image that was found, or 0.
@@ -142,10 +142,8 @@ class ClusterCheck {
     if (!journal_.store.scheme.empty())
       co_await check_passive_store(seams_, journal_.store, diagnosis_);
     if (journal_.archive) co_await check_passive_store(seams_, *journal_.archive, diagnosis_);
-    if (!replicas_meet_at(journal_)) {
-      co_await check_directory_journal(seams_, journal_, diagnosis_);
-      co_return lease_of(state_.found.configuration);
-    }
+    state_.elects = replicas_meet_at(journal_);
+    if (!state_.elects) co_await check_directory_journal(seams_, journal_, diagnosis_);
     co_await try_cluster();
     co_await check_names(state_.found.addresses());
     state_.trust = co_await survey_trust(seams_, servers_that_answer());

@@ -155,6 +155,7 @@ void judge_standbys(const ClusterState& state, Diagnosis& out) {
   using End = StandbyProof::End;
   const ReplicaFindings& found = state.found;
   if (found.leader() == nullptr) return;
+  if (found.replicas.size() == 1 && !state.elects) return;  // such a journal may admit no other
   if (found.replicas.size() == 1)
     return out.warning("standby", state.subject, "there is none, so nobody can take over",
                        "start another replica");
@@ -238,6 +239,8 @@ void judge_leader(const ClusterState& state, Diagnosis& out) {
   if (const FoundReplica* leader = found.leader())
     return out.fine("leader", state.subject, leader->info.name + " leads");
   if (has_nodes && objection_to_writing(state.found)) return;  // that finding says why
+  if (!state.elects && found.replicas.empty())
+    return out.unknown("leader", state.subject, found.why_nobody_leads().text());
   if (!found.replicas.empty() || (!has_nodes && found.hearing == 0))
     return out.problem("leader", state.subject, found.why_nobody_leads().text(),
                        has_nodes ? "`varve ha status` and the replicas' logs tell more"

@@ -21,6 +21,7 @@ struct ClusterState {
   std::vector<std::pair<std::string, StandbyProof::Verdict>> standbys;
   std::vector<ClientWay> ways;
   TrustSurvey trust;
+  bool elects = true;  // false: a writer may run that writes no heartbeats
 };
 
 void judge_cluster(const ClusterState& state, Diagnosis& diagnosis);
