@@ -173,6 +173,14 @@ std::optional<Error> Election::refusal() const {
 }
 
 std::optional<Error> Election::problem() const {
+  if (links_.get() == nullptr) {
+    // The heartbeat is the only write of an idle replica, so it shows a disk that hangs or is
+    // read-only. Other errors, such as a lack of space, need not concern the log.
+    std::optional<Error> failure = reports_.get() == nullptr ? std::nullopt : reports_->refusal();
+    const bool blames_the_disk =
+        failure && (failure->code() == ErrorCode::kIo || failure->code() == ErrorCode::kReadOnly);
+    return blames_the_disk ? failure : std::nullopt;
+  }
   if (std::optional<Error> refused = refusal()) return refused;
   wire::ReplicaInfo own;
   links_->describe(own);

@@ -288,9 +288,10 @@ void ServingReplica::pump() {
 Status ServingReplica::status() const {
   Status status = core_.status();
   if (options_.forward) status.queue_bytes = users_queue_.held_bytes();
-  if (!elects_) return status;
-  status.lease = std::chrono::duration_cast<std::chrono::milliseconds>(election_.links().lease());
-  election_.links().report(status);
+  if (elects_) {
+    status.lease = std::chrono::duration_cast<std::chrono::milliseconds>(election_.links().lease());
+    election_.links().report(status);
+  }
   if (status.role == Status::Role::kClosed || !status.failure.empty()) return status;
   if (const std::optional<Error> why = election_.problem()) status.failure = why->text();
   return status;

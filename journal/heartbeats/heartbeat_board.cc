@@ -12,6 +12,7 @@
 #include "base/deadline.h"
 #include "base/result.h"
 #include "base/uuid.h"
+#include "editlog/format/sealed_text.h"
 #include "journal/stored/stored_layout.h"
 
 namespace varve {
@@ -27,7 +28,9 @@ constexpr std::chrono::milliseconds kPatienceWithoutLease{10'000};
 std::chrono::nanoseconds HeartbeatBoard::poll_interval() const {
   std::chrono::milliseconds interval = kNotePollMax;
   if (place_.lease.count() > 0) interval = std::min(interval, place_.lease / 16);
-  if (store_.get() != nullptr) interval = std::min(interval, store_->traits().poll_interval);
+  // Without elections no failover waits for a poll.
+  if (store_.get() != nullptr && place_.elects)
+    interval = std::min(interval, store_->traits().poll_interval);
   return std::max(interval, kNotePollMin);
 }
 
@@ -53,6 +56,7 @@ Task<Result<void>> HeartbeatBoard::connect() {
   const Turns::Turn turn = co_await connecting_.take();
   if (store_.get() != nullptr) co_return ok();
   CO_ASSIGN_OR_RETURN(store_, co_await open_store(seams_, place_.store, place_.lease));
+  if (place_.store.scheme == "file") files_.emplace(seams_, *store_, place_.has_one_process);
   co_return ok();
 }
 
@@ -73,7 +77,8 @@ Task<Result<void>> HeartbeatBoard::overwrite_in_turn(std::string name, std::stri
 Task<Result<void>> HeartbeatBoard::overwrite(std::string name, std::string text, Turns::Turn turn) {
   constexpr std::chrono::minutes kLostAfter{1};
   const Turns::Turn held = kj::mv(turn);
-  kj::Promise<Result<void>> writing = store_->overwrite(std::move(name), as_bytes(text));
+  kj::Promise<Result<void>> writing =
+      files_ ? files_->overwrite(name, text) : store_->overwrite(name, as_bytes(text));
   co_return co_await within(seams_.clock, kLostAfter, kj::mv(writing), store_->address());
 }
 
@@ -87,7 +92,12 @@ Task<Result<void>> HeartbeatBoard::write_own(HeartbeatObject note) {
 Task<Result<void>> HeartbeatBoard::remove(std::string name) {
   CHECK(name.starts_with(kNotesFolder), name);  // the claim of an epoch is never removed (S12)
   CO_TRY(co_await connect());
-  co_return co_await in_time(store_->remove(std::move(name)));
+  kj::Promise<Result<void>> removing = files_ ? files_->remove(name) : store_->remove(name);
+  co_return co_await in_time(kj::mv(removing));
+}
+
+std::optional<Error> HeartbeatBoard::lack_of_space() const {
+  return files_ ? files_->lack_of_space() : std::nullopt;
 }
 
 Task<Result<void>> HeartbeatBoard::read_all() {
@@ -174,7 +184,10 @@ Task<bool> HeartbeatBoard::can_read_another_note(const FailedReads& failed) {
 Task<Result<void>> HeartbeatBoard::read_object(std::string name) {
   const bool is_note = uuid_from_hex(name.substr(name.find('/') + 1)).has_value();
   if (!is_note && name != kPauseObject && name != kWishObject) co_return ok();
-  const Result<StoreBytes> bytes = co_await store_->get(name, StoreRead::kAny);
+  Result<StoreBytes> bytes = co_await store_->get(name, StoreRead::kAny);
+  // The read may have met a write in place. A command must not miss a replica because of that.
+  if (files_ && bytes && !sealed_lines(as_text(*bytes)))
+    bytes = co_await store_->get(name, StoreRead::kAny);
   if (!bytes) {
     const ErrorCode code = bytes.error().code();
     if (code != ErrorCode::kNotFound && code != ErrorCode::kDamaged) co_return fail(bytes.error());
@@ -200,6 +213,7 @@ void HeartbeatBoard::hear(HeartbeatObject note) {
 // Listing the epochs is needless while the writer is alive: the writer makes fencing checks itself,
 // and its note shows when it has found a newer epoch.
 bool HeartbeatBoard::may_miss_an_epoch() const {
+  if (place_.has_one_process) return false;
   const SeenHeartbeat* last = writer();
   if (last == nullptr || !last->note.is_active()) return true;
   if (seams_.clock.now() - last->heard_at > lease_of(*last) / 2) return true;
@@ -230,6 +244,13 @@ bool HeartbeatBoard::is_there(const SeenHeartbeat& heard) const {
 }
 
 const SeenHeartbeat* HeartbeatBoard::writer() const {
+  if (place_.has_one_process && !notes_.empty()) {
+    // The board may still know the note of the process before.
+    const auto freshness = [](const auto& known) {
+      return std::tuple(known.second.heard_at, known.second.note.wall_us);
+    };
+    return &std::ranges::max_element(notes_, {}, freshness)->second;
+  }
   if (claimed_.value == 0) return nullptr;
   for (const auto& [process, heard] : notes_)
     if (heard.note.replica.epoch == claimed_) return &heard;

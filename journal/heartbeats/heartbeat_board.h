@@ -19,6 +19,7 @@
 
 #include "base/tasks.h"
 #include "base/turns.h"
+#include "journal/heartbeats/heartbeat_files.h"
 #include "journal/heartbeats/heartbeat_object.h"
 #include "store/store.h"
 
@@ -36,6 +37,9 @@ struct NotePlace {
   // A failover takes only a few small requests here. So a candidate that makes no progress for long
   // is stalled, and its note stops counting as a heartbeat (R91).
   bool has_quick_claims = false;
+  bool elects = true;  // false: only the commands of an operator use the notes
+  // A lock admits only one replica, so there is no folder "epochs", and no takeover.
+  bool has_one_process = false;
 };
 
 struct SeenHeartbeat {
@@ -62,6 +66,8 @@ class HeartbeatBoard {
   // Writes the note of this process and adds it to notes(). The board never reads that note back.
   Task<Result<void>> write_own(HeartbeatObject note);
   Task<Result<void>> remove(std::string name);
+  // Set if the last write has succeeded although the disk is full.
+  std::optional<Error> lack_of_space() const;
 
   const std::map<Uuid, SeenHeartbeat>& notes() const { return notes_; }
   Epoch claimed() const { return claimed_; }  // the highest epoch that is claimed in the store
@@ -104,6 +110,7 @@ class HeartbeatBoard {
   const NotePlace place_;
   Turns connecting_;
   kj::Own<AsyncStore> store_;
+  std::optional<HeartbeatFiles> files_;  // only if the store is a directory
   std::map<Uuid, SeenHeartbeat> notes_;
   Uuid own_;  // nil: this process has written no note
   Epoch claimed_;
