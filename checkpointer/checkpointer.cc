@@ -16,6 +16,8 @@ namespace {
 
 // How often the time since the last checkpoint, and the end of a back-off, are looked at.
 constexpr std::chrono::nanoseconds kWatchPeriod = std::chrono::seconds(1);
+// A disk may be full for a moment, while an image fails. That must not cost the older images.
+constexpr unsigned kFullLooksMin = 3;
 // One that takes longer counts as failing. A standby alone may take half of this.
 constexpr std::chrono::hours kCheckpointOverdue{2};
 // A node purges when it has fetched the image, which takes about as long as making it.
@@ -100,10 +102,37 @@ void Checkpointer::begin() {
   auto joined = run();  // nobody waits for it: run() keeps it going by itself
 }
 
+// A purge removes only whole segments, and never the one in progress.
+TxId Checkpointer::end_of_finished_segments() const {
+  const std::vector<SegmentInfo> segments = journal_.segments();
+  if (segments.empty()) return {};
+  return segments.back().name.last.value_or(segments.back().name.first.previous());
+}
+
+// A full journal refuses transactions, so the policy's counts would never be reached (R97).
+void Checkpointer::free_full_log() {
+  if (!checkpoints_by_itself(policy_, &journal_)) return;
+  const bool is_idle = running_ == nullptr && waiting_ == 0;
+  const bool is_full = journal_.is_full();
+  full_looks_ = is_full && is_idle ? std::min(full_looks_ + 1, kFullLooksMin) : 0;
+  if (!is_idle || is_backing_off()) return;
+  // The status shows the failure until a checkpoint succeeds, and the policy may wait for an hour.
+  if (must_retry_ && !is_full) {
+    auto joined = run();
+  }
+  if (full_looks_ < kFullLooksMin) return;
+  if (end_of_finished_segments() <= std::max(journal_.start().txid, tried_segments_end_)) return;
+  // A store's writer finishes a segment at each refusal, so a new segment alone is no progress.
+  if (changed_at_() <= tried_change_) return;
+  seams_.log(LogLevel::kWarning, "the journal is full, so a checkpoint frees its log");
+  auto joined = run(Purpose::kForRoom);
+}
+
 // The last checkpoint may be a mark of an earlier term, whose image was never made.
 Task<void> Checkpointer::watch_time() {
   while (!stopped_) {
     co_await seams_.clock.after(kWatchPeriod);
+    free_full_log();
     begin();
     if (!is_due()) continue;
     const Result<TxId> newest = co_await images_.find_newest();
@@ -151,6 +180,8 @@ Task<Result<TxId>> Checkpointer::checkpoint(Purpose purpose) {
   just_made_ = TxId();
   bool makes_room = journal_.is_full();
   if (makes_room && purpose == Purpose::kRoutine) makes_room = co_await images_.is_short_of_space();
+  const TxId segments_end = end_of_finished_segments();
+  const TxId change = changed_at_();
   if (makes_room) {
     co_await note_images_elsewhere();
     co_await images_.make_room(kAllRoom);
@@ -159,8 +190,15 @@ Task<Result<TxId>> Checkpointer::checkpoint(Purpose purpose) {
   }
   auto result = co_await save_and_purge();
   record(result, began);
+  must_retry_ = !result && (must_retry_ || purpose == Purpose::kForRoom);
+  const bool lacks_space = !result && result.error().code() == ErrorCode::kNoSpace;
+  // A second attempt with the same log would free nothing more, or would fill the disk again.
+  if (makes_room && (result || lacks_space)) {
+    tried_segments_end_ = segments_end;
+    tried_change_ = change;
+  }
   // The extra log may occupy the space of the image.
-  if (!result && result.error().code() == ErrorCode::kNoSpace) co_await purge(policy_);
+  if (lacks_space) co_await purge(policy_);
   if (!result || (!makes_room && purpose != Purpose::kDelivered)) co_return result;
   const Result<void> delivered = co_await images_.deliver(*result);
   if (makes_room)

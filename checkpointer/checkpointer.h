@@ -1,6 +1,7 @@
 // Merges the log into images: decides when, saves the frozen state, publishes it, and purges the
 // log behind the oldest image kept. It never stops the log: appends go on while the image is
-// written, and a failed checkpoint is counted and tried again.
+// written, and a failed checkpoint is counted and tried again. A checkpoint is due by the policy,
+// or when the journal is full and an image would free a part of its log.
 //
 // Owns:      nothing on disk; the counters and the one checkpoint under way.
 // Threads:   the event loop's.
@@ -77,6 +78,7 @@ class Checkpointer {
     // below it. A routine one does so only if the images are short of space too (protocol R97).
     kAsked,
     kDelivered,  // the same, and it fails unless a node or the store has the image
+    kForRoom,    // as kAsked, but the checkpointer has begun it because the journal is full
   };
   // A checkpoint now. Joins one that runs.
   kj::Promise<Result<TxId>> run(Purpose purpose = Purpose::kRoutine);
@@ -104,6 +106,8 @@ class Checkpointer {
   Task<void> note_images_elsewhere();
   std::set<TxId> newest_images(std::size_t count) const;
   Task<void> watch_time();
+  void free_full_log();
+  TxId end_of_finished_segments() const;
   bool is_due();
   bool seems_saved() const;
   void begin();
@@ -129,6 +133,11 @@ class Checkpointer {
   std::chrono::nanoseconds not_before_{0};  // back-off after a failure
   std::uint64_t failures_in_a_row_ = 0;
   std::chrono::nanoseconds began_{0};  // the running one
+  unsigned full_looks_ = 0;            // in a row, that have found the journal full
+  // The log and the state of the last checkpoint that has done all it could for a full journal.
+  TxId tried_segments_end_;
+  TxId tried_change_;
+  bool must_retry_ = false;  // a checkpoint for room has failed, and none has succeeded since
   RecurringFailure saving_;
   RecurringFailure delegating_;
   RecurringFailure purging_;

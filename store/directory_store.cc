@@ -120,6 +120,8 @@ class DirectoryStore final : public AsyncStore {
     if (!done) {
       // A draft that stays here goes with remove_old_drafts().
       [[maybe_unused]] const Result<void> removed = co_await directory->remove(draft);
+      // The drafts of a dead writer may hold the space. The next write looks for them again.
+      if (done.error().code() == ErrorCode::kNoSpace) made_.erase(folder_part(name));
       if (!names_no_file(done)) co_return done;
     } else if (how == Put::kCreate) {
       done = co_await directory->sync();

@@ -1,4 +1,6 @@
 // shared://: the journal in a directory that several machines mount.
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <chrono>
 
@@ -39,6 +41,20 @@ struct SharedImages {
   StoredImages images{objects};
 };
 
+// As on a node, an image leaves an eighth of the reserve's size to the log and the heartbeats
+// (R97).
+Task<Result<void>> check_room_for_image(Disk& disk, std::string home, std::uint64_t reserve_bytes,
+                                        std::uint64_t image_bytes) {
+  const std::uint64_t left_free = reserve_bytes / 8;
+  CO_ASSIGN_OR_RETURN(kj::Own<Directory> directory, co_await disk.open_directory(home));
+  CO_ASSIGN_OR_RETURN(const std::uint64_t free, co_await directory->free_bytes());
+  if (free >= image_bytes + left_free) co_return ok();
+  co_return fail(ErrorCode::kNoSpace,
+                 fmt::format("{} has no room for an image of {} bytes that leaves {} bytes free "
+                             "for the log; free some space",
+                             home, image_bytes, left_free));
+}
+
 std::shared_ptr<StoredObjects> shared_objects(Seams seams, const std::string& home,
                                               std::uint64_t lineage) {
   const auto shared = std::make_shared<SharedImages>(seams, home, lineage);
@@ -57,6 +73,8 @@ class SharedKind final : public DirectoryKind {
     auto& journal = kj::downcast<SharedJournal>(*opened.journal);
     const auto lease = options.store_lease.count() > 0 ? options.store_lease : kSharedLease;
     const auto shared = std::make_shared<SharedImages>(seams, url.path, journal.lineage());
+    shared->images.check_room_with(std::bind_front(check_room_for_image, std::ref(seams.disk),
+                                                   url.path, options.disk_reserve_bytes));
     keep_images_in_store(seams, opened, shared->images,
                          {shared->objects.store().address(), options.images_kept, lease});
     opened.images = opened.images.attach(std::shared_ptr(shared));

@@ -94,8 +94,45 @@ Task<Result<void>> StoredImages::put(ImageDirectory& from, TxId txid, Pace pace)
   };
   CO_ASSIGN_OR_RETURN(const ImagePiece trailer, co_await pieces());  // has the digest of the whole
   offset = 0;
+  const Digest file_digest = digest_of(trailer.bytes);
+  if (upload_ && upload_->file != file_digest) co_await end_upload();
+  if (!upload_) {
+    const Uuid random = objects_.seams().random.uuid();
+    const Digest id = digest_of(as_bytes(to_hex(random)));
+    upload_ = Upload{.file = file_digest, .id = id};
+  }
+  // A corrupt segment changes the names of all later parts.
+  upload_->parts = objects_.parts_name(kStoredImagesFolder, txid, upload_->id);
   const StoredImage image{point.position, bytes};
-  co_return co_await put(image, digest_of(trailer.bytes), pieces);
+  const Result<void> stored = co_await put(image, upload_->id, pieces);
+  if (stored || stored.error().code() != ErrorCode::kIo) co_await end_upload();
+  co_return stored;
+}
+
+// Removes the parts, unless a head may name them. A removal may arrive late, so their names are
+// never used again. Parts that stay are removed with the images of their txid (S16).
+Task<void> StoredImages::end_upload() {
+  CHECK(upload_.has_value());
+  const Upload upload = *std::exchange(upload_, std::nullopt);
+  if (upload.may_have_head) co_return;
+  const Result<void> removed = co_await objects_.remove_parts_named(upload.parts);
+  if (!removed)
+    objects_.seams().log(LogLevel::kWarning,
+                         removed.error().within("removing the parts of a failed image").text());
+}
+
+Task<Result<void>> StoredImages::create_head(TxId txid, ObjectHead head) {
+  const bool is_first_head = upload_ && !std::exchange(upload_->may_have_head, true);
+  Result<ObjectHead> created = co_await objects_.put_head(image_object(txid), head);
+  // The refusal may be that of the read after the create, so the store is asked.
+  if (!created && created.error().code() == ErrorCode::kNoSpace && is_first_head) {
+    CO_ASSIGN_OR_RETURN(const auto found, co_await objects_.get(image_object(txid)));
+    if (!found) upload_->may_have_head = false;
+  }
+  // Another process was quicker.
+  if (created && created->parts != head.parts && is_first_head) upload_->may_have_head = false;
+  CO_ASSIGN_OR_RETURN(heads_[txid], std::move(created));
+  co_return ok();
 }
 
 Task<Result<void>> StoredImages::put(StoredImage image, Digest id, ImagePieces pieces) {
@@ -111,6 +148,7 @@ Task<Result<void>> StoredImages::put(StoredImage image, Digest id, ImagePieces p
                                  "{} for them; move the journal to an address with archive=",
                                  objects_.where(image_object(txid)), bytes, budget / 4 * 3));
   }
+  if (check_room_) CO_TRY(co_await check_room_(image.bytes));
   CO_ASSIGN_OR_RETURN(ObjectHead head, co_await objects_.put_parts(kStoredImagesFolder, txid, id,
                                                                    std::move(pieces)));
   if (head.bytes != image.bytes)
@@ -118,7 +156,7 @@ Task<Result<void>> StoredImages::put(StoredImage image, Digest id, ImagePieces p
                    fmt::format("storing {}: expected {} bytes, got {}",
                                objects_.where(image_object(txid)), image.bytes, head.bytes));
   head.last.position = image.position;
-  CO_ASSIGN_OR_RETURN(heads_[txid], co_await objects_.put_head(image_object(txid), head));
+  CO_TRY(co_await create_head(txid, std::move(head)));
   counted_.insert(txid);
   co_return ok();
 }

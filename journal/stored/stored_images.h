@@ -9,8 +9,12 @@
 // Errors:    those of StoredObjects; kNotFound: the image was removed meanwhile.
 #pragma once
 
+#include <functional>
 #include <map>
+#include <optional>
 #include <set>
+#include <string>
+#include <utility>
 #include <vector>
 
 #include "fsimage/image_directory.h"
@@ -27,11 +31,18 @@ class StoredImages {
  public:
   explicit StoredImages(StoredObjects& objects) : objects_(objects) {}
 
+  // Fails with kNoSpace if the store has no room for an image of `bytes`.
+  using RoomCheck = std::function<Task<Result<void>>(std::uint64_t bytes)>;
+  // For a store that can tell its free space. put() then begins no image that would not fit.
+  void check_room_with(RoomCheck check) { check_room_ = std::move(check); }
+
   // Returns the images, newest first. Reads only their heads, and omits images known to be corrupt.
   Task<Result<std::vector<StoredImage>>> list();
-  // Copies a published image into the store. kNoSpace: the store's budget has no room for it.
+  // Copies a published image into the store, one at a time. kNoSpace: the store or its budget has
+  // no room for it. A failure removes the parts; after kIo they stay for the next attempt.
   Task<Result<void>> put(ImageDirectory& from, TxId txid, Pace pace = {});
   // The same for bytes that the caller has verified. `id`: as for StoredObjects::put_parts().
+  // Another process may use the same `id`, so the parts stay after each failure.
   Task<Result<void>> put(StoredImage image, Digest id, ImagePieces pieces);
   Task<Result<SavedImage>> fetch(TxId txid, ImageDirectory& into, Pace pace = {});
   // The bytes of an image, as ImageDirectory::receive() takes them.
@@ -53,6 +64,16 @@ class StoredImages {
   std::uint64_t bytes_needed() const;
 
  private:
+  // The attempts of this process to store one image file.
+  struct Upload {
+    Digest file;
+    Digest id;  // random, so no other process and no other upload has these parts
+    std::string parts;
+    bool may_have_head = false;
+  };
+
+  Task<Result<void>> create_head(TxId txid, ObjectHead head);
+  Task<void> end_upload();
   void note_damage(TxId txid, const Error& error);
 
   StoredObjects& objects_;
@@ -60,6 +81,8 @@ class StoredImages {
   std::set<TxId> counted_;
   std::set<TxId> damaged_;
   TxId to_replace_;
+  RoomCheck check_room_;
+  std::optional<Upload> upload_;
 };
 
 }  // namespace varve

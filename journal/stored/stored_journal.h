@@ -52,6 +52,7 @@ class StoredJournal final : public Journal {
     return read_behind_state(after);
   }
   kj::Promise<Result<void>> purge(TxId upto) override;
+  bool is_full() override { return writer_ != nullptr && writer_->is_full(); }
   kj::Promise<Result<Outcome>> outcome(Ticket ticket) override { return find_outcome(ticket); }
   kj::Promise<Result<LogPosition>> newest_end() override { return find_newest_end(); }
   kj::Promise<Result<void>> close() override { return Result<void>(); }

@@ -55,8 +55,9 @@ class StoreRetries {
 // Waits for the oldest requests until at most `left` are in flight.
 Task<Result<void>> await_requests(std::deque<Task<Result<void>>>& requests, std::size_t left) {
   while (requests.size() > left) {
-    CO_TRY(co_await std::move(requests.front()));
+    const Result<void> done = co_await std::move(requests.front());
     requests.pop_front();
+    CO_TRY(done);
   }
   co_return ok();
 }
@@ -200,15 +201,32 @@ StoredObjects::PartsPlace StoredObjects::place_of(const std::string& parts) {
   return {*archive_, fmt::format("{}.{}.", to_hex(owner_), parts)};
 }
 
+std::string StoredObjects::parts_name(const std::string& folder, TxId txid, Digest id) {
+  const std::array<std::uint64_t, 4> key = {id.low, id.high, part_bytes_in(place_of(folder).store),
+                                            salt_};
+  return fmt::format("{}.{}.{}", folder, stored_number(txid.value),
+                     to_hex(digest_of(bytes_of(key))));
+}
+
 Task<Result<ObjectHead>> StoredObjects::put_parts(std::string folder, TxId txid, Digest id,
                                                   ObjectPieces pieces) {
-  ObjectHead head;
-  head.part_bytes = part_bytes_in(place_of(folder).store);
-  const std::array<std::uint64_t, 4> key = {id.low, id.high, head.part_bytes, salt_};
-  head.parts =
-      fmt::format("{}.{}.{}", folder, stored_number(txid.value), to_hex(digest_of(bytes_of(key))));
-  DigestStream digest;
   std::deque<Task<Result<void>>> requests;
+  Result<ObjectHead> head =
+      co_await send_parts(parts_name(folder, txid, id), std::move(pieces), requests);
+  // A dropped request would leave its draft, or create its part after the caller has removed the
+  // others. A store that does not answer is not waited for again.
+  if (!head && head.error().code() != ErrorCode::kIo)
+    while (!requests.empty()) (void)co_await await_requests(requests, 0);
+  co_return head;
+}
+
+// After an error, `requests` has the requests that are still in flight.
+Task<Result<ObjectHead>> StoredObjects::send_parts(std::string parts, ObjectPieces pieces,
+                                                   std::deque<Task<Result<void>>>& requests) {
+  ObjectHead head;
+  head.part_bytes = part_bytes_in(place_of(parts).store);
+  head.parts = std::move(parts);
+  DigestStream digest;
   CO_ASSIGN_OR_RETURN(ImagePiece piece, co_await pieces());
   for (std::uint64_t number = 0; !piece.bytes.empty(); ++number) {
     CO_TRY(co_await await_requests(requests, parts_under_way(head.part_bytes) - 1));
@@ -312,11 +330,22 @@ Task<Result<std::string>> StoredObjects::find_missing_part(std::vector<ObjectHea
 
 Task<Result<void>> StoredObjects::remove_parts(std::string folder, TxId upto, TxId kept) {
   const PartsPlace place = place_of(folder);
+  return remove_parts_between(place,
+                              place.prefix + stored_number(kept == TxId() ? 0 : kept.next().value),
+                              place.prefix + stored_number(upto.next().value));
+}
+
+Task<Result<void>> StoredObjects::remove_parts_named(std::string parts) {
+  const PartsPlace place = place_of(parts);
+  return remove_parts_between(place, place.prefix, place.prefix + ":");  // ':' follows the digits
+}
+
+// `end` is exclusive.
+Task<Result<void>> StoredObjects::remove_parts_between(PartsPlace place, std::string begin,
+                                                       std::string end) {
   const auto request = [&] { return place.store.list(kPartsFolder, place.prefix); };
   CO_ASSIGN_OR_RETURN(const StoreNames listed,
                       co_await until_answered<StoreNames>(place.store, request));
-  const std::string end = place.prefix + stored_number(upto.next().value);
-  const std::string begin = place.prefix + stored_number(kept == TxId() ? 0 : kept.next().value);
   StoreNames names;
   for (const std::string& name : listed)
     if (begin <= name && name < end) names.push_back(object_in(kPartsFolder, name));

@@ -78,8 +78,10 @@ class StoredObjects {
   // Creates the parts of the object of `txid` in `folder`, and reads back the parts of segments and
   // images. The caller adds the positions to the returned head, and then creates the head. `id`
   // determines the parts' names: the same `id` must mean the same bytes, so that a second attempt
-  // takes no more space.
+  // takes no more space. When the call fails, each of its requests has ended.
   Task<Result<ObjectHead>> put_parts(std::string folder, TxId txid, Digest id, ObjectPieces pieces);
+  // The ObjectHead::parts that put_parts() would choose now.
+  std::string parts_name(const std::string& folder, TxId txid, Digest id);
   // Creates the head of a segment or an image, and reads it back. A head of the same position that
   // is there already is verified and returned instead.
   Task<Result<ObjectHead>> put_head(std::string name, ObjectHead head);
@@ -93,6 +95,8 @@ class StoredObjects {
   // Removes the parts of all objects of `folder` whose txid is above `kept` and at most `upto`,
   // whether or not they have a head.
   Task<Result<void>> remove_parts(std::string folder, TxId upto, TxId kept = TxId());
+  // Removes the parts of one object. Precondition: no head names these parts, or ever will (S16).
+  Task<Result<void>> remove_parts_named(std::string parts);
 
  private:
   struct PartsPlace {
@@ -108,6 +112,9 @@ class StoredObjects {
   Task<Result<std::optional<StoreBytes>>> get_in(AsyncStore& store, std::string name,
                                                  StoreRead read);
   Task<Result<void>> remove_in(AsyncStore& store, StoreNames names);
+  Task<Result<ObjectHead>> send_parts(std::string parts, ObjectPieces pieces,
+                                      std::deque<Task<Result<void>>>& requests);
+  Task<Result<void>> remove_parts_between(PartsPlace place, std::string begin, std::string end);
   Task<Result<void>> put_part(std::string parts, std::uint64_t number, StoreBytes bytes);
 
   Seams seams_;

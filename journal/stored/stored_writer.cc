@@ -110,6 +110,8 @@ kj::Promise<Result<FramePtr>> StoredWriter::append(FrameBuilder&& transactions, 
   std::uint64_t bytes = keeper_->bytes_used() + transactions.body_bytes();
   for (const Pending& pending : pending_) bytes += pending.frame->bytes().size();
   if (bytes <= budget && refusals_ == 0) return enqueue(kj::mv(transactions), FrameKind::kData);
+  // With an archive the budget waits for the archive, and no checkpoint would free it.
+  if (!log_.objects().has_archive()) note_full();
   if (!making_room_) upkeep_.add(make_room());
   return refuse_in_turn(Error(
       ErrorCode::kNoSpace,
@@ -118,6 +120,17 @@ kj::Promise<Result<FramePtr>> StoredWriter::append(FrameBuilder&& transactions, 
                   log_.objects().has_archive()
                       ? "it continues when the archive has taken its segments"
                       : "it continues after a checkpoint, and has no such bound with archive=")));
+}
+
+// A store does not tell when it has room again, so a refusal counts only for some time.
+void StoredWriter::note_full() {
+  constexpr std::chrono::seconds kRefusalLifetime{10};
+  full_until_ = clock_.now() + kRefusalLifetime;
+  start_when_full_ = log_.start().position.txid;
+}
+
+bool StoredWriter::is_full() const {
+  return clock_.now() < full_until_ && log_.start().position.txid == start_when_full_;
 }
 
 // Delays a refusal until the earlier appends have resolved. Until the caller has seen the refusal,
@@ -192,6 +205,7 @@ Task<Result<void>> StoredWriter::commit_next() {
   // replica moves its state over the record (R76).
   if (pending_[frames.size() - 1].done.get() == nullptr) own_record_.raise();
   for (const FramePtr& frame : frames) {
+    if (frame->header().frame_kind() == FrameKind::kData) full_until_ = {};
     if (pending_.front().done.get() != nullptr) pending_.front().done->fulfill(FramePtr(frame));
     pending_.pop_front();
   }
@@ -221,6 +235,7 @@ void StoredWriter::refuse_pending(const Error& error) {
   const bool taken_back =
       error.code() == ErrorCode::kNoSpace && read_configuration(log_.configuration()).has_value();
   if (taken_back) {
+    if (!log_.objects().has_archive()) note_full();
     const std::uint64_t transactions = committed_.txid.next().value - segment_first_.value;
     framer_.continue_behind(committed_, Framer::Segment{0, transactions});
   } else {

@@ -60,6 +60,8 @@ class StoredWriter final : public JournalWriter {
   }
   kj::Promise<Result<void>> close() override { return finish(); }
 
+  // The store has lately refused a transaction for want of space, and nothing was purged since.
+  bool is_full() const;
   bool has_packed() const { return has_packed_; }  // true once this term has packed a segment
   const RecurringFailure& packing() const { return packing_; }
   const RecurringFailure& trimming() const { return trimming_; }
@@ -78,6 +80,7 @@ class StoredWriter final : public JournalWriter {
   Task<Result<void>> commit_next();
   Task<Result<void>> audit_now();
   Task<Result<FramePtr>> refuse_in_turn(Error error);
+  void note_full();
   void refuse_pending(const Error& error);
   void end_reign(const Error& why);
   Task<void> keep_looking();
@@ -103,6 +106,8 @@ class StoredWriter final : public JournalWriter {
   std::deque<Pending> pending_;        // the first ones may be in flight
   int refusals_ = 0;                   // refused appends that the caller has not seen yet
   std::chrono::nanoseconds next_commit_;
+  std::chrono::nanoseconds full_until_{0};
+  TxId start_when_full_;  // of the log
   bool committing_ = false;
   bool making_room_ = false;
   std::optional<Error> over_;

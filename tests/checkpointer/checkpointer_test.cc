@@ -274,8 +274,83 @@ TEST_F(CheckpointerTest, an_image_that_is_lost_at_once_is_not_delivered) {
   EXPECT_THAT(made.error().text(), ::testing::HasSubstr("txid 1000"));
 }
 
-TEST_F(CheckpointerTest, a_full_journal_takes_no_image_from_another_disk_unless_asked) {
+// The policy's count is far away.
+class FullJournal : public CheckpointerTest {
+ protected:
+  FullJournal() { policy_.transactions = 1'000'000; }
+  void fill() {
+    start();
+    apply(1000);
+    journal_.full = true;
+  }
+};
+
+TEST_F(FullJournal, R97_makes_one_checkpoint_by_itself) {
+  fill();
+  world_.run_for(seconds(30));
+  EXPECT_THAT(journal_.purges, ::testing::Contains(1000));
+  apply(10);
+  world_.run_for(std::chrono::minutes(20));
+  EXPECT_EQ(saves_, 1) << "no further segment is finished";
+}
+
+TEST_F(FullJournal, R97_makes_the_next_one_for_a_new_segment_of_a_new_state) {
+  journal_.last_txid = 1000;
+  fill();
+  world_.run_for(seconds(30));
+  journal_.last_txid = 1100;
+  world_.run_for(seconds(30));
+  EXPECT_EQ(saves_, 1);
+  apply(100);
+  world_.run_for(seconds(30));
+  EXPECT_EQ(saves_, 2);
+}
+
+TEST_F(FullJournal, R97_makes_none_without_a_finished_segment) {
+  journal_.last_txid = 0;
+  fill();
+  world_.run_for(seconds(30));
+  EXPECT_EQ(saves_, 0);
+}
+
+TEST_F(FullJournal, R97_makes_none_if_it_is_full_only_for_a_moment) {
+  fill();
+  world_.run_for(milliseconds(1500));
+  journal_.full = false;
+  world_.run_for(seconds(30));
+  EXPECT_EQ(saves_, 0);
+}
+
+TEST_F(FullJournal, R97_makes_none_if_the_program_makes_its_own_checkpoints) {
+  policy_.transactions = 0;
+  fill();
+  world_.run_for(seconds(30));
+  EXPECT_EQ(saves_, 0);
+}
+
+TEST_F(FullJournal, R97_repeats_an_image_that_does_not_fit_only_when_there_is_room) {
+  world_.disk().set_capacity(1);
+  fill();
+  world_.run_for(std::chrono::minutes(20));
+  EXPECT_EQ(saves_, 1);
+  world_.disk().set_capacity(std::nullopt);
+  journal_.full = false;
+  world_.run_for(seconds(30));
+  EXPECT_EQ(saves_, 2);
+  EXPECT_EQ(checkpointer_->status().last_error, "");
+}
+
+TEST_F(FullJournal, R97_retries_after_any_other_failure) {
+  world_.disk().inject({.op = SimOp::kSync, .path_part = "fsimage"});
+  fill();
+  world_.run_for(seconds(30));
+  EXPECT_EQ(checkpointer_->status().failed, 1u);
+  EXPECT_EQ(checkpointer_->status().succeeded, 1u);
+}
+
+TEST_F(CheckpointerTest, a_full_journal_takes_no_image_from_another_disk_for_nothing) {
   journal_.full = true;
+  journal_.last_txid = 0;
   start();
   for (int round = 0; round < 3; ++round) {
     apply(1000);

@@ -19,7 +19,7 @@ class FakeJournal final : public Journal {
   JournalStatus status() const override { return {}; }
   std::vector<SegmentInfo> segments() const override {
     std::vector<SegmentInfo> all;
-    for (std::uint64_t first = 1; first <= 9901; first += 100)
+    for (std::uint64_t first = 1; first < last_txid; first += 100)
       all.push_back(
           {.name = {TxId{first}, TxId{first + 99}}, .last = TxId{first + 99}, .bytes = 1000});
     return all;
@@ -43,6 +43,7 @@ class FakeJournal final : public Journal {
   bool is_full() override { return full; }
 
   bool full = false;
+  std::uint64_t last_txid = 10'000;  // of the finished segments
   std::vector<std::uint64_t> purges;
   std::function<void()> on_purge;
 

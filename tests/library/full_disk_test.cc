@@ -36,6 +36,8 @@ class FullDisks : public ::testing::TestWithParam<std::string> {
     }
     server_ = std::make_unique<SimServer>(world().machine("rm1"), url);
     server_->options.disk_reserve_bytes = kReserveBytes;
+    server_->options.checkpoint_transactions = 0;
+    server_->options.checkpoint_log_bytes = checkpoint_log_bytes_;
     ASSERT_TRUE(world().wait(server_->start()));
     reign_ = world().wait(core().lead()).value();
     client_ = std::make_unique<SimClient>(world().machine("rm2"), std::nullopt);
@@ -78,6 +80,7 @@ class FullDisks : public ::testing::TestWithParam<std::string> {
   }
   Result<std::string> checkpoint() { return world().wait(core().checkpoint_on_order()); }
 
+  std::uint64_t checkpoint_log_bytes_ = 0;  // no checkpoint begins by itself
   SimCluster cluster_;
   std::unique_ptr<SimServer> server_;
   std::unique_ptr<SimClient> client_;
@@ -114,6 +117,50 @@ TEST_P(FullDisks, R97_one_checkpoint_frees_the_log_with_the_space_of_the_reserve
   if (GetParam() == "shared") return;  // each epoch has a reserve of its own
   const char* reserve = GetParam() == "quorum" ? "/journal/rm/reserve" : "/rm/journal/reserve";
   for (SimDisk* disk : disks()) EXPECT_TRUE(disk->exists(reserve));
+}
+
+class FullDisksWithPolicy : public FullDisks {
+ protected:
+  FullDisksWithPolicy() { checkpoint_log_bytes_ = std::uint64_t{1} << 30; }
+  ~FullDisksWithPolicy() noexcept override {}
+};
+INSTANTIATE_TEST_SUITE_P(Kinds, FullDisksWithPolicy, ::testing::Values("quorum", "shared", "file"),
+                         [](const auto& kind) { return kind.param; });
+
+TEST_P(FullDisksWithPolicy, R97_writes_resume_without_an_operator_each_time) {
+  for (SimDisk* disk : disks()) fill(*disk);
+  for (std::uint64_t round = 1; round <= 3; ++round) {
+    ASSERT_EQ(write_until_refused(), "no_space");
+    world().run_for(std::chrono::minutes(1));
+    ASSERT_EQ(write(), "committed") << round;
+    EXPECT_EQ(core().status().checkpoint.succeeded, round);
+    for (SimDisk* disk : disks()) fill(*disk);
+    if (GetParam() == "shared") break;  // its two copies of the growing image need more room
+  }
+  EXPECT_EQ(core().reign(), reign_);
+  EXPECT_EQ(server_->ledger.entries().size(), committed_);
+}
+
+class FullSharedDirectory : public FullDisks {
+ protected:
+  ~FullSharedDirectory() noexcept override {}
+};
+INSTANTIATE_TEST_SUITE_P(Kinds, FullSharedDirectory, ::testing::Values("shared"),
+                         [](const auto& kind) { return kind.param; });
+
+TEST_P(FullSharedDirectory, R97_an_image_leaves_room_for_the_log) {
+  ASSERT_TRUE(checkpoint());
+  const std::uint64_t image = round_up(core().status().checkpoint.last_bytes, kPageBytes);
+  ASSERT_EQ(write(), "committed");
+  SimDisk& disk = *disks().front();
+  const std::vector<std::string> parts = disk.list("/rm/journal/store_0/parts");
+  fill(disk);
+  // The replica's own image and the shared one would fit, with less than the log's share left.
+  disk.set_capacity(disk.snapshot().used_bytes() + (2 * image) + (kReserveBytes / 16));
+  const Result<std::string> said = checkpoint();
+  ASSERT_FALSE(said);
+  EXPECT_THAT(said.error().text(), ::testing::HasSubstr("has no room for an image"));
+  EXPECT_EQ(disk.list("/rm/journal/store_0/parts"), parts);
 }
 
 class FullNodes : public FullDisks {

@@ -111,10 +111,18 @@ Task<Result<void>> CopyImages::take_in(wire::HeldImage image, ImagePieces pieces
     ++incoming_.steps;
     return pace ? pace() : std::chrono::nanoseconds(0);
   };
-  CO_ASSIGN_OR_RETURN(
-      const SavedImage saved,
-      co_await directory_->receive(image.position, std::move(checked), std::move(counted)));
-  co_await count_new(saved.txid, arrival.file.finish(), log_start());
+  const Result<SavedImage> saved =
+      co_await directory_->receive(image.position, std::move(checked), std::move(counted));
+  // The free bytes do not show a user's quota. So a write that is refused makes room for the next
+  // attempt, in the order of free_space().
+  if (!saved && saved.error().code() == ErrorCode::kNoSpace) {
+    if (all().size() > 1)
+      CO_TRY(co_await directory_->make_room(kAllRoom, log_start()));
+    else if (lend_reserve_)
+      co_await lend_reserve_();
+  }
+  CO_TRY(saved);
+  co_await count_new(saved->txid, arrival.file.finish(), log_start());
   co_return ok();
 }
 

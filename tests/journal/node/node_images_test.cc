@@ -275,6 +275,24 @@ TEST_F(NodeImages, a_slow_reader_holds_up_no_newer_image) {
   EXPECT_EQ(bytes, large.bytes());
 }
 
+TEST_F(NodeImages, R97_the_older_image_makes_room_under_a_quota_that_the_free_bytes_do_not_show) {
+  const auto bring_next = [this] {
+    rm_.append_many(2);
+    pass(seconds(1));
+    return image().bring_to(SimCluster::address_of(1)).has_value();
+  };
+  ASSERT_TRUE(bring_next());
+  ASSERT_TRUE(bring_next());
+  const TxId newest = images(1).newest();
+  for (int attempt = 0; attempt < 2; ++attempt) {
+    disk(1).inject({.op = SimOp::kWrite, .path_part = "fsimage", .error = EDQUOT});
+    EXPECT_FALSE(bring_next());
+    ASSERT_EQ(images(1).all().size(), 1u);
+    EXPECT_EQ(images(1).newest(), newest);
+  }
+  EXPECT_TRUE(bring_next());
+}
+
 TEST_F(NodeImages, a_size_that_no_disk_has_is_refused) {
   disk(1).set_capacity(64u << 20);
   CopyCounts counts;

@@ -267,6 +267,76 @@ TEST_F(InStore, a_writer_goes_on_after_the_store_was_full) {
   EXPECT_THAT(history(), ElementsAre("a", "b"));
 }
 
+TEST_F(InStore, R97_a_store_counts_as_full_from_a_refusal_to_a_commit_or_for_some_seconds) {
+  Process& writer = lead();
+  for (const bool commits : {true, false}) {
+    store_.faults.full = true;
+    EXPECT_FALSE(wait(append(writer, "refused")));
+    EXPECT_TRUE(writer.journal->is_full());
+    store_.faults.full = false;
+    if (commits)
+      commit(writer, {"a"});
+    else
+      world_.run_for(10s);
+    EXPECT_FALSE(writer.journal->is_full());
+  }
+}
+
+TEST_F(InStore, S16_an_image_that_does_not_fit_leaves_no_parts) {
+  Process& writer = lead();
+  const LogPosition at = commit(writer, {"a"});
+  // The quota ends at each part in turn, and at last at the head.
+  std::size_t room = 0;
+  std::size_t creates = 0;
+  store_.before = [&](const Call& call) -> kj::Promise<Result<void>> {
+    if (call.verb == Call::kCreate && call.name.find("images") != std::string::npos &&
+        ++creates > room)
+      return Result<void>(fail(ErrorCode::kNoSpace, "the quota is used up"));
+    return Result<void>();
+  };
+  for (; code_of(put_image(writer, at)) == ErrorCode::kNoSpace; ++room, creates = 0) {
+    rest();
+    EXPECT_THAT(store_.names("parts/images."), IsEmpty()) << room;
+  }
+  EXPECT_GT(room, 2U);
+  EXPECT_THAT(must(wait(open().log().images().counted(1))), ElementsAre(at.txid));
+}
+
+TEST_F(InStore, S16_a_failed_image_leaves_the_parts_of_another_process_with_the_same_file) {
+  Process& writer = lead();
+  const LogPosition at = commit(writer, {"a"});
+  ImageDirectory& file = own_images(writer);
+  must(wait(file.save({writer.journal->namespace_id(), 0, at}, [](ImageSink&) {}, {})));
+  Process& other = open();
+  Gate& head = hold_requests(writer, Call::kCreate, "images/");
+  auto first = writer.log().images().put(file, at.txid);
+  world_.run_for(200ms);
+  ASSERT_TRUE(head.reached);
+  store_.faults.full = true;
+  EXPECT_EQ(code_of(wait(other.log().images().put(file, at.txid))), ErrorCode::kNoSpace);
+  store_.faults.full = false;
+  head.open();
+  must(wait(first));
+  EXPECT_THAT(must(wait(open().log().images().counted(1))), ElementsAre(at.txid));
+}
+
+TEST_F(InStore, S16_the_parts_of_an_image_stay_while_its_head_is_in_doubt) {
+  Process& writer = lead();
+  const LogPosition at = commit(writer, {"a"});
+  ImageDirectory& file = own_images(writer);
+  must(wait(file.save({writer.journal->namespace_id(), 0, at}, [](ImageSink&) {}, {})));
+  store_.after = [](const Call& call) -> kj::Promise<Result<void>> {
+    if (call.name.starts_with("images/")) return Result<void>(fail(ErrorCode::kIo, "no answer"));
+    return Result<void>();
+  };
+  EXPECT_EQ(code_of(wait(writer.log().images().put(file, at.txid))), ErrorCode::kIo);
+  store_.after = nullptr;
+  store_.faults.full = true;
+  EXPECT_EQ(code_of(wait(writer.log().images().put(file, at.txid))), ErrorCode::kNoSpace);
+  store_.faults.full = false;
+  EXPECT_THAT(must(wait(open().log().images().counted(1))), ElementsAre(at.txid));
+}
+
 TEST_F(InStore, a_transaction_in_parts_is_all_or_nothing) {
   const std::string large(3000, 'x');
   Process& first = lead();
