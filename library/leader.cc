@@ -217,11 +217,14 @@ Task<void> Leader::rescue_state() {
   do co_await seams_.clock.after(kRescuePoll);
   while (!commits_.idle());
   if (!closing_) start_.rescue->note(*journal_);
+  co_await start_.rescue->audit_nodes();
   co_await start_.rescue->save();
 }
 
 void Leader::end(const Error& error) {
-  if (start_.rescue && start_.rescue->hear(error)) rescues_.add(rescue_state());
+  // A replica asks the nodes when it cannot follow. An Engine never opens its journal again.
+  const bool asks_nodes = !owner_.is_replica() && !failure_;
+  if (start_.rescue && (start_.rescue->hear(error) || asks_nodes)) rescues_.add(rescue_state());
   if (failure_) return;
   failure_ = error;
   if (timers_ != nullptr) timers_->stop();
@@ -273,6 +276,11 @@ kj::Promise<Result<LogPosition>> Leader::newest_end() {
 Task<void> Leader::prepare_stop() {
   const Result<void> startable = co_await checkpoints_.before_stop();
   if (!startable) end(journal_lost(startable.error().text()));
+  if (!start_.rescue) co_return;
+  // Nobody may have noticed a loss yet, and the state ends with this process (R124). After the
+  // term a successor may have purged segments, so only a leader misses them.
+  co_await start_.rescue->audit_files(!failure_);
+  if (const std::optional<Error> loss = start_.rescue->loss()) end(*loss);
 }
 
 Task<Result<void>> Leader::close() {
@@ -280,6 +288,11 @@ Task<Result<void>> Leader::close() {
   co_await tell_all();
   co_await checkpoints_.stop();
   Result<void> sealed = co_await seal();
+  if (start_.rescue) {
+    co_await start_.rescue->audit_nodes();
+    co_await start_.rescue->save();
+    if (sealed && start_.rescue->loss()) sealed = fail(*start_.rescue->loss());
+  }
   if (state_.has_running_checks()) co_await state_.end_checks();
   state_.close();
   co_return sealed;
@@ -312,7 +325,12 @@ Task<Result<void>> Leader::seal() {
   auto closed = co_await journal_->close();
   closed_ = true;
   co_await owner_.on_closed();
-  if (start_.rescue && start_.rescue->loss()) co_await start_.rescue->save();
+  if (start_.rescue) {
+    // The last sync may be the first to miss a file.
+    if (!written) start_.rescue->hear(written.error());
+    if (!closed) start_.rescue->hear(closed.error());
+    co_await start_.rescue->save();
+  }
   if (failure_) co_return fail(*failure_);
   if (!written) co_return fail(written.error());
   co_return kj::mv(closed);

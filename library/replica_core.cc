@@ -40,7 +40,6 @@ ReplicaCore::ReplicaCore(Seams seams, JournalOpener opener, LeaderConfig config,
                latest_reads_.on_change();
                applied_.raise();
              }),
-      unlogged_(seams, state_, config_.unlogged_directory),
       rescue_(std::make_shared<StateRescue>(seams, state_, config_.unlogged_directory)),
       checks_(seams,
               {config_.replica_name, config_.image_chunk_bytes, config_.checkpoint.images_kept},
@@ -50,7 +49,7 @@ ReplicaCore::ReplicaCore(Seams seams, JournalOpener opener, LeaderConfig config,
       queue_(queue),
       teller_(seams.clock, std::move(events)),
       standby_(seams, std::move(opener),
-               {config_, *this, state_, unlogged_, *rescue_, checks_, views_, roles_}) {
+               {config_, *this, state_, *rescue_, checks_, views_, roles_}) {
   queue_.refuse(standby_refusal());
 }
 
@@ -204,8 +203,7 @@ Task<Result<Epoch>> ReplicaCore::begin_reign(bool force) {
     note_failure_to_lead(stood.error());
     // The state is saved before the caller hears of the failure, because it may end the process.
     views_.review();
-    if (state_.unlogged()) co_await unlogged_.try_once();
-    if (rescue_->hear(stood.error())) co_await rescue_->save();
+    if (rescue_->hear(stood.error()) || state_.unlogged()) co_await rescue_->save();
     standby_.follow();
     co_return fail(stood.error().within("becoming the active replica"));
   }
@@ -470,7 +468,6 @@ Task<Result<void>> ReplicaCore::close() {
     if (!ended && !is_caused_by_others(ended.error().code())) closed = kj::mv(ended);
   }
   co_await standby_.stop();
-  if (rescue_->loss()) co_await rescue_->save();
   auto sealed = co_await standby_.close();
   if (closed) closed = kj::mv(sealed);
   views_.publish();  // the last one

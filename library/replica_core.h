@@ -33,7 +33,6 @@
 #include "library/state/live_state.h"
 #include "library/state/published_view.h"
 #include "library/state/submit_queue.h"
-#include "library/state/unlogged_state.h"
 #include "library/state/view_publisher.h"
 #include "library/state_checks.h"
 
@@ -191,7 +190,6 @@ class ReplicaCore final : public LeaderOwner {
   const LeaderConfig config_;
   Signal applied_;
   LiveState state_;
-  UnloggedKeeper unlogged_;
   const std::shared_ptr<StateRescue> rescue_;
   StateChecks checks_;
   ViewPublisher views_;

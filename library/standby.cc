@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "base/result.h"
 #include "library/state/state_recovery.h"
+#include "library/state/unlogged_state.h"
 
 namespace varve {
 namespace {
@@ -27,7 +28,6 @@ Standby::Standby(Seams seams, JournalOpener opener, const Shared& shared)
       config_(shared.config),
       owner_(shared.owner),
       state_(shared.state),
-      unlogged_(shared.unlogged),
       rescue_(shared.rescue),
       checks_(shared.checks),
       views_(shared.views),
@@ -44,11 +44,12 @@ Task<void> Standby::keep_following() {
     if (state_.unlogged()) break;
     rescue_.hear(followed.error());
     note(followed.error());
+    co_await rescue_.audit_nodes();
     if (rescue_.loss()) co_await rescue_.save_when_due();
     co_await seams_.clock.after(kOpenAgain);
   }
   views_.review();
-  co_await unlogged_.try_until_kept();
+  co_await rescue_.keep_saving();
 }
 
 Task<Result<void>> Standby::follow_once() {
@@ -87,7 +88,10 @@ Task<Result<void>> Standby::prepare() {
     Result<OpenedJournal> opened = co_await open_();
     if (!opened) rescue_.hear_of_open(opened.error());
     CO_ASSIGN_OR_RETURN(opened_, kj::mv(opened));
-    if (rescue_.loss() && opened_.audit) CO_TRY(co_await opened_.audit());
+    rescue_.use_audits_of(opened_);
+    if (rescue_.loss() && opened_.audit) CO_TRY(co_await opened_.audit(false));
+    if (rescue_.loss() && opened_.audit_nodes)
+      CO_TRY(co_await opened_.audit_nodes(opened_.journal->configuration()));
     if (!rescue_.loss()) rescue_.note(*opened_.journal);
     if (opened_.heed) opened_.heed([this] { return owner_.others(); });
   }
@@ -153,6 +157,8 @@ void Standby::note(const Error& problem) {
 }
 
 void Standby::forget_journal() {
+  // The members may have changed since the open.
+  if (opened_.journal.get() != nullptr && !rescue_.loss()) rescue_.note(*opened_.journal);
   asked_.cancel("the journal is opened again");
   checks_.stop();
   follower_ = nullptr;
@@ -181,8 +187,14 @@ OpenedJournal Standby::hand_over() {
 
 Task<Result<void>> Standby::close() {
   Result<void> closed = ok();
-  if (opened_.journal.get() != nullptr) closed = co_await opened_.journal->close();
+  if (opened_.journal.get() != nullptr) {
+    // Nobody may have noticed a loss yet, and the state ends with this process (R124).
+    co_await rescue_.audit_files(false);
+    closed = co_await opened_.journal->close();
+  }
   forget_journal();
+  co_await rescue_.audit_nodes();
+  co_await rescue_.save();
   co_return closed;
 }
 

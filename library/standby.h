@@ -18,7 +18,6 @@
 #include "journal/open/opened_journal.h"
 #include "library/leader_config.h"
 #include "library/stall_detector.h"
-#include "library/state/unlogged_state.h"
 #include "library/state/view_publisher.h"
 #include "library/state_checks.h"
 #include "library/state_follower.h"
@@ -35,7 +34,6 @@ class Standby {
     const LeaderConfig& config;
     const LeaderOwner& owner;
     LiveState& state;
-    UnloggedKeeper& unlogged;
     StateRescue& rescue;
     StateChecks& checks;
     ViewPublisher& views;
@@ -57,7 +55,7 @@ class Standby {
   OpenedJournal hand_over();
   // The replica leads now, so the last failure to follow is outdated.
   void forget_problem() { problem_.reset(); }
-  // Closes the journal, if it is open.
+  // Closes the journal, if it is open. Saves the state if the journal has lost it.
   Task<Result<void>> close();
 
   // Its journal is null while a leader has it, and while it cannot be read.
@@ -93,7 +91,6 @@ class Standby {
   const LeaderConfig& config_;
   const LeaderOwner& owner_;
   LiveState& state_;
-  UnloggedKeeper& unlogged_;
   StateRescue& rescue_;
   StateChecks& checks_;
   ViewPublisher& views_;

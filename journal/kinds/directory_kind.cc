@@ -62,6 +62,9 @@ Task<Result<std::string>> search_files(Disk& disk, const JournalUrl& url, const 
   CO_ASSIGN_OR_RETURN(const auto names, co_await names_in_folder(disk, url.path));
   if (std::ranges::count(names, kVersionFile) == 0)
     co_return fmt::format("{}/{} is missing", url.path, kVersionFile);
+  // A shared directory has its slots in the folder of each epoch.
+  if (kind_of(url).traits().own_directory && std::ranges::count(names, kSlotsFile) == 0)
+    co_return fmt::format("{}/{} is missing", url.path, kSlotsFile);
   if (!leads) co_return std::string();
   CO_ASSIGN_OR_RETURN(const JournalFolders folders, co_await find_folders(disk, url, images));
   CO_ASSIGN_OR_RETURN(const std::set<TxId> found, co_await segments_in(disk, folders.logs));
@@ -75,13 +78,18 @@ Task<Result<std::string>> search_files(Disk& disk, const JournalUrl& url, const 
   co_return std::string();
 }
 
-// Resolves with journal_lost() when a file is lost. `journal` must outlive the task, and `images`
-// is this process's image folder. A standby (`leads` is false) checks only VERSION, because it does
+// Fails with journal_lost() if a file is lost. `journal` must outlive the task, and `images`
+// is this process's image folder. A standby (`leads` is false) checks no segments, because it does
 // not know which segments the writer has purged.
+Task<Result<void>> audit_files(Seams seams, JournalUrl url, const Journal& journal,
+                               std::string images, bool leads) {
+  const LossSearch search = [&] { return search_files(seams.disk, url, journal, images, leads); };
+  co_return co_await confirm_loss(seams.clock, kFileAuditPause, search);
+}
+
 Task<Error> until_files_are_lost(Seams seams, JournalUrl url, const Journal& journal,
                                  std::string images, bool leads) {
-  const LossSearch search = [&] { return search_files(seams.disk, url, journal, images, leads); };
-  const auto audit = [&] { return confirm_loss(seams.clock, kFileAuditPause, search); };
+  const auto audit = [&] { return audit_files(seams, url, journal, images, leads); };
   co_await seams.clock.after(kFileAuditInterval);
   const auto pause = [&seams] { return seams.clock.after(kFileAuditInterval); };
   co_return co_await audit_until_lost(pause, audit);
@@ -174,6 +182,9 @@ Task<Result<OpenedJournal>> DirectoryKind::open_any(Seams seams, JournalUrl url,
   };
   opened.until_lost = [seams, url, &journal, images](bool leads) -> kj::Promise<Error> {
     return until_files_are_lost(seams, url, journal, images, leads);
+  };
+  opened.audit = [seams, url, &journal, images](bool leads) {
+    return audit_files(seams, url, journal, images, leads);
   };
   co_return kj::mv(opened);
 }

@@ -10,6 +10,7 @@
 #include "journal/open/member_images.h"
 #include "journal/open/own_node.h"
 #include "journal/quorum/arbiter.h"
+#include "journal/quorum/copy_audit.h"
 #include "journal/quorum/election_links.h"
 #include "journal/quorum/quorum_follower.h"
 #include "journal/quorum/replica_watch.h"
@@ -70,6 +71,9 @@ class QuorumKind final : public JournalKind {
     opened.images->set_holders(members_as_holders(seams, journal, url.name));
     opened.follow = [&journal](LogPosition after, MembersAhead ahead) {
       return follow_open_quorum(journal, after, std::move(ahead));
+    };
+    opened.audit_nodes = [seams, identity = journal.members().journal()](std::string members) {
+      return audit_copies(seams, identity, std::move(members));
     };
     opened.meet = [seams, &journal](ElectionVoice& voice) {
       const MemberDirectory& members = journal.members();

@@ -53,7 +53,7 @@ class StoredKind final : public JournalKind {
     opened.until_lost = [&audit](bool leads) -> kj::Promise<Error> {
       return audit.until_lost(leads);
     };
-    opened.audit = [&audit] { return audit.audit_all(); };
+    opened.audit = [&audit](bool /*leads*/) { return audit.audit_all(); };
     CO_ASSIGN_OR_RETURN(kj::Own<ImageDirectory> own,
                         co_await open_own_images(seams, images, log.version().namespace_id));
     opened.images = kj::heap<HostImages>(seams, kj::mv(own), *opened.journal);

@@ -19,6 +19,7 @@
 #include "journal/node/read_session.h"
 #include "journal/node/replica_session.h"
 #include "journal/node/sign_session.h"
+#include "journal/node/upkeep/lost_segments.h"
 #include "journal/wire/node_connection.h"
 #include "journal/wire/outage_log.h"
 #include "journal/writer_name.h"
@@ -47,6 +48,8 @@ std::string member_host(const std::string& configuration, const PeerIdentity& pe
 // Of a connection that has not said yet what it is for. Only writers send frames.
 constexpr ChannelLimits kNoFrames{.frames_bytes_max = 0, .control_bytes_max = 128u << 10};
 constexpr std::chrono::seconds kMembershipLook{1};
+// A disk that hangs must not keep a try from its answer.
+constexpr std::chrono::milliseconds kFileCheckTimeout{100};
 
 // Why this writer cannot append to the copy now; nullopt: it can.
 std::optional<wire::Refusal> objection_to(const wire::OpenAppend& writer, JournalCopy& copy) {
@@ -240,6 +243,16 @@ Task<void> NodeService::refuse(kj::Own<StreamChannel> channel, wire::Refusal ref
 Task<void> NodeService::serve_append(HostedJournal& journal, kj::Own<StreamChannel> channel,
                                      wire::OpenAppend open) {
   JournalCopy& copy = journal.copy();
+  // An idle copy touches no file, so it would not notice that its files are gone (protocol R124).
+  if (open.epoch.value == 0) {
+    kj::Promise<Result<void>> checking = check_files_of_copy(seams_.disk, copy.directory());
+    const Result<void> whole =
+        co_await within(seams_.clock, kFileCheckTimeout, kj::mv(checking), "listing the copy");
+    if (!whole && whole.error().code() == ErrorCode::kDamaged) {
+      co_await refuse(kj::mv(channel), wire::Refusal::of(whole.error()));
+      co_return;
+    }
+  }
   if (auto refused = objection_to(open, copy)) {
     co_await refuse(kj::mv(channel), *std::move(refused));
     co_return;

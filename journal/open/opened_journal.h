@@ -37,8 +37,10 @@ struct OpenedJournal {
   // (journal/lost_journal.h).
   // Empty for a quorum, because journal nodes watch their own files.
   std::function<kj::Promise<Error>(bool leads)> until_lost;
-  // Checks once for such a loss. Empty: the open itself detects every loss.
-  std::function<Task<Result<void>>()> audit;
+  // Checks once for such a loss. Empty for a quorum.
+  std::function<Task<Result<void>>(bool leads)> audit;
+  // The same for a quorum: see audit_copies(). This function may outlive the journal.
+  std::function<Task<Result<void>>(std::string configuration)> audit_nodes;
   // Returns the highest txid that is known to be committed, which `follow` must therefore reach.
   // Empty: this kind of journal does not report it.
   std::function<TxId()> committed;

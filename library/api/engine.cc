@@ -38,6 +38,7 @@ class LeadingEngine final : public LoopEngine<Engine> {
     TermStart start;
     start.until_lost = opened.until_lost;
     start.rescue = std::make_shared<StateRescue>(seams, *state, config.unlogged_directory);
+    start.rescue->use_audits_of(opened);
     kj::Own<EngineNote> note;  // journal nodes hear the writer by themselves
     if (opened.meet && !kind_of(url).traits().has_nodes) {
       note = kj::heap<EngineNote>(seams, opened);

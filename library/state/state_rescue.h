@@ -1,13 +1,17 @@
-// Saves a replica's state when its journal has lost data (journal/lost_journal.h). The owner passes
-// in the journal's errors. Once one of them reports a loss, save() writes the state as an image
-// into the directory for unlogged states. Unlike an unlogged state (unlogged_state.h), a loss is
-// not final, because an operator may put the data back.
+// Saves a state that may be the only copy of some transactions, as an image in a directory from
+// which no replica loads. There are two reasons:
+//
+//   - The state is unlogged (unlogged_state.h). That is final.
+//   - The journal has lost data (journal/lost_journal.h). The owner passes in the journal's errors,
+//     or has this class look for a loss. A loss is not final, because an operator may put the data
+//     back.
 //
 // Threads: the event loop's.
 // Errors:  a failed save is logged, and not returned.
 #pragma once
 
 #include <chrono>
+#include <functional>
 #include <optional>
 #include <string>
 #include <utility>
@@ -16,6 +20,7 @@
 #include "base/task.h"
 #include "base/turns.h"
 #include "journal/journal.h"
+#include "journal/open/opened_journal.h"
 #include "library/state/live_state.h"
 
 namespace varve {
@@ -26,8 +31,8 @@ class StateRescue {
   StateRescue(Seams seams, LiveState& live, std::string directory)
       : seams_(seams), live_(live), directory_(std::move(directory)) {}
 
-  // Records the identity of the journal that the state belongs to. Until then hear() ignores
-  // errors.
+  // Records the identity and the members of the journal that the state belongs to. Until then
+  // hear() ignores errors.
   void note(const Journal& journal);
   // Accepts any error. Returns true if the error reports a loss, and no loss was known before.
   bool hear(const Error& error);
@@ -39,18 +44,35 @@ class StateRescue {
   // nullopt: no loss is known.
   const std::optional<Error>& loss() const { return loss_; }
 
-  // Saves the state, if a loss is known and the state is not saved yet. Precondition: no frame is
-  // being applied.
+  // Takes the audits of a journal that was just opened, for the next two functions.
+  void use_audits_of(const OpenedJournal& opened);
+  // Each looks for a loss for a few seconds at most, and passes its result to hear().
+  // Precondition of audit_files(): that journal is still open.
+  Task<void> audit_files(bool leads);
+  Task<void> audit_nodes();
+
+  // Saves the state if there is a reason, unless its image is there already. Precondition: no frame
+  // is being applied.
   Task<void> save();
-  // As save(), but does nothing for 30 s after a failed save.
+  // As save(), but does nothing for 30 s after an attempt.
   Task<void> save_when_due();
+  // Calls save() every 30 s, and never resolves.
+  Task<void> keep_saving();
 
  private:
+  bool has_state() const { return live_.is_good() && live_.position().txid.value > 0; }
+  ImagePoint point_of_state() const;
+  Task<bool> is_saved(LogPosition position);
+  Task<Result<void>> write_image(ImagePoint point);
+
   Seams seams_;
   LiveState& live_;
   const std::string directory_;
   ImagePoint point_;
+  std::function<Task<Result<void>>(bool leads)> audit_files_;
+  std::function<Task<Result<void>>(std::string configuration)> audit_nodes_;
   std::optional<Error> loss_;
+  bool has_logged_unlogged_ = false;
   LogPosition saved_;
   std::chrono::nanoseconds due_{0};
   Turns saving_;

@@ -537,6 +537,16 @@ class ReplicaOfEveryKind : public EveryKind {
     replica.settle();
     EXPECT_EQ(replica.errors.size(), 1U);
   }
+  // Removes the files or objects whose names have this end and this beginning.
+  void delete_under_running_nodes(std::string_view suffix, std::string_view prefix = "") {
+    for (const auto& [name, bytes] : accidents().contents())
+      if (name.ends_with(suffix) && name.starts_with(prefix)) accidents().remove(name);
+  }
+  void expect_saved_by_stop() {
+    const TxId applied = replica_->core().applied();
+    (void)replica_->close();  // a leader's close reports the loss
+    EXPECT_THAT(disk().list("/rm/images/unlogged"), ElementsAre(image_name(applied)));
+  }
   // Nodes mend their copies from each other, so the replica has nothing to notice.
   void expect_rescued_unless_mended(std::size_t entries) {
     if (!kind().traits().has_nodes) return expect_rescued(*replica_, entries);
@@ -561,8 +571,7 @@ TEST_P(ReplicaOfEveryKind, saves_its_state_when_the_journal_is_emptied) {
 TEST_P(ReplicaOfEveryKind, makes_no_journal_when_its_images_are_deleted_too) {
   DirectoryAccidents(disk(), "/rm/images").put_back({});
   accidents().put_back({});
-  // Without the file `members`, empty nodes look like nodes that are still to be formatted.
-  if (!kind().traits().has_nodes) expect_rescued(*replica_, 6);
+  expect_rescued(*replica_, 6);
   EXPECT_FALSE(wait(kind().describe(seams(), url_, watcher_)));
 }
 
@@ -581,6 +590,69 @@ TEST_P(ReplicaOfEveryKind, saves_its_state_when_the_newest_commit_is_removed) {
 TEST_P(ReplicaOfEveryKind, saves_its_state_when_an_old_segment_is_removed) {
   accidents().remove(holder_of(3));
   expect_rescued_unless_mended(6);
+}
+
+TEST_P(ReplicaOfEveryKind, R124_saves_its_state_when_the_files_go_under_running_nodes) {
+  delete_under_running_nodes("");
+  expect_rescued(*replica_, 6);
+}
+
+TEST_P(ReplicaOfEveryKind, R124_saves_its_state_at_a_stop_right_after_the_loss) {
+  delete_under_running_nodes("");
+  expect_saved_by_stop();
+}
+
+TEST_P(ReplicaOfEveryKind, R124_saves_its_state_at_a_stop_as_a_standby) {
+  restart_as_standby();
+  delete_under_running_nodes("");
+  expect_saved_by_stop();
+}
+
+TEST_P(ReplicaOfEveryKind, R124_saves_its_state_again_when_the_saved_image_is_deleted_too) {
+  accidents().put_back({});
+  expect_rescued(*replica_, 6);
+  DirectoryAccidents(disk(), "/rm/images/unlogged").put_back({});
+  expect_saved_by_stop();
+}
+
+TEST_P(ReplicaOfEveryKind, R124_saves_nothing_at_a_stop_with_a_whole_journal) {
+  ASSERT_TRUE(replica_->close());
+  EXPECT_THAT(disk().list("/rm/images"), ::testing::Not(::testing::Contains("unlogged")));
+}
+
+using ReplicaWithSlots = ReplicaOfEveryKind;
+INSTANTIATE_TEST_SUITE_P(Kinds, ReplicaWithSlots, ::testing::Values("file", "shared", "quorum"),
+                         [](const auto& scheme) { return scheme.param; });
+
+TEST_P(ReplicaWithSlots, R124_saves_its_state_when_only_the_slots_are_deleted) {
+  delete_under_running_nodes("/slots");
+  expect_saved_by_stop();
+}
+
+using ReplicaOnNodes = ReplicaOfEveryKind;
+INSTANTIATE_TEST_SUITE_P(Kinds, ReplicaOnNodes, ::testing::Values("quorum"),
+                         [](const auto& scheme) { return scheme.param; });
+
+TEST_P(ReplicaOnNodes, R124_saves_its_state_when_the_last_node_that_runs_has_lost_its_files) {
+  restart_as_standby();
+  cluster_->kill(2);
+  cluster_->kill(3);
+  delete_under_running_nodes("", "1/");
+  expect_saved_by_stop();
+}
+
+TEST_P(ReplicaOnNodes, R124_saves_nothing_for_one_lost_copy_or_for_silent_nodes) {
+  restart_as_standby();
+  delete_under_running_nodes("", "1/");
+  cluster_->kill(2);
+  ASSERT_TRUE(replica_->close());
+  cluster_->start(2);
+  ASSERT_TRUE(replica_->start());
+  rest();
+  for (unsigned node = 1; node <= 3; ++node) cluster_->kill(node);
+  world().run_for(std::chrono::seconds(45));
+  ASSERT_TRUE(replica_->close());
+  EXPECT_THAT(disk().list("/rm/images"), ::testing::Not(::testing::Contains("unlogged")));
 }
 
 TEST_P(ReplicaOfEveryKind, leads_again_when_all_is_back) {

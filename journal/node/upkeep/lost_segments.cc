@@ -1,10 +1,13 @@
 #include "journal/node/upkeep/lost_segments.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <memory>
 #include <vector>
 
 #include "base/result.h"
+#include "editlog/format/segment_names.h"
 
 namespace varve {
 namespace {
@@ -31,6 +34,21 @@ Task<void> look_for_lost_segments(Disk& disk, JournalCopy& copy) {
     // The scrub knows whether the log itself has removed the file meanwhile.
     if (is_lost) (void)co_await log->scrub(segment.name.first, kConfirmedBytesPerSecond);
   }
+}
+
+Task<Result<void>> check_files_of_copy(Disk& disk, std::string directory) {
+  Result<kj::Own<Directory>> folder = co_await disk.open_directory(directory);
+  Result<std::vector<std::string>> names = std::vector<std::string>();
+  if (folder)
+    names = co_await (*folder)->list();
+  else if (folder.error().code() != ErrorCode::kNotFound)
+    co_return ok();
+  if (!names) co_return ok();
+  const bool has_version = std::ranges::count(*names, kVersionFile) > 0;
+  if (has_version && std::ranges::count(*names, kSlotsFile) > 0) co_return ok();
+  co_return fail(ErrorCode::kDamaged,
+                 fmt::format("{}/{} is missing: put it back, or replace this member", directory,
+                             has_version ? kSlotsFile : kVersionFile));
 }
 
 bool has_lost_segment(JournalCopy& copy) {
