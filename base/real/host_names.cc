@@ -26,6 +26,7 @@
 #include "base/host_port.h"
 #include "base/kj_error.h"
 #include "base/name_service.h"
+#include "base/start_thread.h"
 
 namespace varve {
 
@@ -55,11 +56,13 @@ kj::Promise<Result<KnownAddresses::Addresses>> look_up_in_a_thread(kj::LowLevelA
     auto answer = std::make_shared<Answer>();
     // The thread writes nothing to the pipe. When the thread ends, its end of the pipe is closed:
     // that says that the answer is there.
-    std::thread([answer, host, end = std::move(end_of_thread)] {
+    auto look = [answer, host, end = std::move(end_of_thread)] {
       Found found = look_up(host);
       const std::lock_guard lock(answer->mutex);
       answer->found = std::move(found);
-    }).detach();
+    };
+    const Result<void> started = start_thread([&] { std::thread(std::move(look)).detach(); });
+    if (!started) return Found(fail(ErrorCode::kIo, started.error().text()));
     auto nothing = kj::heap<char>();
     auto answered = input->tryRead(nothing.get(), 1, 1);
     return answered.attach(kj::mv(input), kj::mv(nothing)).then([answer](std::size_t) -> Found {

@@ -2,12 +2,11 @@
 
 #include <pthread.h>
 
-#include <system_error>
-
 #include "base/check.h"
 #include "base/out_of_memory.h"
 #include "base/real/open_seams.h"
 #include "base/result.h"
+#include "base/start_thread.h"
 
 namespace varve {
 
@@ -17,11 +16,8 @@ Result<std::unique_ptr<LoopThread>> LoopThread::start(Options options) {
   say_out_of_memory_at_terminate();
   std::promise<Result<void>> started;
   auto loop = std::make_unique<LoopThread>(std::move(options));
-  try {
-    loop->thread_ = std::thread([&loop = *loop, &started] { loop.run(started); });
-  } catch (const std::system_error& error) {
-    return fail(ErrorCode::kBusy, "starting a thread: " + error.code().message());
-  }
+  TRY(start_thread(
+      [&] { loop->thread_ = std::thread([self = loop.get(), &started] { self->run(started); }); }));
   TRY(started.get_future().get());
   return loop;
 }

@@ -3,12 +3,12 @@
 #include <algorithm>
 #include <csignal>
 #include <mutex>
-#include <system_error>
 
 #include "base/kj_error.h"
 #include "base/real/host_names.h"
 #include "base/real/open_seams.h"
 #include "base/real/real_stores.h"
+#include "base/start_thread.h"
 
 namespace varve {
 
@@ -67,11 +67,13 @@ RealSeams::~RealSeams() noexcept = default;
 
 Result<std::unique_ptr<RealSeams>> open_seams(RealSeamsOptions options) {
   try {
-    return std::make_unique<RealSeams>(std::move(options));
+    std::unique_ptr<RealSeams> seams;
+    const Result<void> started =
+        start_thread([&] { seams = std::make_unique<RealSeams>(std::move(options)); });
+    if (!started) return fail(started.error());
+    return seams;
   } catch (const kj::Exception& error) {
     return fail(ErrorCode::kBusy, "starting an event loop: " + cause_of(error));
-  } catch (const std::system_error& error) {
-    return fail(ErrorCode::kBusy, "starting a thread: " + error.code().message());
   }
 }
 

@@ -5,11 +5,11 @@
 #include <algorithm>
 #include <map>
 #include <mutex>
-#include <system_error>
 
 #include "base/real/thread_pool.h"
 #include "base/result.h"
 #include "base/signal.h"
+#include "base/start_thread.h"
 
 namespace varve {
 namespace {
@@ -159,15 +159,14 @@ class RealStores final : public Stores {
   kj::Promise<Result<kj::Own<AsyncStore>>> open(StoreAddress address) override {
     using Opened = Result<kj::Own<AsyncStore>>;
     const std::string text = to_string(address);
-    try {
-      ThreadedStore& store = stores_.try_emplace(text, mailbox_, clock_, text).first->second;
-      return store.open(own_, address).then([&store](const Result<void>& opened) -> Opened {
-        TRY(opened);
-        return kj::Own<AsyncStore>(&store, kj::NullDisposer::instance);
-      });
-    } catch (const std::system_error& error) {
-      return Opened(fail(ErrorCode::kBusy, "starting a thread: " + error.code().message()));
-    }
+    const Result<void> started =
+        start_thread([&] { stores_.try_emplace(text, mailbox_, clock_, text); });
+    if (!started) return Opened(fail(started.error()));
+    ThreadedStore& store = stores_.at(text);
+    return store.open(own_, address).then([&store](const Result<void>& opened) -> Opened {
+      TRY(opened);
+      return kj::Own<AsyncStore>(&store, kj::NullDisposer::instance);
+    });
   }
 
  private:

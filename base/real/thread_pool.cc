@@ -8,9 +8,10 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <system_error>
+#include <utility>
 
 #include "base/check.h"
+#include "base/start_thread.h"
 
 namespace varve {
 
@@ -108,13 +109,15 @@ void ThreadPool::start(std::shared_ptr<Job> job) {
            threads_.size() < std::max(options_.threads, options_.threads_max);
   }
   if (wake) work_or_stop_.notify_one();
-  if (!grow) return;
-  try {
-    add_thread();
-  } catch (const std::system_error&) {
-    // The system allows no more threads: the work waits for one that is there.
-    CHECK(!threads_.empty(), options_.name, "the system allows no thread");
-  }
+  // If the system allows no more threads, the work waits for one that is there.
+  if (!grow || start_thread([this] { add_thread(); }) || !threads_.empty()) return;
+  // The pool has started empty, and gets no thread. So the loop does the work itself.
+  const std::shared_ptr<Job> only = std::move(queue_.front());
+  queue_.clear();
+  queued_.store(0, std::memory_order_release);
+  std::exchange(only->work, nullptr)();
+  only->stage = Stage::kDone;
+  waiters_->at(only->id)->fulfill();
 }
 
 void ThreadPool::take_back_or_wait(const std::shared_ptr<Job>& job, bool may_be_left) {

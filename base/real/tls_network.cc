@@ -22,6 +22,7 @@
 #include "base/real/tls_listener.h"
 #include "base/real/tls_stream.h"
 #include "base/result.h"
+#include "base/start_thread.h"
 #include "base/whole_file.h"
 
 namespace varve {
@@ -140,12 +141,9 @@ Result<std::vector<std::string>> TlsNetwork::check(const TlsFiles& files,
 }
 
 Result<void> TlsNetwork::start_handshake_thread(LoopMailbox& mailbox) {
-  try {
+  return start_thread([&] {
     threads_ = std::make_unique<ThreadPool>(mailbox, ThreadPoolOptions{.name = "varve-tls-"});
-  } catch (const std::system_error& error) {
-    return fail(ErrorCode::kBusy, "starting a thread: " + error.code().message());
-  }
-  return ok();
+  });
 }
 
 Result<void> TlsNetwork::reload() {

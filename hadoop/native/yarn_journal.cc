@@ -4,6 +4,7 @@
 
 #include "base/real/loop_thread.h"
 #include "base/result.h"
+#include "base/start_thread.h"
 #include "hadoop/native/operation_reader.h"
 #include "hadoop/native/state_changes.h"
 #include "journal/admin/quorum_format.h"
@@ -85,9 +86,11 @@ Result<void> YarnJournal::follow() {
   const std::lock_guard lock(mutex_);
   if (closed_) return fail(ErrorCode::kClosed, "the journal is closed");
   replica_ = std::move(replica);
-  gate_ = std::make_unique<ReignGate>(*replica_, events_);
-  if (settings_.roles.elector == ReplicaOptions::Elector::kLeases)
+  TRY(start_thread([this] {
+    gate_ = std::make_unique<ReignGate>(*replica_, events_);
+    if (settings_.roles.elector != ReplicaOptions::Elector::kLeases) return;
     watching_ = std::jthread([this](const std::stop_token& stop) { watch_.run(*replica_, stop); });
+  }));
   following_ = true;
   return ok();
 }

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "base/result.h"
+#include "base/start_thread.h"
 #include "java/native/named_options.h"
 #include "library/state/submit_queue.h"
 #include "varve/version.h"
@@ -39,7 +40,7 @@ Result<void> Session::start_replica(std::string_view options, SharedObject callb
   all.replica.active = [this](Reign reign) { on_active(std::move(reign)); };
   all.replica.standby = [this](const Error& why) { on_standby(why); };
   ASSIGN_OR_RETURN(service_, Service::start(std::move(all), *machine_));
-  pulse_.emplace(service_->replica(), *peer_, events_);
+  TRY(start_thread([this] { pulse_.emplace(service_->replica(), *peer_, events_); }));
   started_ = service_.get();
   const std::lock_guard lock(mutex_);
   starting_ = false;

@@ -3,11 +3,10 @@
 #include <fmt/format.h>
 #include <pthread.h>
 
-#include <system_error>
-
 #include "base/kj_error.h"
 #include "base/real/open_seams.h"
 #include "base/result.h"
+#include "base/start_thread.h"
 #include "journal/health/http_pages.h"
 #include "journal/health/http_server.h"
 #include "journal/health/page_hosts.h"
@@ -22,11 +21,9 @@ Result<std::unique_ptr<PagesThread>> PagesThread::start(
   auto pages = std::make_unique<PagesThread>(std::move(options), std::move(line), log);
   std::promise<Result<void>> started;
   auto result = started.get_future();
-  try {
+  TRY(start_thread([&] {
     pages->thread_ = std::thread([self = pages.get(), &started] { self->run(started); });
-  } catch (const std::system_error& error) {
-    return fail(ErrorCode::kBusy, "starting a thread: " + error.code().message());
-  }
+  }));
   TRY(result.get());
   return pages;
 }

@@ -6,9 +6,10 @@
 #include <chrono>
 #include <condition_variable>
 #include <mutex>
-#include <system_error>
 #include <utility>
 
+#include "base/result.h"
+#include "base/start_thread.h"
 #include "library/state/apply_scope.h"
 
 namespace varve {
@@ -36,11 +37,10 @@ void watch_apply(const std::stop_token& stop, const StateMachine& machine, const
 }  // namespace
 
 Result<std::jthread> start_apply_watchdog(const StateMachine& machine, LogSink log) {
-  try {
-    return std::jthread(watch_apply, std::cref(machine), std::move(log));
-  } catch (const std::system_error& error) {
-    return fail(ErrorCode::kBusy, "starting a thread: " + error.code().message());
-  }
+  std::jthread thread;
+  TRY(start_thread(
+      [&] { thread = std::jthread(watch_apply, std::cref(machine), std::move(log)); }));
+  return thread;
 }
 
 }  // namespace varve

@@ -14,7 +14,7 @@ namespace varve {
 
 class CallbackThread {
  public:
-  // `name`: at most 15 characters.
+  // `name`: at most 15 characters. Construct it within start_thread().
   explicit CallbackThread(const char* name);
   // Runs what was posted, then ends. Not on the thread itself.
   ~CallbackThread();

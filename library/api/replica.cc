@@ -1,6 +1,7 @@
 // The public library's Replica: a core that follows and leads, a view for readers, and a thread for
 // the user's functions.
 #include "varve/replica.h"
+#include "base/start_thread.h"
 #include "library/peer_requests.h"
 
 #include <fmt/format.h>
@@ -166,8 +167,8 @@ class LoopReplica final : public LoopEngine<Replica> {
     events.beside_standby = [this](std::function<void()> work) {
       callbacks_.post(std::move(work));
     };
-    auto threads = kj::heap<QueryThreads>(loop().mailbox(), roles_.query_threads);
-    auto call_threads = kj::heap<QueryThreads>(loop().mailbox(), roles_.query_threads);
+    auto threads = kj::heap<QueryThreads>(seams, loop().mailbox(), roles_.query_threads);
+    auto call_threads = kj::heap<QueryThreads>(seams, loop().mailbox(), roles_.query_threads);
     HostMeter meter = real_host_meter(loop().mailbox(), options(), url, image_path);
     const ReplicaParts parts{options(),
                              roles_,
@@ -307,7 +308,7 @@ class LoopReplica final : public LoopEngine<Replica> {
   // With `forward`, queue() feeds the forwarding, and this one the reigns.
   SubmitQueue leader_queue_{queue_options(options()),
                             [this] { loop().post([this] { pump_leader_queue(); }); }};
-  std::shared_ptr<ReignDoor> door_;  // set by open()
+  std::shared_ptr<ReignDoor> door_;   // set by open()
   std::unique_ptr<Watches> watches_;  // the same
   // The loop's; to be used where LoopEngine says that there is one.
   ServingReplica* replica_ = nullptr;
@@ -419,7 +420,10 @@ Result<std::unique_ptr<Replica>> start_replica(Options options, ReplicaOptions r
   ASSIGN_OR_RETURN(JournalUrl url, parse_journal_url(options.journal));
   TRY(check_replica_options(options, roles, url));
   ASSIGN_OR_RETURN(std::string images, image_path(options));
-  auto replica = std::make_unique<LoopReplica>(std::move(options), std::move(roles), machine);
+  std::unique_ptr<LoopReplica> replica;
+  TRY(start_thread([&] {
+    replica = std::make_unique<LoopReplica>(std::move(options), std::move(roles), machine);
+  }));
   TRY(replica->open(std::move(images), std::move(url), std::move(host), cancel));
   return replica;
 }

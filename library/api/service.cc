@@ -19,6 +19,7 @@
 #include "base/host_port.h"
 #include "base/real/descriptors.h"
 #include "base/result.h"
+#include "base/start_thread.h"
 #include "fsimage/image_names.h"
 #include "journal/kinds/journal_kind.h"
 #include "library/api/options.h"
@@ -152,11 +153,7 @@ class WholeService final : public Service {
       if (result && work) work(*this, cancel);
     };
     std::jthread starter;
-    try {
-      starter = std::jthread(open_and_work);
-    } catch (const std::system_error& error) {
-      return fail(ErrorCode::kBusy, "starting a thread: " + error.code().message());
-    }
+    TRY(start_thread([&] { starter = std::jthread(open_and_work); }));
     wait_for_stop_signal();
     starter.request_stop();
     TRY(opened.get());
@@ -304,12 +301,7 @@ class WholeService final : public Service {
 
   Result<void> start_keeper() {
     if (!replica_is_watched() && !file_.can_be_read_again()) return ok();
-    try {
-      keeper_ = std::thread([this] { keep(); });
-    } catch (const std::system_error& error) {
-      return fail(ErrorCode::kBusy, "starting a thread: " + error.code().message());
-    }
-    return ok();
+    return start_thread([&] { keeper_ = std::thread([this] { keep(); }); });
   }
 
   void keep() {

@@ -7,6 +7,8 @@
 #include <mutex>
 #include <thread>
 
+#include "base/start_thread.h"
+
 namespace varve {
 namespace {
 
@@ -54,8 +56,10 @@ HostAddresses::Found HostAddresses::find(const std::string& host) {
   Table::Name& name = table_->names[host];
   const Table::Time now = std::chrono::steady_clock::now();
   if (!name.is_asked && now >= name.due) {
-    std::thread([table = table_, host] { table->look_up(host); }).detach();
-    name.is_asked = true;
+    const Result<void> started = start_thread(
+        [&] { std::thread([table = table_, host] { table->look_up(host); }).detach(); });
+    if (!started) table_->cache.note(host, fail(ErrorCode::kIo, started.error().text()));
+    name.is_asked = started.has_value();
     name.asked_at = now;
   }
   // After a failure no request waits again, until a look-up has succeeded.

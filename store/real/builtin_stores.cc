@@ -8,6 +8,7 @@
 #include "base/real/open_seams.h"
 #include "base/real/real_stores.h"
 #include "base/result.h"
+#include "base/start_thread.h"
 #include "store/back_end.h"
 #include "store/store_address.h"
 #include "store/store_contract.h"
@@ -75,9 +76,12 @@ Result<std::shared_ptr<Store>> open_builtin_store(const StoreAddress& address) {
 
 std::vector<StoreCheck> check_store(const std::string& address, const StoreCheckOptions& options) {
   // The caller's thread may have an event loop already.
-  Result<std::vector<StoreCheck>> checks = exception_as_error(without_keys(address), [&] {
-    return std::async(std::launch::async, check_on_a_new_loop, address, options).get();
-  });
+  std::future<Result<std::vector<StoreCheck>>> checking;
+  const Result<void> started = start_thread(
+      [&] { checking = std::async(std::launch::async, check_on_a_new_loop, address, options); });
+  if (!started) return {{"the store opens", fail(started.error())}};
+  Result<std::vector<StoreCheck>> checks =
+      exception_as_error(without_keys(address), [&] { return checking.get(); });
   if (!checks) return {{"the store opens", fail(checks.error())}};
   return std::move(*checks);
 }

@@ -2,11 +2,11 @@
 
 #include <algorithm>
 #include <random>
-#include <system_error>
 #include <utility>
 
 #include "base/check.h"
 #include "base/result.h"
+#include "base/start_thread.h"
 
 namespace varve {
 namespace {
@@ -149,15 +149,15 @@ void ZkSessions::end_search() {
 void ZkSessions::look_up_names() {
   if (steady_clock::now() < next_lookup_ || lookups_->is_running.exchange(true)) return;
   next_lookup_ = steady_clock::now() + kZkLookupInterval;
-  try {
+  const Result<void> started = start_thread([this] {
     std::thread([lookups = lookups_] {
       lookups->names.look_up();
       lookups->is_running = false;
     }).detach();
-  } catch (const std::system_error& error) {
-    lookups_->is_running = false;
-    open_failure_ = "; starting a thread: " + error.code().message();
-  }
+  });
+  if (started) return;
+  lookups_->is_running = false;
+  open_failure_ = "; " + started.error().text();
 }
 
 void ZkSessions::retire_broken_sessions() {

@@ -14,6 +14,7 @@
 
 #include "base/bytes.h"
 #include "base/result.h"
+#include "base/start_thread.h"
 #include "base/whole_file.h"
 #include "store/back_end.h"
 #include "store/zk/zk_sessions.h"
@@ -291,7 +292,11 @@ Result<std::shared_ptr<Store>> open_zk_store(const StoreAddress& address) {
                 "for TLS set VARVE_ZK_TLS to AUTHORITIES,CERTIFICATE,KEY,PASSWORD");
   }
   if (address.tls) warn_of_unchecked_names();
-  return std::make_shared<ZkStore>(address, std::move(login), std::move(certificates));
+  std::shared_ptr<Store> store;
+  TRY(start_thread([&] {
+    store = std::make_shared<ZkStore>(address, std::move(login), std::move(certificates));
+  }));
+  return store;
 }
 
 }  // namespace

@@ -14,6 +14,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/start_thread.h"
 #include "store/zk/zookeeper_names.h"
 #include "store/zk/zookeeper_session.h"
 
@@ -288,7 +289,11 @@ Result<void> check(const ZooKeeperOptions& options) {
 Result<std::unique_ptr<ZooKeeperElector>> ZooKeeperElector::start(ZooKeeperOptions options,
                                                                   Replica& replica) {
   if (auto checked = check(options); !checked) return fail(checked.error());
-  return std::make_unique<QueueingElector>(std::move(options), replica);
+  std::unique_ptr<ZooKeeperElector> elector;
+  const Result<void> started = start_thread(
+      [&] { elector = std::make_unique<QueueingElector>(std::move(options), replica); });
+  if (!started) return fail(started.error());
+  return elector;
 }
 
 }  // namespace varve

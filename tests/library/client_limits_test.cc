@@ -1,11 +1,16 @@
 // A Client that is newer than its leader, and one of very many in its process.
 #include <fmt/format.h>
 #include <gtest/gtest.h>
+#include <pthread.h>
 #include <sys/resource.h>
 
 #include <cstdlib>
 #include <future>
+#include <system_error>
 
+#include "base/real/loop_thread.h"
+#include "base/start_thread.h"
+#include "library/api/query_threads.h"
 #include "tests/library/jobs.h"
 #include "varve/client.h"
 #include "varve/replica.h"
@@ -50,6 +55,59 @@ TEST(NewerClient, U18_an_older_leader_refuses_a_new_field_of_a_union) {
   const Result<Committed> refused = client->submit(newer, Within{std::chrono::minutes(1)});
   ASSERT_FALSE(refused);
   EXPECT_EQ(refused.error().code(), ErrorCode::kRefused);
+}
+
+// While it exists, the system refuses each new thread, because no stack of this size fits.
+class NoNewThreads {
+ public:
+  NoNewThreads() {
+    ::pthread_getattr_default_np(&usual_);
+    pthread_attr_t huge;
+    ::pthread_attr_init(&huge);
+    ::pthread_attr_setstacksize(&huge, std::size_t{1} << 60U);
+    ::pthread_setattr_default_np(&huge);
+    ::pthread_attr_destroy(&huge);
+  }
+  ~NoNewThreads() {
+    ::pthread_setattr_default_np(&usual_);
+    ::pthread_attr_destroy(&usual_);
+  }
+  NoNewThreads(const NoNewThreads&) = delete;
+  NoNewThreads& operator=(const NoNewThreads&) = delete;
+
+ private:
+  pthread_attr_t usual_{};
+};
+
+TEST(NoThread, a_start_fails_with_the_name_of_the_limit) {
+  FirstJobs state;
+  const NoNewThreads refusal;
+  const auto replica = Replica::start({.journal = "memory:no_thread"}, {}, state);
+  ASSERT_FALSE(replica);
+  EXPECT_EQ(replica.error().code(), ErrorCode::kBusy);
+  EXPECT_NE(replica.error().text().find("ulimit -v"), std::string::npos) << replica.error().text();
+}
+
+TEST(NoThread, a_refusal_with_room_for_a_stack_names_the_limit_of_threads) {
+  const Result<void> started = start_thread([] {
+    throw std::system_error(std::make_error_code(std::errc::resource_unavailable_try_again));
+  });
+  ASSERT_FALSE(started);
+  EXPECT_NE(started.error().text().find("ulimit -u"), std::string::npos) << started.error().text();
+}
+
+TEST(NoThread, pools_that_start_with_their_first_work_still_do_that_work) {
+  LoopThread::Options options{.name = "test-loop"};
+  options.seams.starts_without_threads = true;
+  const auto loop = LoopThread::start(std::move(options)).value();
+  const NoNewThreads refusal;
+  bool has_run = false;
+  EXPECT_TRUE(loop->ask<void>([&]() -> kj::Promise<Result<void>> {
+    auto queries = kj::heap<QueryThreads>(loop->seams(), loop->mailbox(), 1);
+    kj::Promise<void> running = queries->run([&] { has_run = true; });
+    return running.attach(kj::mv(queries)).then([] { return Result<void>(); });
+  }));
+  EXPECT_TRUE(has_run);
 }
 
 // A process cannot raise its hard limit again.
