@@ -88,7 +88,16 @@ void QuerySession::watch(const submit_wire::Queries::One& request,
   watches_[request.number] = {
       std::string(as_text(request.question)), request.tag, *wanted,
       request.kind == Kind::kRepeatingWatch ? submit_wire::kAnswersOfRepeatingWatch : 1};
+  runner_.watches_of_connection_max = std::max(runner_.watches_of_connection_max, watches_.size());
   wait_for_change(request.number);
+}
+
+void QuerySession::fail_watches(const Error& why) {
+  while (!watches_.empty()) {
+    const std::uint64_t number = watches_.begin()->first;
+    runner_.changes().remove(watches_.begin()->second.wait);
+    on_change(number, fail(why));
+  }
 }
 
 void QuerySession::wait_for_change(std::uint64_t number) {

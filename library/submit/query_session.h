@@ -34,6 +34,8 @@ class QueryTaker {
   // For all connections of the port. Readers cannot take the memory of callers.
   const AnswerRoom room_of_queries{AnswerRoom::kBytesOfQueries};
   const AnswerRoom room_of_calls{AnswerRoom::kBytesOfEffects};
+  // The most requests of watches that one connection has had at a time (W6).
+  std::size_t watches_of_connection_max = 0;
 
  protected:
   ~QueryTaker() = default;
@@ -52,6 +54,9 @@ class QuerySession final : public std::enable_shared_from_this<QuerySession> {
   // A replica names the caller of each call.
   kj::Promise<void> take(const submit_wire::Queries& queries, bool is_of_replica);
   bool owes_answers() const { return unanswered_ > 0; }
+  bool has_watches() const { return !watches_.empty(); }
+  // Ends each request of a watch with `why`.
+  void fail_watches(const Error& why);
 
  private:
   struct Watched {

@@ -222,6 +222,11 @@ std::vector<ReplicaConnections::Leading> ReplicaConnections::answering() {
   return all;
 }
 
+StreamChannel* ReplicaConnections::channel_of(std::uint64_t connection) {
+  const auto line = std::ranges::find(lines_, connection, &Line::connection);
+  return line == lines_.end() ? nullptr : line->channel.get();
+}
+
 ReplicaConnections::Knowledge ReplicaConnections::knowledge() const {
   Knowledge known;
   for (const Line& line : lines_) {

@@ -102,6 +102,8 @@ class ReplicaConnections {
   bool passes_calls(std::uint64_t connection) const;
   // All replicas of the journal that take queries and are not silent.
   std::vector<Leading> answering();
+  // The channel of this connection, also while its replica is silent. Null: it has ended.
+  StreamChannel* channel_of(std::uint64_t connection);
   // Each known replica is connected, and is older than 0.5.0.
   bool all_are_old() const;
   // Why no replica serves the purpose. kPermission: the replicas refuse this client, and waiting

@@ -23,6 +23,8 @@ constexpr std::chrono::seconds kSubmitterPatience{10};
 constexpr std::chrono::seconds kStandingInterval{1};
 // Between the heartbeats of two sessions. A thousand at once would delay each request behind them.
 constexpr std::chrono::milliseconds kStandingStagger{10};
+// A little less than the silence after which a client moves its watches.
+constexpr std::chrono::milliseconds kSilenceThatMovesWatches{2400};
 constexpr std::chrono::milliseconds kFullQueuePause{1};
 constexpr std::uint64_t kUnsentAnswerBytesMax = 256u << 10;
 
@@ -114,8 +116,11 @@ Task<void> SubmitSession::tell_standing() {
       submit_wire::send(channel_, std::move(directory));
     }
     const submit_wire::Standing standing = ground_.standing();
-    // An acknowledgement shows as much as a heartbeat.
-    const bool is_heard = std::exchange(has_answered_, false) || channel_.unsent_bytes() > 0;
+    // An acknowledgement shows as much as a heartbeat. A peer with watches gets each heartbeat all
+    // the same, so that it hears no silence which this loop does not measure.
+    const bool has_watches = queries_ && queries_->has_watches();
+    const bool is_heard =
+        (std::exchange(has_answered_, false) && !has_watches) || channel_.unsent_bytes() > 0;
     if (std::exchange(told, standing.reign) != standing.reign || !is_heard)
       submit_wire::send(channel_, standing);
     const bool has_spoken = channel_.bytes_received() != received;
@@ -124,7 +129,11 @@ Task<void> SubmitSession::tell_standing() {
     const bool is_idle = ground_.clock.now() >= needed_at + submit_wire::kHeartbeatsFor;
     const auto rest = kStandingInterval - ((ground_.clock.now() + phase) % kStandingInterval);
     kj::Promise<void> next = is_idle ? heard_.wait() : ground_.clock.after(rest);
+    const std::chrono::nanoseconds silent_since = ground_.clock.now();
     co_await ground_.news.wait().exclusiveJoin(kj::mv(next));
+    // A client of 0.7.0 has moved its watches by now, and never cancels their old requests (W6).
+    if (queries_ && !is_idle && ground_.clock.now() - silent_since >= kSilenceThatMovesWatches)
+      queries_->fail_watches({ErrorCode::kBusy, "the replica has paused"});
   }
 }
 

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/bytes.h"
+#include "base/check.h"
 
 namespace varve {
 namespace {
@@ -45,13 +46,26 @@ void WatchSender::remove(std::uint64_t number) {
   if (open.empty()) return;
   unsent_.erase(number);
   pausing_.erase(number);
+  cancel(open.mapped());
   send_soon();
-  if (sent_.erase(open.mapped().sent_as) == 0) return;
-  for (const ReplicaConnections::Leading& replica : lines_.answering())
-    if (replica.connection == open.mapped().connection)
-      submit_wire::send(replica.channel,
-                        submit_wire::Queries{{{.number = open.mapped().sent_as,
-                                               .kind = submit_wire::Queries::Kind::kUnwatch}}});
+}
+
+// A silent replica must hear of it too, because it keeps the request as long as the connection.
+void WatchSender::cancel(const Open& open) {
+  if (sent_.erase(open.sent_as) > 0) cancelled_[open.connection].push_back(open.sent_as);
+}
+
+void WatchSender::send_cancellations() {
+  for (const auto& [connection, numbers] : std::exchange(cancelled_, {})) {
+    StreamChannel* const channel = lines_.channel_of(connection);
+    if (channel == nullptr) continue;
+    submit_wire::Queries batch;
+    for (const std::uint64_t number : numbers) {
+      batch.all.push_back({.number = number, .kind = submit_wire::Queries::Kind::kUnwatch});
+      if (batch.all.size() == submit_wire::kQueryWindow || number == numbers.back())
+        submit_wire::send(*channel, std::exchange(batch, {}));
+    }
+  }
 }
 
 Task<void> WatchSender::follow_lines() {
@@ -78,6 +92,7 @@ void WatchSender::send_soon() {
 
 void WatchSender::send() {
   will_send_ = false;
+  send_cancellations();
   const std::chrono::nanoseconds now = seams_.clock.now();
   const Replicas replicas = lines_.answering();
   std::vector<submit_wire::Queries> batches(replicas.size());
@@ -91,6 +106,7 @@ void WatchSender::send() {
   std::vector<std::uint64_t> homeless;
   for (const std::uint64_t number : std::exchange(unsent_, {})) {
     Open& open = open_.at(number);
+    CHECK(!sent_.contains(open.sent_as), number);
     std::optional<std::size_t> best;
     for (std::size_t i = 0; i < replicas.size(); ++i)
       if (replicas[i].has_calls_and_watches &&
@@ -199,9 +215,9 @@ void WatchSender::take_back(std::uint64_t number, Error why) {
     open.since = seams_.clock.now();
     open.tried.clear();
   }
+  cancel(open);
   open.tried.push_back(std::exchange(open.connection, 0));
   open.problem = std::move(why);
-  sent_.erase(open.sent_as);
   open.newest.reset();  // the next replica may give an older answer
   unsent_.insert(number);
   send_soon();

@@ -4,8 +4,9 @@
 // A replica sends several answers to one request, so most requests of a watch need no message. Of
 // the answers that come together, the watch gets only the newest (W3).
 //
-// Threads: the event loop's.
-// Errors:  kBusy: no replica has kept the request within `patience`.
+// Threads:   the event loop's.
+// Errors:    kBusy: no replica has kept the request within `patience`.
+// Invariant: a watch has at most one request on a connection (W6).
 #pragma once
 
 #include <chrono>
@@ -47,6 +48,8 @@ class WatchSender final : public ChangeSource {
   Task<void> follow_lines();
   void send_soon();
   void send();
+  void cancel(const Open& open);
+  void send_cancellations();
   void pause(std::uint64_t number);
 
   std::optional<Error> why_to_give_up(const Open& open) const;
@@ -61,6 +64,7 @@ class WatchSender final : public ChangeSource {
   std::map<std::uint64_t, Open> open_;
   // Each message has a new number, because a silent replica may still answer the last one.
   std::map<std::uint64_t, std::uint64_t> sent_;  // from that number to the one in open_
+  std::map<std::uint64_t, std::vector<std::uint64_t>> cancelled_;  // such numbers, by connection
   std::set<std::uint64_t> unsent_;
   std::set<std::uint64_t> pausing_;
   std::vector<std::uint64_t> answered_;  // those that may have a `newest`

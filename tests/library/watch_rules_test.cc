@@ -2,6 +2,7 @@
 #include <map>
 
 #include "tests/library/crew_hosts.h"
+#include "tests/library/hand_end.h"
 #include "tests/support/first_seed.h"
 #include "varve/watch.h"
 
@@ -178,6 +179,69 @@ TEST_F(WatchRules, W4_a_watch_reports_an_outage_once_and_outlives_it) {
   change("put", "b", 1);
   pass(1s);
   EXPECT_THAT(heard_, ElementsAre("", "busy", "b=1 "));
+}
+
+TEST_F(WatchRules, W6_a_watch_leaves_no_request_behind_when_the_network_is_silent) {
+  const std::size_t watches = 2 * submit_wire::kQueryWindow + 1;
+  for (const std::size_t host : {1U, 2U}) kill((leader() + host) % 3);
+  for (std::size_t i = 0; i < watches; ++i) watches_.add(crew::request("page", "b", 7), nullptr);
+  watch("page", "b");
+  for (int silence = 0; silence < 3; ++silence, pass(6s)) {
+    world().network().block(name_of(leader()), "rm4");
+    pass(3500ms);
+    world().network().heal_all(SimHeal::kDeliver);
+  }
+  change("put", "b", 1);
+  const ServingReplica& replica = servers.at(leader())->replica();
+  EXPECT_GT(replica.counts().watches, 4 * watches) << "the watches have not moved";
+  EXPECT_EQ(replica.watches_of_connection_max, watches + 1);
+  EXPECT_THAT(heard_, ElementsAre("", "b=1 "));
+}
+
+TEST_F(WatchRules, W6_a_watch_costs_nothing_at_the_replica_that_it_has_left) {
+  watch("page", "b");
+  world().network().block(name_of(leader()), "rm4");
+  pass(3500ms);
+  world().network().heal_all(SimHeal::kDeliver);
+  pass(2s);
+  state().queries = 0;
+  change("put", "b", 1);
+  EXPECT_EQ(state().queries, 0);
+  EXPECT_THAT(heard_, ElementsAre("", "b=1 "));
+}
+
+TEST_F(WatchRules, W6_a_long_pause_of_the_replica_ends_the_requests_that_nobody_cancels) {
+  using submit_wire::QueryAnswers;
+  for (const std::size_t host : {1U, 2U}) kill((leader() + host) % 3);
+  SimMachine& pausing = machine(leader());
+  HandEnd old_client(
+      world(),
+      world().wait(world().machine("rm4").network().connect(servers.at(leader())->roles.listen)));
+  const std::string question = crew::request("page", "b");
+  old_client.send(submit_wire::QueryHello{});
+  old_client.send(submit_wire::Queries{
+      {{1, Latest(), as_bytes(question), submit_wire::Queries::Kind::kRepeatingWatch}}});
+  ASSERT_TRUE(old_client.next<QueryAnswers>().value().all.at(0).answer);
+  pausing.suspend();
+  pass(2500ms);
+  pausing.resume();
+  const QueryAnswers last = old_client.next<QueryAnswers>().value();
+  EXPECT_THAT(last.all.at(0).answer.error().text(), ::testing::HasSubstr("has paused"));
+  change("put", "b", 1);
+  EXPECT_FALSE(old_client.next<QueryAnswers>());
+}
+
+TEST_F(WatchRules, W6_a_short_pause_of_the_replica_moves_no_watch) {
+  watch("page", "b");
+  SimMachine& pausing = machine(leader());
+  for (int i = 0; i < 5; ++i, pass(1100ms)) {
+    pausing.suspend();
+    pass(1s);
+    pausing.resume();
+  }
+  state().queries = 0;
+  change("put", "b", 1);
+  EXPECT_EQ(state().queries, 1);
 }
 
 TEST_F(WatchRules, Q5_a_watch_ends_with_the_right_to_read) {
