@@ -66,6 +66,8 @@ CallLoad ServingReplica::own_load() {
   if (caller_.get() != nullptr) (told_active_ ? to_run : to_pass) += {caller_->unsent_age()};
   add("calls wait for a free thread, or for the state", to_run);
   add("calls wait to be passed on to the leader", to_pass);
+  add("a running call waits for a write or a read",
+      calls_.waits_within(ground_.queue, core_.applied()));
   if (lines_.get() != nullptr)
     add("its own writes wait for the leader",
         {now - lines_->waits_since(ReplicaConnections::Waiter::kSubmitter).value_or(now)});

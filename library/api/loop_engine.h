@@ -20,6 +20,7 @@
 #include "base/task.h"
 #include "base/tasks.h"
 #include "library/engine_core.h"
+#include "library/state/call_waits.h"
 #include "library/state/submit_queue.h"
 #include "varve/engine.h"
 
@@ -122,6 +123,7 @@ template <typename T>
 Result<T> LoopEngine<Interface>::ask(const char* function,
                                      std::function<kj::Promise<Result<T>>()> question) const {
   if (auto allowed = check_not_on_loop(function); !allowed) return fail(allowed.error());
+  const CallWaits::Wait wait = CallWaits::begin();
   return loop_->ask<T>(
       [this, question = std::move(question)]() -> kj::Promise<Result<T>> {
         if (core_.get() == nullptr)

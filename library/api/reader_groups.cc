@@ -2,10 +2,13 @@
 
 #include <utility>
 
+#include "library/state/call_waits.h"
+
 namespace varve {
 
 Result<View> ReaderGroups::latest(const Clock& clock, std::chrono::milliseconds within,
                                   const Read& read) {
+  const CallWaits::Wait wait = CallWaits::begin();
   const std::chrono::nanoseconds until = clock.now() + within;
   std::unique_lock lock(mutex_);
   std::shared_ptr<Group> group = newest_.lock();

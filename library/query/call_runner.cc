@@ -9,6 +9,7 @@
 #include "base/check.h"
 #include "base/result.h"
 #include "library/records/query_scope.h"
+#include "library/state/submit_queue.h"
 #include "varve/calls.h"
 
 namespace varve {
@@ -84,6 +85,11 @@ void CallRunner::ask(std::vector<Query> calls) {
   for (const Query& call : calls) call.done(not_called());
 }
 
+CallLoad CallRunner::waits_within(const SubmitQueue& writes, TxId applied) {
+  const bool is_stalled = std::exchange(applied_, applied) == applied && writes.held_bytes() > 0;
+  return {waits_.look(clock_.now(), is_stalled || writes.is_backed_up())};
+}
+
 // The leader lease begins a moment after the term. The caller chooses no freshness.
 Task<Result<View>> CallRunner::view_in_term(Freshness /*wanted*/) {
   const Latest wanted;
@@ -107,6 +113,7 @@ Result<Reply> CallRunner::run(const View& view, const Query& query) {
   const std::shared_ptr<detail::CallTerm> term = term_;
   lock.unlock();
   if (term == nullptr) return not_called();
+  const CallWaits::Scope running(waits_);
   Call call(query.caller, view, *term);
   QueryScope scope(machine_, *view.state(), facts_of_state_in(view), query.caller);
   const auto answer = [&] { return calls->answer(call, as_bytes(query.question)); };

@@ -13,8 +13,11 @@
 
 #include "journal/reign_hold.h"
 #include "library/query/query_runner.h"
+#include "library/state/call_waits.h"
 
 namespace varve {
+
+class SubmitQueue;
 namespace detail {
 struct CallTerm;
 }  // namespace detail
@@ -38,6 +41,9 @@ class CallRunner {
 
   void ask(std::vector<Query> calls);
   QueryRunner& runner() { return runner_; }
+  // How long running calls wait for Varve (R107). `writes` is the leader's queue, and `applied` its
+  // last txid. To be called at each look at the leases.
+  CallLoad waits_within(const SubmitQueue& writes, TxId applied);
 
  private:
   Task<Result<View>> view_in_term(Freshness wanted);
@@ -47,6 +53,8 @@ class CallRunner {
   const StateMachine& machine_;
   const QueryRunner::Views views_;
   std::shared_ptr<const ReignHold> hold_;
+  CallWaits waits_;
+  TxId applied_;  // at the last look
   std::mutex mutex_;
   std::shared_ptr<detail::CallTerm> term_;  // the loop changes it under mutex_; null: a standby
   QueryRunner runner_;                      // destroyed first

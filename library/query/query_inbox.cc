@@ -7,6 +7,7 @@
 
 #include "base/bytes.h"
 #include "base/result.h"
+#include "library/state/call_waits.h"
 
 namespace varve {
 namespace {
@@ -55,6 +56,7 @@ void QueryInbox::add(Bytes question, std::optional<Freshness> wanted, QueryCompl
 void QueryInbox::add(Query query) {
   QueryCompletion done = std::move(query.done);
   if (!done) done = [](const Result<Answer>&) {};
+  CallWaits::extend(CallWaits::begin(), done);
   Result<void> fit = check_query(as_bytes(query.question), query.wanted);
   const std::uint64_t bytes = query.question.size() + kQueryOverheadBytes;
   std::unique_lock lock(mutex_);

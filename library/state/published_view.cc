@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "library/state/call_waits.h"
+
 #include "base/check.h"
 
 namespace varve {
@@ -36,6 +38,7 @@ void PublishedView::follow() {
 
 void PublishedView::wait_until_followed(std::chrono::milliseconds at_most,
                                         const std::function<void()>& ask) {
+  const CallWaits::Wait wait = CallWaits::begin();
   if (!is_asked_for_.exchange(true)) ask();
   std::unique_lock lock(mutex_);
   changed_.wait_for(lock, at_most, [this] { return ended_ || is_followed_; });
@@ -83,6 +86,7 @@ Result<View> PublishedView::newest_if_right() {
 
 bool PublishedView::wait_for(TxId txid, std::chrono::milliseconds at_most,
                              const std::function<void()>& began) {
+  const CallWaits::Wait wait = CallWaits::begin();
   std::unique_lock lock(mutex_);
   const auto mine = awaited_.insert(txid);
   lock.unlock();

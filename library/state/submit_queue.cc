@@ -6,6 +6,7 @@
 #include <chrono>
 
 #include "base/check.h"
+#include "library/state/call_waits.h"
 
 namespace varve {
 namespace {
@@ -77,6 +78,7 @@ std::optional<Error> SubmitQueue::objection(std::uint64_t breaks) const {
 bool SubmitQueue::submit(Bytes transaction, Engine::Completion& done, Full full,
                          std::optional<Error> unfit, const SubmissionId* id, Epoch reign,
                          bool is_exact) {
+  CallWaits::Wait wait = CallWaits::begin();
   bool wake = false;
   bool pauses = false;
   const SubmissionGate* const gate = gate_;
@@ -113,6 +115,7 @@ bool SubmitQueue::submit(Bytes transaction, Engine::Completion& done, Full full,
       add_refused(done, *std::move(refused), breaks_line);
       pauses = full == Full::kBlock && !closed_ && broken_rounds_ >= kBrokenRoundsMax;
     } else {
+      CallWaits::extend(std::move(wait), done);
       add(transaction, id, done);
       Batch& batch = batches_.back();
       if (is_exact) batch.exact.push_back(batch.completions.size() - 1);

@@ -208,6 +208,92 @@ TEST(CallsAndWatches, R107_a_lease_waits_for_a_heartbeat_behind_the_lock_of_a_sl
   EXPECT_EQ(client->call_leader(crew::request("", "")).value().reply.code, 1U);
 }
 
+// One worker has a lease of 2 s. Its call runs `in_call`, and then renews the lease.
+class WaitingCall : public ::testing::Test {
+ protected:
+  struct Scheduler final : RecordState<crew::Request> {
+    std::function<void(Call&)> in_call;
+    std::promise<void> expired;
+    Timers timers{*this, "crew", [this](auto& /*key*/) { expired.set_value(); }};
+    Calls<crew::Request> calls{*this, [this](Call& call, auto) {
+                                 in_call(call);
+                                 return Reply{.code = timers.renew("w") ? 1U : 0U};
+                               }};
+    Reply apply(TxId /*txid*/, crew::Request::Reader order) override {
+      if (order.getItem().getKey() == "w") timers.set_lease("w", 2s);
+      std::this_thread::sleep_for(order.getItem().getRank() * 1ms);
+      return {};
+    }
+  };
+
+  static MessageBytes work(std::chrono::milliseconds time) {
+    return crew::request("", "", time.count());
+  }
+  bool keeps_lease(std::function<void(Call&)> in_call) {
+    state_.in_call = std::move(in_call);
+    const std::string name = ::testing::UnitTest::GetInstance()->current_test_info()->name();
+    replica_ = Replica::start({.journal = "memory:" + name}, {}, state_).value();
+    replica_->lead().value();
+    replica_->submit(crew::request("", "w")).get().value();
+    std::promise<Result<Answer>> answer;
+    replica_->call_leader(crew::request("", ""), "",
+                          [&answer](Result<Answer> given) { answer.set_value(std::move(given)); });
+    return answer.get_future().get().value().reply.code == 1;
+  }
+
+  Scheduler state_;
+  std::unique_ptr<Replica> replica_;
+};
+
+TEST_F(WaitingCall, R107_keeps_its_lease_while_its_write_stands_behind_others) {
+  EXPECT_TRUE(keeps_lease([](Call& call) {
+    for (int i = 0; i < 600; ++i) call.reign().submit(work(5ms), [](const auto&) {});
+    EXPECT_TRUE(call.reign().submit(work(0ms)).get());
+  }));
+}
+
+TEST_F(WaitingCall, R107_keeps_its_lease_through_many_short_writes) {
+  EXPECT_TRUE(keeps_lease([](Call& call) {
+    for (int i = 0; i < 150; ++i) EXPECT_TRUE(call.reign().submit(work(20ms)).get());
+  }));
+}
+
+TEST_F(WaitingCall, R107_keeps_its_lease_while_another_thread_waits_for_its_write) {
+  EXPECT_TRUE(keeps_lease([](Call& call) {
+    const std::jthread planner([&call] {
+      for (int i = 0; i < 20; ++i) EXPECT_TRUE(call.reign().submit(work(5ms)).get());
+      for (int i = 0; i < 700; ++i) call.reign().submit(work(5ms), [](const auto&) {});
+      EXPECT_TRUE(call.reign().submit(work(0ms)).get());
+    });
+  }));
+}
+
+TEST_F(WaitingCall, R107_keeps_its_lease_while_it_waits_for_a_view) {
+  EXPECT_TRUE(keeps_lease([this](Call& /*call*/) {
+    EXPECT_FALSE(replica_->view(AtLeast{TxId{1'000'000}, 3s}));
+  }));
+}
+
+TEST_F(WaitingCall, R107_keeps_its_lease_while_it_waits_for_a_query) {
+  EXPECT_TRUE(keeps_lease([this](Call& /*call*/) {
+    std::promise<void> ended;
+    replica_->query(work(0ms), AtLeast{TxId{1'000'000}, 3s},
+                    [&ended](const auto&) { ended.set_value(); });
+    ended.get_future().wait();
+  }));
+}
+
+TEST_F(WaitingCall, R107_postpones_nothing_once_it_only_computes) {
+  EXPECT_FALSE(keeps_lease([this](Call& call) {
+    EXPECT_TRUE(call.reign().submit(work(0ms)).get());
+    const std::future<void> expiry = state_.expired.get_future();
+    const std::jthread planner([&call](const std::stop_token& end) {
+      while (!end.stop_requested()) EXPECT_TRUE(call.reign().submit(work(5ms)).get());
+    });
+    EXPECT_EQ(expiry.wait_for(9s), std::future_status::ready);
+  }));
+}
+
 TEST(CallsAndWatches, Q7_the_data_of_a_term_may_wait_for_the_replica_at_its_end) {
   std::promise<Status::Role> role;
   struct Keeper final : RecordState<crew::Request> {
