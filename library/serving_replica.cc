@@ -20,7 +20,8 @@ constexpr std::chrono::seconds kCallersStayFor{30};
 ServingReplica::ServingReplica(Seams seams, JournalOpener opener, LeaderConfig config,
                                ServingOptions options, SubmitQueue& queue, PublishedView& published,
                                StateMachine& machine, Workers& query_workers, RoleEvents events)
-    : seams_(seams),
+    : QueryTaker(options.queries.answer_bytes_max),
+      seams_(seams),
       options_(std::move(options)),
       users_queue_(queue),
       machine_(machine),

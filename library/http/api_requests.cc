@@ -26,8 +26,9 @@ ApiAnswer api_answer_of(std::shared_ptr<SharedAnswer> large, bool is_repeat = fa
   return answer;
 }
 
-Result<ApiAnswer> admitted_to(const AnswerRoom& room, std::shared_ptr<SharedAnswer> large) {
-  if (!room.admit(*large)) return fail(AnswerRoom::no_room().with_code(kApiNoRoom));
+Result<ApiAnswer> admitted_to(const AnswerRoom& room, std::shared_ptr<SharedAnswer> large,
+                              const AnswerRoom::Share& reserved = nullptr) {
+  if (!room.admit(*large, reserved)) return fail(AnswerRoom::no_room().with_code(kApiNoRoom));
   return api_answer_of(std::move(large));
 }
 
@@ -62,15 +63,19 @@ kj::Promise<Result<ApiAnswer>> ApiRequests::run(ApiRoute route, const ApiRequest
   if (route == ApiRoute::kQuery) return read(request);
   return await(kApiAnswerTimeout, ErrorCode::kOutcomeUnknown, [&](Done done) {
     replica_.call_leader(as_bytes(request.bytes), request.peer,
-                         within_room(route, std::move(done)));
+                         within_room(route, std::make_shared<Claim>(), std::move(done)));
   });
 }
 
 // A large answer counts from the moment at which it leaves the replica's loop.
-QueryCompletion ApiRequests::within_room(ApiRoute route, Done done) const {
-  return [room = room_of(route), done = std::move(done)](Result<Answer> answer) {
+QueryCompletion ApiRequests::within_room(ApiRoute route, std::shared_ptr<Claim> claim,
+                                         Done done) const {
+  return [room = room_of(route), claim = std::move(claim),
+          done = std::move(done)](Result<Answer> answer) {
+    const AnswerRoom::Share reserved = std::move(claim->reserved);
     if (!answer || !AnswerRoom::is_large(*answer)) return done(std::move(answer));
-    done(admitted_to(room, std::make_shared<SharedAnswer>(*std::move(answer))));
+    claim->wanted_bytes = answer->reply.data.size();
+    done(admitted_to(room, std::make_shared<SharedAnswer>(*std::move(answer)), reserved));
   };
 }
 
@@ -115,13 +120,36 @@ kj::Promise<Result<ApiAnswer>> ApiRequests::submit(const ApiRequest& request) {
   });
 }
 
-kj::Promise<Result<ApiAnswer>> ApiRequests::query(const ApiRequest& request, Freshness wanted) {
-  return await(kApiAnswerTimeout, ErrorCode::kBusy, [&](Done done) {
+// An answer that does not fit is dropped, because keeping it would need the room. The query then
+// waits for room of that size, and runs again (Q12).
+Task<Result<ApiAnswer>> ApiRequests::query(const ApiRequest& request, Freshness wanted) {
+  const auto claim = std::make_shared<Claim>();
+  const std::function<void(Done)> run_once = [&](Done done) {
     query_as(replica_, {.question = request.bytes,
                         .wanted = wanted,
-                        .done = within_room(ApiRoute::kQuery, std::move(done)),
+                        .done = within_room(ApiRoute::kQuery, claim, std::move(done)),
                         .caller = request.peer});
-  });
+  };
+  Clock& clock = loop_.seams().clock;
+  Result<ApiAnswer> answer = co_await await(kApiAnswerTimeout, ErrorCode::kBusy, run_once);
+  const std::chrono::nanoseconds until = clock.now() + kApiAnswerRoomTimeout;
+  while (failed_with(answer, kApiNoRoom) && clock.now() < until) {
+    kj::Promise<AnswerRoom::Share> late =
+        clock.after(until - clock.now()).then([] { return AnswerRoom::Share(); });
+    claim->reserved = co_await late.exclusiveJoin(reserve_room(claim->wanted_bytes));
+    if (claim->reserved == nullptr) break;
+    answer = co_await await(kApiAnswerTimeout, ErrorCode::kBusy, run_once);
+  }
+  co_return answer;
+}
+
+Task<AnswerRoom::Share> ApiRequests::reserve_room(std::size_t bytes) {
+  const std::shared_ptr<const void> place = room_of_queries_.join_line();
+  const Turns::Turn turn = co_await readers_line_.take();
+  while (true) {
+    if (AnswerRoom::Share reserved = room_of_queries_.reserve(bytes)) co_return reserved;
+    co_await loop_.seams().clock.after(kApiRoomLookInterval);
+  }
 }
 
 kj::Promise<Result<ApiAnswer>> ApiRequests::wait_for_change(const ApiRequest& request) {
@@ -154,14 +182,6 @@ kj::Promise<Result<ApiAnswer>> ApiRequests::read(const ApiRequest& request) {
 
 Task<Result<ApiAnswer>> ApiRequests::read_now(const ApiRequest& request) {
   Result<ApiAnswer> answer = co_await query(request, request.wanted);
-  if (failed_with(answer, kApiNoRoom)) {
-    kj::Promise<std::optional<Turns::Turn>> late =
-        loop_.seams().clock.after(kApiAnswerRoomTimeout).then([] {
-          return std::optional<Turns::Turn>();
-        });
-    const std::optional<Turns::Turn> turn = co_await late.exclusiveJoin(wait_for_room_of_queries());
-    if (turn) answer = co_await query(request, request.wanted);
-  }
   const auto* const at_least = std::get_if<AtLeast>(&request.wanted);
   if (!failed_with(answer, ErrorCode::kBusy) || at_least == nullptr) co_return answer;
   const Freshness latest = Latest();
@@ -169,14 +189,6 @@ Task<Result<ApiAnswer>> ApiRequests::read_now(const ApiRequest& request) {
   if (newest.txid >= at_least->txid) co_return newest;
   co_return fail(ErrorCode::kOutOfOrder,
                  fmt::format("at_least: the log ends at txid {}", newest.txid.value));
-}
-
-// The queries whose answers have found no room run again, one at a time.
-Task<std::optional<Turns::Turn>> ApiRequests::wait_for_room_of_queries() {
-  Turns::Turn turn = co_await readers_line_.take();
-  while (room_of_queries_.held_bytes() > AnswerRoom::kBytesOfQueries / 2)
-    co_await loop_.seams().clock.after(kApiRoomLookInterval);
-  co_return std::move(turn);
 }
 
 }  // namespace varve

@@ -9,7 +9,6 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <optional>
 #include <string>
 
 #include "base/real/loop_thread.h"
@@ -22,7 +21,11 @@ namespace varve {
 
 class ApiRequests {
  public:
-  ApiRequests(LoopThread& loop, Replica& replica) : loop_(loop), replica_(replica) {}
+  ApiRequests(LoopThread& loop, Replica& replica, std::uint64_t answer_bytes_max)
+      : loop_(loop),
+        replica_(replica),
+        room_of_queries_(AnswerRoom::of_queries(answer_bytes_max)),
+        room_of_writers_(AnswerRoom::of_effects(answer_bytes_max)) {}
 
   // `request` outlives the task. kOutOfOrder for a query: the log does not reach `at_least`.
   kj::Promise<Result<ApiAnswer>> run(ApiRoute route, const ApiRequest& request);
@@ -35,12 +38,17 @@ class ApiRequests {
  private:
   using Done = std::function<void(Result<ApiAnswer>)>;
   using Open = std::map<std::uint64_t, kj::Own<kj::PromiseFulfiller<Result<ApiAnswer>>>>;
+  // What one run of a query or a call has of its room. The replica's loop owns it during the run.
+  struct Claim {
+    AnswerRoom::Share reserved;
+    std::size_t wanted_bytes = 0;  // of an answer that has not fit
+  };
 
   // Resolves with the first result that `start`'s completion gets, or with `late`.
   Task<Result<ApiAnswer>> await(std::chrono::seconds timeout, ErrorCode late,
                                 const std::function<void(Done)>& start);
-  QueryCompletion within_room(ApiRoute route, Done done) const;
-  kj::Promise<Result<ApiAnswer>> query(const ApiRequest& request, Freshness wanted);
+  QueryCompletion within_room(ApiRoute route, std::shared_ptr<Claim> claim, Done done) const;
+  Task<Result<ApiAnswer>> query(const ApiRequest& request, Freshness wanted);
   kj::Promise<Result<ApiAnswer>> wait_for_change(const ApiRequest& request);
   kj::Promise<Result<ApiAnswer>> submit(const ApiRequest& request);
   bool takes_write();
@@ -48,7 +56,7 @@ class ApiRequests {
   Task<Result<ApiAnswer>> submit_later(const ApiRequest& request);
   kj::Promise<Result<ApiAnswer>> read(const ApiRequest& request);
   Task<Result<ApiAnswer>> read_now(const ApiRequest& request);
-  Task<std::optional<Turns::Turn>> wait_for_room_of_queries();
+  Task<AnswerRoom::Share> reserve_room(std::size_t bytes);
 
   LoopThread& loop_;
   Replica& replica_;
@@ -59,8 +67,8 @@ class ApiRequests {
       std::make_shared<std::atomic<std::size_t>>(0);
   Turns line_;          // of the writes that wait for room
   Turns readers_line_;  // of the queries whose answers have found no room
-  const AnswerRoom room_of_queries_{AnswerRoom::kBytesOfQueries};
-  const AnswerRoom room_of_writers_{AnswerRoom::kBytesOfEffects};
+  const AnswerRoom room_of_queries_;
+  const AnswerRoom room_of_writers_;
 };
 
 }  // namespace varve

@@ -39,7 +39,7 @@ class ApiServer::Port final {
        Counts& counts)
       : clock_(loop.seams().clock),
         codec_(std::move(codec)),
-        requests_(loop, replica),
+        requests_(loop, replica, options.answer_bytes_max),
         roles_(std::move(roles)),
         options_(options),
         counts_(counts) {}
@@ -271,7 +271,8 @@ class ApiServer::Port final {
     SharedAnswer& large = *answer.large;
     if (large.response == nullptr) {
       ApiResponse made = codec_.encode(route, answer);
-      std::shared_ptr<const void> share = requests_.room_of(route).hold(made.body.size());
+      std::shared_ptr<const void> share =
+          requests_.room_of(route).hold(made.body.size(), large.share->has_passed_line);
       const auto body = std::make_shared<Body>(std::exchange(made.body, {}), std::move(share));
       made.large_body = {body, &body->bytes};
       large.response = std::make_shared<const ApiResponse>(std::move(made));

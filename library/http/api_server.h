@@ -27,6 +27,7 @@ class ApiServer {
     LogSink log;
     SharedWithHttp* shared = nullptr;  // must be set, and outlives the server
     bool has_timers = false;
+    std::uint64_t answer_bytes_max = 0;
   };
 
   // Starts the thread. It does not listen before serve().

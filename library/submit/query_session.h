@@ -32,12 +32,15 @@ class QueryTaker {
   virtual ChangeSource& changes() = 0;
 
   // For all connections of the port. Readers cannot take the memory of callers.
-  const AnswerRoom room_of_queries{AnswerRoom::kBytesOfQueries};
-  const AnswerRoom room_of_calls{AnswerRoom::kBytesOfEffects};
+  const AnswerRoom room_of_queries;
+  const AnswerRoom room_of_calls;
   // The most requests of watches that one connection has had at a time (W6).
   std::size_t watches_of_connection_max = 0;
 
  protected:
+  explicit QueryTaker(std::uint64_t answer_bytes_max = QueryLimits().answer_bytes_max)
+      : room_of_queries(AnswerRoom::of_queries(answer_bytes_max)),
+        room_of_calls(AnswerRoom::of_effects(answer_bytes_max)) {}
   ~QueryTaker() = default;
 };
 

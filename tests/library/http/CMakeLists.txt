@@ -15,6 +15,10 @@ set(own_ports ${PROJECT_SOURCE_DIR}/tests/manual/own_ports)
 add_test(NAME http.interface
   COMMAND ${own_ports} ${CMAKE_CURRENT_SOURCE_DIR}/interface.py $<TARGET_FILE:varve>
           $<TARGET_FILE:manager> $<TARGET_FILE:plain-server>)
+add_test(NAME http.large_answers
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/large_answers.py $<TARGET_FILE:plain-server>)
+set_tests_properties(http.large_answers PROPERTIES TIMEOUT 600)
+varve_long_under_sanitizers(http.large_answers)
 add_test(NAME http.the_managers_demo_finishes_each_job
   COMMAND ${own_ports} python3 -B ${PROJECT_SOURCE_DIR}/examples/resource_manager/demo.py
           --build $<TARGET_FILE_DIR:manager-history>/../..)

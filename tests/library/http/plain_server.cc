@@ -1,6 +1,6 @@
 // A program without a schema. Its state is its last transaction, and a call gets its own bytes
 // back. It refuses all writes while the file "paused" exists. The question "mine" gets the lines
-// that begin with its caller's name.
+// that begin with its caller's name, and "bytes N" gets that many bytes.
 #include <cstring>
 #include <filesystem>
 #include <iostream>
@@ -28,6 +28,8 @@ class LastTransaction : public varve::StateMachine {
   varve::Result<varve::Reply> query(const varve::StateView& view,
                                     varve::Bytes question) const override {
     const std::string& bytes = static_cast<const Last&>(view).bytes;
+    if (const std::string text = text_of(question); text.starts_with("bytes "))
+      return varve::Reply{.data = std::string(std::stoul(text.substr(6)), 'x')};
     if (text_of(question) != "mine") return varve::Reply{.data = bytes};
     varve::Reply own;
     std::istringstream lines(bytes);
