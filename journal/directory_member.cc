@@ -4,6 +4,8 @@
 
 #include <algorithm>
 
+#include "base/bytes.h"
+
 namespace varve {
 namespace {
 
@@ -34,8 +36,25 @@ std::optional<std::string> gone_to(const Configuration& configuration) {
   return std::nullopt;
 }
 
+bool is_closed(const Configuration& configuration) {
+  return gone_to(configuration) == kClosedAddress;
+}
+
+bool is_closed(const std::string& configuration) {
+  const Result<Configuration> decoded = decode_configuration(as_bytes(configuration));
+  return decoded && is_closed(*decoded);
+}
+
+Error closed_journal(const std::string& journal) {
+  return {ErrorCode::kRefused,
+          fmt::format("journal {} is closed, and takes no more writes: use the address of the "
+                      "journal that replaces it, or back it up and restore it to a new address",
+                      journal)};
+}
+
 std::optional<Error> objection_to_home(const std::string& journal,
                                        const Configuration& configuration) {
+  if (is_closed(configuration)) return closed_journal(journal);
   if (const auto gone = gone_to(configuration))
     return Error(ErrorCode::kRefused,
                  fmt::format("journal {} has moved to {}, as of txid {}: open it there, with the "

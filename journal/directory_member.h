@@ -28,6 +28,15 @@ std::string departure_text(const std::string& address);
 // The address of the learner that says where the journal has moved to; nullopt: it has not moved.
 std::optional<std::string> gone_to(const Configuration& configuration);
 
+// An operator closes a journal with the record of a move, which names this address as the new home
+// (R47). So older releases refuse to write too, and gone_to() has a value.
+inline constexpr std::string_view kClosedAddress = "file://closed://";
+bool is_closed(const Configuration& configuration);
+// `configuration`: encoded. One that cannot be read is not closed.
+bool is_closed(const std::string& configuration);
+// What a writer hears from a closed journal.
+Error closed_journal(const std::string& journal);
+
 inline constexpr std::string_view kAdviceWhenUnfinished =
     "if `varve journal format --from` or `varve restore` has ended, run that command again";
 

@@ -57,6 +57,7 @@ class QuorumSource final : public JournalSource {
   }
   Configuration configuration() const override { return found_; }
   std::optional<Error> departure() const override {
+    if (is_closed(found_)) return std::nullopt;  // no other location gets later transactions
     return objection_to_home(journal_->members().journal().name, found_);
   }
   std::optional<Error> lost() const override { return lost_; }

@@ -17,6 +17,7 @@ std::map<std::string, std::set<std::string>> others_in(const NodeStatus& status)
   std::map<std::string, std::set<std::string>> others;
   for (const JournalCopyStatus& journal : status.journals) {
     if (journal.removed) continue;  // the copy knows only the former members
+    if (gone_to(journal.configuration)) continue;  // the other members may be retired
     for (const Member& member : journal.configuration.members)
       if (member.disk != journal.disk && !is_directory(member))
         others[member.address].insert(journal.name);

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "base/uuid.h"
+#include "journal/directory_member.h"
 #include "journal/health/health_output.h"
 #include "journal/health/judge.h"
 #include "journal/health/prometheus_writer.h"
@@ -287,11 +288,26 @@ void write_sync(PrometheusWriter& out, const std::vector<JournalCopyStatus>& jou
     out.sample({{"journal", journal.name}}, seconds(journal.sync.max_us));
 }
 
+bool takes_no_writer(const JournalCopyStatus& journal) {
+  return gone_to(journal.configuration).has_value();
+}
+
+void write_closed(PrometheusWriter& out, const std::vector<JournalCopyStatus>& journals) {
+  out.family("varve_journal_closed", "gauge",
+             "1 when the journal is closed or has moved away. It then has no other metric.");
+  for (const JournalCopyStatus& journal : journals)
+    out.sample({{"journal", journal.name}}, std::uint64_t{takes_no_writer(journal) ? 1U : 0U});
+}
+
 }  // namespace
 
-std::string metrics_text(const NodeStatus& status, const ProcessFacts& process) {
+std::string metrics_text(const NodeStatus& node, const ProcessFacts& process) {
   PrometheusWriter out;
-  write_node(out, status, process);
+  write_node(out, node, process);
+  write_closed(out, node.journals);
+  // Without samples, no alert rule fires for a closed journal, also no rule of an operator's own.
+  NodeStatus status = node;
+  std::erase_if(status.journals, takes_no_writer);
   for (const JournalFamily& family : kJournalFamilies) {
     out.family(family.name, family.type, family.help);
     for (const JournalCopyStatus& journal : status.journals)

@@ -4,6 +4,7 @@
 #include "base/result.h"
 #include "editlog/segment/slots_view.h"
 #include "journal/cursor.h"
+#include "journal/directory_member.h"
 #include "journal/kinds/directory_kind.h"
 #include "journal/kinds/journal_folders.h"
 #include "journal/local/directory_follower.h"
@@ -85,10 +86,13 @@ class FileKind final : public DirectoryKind {
     facts.committed = end == slots.mark.txid ? slots.mark : LogPosition{end, {}, {}};
     facts.highest_txid = end;
     facts.highest_epoch = slots.promised;
-    if (slots.removed && !names_disk(follower.configuration(), slots.disk_id))
-      facts.departure =
-          Error(ErrorCode::kRefused, fmt::format("the journal has left {}: it lives {}", url.path,
-                                                 home_text(follower.configuration())));
+    if (slots.removed) {
+      CO_ASSIGN_OR_RETURN(const std::string home, co_await follower.newest_configuration(*status));
+      if (!names_disk(home, slots.disk_id) && !is_closed(home))
+        facts.departure =
+            Error(ErrorCode::kRefused,
+                  fmt::format("the journal has left {}: it lives {}", url.path, home_text(home)));
+    }
     facts.read_after = [seams, path = url.path, id = slots.namespace_id, end](LogPosition after) {
       return read_directory(seams, path, id, after.txid, end);
     };

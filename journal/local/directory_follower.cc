@@ -13,6 +13,7 @@
 #include "editlog/segment/slots_view.h"
 #include "editlog/verify/segment_sweep.h"
 #include "journal/cursor.h"
+#include "journal/directory_member.h"
 
 namespace varve {
 namespace {
@@ -22,9 +23,11 @@ constexpr std::chrono::milliseconds kPassInterval{50};
 // ended this many passes in a row.
 constexpr int kFailedPassesMax = 4;
 
+// The one member of a closed directory stands for no other copy.
 bool names_only(const std::string& configuration, Uuid disk) {
   const auto decoded = decode_configuration(as_bytes(configuration));
-  return decoded && decoded->members.size() == 1 && decoded->members.front().disk == disk;
+  return decoded && decoded->members.size() == 1 &&
+         (decoded->members.front().disk == disk || is_closed(*decoded));
 }
 
 }  // namespace
@@ -41,6 +44,13 @@ Task<Result<JournalStatus>> DirectoryFollower::begin() {
   }
   begin_at_segment_of(from_.txid.value_or(status.last));
   co_return status;
+}
+
+// begin() has read only a segment in progress, and there may be none.
+Task<Result<std::string>> DirectoryFollower::newest_configuration(JournalStatus status) {
+  if (configuration_.empty())
+    while (given_.position.txid < status.last) CO_TRY(co_await do_next());
+  co_return configuration_.empty() ? slots_.start.configuration : configuration_;
 }
 
 // The writer may finalize, and so rename, a segment between the listing and the open. A missing

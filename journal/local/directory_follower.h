@@ -50,6 +50,8 @@ class DirectoryFollower final : public FrameReader {
   const SlotState& slots() const { return slots_; }
   // The newest one in the frames that were read. Empty: they had none.
   const std::string& configuration() const { return configuration_; }
+  // Of the whole log. Precondition: begin() has returned `status`, and has begun at the end.
+  Task<Result<std::string>> newest_configuration(JournalStatus status);
 
  private:
   // The end of a frame, in the log and in its file.

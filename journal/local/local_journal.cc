@@ -8,6 +8,7 @@
 #include "base/result.h"
 #include "editlog/format/control.h"
 #include "journal/cursor.h"
+#include "journal/directory_member.h"
 #include "journal/local/local_writer.h"
 #include "journal/log_membership.h"
 #include "journal/outcome.h"
@@ -57,6 +58,8 @@ Task<Result<kj::Own<LocalJournal>>> LocalJournal::open(Seams seams, std::string 
   }
   auto log = co_await LocalLog::open(seams, kj::mv(*directory), options);
   if (!log) co_return fail(log.error());
+  if ((*log)->removed() && is_closed((*log)->configuration().bytes))
+    co_return fail(closed_journal(path));
   if (!names_own_disk(**log))
     co_return fail(ErrorCode::kRefused,
                    fmt::format("{} is a copy of a journal that lives elsewhere, not the journal "

@@ -10,6 +10,7 @@
 #include "journal/node/upkeep/lost_segments.h"
 #include "journal/outcome.h"
 #include "journal/segment_schema.h"
+#include "journal/wire/copy_removal.h"
 #include "journal/wire/node_connection.h"
 #include "journal/wire/stall_guard.h"
 
@@ -118,6 +119,13 @@ Task<wire::Answer> ControlSession::answer(wire::Request request) {
     auto formatted = co_await node_.journals.format(journal_, std::move(*wanted));
     if (!formatted) co_return refused(formatted.error());
     co_return wire::Answer(wire::Done{});
+  }
+  if (const std::optional<Uuid> disk = wire::copy_to_remove(request)) {
+    // The removal ends each connection that names the journal, and would wait for this one.
+    if (!journal_.empty())
+      co_return refused(ErrorCode::kInvalidArgument, "a removal needs a connection to the node");
+    auto removed = co_await node_.journals.remove(*disk, node_.end_connections);
+    co_return removed ? wire::Answer(wire::Done{}) : refused(removed.error());
   }
   // The journal may have been formatted after this connection was opened, perhaps on it.
   HostedJournal* journal = node_.journals.find(journal_);

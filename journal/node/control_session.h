@@ -30,6 +30,7 @@ class ControlSession {
     RefusalLog& refusals;
     // Of the node with one of its journals; with all of them when the name is empty.
     std::function<NodeStatus(const std::string& journal)> status;
+    std::function<void()> end_connections;  // see HostedJournals::remove()
   };
 
   // `journal`: a name, which need not be a journal's yet; empty: the node itself.

@@ -2,15 +2,21 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <chrono>
 #include <utility>
 
 #include "base/digest.h"
 #include "base/result.h"
+#include "journal/directory_member.h"
+#include "journal/journal_files.h"
 #include "journal/journal_url.h"
 #include "journal/node/copy/control_rule.h"
 
 namespace varve {
 namespace {
+
+constexpr std::chrono::milliseconds kLeavingLook{10};
 
 // True when the copy is as this very request makes it, and nobody has used it yet.
 bool is_fresh(const wire::CopyState& copy, const wire::FormatRequest& request) {
@@ -75,7 +81,11 @@ Task<void> HostedJournals::open(std::string name) {
   }
   auto copy = co_await JournalCopy::open(seams_, copy_options(name));
   if (!copy) {
-    note_unopened(name, copy.error());
+    Result<void> removed = fail(copy.error());
+    const bool is_half_removed = co_await has_removal_mark(seams_.disk, path_of(name));
+    if (is_half_removed) removed = co_await remove_files(name);
+    if (removed) unopened_.erase(name);
+    if (!removed) note_unopened(name, removed.error());
     co_return;
   }
   unopened_.erase(name);
@@ -182,6 +192,45 @@ Task<Result<void>> HostedJournals::format(std::string name, wire::FormatRequest 
                                                name));
   seams_.log(LogLevel::kInfo, fmt::format("journal {}: formatted, namespace {}", name,
                                           to_hex(made->copy().namespace_id())));
+  co_return ok();
+}
+
+void HostedJournals::drop_connection(const std::string& name) {
+  if (--connections_.at(name) == 0) connections_.erase(name);
+}
+
+// The removal goes on when the operator's connection ends.
+Task<Result<void>> HostedJournals::remove(Uuid disk, std::function<void()> end_connections) {
+  kj::Promise<Result<void>> removing = remove_in_turn(disk, std::move(end_connections));
+  co_return co_await tasks_.see_through(kj::mv(removing));
+}
+
+Task<Result<void>> HostedJournals::remove_in_turn(Uuid disk,
+                                                  std::function<void()> end_connections) {
+  const Turns::Turn turn = co_await format_turns_.take();
+  const auto found = std::ranges::find_if(
+      journals_, [disk](const auto& one) { return one.second.copy().state().disk == disk; });
+  if (found == journals_.end())
+    co_return fail(ErrorCode::kNotFound,
+                   fmt::format("{} has no copy with the disk id {}", options_.name, to_hex(disk)));
+  const std::string name = found->first;
+  if (!gone_to(found->second.status().configuration))
+    co_return fail(ErrorCode::kRefused,
+                   fmt::format("the copy of journal {} on {} is not closed", name, options_.name));
+  HostedJournal& journal = leaving_.insert(journals_.extract(found)).position->second;
+  for (end_connections(); connections_.contains(name); end_connections())
+    co_await seams_.clock.after(kLeavingLook);
+  // A log that cannot be closed can still be removed.
+  [[maybe_unused]] const Result<void> closed = co_await journal.close();
+  leaving_.erase(name);
+  const Result<void> removed = co_await remove_files(name);
+  if (!removed) note_unopened(name, removed.error());  // open_again() goes on from there
+  co_return removed;
+}
+
+Task<Result<void>> HostedJournals::remove_files(std::string name) {
+  CO_TRY(co_await remove_journal_files(seams_.disk, path_of(name), FilesOf::kNodesCopy));
+  seams_.log(LogLevel::kInfo, fmt::format("journal {}: its copy is removed", name));
   co_return ok();
 }
 

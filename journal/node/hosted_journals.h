@@ -12,6 +12,7 @@
 #include <kj/memory.h>
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <string>
 #include <vector>
@@ -41,7 +42,7 @@ class HostedJournals {
   // From now on journals that could not be opened are tried again.
   void keep_trying();
 
-  // By name. A journal never leaves this map.
+  // By name. Only remove() takes a journal out of this map.
   std::map<std::string, HostedJournal>& all() { return journals_; }
   // Null: no journal of that name is open.
   HostedJournal* find(const std::string& name);
@@ -56,6 +57,15 @@ class HostedJournals {
   // one, and changes nothing when the journal is made. kExists: there is another one.
   Task<Result<void>> format(std::string name, wire::FormatRequest request);
 
+  // Removes the copy with this disk id and its files, if its journal is closed or has moved (R47).
+  // `end_connections` must break each connection for which is_leaving() is true. After a crash the
+  // next start finishes the removal. Errors: kNotFound; kRefused: the journal is not closed.
+  Task<Result<void>> remove(Uuid disk, std::function<void()> end_connections);
+  bool is_leaving(const std::string& name) const { return leaving_.contains(name); }
+  // Counts the connections that name a journal, because their sessions refer to that journal.
+  void add_connection(const std::string& name) { ++connections_[name]; }
+  void drop_connection(const std::string& name);
+
   // Of the disk that holds them all.
   DiskProbe& disk() { return disk_; }
 
@@ -65,6 +75,8 @@ class HostedJournals {
  private:
   Task<void> open(std::string name);
   Task<void> open_again();
+  Task<Result<void>> remove_in_turn(Uuid disk, std::function<void()> end_connections);
+  Task<Result<void>> remove_files(std::string name);
   void note_unopened(const std::string& name, const Error& why);
   std::string path_of(const std::string& name) const { return options_.directory + "/" + name; }
   CopyOptions copy_options(const std::string& name) const;
@@ -76,8 +88,10 @@ class HostedJournals {
   kj::Own<DirectoryLock> lock_;
   DiskProbe disk_{seams_.clock, *root_};
   std::map<std::string, HostedJournal> journals_;
+  std::map<std::string, HostedJournal> leaving_;  // until their connections have ended
+  std::map<std::string, unsigned> connections_;
   std::map<std::string, std::string> unopened_;  // name -> reason
-  Turns format_turns_;                           // of opening and making journals
+  Turns format_turns_;                           // of opening, making and removing journals
   Tasks tasks_;                                  // destroyed first
 };
 

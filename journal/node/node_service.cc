@@ -77,7 +77,7 @@ NodeService::NodeService(Seams seams, const NodeOptions& options, Uuid boot,
       options_(options),
       journals_(journals),
       refusals_(seams),
-      node_{options, boot, journals, refusals_, std::move(status)},
+      node_{options, boot, journals, refusals_, std::move(status), [this] { review_rights(); }},
       limits_(seams.clock, options.connections_max) {}
 
 NodeService::~NodeService() noexcept(false) {}
@@ -141,6 +141,7 @@ bool NodeService::admit(Accepted accepted) {
 }
 
 bool NodeService::holds(const Grant& grant) const {
+  if (journals_.is_leaving(grant.journal)) return false;
   PeerRights now = options_.rights(grant.peer.get());
   if (!grant.member_of.empty()) now.read = now.read || is_member(grant.member_of, grant.peer.get());
   return now.includes(grant.rights);
@@ -200,6 +201,11 @@ Task<void> NodeService::serve(kj::Own<StreamChannel> channel, SharedGrant grant)
     co_await refuse(kj::mv(channel), *std::move(refused));
     co_return;
   }
+  // A removal waits until no connection names its journal, so it admits no new ones.
+  if (journals_.is_leaving(open->journal)) co_return;
+  grant->journal = open->journal;
+  journals_.add_connection(grant->journal);
+  KJ_DEFER(journals_.drop_connection(grant->journal));
   auto journal = journals_.find(*open);
   if (std::holds_alternative<wire::OpenControl>(open->kind)) {
     // A journal that is not here can be formatted on this connection.

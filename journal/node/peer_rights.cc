@@ -4,6 +4,8 @@
 
 #include <variant>
 
+#include "journal/wire/copy_removal.h"
+
 namespace varve {
 namespace {
 
@@ -47,7 +49,10 @@ struct NeedOf {
     return {&PeerRights::admin, "give orders to the active replica"};
   }
   Need operator()(const wire::PromiseRequest&) const { return {&PeerRights::write, "write"}; }
-  Need operator()(const wire::PurgeRequest&) const { return {&PeerRights::write, "write"}; }
+  Need operator()(const wire::PurgeRequest& request) const {
+    if (wire::copy_to_remove(request)) return {&PeerRights::admin, "remove a journal"};
+    return {&PeerRights::write, "write"};
+  }
   Need operator()(const wire::FormatRequest&) const { return {&PeerRights::admin, "format"}; }
   Need operator()(const wire::ChangeRequest& request) const {
     return {&PeerRights::admin, std::visit(DoingOf(), request.change)};

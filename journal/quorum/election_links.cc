@@ -158,7 +158,11 @@ void ElectionLinks::on_news() {
   const NewestMembers newest = newest_members();
   if (!newest.encoded().empty() && newest.encoded() != encoded_members_) {
     encoded_members_ = newest.encoded();
+    const bool was_open = !gone_to(members_);
     members_ = newest.configuration();
+    // No election follows, so no failed election would tell the reason.
+    if (was_open && gone_to(members_))
+      seams_.log(LogLevel::kWarning, objection_to_home(journal_.name, members_)->text());
     if (arbiter_ != nullptr) arbiter_->follow(members_);
     has_changed = true;
   }

@@ -5,6 +5,7 @@
 #include <limits>
 
 #include "base/result.h"
+#include "journal/directory_member.h"
 #include "journal/log_membership.h"
 #include "journal/shared/shared_predecessor.h"
 
@@ -58,6 +59,7 @@ Task<Result<SharedView>> view_shared(SharedDirectory& shared) {
 
 Result<void> check_home(const SharedDirectory& shared, const std::string& configuration) {
   if (names_disk(configuration, shared.disk_id())) return ok();
+  if (is_closed(configuration)) return fail(closed_journal(shared.path()));
   return fail(
       ErrorCode::kRefused,
       fmt::format(

@@ -7,6 +7,7 @@
 #include "base/result.h"
 #include "editlog/format/control.h"
 #include "editlog/format/frame_chain.h"
+#include "journal/journal_files.h"
 #include "journal/lease_setting.h"
 #include "store/store_address.h"
 
@@ -82,6 +83,9 @@ StoredVersion new_stored_version(Random& random) {
 Task<Result<StoredVersion>> read_stored_version(StoredObjects& objects, StoredPlace place) {
   CO_ASSIGN_OR_RETURN(const auto bytes, co_await objects.get(kVersionObject));
   if (!bytes) co_return fail(ErrorCode::kNotFound, objects.store().address() + " holds no journal");
+  if (as_text(*bytes).starts_with(kRemovalMark))
+    co_return fail(ErrorCode::kRefused,
+                   objects.store().address() + " is closed and removed: use another address");
   CO_ASSIGN_OR_RETURN(StoredVersion version,
                       decode_stored_version(*bytes, objects.where(kVersionObject)));
   if (place.archive || !version.archive.empty())

@@ -5,6 +5,7 @@
 
 #include "base/result.h"
 #include "fsimage/image_names.h"
+#include "journal/directory_member.h"
 #include "journal/stored/stored_reader.h"
 #include "journal/stored/stored_writer.h"
 #include "journal/view/read_only_files.h"
@@ -112,7 +113,7 @@ Configuration StoredSource::configuration() const {
 }
 
 std::optional<Error> StoredSource::departure() const {
-  if (log_->version().backup) return std::nullopt;
+  if (log_->version().backup || is_closed(configuration())) return std::nullopt;
   const Result<void> home = check_stored_home(*log_);
   return home ? std::nullopt : std::optional(home.error());
 }

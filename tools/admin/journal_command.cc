@@ -1,8 +1,12 @@
+#include <functional>
+#include <iostream>
 #include <memory>
 
+#include "base/real/host_name.h"
 #include "journal/admin/member_change.h"
 #include "journal/kinds/journal_kind.h"
 #include "tools/admin/check_command.h"
+#include "tools/admin/close_command.h"
 #include "tools/admin/commands.h"
 #include "tools/admin/lease_option.h"
 #include "tools/view/journal_run.h"
@@ -13,7 +17,7 @@ namespace varve {
 
 namespace {
 
-using JournalWork = Task<void> (*)(JournalConsole&);
+using JournalWork = std::function<Task<void>(JournalConsole&)>;
 using SharedOptions = std::shared_ptr<JournalOptions>;
 
 Result<JournalUrl> read_address(const JournalOptions& options) {
@@ -27,7 +31,7 @@ Result<JournalUrl> read_address(const JournalOptions& options) {
   }
 }
 
-int run_journal(const JournalOptions& options, JournalWork work) {
+int run_journal(const JournalOptions& options, const JournalWork& work) {
   const auto address = read_address(options);
   if (!address) return complain_of_usage(address.error().text());
   if (!options.source.empty())
@@ -39,7 +43,7 @@ int run_journal(const JournalOptions& options, JournalWork work) {
 }
 
 CLI::App* add_command(CLI::App& group, const std::string& name, const std::string& description,
-                      const SharedOptions& options, JournalWork work, Command& chosen) {
+                      const SharedOptions& options, const JournalWork& work, Command& chosen) {
   CLI::App* command = group.add_subcommand(name, description);
   command
       ->add_option("JOURNAL", options->journal,
@@ -105,6 +109,36 @@ void add_format(CLI::App& group, Command& chosen) {
       ->excludes("--from");
 }
 
+Task<void> close_and_report(JournalConsole& console, CloseOptions options) {
+  options.journal = console.asked().journal;
+  options.host = host_name();
+  options.typed = [] {
+    std::string typed;
+    std::getline(std::cin, typed);
+    return typed;
+  };
+  const Result<void> done = co_await close_as_asked(console, options);
+  if (!done) console.problem(done.error());
+}
+
+void add_close(CLI::App& group, Command& chosen) {
+  const auto asked = std::make_shared<CloseOptions>();
+  CLI::App* command = add_command(
+      group, "close", "End a journal for good: it takes no more writes, and can still be read",
+      std::make_shared<JournalOptions>(),
+      [asked](JournalConsole& console) { return close_and_report(console, *asked); }, chosen);
+  command->get_option("JOURNAL")->description("the journal's address, of any kind");
+  command->add_flag("--remove", asked->remove,
+                                          "also remove its files, after a plan and a question");
+  CLI::Option* dry_run =
+      command->add_flag("--dry-run", asked->dry_run,
+                        "only show the plan; exit status 1 when there is something to do");
+  command->add_flag("--yes", asked->yes, "carry out the plan without a question")
+      ->excludes(dry_run);
+  command->footer("Exit status: 0 all is done; 1 something is left, and the error names it; 2 "
+                  "wrong usage.");
+}
+
 SharedOptions options_for(JournalsMeant meant) {
   auto options = std::make_shared<JournalOptions>();
   options->meant = meant;
@@ -165,7 +199,7 @@ void add_journal_commands(CLI::App& app, Command& chosen) {
   CLI::App* group = app.add_subcommand(
       "journal",
       "Manage journals on nodes, in stores and in shared directories: make, watch, "
-      "copy, move, fence, change members");
+      "copy, move, fence, close, change members");
   group->require_subcommand(1);
   add_format(*group, chosen);
   add_command(
@@ -183,6 +217,7 @@ void add_journal_commands(CLI::App& app, Command& chosen) {
               journal_fence, chosen)
       ->add_flag("--commit", fence->commit,
                  "also commit the end of the log, so that backups and viewers get all of it");
+  add_close(*group, chosen);
   add_members(*group, chosen);
   add_command(*group, "check", "Test whether a store is safe for a journal, with 8 racing clients",
               std::make_shared<JournalOptions>(), journal_check, chosen)

@@ -57,6 +57,7 @@ inline constexpr std::string_view kCommandExamples[] = {
     "journal follow --profile cluster/profile.toml --from 100",
     "journal fetch quorum://h1:8485,h2:8485,h3:8485/main copy",
     "journal fence --profile cluster/profile.toml",
+    "journal close quorum://h1:8485,h2:8485,h3:8485/old --remove",
     "journal add --profile cluster/profile.toml h4:8485",
     "journal remove --profile cluster/profile.toml h1:8485",
     "journal replace --profile cluster/profile.toml h1:8485 h4:8485",

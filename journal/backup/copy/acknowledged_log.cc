@@ -13,6 +13,7 @@
 #include "journal/admin/quorum_survey.h"
 #include "journal/backup/copy/history_copy.h"
 #include "journal/cursor.h"
+#include "journal/directory_member.h"
 #include "journal/kinds/directory_kind.h"
 #include "journal/kinds/journal_folders.h"
 #include "journal/local/directory_follower.h"
@@ -43,11 +44,13 @@ Error may_be_missing(TxId end, TxId bound, const std::string& why) {
                                       end.next().value, upto, why)};
 }
 
-// A backup or a fetched copy has promised no epoch, and nobody acknowledges anything there.
+// A backup or a fetched copy has promised no epoch, and nobody acknowledges anything there. The
+// one member of a closed directory stands for no other copy.
 bool is_one_of_several(const std::string& configuration, Uuid disk, Epoch promised) {
   const Result<Configuration> known = decode_configuration(as_bytes(configuration));
   return known && promised != Epoch() &&
-         (known->members.size() != 1 || known->members.front().disk != disk);
+         (known->members.size() != 1 ||
+          (known->members.front().disk != disk && !is_closed(*known)));
 }
 
 std::string only_a_copy(const std::string& path, const std::string& configuration) {
@@ -235,16 +238,8 @@ class TailSearch {
     const Result<JournalStatus> status = co_await files.begin();
     CO_TRY(co_await describe());
     if (!status) co_return fail(status.error());
-    // Only a segment in progress was read so far, and there may be none.
-    if (files.configuration().empty()) {
-      for (TxId at = status->first.previous(); at < status->last;) {
-        CO_ASSIGN_OR_RETURN(const std::vector<FrameView> frames, co_await files.next());
-        at = frames.back().header->last();
-      }
-    }
+    CO_ASSIGN_OR_RETURN(const std::string members, co_await files.newest_configuration(*status));
     const SlotState& slots = files.slots();
-    const std::string& members =
-        files.configuration().empty() ? slots.start.configuration : files.configuration();
     const bool is_copy = is_one_of_several(members, slots.disk_id, slots.promised);
     is_final_ = is_copy || slots.tail_unknown;
     if (is_final_) {

@@ -11,6 +11,7 @@
 #include "journal/backup/copy/history_copy.h"
 #include "journal/backup/move/old_home.h"
 #include "journal/cursor.h"
+#include "journal/directory_member.h"
 #include "journal/kinds/journal_kind.h"
 #include "journal/log_membership.h"
 
@@ -119,6 +120,7 @@ Task<Result<kj::Own<OldHome>>> open_directory_home(const Move& move,
                    "itself: move that one");
   if (const auto lacks = shortfall_of(log, move.from.path); lacks && at_home)
     co_return fail(ErrorCode::kRefused, lacks->within("nothing was moved").text());
+  if (is_closed(log.configuration().bytes)) co_return fail(closed_journal(move.from.path));
   if (!at_home && !lives_at(log, members)) co_return fail(has_left(log));
   co_return kj::Own<OldHome>(kj::heap<DirectoryHome>(move, kj::mv(source)));
 }

@@ -38,11 +38,16 @@ std::vector<CopyFinding> judge_copy(const JournalCopyStatus& copy) {
     all.push_back({false, "removed",
                    "this copy was removed from the members and takes nothing: stop the node, "
                    "delete the directory, start it"});
+  else if (is_closed(copy.configuration))
+    all.push_back({false, "closed", "it is closed, and takes no more writes"});
   else if (const std::optional<std::string> home = gone_to(copy.configuration))
     all.push_back({false, "moved",
                    "it has moved to " + departure_text(*home) + " and takes no writer here"});
   else if (!copy.member)
     all.push_back({false, "not a member", "its configuration does not name this copy"});
+  // The node is ready without a copy that gets no appends any more.
+  if (gone_to(copy.configuration))
+    for (CopyFinding& finding : all) finding.stops_appends = false;
   return all;
 }
 

@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "journal/wire/copy_removal.h"
+
 namespace varve {
 namespace {
 
@@ -38,6 +40,7 @@ TEST(PeerRights, each_connection_needs_its_own) {
 TEST(PeerRights, each_request_needs_its_own) {
   EXPECT_EQ(enough_for(wire::Request(wire::StateRequest{})), "wra");
   EXPECT_EQ(enough_for(wire::Request(wire::StatusRequest{})), "wra");
+  EXPECT_EQ(enough_for(wire::removal_of_copy(Uuid{1, 2})), "a");
   EXPECT_EQ(enough_for(wire::Request(wire::PromiseRequest{})), "w");
   EXPECT_EQ(enough_for(wire::Request(wire::PurgeRequest{})), "w");
   EXPECT_EQ(enough_for(wire::Request(wire::ImagesRequest{.room_bytes = 1})), "w");

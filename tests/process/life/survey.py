@@ -20,7 +20,8 @@ IN_THE_STORY = {
 # These change a cluster too, or make one of their own. Other tests run them.
 NOT_IN_THE_STORY = {
     "cluster change-ca", "cluster edit", "journal fence", "journal replace", "journal check",
-    "ha pause", "ha resume", "ha set", "recover", "rm", "demo", "bench", "call"}
+    "ha pause", "ha resume", "ha set", "recover", "rm", "demo", "bench", "call",
+    "journal close"}
 
 PARSERS = {"--json": formats.json_lines, "--xml": formats.xml_entries}
 
