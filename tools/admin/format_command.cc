@@ -8,6 +8,7 @@
 #include "journal/backup/move/journal_transfer.h"
 #include "journal/kinds/journal_kind.h"
 #include "tools/admin/commands.h"
+#include "tools/view/remaining_steps.h"
 
 namespace varve {
 
@@ -55,15 +56,11 @@ Task<Result<void>> move_existing(JournalConsole& console) {
   CO_ASSIGN_OR_RETURN(const Transferred moved,
                       co_await move_journal(console.seams(), std::move(from), std::move(to),
                                             std::move(options), console));
-  if (moved.moved_before) {
-    console.step("the journal was moved there before: there is nothing to do");
-    co_return ok();
-  }
-  console.step(
-      fmt::format("moved: namespace {}, txids {} to {}; from now on start your program "
-                  "with the address {}, and never again with {}",
-                  to_hex(moved.namespace_id), moved.first.value, moved.end.txid.value,
-                  console.asked().journal, console.asked().source));
+  console.step(moved.moved_before
+                   ? std::string("the journal was moved there before: there is nothing to do")
+                   : fmt::format("moved: namespace {}, txids {} to {}", to_hex(moved.namespace_id),
+                                 moved.first.value, moved.end.txid.value));
+  print_steps_after_move(console, console.asked().source, console.asked().journal);
   co_return ok();
 }
 

@@ -19,6 +19,7 @@
 #include "tools/repair/backup.h"
 #include "tools/repair/recover.h"
 #include "tools/view/journal_run.h"
+#include "tools/view/remaining_steps.h"
 
 namespace varve {
 namespace {
@@ -236,6 +237,7 @@ Task<Result<void>> restore_with_scratch(JournalConsole& console, RestoreOptions 
   };
   const Result<void> done = co_await restore_journal(console, options);
   if (!scratch.empty()) std::filesystem::remove_all(scratch, failed);
+  if (done) print_steps_after_restore(console, options.place, options.images);
   co_return done;
 }
 
