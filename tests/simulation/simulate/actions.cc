@@ -8,6 +8,7 @@
 
 #include "base/result.h"
 #include "journal/admin/member_change.h"
+#include "journal/backup/move/journal_closing.h"
 #include "journal/backup/move/journal_transfer.h"
 #include "journal/backup/restore/restore.h"
 #include "journal/kinds/journal_kind.h"
@@ -17,6 +18,7 @@
 #include "tests/simulation/simulate/image_files.h"
 #include "tests/simulation/simulate/tool.h"
 #include "tests/support/wiped_directory.h"
+#include "tools/admin/close_command.h"
 #include "tools/admin/commands.h"
 #include "tools/view/journal_console.h"
 
@@ -367,6 +369,40 @@ bool move(Stage& stage) {
   return true;
 }
 
+Task<Result<void>> close_once(JournalConsole& console, JournalUrl url, TxId& last) {
+  TransferOptions options;
+  options.log = {.segment_bytes = 64U << 10, .disk_reserve_bytes = 0};
+  CO_ASSIGN_OR_RETURN(const JournalEnding ending,
+                      co_await close_journal(console.seams(), url, options, console));
+  if (ending.state == JournalEnding::State::kOpen)
+    co_return fail(ErrorCode::kIo, "no node that has the closing record answers");
+  last = ending.last;
+  co_return ok();
+}
+
+// The programs often run on. A backup of the closed journal then has all that was acknowledged.
+bool close_and_restore(Stage& stage) {
+  if (stage.history.reigns() == 0) return false;
+  if (stage.site->is_file() || stage.random().percent(30)) stage.stop_programs();
+  TxId last;
+  insist(stage, "journal close",
+         [&](JournalConsole& console) { return close_once(console, stage.site->url(), last); });
+  stage.pass(stage.up_to(2 * stage.lease));
+  demand(stage.history.visible() <= last,
+         fmt::format("the journal was closed at txid {}, and has acknowledged txid {}", last.value,
+                     stage.history.visible().value));
+  stage.stop_programs();
+  check_that_nobody_leads_at_the_old_place(stage);
+  const std::string backup = back_up_once(stage);
+  if (stage.random().percent(50)) {
+    const CloseOptions removal{.journal = stage.site->address(), .remove = true, .yes = true};
+    insist(stage, "journal close --remove",
+           [&](JournalConsole& console) { return close_as_asked(console, removal); });
+  }
+  restore_anywhere(stage, {backup, stage.backups.at(backup)});
+  return true;
+}
+
 constexpr auto kActions = std::to_array<Event>({
     {"add", 4, kNodes, add_a_member, "remove"},
     {"remove", 4, kThreeNodes, remove_a_member},
@@ -385,6 +421,7 @@ constexpr auto kActions = std::to_array<Event>({
     {"copy-after-full-stop", 8, 0, copy_after_a_full_stop},
     {"restore", 4, 0, restore},
     {"move", 8, 0, move},
+    {"close", 3, 0, close_and_restore},
 });
 
 }  // namespace
