@@ -180,6 +180,7 @@ void a_backup_has_what_it_promised(Stage& stage) {
 
 constexpr auto kEachTick = std::to_array<Checker>({
     holds_never_overlap,
+    a_watch_has_one_request,
 });
 
 constexpr auto kEachStep = std::to_array<Checker>({

@@ -268,6 +268,10 @@ ChangeSource& Host::changes() {
   return life_->started.replica->changes();
 }
 
+std::size_t Host::watches_of_connection_max() const {
+  return life_->started.replica->watches_of_connection_max;
+}
+
 Tally& Host::state() const {
   return *life_->launch.state;
 }

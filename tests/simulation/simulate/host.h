@@ -93,6 +93,7 @@ class Host final : public Sender {
   Tally& state() const;
   void ask(Query query) override;
   ChangeSource& changes() override;
+  std::size_t watches_of_connection_max() const;
   // Asks it to lead, unless it has not answered the last such call.
   void lead();
   bool is_asked_to_lead() const;

@@ -89,6 +89,7 @@ bool dial_all_at_once(Stage& stage);
 void ask_queries(Stage& stage);
 void queries_are_answered(Stage& stage);
 void begin_watches(Stage& stage);
+void a_watch_has_one_request(Stage& stage);
 void watchers_have_the_newest_answer(Stage& stage);
 // workers.cc
 void send_heartbeats(Stage& stage);

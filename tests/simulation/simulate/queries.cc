@@ -2,6 +2,7 @@
 //
 // Checks: an answer is of the one history, at the txid that it names, and is as fresh as was asked.
 //         Only a bad query is refused. In the end each one who asks gets an answer.
+//         A watch has at most one request on a connection.
 #include <fmt/format.h>
 
 #include <chrono>
@@ -16,6 +17,8 @@ namespace varve::sim {
 namespace {
 
 using namespace std::chrono_literals;
+
+constexpr std::size_t kWatchesOfSender = 2;
 
 struct AskedQuery {
   std::string who;
@@ -84,6 +87,7 @@ Task<void> keep_watching(Stage& stage, Sender& sender) {
     asked.wanted = AtLeast{answer->txid};
   };
   watches.add("mark", hear);
+  watches.add("quiet", nullptr);  // no answer ends its requests, so a forgotten request would stay
   while (stage.history.setbacks() == asked.setbacks) co_await sender.machine().clock().after(1s);
 }
 
@@ -93,6 +97,14 @@ void begin_watches(Stage& stage) {
   for (Sender* sender : stage.senders())
     if (sender->is_awake() && sender->watched.expired())
       sender->call(keep_watching(stage, *sender));
+}
+
+void a_watch_has_one_request(Stage& stage) {
+  for (const Host* host : stage.hosts())
+    if (host->runs() && host->watches_of_connection_max() > kWatchesOfSender)
+      stage.judge.broken(fmt::format("{} has had {} requests for the {} watches of a connection",
+                                     host->name(), host->watches_of_connection_max(),
+                                     kWatchesOfSender));
 }
 
 void watchers_have_the_newest_answer(Stage& stage) {

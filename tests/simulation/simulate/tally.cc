@@ -58,6 +58,7 @@ std::shared_ptr<const StateView> Tally::freeze() {
 
 Result<Reply> Tally::query(const StateView& view, Bytes question) const {
   if (as_text(question) == "throw") throw std::domain_error("a bad query");
+  if (as_text(question) == "quiet") return Reply();
   const StateMark mark = static_cast<const Frozen&>(view).state.mark;
   return Reply{mark.transactions, std::to_string(mark.hash)};
 }
