@@ -219,7 +219,8 @@ class WholeService final : public Service {
     most = connections_that_fit(most, DescriptorShare::kMainListener, options_.engine.log);
     ASSIGN_OR_RETURN(
         api_, ApiServer::start({options_.api, options_.engine.tls, most, options_.engine.log,
-                                &with_http_, detail::MachineHooks::of(machine).timers != nullptr}));
+                                &with_http_, detail::MachineHooks::of(machine).timers != nullptr,
+                                options_.replica.answer_bytes_max}));
     return ok();
   }
 

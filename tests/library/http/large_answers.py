@@ -2,6 +2,7 @@
 """Answers of all sizes, and slow readers, at one server: large_answers.py PLAIN_SERVER [CASE]..."""
 import random
 import re
+import select
 import socket
 import subprocess
 import sys
@@ -60,6 +61,33 @@ class LargeAnswers(unittest.TestCase):
     def peak_bytes(self) -> int:
         status = Path(f"/proc/{self.server.pid}/status").read_text()
         return int(re.findall(r"VmHWM:\s*(\d+)", status)[0]) << 10
+
+    def test_an_unread_answer_of_the_largest_size_keeps_no_other_reader_waiting(self) -> None:
+        self.start(40 * MIB)
+        stalled = self.ask_and_stall(40 * MIB)
+        for size in (5000, 9 * MIB, 40 * MIB):
+            self.read(self.ask(size), size)
+        self.read(stalled, 40 * MIB)
+
+    def test_a_query_waits_for_room_while_smaller_ones_pass(self) -> None:
+        self.start(9 * MIB)
+        stalled = [self.ask_and_stall(9 * MIB) for _ in range(5)]
+        waiting = self.ask(9 * MIB)
+        for size in (0, 5000, MIB):
+            self.read(self.ask(size), size)
+        self.assertEqual(select.select([waiting.socket], [], [], 0.3)[0], [])
+        for link in (stalled[0], waiting, *stalled[1:]):
+            self.read(link, 9 * MIB)
+
+    def test_a_query_gets_429_after_ten_seconds_without_room(self) -> None:
+        self.start(9 * MIB)
+        stalled = [self.ask_and_stall(9 * MIB) for _ in range(5)]
+        began = time.monotonic()
+        self.assertEqual(self.ask(9 * MIB).receive().status, 429)
+        self.assertGreaterEqual(time.monotonic() - began, 10)
+        for link in stalled:
+            link.socket.close()
+        self.read(self.ask(9 * MIB), 9 * MIB)
 
     def test_slow_readers_of_all_sizes_get_each_answer_in_bounded_memory(self) -> None:
         def fetch(reader: int) -> None:
