@@ -105,7 +105,16 @@ kj::Promise<Result<kj::Own<FrameReader>>> StoredSource::read_after(LogPosition a
 }
 
 kj::Promise<Result<bool>> StoredSource::refresh() {
-  return catch_up_if_unchanged(*log_);
+  return kj::Promise<Result<bool>>(catch_up_if_unchanged(*log_)).then([this](Result<bool>&& fresh) {
+    take_snapshot();
+    return std::move(fresh);
+  });
+}
+
+void StoredSource::take_snapshot() {
+  start_ = log_->start();
+  end_ = log_->end();
+  highest_txid_ = log_->tip().txid;
 }
 
 Configuration StoredSource::configuration() const {

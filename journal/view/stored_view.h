@@ -14,13 +14,13 @@ namespace varve {
 
 class StoredSource : public JournalSource {
  public:
-  explicit StoredSource(std::shared_ptr<StoredLog> log) : log_(std::move(log)) {}
+  explicit StoredSource(std::shared_ptr<StoredLog> log) : log_(std::move(log)) { take_snapshot(); }
 
   Uuid namespace_id() const final { return log_->version().namespace_id; }
   std::uint64_t lineage() const final { return log_->version().lineage; }
-  const LogStart& start() const final { return log_->start(); }
-  LogPosition end() const final { return log_->end(); }
-  TxId highest_txid() const final { return log_->tip().txid; }
+  const LogStart& start() const final { return start_; }
+  LogPosition end() const final { return end_; }
+  TxId highest_txid() const final { return highest_txid_; }
   Epoch highest_epoch() const final { return log_->tip().epoch; }
   kj::Promise<Result<kj::Own<FrameReader>>> read_after(LogPosition after) final;
   kj::Promise<Result<bool>> refresh() final;
@@ -29,8 +29,17 @@ class StoredSource : public JournalSource {
   std::optional<Error> lost() const final { return std::nullopt; }
   LocalLog* log() final { return nullptr; }
 
+ protected:
+  // A read that misses an object lists the store again, and the log then learns of later frames.
+  // But a copy chooses its frames and its image by one start and one end, as on the other kinds
+  // (B16). So these stay as they are until this call.
+  void take_snapshot();
+
  private:
   std::shared_ptr<StoredLog> log_;
+  LogStart start_;
+  LogPosition end_;
+  TxId highest_txid_;
 };
 
 template <typename T>

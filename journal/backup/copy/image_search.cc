@@ -92,6 +92,13 @@ TxId highest_fitting(const JournalSource& source, const ImageSearch& search) {
   return search.before_fence ? source.highest_txid() : source.end().txid;
 }
 
+// The txid of the oldest image at or above `least`; 0: there is none.
+TxId oldest_from(TxId least, const FoundFiles& found) {
+  for (const std::string& name : found.names)
+    if (const auto txid = parse_image_name(name); txid && *txid >= least) return *txid;
+  return {};
+}
+
 // The cause kPurged says that checkpoints may have replaced the images.
 Task<Result<SourceImage>> search_once(Seams seams, JournalSource& source, ImageSearch search) {
   const TxId least = std::max(search.least, source.start().position.txid);
@@ -114,8 +121,10 @@ Task<Result<SourceImage>> search_once(Seams seams, JournalSource& source, ImageS
   Result<FoundFiles> in_journal = co_await kind.find_images(viewer, search.url);
 
   std::vector<OfferedImage> offers;
+  bool has_only_later = false;  // the folder or the journal has no image up to the end any more
   const auto add = [&](Result<FoundFiles>& found) {
     if (!found) return note(found.error());
+    has_only_later = has_only_later || oldest_from(source.start().position.txid, *found) > most;
     for (const std::string& name : found->names) {
       const std::optional<TxId> txid = parse_image_name(name);
       if (!txid || *txid < least || *txid > most) continue;
@@ -124,8 +133,9 @@ Task<Result<SourceImage>> search_once(Seams seams, JournalSource& source, ImageS
   };
   add(in_folder);
   add(in_journal);
-  bool is_overtaken = in_journal && !in_journal->names.empty() &&
-                      parse_image_name(in_journal->names.front()) > most;
+  // A checkpoint may also be the reason why no offer is taken: it removes an image, purges the
+  // frame that proves the image's history, and replaces the votes on the image.
+  const bool is_overtaken = has_only_later || !offers.empty();
   const auto none = [&]() -> Error {
     if (!is_overtaken || search.is_needed || problem.code() != ErrorCode::kNotFound) return problem;
     return {ErrorCode::kNotFound, problem.text(), ErrorCause::kPurged};
@@ -158,7 +168,6 @@ Task<Result<SourceImage>> search_once(Seams seams, JournalSource& source, ImageS
       seams.log(LogLevel::kWarning, problem.within("an image is passed over").text());
     if (image) co_return kj::mv(image);
     note(image.error());
-    is_overtaken = true;
   }
   co_return fail(none());
 }

@@ -24,7 +24,9 @@ class LeavingStore final : public StoredSource {
     WriterClaim claim;
     claim.name = std::move(reign.name);
     claim.host = std::move(reign.host);
+    claim.is_command = true;
     CO_ASSIGN_OR_RETURN(writer_, co_await journal_.become_writer(std::move(claim)));
+    take_snapshot();
     co_return ok();
   }
   kj::Promise<Result<void>> record_departure(std::string address) override {
@@ -40,6 +42,7 @@ class LeavingStore final : public StoredSource {
     left.members.push_back({journal_.log().seams().random.uuid(), address, MemberRole::kLearner});
     const auto record = co_await writer_->append_control(FrameKind::kConfiguration, encode(left));
     if (!record) co_return fail(record.error().within("closing the source"));
+    take_snapshot();
     co_return co_await writer_->close();
   }
 
