@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <utility>
 
 #include "base/result.h"
 #include "journal/admin/rights_check.h"
@@ -26,43 +27,65 @@ Transferred result_of(const JournalSource& source, LogPosition from) {
   return result;
 }
 
-// A whole log can move although all its images are corrupt.
-Task<Result<SourceImage>> image_for_move(Seams seams, JournalSource& source, ImageSearch search) {
-  Result<SourceImage> image = co_await newest_good_image(seams, source, search);
-  if (image || search.is_needed || image.error().code() != ErrorCode::kDamaged)
-    co_return kj::mv(image);
-  seams.log(LogLevel::kWarning, image.error().within("the journal moves without an image").text());
-  co_return fail(ErrorCode::kNotFound, image.error().text());
+ImageSearch search_of_move(const Move& move, const JournalSource& source) {
+  const bool beside = move.options.images.empty() && kind_of(move.from).traits().has_files;
+  return {.url = move.from,
+          .folder = beside ? images_beside(move.from.path) : move.options.images,
+          .before_fence = true,
+          .is_needed = source.start().position.txid != TxId()};
 }
 
-CopiedHistory history_with_image(Seams seams, JournalSource& source, const ImageSearch& search) {
-  CopiedHistory history = history_of(source);
-  history.image = std::bind_front(image_for_move, seams, std::ref(source), search);
-  return history;
-}
-
-// A source that is still in use replaces its images and purges its log during a move.
+// A source that is still in use makes new images, removes old ones and purges its log during a
+// move. This class lasts through all attempts at one move.
 class ChangingSource {
  public:
-  ChangingSource(Seams seams, JournalUrl url) : seams_(seams), url_(std::move(url)) {}
+  explicit ChangingSource(const Move& move) : move_(move), seams_(move.seams) {}
 
-  // True: a checkpoint may have caused the failure, and newest() describes the source as it is now.
+  // Finds the image for the target. A whole log can move although all its images are corrupt.
+  Task<Result<SourceImage>> image_for_target(JournalSource& source) {
+    const ImageSearch search = search_of_move(move_, source);
+    Result<SourceImage> image = co_await newest_good_image(seams_, source, search);
+    if (image) brought_ = image->position().txid;
+    if (image || search.is_needed || image.error().code() != ErrorCode::kDamaged)
+      co_return kj::mv(image);
+    seams_.log(LogLevel::kWarning,
+               image.error().within("the journal moves without an image").text());
+    co_return fail(ErrorCode::kNotFound, image.error().text());
+  }
+
+  // Fails if the source has got a newer image before its fence (B13). The next attempt brings that
+  // image. This happens only once, so that replicas which keep checkpointing cannot stall a move.
+  Task<Result<void>> check_no_newer_image(JournalSource& fenced) {
+    if (is_locked() || has_got_newer_image_) co_return ok();
+    ImageSearch search = search_of_move(move_, fenced);
+    search.least = brought_.next();
+    search.is_needed = false;
+    const Result<SourceImage> newer = co_await newest_good_image(seams_, fenced, search);
+    if (!newer) co_return ok();  // the target has the image that its log needs
+    has_got_newer_image_ = begins_anew_ = true;
+    co_return fail(ErrorCode::kBusy, "the source has got a newer image");
+  }
+
+  // True: a checkpoint may have caused the failure, so the move deserves another attempt.
   Task<bool> may_have_caused(Error failure) {
-    const TxId start = newest_.get() == nullptr ? TxId() : newest_->start().position.txid;
-    if (kind_of(url_).traits().own_directory || !race_.allows_another_attempt(failure, start))
-      co_return false;
-    auto described = co_await kind_of(url_).describe(seams_, url_, unheard_);
-    if (described) newest_ = kj::mv(*described);
+    if (std::exchange(begins_anew_, false)) co_return true;
+    if (is_locked() || !race_.allows_another_attempt(failure, start_)) co_return false;
+    UnheardWork unheard;
+    const auto described = co_await kind_of(move_.from).describe(seams_, move_.from, unheard);
+    if (described) start_ = (*described)->start().position.txid;
     co_return described.has_value();
   }
-  JournalSource& newest() { return *newest_; }
 
  private:
+  bool is_locked() const { return kind_of(move_.from).traits().own_directory; }
+
+  const Move& move_;
   Seams seams_;
-  JournalUrl url_;
-  UnheardWork unheard_;
   PurgeRace race_;
-  kj::Own<JournalSource> newest_;
+  TxId start_;    // of the source's log, after the last failure
+  TxId brought_;  // the txid of the target's image
+  bool has_got_newer_image_ = false;
+  bool begins_anew_ = false;
 };
 
 // A purge may leave the epoch of the last purged frame unknown, but a node refuses a start in epoch
@@ -75,57 +98,41 @@ Task<Result<Epoch>> epoch_of_start(JournalSource& source) {
   co_return first.position().epoch;
 }
 
-// Opens the new home of the journal at `from`, and gives it the newest image.
-Task<Result<kj::Own<JournalTarget>>> open_new_home(Seams seams, JournalSource& source,
-                                                   JournalUrl from, JournalUrl to,
-                                                   const TransferOptions& options,
-                                                   WorkWatcher& watcher) {
+// Opens the new home of the journal, and gives it the newest image (B13).
+Task<Result<kj::Own<JournalTarget>>> open_new_home(const Move& move, JournalSource& source,
+                                                   ChangingSource& changing) {
+  const Seams seams = move.seams;
+  const JournalUrl& from = move.from;
+  const JournalUrl& to = move.to;
+  const TransferOptions& options = move.options;
+  WorkWatcher& watcher = move.watcher;
   const KindTraits traits = kind_of(to).traits();
   if (traits.has_nodes) CO_TRY(co_await check_right_to_write(seams, to, options.node_patience));
-  const bool beside = options.images.empty() && kind_of(from).traits().has_files;
-  const ImageSearch search{.url = from,
-                           .folder = beside ? images_beside(from.path) : options.images,
-                           .before_fence = true,
-                           .is_needed = source.start().position.txid != TxId()};
-  if (beside && kind_of(from).traits().own_directory && !search.is_needed) {
+  const bool is_whole = source.start().position.txid == TxId();
+  if (options.images.empty() && kind_of(from).traits().own_directory && is_whole) {
     const Result<FoundFiles> found = co_await kind_of(from).find_images(seams, from);
     if (!found) watcher.step(kNoImageFound);
   }
-  CopiedHistory history = history_with_image(seams, source, search);
+  CopiedHistory history = history_of(source);
+  history.image = std::bind_front(&ChangingSource::image_for_target, &changing, std::ref(source));
   if (traits.has_nodes) {
     CO_ASSIGN_OR_RETURN(history.start.position.epoch, co_await epoch_of_start(source));
   }
   CO_ASSIGN_OR_RETURN(kj::Own<JournalTarget> target,
                       co_await open_target(seams, to, history, options, watcher));
-  if (!traits.own_directory) co_return kj::mv(target);
-  const std::string folder = images_beside(to.path);
-  Result<void> brought = co_await bring_image(seams, history, folder);
-  for (ChangingSource changing(seams, from); !brought;) {
-    const bool tries_again = co_await changing.may_have_caused(brought.error());
-    if (!tries_again) break;
-    history = history_with_image(seams, changing.newest(), search);
-    brought = co_await bring_image(seams, history, folder);
-  }
-  if (brought) co_return kj::mv(target);
-  // A program may keep its images in any folder. So the move goes on when it knows no image, or
-  // when this folder is not the program's.
-  const ErrorCode code = brought.error().code();
-  if (code != ErrorCode::kNotFound && code != ErrorCode::kForeign &&
-      code != ErrorCode::kPermission && code != ErrorCode::kReadOnly)
-    co_return fail(brought.error().within("bringing the image to " + folder));
-  watcher.step(fmt::format("{} gets no image, so the program must keep its image_directory: {}",
-                           folder, brought.error().text()));
+  // A directory that is the journal's home already has got its image from an earlier run.
+  if (!traits.own_directory || names_own_disk(*target->log())) co_return kj::mv(target);
+  // A start on file:// looks into that folder, whatever the program's image directory is.
+  CO_TRY(co_await bring_image(seams, history, images_beside(to.path)));
   co_return kj::mv(target);
 }
 
 // The new home is opened before the old one is fenced. So no writer is stopped when an earlier run
 // has finished the move, or when the new home cannot be used.
-Task<Result<Transferred>> try_to_move(Seams seams, JournalUrl from, JournalUrl to,
-                                      const TransferOptions& options, WorkWatcher& watcher) {
-  const Move move{seams, from, to, options, watcher};
+Task<Result<Transferred>> try_to_move(const Move& move, ChangingSource& changing) {
   CO_ASSIGN_OR_RETURN(kj::Own<OldHome> home, co_await open_old_home(move));
   CO_ASSIGN_OR_RETURN(kj::Own<JournalTarget> target,
-                      co_await open_new_home(seams, home->source(), from, to, options, watcher));
+                      co_await open_new_home(move, home->source(), changing));
   CO_ASSIGN_OR_RETURN(const std::optional<MoveEnd> earlier, home->end_of_earlier_run(*target));
   const auto done_already = [&]() -> Result<Transferred> {
     if (!earlier || !target->has_arrived(*earlier))
@@ -142,12 +149,13 @@ Task<Result<Transferred>> try_to_move(Seams seams, JournalUrl from, JournalUrl t
   if (target->is_in_use(earlier.value_or(beyond))) co_return done_already();
   JournalSource& source = home->source();
   const MoveTerm term{Epoch{std::max(source.highest_epoch(), target->highest_epoch()).value + 1},
-                      seams.random.uuid()};
+                      move.seams.random.uuid()};
   CO_ASSIGN_OR_RETURN(const LogPosition begun,
                       co_await target->begin(term.epoch, term.writer, end));
   // A replica may have led there just before begin().
   if (target->is_in_use(earlier.value_or(beyond))) co_return done_already();
-  watcher.step(fmt::format("copying txids {} to {}", begun.txid.value + 1, end.txid.value));
+  CO_TRY(co_await changing.check_no_newer_image(source));
+  move.watcher.step(fmt::format("copying txids {} to {}", begun.txid.value + 1, end.txid.value));
   CO_TRY(co_await fill_target(move, source, *target, begun, end.txid));
   // The old home is closed before the new one opens, so two never take writers at once (R47).
   CO_ASSIGN_OR_RETURN(std::vector<FramePtr> last, co_await home->leave_for(*target, end, term));
@@ -187,8 +195,9 @@ Task<Result<Transferred>> fetch_journal(Seams seams, JournalUrl from, std::strin
 Task<Result<Transferred>> move_journal(Seams seams, JournalUrl from, JournalUrl to,
                                        TransferOptions options, WorkWatcher& watcher) {
   CO_TRY(check_ends(from, to));
-  for (ChangingSource changing(seams, from);;) {
-    const Result<Transferred> moved = co_await try_to_move(seams, from, to, options, watcher);
+  const Move move{seams, from, to, options, watcher};
+  for (ChangingSource changing(move);;) {
+    const Result<Transferred> moved = co_await try_to_move(move, changing);
     if (moved) co_return moved;
     const bool tries_again = co_await changing.may_have_caused(moved.error());
     if (!tries_again) co_return moved;

@@ -269,7 +269,10 @@ class RepairWork {
     CO_ASSIGN_OR_RETURN(image.reader, co_await ImageReader::open(kj::mv(file)));
     CO_ASSIGN_OR_RETURN(auto home, co_await seams_.disk.open_directory(plan_.target.home));
     CO_ASSIGN_OR_RETURN(const std::uint64_t room, co_await home->free_bytes());
-    if (room < 2 * image.reader->file_bytes()) {
+    // A recovery must not stop here, because it may be the only way to the state. A restore can
+    // take another target, so it tries, and fails if the image does not fit.
+    const bool is_recovery = plan_.target.home == all_.folders.home;
+    if (is_recovery && room < 2 * image.reader->file_bytes()) {
       context_.note(
           fmt::format("{} has too little space for the image: copy it from {} to each "
                       "replica",

@@ -184,6 +184,126 @@ TEST_F(ReplacedImages, do_not_let_a_whole_log_move_without_an_image) {
   EXPECT_EQ(image_at(place), image);
 }
 
+// Holds back the calls of a store whose names begin with `prefix`, until release().
+class HeldCalls {
+ public:
+  HeldCalls(SimStore& store, std::string prefix) : store_(store) {
+    store.before = [this, prefix = std::move(prefix)](const SimStoreCall& call) {
+      const bool writes =
+          call.verb == SimStoreCall::kCreate || call.verb == SimStoreCall::kOverwrite;
+      if (!writes || !call.name.starts_with(prefix)) return kj::Promise<Result<void>>(ok());
+      is_held_ = true;
+      return released_.addBranch().then([] { return ok(); });
+    };
+  }
+  ~HeldCalls() noexcept { store_.before = nullptr; }
+  KJ_DISALLOW_COPY(HeldCalls);
+
+  void await_one(SimWorld& world) const {
+    for (int i = 0; i < 100 && !is_held_; ++i) world.run_for(std::chrono::milliseconds(100));
+    ASSERT_TRUE(is_held_);
+  }
+  void release() { gate_.fulfiller->fulfill(); }
+
+ private:
+  SimStore& store_;
+  kj::PromiseFulfillerPair<void> gate_ = kj::newPromiseAndFulfiller<void>();
+  kj::ForkedPromise<void> released_ = gate_.promise.fork();
+  bool is_held_ = false;
+};
+
+// The journal has its whole log and an image, and gets a second image while it is copied.
+struct ArrivingImage : ::testing::TestWithParam<std::string>, UnpurgedSite {
+  ArrivingImage() : UnpurgedSite(GetParam()) {
+    start();
+    add(30);
+    stop();
+    options.images_kept = 2;
+  }
+  Task<Result<void>> one_round() {
+    RunningBackup backup(seams(), {url(), "", parse_backup_address(kVault).value()}, nullptr);
+    co_return co_await backup.round();
+  }
+};
+INSTANTIATE_TEST_SUITE_P(A, ArrivingImage,
+                         ::testing::Values("file", "shared", "quorum", "archived"),
+                         [](const auto& kind) { return kind.param; });
+
+// The older image stays, but the purge takes the frame that proves its history.
+TEST_P(ArrivingImage, whose_purge_passes_the_older_one_leaves_a_backup_with_an_image) {
+  options.extra_transactions_kept = 0;
+  start();
+  HeldCalls note(vault(), "BACKUP");
+  kj::Promise<Result<void>> round = one_round();
+  note.await_one(world);
+  add(3);
+  checkpoint();
+  add(30);
+  note.release();
+  ASSERT_THAT(world.wait(kj::mv(round)), Works());
+  EXPECT_GE(image_at(kVault), newest);
+}
+
+TEST_P(ArrivingImage, whose_purge_meets_the_copy_leaves_a_backup_with_an_image_in_its_log) {
+  options.extra_transactions_kept = 0;
+  start();
+  HeldCalls frames(vault(), "tail/");
+  kj::Promise<Result<void>> round = one_round();
+  frames.await_one(world);
+  add(3);
+  checkpoint();
+  add(30);
+  frames.release();
+  ASSERT_THAT(world.wait(kj::mv(round)), Works());
+  EXPECT_GE(image_at(kVault), newest);
+  UnheardWork watcher;
+  const JournalUrl copy = parse_journal_url(kVault).value();
+  EXPECT_LE(image_at(kVault),
+            world.wait(kind_of(copy).describe(seams(), copy, watcher)).value()->end().txid);
+}
+
+// A file:// journal moves only while no program runs.
+using ImageBeforeAFence = ArrivingImage;
+INSTANTIATE_TEST_SUITE_P(A, ImageBeforeAFence, ::testing::Values("shared", "quorum", "archived"),
+                         [](const auto& kind) { return kind.param; });
+
+TEST_P(ImageBeforeAFence, comes_with_the_move) {
+  start();
+  const std::string place = address_of("store");
+  const TransferOptions transfer{.log = log_options(options)};
+  UnheardWork watcher;
+  HeldCalls image(stores.at(place), "images/");
+  kj::Promise<Result<Transferred>> moved =
+      move_journal(seams(), url(), parse_journal_url(place).value(), transfer, watcher);
+  image.await_one(world);
+  add(3);
+  checkpoint();
+  stop();
+  image.release();
+  ASSERT_THAT(world.wait(kj::mv(moved)), Works());
+  EXPECT_GT(image_at(place), newest);
+}
+
+// The program keeps its images in a folder that the journal does not know.
+TEST(ReplacedImagesOfAFolder, do_not_let_a_backup_succeed_without_an_image) {
+  StoreSite site("file");
+  site.options.extra_transactions_kept = 1000;
+  site.options.image_directory = "/own";
+  site.start();
+  site.add(3);
+  site.checkpoint();
+  HeldCalls note(site.vault(), "BACKUP");
+  const BackupPlan plan{site.url(), "/own", parse_backup_address(StoreSite::kVault).value()};
+  RunningBackup backup(site.seams(), plan, nullptr);
+  kj::Promise<Result<void>> round = backup.round();
+  note.await_one(site.world);
+  site.add(3);
+  site.checkpoint();
+  note.release();
+  EXPECT_THAT(site.world.wait(kj::mv(round)), Works());
+  EXPECT_THAT(site.vault().names("images/"), ::testing::SizeIs(1));
+}
+
 TEST(FormerNodes, get_the_newest_image_when_the_journal_returns) {
   UnpurgedSite site("quorum");
   const std::string nodes = site.options.journal;
@@ -196,6 +316,117 @@ TEST(FormerNodes, get_the_newest_image_when_the_journal_returns) {
   site.stop();
   ASSERT_THAT(site.move_to(nodes), Works());
   site.expect_start_from(site.image_at(away), nodes, 40);
+}
+
+// --- A target that cannot take the image ---
+
+struct RefusedImage : NewHome {
+  ~RefusedImage() noexcept override { target_store().before = nullptr; }
+
+  SimStore& target_store() { return stores.at("store://store/rm"); }
+  SimDisk& target_disk() { return GetParam() == "quorum" ? world.machine("n2").disk() : disk(); }
+  void refuse_images() {
+    target_store().before = [](const SimStoreCall& call) -> Result<void> {
+      const bool is_image = call.verb == SimStoreCall::kCreate && call.name.starts_with("images/");
+      return is_image ? fail(ErrorCode::kPermission, "refused by the test") : ok();
+    };
+    const std::string path = parse_journal_url(place).value().path;
+    const std::string folder = GetParam() == "file"     ? images_beside(path)
+                               : GetParam() == "shared" ? path + "/store_0"
+                                                        : "/node/rm/images";
+    target_disk().inject(
+        {.op = SimOp::kCreate, .path_part = folder, .times = SimFault::kForever, .error = EACCES});
+  }
+  void accept_images() {
+    target_store().before = nullptr;
+    target_disk().clear_faults();
+  }
+};
+INSTANTIATE_TEST_SUITE_P(A, RefusedImage, ::testing::Values("file", "shared", "quorum", "store"),
+                         [](const auto& kind) { return kind.param; });
+
+TEST_P(RefusedImage, fails_a_move_before_its_fence) {
+  const auto source = stores.at("store://archived/rm").objects;
+  refuse_images();
+  EXPECT_FALSE(move_to(place));
+  EXPECT_TRUE(stores.at("store://archived/rm").objects == source);
+  accept_images();
+  ASSERT_THAT(move_to(place), Works());
+  expect_start_from(newest, place, 36);
+}
+
+TEST_P(RefusedImage, fails_a_restore) {
+  refuse_images();
+  EXPECT_EQ(restore_from("/backup", {.place = place}).exit_status, 1);
+  accept_images();
+  ASSERT_THAT(restore_from("/backup", {.place = place}), Succeeds());
+  expect_start_from(newest, place, 36);
+}
+
+struct ImagesBesideTheTarget : ::testing::Test, StoreSite {
+  ImagesBesideTheTarget() : StoreSite("store") {
+    start();
+    add_and_purge();
+    stop();
+  }
+  Result<Transferred> move() {
+    UnheardWork watcher;
+    const TransferOptions transfer{.log = log_options(options)};
+    return world.wait(move_journal(seams(), url(), target, transfer, watcher));
+  }
+
+  const std::string place = address_of("file");
+  const JournalUrl target = parse_journal_url(place).value();
+  const std::string folder = images_beside(target.path);
+};
+
+TEST_F(ImagesBesideTheTarget, of_another_journal_fail_a_move) {
+  const Options own = options;
+  go_to(place + "2");
+  start();
+  write(1, 3);
+  checkpoint();
+  stop();
+  options = own;
+  EXPECT_THAT(move(), EndsWith("a start needs the image in " + folder));
+  EXPECT_EQ(state(), numbers(1, 30));
+}
+
+TEST_F(ImagesBesideTheTarget, are_not_brought_from_a_source_that_has_lost_them) {
+  std::erase_if(stores.at(options.journal).objects,
+                [](const auto& object) { return object.first.starts_with("images/"); });
+  EXPECT_THAT(move(), EndsWith("needs an image"));
+  EXPECT_EQ(state(), numbers(1, 30));
+}
+
+TEST_F(ImagesBesideTheTarget, are_replaced_if_they_are_corrupt) {
+  const std::string name = stores.at(options.journal).names("images/").back();
+  disk().add_directory(folder);
+  disk().write_all(folder + name.substr(name.find('/')), as_bytes(std::string_view("no image")));
+  ASSERT_THAT(move(), Works());
+  EXPECT_EQ(state_at(place), numbers(1, 30));
+}
+
+// The disk grows until the restore succeeds.
+TEST(SmallSharedDirectory, gets_the_image_or_fails_the_restore) {
+  StoreSite site;
+  site.start();
+  site.write(1, 30);
+  site.checkpoint();
+  site.stop();
+  ASSERT_THAT(site.back_up(), Succeeds());
+  const std::string place = site.address_of("shared");
+  const SimDiskState before = site.disk().snapshot();
+  constexpr std::uint64_t kLarge = 1U << 30;
+  for (std::uint64_t bytes = 0;; bytes += 4096) {
+    ASSERT_LT(bytes, 16U << 20);
+    site.disk().restore(before);
+    site.disk().set_capacity(kLarge);
+    site.disk().set_capacity(kLarge - site.disk().free_bytes() + bytes);
+    if (site.restore_from("/backup", {.place = place}).exit_status == 0) break;
+  }
+  site.disk().set_capacity(std::nullopt);
+  EXPECT_EQ(site.state_at(place), numbers(1, 30));
 }
 
 // --- The last acknowledged transactions ---
