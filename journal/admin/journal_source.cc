@@ -37,6 +37,7 @@ class QuorumSource final : public JournalSource {
   // When it resolves, everything that was acknowledged is committed.
   Task<Result<void>> reign(ReignFor reign) {
     WriterClaim claim{std::move(reign.name), std::move(reign.host), SchemaInfo()};
+    claim.is_command = true;
     CO_ASSIGN_OR_RETURN(writer_, co_await journal_->become_writer(std::move(claim)));
     committed_ = writer_->committed();
     highest_ = std::max(highest_, writer_->epoch());

@@ -57,6 +57,8 @@ UsedJournal used_journal_of(const Journal& journal, std::string address) {
 // A failed write is only logged, so that a full disk does not keep a replica from starting.
 Task<void> remember_used(Seams seams, std::string images, UsedJournal used) {
   const Result<UsedJournal> noted = co_await read_used_journal(seams.disk, images);
+  // A command has no address in its options, and leaves the one that the replica has noted.
+  if (noted && used.address.empty()) used.address = noted->address;
   if (noted && *noted == used) co_return;
   const Result<void> written = co_await write_used_journal(seams.disk, images, used);
   if (!written)

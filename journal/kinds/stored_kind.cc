@@ -95,6 +95,7 @@ class StoredKind final : public JournalKind {
     WriterClaim claim;
     claim.name = std::move(name);
     claim.host = std::move(host);
+    claim.is_command = true;
     CO_ASSIGN_OR_RETURN(auto writer, co_await journal->become_writer(std::move(claim)));
     CO_TRY(co_await writer->close());
     co_return Fenced{writer->epoch(), Epoch{writer->epoch().value - 1},

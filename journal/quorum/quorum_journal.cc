@@ -89,9 +89,10 @@ Task<Result<kj::Own<JournalWriter>>> QuorumJournal::do_become_writer(WriterClaim
   // Without force it is one attempt of many, and the process follows the log between them.
   if (!candidate.claim.force)
     candidacy.patience = std::min(candidacy.patience, patience_under(lease_of(configuration())));
+  QuorumWriterOptions options = options_.writer;
+  options.is_command = candidate.claim.is_command;
   CO_ASSIGN_OR_RETURN(WonReign reign,
                       co_await win_reign(seams_, std::move(candidate), std::move(candidacy)));
-  QuorumWriterOptions options = options_.writer;
   options.aids = aids;
   options.arbiter = arbiter_.get();
   options.on_members = std::bind_front(&MemberDirectory::remember, &members_);

@@ -57,7 +57,7 @@ QuorumWriter::QuorumWriter(Seams seams, WonReign reign, QuorumWriterOptions opti
   framer_.continue_behind(window_.end(), reign.segment);
   adopt(std::move(reign.configuration));
   tasks_.add(watch());
-  keeper_.start();
+  if (!options_.is_command) keeper_.start();
 }
 
 QuorumWriter::~QuorumWriter() noexcept(false) {
@@ -185,7 +185,8 @@ kj::Promise<Result<void>> QuorumWriter::need_level(std::uint32_t level, bool for
 
 void QuorumWriter::on_acknowledged() {
   commit();
-  changes_.promote_if_caught_up();
+  // A command has no arbiter, so its promotion could make a pair without a ballot (R64).
+  if (!options_.is_command) changes_.promote_if_caught_up();
 }
 
 void QuorumWriter::count_again() {
@@ -283,7 +284,7 @@ Task<void> QuorumWriter::watch() {
           Error(ErrorCode::kIo, fmt::format("no majority of the voters has answered for {} s{}",
                                             waited.count(), members_.problems_of_voters())));
     }
-    changes_.promote_if_caught_up();
+    if (!options_.is_command) changes_.promote_if_caught_up();
   }
 }
 

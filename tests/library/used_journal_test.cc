@@ -82,6 +82,14 @@ TEST_F(UsedDirectory, a_damaged_file_lets_no_journal_be_made_and_is_replaced) {
   EXPECT_TRUE(noted());
 }
 
+TEST_F(UsedDirectory, an_open_by_a_command_keeps_the_address) {
+  options_.journal = "file:///journal";
+  ASSERT_TRUE(open("file:///journal"));
+  options_.journal.clear();  // as in `varve ha skip`
+  ASSERT_TRUE(open("file:///journal"));
+  EXPECT_EQ(noted().value().address, "file:///journal");
+}
+
 TEST_F(UsedDirectory, a_read_that_fails_once_lets_no_other_journal_be_joined) {
   ASSERT_TRUE(open("file:///journal"));
   note({{1, 2}, 0, ""});

@@ -38,6 +38,7 @@ Task<Result<void>> commit_tail(Seams seams, JournalUrl url, Fenced& fenced) {
   WriterClaim claim;
   claim.name = "varve journal fence";
   claim.host = host_name();
+  claim.is_command = true;
   CO_ASSIGN_OR_RETURN(kj::Own<JournalWriter> writer, co_await journal->become_writer(claim));
   fenced.epoch = writer->epoch();
   fenced.end = writer->committed();

@@ -232,6 +232,7 @@ class SkipRun {
     WriterClaim claim;
     claim.name = "varve ha skip";
     claim.host = host_name();
+    claim.is_command = true;
     CO_ASSIGN_OR_RETURN(writer_, co_await opened_.journal->become_writer(std::move(claim)));
     co_return ok();
   }

@@ -22,6 +22,7 @@
 #include "tests/tools/printed.h"
 #include "tools/admin/commands.h"
 #include "tools/admin/safe_to_stop.h"
+#include "tools/admin/skip_command.h"
 #include "tools/console/exit_status.h"
 #include "tools/doctor/cluster_checks.h"
 
@@ -351,6 +352,84 @@ TEST_F(PairCommandsTest, a_move_keeps_the_level_and_carries_no_ballot) {
   for (unsigned number : {1u, 2u}) start_replica(number);
   expect_status(kExitFine, kEitherMayFail, true);
   EXPECT_THAT(replica(2).state(), ::testing::ElementsAre("before the move"));
+}
+
+// Each of these commands becomes the writer of a pair whose replicas have stopped.
+class CommandAsWriter : public PairCommandsTest, public ::testing::WithParamInterface<std::string> {
+ protected:
+  void run_the_command() {
+    const Epoch before = cluster_.copy(1).status().end.epoch;
+    if (GetParam() == "fence") {
+      EXPECT_EQ(journal(journal_fence, {.commit = true}).exit_status, kExitFine);
+    } else if (GetParam() == "skip") {
+      skip_last_write();
+    } else {
+      fail_to_move();
+    }
+    world().run_for(seconds(5));
+    EXPECT_GT(cluster_.copy(1).status().end.epoch, before);
+  }
+  void skip_last_write() {
+    const SkipOptions options{.txids = {last_write_}, .images = "/skip", .force = true};
+    const auto skip = [&](JournalConsole& console) {
+      return ha_skip(console, cluster_.url(2), options);
+    };
+    testing::run_with_console<JournalConsole>(
+        skip, cluster_.client(4), JournalOptions(), [this](Task<Result<void>> running) {
+          const Result<void> skipped = world().wait(kj::mv(running));
+          EXPECT_TRUE(skipped) << skipped.error().text();
+        });
+  }
+  // The target refuses the log, which a move copies after its fence.
+  void fail_to_move() {
+    stores_.at("store://new/rm").before = [this](const SimStoreCall& call) {
+      if (call.verb != SimStoreCall::kCreate || !call.name.starts_with("tail/"))
+        return kj::Promise<Result<void>>(ok());
+      return world().clock().after(seconds(2)).then(
+          [] { return Result<void>(fail(ErrorCode::kPermission, "refused by the test")); });
+    };
+    EXPECT_THAT(journal(journal_format, {.journal = "store://new/rm", .source = kPair}).problems,
+                HasSubstr("refused by the test"));
+  }
+  void write_and_stop_replicas() {
+    write_at(1, "last");
+    last_write_ = replica(1).core().applied();
+    for (const unsigned number : {1U, 2U}) replica(number).kill();
+    world().run_for(seconds(5));
+  }
+  void expect_that_the_first_machine_continues_alone() {
+    cluster_.kill(2);
+    start_replica(1);
+    world().run_for(seconds(5));
+    ASSERT_TRUE(replica(1).leads());
+    write_at(1, "alone");
+  }
+
+  TxId last_write_;
+};
+INSTANTIATE_TEST_SUITE_P(A, CommandAsWriter, ::testing::Values("fence", "skip", "move"),
+                         [](const auto& command) { return command.param; });
+
+TEST_P(CommandAsWriter, R64_keeps_the_ballot) {
+  start_machines();
+  write_and_stop_replicas();
+  const Configuration before = configuration_at(1);
+  ASSERT_FALSE(before.ballot.is_nil());
+  run_the_command();
+  EXPECT_EQ(configuration_at(1).ballot, before.ballot);
+  expect_that_the_first_machine_continues_alone();
+}
+
+// A command could promote the learner only into a pair without a ballot.
+TEST_P(CommandAsWriter, R64_promotes_no_learner) {
+  start_machines();
+  kill_machine(2);
+  write_and_stop_replicas();
+  cluster_.start(2);
+  const Configuration before = configuration_at(1);
+  run_the_command();
+  EXPECT_EQ(configuration_at(1).members, before.members);
+  expect_that_the_first_machine_continues_alone();
 }
 
 TEST_F(PairCommandsTest, a_quorum_of_58d7281_becomes_a_pair_and_three_again) {
