@@ -169,7 +169,9 @@ class LoopReplica final : public LoopEngine<Replica> {
     };
     auto threads = kj::heap<QueryThreads>(seams, loop().mailbox(), roles_.query_threads);
     auto call_threads = kj::heap<QueryThreads>(seams, loop().mailbox(), roles_.query_threads);
-    HostMeter meter = real_host_meter(loop().mailbox(), options(), url, image_path);
+    HostMeter meter;
+    CO_TRY(start_thread(
+        [&] { meter = real_host_meter(loop().mailbox(), options(), url, image_path); }));
     const ReplicaParts parts{options(),
                              roles_,
                              std::move(url),
