@@ -47,3 +47,7 @@ add_test(NAME health.no_false_alarm COMMAND ${faults} --calm 600)
 set_tests_properties(health.service health.daemons health.pair_and_zk health.shared_and_file
   health.no_false_alarm PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 2400 LABELS long)
 set_tests_properties(health.no_false_alarm PROPERTIES RUN_SERIAL TRUE)
+
+add_test(NAME health.commands
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/commands.py $<TARGET_FILE_DIR:varve> $<TARGET_FILE:faulty>)
+set_tests_properties(health.commands PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 2400 LABELS long)

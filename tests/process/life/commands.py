@@ -213,6 +213,8 @@ STOPPED = [
         after=lambda operator: operator.serve_from(f"file://{operator.here}/restored/journal")),
     Row("journal format --from {journal} {images} {moved}", before=Operator.start_only_nodes,
         after=lambda operator: operator.serve_from(operator.moved_journal())),
+    Row("journal close {moved}"),
+    Row("journal close {journal} --remove --yes", before=Operator.start_only_nodes),
 ]
 
 
