@@ -44,8 +44,8 @@ HostMeter real_host_meter(LoopMailbox& mailbox, const Options& options, const Jo
                      .needed_bytes = log_options(options).segment_bytes});
   disks.push_back(
       {.use = Use::kImages, .path = std::move(images), .needed_bytes = kImageBytesAssumed});
-  const auto thread = std::make_shared<ThreadPool>(
-      mailbox, ThreadPoolOptions{.name = "varve-meter", .starts_empty = true});
+  const auto thread =
+      std::make_shared<ThreadPool>(mailbox, ThreadPoolOptions{.name = "varve-meter"});
   return [thread, disks]() -> kj::Promise<wire::ReplicaHealth> {
     const auto health = std::make_shared<wire::ReplicaHealth>();
     return thread->run([health, disks] { *health = measure_host(disks); }, true).then([health] {
