@@ -32,13 +32,15 @@ bool is_file_of_log(const std::string& name) {
 }
 
 bool is_heartbeat_object(const std::string& path) {
-  return fits_a_pattern(path, {"replicas/@", "replicas/transfer", "replicas/pause"});
+  return fits_a_pattern(path, {"replicas/@", "replicas/transfer", "replicas/pause",
+                               "replicas/.draft-*", "replicas/.spare-[0-9]"});
 }
 
 bool is_folder_of_journal(FilesOf place, const std::string& path) {
   if (place == FilesOf::kNodesCopy) return path == "images";
-  return fits_a_pattern(path, {"epochs", "epoch_#", "replicas", "store_[0-9]*",
-                               "store_[0-9]*/images", "store_[0-9]*/parts"});
+  if (place == FilesOf::kDirectory) return path == "replicas";
+  return fits_a_pattern(
+      path, {"epoch_#", "replicas", "store_[0-9]*", "store_[0-9]*/images", "store_[0-9]*/parts"});
 }
 
 Task<Result<void>> list_below(Disk& disk, std::string home, FilesOf place, std::string prefix,
@@ -85,13 +87,14 @@ bool is_file_of_journal(FilesOf place, const std::string& path) {
                  path, {"tail/#", "segments/edits_#-#", "segments/purged_#", "images/fsimage_#",
                         "parts/tail.#.*", "parts/segments.#.*", "parts/images.#.*"});
     case FilesOf::kDirectory:
+      return is_file_of_log(path) || is_heartbeat_object(path);
+    case FilesOf::kShared:
       break;
   }
   if (fits_a_pattern(path, {"epoch_#/*"})) return is_file_of_log(path.substr(path.find('/') + 1));
-  return is_file_of_log(path) || is_heartbeat_object(path) ||
-         fits_a_pattern(
-             path, {"epochs/#", "store_[0-9]*/images/fsimage_#", "store_[0-9]*/parts/images.#.*",
-                    "replicas/.draft-*", "store_[0-9]*/*/.draft-*"});
+  return is_heartbeat_object(path) ||
+         fits_a_pattern(path, {"VERSION*.tmp", "store_[0-9]*/images/fsimage_#",
+                               "store_[0-9]*/parts/images.#.*", "store_[0-9]*/*/.draft-*"});
 }
 
 Task<Result<JournalFiles>> list_journal_files(Disk& disk, std::string home, FilesOf place) {
@@ -113,13 +116,15 @@ Task<Result<void>> remove_journal_files(Disk& disk, std::string home, FilesOf pl
   CO_ASSIGN_OR_RETURN(auto directory, co_await disk.open_directory(home));
   CO_ASSIGN_OR_RETURN(const auto lock, co_await directory->lock());
   const std::string version(kVersionFile);
-  // A full disk then has room for the mark.
-  CO_TRY(co_await remove_path(disk, home + "/" + std::string(kReserveFile)));
-  CO_TRY(co_await replace_text(*directory, version, version + ".tmp", std::string(kRemovalMark)));
-  CO_ASSIGN_OR_RETURN(const JournalFiles files, co_await list_journal_files(disk, home, place));
   const std::string prefix = home + "/";
+  CO_ASSIGN_OR_RETURN(const JournalFiles files, co_await list_journal_files(disk, home, place));
+  // A full disk then has room for the mark.
+  for (const std::string& path : files.own)
+    if (path.ends_with(kReserveFile)) CO_TRY(co_await remove_path(disk, prefix + path));
+  CO_TRY(co_await replace_text(*directory, version, version + ".tmp", std::string(kRemovalMark)));
   for (const std::string& path : files.own)
     if (path != version) CO_TRY(co_await remove_path(disk, prefix + path));
+  if (place == FilesOf::kShared) co_return ok();
   co_return co_await remove_path(disk, prefix + version);
 }
 

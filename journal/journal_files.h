@@ -3,7 +3,8 @@
 //
 // Threads: the event loop's.
 // Durable: a removal first replaces VERSION with kRemovalMark, so that no release opens the rest as
-//          a shorter log. It removes VERSION last. After a crash the same call finishes the work.
+//          a shorter log. It removes VERSION last, except in a shared directory. After a crash the
+//          same call finishes the work.
 #pragma once
 
 #include <cstdint>
@@ -20,7 +21,8 @@ namespace varve {
 inline constexpr std::string_view kRemovalMark = "removed by `varve journal close --remove`\n";
 
 enum class FilesOf : std::uint8_t {
-  kDirectory,  // file:// or shared://; a folder "images" in there belongs to a replica
+  kDirectory,  // file://; a folder "images" in there belongs to a replica
+  kShared,     // without VERSION and the folder "epochs", which keep a frozen leader out
   kNodesCopy,
   kStore,
 };

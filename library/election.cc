@@ -147,6 +147,8 @@ wire::ReplicaInfo Election::self() const {
   } else if (const TxId suspect = core_.suspect(); suspect.value != 0 && !core_.reign()) {
     self.problem =
         fmt::format("its last process ended while it applied transaction {}", suspect.value);
+  } else if (is_turned_away_ && !core_.reign()) {
+    self.problem = said_;  // clients and tools then learn that the journal is closed, for example
   }
   if (links_.get() != nullptr) links_->describe(self);
   if (reports_.get() != nullptr) reports_->describe(self);
@@ -176,12 +178,15 @@ std::optional<Error> Election::problem() const {
   if (links_.get() == nullptr) {
     // The heartbeat is the only write of an idle replica, so it shows a disk that hangs or is
     // read-only. Other errors, such as a lack of space, need not concern the log.
-    std::optional<Error> failure = reports_.get() == nullptr ? std::nullopt : reports_->refusal();
+    if (reports_.get() == nullptr) return std::nullopt;
+    std::optional<Error> failure = reports_->refusal();
+    if (!failure) failure = reports_->outage();
     const bool blames_the_disk =
         failure && (failure->code() == ErrorCode::kIo || failure->code() == ErrorCode::kReadOnly);
     return blames_the_disk ? failure : std::nullopt;
   }
   if (std::optional<Error> refused = refusal()) return refused;
+  if (std::optional<Error> outage = links_->outage()) return outage;
   wire::ReplicaInfo own;
   links_->describe(own);
   if (own.reach.usual != wire::Reach::kNever || links_->could_commit(own)) return std::nullopt;
@@ -196,6 +201,7 @@ void Election::on_active() {
   released_ = false;
   retry_ = kRetryMin;
   could_not_commit_ = false;
+  is_turned_away_ = false;
   if (links_.get() != nullptr) links_->tell();
 }
 
@@ -291,6 +297,7 @@ void Election::look() {
   if (leads && leads->epoch == given_up_ && !links_->nobody_writes())
     given_up_at_ = seams_.clock.now();
   if (leads && leads->epoch > reign_) could_not_commit_ = false;
+  if (leads && !links_->nobody_writes()) is_turned_away_ = false;
   if (!leads || leads->id == id_)
     core_.name_active("");
   else
@@ -399,6 +406,7 @@ Task<void> Election::stand() {
   if (!has_lost && std::exchange(said_, reign.error().text()) != reign.error().text())
     seams_.log(needs_operator ? LogLevel::kError : LogLevel::kInfo,
                fmt::format("election: {}", said_));
+  is_turned_away_ = !has_lost && reign.error().code() == ErrorCode::kRefused;
   // Two that stood at the same moment must not do so again.
   const nanoseconds spread = retry_ + links_->round_trip();
   retry_at_ = seams_.clock.now() +

@@ -131,6 +131,7 @@ class Election final : private ElectionVoice {
   std::chrono::nanoseconds penalty_{0};
   bool could_not_commit_ = false;  // and no other replica has led since
   std::string said_;               // why the last attempt failed
+  bool is_turned_away_ = false;    // the journal has refused that attempt, and nobody has led since
 
   bool was_refused_ = false;                  // at the last look
   std::chrono::nanoseconds hand_over_at_{0};  // at the earliest: protocol R94

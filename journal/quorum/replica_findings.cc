@@ -207,6 +207,10 @@ Error ReplicaFindings::why_none_stands() const {
     return Error(ErrorCode::kNotActive,
                  "elections are paused: let one lead with `varve ha transfer --to NAME`, and then "
                  "end the pause with `varve ha resume`");
+  for (const FoundReplica& replica : replicas)
+    if (is_fit(replica) && !replica.info.problem.empty())
+      return Error(ErrorCode::kNotActive, fmt::format("no replica has been elected; {}: {}",
+                                                      replica.info.name, replica.info.problem));
   return Error(ErrorCode::kNotActive,
                "the replicas have not elected one yet; if your own program elects, it must call "
                "lead()");

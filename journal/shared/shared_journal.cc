@@ -148,6 +148,12 @@ kj::Promise<Result<kj::Own<JournalWriter>>> SharedJournal::become_writer(WriterC
 }
 
 Task<Result<kj::Own<JournalWriter>>> SharedJournal::do_become_writer(WriterClaim claim) {
+  // Each claim leaves a file, and replicas may campaign for ever where the journal has ended. The
+  // second look is needed because a writer may have dropped an uncommitted closing record.
+  if (!check_home(*shared_, configuration())) {
+    CO_ASSIGN_OR_RETURN(const SharedView now, co_await view_shared(*shared_));
+    CO_TRY(check_home(*shared_, now.configuration.bytes));
+  }
   const Uuid writer_id = seams_.random.uuid();
   SharedTakeover takeover(*shared_, options_, writer_id);
   if (claim.force) claim.silent.reset();

@@ -28,10 +28,6 @@ class CloseRun {
 
   Task<Result<void>> run() {
     const Result<JournalEnding> before = co_await look_at_ending(console_.seams(), url_, transfer_);
-    if (!before && before.error().code() == ErrorCode::kNotFound && options_.remove) {
-      console_.step("found no journal to remove: " + before.error().text());
-      co_return ok();
-    }
     if (!before) co_return fail(before.error().within("nothing was changed"));
     if (options_.remove) co_return co_await close_and_remove(*before);
     if (options_.dry_run) {

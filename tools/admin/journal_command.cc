@@ -121,22 +121,34 @@ Task<void> close_and_report(JournalConsole& console, CloseOptions options) {
   if (!done) console.problem(done.error());
 }
 
+// A closing cannot be undone, and after a restore the profile names the new journal. So the
+// argument is not called JOURNAL, which would get its default from a profile or a variable.
 void add_close(CLI::App& group, Command& chosen) {
+  const auto options = std::make_shared<JournalOptions>();
   const auto asked = std::make_shared<CloseOptions>();
-  CLI::App* command = add_command(
-      group, "close", "End a journal for good: it takes no more writes, and can still be read",
-      std::make_shared<JournalOptions>(),
-      [asked](JournalConsole& console) { return close_and_report(console, *asked); }, chosen);
-  command->get_option("JOURNAL")->description("the journal's address, of any kind");
+  CLI::App* command = group.add_subcommand(
+      "close", "End a journal for good: it takes no more writes, and can still be read");
+  command->add_option("ADDRESS", options->journal, "of the journal, of any kind; it has no default")
+      ->required()
+      ->type_name("");
   command->add_flag("--remove", asked->remove,
-                                          "also remove its files, after a plan and a question");
+                    "also remove its files, after a plan and a question");
   CLI::Option* dry_run =
       command->add_flag("--dry-run", asked->dry_run,
                         "only show the plan; exit status 1 when there is something to do");
   command->add_flag("--yes", asked->yes, "carry out the plan without a question")
       ->excludes(dry_run);
-  command->footer("Exit status: 0 all is done; 1 something is left, and the error names it; 2 "
-                  "wrong usage.");
+  command->add_flag("--json", options->view.json, "print JSON, one object on each line");
+  add_tls_options(*command, *options);
+  command->add_option("--profile")
+      ->description("take only the TLS files from this file; default: $VARVE_PROFILE")
+      ->type_name("FILE");
+  command->footer(
+      "Exit status: 0 all is done; 1 something is left, and the error names it; 2 wrong usage.");
+  const auto work = [asked](JournalConsole& console) { return close_and_report(console, *asked); };
+  command->final_callback([options, work, &chosen] {
+    chosen = [options, work] { return run_journal(*options, work); };
+  });
 }
 
 SharedOptions options_for(JournalsMeant meant) {

@@ -11,6 +11,8 @@
 #include "base/text/utf8.h"
 #include "editlog/format/log_level.h"
 #include "journal/admin/reign_transfer.h"
+#include "journal/backup/move/journal_closing.h"
+#include "journal/health/prometheus_writer.h"
 #include "journal/kinds/journal_kind.h"
 #include "journal/kinds/replica_survey.h"
 #include "journal/lease_setting.h"
@@ -31,6 +33,15 @@ void print_who_leads(Viewer& console, const wire::ReplicaInfo& leader, const std
   json.field("address", leader.address);
   json.end_object();
   json.end_line();
+}
+
+// As on a node's page, no other metric follows, so no alert fires.
+void print_metrics_of_closed(TextSink& out, const std::string& journal) {
+  PrometheusWriter metrics;
+  metrics.family("varve_journal_closed", "gauge",
+                 "1 when the journal is closed or has moved away. It then has no other metric.");
+  metrics.sample({{"journal", journal}}, std::uint64_t{1});
+  out.write(metrics.text());
 }
 
 // The image of a large state takes long. The command ends at once when the replica does.
@@ -59,7 +70,12 @@ Task<Result<std::string>> give_order(Viewer& console, ReplicaSurvey& watch, Foun
 Task<void> ha_status(Viewer& console, JournalUrl journal, bool as_metrics) {
   kj::Own<ReplicaSurvey> watch = survey_replicas(console.seams(), journal);
   while (!watch->has_heard_all()) co_await watch->when_news();
-  const ReplicaFindings findings = watch->findings();
+  ReplicaFindings findings = watch->findings();
+  std::optional<Error> ended = co_await find_ending(console.seams(), journal, findings);
+  if (ended) {
+    if (as_metrics) co_return print_metrics_of_closed(console.out(), findings.journal);
+    findings.no_leader = std::move(ended);
+  }
   // An Engine may write there without a heartbeat, and the metrics would call that writer dead.
   if (as_metrics && !replicas_meet_at(journal) && findings.replicas.empty() &&
       findings.gone.empty())

@@ -17,6 +17,7 @@
 #include "base/known_addresses.h"
 #include "base/seams.h"
 #include "base/task.h"
+#include "journal/backup/move/journal_closing.h"
 #include "journal/journal_url.h"
 #include "journal/kinds/journal_kind.h"
 #include "journal/lease_setting.h"
@@ -145,6 +146,14 @@ class ClusterCheck {
     state_.elects = replicas_meet_at(journal_);
     if (!state_.elects) co_await check_directory_journal(seams_, journal_, diagnosis_);
     co_await try_cluster();
+    // The other checks would only tell of the missing leader, and advise to start one.
+    const std::optional<Error> ended = co_await find_ending(seams_, journal_, state_.found);
+    if (ended) {
+      diagnosis_.problem("closed", state_.subject, ended->text(),
+                         "nothing needs repair: name the new journal in the profile and in "
+                         "VARVE_JOURNAL; `varve journal close --remove` removes this one");
+      co_return lease_of(state_.found.configuration);
+    }
     co_await check_names(state_.found.addresses());
     state_.trust = co_await survey_trust(seams_, servers_that_answer());
     state_.now_s = static_cast<std::int64_t>(seams_.clock.wall_us() / 1'000'000);

@@ -7,11 +7,13 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "journal/admin/quorum_survey.h"
 #include "journal/backup/move/journal_transfer.h"
+#include "journal/quorum/replica_findings.h"
 
 namespace varve {
 
@@ -43,5 +45,9 @@ Task<Result<JournalEnding>> look_at_ending(Seams seams, JournalUrl url, Transfer
 // Errors: as look_at_ending(); kLocked: a process uses the directory of a file:// journal.
 Task<Result<JournalEnding>> close_journal(Seams seams, JournalUrl url, TransferOptions options,
                                           WorkWatcher& watcher);
+
+// For the tools of health, after their survey: what a writer hears from a journal that is closed or
+// has moved. nullopt: the journal is open, or the call cannot tell.
+Task<std::optional<Error>> find_ending(Seams seams, JournalUrl url, const ReplicaFindings& found);
 
 }  // namespace varve

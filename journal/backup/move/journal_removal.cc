@@ -27,6 +27,15 @@ namespace {
 constexpr std::chrono::seconds kRemovalStoreTimeout{10};
 constexpr std::chrono::seconds kRemovalNodeTimeout{120};
 
+std::string fences_text(const std::string& what) {
+  return what +
+         ", which keep a frozen leader out; delete them when no replica of this journal runs";
+}
+
+FilesOf files_of(const KindTraits& traits) {
+  return traits.own_directory ? FilesOf::kDirectory : FilesOf::kShared;
+}
+
 // --- Stores ---
 
 bool begins_with_removal_mark(const StoreBytes& version) {
@@ -58,10 +67,7 @@ class StoredRemoval {
     if (!archived_.empty())
       plan.removed.push_back(fmt::format("{} objects in the archive {}", archived_.size(),
                                          archive_->store().address()));
-    plan.kept.push_back(fmt::format(
-        "small objects without data in {}, which keep a frozen leader out; delete them with the "
-        "store's own tools when no replica of this journal runs",
-        address));
+    plan.kept.push_back(fences_text("small objects without data in " + address));
     co_return plan;
   }
 
@@ -204,10 +210,16 @@ Task<Result<RemovalPlan>> plan_removal(Seams seams, JournalUrl url, JournalEndin
     co_return co_await removal.plan();
   }
   CO_ASSIGN_OR_RETURN(const JournalFiles files,
-                      co_await list_journal_files(seams.disk, url.path, FilesOf::kDirectory));
+                      co_await list_journal_files(seams.disk, url.path, files_of(traits)));
   RemovalPlan plan;
-  plan.removed.push_back(fmt::format("{} files in {}", files.own.size(), url.path));
-  for (const std::string& other : files.others) plan.kept.push_back(url.path + "/" + other);
+  if (!files.own.empty() || ending.state != JournalEnding::State::kRemoving)
+    plan.removed.push_back(fmt::format("{} files in {}", files.own.size(), url.path));
+  std::vector<std::string> others = files.others;
+  if (!traits.own_directory) {
+    std::erase_if(others, [](const auto& name) { return name == "VERSION" || name == "epochs"; });
+    plan.kept.push_back(fences_text("VERSION and epochs in " + url.path));
+  }
+  for (const std::string& other : others) plan.kept.push_back(url.path + "/" + other);
   co_return plan;
 }
 
@@ -219,7 +231,7 @@ Task<Result<std::vector<std::string>>> remove_journal(Seams seams, JournalUrl ur
   const KindTraits traits = kind_of(url).traits();
   if (traits.has_nodes) co_return co_await remove_at_nodes(seams, ending.quorum, watcher);
   if (traits.has_files) {
-    CO_TRY(co_await remove_journal_files(seams.disk, url.path, FilesOf::kDirectory));
+    CO_TRY(co_await remove_journal_files(seams.disk, url.path, files_of(traits)));
   } else {
     StoredRemoval removal(seams, url);
     CO_TRY(co_await removal.run());

@@ -2,7 +2,8 @@
 // because after a move they belong to the journal's new location.
 //
 // A store keeps its VERSION as a mark, its claims, and the commits without data. A writer that has
-// slept through the removal must still find its next name taken (S12).
+// slept through the removal must still find its next name taken (S12). A shared directory keeps its
+// VERSION and its epochs for the same reason.
 //
 // Threads: the event loop's.
 // Errors:  what was removed is gone, and the same call removes the rest.

@@ -12,6 +12,7 @@
 #include "journal/backup/move/journal_transfer.h"
 #include "journal/journal_files.h"
 #include "journal/kinds/journal_kind.h"
+#include "journal/kinds/replica_survey.h"
 #include "journal/node/journal_node.h"
 #include "journal/wire/copy_removal.h"
 #include "journal/wire/node_connection.h"
@@ -21,6 +22,9 @@
 #include "tests/library/sim_replica.h"
 #include "tests/support/exhaustive_stride.h"
 #include "tools/admin/close_command.h"
+#include "tools/admin/commands.h"
+#include "tools/doctor/cluster_checks.h"
+#include "tools/doctor/findings.h"
 #include "tools/log/commands.h"
 #include "tools/view/remaining_steps.h"
 
@@ -62,11 +66,15 @@ struct ClosingSite : StoreSite {
         move_journal(seams(), url(), parse_journal_url(address).value(), transfer, unheard));
   }
 
-  // All files and objects at the journal's location. In a store, only those with data.
+  // All files and objects at the journal's location, except for the fences.
   std::vector<std::string> remains() {
     std::vector<std::string> all;
     if (kind_of(url()).traits().has_files) {
-      for (const auto& [path, bytes] : files(url().path)) all.push_back(path);
+      const bool has_fences = !kind_of(url()).traits().own_directory;
+      for (const auto& [path, bytes] : files(url().path))
+        if (!has_fences ||
+            (path != url().path + "/VERSION" && !path.starts_with(url().path + "/epochs/")))
+          all.push_back(path);
     } else if (kind_of(url()).traits().has_nodes) {
       for (const int number : {1, 2, 3})
         for (const char* folder : {"/node/rm", "/node/rm/images"})
@@ -135,7 +143,36 @@ TEST_P(ClosedJournal, is_removed_only_after_the_answer) {
   ASSERT_THAT(site.close({.remove = true, .typed = [] { return "remove"; }}), Succeeds());
   EXPECT_THAT(site.remains(), IsEmpty());
   EXPECT_NE(site.refusal_of_start(), "");
-  EXPECT_THAT(site.close(kRemoveAtOnce), Succeeds());
+}
+
+// The operator may have mistyped the address, and the real journal then runs on.
+TEST_P(ClosedJournal, that_does_not_exist_is_an_error) {
+  ClosingSite site(GetParam());
+  const std::string& real = site.options.journal;
+  const std::string typed = real.substr(0, real.find('?')) + "2";
+  for (const bool remove : {false, true})
+    EXPECT_THAT(site.close({.journal = typed, .remove = remove, .yes = true}),
+                FailsWith("nothing was changed"));
+}
+
+TEST_P(ClosedJournal, is_called_closed_by_the_tools_of_health) {
+  ClosingSite site(GetParam());
+  ASSERT_THAT(site.close(), Succeeds());
+  const auto status = [&](bool as_metrics) {
+    return site.run([&](JournalConsole& console) -> Task<Result<void>> {
+      co_await ha_status(console, site.url(), as_metrics);
+      co_return ok();
+    });
+  };
+  EXPECT_THAT(status(false), FailsWith("is closed"));
+  EXPECT_THAT(status(true).out,
+              AllOf(HasSubstr("varve_journal_closed{"), Not(HasSubstr("writer_connected"))));
+  Diagnosis diagnosis;
+  site.world.wait(check_cluster(site.seams(), site.url(), diagnosis));
+  std::vector<std::string> problems;
+  for (const DoctorFinding& finding : diagnosis.findings())
+    if (finding.verdict == Severity::kProblem) problems.push_back(finding.check);
+  EXPECT_THAT(problems, ElementsAre("closed"));
 }
 
 TEST_P(ClosedJournal, that_has_moved_is_removed_without_harm_to_the_new_location) {
@@ -185,11 +222,13 @@ TEST(RemovedJournal, in_a_directory_never_takes_a_writer_after_a_crash_and_the_n
         CloseOptions asked = kRemoveAtOnce;
         asked.journal = site.options.journal;
         kj::Promise<Result<void>> removing = close_as_asked(console, asked);
-        return removing.exclusiveJoin(disk.when_crashed().then([] { return ok(); }));
+        kj::Promise<Result<void>> crashed = disk.when_crashed().then([] { return ok(); });
+        co_return co_await removing.exclusiveJoin(kj::mv(crashed));
       });
       if (!disk.crashed()) break;
       disk.crash(site.world.random());
       EXPECT_NE(site.refusal_of_start(), "");
+      if (site.remains().empty()) continue;  // the crash came after the last file
       EXPECT_THAT(site.close(kRemoveAtOnce), Succeeds());
       EXPECT_THAT(site.remains(), IsEmpty());
     }
@@ -286,11 +325,17 @@ class RunningJournal : public ::testing::TestWithParam<std::string> {
       world().run_for(std::chrono::seconds(1));
     }
   }
+  Seams operators_seams() {
+    const Seams own = cluster_.client(3);
+    return {own.clock, first_.disk(), own.network, own.random, own.workers, own.log, own.stores};
+  }
+  std::vector<std::string> shared_epochs() {
+    if (!kind_of(url_).traits().has_files) return {};
+    return first_.disk().list(url_.path + "/epochs");
+  }
   testing::Printed close(CloseOptions asked) {
     asked.journal = GetParam();
-    const Seams own = cluster_.client(3);
-    const Seams seams{own.clock,   first_.disk(), own.network, own.random,
-                      own.workers, own.log,       own.stores};
+    const Seams seams = operators_seams();
     return testing::run_with_console<JournalConsole>(
         [](JournalConsole& console) { return &console; }, seams, JournalOptions(),
         [&](JournalConsole* console) {
@@ -322,6 +367,16 @@ INSTANTIATE_TEST_SUITE_P(A, RunningJournal,
 TEST_P(RunningJournal, acknowledges_nothing_once_it_is_closed) {
   ASSERT_THAT(close({}), Succeeds());
   expect_no_more_acknowledgements();
+}
+
+TEST_P(RunningJournal, tells_its_clients_that_it_is_closed_and_claims_no_more_epochs) {
+  ASSERT_THAT(close({}), Succeeds());
+  write_for(std::chrono::seconds(30));
+  const std::vector<std::string> epochs = shared_epochs();
+  const kj::Own<ReplicaSurvey> survey = survey_replicas(operators_seams(), url_);
+  write_for(std::chrono::seconds(30));
+  EXPECT_THAT(survey->findings().why_nobody_leads().text(), HasSubstr("is closed"));
+  EXPECT_EQ(shared_epochs(), epochs);
 }
 
 TEST_P(RunningJournal, acknowledges_nothing_once_it_is_removed) {
