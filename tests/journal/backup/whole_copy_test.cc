@@ -218,12 +218,17 @@ struct ArrivingImage : ::testing::TestWithParam<std::string>, UnpurgedSite {
     start();
     add(30);
     stop();
-    options.images_kept = 2;
+    // The older image stays here, as it does in a journal between a purge and its removal.
+    const std::string name = "/" + image_name(newest);
+    disk().add_directory(kFolder);
+    disk().write_all(kFolder + name, disk().read_all(options.image_directory + name));
   }
   Task<Result<void>> one_round() {
-    RunningBackup backup(seams(), {url(), "", parse_backup_address(kVault).value()}, nullptr);
+    RunningBackup backup(seams(), {url(), kFolder, parse_backup_address(kVault).value()}, nullptr);
     co_return co_await backup.round();
   }
+
+  static constexpr const char* kFolder = "/kept";
 };
 INSTANTIATE_TEST_SUITE_P(A, ArrivingImage,
                          ::testing::Values("file", "shared", "quorum", "archived"),
