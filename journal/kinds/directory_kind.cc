@@ -62,7 +62,7 @@ Task<Result<std::string>> search_files(Disk& disk, const JournalUrl& url, const 
   CO_ASSIGN_OR_RETURN(const auto names, co_await names_in_folder(disk, url.path));
   if (std::ranges::count(names, kVersionFile) == 0)
     co_return fmt::format("{}/{} is missing", url.path, kVersionFile);
-  // A shared directory has its slots in the folder of each epoch.
+  // A shared directory has the files of its epochs in place of slots.
   if (kind_of(url).traits().own_directory && std::ranges::count(names, kSlotsFile) == 0)
     co_return fmt::format("{}/{} is missing", url.path, kSlotsFile);
   if (!leads) co_return std::string();

@@ -129,14 +129,14 @@ INSTANTIATE_TEST_SUITE_P(Kinds, FullDisksWithPolicy, ::testing::Values("quorum",
 
 TEST_P(FullDisksWithPolicy, R97_writes_resume_without_an_operator_each_time) {
   for (SimDisk* disk : disks()) fill(*disk);
-  for (std::uint64_t round = 1; round <= 3; ++round) {
-    ASSERT_EQ(write_until_refused(), "no_space");
-    world().run_for(std::chrono::minutes(1));
-    ASSERT_EQ(write(), "committed") << round;
-    EXPECT_EQ(core().status().checkpoint.succeeded, round);
-    for (SimDisk* disk : disks()) fill(*disk);
-    if (GetParam() == "shared") break;  // its two copies of the growing image need more room
+  // This is twice the log that fits. A client may give up before the checkpoint has ended.
+  for (int i = 0; i < 1500; ++i) {
+    if (write() == "committed") continue;
+    world().run_for(std::chrono::seconds(30));
+    ASSERT_EQ(write(), "committed") << i;
   }
+  EXPECT_GE(core().status().checkpoint.succeeded, 2U);
+  EXPECT_LE(core().status().checkpoint.succeeded, 1500 * kSectorBytes / kSegmentBytes);
   EXPECT_EQ(core().reign(), reign_);
   EXPECT_EQ(server_->ledger.entries().size(), committed_);
 }

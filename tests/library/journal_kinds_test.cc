@@ -621,7 +621,7 @@ TEST_P(ReplicaOfEveryKind, R124_saves_nothing_at_a_stop_with_a_whole_journal) {
 }
 
 using ReplicaWithSlots = ReplicaOfEveryKind;
-INSTANTIATE_TEST_SUITE_P(Kinds, ReplicaWithSlots, ::testing::Values("file", "shared", "quorum"),
+INSTANTIATE_TEST_SUITE_P(Kinds, ReplicaWithSlots, ::testing::Values("file", "quorum"),
                          [](const auto& scheme) { return scheme.param; });
 
 TEST_P(ReplicaWithSlots, R124_saves_its_state_when_only_the_slots_are_deleted) {
