@@ -79,6 +79,8 @@ Task<Result<void>> HeartbeatBoard::overwrite(std::string name, std::string text,
   const Turns::Turn held = kj::mv(turn);
   kj::Promise<Result<void>> writing =
       files_ ? files_->overwrite(name, text) : store_->overwrite(name, as_bytes(text));
+  // A local disk loses no request, and the loop would block if it cancelled a write that hangs.
+  if (place_.has_one_process) co_return co_await kj::mv(writing);
   co_return co_await within(seams_.clock, kLostAfter, kj::mv(writing), store_->address());
 }
 

@@ -95,6 +95,7 @@ class SimReplica {
   }
 
   ReplicaCore& core() { return replica_->core(); }
+  Status status() const { return replica_->status(); }
   Result<Epoch> lead() { return world_.wait(core().lead()); }
   Result<void> step_down() { return world_.wait(core().step_down()); }
   Result<void> resign(const std::string& why) { return world_.wait(core().resign(why)); }

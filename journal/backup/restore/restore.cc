@@ -10,6 +10,7 @@
 #include "journal/backup/restore/backup_reading.h"
 #include "journal/backup/restore/file_swap.h"
 #include "journal/backup/restore/repair_work.h"
+#include "journal/heartbeats/heartbeat_object.h"
 #include "journal/kinds/journal_kind.h"
 #include "journal/kinds/place.h"
 #include "journal/shared/shared_directory.h"
@@ -26,10 +27,13 @@ Task<Result<void>> check_unused(Disk& disk, const JournalFolders& target) {
   folders.push_back(target.images);
   const std::string store = shared_store_path(target.home, 0);
   if (target.shared) folders.insert(folders.end(), {store, object_in(store, kStoredImagesFolder)});
+  // On file:// the next replica removes the heartbeats of the replica before it.
+  const std::string heartbeats = target.shared ? "" : target.home + "/" + kNotesFolder;
   for (const std::string& folder : folders) {
     CO_ASSIGN_OR_RETURN(const auto names, co_await names_in_folder(disk, folder));
     for (const std::string& name : names)
       if (!name.ends_with(kStagedSuffix) && name != "lost+found" &&
+          folder + "/" + name != heartbeats &&
           (folder != store || name != kPartsFolder) &&
           std::ranges::count(folders, folder + "/" + name) == 0)
         co_return fail(

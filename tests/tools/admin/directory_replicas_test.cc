@@ -78,6 +78,15 @@ class DirectoryReplicas : public ::testing::Test {
     world_.disk().set_capacity(kLarge);
     world_.disk().set_capacity(kLarge - world_.disk().free_bytes());
   }
+  // The journal lends its reserve to a checkpoint only after it has refused a write.
+  void fill_disk_until_writes_fail() {
+    fill_disk();
+    for (int i = 0; i < 20 && replica(0).errors.empty(); ++i) write();
+    ASSERT_THAT(replica(0).errors, Not(IsEmpty()));
+    fill_disk();
+    rest();
+    ASSERT_EQ(world_.disk().free_bytes(), 0);
+  }
   // That software also takes each byte that becomes free later.
   void keep_disk_full() {
     world_.disk().observe([this](std::uint64_t, const SimOperation&) { fill_disk(); });
@@ -144,9 +153,7 @@ TEST_F(DirectoryReplicas, it_is_not_safe_to_stop_the_only_process) {
 
 TEST_F(DirectoryReplicas, a_checkpoint_is_made_on_a_local_disk_without_a_free_byte) {
   start_leader(kFile);
-  fill_disk();
-  rest();
-  fill_disk();
+  fill_disk_until_writes_fail();
   expect_checkpoint();
 }
 
@@ -205,6 +212,16 @@ TEST_F(DirectoryReplicas, local_heartbeats_create_and_sync_no_file) {
   EXPECT_LE(writes, 11);
 }
 
+TEST_F(DirectoryReplicas, an_idle_replica_tells_of_a_disk_that_has_become_read_only) {
+  start_leader(kFile);
+  world_.disk().set_read_only(true);
+  rest();
+  EXPECT_THAT(replica(0).status().failure, HasSubstr("it cannot write to the journal"));
+  world_.disk().set_read_only(false);
+  rest();
+  EXPECT_THAT(replica(0).status().failure, IsEmpty());
+}
+
 TEST_F(DirectoryReplicas, the_offline_check_has_no_remark_on_the_heartbeats) {
   start_leader(kFile);
   ASSERT_TRUE(replica(0).close());
@@ -252,9 +269,7 @@ TEST_P(FullSharedVolume, R92_both_replicas_are_shown_and_the_standby_cannot_take
 }
 
 TEST_P(FullSharedVolume, a_checkpoint_is_made) {
-  fill_disk();
-  rest();
-  fill_disk();
+  fill_disk_until_writes_fail();
   expect_checkpoint();
 }
 
