@@ -111,7 +111,7 @@ Task<Result<void>> ImageKeeper::look() {
     const Result<void> taken = co_await take_if_newer(address, images->front());
     note(images->front().position.txid, taken);
   }
-  // If all members refuse this node, only their own questions tell it that it is behind.
+  // If no member answers, only the members' own questions tell this node that it is behind.
   if (!is_any_heard) note(announced_, unheard);
   has_unheard_member_ = !unheard;
   co_return copy_.images().newest() >= missed ? ok() : looked;

@@ -198,21 +198,20 @@ TEST_F(NodeImages, only_the_node_that_lacks_the_image_reports_that) {
   EXPECT_EQ(image_problem(3), "");
 }
 
-TEST_F(NodeImages, a_node_that_all_members_refuse_reports_it_when_they_have_a_newer_image) {
-  cluster_.stop_all();
-  cluster_.adapt_nodes = [this](NodeOptions& options) {
-    cluster_.world().network().show_names_to(options.listen);
-    options.rights = [](const PeerIdentity* peer) {
-      return peer->has_name("n3") ? PeerRights{false, false, false} : PeerRights{};
-    };
-  };
-  cluster_.start_all();
-  pass(minutes(2));
-  EXPECT_EQ(image_problem(3), "") << "there is no image yet";
+TEST_F(NodeImages, a_node_that_no_member_answers_reports_the_newer_image_that_they_name) {
+  cluster_.kill(3);
   ASSERT_TRUE(image().bring_to(SimCluster::address_of(1)));
+  pass(seconds(2));
+  // n1 and n2 can still connect to n3.
+  for (const unsigned node : {1U, 2U})
+    cluster_.world().network().block(SimCluster::address_of(node));
+  cluster_.start(3);
   pass(minutes(2));
   EXPECT_NE(image_problem(3), "");
   EXPECT_EQ(image_problem(1), "");
+  cluster_.world().network().heal_all();
+  pass(seconds(20));
+  EXPECT_EQ(image_problem(3), "");
 }
 
 TEST_F(NodeImages, an_image_that_the_scrub_cannot_open_now_still_counts) {
