@@ -203,7 +203,12 @@ Task<Result<Epoch>> ReplicaCore::begin_reign(bool force) {
     note_failure_to_lead(stood.error());
     // The state is saved before the caller hears of the failure, because it may end the process.
     views_.review();
-    if (rescue_->hear(stood.error()) || state_.unlogged()) co_await rescue_->save();
+    rescue_->hear(stood.error());
+    // Each candidacy interrupts the standby, which may thus never get to its own audit (R124).
+    const ErrorCode code = stood.error().code();
+    const bool has_rival = code == ErrorCode::kBusy || code == ErrorCode::kFenced;
+    if (!has_rival && !closed_) co_await rescue_->audit_nodes();
+    co_await rescue_->save();
     standby_.follow();
     co_return fail(stood.error().within("becoming the active replica"));
   }

@@ -641,6 +641,13 @@ TEST_P(ReplicaOnNodes, R124_saves_its_state_when_the_last_node_that_runs_has_los
   expect_saved_by_stop();
 }
 
+TEST_P(ReplicaOnNodes, R124_saves_its_state_before_a_candidacy_reports_its_failure) {
+  restart_as_standby();
+  delete_under_running_nodes("");
+  EXPECT_FALSE(replica_->lead());
+  EXPECT_THAT(disk().list("/rm/images"), ::testing::Contains("unlogged"));
+}
+
 TEST_P(ReplicaOnNodes, R124_saves_nothing_for_one_lost_copy_or_for_silent_nodes) {
   restart_as_standby();
   delete_under_running_nodes("", "1/");
