@@ -1,16 +1,13 @@
 #include "tools/doctor/doctor_command.h"
 
-#include <fcntl.h>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
-#include <kj/io.h>
 #include <mntent.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <array>
-#include <cerrno>
 #include <cstdint>
 #include <cstdlib>
 #include <filesystem>
@@ -22,7 +19,6 @@
 #include <vector>
 
 #include "base/host_port.h"
-#include "base/os_error.h"
 #include "base/real/certificates.h"
 #include "base/real/posix_directory.h"
 #include "base/result.h"
@@ -33,6 +29,7 @@
 #include "tools/console/count_text.h"
 #include "tools/doctor/cluster_checks.h"
 #include "tools/doctor/findings.h"
+#include "tools/doctor/sync_probe.h"
 #include "tools/journalnode/command_line.h"
 #include "tools/journalnode/daemon.h"
 #include "tools/setup/host_config.h"
@@ -51,10 +48,6 @@ struct DirectoryCheck {
   std::uint64_t needed_bytes = 0;  // 0: as much as a node with the default configuration needs
 };
 
-constexpr std::size_t kProbeSyncs = 50;
-constexpr std::size_t kProbeBytes = 4096;
-constexpr std::chrono::seconds kProbeTimeMax{2};
-
 // That of the last mount at the longest beginning of the path, which has no symbolic links.
 std::string file_system_type(const std::string& path) {
   std::string type = "unknown";
@@ -69,33 +62,6 @@ std::string file_system_type(const std::string& path) {
   }
   ::endmntent(mounts);
   return type;
-}
-
-// As the log does, it writes over bytes that are on the disk already. The times are sorted.
-Result<std::vector<Diagnosis::Duration>> time_syncs(const std::string& directory) {
-  std::string name = directory + "/.varve-doctor-XXXXXX";
-  const kj::AutoCloseFd file(::mkostemp(name.data(), O_CLOEXEC));
-  if (file.get() < 0) return fail(os_error(errno, "creating a file"));
-  ::unlink(name.c_str());
-  const std::string bytes(kProbeSyncs * kProbeBytes, 'v');
-  const auto write_durably = [&](std::size_t size, std::size_t offset) {
-    errno = ENOSPC;  // of a short write
-    return ::pwrite(file.get(), bytes.data(), size, static_cast<off_t>(offset)) ==
-               static_cast<ssize_t>(size) &&
-           ::fdatasync(file.get()) == 0;
-  };
-  if (!write_durably(bytes.size(), 0)) return fail(os_error(errno, "writing a file"));
-  using Steady = std::chrono::steady_clock;
-  const auto end = Steady::now() + kProbeTimeMax;
-  std::vector<Diagnosis::Duration> times;
-  while (times.empty() || (times.size() < kProbeSyncs && Steady::now() < end)) {
-    const auto began = Steady::now();
-    if (!write_durably(kProbeBytes, times.size() * kProbeBytes))
-      return fail(os_error(errno, "writing a file"));
-    times.push_back(std::chrono::duration_cast<Diagnosis::Duration>(Steady::now() - began));
-  }
-  std::ranges::sort(times);
-  return times;
 }
 
 std::uint64_t bytes_for_a_log(const AllOptions& config) {
@@ -127,8 +93,13 @@ void check_disk(const DirectoryCheck& directory, Diagnosis::Duration lease, Diag
     diagnosis.shared_mount(subject, (*opened)->mount().value_or(MountEntry()));
   const std::uint64_t needed = directory.needed_bytes;
   diagnosis.space(subject, free_bytes, needed > 0 ? needed : bytes_for_a_log({}));
-  if (const auto times = time_syncs(path))
-    diagnosis.sync(subject, (*times)[times->size() / 2], times->back(), lease);
+  const Result<std::optional<SyncTimes>> times = probe_syncs(path);
+  if (times && *times)
+    diagnosis.sync(subject, (*times)->median, (*times)->slowest, lease);
+  else if (times)
+    diagnosis.problem("sync", subject,
+                      fmt::format("a write has not ended after {} s", kSyncProbeTimeout.count()),
+                      "the disk hangs: see the kernel's log, and whether the mount is frozen");
   else
     diagnosis.problem("sync", subject, times.error().within(path.string()).text(),
                       "run this as the user of the node, who must be able to write there");
