@@ -109,8 +109,6 @@ def scrape(ward: Ward) -> dict[str, str | None]:
 def alerts(ward: Ward) -> set[str]:
     """The alerts that fire when the metrics stay for an hour as they are now."""
     targets = scrape(ward)
-    if not any(targets.values()):
-        return {"up"}  # the rules need a target that answers
     series = []
     for instance, text in targets.items():
         for sample in formats.metrics(text or ""):
@@ -129,7 +127,8 @@ def alerts(ward: Ward) -> set[str]:
     firing = set(re.findall(r'alertname="(\w+)"', done.stdout + done.stderr))
     if done.returncode != 0 and not firing:
         raise Failure(f"promtool has failed: {done.stdout}{done.stderr}")
-    return firing - RULES_OF_PROGRESS
+    # The manual asks for an alert on Prometheus's own `up` too.
+    return firing - RULES_OF_PROGRESS | ({"up"} if None in targets.values() else set())
 
 
 def can_lead(replicas: list[Any] | None, name: str) -> bool:
@@ -211,12 +210,15 @@ def alert_rules(ward: Ward) -> Tool:
     def lacks(word: str) -> Callable[[set[str]], bool]:
         return lambda firing: not any(word in name for name in firing)
 
-    return Tool(lambda: alerts(ward), [
+    columns = [
         Column("alerts", OUTAGES, lambda firing: not firing),
         Column("alerts on space", Harm.SPACE, lacks("Disk")),
         Column("alerts on memory", Harm.MEMORY, lacks("Memory")),
         Column("alerts on checkpoints", Harm.CHECKPOINT, lacks("BackgroundWork")),
-        Column("alerts on the arbiter", Harm.ARBITER, lacks("NoFailureSurvived"))])
+        Column("alerts on the arbiter", Harm.ARBITER, lacks("NoFailureSurvived"))]
+    if ward.size == 2:
+        columns.append(Column("alerts on the standby", Harm.REPLICA, lacks("NoStandby")))
+    return Tool(lambda: alerts(ward), columns)
 
 
 def tools(ward: Ward, victim: Host, witness: Host) -> list[Tool]:

@@ -62,7 +62,7 @@ class Host(Disk):
         self.ports = re.findall(r'(?m)^(?:listen|api) = ".*:(\d+)"', text)
         self.node_page = self.replica_page = int(setting(self.config, "http").split(":")[1])
         if ward.has_daemons:
-            self.replica_page += 1
+            self.replica_page += 2  # ZooKeeper has the port between
             self.replica_config = self.folder / "replica.toml"
             text = re.sub(r"(?m)^node = .*\n", "", text)
             own = f'node = false\nhttp = "127.0.0.1:{self.replica_page}"\n'
@@ -162,7 +162,7 @@ class Ward:
         copies.mkdir()
         for program in self.bin / "varve", self.bin / "journalnode", self.program:
             shutil.copy(program, copies)
-        for library in self.bin.parent.glob("libvarve*.so*"):
+        for library in self.bin.parent.glob("**/libvarve*.so*"):
             shutil.copy(library, copies, follow_symlinks=False)
         self.bin, self.program = copies, copies / self.program.name
         os.environ["LD_LIBRARY_PATH"] = str(copies)
