@@ -4,9 +4,11 @@
 
 #include <algorithm>
 #include <initializer_list>
+#include <string_view>
 #include <utility>
 
 #include "base/result.h"
+#include "editlog/format/removal_mark.h"
 #include "editlog/format/sealed_text.h"
 #include "editlog/format/segment_names.h"
 
@@ -26,9 +28,10 @@ bool fits_a_pattern(const std::string& path, std::initializer_list<std::string_v
   });
 }
 
+// Each start removes all files that end in .tmp, so those belong to the log.
 bool is_file_of_log(const std::string& name) {
-  return fits_a_pattern(name, {"VERSION", "VERSION*.tmp", "slots", "reserve", "reserve.tmp",
-                               "edits_#-#", "edits_inprogress_#", "edits_*.tmp"});
+  return fits_a_pattern(
+      name, {"VERSION", "slots", "reserve", "edits_#-#", "edits_inprogress_#", "*.tmp"});
 }
 
 bool is_heartbeat_object(const std::string& path) {
@@ -78,8 +81,8 @@ Task<Result<void>> remove_path(Disk& disk, std::string path) {
 bool is_file_of_journal(FilesOf place, const std::string& path) {
   switch (place) {
     case FilesOf::kNodesCopy:
-      return is_file_of_log(path) || fits_a_pattern(path, {"scrub", "scrub.tmp", "images/fsimage_#",
-                                                           "images/fsimage_#.tmp"});
+      return is_file_of_log(path) ||
+             fits_a_pattern(path, {"scrub", "images/fsimage_#", "images/fsimage_#.tmp"});
     case FilesOf::kStore:
       // Parts with other names belong to a journal that has this store as its archive.
       return is_heartbeat_object(path) ||
@@ -122,6 +125,9 @@ Task<Result<void>> remove_journal_files(Disk& disk, std::string home, FilesOf pl
   for (const std::string& path : files.own)
     if (path.ends_with(kReserveFile)) CO_TRY(co_await remove_path(disk, prefix + path));
   CO_TRY(co_await replace_text(*directory, version, version + ".tmp", std::string(kRemovalMark)));
+  // While a log has its slots, a start replaces the mark with a new VERSION. So the slots go first.
+  if (place != FilesOf::kShared)
+    CO_TRY(co_await remove_path(disk, prefix + std::string(kSlotsFile)));
   for (const std::string& path : files.own)
     if (path != version) CO_TRY(co_await remove_path(disk, prefix + path));
   if (place == FilesOf::kShared) co_return ok();

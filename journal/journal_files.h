@@ -2,14 +2,13 @@
 // docs/internals/formats.md. All other files stay, also those that a repair has set aside.
 //
 // Threads: the event loop's.
-// Durable: a removal first replaces VERSION with kRemovalMark, so that no release opens the rest as
-//          a shorter log. It removes VERSION last, except in a shared directory. After a crash the
-//          same call finishes the work.
+// Durable: a removal first replaces VERSION with kRemovalMark and removes the slots, so that no
+//          release opens the rest as a shorter log. It removes VERSION last, except in a shared
+//          directory. After a crash the same call finishes the work.
 #pragma once
 
 #include <cstdint>
 #include <string>
-#include <string_view>
 #include <vector>
 
 #include "base/disk.h"
@@ -17,8 +16,6 @@
 #include "varve/error.h"
 
 namespace varve {
-
-inline constexpr std::string_view kRemovalMark = "removed by `varve journal close --remove`\n";
 
 enum class FilesOf : std::uint8_t {
   kDirectory,  // file://; a folder "images" in there belongs to a replica

@@ -6,6 +6,7 @@
 
 #include "base/result.h"
 #include "base/uuid.h"
+#include "editlog/format/removal_mark.h"
 #include "editlog/format/sealed_text.h"
 #include "editlog/format/segment_names.h"
 
@@ -38,6 +39,8 @@ Result<VersionFile> decode_version(std::string_view text, const std::string& pat
   const auto failed = [&](ErrorCode code, std::string_view why) {
     return fail(code, fmt::format("reading {}: {}", path, why));
   };
+  if (text == kRemovalMark)
+    return failed(ErrorCode::kForeign, "the journal is closed and removed: use another address");
   if (!text.starts_with(kMagicLine)) {
     return failed(
         text.empty() || kMagicLine.starts_with(text) ? ErrorCode::kDamaged : ErrorCode::kForeign,

@@ -8,6 +8,7 @@
 #include "editlog/format/segment_names.h"
 #include "journal/cursor.h"
 #include "journal/heartbeats/heartbeat_links.h"
+#include "journal/directory_member.h"
 #include "journal/kinds/directory_kind.h"
 #include "journal/kinds/journal_folders.h"
 #include "journal/lease_setting.h"
@@ -122,8 +123,9 @@ class SharedKind final : public DirectoryKind {
     facts.start = {view.start, shared->configuration()};
     facts.highest_txid = view.end.txid;
     facts.highest_epoch = view.epoch;
-    if (const Result<void> home = check_home(*shared, view.configuration.bytes); !home)
-      facts.departure = home.error();
+    // A closed journal has no other location that gets later transactions.
+    const Result<void> home = check_home(*shared, view.configuration.bytes);
+    if (!home && !is_closed(view.configuration.bytes)) facts.departure = home.error();
     facts.read_after = [&directory = *shared](LogPosition after) {
       const SharedReader::After behind{after.txid, after.digest};
       return Result<kj::Own<FrameReader>>(kj::heap<SharedReader>(directory, nullptr, behind));

@@ -7,7 +7,7 @@
 #include "base/result.h"
 #include "editlog/format/control.h"
 #include "editlog/format/frame_chain.h"
-#include "journal/journal_files.h"
+#include "editlog/format/removal_mark.h"
 #include "journal/lease_setting.h"
 #include "store/store_address.h"
 

@@ -68,8 +68,11 @@ Task<Result<JournalEnding>> ending_of_directory(Seams seams, std::string path) {
   FollowFrom now;
   now.txid.reset();
   DirectoryFollower files(seams, path, now);
-  CO_ASSIGN_OR_RETURN(const JournalStatus status, co_await files.begin());
-  CO_ASSIGN_OR_RETURN(const std::string newest, co_await files.newest_configuration(status));
+  const Result<JournalStatus> status = co_await files.begin();
+  if (!status && status.error().code() == ErrorCode::kNotFound)
+    co_return fail(status.error().within("found no file:// journal; a shared one needs shared://"));
+  if (!status) co_return fail(status.error());
+  CO_ASSIGN_OR_RETURN(const std::string newest, co_await files.newest_configuration(*status));
   CO_ASSIGN_OR_RETURN(const Configuration home, decode_configuration(as_bytes(newest)));
   const bool is_named = names_disk(newest, files.slots().disk_id);
   if (is_named ? home.members.size() > 1 : !files.slots().removed) co_return is_only_a_copy(path);
@@ -77,7 +80,7 @@ Task<Result<JournalEnding>> ending_of_directory(Seams seams, std::string path) {
   ending.state = is_named ? EndingState::kOpen : EndingState::kClosed;
   if (!is_named) ending.moved = where_it_went(newest);
   ending.namespace_id = files.slots().namespace_id;
-  ending.last = status.last;
+  ending.last = status->last;
   co_return ending;
 }
 

@@ -13,6 +13,7 @@
 #include "base/result.h"
 #include "base/uuid.h"
 #include "editlog/format/frame_parser.h"
+#include "editlog/format/removal_mark.h"
 #include "journal/heartbeats/heartbeat_object.h"
 #include "journal/journal_files.h"
 #include "journal/kinds/journal_kind.h"
@@ -63,10 +64,10 @@ class StoredRemoval {
     RemovalPlan plan;
     const std::string& address = store_->store().address();
     if (!objects_.empty() || !begins_with_removal_mark(version_bytes_))
-      plan.removed.push_back(fmt::format("{} objects in {}", objects_.size(), address));
+      plan.removed.push_back(fmt::format("its objects in {} ({})", address, objects_.size()));
     if (!archived_.empty())
-      plan.removed.push_back(fmt::format("{} objects in the archive {}", archived_.size(),
-                                         archive_->store().address()));
+      plan.removed.push_back(fmt::format("its objects in the archive {} ({})",
+                                         archive_->store().address(), archived_.size()));
     plan.kept.push_back(fences_text("small objects without data in " + address));
     co_return plan;
   }
@@ -213,7 +214,7 @@ Task<Result<RemovalPlan>> plan_removal(Seams seams, JournalUrl url, JournalEndin
                       co_await list_journal_files(seams.disk, url.path, files_of(traits)));
   RemovalPlan plan;
   if (!files.own.empty() || ending.state != JournalEnding::State::kRemoving)
-    plan.removed.push_back(fmt::format("{} files in {}", files.own.size(), url.path));
+    plan.removed.push_back(fmt::format("its files in {} ({})", url.path, files.own.size()));
   std::vector<std::string> others = files.others;
   if (!traits.own_directory) {
     std::erase_if(others, [](const auto& name) { return name == "VERSION" || name == "epochs"; });

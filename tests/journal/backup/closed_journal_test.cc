@@ -10,7 +10,6 @@
 #include <vector>
 
 #include "journal/backup/move/journal_transfer.h"
-#include "journal/journal_files.h"
 #include "journal/kinds/journal_kind.h"
 #include "journal/kinds/replica_survey.h"
 #include "journal/node/journal_node.h"
@@ -122,7 +121,8 @@ TEST_P(ClosedJournal, is_read_backed_up_and_restored_to_an_open_one) {
     ASSERT_THAT(site.back_up({.directory = backup}), Succeeds());
     EXPECT_THAT(site.back_up({.directory = backup, .verify = true}), Succeeds());
     EXPECT_EQ(site.restored(backup), numbers(1, 33));
-    EXPECT_THAT(site.close({.journal = backup, .remove = true, .yes = true}),
+    const std::string its_log = backup == "/backup" ? backup + "/journal" : backup;
+    EXPECT_THAT(site.close({.journal = its_log, .remove = true, .yes = true}),
                 FailsWith("is a backup"));
   }
   const std::string other = site.address_of(GetParam() == "quorum" ? "store" : "quorum");
@@ -142,7 +142,10 @@ TEST_P(ClosedJournal, is_removed_only_after_the_answer) {
 
   ASSERT_THAT(site.close({.remove = true, .typed = [] { return "remove"; }}), Succeeds());
   EXPECT_THAT(site.remains(), IsEmpty());
-  EXPECT_NE(site.refusal_of_start(), "");
+  const KindTraits traits = kind_of(site.url()).traits();
+  const bool keeps_a_mark = !traits.own_directory && !traits.has_nodes;
+  EXPECT_THAT(site.refusal_of_start(),
+              AllOf(Not(IsEmpty()), HasSubstr(keeps_a_mark ? "closed and removed" : "")));
 }
 
 // The operator may have mistyped the address, and the real journal then runs on.
@@ -190,9 +193,8 @@ TEST(RemovedJournal, leaves_the_other_files_of_its_directory) {
     ClosingSite site(kind);
     const std::string home = site.url().path;
     site.disk().add_directory(home + "/images");
-    const std::vector<std::string> others{home + "/edits_notes.txt",
-                                          home + "/images/fsimage_0000000000000000007",
-                                          home + "/notes.tmp"};
+    const std::vector<std::string> others{
+        home + "/edits_notes.txt", home + "/images/fsimage_0000000000000000007", home + "/notes"};
     for (const std::string& path : others) site.disk().write_all(path, as_bytes("mine"));
     const auto removed = site.close(kRemoveAtOnce);
     EXPECT_THAT(removed, Succeeds());
@@ -280,7 +282,10 @@ TEST(RemovedQuorum, is_finished_by_the_start_of_a_node_that_has_crashed) {
   ClosingSite site("quorum");
   ASSERT_THAT(site.close(), Succeeds());
   site.stop_node(3);
-  site.disk_of_node(3).write_all("/node/rm/VERSION", as_bytes(kRemovalMark));
+  // The test spells the line out, because later releases must finish this removal too.
+  const std::string mark = "removed by `varve journal close --remove`\n";
+  site.disk_of_node(3).write_all("/node/rm/VERSION", as_bytes(mark));
+  site.disk_of_node(3).remove_file("/node/rm/slots");
   site.start_node(3);
   EXPECT_THAT(reasons_not_ready(site.world.wait(site.node(3).status())), IsEmpty());
   EXPECT_THAT(site.remains(), Not(::testing::Contains(::testing::StartsWith("n3"))));
