@@ -95,6 +95,11 @@ class HeartbeatLinks final : public ReplicaLinks {
       return read_fails_->within("it cannot read the heartbeat objects of the other replicas");
     return std::nullopt;
   }
+  std::optional<Error> outage() const override {
+    if (!read_fails_ || !write_fails_ || is_recent(read_at_) || is_recent(written_at_))
+      return std::nullopt;
+    return write_fails_->within("it does not reach the journal");
+  }
 
   std::shared_ptr<const void> stand(WriterClaim& claim) override {
     claim.silent = nobody_writes() ? board_.claimed() : Epoch();

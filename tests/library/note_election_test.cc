@@ -353,6 +353,21 @@ TEST_F(NotesInStore, S17_the_count_begins_again_after_an_outage) {
   }
 }
 
+TEST_F(NotesInStore, a_replica_without_its_store_tells_of_a_problem_and_stays_eligible) {
+  fail_calls([](const auto& /*call*/) { return true; });
+  all_.rest(kNoteLease / 4);
+  for (const std::size_t i : {0, 1}) EXPECT_FALSE(all_[i].elections().problem()) << i;
+  all_.rest(2 * kNoteLease);
+  for (const std::size_t i : {0, 1}) {
+    const std::optional<Error> problem = all_[i].elections().problem();
+    EXPECT_THAT(problem ? problem->text() : "", HasSubstr("it does not reach the journal")) << i;
+  }
+  EXPECT_EQ(all_[1].elections().replicas().front().role, wire::ReplicaRole::kStandby);
+  all_.store().before = nullptr;
+  all_.rest(kNoteLease);
+  for (const std::size_t i : {0, 1}) EXPECT_FALSE(all_[i].elections().problem()) << i;
+}
+
 TEST_F(NotesInStore, S17_commits_are_signs_of_life) {
   fail_calls([&](const auto& call) { return is_from(0, call) && call.verb == call.kOverwrite; });
   for (int round = 0; round < 6; ++round) {
