@@ -11,6 +11,7 @@ from typing import Any
 
 import ward as wards
 from checks import PATIENCE_S, Failure, Failures, Skip, eventually, expect, expect_equal
+from cluster import get
 from faults import in_new_cluster, isolate, parser_of_programs
 from programs import run
 from ward import Ward
@@ -58,7 +59,8 @@ class Operator:
             data=f"{ward.hosts[0].data}/main" if ward.has_nodes else self.first_journal))
 
     def moved_journal(self) -> str:
-        return f"{'shared' if self.kind == 'file' else 'file'}://{self.here}/moved/journal"
+        path = f"{self.here}/moved/journal"
+        return f"shared://{path}?elect=yes" if self.kind == "file" else f"file://{path}"
 
     def standby_name(self) -> str:
         leader = self.ward.leader()
@@ -115,7 +117,7 @@ class Operator:
         if self.ward.has_nodes:
             for host in self.ward.hosts:
                 self.start_daemon(host.name)
-            eventually(self.ward.varve, "journal status")
+                eventually(get, host.node_page, "/healthz")
 
     def fail_over(self) -> None:
         """The leader dies, and another replica or its next start takes a write."""
