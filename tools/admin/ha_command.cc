@@ -55,8 +55,8 @@ Result<JournalUrl> journal_with_elections(const std::string& text) {
   if (kind_of(url).traits().own_directory)
     return fail(ErrorCode::kInvalidArgument,
                 fmt::format("{} belongs to one process, so it has no standbys and no elections; "
-                            "`varve ha status` shows that process, and `varve journal move` takes "
-                            "the journal to a kind that has standbys",
+                            "`varve ha status` shows that process, and `varve journal format "
+                            "--from` moves the journal to a kind that has standbys",
                             text));
   if (!replicas_meet_at(url))
     return fail(ErrorCode::kInvalidArgument,

@@ -62,7 +62,20 @@ void judge_checkpoints(const std::string& subject, const JournalSource& log, TxI
     diagnosis.fine("checkpoint", subject, text);
 }
 
-Task<void> check_directory_journal(Seams seams, JournalUrl journal, Diagnosis& diagnosis) {
+// True if the running leader must have an image that the doctor has not found. That leader keeps
+// its images in a directory of its own, and reports their loss itself.
+bool has_images_elsewhere(const FoundReplica* leader, const JournalSource& log, TxId found) {
+  if (leader == nullptr) return false;
+  const auto is_done_checkpoint = [](const BackgroundWork& work) {
+    return work.kind == BackgroundWork::Kind::kCheckpoint && work.age.has_value();
+  };
+  return found < log.start().position.txid ||
+         (found == TxId() && std::ranges::any_of(leader->info.background, is_done_checkpoint));
+}
+
+// `leader` may be null.
+Task<void> check_directory_journal(Seams seams, JournalUrl journal, const FoundReplica* leader,
+                                   Diagnosis& diagnosis) {
   const std::string subject = journal.path;
   UnheardWork unheard;
   const auto log = co_await kind_of(journal).describe(seams, journal, unheard);
@@ -78,6 +91,7 @@ Task<void> check_directory_journal(Seams seams, JournalUrl journal, Diagnosis& d
   }
   diagnosis.fine("log", subject, fmt::format("committed up to txid {}", (*log)->end().txid.value));
   const Result<TxId> image = co_await find_start_image(seams, journal, **log);
+  if (image && has_images_elsewhere(leader, **log, *image)) co_return;
   if (image)
     judge_checkpoints(subject, **log, *image, diagnosis);
   else
@@ -144,8 +158,9 @@ class ClusterCheck {
       co_await check_passive_store(seams_, journal_.store, diagnosis_);
     if (journal_.archive) co_await check_passive_store(seams_, *journal_.archive, diagnosis_);
     state_.elects = replicas_meet_at(journal_);
-    if (!state_.elects) co_await check_directory_journal(seams_, journal_, diagnosis_);
     co_await try_cluster();
+    if (!state_.elects)
+      co_await check_directory_journal(seams_, journal_, state_.found.leader(), diagnosis_);
     // The other checks would only tell of the missing leader, and advise to start one.
     const std::optional<Error> ended = co_await find_ending(seams_, journal_, state_.found);
     if (ended) {

@@ -215,7 +215,7 @@ void judge_replicas(const ClusterState& state, Diagnosis& out) {
   for (const wire::ReplicaInfo& gone : found.gone)
     out.warning("replica", gone.name,
                 "it is unreachable: it has stopped, hangs, loads or is cut off",
-                "see its log; the journal forgets it after a day");
+                state.elects ? "see its log; the journal forgets it after a day" : "see its log");
 }
 
 void judge_upgrade(const ClusterState& state, Diagnosis& out) {
