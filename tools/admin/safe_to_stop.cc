@@ -107,6 +107,9 @@ class PlannedStop {
   // It stays.
   std::optional<std::string> objection_of_leader(const ReplicaFindings& findings) {
     const wire::ReplicaInfo& leader = findings.leader()->info;
+    if (!leader.health.write_problem.empty())
+      return fmt::format("{} leads, and the journal takes no writes: {}", leader.name,
+                         leader.health.write_problem);
     const bool lives = proof_.lives(leader);
     if (lives && (!findings.has_members() || !proof_.awaits_arbiter(leader, rest_of(findings))))
       return std::nullopt;

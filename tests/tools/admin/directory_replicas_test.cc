@@ -54,6 +54,7 @@ class DirectoryReplicas : public ::testing::Test {
     replica(i).election.stands = url_.elects;
     replica(i).options.disk_reserve_bytes = 256U << 10;
     replica(i).options.extra_transactions_kept = 0;
+    replica(i).meter = [] { return wire::ReplicaHealth(); };  // so it tells of refused writes
     const Result<void> started = replica(i).start();
     ASSERT_TRUE(started) << started.error().text();
     rest();
@@ -140,6 +141,8 @@ TEST_F(DirectoryReplicas, images_in_a_directory_that_only_the_program_knows_are_
     write();
     expect_checkpoint();
   }
+  EXPECT_THAT(doctor(), AllOf(Not(HasSubstr("warning ")), Not(HasSubstr("problem "))));
+  ASSERT_TRUE(replica(0).close());
   EXPECT_THAT(doctor(), AllOf(HasSubstr("the log begins after"), Not(HasSubstr("problem "))));
 }
 
@@ -266,6 +269,19 @@ TEST_P(FullSharedVolume, R92_both_replicas_are_shown_and_the_standby_cannot_take
   rest();
   EXPECT_THAT(status().out, HasSubstr("rm1 can take over"));
   EXPECT_THAT(replica(0).roles, SizeIs(1));
+}
+
+TEST_P(FullSharedVolume, R93_no_standby_may_stop_while_writes_are_refused) {
+  const auto objection = [this] {
+    return run([this](Viewer& console) {
+             return ha_safe_to_stop(console, url_, {"rm1"}, std::chrono::seconds(0));
+           })
+        .problems;
+  };
+  EXPECT_EQ(objection(), "");
+  keep_disk_full();
+  fill_disk_until_writes_fail();
+  EXPECT_THAT(objection(), HasSubstr("rm0 leads, and the journal takes no writes"));
 }
 
 TEST_P(FullSharedVolume, a_checkpoint_is_made) {
