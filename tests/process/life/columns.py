@@ -172,9 +172,18 @@ def journal_status(ward: Ward, victim: Host) -> Tool:
 
 
 def ha_status(ward: Ward, victim: Host) -> Tool:
+    def lacks(word: str) -> Callable[[Said], bool]:
+        return lambda said: not any(word in problem for one in said.get("replicas") or []
+                                    for problem in one["health"]["problems"])
+
+    def takes_writes(said: Said) -> bool:
+        return (said.has_succeeded and lacks("writes_refused")(said)
+                and not any(one["problem"] for one in said.get("replicas")))
+
     columns = [
-        Column("ha status", Harm.WRITES, lambda said: said.has_succeeded and not any(
-            one["problem"] for one in said.get("replicas"))),
+        Column("ha status", Harm.WRITES, takes_writes),
+        Column("ha status on space", Harm.SPACE, lacks("disk")),
+        Column("ha status on memory", Harm.MEMORY, lacks("memory")),
         Column("ha status on the replica", Harm.REPLICA,
                lambda said: can_lead(said.get("replicas"), victim.name)),
         Column("ha status on checkpoints", Harm.CHECKPOINT, lambda said: (
