@@ -39,7 +39,7 @@ def quoted_in(step: str, pattern: str) -> str:
     return str(found)
 
 
-def expect_no_alert() -> None:
+def expect_no_alert(alerts: str = "ALERTS") -> None:
     """The present metrics of all hosts stay the same for an hour."""
     series = []
     for host in HOSTS:
@@ -48,7 +48,7 @@ def expect_no_alert() -> None:
             names = ",".join(f'{key}="{value}"' for key, value in labels.items())
             series.append({"series": f"{sample['name']}{{{names}}}",
                            "values": f"{sample['value']:f}+0x60"})
-    firing = {"expr": "count by (alertname, journal) (ALERTS)", "eval_time": "60m"}
+    firing = {"expr": f"count by (alertname, journal) ({alerts})", "eval_time": "60m"}
     Path("alerts.json").write_text(json.dumps({"rule_files": [str(RULES)], "tests": [
         {"interval": "1m", "input_series": series, "promql_expr_test": [firing]}]}))
     done = subprocess.run([str(PROMTOOL), "test", "rules", "alerts.json"], text=True,
@@ -128,7 +128,8 @@ class SameNodes(Stage):
         refusal = self.varve("submit", *profile_of("anna"), "--timeout", 5,
                              {"put": {"key": "late", "value": "v"}}, status=1)
         self.assertIn("is closed", refusal.errors + refusal.text)
-        eventually(expect_no_alert)
+        # The new journal has no leader yet, and its alert is right.
+        eventually(expect_no_alert, 'ALERTS{journal!="main2"}')
 
         for host in HOSTS:
             self.change_host(hosts, host)
