@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/result.h"
+#include "fsimage/image_names.h"
 #include "journal/admin/rights_check.h"
 #include "journal/backup/copy/history_copy.h"
 #include "journal/backup/copy/image_search.h"
@@ -35,6 +36,22 @@ ImageSearch search_of_move(const Move& move, const JournalSource& source) {
           .is_needed = source.start().position.txid != TxId()};
 }
 
+// The highest txid in the names of the images, whether they are good or not.
+Task<TxId> newest_listed_image(Seams seams, ImageSearch search) {
+  TxId newest;
+  const auto note = [&newest](const Result<FoundFiles>& found) {
+    if (found && !found->names.empty())
+      newest = std::max(newest, parse_image_name(found->names.back()).value_or(TxId()));
+  };
+  // The search for an image logs and reports what goes wrong here.
+  static const LogSink kNoLog = [](LogLevel, std::string_view) {};
+  const Seams quiet{seams.clock,   seams.disk, seams.network, seams.random,
+                    seams.workers, kNoLog,     seams.stores};
+  note(co_await kind_of(search.url).find_images(quiet, search.url));
+  if (!search.folder.empty()) note(co_await find_image_files(seams.disk, search.folder));
+  co_return newest;
+}
+
 // A source that is still in use makes new images, removes old ones and purges its log during a
 // move. This class lasts through all attempts at one move.
 class ChangingSource {
@@ -44,8 +61,12 @@ class ChangingSource {
   // Finds the image for the target. A whole log can move although all its images are corrupt.
   Task<Result<SourceImage>> image_for_target(JournalSource& source) {
     const ImageSearch search = search_of_move(move_, source);
+    const TxId listed = co_await newest_listed_image(seams_, search);
     Result<SourceImage> image = co_await newest_good_image(seams_, source, search);
-    if (image) brought_ = image->position().txid;
+    // An image that is passed over now gets no second chance after the fence. The replica whose
+    // vote could refute that image may be gone by then (B12).
+    judged_ =
+        std::max(std::min(listed, source.highest_txid()), image ? image->position().txid : TxId());
     if (image || search.is_needed || image.error().code() != ErrorCode::kDamaged)
       co_return kj::mv(image);
     seams_.log(LogLevel::kWarning,
@@ -58,7 +79,7 @@ class ChangingSource {
   Task<Result<void>> check_no_newer_image(JournalSource& fenced) {
     if (is_locked() || has_got_newer_image_) co_return ok();
     ImageSearch search = search_of_move(move_, fenced);
-    search.least = brought_.next();
+    search.least = judged_.next();
     search.is_needed = false;
     const Result<SourceImage> newer = co_await newest_good_image(seams_, fenced, search);
     if (!newer) co_return ok();  // the target has the image that its log needs
@@ -82,8 +103,8 @@ class ChangingSource {
   const Move& move_;
   Seams seams_;
   PurgeRace race_;
-  TxId start_;    // of the source's log, after the last failure
-  TxId brought_;  // the txid of the target's image
+  TxId start_;   // of the source's log, after the last failure
+  TxId judged_;  // the newest image that the target has got, or that was passed over
   bool has_got_newer_image_ = false;
   bool begins_anew_ = false;
 };
