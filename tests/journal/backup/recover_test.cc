@@ -311,7 +311,7 @@ TEST_F(RecoverNode, goes_on_alone_in_a_lineage_that_old_nodes_cannot_join) {
   const QuorumFindings seen = world.wait(
       survey_quorum(seams(), parse_journal_url("quorum://n2:8485,n1:8485/rm").value(), 1s));
   EXPECT_EQ(seen.end, copy(1).end());
-  EXPECT_THAT(seen.find("n2:8485")->problem, HasSubstr("lineage 0"));
+  EXPECT_THAT(seen.node_at("n2:8485")->problem, HasSubstr("lineage 0"));
   EXPECT_EQ(add("n2:8485").exit_status, 1);
   EXPECT_THAT(add("n4:8485"), Succeeds());
   write(71, 80);
