@@ -53,7 +53,10 @@ class StoredKind final : public JournalKind {
     opened.until_lost = [&audit](bool leads) -> kj::Promise<Error> {
       return audit.until_lost(leads);
     };
-    opened.audit = [&audit](bool /*leads*/) { return audit.audit_all(); };
+    // A leader audits when it stops, and an unreachable archive must not delay that failover.
+    opened.audit = [&audit, has_archive = log.objects().has_archive()](bool leads) {
+      return leads && has_archive ? audit.audit_log() : audit.audit_all();
+    };
     CO_ASSIGN_OR_RETURN(kj::Own<ImageDirectory> own,
                         co_await open_own_images(seams, images, log.version().namespace_id));
     opened.images = kj::heap<HostImages>(seams, kj::mv(own), *opened.journal);
