@@ -25,9 +25,9 @@ STORES = ("zk", "shared", "file")
 
 @dataclasses.dataclass
 class Row:
-    """The command exits with 0, unless `refusals` names the kind or "root". Then it says what to do.
+    """The command exits with 0, unless `refusals` names the kind or "root".
 
-    The first entry that applies counts."""
+    A refusal says what to do instead. The first entry that applies counts."""
     line: str
     refusals: dict[tuple[str, ...], str] = dataclasses.field(default_factory=dict)
     before: Callable[["Operator"], None] | None = None
@@ -36,7 +36,8 @@ class Row:
     @property
     def command(self) -> str:
         words = self.line.split()
-        return " ".join(words[:2 if words[0] in ("cluster", "ha", "image", "journal", "log") else 1])
+        has_subcommand = words[0] in ("cluster", "ha", "image", "journal", "log")
+        return " ".join(words[:2 if has_subcommand else 1])
 
 
 class Operator:

@@ -385,8 +385,9 @@ class CommandAsWriter : public PairCommandsTest, public ::testing::WithParamInte
     stores_.at("store://new/rm").before = [this](const SimStoreCall& call) {
       if (call.verb != SimStoreCall::kCreate || !call.name.starts_with("tail/"))
         return kj::Promise<Result<void>>(ok());
-      return world().clock().after(seconds(2)).then(
-          [] { return Result<void>(fail(ErrorCode::kPermission, "refused by the test")); });
+      return world().clock().after(seconds(2)).then([] {
+        return Result<void>(fail(ErrorCode::kPermission, "refused by the test"));
+      });
     };
     EXPECT_THAT(journal(journal_format, {.journal = "store://new/rm", .source = kPair}).problems,
                 HasSubstr("refused by the test"));
