@@ -55,7 +55,7 @@ add_test(NAME sources.an_old_word_is_found
   COMMAND ${here}/finds_old_words ${here}/old_words)
 
 add_test(NAME sources.rules_of_the_protocol_that_they_name_exist
-  COMMAND ${here}/rules_exist docs/internals/protocol.md ${product} tests
+  COMMAND ${here}/rules_exist docs/internals ${product} tests
   WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
 
 add_test(NAME sources.links_of_the_documents_exist
