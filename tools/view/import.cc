@@ -4,6 +4,7 @@
 
 #include "base/result.h"
 #include "base/text/json_writer.h"
+#include "journal/heartbeats/heartbeat_object.h"
 #include "journal/kinds/place.h"
 #include "tools/view/entry_fields.h"
 #include "tools/view/progress.h"
@@ -83,7 +84,9 @@ Task<Result<void>> import_files(Viewer& viewer, TextSource source, ImportOptions
   CO_ASSIGN_OR_RETURN(const std::string path, path_of_place(options.directory));
   CO_ASSIGN_OR_RETURN(auto directory, co_await viewer.seams().disk.create_directory(path));
   CO_ASSIGN_OR_RETURN(const auto lock, co_await directory->lock());
-  CO_ASSIGN_OR_RETURN(const auto names, co_await directory->list());
+  CO_ASSIGN_OR_RETURN(auto names, co_await directory->list());
+  // A script that deletes the files of a file:// journal leaves the folder of its heartbeats.
+  std::erase(names, kNotesFolder);
   if (!names.empty())
     co_return fail(
         ErrorCode::kExists,

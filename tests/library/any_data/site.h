@@ -103,7 +103,13 @@ class Site {
   }
   void remove_files(const std::string& folder) {
     auto directory = world().wait(disk().open_directory(folder)).value();
-    for (const std::string& name : disk().list(folder)) must(world().wait(directory->remove(name)));
+    for (const std::string& name : disk().list(folder)) {
+      const std::string path = std::string(folder).append("/").append(name);
+      if (world().wait(disk().open_directory(path)))
+        remove_files(path);
+      else
+        must(world().wait(directory->remove(name)));
+    }
   }
 
  private:
