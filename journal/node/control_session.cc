@@ -120,10 +120,9 @@ Task<wire::Answer> ControlSession::answer(wire::Request request) {
     if (!formatted) co_return refused(formatted.error());
     co_return wire::Answer(wire::Done{});
   }
-  if (const std::optional<Uuid> disk = wire::copy_to_remove(request)) {
-    // The removal ends each connection that names the journal, and would wait for this one.
-    if (!journal_.empty())
-      co_return refused(ErrorCode::kInvalidArgument, "a removal needs a connection to the node");
+  // A removal ends each connection that names the journal, so it cannot come on such a connection.
+  // There the request is a purge of epoch 0, which is refused.
+  if (const std::optional<Uuid> disk = wire::copy_to_remove(request); disk && journal_.empty()) {
     auto removed = co_await node_.journals.remove(*disk, node_.end_connections);
     co_return removed ? wire::Answer(wire::Done{}) : refused(removed.error());
   }
