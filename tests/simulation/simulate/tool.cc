@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <memory>
 #include <optional>
+#include <utility>
 
 #include "base/result.h"
 #include "journal/admin/quorum_format.h"
@@ -68,6 +69,16 @@ Time some_way(Stage& stage) {
   return stage.up_to((stage.delay + stage.sync) * (std::int64_t{2} << stage.random().below(8)));
 }
 
+// With slow syncs and tiny segments a copy is slower than the writes. Each purge then overtakes the
+// copy, which can end only when the writes pause.
+bool ends_without_writes(Stage& stage, Run& run, Time time_max) {
+  if (!stage.has("slow-syncs") || !stage.has("tiny-segments") || !stage.has("purges")) return false;
+  const bool writes = std::exchange(stage.writes, false);
+  const bool has_ended = run.wait(time_max);
+  stage.writes = writes;
+  return has_ended;
+}
+
 Task<Result<void>> format_nodes(JournalConsole& console, JournalUrl url, FormatPlan plan) {
   CO_TRY(co_await format_quorum(console.seams(), url, plan, 10s, &console));
   co_return ok();
@@ -99,7 +110,8 @@ Result<void> run_calmly(Stage& stage, const std::string& name, const Command& co
     {
       Run run(stage, name, command);
       // A copy needs about six syncs for each segment, and guarantees.md promises it no time.
-      if (!run.wait(3min + 1000 * stage.sync)) return run.result();
+      const Time time_max = 3min + 1000 * stage.sync;
+      if (!run.wait(time_max) && !ends_without_writes(stage, run, time_max)) return run.result();
       result = run.result();
     }
     // A sync that began under a fault may still hang, and such a run was not calm.
