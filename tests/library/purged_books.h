@@ -49,6 +49,8 @@ class PurgedBooks : public BooksReplicas {
       const std::string path = fmt::format("{}/{}", folder, name);
       if (world().wait(disk.open_directory(path))) {
         spoil_below(disk, path, spoil);
+      } else if (!disk.exists(path)) {
+        continue;  // time has passed, and a replica has replaced its heartbeat
       } else if (std::vector<std::byte> bytes = disk.read_all(path); is_image(name, bytes)) {
         spoil(bytes);
         disk.write_all(path, bytes);

@@ -57,7 +57,7 @@ TEST_F(MemberWatchTest, looks_for_no_node_where_the_journal_has_moved_to_a_direc
       {Uuid{9, 9}, "file://hill/home", MemberRole::kLearner});
   watch_.look(status);
   cluster_.world().run_for(seconds(5));
-  EXPECT_EQ(watch_.look(status).size(), 2u);
+  EXPECT_THAT(watch_.look(status), IsEmpty()) << "the other members may be retired";
 }
 
 TEST_F(MemberWatchTest, notices_that_a_node_has_died_and_that_it_is_back) {
