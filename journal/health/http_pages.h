@@ -3,10 +3,7 @@
 //
 // Threads: the event loop's. Must outlive every request.
 // Errors:  when the node does not answer in time, the client gets 503. /healthz does not ask it.
-//          A client that does not read its answer in time loses its connection.
 #pragma once
-
-#include <kj/compat/http.h>
 
 #include <functional>
 #include <string>

@@ -3,11 +3,10 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <cctype>
-#include <string_view>
+#include <utility>
 
+#include "base/deadline.h"
 #include "base/kj_error.h"
-#include "journal/health/client_stream.h"
 
 namespace varve {
 
@@ -15,45 +14,12 @@ namespace {
 
 constexpr unsigned kConnectionsMax = 64;
 constexpr std::chrono::milliseconds kAcceptPause{100};
-
-kj::HttpServerSettings settings(kj::HttpServerErrorHandler& errors) {
-  kj::HttpServerSettings settings;
-  settings.errorHandler = errors;
-  settings.headerTimeout = 5 * kj::SECONDS;
-  settings.pipelineTimeout = 30 * kj::SECONDS;  // the page polls each second, Prometheus every 15 s
-  settings.canceledUploadGracePeriod = 0 * kj::SECONDS;
-  settings.canceledUploadGraceBytes = 0;
-  return settings;
-}
+constexpr std::chrono::seconds kPageHeadTimeout{5};
+// The page polls each second, and Prometheus every 15 s.
+constexpr std::chrono::seconds kPageIdleTimeout{30};
+constexpr std::chrono::seconds kPageSendTimeout{15};
 
 }  // namespace
-
-#pragma GCC diagnostic push
-#pragma GCC diagnostic ignored "-Wnon-virtual-dtor"  // as in page_service.h
-
-// Serves the pages to one connection, and notes its requests.
-class HttpServer::Service final : public kj::HttpService {
- public:
-  Service(HttpServer& server, std::uint64_t visit, kj::AsyncIoStream& stream)
-      : server_(server), visit_(visit), stream_(stream) {}
-
-  kj::Promise<void> request(kj::HttpMethod method, kj::StringPtr url,
-                            const kj::HttpHeaders& headers, kj::AsyncInputStream& body,
-                            Response& response) override {
-    const auto visit = server_.visits_.find(visit_);
-    if (visit != server_.visits_.end()) visit->second.asked = ++server_.count_;
-    if (kj::downcast<ClientStream>(stream_).note_request(headers))
-      return response.sendError(400, "Bad Request", server_.pages_.headers());
-    return server_.pages_.request(method, url, headers, body, response);
-  }
-
- private:
-  HttpServer& server_;
-  const std::uint64_t visit_;
-  kj::AsyncIoStream& stream_;  // a ClientStream
-};
-
-#pragma GCC diagnostic pop
 
 kj::Promise<kj::Own<HttpServer>> HttpServer::open(Network& network, Clock& clock,
                                                   std::string address, PageService& pages,
@@ -66,18 +32,7 @@ kj::Promise<kj::Own<HttpServer>> HttpServer::open(Network& network, Clock& clock
 
 HttpServer::HttpServer(kj::Own<Listener> listener, Clock& clock, PageService& pages,
                        const LogSink& log)
-    : listener_(kj::mv(listener)),
-      clock_(clock),
-      pages_(pages),
-      log_(log),
-      timer_(clock),
-      server_(
-          timer_, pages.headers(),
-          // See serve()
-          [this](kj::AsyncIoStream& stream) -> kj::Own<kj::HttpService> {
-            return kj::heap<Service>(*this, count_, stream);
-          },
-          settings(*this)) {
+    : listener_(kj::mv(listener)), clock_(clock), pages_(pages), log_(log) {
   tasks_.add(accept_all());
 }
 
@@ -96,15 +51,33 @@ Task<void> HttpServer::accept_all() {
   }
 }
 
-// Replaces KJ's handler, which would send the exception's stack to the client and print it.
-kj::Promise<void> HttpServer::handleApplicationError(
-    kj::Exception error, kj::Maybe<kj::HttpService::Response&> response) {
-  if (error.getType() == kj::Exception::Type::DISCONNECTED) return kj::READY_NOW;
-  KJ_IF_MAYBE (reply, response) {
-    log_(LogLevel::kWarning, fmt::format("serving a status page: {}", cause_of(error)));
-    return reply->sendError(500, "Internal Server Error", pages_.headers());
+Task<void> HttpServer::converse(std::uint64_t visit, kj::Own<kj::AsyncIoStream> connection) {
+  HttpStream stream(kj::mv(connection));
+  for (auto timeout = kPageHeadTimeout; !stream.is_at_end(); timeout = kPageIdleTimeout) {
+    kj::Promise<bool> silent = clock_.after(timeout).then([] { return false; });
+    const bool begins = co_await stream.when_request_begins().exclusiveJoin(kj::mv(silent));
+    if (!begins) co_return;
+    MemoryShare share(head_bytes_);
+    kj::Promise<Result<HttpHead>> reading = stream.read_head(share);
+    const Result<HttpHead> head =
+        co_await within(clock_, kPageHeadTimeout, kj::mv(reading), "the head of a request");
+    if (!head && head.error().code() == ErrorCode::kIo) co_return;
+    if (const auto open = visits_.find(visit); open != visits_.end()) open->second.asked = ++count_;
+    PageService::Answer answer = co_await answer_to(head);
+    kj::Promise<bool> late = clock_.after(kPageSendTimeout).then([] { return false; });
+    kj::Promise<void> sending = stream.send(PageService::response_of(answer));
+    const bool is_sent = co_await sending.then([] { return true; }).exclusiveJoin(kj::mv(late));
+    if (!is_sent) co_return;
   }
-  return kj::READY_NOW;
+  co_await clock_.after(kPageHeadTimeout).exclusiveJoin(stream.finish());
+}
+
+kj::Promise<PageService::Answer> HttpServer::answer_to(const Result<HttpHead>& head) {
+  if (!head) return PageService::Answer{.code = 400, .body = head.error().text() + "\n"};
+  return kj::evalNow([&] { return pages_.respond(*head); }).catch_([this](kj::Exception&& error) {
+    log_(LogLevel::kWarning, fmt::format("serving a status page: {}", cause_of(error)));
+    return PageService::Answer{.code = 500, .body = "the page has failed; see the log\n"};
+  });
 }
 
 void HttpServer::serve(kj::Own<kj::AsyncIoStream> stream) {
@@ -112,7 +85,7 @@ void HttpServer::serve(kj::Own<kj::AsyncIoStream> stream) {
   const std::uint64_t number = ++count_;
   auto end = kj::newPromiseAndFulfiller<void>();
   visits_.emplace(number, Visit{number, kj::mv(end.fulfiller)});
-  tasks_.add(server_.listenHttp(kj::heap<ClientStream>(kj::mv(stream)))
+  tasks_.add(kj::Promise<void>(converse(number, kj::mv(stream)))
                  .exclusiveJoin(kj::mv(end.promise))
                  .catch_([](kj::Exception&&) {})
                  .then([this, number] { visits_.erase(number); }));

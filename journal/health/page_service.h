@@ -2,22 +2,19 @@
 // allowed host name, and headers that let a page load nothing from elsewhere.
 //
 // Threads: the event loop's. Must outlive every request.
-// Errors:  a client that does not read its answer in time loses its connection.
 #pragma once
 
-#include <kj/compat/http.h>
+#include <kj/async.h>
 
 #include <string>
 
 #include "base/clock.h"
+#include "journal/health/http_stream.h"
 #include "journal/health/page_hosts.h"
 
 namespace varve {
 
-// kj::HttpService has no virtual destructor, and is never destroyed through a base pointer.
-#pragma GCC diagnostic push
-#pragma GCC diagnostic ignored "-Wnon-virtual-dtor"
-class PageService : public kj::HttpService {
+class PageService {
  public:
   struct Answer {
     unsigned code = 200;
@@ -25,10 +22,9 @@ class PageService : public kj::HttpService {
     std::string body;
   };
 
-  const kj::HttpHeaderTable& headers() const { return headers_; }
-  kj::Promise<void> request(kj::HttpMethod method, kj::StringPtr url,
-                            const kj::HttpHeaders& headers, kj::AsyncInputStream& body,
-                            Response& response) final;
+  kj::Promise<Answer> respond(const HttpHead& head);
+  // The result refers to the type in `answer`.
+  static HttpResponse response_of(Answer& answer);
 
  protected:
   PageService(Clock& clock, PageHosts hosts) : clock_(clock), hosts_(std::move(hosts)) {}
@@ -42,12 +38,8 @@ class PageService : public kj::HttpService {
   // What a client can do whose host name is refused.
   virtual std::string host_advice() const = 0;
 
-  kj::Promise<void> send(Answer answer, Response& response) const;
-
   Clock& clock_;
   PageHosts hosts_;
-  kj::HttpHeaderTable headers_;
 };
-#pragma GCC diagnostic pop
 
 }  // namespace varve

@@ -12,6 +12,7 @@
 #include <string>
 #include <string_view>
 
+#include "journal/health/http_response.h"
 #include "library/json/record_printer.h"
 #include "library/query/answer_room.h"
 #include "varve/query.h"
@@ -23,7 +24,7 @@ enum class ApiRoute : std::uint8_t { kSubmit, kQuery, kCall, kOpenApi, kUnknown 
 
 inline constexpr std::array<std::string_view, 4> kApiPaths{"/v1/submit", "/v1/query", "/v1/call",
                                                            "/v1/openapi.json"};
-inline constexpr std::size_t kApiBodyBytesMax = 1U << 20;
+inline constexpr std::size_t kApiBodyBytesMax = kHttpBodyBytesMax;
 inline constexpr std::size_t kApiBodyLevelsMax = 100;
 // Of the message that a body becomes. Three bytes of JSON can stand for a struct of any size.
 inline constexpr std::size_t kApiMessageBytesMax = 16U << 20;
@@ -68,15 +69,7 @@ struct ApiAnswer : Answer {
   std::shared_ptr<SharedAnswer> large;  // if it is set, the base has only the txid
 };
 
-struct ApiResponse {
-  unsigned status = 200;
-  std::string body;
-  bool is_json = true;
-  std::string headers{};                            // further ones, each with its line end
-  std::shared_ptr<const std::string> large_body{};  // in place of `body`; responses may share it
-
-  std::string_view content() const { return large_body ? *large_body : body; }
-};
+using ApiResponse = HttpResponse;
 
 // With the status that fits the error's code, unless one is given. `is_in_doubt`: the request may
 // have taken effect, whatever the error is.

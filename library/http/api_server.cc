@@ -10,9 +10,9 @@
 #include "base/kj_error.h"
 #include "base/result.h"
 #include "base/signal.h"
+#include "journal/health/http_stream.h"
 #include "journal/health/prometheus_writer.h"
 #include "journal/node/connection_limits.h"
-#include "library/http/api_stream.h"
 
 namespace varve {
 namespace {
@@ -100,7 +100,7 @@ class ApiServer::Port final {
       if (refusing_ == kApiRefusalsMax) co_return;
       ++refusing_;
     }
-    ApiStream stream(kj::mv(peer.is_admitted ? admitted : accepted.stream));
+    HttpStream stream(kj::mv(peer.is_admitted ? admitted : accepted.stream));
     if (!peer.is_admitted) stream.end_after_response();
     kj::Promise<void> serving =
         kj::Promise<void>(converse(peer, stream)).catch_([](kj::Exception&&) {});
@@ -121,7 +121,7 @@ class ApiServer::Port final {
     ++counts_.refused_connections;
   }
 
-  Task<void> converse(Connection& peer, ApiStream& stream) {
+  Task<void> converse(Connection& peer, HttpStream& stream) {
     for (auto patience = kApiTransferTimeout;; patience = kApiIdleTimeout) {
       kj::Promise<bool> late = clock_.after(patience).then([] { return false; });
       const bool begins = co_await stream.when_request_begins().exclusiveJoin(kj::mv(late));
@@ -142,10 +142,10 @@ class ApiServer::Port final {
   }
 
   // Serves one request. False: it is the last one.
-  Task<bool> exchange(Connection& peer, ApiStream& stream) {
+  Task<bool> exchange(Connection& peer, HttpStream& stream) {
     MemoryShare of_head(head_bytes_);
     const bool has_head = stream.has_head();
-    const Result<ApiHead> head = co_await in_time<ApiHead>(has_head, stream.read_head(of_head));
+    const Result<HttpHead> head = co_await in_time<HttpHead>(has_head, stream.read_head(of_head));
     if (!head && head.error().code() == ErrorCode::kIo) co_return false;
     ApiRoute route = ApiRoute::kUnknown;
     ApiResponse response;
@@ -173,7 +173,7 @@ class ApiServer::Port final {
 
   // The response that does not depend on the body, if there is one.
   std::optional<ApiResponse> answer_to_head(const Connection& peer, ApiRoute route,
-                                            const ApiHead& head, bool is_numbered) const {
+                                            const HttpHead& head, bool is_numbered) const {
     if (!peer.is_admitted)
       return unread_request(
           {ErrorCode::kBusy,
@@ -208,8 +208,8 @@ class ApiServer::Port final {
 
   // The frame of a task has room for all its temporaries, and a thousand requests may wait. So the
   // reading has a task of its own.
-  Task<tl::expected<ApiRequest, ApiResponse>> read_request(Connection& peer, ApiStream& stream,
-                                                           ApiRoute route, const ApiHead& head,
+  Task<tl::expected<ApiRequest, ApiResponse>> read_request(Connection& peer, HttpStream& stream,
+                                                           ApiRoute route, const HttpHead& head,
                                                            MemoryShare& share) {
     const bool is_numbered = route == ApiRoute::kSubmit && head.number;
     std::optional<ApiResponse> early = answer_to_head(peer, route, head, is_numbered);
@@ -227,8 +227,8 @@ class ApiServer::Port final {
     co_return *std::move(request);
   }
 
-  Task<ApiResponse> answer(Connection& peer, ApiStream& stream, ApiRoute route,
-                           const ApiHead& head) {
+  Task<ApiResponse> answer(Connection& peer, HttpStream& stream, ApiRoute route,
+                           const HttpHead& head) {
     MemoryShare share(route == ApiRoute::kQuery ? query_bytes_ : write_bytes_);
     auto request = co_await read_request(peer, stream, route, head, share);
     if (!request) co_return std::move(request.error());
@@ -247,7 +247,7 @@ class ApiServer::Port final {
                      429);
   }
 
-  kj::Promise<ApiResponse> run(ApiStream& stream, ApiRoute route, const ApiRequest& request) {
+  kj::Promise<ApiResponse> run(HttpStream& stream, ApiRoute route, const ApiRequest& request) {
     kj::Promise<Result<ApiAnswer>> running = requests_.run(route, request);
     if (request.tag != 0)  // or a client that has left would keep its place for minutes
       running = running.exclusiveJoin(stream.when_input_ends().then([]() -> Result<ApiAnswer> {
@@ -292,7 +292,7 @@ class ApiServer::Port final {
   }
 
   // Clients that time out and connect again would fill a crowded port with their old connections.
-  Task<Result<ApiAnswer>> when_given_up(ApiStream& stream, ApiRoute route) {
+  Task<Result<ApiAnswer>> when_given_up(HttpStream& stream, ApiRoute route) {
     co_await clock_.after(std::chrono::seconds(1));
     co_await stream.when_input_ends();
     co_return fail(route == ApiRoute::kQuery ? ErrorCode::kBusy : ErrorCode::kOutcomeUnknown,

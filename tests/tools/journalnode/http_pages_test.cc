@@ -13,11 +13,7 @@ namespace {
 
 using ::testing::HasSubstr;
 
-struct Answered {
-  unsigned code = 0;
-  std::string type;
-  std::string body;
-};
+using Answered = PageService::Answer;
 
 class HttpPagesTest : public ::testing::Test {
  public:
@@ -26,17 +22,10 @@ class HttpPagesTest : public ::testing::Test {
  protected:
   Answered ask(const std::string& url, kj::HttpMethod method = kj::HttpMethod::GET,
                const std::string& body = "") {
-    const kj::HttpHeaders headers(pages_.headers());
-    auto request = client_->request(method, url.c_str(), headers, body.size());
-    // The body may never be read.
-    const auto writing =
-        request.body->write(body.data(), body.size()).eagerlyEvaluate([](kj::Exception&&) {});
-    auto response = request.response.wait(world_.scope());
-    Answered answered{.code = response.statusCode};
-    KJ_IF_MAYBE (type, response.headers->get(kj::HttpHeaderId::CONTENT_TYPE))
-      answered.type = type->cStr();
-    answered.body = response.body->readAllText().wait(world_.scope()).cStr();
-    return answered;
+    const std::size_t mark = url.find('?');
+    HttpHead head{.method = method, .path = url.substr(0, mark), .body_bytes = body.size()};
+    if (mark != std::string::npos) head.parameters = url.substr(mark + 1);
+    return pages_.respond(head).wait(world_.scope());
   }
 
   SimWorld world_;
@@ -49,7 +38,6 @@ class HttpPagesTest : public ::testing::Test {
          return node_;
        },
        .process = [] { return ProcessFacts{.cpu_us = 1, .resident_bytes = 2, .open_files = 3}; }}};
-  kj::Own<kj::HttpClient> client_ = kj::newHttpClient(pages_);
 };
 
 TEST_F(HttpPagesTest, serve_status_metrics_and_the_page) {
@@ -141,8 +129,7 @@ TEST_F(HttpPagesTest, refuse_a_body) {
 }
 
 TEST_F(HttpPagesTest, know_no_other_paths) {
-  for (const char* url :
-       {"/x", "/status/", "//status", "/../status", "/metrics%20", "status", "http://h/status"}) {
+  for (const char* url : {"/x", "/status/", "//status", "/../status", "/metrics%20", "status"}) {
     EXPECT_EQ(ask(url).code, 404u) << url;
   }
 }

@@ -28,27 +28,32 @@ class FlakyNetwork final : public Network {
   kj::Promise<kj::Own<Listener>> listen(std::string address) override {
     return network_.listen(std::move(address))
         .then([this](kj::Own<Listener> inner) -> kj::Own<Listener> {
-          return kj::heap<FlakyListener>(kj::mv(inner), failures);
+          return kj::heap<FlakyListener>(kj::mv(inner), *this);
         });
   }
 
   unsigned failures = 0;
+  kj::Own<kj::AsyncIoStream> other_stream;  // the server gets it in place of the next connection
 
  private:
   class FlakyListener final : public Listener {
    public:
-    FlakyListener(kj::Own<Listener> inner, unsigned& failures)
-        : inner_(kj::mv(inner)), failures_(failures) {}
+    FlakyListener(kj::Own<Listener> inner, FlakyNetwork& owner)
+        : inner_(kj::mv(inner)), owner_(owner) {}
     kj::Promise<Accepted> accept() override {
-      if (failures_ == 0) return inner_->accept();
-      --failures_;
+      if (owner_.failures == 0)
+        return inner_->accept().then([this](Accepted accepted) {
+          if (owner_.other_stream.get() != nullptr) accepted.stream = kj::mv(owner_.other_stream);
+          return accepted;
+        });
+      --owner_.failures;
       return KJ_EXCEPTION(FAILED, "too many open files");
     }
     unsigned port() const override { return inner_->port(); }
 
    private:
     kj::Own<Listener> inner_;
-    unsigned& failures_;
+    FlakyNetwork& owner_;
   };
 
   Network& network_;
@@ -145,16 +150,22 @@ TEST_F(HttpServerTest, refuses_a_head_that_a_proxy_may_read_in_another_way) {
   for (const char* rest :
        {"HTTP/1.1\r\nNote: a\rMore: b", "HTTP/1.1\r\nNote : a", "HTTP/1.1\r\nNote: a\r\n b",
         "HTTP/1.1\r\nHost: j1\r\nhost: j1", "HTTP/1.1\r\nHost: j1 j2",
-        "HTTP/1.1\r\nContent-Length: +0", "x HTTP/1.1", "HTTP/2.0"}) {
+        "HTTP/1.1\r\nContent-Length: +0", "x HTTP/1.1", "HTTP/2.0", "HTTP/1.1\r\nContent-Length: x",
+        "HTTP/1.1\r\nTransfer-Encoding: identity"}) {
     auto stream = connect();
     EXPECT_THAT(exchange(*stream, fmt::format("GET /healthz {}\r\n\r\n", rest)),
                 StartsWith("HTTP/1.1 400 "))
         << rest;
     EXPECT_TRUE(has_ended(*stream)) << rest;
   }
-  // Some versions of KJ refuse this one themselves.
-  EXPECT_THAT(exchange(*connect(), "GET /healthz HTTP/1.1\r\nTransfer-Encoding: identity\r\n\r\n"),
-              ::testing::AnyOf(StartsWith("HTTP/1.1 400 "), StartsWith("HTTP/1.1 500 ")));
+  EXPECT_FALSE(world_.log_contains("serving a status page"));
+}
+
+TEST_F(HttpServerTest, takes_a_target_with_a_host_and_an_empty_line_before_a_request) {
+  start();
+  for (const char* request : {"GET http://j1/healthz?a HTTP/1.1\r\nHost: j1\r\n\r\n",
+                              "\r\nGET /healthz HTTP/1.1\r\nHost: j1\r\n\r\n"})
+    EXPECT_THAT(exchange(*connect(), request), StartsWith("HTTP/1.1 200 OK\r\n")) << request;
 }
 
 TEST_F(HttpServerTest, answers_the_request_before_a_wrong_head) {
@@ -224,15 +235,17 @@ TEST_F(HttpServerTest, refuses_a_host_name_that_is_not_its_own) {
 // The stream accepts no bytes, as when a client does not read.
 TEST_F(HttpServerTest, ends_connections_of_clients_that_do_not_read) {
   auto pipe = kj::newTwoWayPipe();
-  ClockTimer timer(world_.clock());
-  kj::HttpServer server(timer, pages_.headers(), pages_);
-  auto serving = server.listenHttp(kj::mv(pipe.ends[0])).catch_([](kj::Exception&&) {});
+  start();
+  network_.other_stream = kj::mv(pipe.ends[0]);
+  const auto replaced = connect();
   const std::string request = "GET / HTTP/1.1\r\nHost: j1\r\n\r\n";
   auto asking =
       pipe.ends[1]->write(request.data(), request.size()).eagerlyEvaluate([](kj::Exception&&) {});
-  EXPECT_FALSE(serving.poll(world_.scope()));
-  world_.run_for(std::chrono::seconds(16));
-  EXPECT_TRUE(serving.poll(world_.scope()));
+  kj::Promise<void> closed = pipe.ends[1]->whenWriteDisconnected();
+  world_.run_for(std::chrono::seconds(14));
+  EXPECT_FALSE(closed.poll(world_.scope()));
+  world_.run_for(std::chrono::seconds(2));
+  EXPECT_TRUE(closed.poll(world_.scope()));
 }
 
 TEST_F(HttpServerTest, goes_on_when_accepting_fails) {

@@ -1,29 +1,28 @@
-#include "library/http/api_stream.h"
+#include "journal/health/http_stream.h"
 
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <array>
+#include <cctype>
 #include <charconv>
 #include <utility>
 
 #include "base/kj_error.h"
 #include "base/result.h"
 #include "base/text/kj_text.h"
-#include "journal/health/client_stream.h"
 #include "journal/health/head_rules.h"
-#include "library/json/element.h"
 
 namespace varve {
 namespace {
 
-constexpr std::size_t kApiHeadBytesMax = 128U << 10;
-constexpr std::size_t kApiLineBytesMax = 4096;  // of a chunk's size, or of a trailer
-constexpr std::size_t kApiReadBytesMax = 2048;
-constexpr std::size_t kApiTrailersMax = 100;
+constexpr std::size_t kHttpHeadBytesMax = 128U << 10;
+constexpr std::size_t kHttpLineBytesMax = 4096;  // of a chunk's size, or of a trailer
+constexpr std::size_t kHttpReadBytesMax = 2048;
+constexpr std::size_t kHttpTrailersMax = 100;
 // Many clients read a refusal only after they have sent their whole body.
-constexpr std::size_t kApiDroppedBytesMax = 16 * kApiBodyBytesMax;
-constexpr std::string_view kApiContinue = "HTTP/1.1 100 Continue\r\n\r\n";
+constexpr std::size_t kHttpDroppedBytesMax = 16 * kHttpBodyBytesMax;
+constexpr std::string_view kHttpContinue = "HTTP/1.1 100 Continue\r\n\r\n";
 
 tl::unexpected<Error> bad_message(std::string text) {
   return fail(ErrorCode::kInvalidArgument, std::move(text));
@@ -31,14 +30,38 @@ tl::unexpected<Error> bad_message(std::string text) {
 
 tl::unexpected<Error> body_is_too_large() {
   return fail(ErrorCode::kTooLarge,
-              fmt::format("body: expected at most {} bytes", kApiBodyBytesMax));
+              fmt::format("body: expected at most {} bytes", kHttpBodyBytesMax));
 }
 
 std::string_view without_last_blanks(std::string_view text) {
   return text.substr(0, text.find_last_not_of(" \t\r") + 1);
 }
 
-struct ApiHeaderNames {
+bool asks_to_close(std::string options) {
+  for (char& c : options) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+  return options.find("close") != std::string::npos;
+}
+
+std::string_view reason_phrase(unsigned status) {
+  switch (status) {
+    case 200:
+      return "OK";
+    case 400:
+      return "Bad Request";
+    case 403:
+      return "Forbidden";
+    case 404:
+      return "Not Found";
+    case 405:
+      return "Method Not Allowed";
+    case 503:
+      return "Service Unavailable";
+    default:
+      return "Error";
+  }
+}
+
+struct HttpHeaderNames {
   kj::HttpHeaderTable::Builder builder;
   kj::HttpHeaderId client = builder.add("Varve-Client");
   kj::HttpHeaderId number = builder.add("Varve-Number");
@@ -47,7 +70,7 @@ struct ApiHeaderNames {
   kj::Own<kj::HttpHeaderTable> table = builder.build();
 };
 
-void take_target(std::string_view target, ApiHead& head) {
+void take_target(std::string_view target, HttpHead& head) {
   const std::size_t mark = target.find('?');
   if (mark != std::string_view::npos) head.parameters = target.substr(mark + 1);
   target = target.substr(0, mark);
@@ -57,8 +80,8 @@ void take_target(std::string_view target, ApiHead& head) {
 }
 
 // `text` ends with the line end of the last header. KJ writes into it.
-Result<ApiHead> parse_api_head(kj::ArrayPtr<char> text) {
-  static const auto& names = *new ApiHeaderNames();  // a Service may outlive main()
+Result<HttpHead> parse_http_head(kj::ArrayPtr<char> text) {
+  static const auto& names = *new HttpHeaderNames();  // a Service may outlive main()
   const std::string_view all(text.begin(), text.size());
   if (const auto fault = HeadRules::fault_of_head(all))
     return bad_message(fmt::format("head: {}", *fault));
@@ -72,9 +95,10 @@ Result<ApiHead> parse_api_head(kj::ArrayPtr<char> text) {
     KJ_IF_MAYBE (value, headers.get(id)) return std::string(without_last_blanks(view(*value)));
     return std::nullopt;
   };
-  ApiHead head;
+  HttpHead head;
   head.method = parsed.get<kj::HttpHeaders::Request>().method;
   take_target(view(parsed.get<kj::HttpHeaders::Request>().url), head);
+  head.host = field(kj::HttpHeaderId::HOST);
   head.client = field(names.client);
   head.number = field(names.number);
   head.has_origin = field(names.origin).has_value();
@@ -82,10 +106,13 @@ Result<ApiHead> parse_api_head(kj::ArrayPtr<char> text) {
   const auto length = field(kj::HttpHeaderId::CONTENT_LENGTH);
   const auto coding = field(kj::HttpHeaderId::TRANSFER_ENCODING);
   // With both of these a proxy may see another end of the request (RFC 9112, 6.1).
-  head.is_last = is_old || asks_to_close(headers) || (length && coding);
+  head.is_last = is_old || (length && coding) ||
+                 asks_to_close(field(kj::HttpHeaderId::CONNECTION).value_or(""));
   if (coding) return head;  // HeadRules allows only chunked
-  head.body_bytes = number_from_text<std::uint64_t>(length.value_or("0"));
-  if (!head.body_bytes) return bad_message("head: Content-Length: expected one number");
+  const std::string digits = length.value_or("0");  // HeadRules allows only digits
+  const char* const end = digits.data() + digits.size();
+  if (std::from_chars(digits.data(), end, head.body_bytes.emplace()).ec != std::errc())
+    return bad_message("head: Content-Length: expected one number");
   return head;
 }
 
@@ -96,19 +123,19 @@ Error too_many_bytes_under_way() {
                                         MemoryShare::kSumMax)};
 }
 
-bool ApiStream::take(std::size_t count) {
+bool HttpStream::take(std::size_t count) {
   ahead_.reset();
   input_.append(room_.data(), count);
-  if (count == room_.size()) room_.resize(kApiReadBytesMax);
+  if (count == room_.size()) room_.resize(kHttpReadBytesMax);
   return count > 0;
 }
 
-kj::Promise<bool> ApiStream::read_more() {
+kj::Promise<bool> HttpStream::read_more() {
   return (ahead_ ? ahead_->addBranch() : stream_->tryRead(room_.data(), 1, room_.size()))
       .then([this](std::size_t count) { return take(count); });
 }
 
-kj::Promise<void> ApiStream::when_input_ends() {
+kj::Promise<void> HttpStream::when_input_ends() {
   if (!ahead_) ahead_ = stream_->tryRead(room_.data(), 1, room_.size()).fork();
   return ahead_->addBranch().then([this](std::size_t count) -> kj::Promise<void> {
     if (count > 0) return kj::NEVER_DONE;
@@ -118,7 +145,7 @@ kj::Promise<void> ApiStream::when_input_ends() {
 }
 
 // Some clients send an empty line after a body (RFC 9112, 2.2).
-kj::Promise<bool> ApiStream::when_request_begins() {
+kj::Promise<bool> HttpStream::when_request_begins() {
   input_.erase(0, input_.find_first_not_of("\r\n"));
   if (input_.capacity() > 2 * room_.size()) input_.shrink_to_fit();
   if (!input_.empty()) return true;
@@ -129,26 +156,26 @@ kj::Promise<bool> ApiStream::when_request_begins() {
 }
 
 // Where the empty line begins; 0: it has not come.
-std::size_t ApiStream::end_of_head(std::size_t from) const {
+std::size_t HttpStream::end_of_head(std::size_t from) const {
   return std::min(input_.find("\n\r\n", from), input_.find("\n\n", from)) + 1;
 }
 
-Task<Result<ApiHead>> ApiStream::read_head(MemoryShare& share) {
+Task<Result<HttpHead>> HttpStream::read_head(MemoryShare& share) {
   is_in_request_ = true;
   omits_body_ = false;
   std::size_t end = end_of_head(0);
   while (end == 0) {
     const std::size_t seen = input_.size();
-    if (seen > kApiHeadBytesMax)
-      co_return bad_message(fmt::format("head: expected at most {} bytes", kApiHeadBytesMax));
+    if (seen > kHttpHeadBytesMax)
+      co_return bad_message(fmt::format("head: expected at most {} bytes", kHttpHeadBytesMax));
     if (!share.resize(2 * seen)) co_return fail(too_many_bytes_under_way());
     const bool has_more = co_await read_more();
     if (!has_more) co_return bad_message("head: the connection ends within it");
     end = end_of_head(seen - std::min<std::size_t>(seen, 2));
   }
-  Result<ApiHead> head;
+  Result<HttpHead> head;
   try {
-    head = parse_api_head({input_.data(), end});
+    head = parse_http_head({input_.data(), end});
   } catch (const kj::Exception& error) {
     head = bad_message("head: " + cause_of(error));
   }
@@ -160,9 +187,9 @@ Task<Result<ApiHead>> ApiStream::read_head(MemoryShare& share) {
   co_return head;
 }
 
-Task<Result<std::string>> ApiStream::read_line() {
+Task<Result<std::string>> HttpStream::read_line() {
   while (input_.find('\n') == std::string::npos) {
-    if (input_.size() > kApiLineBytesMax) co_return bad_message("body: a line is too long");
+    if (input_.size() > kHttpLineBytesMax) co_return bad_message("body: a line is too long");
     const bool has_more = co_await read_more();
     if (!has_more) co_return bad_message("body: the connection ends within it");
   }
@@ -175,7 +202,7 @@ Task<Result<std::string>> ApiStream::read_line() {
   co_return line;
 }
 
-Task<Result<void>> ApiStream::read_bytes(std::uint64_t count, std::string* into) {
+Task<Result<void>> HttpStream::read_bytes(std::uint64_t count, std::string* into) {
   while (true) {
     const std::size_t here = std::min<std::uint64_t>(count, input_.size());
     if (into != nullptr) into->append(input_, 0, here);
@@ -188,7 +215,7 @@ Task<Result<void>> ApiStream::read_bytes(std::uint64_t count, std::string* into)
 }
 
 // It ignores the extensions of a chunk, and the trailers.
-Task<Result<void>> ApiStream::read_chunks(std::string& body, MemoryShare* share) {
+Task<Result<void>> HttpStream::read_chunks(std::string& body, MemoryShare* share) {
   for (std::uint64_t all = 0;;) {
     CO_ASSIGN_OR_RETURN(const std::string line, co_await read_line());
     const auto digits = without_last_blanks(std::string_view(line).substr(0, line.find(';')));
@@ -197,14 +224,14 @@ Task<Result<void>> ApiStream::read_chunks(std::string& body, MemoryShare* share)
     if (read.ec != std::errc() || read.ptr != digits.end())
       co_return bad_message("body: expected the size of a chunk");
     if (size == 0) break;
-    if (size > kApiBodyBytesMax - all) co_return body_is_too_large();
+    if (size > kHttpBodyBytesMax - all) co_return body_is_too_large();
     all += size;
     if (share != nullptr && !share->resize(2 * all)) co_return fail(too_many_bytes_under_way());
     CO_TRY(co_await read_bytes(size, share == nullptr ? nullptr : &body));
     CO_ASSIGN_OR_RETURN(const std::string rest, co_await read_line());
     if (!rest.empty()) co_return bad_message("body: a chunk is longer than its size");
   }
-  for (std::size_t count = 0; count <= kApiTrailersMax; ++count) {
+  for (std::size_t count = 0; count <= kHttpTrailersMax; ++count) {
     CO_ASSIGN_OR_RETURN(const std::string trailer, co_await read_line());
     if (trailer.empty()) co_return ok();
     if (const auto fault = HeadRules::fault_of_field(trailer))
@@ -213,11 +240,11 @@ Task<Result<void>> ApiStream::read_chunks(std::string& body, MemoryShare* share)
   co_return bad_message("body: it has too many trailers");
 }
 
-Task<Result<std::string>> ApiStream::read_body(const ApiHead& head, MemoryShare* share) {
+Task<Result<std::string>> HttpStream::read_body(const HttpHead& head, MemoryShare* share) {
   const std::uint64_t size = head.body_bytes.value_or(0);
-  if (size > kApiBodyBytesMax) co_return body_is_too_large();
+  if (size > kHttpBodyBytesMax) co_return body_is_too_large();
   if (share != nullptr && !share->resize(size)) co_return fail(too_many_bytes_under_way());
-  if (head.awaits_continue) co_await stream_->write(kApiContinue.data(), kApiContinue.size());
+  if (head.awaits_continue) co_await stream_->write(kHttpContinue.data(), kHttpContinue.size());
   std::string body;
   if (share != nullptr) body.reserve(size);
   if (head.body_bytes) {
@@ -229,18 +256,17 @@ Task<Result<std::string>> ApiStream::read_body(const ApiHead& head, MemoryShare*
   co_return body;
 }
 
-kj::Promise<void> ApiStream::send(ApiResponse response) {
+kj::Promise<void> HttpStream::send(HttpResponse response) {
   struct Output {
     std::string head;
-    ApiResponse response;
+    HttpResponse response;
     std::array<kj::ArrayPtr<const kj::byte>, 2> pieces;
   };
   auto out = kj::heap<Output>();
   const unsigned status = response.status;
   out->head = fmt::format(
-      "HTTP/1.1 {} {}\r\nContent-Length: {}\r\nContent-Type: application/{}\r\n{}{}{}\r\n", status,
-      status == 200 ? "OK" : "Error", response.content().size(),
-      response.is_json ? "json" : "octet-stream", response.headers,
+      "HTTP/1.1 {} {}\r\nContent-Length: {}\r\nContent-Type: {}\r\n{}{}{}\r\n", status,
+      reason_phrase(status), response.content().size(), response.type, response.headers,
       status == 429 || status == 503 ? "Retry-After: 1\r\n" : "",
       is_at_end() ? "Connection: close\r\n" : "");
   if (!omits_body_) out->response = std::move(response);
@@ -251,9 +277,9 @@ kj::Promise<void> ApiStream::send(ApiResponse response) {
   return writing.attach(kj::mv(out));
 }
 
-Task<void> ApiStream::finish() {
+Task<void> HttpStream::finish() {
   stream_->shutdownWrite();
-  for (std::size_t dropped = 0; dropped < kApiDroppedBytesMax; dropped += input_.size()) {
+  for (std::size_t dropped = 0; dropped < kHttpDroppedBytesMax; dropped += input_.size()) {
     input_.clear();
     const bool has_more = co_await read_more();
     if (!has_more) break;

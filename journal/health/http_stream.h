@@ -1,6 +1,6 @@
-// The messages of one connection of the HTTP interface, as RFC 9112 frames them. KJ parses the
-// head. Its server is not used, because that knows no trailers, and cannot end a connection in
-// order.
+// The messages of one connection of the pages or of the HTTP interface, as RFC 9112 frames them.
+// KJ parses the head. KJ's server is not used, because that server knows no trailers, fails on some
+// valid heads, and cannot end a connection in order.
 //
 // Threads: the event loop's.
 // Errors:  a broken connection throws. A read that fails returns kInvalidArgument, kTooLarge, or
@@ -17,17 +17,19 @@
 #include <vector>
 
 #include "base/task.h"
-#include "library/http/api_codec.h"
-#include "library/http/memory_share.h"
+#include "journal/health/http_response.h"
+#include "journal/health/memory_share.h"
+#include "varve/error.h"
 
 namespace varve {
 
 Error too_many_bytes_under_way();
 
-struct ApiHead {
+struct HttpHead {
   kj::HttpMethod method = kj::HttpMethod::GET;
   std::string path;
   std::string parameters;
+  std::optional<std::string> host;
   std::optional<std::string> client;
   std::optional<std::string> number;
   bool has_origin = false;
@@ -36,18 +38,18 @@ struct ApiHead {
   std::optional<std::uint64_t> body_bytes;  // nullopt: it comes in chunks
 };
 
-class ApiStream {
+class HttpStream {
  public:
-  explicit ApiStream(kj::Own<kj::AsyncIoStream> stream) : stream_(kj::mv(stream)) {}
+  explicit HttpStream(kj::Own<kj::AsyncIoStream> stream) : stream_(kj::mv(stream)) {}
 
   // Resolves when a byte is there. False: the input has ended instead.
   kj::Promise<bool> when_request_begins();
-  Task<Result<ApiHead>> read_head(MemoryShare& share);
+  Task<Result<HttpHead>> read_head(MemoryShare& share);
   // Without a share the body is dropped.
-  Task<Result<std::string>> read_body(const ApiHead& head, MemoryShare* share);
+  Task<Result<std::string>> read_body(const HttpHead& head, MemoryShare* share);
   // These two tell whether such a read would end without a wait.
   bool has_head() const { return end_of_head(0) != 0; }
-  bool has_body(const ApiHead& head) const {
+  bool has_body(const HttpHead& head) const {
     return !head.awaits_continue && head.body_bytes && *head.body_bytes <= input_.size();
   }
   // Reads ahead, and resolves if the input ends instead.
@@ -56,7 +58,7 @@ class ApiStream {
   // No request can follow the current one.
   bool is_at_end() const { return is_last_ || is_in_request_; }
   void end_after_response() { is_last_ = true; }
-  kj::Promise<void> send(ApiResponse response);
+  kj::Promise<void> send(HttpResponse response);
   // Ends the output, and drops input until the client closes. Unread input would cause a reset,
   // which may destroy the last response.
   Task<void> finish();
