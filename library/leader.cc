@@ -313,7 +313,7 @@ Task<void> Leader::tell_all() {
   auto told = kj::newPromiseAndFulfiller<void>();
   const auto teller = std::make_shared<kj::Own<kj::PromiseFulfiller<void>>>(kj::mv(told.fulfiller));
   Engine::Completion last = [teller](const Result<Committed>&) { (*teller)->fulfill(); };
-  queue_.submit({}, last, SubmitQueue::Full::kPass);
+  queue_.submit(Bytes(), last, SubmitQueue::Full::kPass);
   pump();
   co_await kj::mv(told.promise);
 }

@@ -40,8 +40,6 @@ ServingReplica::ServingReplica(Seams seams, JournalOpener opener, LeaderConfig c
       ground_{.clock = seams.clock,
               .queue = choose_leader_queue(),
               .standing = [this] { return standing(); },
-              .objection = [this](const SubmissionId& id,
-                                  Bytes bytes) { return options_.objection(machine_, id, bytes); },
               .remembered = [this](const SubmissionId& id) { return core_.clients().answer(id); },
               .queries = *this,
               .machine = machine,

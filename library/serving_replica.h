@@ -34,8 +34,6 @@ struct ServingOptions {
   PeerRoles roles;
   unsigned connections_max = 256;
   SubmitQueueOptions queue;
-  // Returns why a transaction is invalid in itself, whatever the log holds. nullopt: it is valid.
-  std::function<std::optional<Error>(const StateMachine&, const SubmissionId&, Bytes)> objection;
   bool forward = false;
   std::chrono::nanoseconds patience{0};
   std::vector<std::string> replicas;  // addresses in addition to those that the journal names

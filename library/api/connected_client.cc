@@ -150,8 +150,7 @@ class ConnectedClient final : public Client {
    private:
     using Full = SubmitQueue::Full;
     bool add(Bytes transaction, Engine::Completion& done, Full full) {
-      return client_.queue_.submit(transaction, done, full, std::nullopt, nullptr, Epoch(),
-                                   is_exact_);
+      return client_.queue_.submit({.transaction = transaction, .is_exact = is_exact_}, done, full);
     }
 
     ConnectedClient& client_;
@@ -263,7 +262,7 @@ Task<Result<void>> ConnectedClient::end() {
 // number of refusals. Beyond that limit the completion is called at once, on the loop.
 void ConnectedClient::refuse(const std::shared_ptr<DeadlineCompletion>& waiting,
                              Engine::Completion& answer, const Error& why) {
-  if (!queue_.submit({}, answer, SubmitQueue::Full::kRefuse, why))
+  if (!queue_.submit({.unfit = why}, answer, SubmitQueue::Full::kRefuse))
     thread_->post([waiting, why] { waiting->answer(fail(why)); });
 }
 

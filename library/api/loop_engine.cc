@@ -12,7 +12,7 @@
 #include "library/api/backup_thread.h"
 #include "library/api/memory_journal.h"
 #include "library/api/options.h"
-#include "library/api/validation.h"
+#include "library/submit/admission.h"
 #include "varve/replica.h"
 
 namespace varve {
@@ -114,13 +114,12 @@ Task<Result<void>> LoopEngine<Interface>::end_core() {
 }
 
 template <typename Interface>
-void LoopEngine<Interface>::submit_to_queue(Bytes transaction, Completion done,
-                                            const SubmissionId* id) {
-  std::optional<Error> unfit = id == nullptr ? std::nullopt : refusal_of(*id);
-  if (!unfit) unfit = refusal_of(machine_, transaction);
-  queue_.submit(transaction, done,
-                loop_->is_current() ? SubmitQueue::Full::kPass : SubmitQueue::Full::kBlock,
-                std::move(unfit), id);
+bool LoopEngine<Interface>::admit(SubmitQueue& queue, Submission submission, Completion& done,
+                                  bool may_wait) {
+  using Full = SubmitQueue::Full;
+  const Full waiting = loop_->is_current() ? Full::kPass : Full::kBlock;  // the loop never blocks
+  return queue.submit(checked(machine_, queue, std::move(submission)), done,
+                      may_wait ? waiting : Full::kRefuse);
 }
 
 template <typename Interface>
@@ -135,7 +134,7 @@ std::future<Result<Committed>> LoopEngine<Interface>::future_of(
 
 template <typename Interface>
 void LoopEngine<Interface>::submit(Bytes transaction, Completion done) {
-  submit_to_queue(transaction, std::move(done), nullptr);
+  admit(queue_, {transaction}, done, true);
 }
 
 template <typename Interface>
@@ -145,7 +144,7 @@ std::future<Result<Committed>> LoopEngine<Interface>::submit(Bytes transaction) 
 
 template <typename Interface>
 void LoopEngine<Interface>::submit(const SubmissionId& id, Bytes transaction, Completion done) {
-  submit_to_queue(transaction, std::move(done), &id);
+  admit(queue_, {transaction, &id}, done, true);
 }
 
 template <typename Interface>
@@ -156,8 +155,7 @@ std::future<Result<Committed>> LoopEngine<Interface>::submit(const SubmissionId&
 
 template <typename Interface>
 bool LoopEngine<Interface>::try_submit(Bytes transaction, Completion done) {
-  return queue_.submit(transaction, done, SubmitQueue::Full::kRefuse,
-                       refusal_of(machine_, transaction));
+  return admit(queue_, {transaction}, done, false);
 }
 
 template <typename Interface>

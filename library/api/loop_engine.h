@@ -72,6 +72,10 @@ class LoopEngine : public Interface {
     });
   }
 
+  // The one way of the program's own transactions. False: the queue is full, and `may_wait` is not
+  // set.
+  bool admit(SubmitQueue& queue, Submission submission, Completion& done, bool may_wait);
+
   // The loop's: the core is there from the end of start() to that of close().
   bool has_core() const { return core_.get() != nullptr; }
   // The loop's.
@@ -86,7 +90,6 @@ class LoopEngine : public Interface {
   void wake() {
     loop_->post([this] { pump(); });
   }
-  void submit_to_queue(Bytes transaction, Completion done, const SubmissionId* id);
   // For `submit`, which calls its argument later. On the loop nobody may wait for it.
   std::future<Result<Committed>> future_of(const std::function<void(Completion)>& submit);
   // What `function` waits for would wait for it.

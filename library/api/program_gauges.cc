@@ -2,11 +2,9 @@
 
 #include <utility>
 
-#include "library/peer_requests.h"
-
 namespace varve {
 
-void ProgramGauges::refresh(Replica& replica,
+void ProgramGauges::refresh(QueryInbox& queries,
                             const std::function<std::string(const StateView&)>& gauges,
                             const LogSink& log) {
   using Clock = std::chrono::steady_clock;
@@ -29,7 +27,7 @@ void ProgramGauges::refresh(Replica& replica,
       log(LogLevel::kWarning, "the metrics lack the program's gauges: " + last->refusal);
   };
   const auto run = [gauges](const StateView& view) { return Reply{.data = gauges(view)}; };
-  query_as(replica, {.wanted = AtLeast{{}, {}}, .done = done, .own_function = run});
+  queries.add({.wanted = AtLeast{{}, {}}, .done = done, .own_function = run});
 }
 
 std::string ProgramGauges::text() const {

@@ -10,6 +10,7 @@
 #include <mutex>
 #include <string>
 
+#include "library/query/query_inbox.h"
 #include "varve/log_sink.h"
 #include "varve/replica.h"
 
@@ -18,7 +19,7 @@ namespace varve {
 class ProgramGauges {
  public:
   // Begins a run, unless one is under way, or the last one was slow and has just ended.
-  void refresh(Replica& replica, const std::function<std::string(const StateView&)>& gauges,
+  void refresh(QueryInbox& queries, const std::function<std::string(const StateView&)>& gauges,
                const LogSink& log);
   std::string text() const;
 

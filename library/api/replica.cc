@@ -1,8 +1,4 @@
-// The public library's Replica: a core that follows and leads, a view for readers, and a thread for
-// the user's functions.
 #include "varve/replica.h"
-#include "base/start_thread.h"
-#include "library/peer_requests.h"
 
 #include <fmt/format.h>
 
@@ -16,18 +12,14 @@
 #include "base/check.h"
 #include "base/real/descriptors.h"
 #include "base/result.h"
+#include "base/start_thread.h"
 #include "journal/kinds/journal_kind.h"
-#include "library/api/callback_thread.h"
 #include "library/api/host_meter.h"
-#include "library/api/loop_engine.h"
+#include "library/api/loop_replica.h"
 #include "library/api/memory_journal.h"
 #include "library/api/options.h"
 #include "library/api/query_threads.h"
-#include "library/api/reader_groups.h"
 #include "library/api/reign_door.h"
-#include "library/api/replica_start.h"
-#include "library/api/validation.h"
-#include "library/state/published_view.h"
 
 namespace varve {
 namespace {
@@ -36,288 +28,235 @@ namespace {
 constexpr std::chrono::milliseconds kFirstViewPatience{1000};
 constexpr std::chrono::milliseconds kCancelLookInterval{50};
 
-class LoopReplica final : public LoopEngine<Replica> {
- public:
-  LoopReplica(Options options, ReplicaOptions roles, StateMachine& machine)
-      : LoopEngine(std::move(options), machine), roles_(with_room(std::move(roles))) {}
-  ~LoopReplica() noexcept override {
-    CHECK(!callbacks_.is_current(),
-          "a Replica is destroyed in one of its own functions active() and standby(): do it on "
-          "another thread");
-    inbox_.close();
-    if (door_ != nullptr && !loop().is_current()) shut_door();
-    end();
-  }
+}  // namespace
 
-  Result<void> open(std::string image_path, JournalUrl url, ServiceHooks host,
-                    const std::stop_token& cancel) {
-    host_ = std::move(host);
-    cancel_ = cancel;
-    const bool far_away = kind_of(url).traits().far_away;
-    return start(far_away, [this, image_path = std::move(image_path), url = std::move(url)](
-                               Seams seams) { return open_replica(seams, image_path, url); });
-  }
+LoopReplica::LoopReplica(Options options, ReplicaOptions roles, StateMachine& machine)
+    : LoopEngine(std::move(options), machine), roles_(with_room(std::move(roles))) {}
+LoopReplica::~LoopReplica() noexcept {
+  CHECK(!callbacks_.is_current(),
+        "a Replica is destroyed in one of its own functions active() and standby(): do it on "
+        "another thread");
+  inbox_.close();
+  if (door_ != nullptr && !loop().is_current()) shut_door();
+  end();
+}
 
-  Result<Reign> lead() override {
-    return ask_to_lead<Reign>("lead", true, [this](Caller caller) { return lead_here(caller); });
-  }
-  Result<void> step_down() override {
-    return ask<void>("step_down", [this] { return replica_->core().step_down(); });
-  }
-  Result<void> resign(const std::string& why) override {
-    return ask<void>("resign", [this, why] { return replica_->core().resign(why); });
-  }
-  Result<ActiveReplica> active() const override {
-    return ask<ActiveReplica>("active", [this] { return active_here(); });
-  }
-  Result<void> transfer_to(const std::string& name) override {
-    return ask_to_lead<void>("transfer_to", name == name_,
-                             [this, name](Caller caller) { return transfer_here(name, caller); });
-  }
+Result<Reign> LoopReplica::lead() {
+  return ask_to_lead<Reign>("lead", true, [this](Caller caller) { return lead_here(caller); });
+}
 
-  Result<void> set_names(const std::vector<std::string>& writers,
-                         const std::vector<std::string>& readers) override {
-    if (!options().tls.any())
-      return fail(ErrorCode::kInvalidArgument, "the replica was started without certificates");
-    return ask<void>("set_names", [&]() -> kj::Promise<Result<void>> {
-      replica_->set_roles({true, writers, readers, {}});
-      return ok();
-    });
-  }
+Result<void> LoopReplica::step_down() {
+  return ask<void>("step_down", [this] { return replica_->core().step_down(); });
+}
 
-  View view() const override;
-  Result<View> view(AtLeast wanted) const override;
-  Result<View> view(Latest wanted) const override;
+Result<void> LoopReplica::resign(const std::string& why) {
+  return ask<void>("resign", [this, why] { return replica_->core().resign(why); });
+}
 
-  unsigned port() const override { return port_; }
-  void query(Bytes question, Freshness wanted, QueryCompletion done) override {
-    inbox_.add(question, wanted, std::move(done));
-  }
+Result<ActiveReplica> LoopReplica::active() const {
+  return ask<ActiveReplica>("active", [this] { return active_here(); });
+}
 
-  void call_leader(Bytes message, const std::string& caller, QueryCompletion done) override {
-    inbox_.add(message, Latest(), std::move(done), true, caller);
-  }
+Result<void> LoopReplica::transfer_to(const std::string& name) {
+  return ask_to_lead<void>("transfer_to", name == name_,
+                           [this, name](Caller caller) { return transfer_here(name, caller); });
+}
 
-  QueryWatch watch_query(Bytes question, QueryCompletion on_answer, SeenAnswer seen) override {
-    return watches_->start(question, std::move(on_answer), seen);
-  }
+Result<void> LoopReplica::set_names(const std::vector<std::string>& writers,
+                                    const std::vector<std::string>& readers) {
+  if (!options().tls.any())
+    return fail(ErrorCode::kInvalidArgument, "the replica was started without certificates");
+  return ask<void>("set_names", [&]() -> kj::Promise<Result<void>> {
+    replica_->set_roles({true, writers, readers, {}});
+    return ok();
+  });
+}
 
-  QueryInbox& inbox() { return inbox_; }
-  Watches& watches() { return *watches_; }
+void LoopReplica::query(Bytes question, Freshness wanted, QueryCompletion done) {
+  inbox_.add(question, wanted, std::move(done));
+}
 
-  bool try_submit_as(PeerWrite write) {
-    std::optional<Error>& unfit = write.unfit;
-    if (!unfit) unfit = refusal_of(machine(), write.transaction);
-    if (!unfit) unfit = refusal_of_submitter(machine(), write.peer, write.transaction);
-    if (unfit && write.id == nullptr) {  // it need not wait behind the writes of other peers
-      write.done(fail(*std::move(unfit)), false);
-      return true;
+void LoopReplica::call_leader(Bytes message, const std::string& caller, QueryCompletion done) {
+  inbox_.add(message, Latest(), std::move(done), true, caller);
+}
+
+QueryWatch LoopReplica::watch_query(Bytes question, QueryCompletion on_answer, SeenAnswer seen) {
+  return watches_->start(question, std::move(on_answer), seen);
+}
+
+RequestCounts LoopReplica::request_counts() const {
+  return ask<RequestCounts>("request_counts",
+                            [this]() -> kj::Promise<Result<RequestCounts>> {
+                              RequestCounts counts = replica_->counts();
+                              if (loop().tls() != nullptr)
+                                counts.refused_connections += loop().tls()->refused();
+                              return Result<RequestCounts>(counts);
+                            })
+      .value_or(RequestCounts());
+}
+
+NamedHealth LoopReplica::health() const {
+  return ask<NamedHealth>(
+             "health",
+             [this]() -> kj::Promise<Result<NamedHealth>> {
+               return Result<NamedHealth>(NamedHealth{name_, replica_->core().health()});
+             })
+      .value_or(NamedHealth());
+}
+
+Result<void> LoopReplica::close() {
+  auto closed = LoopEngine::close();
+  if (loop().is_current()) return closed;
+  published_.end();
+  callbacks_.drain();
+  return closed;
+}
+
+Task<Result<kj::Own<EngineCore>>> LoopReplica::open_replica(Seams seams, std::string image_path,
+                                                            JournalUrl url) {
+  door_ = std::make_shared<ReignDoor>(
+      ReignDoor::Calls{std::bind_front(&LoopReplica::submit_in_reign, this),
+                       std::bind_front(&LoopReplica::view_in_reign, this),
+                       std::bind_front(&LoopReplica::resign_in_reign, this)});
+  watches_ = std::make_unique<Watches>(
+      seams.clock, [this](std::function<void()> work) { loop().post(std::move(work)); },
+      [this] {
+        return has_core() && !replica_->changes().is_closed() ? &replica_->changes() : nullptr;
+      });
+  RoleEvents events;
+  events.active = [this](Epoch epoch, std::shared_ptr<const ReignHold> hold) {
+    reign_ = Reign(epoch, std::move(hold), door_);
+    if (roles_.active) callbacks_.post([this, reign = reign_] { roles_.active(reign); });
+  };
+  events.standby = [this](const Error& why, RoleEvents::Stopped stopped) {
+    callbacks_.post([this, why, stopped = std::move(stopped)] { call_standby(why, stopped); });
+  };
+  events.beside_standby = [this](std::function<void()> work) { callbacks_.post(std::move(work)); };
+  auto threads = kj::heap<QueryThreads>(seams, loop().mailbox(), roles_.query_threads);
+  auto call_threads = kj::heap<QueryThreads>(seams, loop().mailbox(), roles_.query_threads);
+  HostMeter meter;
+  CO_TRY(
+      start_thread([&] { meter = real_host_meter(loop().mailbox(), options(), url, image_path); }));
+  const ReplicaParts parts{options(),
+                           roles_,
+                           std::move(url),
+                           std::move(image_path),
+                           queue(),
+                           published_,
+                           machine(),
+                           std::move(events),
+                           [this] { return backup_status(); },
+                           threads.get(),
+                           &leader_queue_,
+                           host_,
+                           call_threads.get(),
+                           door_,
+                           std::move(meter)};
+  kj::Promise<Result<StartedReplica>> starting = start_standby(seams, parts);
+  if (cancel_.stop_possible()) starting = starting.exclusiveJoin(until_cancelled(seams.clock));
+  CO_ASSIGN_OR_RETURN(StartedReplica started, co_await kj::mv(starting));
+  name_ = std::move(started.name);
+  address_ = std::move(started.address);
+  port_ = started.port;
+  replica_ = started.replica;
+  co_return started.core.attach(kj::mv(threads), kj::mv(call_threads));
+}
+
+Task<Result<StartedReplica>> LoopReplica::until_cancelled(Clock& clock) {
+  while (!cancel_.stop_requested()) co_await clock.after(kCancelLookInterval);
+  co_return fail(ErrorCode::kClosed, "the start is cancelled");
+}
+
+Result<View> LoopReplica::view_in_reign(Epoch reign) {
+  return ask<View>("view", [this, reign]() -> kj::Promise<Result<View>> {
+    ReplicaCore& core = replica_->core();
+    std::optional<View> view;
+    if (core.reign() == reign && !core.unfit()) view = core.view_with(core.applied());
+    return view ? Result<View>(*std::move(view)) : fail(reign_has_ended(reign));
+  });
+}
+
+Result<void> LoopReplica::resign_in_reign(Epoch reign, const std::string& why) {
+  return ask<void>("resign", [this, reign, why]() -> kj::Promise<Result<void>> {
+    if (replica_->core().reign() != reign) return ok();
+    return replica_->core().resign(why);
+  });
+}
+
+bool LoopReplica::submit_in_reign(Epoch reign, Bytes transaction, Completion& done, bool may_wait) {
+  return admit(roles_.forward ? leader_queue_ : queue(), {transaction, nullptr, reign}, done,
+               may_wait);
+}
+
+// Nobody who has submitted through it is left without a word. end() reports a failure to close.
+void LoopReplica::shut_door() {
+  [[maybe_unused]] const Result<void> closed = close();
+  door_->shut();
+  const auto told = loop().ask<void>([this]() -> kj::Promise<Result<void>> {
+    watches_->close();
+    while (leader_queue_.tell_refused()) {
     }
-    Completion done = [this, tell = std::move(write.done)](Result<Committed> result) {
-      tell(std::move(result), queue().tells_repeat);
-    };
-    return queue().submit(write.transaction, done, SubmitQueue::Full::kRefuse, std::move(unfit),
-                          write.id);
-  }
+    return ok();
+  });
+  CHECK(told);
+}
 
-  std::size_t soon_applied() { return queue().soon_applied; }
+// On the callbacks' thread, so active() has returned.
+void LoopReplica::call_standby(const Error& why, RoleEvents::Stopped stopped) {
+  stopped_ = std::move(stopped);
+  if (roles_.standby) roles_.standby(why);
+  tell(std::exchange(stopped_, nullptr));
+}
 
-  Result<RequestCounts> request_counts() const {
-    return ask<RequestCounts>("request_counts", [this]() -> kj::Promise<Result<RequestCounts>> {
-      RequestCounts counts = replica_->counts();
-      if (loop().tls() != nullptr) counts.refused_connections += loop().tls()->refused();
-      return Result<RequestCounts>(counts);
-    });
-  }
+// Like ask(), for a question that may begin a reign. `here` is true when this replica shall lead.
+// When standby() itself asks for that, the work of the old reign counts as stopped.
+template <typename T>
+Result<T> LoopReplica::ask_to_lead(const char* function, bool here,
+                                   std::function<kj::Promise<Result<T>>(Caller)> question) {
+  if (!callbacks_.is_current())
+    return ask<T>(function, [question] { return question(Caller::kOther); });
+  return ask<T>(function, [question, here, stopped = stopped_] {
+    if (here && stopped) stopped();
+    return question(Caller::kRoleFunction);
+  });
+}
 
-  Result<NamedHealth> health() const {
-    return ask<NamedHealth>("health", [this]() -> kj::Promise<Result<NamedHealth>> {
-      return Result<NamedHealth>(NamedHealth{name_, replica_->core().health()});
-    });
-  }
+void LoopReplica::pump_leader_queue() {
+  if (has_core())
+    replica_->core().pump();
+  else
+    leader_queue_.tell_refused();
+}
 
-  Result<void> close() override {
-    auto closed = LoopEngine::close();
-    if (loop().is_current()) return closed;
-    published_.end();
-    callbacks_.drain();
-    return closed;
-  }
+Task<Result<Reign>> LoopReplica::lead_here(Caller caller) {
+  CO_TRY(co_await replica_->core().lead(true, caller));
+  co_return reign_;
+}
 
- private:
-  Task<Result<kj::Own<EngineCore>>> open_replica(Seams seams, std::string image_path,
-                                                 JournalUrl url) {
-    door_ = std::make_shared<ReignDoor>(
-        ReignDoor::Calls{std::bind_front(&LoopReplica::submit_in_reign, this),
-                         std::bind_front(&LoopReplica::view_in_reign, this),
-                         std::bind_front(&LoopReplica::resign_in_reign, this)});
-    watches_ = std::make_unique<Watches>(
-        seams.clock, [this](std::function<void()> work) { loop().post(std::move(work)); },
-        [this] {
-          return has_core() && !replica_->changes().is_closed() ? &replica_->changes() : nullptr;
-        });
-    RoleEvents events;
-    events.active = [this](Epoch epoch, std::shared_ptr<const ReignHold> hold) {
-      reign_ = Reign(epoch, std::move(hold), door_);
-      if (roles_.active) callbacks_.post([this, reign = reign_] { roles_.active(reign); });
-    };
-    events.standby = [this](const Error& why, RoleEvents::Stopped stopped) {
-      callbacks_.post([this, why, stopped = std::move(stopped)] { call_standby(why, stopped); });
-    };
-    events.beside_standby = [this](std::function<void()> work) {
-      callbacks_.post(std::move(work));
-    };
-    auto threads = kj::heap<QueryThreads>(seams, loop().mailbox(), roles_.query_threads);
-    auto call_threads = kj::heap<QueryThreads>(seams, loop().mailbox(), roles_.query_threads);
-    HostMeter meter;
-    CO_TRY(start_thread(
-        [&] { meter = real_host_meter(loop().mailbox(), options(), url, image_path); }));
-    const ReplicaParts parts{options(),
-                             roles_,
-                             std::move(url),
-                             std::move(image_path),
-                             queue(),
-                             published_,
-                             machine(),
-                             std::move(events),
-                             [this] { return backup_status(); },
-                             threads.get(),
-                             &leader_queue_,
-                             host_,
-                             call_threads.get(),
-                             door_,
-                             std::move(meter)};
-    kj::Promise<Result<StartedReplica>> starting = start_standby(seams, parts);
-    if (cancel_.stop_possible()) starting = starting.exclusiveJoin(until_cancelled(seams.clock));
-    CO_ASSIGN_OR_RETURN(StartedReplica started, co_await kj::mv(starting));
-    name_ = std::move(started.name);
-    address_ = std::move(started.address);
-    port_ = started.port;
-    replica_ = started.replica;
-    co_return started.core.attach(kj::mv(threads), kj::mv(call_threads));
+kj::Promise<Result<ActiveReplica>> LoopReplica::active_here() const {
+  if (Election* election = replica_->election()) {
+    if (auto active = election->active())
+      return Result<ActiveReplica>(
+          ActiveReplica{std::move(active->name), std::move(active->address), active->epoch});
+  } else if (const auto epoch = replica_->core().reign()) {
+    return Result<ActiveReplica>(ActiveReplica{roles_.name, address_, *epoch});
   }
+  return Result<ActiveReplica>(fail(ErrorCode::kNotFound, "no replica leads now"));
+}
 
-  Task<Result<StartedReplica>> until_cancelled(Clock& clock) {
-    while (!cancel_.stop_requested()) co_await clock.after(kCancelLookInterval);
-    co_return fail(ErrorCode::kClosed, "the start is cancelled");
-  }
+kj::Promise<Result<void>> LoopReplica::transfer_here(const std::string& name, Caller caller) {
+  if (Election* election = replica_->election()) return election->transfer_to(name, caller);
+  return Result<void>(fail(ErrorCode::kInvalidArgument,
+                           "transfer_to: on a directory the caller elects: use step_down() here, "
+                           "and lead() there"));
+}
 
-  Result<View> view_in_reign(Epoch reign) {
-    return ask<View>("view", [this, reign]() -> kj::Promise<Result<View>> {
-      ReplicaCore& core = replica_->core();
-      std::optional<View> view;
-      if (core.reign() == reign && !core.unfit()) view = core.view_with(core.applied());
-      return view ? Result<View>(*std::move(view)) : fail(reign_has_ended(reign));
-    });
-  }
-
-  Result<void> resign_in_reign(Epoch reign, const std::string& why) {
-    return ask<void>("resign", [this, reign, why]() -> kj::Promise<Result<void>> {
-      if (replica_->core().reign() != reign) return ok();
-      return replica_->core().resign(why);
-    });
-  }
-
-  bool submit_in_reign(Epoch reign, Bytes transaction, Completion& done, bool may_wait) {
-    using Full = SubmitQueue::Full;
-    const Full full = !may_wait ? Full::kRefuse : loop().is_current() ? Full::kPass : Full::kBlock;
-    return (roles_.forward ? leader_queue_ : queue())
-        .submit(transaction, done, full, refusal_of(machine(), transaction), nullptr, reign);
-  }
-
-  // Nobody who has submitted through it is left without a word. end() reports a failure to close.
-  void shut_door() {
-    [[maybe_unused]] const Result<void> closed = close();
-    door_->shut();
-    const auto told = loop().ask<void>([this]() -> kj::Promise<Result<void>> {
-      watches_->close();
-      while (leader_queue_.tell_refused()) {
-      }
-      return ok();
-    });
-    CHECK(told);
-  }
-
-  // On the callbacks' thread, so active() has returned.
-  void call_standby(const Error& why, RoleEvents::Stopped stopped) {
-    stopped_ = std::move(stopped);
-    if (roles_.standby) roles_.standby(why);
-    tell(std::exchange(stopped_, nullptr));
-  }
-
-  // Like ask(), for a question that may begin a reign. `here` is true when this replica shall lead.
-  // When standby() itself asks for that, the work of the old reign counts as stopped.
-  template <typename T>
-  Result<T> ask_to_lead(const char* function, bool here,
-                        std::function<kj::Promise<Result<T>>(Caller)> question) {
-    if (!callbacks_.is_current())
-      return ask<T>(function, [question] { return question(Caller::kOther); });
-    return ask<T>(function, [question, here, stopped = stopped_] {
-      if (here && stopped) stopped();
-      return question(Caller::kRoleFunction);
-    });
-  }
-
-  void begin_views(std::chrono::milliseconds within) const;
-
-  // --- The loop's ---
-  void pass_queries_on();
-  void pump_leader_queue() {
-    if (has_core())
-      replica_->core().pump();
-    else
-      leader_queue_.tell_refused();
-  }
-  Task<Result<Reign>> lead_here(Caller caller) {
-    CO_TRY(co_await replica_->core().lead(true, caller));
-    co_return reign_;
-  }
-  kj::Promise<Result<ActiveReplica>> active_here() const {
-    if (Election* election = replica_->election()) {
-      if (auto active = election->active())
-        return Result<ActiveReplica>(
-            ActiveReplica{std::move(active->name), std::move(active->address), active->epoch});
-    } else if (const auto epoch = replica_->core().reign()) {
-      return Result<ActiveReplica>(ActiveReplica{roles_.name, address_, *epoch});
-    }
-    return Result<ActiveReplica>(fail(ErrorCode::kNotFound, "no replica leads now"));
-  }
-  kj::Promise<Result<void>> transfer_here(const std::string& name, Caller caller) {
-    if (Election* election = replica_->election()) return election->transfer_to(name, caller);
-    return Result<void>(fail(ErrorCode::kInvalidArgument,
-                             "transfer_to: on a directory the caller elects: use step_down() here, "
-                             "and lead() there"));
-  }
-
-  ReplicaOptions with_room(ReplicaOptions roles) {
-    if (!roles.listen.empty())
-      roles.connections_max = connections_that_fit(roles.connections_max,
-                                                   DescriptorShare::kMainListener, options().log);
-    return roles;
-  }
-
-  const ReplicaOptions roles_;
-  ServiceHooks host_;
-  std::stop_token cancel_;  // ends the start
-  // These three are set by open().
-  std::string name_;  // in the elections
-  std::string address_;
-  unsigned port_ = 0;
-  mutable PublishedView published_{!roles_.views_on_demand};
-  mutable ReaderGroups readers_;
-  QueryInbox inbox_{options().queue_bytes_max,
-                    [this] { loop().post([this] { pass_queries_on(); }); }};
-  // With `forward`, queue() feeds the forwarding, and this one the reigns.
-  SubmitQueue leader_queue_{queue_options(options()),
-                            [this] { loop().post([this] { pump_leader_queue(); }); }};
-  std::shared_ptr<ReignDoor> door_;   // set by open()
-  std::unique_ptr<Watches> watches_;  // the same
-  // The loop's; to be used where LoopEngine says that there is one.
-  ServingReplica* replica_ = nullptr;
-  Reign reign_{Epoch{0}};        // the loop's: the last one
-  RoleEvents::Stopped stopped_;  // the callbacks' thread's; set while standby() runs
-  CallbackThread callbacks_{"varve-roles"};
-};
+ReplicaOptions LoopReplica::with_room(ReplicaOptions roles) {
+  if (!roles.listen.empty())
+    roles.connections_max =
+        connections_that_fit(roles.connections_max, DescriptorShare::kMainListener, options().log);
+  return roles;
+}
 
 void LoopReplica::pass_queries_on() {
   std::vector<Query> queries = inbox_.take();
@@ -380,42 +319,15 @@ Result<View> LoopReplica::view(AtLeast wanted) const {
                   wanted.txid.value, wanted.within.count(), newest.txid().value));
 }
 
-}  // namespace
-
-bool try_submit_as(Replica& replica, PeerWrite write) {
-  return dynamic_cast<LoopReplica&>(replica).try_submit_as(std::move(write));
-}
-
-void query_as(Replica& replica, Query query) {
-  dynamic_cast<LoopReplica&>(replica).inbox().add(std::move(query));
-}
-
-QueryWatch watch_as(Replica& replica, const std::string& peer, Bytes question,
-                    SharedCompletion on_answer, SeenAnswer seen) {
-  Watches& watches = dynamic_cast<LoopReplica&>(replica).watches();
-  return watches.start_shared(question, std::move(on_answer), seen, peer);
-}
-
-std::size_t soon_applied_by(Replica& replica) {
-  return dynamic_cast<LoopReplica&>(replica).soon_applied();
-}
-
-RequestCounts request_counts_of(const Replica& replica) {
-  return dynamic_cast<const LoopReplica&>(replica).request_counts().value_or(RequestCounts());
-}
-
-NamedHealth health_of(const Replica& replica) {
-  return dynamic_cast<const LoopReplica&>(replica).health().value_or(NamedHealth());
-}
-
 Result<std::unique_ptr<Replica>> Replica::start(Options options, ReplicaOptions roles,
                                                 StateMachine& machine) {
-  return start_replica(std::move(options), std::move(roles), machine, {});
+  return LoopReplica::start_with(std::move(options), std::move(roles), machine, {});
 }
 
-Result<std::unique_ptr<Replica>> start_replica(Options options, ReplicaOptions roles,
-                                               StateMachine& machine, ServiceHooks host,
-                                               const std::stop_token& cancel) {
+Result<std::unique_ptr<LoopReplica>> LoopReplica::start_with(Options options, ReplicaOptions roles,
+                                                             StateMachine& machine,
+                                                             ServiceHooks host,
+                                                             const std::stop_token& cancel) {
   if (options.writer_name.empty()) options.writer_name = roles.name;
   TRY(check_options(options));
   TRY(place_in_memory(options));
@@ -426,7 +338,10 @@ Result<std::unique_ptr<Replica>> start_replica(Options options, ReplicaOptions r
   TRY(start_thread([&] {
     replica = std::make_unique<LoopReplica>(std::move(options), std::move(roles), machine);
   }));
-  TRY(replica->open(std::move(images), std::move(url), std::move(host), cancel));
+  replica->host_ = std::move(host);
+  replica->cancel_ = cancel;
+  TRY(replica->start(kind_of(url).traits().far_away,
+                     [&](Seams seams) { return replica->open_replica(seams, images, url); }));
   return replica;
 }
 

@@ -130,14 +130,9 @@ Result<void> check_replica_options(const Options& options, const ReplicaOptions&
 }
 
 ServingOptions serving_options(const Options& options, const ReplicaOptions& roles) {
-  const auto objection = [](const StateMachine& machine, const SubmissionId& id, Bytes bytes) {
-    const std::optional<Error> of_id = refusal_of(id);
-    return of_id ? of_id : refusal_of(machine, bytes);
-  };
   return {.roles = {options.tls.any(), roles.writers, roles.readers, {}},
           .connections_max = roles.connections_max,
           .queue = queue_options(options),
-          .objection = objection,
           .forward = roles.forward,
           .patience = roles.forward ? roles.forward_patience : std::chrono::milliseconds(0),
           .replicas = roles.replicas,

@@ -2,13 +2,12 @@
 // the listener, formatting an empty quorum, waiting for the journal, and loading the state.
 // Simulations call these functions too.
 //
-// Threads: any thread for the check_*() functions and start_replica(); the event loop's otherwise.
+// Threads: any thread for the check_*() functions; the event loop's otherwise.
 #pragma once
 
 #include <chrono>
 #include <functional>
 #include <memory>
-#include <stop_token>
 #include <string>
 #include <vector>
 
@@ -98,11 +97,6 @@ struct StartedReplica {
   std::string address;
   unsigned port = 0;  // 0: the replica does not listen
 };
-
-// As Replica::start(), for a Service. `cancel` ends the start with kClosed.
-Result<std::unique_ptr<Replica>> start_replica(Options options, ReplicaOptions roles,
-                                               StateMachine& machine, ServiceHooks host,
-                                               const std::stop_token& cancel = {});
 
 // Resolves when the replica has loaded its state and follows the log as a standby. `parts` must
 // outlive the task.

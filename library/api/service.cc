@@ -22,15 +22,14 @@
 #include "base/start_thread.h"
 #include "fsimage/image_names.h"
 #include "journal/kinds/journal_kind.h"
+#include "library/api/loop_replica.h"
 #include "library/api/options.h"
 #include "library/api/program_gauges.h"
 #include "library/api/replica_pages.h"
-#include "library/api/replica_start.h"
 #include "library/api/service_options.h"
 #include "library/api/stop_signals.h"
 #include "library/config/file_watch.h"
 #include "library/http/api_server.h"
-#include "library/peer_requests.h"
 #include "library/state/apply_scope.h"
 #include "store/store_address.h"
 
@@ -232,7 +231,7 @@ class WholeService final : public Service {
       schemas = {schema_of_machine(machine), machine.query_schema(), schema_of_calls(machine)};
     });
     const std::scoped_lock lock(naming_);
-    ASSIGN_OR_RETURN(api_port_, api_->serve(*replica_, schemas, api_roles()));
+    ASSIGN_OR_RETURN(api_port_, api_->serve(replica_->entries(), schemas, api_roles()));
     return ok();
   }
 
@@ -276,7 +275,7 @@ class WholeService final : public Service {
     host.on_load = [this](const std::string& progress) { mirror_.note_load(progress); };
     if (has_node_without_copy()) host.on_member_without_copy = [this] { lacks_copy_ = true; };
     ASSIGN_OR_RETURN(auto started,
-                     start_replica(options_.engine, options_.replica, machine, host, cancel));
+                     LoopReplica::start_with(options_.engine, options_.replica, machine, host, cancel));
     const std::scoped_lock lock(naming_);
     set_under_mutex([&] { replica_ = std::move(started); });
     return names_ == ServiceNames::of(options_) ? ok() : give_names();
@@ -339,10 +338,10 @@ class WholeService final : public Service {
   void fetch_status() {
     if (!replica_is_watched()) return;
     mirror_.note(replica_->status());
-    const NamedHealth own = health_of(*replica_);
+    const NamedHealth own = replica_->health();
     mirror_.note_health(journal_label(options_.engine.journal), own.replica, own.health);
-    gauges_.refresh(*replica_, options_.gauges, options_.engine.log);
-    mirror_.note_requests(request_counts_of(*replica_),
+    gauges_.refresh(replica_->entries().queries, options_.gauges, options_.engine.log);
+    mirror_.note_requests(replica_->request_counts(),
                           (api_ ? api_->metrics() : "") + gauges_.text());
   }
   bool replica_is_watched() const { return http_port_ != 0 || options_.node; }
@@ -371,7 +370,7 @@ class WholeService final : public Service {
   std::unique_ptr<EmbeddedNode> node_;
   std::unique_ptr<ApiServer> api_;  // outlives the replica
   unsigned api_port_ = 0;
-  std::unique_ptr<Replica> replica_;  // set once, under both mutexes
+  std::unique_ptr<LoopReplica> replica_;  // set once, under both mutexes
   std::thread keeper_;
 };
 

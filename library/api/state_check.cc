@@ -150,7 +150,7 @@ class MachineCheck {
     const ResidueScope residue(first_->keeps_unknown_fields() ? Residue::kKept : Residue::kCleared);
     for (const std::string& transaction : transactions) {
       const AlignedCopy bytes = aligned_copy(as_bytes(transaction));
-      if (refusal_of(*first_, bytes) || (program.gate() && program.gate()->refusal_of(bytes)))
+      if (why_invalid(*first_, bytes) || (program.gate() && program.gate()->refusal_of(bytes)))
         continue;
       TRY(step([&](StateMachine& machine) {
         const ApplyScope applying(machine, txid_);

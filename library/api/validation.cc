@@ -10,8 +10,6 @@
 #include "base/bytes.h"
 #include "base/kj_error.h"
 #include "base/result.h"
-#include "library/state/program_state.h"
-#include "library/state/submit_queue.h"
 #include "library/state/timer_set.h"
 
 namespace varve {
@@ -41,14 +39,6 @@ Result<void> refuse_schema(const SchemaInfo& schema, std::string_view why) {
 }
 
 }  // namespace
-
-std::optional<Error> refusal_of(const StateMachine& machine, Bytes transaction) {
-  const std::optional<std::string> why = why_invalid(machine, transaction);
-  if (!why) return std::nullopt;
-  return Error(ErrorCode::kRefused,
-               fmt::format("submitting a transaction of {} bytes: the state machine refuses it: {}",
-                           transaction.size(), *why));
-}
 
 Result<void> check_schema(const SchemaInfo& schema) {
   const std::string& compiled = schema.compiled;
@@ -93,13 +83,6 @@ Result<void> check_program(const StateMachine& machine) {
           ErrorCode::kInvalidArgument,
           fmt::format("timers are named {:?}; expected up to 57 bytes of [a-z0-9_]", set->name()));
   return check_schema(machine.schema());
-}
-
-std::optional<Error> refusal_of(const SubmissionId& id) {
-  if (is_valid(id)) return std::nullopt;
-  return Error(ErrorCode::kInvalidArgument,
-               "not submitted: an exactly-once request needs a client from new_client(), and a "
-               "number from 1 on");
 }
 
 }  // namespace varve

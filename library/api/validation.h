@@ -1,20 +1,10 @@
-// What a state machine says of itself and of its users' transactions, checked before anything is
-// durable.
+// What a state machine says of itself, checked before anything is durable.
 #pragma once
-
-#include <optional>
 
 #include "varve/error.h"
 #include "varve/state_machine.h"
-#include "varve/submission.h"
 
 namespace varve {
-
-// Why StateMachine::validate() refuses the transaction. Any thread.
-std::optional<Error> refusal_of(const StateMachine& machine, Bytes transaction);
-
-// Why a numbered transaction cannot have this id.
-std::optional<Error> refusal_of(const SubmissionId& id);
 
 // kInvalidArgument: the viewers could not print transactions by it, and it would go into every
 // segment and image.

@@ -6,7 +6,7 @@
 
 #include "base/bytes.h"
 #include "base/result.h"
-#include "library/peer_requests.h"
+#include "library/submit/admission.h"
 
 namespace varve {
 namespace {
@@ -30,6 +30,19 @@ Result<ApiAnswer> admitted_to(const AnswerRoom& room, std::shared_ptr<SharedAnsw
                               const AnswerRoom::Share& reserved = nullptr) {
   if (!room.admit(*large, reserved)) return fail(AnswerRoom::no_room().with_code(kApiNoRoom));
   return api_answer_of(std::move(large));
+}
+
+Result<ApiAnswer> answer_to_write(Result<Committed> result, bool is_repeat,
+                                  const AnswerRoom& room) {
+  if (!result) return fail(result.error());
+  Answer reply{result->txid, std::move(result->reply)};
+  if (!AnswerRoom::is_large(reply)) return ApiAnswer(std::move(reply), is_repeat);
+  const auto large = std::make_shared<SharedAnswer>(std::move(reply));
+  if (room.admit(*large)) return api_answer_of(large, is_repeat);
+  return fail(ErrorCode::kOutcomeUnknown,
+              fmt::format("it is committed as txid {}, but too many bytes of answers wait for "
+                          "their clients: a repeat of its number gets the reply",
+                          result->txid.value));
 }
 
 }  // namespace
@@ -62,8 +75,11 @@ kj::Promise<Result<ApiAnswer>> ApiRequests::run(ApiRoute route, const ApiRequest
   if (route == ApiRoute::kSubmit) return submit_later(request);
   if (route == ApiRoute::kQuery) return read(request);
   return await(kApiAnswerTimeout, ErrorCode::kOutcomeUnknown, [&](Done done) {
-    replica_.call_leader(as_bytes(request.bytes), request.peer,
-                         within_room(route, std::make_shared<Claim>(), std::move(done)));
+    replica_.queries.add({.question = request.bytes,
+                          .wanted = Latest(),
+                          .done = within_room(route, std::make_shared<Claim>(), std::move(done)),
+                          .is_call = true,
+                          .caller = request.peer});
   });
 }
 
@@ -81,7 +97,7 @@ QueryCompletion ApiRequests::within_room(ApiRoute route, std::shared_ptr<Claim> 
 
 // Under overload a longer queue would hold only the writes of clients that have given up (U20).
 bool ApiRequests::takes_write() {
-  return *writes_ < 2 * soon_applied_by(replica_);
+  return *writes_ < 2 * replica_.writes.soon_applied;
 }
 
 Task<bool> ApiRequests::wait_for_room() {
@@ -99,24 +115,25 @@ Task<Result<ApiAnswer>> ApiRequests::submit_later(const ApiRequest& request) {
 }
 
 kj::Promise<Result<ApiAnswer>> ApiRequests::submit(const ApiRequest& request) {
-  return await(kApiAnswerTimeout, ErrorCode::kOutcomeUnknown, [&](const Done& done) {
-    ++*writes_;
-    const auto answer = [done, writes = writes_, room = room_of_writers_](Result<Committed> result,
-                                                                          bool is_repeat) {
+  SubmitQueue& queue = replica_.writes;
+  Submission submission = checked(replica_.machine, queue,
+                                  {.transaction = as_bytes(request.bytes),
+                                   .id = request.id ? &*request.id : nullptr,
+                                   .peer = &request.peer,
+                                   .unfit = request.unfit});
+  // Only a numbered write may be a repeat. Any other need not wait behind the writes of others.
+  if (submission.unfit && !request.id) return Result<ApiAnswer>(fail(*submission.unfit));
+  return await(kApiAnswerTimeout, ErrorCode::kOutcomeUnknown, [&](Done done) {
+    Engine::Completion answer = [done = std::move(done), writes = writes_, room = room_of_writers_,
+                                 &queue](Result<Committed> result) {
       --*writes;
-      if (!result) return done(fail(result.error()));
-      Answer reply{result->txid, std::move(result->reply)};
-      if (!AnswerRoom::is_large(reply)) return done(ApiAnswer(std::move(reply), is_repeat));
-      const auto large = std::make_shared<SharedAnswer>(std::move(reply));
-      if (room.admit(*large)) return done(api_answer_of(large, is_repeat));
-      done(fail(ErrorCode::kOutcomeUnknown,
-                fmt::format("it is committed as txid {}, but too many bytes of answers wait for "
-                            "their clients: a repeat of its number gets the reply",
-                            result->txid.value)));
+      done(answer_to_write(std::move(result), queue.tells_repeat, room));
     };
-    if (!try_submit_as(replica_, {request.peer, request.id ? &*request.id : nullptr,
-                                  as_bytes(request.bytes), request.unfit, answer}))
-      answer(fail(kApiNoRoom, "not submitted: the queue is full (queue_bytes_max)"), false);
+    ++*writes_;
+    if (queue.submit(std::move(submission), answer, SubmitQueue::Full::kRefuse)) return;
+    --*writes_;
+    open_->at(started_)->fulfill(
+        fail(kApiNoRoom, "not submitted: the queue is full (queue_bytes_max)"));
   });
 }
 
@@ -125,10 +142,10 @@ kj::Promise<Result<ApiAnswer>> ApiRequests::submit(const ApiRequest& request) {
 Task<Result<ApiAnswer>> ApiRequests::query(const ApiRequest& request, Freshness wanted) {
   const auto claim = std::make_shared<Claim>();
   const std::function<void(Done)> run_once = [&](Done done) {
-    query_as(replica_, {.question = request.bytes,
-                        .wanted = wanted,
-                        .done = within_room(ApiRoute::kQuery, claim, std::move(done)),
-                        .caller = request.peer});
+    replica_.queries.add({.question = request.bytes,
+                          .wanted = wanted,
+                          .done = within_room(ApiRoute::kQuery, claim, std::move(done)),
+                          .caller = request.peer});
   };
   Clock& clock = loop_.seams().clock;
   Result<ApiAnswer> answer = co_await await(kApiAnswerTimeout, ErrorCode::kBusy, run_once);
@@ -162,8 +179,9 @@ kj::Promise<Result<ApiAnswer>> ApiRequests::wait_for_change(const ApiRequest& re
       if (!AnswerRoom::is_large((*shared)->answer)) return done((*shared)->answer);
       done(admitted_to(room, *std::move(shared)));
     };
-    watch = watch_as(replica_, request.peer, as_bytes(request.bytes), take,
-                     {at_least == nullptr ? TxId() : at_least->txid, request.tag});
+    watch = replica_.watches.start_shared(
+        as_bytes(request.bytes), take, {at_least == nullptr ? TxId() : at_least->txid, request.tag},
+        request.peer);
   });
   return changed.attach(std::move(watch));
 }

@@ -15,13 +15,23 @@
 #include "base/task.h"
 #include "base/turns.h"
 #include "library/http/api_codec.h"
-#include "varve/replica.h"
+#include "library/query/query_inbox.h"
+#include "library/query/watches.h"
+#include "library/state/submit_queue.h"
 
 namespace varve {
 
+// The ways into a replica. Any thread may use them, and their completions come on its loop.
+struct ReplicaEntries {
+  const StateMachine& machine;
+  SubmitQueue& writes;
+  QueryInbox& queries;
+  Watches& watches;
+};
+
 class ApiRequests {
  public:
-  ApiRequests(LoopThread& loop, Replica& replica, std::uint64_t answer_bytes_max)
+  ApiRequests(LoopThread& loop, ReplicaEntries replica, std::uint64_t answer_bytes_max)
       : loop_(loop),
         replica_(replica),
         room_of_queries_(AnswerRoom::of_queries(answer_bytes_max)),
@@ -59,7 +69,7 @@ class ApiRequests {
   Task<AnswerRoom::Share> reserve_room(std::size_t bytes);
 
   LoopThread& loop_;
-  Replica& replica_;
+  const ReplicaEntries replica_;
   const std::shared_ptr<Open> open_ = std::make_shared<Open>();
   std::uint64_t started_ = 0;
   // That the replica has, also of clients that have left. It counts them down on its own thread.

@@ -35,7 +35,7 @@ ApiResponse unread_request(const Error& error, bool is_numbered) {
 
 class ApiServer::Port final {
  public:
-  Port(LoopThread& loop, Replica& replica, ApiCodec codec, PeerRoles roles, const Options& options,
+  Port(LoopThread& loop, ReplicaEntries replica, ApiCodec codec, PeerRoles roles, const Options& options,
        Counts& counts)
       : clock_(loop.seams().clock),
         codec_(std::move(codec)),
@@ -340,7 +340,7 @@ ApiServer::~ApiServer() noexcept {
   stop();
 }
 
-Result<unsigned> ApiServer::serve(Replica& replica, const std::array<SchemaInfo, 3>& schemas,
+Result<unsigned> ApiServer::serve(ReplicaEntries replica, const std::array<SchemaInfo, 3>& schemas,
                                   PeerRoles roles) {
   const auto begin = [&](kj::Own<Listener> listener) -> Result<unsigned> {
     ASSIGN_OR_RETURN(ApiCodec codec, ApiCodec::of(schemas));

@@ -37,7 +37,7 @@ class ApiServer {
   KJ_DISALLOW_COPY(ApiServer);
 
   // Returns the port. kIo: the address cannot be bound.
-  Result<unsigned> serve(Replica& replica, const std::array<SchemaInfo, 3>& schemas,
+  Result<unsigned> serve(ReplicaEntries replica, const std::array<SchemaInfo, 3>& schemas,
                          PeerRoles roles);
   // A peer that loses a right loses its connections.
   void set_roles(PeerRoles roles);

@@ -1,7 +1,5 @@
 #include "library/query/call_runner.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <utility>
 
@@ -38,18 +36,6 @@ detail::CallHook::CallHook(StateMachine& machine) {
 detail::SubmitterHook::SubmitterHook(StateMachine& machine) {
   CHECK(std::exchange(MachineHooks::of(machine).submitters, this) == nullptr,
         "a state machine has two SubmitterRules");
-}
-
-std::optional<Error> refusal_of_submitter(const StateMachine& machine, const std::string& submitter,
-                                          Bytes transaction) {
-  const detail::SubmitterHook* const rule = detail::MachineHooks::of(machine).submitters;
-  if (rule == nullptr) return std::nullopt;
-  const Result<Reply> allowed = reply_of("transaction", [&]() -> Result<Reply> {
-    TRY(rule->check(submitter, transaction));
-    return Reply();
-  });
-  if (allowed) return std::nullopt;
-  return allowed.error().within(fmt::format("submitting as {:?}", submitter));
 }
 
 SchemaInfo schema_of_calls(const StateMachine& machine) {

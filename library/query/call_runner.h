@@ -1,7 +1,7 @@
 // Answers calls at the leader (varve/calls.h). A call is a linearizable query that only the leader
 // answers, while it has its leader lease, and whose function also gets the term (Q7).
 //
-// Threads: the event loop's, but for refusal_of_submitter().
+// Threads: the event loop's.
 // Errors:  after kBusy, kNotActive or kClosed the caller asks again.
 #pragma once
 
@@ -22,9 +22,6 @@ namespace detail {
 struct CallTerm;
 }  // namespace detail
 
-// Asks the machine's SubmitterRule, if it has one. The bytes are 8-byte aligned.
-std::optional<Error> refusal_of_submitter(const StateMachine& machine, const std::string& submitter,
-                                          Bytes transaction);
 // Empty: the program takes no calls, or plain bytes.
 SchemaInfo schema_of_calls(const StateMachine& machine);
 

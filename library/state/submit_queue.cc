@@ -75,14 +75,15 @@ std::optional<Error> SubmitQueue::objection(std::uint64_t breaks) const {
   return std::nullopt;
 }
 
-bool SubmitQueue::submit(Bytes transaction, Engine::Completion& done, Full full,
-                         std::optional<Error> unfit, const SubmissionId* id, Epoch reign,
-                         bool is_exact) {
+bool SubmitQueue::submit(Submission submission, Engine::Completion& done, Full full) {
   CallWaits::Wait wait = CallWaits::begin();
   bool wake = false;
   bool pauses = false;
-  const SubmissionGate* const gate = gate_;
-  if (!unfit) unfit = refusal_at_gate(transaction);
+  show_to_gate(submission);
+  Bytes& transaction = submission.transaction;
+  std::optional<Error>& unfit = submission.unfit;
+  const SubmissionId* const id = submission.id;
+  const Epoch reign = submission.reign;
   if (!unfit) unfit = refusal_of_size(bytes_with_id(transaction, id));
   const bool may_be_repeat = id != nullptr && is_valid(*id);
   if (unfit) transaction = transaction.first(0);
@@ -103,8 +104,8 @@ bool SubmitQueue::submit(Bytes transaction, Engine::Completion& done, Full full,
         refused = objection(breaks);
       }
     }
-    if (!refused && !unfit && gate_ != gate)
-      (may_be_repeat ? unfit : refused) = refusal_at_gate(transaction);
+    if (!refused) show_to_gate(submission);  // the gate may have changed meanwhile
+    if (!refused && !may_be_repeat) refused = unfit;
     if (is_late()) refused = reign_is_over(reign);
     if (refused) {
       const auto may_add = [&] { return untold_ < kUntoldMax; };
@@ -118,7 +119,7 @@ bool SubmitQueue::submit(Bytes transaction, Engine::Completion& done, Full full,
       CallWaits::extend(std::move(wait), done);
       add(transaction, id, done);
       Batch& batch = batches_.back();
-      if (is_exact) batch.exact.push_back(batch.completions.size() - 1);
+      if (submission.is_exact) batch.exact.push_back(batch.completions.size() - 1);
       if (unfit) batch.unfit.emplace(batch.completions.size() - 1, *std::move(unfit));
     }
     std::swap(wake, wake_wanted_);
@@ -134,11 +135,11 @@ void SubmitQueue::set_gate(std::shared_ptr<const SubmissionGate> gate, bool forw
   if (gate_.exchange(gate.get()) != gate.get()) gates_.push_back(std::move(gate));
 }
 
-std::optional<Error> SubmitQueue::refusal_at_gate(Bytes transaction, bool is_exact) const {
+void SubmitQueue::show_to_gate(Submission& submission) const {
   const SubmissionGate* const gate = gate_;
-  if (gate == nullptr) return std::nullopt;
-  return forwards_ ? gate->refusal_to_forward(transaction)
-                   : gate->refusal_of(transaction, is_exact);
+  if (submission.unfit || gate == nullptr || std::exchange(submission.gate, gate) == gate) return;
+  submission.unfit = forwards_ ? gate->refusal_to_forward(submission.transaction)
+                               : gate->refusal_of(submission.transaction, submission.is_exact);
 }
 
 // The wait has a limit, because a completion may need a lock that the submitter holds.

@@ -28,6 +28,7 @@
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <string>
 #include <thread>
 #include <utility>
 #include <vector>
@@ -46,6 +47,18 @@ inline bool is_valid(const SubmissionId& id) {
 }
 // The answer to a transaction that was for this reign only.
 Error reign_is_over(Epoch reign);
+
+// One transaction on its way into a queue: from the program, from a client, or over HTTP.
+struct Submission {
+  Bytes transaction{};
+  const SubmissionId* id = nullptr;  // of a numbered transaction
+  Epoch reign{0};                    // unless it is 0, only that term may take it (R95)
+  // The name of the client that submits it. Null: a replica submits it, or has checked the name.
+  const std::string* peer = nullptr;
+  bool is_exact = false;                 // it fits its schema exactly (U18)
+  std::optional<Error> unfit{};          // what is wrong with the transaction in itself
+  const SubmissionGate* gate = nullptr;  // that has looked at it
+};
 
 struct SubmitQueueOptions {
   std::uint64_t transaction_bytes_max = 64ull << 20;
@@ -76,17 +89,17 @@ class SubmitQueue {
   SubmitQueue(SubmitQueueOptions options, std::function<void()> wake);
 
   // False: it is full and `full` is kRefuse; `done` is left alone. Else `done` is called later, on
-  // the loop, also when the transaction is refused. `unfit`: what is wrong with the transaction in
-  // itself. `id`: of a numbered one. `reign`, unless it is 0: only that reign may take it (R95).
-  // An unfit transaction with a valid id may be a repeat, so it is queued without its bytes.
-  bool submit(Bytes transaction, Engine::Completion& done, Full full,
-              std::optional<Error> unfit = std::nullopt, const SubmissionId* id = nullptr,
-              Epoch reign = Epoch{0}, bool is_exact = false);
+  // the loop, also when the transaction is refused. An unfit transaction with a valid id may be a
+  // repeat, so it is queued without its bytes.
+  bool submit(Submission submission, Engine::Completion& done, Full full);
+  bool submit(Bytes transaction, Engine::Completion& done, Full full) {
+    return submit(Submission{transaction}, done, full);
+  }
 
   // Later submissions must pass this gate; null: none.
   void set_gate(std::shared_ptr<const SubmissionGate> gate, bool forwards = false);
-  // What submit() would hear of that gate. Any thread.
-  std::optional<Error> refusal_at_gate(Bytes transaction, bool is_exact = false) const;
+  // Lets the present gate look at the submission, unless that gate has done so. Any thread.
+  void show_to_gate(Submission& submission) const;
 
   // The oldest batch to be appended, or nothing: the queue is empty, and wake() is called for the
   // next transaction, or a refused one stands before the rest and waits for tell_refused().

@@ -12,7 +12,7 @@
 #include "base/flag.h"
 #include "base/result.h"
 #include "journal/wire/stall_guard.h"
-#include "library/query/call_runner.h"
+#include "library/submit/admission.h"
 
 namespace varve {
 namespace {
@@ -280,20 +280,19 @@ Task<void> SubmitSession::wait_for_room(std::optional<Turns::Turn>& turn) {
 bool SubmitSession::submit(const submit_wire::Batch& batch, const submit_wire::Entry& entry) {
   // No transaction of a superseded or ended round may reach the queue (U4).
   CHECK(batch.round >= rounds_->lowest && batch.round > ended_round_, batch.round);
-  std::optional<Error> unfit = entry.size > bytes_max_ ? too_large(entry.size, bytes_max_)
-                                                       : ground_.objection(entry.id, entry.bytes);
-  if (!unfit) unfit = ground_.queue.refusal_at_gate(entry.bytes, entry.is_exact);
-  if (!unfit && !is_trusted_)
-    unfit = refusal_of_submitter(ground_.machine, rights_.name, entry.bytes);
-  const bool is_unfit = unfit.has_value();
+  Submission submission{.transaction = entry.bytes,
+                        .id = &entry.id,
+                        .peer = is_trusted_ ? nullptr : &rights_.name,
+                        .is_exact = entry.is_exact};
+  if (entry.size > bytes_max_) submission.unfit = too_large(entry.size, bytes_max_);
+  submission = checked(ground_.machine, ground_.queue, std::move(submission));
+  const bool is_unfit = submission.unfit.has_value();
   Engine::Completion done = [self = weak_from_this(), reign = batch.reign, round = batch.round,
                              id = entry.id, is_unfit](Result<Committed> result) {
     if (const auto session = self.lock())
       session->on_done(reign, round, id, is_unfit, std::move(result));
   };
-  if (!ground_.queue.submit(entry.bytes, done, SubmitQueue::Full::kRefuse, std::move(unfit),
-                            &entry.id))
-    return false;
+  if (!ground_.queue.submit(std::move(submission), done, SubmitQueue::Full::kRefuse)) return false;
   if (++unanswered_ == 1) note_wait();
   // At most kWindow transactions are in flight, so that a repeat still finds its answer (U2).
   CHECK(unanswered_ <= submit_wire::kWindow, unanswered_);

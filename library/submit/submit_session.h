@@ -40,8 +40,6 @@ struct SubmitContext {
   Clock& clock;
   SubmitQueue& queue;
   std::function<submit_wire::Standing()> standing;
-  // Returns why the transaction is invalid in itself; nullopt: it is valid.
-  std::function<std::optional<Error>(const SubmissionId&, Bytes)> objection;
   // As ClientTable::answer(). Precondition: the replica leads.
   std::function<std::optional<Result<Committed>>(const SubmissionId&)> remembered;
   QueryTaker& queries;

@@ -277,7 +277,7 @@ Task<void> Submitter::close() {
   const auto told = std::make_shared<Signal>();
   kj::Promise<void> all_told = told->wait();
   Engine::Completion last = [told](const Result<Committed>&) { told->raise(); };
-  queue_.submit({}, last, SubmitQueue::Full::kPass);
+  queue_.submit(Bytes(), last, SubmitQueue::Full::kPass);
   tasks_.add(seams_.clock.after(kClosePatience).then([this, closing] {
     patience_ = std::chrono::nanoseconds(0);
     give_up(closing);

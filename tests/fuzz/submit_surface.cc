@@ -99,6 +99,11 @@ void play_submitter(Bytes bytes) {
     CHECK(question.size() <= kQuestionBytesMax, question.size());
     if (question == "bad") throw std::invalid_argument("it is bad");
   };
+  state.validator = [](Bytes transaction) -> Result<void> {
+    CHECK(transaction.size() <= kSeedStanding.transaction_bytes_max, transaction.size());
+    if (as_text(transaction) != "bad") return ok();
+    return fail(ErrorCode::kRefused, "it is bad");
+  };
   const auto views = [&state](Freshness wanted) -> kj::Promise<Result<View>> {
     if (const auto* at_least = std::get_if<AtLeast>(&wanted); at_least && at_least->txid > TxId{4})
       return Result<View>(fail(ErrorCode::kBusy, "not yet"));
@@ -109,11 +114,6 @@ void play_submitter(Bytes bytes) {
       .clock = the_world().clock(),
       .queue = queue,
       .standing = [] { return kSeedStanding; },
-      .objection = [](const SubmissionId&, Bytes transaction) -> std::optional<Error> {
-        CHECK(transaction.size() <= kSeedStanding.transaction_bytes_max, transaction.size());
-        if (as_text(transaction) != "bad") return std::nullopt;
-        return Error(ErrorCode::kRefused, "it is bad");
-      },
       .remembered = [](const SubmissionId&) { return std::nullopt; },
       .queries = runner,
       .machine = state};

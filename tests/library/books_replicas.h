@@ -84,8 +84,7 @@ class BooksReplica {
       Engine::Completion done = [&](Result<Committed> result) {
         results.push_back(std::move(result));
       };
-      queue_->submit(as_bytes(bytes), done, SubmitQueue::Full::kPass, std::nullopt,
-                     id ? &*id : nullptr);
+      queue_->submit({as_bytes(bytes), id ? &*id : nullptr}, done, SubmitQueue::Full::kPass);
     }
     for (int i = 0; results.size() < transactions.size(); ++i) {
       CHECK(i < 100'000, "submissions are never answered");

@@ -123,7 +123,7 @@ class SimReplica {
       --under_way_;
       told(std::move(result));
     };
-    queue_->submit(as_bytes(transaction), done, SubmitQueue::Full::kPass, std::nullopt, &id);
+    queue_->submit({as_bytes(transaction), &id}, done, SubmitQueue::Full::kPass);
   }
   void submit_many(std::size_t count) {
     for (std::size_t i = 0; i < count; ++i)

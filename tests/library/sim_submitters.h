@@ -30,7 +30,7 @@ class SimSubmitter {
 
   void submit(const std::string& transaction, Engine::Completion done,
               const SubmissionId* id = nullptr) {
-    queue_.submit(as_bytes(transaction), done, SubmitQueue::Full::kPass, std::nullopt, id);
+    queue_.submit({as_bytes(transaction), id}, done, SubmitQueue::Full::kPass);
   }
   // The result goes to `results`.
   void submit(const std::string& transaction) {
@@ -42,9 +42,9 @@ class SimSubmitter {
       repeats.push_back(result && queue_.tells_repeat);
       results.push_back(std::move(result));
     };
-    std::optional<Error> unfit;
-    if (is_unfit) unfit.emplace(ErrorCode::kRefused, "not now");
-    queue_.submit(as_bytes(transaction), done, SubmitQueue::Full::kPass, std::move(unfit), &id);
+    Submission submission{as_bytes(transaction), &id};
+    if (is_unfit) submission.unfit.emplace(ErrorCode::kRefused, "not now");
+    queue_.submit(std::move(submission), done, SubmitQueue::Full::kPass);
   }
   // Whether a reader here sees the transaction.
   virtual bool shows(TxId /*txid*/) { return true; }

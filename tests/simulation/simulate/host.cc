@@ -10,7 +10,7 @@
 #include "journal/backup/running_backup.h"
 #include "library/api/options.h"
 #include "library/api/replica_start.h"
-#include "library/api/validation.h"
+#include "library/submit/admission.h"
 #include "tests/library/sim_submitters.h"
 #include "tests/simulation/simulate/stage.h"
 #include "tests/support/wiped_directory.h"
@@ -289,13 +289,13 @@ bool Host::may_submit() const {
 }
 
 void Host::enqueue(const std::string& transaction, Engine::Completion done) {
-  life_->queue.submit(as_bytes(transaction), done, SubmitQueue::Full::kPass,
-                      refusal_of(state(), as_bytes(transaction)));
+  life_->queue.submit(checked(state(), life_->queue, {as_bytes(transaction)}), done,
+                      SubmitQueue::Full::kPass);
 }
 
 void Host::submit_numbered(const SubmissionId& id, const std::string& transaction,
                            Engine::Completion done) {
-  life_->queue.submit(as_bytes(transaction), done, SubmitQueue::Full::kPass, std::nullopt, &id);
+  life_->queue.submit({as_bytes(transaction), &id}, done, SubmitQueue::Full::kPass);
 }
 
 void Host::submit_in_a_term() {
@@ -311,8 +311,8 @@ void Host::submit_in_a_term() {
     if (result) at.count("writes in their term");
     at.history.told(id, result);
   };
-  life_->started.replica->leader_queue().submit(as_bytes(own.text), done, SubmitQueue::Full::kPass,
-                                                std::nullopt, nullptr, term);
+  life_->started.replica->leader_queue().submit({as_bytes(own.text), nullptr, term}, done,
+                                                SubmitQueue::Full::kPass);
 }
 
 // Rule U9.

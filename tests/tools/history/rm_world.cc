@@ -92,8 +92,8 @@ std::vector<TxId> RmWorld::write_all(const std::vector<rm::Transaction>& transac
       CHECK(done || done.error().ticket(), done.error().text());
       txids.push_back(done ? done->txid : done.error().ticket()->txid);
     };
-    writer_->queue.submit(EncodedTransaction(transaction).bytes(), note, SubmitQueue::Full::kPass,
-                          std::nullopt, id);
+    writer_->queue.submit({EncodedTransaction(transaction).bytes(), id}, note,
+                          SubmitQueue::Full::kPass);
   }
   while (txids.size() < transactions.size()) world_.run_for(std::chrono::milliseconds(1));
   return txids;
