@@ -61,14 +61,14 @@ struct EpochStart {
   bool operator==(const EpochStart&) const = default;
 };
 
-// Says that no replica applies a transaction (docs/internals/protocol.md, R49).
+// Says that no replica applies a transaction (replica-protocol.md, R49).
 struct Skip {
   TxId txid;
   std::string reason;  // what the state machine threw, for people
   bool operator==(const Skip&) const = default;
 };
 
-// Every replica takes the digest of its state as of this record (docs/internals/protocol.md, R42).
+// Every replica takes the digest of its state as of this record (replica-protocol.md, R42).
 struct CheckpointMark {
   std::string maker;  // the replica of this name makes an image of it
   bool clears_residue = false;  // see protocol R100

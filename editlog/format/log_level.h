@@ -1,6 +1,6 @@
 // The level of a log says which kinds of records, flags and sections of images may stand in it. A
 // version that brings new ones raises newest_level(), and writes them only into a log of that level
-// (docs/internals/protocol.md, R46). Until then the version before can go on with the log.
+// (replica-protocol.md, R46). Until then the version before can go on with the log.
 #pragma once
 
 #include <cstdint>

@@ -28,9 +28,10 @@ class Call;
 using WallTime = std::chrono::sys_time<std::chrono::microseconds>;
 
 // For apply(), upgrade() and the function of a timer: the leader's wall clock when it wrote this
-// transaction. It is equal on each replica and at each replay. It can step, so use it for stamps,
-// and timers for durations. In a query or a call it is that of the view's last transaction, or 0 if
-// an image has that one.
+// transaction. The result is equal on each replica and at each replay. A wall clock can step, so
+// use the result for stamps, and timers for durations. In a query or a call the result is the time
+// of the view's last transaction. After the load of an image that time is 0 until the next
+// transaction.
 inline WallTime transaction_time(const StateMachine& machine) {
   const detail::StateFacts* const view = detail::MachineHooks::facts_of_view(machine, true);
   return WallTime(std::chrono::microseconds(

@@ -1,7 +1,7 @@
 // Brings a state machine to the end of a journal: the newest good image, then the log behind it.
 //
 // A transaction whose apply() throws stops it. It is passed over only when a record in the log says
-// so, the same on every replica (docs/internals/protocol.md, R49): also where apply() could take
+// so, the same on every replica (replica-protocol.md, R49): also where apply() could take
 // it, and in no image between the two. So whenever such a record turns up the state is made anew,
 // without that transaction.
 //

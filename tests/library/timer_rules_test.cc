@@ -1,4 +1,4 @@
-// The rules of timers (docs/internals/protocol.md) and of calls (submission-protocol.md), by name.
+// The rules of timers (timer-protocol.md) and of calls (submission-protocol.md), by name.
 #include "editlog/format/log_level.h"
 #include "journal/kinds/replica_survey.h"
 #include "library/timers/countdown.h"

@@ -1,4 +1,4 @@
-// Who may stand, and who may act: rules R33 and R35 to R37 of docs/internals/protocol.md.
+// Who may stand, and who may act: rules R33 and R35 to R37 of replica-protocol.md.
 #include <gtest/gtest.h>
 
 #include <optional>

@@ -201,7 +201,7 @@ bool wait_out_a_refusal(Stage& stage) {
   return true;
 }
 
-// --- Three nodes or more, on a bad network. docs/internals/protocol.md has the times. ---
+// --- Three nodes or more, on a bad network. replica-protocol.md has the times. ---
 
 void expect_writes(Stage& stage, Time lease, const std::string& when, unsigned hanging_disks = 0) {
   const auto& log = stage.world.log_lines();
