@@ -18,6 +18,8 @@ namespace {
 constexpr std::chrono::nanoseconds kWatchPeriod = std::chrono::seconds(1);
 // A disk may be full for a moment, while an image fails. That must not cost the older images.
 constexpr unsigned kFullLooksMin = 3;
+// By default a backup begins a round each minute.
+constexpr unsigned kFullLooksForBackup = 90;
 // One that takes longer counts as failing. A standby alone may take half of this.
 constexpr std::chrono::hours kCheckpointOverdue{2};
 // A node purges when it has fetched the image, which takes about as long as making it.
@@ -114,7 +116,7 @@ void Checkpointer::free_full_log() {
   if (!checkpoints_by_itself(policy_, &journal_)) return;
   const bool is_idle = running_ == nullptr && waiting_ == 0;
   const bool is_full = journal_.is_full();
-  full_looks_ = is_full && is_idle ? std::min(full_looks_ + 1, kFullLooksMin) : 0;
+  full_looks_ = is_full && is_idle ? std::min(full_looks_ + 1, kFullLooksForBackup) : 0;
   if (!is_idle || is_backing_off()) return;
   // The status shows the failure until a checkpoint succeeds, and the policy may wait for an hour.
   if (must_retry_ && !is_full) {
@@ -124,6 +126,8 @@ void Checkpointer::free_full_log() {
   if (end_of_finished_segments() <= std::max(journal_.start().txid, tried_segments_end_)) return;
   // A store's writer finishes a segment at each refusal, so a new segment alone is no progress.
   if (changed_at_() <= tried_change_) return;
+  const TxId needed = std::min(end_of_finished_segments(), changed_at_());
+  if (full_looks_ < kFullLooksForBackup && backup_lacks_ && backup_lacks_(needed)) return;
   seams_.log(LogLevel::kWarning, "the journal is full, so a checkpoint frees its log");
   auto joined = run(Purpose::kForRoom);
 }

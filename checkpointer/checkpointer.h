@@ -22,6 +22,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "base/recurring_failure.h"
@@ -65,6 +66,10 @@ class Checkpointer {
                std::function<TxId()> changed_at,
                std::function<kj::Promise<Result<SavedImage>>()> elsewhere = {});
   KJ_DISALLOW_COPY(Checkpointer);
+
+  // `lacks` says that a working backup has not copied this txid yet. A full journal then waits for
+  // that backup, for a bounded time, before it purges its log by itself (R97).
+  void wait_for_backup(std::function<bool(TxId)> lacks) { backup_lacks_ = std::move(lacks); }
 
   // The newest image, and what was applied behind it.
   void start_from(TxId image, SinceCheckpoint since);
@@ -133,6 +138,7 @@ class Checkpointer {
   std::chrono::nanoseconds not_before_{0};  // back-off after a failure
   std::uint64_t failures_in_a_row_ = 0;
   std::chrono::nanoseconds began_{0};  // the running one
+  std::function<bool(TxId)> backup_lacks_;  // may be empty
   unsigned full_looks_ = 0;            // in a row, that have found the journal full
   // The log and the state of the last checkpoint that has done all it could for a full journal.
   TxId tried_segments_end_;

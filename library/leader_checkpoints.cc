@@ -19,6 +19,7 @@ void LeaderCheckpoints::begin(ApplyQueue& applier, const RecoveredState& recover
   checkpointer_ = kj::heap<Checkpointer>(
       seams_, images_, journal_, config_.checkpoint, config_.image_chunk_bytes,
       [this] { return freeze(); }, [this] { return state_.changed_at(); }, std::move(elsewhere));
+  checkpointer_->wait_for_backup(config_.backup_lacks);
   probe_ = kj::heap<ImageProbe>(seams_, images_, journal_, *checkpointer_,
                                 recovered.images_passed_over > 0);
   const TxId last = std::max(last_mark, images_.newest().txid);

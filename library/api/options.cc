@@ -97,6 +97,11 @@ LeaderConfig leader_config(const Options& o, const JournalUrl& url, BackupStatus
   config.checkpoint = checkpoint_policy(o);
   config.image_chunk_bytes = o.image_chunk_bytes;
   config.skip = o.skip_transaction;
+  if (!o.backup.empty() && backup)
+    config.backup_lacks = [backup](TxId txid) {
+      const Status::Backup now = backup();
+      return now.last_error.empty() && now.txid < txid;
+    };
   if (!o.backup.empty())
     config.backup = [backup = std::move(backup), interval = o.backup_interval] {
       const Status::Backup now = backup ? backup() : Status::Backup();

@@ -294,6 +294,24 @@ TEST_F(FullJournal, R97_makes_one_checkpoint_by_itself) {
   EXPECT_EQ(saves_, 1) << "no further segment is finished";
 }
 
+TEST_F(FullJournal, R97_keeps_its_log_until_the_backup_has_copied_that_log) {
+  fill();
+  TxId copied;
+  checkpointer_->wait_for_backup([&copied](TxId txid) { return copied < txid; });
+  world_.run_for(seconds(60));
+  EXPECT_EQ(saves_, 0);
+  copied = TxId{1000};
+  world_.run_for(seconds(5));
+  EXPECT_EQ(saves_, 1);
+}
+
+TEST_F(FullJournal, R97_does_not_wait_long_for_a_backup) {
+  fill();
+  checkpointer_->wait_for_backup([](TxId) { return true; });
+  world_.run_for(seconds(100));
+  EXPECT_EQ(saves_, 1);
+}
+
 TEST_F(FullJournal, R97_makes_the_next_one_for_a_new_segment_of_a_new_state) {
   journal_.last_txid = 1000;
   fill();
