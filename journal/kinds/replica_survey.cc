@@ -188,6 +188,13 @@ class HeartbeatSurvey final : public ReplicaSurvey {
     if (!has_heard_all())
       return Error(ErrorCode::kBusy,
                    "the heartbeat object of an active replica has not changed yet");
+    // Without elections, an Engine and a replica of 0.7.0 lead without a note.
+    if (!board_.place().elects && board_.claimed().value > 0 && writer == nullptr &&
+        !found.replicas.empty())
+      return Error(ErrorCode::kBusy,
+                   fmt::format("the writer of epoch {} has no heartbeat: it has ended, or it is an "
+                               "Engine, or older than 0.8.0",
+                               board_.claimed().value));
     if (!found.replicas.empty()) return found.why_none_stands();
     return board_.place().elects ? no_notes() : why_none_reports(found);
   }

@@ -182,14 +182,16 @@ void judge_client_ways(const ClusterState& state, Diagnosis& out) {
       out.certificate("replica " + replica.info.name,
                       static_cast<std::int64_t>(std::min(end_s, kLastSecond)), state.now_s);
   for (const ClientWay& way : state.ways) {
+    const char* const advice =
+        "no client on this machine reaches it: see its certificate, its `address`, and its port";
     if (way.end == ClientWay::End::kOpen)
       out.fine("client", way.replica.name, way.text);
     else if (way.end == ClientWay::End::kUntried)
       out.unknown("client", way.replica.name, way.text);
-    else
-      out.problem("client", way.replica.name, way.text,
-                  "no client on this machine reaches it: see its certificate, its `address`, and "
-                  "its port");
+    else if (state.elects)
+      out.problem("client", way.replica.name, way.text, advice);
+    else  // the doctor may see only the directory, as of a container's volume
+      out.warning("client", way.replica.name, way.text, advice);
   }
 }
 
@@ -239,7 +241,8 @@ void judge_leader(const ClusterState& state, Diagnosis& out) {
   if (const FoundReplica* leader = found.leader())
     return out.fine("leader", state.subject, leader->info.name + " leads");
   if (has_nodes && objection_to_writing(state.found)) return;  // that finding says why
-  if (!state.elects && found.replicas.empty())
+  const bool may_have_writer = found.no_leader && found.no_leader->code() == ErrorCode::kBusy;
+  if (!state.elects && (found.replicas.empty() || may_have_writer))
     return out.unknown("leader", state.subject, found.why_nobody_leads().text());
   if (!found.replicas.empty() || (!has_nodes && found.hearing == 0))
     return out.problem("leader", state.subject, found.why_nobody_leads().text(),

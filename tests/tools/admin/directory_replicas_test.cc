@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <array>
 #include <chrono>
 #include <cstdint>
@@ -10,6 +11,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <tuple>
 #include <vector>
 
 #include "journal/heartbeats/heartbeat_object.h"
@@ -20,6 +22,7 @@
 #include "tools/admin/commands.h"
 #include "tools/admin/safe_to_stop.h"
 #include "tools/doctor/cluster_checks.h"
+#include "tools/doctor/cluster_judge.h"
 
 namespace varve {
 namespace {
@@ -144,6 +147,33 @@ TEST_F(DirectoryReplicas, images_in_a_directory_that_only_the_program_knows_are_
   EXPECT_THAT(doctor(), AllOf(Not(HasSubstr("warning ")), Not(HasSubstr("problem "))));
   ASSERT_TRUE(replica(0).close());
   EXPECT_THAT(doctor(), AllOf(HasSubstr("the log begins after"), Not(HasSubstr("problem "))));
+}
+
+// So it is during an upgrade, while a replica of 0.7.0 leads.
+TEST_F(DirectoryReplicas, a_writer_without_a_heartbeat_is_not_taken_for_no_leader) {
+  start_leader(kShared);
+  start(1);
+  replica(0).kill();
+  const std::string path = "/rm/journal/replicas";
+  kj::Own<Directory> folder = world_.wait(world_.disk().open_directory(path)).value();
+  for (const std::string& name : world_.disk().list(path))
+    std::ignore = world_.wait(folder->remove(name));
+  rest();
+  const Printed printed = status();
+  EXPECT_THAT(printed.out + printed.problems, AllOf(HasSubstr("cannot tell"), HasSubstr("rm1")));
+  EXPECT_THAT(doctor(), AllOf(HasSubstr("unknown leader"), Not(HasSubstr("problem "))));
+}
+
+TEST(DoctorOfADirectory, only_warns_of_a_port_that_it_does_not_reach) {
+  ClusterState state;
+  state.elects = false;
+  state.found.no_leader = Error(ErrorCode::kBusy, "no heartbeat");
+  state.ways.emplace_back().end = ClientWay::End::kClosed;
+  Diagnosis diagnosis;
+  judge_cluster(state, diagnosis);
+  const auto client = std::ranges::find(diagnosis.findings(), "client", &DoctorFinding::check);
+  ASSERT_NE(client, diagnosis.findings().end());
+  EXPECT_EQ(client->verdict, Severity::kWarning);
 }
 
 TEST_F(DirectoryReplicas, it_is_not_safe_to_stop_the_only_process) {
