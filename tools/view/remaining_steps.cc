@@ -95,12 +95,14 @@ void print_steps_after_restore(WorkWatcher& out, const std::string& journal,
   print_numbered(
       out,
       {"Close the old journal, unless it is lost or shall run on beside the new one: `varve "
-       "journal close OLD`. OLD is its address. For file://, stop its program first.",
+       "journal close OLD`. OLD is its address. For file://, stop its program first. If you have "
+       "restored to that same address, leave out each command with OLD.",
        step_for_owner(journal, images),
        step_for_hosts(address, directory + ", name a new backup target"),
        step_for_profiles(address),
        "Restart `varve backup --follow`, if you use it, with the new address and a new target.",
-       step_for_removal("OLD")});
+       step_for_removal("OLD") +
+           fmt::format(" Never name {} there: that is the restored journal.", address.text)});
 }
 
 void print_steps_after_move(WorkWatcher& out, const std::string& from, const std::string& to) {

@@ -403,7 +403,9 @@ TEST(RemainingSteps, of_a_restore_close_the_old_journal_first_and_remove_it_last
               ElementsAre(HasSubstr("--profile"), HasSubstr("`varve journal close OLD`"),
                           AllOf(HasSubstr("\"file:///data/journal\""), HasSubstr(" /data/images,")),
                           AllOf(HasSubstr("operator's profile"), HasSubstr("client's profile")),
-                          HasSubstr("a new target"), HasSubstr("close OLD --remove")));
+                          HasSubstr("a new target"),
+                          AllOf(HasSubstr("close OLD --remove"),
+                                HasSubstr("Never name file:///data/journal there"))));
 }
 
 TEST(RemainingSteps, of_a_move_keep_the_images_and_quote_the_old_address) {
