@@ -2,15 +2,31 @@
 
 #include <fcntl.h>
 #include <kj/io.h>
+#include <linux/capability.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
+#include <array>
+
 namespace varve {
+namespace {
+
+// A service may run as root with few capabilities.
+bool may_open_files_of_others() {
+  __user_cap_header_struct header{_LINUX_CAPABILITY_VERSION_3, 0};
+  std::array<__user_cap_data_struct, _LINUX_CAPABILITY_U32S_3> sets{};
+  return ::syscall(SYS_capget, &header, sets.data()) == 0 &&
+         (sets[0].effective & CAP_TO_MASK(CAP_DAC_OVERRIDE)) != 0;
+}
+
+}  // namespace
 
 void inherit_owner(int created, int directory) {
   struct stat parent {};
   if (::geteuid() != 0 || ::fstat(directory, &parent) != 0) return;
   if (parent.st_uid == 0 || (parent.st_mode & S_IWOTH) != 0) return;
+  if (!may_open_files_of_others()) return;
   [[maybe_unused]] const int changed = ::fchown(created, parent.st_uid, parent.st_gid);
 }
 

@@ -2,7 +2,8 @@
 // creates in the directory of another user must go to that user, or one command under sudo would
 // lock a server out of its own journal.
 //
-// Errors: none. A root that may not change owners keeps the file, so that its own server starts.
+// Errors: none. A root that may not change owners, or may not open the files of others, keeps the
+//         file, so that its own server starts.
 #pragma once
 
 #include <string>

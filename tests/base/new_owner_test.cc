@@ -1,9 +1,13 @@
 // Who owns the files that root creates.
 #include <gtest/gtest.h>
+#include <linux/capability.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
+#include <array>
 #include <string>
+#include <thread>
 
 #include "base/real/mapped_file.h"
 #include "base/real/posix_directory.h"
@@ -51,6 +55,20 @@ TEST_F(NewOwner, the_owner_of_a_directory_gets_what_root_creates_there) {
 TEST_F(NewOwner, root_keeps_what_it_creates_where_everybody_may_write) {
   ASSERT_EQ(::chmod(temp_.path().c_str(), 01777), 0);
   create_all();
+  expect_owner_of_all(0, ::getegid());
+}
+
+TEST_F(NewOwner, root_keeps_what_it_could_not_open_as_the_file_of_another_user) {
+  ASSERT_EQ(::chown(temp_.path().c_str(), kUser, ::getegid()), 0);
+  ASSERT_EQ(::chmod(temp_.path().c_str(), 0770), 0);
+  std::thread([this] {  // each thread has its own capabilities
+    __user_cap_header_struct header{_LINUX_CAPABILITY_VERSION_3, 0};
+    std::array<__user_cap_data_struct, _LINUX_CAPABILITY_U32S_3> sets{};
+    sets[0].effective = sets[0].permitted = CAP_TO_MASK(CAP_CHOWN);
+    ASSERT_EQ(::syscall(SYS_capset, &header, sets.data()), 0);
+    create_all();
+  })
+      .join();
   expect_owner_of_all(0, ::getegid());
 }
 
