@@ -163,7 +163,7 @@ def write(operator: Operator) -> None:
     operator.ward.write()
 
 
-ONE_REPLICA = {("file",): "shared://|quorum://"}
+ONE_REPLICA = {("file",): "journal format --from"}
 NO_MEMBERS = {STORES: "quorum://"}
 NO_OTHER_PROCESS = {("file",): "`varve log stat"}
 
@@ -183,9 +183,10 @@ RUNNING = [
     Row("ha resume", ONE_REPLICA),
     Row("ha pause --for 2s", ONE_REPLICA),
     Row("ha transfer --to {standby}", ONE_REPLICA, after=wait_for_standbys),
-    Row("ha set --lease 3s", {STORES: "store_lease|quorum://"}),
+    Row("ha set --lease 3s", {**ONE_REPLICA, STORES: "store_lease|quorum://"}),
     Row("ha finalize-upgrade"),
-    Row("ha skip --yes 2", {(*NODES, *STORES): "has applied transaction 2"}),
+    Row("ha skip --yes 2", {("file",): "stop that one first",
+                            (*NODES, *STORES): "has applied transaction 2"}),
     Row("log cat"),
     Row("log stat"),
     Row("log verify"),
