@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 #include <variant>
 
@@ -37,17 +38,16 @@ ServingReplica::ServingReplica(Seams seams, JournalOpener opener, LeaderConfig c
                 [this] { return core_.applied(); }, [this] { return core_.when_applied(); },
                 [this] { return core_.is_loading(); }},
                options_.queries),
-      ground_{.clock = seams.clock,
-              .queue = choose_leader_queue(),
-              .standing = [this] { return standing(); },
+      ground_{.standing = [this] { return standing(); },
               .remembered = [this](const SubmissionId& id) { return core_.clients().answer(id); },
+              .queue = choose_leader_queue(),
               .queries = *this,
               .machine = machine,
-              .named_replicas = options_.replicas},
+              .named_replicas = options_.replicas,
+              .passes_calls = options_.forward},
       core_(seams, std::move(opener), std::move(config), machine, ground_.queue, published,
             with_own_events(std::move(events))),
       election_(seams, core_, options_.election) {
-  ground_.passes_calls = options_.forward;
   core_.set_call_load([this] { return own_load() += ground_.standbys.read(seams_.clock.now()); },
                       [this] { return wait_causes_.recent(seams_.clock.now()); });
 }
@@ -108,7 +108,7 @@ RoleEvents ServingReplica::with_own_events(RoleEvents events) {
     election_.on_active();
     calls_.begin_term(Reign(epoch, hold, options_.door), hold, beside);
     told_active_ = true;
-    ground_.news.raise();
+    announce();
     active(epoch, std::move(hold));
   };
   both.standby = [this, standby = std::move(events.standby)](const Error& why,
@@ -116,7 +116,7 @@ RoleEvents ServingReplica::with_own_events(RoleEvents events) {
     election_.on_standby(why);
     calls_.end_term();
     told_active_ = false;
-    ground_.news.raise();
+    announce();
     standby(why, std::move(stopped));
   };
   return both;
@@ -136,9 +136,9 @@ Task<Result<void>> ServingReplica::start() {
 void ServingReplica::listen(kj::Own<Listener> listener) {
   journal_ = core_.namespace_id();
   DescriptorPool* const pool = options_.http == nullptr ? nullptr : &options_.http->descriptors;
-  service_ =
-      kj::heap<SubmitService>(seams_, ground_, options_.roles, options_.connections_max, pool);
-  service_->begin(kj::mv(listener));
+  IoThreads& threads = options_.io == nullptr ? loop_alone_ : *options_.io;
+  service_ = kj::heap<SubmitService>(seams_, threads, kj::mv(listener), ground_, options_.roles,
+                                     options_.connections_max, pool);
   election_.count_clients_with([this] { return service_->open_connections(); });
   if (options_.forward) begin_forwarding();
   if (elects_) tasks_.add(follow_list());
@@ -161,6 +161,10 @@ submit_wire::Standing ServingReplica::standing() {
               bytes_max - std::min<std::uint64_t>(bytes_max, sizeof(SubmissionId))};
 }
 
+void ServingReplica::announce() {
+  if (service_.get() != nullptr) service_->announce();
+}
+
 // Even while this replica leads, its own transactions go through the submitter, on an in-memory
 // connection. So the submitter can send them to the next leader when the term ends.
 void ServingReplica::begin_forwarding() {
@@ -181,7 +185,7 @@ Task<void> ServingReplica::follow_list() {
         static_cast<std::uint32_t>(election_.links().lease() / std::chrono::milliseconds(1));
     if (directory != ground_.directory) {
       ground_.directory = std::move(directory);
-      ground_.news.raise();
+      announce();
     }
     co_await election_.links().when_news();
   }
@@ -237,14 +241,23 @@ void ServingReplica::query(std::vector<Query> queries) {
 
 // A standby passes the calls of a client on, but not those of a replica, so none goes in a circle.
 void ServingReplica::take_calls_of_peers(std::vector<Query> calls) {
-  if (calls.empty()) return;
-  if (!told_active_ && caller_.get() != nullptr && calls.front().is_of_client) {
-    has_callers_until_ = seams_.clock.now() + kCallersStayFor;
-    if (lines_->leader()) return caller_->ask(std::move(calls));
+  if (!told_active_ && caller_.get() != nullptr) pass_calls_of_clients_on(calls);
+  if (!calls.empty()) calls_.ask(std::move(calls));
+}
+
+// Takes those calls out, if this standby reaches a leader.
+void ServingReplica::pass_calls_of_clients_on(std::vector<Query>& calls) {
+  const auto of_clients = std::ranges::stable_partition(calls, std::not_fn(&Query::is_of_client));
+  if (of_clients.empty()) return;
+  has_callers_until_ = seams_.clock.now() + kCallersStayFor;
+  if (!lines_->leader()) {
     ++calls_not_passed_;
-    seek_leader();
+    return seek_leader();
   }
-  calls_.ask(std::move(calls));
+  std::vector<Query> passed(std::make_move_iterator(of_clients.begin()),
+                            std::make_move_iterator(of_clients.end()));
+  calls.erase(of_clients.begin(), of_clients.end());
+  caller_->ask(std::move(passed));
 }
 
 // The search ends by itself, because only a program with timers runs report_load().
@@ -305,8 +318,7 @@ Task<Result<void>> ServingReplica::close() {
   Result<void> closed = co_await core_.close();
   co_await election_.leave();
   co_await calls_.runner().drain();  // a call may wait for this loop
-  // Yield to the event loop, so that the service can send its last answers.
-  if (service_.get() != nullptr) co_await seams_.clock.after(std::chrono::nanoseconds(0));
+  if (service_.get() != nullptr) co_await service_->stop();
   co_return closed;
 }
 

@@ -45,6 +45,7 @@ struct ServingOptions {
   Workers* call_workers = nullptr;    // null: those of the queries
   std::shared_ptr<ReignDoor> door{};  // for the Reign of a call
   SharedWithHttp* http = nullptr;
+  IoThreads* io = nullptr;  // outlives the replica; null: the loop serves all connections
 };
 
 class ServingReplica final : public EngineCore, public QueryTaker {
@@ -60,14 +61,16 @@ class ServingReplica final : public EngineCore, public QueryTaker {
   // Loads the state, and begins to follow the log. If the journal supports elections, the replica
   // takes part in them from then on.
   Task<Result<void>> start();
-  // Takes submissions and queries from other processes. Precondition: start() has just succeeded.
+  // Takes submissions and queries from other processes. `listener` is from the IoThreads.
+  // Precondition: start() has just succeeded.
   void listen(kj::Own<Listener> listener);
 
   ReplicaCore& core() { return core_; }
   // Null: this journal does not support elections.
   Election* election() { return elects_ ? &election_ : nullptr; }
-  void set_roles(PeerRoles roles) {
-    if (service_.get() != nullptr) service_->set_roles(std::move(roles));
+  // See SubmitService.
+  Task<void> set_roles(PeerRoles roles) {
+    if (service_.get() != nullptr) co_await service_->set_roles(roles);
   }
 
   // Submissions to this queue are never forwarded. Reign::submit() uses the queue, and passes the
@@ -100,11 +103,13 @@ class ServingReplica final : public EngineCore, public QueryTaker {
   RoleEvents with_own_events(RoleEvents events);
   SubmitQueue& choose_leader_queue();
   submit_wire::Standing standing();
+  void announce();
   void begin_forwarding();
   void close_requests();
   Task<void> follow_list();
   Task<void> follow_state();
   void take_calls_of_peers(std::vector<Query> calls);
+  void pass_calls_of_clients_on(std::vector<Query>& calls);
   void seek_leader();
   CallLoad own_load();
   Task<void> report_load();
@@ -129,6 +134,7 @@ class ServingReplica final : public EngineCore, public QueryTaker {
   ReplicaCore core_;
   Election election_;
   bool elects_ = false;
+  IoThreads loop_alone_{seams_};
   kj::Own<SubmitService> service_;
   kj::Own<ReplicaConnections> lines_;
   kj::Own<Submitter> submitter_;

@@ -58,6 +58,8 @@ class LoopThread {
 
   // The loop's. Over TLS when there are certificates.
   Seams seams() { return tls_.get() == nullptr ? real_->seams() : real_->seams().over(*tls_); }
+  // The loop's. Never over TLS.
+  RealNetwork& plain_network() { return real_->network(); }
   // The loop's; its post() is any thread's.
   LoopMailbox& mailbox() { return real_->mailbox(); }
   // The loop's. Null without certificates.

@@ -10,6 +10,8 @@
 #include <string>
 #include <string_view>
 
+#include "base/real/control_groups.h"
+
 namespace varve {
 namespace {
 
@@ -57,18 +59,10 @@ std::uint32_t in_mib(std::uint64_t bytes) {
 
 GroupLimits group_limits(const std::string& root) {
   GroupLimits lowest;
-  std::ifstream groups(root + "/proc/self/cgroup");
-  for (std::string line; std::getline(groups, line);) {
-    const bool is_version_1 = line.find(":memory:/") != std::string::npos;
-    if (!is_version_1 && !line.starts_with("0::/")) continue;
-    const std::filesystem::path top = root + "/sys/fs/cgroup" + (is_version_1 ? "/memory" : "");
-    for (std::filesystem::path group = line.substr(line.find('/') + 1);;
-         group = group.parent_path()) {
-      const GroupLimits own = limits_of_one_group(top / group, is_version_1);
-      lowest = {std::min(lowest.kill_bytes, own.kill_bytes),
-                std::min(lowest.throttle_bytes, own.throttle_bytes)};
-      if (!group.has_relative_path()) break;
-    }
+  for (const ControlGroup& group : control_groups("memory", root)) {
+    const GroupLimits own = limits_of_one_group(group.directory, group.is_version_1);
+    lowest = {std::min(lowest.kill_bytes, own.kill_bytes),
+              std::min(lowest.throttle_bytes, own.throttle_bytes)};
   }
   return lowest;
 }

@@ -56,6 +56,19 @@ class RealListener final : public Listener {
   }
   unsigned port() const override { return receiver_->getPort(); }
 
+ private:
+  kj::UnixEventPort& port_;
+  mutable kj::Own<kj::ConnectionReceiver> receiver_;
+};
+
+class ListenerOnLoop final : public Listener {
+ public:
+  ListenerOnLoop(kj::UnixEventPort& port, kj::Own<Listener> inner)
+      : port_(port), inner_(kj::mv(inner)) {}
+
+  kj::Promise<Accepted> accept() override { return inner_->accept(); }
+  unsigned port() const override { return inner_->port(); }
+
   // The kernel reports descriptors in the order in which they became ready. A timer overtakes them.
   kj::Promise<void> when_caught_up() override {
     using Observer = kj::UnixEventPort::FdObserver;
@@ -74,7 +87,7 @@ class RealListener final : public Listener {
   kj::AutoCloseFd marker_;
   std::optional<kj::UnixEventPort::FdObserver> observer_;
   kj::UnixEventPort& port_;
-  mutable kj::Own<kj::ConnectionReceiver> receiver_;
+  kj::Own<Listener> inner_;
 };
 
 // KJ joins the addresses of a name by commas, and connects to one after the other, however long
@@ -109,6 +122,14 @@ kj::Promise<kj::Own<kj::AsyncIoStream>> RealNetwork::connect(std::string address
       .catch_([](kj::Exception&& cause) -> Connected { return disconnected(cause_of(cause)); });
 }
 
+kj::Own<kj::AsyncIoStream> RealNetwork::adopt(kj::AutoCloseFd socket) {
+  return socket_stream_of(port_, kj::mv(socket));
+}
+
+kj::Own<Listener> RealNetwork::on_this_loop(kj::Own<Listener> listener) {
+  return kj::heap<ListenerOnLoop>(port_, kj::mv(listener));
+}
+
 kj::Promise<kj::Own<Listener>> RealNetwork::listen(std::string address) {
   using Listening = kj::Promise<kj::Own<Listener>>;
   // A socket stays where it was bound, so an old address is used only when the look-up fails.
@@ -117,7 +138,7 @@ kj::Promise<kj::Own<Listener>> RealNetwork::listen(std::string address) {
     confirmed = known->confirm(address.substr(0, address.rfind(':')));
   return confirmed.then([this, address] { return network_.parseAddress(address.c_str()); })
       .then([this](kj::Own<kj::NetworkAddress> parsed) -> kj::Own<Listener> {
-        return kj::heap<RealListener>(port_, parsed->listen());
+        return on_this_loop(kj::heap<RealListener>(port_, parsed->listen()));
       })
       .catch_([](kj::Exception&& cause) -> Listening { return disconnected(cause_of(cause)); });
 }

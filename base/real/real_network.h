@@ -19,6 +19,11 @@ class RealNetwork final : public Network {
   kj::Promise<kj::Own<kj::AsyncIoStream>> connect(std::string address) override;
   kj::Promise<kj::Own<Listener>> listen(std::string address) override;
 
+  // The stream of a socket that another thread has accepted.
+  kj::Own<kj::AsyncIoStream> adopt(kj::AutoCloseFd socket);
+  // The same listener, but its when_caught_up() speaks of this event loop.
+  kj::Own<Listener> on_this_loop(kj::Own<Listener> listener);
+
  private:
   Task<kj::Own<kj::AsyncIoStream>> reach(std::string address);
 

@@ -40,6 +40,7 @@ class RealSeams {
 
   Seams seams() { return {clock_, disk_, network_, random_, workers_, log_, stores_.get()}; }
   LoopMailbox& mailbox() { return mailbox_; }
+  RealNetwork& network() { return network_; }
   kj::WaitScope& scope() { return io_.waitScope; }
 
  private:

@@ -113,6 +113,7 @@ class SocketStream final : public kj::AsyncIoStream, public DirectSocket {
   void getpeername(sockaddr* address, kj::uint* length) override {
     KJ_SYSCALL(::getpeername(socket_, address, length));
   }
+  kj::Maybe<int> getFd() const override { return socket_.get(); }
 
   kj::Promise<void> when_readable() override {
     if (!readable_) return kj::READY_NOW;
@@ -170,6 +171,10 @@ class SocketStream final : public kj::AsyncIoStream, public DirectSocket {
 
 }  // namespace
 
+kj::Own<kj::AsyncIoStream> socket_stream_of(kj::UnixEventPort& port, kj::AutoCloseFd socket) {
+  return kj::heap<SocketStream>(port, kj::mv(socket));
+}
+
 kj::Own<kj::AsyncIoStream> as_socket_stream(kj::UnixEventPort& port,
                                             kj::Own<kj::AsyncIoStream> stream) {
   const int socket = ::fcntl(stream->getFd().orDefault(-1), F_DUPFD_CLOEXEC, 0);
@@ -177,7 +182,7 @@ kj::Own<kj::AsyncIoStream> as_socket_stream(kj::UnixEventPort& port,
     if (stream->getFd() != nullptr) block_sigpipe_on_this_thread();
     return stream;
   }
-  return kj::heap<SocketStream>(port, kj::AutoCloseFd(socket));
+  return socket_stream_of(port, kj::AutoCloseFd(socket));
 }
 
 }  // namespace varve

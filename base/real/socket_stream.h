@@ -32,6 +32,9 @@ class DirectSocket {
   ~DirectSocket() = default;
 };
 
+// `socket` must not block.
+kj::Own<kj::AsyncIoStream> socket_stream_of(kj::UnixEventPort& port, kj::AutoCloseFd socket);
+
 // Takes the socket out of a stream on which no read and no write is under way. Gives the same
 // stream back when it has no socket, or when the process has no descriptor to spare. In the second
 // case this thread blocks SIGPIPE from then on.

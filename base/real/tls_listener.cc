@@ -14,8 +14,11 @@ constexpr std::chrono::milliseconds kAcceptPause{100};
 }  // namespace
 
 TlsListener::TlsListener(kj::Own<Listener> listener, TlsNetwork& network,
-                         std::size_t handshakes_max)
-    : listener_(kj::mv(listener)), network_(network), handshakes_max_(handshakes_max) {
+                         std::size_t handshakes_max, unsigned shares)
+    : listener_(kj::mv(listener)),
+      network_(network),
+      handshakes_max_(handshakes_max),
+      shares_(shares) {
   tasks_.add(accept_all());
 }
 
@@ -65,7 +68,7 @@ Task<void> TlsListener::accept_all() {
 void TlsListener::greet(kj::Own<kj::AsyncIoStream> stream) {
   // A client that is dropped comes back at once, so it is cheaper to let it wait.
   const std::size_t borrowed = pool_ == nullptr ? 0 : pool_->room(pool_->most / 16);
-  while (ends_.size() >= handshakes_max_ + borrowed) {
+  while (ends_.size() * shares_ >= handshakes_max_ + borrowed) {
     ++turned_away_;
     // It removes itself from ends_ when it has its turn; the next one must not find it again.
     ends_.begin()->second->reject(
@@ -84,7 +87,7 @@ void TlsListener::greet(kj::Own<kj::AsyncIoStream> stream) {
                        if (accepted.stream.get() != nullptr)
                          hand_over(kj::mv(accepted));
                        else
-                         ++network_.refused_;
+                         ++*network_.refused_;
                      },
                      [this, number](kj::Exception&& reason) {
                        ends_.erase(number);

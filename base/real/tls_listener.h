@@ -19,7 +19,9 @@ namespace varve {
 
 class TlsListener final : public Listener {
  public:
-  TlsListener(kj::Own<Listener> listener, TlsNetwork& network, std::size_t handshakes_max);
+  // `shares`: so many listeners divide the bound, and the places that they borrow.
+  TlsListener(kj::Own<Listener> listener, TlsNetwork& network, std::size_t handshakes_max,
+              unsigned shares = 1);
 
   kj::Promise<Accepted> accept() override;
   unsigned port() const override { return listener_->port(); }
@@ -35,7 +37,8 @@ class TlsListener final : public Listener {
   kj::Own<Listener> listener_;
   TlsNetwork& network_;
   const std::size_t handshakes_max_;
-  const DescriptorPool* pool_ = nullptr;  // no other listener borrows from it
+  const unsigned shares_;
+  const DescriptorPool* pool_ = nullptr;  // no other port borrows from it
   std::uint64_t turned_away_ = 0;
   std::deque<Accepted> untaken_;
   std::deque<kj::Own<kj::PromiseFulfiller<Accepted>>> takers_;

@@ -117,7 +117,6 @@ Result<kj::Own<TlsNetwork>> TlsNetwork::open(Network& network, Clock& clock, Tls
                                              std::chrono::milliseconds handshake_max,
                                              const LogSink& log, User user) {
   auto tls = kj::heap<TlsNetwork>(network, clock, std::move(files), handshake_max, log);
-  tls->peers_ = std::make_shared<TlsPeers>();
   ASSIGN_OR_RETURN(Texts texts, read_texts(tls->files_));
   TRY(tls->take(std::move(texts),
                 user == User::kCommand ? Occasion::kStartOfCommand : Occasion::kStart));
@@ -168,15 +167,25 @@ Result<void> TlsNetwork::take(Texts texts, Occasion occasion) {
   if (occasion == Occasion::kNoticed && findings_.out_of_date.empty() &&
       findings.doubts.size() > findings_.doubts.size())
     return refuse_certificate(files_, findings.doubts.front());
-  context_ = std::move(context);
-  peers_->authorities = std::make_shared<const Authorities>(std::move(authorities));
-  review_peers();
+  follow({std::move(context), std::make_shared<const Authorities>(std::move(authorities))});
+  if (on_change) on_change();
   ++changes_;
   texts_ = std::move(texts);
   findings_ = std::move(findings);
   examined_s_ = whole_seconds(clock_.wall_us());
   report(occasion != Occasion::kStartOfCommand);
   return ok();
+}
+
+TlsNetwork::Credentials TlsNetwork::credentials() const {
+  return {context_, peers_->authorities};
+}
+
+void TlsNetwork::follow(Credentials credentials) {
+  if (peers_ == nullptr) peers_ = std::make_shared<TlsPeers>();
+  context_ = std::move(credentials.context);
+  peers_->authorities = std::move(credentials.authorities);
+  review_peers();
 }
 
 CertificateFindings TlsNetwork::examine(const Texts& texts) const {
@@ -348,13 +357,29 @@ kj::Promise<Accepted> TlsNetwork::greet(kj::Own<kj::AsyncIoStream> stream) {
       });
 }
 
-kj::Promise<kj::Own<Listener>> TlsNetwork::listen(std::string address) {
-  host_ = listening_name(address);
-  const std::vector<std::string> known = findings_.doubts;
-  findings_.doubts = examine(texts_).doubts;
-  for (const std::string& doubt : findings_.doubts)
-    if (std::ranges::find(known, doubt) == known.end())
+void TlsNetwork::examine_for(const std::string& address) {
+  const std::string first_host = std::exchange(host_, listening_name(address));
+  const std::vector<std::string> doubts = examine(texts_).doubts;
+  for (const std::string& doubt : doubts)
+    if (std::ranges::count(findings_.doubts, doubt) == 0)
       log_(LogLevel::kWarning, fmt::format("{}: {}", files_.certificate, doubt));
+  if (first_host.empty())
+    findings_.doubts = doubts;
+  else
+    host_ = first_host;
+}
+
+kj::Own<Listener> TlsNetwork::serve_port(kj::Own<Listener> plain, LoopMailbox& mailbox,
+                                         IoThreads::Handshakes manner, unsigned shares) {
+  all_are_clients_ = manner.all_are_clients;
+  if (manner.failed != nullptr) refused_ = manner.failed;
+  threads_ = std::make_unique<ThreadPool>(
+      mailbox, ThreadPoolOptions{.name = "varve-tls-", .starts_empty = true});
+  return kj::heap<TlsListener>(kj::mv(plain), *this, handshakes_that_fit(), shares);
+}
+
+kj::Promise<kj::Own<Listener>> TlsNetwork::listen(std::string address) {
+  examine_for(address);
   return network_.listen(std::move(address))
       .then([this](kj::Own<Listener> listener) -> kj::Own<Listener> {
         return kj::heap<TlsListener>(
@@ -365,7 +390,7 @@ kj::Promise<kj::Own<Listener>> TlsNetwork::listen(std::string address) {
 
 // Strangers must not fill the log.
 void TlsNetwork::refuse(const kj::Exception& reason) {
-  ++refused_;
+  ++*refused_;
   const std::chrono::nanoseconds now = clock_.now();
   if (logged_at_ != std::chrono::nanoseconds::min() && now < logged_at_ + kLogPause) {
     ++unlogged_;

@@ -18,12 +18,14 @@
 
 #include <atomic>
 #include <chrono>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "base/clock.h"
+#include "base/io_threads.h"
 #include "base/network.h"
 #include "base/real/certificates.h"
 #include "base/real/handshake_line.h"
@@ -56,7 +58,7 @@ class TlsNetwork final : public Network {
   // Returns the warnings that a network would log when it listens at `address`.
   static Result<std::vector<std::string>> check(const TlsFiles& files, const std::string& address,
                                                 std::uint64_t wall_us);
-  // Use open().
+  // Use open(), or call follow() next.
   TlsNetwork(Network& network, Clock& clock, TlsFiles files,
              std::chrono::milliseconds handshake_max, const LogSink& log)
       : network_(network),
@@ -69,8 +71,21 @@ class TlsNetwork final : public Network {
   // heartbeat. Clients take turns there, and members and replicas wait for four of them at most.
   // Precondition: every promise of connect() ends before this object.
   Result<void> start_handshake_thread(LoopMailbox& mailbox);
-  // For a port whose clients cannot say that they are clients.
-  void take_all_peers_for_clients() { all_are_clients_ = true; }
+
+  // A port on another thread has a network of its own, which reads no files. That network gets the
+  // credentials from the one that reads them, at first and after each change.
+  struct Credentials {
+    std::shared_ptr<SSL_CTX> context;
+    std::shared_ptr<const Authorities> authorities;
+  };
+  Credentials credentials() const;
+  std::function<void()> on_change;  // may be empty
+  void follow(Credentials credentials);
+  // Once, after follow(). `shares`: so many threads share the port's bound on handshakes.
+  kj::Own<Listener> serve_port(kj::Own<Listener> plain, LoopMailbox& mailbox,
+                               IoThreads::Handshakes manner, unsigned shares);
+  // Logs why a peer that connects to this address may refuse the certificate.
+  void examine_for(const std::string& address);
 
   // Reads the files again. On failure all stays as it is. A certificate that is out of date is a
   // failure.
@@ -87,7 +102,7 @@ class TlsNetwork final : public Network {
   kj::Promise<Result<std::optional<Trust>>> trust_of(const std::string& address);
 
   // Incoming connections that failed in the handshake. Any thread.
-  std::uint64_t refused() const { return refused_; }
+  std::uint64_t refused() const { return *refused_; }
   // Of the certificate in use.
   const CertificateFindings& findings() const { return findings_; }
   std::uint64_t certificate_end_s() const override {
@@ -137,11 +152,12 @@ class TlsNetwork final : public Network {
   std::shared_ptr<SSL_CTX> context_;
   std::shared_ptr<TlsPeers> peers_;
   std::uint64_t changes_ = 0;
-  std::atomic<std::uint64_t> refused_{0};
+  std::atomic<std::uint64_t> own_refused_{0};
+  std::atomic<std::uint64_t>* refused_ = &own_refused_;
   std::uint64_t unlogged_ = 0;
   std::chrono::nanoseconds logged_at_ = std::chrono::nanoseconds::min();
   Texts texts_;       // those of context_
-  std::string host_;  // where it listens; empty: nowhere, or not at a name
+  std::string host_;  // where it listens first; empty: nowhere, or not at a name
   CertificateFindings findings_;
   std::int64_t examined_s_ = 0;  // by the wall clock
   // Changed files that were not taken: their contents, when they were tried, and the reason.

@@ -22,6 +22,7 @@
 #include <functional>
 #include <future>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -165,6 +166,11 @@ struct ReplicaOptions {
   // anew. If the loop is busy for a second, the view may be 10 s old. Service::run_as_main() sets
   // it, unless it gets a `work`.
   bool views_on_demand = false;
+
+  // Threads that serve the connections of `listen` and of the HTTP interface. They also call
+  // validate() for the transactions of those connections. 0: "varve-loop" does that work.
+  // Not set: 0 on up to three cores, and otherwise half of the cores, but at most 8. 0 .. 64
+  std::optional<std::uint32_t> io_threads{};
 };
 
 // The state as of one transaction. It never changes. Copies of a View share it. What changes later

@@ -8,6 +8,7 @@
 //          longest time is closed: idle clients cannot keep others out.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <map>
 #include <string>
@@ -52,7 +53,7 @@ class HttpServer final {
   const LogSink& log_;
   std::uint64_t count_ = 0;                // numbers visits and requests in their order
   std::map<std::uint64_t, Visit> visits_;  // by the number at which they began
-  std::size_t head_bytes_ = 0;             // the sum of the MemoryShares
+  std::atomic<std::size_t> head_bytes_ = 0;  // the sum of the MemoryShares
   Tasks tasks_;  // last: they end before the members that they use
 };
 

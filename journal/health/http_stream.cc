@@ -108,7 +108,7 @@ Result<HttpHead> parse_http_head(kj::ArrayPtr<char> text) {
   // With both of these a proxy may see another end of the request (RFC 9112, 6.1).
   head.is_last = is_old || (length && coding) ||
                  asks_to_close(field(kj::HttpHeaderId::CONNECTION).value_or(""));
-  if (coding) return head;  // HeadRules allows only chunked
+  if (coding) return head;                          // HeadRules allows only chunked
   const std::string digits = length.value_or("0");  // HeadRules allows only digits
   const char* const end = digits.data() + digits.size();
   if (std::from_chars(digits.data(), end, head.body_bytes.emplace()).ec != std::errc())
@@ -264,11 +264,11 @@ kj::Promise<void> HttpStream::send(HttpResponse response) {
   };
   auto out = kj::heap<Output>();
   const unsigned status = response.status;
-  out->head = fmt::format(
-      "HTTP/1.1 {} {}\r\nContent-Length: {}\r\nContent-Type: {}\r\n{}{}{}\r\n", status,
-      reason_phrase(status), response.content().size(), response.type, response.headers,
-      status == 429 || status == 503 ? "Retry-After: 1\r\n" : "",
-      is_at_end() ? "Connection: close\r\n" : "");
+  out->head =
+      fmt::format("HTTP/1.1 {} {}\r\nContent-Length: {}\r\nContent-Type: {}\r\n{}{}{}\r\n", status,
+                  reason_phrase(status), response.content().size(), response.type, response.headers,
+                  status == 429 || status == 503 ? "Retry-After: 1\r\n" : "",
+                  is_at_end() ? "Connection: close\r\n" : "");
   if (!omits_body_) out->response = std::move(response);
   const std::string_view body = out->response.content();
   out->pieces = {kj::arrayPtr(out->head.c_str(), out->head.size()).asBytes(),

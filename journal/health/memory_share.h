@@ -1,8 +1,9 @@
 // Bounds the memory of all requests under way.
 //
-// Threads: one.
+// Threads: a share belongs to one thread. The shares of several threads may have one sum.
 #pragma once
 
+#include <atomic>
 #include <cstddef>
 
 namespace varve {
@@ -14,21 +15,26 @@ class MemoryShare {
   // Such a request is always taken, because the number of connections bounds those.
   static constexpr std::size_t kFreeBytes = 4096;
 
-  explicit MemoryShare(std::size_t& sum) : sum_(sum) {}
+  explicit MemoryShare(std::atomic<std::size_t>& sum) : sum_(sum) {}
   MemoryShare(const MemoryShare&) = delete;
-  ~MemoryShare() { sum_ -= held_; }
+  ~MemoryShare() {
+    if (held_ > 0) sum_ -= held_;
+  }
 
   // False: that would be too much, and the share stays as it is.
   [[nodiscard]] bool resize(std::size_t bytes) {
     if (bytes <= kFreeBytes) bytes = 0;
-    if (sum_ - held_ + bytes > kSumMax) return false;
-    sum_ = sum_ - held_ + bytes;
+    if (bytes == held_) return true;
+    for (std::size_t sum = sum_;;) {
+      if (sum - held_ + bytes > kSumMax) return false;
+      if (sum_.compare_exchange_weak(sum, sum - held_ + bytes)) break;
+    }
     held_ = bytes;
     return true;
   }
 
  private:
-  std::size_t& sum_;
+  std::atomic<std::size_t>& sum_;
   std::size_t held_ = 0;
 };
 

@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <array>
+#include <utility>
 
 #include "base/kj_error.h"
 
@@ -34,22 +35,27 @@ std::size_t all_but_a_quarter(std::size_t places) {
 class ConnectionLimits::Place final : public kj::AsyncIoStream {
  public:
   Place(ConnectionLimits& limits, kj::Own<kj::AsyncIoStream> stream, std::string peer,
-        Standing standing, std::function<bool()> keeps_rights, const bool* is_busy)
+        Standing standing, std::function<bool()> keeps_rights, const std::atomic<bool>* is_busy,
+        unsigned thread)
       : limits_(limits),
         stream_(kj::mv(stream)),
         peer_(std::move(peer)),
         standing_(standing),
         keeps_rights_(std::move(keeps_rights)),
-        is_busy_(is_busy) {
+        is_busy_(is_busy),
+        thread_(thread) {
+    ++limits_.open_;
     ++limits_.by_standing_[standing_];
     ++limits_.by_peer_[peer_];
     if (limits_.pool_ != nullptr) ++limits_.pool_->used;
   }
   ~Place() noexcept(false) {
+    const std::scoped_lock lock(limits_.mutex_);
     limits_.places_.erase(entry_);
     --limits_.by_standing_[standing_];
     if (--limits_.by_peer_[peer_] == 0) limits_.by_peer_.erase(peer_);
     if (limits_.pool_ != nullptr) --limits_.pool_->used;
+    --limits_.open_;
   }
   KJ_DISALLOW_COPY(Place);
 
@@ -71,16 +77,18 @@ class ConnectionLimits::Place final : public kj::AsyncIoStream {
   // As if the peer had closed the connection: its session finishes the work under way, and ends.
   void leave() {
     leaves_ = true;
-    const auto failed = kj::runCatchingExceptions([this] { stream_->abortRead(); });
-    (void)failed;  // the peer has gone by itself
+    limits_.run_on(thread_, life_, [this] {
+      const auto failed = kj::runCatchingExceptions([this] { stream_->abortRead(); });
+      (void)failed;  // the peer has gone by itself
+    });
   }
   // leave() only wakes a read that waits: a socket still delivers what the peer sends after that.
   void cut() {
     is_cut_ = true;
     leave();
   }
-  void review_rights() {
-    if (!is_cut_ && keeps_rights_ && !keeps_rights_()) cut();
+  void review_rights(unsigned thread) {
+    if (thread == thread_ && !is_cut_ && keeps_rights_ && !keeps_rights_()) cut();
   }
 
   kj::Promise<std::size_t> tryRead(void* buffer, std::size_t min_bytes,
@@ -109,13 +117,15 @@ class ConnectionLimits::Place final : public kj::AsyncIoStream {
   const std::string peer_;
   const Standing standing_;
   const std::function<bool()> keeps_rights_;
-  const bool* const is_busy_;
+  const std::atomic<bool>* const is_busy_;
+  const unsigned thread_;
+  const std::shared_ptr<const void> life_ = std::make_shared<char>();
   const std::list<Place*>::iterator entry_ = limits_.places_.insert(limits_.places_.end(), this);
-  std::uint64_t moves_ = 0;  // reads and writes begun
-  std::uint64_t seen_ = 0;   // of these, at the last look
-  unsigned quiet_ = 0;       // looks
+  std::atomic<std::uint64_t> moves_ = 0;  // reads and writes begun
+  std::uint64_t seen_ = 0;                // of these, at the last look
+  unsigned quiet_ = 0;                    // looks
   bool leaves_ = false;
-  bool is_cut_ = false;
+  std::atomic<bool> is_cut_ = false;
 };
 
 #pragma GCC diagnostic pop
@@ -157,7 +167,9 @@ bool ConnectionLimits::has_room(std::size_t count, std::size_t most, Standing co
 
 std::size_t ConnectionLimits::most() const {
   if (pool_ == nullptr) return most_;
-  const std::size_t of_others = pool_->used - places_.size() + reserve_;
+  // Another thread may change the two counts between these reads.
+  const std::size_t used = pool_->used;
+  const std::size_t of_others = used - std::min(used, open()) + reserve_;
   return std::min(most_, pool_->most - std::min(pool_->most, of_others));
 }
 
@@ -186,29 +198,41 @@ bool ConnectionLimits::make_room(const std::string& peer, Standing standing) {
 kj::Own<kj::AsyncIoStream> ConnectionLimits::admit(kj::Own<kj::AsyncIoStream>&& stream,
                                                    std::string peer, Standing standing,
                                                    std::function<bool()> keeps_rights,
-                                                   const bool* is_busy) {
+                                                   const std::atomic<bool>* is_busy,
+                                                   unsigned thread) {
   kj::Own<kj::AsyncIoStream> placed;
+  std::unique_lock lock(mutex_);
   if (make_room(peer, standing))
     placed = kj::heap<Place>(*this, kj::mv(stream), std::move(peer), standing,
-                             std::move(keeps_rights), is_busy);
-  if (!watching_ && places_.size() > most() / 2) {
-    watching_ = true;
-    tasks_.add(watch());
-  }
+                             std::move(keeps_rights), is_busy, thread);
+  const bool begins_watch = open() > most() / 2 && !std::exchange(watching_, true);
+  lock.unlock();
+  if (begins_watch) run_on(IoThreads::kLoop, life_, [this] { tasks_.add(watch()); });
   return placed;
 }
 
-void ConnectionLimits::review_rights() {
-  for (Place* place : places_) place->review_rights();
+// `life` ends on that thread, so it cannot end while the work runs.
+void ConnectionLimits::run_on(unsigned thread, std::weak_ptr<const void> life,
+                              std::function<void()> work) {
+  if (threads_ == nullptr) return work();
+  threads_->post(thread, [life = std::move(life), work = std::move(work)] {
+    if (!life.expired()) work();
+  });
+}
+
+void ConnectionLimits::review_rights(unsigned thread) {
+  const std::scoped_lock lock(mutex_);
+  for (Place* place : places_) place->review_rights(thread);
 }
 
 // Runs only while more than half of the places are taken, so that an idle node is not woken.
 Task<void> ConnectionLimits::watch() {
-  while (places_.size() > most() / 2) {
+  for (bool goes_on = true; goes_on;) {
     co_await clock_.after(kLook);
+    const std::scoped_lock lock(mutex_);
     for (Place* place : places_) place->look();
+    goes_on = watching_ = open() > most() / 2;
   }
-  watching_ = false;
 }
 
 std::string address_of_peer(kj::AsyncIoStream& stream) {

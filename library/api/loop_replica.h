@@ -12,6 +12,7 @@
 #include <string>
 #include <vector>
 
+#include "base/real/real_io_threads.h"
 #include "journal/wire/replica_health.h"
 #include "library/api/callback_thread.h"
 #include "library/api/loop_engine.h"
@@ -58,6 +59,8 @@ class LoopReplica final : public LoopEngine<Replica> {
 
   // Where the requests of the program go, and those of the HTTP interface.
   ReplicaEntries entries() { return {machine(), queue(), inbox_, *watches_}; }
+  // Precondition: the replica listens, or ServiceHooks::http is set. It outlives close().
+  RealIoThreads& io_threads() { return *io_threads_; }
   // After close() these two return empty values.
   RequestCounts request_counts() const;
   NamedHealth health() const;
@@ -98,8 +101,9 @@ class LoopReplica final : public LoopEngine<Replica> {
   // With `forward`, queue() feeds the forwarding, and this one the reigns.
   SubmitQueue leader_queue_{queue_options(options()),
                             [this] { loop().post([this] { pump_leader_queue(); }); }};
-  std::shared_ptr<ReignDoor> door_;   // set by open_replica()
-  std::unique_ptr<Watches> watches_;  // the same
+  std::shared_ptr<ReignDoor> door_;            // set by open_replica()
+  std::unique_ptr<Watches> watches_;           // the same
+  std::unique_ptr<RealIoThreads> io_threads_;  // the same; null: the replica has no port
   // The loop's; to be used where LoopEngine says that there is one.
   ServingReplica* replica_ = nullptr;
   Reign reign_{Epoch{0}};        // the loop's: the last one

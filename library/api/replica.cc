@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "base/check.h"
+#include "base/real/control_groups.h"
 #include "base/real/descriptors.h"
 #include "base/result.h"
 #include "base/start_thread.h"
@@ -67,8 +68,8 @@ Result<void> LoopReplica::set_names(const std::vector<std::string>& writers,
   if (!options().tls.any())
     return fail(ErrorCode::kInvalidArgument, "the replica was started without certificates");
   return ask<void>("set_names", [&]() -> kj::Promise<Result<void>> {
-    replica_->set_roles({true, writers, readers, {}});
-    return ok();
+    kj::Promise<void> changed = replica_->set_roles({true, writers, readers, {}});
+    return changed.then([] { return ok(); });
   });
 }
 
@@ -87,11 +88,8 @@ QueryWatch LoopReplica::watch_query(Bytes question, QueryCompletion on_answer, S
 RequestCounts LoopReplica::request_counts() const {
   return ask<RequestCounts>("request_counts",
                             [this]() -> kj::Promise<Result<RequestCounts>> {
-                              RequestCounts counts = replica_->counts();
-                              if (loop().tls() != nullptr)
-                                counts.refused_connections += loop().tls()->refused();
-                              return Result<RequestCounts>(counts);
-                            })
+                              return Result<RequestCounts>(replica_->counts());
+})
       .value_or(RequestCounts());
 }
 
@@ -123,6 +121,9 @@ Task<Result<kj::Own<EngineCore>>> LoopReplica::open_replica(Seams seams, std::st
       [this] {
         return has_core() && !replica_->changes().is_closed() ? &replica_->changes() : nullptr;
       });
+  if (!roles_.listen.empty() || host_.http != nullptr)
+    io_threads_ = std::make_unique<RealIoThreads>(
+        loop(), roles_.io_threads.value_or(io_threads_for(usable_cores())));
   RoleEvents events;
   events.active = [this](Epoch epoch, std::shared_ptr<const ReignHold> hold) {
     reign_ = Reign(epoch, std::move(hold), door_);
@@ -151,7 +152,7 @@ Task<Result<kj::Own<EngineCore>>> LoopReplica::open_replica(Seams seams, std::st
                            host_,
                            call_threads.get(),
                            door_,
-                           std::move(meter)};
+                           std::move(meter), io_threads_.get()};
   kj::Promise<Result<StartedReplica>> starting = start_standby(seams, parts);
   if (cancel_.stop_possible()) starting = starting.exclusiveJoin(until_cancelled(seams.clock));
   CO_ASSIGN_OR_RETURN(StartedReplica started, co_await kj::mv(starting));
@@ -194,6 +195,7 @@ void LoopReplica::shut_door() {
   door_->shut();
   const auto told = loop().ask<void>([this]() -> kj::Promise<Result<void>> {
     watches_->close();
+    io_threads_ = nullptr;
     while (leader_queue_.tell_refused()) {
     }
     return ok();

@@ -53,6 +53,19 @@ Result<void> check_listen(const Options& options, const ReplicaOptions& roles) {
   return ok();
 }
 
+Task<Result<kj::Own<Listener>>> listen_for_submissions(Network& network, IoThreads* io,
+                                                       std::string listen) {
+  try {
+    kj::Promise<kj::Own<Listener>> listening =
+        io == nullptr ? network.listen(listen) : io->listen(listen);
+    kj::Own<Listener> listener = co_await kj::mv(listening);
+    co_return kj::mv(listener);
+  } catch (const kj::Exception& cause) {
+    co_return fail(ErrorCode::kIo,
+                   fmt::format("listening for submissions at {}: {}", listen, cause_of(cause)));
+  }
+}
+
 // Makes one attempt to start. Moves from `listener` only on success.
 Task<Result<void>> start_core(Seams seams, const ReplicaParts& parts, kj::Own<Listener>& listener,
                               StartedReplica& started) {
@@ -69,6 +82,7 @@ Task<Result<void>> start_core(Seams seams, const ReplicaParts& parts, kj::Own<Li
   serving.call_workers = parts.call_workers;
   serving.door = parts.door;
   serving.http = parts.host.http;
+  serving.io = parts.io;
   serving.election = {started.name,
                       started.address,
                       roles.priority,
@@ -137,17 +151,6 @@ ServingOptions serving_options(const Options& options, const ReplicaOptions& rol
           .patience = roles.forward ? roles.forward_patience : std::chrono::milliseconds(0),
           .replicas = roles.replicas,
           .queries = {roles.queries_max, roles.answer_bytes_max, roles.query_time_max}};
-}
-
-Task<Result<kj::Own<Listener>>> listen_for_submissions(Network& network, std::string listen) {
-  try {
-    kj::Promise<kj::Own<Listener>> listening = network.listen(listen);
-    kj::Own<Listener> listener = co_await kj::mv(listening);
-    co_return kj::mv(listener);
-  } catch (const kj::Exception& cause) {
-    co_return fail(ErrorCode::kIo,
-                   fmt::format("listening for submissions at {}: {}", listen, cause_of(cause)));
-  }
 }
 
 std::string address_of_listener(const std::string& listen, unsigned port) {
@@ -261,7 +264,8 @@ Task<Result<StartedReplica>> start_standby(Seams seams, const ReplicaParts& part
   started.address = roles.address;
   kj::Own<Listener> listener;
   if (!roles.listen.empty()) {
-    CO_ASSIGN_OR_RETURN(listener, co_await listen_for_submissions(seams.network, roles.listen));
+    CO_ASSIGN_OR_RETURN(listener,
+                        co_await listen_for_submissions(seams.network, parts.io, roles.listen));
     started.port = listener->port();
     if (started.address.empty()) started.address = address_of_listener(roles.listen, started.port);
   }

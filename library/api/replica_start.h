@@ -28,7 +28,6 @@ Result<void> check_addresses(const char* option, const std::vector<std::string>&
 
 ServingOptions serving_options(const Options& options, const ReplicaOptions& roles);
 
-Task<Result<kj::Own<Listener>>> listen_for_submissions(Network& network, std::string listen);
 // Returns the address at which other processes reach the listener.
 // Precondition: `listen` is host:port.
 std::string address_of_listener(const std::string& listen, unsigned port);
@@ -87,7 +86,8 @@ struct ReplicaParts {
   ServiceHooks host{};
   Workers* call_workers = nullptr;  // see ServingOptions
   std::shared_ptr<ReignDoor> door{};
-  HostMeter meter{};  // see LeaderConfig
+  HostMeter meter{};        // see LeaderConfig
+  IoThreads* io = nullptr;  // see ServingOptions
 };
 
 struct StartedReplica {

@@ -67,7 +67,7 @@ class WholeService final : public Service {
       names_of_file_ = ServiceNames::read(options_.file).value_or(ServiceNames());
     mirror_.watch_applies([&machine] { return ApplyScope::txid_of(machine); });
     TRY(open_pages());
-    TRY(start_api(machine));
+    TRY(check_api());
     TRY(open_node());
     // The keeper starts first: the replica's start may block until an operator adds its name to the
     // node's lists in the file.
@@ -99,7 +99,6 @@ class WholeService final : public Service {
     };
     if (node_ && options_.node->tls.any()) note(node_->reload_certificates());
     if (options_.engine.tls.any()) note(replica_->reload_certificates());
-    if (api_) note(api_->reload_certificates());
     if (file_.can_be_read_again()) note(reload_names());
     return first;
   }
@@ -109,7 +108,7 @@ class WholeService final : public Service {
       set_under_mutex([this] { ending_ = true; });
       if (keeper_.joinable()) keeper_.join();
       const Result<void> closed = replica_ ? replica_->close() : ok();
-      if (api_) api_->stop();
+      if (const std::scoped_lock lock(naming_); api_) api_->stop();
       const Result<void> node_stopped = node_ ? node_->stop() : ok();
       pages_ = nullptr;
       set_under_mutex([&] {
@@ -200,7 +199,7 @@ class WholeService final : public Service {
     return ok();
   }
 
-  Result<void> start_api(const StateMachine& machine) {
+  Result<void> check_api() {
     if (options_.api.empty()) return ok();
     const std::optional<HostPort> address = parse_host_port(options_.api);
     if (!address ||
@@ -216,22 +215,22 @@ class WholeService final : public Service {
           connections_that_fit(2 * most, DescriptorShare::kMainListener, {});
     with_http_.descriptors.most = std::max<std::size_t>(with_http_.descriptors.most, 600);
     most = connections_that_fit(most, DescriptorShare::kMainListener, options_.engine.log);
-    ASSIGN_OR_RETURN(
-        api_, ApiServer::start({options_.api, options_.engine.tls, most, options_.engine.log,
-                                &with_http_, detail::MachineHooks::of(machine).timers != nullptr,
-                                options_.replica.answer_bytes_max}));
     return ok();
   }
 
   // The port opens last, so a balancer sends nothing to a replica that is still starting.
   Result<void> serve_api(const StateMachine& machine) {
-    if (!api_) return ok();
+    if (options_.api.empty()) return ok();
     std::array<SchemaInfo, 3> schemas;
     replica_->inspect([&] {
       schemas = {schema_of_machine(machine), machine.query_schema(), schema_of_calls(machine)};
     });
     const std::scoped_lock lock(naming_);
-    ASSIGN_OR_RETURN(api_port_, api_->serve(replica_->entries(), schemas, api_roles()));
+    ASSIGN_OR_RETURN(
+        api_, ApiServer::start({options_.api, options_.replica.connections_max, options_.engine.log,
+                                &with_http_, options_.replica.answer_bytes_max, std::move(schemas)},
+                               replica_->io_threads(), replica_->entries(), api_roles()));
+    api_port_ = api_->port();
     return ok();
   }
 
@@ -271,11 +270,11 @@ class WholeService final : public Service {
     if (!node_ && images.filename() == kImagesOfService)
       ::mkdir(images.parent_path().c_str(), 0700);
     ServiceHooks host{.has_node = node_ != nullptr};
-    if (api_) host.http = &with_http_;
+    if (!options_.api.empty()) host.http = &with_http_;
     host.on_load = [this](const std::string& progress) { mirror_.note_load(progress); };
     if (has_node_without_copy()) host.on_member_without_copy = [this] { lacks_copy_ = true; };
-    ASSIGN_OR_RETURN(auto started,
-                     LoopReplica::start_with(options_.engine, options_.replica, machine, host, cancel));
+    ASSIGN_OR_RETURN(auto started, LoopReplica::start_with(options_.engine, options_.replica,
+                                                           machine, host, cancel));
     const std::scoped_lock lock(naming_);
     set_under_mutex([&] { replica_ = std::move(started); });
     return names_ == ServiceNames::of(options_) ? ok() : give_names();
@@ -341,8 +340,11 @@ class WholeService final : public Service {
     const NamedHealth own = replica_->health();
     mirror_.note_health(journal_label(options_.engine.journal), own.replica, own.health);
     gauges_.refresh(replica_->entries().queries, options_.gauges, options_.engine.log);
-    mirror_.note_requests(replica_->request_counts(),
-                          (api_ ? api_->metrics() : "") + gauges_.text());
+    mirror_.note_requests(replica_->request_counts(), api_metrics() + gauges_.text());
+  }
+  std::string api_metrics() {
+    const std::scoped_lock lock(naming_);
+    return api_ ? api_->metrics() : "";
   }
   bool replica_is_watched() const { return http_port_ != 0 || options_.node; }
 
@@ -368,9 +370,9 @@ class WholeService final : public Service {
   SharedWithHttp with_http_;
   std::unique_ptr<ReplicaPages> pages_;
   std::unique_ptr<EmbeddedNode> node_;
-  std::unique_ptr<ApiServer> api_;  // outlives the replica
   unsigned api_port_ = 0;
   std::unique_ptr<LoopReplica> replica_;  // set once, under both mutexes
+  std::unique_ptr<ApiServer> api_;        // set once, under naming_
   std::thread keeper_;
 };
 

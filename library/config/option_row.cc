@@ -32,7 +32,8 @@ struct GetField {
   ConfigValue operator()(std::chrono::duration<Count, Unit>* field) const {
     return std::int64_t{field->count()};
   }
-  ConfigValue operator()(std::optional<std::chrono::seconds>* field) const {
+  template <typename Value>
+  ConfigValue operator()(std::optional<Value>* field) const {
     return *field ? (*this)(&**field) : UnusableValue{"not set"};
   }
   ConfigValue operator()(Elector* field) const {
@@ -59,7 +60,8 @@ struct SetField {
     if (count != nullptr) *field = std::min(Time(*count), Time(kLongestTime));
     return count != nullptr;
   }
-  bool operator()(std::optional<std::chrono::seconds>* field) const {
+  template <typename Value>
+  bool operator()(std::optional<Value>* field) const {
     return (*this)(&field->emplace());
   }
   bool operator()(Elector* field) const {

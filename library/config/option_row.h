@@ -30,7 +30,7 @@ struct OptionField {
   using Pointer =
       std::variant<std::string*, std::vector<std::string>*, bool*, std::uint32_t*, std::uint64_t*,
                    TxId*, std::chrono::milliseconds*, std::optional<std::chrono::seconds>*,
-                   std::chrono::hours*, ReplicaOptions::Elector*>;
+                   std::chrono::hours*, ReplicaOptions::Elector*, std::optional<std::uint32_t>*>;
 
   std::string_view path;  // "engine.images_kept"
   Pointer (*in)(AllOptions& all);

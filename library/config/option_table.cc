@@ -199,8 +199,8 @@ std::vector<OptionRow> make_option_table() {
       {{FIELD(service.api)}, kAddressOrEmpty,
        "Address of the HTTP interface for clients. Empty: there is none."},
       {{FIELD(service.http)}, kAddressOrEmpty,
-       "Address of the replica's metrics alone. Not set: a file's http, if the journal has no "
-       "nodes."},
+       "Address of the replica's metrics alone. Not set: the key http, if the file sets that key "
+       "and the journal has no nodes."},
       {{FIELD(replica.writers)}, kNames,
        "Names of certificates that may submit: clients and all replicas. Not set: a file's "
        "tls.writers."},
@@ -224,6 +224,9 @@ std::vector<OptionRow> make_option_table() {
        "A query that runs for longer fails.", {.key = "replica.query_time_ms"}},
       {{FIELD(replica.views_on_demand)}, kTrueOrFalse,
        "Keep no current view before the program's first view(), which then waits."},
+      {{FIELD(replica.io_threads)}, {"threads", 0, 64},
+       "Threads that serve connections; 0: the loop does. Not set: 0 on up to three cores, and "
+       "otherwise half of the cores, but at most 8."},
 
       // Writing the log.
       {{FIELD(engine.transaction_bytes_max)}, {"bytes", 0, kGi},

@@ -161,7 +161,9 @@ ApiResponse ApiCodec::encode(ApiRoute route, Result<ApiAnswer> result, bool is_n
   if (!types.request) {
     headers += fmt::format("Varve-Txid: {}\r\nVarve-Code: {}\r\nVarve-Tag: {}\r\n",
                            answer.txid.value, answer.reply.code, tag_text(answer));
-    return {.body = answer.reply.data, .type = "application/octet-stream", .headers = std::move(headers)};
+    return {.body = answer.reply.data,
+            .type = "application/octet-stream",
+            .headers = std::move(headers)};
   }
   JsonWriter json;
   json.begin_object();

@@ -54,14 +54,14 @@ Task<Result<ApiAnswer>> ApiRequests::await(std::chrono::seconds timeout, ErrorCo
   auto result = kj::newPromiseAndFulfiller<Result<ApiAnswer>>();
   open_->emplace(number, kj::mv(result.fulfiller));
   KJ_DEFER(open_->erase(number));
-  start([&loop = loop_, all = std::weak_ptr(open_), number](Result<ApiAnswer> answer) {
-    loop.post([all, number, answer = std::move(answer)]() mutable {
+  start([link = link_, all = std::weak_ptr(open_), number](Result<ApiAnswer> answer) {
+    link->to_thread([all, number, answer = std::move(answer)]() mutable {
       if (const std::shared_ptr<Open> open = all.lock(); open != nullptr && open->contains(number))
         open->at(number)->fulfill(std::move(answer));
     });
   });
   kj::Promise<Result<ApiAnswer>> expiry =
-      loop_.seams().clock.after(timeout).then([timeout, late]() -> Result<ApiAnswer> {
+      clock_.after(timeout).then([timeout, late]() -> Result<ApiAnswer> {
         return fail(late, fmt::format("no answer within {} s", timeout.count()));
       });
   Result<ApiAnswer> answer = co_await result.promise.exclusiveJoin(kj::mv(expiry));
@@ -71,7 +71,8 @@ Task<Result<ApiAnswer>> ApiRequests::await(std::chrono::seconds timeout, ErrorCo
 }
 
 kj::Promise<Result<ApiAnswer>> ApiRequests::run(ApiRoute route, const ApiRequest& request) {
-  if (route == ApiRoute::kSubmit && !line_.taken() && takes_write()) return submit(request);
+  if (route == ApiRoute::kSubmit && !shared_.writers_line.taken() && takes_write())
+    return submit(request);
   if (route == ApiRoute::kSubmit) return submit_later(request);
   if (route == ApiRoute::kQuery) return read(request);
   return await(kApiAnswerTimeout, ErrorCode::kOutcomeUnknown, [&](Done done) {
@@ -97,18 +98,17 @@ QueryCompletion ApiRequests::within_room(ApiRoute route, std::shared_ptr<Claim> 
 
 // Under overload a longer queue would hold only the writes of clients that have given up (U20).
 bool ApiRequests::takes_write() {
-  return *writes_ < 2 * replica_.writes.soon_applied;
+  return *shared_.writes < 2 * replica_.writes.soon_applied;
 }
 
 Task<bool> ApiRequests::wait_for_room() {
-  const Turns::Turn turn = co_await line_.take();
-  while (!takes_write()) co_await loop_.seams().clock.after(kApiRoomLookInterval);
+  const SharedTurns::Turn turn = co_await shared_.writers_line.take(*link_);
+  while (!takes_write()) co_await clock_.after(kApiRoomLookInterval);
   co_return true;
 }
 
 Task<Result<ApiAnswer>> ApiRequests::submit_later(const ApiRequest& request) {
-  kj::Promise<bool> late =
-      loop_.seams().clock.after(kApiAdmissionTimeout).then([] { return false; });
+  kj::Promise<bool> late = clock_.after(kApiAdmissionTimeout).then([] { return false; });
   const bool has_room = co_await late.exclusiveJoin(wait_for_room());
   if (!has_room) co_return fail(kApiNoRoom, "not submitted: too many writes wait for apply()");
   co_return co_await submit(request);
@@ -124,14 +124,14 @@ kj::Promise<Result<ApiAnswer>> ApiRequests::submit(const ApiRequest& request) {
   // Only a numbered write may be a repeat. Any other need not wait behind the writes of others.
   if (submission.unfit && !request.id) return Result<ApiAnswer>(fail(*submission.unfit));
   return await(kApiAnswerTimeout, ErrorCode::kOutcomeUnknown, [&](Done done) {
-    Engine::Completion answer = [done = std::move(done), writes = writes_, room = room_of_writers_,
-                                 &queue](Result<Committed> result) {
+    Engine::Completion answer = [done = std::move(done), writes = shared_.writes,
+                                 room = shared_.room_of_writers, &queue](Result<Committed> result) {
       --*writes;
       done(answer_to_write(std::move(result), queue.tells_repeat, room));
     };
-    ++*writes_;
+    ++*shared_.writes;
     if (queue.submit(std::move(submission), answer, SubmitQueue::Full::kRefuse)) return;
-    --*writes_;
+    --*shared_.writes;
     open_->at(started_)->fulfill(
         fail(kApiNoRoom, "not submitted: the queue is full (queue_bytes_max)"));
   });
@@ -147,12 +147,11 @@ Task<Result<ApiAnswer>> ApiRequests::query(const ApiRequest& request, Freshness 
                           .done = within_room(ApiRoute::kQuery, claim, std::move(done)),
                           .caller = request.peer});
   };
-  Clock& clock = loop_.seams().clock;
   Result<ApiAnswer> answer = co_await await(kApiAnswerTimeout, ErrorCode::kBusy, run_once);
-  const std::chrono::nanoseconds until = clock.now() + kApiAnswerRoomTimeout;
-  while (failed_with(answer, kApiNoRoom) && clock.now() < until) {
+  const std::chrono::nanoseconds until = clock_.now() + kApiAnswerRoomTimeout;
+  while (failed_with(answer, kApiNoRoom) && clock_.now() < until) {
     kj::Promise<AnswerRoom::Share> late =
-        clock.after(until - clock.now()).then([] { return AnswerRoom::Share(); });
+        clock_.after(until - clock_.now()).then([] { return AnswerRoom::Share(); });
     claim->reserved = co_await late.exclusiveJoin(reserve_room(claim->wanted_bytes));
     if (claim->reserved == nullptr) break;
     answer = co_await await(kApiAnswerTimeout, ErrorCode::kBusy, run_once);
@@ -161,11 +160,11 @@ Task<Result<ApiAnswer>> ApiRequests::query(const ApiRequest& request, Freshness 
 }
 
 Task<AnswerRoom::Share> ApiRequests::reserve_room(std::size_t bytes) {
-  const std::shared_ptr<const void> place = room_of_queries_.join_line();
-  const Turns::Turn turn = co_await readers_line_.take();
+  const std::shared_ptr<const void> place = shared_.room_of_queries.join_line();
+  const SharedTurns::Turn turn = co_await shared_.readers_line.take(*link_);
   while (true) {
-    if (AnswerRoom::Share reserved = room_of_queries_.reserve(bytes)) co_return reserved;
-    co_await loop_.seams().clock.after(kApiRoomLookInterval);
+    if (AnswerRoom::Share reserved = shared_.room_of_queries.reserve(bytes)) co_return reserved;
+    co_await clock_.after(kApiRoomLookInterval);
   }
 }
 
@@ -173,7 +172,7 @@ kj::Promise<Result<ApiAnswer>> ApiRequests::wait_for_change(const ApiRequest& re
   const auto* const at_least = std::get_if<AtLeast>(&request.wanted);
   QueryWatch watch;
   kj::Promise<Result<ApiAnswer>> changed = await(request.wait, ErrorCode::kBusy, [&](Done done) {
-    const auto take = [room = room_of_queries_,
+    const auto take = [room = shared_.room_of_queries,
                        done = std::move(done)](Result<std::shared_ptr<SharedAnswer>> shared) {
       if (!shared) return done(fail(shared.error()));
       if (!AnswerRoom::is_large((*shared)->answer)) return done((*shared)->answer);

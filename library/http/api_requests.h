@@ -1,7 +1,6 @@
 // Hands the decoded requests of the HTTP interface to the replica, and brings the results back.
 //
-// Threads: the loop's of that interface. The replica's completions come on another thread, so the
-//          LoopThread must outlive the replica.
+// Threads: each thread of the port has one ApiRequests. The replica's completions come on its loop.
 #pragma once
 
 #include <atomic>
@@ -10,11 +9,12 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <utility>
 
-#include "base/real/loop_thread.h"
 #include "base/task.h"
-#include "base/turns.h"
 #include "library/http/api_codec.h"
+#include "library/port/io_link.h"
+#include "library/port/shared_turns.h"
 #include "library/query/query_inbox.h"
 #include "library/query/watches.h"
 #include "library/state/submit_queue.h"
@@ -31,18 +31,28 @@ struct ReplicaEntries {
 
 class ApiRequests {
  public:
-  ApiRequests(LoopThread& loop, ReplicaEntries replica, std::uint64_t answer_bytes_max)
-      : loop_(loop),
-        replica_(replica),
-        room_of_queries_(AnswerRoom::of_queries(answer_bytes_max)),
-        room_of_writers_(AnswerRoom::of_effects(answer_bytes_max)) {}
+  // Of all threads.
+  struct Shared {
+    const ReplicaEntries replica;
+    const AnswerRoom room_of_queries;
+    const AnswerRoom room_of_writers;
+    // That the replica has, also of clients that have left. Its loop counts them down.
+    const std::shared_ptr<std::atomic<std::size_t>> writes =
+        std::make_shared<std::atomic<std::size_t>>(0);
+    SharedTurns writers_line{};  // of the writes that wait for room
+    SharedTurns readers_line{};  // of the queries whose answers have found no room
+  };
+
+  // `shared` outlives this object.
+  ApiRequests(Shared& shared, std::shared_ptr<IoLink> link)
+      : shared_(shared), link_(std::move(link)) {}
 
   // `request` outlives the task. kOutOfOrder for a query: the log does not reach `at_least`.
   kj::Promise<Result<ApiAnswer>> run(ApiRoute route, const ApiRequest& request);
 
   // Readers cannot take the memory of writers.
   const AnswerRoom& room_of(ApiRoute route) const {
-    return route == ApiRoute::kQuery ? room_of_queries_ : room_of_writers_;
+    return route == ApiRoute::kQuery ? shared_.room_of_queries : shared_.room_of_writers;
   }
 
  private:
@@ -54,7 +64,7 @@ class ApiRequests {
     std::size_t wanted_bytes = 0;  // of an answer that has not fit
   };
 
-  // Resolves with the first result that `start`'s completion gets, or with `late`.
+  // Resolves with the first result that `start`'s completion gets on the loop, or with `late`.
   Task<Result<ApiAnswer>> await(std::chrono::seconds timeout, ErrorCode late,
                                 const std::function<void(Done)>& start);
   QueryCompletion within_room(ApiRoute route, std::shared_ptr<Claim> claim, Done done) const;
@@ -68,17 +78,12 @@ class ApiRequests {
   Task<Result<ApiAnswer>> read_now(const ApiRequest& request);
   Task<AnswerRoom::Share> reserve_room(std::size_t bytes);
 
-  LoopThread& loop_;
-  const ReplicaEntries replica_;
+  Shared& shared_;
+  const ReplicaEntries replica_ = shared_.replica;
+  const std::shared_ptr<IoLink> link_;
+  Clock& clock_ = link_->clock();
   const std::shared_ptr<Open> open_ = std::make_shared<Open>();
   std::uint64_t started_ = 0;
-  // That the replica has, also of clients that have left. It counts them down on its own thread.
-  const std::shared_ptr<std::atomic<std::size_t>> writes_ =
-      std::make_shared<std::atomic<std::size_t>>(0);
-  Turns line_;          // of the writes that wait for room
-  Turns readers_line_;  // of the queries whose answers have found no room
-  const AnswerRoom room_of_queries_;
-  const AnswerRoom room_of_writers_;
 };
 
 }  // namespace varve

@@ -4,15 +4,21 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <atomic>
+#include <map>
+#include <mutex>
+#include <optional>
+#include <tuple>
 #include <utility>
+#include <vector>
 
-#include "base/flag.h"
 #include "base/kj_error.h"
 #include "base/result.h"
 #include "base/signal.h"
 #include "journal/health/http_stream.h"
 #include "journal/health/prometheus_writer.h"
 #include "journal/node/connection_limits.h"
+#include "library/port/io_port.h"
 
 namespace varve {
 namespace {
@@ -23,6 +29,8 @@ constexpr std::size_t kApiFleetConnections = 2000;
 // For the head of a request, for its body, and for each MiB of a response.
 constexpr std::chrono::seconds kApiTransferTimeout{10};
 constexpr std::chrono::seconds kApiIdleTimeout{120};
+// A larger body or answer takes about a millisecond as JSON, so a worker gets it.
+constexpr std::size_t kApiInlineBytesMax = 16U << 10;
 
 // For a request that has not reached the replica. An earlier attempt may have used its number.
 ApiResponse unread_request(const Error& error, bool is_numbered) {
@@ -33,27 +41,49 @@ ApiResponse unread_request(const Error& error, bool is_numbered) {
 
 }  // namespace
 
-class ApiServer::Port final {
- public:
-  Port(LoopThread& loop, ReplicaEntries replica, ApiCodec codec, PeerRoles roles, const Options& options,
-       Counts& counts)
-      : clock_(loop.seams().clock),
-        codec_(std::move(codec)),
-        requests_(loop, replica, options.answer_bytes_max),
-        roles_(std::move(roles)),
-        options_(options),
-        counts_(counts) {}
-  ~Port() noexcept {}  // NOLINT(modernize-use-equals-default): its members may throw
+// What the threads of the port share.
+struct ApiServer::Shared {
+  // Each thread has its own, so only the metrics compete for the lock.
+  struct Counts {
+    std::mutex mutex;
+    std::map<std::pair<ApiRoute, unsigned>, std::uint64_t> responses;  // by route and status
+  };
 
-  void begin(kj::Own<Listener> listener) {
-    listener_ = kj::mv(listener);
-    listener_->borrow_from(shared_.descriptors);
-    tasks_.add(accept_all());
-    if (options_.has_timers) tasks_.add(shared_.load.watch(clock_, *listener_));
-  }
+  ApiRequests::Shared requests;
+  std::vector<Counts> counts;
+  std::atomic<std::uint64_t> refused_connections = 0;
+  // The sums of the MemoryShares. Readers cannot take the memory of writers.
+  std::atomic<std::size_t> head_bytes = 0;
+  std::atomic<std::size_t> query_bytes = 0;
+  std::atomic<std::size_t> write_bytes = 0;
+  std::atomic<std::size_t> waiting = 0;
+  std::atomic<std::size_t> refusing = 0;
+  std::mutex logging{};  // for the next two
+  AmbiguousNames ambiguous_names{};
+  std::chrono::nanoseconds warns_at{0};
+
+  // The loop makes and destroys these two.
+  std::optional<ConnectionLimits> limits{};
+  std::optional<IoPort> port{};
+};
+
+class ApiServer::OnThread final : public IoPort::Part {
+ public:
+  OnThread(ApiServer& server, const std::shared_ptr<IoLink>& link, PeerRoles roles)
+      : options_(server.options_),
+        all_(*server.shared_),
+        thread_(link->thread()),
+        clock_(link->clock()),
+        requests_(all_.requests, link),
+        roles_(std::move(roles)),
+        worker_(server.threads_.loop_of(thread_).mailbox(),
+                {.name = "varve-json-", .starts_empty = true}) {}
+  ~OnThread() noexcept override {}  // NOLINT(modernize-use-equals-default): its members may throw
+
+  void serve(Accepted accepted) override { tasks_.add(run_connection(kj::mv(accepted))); }
   void set_roles(PeerRoles roles) {
     roles_ = std::move(roles);
-    limits_.review_rights();
+    limits_.review_rights(thread_);
   }
 
  private:
@@ -61,44 +91,39 @@ class ApiServer::Port final {
     kj::Own<PeerIdentity> identity;
     PeerRights rights;
     bool is_admitted = true;
-    bool is_busy = false;  // the replica has its request
+    std::atomic<bool> is_busy = false;  // the replica has its request
   };
 
-  Task<void> accept_all() {
-    while (true) {
-      kj::Promise<void> accepting = listener_->accept().then(
-          [this](Accepted&& accepted) -> kj::Promise<void> {
-            tasks_.add(serve(kj::mv(accepted)));
-            return kj::READY_NOW;
-          },
-          [this](kj::Exception&&) {
-            shared_.load.turn_away();
-            return clock_.after(std::chrono::milliseconds(10));
-          });
-      co_await kj::mv(accepting);
-    }
+  // A codec serves one thread. ApiServer::start() has checked the schemas.
+  const ApiCodec& codec_in(std::optional<ApiCodec>& place) const {
+    if (!place) place = ApiCodec::of(options_.schemas).value();
+    return *place;
   }
+  const ApiCodec& codec() { return codec_in(codec_); }
 
   bool keeps_rights(Connection& peer) const {
     const PeerRights before = std::exchange(peer.rights, roles_.of_client(peer.identity.get()));
     return peer.rights.includes(before);
   }
 
-  Task<void> serve(Accepted accepted) {
+  Task<void> run_connection(Accepted accepted) {
     using Standing = ConnectionLimits::Standing;
     Connection peer{kj::mv(accepted.identity), {}};
     peer.rights = roles_.of_client(peer.identity.get());
-    ambiguous_names_.check(roles_, peer.identity.get(), options_.log);
+    {
+      const std::scoped_lock lock(all_.logging);
+      all_.ambiguous_names.check(roles_, peer.identity.get(), options_.log);
+    }
     const Standing of_others = peer.rights.read ? Standing::kReader : Standing::kStranger;
     kj::Own<kj::AsyncIoStream> admitted = limits_.admit(
         kj::mv(accepted.stream), peer.rights.name,
         peer.rights.write ? Standing::kNeeded : of_others,
-        [this, &peer] { return keeps_rights(peer); }, &peer.is_busy);
+        [this, &peer] { return keeps_rights(peer); }, &peer.is_busy, thread_);
     peer.is_admitted = admitted.get() != nullptr;
     if (!peer.is_admitted) {
       note_refusal(peer);
-      if (refusing_ == kApiRefusalsMax) co_return;
-      ++refusing_;
+      if (all_.refusing >= kApiRefusalsMax) co_return;
+      ++all_.refusing;
     }
     HttpStream stream(kj::mv(peer.is_admitted ? admitted : accepted.stream));
     if (!peer.is_admitted) stream.end_after_response();
@@ -106,19 +131,19 @@ class ApiServer::Port final {
         kj::Promise<void>(converse(peer, stream)).catch_([](kj::Exception&&) {});
     if (!peer.is_admitted) serving = serving.exclusiveJoin(clock_.after(std::chrono::seconds(1)));
     co_await kj::mv(serving);
-    if (!peer.is_admitted) --refusing_;
+    if (!peer.is_admitted) --all_.refusing;
   }
 
   void note_refusal(const Connection& peer) {
     if (peer.rights.write) shared_.load.turn_away();
-    if (clock_.now() >= warns_at_) {
-      warns_at_ = clock_.now() + std::chrono::seconds(10);
+    ++all_.refused_connections;
+    const std::scoped_lock lock(all_.logging);
+    if (clock_.now() >= all_.warns_at) {
+      all_.warns_at = clock_.now() + std::chrono::seconds(10);
       options_.log(LogLevel::kWarning,
                    fmt::format("HTTP refuses {:?}: {} of {} connections are open (connections_max)",
                                peer.rights.name, limits_.open(), limits_.most()));
     }
-    const std::scoped_lock lock(counts_.mutex);
-    ++counts_.refused_connections;
   }
 
   Task<void> converse(Connection& peer, HttpStream& stream) {
@@ -143,7 +168,7 @@ class ApiServer::Port final {
 
   // Serves one request. False: it is the last one.
   Task<bool> exchange(Connection& peer, HttpStream& stream) {
-    MemoryShare of_head(head_bytes_);
+    MemoryShare of_head(all_.head_bytes);
     const bool has_head = stream.has_head();
     const Result<HttpHead> head = co_await in_time<HttpHead>(has_head, stream.read_head(of_head));
     if (!head && head.error().code() == ErrorCode::kIo) co_return false;
@@ -173,7 +198,7 @@ class ApiServer::Port final {
 
   // The response that does not depend on the body, if there is one.
   std::optional<ApiResponse> answer_to_head(const Connection& peer, ApiRoute route,
-                                            const HttpHead& head, bool is_numbered) const {
+                                            const HttpHead& head, bool is_numbered) {
     if (!peer.is_admitted)
       return unread_request(
           {ErrorCode::kBusy,
@@ -197,7 +222,7 @@ class ApiServer::Port final {
     if (head.has_origin)
       return api_error({ErrorCode::kPermission, "Origin: a web page may not send requests here"});
     if (is_document && (peer.rights.read || peer.rights.write))
-      return ApiResponse{.body = codec_.open_api()};
+      return ApiResponse{.body = codec().open_api()};
     const bool reads = route == ApiRoute::kQuery;
     if (reads ? peer.rights.read : peer.rights.write) return std::nullopt;
     return unread_request({ErrorCode::kPermission,
@@ -219,8 +244,13 @@ class ApiServer::Port final {
         co_await in_time<std::string>(has_body, stream.read_body(head, early ? nullptr : &share));
     if (early) co_return tl::unexpected(*std::move(early));
     if (!body) co_return tl::unexpected(unread_request(body.error(), is_numbered));
-    Result<ApiRequest> request = codec_.decode({route, head.parameters, head.client, head.number,
-                                                peer.rights.name, std::exchange(*body, {})});
+    const ApiInput input{route, head.parameters, head.client, head.number, peer.rights.name, *body};
+    Result<ApiRequest> request;
+    const auto on_worker = [&] { request = codec_in(codec_of_worker_).decode(input); };
+    if (body->size() <= kApiInlineBytesMax)
+      request = codec().decode(input);
+    else
+      co_await worker_.run(on_worker);
     if (!request) co_return tl::unexpected(api_error(request.error()));
     if (!share.resize(request->bytes.size()))
       co_return tl::unexpected(unread_request(too_many_bytes_under_way(), is_numbered));
@@ -229,14 +259,14 @@ class ApiServer::Port final {
 
   Task<ApiResponse> answer(Connection& peer, HttpStream& stream, ApiRoute route,
                            const HttpHead& head) {
-    MemoryShare share(route == ApiRoute::kQuery ? query_bytes_ : write_bytes_);
+    MemoryShare share(route == ApiRoute::kQuery ? all_.query_bytes : all_.write_bytes);
     auto request = co_await read_request(peer, stream, route, head, share);
     if (!request) co_return std::move(request.error());
-    const std::size_t waits = request->tag == 0 ? 0 : 1;
-    if (waiting_ + waits > connections_max_ / 2) co_return too_many_waits();
-    waiting_ += waits;
-    KJ_DEFER(waiting_ -= waits);
-    const Flag busy(peer.is_busy);
+    const bool waits = request->tag != 0;
+    KJ_DEFER(if (waits)-- all_.waiting);
+    if (waits && ++all_.waiting > connections_max_ / 2) co_return too_many_waits();
+    peer.is_busy = true;
+    KJ_DEFER(peer.is_busy = false);
     if (route == ApiRoute::kCall && limits_.open() > kApiFleetConnections) co_await next_tick();
     co_return co_await run(stream, route, *request);
   }
@@ -255,28 +285,34 @@ class ApiServer::Port final {
       }));
     else if (limits_.open() > limits_.most() / 2)
       running = running.exclusiveJoin(when_given_up(stream, route));
-    return running.then([this, &stream, route, &request](Result<ApiAnswer>&& result) {
-      if (!result && result.error().code() == ErrorCode::kClosed) stream.end_after_response();
-      if (result && result->large) return encode_large(route, *result);
-      return codec_.encode(route, std::move(result), request.id.has_value());
-    });
+    return running.then(
+        [this, &stream, route, &request](Result<ApiAnswer>&& result) -> kj::Promise<ApiResponse> {
+          if (!result && result.error().code() == ErrorCode::kClosed) stream.end_after_response();
+          if (!result || !result->large)
+            return codec().encode(route, std::move(result), request.id.has_value());
+          if (result->large->answer.reply.data.size() <= kApiInlineBytesMax)
+            return encode_large(codec(), route, *result);
+          return run_on(worker_, [this, route, answer = *std::move(result)] {
+            return encode_large(codec_in(codec_of_worker_), route, answer);
+          });
+        });
   }
 
   // The first waiter encodes the answer for all. The body then counts until the last one has it.
-  ApiResponse encode_large(ApiRoute route, const ApiAnswer& answer) const {
+  ApiResponse encode_large(const ApiCodec& codec, ApiRoute route, const ApiAnswer& answer) const {
     struct Body {
       std::string bytes;
       std::shared_ptr<const void> share;
     };
     SharedAnswer& large = *answer.large;
-    if (large.response == nullptr) {
-      ApiResponse made = codec_.encode(route, answer);
+    std::call_once(large.encoded, [&] {
+      ApiResponse made = codec.encode(route, answer);
       std::shared_ptr<const void> share =
           requests_.room_of(route).hold(made.body.size(), large.share->has_passed_line);
       const auto body = std::make_shared<Body>(std::exchange(made.body, {}), std::move(share));
       made.large_body = {body, &body->bytes};
       large.response = std::make_shared<const ApiResponse>(std::move(made));
-    }
+    });
     return *std::static_pointer_cast<const ApiResponse>(large.response);
   }
 
@@ -299,88 +335,92 @@ class ApiServer::Port final {
                    "the port is crowded, and this connection closes");
   }
 
-  Clock& clock_;
-  const ApiCodec codec_;
-  ApiRequests requests_;
-  PeerRoles roles_;
-  AmbiguousNames ambiguous_names_;
   const Options& options_;
+  Shared& all_;
+  const unsigned thread_;
+  Clock& clock_;
   SharedWithHttp& shared_ = *options_.shared;
   const std::uint32_t connections_max_ = options_.connections_max;
-  Counts& counts_;
-  // The reserve is for the other replicas.
-  ConnectionLimits limits_{clock_, connections_max_, &shared_.descriptors,
-                           shared_.descriptors.most / 16};
-  kj::Own<Listener> listener_;
-  std::chrono::nanoseconds warns_at_{0};
-  // The sums of the MemoryShares. Readers cannot take the memory of writers.
-  std::size_t head_bytes_ = 0;
-  std::size_t query_bytes_ = 0;
-  std::size_t write_bytes_ = 0;
+  ConnectionLimits& limits_ = *all_.limits;
+  Shared::Counts& counts_ = all_.counts.at(thread_);
+  ApiRequests requests_;
+  PeerRoles roles_;
+  std::optional<ApiCodec> codec_;
+  std::optional<ApiCodec> codec_of_worker_;
+  ThreadPool worker_;
   Signal tick_;
   bool ticks_ = false;
-  std::size_t waiting_ = 0;
-  std::size_t refusing_ = 0;
   Tasks tasks_;  // destroyed first
 };
 
-Result<std::unique_ptr<ApiServer>> ApiServer::start(Options options) {
-  LoopThread::Options thread{.name = "varve-http", .seams = {}, .tls = options.tls};
-  thread.seams.starts_without_threads = true;
-  thread.seams.longest_spin = std::chrono::nanoseconds(0);
-  thread.seams.log = options.log;
-  ASSIGN_OR_RETURN(auto loop, LoopThread::start(std::move(thread)));
-  return std::make_unique<ApiServer>(std::move(options), std::move(loop));
+Result<std::unique_ptr<ApiServer>> ApiServer::start(Options options, RealIoThreads& threads,
+                                                    ReplicaEntries replica,
+                                                    const PeerRoles& roles) {
+  TRY(ApiCodec::of(options.schemas));
+  auto server = std::make_unique<ApiServer>(std::move(options), threads, replica);
+  const std::string& address = server->options_.listen;
+  TRY(server->loop_.ask<void>([&] {
+    return threads.listen(address).then(
+        [&](kj::Own<Listener> listener) {
+          server->open(kj::mv(listener), roles);
+          return ok();
+        },
+        [&](kj::Exception&& cause) -> Result<void> {
+          return fail(ErrorCode::kIo, failure_while("listening for HTTP at " + address, cause));
+        });
+  }));
+  return server;
 }
 
-ApiServer::ApiServer(Options options, std::unique_ptr<LoopThread> loop)
-    : options_(std::move(options)), loop_(std::move(loop)) {}
+ApiServer::ApiServer(Options options, RealIoThreads& threads, ReplicaEntries replica)
+    : options_(std::move(options)),
+      threads_(threads),
+      shared_(new Shared{{replica, AnswerRoom::of_queries(options_.answer_bytes_max),
+                          AnswerRoom::of_effects(options_.answer_bytes_max)},
+                         std::vector<Shared::Counts>(threads.count())}) {}
 
 ApiServer::~ApiServer() noexcept {
   stop();
 }
 
-Result<unsigned> ApiServer::serve(ReplicaEntries replica, const std::array<SchemaInfo, 3>& schemas,
-                                  PeerRoles roles) {
-  const auto begin = [&](kj::Own<Listener> listener) -> Result<unsigned> {
-    ASSIGN_OR_RETURN(ApiCodec codec, ApiCodec::of(schemas));
-    const unsigned port = listener->port();
-    port_ = std::make_unique<Port>(*loop_, replica, std::move(codec), std::move(roles), options_,
-                                   counts_);
-    port_->begin(kj::mv(listener));
-    return port;
+void ApiServer::open(kj::Own<Listener> listener, const PeerRoles& roles) {
+  port_ = listener->port();
+  DescriptorPool& pool = options_.shared->descriptors;
+  // The reserve is for the other replicas.
+  shared_->limits.emplace(loop_.seams().clock, options_.connections_max, &pool, pool.most / 16)
+      .spread_over(threads_);
+  const auto make_part = [this, roles](const std::shared_ptr<IoLink>& link) {
+    return kj::heap<OnThread>(*this, link, roles);
   };
-  return loop_->ask<unsigned>([&] {
-    if (loop_->tls() != nullptr) loop_->tls()->take_all_peers_for_clients();
-    return loop_->seams()
-        .network.listen(options_.listen)
-        .then([&](kj::Own<Listener> listener) { return begin(kj::mv(listener)); },
-              [this](kj::Exception&& cause) -> Result<unsigned> {
-                return fail(ErrorCode::kIo,
-                            failure_while("listening for HTTP at " + options_.listen, cause));
-              });
-  });
+  const StateMachine& machine = shared_->requests.replica.machine;
+  shared_->port.emplace(
+      threads_, kj::mv(listener),
+      IoPort::Options{.make_part = make_part,
+                      .load = options_.shared->load,
+                      .measures_load = detail::MachineHooks::of(machine).timers != nullptr,
+                      .is_http = true,
+                      .pool = &pool,
+                      .failed_handshakes = &shared_->refused_connections});
 }
 
-void ApiServer::set_roles(PeerRoles roles) {
-  std::ignore = loop_->ask<void>([&]() -> kj::Promise<Result<void>> {
-    if (port_ != nullptr) port_->set_roles(std::move(roles));
-    return ok();
-  });
-}
-
-Result<void> ApiServer::reload_certificates() {
-  return loop_->ask<void>([this]() -> kj::Promise<Result<void>> {
-    return loop_->tls() == nullptr ? ok() : loop_->tls()->reload();
+void ApiServer::set_roles(const PeerRoles& roles) {
+  std::ignore = loop_.ask<void>([&]() -> kj::Promise<Result<void>> {
+    if (!shared_->port) return ok();
+    shared_->port->tell_all<OnThread>([roles](OnThread& part) { part.set_roles(roles); });
+    return kj::Promise<void>(shared_->port->when_all_have_heard()).then([] { return ok(); });
   });
 }
 
 std::string ApiServer::metrics() const {
   PrometheusWriter out;
-  const std::scoped_lock lock(counts_.mutex);
+  decltype(Shared::Counts::responses) responses;
+  for (Shared::Counts& of_thread : shared_->counts) {
+    const std::scoped_lock lock(of_thread.mutex);
+    for (const auto& [kind, count] : of_thread.responses) responses[kind] += count;
+  }
   out.family("varve_replica_http_requests_total", "counter",
              "Responses of the HTTP interface, by route and status.");
-  for (const auto& [kind, count] : counts_.responses) {
+  for (const auto& [kind, count] : responses) {
     const auto route = static_cast<std::size_t>(kind.first);
     out.sample({{"route", route < kApiPaths.size() ? kApiPaths.at(route) : "other"},
                 {"status", std::to_string(kind.second)}},
@@ -388,16 +428,16 @@ std::string ApiServer::metrics() const {
   }
   out.family("varve_replica_http_refused_connections_total", "counter",
              "Connections at replica.api that failed in the handshake, or found no room.");
-  out.sample({},
-             counts_.refused_connections + (loop_->tls() == nullptr ? 0 : loop_->tls()->refused()));
+  out.sample({}, shared_->refused_connections.load());
   return out.text();
 }
 
-// The pause lets the last responses leave.
 void ApiServer::stop() {
-  std::ignore = loop_->ask<void>([this] {
-    return loop_->seams().clock.after(std::chrono::milliseconds(1)).then([this] {
-      port_ = nullptr;
+  std::ignore = loop_.ask<void>([this]() -> kj::Promise<Result<void>> {
+    if (!shared_->port) return ok();
+    return kj::Promise<void>(shared_->port->stop()).then([this] {
+      shared_->port.reset();
+      shared_->limits.reset();
       return ok();
     });
   });

@@ -1,20 +1,19 @@
-// The HTTP interface of a Service: docs/reference/http.md. It has the thread "varve-http", so
-// neither parsing nor a handshake delays a commit. Its connections have the certificates, the lists
-// of names and the shares of the replica's other port.
+// The HTTP interface of a Service: docs/reference/http.md. It runs on the threads of the replica's
+// other port, and has the same certificates, lists of names and shares. A large body is parsed or
+// printed on a thread "varve-json-", so that it delays no commit and no other connection.
 //
-// Threads: any but its own. It must outlive the replica.
+// Threads: any but those of the replica. The replica outlives this object.
 #pragma once
 
+#include <array>
 #include <cstdint>
-#include <map>
 #include <memory>
-#include <mutex>
 #include <string>
-#include <utility>
 
+#include "base/real/real_io_threads.h"
 #include "journal/node/peer_roles.h"
 #include "library/http/api_requests.h"
-#include "library/state/port_load.h"
+#include "library/port/port_load.h"
 
 namespace varve {
 
@@ -22,43 +21,40 @@ class ApiServer {
  public:
   struct Options {
     std::string listen;
-    TlsFiles tls;
     std::uint32_t connections_max = 0;
     LogSink log;
     SharedWithHttp* shared = nullptr;  // must be set, and outlives the server
-    bool has_timers = false;
     std::uint64_t answer_bytes_max = 0;
+    std::array<SchemaInfo, 3> schemas{};  // see ApiCodec
   };
 
-  // Starts the thread. It does not listen before serve().
-  static Result<std::unique_ptr<ApiServer>> start(Options options);
-  ApiServer(Options options, std::unique_ptr<LoopThread> loop);
+  // kIo: the address cannot be bound.
+  static Result<std::unique_ptr<ApiServer>> start(Options options, RealIoThreads& threads,
+                                                  ReplicaEntries replica, const PeerRoles& roles);
+  // Use start().
+  ApiServer(Options options, RealIoThreads& threads, ReplicaEntries replica);
   ~ApiServer() noexcept;
   KJ_DISALLOW_COPY(ApiServer);
 
-  // Returns the port. kIo: the address cannot be bound.
-  Result<unsigned> serve(ReplicaEntries replica, const std::array<SchemaInfo, 3>& schemas,
-                         PeerRoles roles);
+  unsigned port() const { return port_; }
   // A peer that loses a right loses its connections.
-  void set_roles(PeerRoles roles);
-  Result<void> reload_certificates();
+  void set_roles(const PeerRoles& roles);
   // In the text format of Prometheus.
   std::string metrics() const;
   // Closes the port and all connections.
   void stop();
 
  private:
-  class Port;
-  struct Counts {
-    std::mutex mutex;
-    std::map<std::pair<ApiRoute, unsigned>, std::uint64_t> responses;  // by route and status
-    std::uint64_t refused_connections = 0;
-  };
+  class OnThread;
+  struct Shared;
+
+  void open(kj::Own<Listener> listener, const PeerRoles& roles);
 
   const Options options_;
-  mutable Counts counts_;
-  const std::unique_ptr<LoopThread> loop_;
-  std::unique_ptr<Port> port_;  // the loop's
+  RealIoThreads& threads_;
+  LoopThread& loop_ = threads_.loop_of(IoThreads::kLoop);
+  const std::unique_ptr<Shared> shared_;
+  unsigned port_ = 0;
 };
 
 }  // namespace varve

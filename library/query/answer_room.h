@@ -32,7 +32,8 @@ struct SharedAnswer {
   const Answer answer;
   std::uint64_t tag = 0;                   // of a watch; see SeenAnswer
   std::shared_ptr<const RoomShare> share;  // of the AnswerRoom that has admitted it
-  std::shared_ptr<const void> response;    // the HTTP thread's encoding
+  std::once_flag encoded;
+  std::shared_ptr<const void> response;  // the encoding of the HTTP interface, for all its threads
 };
 using SharedCompletion = std::function<void(Result<std::shared_ptr<SharedAnswer>>)>;
 

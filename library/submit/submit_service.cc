@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "base/host_port.h"
-#include "base/kj_error.h"
+#include "library/submit/submit_session.h"
 
 namespace varve {
 namespace {
@@ -17,46 +17,94 @@ constexpr std::chrono::seconds kRefusalPatience{1};
 
 }  // namespace
 
-kj::Own<kj::AsyncIoStream> SubmitService::connect_here() {
-  kj::TwoWayPipe pipe = kj::newTwoWayPipe();
-  tasks_.add(serve(kj::mv(pipe.ends[0]), "this replica", PeerRights(), [] { return true; }));
-  return kj::mv(pipe.ends[1]);
+class SubmitService::OnThread final : public IoPort::Part {
+ public:
+  OnThread(SubmitService& all, const std::shared_ptr<IoLink>& link, PeerRoles roles)
+      : all_(all),
+        thread_(all.ground_, link, all.oldest_waits_.at(link->thread())),
+        roles_(std::move(roles)) {
+    if (link->thread() == IoThreads::kLoop) all_.on_loop_ = this;
+  }
+  ~OnThread() noexcept(false) override {
+    if (thread_.link->thread() == IoThreads::kLoop) all_.on_loop_ = nullptr;
+  }
+
+  void serve(Accepted accepted) override;
+  void serve_own_replica(kj::Own<kj::AsyncIoStream> stream) {
+    tasks_.add(run(kj::mv(stream), "this replica", PeerRights(), [] { return true; }));
+  }
+  void set_roles(PeerRoles roles) {
+    roles_ = std::move(roles);
+    all_.limits_.review_rights(thread_.link->thread());
+  }
+  SessionThread& thread() { return thread_; }
+
+ private:
+  bool is_replica(const PeerIdentity& peer) const;
+  Task<void> refuse(kj::Own<kj::AsyncIoStream> stream, Error why);
+  Task<void> run(kj::Own<kj::AsyncIoStream> stream, std::string peer, PeerRights rights,
+                 std::function<bool()> is_replica);
+
+  SubmitService& all_;
+  SessionThread thread_;
+  PeerRoles roles_;
+  Tasks tasks_;  // destroyed first
+};
+
+SubmitService::SubmitService(Seams seams, IoThreads& threads, kj::Own<Listener> listener,
+                             SubmitContext& ground, const PeerRoles& roles,
+                             unsigned connections_max, DescriptorPool* pool)
+    : seams_(seams),
+      ground_(ground),
+      limits_(seams.clock, connections_max, pool, 0),
+      oldest_waits_(threads.count()) {
+  limits_.spread_over(threads);
+  for (auto& since : oldest_waits_) since = std::chrono::nanoseconds::max();
+  const auto make_part = [this, roles](const std::shared_ptr<IoLink>& link) {
+    return kj::heap<OnThread>(*this, link, roles);
+  };
+  port_.emplace(
+      threads, kj::mv(listener),
+      IoPort::Options{.make_part = make_part,
+                      .load = load_,
+                      .measures_load = detail::MachineHooks::of(ground.machine).timers != nullptr,
+                      .failed_handshakes = &refused_,
+                      .on_failed_accept = [this](const std::string& why) {
+                        warn("accepting a submitter: " + why);
+                      }});
+  announce();
 }
 
-void SubmitService::begin(kj::Own<Listener> listener) {
-  listener_ = kj::mv(listener);
-  tasks_.add(accept_all());
-  if (detail::MachineHooks::of(ground_.machine).timers != nullptr)
-    tasks_.add(load_.watch(seams_.clock, *listener_));
+void SubmitService::announce() {
+  port_->tell_all<OnThread>([standing = ground_.standing(), directory = ground_.directory](
+                                OnThread& part) { part.thread().hear(standing, directory); });
+}
+
+Task<void> SubmitService::set_roles(const PeerRoles& roles) {
+  port_->tell_all<OnThread>([roles](OnThread& part) { part.set_roles(roles); });
+  return port_->when_all_have_heard();
+}
+
+kj::Own<kj::AsyncIoStream> SubmitService::connect_here() {
+  kj::TwoWayPipe pipe = kj::newTwoWayPipe();
+  if (on_loop_ != nullptr) on_loop_->serve_own_replica(kj::mv(pipe.ends[0]));
+  return kj::mv(pipe.ends[1]);
 }
 
 CallLoad SubmitService::load() const {
   const std::chrono::nanoseconds now = seams_.clock.now();
-  const auto since = ground_.waits.empty() ? now : ground_.waits.front();
+  std::chrono::nanoseconds since = now;
+  for (const auto& of_thread : oldest_waits_) since = std::min(since, of_thread.load());
   return load_.read(now) += {now - since, ground_.turned_away};
 }
 
-Task<void> SubmitService::accept_all() {
-  while (true) {
-    const bool accepted = co_await listener_->accept().then(
-        [this](Accepted&& connection) {
-          admit(kj::mv(connection));
-          return true;
-        },
-        [this](kj::Exception&& cause) {
-          warn(fmt::format("accepting a submitter: {}", cause_of(cause)));
-          load_.turn_away();
-          return false;
-        });
-    // Pause after a failure such as a lack of descriptors, so that the loop does not spin.
-    if (!accepted) co_await seams_.clock.after(std::chrono::milliseconds(10));
-  }
-}
-
-void SubmitService::admit(Accepted accepted) {
+void SubmitService::OnThread::serve(Accepted accepted) {
   using Standing = ConnectionLimits::Standing;
   const PeerRights rights = roles_.of_client(accepted.identity.get());
-  ambiguous_names_.check(roles_, accepted.identity.get(), seams_.log);
+  {
+    const std::scoped_lock lock(all_.logging_);
+    all_.ambiguous_names_.check(roles_, accepted.identity.get(), all_.seams_.log);
+  }
   std::string peer = rights.name.empty() ? address_of_peer(*accepted.stream) : rights.name;
   Standing standing = rights.read ? Standing::kReader : Standing::kStranger;
   if (rights.write) standing = Standing::kWriter;
@@ -65,54 +113,57 @@ void SubmitService::admit(Accepted accepted) {
   if (rights.write && (accepted.identity.get() == nullptr || is_replica(*accepted.identity)))
     standing = Standing::kNeeded;
   const auto identity = std::make_shared<kj::Own<PeerIdentity>>(kj::mv(accepted.identity));
-  kj::Own<kj::AsyncIoStream> stream = limits_.admit(
+  kj::Own<kj::AsyncIoStream> stream = all_.limits_.admit(
       kj::mv(accepted.stream), peer, standing,
-      [this, identity, rights] { return roles_.of_client(identity->get()).includes(rights); });
+      [this, identity, rights] { return roles_.of_client(identity->get()).includes(rights); },
+      nullptr, thread_.link->thread());
   if (rights.name.empty() && identity->get() != nullptr) peer += " with " + (*identity)->title();
   const auto is_known = [this, identity] {
     return identity->get() == nullptr || is_replica(**identity);
   };
-  if (stream.get() != nullptr) return tasks_.add(serve(kj::mv(stream), peer, rights, is_known));
-  ++refused_;
-  if (rights.write) load_.turn_away();
+  if (stream.get() != nullptr) return tasks_.add(run(kj::mv(stream), peer, rights, is_known));
+  ++all_.refused_;
+  if (rights.write) all_.load_.turn_away();
   Error why(ErrorCode::kBusy,
-            fmt::format("{} connections are open (connections_max)", limits_.open()));
-  warn(fmt::format("the submitter {} is refused: {}", peer, why.text()));
-  if (refusing_ < kRefusalsAtOnceMax) tasks_.add(refuse(kj::mv(accepted.stream), std::move(why)));
+            fmt::format("{} connections are open (connections_max)", all_.limits_.open()));
+  all_.warn(fmt::format("the submitter {} is refused: {}", peer, why.text()));
+  if (all_.refusing_ < kRefusalsAtOnceMax)
+    tasks_.add(refuse(kj::mv(accepted.stream), std::move(why)));
 }
 
-bool SubmitService::is_replica(const PeerIdentity& peer) const {
+bool SubmitService::OnThread::is_replica(const PeerIdentity& peer) const {
   const auto is_at = [&peer](const std::string& replica) {
     const std::optional<HostPort> address = parse_host_port(replica);
     return address && peer.has_name(address->host);
   };
-  return std::ranges::any_of(ground_.directory.replicas, is_at,
+  return std::ranges::any_of(thread_.directory().replicas, is_at,
                              &submit_wire::Directory::Replica::address) ||
-         std::ranges::any_of(ground_.named_replicas, is_at);
+         std::ranges::any_of(thread_.shared.named_replicas, is_at);
 }
 
 // Reads the greeting before it sends the refusal. Closing a socket with unread bytes causes a TCP
 // reset, and the peer could lose the refusal.
-Task<void> SubmitService::refuse(kj::Own<kj::AsyncIoStream> stream, Error why) {
-  ++refusing_;
-  KJ_DEFER(--refusing_);
+Task<void> SubmitService::OnThread::refuse(kj::Own<kj::AsyncIoStream> stream, Error why) {
+  ++all_.refusing_;
+  KJ_DEFER(--all_.refusing_);
   StreamChannel channel(kj::mv(stream), "a submitter", submit_wire::kToReplica);
   kj::Promise<Result<StreamMessage>> greeting = channel.receive();
-  co_await greeting.ignoreResult().exclusiveJoin(seams_.clock.after(kRefusalPatience));
+  co_await greeting.ignoreResult().exclusiveJoin(thread_.clock.after(kRefusalPatience));
   const submit_wire::Message refusal = submit_wire::Refusal{std::move(why)};
   submit_wire::send(channel, refusal);
-  co_await channel.when_unsent_below(0).exclusiveJoin(seams_.clock.after(kRefusalPatience));
+  co_await channel.when_unsent_below(0).exclusiveJoin(thread_.clock.after(kRefusalPatience));
 }
 
-Task<void> SubmitService::serve(kj::Own<kj::AsyncIoStream> stream, std::string peer,
-                                PeerRights rights, std::function<bool()> is_replica) {
-  const auto session = std::make_shared<SubmitSession>(ground_, kj::mv(stream));
+Task<void> SubmitService::OnThread::run(kj::Own<kj::AsyncIoStream> stream, std::string peer,
+                                        PeerRights rights, std::function<bool()> is_replica) {
+  const auto session = std::make_shared<SubmitSession>(thread_, kj::mv(stream));
   const Error ended = co_await session->run(std::move(rights), std::move(is_replica));
   if (ended.code() != ErrorCode::kClosed && !session->is_probe())
-    warn(fmt::format("the submitter {} is refused: {}", peer, ended.text()));
+    all_.warn(fmt::format("the submitter {} is refused: {}", peer, ended.text()));
 }
 
 void SubmitService::warn(const std::string& line) {
+  const std::scoped_lock lock(logging_);
   const std::chrono::nanoseconds now = seams_.clock.now();
   if (warned_at_ && now - *warned_at_ < std::chrono::seconds(1)) return;
   warned_at_ = now;

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <mutex>
 #include <utility>
 #include <variant>
 
@@ -37,10 +38,44 @@ Error too_large(std::uint64_t bytes, std::uint64_t bytes_max) {
 
 }  // namespace
 
+// Brings the results of a session's transactions from the loop. It may outlive the session.
+struct SubmitSession::WayBack {
+  // On the loop, within the transaction's completion.
+  Done done_of(const Sent& sent, Result<Committed> result) const {
+    Done done{sent.round, std::move(result), ground.queue.tells_repeat};
+    if (!done.result) judge_failure(sent, done);
+    // The round ends now, and not when the session hears of the failure. Otherwise a later
+    // transaction could take effect before this one (U22).
+    if (!done.result) rounds->end_before(sent.round + 1);
+    done.ends_round = sent.is_unfit || !done.result;  // U5
+    return done;
+  }
+
+  void judge_failure(const Sent& sent, Done& done) const {
+    const ErrorCode code = done.result.error().code();
+    const bool term_lasts = ground.standing().reign == sent.reign;
+    done.is_answer = code == ErrorCode::kExpired || code == ErrorCode::kOutOfOrder ||
+                     (sent.is_unfit && concerns_one(code) && term_lasts);
+    done.is_repeat = false;
+    // The leader reports a full journal only if the transaction has had no effect (U13). While the
+    // term lasts, all earlier submissions are applied by now, so the client table shows whether an
+    // earlier copy took effect.
+    if (code != ErrorCode::kNoSpace || !term_lasts) return;
+    std::optional<Result<Committed>> before = ground.remembered(sent.id);
+    done.is_full = !before;
+    if (before && *before) done = {sent.round, *std::move(before), true};
+  }
+
+  const SubmitContext& ground;  // lives until the link closes at the loop
+  const std::shared_ptr<IoLink> link;
+  const std::shared_ptr<Rounds> rounds;
+  const std::weak_ptr<SubmitSession> session;
+};
+
 SubmitSession::~SubmitSession() noexcept {
   ground_.standbys.lose(this);
-  if (wait_) ground_.waits.erase(*wait_);
-  if (rounds_ != nullptr && --rounds_->sessions == 0) ground_.submitters.erase(submitter_);
+  thread_.note_wait(wait_, false);
+  if (rounds_ != nullptr) ground_.submitters.leave(submitter_);
 }
 
 Task<Error> SubmitSession::run(PeerRights rights, std::function<bool()> is_replica) {
@@ -48,8 +83,9 @@ Task<Error> SubmitSession::run(PeerRights rights, std::function<bool()> is_repli
   is_replica_ = std::move(is_replica);
   Result<void> ended = co_await greet(rights);
   if (ended) {
+    co_await thread_.refresh();
     tasks_.add(tell_standing());
-    kj::Promise<Error> stalled = when_stalled(ground_.clock, channel_, kSubmitterPatience);
+    kj::Promise<Error> stalled = when_stalled(thread_.clock, channel_, kSubmitterPatience);
     kj::Promise<Result<void>> taking = take_all();
     ended = co_await taking.exclusiveJoin(
         stalled.then([](Error&& why) -> Result<void> { return fail(std::move(why)); }));
@@ -58,7 +94,7 @@ Task<Error> SubmitSession::run(PeerRights rights, std::function<bool()> is_repli
   queries_ = nullptr;
   if (ended.error().code() == ErrorCode::kClosed) co_return ended.error();
   submit_wire::send(channel_, submit_wire::Refusal{ended.error()});
-  co_await channel_.when_unsent_below(0).exclusiveJoin(ground_.clock.after(kStandingInterval));
+  co_await channel_.when_unsent_below(0).exclusiveJoin(thread_.clock.after(kStandingInterval));
   co_return ended.error();
 }
 
@@ -66,7 +102,7 @@ Task<Result<void>> SubmitSession::greet(const PeerRights& rights) {
   kj::Promise<Result<StreamMessage>> receiving = channel_.receive();
   CO_ASSIGN_OR_RETURN(
       const StreamMessage first,
-      co_await within(ground_.clock, kSubmitterPatience, kj::mv(receiving), "a new connection"));
+      co_await within(thread_.clock, kSubmitterPatience, kj::mv(receiving), "a new connection"));
   CO_ASSIGN_OR_RETURN(const submit_wire::Message message, submit_wire::decode(first.control()));
   const auto* hello = std::get_if<submit_wire::Hello>(&message);
   const bool is_reader = std::holds_alternative<submit_wire::QueryHello>(message);
@@ -85,7 +121,7 @@ Task<Result<void>> SubmitSession::greet(const PeerRights& rights) {
   serves_both_ = knows_directory_ && rights.read && rights.write;
   claims_to_be_replica_ = submit_wire::claims_to_be_replica(first);
   if (is_reader || knows_directory_)
-    queries_ = std::make_shared<QuerySession>(ground_.queries, channel_, rights.name);
+    queries_ = std::make_shared<QuerySession>(thread_, channel_, rights.name);
   if (hello != nullptr) begin_submitting(*hello);
   co_return ok();
 }
@@ -93,9 +129,9 @@ Task<Result<void>> SubmitSession::greet(const PeerRights& rights) {
 void SubmitSession::begin_submitting(const submit_wire::Hello& hello) {
   CHECK(rounds_ == nullptr);
   submitter_ = hello.submitter;
-  rounds_ = &ground_.submitters[submitter_];
-  ++rounds_->sessions;
-  bytes_max_ = ground_.standing().transaction_bytes_max;
+  rounds_ = ground_.submitters.join(submitter_);
+  way_back_ = std::make_shared<WayBack>(WayBack{ground_, thread_.link, rounds_, weak_from_this()});
+  bytes_max_ = thread_.standing().transaction_bytes_max;
 }
 
 // Sends the directory and the Standing whenever they change, so that the peer hears at once when
@@ -108,14 +144,14 @@ Task<void> SubmitSession::tell_standing() {
   std::chrono::nanoseconds needed_at{0};
   const std::chrono::nanoseconds phase = ++ground_.greeted * kStandingStagger;
   while (true) {
-    if (knows_directory_ && told_directory != ground_.directory) {
-      submit_wire::Directory directory = told_directory.emplace(ground_.directory);
+    if (knows_directory_ && told_directory != thread_.directory()) {
+      submit_wire::Directory directory = told_directory.emplace(thread_.directory());
       directory.serves_both = serves_both_;
       directory.takes_many_calls = directory.repeats_watches = true;
       directory.passes_calls = ground_.passes_calls;
       submit_wire::send(channel_, std::move(directory));
     }
-    const submit_wire::Standing standing = ground_.standing();
+    const submit_wire::Standing standing = thread_.standing();
     // An acknowledgement shows as much as a heartbeat. A peer with watches gets each heartbeat all
     // the same, so that it hears no silence which this loop does not measure.
     const bool has_watches = queries_ && queries_->has_watches();
@@ -125,14 +161,15 @@ Task<void> SubmitSession::tell_standing() {
       submit_wire::send(channel_, standing);
     const bool has_spoken = channel_.bytes_received() != received;
     received = channel_.bytes_received();
-    if (has_spoken || owes_answers() || !knows_directory_) needed_at = ground_.clock.now();
-    const bool is_idle = ground_.clock.now() >= needed_at + submit_wire::kHeartbeatsFor;
-    const auto rest = kStandingInterval - ((ground_.clock.now() + phase) % kStandingInterval);
-    kj::Promise<void> next = is_idle ? heard_.wait() : ground_.clock.after(rest);
-    const std::chrono::nanoseconds silent_since = ground_.clock.now();
-    co_await ground_.news.wait().exclusiveJoin(kj::mv(next));
+    if (has_spoken || owes_answers() || !knows_directory_) needed_at = thread_.clock.now();
+    const bool is_idle = thread_.clock.now() >= needed_at + submit_wire::kHeartbeatsFor;
+    const auto rest = kStandingInterval - ((thread_.clock.now() + phase) % kStandingInterval);
+    kj::Promise<void> next = is_idle ? heard_.wait() : thread_.clock.after(rest);
+    next = next.then([this] { return thread_.refresh(); });
+    const std::chrono::nanoseconds silent_since = thread_.clock.now();
+    co_await thread_.when_news().exclusiveJoin(kj::mv(next));
     // A client of 0.7.0 has moved its watches by now, and never cancels their old requests (W6).
-    if (queries_ && !is_idle && ground_.clock.now() - silent_since >= kSilenceThatMovesWatches)
+    if (queries_ && !is_idle && thread_.clock.now() - silent_since >= kSilenceThatMovesWatches)
       queries_->fail_watches({ErrorCode::kBusy, "the replica has paused"});
   }
 }
@@ -170,7 +207,7 @@ Task<Result<void>> SubmitSession::take_all() {
   while (true) {
     kj::Promise<Result<StreamMessage>> receiving = channel_.receive();
     if (large_)
-      receiving = within(ground_.clock, large_->until - ground_.clock.now(), kj::mv(receiving),
+      receiving = within(thread_.clock, large_->until - thread_.clock.now(), kj::mv(receiving),
                          "the rest of a large transaction");
     CO_ASSIGN_OR_RETURN(const StreamMessage received, co_await kj::mv(receiving));
     CO_ASSIGN_OR_RETURN(const submit_wire::Message message,
@@ -193,7 +230,7 @@ Task<Result<void>> SubmitSession::take_all() {
       begin_submitting(*hello);
     } else if (const auto* beat = std::get_if<submit_wire::Heartbeat>(&message)) {
       if (beat->report && is_trusted())
-        ground_.standbys.hear(this, *beat->report, ground_.clock.now());
+        ground_.standbys.hear(this, *beat->report, thread_.clock.now());
     } else {
       co_return fail(ErrorCode::kDamaged, "a message is out of place on this connection");
     }
@@ -203,15 +240,15 @@ Task<Result<void>> SubmitSession::take_all() {
 Task<Result<void>> SubmitSession::take(submit_wire::Piece piece) {
   if (piece.all > bytes_max_) co_return fail(too_large(piece.all, bytes_max_));
   if (!large_) {
-    Turns::Turn turn = co_await ground_.large.take();
+    SharedTurns::Turn turn = co_await ground_.large.take(*thread_.link);
     // Other large transactions wait for this one, so it gets only the usual timeout and one more
     // second for each MiB.
     const auto time = kSubmitterPatience + std::chrono::seconds(piece.all >> 20);
-    large_.emplace(Large{std::move(turn), piece.all, ground_.clock.now() + time, {}});
+    large_.emplace(Large{std::move(turn), piece.all, thread_.clock.now() + time, {}});
   }
   if (piece.all != large_->all || large_->bytes.size() + piece.bytes.size() > piece.all)
     co_return fail(ErrorCode::kDamaged, "a piece does not fit the pieces before it");
-  if (ground_.clock.now() > large_->until)
+  if (thread_.clock.now() > large_->until)
     co_return fail(ErrorCode::kIo, "a large transaction comes too slowly");
   large_->bytes += as_text(piece.bytes);
   co_return ok();
@@ -223,9 +260,9 @@ Task<Result<void>> SubmitSession::take(const submit_wire::Batch& batch) {
     co_return fail(ErrorCode::kDamaged, "a batch has no round");
   // From now on, batches of this submitter's earlier rounds are ignored on all its connections
   // (U4).
-  rounds_->lowest = std::max(rounds_->lowest, batch.round);
+  rounds_->end_before(batch.round);
   bool is_open = is_current(batch);
-  std::optional<Turns::Turn> turn;
+  SharedTurns::Turn turn;
   for (submit_wire::Entry entry : batch.entries) {
     if (entry.form == Form::kLeftOut && entry.size <= bytes_max_)
       co_return fail(ErrorCode::kDamaged, "a transaction is left out that is not too large");
@@ -237,14 +274,14 @@ Task<Result<void>> SubmitSession::take(const submit_wire::Batch& batch) {
     // Each client keeps one place in a queue that apply() cannot empty soon (U20).
     if (is_open && unanswered_ > 0 && !claims_to_be_replica_ && ground_.queue.is_backed_up()) {
       cut_round_ = batch.round;
-      rounds_->lowest = batch.round + 1;
+      rounds_->end_before(batch.round + 1);
       is_open = false;
     }
     while (is_open && !(has_room() && submit(batch, entry))) {
       co_await wait_for_room(turn);
       is_open = is_current(batch);
     }
-    is_open = is_open && batch.round >= rounds_->lowest;
+    is_open = is_open && rounds_->accepts(batch.round);
   }
   co_return ok();
 }
@@ -253,8 +290,8 @@ Task<Result<void>> SubmitSession::take(const submit_wire::Batch& batch) {
 // is seen (U4). Other batches get no answer. The submitter learns of a new term from the next
 // Standing.
 bool SubmitSession::is_current(const submit_wire::Batch& batch) const {
-  const Epoch reign = ground_.standing().reign;
-  return reign.value > 0 && batch.reign == reign && batch.round >= rounds_->lowest;
+  const Epoch reign = thread_.standing().reign;
+  return reign.value > 0 && batch.reign == reign && rounds_->accepts(batch.round);
 }
 
 bool SubmitSession::has_room() const {
@@ -264,91 +301,72 @@ bool SubmitSession::has_room() const {
 // At a full queue the sessions line up, and only the first one polls, so a thousand sessions cost
 // no more than one. A session that finds no room in its turn pauses, and goes to the end of the
 // line.
-Task<void> SubmitSession::wait_for_room(std::optional<Turns::Turn>& turn) {
+Task<void> SubmitSession::wait_for_room(SharedTurns::Turn& turn) {
   if (unanswered_ == 0) ++ground_.turned_away;
-  if (turn && has_room()) co_await ground_.clock.after(kFullQueuePause);
+  if (turn && has_room()) co_await thread_.clock.after(kFullQueuePause);
   turn.reset();
   if (channel_.unsent_bytes() > kUnsentAnswerBytesMax)
     co_await channel_.when_unsent_below(kUnsentAnswerBytesMax);
   else if (unanswered_ >= submit_wire::kWindow)
     co_await answered_.wait();
   else
-    turn.emplace(co_await ground_.full_queue.take());
+    turn = co_await ground_.full_queue.take(*thread_.link);
 }
 
-// Puts one transaction into the queue. Returns false if the queue is full.
+// Puts one transaction into the queue, unless its round is over. False: the queue is full.
 bool SubmitSession::submit(const submit_wire::Batch& batch, const submit_wire::Entry& entry) {
-  // No transaction of a superseded or ended round may reach the queue (U4).
-  CHECK(batch.round >= rounds_->lowest && batch.round > ended_round_, batch.round);
   Submission submission{.transaction = entry.bytes,
                         .id = &entry.id,
+                        .reign = batch.reign,
                         .peer = is_trusted_ ? nullptr : &rights_.name,
                         .is_exact = entry.is_exact};
   if (entry.size > bytes_max_) submission.unfit = too_large(entry.size, bytes_max_);
   submission = checked(ground_.machine, ground_.queue, std::move(submission));
-  const bool is_unfit = submission.unfit.has_value();
-  Engine::Completion done = [self = weak_from_this(), reign = batch.reign, round = batch.round,
-                             id = entry.id, is_unfit](Result<Committed> result) {
-    if (const auto session = self.lock())
-      session->on_done(reign, round, id, is_unfit, std::move(result));
+  const Sent sent{batch.reign, batch.round, entry.id, submission.unfit.has_value()};
+  Engine::Completion done = [way = way_back_, sent](Result<Committed> result) {
+    if (way->link->is_closed_at_loop()) return;
+    way->link->to_thread([way, done = way->done_of(sent, std::move(result))]() mutable {
+      if (const auto session = way->session.lock()) session->on_done(std::move(done));
+    });
   };
-  if (!ground_.queue.submit(std::move(submission), done, SubmitQueue::Full::kRefuse)) return false;
-  if (++unanswered_ == 1) note_wait();
+  {
+    // Another thread may have ended the round during the checks (U4).
+    const std::unique_lock no_end = rounds_->hold();
+    if (!rounds_->accepts(batch.round)) return true;
+    CHECK(batch.round > ended_round_, batch.round);
+    if (!ground_.queue.submit(std::move(submission), done, SubmitQueue::Full::kRefuse))
+      return false;
+  }
+  if (++unanswered_ == 1) thread_.note_wait(wait_, true);
   // At most kWindow transactions are in flight, so that a repeat still finds its answer (U2).
   CHECK(unanswered_ <= submit_wire::kWindow, unanswered_);
   // A refused transaction does not use up its number. The rest of the round would come after a gap
   // and have no effect, so the round ends here.
-  if (is_unfit) rounds_->lowest = batch.round + 1;
+  if (sent.is_unfit) rounds_->end_before(batch.round + 1);
   return true;
 }
 
-void SubmitSession::on_done(Epoch reign, std::uint64_t round, const SubmissionId& id, bool is_unfit,
-                            Result<Committed> done) {
+void SubmitSession::on_done(Done done) {
   using Rest = submit_wire::Answers::Rest;
+  const std::uint64_t round = done.round;
   CHECK(unanswered_ > 0, round);
   --unanswered_;
   answered_.raise();
-  note_wait();
+  thread_.note_wait(wait_, unanswered_ > 0);
   KJ_DEFER(if (unanswered_ == 0 && cut_round_ > ended_round_)
                end_round(cut_round_, Rest::kSendAgain));
   if (round <= ended_round_) return;
-  has_answered_ = done && knows_directory_;
-  const auto answer = [&](Result<Committed> result, bool is_repeat) {
-    submit_wire::Answers& answers = answers_of(round);
-    if (is_repeat) answers.repeats |= std::uint64_t{1} << answers.results.size();
-    const bool ends_round = is_unfit || !result;  // U5
-    answers.results.push_back(std::move(result));
-    if (ends_round) end_round(round, Rest::kSendAgain);
-  };
-  if (done) {
-    const bool is_alone = unanswered_ == 0 && !answers_;  // no other answer can join this one
-    if (is_alone) answers_.emplace().round = round;
-    answer(std::move(done), ground_.queue.tells_repeat);
-    if (is_alone) send_answers();
-    return;
-  }
-  const ErrorCode code = done.error().code();
-  // The leader reports a full journal only if the transaction has had no effect (U13). While the
-  // term lasts, all earlier submissions are applied by now, so the client table shows whether an
-  // earlier copy took effect.
-  if (code == ErrorCode::kNoSpace && ground_.standing().reign == reign) {
-    std::optional<Result<Committed>> before = ground_.remembered(id);
-    if (before && *before) return answer(*std::move(before), true);
-    answers_of(round).is_full = !before;
-  }
-  if (code != ErrorCode::kExpired && code != ErrorCode::kOutOfOrder &&
-      !(is_unfit && concerns_one(code) && ground_.standing().reign == reign))
-    return end_round(round, Rest::kSendLater, done.error().text());
-  answer(std::move(done), false);
-}
-
-// A worker may send no heartbeat while its write waits (R107).
-void SubmitSession::note_wait() {
-  auto& waits = ground_.waits;
-  if (!wait_) wait_ = waits.emplace(waits.end());
-  if (unanswered_ == 0) return void(waits.erase(*std::exchange(wait_, std::nullopt)));
-  waits.splice(waits.end(), waits, *wait_);
-  waits.back() = ground_.clock.now();
+  has_answered_ = done.result && knows_directory_;
+  // No other answer can join this one.
+  const bool is_alone = done.result && unanswered_ == 0 && !answers_;
+  if (is_alone) answers_.emplace().round = round;
+  submit_wire::Answers& answers = answers_of(round);
+  answers.is_full = done.is_full;
+  if (!done.is_answer) return end_round(round, Rest::kSendLater, done.result.error().text());
+  if (done.is_repeat) answers.repeats |= std::uint64_t{1} << answers.results.size();
+  answers.results.push_back(std::move(done.result));
+  if (done.ends_round) end_round(round, Rest::kSendAgain);
+  if (is_alone) send_answers();
 }
 
 void SubmitSession::end_round(std::uint64_t round, submit_wire::Answers::Rest rest,
@@ -359,7 +377,7 @@ void SubmitSession::end_round(std::uint64_t round, submit_wire::Answers::Rest re
   answers.rest = rest;
   answers.why = std::move(why);
   ended_round_ = round;
-  rounds_->lowest = std::max(rounds_->lowest, round + 1);
+  rounds_->end_before(round + 1);
 }
 
 // The answers of one turn of the loop go out together.

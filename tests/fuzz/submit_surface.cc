@@ -3,6 +3,7 @@
 #include <kj/async-io.h>
 
 #include <array>
+#include <atomic>
 #include <chrono>
 #include <memory>
 #include <optional>
@@ -110,15 +111,17 @@ void play_submitter(Bytes bytes) {
     return Result<View>(View(TxId{4}, state.freeze()));
   };
   FuzzedReplica runner(state, views);
-  SubmitContext ground{
-      .clock = the_world().clock(),
-      .queue = queue,
-      .standing = [] { return kSeedStanding; },
-      .remembered = [](const SubmissionId&) { return std::nullopt; },
-      .queries = runner,
-      .machine = state};
+  SubmitContext ground{.standing = [] { return kSeedStanding; },
+                       .remembered = [](const SubmissionId&) { return std::nullopt; },
+                       .queue = queue,
+                       .queries = runner,
+                       .machine = state};
+  IoThreads loop(the_world().seams());
+  std::atomic<SessionThread::Time> oldest_wait;
+  SessionThread thread(ground, std::make_shared<IoLink>(loop, IoThreads::kLoop), oldest_wait);
+  thread.hear(kSeedStanding, {});
   FuzzedPeer peer(bytes);
-  auto session = std::make_shared<SubmitSession>(ground, peer.take_stream());
+  auto session = std::make_shared<SubmitSession>(thread, peer.take_stream());
   kj::Promise<void> running = kj::Promise<Error>(session->run({}, [] { return false; }))
                                   .ignoreResult()
                                   .eagerlyEvaluate(nullptr);

@@ -37,6 +37,7 @@ varve_test(ha
     used_journal_test.cc
     query_test.cc
     reign_submit_test.cc
+    io_threads_test.cc
   LINKS varve_ha varve_sim
   LABELS thread)
 
@@ -73,3 +74,12 @@ varve_test(crew
   LINKS varve_ha varve_sim varve_tests_ha_schema
   LABELS thread
   LONG WatchedRecords.many_seeds)
+
+# The rules of the replica's port once more, with simulated threads for its connections.
+add_test(NAME hosts.rules_with_two_io_threads
+  COMMAND hosts_test --gtest_brief=1
+          --gtest_filter=SubmissionRules.*:QueryRules.*:ConnectionRules.*)
+add_test(NAME crew.rules_with_two_io_threads
+  COMMAND crew_test --gtest_brief=1 --gtest_filter=TimerRules.*:WatchRules.*:MemoryRules.*)
+set_tests_properties(hosts.rules_with_two_io_threads crew.rules_with_two_io_threads PROPERTIES
+  ENVIRONMENT VARVE_TEST_IO_THREADS=2 LABELS simulation TIMEOUT 1800)

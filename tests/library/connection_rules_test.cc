@@ -293,7 +293,7 @@ TEST_F(ConnectionRules, Q5_a_right_ends_on_an_open_connection_too) {
   ASSERT_TRUE(writes_within(3s));
   ASSERT_EQ(ask(), "answered");
   for (const char* host : {"rm1", "rm2"})
-    server(host).set_roles({true, {"rm1", "rm2"}, {"rm4"}, {}});
+    world().wait(server(host).set_roles({true, {"rm1", "rm2"}, {"rm4"}, {}}));
   EXPECT_FALSE(writes_within(5s));
   EXPECT_THAT(server("rm1").ledger.entries(), ElementsAre("a"));
   EXPECT_EQ(ask(), "answered");

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <chrono>
+#include <cstdlib>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -16,6 +17,7 @@
 #include "library/submit/replica_search.h"
 #include "library/submit/watch_sender.h"
 #include "tests/library/ledger_machine.h"
+#include "tests/support/sim/sim_io_threads.h"
 #include "tests/support/sim/sim_world.h"
 
 namespace varve {
@@ -165,6 +167,9 @@ class SimServer final : public SimSubmitter {
     options.writer_name = machine.name();
     roles.listen = machine.name() + ":7000";
     roles.forward = true;
+    // The rules hold with any number of threads, so ctest runs their tests a second time.
+    if (const char* threads = std::getenv("VARVE_TEST_IO_THREADS"))
+      roles.io_threads = std::stoul(threads);
     if (!machine.disk().exists("/rm")) machine.disk().add_directory("/rm");
   }
   ~SimServer() noexcept override {}
@@ -183,13 +188,18 @@ class SimServer final : public SimSubmitter {
     ReplicaParts parts{options, roles,      journal_, "/rm/images",
                        queue(), published_, *program, std::move(events)};
     parts.host.http = http;
+    if (roles.io_threads > 0U) parts.io = &io_.emplace(machine().seams(), *roles.io_threads);
     CO_ASSIGN_OR_RETURN(started_, co_await start_standby(machine().seams(), parts));
     co_return ok();
   }
   bool runs() const { return started_.replica != nullptr; }
   ServingReplica& replica() { return *started_.replica; }
   void ask(Query query) const { started_.replica->query({std::move(query)}); }
-  void set_roles(PeerRoles names) const { started_.replica->set_roles(std::move(names)); }
+  kj::Promise<void> set_roles(PeerRoles names) const {
+    return started_.replica->set_roles(std::move(names));
+  }
+  // Precondition: roles.io_threads is above 0.
+  SimIoThreads& io_threads() { return io_.value(); }
   bool leads() { return runs() && replica().core().reign().has_value(); }
   bool shows(TxId txid) override { return published_.newest().txid() >= txid; }
 
@@ -198,6 +208,7 @@ class SimServer final : public SimSubmitter {
 
   const JournalUrl journal_;
   PublishedView published_;
+  std::optional<SimIoThreads> io_;
   StartedReplica started_;
 };
 

@@ -8,6 +8,7 @@
 #include <chrono>
 #include <memory>
 #include <optional>
+#include <stdexcept>
 #include <string>
 #include <variant>
 #include <vector>
@@ -550,6 +551,140 @@ TEST_F(SubmissionRules, a_leader_that_is_not_reached_is_not_called_nobody) {
   client_->submit("a");
   wait_for(*client_, 1);
   EXPECT_THAT(client_->results[0].error().text(), HasSubstr("names rm1:1 as the leader"));
+}
+
+// The rules that only the hand-over between threads decides.
+class IoThreadRules : public SubmissionRules {
+ protected:
+  // Starts with this many threads beside the loop. The loop serves no connection.
+  void start_with(unsigned threads) {
+    adapt_ = [threads](std::size_t, SimServer& server) {
+      server.roles.io_threads = threads;
+      server.roles.forward = false;
+    };
+    start();
+    client_ = nullptr;
+    world().run_for(100ms);
+  }
+  SimIoThreads& threads() { return server(1).io_threads(); }
+};
+
+TEST_F(IoThreadRules, U3_a_thread_that_has_not_heard_of_the_new_term_gets_nothing_into_it) {
+  start_with(1);
+  const auto hand = greet();
+  threads().hold_up(1, 10s);
+  ASSERT_TRUE(world().wait(server(1).replica().core().step_down()));
+  ASSERT_TRUE(world().wait(server(1).replica().core().lead()));
+  hand->send(batch(1, 1, "late"));
+  world().run_for(1s);
+  EXPECT_THAT(server(1).ledger.entries(), IsEmpty());
+}
+
+TEST_F(IoThreadRules, U4_a_round_on_one_thread_ends_the_earlier_round_on_another) {
+  start_with(2);
+  const auto old_connection = greet();
+  const auto new_connection = greet();
+  threads().hold_up(2, 2s);
+  old_connection->send(batch(1, 1, "a"));
+  ASSERT_TRUE(old_connection->next<Answers>()) << "the first thread is not held up";
+  new_connection->send(batch(2, 2, "b"));
+  ASSERT_FALSE(new_connection->next<Answers>()) << "the second thread is held up";
+  old_connection->send(batch(1, 3, "late"));
+  world().run_for(3s);
+  EXPECT_THAT(server(1).ledger.entries(), ElementsAre("a", "b"));
+}
+
+TEST_F(IoThreadRules, U7_a_large_transaction_waits_for_the_one_on_another_thread) {
+  start_with(2);
+  const auto first = greet();
+  const auto second = greet();
+  const auto end_of = [this](std::uint64_t number) {
+    Batch end = batch(1, number, "");
+    end.entries[0].form = submit_wire::Entry::Form::kInPieces;
+    end.entries[0].size = 2;
+    return end;
+  };
+  first->send(submit_wire::Piece{2, as_bytes("a")});
+  world().run_for(100ms);
+  second->send(submit_wire::Piece{2, as_bytes("bb")});
+  second->send(end_of(2));
+  EXPECT_FALSE(second->next<Answers>());
+  first->send(submit_wire::Piece{2, as_bytes("a")});
+  first->send(end_of(1));
+  EXPECT_TRUE(second->next<Answers>());
+  EXPECT_THAT(server(1).ledger.entries(), ElementsAre("aa", "bb"));
+}
+
+TEST_F(IoThreadRules, U21_a_replica_whose_loop_hangs_sends_no_heartbeat) {
+  start_with(1);
+  const auto hand = greet();
+  ASSERT_TRUE(hand->next<Standing>(1100ms));
+  threads().hold_up(IoThreads::kLoop, 4s);
+  world().run_for(3900ms);
+  EXPECT_FALSE(hand->next<Standing>(50ms));
+  EXPECT_TRUE(hand->next<Standing>(100ms));
+}
+
+TEST_F(IoThreadRules, U22_nothing_follows_a_refusal_that_the_thread_has_not_heard_of) {
+  start_with(1);
+  const auto hand = greet();
+  threads().hold_up(1, 2s);
+  hand->send(batch(1, 5, "after a gap"));
+  world().run_for(500ms);
+  hand->send(batch(1, 1, "behind the refusal"));
+  const std::optional<Answers> answers = hand->next<Answers>(3s);
+  ASSERT_TRUE(answers);
+  EXPECT_EQ(answers->results.size(), 1U);
+  EXPECT_THAT(server(1).ledger.entries(), IsEmpty());
+}
+
+TEST_F(IoThreadRules, U23_a_new_connection_goes_to_the_thread_with_the_fewest) {
+  start_with(2);
+  std::vector<std::unique_ptr<HandEnd>> hands;
+  hands.reserve(9);
+  for (int i = 0; i < 6; ++i) hands.push_back(greet());
+  for (std::size_t i = 0; i < 6; i += 2) hands[i] = nullptr;  // those of the first thread
+  world().run_for(100ms);
+  threads().hold_up(2, 1min);
+  for (int i = 0; i < 3; ++i) {
+    hands.push_back(connect());
+    hands.back()->send(submit_wire::Hello{kByHand});
+    EXPECT_TRUE(hands.back()->next<Standing>()) << i;
+  }
+}
+
+TEST_F(IoThreadRules, U24_requests_of_watches_do_not_pile_up_before_a_loop_that_hangs) {
+  using submit_wire::Queries;
+  start_with(1);
+  const auto hand = connect();
+  hand->send(submit_wire::QueryHello{});
+  ASSERT_TRUE(hand->next<Standing>());
+  threads().hold_up(IoThreads::kLoop, 2s);
+  const std::string question(100'000, '?');
+  for (std::uint64_t number = 1; number <= 50; ++number)
+    hand->send(Queries{{{number, Latest{}, as_bytes(question), Queries::Kind::kWatch, 0}}});
+  world().run_for(1s);
+  EXPECT_EQ(server(1).replica().watches_of_connection_max, 3U);
+  world().run_for(2s);
+  EXPECT_EQ(hand->channel().unsent_bytes(), 0U);
+}
+
+TEST_F(IoThreadRules, W6_the_answer_to_a_replaced_request_is_dropped_on_its_way) {
+  using submit_wire::Queries;
+  start_with(1);
+  const auto hand = connect();
+  hand->send(submit_wire::QueryHello{});
+  ASSERT_TRUE(hand->next<Standing>());
+  server(1).ledger.on_query = [](std::string_view question) {
+    if (question == "old") throw std::invalid_argument("the old question");
+  };
+  threads().hold_up(1, 1s);
+  hand->send(Queries{{{1, Latest{}, as_bytes("old"), Queries::Kind::kWatch, 0}}});
+  world().run_for(500ms);
+  hand->send(Queries{{{1, Latest{}, as_bytes("new"), Queries::Kind::kWatch, 0}}});
+  const auto answers = hand->next<submit_wire::QueryAnswers>(2s);
+  ASSERT_TRUE(answers);
+  EXPECT_TRUE(answers->all.at(0).answer);
 }
 
 }  // namespace

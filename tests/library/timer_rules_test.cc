@@ -375,9 +375,9 @@ TEST_F(TimerRules, Q8_a_client_speaks_only_for_itself) {
 }
 
 TEST_F(TimerRules, Q5_a_call_needs_the_right_of_a_writer_and_no_other) {
-  for (const auto& server : servers) server->set_roles({true, {"rm4"}, {}, {}});
+  for (const auto& server : servers) world().wait(server->set_roles({true, {"rm4"}, {}, {}}));
   EXPECT_TRUE(heartbeat("w"));
-  for (const auto& server : servers) server->set_roles({true, {}, {"rm4"}, {}});
+  for (const auto& server : servers) world().wait(server->set_roles({true, {}, {"rm4"}, {}}));
   EXPECT_EQ(heartbeat("w").error().code(), ErrorCode::kPermission);
 }
 

@@ -246,7 +246,7 @@ TEST_F(WatchRules, W6_a_short_pause_of_the_replica_moves_no_watch) {
 
 TEST_F(WatchRules, Q5_a_watch_ends_with_the_right_to_read) {
   watch("page", "b");
-  for (const auto& server : servers) server->set_roles({true, {"rm4"}, {}, {}});
+  for (const auto& server : servers) world().wait(server->set_roles({true, {"rm4"}, {}, {}}));
   pass(1s);
   change("put", "b", 1);
   EXPECT_THAT(heard_, ElementsAre("", "permission"));

@@ -17,8 +17,13 @@ add_test(NAME http.interface
           $<TARGET_FILE:manager> $<TARGET_FILE:plain-server>)
 add_test(NAME http.large_answers
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/large_answers.py $<TARGET_FILE:plain-server>)
-set_tests_properties(http.large_answers PROPERTIES TIMEOUT 600)
-varve_long_under_sanitizers(http.large_answers)
+add_test(NAME http.large_answers_with_two_io_threads
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/large_answers.py $<TARGET_FILE:plain-server>)
+set_tests_properties(http.large_answers_with_two_io_threads PROPERTIES
+  ENVIRONMENT VARVE_TEST_IO_THREADS=2)
+set_tests_properties(http.large_answers http.large_answers_with_two_io_threads PROPERTIES
+  TIMEOUT 600)
+varve_long_under_sanitizers(http.large_answers http.large_answers_with_two_io_threads)
 add_test(NAME http.the_managers_demo_finishes_each_job
   COMMAND ${own_ports} python3 -B ${PROJECT_SOURCE_DIR}/examples/resource_manager/demo.py
           --build $<TARGET_FILE_DIR:manager-history>/../..)

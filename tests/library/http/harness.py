@@ -83,6 +83,11 @@ class ClusterTest(unittest.TestCase):
         cls.addClassCleanup(shutil.rmtree, cls.home)
         cls.cluster = LocalCluster(varve, server, cls.home, names, *init_options)
         cls.addClassCleanup(cls.cluster.close)
+        # One host serves its connections on the loop, and the others on two threads.
+        for host, threads in zip(HOSTS, (2, 0, 2), strict=True):
+            file = cls.cluster.file_of(host)
+            file.write_text(
+                file.read_text().replace("[replica]\n", f"[replica]\nio_threads = {threads}\n"))
 
     @classmethod
     def begin(cls):

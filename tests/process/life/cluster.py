@@ -122,6 +122,9 @@ class Cluster:
         text = host.config.read_text()
         if self.arbiter:
             text = text.replace("[replica]\n", f'[replica]\narbiter = "{self.arbiter}"\n')
+        # The lead moves among all hosts, so the life has leaders with 2 threads and with none.
+        threads = 0 if len(self.hosts) % 2 else 2
+        text = text.replace("[replica]\n", f"[replica]\nio_threads = {threads}\n")
         host.config.write_text(text + SMALL_LOG)
         self.hosts.append(host)
         return host

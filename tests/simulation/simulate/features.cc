@@ -26,6 +26,11 @@ void forward(Stage& stage, Launch& launch) {
   launch.roles.replicas = replicas_to_name(stage);
 }
 
+void serve_on_threads(Stage& stage, Launch& launch) {
+  listen(stage, launch);
+  launch.roles.io_threads = 1 + stage.random().below(3);
+}
+
 void let_the_caller_elect(Stage& /*stage*/, Launch& launch) {
   launch.roles.elector = ReplicaOptions::Elector::kCaller;
 }
@@ -200,6 +205,7 @@ void call_with_numbers(Stage& stage) {
 constexpr auto kFeatures = std::to_array<Feature>({
     {"forward", 40, kStandbys, forward},
     {"clients", 40, kStandbys, listen},
+    {"io-threads", 50, kStandbys, serve_on_threads},
     {"numbered", 50, 0, nullptr, call_with_numbers},
     {"term-writes", 50, 0, nullptr, submit_in_terms},
     {"unfit-transactions", 40, 0, be_picky_or_not, submit_unfit},

@@ -13,6 +13,7 @@
 #include "library/submit/admission.h"
 #include "tests/library/sim_submitters.h"
 #include "tests/simulation/simulate/stage.h"
+#include "tests/support/sim/sim_io_threads.h"
 #include "tests/support/wiped_directory.h"
 
 namespace varve::sim {
@@ -145,6 +146,7 @@ struct Host::Life {
   ~Life() noexcept {}  // NOLINT(modernize-use-equals-default): its members may throw
 
   Launch launch;
+  std::optional<SimIoThreads> io_threads;
   Tasks wakes;
   SubmitQueue queue;
   PublishedView published;
@@ -217,6 +219,10 @@ Task<Result<void>> Host::open() {
                      life_->queue,   life_->published, *launch.state, events};
   parts.host.http = &http;
   parts.host.has_node = &disk_owner() != this;
+  if (launch.roles.io_threads > 0U) {
+    parts.io = &life_->io_threads.emplace(seams(), *launch.roles.io_threads);
+    life_->io_threads->on_loop = static_cast<unsigned>(stage().random().below(2));
+  }
   parts.query_workers = &life_->query_workers.emplace(stage(), seams().clock);
   Result<StartedReplica> started = co_await start_standby(seams(), parts);
   if (mislead && !started) {

@@ -8,8 +8,8 @@
 #include <string>
 #include <vector>
 
+#include "library/port/port_load.h"
 #include "library/query/query_inbox.h"
-#include "library/state/port_load.h"
 #include "tests/simulation/simulate/process.h"
 #include "tests/simulation/simulate/tally.h"
 #include "varve/replica.h"

@@ -1,12 +1,14 @@
 // Measures how a port keeps its callers waiting: in the listen queue, in a handshake, behind its
 // busy thread, or by a refusal (protocol R107).
 //
-// Threads: read() is any thread's, so it works while the port's thread hangs.
+// Threads: any. Each thread of the port runs watch(), and read() works while such a thread hangs.
 #pragma once
 
+#include <algorithm>
 #include <chrono>
+#include <cstdint>
+#include <list>
 #include <mutex>
-#include <optional>
 
 #include "base/clock.h"
 #include "base/network.h"
@@ -16,14 +18,15 @@ namespace varve {
 
 class PortLoad {
  public:
-  // Runs until it is dropped. Only a program with timers needs it.
+  // Runs until it is dropped.
   Task<void> watch(Clock& clock, Listener& listener) {
     constexpr std::chrono::milliseconds kInterval{100};
-    KJ_DEFER(note({}, std::nullopt));
+    const auto own = begin_watch(clock.now());
+    KJ_DEFER(end_watch(own));
     for (CallLoad load;;) {
       const auto now = clock.now();
       const auto due = now - (now % kInterval) + kInterval;
-      note(load, due);
+      note(*own, {load, due});
       co_await clock.after(due - now);
       co_await listener.when_caught_up();
       load = listener.load() += {clock.now() - due};
@@ -38,24 +41,39 @@ class PortLoad {
 
   CallLoad read(std::chrono::nanoseconds now) const {
     const std::scoped_lock lock(mutex_);
-    return {seen_.oldest_age + (now - std::min(now, due_.value_or(now))),
-            seen_.turned_away + turned_away_};
+    CallLoad all{.turned_away = turned_away_};
+    for (const Look& look : looks_)
+      all += {look.seen.oldest_age + (now - std::min(now, look.next)), look.seen.turned_away};
+    return all;
   }
 
  private:
-  void note(CallLoad load, std::optional<std::chrono::nanoseconds> due) {
+  // The last one of a thread.
+  struct Look {
+    CallLoad seen;
+    std::chrono::nanoseconds next{0};
+  };
+  using Looks = std::list<Look>;
+
+  Looks::iterator begin_watch(std::chrono::nanoseconds now) {
     const std::scoped_lock lock(mutex_);
-    seen_ = load;
-    due_ = due;
+    return looks_.insert(looks_.end(), {{}, now});
+  }
+  void note(Look& own, const Look& newer) {
+    const std::scoped_lock lock(mutex_);
+    own = newer;
+  }
+  void end_watch(Looks::iterator own) {
+    const std::scoped_lock lock(mutex_);
+    looks_.erase(own);
   }
 
   mutable std::mutex mutex_;
-  CallLoad seen_;
-  std::optional<std::chrono::nanoseconds> due_;  // of the next look
+  Looks looks_;
   std::uint64_t turned_away_ = 0;
 };
 
-// What a replica shares with its HTTP port, which has another thread.
+// What a replica shares with its HTTP port.
 struct SharedWithHttp {
   PortLoad load;
   DescriptorPool descriptors;

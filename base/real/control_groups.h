@@ -1,0 +1,28 @@
+// The control groups of this process, and the cores that it may use.
+//
+// Threads: any.
+#pragma once
+
+#include <filesystem>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace varve {
+
+struct ControlGroup {
+  std::filesystem::path directory;
+  bool is_version_1 = false;
+};
+
+// The process's own groups, and their parents. A directory may be missing, as in a container.
+// `root` comes before each path, for tests.
+std::vector<ControlGroup> control_groups(std::string_view controller, const std::string& root = "");
+
+// The lowest quota of processor time among those groups, in whole cores, but at least 1.
+// UINT_MAX: no group has a quota.
+unsigned cores_of_groups(const std::string& root = "");
+// That number, or that of the cores on which the process may run, if those are fewer.
+unsigned usable_cores();
+
+}  // namespace varve
