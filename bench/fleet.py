@@ -37,7 +37,10 @@ class Fleet:
         self.hosts = example.LocalCluster(self.programs / "varve", self.programs / "fleet_manager",
                                           home, ["user"])
         for file in map(self.hosts.file_of, example.HOSTS):
-            file.write_text(file.read_text().replace(example.SMALL_LOG, ""))
+            text = file.read_text().replace(example.SMALL_LOG, "")
+            if bench.io_threads is not None:
+                text = text.replace("[replica]\n", f"[replica]\nio_threads = {bench.io_threads}\n")
+            file.write_text(text)
         began = time.monotonic()
         self.hosts.varve("cluster", "client", "--write", "--below", "fleet",
                          *(f"worker{i}.fleet" for i in range(self.workers)))

@@ -41,6 +41,14 @@ class Place:
         shutil.rmtree(self.fresh(name), ignore_errors=True)
 
 
+class SoakedService(VarveService):
+    """The members lead in turns, so the soak has leaders with 2 threads and with none."""
+
+    def command(self, member: int | None) -> list[object]:
+        threads = [] if member is None else ["--io-threads", 0 if member == 1 else 2]
+        return [*super().command(member), *threads]
+
+
 def usage_of(varve: VarveService) -> dict[tuple[str, str], float]:
     assert varve.clients
     usage: dict[tuple[str, str], float] = {}
@@ -118,7 +126,7 @@ def main() -> None:
     place = Place(options.build, tempfile.mkdtemp(prefix="varve-soak-"))
     try:
         with certificates(place) as tls:
-            varve = VarveService(place, KEYS, tls)
+            varve = SoakedService(place, KEYS, tls)
             varve.member_options = ("--short-log", "--backup", place.fresh("backup"))
             with varve:
                 soak(varve, options)

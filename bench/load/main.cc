@@ -341,6 +341,7 @@ void add_service(CLI::App& app, Command& chosen) {
   command->add_flag("--short-log", host->short_log);
   command->add_flag("--timers", host->has_timers);
   command->add_option("--api-port", host->api_port);
+  command->add_option("--io-threads", host->io_threads);
   command->callback(
       [host, &chosen] { chosen = [host] { return exit_status_of(run_service_host(*host)); }; });
 }

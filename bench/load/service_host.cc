@@ -336,6 +336,7 @@ class ServiceHost {
     roles.name = roles.address = fmt::format("localhost:{}", options_.client_port);
     roles.listen = fmt::format("127.0.0.1:{}", options_.client_port);
     roles.format_if_empty = true;
+    roles.io_threads = options_.io_threads;
     roles.start_patience = std::chrono::minutes(10);
     roles.active = [this](const Reign&) { ++terms_; };
     if (node.tls.any()) {

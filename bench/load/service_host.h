@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 
 #include "varve/error.h"
@@ -22,6 +23,7 @@ struct ServiceHostOptions {
   bool short_log = false;  // each checkpoint purges the log
   bool has_timers = false;
   unsigned api_port = 0;  // of the HTTP interface; 0: none
+  std::optional<std::uint32_t> io_threads;
 };
 
 Result<void> run_service_host(const ServiceHostOptions& options);
