@@ -58,7 +58,7 @@ class HealthWatch {
   static constexpr std::chrono::seconds kRefusalCountsFor{30};
 
   HealthWatch(Seams seams, HostMeter meter, std::function<Facts()> facts)
-      : seams_(std::move(seams)), meter_(std::move(meter)), facts_(std::move(facts)) {}
+      : seams_(seams), meter_(std::move(meter)), facts_(std::move(facts)) {}
 
   // Does nothing without a meter.
   void begin();

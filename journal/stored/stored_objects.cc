@@ -330,14 +330,15 @@ Task<Result<std::string>> StoredObjects::find_missing_part(std::vector<ObjectHea
 
 Task<Result<void>> StoredObjects::remove_parts(std::string folder, TxId upto, TxId kept) {
   const PartsPlace place = place_of(folder);
-  return remove_parts_between(place,
-                              place.prefix + stored_number(kept == TxId() ? 0 : kept.next().value),
-                              place.prefix + stored_number(upto.next().value));
+  co_return co_await remove_parts_between(
+      place, place.prefix + stored_number(kept == TxId() ? 0 : kept.next().value),
+      place.prefix + stored_number(upto.next().value));
 }
 
 Task<Result<void>> StoredObjects::remove_parts_named(std::string parts) {
   const PartsPlace place = place_of(parts);
-  return remove_parts_between(place, place.prefix, place.prefix + ":");  // ':' follows the digits
+  // ':' follows the digits.
+  co_return co_await remove_parts_between(place, place.prefix, place.prefix + ":");
 }
 
 // `end` is exclusive.
