@@ -36,7 +36,7 @@ constexpr std::chrono::seconds kTailTimeout{5};
 constexpr TxId kUnknownEnd{UINT64_MAX};
 constexpr const char* kNoLeaderHasCommitted =
     "no leader has confirmed them; start a replica or run `varve journal fence --commit`, and "
-    "then repeat this command";
+    "then repeat this command; on a closed journal run `varve journal close` again";
 
 Error may_be_missing(TxId end, TxId bound, const std::string& why) {
   const std::string upto = bound == kUnknownEnd ? "and later" : fmt::format("to {}", bound.value);

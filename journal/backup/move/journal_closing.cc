@@ -1,6 +1,7 @@
 #include "journal/backup/move/journal_closing.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <chrono>
@@ -117,6 +118,12 @@ std::size_t voters_that(const QuorumFindings& found, bool (*fits)(const NodeFind
   }));
 }
 
+// Too few voters have a copy for any writer, as after a removal.
+bool lacks_a_majority_of_copies(const QuorumFindings& found) {
+  const std::size_t removed = voters_that(found, [](const NodeFinding& n) { return n.has_none; });
+  return removed + majority_of(found.configuration) > voters_of(found.configuration);
+}
+
 Task<Result<JournalEnding>> ending_of_quorum(Seams seams, JournalUrl url,
                                              std::chrono::nanoseconds timeout) {
   JournalEnding ending;
@@ -134,10 +141,8 @@ Task<Result<JournalEnding>> ending_of_quorum(Seams seams, JournalUrl url,
   if (gone_to(found.configuration)) {
     // A restart makes a node forget the commit. But too few voters are left for any other writer
     // when an earlier run has removed their copies.
-    const std::size_t removed = voters_that(found, [](const NodeFinding& n) { return n.has_none; });
     const bool is_final =
-        found.committed.txid >= found.configuration.txid ||
-        removed + majority_of(found.configuration) > voters_of(found.configuration);
+        found.committed.txid >= found.configuration.txid || lacks_a_majority_of_copies(found);
     ending.state = is_final ? EndingState::kClosed : EndingState::kClosing;
   }
   ending.moved = where_it_went(found.configuration);
@@ -238,13 +243,24 @@ Task<Result<JournalEnding>> close_journal(Seams seams, JournalUrl url, TransferO
   for (int attempt = 1;; ++attempt) {
     CO_ASSIGN_OR_RETURN(const JournalEnding ending, co_await look_at_ending(seams, url, options));
     if (!needs_a_writer(ending)) co_return ending;
+    if (!ending.quorum.nodes.empty() && lacks_a_majority_of_copies(ending.quorum))
+      co_return fail(
+          ErrorCode::kNotFound,
+          fmt::format("most members have no copy of the journal, so no writer can close "
+                      "the rest ({}); if a removal has missed such a node, stop the node "
+                      "and delete the folder \"{}\" in its directory",
+                      fmt::join(ending.unreached(), "; "), url.name));
     const Result<void> written = co_await write_closing_record(move, ending);
     if (written) break;
     const ErrorCode code = written.error().code();
     if (code == ErrorCode::kLocked)
       co_return fail(written.error().within("stop the program that uses the journal first"));
-    if (attempt == kClosingAttempts || (code != ErrorCode::kFenced && code != ErrorCode::kBusy))
-      co_return fail(written.error().within("the journal may still be open"));
+    const bool has_rival = code == ErrorCode::kFenced || code == ErrorCode::kBusy ||
+                           code == ErrorCode::kOutcomeUnknown;
+    if (!has_rival) co_return fail(written.error().within("the journal may still be open"));
+    if (attempt == kClosingAttempts)
+      co_return fail(written.error().within(
+          "the journal may still be open; if your program calls lead(), stop that program first"));
     co_await seams.clock.after(kClosingLook);
   }
   co_return co_await look_at_ending(seams, url, options);

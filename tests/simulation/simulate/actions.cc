@@ -380,6 +380,13 @@ Task<Result<void>> close_once(JournalConsole& console, JournalUrl url, TxId& las
   co_return ok();
 }
 
+// An earlier run may have removed all copies, or all but that of a node which has missed the close.
+Task<Result<void>> remove_once(JournalConsole& console, CloseOptions removal, bool is_repeated) {
+  Result<void> removed = co_await close_as_asked(console, std::move(removal));
+  if (is_repeated && !removed && removed.error().code() == ErrorCode::kNotFound) co_return ok();
+  co_return removed;
+}
+
 // The programs often run on. A backup of the closed journal then has all that was acknowledged.
 bool close_and_restore(Stage& stage) {
   if (stage.history.reigns() == 0) return false;
@@ -396,8 +403,9 @@ bool close_and_restore(Stage& stage) {
   const std::string backup = back_up_once(stage);
   if (stage.random().percent(50)) {
     const CloseOptions removal{.journal = stage.site->address(), .remove = true, .yes = true};
+    int runs = 0;
     insist(stage, "journal close --remove",
-           [&](JournalConsole& console) { return close_as_asked(console, removal); });
+           [&](JournalConsole& console) { return remove_once(console, removal, runs++ > 0); });
   }
   restore_anywhere(stage, {backup, stage.backups.at(backup)});
   return true;

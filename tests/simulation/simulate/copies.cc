@@ -3,9 +3,11 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <tuple>
 
 #include "base/result.h"
 #include "journal/backup/copy/history_copy.h"
+#include "journal/backup/move/journal_closing.h"
 #include "journal/backup/move/journal_transfer.h"
 #include "journal/kinds/journal_kind.h"
 #include "tests/simulation/simulate/faults.h"
@@ -61,7 +63,15 @@ Task<Result<void>> fence_if_in_doubt(Stage& stage, JournalConsole& console,
   const Result<void> copied = co_await kj::mv(copying);
   if (copied || copied.error().text().find("may be missing") == std::string::npos) co_return copied;
   stage.count("copies that say what may be missing");
-  if (!stage.host(0).wanted) co_await journal_fence(console);
+  if (stage.host(0).wanted) co_return copied;
+  // A loss of power can make the nodes forget that the closing record is committed.
+  const TransferOptions options;
+  const JournalUrl url = stage.site->url();
+  const Result<JournalEnding> ending = co_await look_at_ending(console.seams(), url, options);
+  if (ending && ending->state == JournalEnding::State::kClosing)
+    std::ignore = co_await close_journal(console.seams(), url, options, console);
+  else
+    co_await journal_fence(console);
   co_return copied;
 }
 

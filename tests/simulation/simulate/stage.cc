@@ -423,8 +423,9 @@ void Stage::tick() {
 // The user's own election: when nobody leads, it asks one replica after the other.
 void Stage::elect() {
   if (leader() != nullptr || now() < elect_at_) return;
-  // A replica that is told to lead may outbid a fence, which must succeed without faults.
-  if (action_ == "fence" && undo_.empty() && !workstation_->is_down()) return;
+  // A replica that is told to lead may outbid these commands, which must succeed without faults.
+  const bool is_fencing = action_ == "fence" || action_ == "close";
+  if (is_fencing && undo_.empty() && !workstation_->is_down()) return;
   const std::vector<Host*>& all = hosts();
   if (std::ranges::any_of(all, [](Host* h) { return h->is_awake() && h->is_asked_to_lead(); }))
     return;
