@@ -102,7 +102,7 @@ void play_submitter(Bytes bytes) {
   };
   state.validator = [](Bytes transaction) -> Result<void> {
     CHECK(transaction.size() <= kSeedStanding.transaction_bytes_max, transaction.size());
-    if (as_text(transaction) != "bad") return ok();
+    if (as_text(transaction) != "bad") return {};
     return fail(ErrorCode::kRefused, "it is bad");
   };
   const auto views = [&state](Freshness wanted) -> kj::Promise<Result<View>> {
