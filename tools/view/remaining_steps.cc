@@ -92,12 +92,13 @@ void print_steps_after_restore(WorkWatcher& out, const std::string& journal,
       address.directory ? fmt::format("set its image directory (images in [replica]) to {}",
                                       images.empty() ? images_beside(*address.directory) : images)
                         : "empty its image directory (for a Service that is .images in its dir)";
+  const std::string close_old =
+      "Close the old journal, unless it is lost or shall run on beside the new one: `varve journal "
+      "close OLD`. OLD is its address. For file://, stop its program first. If you have restored "
+      "to that same address, leave out each command with OLD.";
   print_numbered(
       out,
-      {"Close the old journal, unless it is lost or shall run on beside the new one: `varve "
-       "journal close OLD`. OLD is its address. For file://, stop its program first. If you have "
-       "restored to that same address, leave out each command with OLD.",
-       step_for_owner(journal, images),
+      {close_old, step_for_owner(journal, images),
        step_for_hosts(address, directory + ", name a new backup target"),
        step_for_profiles(address),
        "Restart `varve backup --follow`, if you use it, with the new address and a new target.",
