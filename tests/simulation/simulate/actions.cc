@@ -399,6 +399,7 @@ bool close_and_restore(Stage& stage) {
          fmt::format("the journal was closed at txid {}, and has acknowledged txid {}", last.value,
                      stage.history.visible().value));
   stage.stop_programs();
+  stage.heal();  // the close may have succeeded under a fault that would hold up the next start
   check_that_nobody_leads_at_the_old_place(stage);
   const std::string backup = back_up_once(stage);
   if (stage.random().percent(50)) {
