@@ -31,7 +31,8 @@ class SubmitService::OnThread final : public IoPort::Part {
 
   void serve(Accepted accepted) override;
   void serve_own_replica(kj::Own<kj::AsyncIoStream> stream) {
-    tasks_.add(run(kj::mv(stream), "this replica", PeerRights(), [] { return true; }));
+    tasks_.add(run(
+        kj::mv(stream), "this replica", PeerRights(), [] { return true; }, nullptr));
   }
   void set_roles(PeerRoles roles) {
     roles_ = std::move(roles);
@@ -43,7 +44,7 @@ class SubmitService::OnThread final : public IoPort::Part {
   bool is_replica(const PeerIdentity& peer) const;
   Task<void> refuse(kj::Own<kj::AsyncIoStream> stream, Error why);
   Task<void> run(kj::Own<kj::AsyncIoStream> stream, std::string peer, PeerRights rights,
-                 std::function<bool()> is_replica);
+                 std::function<bool()> is_replica, std::shared_ptr<const bool> keeps_rights);
 
   SubmitService& all_;
   SessionThread thread_;
@@ -113,15 +114,19 @@ void SubmitService::OnThread::serve(Accepted accepted) {
   if (rights.write && (accepted.identity.get() == nullptr || is_replica(*accepted.identity)))
     standing = Standing::kNeeded;
   const auto identity = std::make_shared<kj::Own<PeerIdentity>>(kj::mv(accepted.identity));
-  kj::Own<kj::AsyncIoStream> stream = all_.limits_.admit(
-      kj::mv(accepted.stream), peer, standing,
-      [this, identity, rights] { return roles_.of_client(identity->get()).includes(rights); },
-      nullptr, thread_.link->thread());
+  const auto keeps_rights = std::make_shared<bool>(true);
+  const auto review = [this, identity, rights, keeps_rights] {
+    *keeps_rights = roles_.of_client(identity->get()).includes(rights);
+    return *keeps_rights;
+  };
+  kj::Own<kj::AsyncIoStream> stream = all_.limits_.admit(kj::mv(accepted.stream), peer, standing,
+                                                         review, nullptr, thread_.link->thread());
   if (rights.name.empty() && identity->get() != nullptr) peer += " with " + (*identity)->title();
   const auto is_known = [this, identity] {
     return identity->get() == nullptr || is_replica(**identity);
   };
-  if (stream.get() != nullptr) return tasks_.add(run(kj::mv(stream), peer, rights, is_known));
+  if (stream.get() != nullptr)
+    return tasks_.add(run(kj::mv(stream), peer, rights, is_known, keeps_rights));
   ++all_.refused_;
   if (rights.write) all_.load_.turn_away();
   Error why(ErrorCode::kBusy,
@@ -155,9 +160,11 @@ Task<void> SubmitService::OnThread::refuse(kj::Own<kj::AsyncIoStream> stream, Er
 }
 
 Task<void> SubmitService::OnThread::run(kj::Own<kj::AsyncIoStream> stream, std::string peer,
-                                        PeerRights rights, std::function<bool()> is_replica) {
+                                        PeerRights rights, std::function<bool()> is_replica,
+                                        std::shared_ptr<const bool> keeps_rights) {
   const auto session = std::make_shared<SubmitSession>(thread_, kj::mv(stream));
-  const Error ended = co_await session->run(std::move(rights), std::move(is_replica));
+  const Error ended =
+      co_await session->run(std::move(rights), std::move(is_replica), std::move(keeps_rights));
   if (ended.code() != ErrorCode::kClosed && !session->is_probe())
     all_.warn(fmt::format("the submitter {} is refused: {}", peer, ended.text()));
 }
