@@ -95,7 +95,11 @@ class ConnectionLimits::Place final : public kj::AsyncIoStream {
                                    std::size_t max_bytes) override {
     if (is_cut_) return rights_have_ended();
     ++moves_;
-    return stream_->tryRead(buffer, min_bytes, max_bytes);
+    // A read that began before the cut may bring what the peer has sent after it.
+    return stream_->tryRead(buffer, min_bytes, max_bytes).then([this](std::size_t got) {
+      if (is_cut_) kj::throwFatalException(rights_have_ended());
+      return got;
+    });
   }
   kj::Promise<void> write(const void* buffer, std::size_t size) override {
     if (is_cut_) return rights_have_ended();

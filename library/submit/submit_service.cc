@@ -31,8 +31,7 @@ class SubmitService::OnThread final : public IoPort::Part {
 
   void serve(Accepted accepted) override;
   void serve_own_replica(kj::Own<kj::AsyncIoStream> stream) {
-    tasks_.add(run(
-        kj::mv(stream), "this replica", PeerRights(), [] { return true; }, nullptr));
+    tasks_.add(run(kj::mv(stream), "this replica", PeerRights(), [] { return true; }));
   }
   void set_roles(PeerRoles roles) {
     roles_ = std::move(roles);
@@ -44,7 +43,7 @@ class SubmitService::OnThread final : public IoPort::Part {
   bool is_replica(const PeerIdentity& peer) const;
   Task<void> refuse(kj::Own<kj::AsyncIoStream> stream, Error why);
   Task<void> run(kj::Own<kj::AsyncIoStream> stream, std::string peer, PeerRights rights,
-                 std::function<bool()> is_replica, std::shared_ptr<const bool> keeps_rights);
+                 std::function<bool()> is_replica);
 
   SubmitService& all_;
   SessionThread thread_;
@@ -114,10 +113,8 @@ void SubmitService::OnThread::serve(Accepted accepted) {
   if (rights.write && (accepted.identity.get() == nullptr || is_replica(*accepted.identity)))
     standing = Standing::kNeeded;
   const auto identity = std::make_shared<kj::Own<PeerIdentity>>(kj::mv(accepted.identity));
-  const auto keeps_rights = std::make_shared<bool>(true);
-  const auto review = [this, identity, rights, keeps_rights] {
-    *keeps_rights = roles_.of_client(identity->get()).includes(rights);
-    return *keeps_rights;
+  const auto review = [this, identity, rights] {
+    return roles_.of_client(identity->get()).includes(rights);
   };
   kj::Own<kj::AsyncIoStream> stream = all_.limits_.admit(kj::mv(accepted.stream), peer, standing,
                                                          review, nullptr, thread_.link->thread());
@@ -126,7 +123,7 @@ void SubmitService::OnThread::serve(Accepted accepted) {
     return identity->get() == nullptr || is_replica(**identity);
   };
   if (stream.get() != nullptr)
-    return tasks_.add(run(kj::mv(stream), peer, rights, is_known, keeps_rights));
+    return tasks_.add(run(kj::mv(stream), peer, rights, is_known));
   ++all_.refused_;
   if (rights.write) all_.load_.turn_away();
   Error why(ErrorCode::kBusy,
@@ -160,11 +157,9 @@ Task<void> SubmitService::OnThread::refuse(kj::Own<kj::AsyncIoStream> stream, Er
 }
 
 Task<void> SubmitService::OnThread::run(kj::Own<kj::AsyncIoStream> stream, std::string peer,
-                                        PeerRights rights, std::function<bool()> is_replica,
-                                        std::shared_ptr<const bool> keeps_rights) {
+                                        PeerRights rights, std::function<bool()> is_replica) {
   const auto session = std::make_shared<SubmitSession>(thread_, kj::mv(stream));
-  const Error ended =
-      co_await session->run(std::move(rights), std::move(is_replica), std::move(keeps_rights));
+  const Error ended = co_await session->run(std::move(rights), std::move(is_replica));
   if (ended.code() != ErrorCode::kClosed && !session->is_probe())
     all_.warn(fmt::format("the submitter {} is refused: {}", peer, ended.text()));
 }

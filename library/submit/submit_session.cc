@@ -78,10 +78,8 @@ SubmitSession::~SubmitSession() noexcept {
   if (rounds_ != nullptr) ground_.submitters.leave(submitter_);
 }
 
-Task<Error> SubmitSession::run(PeerRights rights, std::function<bool()> is_replica,
-                               std::shared_ptr<const bool> keeps_rights) {
+Task<Error> SubmitSession::run(PeerRights rights, std::function<bool()> is_replica) {
   rights_ = rights;
-  keeps_rights_ = std::move(keeps_rights);
   is_replica_ = std::move(is_replica);
   Result<void> ended = co_await greet(rights);
   if (ended) {
@@ -187,9 +185,6 @@ bool SubmitSession::is_trusted() {
 }
 
 Result<void> SubmitSession::check_rights(const submit_wire::Message& message) {
-  // The connection is cut, but the read that was under way may still bring a later message.
-  if (keeps_rights_ != nullptr && !*keeps_rights_)
-    return fail(ErrorCode::kClosed, "the peer has lost a permission");
   bool needs_name = std::holds_alternative<submit_wire::Batch>(message) &&
                     detail::MachineHooks::of(ground_.machine).submitters != nullptr;
   if (const auto* queries = std::get_if<submit_wire::Queries>(&message);

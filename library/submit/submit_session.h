@@ -40,9 +40,7 @@ class SubmitSession final : public std::enable_shared_from_this<SubmitSession> {
 
   // Serves the connection, and returns why it ended. kClosed: the submitter has left.
   // `is_replica` says whether the certificate is that of a replica that is known now.
-  // `keeps_rights` may be null. When it becomes false, the session takes no further message (Q5).
-  Task<Error> run(PeerRights rights, std::function<bool()> is_replica,
-                  std::shared_ptr<const bool> keeps_rights = nullptr);
+  Task<Error> run(PeerRights rights, std::function<bool()> is_replica);
   bool is_probe() const { return is_probe_; }
 
  private:
@@ -94,7 +92,6 @@ class SubmitSession final : public std::enable_shared_from_this<SubmitSession> {
   bool is_probe_ = false;
   PeerRights rights_;
   std::function<bool()> is_replica_;
-  std::shared_ptr<const bool> keeps_rights_;
   bool claims_to_be_replica_ = false;
   bool is_trusted_ = false;
   bool knows_directory_ = false;  // the peer is of 0.4.0 or newer

@@ -68,6 +68,19 @@ TEST_F(ConnectionLimitsTest, one_that_never_spoke_makes_room_first_and_the_oldes
   EXPECT_FALSE(was_told_to_leave(*held[2]));
 }
 
+TEST_F(ConnectionLimitsTest, a_read_under_way_brings_nothing_after_a_lost_permission) {
+  bool keeps_rights = true;
+  auto pipe = kj::newTwoWayPipe();
+  Connection connection{
+      limits_.admit(kj::mv(pipe.ends[0]), "peer", Standing::kWriter, [&] { return keeps_rights; }),
+      kj::mv(pipe.ends[1])};
+  read(connection);
+  const kj::Promise<void> writing = connection.far->write("x", 1);
+  keeps_rights = false;
+  limits_.review_rights();
+  EXPECT_EQ(world_.wait(kj::mv(connection.reading)), 0U);
+}
+
 TEST_F(ConnectionLimitsTest, who_works_keeps_its_place_and_who_idles_loses_it) {
   std::vector<Held> held;
   for (int i = 0; i < 8; ++i) held.push_back(connect(fmt::format("peer{}", i)));
