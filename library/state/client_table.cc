@@ -4,7 +4,9 @@
 
 #include <algorithm>
 #include <cstring>
+#include <set>
 #include <string>
+#include <utility>
 
 #include "base/bytes.h"
 #include "base/check.h"
@@ -172,9 +174,13 @@ ClientTable::Frozen ClientTable::freeze() {
     write_record({.client = {}, .txid = floor_.value}, {}, floor.records.emplace_back());
     rings->push_back(std::make_shared<Ring>(std::move(floor)));
   }
-  for (auto& [id, client] : clients_) {
-    client.is_frozen = true;
-    rings->push_back(client.ring);
+  std::vector<std::pair<Uuid, Client*>> in_order;
+  in_order.reserve(clients_.size());
+  for (auto& [id, client] : clients_) in_order.emplace_back(id, &client);
+  std::ranges::sort(in_order);
+  for (const auto& [id, client] : in_order) {
+    client->is_frozen = true;
+    rings->push_back(client->ring);
   }
   return rings;
 }
@@ -216,7 +222,7 @@ Result<void> ClientTable::finish_load() {
     place_of(*client.ring, key.number) = as_text(record);
     bytes_ += record.size();
   }
-  std::multimap<TxId, Uuid> ages;
+  std::set<std::pair<TxId, Uuid>> ages;
   for (const auto& [id, client] : clients_) ages.emplace(client.txid, id);
   for (const auto& [txid, id] : ages) clients_.at(id).age = by_age_.insert(by_age_.end(), id);
   return ok();

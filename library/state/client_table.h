@@ -8,12 +8,12 @@
 
 #include <cstdint>
 #include <list>
-#include <map>
 #include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
+#include "library/state/by_client.h"
 #include "library/state/large_replies.h"
 #include "varve/engine.h"
 #include "varve/image.h"
@@ -90,7 +90,7 @@ class ClientTable {
 
   MapLoader<AnswerKey> loader_;              // between load() and finish_load()
   LargeReplies large_;
-  std::map<Uuid, Client> clients_;
+  ByClient<Client> clients_;
   std::list<Uuid> by_age_;  // the oldest first
   std::uint64_t bytes_ = 0;
   TxId floor_;

@@ -9,10 +9,10 @@
 #pragma once
 
 #include <cstdint>
-#include <map>
 #include <memory>
 #include <optional>
 
+#include "library/state/by_client.h"
 #include "library/state/client_table.h"
 #include "library/state/submit_queue.h"
 
@@ -47,7 +47,7 @@ class RepeatFilter {
   const std::shared_ptr<const Table> table_;  // a completion may outlive the filter
   SubmitQueue& queue_;
   // The last framed number of each client that may have a transaction in flight.
-  std::map<Uuid, std::uint64_t> framed_;
+  ByClient<std::uint64_t> framed_;
 };
 
 }  // namespace varve
