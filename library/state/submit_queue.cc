@@ -122,11 +122,18 @@ bool SubmitQueue::submit(Submission submission, Engine::Completion& done, Full f
       if (submission.is_exact) batch.exact.push_back(batch.completions.size() - 1);
       if (unfit) batch.unfit.emplace(batch.completions.size() - 1, *std::move(unfit));
     }
-    std::swap(wake, wake_wanted_);
+    if (!submission.wakes_later) std::swap(wake, wake_wanted_);
   }
   if (wake) wake_();
   if (pauses) wait_for_whole_line();
   return true;
+}
+
+void SubmitQueue::wake_if_wanted() {
+  std::unique_lock lock(mutex_);
+  const bool wake = !batches_.empty() && std::exchange(wake_wanted_, false);
+  lock.unlock();
+  if (wake) wake_();
 }
 
 void SubmitQueue::set_gate(std::shared_ptr<const SubmissionGate> gate, bool forwards) {

@@ -58,6 +58,7 @@ struct Submission {
   bool is_exact = false;                 // it fits its schema exactly (U18)
   std::optional<Error> unfit{};          // what is wrong with the transaction in itself
   const SubmissionGate* gate = nullptr;  // that has looked at it
+  bool wakes_later = false;              // its submitter will call wake_if_wanted()
 };
 
 struct SubmitQueueOptions {
@@ -95,6 +96,7 @@ class SubmitQueue {
   bool submit(Bytes transaction, Engine::Completion& done, Full full) {
     return submit(Submission{transaction}, done, full);
   }
+  void wake_if_wanted();
 
   // Later submissions must pass this gate; null: none.
   void set_gate(std::shared_ptr<const SubmissionGate> gate, bool forwards = false);

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "base/signal.h"
+#include "base/task.h"
 #include "base/tasks.h"
 #include "library/port/io_link.h"
 #include "library/submit/submit_context.h"
@@ -29,7 +30,7 @@ class SessionThread {
   SessionThread(SubmitContext& of_port, std::shared_ptr<IoLink> to_loop,
                 std::atomic<Time>& oldest_wait)
       : shared(of_port), link(std::move(to_loop)), oldest_wait_(oldest_wait) {}
-  ~SessionThread() noexcept {}  // NOLINT(modernize-use-equals-default): its members may throw
+  ~SessionThread() noexcept { wake_for_writes(); }
   KJ_DISALLOW_COPY(SessionThread);
 
   // The role or the directory has changed.
@@ -44,6 +45,12 @@ class SessionThread {
 
   // The queries of one turn go to the loop together, and so they share a view and a worker.
   void ask(Query query);
+  void note_answer() {
+    if (std::exchange(awaits_answer_, false)) answered_.raise();
+  }
+  // Puts a write into the queue. The loop wakes once for all writes of a batch. False: the queue is
+  // full.
+  bool submit(Submission submission, Engine::Completion& done);
 
   // A session's wait for the answers to its writes begins anew, or ends (R107).
   void note_wait(Wait& wait, bool goes_on);
@@ -53,7 +60,9 @@ class SessionThread {
   Clock& clock = link->clock();
 
  private:
+  Task<void> gather_queries();
   void pass_queries_on();
+  void wake_for_writes();
 
   submit_wire::Standing standing_;
   submit_wire::Directory directory_;
@@ -61,6 +70,9 @@ class SessionThread {
   bool asks_for_standing_ = false;
   Signal refreshed_;
   std::vector<Query> queries_;
+  bool awaits_answer_ = false;  // none has come since the last batch has left
+  Signal answered_;
+  std::size_t writes_ = 0;  // for which the loop was not woken yet
   std::list<Time> waits_;  // the oldest first
   std::atomic<Time>& oldest_wait_;
   // The answer to refresh() may come after the end of this object.

@@ -334,8 +334,7 @@ bool SubmitSession::submit(const submit_wire::Batch& batch, const submit_wire::E
     const std::unique_lock no_end = rounds_->hold();
     if (!rounds_->accepts(batch.round)) return true;
     CHECK(batch.round > ended_round_, batch.round);
-    if (!ground_.queue.submit(std::move(submission), done, SubmitQueue::Full::kRefuse))
-      return false;
+    if (!thread_.submit(std::move(submission), done)) return false;
   }
   if (++unanswered_ == 1) thread_.note_wait(wait_, true);
   // At most kWindow transactions are in flight, so that a repeat still finds its answer (U2).
