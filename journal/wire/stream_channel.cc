@@ -46,39 +46,64 @@ bool StreamChannel::has_message() const {
   return have() - kSectorBytes >= head.payload_bytes || head_defect(head).has_value();
 }
 
-// One task for all of it, since each commit waits for two messages.
+// A task that returns the message would have a frame of over a KiB. The allocator has no quick path
+// for that size, and the frame of one of a thousand connections is not in the cache.
 Task<Result<StreamMessage>> StreamChannel::receive() {
+  kj::Promise<void> waiting = wait_for_message();
+  return Task<Result<StreamMessage>>(waiting.then([this] { return next_message(); }));
+}
+
+Task<void> StreamChannel::wait_for_message() {
   const Flag receiving(receiving_);
-  while (true) {
-    if (!head_ && have() >= kSectorBytes) CO_TRY(take_head());
-    const std::uint64_t bytes = head_ ? head_->payload_bytes : kSectorBytes;
-    if (have() >= bytes) co_return take_payload();
-    const MutableBytes room = buffer_.room_for(bytes);
-    const std::size_t least =
-        head_ ? std::min({static_cast<std::size_t>(bytes - have()), room.size(), kReadBytesMax})
-              : 1;
-    std::size_t got = 0;
+  while (!has_message() && !end_) {
+    std::size_t least = 0;
     try {  // the call itself throws too, when the connection is broken already
-      kj::Promise<std::size_t> reading = stream_->tryRead(room.data(), least, room.size());
-      got = co_await kj::mv(reading);
+      kj::Promise<std::size_t> reading = read_more(least);
+      note_input(co_await kj::mv(reading), least);
     } catch (const kj::Exception& error) {
-      co_return fail(ErrorCode::kClosed,
-                     fmt::format("the connection to {} broke{}", peer_, tls_alert_in(error)));
+      note_break(error);
     }
-    bytes_moved_ += got;
-    bytes_received_ += got;
-    buffer_.add(got);
-    if (got < least)
-      co_return fail(ErrorCode::kClosed,
-                     fmt::format("{} closed the connection{}", peer_,
-                                 have() == 0 ? "" : " in the middle of a message"));
   }
+}
+
+// `least` gets the number of bytes below which the stream has ended.
+kj::Promise<std::size_t> StreamChannel::read_more(std::size_t& least) {
+  if (!head_ && have() >= kSectorBytes) {
+    if (const Result<void> taken = take_head(); !taken) {
+      end_ = taken.error();
+      return std::size_t{0};
+    }
+  }
+  const std::uint64_t bytes = head_ ? head_->payload_bytes : kSectorBytes;
+  const MutableBytes room = buffer_.room_for(bytes);
+  least =
+      head_ ? std::min({static_cast<std::size_t>(bytes - have()), room.size(), kReadBytesMax}) : 1;
+  return stream_->tryRead(room.data(), least, room.size());
+}
+
+void StreamChannel::note_input(std::size_t got, std::size_t least) {
+  bytes_moved_ += got;
+  bytes_received_ += got;
+  buffer_.add(got);
+  if (got < least)
+    end_.emplace(ErrorCode::kClosed, fmt::format("{} closed the connection{}", peer_,
+                                                 have() == 0 ? "" : " in the middle of a message"));
+}
+
+void StreamChannel::note_break(const kj::Exception& error) {
+  end_.emplace(ErrorCode::kClosed,
+               fmt::format("the connection to {} broke{}", peer_, tls_alert_in(error)));
+}
+
+Result<StreamMessage> StreamChannel::next_message() {
+  if (end_) return fail(*std::exchange(end_, std::nullopt));
+  if (!head_) TRY(take_head());
+  return take_payload();
 }
 
 Result<StreamMessage> StreamChannel::take_message() {
   CHECK(!receiving_ && has_message());
-  if (!head_) TRY(take_head());
-  return take_payload();
+  return next_message();
 }
 
 Result<void> StreamChannel::take_head() {

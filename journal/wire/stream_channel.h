@@ -103,6 +103,11 @@ class StreamChannel {
     kj::Own<kj::PromiseFulfiller<void>> fulfiller;
   };
 
+  Task<void> wait_for_message();
+  kj::Promise<std::size_t> read_more(std::size_t& least);
+  void note_input(std::size_t got, std::size_t least);
+  void note_break(const kj::Exception& error);
+  Result<StreamMessage> next_message();
   Result<void> take_head();
   Result<StreamMessage> take_payload();
   std::size_t have() const { return buffer_.bytes().size(); }
@@ -117,6 +122,7 @@ class StreamChannel {
   ReceiveBuffer buffer_;
   bool receiving_ = false;
   std::optional<StreamHead> head_;  // of the message whose payload comes next
+  std::optional<Error> end_;        // what receive() is about to return
   std::uint64_t bytes_moved_ = 0;
   std::uint64_t bytes_received_ = 0;
   std::vector<Outgoing> queue_;

@@ -424,13 +424,18 @@ std::uint64_t ReplicaConnections::take_query_answers(
 }
 
 void ReplicaConnections::hear(submit_wire::QueryAnswers answers) {
-  std::array<submit_wire::QueryAnswers, kWaiters> by_waiter;
-  for (auto& one : answers.all)
-    if (const std::uint64_t waiter = one.number >> kWaiterShift; waiter < kWaiters)
-      by_waiter[waiter].all.push_back(std::move(one));
-  for (std::size_t waiter = 0; waiter < kWaiters; ++waiter)
-    if (!by_waiter[waiter].all.empty() && query_answers_[waiter])
-      query_answers_[waiter](std::move(by_waiter[waiter]));
+  const auto waiter_of = [](const auto& one) { return one.number >> kWaiterShift; };
+  while (!answers.all.empty()) {
+    // Most messages are for one waiter, and need no copy.
+    const std::uint64_t waiter = waiter_of(answers.all.front());
+    const auto is_for_waiter = [&](const auto& one) { return waiter_of(one) == waiter; };
+    submit_wire::QueryAnswers rest;
+    for (auto& one : answers.all)
+      if (!is_for_waiter(one)) rest.all.push_back(std::move(one));
+    std::erase_if(answers.all, std::not_fn(is_for_waiter));
+    if (waiter < kWaiters && query_answers_[waiter]) query_answers_[waiter](std::move(answers));
+    answers = std::move(rest);
+  }
 }
 
 void ReplicaConnections::hear(Line& line, const submit_wire::Standing& standing) {
