@@ -92,6 +92,9 @@ class ApiServer::OnThread final : public IoPort::Part {
     PeerRights rights;
     bool is_admitted = true;
     std::atomic<bool> is_busy = false;  // the replica has its request
+    bool is_sending = false;
+    // For the next request, or for the end of a response.
+    std::chrono::nanoseconds deadline = std::chrono::nanoseconds::max();
   };
 
   // A codec serves one thread. ApiServer::start() has checked the schemas.
@@ -147,14 +150,29 @@ class ApiServer::OnThread final : public IoPort::Part {
   }
 
   Task<void> converse(Connection& peer, HttpStream& stream) {
-    for (auto patience = kApiTransferTimeout;; patience = kApiIdleTimeout) {
-      kj::Promise<bool> late = clock_.after(patience).then([] { return false; });
-      const bool begins = co_await stream.when_request_begins().exclusiveJoin(kj::mv(late));
-      if (!begins) break;
-      const bool goes_on = co_await exchange(peer, stream);
-      if (!goes_on) break;
-    }
+    kj::Promise<void> serving = exchange_all(peer, stream);
+    co_await serving.exclusiveJoin(when_late(peer));
+    if (peer.is_sending) co_return;  // the client does not read
     co_await clock_.after(kApiTransferTimeout).exclusiveJoin(stream.finish());
+  }
+
+  Task<void> exchange_all(Connection& peer, HttpStream& stream) {
+    for (auto patience = kApiTransferTimeout;; patience = kApiIdleTimeout) {
+      peer.deadline = clock_.now() + patience;
+      const bool begins = co_await stream.when_request_begins();
+      if (!begins) co_return;
+      peer.deadline = std::chrono::nanoseconds::max();
+      const bool goes_on = co_await exchange(peer, stream);
+      if (!goes_on) co_return;
+    }
+  }
+
+  // One timer serves all requests of a connection. No new deadline is nearer than its longest
+  // sleep.
+  Task<void> when_late(const Connection& peer) {
+    for (auto now = clock_.now(); now < peer.deadline; now = clock_.now())
+      co_await clock_.after(
+          std::min<std::chrono::nanoseconds>(peer.deadline - now, kApiTransferTimeout));
   }
 
   template <typename T>
@@ -187,12 +205,11 @@ class ApiServer::OnThread final : public IoPort::Part {
       const std::scoped_lock lock(counts_.mutex);
       ++counts_.responses[{route, response.status}];
     }
-    kj::Promise<void> late =
-        clock_.after(kApiTransferTimeout * (1 + (response.content().size() >> 20U))).then([] {
-          kj::throwFatalException(disconnected("the client does not read"));
-        });
+    peer.deadline = clock_.now() + (kApiTransferTimeout * (1 + (response.content().size() >> 20U)));
+    peer.is_sending = true;
     kj::Promise<void> sending = stream.send(std::move(response));
-    co_await sending.exclusiveJoin(kj::mv(late));
+    co_await kj::mv(sending);
+    peer.is_sending = false;
     co_return !stream.is_at_end();
   }
 
