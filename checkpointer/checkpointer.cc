@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "base/counted.h"
 #include "base/result.h"
+#include "base/text/confidential.h"
 #include "checkpointer/checkpoint_pace.h"
 #include "journal/background_work.h"
 
@@ -259,7 +260,8 @@ Task<Result<SavedImage>> Checkpointer::save() {
   auto saved =
       co_await images_.save(std::move(frozen.point), std::move(frozen.declare), std::move(options));
   if (!saved)
-    co_return fail(saved.error().within(fmt::format("checkpoint at txid {}", txid.value)));
+    co_return fail(
+        confidential(saved.error()).within(fmt::format("checkpoint at txid {}", txid.value)));
   co_return kj::mv(saved);
 }
 
@@ -295,7 +297,8 @@ Task<Result<void>> Checkpointer::try_to_purge(CheckpointPolicy policy) {
   const TxId start = journal_.start().txid;
   if (kept.size() == 1 && *kept.begin() != just_made_ && limit > start) {
     const Result<bool> read = co_await images_.probe(std::max(start, TxId{1}), UINT64_MAX, nullptr);
-    if (!read) co_return fail(read.error().within("the log below the only image is kept"));
+    if (!read)
+      co_return fail(confidential(read.error()).within("the log below the only image is kept"));
   }
   auto purged = co_await journal_.purge(limit);
   if (!purged) co_return fail(purged.error().within("purging the log that the images cover"));

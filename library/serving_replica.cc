@@ -137,7 +137,7 @@ void ServingReplica::listen(kj::Own<Listener> listener) {
   journal_ = core_.namespace_id();
   DescriptorPool* const pool = options_.http == nullptr ? nullptr : &options_.http->descriptors;
   IoThreads& threads = options_.io == nullptr ? loop_alone_ : *options_.io;
-  service_ = kj::heap<SubmitService>(seams_, threads, kj::mv(listener), ground_, options_.roles,
+  service_ = kj::heap<SubmitService>(seams_, threads, kj::mv(listener), ground_, roles_,
                                      options_.connections_max, pool);
   election_.count_clients_with([this] { return service_->open_connections(); });
   if (options_.forward) begin_forwarding();
@@ -227,11 +227,17 @@ Task<Result<View>> ServingReplica::view_for_queries(Freshness wanted, bool is_fo
   }
 }
 
+SchemaInfo ServingReplica::schema_for(const Query& query) const {
+  if (!query.is_call) return machine_.query_schema();
+  if (query.question != kSchemaOfTransactions) return schema_of_calls(machine_);
+  SchemaInfo schema = schema_of_machine(machine_);
+  schema.answer_type = kIsOfTransactions;
+  return schema;
+}
+
 void ServingReplica::query(std::vector<Query> queries) {
   for (const Query& query : queries)
-    if (!query.wanted)
-      query.done(schema_as_answer(
-          [&] { return query.is_call ? schema_of_calls(machine_) : machine_.query_schema(); }));
+    if (!query.wanted) query.done(schema_as_answer([&] { return schema_for(query); }));
   std::erase_if(queries, [](const Query& query) { return !query.wanted; });
   for (const Query& query : queries)
     if (!query.own_function) ++(query.is_call ? counts_.calls : counts_.queries);

@@ -69,7 +69,9 @@ class ServingReplica final : public EngineCore, public QueryTaker {
   // Null: this journal does not support elections.
   Election* election() { return elects_ ? &election_ : nullptr; }
   // See SubmitService.
+  const PeerRoles& roles() const { return roles_; }
   Task<void> set_roles(PeerRoles roles) {
+    roles_ = roles;
     if (service_.get() != nullptr) co_await service_->set_roles(roles);
   }
 
@@ -108,6 +110,7 @@ class ServingReplica final : public EngineCore, public QueryTaker {
   void close_requests();
   Task<void> follow_list();
   Task<void> follow_state();
+  SchemaInfo schema_for(const Query& query) const;
   void take_calls_of_peers(std::vector<Query> calls);
   void pass_calls_of_clients_on(std::vector<Query>& calls);
   void seek_leader();
@@ -117,6 +120,7 @@ class ServingReplica final : public EngineCore, public QueryTaker {
 
   Seams seams_;
   const ServingOptions options_;
+  PeerRoles roles_ = options_.roles;
   SubmitQueue& users_queue_;
   StateMachine& machine_;
   std::optional<SubmitQueue> own_queue_;

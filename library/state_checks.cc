@@ -8,6 +8,7 @@
 
 #include "base/check.h"
 #include "base/result.h"
+#include "base/text/confidential.h"
 #include "checkpointer/checkpoint_pace.h"
 #include "fsimage/state_digest.h"
 #include "journal/wire/state_votes.h"
@@ -39,7 +40,8 @@ Task<void> StateChecks::check(bool makes_image, bool votes, FrozenState frozen,
   auto making = makes_image ? save(std::move(frozen), images) : digest(std::move(frozen));
   const auto state = co_await kj::mv(making);
   std::optional<Error> problem;
-  if (!state) problem = state.error().within(fmt::format("the state at txid {}", txid.value));
+  if (!state)
+    problem = confidential(state.error()).within(fmt::format("the state at txid {}", txid.value));
   if (state && makes_image) {
     const auto kept = co_await images.retain(options_.images_kept);
     if (!kept) problem = kept.error().within("removing old images");

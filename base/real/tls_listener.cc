@@ -4,6 +4,8 @@
 
 #include <algorithm>
 
+#include "base/peer_address.h"
+
 namespace varve {
 
 namespace {
@@ -58,7 +60,7 @@ Task<void> TlsListener::accept_all() {
       accepted = true;
       greet(kj::mv(connection.stream));
     } catch (const kj::Exception& error) {
-      network_.refuse(error);
+      network_.refuse(error, "");
       ++turned_away_;
     }
     if (!accepted) co_await network_.clock_.after(kAcceptPause);
@@ -78,6 +80,7 @@ void TlsListener::greet(kj::Own<kj::AsyncIoStream> stream) {
   const std::uint64_t number = next_++;
   auto end = kj::newPromiseAndFulfiller<Accepted>();
   ends_.emplace(number, kj::mv(end.fulfiller));
+  const std::string address = address_of_peer(*stream);
   tasks_.add(network_.greet(kj::mv(stream))
                  .exclusiveJoin(kj::mv(end.promise))
                  .then(
@@ -89,9 +92,9 @@ void TlsListener::greet(kj::Own<kj::AsyncIoStream> stream) {
                        else
                          ++*network_.refused_;
                      },
-                     [this, number](kj::Exception&& reason) {
+                     [this, number, address](kj::Exception&& reason) {
                        ends_.erase(number);
-                       network_.refuse(reason);
+                       network_.refuse(reason, address);
                      }));
 }
 

@@ -23,6 +23,7 @@
 #include "base/real/tls_stream.h"
 #include "base/result.h"
 #include "base/start_thread.h"
+#include "base/text/printable.h"
 #include "base/whole_file.h"
 
 namespace varve {
@@ -389,7 +390,7 @@ kj::Promise<kj::Own<Listener>> TlsNetwork::listen(std::string address) {
 }
 
 // Strangers must not fill the log.
-void TlsNetwork::refuse(const kj::Exception& reason) {
+void TlsNetwork::refuse(const kj::Exception& reason, const std::string& address) {
   ++*refused_;
   const std::chrono::nanoseconds now = clock_.now();
   if (logged_at_ != std::chrono::nanoseconds::min() && now < logged_at_ + kLogPause) {
@@ -397,8 +398,9 @@ void TlsNetwork::refuse(const kj::Exception& reason) {
     return;
   }
   log_(LogLevel::kWarning,
-       fmt::format("a connection was refused: {} ({} more since the last such line)",
-                   cause_of(reason), unlogged_));
+       fmt::format("a connection was refused: {} ({} more since the last such line){}",
+                   printable(cause_of(reason), 1000), unlogged_,
+                   address.empty() ? "" : "; it came from " + address));
   logged_at_ = now;
   unlogged_ = 0;
 }

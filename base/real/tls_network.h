@@ -138,7 +138,7 @@ class TlsNetwork final : public Network {
   kj::Promise<kj::Own<kj::AsyncIoStream>> dial(const std::string& address, bool asks_for_trust);
   kj::Promise<Accepted> greet(kj::Own<kj::AsyncIoStream> stream);
   kj::Promise<void> too_late() const;
-  void refuse(const kj::Exception& reason);
+  void refuse(const kj::Exception& reason, const std::string& address);
 
   Network& network_;
   Clock& clock_;

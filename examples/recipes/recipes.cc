@@ -16,6 +16,7 @@
 
 #include "recipes.capnp.h"
 #include "varve/calls.h"
+#include "varve/client.h"
 #include "varve/record_index.h"
 #include "varve/record_value.h"
 #include "varve/service.h"
@@ -206,17 +207,8 @@ std::uint64_t submit(varve::Replica& replica, const varve::MessageBytes& edit) {
   return replica.submit(edit).get().value().reply.code;
 }
 
-// A query has a caller only with TLS. A replica can make a call in any name, so the checks send
-// their questions as calls.
-struct CatalogUnderTest : Catalog {
-  varve::Calls<Question> questions{
-      *this, [this](varve::Call& call, Question::Reader ask) { return query(call.view(), ask); }};
-};
-
 varve::Answer ask_as(varve::Replica& replica, const char* caller, varve::Bytes question) {
-  std::promise<varve::Result<varve::Answer>> answer;
-  replica.call_leader(question, caller, [&](auto given) { answer.set_value(std::move(given)); });
-  return answer.get_future().get().value();
+  return replica.open_client_named(caller).value()->query(question).value();
 }
 
 void only_the_owner_and_the_admin_read(varve::Replica& replica) {
@@ -226,15 +218,18 @@ void only_the_owner_and_the_admin_read(varve::Replica& replica) {
     const auto page = varve::answer_as<Page>(ask_as(replica, caller, files)).value();
     check(page.root().getFiles().size() == 1 && page.root().getFiles()[0].getName() == "notes");
   }
-  check(ask_as(replica, "bob", files).reply.code == kDenied);
   const auto events = varve::make_message<Question>([](auto ask) { ask.setEventsAfter(0); });
   check(ask_as(replica, "ann", events).reply.code == kDenied);
 }
 
-void an_edit_names_its_submitter() {
-  const auto edit = edit_of(kAdmin, Action::REMOVE, "ann", "notes");
-  must(Catalog::check_user(kAdmin, edit.root<Edit>()));
-  check(!Catalog::check_user("bob", edit.root<Edit>()));
+void bob_gets_nothing_of_ann(varve::Replica& replica) {
+  const auto bob = replica.open_client_named("bob").value();
+  const auto files = varve::make_message<Question>([](auto ask) { ask.setFilesOf("ann"); });
+  check(bob->query(files).value().reply.code == kDenied);
+  const auto watched = varve::wait_for_change(*bob, files, varve::Answer{}, 30s);
+  check(watched.value().value().reply.code == kDenied);
+  const auto forged = bob->submit(edit_of("ann", Action::REMOVE, "ann", "notes"));
+  check(!forged && forged.error().code() == varve::ErrorCode::kRefused);
 }
 
 void the_feed_has_only_what_took_effect(varve::Replica& replica) {
@@ -289,13 +284,13 @@ void a_removal_takes_three_slices(varve::Replica& replica, const Catalog& state)
 void check_the_recipes() {
   must(varve::check_state_machine<Catalog>({edit_of("ann", Action::CREATE, "ann", "notes", 120),
                                             edit_of(kAdmin, Action::REMOVE_ALL, "ann")}));
-  CatalogUnderTest state;
+  Catalog state;
   const auto replica =
       varve::Replica::start({.journal = "memory:recipes", .stop_on_suspicion = true}, {}, state)
           .value();
   must(replica->lead());
   only_the_owner_and_the_admin_read(*replica);
-  an_edit_names_its_submitter();
+  bob_gets_nothing_of_ann(*replica);
   the_feed_has_only_what_took_effect(*replica);
   the_gauge_sums_the_sizes(*replica, state);
   a_late_reader_learns_of_the_gap(*replica);

@@ -144,6 +144,10 @@ class Client {
   virtual void call_leader(Bytes message, QueryCompletion done) { done(call_leader(message)); }
   virtual Result<SchemaInfo> schema_of_leader_calls() { return SchemaInfo{}; }
 
+  // StateMachine::schema() of the leader. It needs the right of a writer, and not that to read the
+  // log. kRefused: the leader is older than 0.8.0.
+  virtual Result<SchemaInfo> schema_of_leader_transactions() { return SchemaInfo{}; }
+
   // See varve/watch.h. With `seen` the first answer is one that differs from that.
   virtual QueryWatch watch_query(Bytes /*question*/, QueryCompletion on_answer,
                                  SeenAnswer /*seen*/ = {}) {

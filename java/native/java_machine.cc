@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "base/out_of_memory.h"
 #include "base/result.h"
+#include "base/text/confidential.h"
 #include "java/native/fields.h"
 
 namespace varve::java {
@@ -134,10 +135,12 @@ std::shared_ptr<const StateView> JavaMachine::view_from(const JavaMethod& method
 }
 
 Result<Reply> JavaMachine::query(const StateView& view, Bytes question) const {
-  ASSIGN_OR_RETURN(const SharedObject object, static_cast<const JavaView&>(view).object);
+  const Result<SharedObject>& object = static_cast<const JavaView&>(view).object;
   JavaCall call(*callbacks_);
-  ASSIGN_OR_RETURN(jobject reply, call.invoke(query_, object->get(), as_text(question)));
-  return reply_of(call.bytes_of(reply));
+  const Result<jobject> reply =
+      !object ? fail(object.error()) : call.invoke(query_, (*object)->get(), as_text(question));
+  if (!reply) return fail(ErrorCode::kRefused, confidential(reply.error().text()));
+  return reply_of(call.bytes_of(*reply));
 }
 
 void JavaMachine::save(std::shared_ptr<const StateView> view, ImageSink& sink) const {

@@ -124,10 +124,11 @@ NATIVE(void, refuse, jlong handle, jlong epoch, jlong number, jlong heard) {
   });
 }
 
-NATIVE(void, query, jlong handle, jlong operation, jbyteArray question, jboolean latest, jlong txid,
-       jlong within_ms) {
+NATIVE(void, query, jlong handle, jlong operation, jbyteArray caller, jbyteArray question,
+       jboolean latest, jlong txid, jlong within_ms) {
   answer(env, [&] {
-    return session_of(handle).query(unsigned_of(operation), as_bytes(from_java(env, question)),
+    return session_of(handle).query(unsigned_of(operation), from_java(env, caller),
+                                    as_bytes(from_java(env, question)),
                                     freshness_of(latest, txid, within_ms));
   });
 }

@@ -123,7 +123,8 @@ void Session::refuse(Epoch epoch, SubmissionLine::Place place, const Error& why)
                     [&](const Reign&, const Engine::Completion& done) { return refusal(done); });
 }
 
-Result<void> Session::query(std::uint64_t operation, Bytes question, Freshness wanted) {
+Result<void> Session::query(std::uint64_t operation, const std::string& caller, Bytes question,
+                            Freshness wanted) {
   QueryCompletion done = [this, operation](const Result<Answer>& answer) {
     if (answer)
       tell_answer(events_, operation, answer->txid, answer->reply);
@@ -135,7 +136,13 @@ Result<void> Session::query(std::uint64_t operation, Bytes question, Freshness w
     return ok();
   }
   ASSIGN_OR_RETURN(Service* const started, service());
-  started->replica().query(question, wanted, std::move(done));
+  if (caller.empty()) {
+    started->replica().query(question, wanted, std::move(done));
+    return ok();
+  }
+  ASSIGN_OR_RETURN(const std::unique_ptr<Client> named,
+                   started->replica().open_client_named(caller));
+  named->query(question, wanted, std::move(done));
   return ok();
 }
 

@@ -38,7 +38,9 @@ class Session {
   Result<bool> submit(Epoch epoch, SubmissionLine::Place place, Bytes transaction);
   // Takes the place of a transaction whose submitter has given up.
   void refuse(Epoch epoch, SubmissionLine::Place place, const Error& why);
-  Result<void> query(std::uint64_t operation, Bytes question, Freshness wanted);
+  // `caller` is empty, unless a test names it at a replica.
+  Result<void> query(std::uint64_t operation, const std::string& caller, Bytes question,
+                     Freshness wanted);
 
   // kBusy: the start has not ended.
   Result<Service*> service() const;

@@ -1,5 +1,7 @@
 #include "journal/health/page_service.h"
+#include "base/text/confidential.h"
 
+#include <string_view>
 #include <utility>
 
 namespace varve {
@@ -17,8 +19,11 @@ constexpr char kPageHeaders[] =
 
 }  // namespace
 
+// The pages know no certificates, so each reader is a stranger (Q13).
 HttpResponse PageService::response_of(Answer& answer) {
-  HttpResponse response{answer.code, std::move(answer.body), answer.type, kPageHeaders};
+  const bool is_json = std::string_view(answer.type) == "application/json";
+  std::string body = is_json ? withheld_in_json(answer.body) : withheld_in_lines(answer.body);
+  HttpResponse response{answer.code, std::move(body), answer.type, kPageHeaders};
   if (answer.code == 405) response.headers += "Allow: GET, HEAD, OPTIONS\r\n";
   return response;
 }

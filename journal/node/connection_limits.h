@@ -99,7 +99,4 @@ class ConnectionLimits {
   Tasks tasks_;
 };
 
-// The address of the other end, without its port; empty when it cannot be told.
-std::string address_of_peer(kj::AsyncIoStream& stream);
-
 }  // namespace varve

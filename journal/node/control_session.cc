@@ -6,6 +6,7 @@
 #include <utility>
 #include <variant>
 
+#include "base/text/confidential.h"
 #include "editlog/format/log_level.h"
 #include "journal/node/upkeep/lost_segments.h"
 #include "journal/outcome.h"
@@ -48,14 +49,38 @@ Task<wire::Answer> segments_of(JournalCopy& copy) {
   co_return wire::Answer(std::move(segments));
 }
 
+void withhold(std::string& text) {
+  text = withheld(std::move(text));
+}
+
+void withhold(wire::ReplicaInfo& replica) {
+  withhold(replica.problem);
+  withhold(replica.health.write_problem);
+  for (std::string& suspicion : replica.program.suspicions) withhold(suspicion);
+  for (BackgroundWork& work : replica.background) withhold(work.problem);
+}
+
+// For a peer that may not read the log (Q13). The answer to a status request is JSON.
+void withhold(wire::Answer& answer, bool is_status) {
+  if (auto* refusal = std::get_if<wire::Refusal>(&answer)) withhold(refusal->text);
+  if (auto* text = std::get_if<std::string>(&answer))
+    *text = is_status ? withheld_in_json(*text) : withheld(*text);
+  auto* const call = std::get_if<wire::RollCall>(&answer);
+  if (call == nullptr) return;
+  for (wire::ReplicaInfo& replica : call->replicas) withhold(replica);
+  for (wire::ReplicaInfo& replica : call->gone) withhold(replica);
+  if (call->verdict) withhold(*call->verdict);
+}
+
 }  // namespace
 
 ControlSession::ControlSession(Seams seams, const Node& node, kj::Own<StreamChannel> channel,
-                               PeerRights rights, std::string journal)
+                               PeerRights rights, std::string peer, std::string journal)
     : seams_(seams),
       node_(node),
       channel_(kj::mv(channel)),
       rights_(std::move(rights)),
+      peer_(std::move(peer)),
       journal_(std::move(journal)) {}
 
 ControlSession::~ControlSession() noexcept(false) {}
@@ -94,9 +119,13 @@ Task<void> ControlSession::answer_all() {
         padding_bytes = probe->padding_bytes;
       // A tool tries that without knowing its rights, so a refusal is no news for the log.
       const bool is_test = wire::asks_for_test_record(*request);
+      const bool is_status = std::holds_alternative<wire::StatusRequest>(*request);
       answered = co_await answer(std::move(*request));
-      if (const auto* refused = std::get_if<wire::Refusal>(&answered); refused && !is_test)
-        node_.refusals.note(*refused);
+      if (const auto* refused = std::get_if<wire::Refusal>(&answered);
+          refused && refused->code == ErrorCode::kPermission && !is_test)
+        node_.refusals.note(seams_.clock.now(), peer_, refused->text);
+      // A writer is a host, and has the log anyway.
+      if (!rights_.read && !rights_.write) withhold(answered, is_status);
     } else {
       answered = wire::Refusal::of(request.error());
     }

@@ -35,7 +35,7 @@ class ControlSession {
 
   // `journal`: a name, which need not be a journal's yet; empty: the node itself.
   ControlSession(Seams seams, const Node& node, kj::Own<StreamChannel> channel, PeerRights rights,
-                 std::string journal);
+                 std::string peer, std::string journal);
   ~ControlSession() noexcept(false);
 
   // Answers the opening, then requests until the connection ends.
@@ -54,6 +54,7 @@ class ControlSession {
   const Node& node_;
   kj::Own<StreamChannel> channel_;
   PeerRights rights_;
+  std::string peer_;  // for the log
   std::string journal_;
   bool told_nobody_writes_ = false;  // by the last state on this connection
   bool has_probed_ = false;          // the disk, for this connection

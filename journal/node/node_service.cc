@@ -13,6 +13,7 @@
 #include "base/host_port.h"
 #include "base/kj_error.h"
 #include "base/network.h"
+#include "base/peer_address.h"
 #include "editlog/format/control.h"
 #include "journal/node/append_session.h"
 #include "journal/node/image_session.h"
@@ -76,7 +77,7 @@ NodeService::NodeService(Seams seams, const NodeOptions& options, Uuid boot,
     : seams_(seams),
       options_(options),
       journals_(journals),
-      refusals_(seams),
+      refusals_(seams.log),
       node_{options, boot, journals, refusals_, std::move(status), [this] { review_rights(); }},
       limits_(seams.clock, options.connections_max) {}
 
@@ -132,7 +133,9 @@ bool NodeService::admit(Accepted accepted) {
   if (rights.write || !member.empty()) standing = Standing::kNeeded;
   std::string peer = rights.name.empty() ? member : rights.name;
   if (identity == nullptr) peer = address_of_peer(*accepted.stream);
-  const auto grant = std::make_shared<Grant>(Grant{kj::mv(accepted.identity), rights, ""});
+  std::string label = peer_label(accepted, rights.name);
+  const auto grant =
+      std::make_shared<Grant>(Grant{kj::mv(accepted.identity), rights, "", std::move(label)});
   kj::Own<kj::AsyncIoStream> stream = limits_.admit(
       kj::mv(accepted.stream), std::move(peer), standing, [this, grant] { return holds(*grant); });
   if (stream.get() == nullptr) return false;
@@ -198,6 +201,7 @@ Task<void> NodeService::serve(kj::Own<StreamChannel> channel, SharedGrant grant)
   // long work; and a peer without rights does not learn which journals are here.
   if (auto refused = objection(rights, *open)) {
     if (!rights.any()) ++refused_connections_;
+    refusals_.note(seams_.clock.now(), grant->label, refused->text);
     co_await refuse(kj::mv(channel), *std::move(refused));
     co_return;
   }
@@ -211,7 +215,8 @@ Task<void> NodeService::serve(kj::Own<StreamChannel> channel, SharedGrant grant)
     // A journal that is not here can be formatted on this connection.
     const bool may_come = !journal && journal.error().code() == ErrorCode::kNotFound;
     if (journal || may_come) {
-      ControlSession session(seams_, node_, kj::mv(channel), rights, std::move(open->journal));
+      ControlSession session(seams_, node_, kj::mv(channel), rights, grant->label,
+                             std::move(open->journal));
       co_await session.run();
       co_return;
     }
@@ -240,7 +245,6 @@ Task<void> NodeService::serve(kj::Own<StreamChannel> channel, SharedGrant grant)
 }
 
 Task<void> NodeService::refuse(kj::Own<StreamChannel> channel, wire::Refusal refusal) {
-  refusals_.note(refusal);
   channel->send(control_head(StreamKind::kOpened), wire::encode(wire::Opened(std::move(refusal))));
   kj::Promise<void> sent = channel->when_unsent_below(0);
   co_await sent.exclusiveJoin(seams_.clock.after(options_.open_patience));
@@ -298,7 +302,7 @@ Task<void> NodeService::serve_replica(HostedJournal& journal, kj::Own<StreamChan
     refusal.code = ErrorCode::kIo;
     refusal.text = fmt::format("an earlier connection of the replica {} is still open", name);
     if (journal.replicas().note_turned_away(replica)) {
-      refusals_.note_namesake(journal.copy().name(), name, channel->peer());
+      refusals_.note_namesake(seams_.clock.now(), journal.copy().name(), name, channel->peer());
       refusal.code = ErrorCode::kExists;
       refusal.text =
           fmt::format("another replica is named {} already: each needs its own name", name);

@@ -53,6 +53,7 @@ class NodeService {
     kj::Own<PeerIdentity> peer;  // null: it has no certificate
     PeerRights rights;
     std::string member_of;  // the journal that it may read only as a member; empty: none
+    std::string label;      // for the log
     std::string journal{};  // that the connection has named
   };
   using SharedGrant = std::shared_ptr<Grant>;

@@ -38,6 +38,8 @@ struct PeerRoles {
   PeerList writers;
   PeerList readers;
   PeerList admins;
+  // At a replica: the names that may read the log at the nodes, as far as this process knows them.
+  PeerList log_readers{};
   bool operator==(const PeerRoles&) const = default;
 
   // `peer` is null for a connection without a certificate. It may do everything when the node asks

@@ -1,31 +1,46 @@
-// Tells the people who look after a node that a peer was refused for want of a right. Many refusals
-// do not fill the log.
+// Tells a host's operator which peer was refused, and why. Many refusals do not fill the log, and
+// one noisy peer does not hide the others.
 //
-// Threads: the event loop's.
+// Threads: any.
+// Bounds:  in ten seconds it logs two lines for a peer, and twenty for all peers.
 #pragma once
 
 #include <chrono>
+#include <cstdint>
+#include <mutex>
 #include <optional>
+#include <set>
 #include <string>
+#include <string_view>
+#include <utility>
 
-#include "base/seams.h"
-#include "journal/wire/wire.h"
+#include "base/network.h"
+#include "varve/log_sink.h"
 
 namespace varve {
 
+// The name in the peer's certificate, and the peer's address. `name` is that of its rights.
+std::string peer_label(Accepted& peer, const std::string& name);
+
 class RefusalLog {
  public:
-  explicit RefusalLog(Seams seams) : seams_(seams) {}
+  using Time = std::chrono::nanoseconds;
 
-  // Logs the refusal if it is kPermission and the last one was logged a second ago.
-  void note(const wire::Refusal& refusal);
+  explicit RefusalLog(LogSink log) : log_(std::move(log)) {}
+
+  // `peer` is from peer_label(). `why` may quote what the peer has sent.
+  void note(Time now, const std::string& peer, std::string_view why);
   // Logs that a second replica uses this name, at most once in a minute.
-  void note_namesake(const std::string& journal, const std::string& name, const std::string& peer);
+  void note_namesake(Time now, const std::string& journal, const std::string& name,
+                     const std::string& peer);
 
  private:
-  Seams seams_;
-  std::optional<std::chrono::nanoseconds> logged_;
-  std::optional<std::chrono::nanoseconds> namesake_logged_;
+  const LogSink log_;
+  std::mutex mutex_;  // for all below
+  Time period_end_ = Time::min();
+  std::multiset<std::string> logged_;  // the peers of this period's lines
+  std::uint64_t unlogged_ = 0;
+  std::optional<Time> namesake_logged_;
 };
 
 }  // namespace varve

@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/bytes.h"
 #include "base/check.h"
 #include "base/result.h"
 #include "library/api/client_loop.h"
@@ -118,6 +119,17 @@ class ConnectedClient final : public Client {
     return wait_for<Answer>([&](auto done) { call_leader(message, std::move(done)); });
   }
   Result<SchemaInfo> schema_of_leader_calls() override { return ask_for_schema(true); }
+
+  Result<SchemaInfo> schema_of_leader_transactions() override {
+    ASSIGN_OR_RETURN(Answer answer, wait_for<Answer>([&](auto done) {
+                       inbox_.add(as_bytes(kSchemaOfTransactions), std::nullopt, std::move(done),
+                                  true);
+                     }));
+    if (answer.txid.value != kIsOfTransactions)
+      return fail(ErrorCode::kRefused,
+                  "the schema of transactions needs a leader with Varve 0.8.0");
+    return SchemaInfo{std::move(answer.reply.data), answer.reply.code, "transactions"};
+  }
 
   QueryWatch watch_query(Bytes question, QueryCompletion on_answer, SeenAnswer seen) override {
     return watches_->start(question, std::move(on_answer), seen);

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "base/real/real_io_threads.h"
+#include "journal/node/peer_roles.h"
 #include "journal/wire/replica_health.h"
 #include "library/api/callback_thread.h"
 #include "library/api/loop_engine.h"
@@ -55,8 +56,11 @@ class LoopReplica final : public LoopEngine<Replica> {
   void query(Bytes question, Freshness wanted, QueryCompletion done) override;
   void call_leader(Bytes message, const std::string& caller, QueryCompletion done) override;
   QueryWatch watch_query(Bytes question, QueryCompletion on_answer, SeenAnswer seen) override;
+  Result<std::unique_ptr<Client>> open_client_named(const std::string& name) override;
   Result<void> close() override;
 
+  // As set_names(), with the names that may read the log.
+  Result<void> set_roles(const PeerRoles& roles);
   // Where the requests of the program go, and those of the HTTP interface.
   ReplicaEntries entries() { return {machine(), queue(), inbox_, *watches_}; }
   // Precondition: the replica listens, or ServiceHooks::http is set. It outlives close().
@@ -66,6 +70,8 @@ class LoopReplica final : public LoopEngine<Replica> {
   NamedHealth health() const;
 
  private:
+  class NamedClient;
+
   Task<Result<kj::Own<EngineCore>>> open_replica(Seams seams, std::string image_path,
                                                  JournalUrl url);
   Task<Result<StartedReplica>> until_cancelled(Clock& clock);

@@ -68,8 +68,15 @@ Result<void> LoopReplica::set_names(const std::vector<std::string>& writers,
   if (!options().tls.any())
     return fail(ErrorCode::kInvalidArgument, "the replica was started without certificates");
   return ask<void>("set_names", [&]() -> kj::Promise<Result<void>> {
-    kj::Promise<void> changed = replica_->set_roles({true, writers, readers, {}});
+    kj::Promise<void> changed =
+        replica_->set_roles({true, writers, readers, {}, replica_->roles().log_readers});
     return changed.then([] { return ok(); });
+  });
+}
+
+Result<void> LoopReplica::set_roles(const PeerRoles& roles) {
+  return ask<void>("set_roles", [&]() -> kj::Promise<Result<void>> {
+    return kj::Promise<void>(replica_->set_roles(roles)).then([] { return ok(); });
   });
 }
 

@@ -229,14 +229,18 @@ class WholeService final : public Service {
     ASSIGN_OR_RETURN(
         api_, ApiServer::start({options_.api, options_.replica.connections_max, options_.engine.log,
                                 &with_http_, options_.replica.answer_bytes_max, std::move(schemas)},
-                               replica_->io_threads(), replica_->entries(), api_roles()));
+                               replica_->io_threads(), replica_->entries(), replica_roles()));
     api_port_ = api_->port();
     return ok();
   }
 
   // Precondition: naming_ is held.
-  PeerRoles api_roles() const {
-    return {options_.engine.tls.any(), names_.writers, names_.readers, {}};
+  PeerRoles replica_roles() const {
+    // Where journalnode runs the node, only the file has the node's lists.
+    const ServiceNames& of_node = options_.node ? names_ : names_of_file_;
+    std::vector<std::string> log_readers = of_node.node_readers;
+    log_readers.insert(log_readers.end(), of_node.node_writers.begin(), of_node.node_writers.end());
+    return {options_.engine.tls.any(), names_.writers, names_.readers, {}, std::move(log_readers)};
   }
 
   Result<void> open_node() {
@@ -277,7 +281,7 @@ class WholeService final : public Service {
                                                            machine, host, cancel));
     const std::scoped_lock lock(naming_);
     set_under_mutex([&] { replica_ = std::move(started); });
-    return names_ == ServiceNames::of(options_) ? ok() : give_names();
+    return options_.engine.tls.any() ? give_names() : ok();
   }
 
   bool has_node_without_copy() const {
@@ -330,8 +334,8 @@ class WholeService final : public Service {
   Result<void> give_names() {
     if (node_ && options_.node->tls.any())
       TRY(node_->set_names(names_.node_writers, names_.node_readers, names_.node_admins));
-    if (api_) api_->set_roles(api_roles());
-    return replica_ ? replica_->set_names(names_.writers, names_.readers) : ok();
+    if (api_) api_->set_roles(replica_roles());
+    return replica_ ? replica_->set_roles(replica_roles()) : ok();
   }
 
   void fetch_status() {

@@ -80,7 +80,8 @@ kj::Promise<Result<ApiAnswer>> ApiRequests::run(ApiRoute route, const ApiRequest
                           .wanted = Latest(),
                           .done = within_room(route, std::make_shared<Claim>(), std::move(done)),
                           .is_call = true,
-                          .caller = request.peer});
+                          .caller = request.peer,
+                          .is_of_peer = true});
   });
 }
 
@@ -145,7 +146,8 @@ Task<Result<ApiAnswer>> ApiRequests::query(const ApiRequest& request, Freshness 
     replica_.queries.add({.question = request.bytes,
                           .wanted = wanted,
                           .done = within_room(ApiRoute::kQuery, claim, std::move(done)),
-                          .caller = request.peer});
+                          .caller = request.peer,
+                          .is_of_peer = true});
   };
   Result<ApiAnswer> answer = co_await await(kApiAnswerTimeout, ErrorCode::kBusy, run_once);
   const std::chrono::nanoseconds until = clock_.now() + kApiAnswerRoomTimeout;

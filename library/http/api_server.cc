@@ -19,6 +19,7 @@
 #include "journal/health/prometheus_writer.h"
 #include "journal/node/connection_limits.h"
 #include "library/port/io_port.h"
+#include "library/port/port_peer.h"
 
 namespace varve {
 namespace {
@@ -51,6 +52,7 @@ struct ApiServer::Shared {
 
   ApiRequests::Shared requests;
   std::vector<Counts> counts;
+  RefusalLog refusals;
   std::atomic<std::uint64_t> refused_connections = 0;
   // The sums of the MemoryShares. Readers cannot take the memory of writers.
   std::atomic<std::size_t> head_bytes = 0;
@@ -58,9 +60,8 @@ struct ApiServer::Shared {
   std::atomic<std::size_t> write_bytes = 0;
   std::atomic<std::size_t> waiting = 0;
   std::atomic<std::size_t> refusing = 0;
-  std::mutex logging{};  // for the next two
+  std::mutex logging{};  // for the next one
   AmbiguousNames ambiguous_names{};
-  std::chrono::nanoseconds warns_at{0};
 
   // The loop makes and destroys these two.
   std::optional<ConnectionLimits> limits{};
@@ -87,9 +88,9 @@ class ApiServer::OnThread final : public IoPort::Part {
   }
 
  private:
-  struct Connection {
-    kj::Own<PeerIdentity> identity;
-    PeerRights rights;
+  struct Connection : PortPeer {
+    using PortPeer::PortPeer;
+
     bool is_admitted = true;
     std::atomic<bool> is_busy = false;  // the replica has its request
     bool is_sending = false;
@@ -104,24 +105,18 @@ class ApiServer::OnThread final : public IoPort::Part {
   }
   const ApiCodec& codec() { return codec_in(codec_); }
 
-  bool keeps_rights(Connection& peer) const {
-    const PeerRights before = std::exchange(peer.rights, roles_.of_client(peer.identity.get()));
-    return peer.rights.includes(before);
-  }
-
   Task<void> run_connection(Accepted accepted) {
     using Standing = ConnectionLimits::Standing;
-    Connection peer{kj::mv(accepted.identity), {}};
-    peer.rights = roles_.of_client(peer.identity.get());
+    Connection peer(accepted, roles_, clock_, all_.refusals);
     {
       const std::scoped_lock lock(all_.logging);
-      all_.ambiguous_names.check(roles_, peer.identity.get(), options_.log);
+      all_.ambiguous_names.check(roles_, peer.identity(), options_.log);
     }
-    const Standing of_others = peer.rights.read ? Standing::kReader : Standing::kStranger;
+    const Standing of_others = peer.rights().read ? Standing::kReader : Standing::kStranger;
     kj::Own<kj::AsyncIoStream> admitted = limits_.admit(
-        kj::mv(accepted.stream), peer.rights.name,
-        peer.rights.write ? Standing::kNeeded : of_others,
-        [this, &peer] { return keeps_rights(peer); }, &peer.is_busy, thread_);
+        kj::mv(accepted.stream), peer.rights().name,
+        peer.rights().write ? Standing::kNeeded : of_others,
+        [&peer] { return peer.keeps_rights(); }, &peer.is_busy, thread_);
     peer.is_admitted = admitted.get() != nullptr;
     if (!peer.is_admitted) {
       note_refusal(peer);
@@ -138,15 +133,10 @@ class ApiServer::OnThread final : public IoPort::Part {
   }
 
   void note_refusal(const Connection& peer) {
-    if (peer.rights.write) shared_.load.turn_away();
+    if (peer.rights().write) shared_.load.turn_away();
     ++all_.refused_connections;
-    const std::scoped_lock lock(all_.logging);
-    if (clock_.now() >= all_.warns_at) {
-      all_.warns_at = clock_.now() + std::chrono::seconds(10);
-      options_.log(LogLevel::kWarning,
-                   fmt::format("HTTP refuses {:?}: {} of {} connections are open (connections_max)",
-                               peer.rights.name, limits_.open(), limits_.most()));
-    }
+    peer.note_refusal(fmt::format("{} of {} connections for HTTP are open (connections_max)",
+                                  limits_.open(), limits_.most()));
   }
 
   Task<void> converse(Connection& peer, HttpStream& stream) {
@@ -198,7 +188,7 @@ class ApiServer::OnThread final : public IoPort::Part {
     } else {
       response = unread_request(head.error(), head.error().code() == ErrorCode::kBusy);
     }
-    if ((response.status == 429 || response.status == 504) && peer.rights.write &&
+    if ((response.status == 429 || response.status == 504) && peer.rights().write &&
         route != ApiRoute::kQuery)
       shared_.load.turn_away();
     {
@@ -238,14 +228,14 @@ class ApiServer::OnThread final : public IoPort::Part {
     // A browser names the page in each POST, and would show the operator's certificate for it.
     if (head.has_origin)
       return api_error({ErrorCode::kPermission, "Origin: a web page may not send requests here"});
-    if (is_document && (peer.rights.read || peer.rights.write))
+    if (is_document && (peer.rights().read || peer.rights().write))
       return ApiResponse{.body = codec().open_api()};
     const bool reads = route == ApiRoute::kQuery;
-    if (reads ? peer.rights.read : peer.rights.write) return std::nullopt;
-    return unread_request({ErrorCode::kPermission,
-                           fmt::format("{} is not among the replica's `{}`", peer.identity->title(),
-                                       reads ? "readers" : "writers")},
-                          is_numbered);
+    if (reads ? peer.rights().read : peer.rights().write) return std::nullopt;
+    const std::string why = fmt::format("{} is not among the replica's `{}`",
+                                        peer.identity()->title(), reads ? "readers" : "writers");
+    peer.note_refusal(why);
+    return unread_request({ErrorCode::kPermission, why}, is_numbered);
   }
 
   // The frame of a task has room for all its temporaries, and a thousand requests may wait. So the
@@ -261,7 +251,8 @@ class ApiServer::OnThread final : public IoPort::Part {
         co_await in_time<std::string>(has_body, stream.read_body(head, early ? nullptr : &share));
     if (early) co_return tl::unexpected(*std::move(early));
     if (!body) co_return tl::unexpected(unread_request(body.error(), is_numbered));
-    const ApiInput input{route, head.parameters, head.client, head.number, peer.rights.name, *body};
+    const ApiInput input{route,       head.parameters,    head.client,
+                         head.number, peer.rights().name, *body};
     Result<ApiRequest> request;
     const auto on_worker = [&] { request = codec_in(codec_of_worker_).decode(input); };
     if (body->size() <= kApiInlineBytesMax)
@@ -285,7 +276,7 @@ class ApiServer::OnThread final : public IoPort::Part {
     peer.is_busy = true;
     KJ_DEFER(peer.is_busy = false);
     if (route == ApiRoute::kCall && limits_.open() > kApiFleetConnections) co_await next_tick();
-    co_return co_await run(stream, route, *request);
+    co_return co_await run(peer, stream, route, *request);
   }
 
   ApiResponse too_many_waits() const {
@@ -294,7 +285,8 @@ class ApiServer::OnThread final : public IoPort::Part {
                      429);
   }
 
-  kj::Promise<ApiResponse> run(HttpStream& stream, ApiRoute route, const ApiRequest& request) {
+  kj::Promise<ApiResponse> run(const Connection& peer, HttpStream& stream, ApiRoute route,
+                               const ApiRequest& request) {
     kj::Promise<Result<ApiAnswer>> running = requests_.run(route, request);
     if (request.tag != 0)  // or a client that has left would keep its place for minutes
       running = running.exclusiveJoin(stream.when_input_ends().then([]() -> Result<ApiAnswer> {
@@ -303,7 +295,9 @@ class ApiServer::OnThread final : public IoPort::Part {
     else if (limits_.open() > limits_.most() / 2)
       running = running.exclusiveJoin(when_given_up(stream, route));
     return running.then(
-        [this, &stream, route, &request](Result<ApiAnswer>&& result) -> kj::Promise<ApiResponse> {
+        [this, &peer, &stream, route,
+         &request](Result<ApiAnswer>&& result) -> kj::Promise<ApiResponse> {
+          if (!result) result = fail(peer.shown(result.error()));
           if (!result && result.error().code() == ErrorCode::kClosed) stream.end_after_response();
           if (!result || !result->large)
             return codec().encode(route, std::move(result), request.id.has_value());
@@ -394,7 +388,8 @@ ApiServer::ApiServer(Options options, RealIoThreads& threads, ReplicaEntries rep
       threads_(threads),
       shared_(new Shared{{replica, AnswerRoom::of_queries(options_.answer_bytes_max),
                           AnswerRoom::of_effects(options_.answer_bytes_max)},
-                         std::vector<Shared::Counts>(threads.count())}) {}
+                         std::vector<Shared::Counts>(threads.count()),
+                         RefusalLog(options_.log)}) {}
 
 ApiServer::~ApiServer() noexcept {
   stop();

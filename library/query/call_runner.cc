@@ -104,7 +104,7 @@ Result<Reply> CallRunner::run(const View& view, const Query& query) {
   QueryScope scope(machine_, *view.state(), facts_of_state_in(view), query.caller);
   const auto answer = [&] { return calls->answer(call, as_bytes(query.question)); };
   Result<Reply> reply = reply_of("call", std::cref(answer));
-  if (reply && scope.mistake()) return fail(ErrorCode::kRefused, *scope.mistake());
+  if (scope.mistake()) return refusal_by_program("call", *scope.mistake());
   if (call.asks_again()) return not_called();
   return reply;
 }

@@ -186,14 +186,20 @@ Task<void> ChangeFinder::run(std::vector<Topic*> due) {
   for (auto next = due.begin(); next != due.end();) {
     std::vector<Query> queries;
     for (; next != due.end() && queries.size() < kWatchQueriesAtOnce; ++next) {
+      Topic& topic = **next;
+      if (topic.parked.empty()) {  // its watchers have left during this round
+        topic.tag = 0;
+        topic.is_due = false;
+        continue;
+      }
       const auto reads = std::make_shared<QueryReads>();
-      const auto& [question, caller] = *(*next)->key;
+      // A run for several watchers has the name of one of them (W5).
       queries.push_back(
-          {.question = question,
+          {.question = topic.key->first,
            .wanted = AtLeast(),
-           .done = [this, topic = *next,
-                    reads](Result<Answer> answer) { take(*topic, *reads, std::move(answer)); },
-           .caller = caller.value_or(""),
+           .done = [this, &topic,
+                    reads](Result<Answer> answer) { take(topic, *reads, std::move(answer)); },
+           .caller = requests_.at(*topic.parked.begin()).caller,
            .reads = reads});
     }
     running_ = queries.size();

@@ -7,6 +7,7 @@
 
 #include "base/bytes.h"
 #include "base/result.h"
+#include "base/text/confidential.h"
 #include "library/state/call_waits.h"
 
 namespace varve {
@@ -74,11 +75,13 @@ void QueryInbox::add(Query query) {
     return;
   }
   bytes_ += bytes;
-  query.done = [this, bytes, done = std::move(done)](Result<Answer> answer) {
+  query.done = [this, bytes, is_of_peer = query.is_of_peer,
+                done = std::move(done)](Result<Answer> answer) {
     {
       const std::lock_guard counting(mutex_);
       bytes_ -= bytes;
     }
+    if (!answer && !is_of_peer) answer = fail(revealed(answer.error()));
     done(std::move(answer));
   };
   queries_.push_back(std::move(query));

@@ -11,6 +11,7 @@
 #include <mutex>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -19,6 +20,11 @@
 namespace varve {
 
 struct QueryReads;
+
+// A call without `wanted` asks with this question for the schema of transactions. Before 0.8.0 a
+// replica gives that of calls instead, so the right answer has a number that is no type's.
+inline constexpr std::string_view kSchemaOfTransactions = "transactions";
+inline constexpr std::uint64_t kIsOfTransactions = 1;
 
 struct Query {
   std::string question;
@@ -32,6 +38,7 @@ struct Query {
   bool is_of_client = false;  // a call that a standby passes on once; the client repeats it
   // Runs in place of StateMachine::query().
   std::function<Reply(const StateView&)> own_function{};
+  bool is_of_peer = false;  // `done` decides what the peer may see of an error (Q13)
 };
 
 // Takes the calls out of the queries.

@@ -15,6 +15,7 @@
 #include "base/out_of_memory.h"
 #include "base/result.h"
 #include "base/signal.h"
+#include "base/text/confidential.h"
 #include "library/records/query_scope.h"
 
 namespace varve {
@@ -41,32 +42,37 @@ bool is_the_same(const Freshness& one, const Freshness& other) {
 
 }  // namespace
 
-Result<Reply> reply_of(const char* what, const std::function<Result<Reply>()>& program) {
-  std::string why;
-  try {
-    Result<Reply> reply = program();
-
-    if (reply) return reply;
-    why = reply.error().text();
-  } catch (const std::exception& error) {
-    why = text_of_exception(error);
-  } catch (...) {
-    why = "an exception of unknown type";
-  }
+tl::unexpected<Error> refusal_by_program(const char* what, const std::string& why) {
   return fail(ErrorCode::kRefused, fmt::format("the state machine refuses the {}: {}", what,
                                                why.substr(0, kQueryErrorBytesMax)));
 }
 
+Result<Reply> reply_of(const char* what, const std::function<Result<Reply>()>& program,
+                       bool sees_state) {
+  std::string why;
+  try {
+    Result<Reply> reply = program();
+    if (reply) return reply;
+    why = reply.error().text();
+  } catch (const std::exception& error) {
+    why = sees_state ? confidential(text_of_exception(error)) : text_of_exception(error);
+  } catch (...) {
+    why = "an exception of unknown type";
+  }
+  return refusal_by_program(what, why);
+}
+
 Result<Reply> run_query(const StateMachine& machine, const View& view, const Query& query) {
+  const StateView& state = *view.state();
+  QueryScope scope(machine, state, facts_of_state_in(view), query.caller, query.reads.get());
   const auto answer = [&]() -> Result<Reply> {
-    const StateView& state = *view.state();
-    QueryScope scope(machine, state, facts_of_state_in(view), query.caller, query.reads.get());
-    Result<Reply> reply = query.own_function ? query.own_function(state)
-                                             : machine.query(state, as_bytes(query.question));
-    if (scope.mistake()) return fail(ErrorCode::kRefused, *scope.mistake());
-    return reply;
+    return query.own_function ? query.own_function(state)
+                              : machine.query(state, as_bytes(query.question));
   };
-  return reply_of("query", std::cref(answer));
+  Result<Reply> reply = reply_of("query", std::cref(answer));
+  // Varve has written that text, so the text quotes nothing.
+  if (scope.mistake()) return refusal_by_program("query", *scope.mistake());
+  return reply;
 }
 
 Result<Answer> schema_as_answer(const std::function<SchemaInfo()>& schema_of_program) {

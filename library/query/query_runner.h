@@ -15,6 +15,7 @@
 #include <functional>
 #include <list>
 #include <memory>
+#include <string>
 #include <vector>
 
 #include "base/call_load.h"
@@ -36,8 +37,12 @@ struct QueryLimits {
   std::chrono::milliseconds time_max{10'000};
 };
 
-// Turns an error or an exception of the user's code into kRefused (Q2). `what`: "query" or "call".
-Result<Reply> reply_of(const char* what, const std::function<Result<Reply>()>& program);
+// `what` is "query" or "call".
+tl::unexpected<Error> refusal_by_program(const char* what, const std::string& why);
+// Turns an error or an exception of the user's code into kRefused (Q2).
+// The program has chosen to show an error that it returns. An exception may quote the state.
+Result<Reply> reply_of(const char* what, const std::function<Result<Reply>()>& program,
+                       bool sees_state = true);
 Result<Reply> run_query(const StateMachine& machine, const View& view, const Query& query);
 // The answer to a Query without `wanted`.
 Result<Answer> schema_as_answer(const std::function<SchemaInfo()>& schema_of_program);

@@ -7,6 +7,7 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/digest.h"
+#include "base/text/confidential.h"
 
 namespace varve {
 namespace {
@@ -74,11 +75,13 @@ Watches::~Watches() noexcept {
   if (door_->post) door_->shut();
 }
 
-QueryWatch Watches::start(Bytes question, QueryCompletion on_answer, SeenAnswer seen) {
+QueryWatch Watches::start(Bytes question, QueryCompletion on_answer, SeenAnswer seen,
+                          std::string caller) {
   auto copy = [on_answer = std::move(on_answer)](Result<std::shared_ptr<SharedAnswer>> shared) {
+    if (!shared) shared = fail(revealed(shared.error()));
     if (on_answer) on_answer(shared.map([](const auto& one) { return one->answer; }));
   };
-  return start_shared(question, std::move(copy), seen);
+  return start_shared(question, std::move(copy), seen, std::move(caller));
 }
 
 QueryWatch Watches::start_shared(Bytes question, SharedCompletion on_answer, SeenAnswer seen,

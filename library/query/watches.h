@@ -54,7 +54,8 @@ class Watches {
   ~Watches() noexcept;
   KJ_DISALLOW_COPY(Watches);
 
-  QueryWatch start(Bytes question, QueryCompletion on_answer, SeenAnswer seen);
+  QueryWatch start(Bytes question, QueryCompletion on_answer, SeenAnswer seen,
+                   std::string caller = {});
   // The same without a copy of each answer.
   QueryWatch start_shared(Bytes question, SharedCompletion on_answer, SeenAnswer seen,
                           std::string caller = {});

@@ -7,6 +7,7 @@
 
 #include "base/kj_error.h"
 #include "base/out_of_memory.h"
+#include "base/text/confidential.h"
 
 namespace varve {
 
@@ -32,7 +33,7 @@ Error error_of(const ApplyFailure& failure, const StateMachine& machine) {
   if (failure.cause == ApplyFailure::Cause::kOutOfMemory)
     return Error(ErrorCode::kRefused, fmt::format("out of memory at transaction {} ({}); nothing "
                                                   "is lost: restart this process with more memory",
-                                                  txid, failure.thrown));
+                                                  txid, confidential(failure.thrown)));
   const std::string name = machine.schema().name;
   if (failure.cause == ApplyFailure::Cause::kOutdated)
     return Error(ErrorCode::kRefused,
@@ -56,6 +57,7 @@ Error error_of(const ApplyFailure& failure, const StateMachine& machine) {
             "version (StateMachine::versions()), or make an image with the old build first "
             "(`varve ha checkpoint`), or start once with Options::accept_changed_replay",
             name, txid, failure.thrown));
+  const bool has_died = failure.cause == ApplyFailure::Cause::kDied;
   return Error(
       ErrorCode::kRefused,
       fmt::format("the state machine \"{0}\" {1} while it applied transaction {2}: {3}; the "
@@ -63,8 +65,8 @@ Error error_of(const ApplyFailure& failure, const StateMachine& machine) {
                   "cat --from {2} --to {2} DIR` (of a quorum: `varve journal follow`), then repair "
                   "apply(), or run `varve ha skip {2}`, or start once with "
                   "Options::skip_transaction = {2} (docs/operating/failures.md)",
-                  name, failure.cause == ApplyFailure::Cause::kDied ? "died" : "threw", txid,
-                  failure.thrown));
+                  name, has_died ? "died" : "threw", txid,
+                  has_died ? failure.thrown : confidential(failure.thrown)));
 }
 
 }  // namespace varve

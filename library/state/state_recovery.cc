@@ -10,6 +10,7 @@
 #include "base/check.h"
 #include "base/digest.h"
 #include "base/result.h"
+#include "base/text/confidential.h"
 #include "editlog/format/control.h"
 #include "editlog/format/log_level.h"
 #include "journal/cursor.h"
@@ -84,6 +85,7 @@ Task<Result<RecoveredState>> load_from(Seams seams, HostImages& images, Journal&
         good = live.finish_load();
       else
         good = fail(loaded.error());
+      if (!good) good = fail(confidential(good.error()));
     }
     if (good) {
       live.begin_at(point->position);
@@ -92,7 +94,7 @@ Task<Result<RecoveredState>> load_from(Seams seams, HostImages& images, Journal&
     }
     if (good.error().code() == ErrorCode::kNewerLayout ||
         good.error().code() == ErrorCode::kRefused)
-      co_return fail(good.error());
+      co_return fail(good.error().within(fmt::format("image of txid {}", image.txid.value)));
     ++state.images_passed_over;
     if (!newest_error) newest_error = good.error();
     seams.log(LogLevel::kError, fmt::format("the image of txid {} cannot be used: {}; falling back "

@@ -6,6 +6,7 @@
 #include <optional>
 
 #include "base/bytes.h"
+#include "base/text/confidential.h"
 #include "library/state/image_proof.h"
 #include "library/state/program_state.h"
 
@@ -48,7 +49,7 @@ void WorkerChecks::validate_on_worker(const Transactions& transactions) const {
           Suspicion::kInvalidTransaction,
           fmt::format("another build has written transaction {}, and validate() refuses it: {}; "
                       "this build may be outdated, unless validate() reads the state or the clock",
-                      txid.value, *why));
+                      txid.value, confidential(*why)));
   }
 }
 

@@ -32,10 +32,11 @@ std::optional<Error> refusal_of_submitter(const StateMachine& machine, const std
                                           Bytes transaction) {
   const detail::SubmitterHook* const rule = detail::MachineHooks::of(machine).submitters;
   if (rule == nullptr || submitter == nullptr) return std::nullopt;
-  const Result<Reply> allowed = reply_of("transaction", [&]() -> Result<Reply> {
+  const auto check = [&]() -> Result<Reply> {
     TRY(rule->check(*submitter, transaction));
     return Reply();
-  });
+  };
+  const Result<Reply> allowed = reply_of("transaction", std::cref(check), false);
   if (allowed) return std::nullopt;
   return allowed.error().within(fmt::format("submitting as {:?}", *submitter));
 }

@@ -197,6 +197,7 @@ void QuerySession::add_large_answer(std::uint64_t number, std::shared_ptr<Shared
 
 // The answers of one turn of the loop go out together. The last one that is owed waits for none.
 void QuerySession::add_answer(std::uint64_t number, Result<Answer> answer, bool is_last) {
+  if (!answer) answer = fail(shown_(answer.error()));
   if (answer && channel_.unsent_bytes() > kUnreadBytesMax) answer = not_read();
   if (answers_.all.empty() && !is_last) tasks_.add(kj::evalLater([this] { send_answers(); }));
   if (answer) answer_bytes_ += answer->reply.data.size();

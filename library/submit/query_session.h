@@ -11,6 +11,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -27,10 +28,12 @@ namespace varve {
 
 class QuerySession final : public std::enable_shared_from_this<QuerySession> {
  public:
-  // `thread` and `channel` must outlive the session.
-  // `peer` is the name in the peer's certificate.
-  QuerySession(SessionThread& thread, StreamChannel& channel, std::string peer)
-      : thread_(thread), channel_(channel), peer_(std::move(peer)) {}
+  using Shown = std::function<Error(const Error&)>;
+
+  // `thread`, `channel` and `shown` must outlive the session. `peer` is the name in the peer's
+  // certificate. `shown` gives what the peer may see of an error.
+  QuerySession(SessionThread& thread, StreamChannel& channel, std::string peer, const Shown& shown)
+      : thread_(thread), channel_(channel), peer_(std::move(peer)), shown_(shown) {}
   ~QuerySession() noexcept;
   KJ_DISALLOW_COPY(QuerySession);
 
@@ -70,6 +73,7 @@ class QuerySession final : public std::enable_shared_from_this<QuerySession> {
   QueryTaker& runner_ = thread_.shared.queries;
   StreamChannel& channel_;
   const std::string peer_;
+  const Shown& shown_;
   std::size_t unanswered_ = 0;
   std::size_t window_ = submit_wire::kQueryWindow;  // more from the first call on
   submit_wire::QueryAnswers answers_;               // not sent yet

@@ -7,6 +7,8 @@
 #include <utility>
 
 #include "base/host_port.h"
+#include "base/peer_address.h"
+#include "library/port/port_peer.h"
 #include "library/submit/submit_session.h"
 
 namespace varve {
@@ -31,7 +33,9 @@ class SubmitService::OnThread final : public IoPort::Part {
 
   void serve(Accepted accepted) override;
   void serve_own_replica(kj::Own<kj::AsyncIoStream> stream) {
-    tasks_.add(run(kj::mv(stream), "this replica", PeerRights(), [] { return true; }));
+    auto session = std::make_shared<SubmitSession>(thread_, kj::mv(stream));
+    kj::Promise<Error> running = session->run(PeerRights(), [] { return true; });
+    tasks_.add(running.attach(kj::mv(session)).ignoreResult());
   }
   void set_roles(PeerRoles roles) {
     roles_ = std::move(roles);
@@ -40,10 +44,9 @@ class SubmitService::OnThread final : public IoPort::Part {
   SessionThread& thread() { return thread_; }
 
  private:
-  bool is_replica(const PeerIdentity& peer) const;
+  bool is_replica(const PortPeer& peer) const;
   Task<void> refuse(kj::Own<kj::AsyncIoStream> stream, Error why);
-  Task<void> run(kj::Own<kj::AsyncIoStream> stream, std::string peer, PeerRights rights,
-                 std::function<bool()> is_replica);
+  Task<void> run(kj::Own<kj::AsyncIoStream> stream, std::shared_ptr<PortPeer> peer);
 
   SubmitService& all_;
   SessionThread thread_;
@@ -100,43 +103,36 @@ CallLoad SubmitService::load() const {
 
 void SubmitService::OnThread::serve(Accepted accepted) {
   using Standing = ConnectionLimits::Standing;
-  const PeerRights rights = roles_.of_client(accepted.identity.get());
+  const auto peer = std::make_shared<PortPeer>(accepted, roles_, thread_.clock, all_.refusals_);
+  const PeerRights& rights = peer->rights();
   {
     const std::scoped_lock lock(all_.logging_);
-    all_.ambiguous_names_.check(roles_, accepted.identity.get(), all_.seams_.log);
+    all_.ambiguous_names_.check(roles_, peer->identity(), all_.seams_.log);
   }
-  std::string peer = rights.name.empty() ? address_of_peer(*accepted.stream) : rights.name;
+  std::string name = rights.name.empty() ? address_of_peer(*accepted.stream) : rights.name;
   Standing standing = rights.read ? Standing::kReader : Standing::kStranger;
   if (rights.write) standing = Standing::kWriter;
-  // Replicas may use the connections that are reserved. Without certificates a replica cannot be
-  // told from a client, so every peer may.
-  if (rights.write && (accepted.identity.get() == nullptr || is_replica(*accepted.identity)))
-    standing = Standing::kNeeded;
-  const auto identity = std::make_shared<kj::Own<PeerIdentity>>(kj::mv(accepted.identity));
-  const auto review = [this, identity, rights] {
-    return roles_.of_client(identity->get()).includes(rights);
-  };
-  kj::Own<kj::AsyncIoStream> stream = all_.limits_.admit(kj::mv(accepted.stream), peer, standing,
-                                                         review, nullptr, thread_.link->thread());
-  if (rights.name.empty() && identity->get() != nullptr) peer += " with " + (*identity)->title();
-  const auto is_known = [this, identity] {
-    return identity->get() == nullptr || is_replica(**identity);
-  };
-  if (stream.get() != nullptr)
-    return tasks_.add(run(kj::mv(stream), peer, rights, is_known));
+  // Replicas may use the connections that are reserved.
+  if (rights.write && is_replica(*peer)) standing = Standing::kNeeded;
+  kj::Own<kj::AsyncIoStream> stream = all_.limits_.admit(
+      kj::mv(accepted.stream), std::move(name), standing, [peer] { return peer->keeps_rights(); },
+      nullptr, thread_.link->thread());
+  if (stream.get() != nullptr) return tasks_.add(run(kj::mv(stream), peer));
   ++all_.refused_;
   if (rights.write) all_.load_.turn_away();
   Error why(ErrorCode::kBusy,
             fmt::format("{} connections are open (connections_max)", all_.limits_.open()));
-  all_.warn(fmt::format("the submitter {} is refused: {}", peer, why.text()));
+  peer->note_refusal(why.text());
   if (all_.refusing_ < kRefusalsAtOnceMax)
     tasks_.add(refuse(kj::mv(accepted.stream), std::move(why)));
 }
 
-bool SubmitService::OnThread::is_replica(const PeerIdentity& peer) const {
+// Without certificates a replica cannot be told from a client, so every peer counts as a replica.
+bool SubmitService::OnThread::is_replica(const PortPeer& peer) const {
+  if (peer.identity() == nullptr) return true;
   const auto is_at = [&peer](const std::string& replica) {
     const std::optional<HostPort> address = parse_host_port(replica);
-    return address && peer.has_name(address->host);
+    return address && peer.identity()->has_name(address->host);
   };
   return std::ranges::any_of(thread_.directory().replicas, is_at,
                              &submit_wire::Directory::Replica::address) ||
@@ -156,12 +152,14 @@ Task<void> SubmitService::OnThread::refuse(kj::Own<kj::AsyncIoStream> stream, Er
   co_await channel.when_unsent_below(0).exclusiveJoin(thread_.clock.after(kRefusalPatience));
 }
 
-Task<void> SubmitService::OnThread::run(kj::Own<kj::AsyncIoStream> stream, std::string peer,
-                                        PeerRights rights, std::function<bool()> is_replica) {
+Task<void> SubmitService::OnThread::run(kj::Own<kj::AsyncIoStream> stream,
+                                        std::shared_ptr<PortPeer> peer) {
   const auto session = std::make_shared<SubmitSession>(thread_, kj::mv(stream));
-  const Error ended = co_await session->run(std::move(rights), std::move(is_replica));
-  if (ended.code() != ErrorCode::kClosed && !session->is_probe())
-    all_.warn(fmt::format("the submitter {} is refused: {}", peer, ended.text()));
+  kj::Promise<Error> running = session->run(
+      peer->rights(), [this, &peer] { return is_replica(*peer); },
+      [&peer](const Error& error) { return peer->shown(error); });
+  const Error ended = co_await kj::mv(running);
+  if (ended.code() != ErrorCode::kClosed && !session->is_probe()) peer->note_refusal(ended.text());
 }
 
 void SubmitService::warn(const std::string& line) {

@@ -78,8 +78,13 @@ SubmitSession::~SubmitSession() noexcept {
   if (rounds_ != nullptr) ground_.submitters.leave(submitter_);
 }
 
-Task<Error> SubmitSession::run(PeerRights rights, std::function<bool()> is_replica) {
+Task<Error> SubmitSession::run(PeerRights rights, std::function<bool()> is_replica,
+                               QuerySession::Shown shown) {
   rights_ = rights;
+  // A replica passes the error on, and decides for its own client.
+  shown_ = [this, shown = std::move(shown)](const Error& error) {
+    return is_trusted() ? error : shown(error);
+  };
   is_replica_ = std::move(is_replica);
   Result<void> ended = co_await greet(rights);
   if (ended) {
@@ -121,7 +126,7 @@ Task<Result<void>> SubmitSession::greet(const PeerRights& rights) {
   serves_both_ = knows_directory_ && rights.read && rights.write;
   claims_to_be_replica_ = submit_wire::claims_to_be_replica(first);
   if (is_reader || knows_directory_)
-    queries_ = std::make_shared<QuerySession>(thread_, channel_, rights.name);
+    queries_ = std::make_shared<QuerySession>(thread_, channel_, rights.name, shown_);
   if (hello != nullptr) begin_submitting(*hello);
   co_return ok();
 }
@@ -355,6 +360,7 @@ void SubmitSession::on_done(Done done) {
   KJ_DEFER(if (unanswered_ == 0 && cut_round_ > ended_round_)
                end_round(cut_round_, Rest::kSendAgain));
   if (round <= ended_round_) return;
+  if (!done.result) done.result = fail(shown_(done.result.error()));
   has_answered_ = done.result && knows_directory_;
   // No other answer can join this one.
   const bool is_alone = done.result && unanswered_ == 0 && !answers_;

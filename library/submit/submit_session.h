@@ -40,7 +40,9 @@ class SubmitSession final : public std::enable_shared_from_this<SubmitSession> {
 
   // Serves the connection, and returns why it ended. kClosed: the submitter has left.
   // `is_replica` says whether the certificate is that of a replica that is known now.
-  Task<Error> run(PeerRights rights, std::function<bool()> is_replica);
+  // `shown` gives what a client may see of an error (Q13).
+  Task<Error> run(PeerRights rights, std::function<bool()> is_replica,
+                  QuerySession::Shown shown = std::identity());
   bool is_probe() const { return is_probe_; }
 
  private:
@@ -92,6 +94,7 @@ class SubmitSession final : public std::enable_shared_from_this<SubmitSession> {
   bool is_probe_ = false;
   PeerRights rights_;
   std::function<bool()> is_replica_;
+  QuerySession::Shown shown_;
   bool claims_to_be_replica_ = false;
   bool is_trusted_ = false;
   bool knows_directory_ = false;  // the peer is of 0.4.0 or newer

@@ -8,6 +8,7 @@ varve_test(base
     buffer_cache_test.cc
     bytes_test.cc
     check_test.cc
+    confidential_test.cc
     crash_walker_test.cc
     dial_turns_test.cc
     digest_test.cc

@@ -24,6 +24,7 @@ varve_test(journal
     node/peer_rights_test.cc
     node/peer_roles_test.cc
     node/scrub_record_test.cc
+    node/refusal_log_test.cc
     node/reign_history_test.cc
     node/writer_lease_test.cc
     quorum/boot_history_test.cc

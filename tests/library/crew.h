@@ -51,6 +51,7 @@ class Crew : public RecordState<Request, Request> {
   Calls<Request> calls{*this, std::bind_front(&Crew::answer, this)};
   SubmitterRule<Request> rule{*this, check_name};
   mutable std::atomic<int> queries{0};
+  mutable std::atomic<int> nameless_queries = 0;
   std::function<std::uint64_t(const StateView&)> on_read;  // answers a query or a call "hook"
   std::function<void()> on_apply = [] {};
 
@@ -92,6 +93,8 @@ class Crew : public RecordState<Request, Request> {
       return {.code =
                   kj::runCatchingExceptions([this] { (void)items.size(); }) == nullptr ? 0U : 1U};
     if (verb == "has") return {.code = items.in(view).contains(item.getKey()) ? 1U : 0U};
+    if (verb == "careless") throw std::runtime_error(text_of(items.in(view).all()));
+    if (verb == "mine") nameless_queries += caller_of_query().empty() ? 1 : 0;
     if (verb == "mine") return {.data = text_of(items.in(view).starting_with(caller_of_query()))};
     if (verb == "last") return {.data = text_of(items.in(view).all().reversed().first(2))};
     if (verb == "rank") return {.data = text_of(by_rank.in(view).equal_to(item.getRank()))};

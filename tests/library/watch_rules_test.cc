@@ -10,7 +10,11 @@ namespace varve {
 namespace {
 
 using namespace std::chrono_literals;
+using ::testing::AllOf;
+using ::testing::Each;
 using ::testing::ElementsAre;
+using ::testing::EndsWith;
+using ::testing::SizeIs;
 
 class WatchRules : public ::testing::Test, public CrewHosts {
  protected:
@@ -101,6 +105,34 @@ TEST_F(WatchRules, W5_an_answer_that_depends_on_the_caller_is_not_shared) {
     other.ask({crew::request("mine", ""), Latest(), std::move(done)});
   });
   EXPECT_EQ(asked.value().reply.data, "rm3/a=3 ");
+}
+
+TEST_F(WatchRules, W5_each_run_has_the_name_of_a_watcher) {
+  watch("mine", "");
+  change("put", "rm4/a", 1);
+  EXPECT_THAT(heard_, ElementsAre("", "rm4/a=1 "));
+  EXPECT_EQ(state().nameless_queries, 0);
+}
+
+TEST_F(WatchRules, Q13_only_a_reader_of_the_log_gets_the_text_of_an_exception) {
+  change("put", "secret", 1);
+  std::vector<std::string> texts;
+  const auto take = [&](const Result<Answer>& answer) { texts.push_back(answer.error().text()); };
+  const auto ask_and_watch = [&] {
+    texts.clear();
+    client->ask({crew::request("careless", ""), Latest(), take});
+    watches_.add(crew::request("careless", ""), take);
+    pass(1s);
+  };
+  ask_and_watch();
+  EXPECT_THAT(texts,
+              AllOf(SizeIs(2), Each(EndsWith("query: [withheld; see the log of the host]"))));
+  EXPECT_TRUE(world().log_contains("secret=1 ; it is rm4"));
+
+  const PeerList all{"rm1", "rm2", "rm3", "rm4"};
+  for (const auto& server : servers) world().wait(server->set_roles({true, all, all, {}, {"rm4"}}));
+  ask_and_watch();
+  EXPECT_THAT(texts, AllOf(SizeIs(2), Each(EndsWith("refuses the query: secret=1 "))));
 }
 
 TEST_F(WatchRules, W2_no_answer_is_older_than_the_last_one) {

@@ -369,19 +369,38 @@ int send_requests(const RequestOptions& options, const RequestReader& reader, Re
   return printer.finish();
 }
 
+// A certificate may lack the permission to read the log, so with TLS the leader gives the schema.
+// Otherwise the log gives it, which works before a leader is elected too. Returns the exit status.
+int learn_transaction_schema(const RequestOptions& options, const JournalUrl& url, Client& client,
+                             RequestReader& reader, ReplyPrinter& printer) {
+  if (!options.common.tls_certificate.empty()) {
+    const Result<void> learnt =
+        client.schema_of_leader_transactions().and_then([&](const SchemaInfo& schema) {
+          return reader.use_schema(schema.compiled, schema.transaction_type);
+        });
+    if (learnt) return kExitFine;
+    // kRefused: the leader is older than 0.8.0.
+    if (learnt.error().code() != ErrorCode::kRefused) {
+      printer.fail_behind(learnt.error().within("not sent: asking for the schema"));
+      return printer.finish();
+    }
+  }
+  return run_on_console(options.common, [&](JournalConsole& console) {
+    return learn_log_schema(console, options, kind_of(url).traits().far_away, reader);
+  });
+}
+
 int run_submit(const RequestOptions& options) {
   const Result<JournalUrl> url = journal_of_replicas(options);
   if (!url) return complain_of_usage(escaped(url.error().text()));
   RequestReader reader = options.reader();
-  if (reader.needs_schema()) {
-    const int status = run_on_console(options.common, [&](JournalConsole& console) {
-      return learn_log_schema(console, options, kind_of(*url).traits().far_away, reader);
-    });
-    if (status != kExitFine) return status;
-  }
   ReplyPrinter printer(options.common.view.json);
   const auto client = open_command_client(options, *url, printer);
   if (!client) return complain_of_usage(client.error().text());
+  if (reader.needs_schema()) {
+    const int status = learn_transaction_schema(options, *url, **client, reader, printer);
+    if (status != kExitFine) return status;
+  }
   return send_requests(options, reader, printer, [&](Bytes transaction, QueryCompletion done) {
     (*client)->submit(transaction, [done = std::move(done)](const Result<Committed>& result) {
       done(result ? Result<Answer>(Answer{result->txid, result->reply}) : fail(result.error()));
@@ -462,7 +481,7 @@ void add_submit_command(CLI::App& app, Command& chosen) {
   CLI::App* command = app.add_subcommand(
       "submit", "Hand transactions to the replica that leads, and print its replies");
   command->footer(kSubmitFooter + 1);
-  add_request_options(*command, *options, "TRANSACTION", "the schema in the log");
+  add_request_options(*command, *options, "TRANSACTION", "the program's schema of transactions");
   command->final_callback(
       [options, &chosen] { chosen = [options] { return run_submit(*options); }; });
 }

@@ -18,6 +18,15 @@ varve_service_test(timers.py Expiries)
 varve_service_test(timers.py Copies)
 varve_service_test(operators.py Operators)
 
+add_executable(tenants tenants.cc)
+varve_embed_schema(tenants tenants.capnp)
+target_link_libraries(tenants PRIVATE varve_flags varve::varve)
+varve_quick_to_compile(tenants)
+add_test(NAME service.tenants
+  COMMAND ${PROJECT_SOURCE_DIR}/tests/manual/own_ports ${CMAKE_CURRENT_SOURCE_DIR}/tenants.py
+          $<TARGET_FILE_DIR:varve> $<TARGET_FILE:tenants> $<TARGET_FILE:manager-history>)
+set_tests_properties(service.tenants PROPERTIES ${common} RESOURCE_LOCK usual_ports)
+
 foreach(name workers silent_hosts)
   add_test(NAME service.${name} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/${name}.py ${programs})
   set_tests_properties(service.${name} PROPERTIES ${common} LABELS long RUN_SERIAL TRUE)

@@ -30,7 +30,13 @@ final class Native {
   static native void refuse(long handle, long epoch, long number, long heard) throws VarveException;
 
   static native void query(
-      long handle, long operation, byte[] question, boolean latest, long txid, long withinMs)
+      long handle,
+      long operation,
+      byte[] caller,
+      byte[] question,
+      boolean latest,
+      long txid,
+      long withinMs)
       throws VarveException;
 
   /** Precondition: this thread runs a query. */

@@ -60,6 +60,11 @@ public final class Replica implements Endpoint {
     return session.query(question, freshness);
   }
 
+  /** For tests of your permissions: a query for which {@link View#caller} gives this name. */
+  public CompletableFuture<Answer> queryAs(String caller, byte[] question) {
+    return session.queryAs(caller, question, Freshness.LATEST);
+  }
+
   /**
    * Waits for a view, and returns the object that {@link StateMachine#view} has made. So code in
    * this process reads the state without bytes.

@@ -218,13 +218,22 @@ final class Session {
   }
 
   CompletableFuture<Answer> query(byte[] question, Freshness wanted) {
+    return queryAs("", question, wanted);
+  }
+
+  /** Only a replica takes a caller. */
+  CompletableFuture<Answer> queryAs(String caller, byte[] question, Freshness wanted) {
+    byte[] name = caller.getBytes(UTF_8);
     Objects.requireNonNull(question, "question");
     Objects.requireNonNull(wanted, "freshness");
     Pending future = new Pending(this, Throwables.idOf(true, question));
     long number = lastQuery.decrementAndGet();
     queries.put(number, future);
     try {
-      run(at -> Native.query(at, number, question, wanted.latest, wanted.txid, wanted.withinMs));
+      run(
+          at ->
+              Native.query(
+                  at, number, name, question, wanted.latest, wanted.txid, wanted.withinMs));
     } catch (VarveException e) {
       queries.remove(number);
       future.completeExceptionally(e);

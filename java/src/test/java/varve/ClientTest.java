@@ -93,7 +93,8 @@ public class ClientTest extends World {
     Client.Builder client = Client.builder("").replicas("localhost:" + replica.status().port());
     read(own(client.tls(path("pem"), path("key"), path("pem")).open()));
     read(replica);
-    assertEquals(Arrays.asList("localhost", ""), callers);
+    replica.queryAs("ann.users", bytes("")).get();
+    assertEquals(Arrays.asList("localhost", "", "ann.users"), callers);
     assertThrows(IllegalStateException.class, View::caller);
   }
 

@@ -1,0 +1,35 @@
+#include "library/port/port_peer.h"
+
+#include <utility>
+
+#include "base/text/confidential.h"
+
+namespace varve {
+
+PortPeer::PortPeer(Accepted& accepted, const PeerRoles& roles, Clock& clock, RefusalLog& refusals)
+    : roles_(roles),
+      clock_(clock),
+      refusals_(refusals),
+      rights_(roles.of_client(accepted.identity.get())),
+      label_(peer_label(accepted, rights_.name)),
+      identity_(kj::mv(accepted.identity)) {}
+
+bool PortPeer::keeps_rights() {
+  const PeerRights before = std::exchange(rights_, roles_.of_client(identity()));
+  return rights_.includes(before) && (before.name.empty() || rights_.name == before.name);
+}
+
+void PortPeer::note_refusal(std::string_view why) const {
+  refusals_.note(clock_.now(), label_, why);
+}
+
+Error PortPeer::shown(const Error& error) const {
+  if (!is_confidential(error.text())) return error;
+  if (identity() == nullptr || roles_.log_readers.find(identity()->names()) != nullptr)
+    return revealed(error);
+  // The replica logs its own failures, but not the exception of a query or a call.
+  if (error.code() == ErrorCode::kRefused) note_refusal(error.text());
+  return {error.code(), withheld(error.text())};
+}
+
+}  // namespace varve

@@ -1,0 +1,47 @@
+// The other end of one connection at either port of a replica: its permissions, the log of its
+// refusals, and what it may see of an error.
+//
+// Threads: that of the connection.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "base/clock.h"
+#include "base/network.h"
+#include "journal/node/peer_roles.h"
+#include "journal/node/refusal_log.h"
+#include "varve/error.h"
+
+namespace varve {
+
+class PortPeer {
+ public:
+  // Takes the identity out of `accepted`. The other three outlive this object. `roles` may change.
+  PortPeer(Accepted& accepted, const PeerRoles& roles, Clock& clock, RefusalLog& refusals);
+  ~PortPeer() noexcept {}  // NOLINT(modernize-use-equals-default): its members may throw
+  KJ_DISALLOW_COPY(PortPeer);
+
+  // Null: the peer has no certificate.
+  const PeerIdentity* identity() const { return identity_.get(); }
+  const PeerRights& rights() const { return rights_; }
+  const std::string& label() const { return label_; }
+
+  // After a change of the roles. False: the connection must end. The program must not see a name
+  // that has left the lists, so another name ends the connection too (Q5).
+  bool keeps_rights();
+  void note_refusal(std::string_view why) const;
+
+  // What the peer gets in place of this error (Q13).
+  Error shown(const Error& error) const;
+
+ private:
+  const PeerRoles& roles_;
+  Clock& clock_;
+  RefusalLog& refusals_;
+  PeerRights rights_;
+  const std::string label_;
+  const kj::Own<PeerIdentity> identity_;
+};
+
+}  // namespace varve

@@ -1,0 +1,19 @@
+@0xc4f1a97be2d05813;
+
+struct Note {
+  key @0 :Text;  # begins with the name of its tenant
+  text @1 :Text;
+}
+
+struct Edit {
+  union {
+    put @0 :Note;
+    poison @1 :Text;  # apply() throws this text
+    timer @2 :Text;   # the function of the timer throws for this key
+    spoilImages @3 :Bool;
+  }
+}
+
+struct Question {
+  careless @0 :Bool;  # the query throws, and quotes all notes
+}
