@@ -181,7 +181,6 @@ void QuerySession::on_answer(std::uint64_t number, Result<Answer> answer,
                              std::shared_ptr<SharedAnswer> large) {
   CHECK(unanswered_ > 0, number);
   --unanswered_;
-  thread_.note_answer();
   answered_.raise();
   if (large != nullptr) return add_large_answer(number, std::move(large), unanswered_ == 0);
   add_answer(number, std::move(answer), unanswered_ == 0);

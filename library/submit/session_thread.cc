@@ -1,11 +1,14 @@
 #include "library/submit/session_thread.h"
 
-#include "library/port/whole_batch.h"
+#include <algorithm>
 
 namespace varve {
 namespace {
 
 constexpr std::size_t kWritesOfBatchMax = 256;
+constexpr std::chrono::milliseconds kBatchTimeMax{20};
+// A thread that reads requests for this long without a pause has a crowd to serve.
+constexpr std::chrono::milliseconds kFullBatchTimeMin{1};
 
 }  // namespace
 
@@ -31,25 +34,38 @@ kj::Promise<void> SessionThread::refresh() {
 
 void SessionThread::ask(Query query) {
   queries_.push_back(std::move(query));
-  if (queries_.size() == 1) tasks_.add(gather_queries());
+  if (queries_.size() == 1) {
+    kj::Promise<void> whole = when_batch_is_whole([this] { return queries_.size(); });
+    tasks_.add(whole.then([this] { pass_queries_on(); }));
+  }
   // A thread that always has more to do must not hold its queries back.
   if (queries_.size() == submit_wire::kQueryWindow) pass_queries_on();
 }
 
-// While the loop asks the journal for one batch, the next batch could only wait there. So that
-// batch grows here, and wakes the loop once. A slow query delays it by two milliseconds at most.
-Task<void> SessionThread::gather_queries() {
-  constexpr std::chrono::milliseconds kAnswerWaitMax{2};
-  if (awaits_answer_) co_await answered_.wait().exclusiveJoin(clock.after(kAnswerWaitMax));
-  kj::Promise<void> whole = when_batch_is_whole(clock, [this] { return queries_.size(); });
-  co_await kj::mv(whole);
-  pass_queries_on();
+// Each batch costs the loop a wake-up, and a frame or a question to the journal. KJ takes only 16
+// sockets from the kernel in one turn, so a batch grows until a turn adds nothing. A lone request
+// waits for no second turn.
+Task<void> SessionThread::when_batch_is_whole(std::function<std::size_t()> size) {
+  co_await kj::evalLast([] {});
+  const Time began = clock.now();
+  if (link->thread() == IoThreads::kLoop) {
+    // The loop's few clients would overtake a crowd, and have a batch for each of their requests.
+    if (const Time due = shared.next_full_batch_at; due > began) co_await clock.after(due - began);
+    co_return;
+  }
+  Time taken{0};
+  for (std::size_t seen = 1; size() > seen && taken < kBatchTimeMax;) {
+    seen = size();
+    co_await clock.after(Time(0));
+    co_await kj::evalLast([] {});
+    taken = std::min<Time>(clock.now() - began, kBatchTimeMax);
+  }
+  if (taken >= kFullBatchTimeMin) shared.next_full_batch_at = began + (2 * taken);
 }
 
 void SessionThread::pass_queries_on() {
   const std::size_t count = queries_.size();
   if (count == 0) return;
-  awaits_answer_ = link->thread() != IoThreads::kLoop;
   link->to_loop([&taker = shared.queries, queries = std::exchange(queries_, {})]() mutable {
     taker.query(std::move(queries));
   });
@@ -57,12 +73,12 @@ void SessionThread::pass_queries_on() {
 }
 
 bool SessionThread::submit(Submission submission, Engine::Completion& done) {
-  // The loop's own sessions are served between its other work, so their writes gather anyway.
-  submission.wakes_later = link->thread() != IoThreads::kLoop;
-  const bool wakes_later = submission.wakes_later;
+  // Without a crowd, the loop's own sessions need no batch: the loop is awake.
+  const bool wakes_later = submission.wakes_later =
+      link->thread() != IoThreads::kLoop || shared.next_full_batch_at.load() > clock.now();
   if (!shared.queue.submit(std::move(submission), done, SubmitQueue::Full::kRefuse)) return false;
   if (wakes_later && ++writes_ == 1) {
-    kj::Promise<void> whole = when_batch_is_whole(clock, [this] { return writes_; });
+    kj::Promise<void> whole = when_batch_is_whole([this] { return writes_; });
     tasks_.add(whole.then([this] { wake_for_writes(); }));
   }
   // A thread that always has more to do must not hold its writes back.

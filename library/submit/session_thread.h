@@ -6,6 +6,7 @@
 
 #include <atomic>
 #include <chrono>
+#include <functional>
 #include <list>
 #include <memory>
 #include <optional>
@@ -45,9 +46,6 @@ class SessionThread {
 
   // The queries of one turn go to the loop together, and so they share a view and a worker.
   void ask(Query query);
-  void note_answer() {
-    if (std::exchange(awaits_answer_, false)) answered_.raise();
-  }
   // Puts a write into the queue. The loop wakes once for all writes of a batch. False: the queue is
   // full.
   bool submit(Submission submission, Engine::Completion& done);
@@ -60,7 +58,7 @@ class SessionThread {
   Clock& clock = link->clock();
 
  private:
-  Task<void> gather_queries();
+  Task<void> when_batch_is_whole(std::function<std::size_t()> size);
   void pass_queries_on();
   void wake_for_writes();
 
@@ -70,8 +68,6 @@ class SessionThread {
   bool asks_for_standing_ = false;
   Signal refreshed_;
   std::vector<Query> queries_;
-  bool awaits_answer_ = false;  // none has come since the last batch has left
-  Signal answered_;
   std::size_t writes_ = 0;  // for which the loop was not woken yet
   std::list<Time> waits_;  // the oldest first
   std::atomic<Time>& oldest_wait_;
