@@ -6,9 +6,9 @@
 #include <algorithm>
 
 #include "base/check.h"
+#include "base/confidential.h"
 #include "base/counted.h"
 #include "base/result.h"
-#include "base/text/confidential.h"
 #include "checkpointer/checkpoint_pace.h"
 #include "journal/background_work.h"
 

@@ -7,8 +7,8 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/confidential.h"
 #include "base/result.h"
-#include "base/text/confidential.h"
 #include "checkpointer/checkpoint_pace.h"
 #include "fsimage/state_digest.h"
 #include "journal/wire/state_votes.h"

@@ -16,7 +16,7 @@
 
 #include "recipes.capnp.h"
 #include "varve/calls.h"
-#include "varve/client.h"
+#include "varve/named_client.h"
 #include "varve/record_index.h"
 #include "varve/record_value.h"
 #include "varve/service.h"
@@ -208,7 +208,7 @@ std::uint64_t submit(varve::Replica& replica, const varve::MessageBytes& edit) {
 }
 
 varve::Answer ask_as(varve::Replica& replica, const char* caller, varve::Bytes question) {
-  return replica.open_client_named(caller).value()->query(question).value();
+  return varve::open_client_named(replica, caller).value()->query(question).value();
 }
 
 void only_the_owner_and_the_admin_read(varve::Replica& replica) {
@@ -223,7 +223,7 @@ void only_the_owner_and_the_admin_read(varve::Replica& replica) {
 }
 
 void bob_gets_nothing_of_ann(varve::Replica& replica) {
-  const auto bob = replica.open_client_named("bob").value();
+  const auto bob = varve::open_client_named(replica, "bob").value();
   const auto files = varve::make_message<Question>([](auto ask) { ask.setFilesOf("ann"); });
   check(bob->query(files).value().reply.code == kDenied);
   const auto watched = varve::wait_for_change(*bob, files, varve::Answer{}, 30s);

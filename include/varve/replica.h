@@ -32,8 +32,6 @@
 
 namespace varve {
 
-class Client;
-
 class ReignDoor;
 class ReignHold;
 class View;
@@ -287,12 +285,6 @@ class Replica : public Engine {
     on_answer(fail(ErrorCode::kRefused, "this replica serves no watches"));
     return {};
   }
-
-  // For tests of your permissions: a Client (varve/client.h) whose requests reach this replica as
-  // if its certificate had this name. It needs no TLS, no port and no entry in a list. Completions
-  // come on "varve-loop", and a standby needs `forward` for writes and calls. The replica must
-  // outlive the client. kInvalidArgument: the name is empty.
-  virtual Result<std::unique_ptr<Client>> open_client_named(const std::string& name);
 };
 
 }  // namespace varve

@@ -6,9 +6,9 @@
 
 #include "base/bytes.h"
 #include "base/check.h"
+#include "base/confidential.h"
 #include "base/out_of_memory.h"
 #include "base/result.h"
-#include "base/text/confidential.h"
 #include "java/native/fields.h"
 
 namespace varve::java {

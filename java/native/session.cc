@@ -11,6 +11,7 @@
 #include "base/start_thread.h"
 #include "java/native/named_options.h"
 #include "library/state/submit_queue.h"
+#include "varve/named_client.h"
 #include "varve/version.h"
 
 namespace varve::java {
@@ -141,7 +142,7 @@ Result<void> Session::query(std::uint64_t operation, const std::string& caller, 
     return ok();
   }
   ASSIGN_OR_RETURN(const std::unique_ptr<Client> named,
-                   started->replica().open_client_named(caller));
+                   open_client_named(started->replica(), caller));
   named->query(question, wanted, std::move(done));
   return ok();
 }

@@ -1,5 +1,5 @@
 #include "journal/health/page_service.h"
-#include "base/text/confidential.h"
+#include "base/confidential.h"
 
 #include <string_view>
 #include <utility>
@@ -21,8 +21,12 @@ constexpr char kPageHeaders[] =
 
 // The pages know no certificates, so each reader is a stranger (Q13).
 HttpResponse PageService::response_of(Answer& answer) {
-  const bool is_json = std::string_view(answer.type) == "application/json";
-  std::string body = is_json ? withheld_in_json(answer.body) : withheld_in_lines(answer.body);
+  const std::string_view type = answer.type;
+  std::string body = std::move(answer.body);
+  if (type == "application/json") body = withheld_in_json(body);
+  // The metrics have no message, and a cut in a program's label would spoil the whole page.
+  if (type.starts_with("text/plain") && type.find("version=0.0.4") == std::string_view::npos)
+    body = withheld_in_lines(body);
   HttpResponse response{answer.code, std::move(body), answer.type, kPageHeaders};
   if (answer.code == 405) response.headers += "Allow: GET, HEAD, OPTIONS\r\n";
   return response;

@@ -6,7 +6,7 @@
 #include <utility>
 #include <variant>
 
-#include "base/text/confidential.h"
+#include "base/confidential.h"
 #include "editlog/format/log_level.h"
 #include "journal/node/upkeep/lost_segments.h"
 #include "journal/outcome.h"

@@ -9,9 +9,7 @@ namespace varve {
 namespace {
 
 constexpr std::chrono::seconds kRefusalPeriod{10};
-constexpr std::size_t kRefusalsOfPeerMax = 2;
-constexpr std::size_t kRefusalsOfAllMax = 20;
-constexpr std::size_t kRefusalBytesMax = 1000;
+constexpr std::size_t kRefusalBytesMax = 1200;
 
 }  // namespace
 
@@ -30,7 +28,7 @@ void RefusalLog::note(Time now, const std::string& peer, std::string_view why) {
     period_end_ = now + kRefusalPeriod;
     logged_.clear();
   }
-  if (logged_.size() == kRefusalsOfAllMax || logged_.count(peer) == kRefusalsOfPeerMax) {
+  if (logged_.size() == kLinesMax || logged_.count(peer) == lines_of_peer_max_) {
     ++unlogged_;
     return;
   }
@@ -38,7 +36,7 @@ void RefusalLog::note(Time now, const std::string& peer, std::string_view why) {
   const std::uint64_t more = std::exchange(unlogged_, 0);
   log_(
       LogLevel::kWarning,
-      fmt::format("a peer was refused: {}{}; it is {}", printable(why, kRefusalBytesMax),
+      fmt::format("{}: {}{}; it is {}", what_, printable(why, kRefusalBytesMax),
                   more == 0 ? "" : fmt::format(" ({} more since the last such line)", more), peer));
 }
 

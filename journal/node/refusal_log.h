@@ -2,10 +2,11 @@
 // one noisy peer does not hide the others.
 //
 // Threads: any.
-// Bounds:  in ten seconds it logs two lines for a peer, and twenty for all peers.
+// Bounds:  in ten seconds it logs twenty lines, and by default only two of them for one peer.
 #pragma once
 
 #include <chrono>
+#include <cstddef>
 #include <cstdint>
 #include <mutex>
 #include <optional>
@@ -26,7 +27,12 @@ class RefusalLog {
  public:
   using Time = std::chrono::nanoseconds;
 
-  explicit RefusalLog(LogSink log) : log_(std::move(log)) {}
+  static constexpr std::size_t kLinesMax = 20;
+
+  // Each line begins with `what`.
+  explicit RefusalLog(LogSink log, const char* what = "a peer was refused",
+                      std::size_t lines_of_peer_max = 2)
+      : log_(std::move(log)), what_(what), lines_of_peer_max_(lines_of_peer_max) {}
 
   // `peer` is from peer_label(). `why` may quote what the peer has sent.
   void note(Time now, const std::string& peer, std::string_view why);
@@ -36,6 +42,8 @@ class RefusalLog {
 
  private:
   const LogSink log_;
+  const char* const what_;
+  const std::size_t lines_of_peer_max_;
   std::mutex mutex_;  // for all below
   Time period_end_ = Time::min();
   std::multiset<std::string> logged_;  // the peers of this period's lines

@@ -34,6 +34,8 @@ struct NamedHealth {
 
 class LoopReplica final : public LoopEngine<Replica> {
  public:
+  class NamedClient;  // see varve/named_client.h
+
   // As Replica::start(). `cancel` ends the start with kClosed.
   static Result<std::unique_ptr<LoopReplica>> start_with(Options options, ReplicaOptions roles,
                                                          StateMachine& machine, ServiceHooks host,
@@ -56,7 +58,6 @@ class LoopReplica final : public LoopEngine<Replica> {
   void query(Bytes question, Freshness wanted, QueryCompletion done) override;
   void call_leader(Bytes message, const std::string& caller, QueryCompletion done) override;
   QueryWatch watch_query(Bytes question, QueryCompletion on_answer, SeenAnswer seen) override;
-  Result<std::unique_ptr<Client>> open_client_named(const std::string& name) override;
   Result<void> close() override;
 
   // As set_names(), with the names that may read the log.
@@ -70,8 +71,6 @@ class LoopReplica final : public LoopEngine<Replica> {
   NamedHealth health() const;
 
  private:
-  class NamedClient;
-
   Task<Result<kj::Own<EngineCore>>> open_replica(Seams seams, std::string image_path,
                                                  JournalUrl url);
   Task<Result<StartedReplica>> until_cancelled(Clock& clock);

@@ -1,4 +1,5 @@
-// Replica::open_client_named(): a client within the replica's process that acts in a given name.
+#include "varve/named_client.h"
+
 #include <future>
 #include <memory>
 #include <string>
@@ -8,7 +9,6 @@
 #include "library/api/loop_replica.h"
 #include "library/query/call_runner.h"
 #include "library/state/program_state.h"
-#include "varve/client.h"
 
 namespace varve {
 
@@ -80,14 +80,13 @@ class LoopReplica::NamedClient final : public Client {
   const std::string name_;
 };
 
-Result<std::unique_ptr<Client>> LoopReplica::open_client_named(const std::string& name) {
+Result<std::unique_ptr<Client>> open_client_named(Replica& replica, const std::string& name) {
   if (name.empty())
     return fail(ErrorCode::kInvalidArgument, "the empty name is that of the replica's own process");
-  return std::make_unique<NamedClient>(*this, name);
-}
-
-Result<std::unique_ptr<Client>> Replica::open_client_named(const std::string& /*name*/) {
-  return fail(ErrorCode::kRefused, "this replica has no clients in its process");
+  auto* const started = dynamic_cast<LoopReplica*>(&replica);
+  if (started == nullptr)
+    return fail(ErrorCode::kInvalidArgument, "expected a replica of Replica::start() or a Service");
+  return std::make_unique<LoopReplica::NamedClient>(*started, name);
 }
 
 }  // namespace varve

@@ -52,7 +52,7 @@ struct ApiServer::Shared {
 
   ApiRequests::Shared requests;
   std::vector<Counts> counts;
-  RefusalLog refusals;
+  PeerLogs logs;
   std::atomic<std::uint64_t> refused_connections = 0;
   // The sums of the MemoryShares. Readers cannot take the memory of writers.
   std::atomic<std::size_t> head_bytes = 0;
@@ -107,7 +107,7 @@ class ApiServer::OnThread final : public IoPort::Part {
 
   Task<void> run_connection(Accepted accepted) {
     using Standing = ConnectionLimits::Standing;
-    Connection peer(accepted, roles_, clock_, all_.refusals);
+    Connection peer(accepted, roles_, clock_, all_.logs);
     {
       const std::scoped_lock lock(all_.logging);
       all_.ambiguous_names.check(roles_, peer.identity(), options_.log);
@@ -389,7 +389,7 @@ ApiServer::ApiServer(Options options, RealIoThreads& threads, ReplicaEntries rep
       shared_(new Shared{{replica, AnswerRoom::of_queries(options_.answer_bytes_max),
                           AnswerRoom::of_effects(options_.answer_bytes_max)},
                          std::vector<Shared::Counts>(threads.count()),
-                         RefusalLog(options_.log)}) {}
+                         PeerLogs(options_.log)}) {}
 
 ApiServer::~ApiServer() noexcept {
   stop();

@@ -1,15 +1,15 @@
 #include "library/port/port_peer.h"
+#include "base/confidential.h"
 
 #include <utility>
 
-#include "base/text/confidential.h"
 
 namespace varve {
 
-PortPeer::PortPeer(Accepted& accepted, const PeerRoles& roles, Clock& clock, RefusalLog& refusals)
+PortPeer::PortPeer(Accepted& accepted, const PeerRoles& roles, Clock& clock, PeerLogs& logs)
     : roles_(roles),
       clock_(clock),
-      refusals_(refusals),
+      logs_(logs),
       rights_(roles.of_client(accepted.identity.get())),
       label_(peer_label(accepted, rights_.name)),
       identity_(kj::mv(accepted.identity)) {}
@@ -20,7 +20,7 @@ bool PortPeer::keeps_rights() {
 }
 
 void PortPeer::note_refusal(std::string_view why) const {
-  refusals_.note(clock_.now(), label_, why);
+  logs_.refusals.note(clock_.now(), label_, why);
 }
 
 Error PortPeer::shown(const Error& error) const {
@@ -28,7 +28,7 @@ Error PortPeer::shown(const Error& error) const {
   if (identity() == nullptr || roles_.log_readers.find(identity()->names()) != nullptr)
     return revealed(error);
   // The replica logs its own failures, but not the exception of a query or a call.
-  if (error.code() == ErrorCode::kRefused) note_refusal(error.text());
+  if (error.code() == ErrorCode::kRefused) logs_.withheld.note(clock_.now(), label_, error.text());
   return {error.code(), withheld(error.text())};
 }
 

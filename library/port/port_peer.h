@@ -15,10 +15,20 @@
 
 namespace varve {
 
+// Of all peers of a port. The exceptions of queries must not use up the lines of the refusals.
+struct PeerLogs {
+  explicit PeerLogs(const LogSink& log)
+      : refusals(log),
+        withheld(log, "a peer gets only a part of this error", RefusalLog::kLinesMax) {}
+
+  RefusalLog refusals;
+  RefusalLog withheld;
+};
+
 class PortPeer {
  public:
   // Takes the identity out of `accepted`. The other three outlive this object. `roles` may change.
-  PortPeer(Accepted& accepted, const PeerRoles& roles, Clock& clock, RefusalLog& refusals);
+  PortPeer(Accepted& accepted, const PeerRoles& roles, Clock& clock, PeerLogs& logs);
   ~PortPeer() noexcept {}  // NOLINT(modernize-use-equals-default): its members may throw
   KJ_DISALLOW_COPY(PortPeer);
 
@@ -38,7 +48,7 @@ class PortPeer {
  private:
   const PeerRoles& roles_;
   Clock& clock_;
-  RefusalLog& refusals_;
+  PeerLogs& logs_;
   PeerRights rights_;
   const std::string label_;
   const kj::Own<PeerIdentity> identity_;

@@ -6,8 +6,8 @@
 #include <variant>
 
 #include "base/bytes.h"
+#include "base/confidential.h"
 #include "base/result.h"
-#include "base/text/confidential.h"
 #include "library/state/call_waits.h"
 
 namespace varve {

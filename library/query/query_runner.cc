@@ -12,10 +12,10 @@
 
 #include "base/bytes.h"
 #include "base/check.h"
+#include "base/confidential.h"
 #include "base/out_of_memory.h"
 #include "base/result.h"
 #include "base/signal.h"
-#include "base/text/confidential.h"
 #include "library/records/query_scope.h"
 
 namespace varve {

@@ -6,8 +6,8 @@
 
 #include "base/bytes.h"
 #include "base/check.h"
+#include "base/confidential.h"
 #include "base/digest.h"
-#include "base/text/confidential.h"
 
 namespace varve {
 namespace {

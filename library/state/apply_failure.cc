@@ -4,10 +4,11 @@
 #include <kj/exception.h>
 
 #include <exception>
+#include <new>
 
+#include "base/confidential.h"
 #include "base/kj_error.h"
 #include "base/out_of_memory.h"
-#include "base/text/confidential.h"
 
 namespace varve {
 
@@ -30,10 +31,13 @@ ApplyFailure failure_of_apply(TxId txid) {
 
 Error error_of(const ApplyFailure& failure, const StateMachine& machine) {
   const std::uint64_t txid = failure.txid.value;
+  // The usual text quotes nothing, and the advice behind it is for all.
+  const std::string thrown =
+      failure.thrown == std::bad_alloc().what() ? failure.thrown : confidential(failure.thrown);
   if (failure.cause == ApplyFailure::Cause::kOutOfMemory)
     return Error(ErrorCode::kRefused, fmt::format("out of memory at transaction {} ({}); nothing "
                                                   "is lost: restart this process with more memory",
-                                                  txid, confidential(failure.thrown)));
+                                                  txid, thrown));
   const std::string name = machine.schema().name;
   if (failure.cause == ApplyFailure::Cause::kOutdated)
     return Error(ErrorCode::kRefused,
@@ -65,8 +69,7 @@ Error error_of(const ApplyFailure& failure, const StateMachine& machine) {
                   "cat --from {2} --to {2} DIR` (of a quorum: `varve journal follow`), then repair "
                   "apply(), or run `varve ha skip {2}`, or start once with "
                   "Options::skip_transaction = {2} (docs/operating/failures.md)",
-                  name, has_died ? "died" : "threw", txid,
-                  has_died ? failure.thrown : confidential(failure.thrown)));
+                  name, has_died ? "died" : "threw", txid, has_died ? failure.thrown : thrown));
 }
 
 }  // namespace varve

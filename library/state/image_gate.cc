@@ -7,6 +7,7 @@
 #include <string>
 #include <utility>
 
+#include "base/confidential.h"
 #include "base/result.h"
 #include "fsimage/own_sections.h"
 #include "fsimage/table_of_contents.h"
@@ -79,7 +80,7 @@ void ImageGate::consume(std::uint32_t section_id, ChunkConsumer consumer) {
     if (section.info.id == section_id) records_ += section.records;
   consumer = [loaded = loaded_, take = std::move(consumer)](std::uint32_t chunk,
                                                             const RecordView& records) {
-    Result<void> taken = take(chunk, records);
+    Result<void> taken = take(chunk, records).map_error(error_of_program);
     *loaded += records.count();
     return taken;
   };

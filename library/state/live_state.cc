@@ -6,6 +6,7 @@
 #include <atomic>
 
 #include "base/check.h"
+#include "base/confidential.h"
 #include "base/result.h"
 #include "library/records/record_overrides.h"
 #include "library/records/residue_scope.h"
@@ -115,7 +116,7 @@ Result<void> LiveState::load(ImageSource& source, const SchemaInfo& written) {
   TRY(program_.load(source, written));
   TRY(image_.emplace(source).compare(written, program_));
   image_checksums_ = options_.accepts_changed_replay ? 0 : checksums_in(source, options_.build);
-  TRY(machine_.load(*image_));
+  TRY(machine_.load(*image_).map_error(error_of_program));
 #ifdef __GLIBC__
   // Other threads build the new state, and glibc would not give them the memory of the old one.
   if (generation_ > 0) ::malloc_trim(0);
@@ -125,7 +126,7 @@ Result<void> LiveState::load(ImageSource& source, const SchemaInfo& written) {
 
 Result<void> LiveState::finish_load() {
   TRY(clients_.finish_load());
-  const Result<void> finished = finish_load_of(machine_);
+  const Result<void> finished = finish_load_of(machine_).map_error(error_of_program);
   image_.reset();
   TRY(finished);
   TRY(program_.finish_load());
@@ -216,7 +217,7 @@ void LiveState::apply_if_valid(TxId txid, Bytes transaction, Reply& reply) {
   stop_as_outdated(txid, fmt::format("another build has written it, and validate() refuses it: {}; "
                                      "use that build or a newer one; if only validate() has become "
                                      "stricter, start once with Options::accept_changed_replay",
-                                     *why));
+                                     confidential(*why)));
 }
 
 bool LiveState::apply_record(FrameKind kind, const TransactionCursor& record) {

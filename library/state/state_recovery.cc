@@ -8,9 +8,9 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/confidential.h"
 #include "base/digest.h"
 #include "base/result.h"
-#include "base/text/confidential.h"
 #include "editlog/format/control.h"
 #include "editlog/format/log_level.h"
 #include "journal/cursor.h"

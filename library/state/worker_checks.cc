@@ -6,7 +6,7 @@
 #include <optional>
 
 #include "base/bytes.h"
-#include "base/text/confidential.h"
+#include "base/confidential.h"
 #include "library/state/image_proof.h"
 #include "library/state/program_state.h"
 

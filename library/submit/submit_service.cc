@@ -8,7 +8,6 @@
 
 #include "base/host_port.h"
 #include "base/peer_address.h"
-#include "library/port/port_peer.h"
 #include "library/submit/submit_session.h"
 
 namespace varve {
@@ -103,7 +102,7 @@ CallLoad SubmitService::load() const {
 
 void SubmitService::OnThread::serve(Accepted accepted) {
   using Standing = ConnectionLimits::Standing;
-  const auto peer = std::make_shared<PortPeer>(accepted, roles_, thread_.clock, all_.refusals_);
+  const auto peer = std::make_shared<PortPeer>(accepted, roles_, thread_.clock, all_.logs_);
   const PeerRights& rights = peer->rights();
   {
     const std::scoped_lock lock(all_.logging_);

@@ -21,8 +21,8 @@
 #include "base/task.h"
 #include "journal/node/connection_limits.h"
 #include "journal/node/peer_roles.h"
-#include "journal/node/refusal_log.h"
 #include "library/port/io_port.h"
+#include "library/port/port_peer.h"
 #include "library/submit/submit_context.h"
 
 namespace varve {
@@ -67,7 +67,7 @@ class SubmitService {
   std::vector<std::atomic<std::chrono::nanoseconds>> oldest_waits_;  // see SessionThread
   std::atomic<std::size_t> refusing_ = 0;  // connections that wait for their refusal
   std::atomic<std::uint64_t> refused_ = 0;
-  RefusalLog refusals_{seams_.log};
+  PeerLogs logs_{seams_.log};
   std::mutex logging_;  // for the next two
   AmbiguousNames ambiguous_names_;
   std::optional<std::chrono::nanoseconds> warned_at_;

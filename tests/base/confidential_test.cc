@@ -1,4 +1,4 @@
-#include "base/text/confidential.h"
+#include "base/confidential.h"
 
 #include <gtest/gtest.h>
 
@@ -36,6 +36,8 @@ TEST(Confidential, a_reader_of_the_log_gets_the_plain_text) {
   EXPECT_EQ(withheld(error.text()), kWithheld);
   EXPECT_EQ(revealed(error).text(), "txid 7: key");
   EXPECT_EQ(confidential(Error(ErrorCode::kNoSpace, "full")).text(), "full");
+  EXPECT_EQ(withheld(error_of_program(Error(ErrorCode::kIo, "key")).within("txid 7").text()),
+            kWithheld);
 }
 
 }  // namespace

@@ -293,13 +293,15 @@ Task<Result<void>> read_log_schema(Seams seams, std::string journal, RequestRead
 
 // A program that has just started may not have written its first segment yet.
 Task<void> learn_log_schema(JournalConsole& console, const RequestOptions& options, bool may_wait,
-                            RequestReader& reader) {
+                            RequestReader& reader, bool& may_not_read) {
   Clock& clock = console.seams().clock;
   const auto until = clock.now() + std::chrono::seconds(options.timeout_s);
   for (bool has_said = false;; has_said = true) {
     const Result<void> learnt =
         co_await read_log_schema(console.seams(), options.common.journal, reader);
-    if (learnt) co_return;
+    may_not_read = !learnt && learnt.error().code() == ErrorCode::kPermission &&
+                   !options.common.tls_certificate.empty();
+    if (learnt || may_not_read) co_return;
     if (!may_wait || learnt.error().code() != ErrorCode::kNotFound || clock.now() >= until)
       co_return console.problem(learnt.error().within("reading the schema"));
     if (!has_said) console.note(learnt.error().within("waiting for the schema").text());
@@ -369,25 +371,32 @@ int send_requests(const RequestOptions& options, const RequestReader& reader, Re
   return printer.finish();
 }
 
-// A certificate may lack the permission to read the log, so with TLS the leader gives the schema.
-// Otherwise the log gives it, which works before a leader is elected too. Returns the exit status.
-int learn_transaction_schema(const RequestOptions& options, const JournalUrl& url, Client& client,
-                             RequestReader& reader, ReplyPrinter& printer) {
-  if (!options.common.tls_certificate.empty()) {
-    const Result<void> learnt =
-        client.schema_of_leader_transactions().and_then([&](const SchemaInfo& schema) {
-          return reader.use_schema(schema.compiled, schema.transaction_type);
-        });
-    if (learnt) return kExitFine;
-    // kRefused: the leader is older than 0.8.0.
-    if (learnt.error().code() != ErrorCode::kRefused) {
-      printer.fail_behind(learnt.error().within("not sent: asking for the schema"));
-      return printer.finish();
-    }
-  }
-  return run_on_console(options.common, [&](JournalConsole& console) {
-    return learn_log_schema(console, options, kind_of(url).traits().far_away, reader);
+Result<void> learn_leaders_schema(const RequestOptions& options, const JournalUrl& url,
+                                  ReplyPrinter& printer, RequestReader& reader) {
+  ASSIGN_OR_RETURN(const auto client, open_command_client(options, url, printer));
+  ASSIGN_OR_RETURN(const SchemaInfo schema, client->schema_of_leader_transactions());
+  return reader.use_schema(schema.compiled, schema.transaction_type);
+}
+
+// The log has the schema without a leader too. But a certificate may lack the permission to read
+// the log, and the nodes would log each such try. So with TLS the leader is asked first, briefly.
+// Returns the exit status.
+int learn_transaction_schema(const RequestOptions& options, const JournalUrl& url,
+                             ReplyPrinter& printer, RequestReader& reader) {
+  RequestOptions briefly = options;
+  briefly.timeout_s = 1;
+  if (!options.common.tls_certificate.empty() &&
+      learn_leaders_schema(briefly, url, printer, reader))
+    return kExitFine;
+  bool may_not_read = false;
+  const int status = run_on_console(options.common, [&](JournalConsole& console) {
+    return learn_log_schema(console, options, kind_of(url).traits().far_away, reader, may_not_read);
   });
+  if (!may_not_read) return status;
+  const Result<void> learnt = learn_leaders_schema(options, url, printer, reader);
+  if (learnt) return kExitFine;
+  printer.say(learnt.error().within("this certificate may not read the schema in the log").text());
+  return kExitFailed;
 }
 
 int run_submit(const RequestOptions& options) {
@@ -395,12 +404,12 @@ int run_submit(const RequestOptions& options) {
   if (!url) return complain_of_usage(escaped(url.error().text()));
   RequestReader reader = options.reader();
   ReplyPrinter printer(options.common.view.json);
-  const auto client = open_command_client(options, *url, printer);
-  if (!client) return complain_of_usage(client.error().text());
   if (reader.needs_schema()) {
-    const int status = learn_transaction_schema(options, *url, **client, reader, printer);
+    const int status = learn_transaction_schema(options, *url, printer, reader);
     if (status != kExitFine) return status;
   }
+  const auto client = open_command_client(options, *url, printer);
+  if (!client) return complain_of_usage(client.error().text());
   return send_requests(options, reader, printer, [&](Bytes transaction, QueryCompletion done) {
     (*client)->submit(transaction, [done = std::move(done)](const Result<Committed>& result) {
       done(result ? Result<Answer>(Answer{result->txid, result->reply}) : fail(result.error()));

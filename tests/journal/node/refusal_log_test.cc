@@ -37,7 +37,7 @@ TEST_F(RefusalLogTest, a_peers_text_forges_no_line) {
   log_.note({}, "bob", "journal x; it is ann\nERROR \x1b[2J" + std::string(100'000, 'x'));
   EXPECT_THAT(lines_.at(0), ::testing::EndsWith("x...; it is bob"));
   EXPECT_EQ(lines_.at(0).find_first_of("\n\x1b"), std::string::npos);
-  EXPECT_LT(lines_.at(0).size(), 1100U);
+  EXPECT_LT(lines_.at(0).size(), 1300U);
 }
 
 }  // namespace

@@ -146,6 +146,7 @@ class Tenants(Stage):
         pages = port_of(HOSTS[0], "http")
         eventually(lambda: expect(cause in get(pages, "/readyz")[1], get(pages, "/readyz")))
         self.operator_sees_marker("query", *QUICK, "{}")
+        self.varve("submit", *ADMIN, '{"unknown":1}', status=2)  # the log has the schema too
         texts = self.sweep()
         for way in (("ha status",), ("query",), (HOSTS[0], "query", "{}"), (pages, "/status")):
             self.assertIn(cause, texts[way], way)

@@ -13,7 +13,10 @@
 namespace varve {
 
 std::string confidential(std::string_view text);
-// For an error of work that has run the program's code. An error of the disk stays as it is.
+// For an error that the program has returned, with a code of its choice.
+Error error_of_program(const Error& error);
+// For an error of Varve's work on an image, which runs the program's code. An error of the disk
+// stays as it is.
 Error confidential(const Error& error);
 bool is_confidential(std::string_view text);
 

@@ -1,11 +1,12 @@
-#include "base/text/confidential.h"
+#include "base/confidential.h"
 
 #include <algorithm>
 
 namespace varve {
 namespace {
 
-constexpr std::string_view kConfidentialMark = "[confidential] ";
+// No ordinary text has it by chance.
+constexpr std::string_view kConfidentialMark = "[varve:confidential] ";
 constexpr std::string_view kWithheldText = "[withheld; see the log of the host]";
 
 // `length_of` gets the rest of the text from a mark on, and returns how much of it is confidential.
@@ -28,8 +29,13 @@ std::string confidential(std::string_view text) {
 Error confidential(const Error& error) {
   using enum ErrorCode;
   const ErrorCode code = error.code();
-  if (code == kIo || code == kNoSpace || code == kReadOnly || code == kPermission) return error;
-  return {code, confidential(error.text()), error.cause()};
+  const bool is_of_disk =
+      code == kIo || code == kNoSpace || code == kReadOnly || code == kPermission;
+  return is_of_disk ? error : error_of_program(error);
+}
+
+Error error_of_program(const Error& error) {
+  return {error.code(), confidential(revealed(error).text()), error.cause()};
 }
 
 bool is_confidential(std::string_view text) {
